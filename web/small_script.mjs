@@ -1,11 +1,12 @@
 import { build } from 'esbuild';
 import { minify } from 'terser';
 
-/** Members that only the library's own modules use. In the script they have names of one or two letters. */
+/** Members that only the library's own modules use. In the script they have names of one or two letters. None may be that of a
+ * built-in which the library calls, such as Promise.reject. */
 const INTERNAL =
   'accepted ask busy bytes channelDeleted connected connectionChanged disconnected dueAt failed ' +
-  'isCancelled latest learn leave pump ranked receive refused reject renew ' +
-  'resolve sent setAtMost setNext shape stop transitMs versions watchPresence welcome written';
+  'isCancelled latest learn leave pump ranked receive refuse refused renew ' +
+  'resolve sent setAtMost setNext shape stop transitMs unauthorized versions watchPresence welcome written';
 
 /**
  * A module as one small script for a script tag. It is shorter than what esbuild alone makes of it, by about 8 % when compressed.
@@ -16,13 +17,14 @@ const INTERNAL =
  */
 export async function smallScript(entry, name) {
   const options = { bundle: true, minify: true, format: 'esm', target: 'es2022', charset: 'utf8', logLevel: 'warning' };
-  const { outputFiles } = await build({ ...options, entryPoints: [entry], write: false });
+  const { outputFiles } = await build({ ...options, entryPoints: [entry], mangleProps: /^_/, write: false });
   // An object with the exports needs less than the getters that esbuild makes for the format `iife`.
   const [, body, names] = outputFiles[0].text.match(/^([^]*)export\{(.*)\};\s*$/);
   const exported = names.replace(/([\w$]+) as (\w+)/g, '$2:$1');
-  const script = `var ${name}=(()=>{${body}return{${exported}}})();`;
+  // One keyword for all variables is compressed better.
+  const script = `var ${name}=(()=>{${body.replace(/\bvar /g, 'let ')}return{${exported}}})();`;
   const properties = {
-    regex: new RegExp(`^(_.*|${INTERNAL.replaceAll(' ', '|')})$`),
+    regex: new RegExp(`^(${INTERNAL.replaceAll(' ', '|')})$`),
     keep_quoted: true,
     builtins: true,
   };

@@ -29,6 +29,7 @@ export class App {
       nodePaths: [path.join(web, 'node_modules')],
       alias: {
         'inkmesh-excalidraw': path.join(web, 'excalidraw/index.js'),
+        'inkmesh-client/encrypted': path.join(web, 'encrypted/index.js'),
         'inkmesh-client': path.join(web, 'client/inkmesh.js'),
       },
     });

@@ -1,7 +1,9 @@
 // The hook of inkmesh-excalidraw in other people's applications: React mounts, unmounts and hides editors as it likes, and the
 // page has a strict Content-Security-Policy.
 import assert from 'node:assert/strict';
+import { webcrypto } from 'node:crypto';
 import { after, before, it } from 'node:test';
+import { newKey } from '../../web/encrypted/index.js';
 import { App } from './board_apps.mjs';
 import { BoardWindow, sameScene, storedNow } from './board.mjs';
 import { drop, images, inserted, png } from './board_files.mjs';
@@ -191,4 +193,33 @@ it('a strict Content-Security-Policy lets images through, in both directions', a
   await until('the application has it', async () => (await images(window)).includes(yours), 20_000);
   assert.deepEqual(window.errors, []);
   for (const one of [window, other]) await one.close();
+});
+
+/** Waits until the hook names this mistake, and the editor has no tools. */
+const refuses = (window, words) => until(`the error "${words}"`, () => window.page.evaluate((part) => {
+  const { error, excalidraw } = globalThis.inkmesh;
+  return error?.message.includes(part) && excalidraw.getAppState().viewModeEnabled;
+}, words), 20_000);
+
+it("an application's own excalidrawAPI that leaves out that of the hook is named as a mistake", async () => {
+  const window = await open('own-api');
+  await window.page.mouse.move(400, 300);
+  await window.page.mouse.move(420, 320);
+  await refuses(window, 'props.excalidrawAPI');
+  await window.close();
+});
+
+it('another key opens the board anew, and a wrong or missing one is said', async () => {
+  const [key, other] = [await newKey({ crypto: webcrypto }), await newKey({ crypto: webcrypto })];
+  const window = await open('keys', { query: `&key=${key}` });
+  await window.draw('r', [300, 300], [360, 400]);
+  await window.saved();
+  await set(window, { boardKey: other });
+  await refuses(window, 'another key');
+  await set(window, { boardKey: '' });
+  await refuses(window, 'give its key');
+  await set(window, { boardKey: key });
+  await until('the shape is there again', async () => (await window.scene()).length === 1, 20_000);
+  assert.equal(await window.page.evaluate(() => globalThis.inkmesh.error), undefined);
+  await window.close();
 });

@@ -56,7 +56,7 @@ export const newShape = () => randomClient() + VERSION;
 export function shapeOf({ client = '', op, removes }) {
   for (const name in removes) if (name.endsWith(VERSION)) return name;
   let hash = 0;
-  for (const character of client) hash = (31 * hash + character.charCodeAt(0)) % 1e9;
+  for (const character of client) hash = (131 * hash + character.charCodeAt(0)) % 1e9; // 131 is above all codes
   return `${op}-${hash}${VERSION}`;
 }
 

@@ -18,7 +18,8 @@ const STEPS_MAX = 200;
  * A change of the drawing. Undoing a step is a step, too.
  *
  * @typedef {object} Step
- * @property {{data: unknown, shape?: string}[]} draw New strokes. With `shape`: versions of a shape that is or was there.
+ * @property {{data?: unknown, shape?: string}[]} draw New strokes. With `shape`: versions of a shape that is or was there. In an undo, the
+ *     first entry of a shape counts. Without `data`, the shape was not there before the step.
  * @property {(import('./drawing.js').Stroke | OwnStroke)[]} erase All versions of their shapes are erased.
  *
  * The part of a drawing that nodes have sent: all strokes up to `cursor`, as `Drawing.content` has them.
@@ -90,7 +91,7 @@ export class Editor extends Emitter {
       if (!cancelled && data !== undefined) this.#keepWaiting({ op, data, removes });
     }
     this.#removeUnacknowledged();
-    if (copy) this.#arrived(copy.strokes);
+    if (copy?.strokes) this.#arrived(copy.strokes); // an encrypted copy has none without its layer
   }
 
   /** The strokes in painting order. Do not change the list. @returns {readonly import('./drawing.js').DrawnStroke<T>[]} */
@@ -130,7 +131,7 @@ export class Editor extends Emitter {
    * @param {object} [options]
    * @param {boolean} [options.sameStep] Undo this together with the last change, as for a movement of an eraser.
    */
-  erase(strokes, { sameStep = false } = {}) {
+  erase(strokes, { sameStep } = {}) {
     if (strokes.length) this.#did(this.#do({ draw: [], erase: strokes }), sameStep);
   }
 
@@ -144,7 +145,7 @@ export class Editor extends Emitter {
    * @param {boolean} [options.sameStep] Undo this together with the last change, for example if several shapes are moved.
    * @returns {number} The op of the new stroke.
    */
-  replace(stroke, data, { sameStep = false } = {}) {
+  replace(stroke, data, { sameStep } = {}) {
     const step = this.#do({ draw: [{ data, shape: this.#shapeOf(stroke) }], erase: [stroke] });
     this.#did(step, sameStep);
     return step.erase[0].op;
@@ -180,7 +181,8 @@ export class Editor extends Emitter {
    * @param {(data: any) => boolean} isMeant
    */
   forget(isMeant) {
-    for (const step of [...this.#undo, ...this.#redo]) step.draw = step.draw.filter(({ data }) => !isMeant(data));
+    for (const step of [...this.#undo, ...this.#redo])
+      step.draw = step.draw.filter(({ data }) => data === undefined || !isMeant(data));
   }
 
   // ---- steps ----------------------------------------------------------------------------------------------------------
@@ -201,10 +203,10 @@ export class Editor extends Emitter {
     const erase = step.erase.filter((stroke) => this.#isOwn(this.#drawing.latest(this.#shapeOf(stroke))));
     const free = new Set(erase.map((stroke) => this.#shapeOf(stroke)));
     for (const { shape } of step.draw) if (!this.#drawing.latest(shape)) free.add(shape);
-    return { draw: step.draw.filter(({ shape }) => !shape || free.delete(shape)), erase };
+    return { draw: step.draw.filter(({ data, shape }) => free.delete(shape) && data !== undefined), erase };
   }
 
-  #did(step, sameStep = false) {
+  #did(step, sameStep) {
     const last = sameStep ? this.#undo.pop() : undefined;
     for (const kind in last) step[kind] = [...last[kind], ...step[kind]];
     this.#undo.push(step);
@@ -237,6 +239,7 @@ export class Editor extends Emitter {
     undo.erase = draw.map(({ data, shape = this.client.state.node ? undefined : newShape() }) =>
       this.#publish({ data, removes: shape && { ...splitRemoves(replaced.get(shape))[0], [shape]: [[1, 1]] } }),
     );
+    for (const stroke of undo.erase) undo.draw.push({ shape: this.#shapeOf(stroke) });
     this.#addToDrawing(undo.erase.map((stroke) => ({ removes: stroke.removes })));
     for (const stroke of old) {
       if (!this.#isOwn(stroke)) continue;

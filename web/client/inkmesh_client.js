@@ -85,7 +85,7 @@ export class InkmeshClient extends Emitter {
   constructor({
     urls = [],
     discover,
-    stay = false,
+    stay,
     client = randomClient(),
     name,
     color,

@@ -50,7 +50,7 @@ export async function open(channel, { user, layer, ...options } = {}) {
   const { storage } = settings;
   const inkmesh = new InkmeshClient(settings);
   // With a token, another person may be next at this browser.
-  const isOwn = () => user || !inkmesh._token.given;
+  const isOwn = () => user || !inkmesh._token._given;
   const mayKeepCopy = storage && isOwn();
   const copy = mayKeepCopy && (await storage.copy(channel).catch(() => {}));
   await inkmesh.ready;
@@ -79,7 +79,7 @@ export async function open(channel, { user, layer, ...options } = {}) {
  */
 function keepCopy(subscription, client, storage, isOwn, copy) {
   const drawing = new Drawing(); // unlike the editor's, it has only what nodes have confirmed
-  const save = (isOver = false) => {
+  const save = (isOver) => {
     renewal.clear();
     const text = JSON.stringify({ cursor: subscription.cursor, strokes: drawing.content });
     const kept = !isOver && isOwn() && text.length <= COPY_LENGTH_MAX ? text : undefined;

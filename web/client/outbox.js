@@ -41,7 +41,7 @@ export class Outbox {
   /**
    * `sent`: how often.
    *
-   * @type {Map<number, Entry & {bytes: number, sent: number, dueAt: number, resolve: Function, reject: Function}>}
+   * @type {Map<number, Entry & {bytes: number, sent: number, dueAt: number, resolve: Function, refuse: Function}>}
    */
   #entries = new Map();
   #forgetting;
@@ -172,7 +172,7 @@ export class Outbox {
   /** Nodes refuse the client's token. The publishes stay, but nobody should wait for them. Returns the error. */
   unauthorized(error) {
     this.#unauthorized = error;
-    for (const { reject } of this.#entries.values()) reject(error);
+    for (const { refuse } of this.#entries.values()) refuse(error);
     return error;
   }
 
@@ -234,11 +234,11 @@ export class Outbox {
 
   #keep(entry, sent) {
     const kept = { ...entry, bytes: JSON.stringify(entry).length, sent, dueAt: 0 };
-    const acked = new Promise((resolve, reject) => Object.assign(kept, { resolve, reject }));
+    const acked = new Promise((resolve, refuse) => Object.assign(kept, { resolve, refuse }));
     acked.catch(() => {}); // also reported as `refused`, so callers may ignore the promise
     this.#entries.set(entry.op, kept);
     this.#nextOp = Math.max(this.#nextOp, entry.op + 1);
-    if (this.#unauthorized) kept.reject(this.#unauthorized);
+    if (this.#unauthorized) kept.refuse(this.#unauthorized);
     return acked;
   }
 
@@ -276,7 +276,7 @@ export class Outbox {
 
   #refuse(entry, error) {
     this.#remove(entry);
-    entry.reject(error);
+    entry.refuse(error);
     this.#inkmesh.emit('refused', entry, error);
   }
 }

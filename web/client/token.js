@@ -14,7 +14,7 @@ const RETRY_MS = 30_000;
  * @typedef {string | undefined} Token
  */
 export class TokenSource {
-  given;
+  _given;
   #renewal;
   #inkmesh;
   #replaced = 0; // how often
@@ -27,14 +27,14 @@ export class TokenSource {
    * @param {import('./inkmesh_client.js').InkmeshClient} inkmesh
    */
   constructor(given, inkmesh) {
-    this.given = given;
+    this._given = given;
     this.#inkmesh = inkmesh;
     this.#renewal = new Alarm(inkmesh._clock, () => this.renew());
   }
 
   /** Uses another token or function. */
   replace(given) {
-    this.given = given;
+    this._given = given;
     this.#usableUntil = 0;
     ++this.#replaced;
   }
@@ -56,7 +56,7 @@ export class TokenSource {
   /** A node accepted the token, which expires in `seconds`. */
   accepted(seconds) {
     this.stop();
-    if (typeof this.given !== 'function' || seconds === undefined) return;
+    if (typeof this._given !== 'function' || seconds === undefined) return;
     const ms = seconds * 1_000;
     this.#usableUntil = this.#inkmesh._clock.now() + ms;
     // Clients that connected at the same moment do not all ask at the same moment.
@@ -67,7 +67,7 @@ export class TokenSource {
   /** A node refused the token. Returns true if the function may provide another one. */
   refused() {
     this.#usableUntil = 0;
-    return typeof this.given === 'function';
+    return typeof this._given === 'function';
   }
 
   /** The connection is lost or closed. */
@@ -76,7 +76,7 @@ export class TokenSource {
   }
 
   async #ask() {
-    return typeof this.given === 'function' ? this.given() : this.given;
+    return typeof this._given === 'function' ? this._given() : this._given;
   }
 
   /**

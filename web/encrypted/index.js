@@ -25,6 +25,8 @@ export { KeyError, newKey } from './key.js';
  *     same, encrypted.
  *
  * @typedef {object} More
+ * @property {string} key Two layers with the same key do the same.
+ * @property {(listener: (unread: import('./reading.js').Unread) => void) => () => void} watch As the option `unread`, until the result is called.
  * @property {Promise<void>} ready Rejects with a KeyError if the key cannot be used. Then open() does so, too.
  * @property {(value: unknown) => Promise<Uint8Array>} seal Encrypts a JSON value that an application keeps in the browser.
  * @property {(sealed: Uint8Array) => Promise<any>} open Rejects with a KeyError if it was encrypted with another key.
@@ -45,9 +47,10 @@ export function encrypted(key, { unread = () => {}, crypto = globalThis.crypto }
   const sealing = readKey(key, crypto).then((read) => new Sealer(read, crypto));
   const ready = sealing.then(() => {});
   ready.catch(() => {}); // open() says it, if nobody waits for `ready`
+  const listeners = new Set([unread]);
   const layer = async ({ WebSocket, fetch, storage }) => {
     const sealer = await sealing;
-    const reading = new Reading(unread);
+    const reading = new Reading((now) => listeners.forEach((listener) => listener(now)));
     const strokes = new Strokes(sealer, reading);
     return {
       WebSocket: encryptedSocket(WebSocket, strokes, sealer, reading),
@@ -57,6 +60,11 @@ export function encrypted(key, { unread = () => {}, crypto = globalThis.crypto }
     };
   };
   return Object.assign(layer, {
+    key,
+    watch: (listener) => {
+      listeners.add(listener);
+      return () => void listeners.delete(listener);
+    },
     ready,
     seal: async (value) => (await sealing).seal('kept', new TextEncoder().encode(JSON.stringify(value))),
     open: async (sealed) => {

@@ -12,6 +12,11 @@ export class EditorSlot {
   /** Editors that show that they are loading, until a board is open. */
   #waiting = [];
 
+  /** False until Excalidraw has called `excalidrawAPI`. */
+  get hasEditor() {
+    return this.#apis.length > 0;
+  }
+
   /** For Excalidraw's property `excalidrawAPI`. */
   attach(api) {
     this.#apis.push(api);

@@ -16,6 +16,11 @@ import { mayWrite, mayWriteWithoutToken } from './rights.js';
 
 const RENAME_MS = 500; // each new name needs a new connection, and somebody may still be typing it
 
+// With these, the editor has no tools: nothing that people draw would be stored as they expect.
+const DETACHED = new Error('nothing is stored: your own excalidrawAPI must also call props.excalidrawAPI');
+const WRONG_KEY = new Error('the board is encrypted with another key');
+const NO_KEY = new Error('the board is encrypted: give its key as the option layer');
+
 /** @type {import('./binding.js').BoardState} */
 const OPENING = { connection: 'opening', waiting: 0, readOnly: false, handwritten: false, people: [] };
 
@@ -24,7 +29,7 @@ const OPENING = { connection: 'opening', waiting: 0, readOnly: false, handwritte
  *
  * @param {string} channel
  * @param {BoardOptions} [options] `readOnly`, `name`, `color` and `token` may change. Of functions for `token`, the last one is called when a
- *     token is needed. Another channel, `user` or address opens a board anew, and so does a `layer` that comes later. The other
+ *     token is needed. Another channel, `user` or address opens a board anew, and so does a `layer` with another key. The other
  *     options are read when that happens.
  * @returns {{
  *   props: Pick<import('@excalidraw/excalidraw/types').ExcalidrawProps,
@@ -33,12 +38,13 @@ const OPENING = { connection: 'opening', waiting: 0, readOnly: false, handwritte
  *   client: import('inkmesh-client').InkmeshClient | undefined,
  *   drawing: import('inkmesh-client').Editor | undefined,
  *   error: Error | undefined,
- * }} `props` are for <Excalidraw>. `client` and `drawing` are undefined until the channel is open. `error`: why it cannot be opened.
+ * }} `props` are for <Excalidraw>. `client` and `drawing` are undefined until the channel is open. `error`: why it cannot be opened,
+ *     or why people cannot draw on it.
  */
 export function useInkmesh(channel, options = {}) {
   const { token, name, color, user, discover, nodes, urls, layer } = options;
   // As a text: many applications make new lists and functions with each rendering.
-  const whereAndWho = JSON.stringify([user, discover, nodes, urls, Boolean(layer)]);
+  const whereAndWho = JSON.stringify([user, discover, nodes, urls, Boolean(layer), /** @type {any} */ (layer)?.key]);
   const latest = useRef(options);
   latest.current = options;
   const [state, setState] = useState(OPENING);
@@ -48,7 +54,14 @@ export function useInkmesh(channel, options = {}) {
   const [fetched, setFetched] = useState(); // the last token of a function
   const tokenText = typeof token === 'function' ? fetched : token;
   const mayDraw = useMayDraw(channel, tokenText, state.connection === 'live' ? binding?.client : undefined);
-  const readOnly = options.readOnly || !mayDraw;
+  const [isWrongKey, setIsWrongKey] = useState(false);
+  const [isDetached, setIsDetached] = useState(false);
+  const lacksKey = !layer && state.handwritten && binding?.drawing.strokes.every(({ data }) => data?.sealed);
+  const mistake = (isDetached && DETACHED) || (isWrongKey && WRONG_KEY) || (lacksKey && NO_KEY) || undefined;
+  const readOnly = options.readOnly || !mayDraw || mistake !== undefined;
+  useEffect(() => {
+    if (mistake) console.warn(`useInkmesh: ${mistake.message}`);
+  }, [mistake]);
 
   /** Stays the same: another function alone is no reason for a request. */
   const fetchToken = useCallback(async () => {
@@ -63,6 +76,7 @@ export function useInkmesh(channel, options = {}) {
   useEffect(() => {
     let isOver = false;
     let opened;
+    const unwatch = /** @type {any} */ (latest.current.layer)?.watch?.(({ wrongKey }) => setIsWrongKey(wrongKey));
     const begin = async () => {
       const { nodes, readOnly: _, ...rest } = latest.current;
       const given = typeof rest.token === 'function' ? fetchToken : rest.token;
@@ -82,6 +96,8 @@ export function useInkmesh(channel, options = {}) {
       opened?.close();
       editor.leave();
       opened?.client.close();
+      unwatch?.();
+      setIsWrongKey(false);
       setState(OPENING);
       setBinding(undefined);
       setError(undefined);
@@ -110,9 +126,20 @@ export function useInkmesh(channel, options = {}) {
     if (binding) binding.readOnly = readOnly;
   }, [binding, readOnly, tokenText]); // another token may allow what a node has refused
 
-  const excalidrawAPI = useCallback((api) => editor.attach(api), [editor]);
+  const wasDetached = useRef(false);
+  wasDetached.current = isDetached;
+  const excalidrawAPI = useCallback(
+    (api) => {
+      editor.attach(api);
+      if (wasDetached.current) setIsDetached(false); // React forbids it while it makes an editor
+    },
+    [editor],
+  );
   const initialData = useCallback(() => editor.begin(), [editor]);
-  const onPointerUpdate = useCallback((pointer) => editor.binding?.pointerMoved(pointer), [editor]);
+  const onPointerUpdate = useCallback(
+    (pointer) => (editor.hasEditor ? editor.binding?.pointerMoved(pointer) : setIsDetached(true)),
+    [editor],
+  );
   const isUnknown = typeof token === 'function' && fetched === undefined && state.connection === 'opening';
   const isReadOnly = readOnly || isUnknown || state.readOnly || ['refused', 'deleted'].includes(state.connection);
   return {
@@ -127,7 +154,7 @@ export function useInkmesh(channel, options = {}) {
     state,
     client: binding?.client,
     drawing: binding?.drawing,
-    error,
+    error: error ?? mistake,
   };
 }
 

@@ -261,3 +261,26 @@ async function scribble(seed) {
 test('random changes by three people: equal screens, and one stroke for each shape', async () => {
   for (let seed = 1; seed <= Number(process.env.SEEDS ?? 30); ++seed) await scribble(seed);
 });
+
+test('a shape that is drawn and replaced in one step is gone after its undo', async () => {
+  const { room, ann, bob } = await pair();
+  ann.draw({ s: 'b', v: 1 });
+  ann.replace(ann.waiting[0], { s: 'b', v: 2 }, { sameStep: true });
+  await room.finish();
+  ann.replace(ann.strokes[1], { s: 'b', v: 3 }, { sameStep: true });
+  await room.finish();
+  ann.undo();
+  await room.finish();
+  assert.deepEqual([seen(ann), seen(bob)], ['a1', 'a1']);
+  ann.redo();
+  await room.finish();
+  assert.deepEqual([seen(ann), seen(bob)], ['a1 b3', 'a1 b3']);
+});
+
+test('strokes of clients with short names and the same op are different shapes', () => {
+  const characters = [...'abcdefghijklmnopqrstuvwxyzABZ0123456789'];
+  const clients = characters.flatMap((first) => characters.map((second) => first + second));
+  const drawing = new Drawing();
+  drawing.add(clients.map((client, i) => ({ origin: 'ws1~a', seq: i + 1, ts: i, client, op: 1, data: client })));
+  assert.equal(drawing.strokes.length, clients.length);
+});

@@ -612,9 +612,10 @@ function encrypted(key, { unread = () => {
   });
   ready.catch(() => {
   });
+  const listeners = /* @__PURE__ */ new Set([unread]);
   const layer = async ({ WebSocket, fetch, storage }) => {
     const sealer = await sealing;
-    const reading = new Reading(unread);
+    const reading = new Reading((now) => listeners.forEach((listener) => listener(now)));
     const strokes = new Strokes(sealer, reading);
     return {
       WebSocket: encryptedSocket(WebSocket, strokes, sealer, reading),
@@ -624,6 +625,11 @@ function encrypted(key, { unread = () => {
     };
   };
   return Object.assign(layer, {
+    key,
+    watch: (listener) => {
+      listeners.add(listener);
+      return () => void listeners.delete(listener);
+    },
     ready,
     seal: async (value) => (await sealing).seal("kept", new TextEncoder().encode(JSON.stringify(value))),
     open: async (sealed) => {

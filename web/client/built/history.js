@@ -32,7 +32,7 @@ var VERSION = "~replaced";
 function shapeOf({ client = "", op, removes }) {
   for (const name in removes) if (name.endsWith(VERSION)) return name;
   let hash = 0;
-  for (const character of client) hash = (31 * hash + character.charCodeAt(0)) % 1e9;
+  for (const character of client) hash = (131 * hash + character.charCodeAt(0)) % 1e9;
   return `${op}-${hash}${VERSION}`;
 }
 

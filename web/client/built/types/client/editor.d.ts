@@ -11,7 +11,8 @@
  * A change of the drawing. Undoing a step is a step, too.
  *
  * @typedef {object} Step
- * @property {{data: unknown, shape?: string}[]} draw New strokes. With `shape`: versions of a shape that is or was there.
+ * @property {{data?: unknown, shape?: string}[]} draw New strokes. With `shape`: versions of a shape that is or was there. In an undo, the
+ *     first entry of a shape counts. Without `data`, the shape was not there before the step.
  * @property {(import('./drawing.js').Stroke | OwnStroke)[]} erase All versions of their shapes are erased.
  *
  * The part of a drawing that nodes have sent: all strokes up to `cursor`, as `Drawing.content` has them.
@@ -140,10 +141,11 @@ export type OwnStroke<T = any> = {
  */
 export type Step = {
     /**
-     * New strokes. With `shape`: versions of a shape that is or was there.
+     * New strokes. With `shape`: versions of a shape that is or was there. In an undo, the
+     * first entry of a shape counts. Without `data`, the shape was not there before the step.
      */
     draw: {
-        data: unknown;
+        data?: unknown;
         shape?: string;
     }[];
     /**

@@ -10,7 +10,7 @@ export class TokenSource {
      * @param {import('./inkmesh_client.js').InkmeshClient} inkmesh
      */
     constructor(given: Token | (() => Token | Promise<Token>), inkmesh: import("./inkmesh_client.js").InkmeshClient);
-    given: string | (() => Token | Promise<Token>);
+    _given: string | (() => Token | Promise<Token>);
     /** Uses another token or function. */
     replace(given: any): void;
     /** @returns {Promise<Token>} Rejects if the function fails. */

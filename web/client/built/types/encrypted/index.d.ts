@@ -8,6 +8,8 @@
  *     same, encrypted.
  *
  * @typedef {object} More
+ * @property {string} key Two layers with the same key do the same.
+ * @property {(listener: (unread: import('./reading.js').Unread) => void) => () => void} watch As the option `unread`, until the result is called.
  * @property {Promise<void>} ready Rejects with a KeyError if the key cannot be used. Then open() does so, too.
  * @property {(value: unknown) => Promise<Uint8Array>} seal Encrypts a JSON value that an application keeps in the browser.
  * @property {(sealed: Uint8Array) => Promise<any>} open Rejects with a KeyError if it was encrypted with another key.
@@ -46,6 +48,14 @@ export type Encrypted = {
     dataBytesMax: number;
 };
 export type More = {
+    /**
+     * Two layers with the same key do the same.
+     */
+    key: string;
+    /**
+     * As the option `unread`, until the result is called.
+     */
+    watch: (listener: (unread: import("./reading.js").Unread) => void) => () => void;
     /**
      * Rejects with a KeyError if the key cannot be used. Then open() does so, too.
      */
