@@ -53,6 +53,10 @@ void DocumentClients::remove(ConnId conn) {
   const auto found = clients_.find(conn);
   if (found == clients_.end()) return;
   DocumentClient& client = *found->second;
+  if (!client.closing && !client.publishes.empty()) {
+    client.closing = client.has_ended = true;
+    return;
+  }
   looks_.erase({client.look_ms, conn});
   waiting_.leave(client);
   held_.release(client.share, client.held_bytes);
@@ -232,6 +236,12 @@ void DocumentClients::on_arrived(DocumentClient& client, Op op) {
   if (arrived.empty()) return;
   client.on_way_bytes -= arrived.mapped();
   publish_next(client);
+  if (client.has_ended && client.publishes.empty()) remove(client.conn);
+}
+
+void DocumentClients::on_refused(DocumentClient& client, std::uint16_t code, const std::string& reason) {
+  if (client.has_ended) return remove(client.conn);
+  close(client, code, reason);
 }
 
 }  // namespace inkmesh::node

@@ -47,6 +47,7 @@ struct DocumentClient : FairQueue::Member {
   std::map<Op, std::size_t> on_way;  ///< given to the core, and neither visible nor answered: their sizes
   std::size_t on_way_bytes = 0;      ///< of these
   bool paused = false;               ///< the server reads nothing of it
+  bool has_ended = false;            ///< its connection. It stays until the core has all of `publishes`
 };
 
 class DocumentClients {
@@ -65,7 +66,7 @@ class DocumentClients {
   /// Null: it is not open.
   DocumentClient* find(ConnId conn) const;
   DocumentClient* find(const ClientName& name) const;
-  /// The connection has ended.
+  /// The connection has ended. Edits that it has brought are still published.
   void remove(ConnId conn);
   /// Closes the connection, after what it was sent.
   void close(DocumentClient& client, std::uint16_t code, const std::string& reason);
@@ -109,8 +110,10 @@ class DocumentClients {
   Op publish(DocumentClient& client, const Channel& channel, std::vector<std::string>&& strokes);
   /// The client has asked for something, and these requests wait until it reads. Closes the connection if there is no memory for them.
   void hold_requests(DocumentClient& client, std::size_t bytes);
-  /// That stroke of the client is visible here, or the core has answered it.
+  /// That stroke of the client is visible here, or the core has answered it. The client may be removed.
   void on_arrived(DocumentClient& client, Op op);
+  /// The core has refused a stroke of the client. Closes the connection. The client may be removed.
+  void on_refused(DocumentClient& client, std::uint16_t code, const std::string& reason);
 
  private:
   void pump(DocumentClient& client, MonotonicMs now_ms);

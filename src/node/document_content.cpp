@@ -12,7 +12,10 @@ constexpr std::size_t kStoredBytes = 160;
 /// The bits of a seq in the number of a stroke.
 constexpr unsigned kSeqBits = 40;
 constexpr std::uint64_t kSeqMax = (std::uint64_t{1} << kSeqBits) - 1;
-/// A node that publishes an update in parts has stopped if no further part came for so long.
+/// See has_grown(): so many bytes at least, and this part of the document.
+constexpr std::size_t kGrownBytes = std::size_t{4} << 20;
+constexpr std::size_t kGrownPart = 4;
+/// A node that publishes an update in parts has stopped if no further part came for so long, while all nodes were there.
 constexpr MonotonicMs kUnfinishedMs = 3'600'000;
 
 }  // namespace
@@ -42,7 +45,8 @@ std::optional<DocumentContent::Arrived> DocumentContent::take(const Stroke& stro
     if (auto* const update = std::get_if<yjs::Update>(&read)) {
       arrived.update = std::move(*update);
       arrived.strokes = std::move(result.strokes);
-      arrived.recent = arrived.strokes.size() == 1 && stroke.removes == nullptr;
+      arrived.is_merge = stroke.removes != nullptr;
+      arrived.recent = arrived.strokes.size() == 1 && !arrived.is_merge;
       return arrived;
     }
   }
@@ -55,6 +59,7 @@ void DocumentContent::add(Arrived&& arrived) {
   ++last_arrived_;
   if (dropped_) return;
   stored_bytes_ += arrived.bytes->size();
+  grown_bytes_ = arrived.is_merge ? 0 : grown_bytes_ + arrived.bytes->size();
   parts_ += arrived.update.parts();
   recent_ += arrived.recent ? 1 : 0;
   stored_.push_back(
@@ -72,6 +77,7 @@ void DocumentContent::remove(const RangeSet& strokes) {
     return true;
   };
   stored_.erase(std::remove_if(stored_.begin(), stored_.end(), is_gone), stored_.end());
+  collector_.drop_if([&](std::uint64_t first_stroke) { return names(strokes, first_stroke); });
 }
 
 // ---- for people -----------------------------------------------------------------------------------------------------
@@ -87,6 +93,10 @@ std::vector<SharedBytes> DocumentContent::after(const Position& position) const 
 
 // ---- merging --------------------------------------------------------------------------------------------------------
 
+bool DocumentContent::has_grown() const {
+  return grown_bytes_ >= std::max(kGrownBytes, stored_bytes_ / kGrownPart);
+}
+
 DocumentContent::Mergeable DocumentContent::mergeable() const {
   Mergeable all;
   for (const Stored& stored : stored_) {
@@ -96,8 +106,8 @@ DocumentContent::Mergeable DocumentContent::mergeable() const {
   return all;
 }
 
-RangeSet DocumentContent::removal_of(const Mergeable& merged, const std::vector<std::size_t>& also,
-                                     MonotonicMs now_ms) const {
+RangeSet DocumentContent::removal_of(const Mergeable& merged, const std::vector<std::size_t>& also, MonotonicMs now_ms,
+                                     MonotonicMs away_ms) const {
   RangeSet::Entries entries;
   for (const Origin& origin : origins_)
     entries.emplace_back(origin, RangeSet::Ranges());
@@ -110,22 +120,21 @@ RangeSet DocumentContent::removal_of(const Mergeable& merged, const std::vector<
   for (const std::size_t position : also)
     add(merged.earlier[position]);
   for (const yjs::UpdateCollector::Unfinished& update : collector_.unfinished()) {
-    if (now_ms >= update.since_ms + kUnfinishedMs) add(update.strokes);
+    if (now_ms >= std::max(update.since_ms, away_ms) + kUnfinishedMs) add(update.strokes);
   }
   return RangeSet(std::move(entries));
 }
 
 // ---- memory ---------------------------------------------------------------------------------------------------------
 
-std::size_t DocumentContent::memory_bytes() const {
-  return stored_bytes_ + stored_.size() * kStoredBytes + summary_.memory_bytes() + collector_.bytes() +
-         removed_.memory_bytes();
+std::size_t DocumentContent::kept_bytes() const {
+  return stored_bytes_ + stored_.size() * kStoredBytes + summary_.memory_bytes() + removed_.memory_bytes();
 }
 
 void DocumentContent::drop_updates() {
   dropped_ = true;
   std::vector<Stored>().swap(stored_);
-  stored_bytes_ = parts_ = recent_ = 0;
+  stored_bytes_ = grown_bytes_ = parts_ = recent_ = 0;
 }
 
 }  // namespace inkmesh::node

@@ -32,6 +32,7 @@ class DocumentContent {
     yjs::Update update;                  ///< refers to `bytes`
     std::vector<std::uint64_t> strokes;  ///< see number_of()
     bool recent = false;                 ///< no merge, and no more than one stroke
+    bool is_merge = false;
   };
   /// Takes the next stroke. Nothing: it completes no update, or one that was merged into another.
   std::optional<Arrived> take(const Stroke& stroke, MonotonicMs now_ms);
@@ -67,6 +68,12 @@ class DocumentContent {
   std::size_t recent() const {
     return recent_;
   }
+  /// Megabytes have come since the last merge. They may have replaced other content, an image for example.
+  bool has_grown() const;
+  /// A merge begins.
+  void forget_growth() {
+    grown_bytes_ = 0;
+  }
   /// The content now, and the names of its strokes.
   struct Mergeable {
     MergeInput input;
@@ -74,8 +81,10 @@ class DocumentContent {
     std::vector<std::vector<std::uint64_t>> earlier;
   };
   Mergeable mergeable() const;
-  /// The strokes that a merge replaces, as a removal. Also parts of updates that were never finished.
-  RangeSet removal_of(const Mergeable& merged, const std::vector<std::size_t>& also, MonotonicMs now_ms) const;
+  /// The strokes that a merge replaces, as a removal. Also parts of updates that were never finished. `away_ms`: when a node was away
+  /// last. It may have the other parts.
+  RangeSet removal_of(const Mergeable& merged, const std::vector<std::size_t>& also, MonotonicMs now_ms,
+                      MonotonicMs away_ms) const;
 
   // ---- memory -------------------------------------------------------------------------------------------------------
 
@@ -87,7 +96,11 @@ class DocumentContent {
     return parts_;
   }
   /// About the memory that it takes.
-  std::size_t memory_bytes() const;
+  std::size_t memory_bytes() const {
+    return kept_bytes() + collector_.bytes();
+  }
+  /// The same without updates of which parts are missing.
+  std::size_t kept_bytes() const;
   /// Keeps the summary alone. To have the updates again, all strokes must be taken once more, after refill().
   void drop_updates();
   void refill() {
@@ -122,8 +135,9 @@ class DocumentContent {
   std::map<Origin, std::uint64_t> places_;
   std::vector<Stored> stored_;  ///< in the order of their arrival
   std::size_t stored_bytes_ = 0;
-  std::size_t parts_ = 0;   ///< of stored_
-  std::size_t recent_ = 0;  ///< the same
+  std::size_t grown_bytes_ = 0;  ///< see has_grown()
+  std::size_t parts_ = 0;        ///< of stored_
+  std::size_t recent_ = 0;       ///< the same
   std::uint64_t last_arrived_ = 0;
   RangeSet removed_;  ///< strokes whose updates were merged into others. Some may come later
   std::size_t useless_ = 0;

@@ -58,6 +58,7 @@ Merged merge_updates(const MergeInput& input) {
   }
   Merged merged;
   merged.also = yjs::merge_with({yjs::write(recent).size(), recent.parts(), false}, earlier);
+  if (input.recent.empty() && merged.also.empty()) return merged;
   updates = {recent};
   for (const std::size_t position : merged.also)
     updates.push_back(std::move(earlier_updates[position]));

@@ -26,7 +26,7 @@ struct MergeInput {
 };
 struct Merged {
   std::string update;             ///< replaces all recent ones,
-  std::vector<std::size_t> also;  ///< and these of the earlier ones. Empty update: they cannot be merged
+  std::vector<std::size_t> also;  ///< and these of the earlier ones. Empty update: nothing is merged
 };
 Merged merge_updates(const MergeInput& input);
 

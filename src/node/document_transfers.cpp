@@ -27,8 +27,8 @@ constexpr ConnId kTransferBits = server::kConnBinaryBit | kConnDocumentBit;
 constexpr MonotonicMs kWaitForNodesMs = 5'000;
 constexpr MonotonicMs kGiveUpMs = 8'000;
 static_assert(kWaitForNodesMs < kGiveUpMs && kGiveUpMs < server::kHttpAnswerMs);
-constexpr MonotonicMs kAskAgainMs = 200;
-constexpr MonotonicMs kLookAgainMs = 10;
+constexpr MonotonicMs kTransferAskAgainMs = 200;
+constexpr MonotonicMs kTransferLookAgainMs = 10;
 constexpr std::size_t kTransfersMax = 100;
 /// Of all transfers. One document has room for sure.
 constexpr std::size_t kBytesMax = std::size_t{80} << 20;
@@ -260,7 +260,7 @@ bool DocumentTransfers::take(HttpAnswer& answer) {
   } else if (auto* const page = std::get_if<HistoryPage>(&answer)) {
     const bool waits = !page->complete && now_ms_ < transfer.begin_ms + kWaitForNodesMs;
     transfer.phase = waits ? Transfer::Phase::ask : Transfer::Phase::known;
-    transfer.ask_ms = now_ms_ + kAskAgainMs;
+    transfer.ask_ms = now_ms_ + kTransferAskAgainMs;
     transfer.strokes = std::move(page->cursor);
     transfer.complete = page->complete;
   }
@@ -272,7 +272,7 @@ MonotonicMs DocumentTransfers::next_ms() const {
   for (const auto& [conn, transfer] : transfers_) {
     if (transfer.unread_bytes > 0) return now_ms_;
     const bool stores = transfer.update != nullptr;
-    next_ms = std::min(next_ms, stores ? transfer.begin_ms + server::kHttpAnswerMs : now_ms_ + kLookAgainMs);
+    next_ms = std::min(next_ms, stores ? transfer.begin_ms + server::kHttpAnswerMs : now_ms_ + kTransferLookAgainMs);
   }
   return next_ms;
 }

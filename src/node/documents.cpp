@@ -16,6 +16,8 @@ constexpr MonotonicMs kFinishMergeMs = 60'000;
 /// Many apps write a template into a document that is empty. It may be empty only here. So its people wait for so long, while a node
 /// that may have strokes is away.
 constexpr MonotonicMs kEmptyWaitMs = 15'000;
+/// The strokes of a node that has returned are here within this time.
+constexpr MonotonicMs kReturnMs = 3'000;
 constexpr MonotonicMs kLookAgainMs = 500;
 /// A node that cannot subscribe yet, because it starts, tries again for so long.
 constexpr MonotonicMs kSubscribeMs = 10'000;
@@ -24,9 +26,11 @@ constexpr std::size_t kTurnBytes = std::size_t{1} << 20;
 /// What a look at a document counts there, and what it does at most.
 constexpr std::size_t kLookBytes = 4'000;
 constexpr std::size_t kLostAtOnce = 50;
-/// Of an open document.
+/// A document takes no edits beyond these.
 constexpr std::size_t kDocumentBytesMax = std::size_t{64} << 20;
 constexpr std::size_t kDocumentPartsMax = 1'000'000;
+/// Several nodes take edits and merge at the same time. So a document is opened up to so many times these limits.
+constexpr std::size_t kOpenedFactor = 2;
 /// About the memory of an open document without its content.
 constexpr std::size_t kOpenBytes = 2'000;
 /// Documents that are closed in one turn because memory is short.
@@ -88,6 +92,7 @@ DocumentOutput Documents::take_output() {
 void Documents::advance(MonotonicMs now_ms, bool node_is_away) {
   now_ms_ = now_ms;
   node_is_away_ = node_is_away;
+  if (node_is_away) away_ms_ = now_ms;
   for (served_bytes_ = 0; served_bytes_ < kTurnBytes && !looks_.empty() && looks_.begin()->first <= now_ms_;) {
     served_bytes_ += kLookBytes;
     look(*by_conn_.at(looks_.begin()->second));
@@ -181,7 +186,8 @@ void Documents::send_away(Document& document, std::uint16_t code, const std::str
 
 bool Documents::may_answer(const Document& document) const {
   if (!document.live) return false;
-  return !document.content.empty() || document.complete || !node_is_away_ ||
+  const bool all_are_there = !node_is_away_ && (away_ms_ == 0 || now_ms_ >= away_ms_ + kReturnMs);
+  return !document.content.empty() || document.complete || all_are_there ||
          now_ms_ >= document.opened_ms + kEmptyWaitMs;
 }
 
@@ -242,6 +248,29 @@ void Documents::run(Document& document, std::uint64_t share, std::size_t bytes, 
 }
 
 // ---- memory ---------------------------------------------------------------------------------------------------------
+
+/// Deletions always have room.
+bool Documents::has_room_for(Person& person, const server::CheckedUpdate& update) {
+  Document& document = person.document;
+  const DocumentContent& content = document.content;
+  const bool fits = content.kept_bytes() + update.bytes().size() <= kDocumentBytesMax &&
+                    content.parts() + update.update().parts() <= kDocumentPartsMax;
+  if (fits || update.update().structs.empty()) return true;
+  note_too_large(document);
+  clients_.close(person.client, server::kCloseTryAgainLater, "the document is too large for this edit");
+  // A merge drops what was deleted.
+  if (!content.is_current(document.refused_at)) {
+    document.refused_at = content.position();
+    document.needs_room = true;
+    plan_merge(document);
+  }
+  return false;
+}
+
+void Documents::note_too_large(const Document& document) {
+  if (too_large_.size() >= kTooLargeMax) too_large_.clear();
+  too_large_[Channel(drawing_of(document.channel))] = now_ms_;
+}
 
 void Documents::count_memory(Document& document) {
   const std::size_t bytes = kOpenBytes + document.content.memory_bytes() + document.awareness.memory_bytes() +
@@ -310,9 +339,8 @@ void Documents::handle(DeliverStrokes&& deliver) {
     this->deliver(*document, stroke);
   count_memory(*document);
   const DocumentContent& content = document->content;
-  if (content.memory_bytes() > kDocumentBytesMax || content.parts() > kDocumentPartsMax) {
-    if (too_large_.size() >= kTooLargeMax) too_large_.clear();
-    too_large_[Channel(drawing_of(document->channel))] = now_ms_;
+  if (content.kept_bytes() > kOpenedFactor * kDocumentBytesMax || content.parts() > kOpenedFactor * kDocumentPartsMax) {
+    note_too_large(*document);
     return send_away(*document, server::kCloseTryAgainLater, "the document is too large for this node");
   }
   plan_merge(*document);
@@ -339,7 +367,8 @@ void Documents::handle(SendError&& error) {
   const bool is_deleted = error.code == ErrorCode::deleted;
   const std::uint16_t code = is_deleted ? server::kCloseGone : server::kCloseTryAgainLater;
   // A client whose edit was refused comes back, and sends it again.
-  if (DocumentClient* const client = clients_.find(error.conn)) return clients_.close(*client, code, error.message);
+  if (DocumentClient* const client = clients_.find(error.conn))
+    return clients_.on_refused(*client, code, error.message);
   Document* const document = find(error.conn);
   if (document == nullptr || error.id == kPresenceId) return;
   if (error.id && document->questions.count(*error.id) != 0)

@@ -108,7 +108,13 @@ class Documents {
     const std::string name;  ///< see server::OfDocument. Several of a connection may be at one document
     bool greeted = false;    ///< the node has asked for what it lacks
     bool asked = false;      ///< the client waits for sync step 2
-    std::uint64_t told = 0;  ///< the last change of awareness that it knows
+    bool has_asked = false;  ///< at some time
+    // Answers to edits, see documents_saving.cpp.
+    bool syncing = true;                               ///< answers are kept back
+    bool awaits_step2 = true;                          ///< the client has not answered the node's sync step 1
+    std::size_t unanswered = 0;                        ///< edits that may not be safe
+    std::size_t owed = 0;                              ///< answers `saved` that were not sent
+    std::uint64_t told = 0;                            ///< the last change of awareness that it knows
     std::optional<DocumentContent::Position> lacks{};  ///< all past this. Nothing: it gets each edit
 
     /// For yjs::Awareness.
@@ -151,6 +157,9 @@ class Documents {
   void look(Document& document);
   /// False: the document is empty here, and maybe not elsewhere.
   bool may_answer(const Document& document) const;
+  /// False: the document would be too large with the update. The client's connection is closed then.
+  bool has_room_for(Person& person, const server::CheckedUpdate& update);
+  void note_too_large(const Document& document);
   void count_memory(Document& document);
   void make_room();
   void drop_updates();
@@ -194,7 +203,10 @@ class Documents {
   void ask_for_awareness(const Document& document);
 
   // Saving.
+  /// The person's update gets one call of tell_saved().
+  static void expect_answer(Person& person, const server::OfUpdate& request);
   void tell_saved(const PersonKey& key, bool saved);
+  void give_answers(Person& person);
   /// The person is told once all strokes that are visible now are safe.
   void await_safety(Document& document, const Person& person);
   void ask_for_safety(Document& document);
@@ -213,6 +225,7 @@ class Documents {
   const DocumentSizes sizes_;
   MonotonicMs now_ms_ = 0;
   bool node_is_away_ = false;
+  MonotonicMs away_ms_ = 0;  ///< when a node was away last
   DocumentOutput output_;
   DocumentClients clients_{output_};
   std::map<PersonKey, Person> people_;

@@ -20,7 +20,8 @@ constexpr std::size_t kOnWay = 16;
 void Documents::plan_merge(Document& document) {
   const bool ends = document.people.empty() && document.other_nodes == 0;
   const std::size_t recent = document.content.recent();
-  const bool is_due = recent >= (ends ? kRecentAtEnd : sizes_.merge_edits);
+  const bool is_due =
+      recent >= (ends ? kRecentAtEnd : sizes_.merge_edits) || document.content.has_grown() || document.needs_room;
   if (!is_due || !document.live || document.working || document.merging() || document.merge_ms != 0) return;
   document.merge_ms = now_ms_ + 1 + random_() % kSpreadMs;
   plan(document);
@@ -28,9 +29,12 @@ void Documents::plan_merge(Document& document) {
 
 void Documents::merge(Document& document) {
   document.merge_ms = 0;
-  const DocumentContent& content = document.content;
+  DocumentContent& content = document.content;
   // Another node may have been first.
-  if (content.recent() < kRecentAtEnd || !document.live || document.working || document.merging()) return;
+  const bool is_due = content.recent() >= kRecentAtEnd || content.has_grown() || document.needs_room;
+  if (!is_due || !document.live || document.working || document.merging()) return;
+  content.forget_growth();
+  document.needs_room = false;
   auto mergeable = std::make_shared<const DocumentContent::Mergeable>(content.mergeable());
   run(document, document.share, content.stored_bytes(),
       [this, conn = document.conn, mergeable, name = new_update_name()]() -> DocumentResult {
@@ -41,7 +45,8 @@ void Documents::merge(Document& document) {
           Document* const merging = find(conn);
           const bool was_first = merging != nullptr && merging->content.recent() >= mergeable->recent.size();
           if (!was_first) return;
-          publish_merge(*merging, std::move(*strokes), merging->content.removal_of(*mergeable, also, now_ms_));
+          publish_merge(*merging, std::move(*strokes),
+                        merging->content.removal_of(*mergeable, also, now_ms_, away_ms_));
         };
       });
 }

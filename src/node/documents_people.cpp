@@ -85,7 +85,6 @@ void Documents::on_closed(ConnId conn, MonotonicMs now_ms) {
     person.document.lost.emplace_back(now_ms_ + Document::kLostMs, person.id());
     leave(person);
   }
-  edits_.erase(edits_.lower_bound({conn, 0}), edits_.lower_bound({conn + 1, 0}));
   clients_.remove(conn);
 }
 
@@ -103,8 +102,18 @@ void Documents::leave(Person& person) {
 }
 
 void Documents::forget(Person& person) {
+  // The next person may have the same name, and has not made these edits.
+  const PersonKey key(person.client.conn, person.name);
+  for (auto edit = edits_.lower_bound({key.first, 0});
+       person.unanswered != 0 && edit != edits_.end() && edit->first.first == key.first;)
+    edit = edit->second == person.name ? edits_.erase(edit) : std::next(edit);
+  auto& unconfirmed = person.document.unconfirmed;
+  const auto is_own = [&key](const auto& edit) { return edit.first == key; };
+  if (person.unanswered != 0) {
+    unconfirmed.erase(std::remove_if(unconfirmed.begin(), unconfirmed.end(), is_own), unconfirmed.end());
+  }
   untold_.leave(person);
-  people_.erase(PersonKey(person.client.conn, person.name));
+  people_.erase(key);
 }
 
 void Documents::handle(server::SyncRequest&& request) {
@@ -112,6 +121,11 @@ void Documents::handle(server::SyncRequest&& request) {
   if (person == nullptr) return;
   person->lacks = DocumentContent::Position{std::make_shared<const yjs::StateVector>(std::move(request.vector)), 0};
   person->asked = true;
+  // With each step 1, a Hocuspocus client counts anew, and waits for the answer to a step 2 of its own.
+  if (std::exchange(person->has_asked, true) && !person->name.empty()) {
+    person->greeted = false;
+    person->syncing = person->awaits_step2 = true;
+  }
   count_requests(person->client);
   clients_.wait(person->client);
 }
@@ -135,17 +149,20 @@ void Documents::handle(server::EditRequest&& request) {
   Person* const person = find(request);
   if (person == nullptr) return;
   Document& document = person->document;
+  if (request.confirm) expect_answer(*person, request);
   if (document.content.summary().has(request.update->update())) {
     if (request.confirm) await_safety(document, *person);
     return;
   }
+  if (!has_room_for(*person, *request.update)) return;
   const Op last = clients_.publish(person->client, document.channel,
                                    yjs::to_stroke_data(request.update->bytes(), new_update_name()));
   if (request.confirm && last != 0) edits_.emplace(std::pair(request.conn, last), person->name);
 }
 
 void Documents::handle(server::EditOfReader&& request) {
-  if (const Person* const person = find(request)) {
+  if (Person* const person = find(request)) {
+    expect_answer(*person, request);
     const bool has_news = !person->document.content.summary().has(request.update->update());
     tell_saved(PersonKey(request.conn, person->name), !has_news);
   }
@@ -187,6 +204,7 @@ void Documents::serve(DocumentClient& client) {
   for (auto next = people_.lower_bound(PersonKey(client.conn, {}));
        next != people_.end() && next->first.first == client.conn; ++next) {
     serve(next->second);
+    give_answers(next->second);
     if (clients_.has_room(client, 0)) continue;
     clients_.wait(client);  // the rest follows when this has left
     break;

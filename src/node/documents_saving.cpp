@@ -1,5 +1,9 @@
 // Tells Hocuspocus clients when their edits are safe. Each edit gets one answer, also one without news, which clients send when they
 // connect: then all that the node has must be safe.
+//
+// A client counts its edits without an answer, and takes 0 for "saved", and also for "synced". It sets the count to 1 when it sends its
+// sync step 1, for its own step 2. But it also sends the edits that it has queued without a connection, and does not count those. So
+// answers are kept back until both sides have sent step 2, and all edits are safe.
 #include <algorithm>
 #include <utility>
 
@@ -16,9 +20,28 @@ constexpr std::size_t kUnconfirmedMax = 10'000;
 
 }  // namespace
 
+void Documents::expect_answer(Person& person, const server::OfUpdate& request) {
+  ++person.unanswered;
+  if (!request.unasked) person.awaits_step2 = false;
+}
+
 void Documents::tell_saved(const PersonKey& key, bool saved) {
-  const auto person = people_.find(key);
-  if (person != people_.end()) send(person->second, yjs::encode(yjs::SyncStatus{saved}));
+  const auto found = people_.find(key);
+  if (found == people_.end()) return;
+  Person& person = found->second;
+  --person.unanswered;
+  if (saved) ++person.owed;
+  give_answers(person);
+  if (!saved) send(person, yjs::encode(yjs::SyncStatus{false}));
+}
+
+void Documents::give_answers(Person& person) {
+  if (person.syncing && (person.awaits_step2 || person.asked || person.unanswered != 0)) return;
+  person.syncing = false;
+  for (; person.owed > 0; --person.owed) {
+    if (!clients_.has_room(person.client, 0)) return clients_.wait(person.client);
+    send(person, yjs::encode(yjs::SyncStatus{true}));
+  }
 }
 
 void Documents::await_safety(Document& document, const Person& person) {

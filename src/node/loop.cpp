@@ -41,6 +41,8 @@ constexpr std::uint64_t kTurnUsMin = 250;
 constexpr std::uint64_t kTurnUsMax = 4'000;
 constexpr std::uint64_t kLongTurnUs = 500;
 constexpr std::uint64_t kMeasureLoadUs = 1'000'000;
+/// So long after a peer has returned, this node may lack large parts of a document.
+constexpr MonotonicMs kCatchUpMs = 5'000;
 constexpr MonotonicMs kCheckMemoryMs = 100;
 constexpr MonotonicMs kCheckHealthMs = 60'000;
 constexpr MonotonicMs kLogWarningsMs = 86'400'000;
@@ -136,7 +138,10 @@ void Loop::turn() {
   if (now_.monotonic_ms >= parts_.core.next_wakeup()) step(Tick{});
   parts_.core.end_turn(now_, effects_);
   apply_effects(effects_, *this);
-  documents_.advance(now_.monotonic_ms, parts_.core.node_is_away());
+  const bool node_is_away = parts_.core.node_is_away();
+  if (node_is_away) behind_until_ms_ = now_.monotonic_ms + kCatchUpMs;
+  parts_.server.set_may_be_behind(now_.monotonic_ms < behind_until_ms_);
+  documents_.advance(now_.monotonic_ms, node_is_away);
   send_documents();
 
   const auto took = std::chrono::duration_cast<microseconds>(steady_clock::now() - start).count();
@@ -202,7 +207,12 @@ void Loop::check_health() {
 
 /// An expired certificate keeps browsers away: the core then sends clients to other nodes.
 void Loop::check_certificate() {
-  std::string impairment = certificate_impairment(parts_.server.stats(), now_.wall_us);
+  const server::ServerStats server = parts_.server.stats();
+  for (const std::int64_t change_s : {server.certificate_begin_s, server.certificate_end_s}) {
+    const std::int64_t left_ms = change_s * 1000 - static_cast<std::int64_t>(now_.wall_us / 1000);
+    if (left_ms > 0) next_health_ms_ = std::min(next_health_ms_, now_.monotonic_ms + static_cast<MonotonicMs>(left_ms));
+  }
+  std::string impairment = certificate_impairment(server, now_.wall_us);
   if (impairment == certificate_impairment_) return;
   certificate_impairment_ = std::move(impairment);
   Impaired impaired;

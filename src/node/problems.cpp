@@ -90,7 +90,8 @@ void add_memory(const Snapshot& now, Problems& out) {
 void add_documents(const Snapshot& now, Problems& out) {
   for (const Channel& drawing : now.documents.too_large) {
     out.push_back("The Yjs document of " + drawing + " needs more than 64 MiB of memory on " + now.core.self +
-                  ", so people cannot open it. Keep images and old versions outside of the document.");
+                  ", so it takes no more edits. Delete parts of it, or export it. Keep images and old versions outside "
+                  "of the document.");
   }
 }
 

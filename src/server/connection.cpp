@@ -245,7 +245,7 @@ bool Connection::on_read(const char* data, std::size_t size) {
   }
   if (verdict == FrameWalk::Verdict::too_large) {
     std::error_code error;
-    websocket_->close(protocol_->endpoint().too_large_code, "the message is too large", error);
+    websocket_->close(too_large_code(), "the message is too large", error);
     if (error) cut();
     return false;
   }
@@ -281,7 +281,7 @@ void Connection::on_message(const Message& message) {
   Inflater& inflater = shard_->inflater_;
   switch (inflater.inflate(message.get_payload(), endpoint.message_bytes_max)) {
     case Inflater::Result::too_large:
-      return close(endpoint.too_large_code, "a compressed message is too large");
+      return close(too_large_code(), "a compressed message is too large");
     case Inflater::Result::broken:
       return close(kCloseInvalidPayload, "a compressed message is damaged");
     case Inflater::Result::message:
@@ -290,6 +290,12 @@ void Connection::on_message(const Message& message) {
   // websocketpp has checked the text of other messages.
   if (!endpoint.binary && !is_utf8(inflater.message())) return close(kCloseInvalidPayload, "a text is not UTF-8");
   handle(inflater.message());
+}
+
+std::uint16_t Connection::too_large_code() const {
+  const std::uint16_t code = protocol_->endpoint().too_large_code;
+  const bool may_fit_later = code == kCloseTooLarge && shard_->shared_.may_be_behind.load(std::memory_order_relaxed);
+  return may_fit_later ? kCloseTryAgainLater : code;
 }
 
 void Connection::handle(std::string_view message) {

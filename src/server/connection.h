@@ -187,6 +187,7 @@ class Connection : public Transport, public FairQueue::Member {
   bool on_upgrade();
   void on_open();
   void on_message(const Message& message);
+  std::uint16_t too_large_code() const;
   void handle(std::string_view message);
   void act_on(Reply&& reply);
   bool on_ping(const std::string& payload);

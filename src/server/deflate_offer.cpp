@@ -6,16 +6,11 @@
 #include <string_view>
 #include <utility>
 
+#include "base/text.h"
 #include "server/deflate.h"
 
 namespace inkmesh::server {
 namespace {
-
-std::string_view trim(std::string_view text) {
-  const std::size_t from = text.find_first_not_of(" \t");
-  if (from == std::string_view::npos) return {};
-  return text.substr(from, text.find_last_not_of(" \t") - from + 1);
-}
 
 /// Takes the text before the next separator off. Separators in quotes do not count.
 std::string_view take_part(std::string_view& rest, char separator) {

@@ -14,6 +14,7 @@
 
 #include "base/clock.h"
 #include "base/json_writer.h"
+#include "base/text.h"
 #include "server/limits.h"
 
 namespace inkmesh::server {
@@ -89,12 +90,6 @@ bool comes_from(const Place& origin, const Place& place) {
   const auto port = [own_port](const Place& one) { return one.port.empty() ? own_port : one.port; };
   return !origin.scheme.empty() && !origin.host.empty() && equal_in_any_case(origin.host, place.host) &&
          port(origin) == port(place) && (place.scheme.empty() || equal_in_any_case(origin.scheme, place.scheme));
-}
-
-std::string_view trim(std::string_view text) {
-  const auto from = text.find_first_not_of(" \t");
-  if (from == std::string_view::npos) return {};
-  return text.substr(from, text.find_last_not_of(" \t") - from + 1);
 }
 
 /// A page asks for itself as one file when its others could not be loaded: `/?board=plan&whole=1`.

@@ -302,6 +302,10 @@ void Server::set_free_memory(std::uint64_t bytes, bool is_short) {
   shared_->memory_short.store(is_short, std::memory_order_relaxed);
 }
 
+void Server::set_may_be_behind(bool may_be_behind) {
+  shared_->may_be_behind.store(may_be_behind, std::memory_order_relaxed);
+}
+
 void Server::refuse_clients(std::string reason) {
   auto refusal = reason.empty() ? nullptr : std::make_shared<const std::string>(std::move(reason));
   std::atomic_store(&shared_->refusal, std::move(refusal));

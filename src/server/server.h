@@ -245,6 +245,10 @@ class Server {
   /// several connections get no more, and unfinished requests are not waited for as long. Any thread.
   void set_free_memory(std::uint64_t bytes, bool is_short);
 
+  /// The node may lack strokes that others have. A Yjs client then sends all that the node lacks, which may be too large now and not
+  /// later. So its connection ends with 1013, and it comes back. Any thread.
+  void set_may_be_behind(bool may_be_behind);
+
   /// From now on new WebSocket handshakes get HTTP 503 with this reason. Other requests are served, and open connections
   /// stay. Empty: clients are taken again. Any thread.
   void refuse_clients(std::string reason);

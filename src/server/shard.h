@@ -49,6 +49,7 @@ struct ServerShared {
   std::atomic<std::uint32_t> sockets{0};              ///< all open ones
   std::atomic<std::uint64_t> free_bytes{UINT64_MAX};  ///< see Server::set_free_memory()
   std::atomic<bool> memory_short{false};
+  std::atomic<bool> may_be_behind{false};      ///< see Server::set_may_be_behind()
   std::shared_ptr<const std::string> refusal;  ///< see Server::refuse_clients(); by std::atomic_load(). Null: none
   std::atomic<std::uint32_t> places{0};        ///< of limits.connections: WebSockets and HTTP requests hold one each
   std::atomic<std::int64_t> certificate_begin_s{0};

@@ -32,6 +32,7 @@ constexpr std::size_t kPublishBytes = std::size_t{64} << 10;
 constexpr std::size_t kRoomBytesMax = 1'000;
 /// A client whose token has expired is asked for another one, and has so long to send it.
 constexpr std::int64_t kRenewalS = 10;
+constexpr const char* kRoomForbidden = "the client may not open this room any more";
 
 /// Nothing: the address has none, or none that can be read.
 std::optional<std::string> token_in(std::string_view target) {
@@ -60,7 +61,8 @@ std::uint16_t close_code_for(std::string_view refused_token) {
 struct Room {
   std::string name;  ///< as the app calls it
   Channel drawing;
-  access::Access access;  ///< to this room alone
+  access::Access access;     ///< to this room alone
+  std::int64_t asked_s = 0;  ///< when the client was first asked for another token; 0: it was not
 };
 
 struct YjsState : ProtocolState {
@@ -113,15 +115,12 @@ class YjsProtocol : public ClientProtocol {
   }
 
   const char* refresh(ClientState& client, MonotonicMs since_ms) override {
-    if (client.own != nullptr && state_of(client).has_names && client.opened) {
-      renew_rooms(client);
-      return nullptr;
-    }
+    if (client.own != nullptr && state_of(client).has_names && client.opened) return renew_rooms(client);
     if (const char* const reason = ClientProtocol::refresh(client, since_ms)) return reason;
     if (client.own == nullptr) return nullptr;
     for (auto& [name, room] : state_of(client).rooms) {
       room.access = client.access.to_room(room.name, room.drawing);
-      if (!room.access.may(Right::read, room.drawing)) return "the client may not open this room any more";
+      if (!room.access.may(Right::read, room.drawing)) return kRoomForbidden;
     }
     return nullptr;
   }
@@ -167,9 +166,10 @@ class YjsProtocol : public ClientProtocol {
     }
     YjsState& state = state_of(client);
     const Channel drawing = yjs::drawing_of_room(room);
-    const bool is_new =
-        state.rooms.insert_or_assign(name, Room{std::string(room), drawing, access.to_room(room, drawing)}).second;
-    if (!is_new) return std::nullopt;
+    const auto [entered, is_new] =
+        state.rooms.insert_or_assign(name, Room{std::string(room), drawing, access.to_room(room, drawing)});
+    if (!is_new && entered->second.access.may(Right::read, drawing)) return std::nullopt;
+    if (!is_new) return SendError{0, std::nullopt, ErrorCode::forbidden, kRoomForbidden};
     auto refused = ask(client, name, OpenDocument{}, now_ms);
     if (refused) state.rooms.erase(name);
     return refused;
@@ -195,31 +195,47 @@ class YjsProtocol : public ClientProtocol {
     return refused ? close_with(code_of(*refused), refused->message) : Reply{};
   }
 
-  /// Asks for new tokens in place of expired ones, and closes documents whose client has no right to them any more.
-  void renew_rooms(ClientState& client) {
+  void leave(ClientState& client, const std::string& name, MonotonicMs now_ms) {
+    if (state_of(client).rooms.count(name) == 0) return;
+    ask(client, name, CloseDocument{}, now_ms);
+    state_of(client).rooms.erase(name);
+  }
+
+  /// Takes over the present rights of clients without a token. Returns why the client may not stay in the room; null: it may.
+  const char* refresh_rights(Room& room) const {
+    if (const char* const reason = refusal_of(room.access)) return reason;
+    if (room.access.token != nullptr) return nullptr;
+    const auto anonymous = access_with(std::nullopt);
+    const auto* const access = std::get_if<access::Access>(&anonymous);
+    if (access == nullptr) return kRoomForbidden;
+    room.access = access->to_room(room.name, room.drawing);
+    return room.access.may(Right::read, room.drawing) ? nullptr : kRoomForbidden;
+  }
+
+  /// Asks for new tokens in place of expired ones, and closes documents whose client has no right to them any more. The result is that of
+  /// refresh(): clients of release 2 send a new token only on a new connection.
+  const char* renew_rooms(ClientState& client) {
     std::map<std::string, Room>& rooms = state_of(client).rooms;
     access::TokenPtr next;
     for (auto one = rooms.begin(); one != rooms.end();) {
       const std::string name = one->first;
-      const access::TokenPtr token = one->second.access.token;
-      const char* const reason = refusal_of(one->second.access);
-      ++one;
-      if (reason == nullptr) {
-        if (token != nullptr && (next == nullptr || token->expires_s < next->expires_s)) next = token;
+      Room& room = (one++)->second;
+      const char* const reason = refresh_rights(room);
+      if (reason != nullptr && reason != access::kExpired) {
+        leave(client, name, 0);
+        tell(client, name, yjs::encode(yjs::Denied{reason}), 0);
         continue;
       }
-      const std::int64_t late_s = token == nullptr ? kRenewalS : wall_s() - token->expires_s - access::kClockToleranceS;
-      if (reason == access::kExpired && late_s < kRenewalS) {
-        next = token;
-        tell(client, name, yjs::encode(yjs::TokenWanted{}), 0);
-        continue;
-      }
-      ask(client, name, CloseDocument{}, 0);
-      tell(client, name, yjs::encode(yjs::Denied{reason}), 0);
-      rooms.erase(name);
+      const access::TokenPtr& token = room.access.token;
+      if (token != nullptr && (next == nullptr || token->expires_s < next->expires_s)) next = token;
+      if (reason == nullptr) continue;
+      if (room.asked_s == 0) room.asked_s = wall_s();
+      if (wall_s() >= room.asked_s + kRenewalS) return reason;
+      tell(client, name, yjs::encode(yjs::TokenWanted{}), 0);
     }
     // The server looks again when this one expires.
     client.access.token = next;
+    return nullptr;
   }
 
   // ---- messages -----------------------------------------------------------------------------------------------------
@@ -237,11 +253,14 @@ class YjsProtocol : public ClientProtocol {
     const std::string_view room = yjs::document_of(name);
     YjsState& state = state_of(client);
     const auto deny = [&](std::string_view reason) {
+      leave(client, name, now_ms);
       if (state.denied.size() < limits().channels_per_connection) state.denied.insert(name);
       return tell(client, name, yjs::encode(yjs::Denied{reason}), now_ms);
     };
     if (room.empty() || name.size() > kRoomBytesMax) return deny("the room's name must have 1 to 1000 bytes");
-    if (state.rooms.size() >= limits().channels_per_connection) return deny("too many documents on one connection");
+    if (state.rooms.count(name) == 0 && state.rooms.size() >= limits().channels_per_connection) {
+      return deny("too many documents on one connection");
+    }
     const auto token = token_text.empty() ? std::nullopt : std::optional(std::string(token_text));
     if (const auto refused = enter(client, name, room, token, now_ms)) {
       return refused->code == ErrorCode::unavailable ? refuse(*refused) : deny(refused->message);
@@ -274,10 +293,10 @@ class YjsProtocol : public ClientProtocol {
     return ask_in_room(client, name, std::move(request), now_ms);
   }
   Reply handle(ClientState& client, const std::string& name, const yjs::SyncStep2& step, MonotonicMs now_ms) {
-    return edit(client, name, step.update, now_ms);
+    return edit(client, name, step.update, false, now_ms);
   }
   Reply handle(ClientState& client, const std::string& name, const yjs::Edit& one, MonotonicMs now_ms) {
-    return edit(client, name, one.update, now_ms);
+    return edit(client, name, one.update, true, now_ms);
   }
   Reply handle(ClientState& client, const std::string& name, const yjs::AwarenessSent& sent, MonotonicMs now_ms) {
     auto entries = yjs::read_awareness(sent.entries);
@@ -304,7 +323,8 @@ class YjsProtocol : public ClientProtocol {
     return refused && refused->code != ErrorCode::forbidden ? refuse(*refused) : Reply{};
   }
 
-  Reply edit(ClientState& client, const std::string& name, std::string_view update, MonotonicMs now_ms) {
+  /// `unasked`: see OfUpdate.
+  Reply edit(ClientState& client, const std::string& name, std::string_view update, bool unasked, MonotonicMs now_ms) {
     const YjsState& state = state_of(client);
     const auto room = state.rooms.find(name);
     if (room == state.rooms.end()) return {};
@@ -317,11 +337,13 @@ class YjsProtocol : public ClientProtocol {
     if (room->second.access.may(Right::write, room->second.drawing)) {
       EditRequest request;
       request.update = std::move(std::get<CheckedUpdatePtr>(checked));
+      request.unasked = unasked;
       request.confirm = state.has_names;
       reply = ask_in_room(client, name, std::move(request), now_ms);
     } else if (state.has_names) {
       EditOfReader request;
       request.update = std::move(std::get<CheckedUpdatePtr>(checked));
+      request.unasked = unasked;
       reply = ask_in_room(client, name, std::move(request), now_ms);
     }
     reply.pause_ms = count_late(client, 1 + update.size() / kPublishBytes, now_ms);

@@ -36,7 +36,7 @@ std::string_view json_of(const AwarenessEntry& entry) {
   return entry.state.empty() ? kNull : entry.state;
 }
 
-bool read_number(const wire::JsonSlice& value, std::uint64_t& number) {
+bool read_safe_integer(const wire::JsonSlice& value, std::uint64_t& number) {
   const char* const end = value.text.data() + value.text.size();
   const auto [at, error] = std::from_chars(value.text.data(), end, number);
   return error == std::errc() && at == end && number <= kNumberMax;
@@ -53,7 +53,6 @@ std::variant<AwarenessEntries, Refusal> read_awareness(std::string_view bytes) {
     const std::string_view json = in.text();
     if (!in.ok()) break;
     const auto state = read_state(json);
-    if (!state) in.fail("an awareness state that is neither an object nor null");
     const bool has_room = entries.size() < kAwarenessEntriesMax;
     if (state && state->size() <= kAwarenessStateBytes && has_room)
       entries.push_back({client, clock, std::string(*state)});
@@ -91,7 +90,8 @@ std::optional<AwarenessEntry> from_signal(std::string_view data) {
   const bool has_all = scanner.begin_array() && scanner.next_element() && scanner.value(client) &&
                        scanner.next_element() && scanner.value(clock) && scanner.next_element() &&
                        scanner.value(state) && !scanner.next_element() && scanner.end();
-  if (!has_all || !read_number(client, entry.client) || !read_number(clock, entry.clock)) return std::nullopt;
+  if (!has_all || !read_safe_integer(client, entry.client) || !read_safe_integer(clock, entry.clock))
+    return std::nullopt;
   const auto json = read_state(state.text);
   if (!json || json->size() > kAwarenessStateBytes) return std::nullopt;
   entry.state = *json;

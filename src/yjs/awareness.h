@@ -38,8 +38,8 @@ struct AwarenessEntry {
 };
 using AwarenessEntries = std::vector<AwarenessEntry>;
 
-/// Reads the content of an awareness message. Entries with a larger state than kAwarenessStateBytes are left out, and so
-/// are those past kAwarenessEntriesMax.
+/// Reads the content of an awareness message. Entries whose state is neither an object nor null, or larger than kAwarenessStateBytes, are left
+/// out, and so are those past kAwarenessEntriesMax.
 std::variant<AwarenessEntries, Refusal> read_awareness(std::string_view bytes);
 /// No entries: a message that only keeps a connection from being silent.
 std::string write_awareness(const AwarenessEntries& entries);

@@ -10,6 +10,8 @@ namespace {
 
 /// Compacting cuts structs where deletions begin and end, so the merged update may have more parts than those before.
 constexpr std::size_t kMergedPartsMax = kPartsMax / 2;
+/// Readers collect the parts of several merges at once, in a bounded memory.
+constexpr std::size_t kMergedBytesMax = std::size_t{16} << 20;
 
 }  // namespace
 
@@ -24,7 +26,7 @@ std::vector<std::size_t> merge_with(const StoredUpdate& recent, const std::vecto
   std::size_t parts = recent.parts;
   for (const std::size_t at : by_size) {
     const StoredUpdate& update = earlier[at];
-    const bool is_worth_it = update.waste || update.bytes <= 2 * bytes;
+    const bool is_worth_it = update.waste || (update.bytes <= 2 * bytes && bytes + update.bytes <= kMergedBytesMax);
     if (!is_worth_it || parts + update.parts > kMergedPartsMax) continue;
     chosen.push_back(at);
     parts += update.parts;

@@ -1,5 +1,6 @@
 #include "yjs/stroke_data.h"
 
+#include <algorithm>
 #include <charconv>
 #include <optional>
 #include <utility>
@@ -110,10 +111,14 @@ UpdateCollector::Result UpdateCollector::take(std::string_view data, std::string
   Parts& parts = found->second;
   if (part->index != parts.state.strokes.size() || part->count != parts.count) return {};
   const std::size_t size = part->bytes.size() + kPartOverhead;
-  if (size > bytes_max_ - bytes_) {
+  if (size > bytes_max_ - parts.memory_bytes) {
     drop(found);
     return {Outcome::full};
   }
+  parts.last_taken = ++taken_;
+  const auto is_older = [](const auto& a, const auto& b) { return a.second.last_taken < b.second.last_taken; };
+  while (size > bytes_max_ - bytes_)
+    drop(std::min_element(waiting_.begin(), waiting_.end(), is_older));
   bytes_ += size;
   parts.memory_bytes += size;
   parts.bytes += part->bytes;
@@ -128,6 +133,13 @@ UpdateCollector::Result UpdateCollector::take(std::string_view data, std::string
 void UpdateCollector::drop(Waiting::iterator parts) {
   bytes_ -= parts->second.memory_bytes;
   waiting_.erase(parts);
+}
+
+void UpdateCollector::drop_if(const std::function<bool(std::uint64_t stroke)>& is_gone) {
+  for (auto next = waiting_.begin(); next != waiting_.end();) {
+    const auto parts = next++;
+    if (is_gone(parts->second.state.strokes.front())) drop(parts);
+  }
 }
 
 std::vector<UpdateCollector::Unfinished> UpdateCollector::unfinished() const {

@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <string>
 #include <string_view>
@@ -29,7 +30,7 @@ class UpdateCollector {
     update,   ///< `update` is there
     part,     ///< more parts have to come
     useless,  ///< this is no update, or a part whose earlier ones are missing. Skip the stroke, and never merge it
-    full,  ///< there is no room for the part, so the document is too large for this node. The parts before it are dropped
+    full,     ///< the update alone is larger than the limit. The parts before this one are dropped
   };
   struct Result {
     Outcome outcome = Outcome::useless;
@@ -42,7 +43,7 @@ class UpdateCollector {
     std::vector<std::uint64_t> strokes;
   };
 
-  /// `bytes_max`: the limit for bytes().
+  /// `bytes_max`: the limit for bytes(). The update that has waited longest for a part makes room for others.
   explicit UpdateCollector(std::size_t bytes_max) : bytes_max_(bytes_max) {}
 
   /// Takes the data of the next stroke. `origin`: whose stroke it is. `stroke`: any number that the caller knows the
@@ -50,6 +51,8 @@ class UpdateCollector {
   Result take(std::string_view data, std::string_view origin, std::uint64_t stroke, std::uint64_t now_ms);
 
   std::vector<Unfinished> unfinished() const;
+  /// Forgets the unfinished updates for whose first stroke this is true.
+  void drop_if(const std::function<bool(std::uint64_t stroke)>& is_gone);
   /// About the memory of the parts that wait for others.
   std::size_t bytes() const {
     return bytes_;
@@ -60,6 +63,7 @@ class UpdateCollector {
     std::string bytes;
     std::uint64_t count = 0;       ///< of all parts
     std::size_t memory_bytes = 0;  ///< their share of bytes()
+    std::uint64_t last_taken = 0;  ///< taken_, when its last part came
     Unfinished state;
   };
 
@@ -69,7 +73,8 @@ class UpdateCollector {
 
   std::size_t bytes_max_;
   std::size_t bytes_ = 0;
-  Waiting waiting_;  ///< by origin and name
+  std::uint64_t taken_ = 0;  ///< parts
+  Waiting waiting_;          ///< by origin and name
 };
 
 }  // namespace inkmesh::yjs

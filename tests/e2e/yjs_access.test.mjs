@@ -79,3 +79,44 @@ it('Hocuspocus clients get messages, and keep their connection', async () => {
   [writer, reader, stranger].forEach(({ provider }) => provider.destroy());
   socket.destroy();
 });
+
+/** A Hocuspocus client on a connection of its own, and the reasons for which it was refused. */
+async function provider(name, token) {
+  const socket = new HocuspocusProviderWebsocket({ url: `${cluster.nodes[0].http.replace('http', 'ws')}/yjs`, WebSocketPolyfill: WebSocket });
+  const refusals = [];
+  const onAuthenticationFailed = ({ reason }) => refusals.push(reason);
+  const client = new HocuspocusProvider({ websocketProvider: socket, name, token, onAuthenticationFailed });
+  client.attach();
+  await until('synced and saved', () => client.isSynced && client.unsyncedChanges === 0);
+  return { client, refusals, end: () => [client, socket].forEach((one) => one.destroy()) };
+}
+
+/** The owner writes, and the other client must not get it. */
+async function assertShutOut(room, { client, refusals, end }) {
+  try {
+    await until('it is refused', () => refusals.length > 0, 40_000);
+    const owner = await person(room, withRooms({ [room]: 'write' })).synced();
+    owner.write('secret');
+    await sleep(500);
+    owner.leave();
+    assert.equal(client.document.getText('text').toString(), '');
+  } finally {
+    end();
+  }
+}
+
+it('a new token without the room ends the reading', async () => {
+  let rooms = /** @type {Record<string, string>} */ ({ minutes: 'read' });
+  const reader = await provider('minutes', () => withRooms(rooms));
+  rooms = { other: 'read' };
+  await reader.client.sendToken();
+  await assertShutOut('minutes', reader);
+});
+
+it('narrower rights for clients without a token reach those that are connected', async () => {
+  const stranger = await provider('public');
+  cluster.settings.auth.anonymous = '{"yjs:other": read}';
+  await cluster.writeConfig();
+  for (const node of cluster.nodes) process.kill(node.pid, 'SIGHUP');
+  await assertShutOut('public', stranger);
+});

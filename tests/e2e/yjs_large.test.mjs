@@ -133,3 +133,16 @@ it('a client that returns a day later gets only what it missed, and brings what 
   assert.ok(counted.bytes < 50_000);
   for (const person of [traveller, other]) person.leave();
 });
+
+it('an image that is replaced again and again does not fill the document', async () => {
+  const author = await new Person(cluster, 0, 'replaced').synced();
+  const reader = await new Person(cluster, 1, 'replaced').synced();
+  for (let round = 0; round < 15; ++round) {
+    author.doc.getMap('images').set('logo', new Uint8Array(IMAGE_BYTES).fill(round));
+    await until('the image', () => /** @type {any} */ (reader.doc.getMap('images').get('logo'))?.[0] === round, 60_000);
+  }
+  const copy = await fetch(`${cluster.nodes[2].http}/documents/replaced`);
+  assert.equal(copy.status, 200);
+  assert.ok((await copy.arrayBuffer()).byteLength < 2 * IMAGE_BYTES);
+  [author, reader].forEach((one) => one.leave());
+});

@@ -3,7 +3,9 @@ add_subdirectory(config)
 inkmesh_test(test_node
   LABELS node threads
   SOURCES
+    document_content_test.cpp
     document_outlet_test.cpp
+    documents_saving_test.cpp
     document_transfers_test.cpp
     documents_test.cpp
     effects_test.cpp

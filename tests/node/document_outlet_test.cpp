@@ -7,7 +7,7 @@
 
 #include "base/websocket_frame.h"
 
-namespace inkmesh::node {
+namespace inkmesh::node::document_outlet_test {
 namespace {
 
 struct Received {
@@ -77,4 +77,4 @@ TEST(DocumentOutlet, AMessageAsLongAsAFragmentHasNoEmptyOneBehindIt) {
 }
 
 }  // namespace
-}  // namespace inkmesh::node
+}  // namespace inkmesh::node::document_outlet_test

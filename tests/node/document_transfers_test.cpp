@@ -5,7 +5,7 @@
 
 #include "documents_fixture.h"
 
-namespace inkmesh::node {
+namespace inkmesh::node::document_transfers_test {
 namespace {
 
 using ::testing::Contains;
@@ -175,4 +175,4 @@ TEST_F(DocumentTransfersTest, ARequestThatTheServerHasAnsweredIsForgotten) {
 }
 
 }  // namespace
-}  // namespace inkmesh::node
+}  // namespace inkmesh::node::document_transfers_test

@@ -2,7 +2,7 @@
 
 #include "documents_fixture.h"
 
-namespace inkmesh::node {
+namespace inkmesh::node::documents_test {
 namespace {
 
 using namespace std::string_literals;
@@ -457,4 +457,4 @@ TEST_F(DocumentsTest, TheAddressWhoseDocumentsTakeTheMostLosesThem) {
 }
 
 }  // namespace
-}  // namespace inkmesh::node
+}  // namespace inkmesh::node::documents_test

@@ -7,7 +7,7 @@
 
 #include "samples.h"
 
-namespace inkmesh::yjs {
+namespace inkmesh::yjs::awareness_test {
 namespace {
 
 using test::from_hex;
@@ -34,8 +34,10 @@ TEST(Awareness, EntriesAreReadAndWritten) {
   ASSERT_TRUE(std::holds_alternative<AwarenessEntries>(entries));
   EXPECT_EQ(std::get<AwarenessEntries>(entries), (AwarenessEntries{kAnn, {2, 300, ""}}));
   EXPECT_EQ(to_hex(write_awareness({})), "00");
-  for (const char* refused : {"", "01", "010105", "0101050161", "010105027b", "01010501 31", "0101050422782222"})
+  for (const char* refused : {"", "01", "010105", "010105027b"})
     EXPECT_TRUE(std::holds_alternative<Refusal>(read_awareness(from_hex(refused)))) << refused;
+  for (const char* no_object : {"0101050161", "01010501 31", "0101050422782222"})
+    EXPECT_TRUE(std::get<AwarenessEntries>(read_awareness(from_hex(no_object))).empty()) << no_object;
 }
 
 TEST(Awareness, ALargeStateIsLeftOut) {
@@ -183,4 +185,4 @@ TEST(Awareness, OnePersonLeavesRoomForOthers) {
 }
 
 }  // namespace
-}  // namespace inkmesh::yjs
+}  // namespace inkmesh::yjs::awareness_test

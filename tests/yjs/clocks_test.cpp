@@ -13,7 +13,7 @@
 #include "samples.h"
 #include "yjs/summary.h"
 
-namespace inkmesh::yjs {
+namespace inkmesh::yjs::clocks_test {
 namespace {
 
 using test::from_hex;
@@ -83,4 +83,4 @@ TEST(Summary, ClocksBehindAGapAreAskedForAgain) {
 }
 
 }  // namespace
-}  // namespace inkmesh::yjs
+}  // namespace inkmesh::yjs::clocks_test

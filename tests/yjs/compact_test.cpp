@@ -7,7 +7,7 @@
 #include "parsed.h"
 #include "samples.h"
 
-namespace inkmesh::yjs {
+namespace inkmesh::yjs::compact_test {
 namespace {
 
 using test::from_hex;
@@ -78,4 +78,4 @@ TEST(Compact, ItemsThatABrokenClientPlacedInACircleAreInNoDeletedType) {
 }
 
 }  // namespace
-}  // namespace inkmesh::yjs
+}  // namespace inkmesh::yjs::compact_test

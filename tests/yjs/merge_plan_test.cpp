@@ -8,7 +8,7 @@
 
 #include "yjs/clocks.h"
 
-namespace inkmesh::yjs {
+namespace inkmesh::yjs::merge_plan_test {
 namespace {
 
 using Positions = std::vector<std::size_t>;
@@ -55,4 +55,4 @@ TEST(MergePlan, EachByteIsRewrittenAFewTimes) {
 }
 
 }  // namespace
-}  // namespace inkmesh::yjs
+}  // namespace inkmesh::yjs::merge_plan_test

@@ -7,7 +7,7 @@
 
 #include "samples.h"
 
-namespace inkmesh::yjs {
+namespace inkmesh::yjs::messages_test {
 namespace {
 
 using test::from_hex;
@@ -93,4 +93,4 @@ TEST(Messages, OfHocuspocusBeginWithTheDocument) {
 }
 
 }  // namespace
-}  // namespace inkmesh::yjs
+}  // namespace inkmesh::yjs::messages_test

@@ -5,7 +5,7 @@
 #include <set>
 #include <string>
 
-namespace inkmesh::yjs {
+namespace inkmesh::yjs::room_name_test {
 namespace {
 
 TEST(RoomName, SaysTheRoomWhereAChannelCan) {
@@ -34,4 +34,4 @@ TEST(RoomName, RoomsHaveDocumentsOfTheirOwn) {
 }
 
 }  // namespace
-}  // namespace inkmesh::yjs
+}  // namespace inkmesh::yjs::room_name_test

@@ -8,7 +8,7 @@
 
 #include "inkmesh/types.h"
 
-namespace inkmesh::yjs {
+namespace inkmesh::yjs::stroke_data_test {
 namespace {
 
 using Outcome = UpdateCollector::Outcome;
@@ -87,6 +87,14 @@ TEST(StrokeData, ALostPartMakesTheOthersUseless) {
   EXPECT_EQ(collector.unfinished().size(), 1U);
 }
 
+TEST(StrokeData, AnUpdateThatWasNeverFinishedMakesRoom) {
+  const auto parts = to_stroke_data(bytes_of(2 * kStrokeUpdateBytes), "x");
+  UpdateCollector collector(3 * kStrokeUpdateBytes);
+  for (const char* const origin : {"ws3~a", "ws2~a", "ws1~a"})
+    EXPECT_EQ(collector.take(parts[0], origin, 1, 0).outcome, Outcome::part);
+  EXPECT_EQ(collector.take(parts[1], "ws1~a", 2, 0).outcome, Outcome::update);
+}
+
 TEST(StrokeData, PartsHaveALimit) {
   const auto parts = to_stroke_data(bytes_of(3 * kStrokeUpdateBytes), "x");
   UpdateCollector collector(2 * kStrokeUpdateBytes);
@@ -97,4 +105,4 @@ TEST(StrokeData, PartsHaveALimit) {
 }
 
 }  // namespace
-}  // namespace inkmesh::yjs
+}  // namespace inkmesh::yjs::stroke_data_test

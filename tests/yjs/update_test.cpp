@@ -11,7 +11,7 @@
 #include "parsed.h"
 #include "samples.h"
 
-namespace inkmesh::yjs {
+namespace inkmesh::yjs::update_test {
 namespace {
 
 using test::from_hex;
@@ -187,4 +187,4 @@ TEST(Update, ValuesCanBeCutAnywhere) {
 }
 
 }  // namespace
-}  // namespace inkmesh::yjs
+}  // namespace inkmesh::yjs::update_test
