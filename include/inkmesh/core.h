@@ -156,7 +156,7 @@ struct CoreStatus {
   std::vector<StrokesAhead> strokes_ahead;
   std::int64_t clock_lead_ms = 0;                ///< this node's clock minus the median of all clocks
   std::vector<DamagedChannel> damaged_channels;  ///< at most 24, in no order
-  std::vector<LostStrokes> lost_strokes;         ///< at most 24, also of earlier processes; the latest first
+  std::vector<LostStrokes> lost_strokes;         ///< at most 1,000, also of earlier processes; the latest first
   std::uint64_t connections = 0;
   std::uint64_t subscriptions = 0;
   std::uint64_t paused_subscriptions = 0;

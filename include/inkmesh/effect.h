@@ -167,6 +167,8 @@ struct Append {
   /// have become free.
   std::uint64_t generation = 0;
   std::vector<Item> items;
+  /// Nobody waits for these copies. The store may keep them for some milliseconds, so that they share the flush of later strokes.
+  bool spare = false;
 };
 
 /// Put these strokes in place of damaged records. A gap replaces all its numbers. Heads stay. Answered by Committed or AppendFailed.

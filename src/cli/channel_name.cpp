@@ -19,10 +19,10 @@ using std::chrono::milliseconds;
 
 constexpr std::string_view kBoardPrefix = "drawing_";
 constexpr std::string_view kRoomDrawing = "yjs:";
-constexpr milliseconds kAnswerTimeout{5'000};
+constexpr milliseconds kLookupTimeout{5'000};
 /// How long a node may take to learn from the others whether they have strokes.
-constexpr milliseconds kCompleteTimeout{3'000};
-constexpr milliseconds kPause{100};
+constexpr milliseconds kLookupCompleteTimeout{3'000};
+constexpr milliseconds kLookupPause{100};
 
 constexpr std::string_view kRoomPrefix = "yjs/";
 constexpr std::size_t kRoomBytesMax = 1'000;
@@ -35,16 +35,16 @@ bool has_prefix(std::string_view name) {
 std::optional<bool> ask(const ClusterConnection::Settings& settings, const Channel& channel) {
   // The page after the last stroke has the cursor, and no strokes.
   const std::string target = "/channels/" + channel + "/strokes?since=" + std::to_string(kNumberMax);
-  const auto deadline = Clock::now() + kCompleteTimeout;
+  const auto deadline = Clock::now() + kLookupCompleteTimeout;
   for (;;) {
-    const HttpAnswer answer = http_get(settings.url, target, kAnswerTimeout, settings.token);
+    const HttpAnswer answer = http_get(settings.url, target, kLookupTimeout, settings.token);
     const auto page = answer.status == 200 ? slice_object(answer.body) : std::nullopt;
     if (!page) return std::nullopt;
     const auto cursor = slice_object(page->raw("cursor"));
     if (cursor && !cursor->members().empty()) return true;
     if (page->flag("complete")) return false;
     if (Clock::now() >= deadline) return std::nullopt;
-    std::this_thread::sleep_for(kPause);
+    std::this_thread::sleep_for(kLookupPause);
   }
 }
 

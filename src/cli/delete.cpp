@@ -23,9 +23,9 @@ namespace {
 using Clock = std::chrono::steady_clock;
 using std::chrono::milliseconds;
 
-constexpr milliseconds kAnswerTimeout{30'000};
+constexpr milliseconds kDeletionTimeout{30'000};
 /// How long a node that is busy is asked again.
-constexpr milliseconds kBusyTimeout{30'000};
+constexpr milliseconds kDeletionBusyTimeout{30'000};
 
 }  // namespace
 
@@ -33,9 +33,9 @@ void send_delete(const DeleteArguments& arguments) {
   const NodeUrl url = parse_url(arguments.url);
   const std::string target =
       arguments.room.empty() ? "/channels/" + arguments.channel : "/documents/" + percent_encoded(arguments.room);
-  const auto deadline = Clock::now() + kBusyTimeout;
+  const auto deadline = Clock::now() + kDeletionBusyTimeout;
   for (;;) {
-    const HttpAnswer answer = http_delete(url, target, kAnswerTimeout, arguments.token);
+    const HttpAnswer answer = http_delete(url, target, kDeletionTimeout, arguments.token);
     if (answer.status == 200) return;
     const bool busy = answer.status == 429 || answer.status == 503;
     if (!busy || Clock::now() >= deadline || stop_asked()) {

@@ -13,9 +13,9 @@
 namespace inkmesh::cli {
 namespace {
 
-constexpr const char* kLoopback = "127.0.0.1";
+constexpr const char* kControlsHost = "127.0.0.1";
 /// No request needs a body.
-constexpr std::size_t kBodyBytesMax = 1'024;
+constexpr std::size_t kControlBytesMax = 1'024;
 
 std::string random_key() {
   return epoch_from_bits(node::random_bits()) + epoch_from_bits(node::random_bits()) +
@@ -33,14 +33,14 @@ class DevControls::Server {
   Server(DevControls& controls, asio::io_context& io) : controls_(controls) {
     endpoint_.clear_access_channels(websocketpp::log::alevel::all);
     endpoint_.clear_error_channels(websocketpp::log::elevel::all);
-    endpoint_.set_max_http_body_size(kBodyBytesMax);
+    endpoint_.set_max_http_body_size(kControlBytesMax);
     endpoint_.init_asio(&io);
     endpoint_.set_validate_handler([](const websocketpp::connection_hdl&) { return false; });
     endpoint_.set_http_handler([this](const websocketpp::connection_hdl& handle) { serve(handle); });
     websocketpp::lib::error_code error;
-    endpoint_.listen(asio::ip::tcp::endpoint(asio::ip::make_address(kLoopback), 0), error);
+    endpoint_.listen(asio::ip::tcp::endpoint(asio::ip::make_address(kControlsHost), 0), error);
     if (!error) endpoint_.start_accept(error);
-    if (error) throw std::runtime_error(std::string("cannot listen on ") + kLoopback + ": " + error.message());
+    if (error) throw std::runtime_error(std::string("cannot listen on ") + kControlsHost + ": " + error.message());
   }
 
   std::uint16_t port() {
@@ -75,7 +75,7 @@ DevControls::DevControls(asio::io_context& io, std::vector<std::string> origins,
       handlers_(std::move(handlers)),
       key_(random_key()),
       server_(std::make_unique<Server>(*this, io)) {
-  url_ = std::string("http://") + kLoopback + ":" + std::to_string(server_->port());
+  url_ = std::string("http://") + kControlsHost + ":" + std::to_string(server_->port());
 }
 
 DevControls::~DevControls() = default;
@@ -103,7 +103,7 @@ DevControlsReply DevControls::answer(const Request& request) {
 std::vector<std::string> origins_of(const ClusterConfig& cluster) {
   std::vector<std::string> origins;
   for (const NodeSettings& node : cluster.nodes) {
-    for (const char* host : {kLoopback, "localhost", "[::1]"})
+    for (const char* host : {kControlsHost, "localhost", "[::1]"})
       origins.push_back(std::string("http://") + host + ":" + std::to_string(node.client.advertise.port));
   }
   return origins;

@@ -22,7 +22,7 @@ namespace {
 
 /// A link in an application's settings works as long as somebody develops it.
 constexpr std::uint64_t kValidDays = 365;
-constexpr std::uint64_t kDayS = 86'400;
+constexpr std::uint64_t kSecondsPerDay = 86'400;
 
 std::string token_for(const TokenKeySettings& key, const std::string& secret, const std::string& right) {
   const auto now = static_cast<std::uint64_t>(wall_s());
@@ -30,7 +30,7 @@ std::string token_for(const TokenKeySettings& key, const std::string& secret, co
   claims.begin_object()
       .member("aud", AuthSettings().audience)
       .member("iat", now)
-      .member("exp", now + kValidDays * kDayS);
+      .member("exp", now + kValidDays * kSecondsPerDay);
   claims.key("channels").begin_object().member("*", right).end_object().end_object();
   return access::sign_token(claims.take(), key.algorithm, secret, key.id);
 }

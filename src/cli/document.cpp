@@ -23,7 +23,7 @@
 namespace inkmesh::cli {
 namespace {
 
-constexpr std::chrono::milliseconds kTimeout{30'000};
+constexpr std::chrono::milliseconds kDocumentTimeout{30'000};
 /// Nodes take 10 MiB and yjs::kPartsMax parts at once.
 constexpr std::size_t kPieceBytes = std::size_t{8} << 20;
 constexpr std::size_t kPieceParts = yjs::kPartsMax / 2;
@@ -55,7 +55,7 @@ struct ReadDocument {
 ReadDocument read_document(const ChannelArguments& arguments, const ChannelSession& session) {
   ClusterConnection connection(session.settings, session.report);
   HttpAnswer answer = ask(connection, session.report, [&](const NodeUrl& url) {
-    return http_get(url, target_of(arguments), kTimeout, arguments.token);
+    return http_get(url, target_of(arguments), kDocumentTimeout, arguments.token);
   });
   connection.close();
   if (answer.status != 200) fail(answer, arguments);
@@ -133,7 +133,8 @@ int import_document(const DrawArguments& arguments, const std::string& bytes) {
   for (std::size_t done = 0; done < pieces.size(); ++done) {
     console.show(static_cast<double>(done) / static_cast<double>(pieces.size()), size_text(bytes.size()));
     const HttpAnswer answer = ask(connection, session.report, [&](const NodeUrl& url) {
-      return http_post(url, target_of(arguments), "application/octet-stream", pieces[done], kTimeout, arguments.token);
+      return http_post(url, target_of(arguments), "application/octet-stream", pieces[done], kDocumentTimeout,
+                       arguments.token);
     });
     if (answer.status != 201) fail(answer, arguments);
   }

@@ -85,10 +85,12 @@ DrawnFile read_file(const JsonObject& line, const std::string& place, Mistakes& 
 }  // namespace
 
 void Drawing::take(const JsonObject& entry) {
+  std::string shape;
   if (const std::string_view removes = entry.raw("removes"); !removes.empty()) {
     const auto origins = slice_object(removes);
     if (!origins) refuse_entry("`removes` is not an object");
     for (const auto& [origin, raw] : origins->members()) {
+      if (origin.find("~replaced") != std::string::npos) shape = origin;
       const auto ranges = slice_array(raw);
       if (!ranges) refuse_entry("`removes` has no ranges for " + origin);
       for (const std::string_view range : *ranges) {
@@ -111,6 +113,7 @@ void Drawing::take(const JsonObject& entry) {
     // A message with a single stroke has these two as well.
     if (name != "type" && name != "channel") json.key(name).raw(raw);
   }
+  stroke.shape = std::move(shape);
   stroke.json = on_one_line(json.end_object().take());
   strokes_.insert_or_assign({stroke.origin, stroke.seq}, std::move(stroke));
 }
@@ -132,6 +135,11 @@ std::vector<DrawnStroke> Drawing::take_painted() {
     return !known.emplace(stroke.client, stroke.op).second;
   };
   strokes.erase(std::remove_if(strokes.begin(), strokes.end(), is_duplicate), strokes.end());
+  std::set<std::string> shapes;
+  const auto is_replaced = [&shapes](const DrawnStroke& stroke) {
+    return !stroke.shape.empty() && !shapes.insert(stroke.shape).second;
+  };
+  strokes.erase(strokes.begin(), std::remove_if(strokes.rbegin(), strokes.rend(), is_replaced).base());
   return strokes;
 }
 

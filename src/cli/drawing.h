@@ -26,7 +26,8 @@ struct DrawnStroke {
   TimeUs ts = 0;
   ClientName client;
   Op op = 0;
-  std::string json;  ///< the stroke on one line, as a page of the history has it
+  std::string json;        ///< the stroke on one line, as a page of the history has it
+  std::string shape = {};  ///< the name `NAME~replaced` in its `removes`; empty: none
 };
 
 /// Collects the entries of a history, in any order.
@@ -40,8 +41,8 @@ class Drawing {
     return strokes_.size();
   }
 
-  /// The strokes that no removal names, in the order in which they are painted. Of duplicates there is only the first.
-  /// The drawing is empty after this.
+  /// The strokes that no removal names, in the order in which they are painted. Of duplicates there is only the first,
+  /// and of the versions of a shape only the last. The drawing is empty after this.
   std::vector<DrawnStroke> take_painted();
 
  private:

@@ -377,6 +377,11 @@ std::string key_at(const Address& mesh, const access::LinkTls* tls, milliseconds
   return access::proved_key(ssl);
 }
 
+/// The node runs, and sends clients to other nodes.
+struct TakesNoClients : std::runtime_error {
+  using std::runtime_error::runtime_error;
+};
+
 /// A WebSocket connection with the subprotocol inkmesh.v1.
 class WebSocket {
  public:
@@ -392,6 +397,10 @@ class WebSocket {
             "\r\nSec-WebSocket-Protocol: inkmesh.v1\r\n\r\n",
         Clock::now() + timeout, input_);
     const int status = status_of(socket_, head);
+    if (status == 503) {
+      throw TakesNoClients(socket_.name() +
+                           ": no WebSocket: HTTP status 503. The node takes no clients: inkmesh status says why");
+    }
     if (status != 101) socket_.fail("no WebSocket: HTTP status " + std::to_string(status));
     if (head.find(kAccept) == std::string::npos) socket_.fail("this is not a WebSocket server");
     take_frames();
@@ -501,7 +510,7 @@ ClusterConnection::~ClusterConnection() = default;
 
 void ClusterConnection::connect() {
   if (!was_connected_) {
-    connect_to(settings_.url, kFirstTimeout);
+    connect_first();
     was_connected_ = true;
     return;
   }
@@ -521,6 +530,23 @@ void ClusterConnection::connect() {
     if (tries % urls_.size() != 0) continue;
     std::this_thread::sleep_for(pause);
     pause = std::min(pause * 2, kPauseMax);
+  }
+}
+
+/// A full node takes no clients, and the commands that make room must work all the same.
+void ClusterConnection::connect_first() {
+  try {
+    connect_to(settings_.url, kFirstTimeout);
+  } catch (const TakesNoClients&) {
+    if (!settings_.stay) learn_urls(settings_.url);
+    for (const NodeUrl& url : std::vector<NodeUrl>(urls_.begin() + 1, urls_.end())) {
+      try {
+        return connect_to(url, kTimeout);
+      } catch (const std::runtime_error& error) {
+        report_(error.what());
+      }
+    }
+    throw;
   }
 }
 

@@ -103,8 +103,8 @@ class ClusterConnection {
   ClusterConnection(Settings settings, std::function<void(const std::string&)> report);
   ~ClusterConnection();
 
-  /// Connects and waits for the node's welcome. The first call tries the given address once. Later calls try all known
-  /// nodes for up to 60 s. Throws std::runtime_error if no node answers.
+  /// Connects and waits for the node's welcome. The first call tries the given address once, and the other nodes if that one takes no
+  /// clients. Later calls try all known nodes for up to 60 s. Throws std::runtime_error if no node answers.
   void connect();
 
   bool is_open() const;
@@ -132,6 +132,7 @@ class ClusterConnection {
  private:
   using Clock = std::chrono::steady_clock;
 
+  void connect_first();
   void connect_to(const NodeUrl& url, std::chrono::milliseconds timeout);
   void learn_urls(const NodeUrl& current);
   void lose(const std::string& reason);

@@ -14,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "base/journal.h"
 #include "base/text.h"
 #include "cli/channel_name.h"
 #include "cli/commands.h"
@@ -455,13 +456,13 @@ int run_safely(const std::function<int()>& command) {
     if (std::fflush(stdout) != 0 || std::ferror(stdout) != 0) refuse_output();
     return code;
   } catch (const UsageError& error) {
-    std::cerr << "inkmesh: " << error.what() << '\n';
+    std::cerr << journal_prefix(Severity::error) << "inkmesh: " << error.what() << '\n';
     return kUsage;
   } catch (const config::ConfigError& error) {
-    std::cerr << error.what() << '\n';
+    std::cerr << journal_prefix(Severity::error) << error.what() << '\n';
     return kUsage;
   } catch (const std::exception& error) {
-    std::cerr << "inkmesh: " << error.what() << '\n';
+    std::cerr << journal_prefix(Severity::error) << "inkmesh: " << error.what() << '\n';
     return kFailed;
   }
 }

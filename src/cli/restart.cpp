@@ -155,12 +155,16 @@ class Cluster {
     return why_away(config_.nodes[self_]);
   }
 
-  /// The same for the other nodes, until one is found.
+  /// The same for the other nodes, until one is found. If this server's node runs and takes no clients, its restart sends nobody
+  /// away. Then the others need only run: two full nodes would otherwise wait for each other.
   std::string why_others_away() const {
+    const bool need_only_run = !why_not_ready(config_.nodes[self_]).value_or("").empty();
     for (std::size_t begin = 0; begin < size(); begin += kAskedAtOnce) {
       std::vector<std::future<std::string>> answers;
       for (std::size_t i = begin; i < std::min(size(), begin + kAskedAtOnce); ++i) {
-        const auto ask = [this, i] { return i == self_ ? std::string() : why_away(config_.nodes[i]); };
+        const auto ask = [this, i, need_only_run] {
+          return i == self_ ? std::string() : why_away(config_.nodes[i], need_only_run);
+        };
         answers.push_back(std::async(std::launch::async, ask));
       }
       std::string found;
@@ -173,8 +177,9 @@ class Cluster {
   }
 
  private:
-  std::string why_away(const NodeSettings& node) const {
+  std::string why_away(const NodeSettings& node, bool need_only_run = false) const {
     const auto answer = why_not_ready(node);
+    if (answer && need_only_run) return {};
     // A firewall may keep other servers from the client address, but not from the mesh address.
     const std::string why = answer ? *answer : why_silent(node);
     return why.empty() ? why : node.id + " takes no clients (" + why + ")";
@@ -273,9 +278,10 @@ bool wait_for_turn(const Process& process, seconds turn, seconds patience) {
       why = why_not_now(cluster);
       if (why.empty() && since_turn(cluster, turn) <= kBeginWithin) return process.runs();
       if (std::chrono::steady_clock::now() > deadline) {
-        throw std::runtime_error(process.node + " was not restarted and runs as before: " + why +
-                                 ". Repair that node, or remove it from the cluster file. To restart " + process.node +
-                                 " all the same: systemctl restart inkmesh@" + process.node);
+        throw std::runtime_error(
+            process.node + " was not restarted and runs as before: " + why +
+            ". Repair that node. If it is gone for good, remove it from the cluster file. To restart " + process.node +
+            " all the same: systemctl restart inkmesh@" + process.node);
       }
     }
     if (why != told) {

@@ -25,12 +25,12 @@ namespace {
 /// `90s`, `15m`, `1h`, `30d` in seconds.
 std::optional<std::uint64_t> parse_duration(const std::string& text) {
   const std::string units = "smhd";
-  constexpr std::uint64_t seconds[] = {1, 60, 3'600, 86'400};
+  constexpr std::uint64_t unit_s[] = {1, 60, 3'600, 86'400};
   const std::size_t unit = text.empty() ? std::string::npos : units.find(text.back());
   const auto number = config::parse_whole(text.substr(0, text.empty() ? 0 : text.size() - 1));
   constexpr std::uint64_t number_max = 100'000;
   if (unit == std::string::npos || !number || *number == 0 || *number > number_max) return std::nullopt;
-  return *number * seconds[unit];
+  return *number * unit_s[unit];
 }
 
 /// A pattern as it is, or the channel of a board.

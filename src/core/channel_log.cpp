@@ -32,7 +32,7 @@ Cursor cursor_of(const ChannelLog& log, Head head) {
 }
 
 template <typename Peers>
-auto place_of(Peers& peers, NodeIx node) {
+auto place_of_peer(Peers& peers, NodeIx node) {
   // By peer, and with an entry for nearly every peer: the entry is at the node's own number or just before it. In
   // clusters of hundreds of nodes a binary search misses the cache at each step.
   const auto begin = peers.begin();
@@ -72,7 +72,7 @@ StrokePtr OriginLog::recent(Seq seq) const {
 }
 
 PeerProgress& OriginLog::progress(NodeIx peer) {
-  const auto it = place_of(peers, peer);
+  const auto it = place_of_peer(peers, peer);
   if (it != peers.end() && it->peer == peer) return *it;
   PeerProgress fresh;
   fresh.peer = peer;
@@ -80,7 +80,7 @@ PeerProgress& OriginLog::progress(NodeIx peer) {
 }
 
 const PeerProgress* OriginLog::find_progress(NodeIx peer) const {
-  const auto it = place_of(peers, peer);
+  const auto it = place_of_peer(peers, peer);
   return it == peers.end() || it->peer != peer ? nullptr : &*it;
 }
 
@@ -336,7 +336,7 @@ void ChannelLogs::learn_hash(ChannelLog& log, OriginLog& origin_log, std::uint64
 
 // ---- appending ------------------------------------------------------------------------------------------------------
 
-void ChannelLogs::append(ChannelLog& log, OriginLog& origin_log, StrokePtr stroke, NodeIx from) {
+void ChannelLogs::append(ChannelLog& log, OriginLog& origin_log, StrokePtr stroke, NodeIx from, bool spare) {
   require(first_seq(*stroke) == origin_log.appended_ + 1, "appends follow each other");
   witnessed_.came(stroke->ts);
   origin_log.appended_ = stroke->seq;
@@ -354,6 +354,7 @@ void ChannelLogs::append(ChannelLog& log, OriginLog& origin_log, StrokePtr strok
     recent_.push_back({turn_.ms(), &log});
   }
   pending_ops_.insert(stroke);
+  next_.spare = spare && (next_.spare || next_.items.empty());
   next_.items.push_back(Append::Item{stroke, origin_log.hash_appended_});
   appended_.push_back(Appended{&log, &origin_log, std::move(stroke), from, origin_log.hash_appended_, false});
 }
@@ -371,12 +372,12 @@ StrokePtr ChannelLogs::number(ChannelLog& log, Stroke given) {
     stroke->client = own_;
     stroke->op = stroke->seq;
   }
-  append(log, origin_log, stroke, kFromClient);
+  append(log, origin_log, stroke, kFromClient, false);
   if (durability_ == Durability::async) origin_log.visible_ = stroke->seq;
   return stroke;
 }
 
-ChannelLogs::Accepted ChannelLogs::accept(ChannelLog& log, const StrokeRun& run, NodeIx from) {
+ChannelLogs::Accepted ChannelLogs::accept(ChannelLog& log, const StrokeRun& run, NodeIx from, bool spare) {
   OriginLog& origin_log = log.of(run.origin());
   if (run.strokes.back()->seq <= origin_log.appended_) return {{}, Accepted::Result::known};
   if (first_seq(*run.strokes.front()) > origin_log.appended_ + 1) return {{}, Accepted::Result::ahead};
@@ -385,7 +386,7 @@ ChannelLogs::Accepted ChannelLogs::accept(ChannelLog& log, const StrokeRun& run,
   for (StrokePtr stroke : run.strokes) {
     if (stroke->seq <= origin_log.appended_) continue;
     if (first_seq(*stroke) <= origin_log.appended_) stroke = rest_of_gap(*stroke, origin_log.appended_);
-    append(log, origin_log, stroke, from);
+    append(log, origin_log, stroke, from, spare);
     origin_log.visible_ = stroke->seq;
     accepted.visible.push_back(stroke);
   }

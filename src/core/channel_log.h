@@ -341,8 +341,8 @@ class ChannelLogs {
       busy,   ///< too much waits for the store: nothing was appended
     } result = Result::appended;
   };
-  /// Appends those strokes of a peer's run that follow what is here.
-  Accepted accept(ChannelLog& log, const StrokeRun& run, NodeIx from);
+  /// Appends those strokes of a peer's run that follow what is here. `spare`: see Append.
+  Accepted accept(ChannelLog& log, const StrokeRun& run, NodeIx from, bool spare = false);
 
   /// Emits one Append with the turn's strokes.
   void flush();
@@ -439,7 +439,7 @@ class ChannelLogs {
   void load(RestingChannel& channel);
   static bool can_rest(const ChannelLog& log);
   static RestingChannel at_rest(const ChannelLog& log);
-  void append(ChannelLog& log, OriginLog& origin_log, StrokePtr stroke, NodeIx from);
+  void append(ChannelLog& log, OriginLog& origin_log, StrokePtr stroke, NodeIx from, bool spare);
   void set_head(ChannelLog& log, OriginLog& origin_log, Seq seq, std::uint64_t running_hash);
   void count_origin(ChannelLog& log);
   void trim(ChannelLog& log, OriginLog& origin_log, std::size_t keep);

@@ -24,7 +24,6 @@ constexpr std::uint64_t kHistoryLatePart = 8;
 /// While the history has to make room, a tick looks at so many channels of an earlier process.
 constexpr std::size_t kLookedAtForRoom = 1000;
 constexpr std::uint64_t kDayMinutes = 1440;
-constexpr MonotonicMs kMinuteMs = 60'000;
 
 std::uint64_t strokes_named(const ChannelLog& log, const RangeSet& removes) {
   std::uint64_t named = 0;

@@ -53,6 +53,7 @@ Core::Parts::Parts(const CoreSettings& given)
       lost(turn, given.meta),
       repairs(basics, notes, copies, lost, given.limits.damaged_records),
       compaction(basics, copies, witnessed, settings.keep, given.compact_after_ms),
+      former_readers(basics, notes, catch_up),
       history_pages(basics, catch_up, given.limits.history_pages),
       subscriptions(basics, connections, catch_up, given.channels_per_connection),
       admission(basics, notes, connections),
@@ -135,7 +136,13 @@ bool Core::behind() const {
 }
 
 bool Core::node_is_away() const {
-  return parts_->membership.missing() != 0;
+  // A node that was cut off a moment ago is silent, and not yet down. A reader has waited for it for kAnswerMs.
+  constexpr MonotonicMs silent_ms = core::kAnswerMs - 4 * core::kTickMs;
+  static_assert(silent_ms > core::kHeartbeatMs);
+  const Parts& parts = *parts_;
+  return std::any_of(parts.cluster.peers().begin(), parts.cluster.peers().end(), [&parts](NodeIx peer) {
+    return !parts.membership.up(peer) || parts.turn.ms() >= parts.membership.peer(peer).heard_ms + silent_ms;
+  });
 }
 
 std::uint64_t Core::bytes_at_rest() const {
@@ -319,7 +326,10 @@ void Core::Parts::on(const Committed& event) {
   replication.on_committed(strokes);
   compaction.on_committed(strokes, event.duplicates);
   for (const ChannelLogs::Appended& stroke : strokes) {
-    if (stroke.stroke->removes != nullptr) lost.remove(stroke.log->name, *stroke.stroke->removes);
+    if (stroke.stroke->removes != nullptr) {
+      lost.remove(stroke.log->name, *stroke.stroke->removes);
+      former_readers.on_removal(*stroke.log, *stroke.stroke);
+    }
     if (stroke.log->name == kDeletionsChannel) {
       on_deletion(*stroke.stroke);
     } else if (stroke.from == core::kFromClient && stroke.stroke->seq % kStrokesOfUse == 1) {
@@ -459,6 +469,7 @@ void Core::Parts::on(const Tick&) {
   repairs.tick();
   hashes.tick();
   witnessed.tick();
+  former_readers.tick();
   compaction.tick();
   for (const core::ChannelRef& log : compaction.take_idle()) {
     // Another node may have newer strokes.

@@ -9,8 +9,8 @@
 namespace inkmesh::core {
 namespace {
 
-constexpr std::size_t kReadStrokes = 4096;
-constexpr std::size_t kReadBytes = std::size_t{1} << 20;
+constexpr std::size_t kDeletionsPerRead = 4096;
+constexpr std::size_t kDeletionsReadBytes = std::size_t{1} << 20;
 
 }  // namespace
 
@@ -83,7 +83,7 @@ void Deletions::read() {
   const bool wait = reading_ != 0 || turn_.ms() < read_again_ms_;
   if (log == nullptr || wait || seen_.covers(log->committed())) return;
   reading_ = turn_.next_ticket();
-  turn_.emit(Read{reading_, kDeletionsChannel, seen_, kReadBytes, kReadStrokes, {}});
+  turn_.emit(Read{reading_, kDeletionsChannel, seen_, kDeletionsReadBytes, kDeletionsPerRead, {}});
 }
 
 bool Deletions::on_read(const ReadDone& event) {

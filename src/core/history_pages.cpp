@@ -15,7 +15,7 @@ namespace {
 constexpr std::size_t kPageBytes = std::size_t{512} << 10;
 constexpr std::size_t kPageStrokes = 1000;
 /// Pages that are read at once: each takes some MiB on its way to the client.
-constexpr std::size_t kReadsMax = 2;
+constexpr std::size_t kPageReadsMax = 2;
 /// Pages with removed strokes that are read or filled at once. Each may take the answers of all nodes.
 constexpr std::size_t kFillingsMax = 8;
 /// In a page's cursor: this page, or one before it, lacks the answer of some node. So the reader's last page can say that the
@@ -66,7 +66,7 @@ void HistoryPages::read(PendingPage page) {
     removed_queue_.push_back(std::move(page));
     return;
   }
-  if (reads_.size() >= kReadsMax) {
+  if (reads_.size() >= kPageReadsMax) {
     (removed ? removed_queue_ : queue_).push_back(std::move(page));
     return;
   }
@@ -92,7 +92,7 @@ void HistoryPages::read(PendingPage page) {
 /// The page that waits longest. One with removed strokes waits for the others: they open drawings.
 void HistoryPages::read_next() {
   std::deque<PendingPage>& next = queue_.empty() ? removed_queue_ : queue_;
-  if (next.empty() || reads_.size() >= kReadsMax) return;
+  if (next.empty() || reads_.size() >= kPageReadsMax) return;
   if (&next == &removed_queue_ && removed_reads_ + fillings_.size() >= kFillingsMax) return;
   PendingPage page = std::move(next.front());
   next.pop_front();

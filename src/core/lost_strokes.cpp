@@ -7,7 +7,7 @@
 namespace inkmesh::core {
 namespace {
 
-const std::string kName = "lost ";
+const std::string kLostEntry = "lost ";
 /// For the numbers and the channel's name in a meta entry.
 constexpr std::size_t kHeadBytes = 64 + kFileChannelBytesMax;
 
@@ -29,14 +29,12 @@ std::string places_text(const std::set<std::pair<Origin, Seq>>& seqs) {
 
 /// An entry is `since_us strokes channel`, and for each origin its name and the numbers, all separated by spaces.
 LostStrokes::LostStrokes(Turn& turn, const std::map<std::string, std::string>& notes) : turn_(turn) {
-  for (std::size_t slot = 0; slot < kChannelsMax; ++slot) {
-    const auto note = notes.find(kName + std::to_string(slot));
-    if (note == notes.end()) continue;
-    std::istringstream words(note->second);
+  for (const auto& [name, note] : notes) {
+    if (name.rfind(kLostEntry, 0) != 0) continue;
+    std::istringstream words(name.substr(kLostEntry.size()) + ' ' + note);
     Entry entry;
-    entry.slot = slot;
     Channel channel;
-    if (!(words >> entry.since_us >> entry.strokes >> channel) || !valid_channel(channel)) continue;
+    if (!(words >> entry.slot >> entry.since_us >> entry.strokes >> channel) || !valid_channel(channel)) continue;
     Origin origin;
     for (std::string word; words >> word;) {
       if (valid_origin(word)) {
@@ -114,37 +112,36 @@ void LostStrokes::forget(const Channel& channel) {
 
 void LostStrokes::store(const Channel& channel, const Entry& entry) {
   turn_.emit(MetaEntry{
-      kName + std::to_string(entry.slot),
+      kLostEntry + std::to_string(entry.slot),
       std::to_string(entry.since_us) + ' ' + std::to_string(entry.strokes) + ' ' + channel + places_text(entry.seqs)});
 }
 
 void LostStrokes::erase(Entries::iterator entry) {
-  turn_.emit(MetaEntry{kName + std::to_string(entry->second.slot), {}});
+  turn_.emit(MetaEntry{kLostEntry + std::to_string(entry->second.slot), {}});
   entries_.erase(entry);
 }
 
-std::vector<LostStrokes::Place> LostStrokes::places() const {
+std::vector<LostStrokes::Place> LostStrokes::places_after(const Place& last, std::size_t max) const {
   std::vector<Place> places;
-  for (const auto& [channel, entry] : entries_) {
-    for (const auto& [origin, seq] : entry.seqs)
-      places.push_back({channel, origin, seq});
+  for (auto entry = entries_.lower_bound(last.channel); entry != entries_.end() && places.size() < max; ++entry) {
+    const auto& seqs = entry->second.seqs;
+    auto next = entry->first == last.channel ? seqs.upper_bound({last.origin, last.seq}) : seqs.begin();
+    for (; next != seqs.end() && places.size() < max; ++next)
+      places.push_back({entry->first, next->first, next->second});
   }
   return places;
 }
 
 std::vector<inkmesh::LostStrokes> LostStrokes::report() const {
   std::vector<inkmesh::LostStrokes> report;
+  std::map<std::string_view, std::size_t> index_of;
   for (const auto& [channel, entry] : entries_) {
     if (is_old(entry)) continue;
-    const Channel drawing(drawing_of(channel));
-    const auto known =
-        std::find_if(report.begin(), report.end(), [&](const auto& lost) { return lost.channel == drawing; });
-    if (known == report.end()) {
-      report.push_back({drawing, entry.strokes, entry.since_us});
-    } else {
-      known->strokes += entry.strokes;
-      known->since_us = std::min(known->since_us, entry.since_us);
-    }
+    const auto [known, is_new] = index_of.emplace(drawing_of(channel), report.size());
+    if (is_new) report.push_back({Channel(known->first), 0, entry.since_us});
+    inkmesh::LostStrokes& lost = report[known->second];
+    lost.strokes += entry.strokes;
+    lost.since_us = std::min(lost.since_us, entry.since_us);
   }
   std::stable_sort(report.begin(), report.end(), [](const auto& a, const auto& b) { return a.since_us > b.since_us; });
   return report;

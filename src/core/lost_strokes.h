@@ -20,7 +20,7 @@ namespace inkmesh::core {
 class LostStrokes {
  public:
   /// The channels that are remembered. A further one takes the place of the oldest.
-  static constexpr std::size_t kChannelsMax = 24;
+  static constexpr std::size_t kChannelsMax = 1000;
 
   /// `notes`: the store's meta entries.
   LostStrokes(Turn& turn, const std::map<std::string, std::string>& notes);
@@ -39,8 +39,8 @@ class LostStrokes {
     Origin origin;
     Seq seq = 0;
   };
-  /// All that are remembered one by one: at most some hundred of each channel.
-  std::vector<Place> places() const;
+  /// The next `max` of those that are remembered one by one: at most some hundred of each channel.
+  std::vector<Place> places_after(const Place& last, std::size_t max) const;
   /// By drawing, the latest first. Losses of more than 30 days ago are left out: peers are still asked for them.
   std::vector<inkmesh::LostStrokes> report() const;
 

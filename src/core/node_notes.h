@@ -18,6 +18,7 @@ class NodeNotes {
   static constexpr const char* kLacks = "lacks";             ///< see repair.h
   static constexpr const char* kHashWanted = "hash-wanted";  ///< see running_hashes.h
   static constexpr const char* kHash = "hash";
+  static constexpr const char* kExpunged = "expunged";  ///< see former_readers.h
 
   explicit NodeNotes(Links& links) : links_(links) {}
 

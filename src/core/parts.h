@@ -17,6 +17,7 @@
 #include "core/connections.h"
 #include "core/deletions.h"
 #include "core/epoch_history.h"
+#include "core/former_readers.h"
 #include "core/forwarding.h"
 #include "core/history_pages.h"
 #include "core/in_flight.h"
@@ -150,6 +151,7 @@ struct Core::Parts {
   core::LostStrokes lost;
   core::Repairs repairs;
   core::Compaction compaction;
+  core::FormerReaders former_readers;
   core::HistoryPages history_pages;
   core::Subscriptions subscriptions;
   core::Admission admission;

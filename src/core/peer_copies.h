@@ -26,6 +26,9 @@ class PeerCopies : Basics {
   bool has(NodeIx peer, const ChannelLog& log, const Cursor& upto) const;
   /// The strokes of the channel that are committed here, and maybe not at the peer.
   std::uint64_t missing_at(NodeIx peer, const ChannelLog& log) const;
+  /// No acknowledgement waits for this node's copy of the origin's strokes that the peer has sent: the peer has numbered them, and gets
+  /// enough copies from homes that come before this node in the channel's order.
+  bool is_spare(NodeIx peer, const ChannelLog& log, const Origin& origin) const;
   /// Asks the peer how far it has stored the channel.
   void ask(NodeIx peer, const ChannelLog& log) const;
 };

@@ -182,7 +182,7 @@ void Core::Parts::on(NodeIx peer, StrokeRun& run) {
                                     "They are fetched");
     anti_entropy.require_resync(ResyncReason::set_back);
   }
-  const ChannelLogs::Accepted accepted = logs.accept(log, run, peer);
+  const ChannelLogs::Accepted accepted = logs.accept(log, run, peer, copies.is_spare(peer, log, origin));
   using Result = ChannelLogs::Accepted::Result;
   subscriptions.deliver(log, accepted.visible);
   repairs.on_accepted(accepted.visible);
@@ -303,6 +303,8 @@ void Core::Parts::on(NodeIx peer, const SignalMessage& message) {
     hashes.on_question(peer, text);
   } else if (key == core::NodeNotes::kHash) {
     hashes.on_answer(text);
+  } else if (key == core::NodeNotes::kExpunged) {
+    former_readers.on_note(text);
   }
 }
 

@@ -17,10 +17,10 @@ constexpr std::uint64_t kVersionsPerFollowing = std::uint64_t{1} << 24;
 constexpr std::uint64_t kNotFollowedVersion = 1;
 
 /// Channels that one tick looks at. The others wait for the next one.
-constexpr std::size_t kLooksPerTick = 1000;
-constexpr std::size_t kSweepPerTick = 2000;
+constexpr std::size_t kPresenceLooksPerTick = 1000;
+constexpr std::size_t kPresenceSweepPerTick = 2000;
 /// Lists of one turn, to peers and to clients. The rest waits for the next turn.
-constexpr std::size_t kTurnBytes = std::size_t{256} << 10;
+constexpr std::size_t kPresenceTurnBytes = std::size_t{256} << 10;
 constexpr std::size_t kRequestsMax = 10'000;
 constexpr std::uint32_t kRetryMs = 1'000;
 /// About what a client takes in an answer, beside its texts.
@@ -231,9 +231,9 @@ void Presence::tick() {
   for (const ChannelRef& log : std::exchange(untold_, {}))
     note_change(*log, followed_.at(log));
   sweep_.begin_after(membership_.sessions());
-  sweep_.advance(followed_, kSweepPerTick,
+  sweep_.advance(followed_, kPresenceSweepPerTick,
                  [this](auto& entry) { looks_.plan(*entry.first, entry.second.look_ms, turn_.ms()); });
-  for (std::size_t left = kLooksPerTick; left > 0; --left) {
+  for (std::size_t left = kPresenceLooksPerTick; left > 0; --left) {
     ChannelLog* const log = looks_.take_due(turn_.ms());
     if (log == nullptr) break;
     Followed& followed = followed_.at(log);
@@ -273,7 +273,7 @@ void Presence::flush() {
   for (const ChannelRef& log : std::exchange(changed_, {})) {
     const auto it = followed_.find(log);
     Followed& followed = it->second;
-    if (turn_bytes_ >= kTurnBytes) {
+    if (turn_bytes_ >= kPresenceTurnBytes) {
       changed_.push_back(log);
       continue;
     }
@@ -308,7 +308,7 @@ void Presence::tell_changes(ChannelLog& log, Followed& followed) {
 
 void Presence::answer_requests(const ChannelLog& log, Followed& followed) {
   std::size_t answered = 0;
-  for (; answered < followed.requests.size() && turn_bytes_ < kTurnBytes; ++answered)
+  for (; answered < followed.requests.size() && turn_bytes_ < kPresenceTurnBytes; ++answered)
     answer(followed.requests[answered], log, followed);
   requests_ -= answered;
   followed.requests.erase(followed.requests.begin(), followed.requests.begin() + static_cast<std::ptrdiff_t>(answered));

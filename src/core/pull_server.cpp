@@ -8,10 +8,10 @@ namespace inkmesh::core {
 namespace {
 
 /// Of one peer at a time.
-constexpr std::size_t kReadsMax = 16;
-constexpr std::size_t kReadBytes = kPullBytesMax / 2;
-constexpr std::size_t kReadStrokes = 4096;
-constexpr std::size_t kRunBytes = std::size_t{256} << 10;
+constexpr std::size_t kPullReadsMax = 16;
+constexpr std::size_t kPullReadBytes = kPullBytesMax / 2;
+constexpr std::size_t kPullReadStrokes = 4096;
+constexpr std::size_t kPullRunBytes = std::size_t{256} << 10;
 
 /// The same strokes in the answer to a question for removed ones.
 Strokes under_name(const Strokes& strokes, const Channel& channel) {
@@ -32,7 +32,7 @@ void PullServer::on_pull(NodeIx node, Pull pull) {
   const Channel channel = pull.channel;
   const bool again = !peer.pulls.insert_or_assign(channel, std::move(pull)).second;
   if (again) return;
-  if (peer.reads < kReadsMax) {
+  if (peer.reads < kPullReadsMax) {
     read(node, channel);
   } else if (peer.waiting.size() < waiting_max_) {
     peer.waiting.push_back(channel);
@@ -53,12 +53,12 @@ void PullServer::read(NodeIx node, const Channel& channel) {
   read.channel = log->name;
   if (of_history) read.removed = Read::Removed::alone;
   read.after = pull.cursor;
-  read.limit_strokes = kReadStrokes;
+  read.limit_strokes = kPullReadStrokes;
   start_read({node, channel}, std::move(read));
 }
 
 void PullServer::on_fetch(NodeIx node, const Fetch& fetch) {
-  if (peers_[node].reads >= kReadsMax || fetch.first == 0) return;
+  if (peers_[node].reads >= kPullReadsMax || fetch.first == 0) return;
   Read read;
   read.channel = fetch.channel;
   read.only = fetch.origin;
@@ -70,7 +70,7 @@ void PullServer::on_fetch(NodeIx node, const Fetch& fetch) {
 void PullServer::start_read(Reading reading, Read read) {
   ++peers_[reading.peer].reads;
   read.ticket = turn_.next_ticket();
-  read.limit_bytes = kReadBytes;
+  read.limit_bytes = kPullReadBytes;
   reads_.emplace(read.ticket, std::move(reading));
   turn_.emit(std::move(read));
 }
@@ -82,7 +82,7 @@ std::optional<Channel> PullServer::on_read(const ReadDone& done) {
   Peer& peer = peers_[reading.peer];
   --peer.reads;
   answer(reading, done);
-  while (peer.reads < kReadsMax && !peer.waiting.empty()) {
+  while (peer.reads < kPullReadsMax && !peer.waiting.empty()) {
     const Channel next = std::move(peer.waiting.front());
     peer.waiting.pop_front();
     if (peer.pulls.count(next) != 0) read(reading.peer, next);
@@ -93,10 +93,10 @@ std::optional<Channel> PullServer::on_read(const ReadDone& done) {
 void PullServer::answer(const Reading& reading, const ReadDone& done) {
   const auto& [peer, channel, fetch] = reading;
   if (fetch) {
-    links_.send_strokes(peer, done.strokes, kRunBytes, true);
+    links_.send_strokes(peer, done.strokes, kPullRunBytes, true);
     if (done.strokes.empty()) notes_.send_lacks(peer, *fetch);
   } else if (peers_[peer].pulls.count(channel) != 0) {
-    links_.send_strokes(peer, question_of(channel) ? under_name(done.strokes, channel) : done.strokes, kRunBytes);
+    links_.send_strokes(peer, question_of(channel) ? under_name(done.strokes, channel) : done.strokes, kPullRunBytes);
     finish(peer, channel, done.more, done.damaged.empty());
   }
 }

@@ -14,6 +14,8 @@ namespace {
 
 /// A peer reads a few records at a time and drops further requests.
 constexpr std::size_t kAskedPerTick = 64;
+/// Of lost strokes, for each peer. The peer drops none of so many.
+constexpr std::size_t kLostAskedPerTick = 8;
 /// Peers that are asked for one record at once, after the first one had no copy.
 constexpr std::size_t kPeersAtOnce = 8;
 /// For the answers of peers of all records.
@@ -32,7 +34,7 @@ Repairs::Repairs(const Basics& basics, NodeNotes& notes, const PeerCopies& copie
       copies_(copies),
       lost_(lost),
       wanted_max_(std::min(wanted_max, std::max<std::size_t>(kAnswersMax / cluster_.size(), 1))),
-      ask_for_lost_ms_(cluster_.size()) {}
+      asking_for_lost_(cluster_.size()) {}
 
 void Repairs::on_damaged(const Channel& channel, const ReadDone::Damaged& record) {
   const Record key{channel, record.origin, record.seq};
@@ -178,7 +180,7 @@ bool Repairs::on_fetch(NodeIx peer, const Fetch& fetch) {
 }
 
 void Repairs::on_session(NodeIx peer) {
-  ask_for_lost_ms_[peer] = turn_.ms() + kAskForLostSoonMs;
+  asking_for_lost_[peer] = {turn_.ms() + kAskForLostSoonMs};
   for (auto& [record, wanted] : wanted_) {
     wanted.answers[peer] = {};
     wanted.next_ms = std::min(wanted.next_ms, turn_.ms());
@@ -239,10 +241,11 @@ bool Repairs::on_committed(Ticket ticket) {
       read({stroke->channel, stroke->origin, stroke->seq + 1}, 0);
       if (stroke->channel == kDeletionsChannel) lost_deletions_.push_back(stroke);
       lost_.add(stroke->channel, stroke->origin, stroke->seq);
-      turn_.log_repeated(Severity::error, "lost stroke",
-                         place_text(stroke->channel, stroke->origin, stroke->seq) +
-                             " is lost: it is damaged on this node's disk, and no node has a copy. The rest of the "
-                             "drawing is served. If a backup of a node's store has the stroke, start a node with it");
+      turn_.log_repeated(
+          Severity::error, "lost stroke",
+          place_text(stroke->channel, stroke->origin, stroke->seq) +
+              " is lost: it is damaged on this node's disk, and no node has a copy. The rest of the "
+              "drawing is served. Before you restore a backup, read 'Damaged disks' in docs/monitoring.md");
     } else if (lost_.has(stroke->channel, stroke->origin, stroke->seq)) {
       lost_.remove(stroke->channel, stroke->origin, stroke->seq);
       turn_.log_repeated(Severity::info, "stroke is back",
@@ -321,18 +324,24 @@ void Repairs::on_accepted(const Strokes& strokes) {
     if (!is_lost(*stroke)) continue;
     lost_.add(stroke->channel, stroke->origin, stroke->seq);
     // Another node than the sender may have the stroke.
-    for (MonotonicMs& ms : ask_for_lost_ms_)
-      ms = turn_.ms() + kAskForLostSoonMs;
+    for (AskingForLost& asking : asking_for_lost_)
+      asking = {turn_.ms() + kAskForLostSoonMs};
   }
 }
 
 /// A node that returns with a backup may have copies.
 void Repairs::ask_for_lost() {
   for (const NodeIx peer : cluster_.peers()) {
-    if (!membership_.reachable(peer) || turn_.ms() < ask_for_lost_ms_[peer]) continue;
-    ask_for_lost_ms_[peer] = turn_.ms() + kAskForLostMs;
-    for (const LostStrokes::Place& place : lost_.places())
+    AskingForLost& asking = asking_for_lost_[peer];
+    if (!membership_.reachable(peer) || turn_.ms() < asking.next_ms) continue;
+    const std::vector<LostStrokes::Place> places = lost_.places_after(asking.last, kLostAskedPerTick);
+    for (const LostStrokes::Place& place : places)
       links_.send(peer, Fetch{place.channel, place.origin, place.seq, place.seq}, 64 + place.channel.size());
+    if (places.size() == kLostAskedPerTick) {
+      asking.last = places.back();
+    } else {
+      asking = {turn_.ms() + kAskForLostMs};
+    }
   }
 }
 

@@ -98,6 +98,11 @@ class Repairs : Basics {
     Ticket busy = 0;  ///< it is being read once more, or written
   };
   using Records = std::map<Record, Wanted>;
+  /// A peer is asked for all lost strokes, some with each tick.
+  struct AskingForLost {
+    MonotonicMs next_ms = 0;
+    LostStrokes::Place last = {};  ///< that was asked for in this pass
+  };
   struct Writing {
     Strokes strokes;
     bool lost = false;  ///< the gap of a lost stroke
@@ -124,7 +129,7 @@ class Repairs : Basics {
   std::size_t asked_in_tick_ = 0;
   Record last_lost_;  ///< the last stroke that was given up; `seq`: the head when its damage was noticed
   Strokes lost_deletions_;
-  std::vector<MonotonicMs> ask_for_lost_ms_;  ///< by peer: when it is asked for lost strokes
+  std::vector<AskingForLost> asking_for_lost_;  ///< by peer
   std::uint64_t repaired_ = 0;
 };
 

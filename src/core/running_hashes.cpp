@@ -10,7 +10,7 @@ namespace inkmesh::core {
 namespace {
 
 /// In one tick. Others wait for the next one.
-constexpr std::size_t kAskedPerTick = 50;
+constexpr std::size_t kHashesAskedPerTick = 50;
 
 }  // namespace
 
@@ -23,7 +23,7 @@ void RunningHashes::tick() {
   };
   unknown_.erase(std::remove_if(unknown_.begin(), unknown_.end(), is_known), unknown_.end());
   for (Unknown& unknown : unknown_) {
-    if (asked == kAskedPerTick) return;
+    if (asked == kHashesAskedPerTick) return;
     if (turn_.ms() >= unknown.next_ms && ask(unknown)) ++asked;
   }
 }

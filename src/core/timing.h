@@ -8,6 +8,8 @@
 
 namespace inkmesh::core {
 
+constexpr MonotonicMs kMinuteMs = 60'000;
+
 /// How exactly the core keeps its times.
 constexpr MonotonicMs kTickMs = 50;
 

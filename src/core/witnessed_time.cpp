@@ -3,13 +3,14 @@
 #include <algorithm>
 #include <sstream>
 
+#include "core/timing.h"
+
 namespace inkmesh::core {
 namespace {
 
-const std::string kName = "witnessed";
+const std::string kWitnessedEntry = "witnessed";
 /// They fit into a meta entry.
 constexpr std::size_t kSpansMax = 50;
-constexpr MonotonicMs kMinuteMs = 60'000;
 constexpr MonotonicMs kSaveMs = 3'600'000;
 constexpr std::int64_t kDay = 1440;
 /// Strokes count as so much younger: they may arrive later than their time, and the last minutes of a process that was killed are
@@ -21,7 +22,7 @@ constexpr std::int64_t kLateMax = 3 * kLate;
 }  // namespace
 
 WitnessedTime::WitnessedTime(Turn& turn, const std::map<std::string, std::string>& notes) : turn_(turn) {
-  const auto note = notes.find(kName);
+  const auto note = notes.find(kWitnessedEntry);
   if (note == notes.end()) return;
   std::istringstream words(note->second);
   Minutes witnessed = 0;
@@ -57,7 +58,7 @@ void WitnessedTime::save() {
     text += (span.is_even ? " even " : " late ") + std::to_string(span.first) + ' ' + std::to_string(span.last) + ' ' +
             std::to_string(span.came);
   }
-  turn_.emit(MetaEntry{kName, std::move(text)});
+  turn_.emit(MetaEntry{kWitnessedEntry, std::move(text)});
 }
 
 // ---- strokes come ---------------------------------------------------------------------------------------------------

@@ -18,7 +18,7 @@ constexpr int kOutMessagesMax = 256;
 constexpr int kInMessagesMax = 512;
 /// Of a CURVE key in ZeroMQ's text form, with its zero at the end.
 constexpr std::size_t kKeyTextBytes = 41;
-constexpr int kSilentIntervalsMax = kGossipSilence / kHelloInterval;
+constexpr int kGossipSilentIntervalsMax = kGossipSilence / kHelloInterval;
 constexpr int kLostIntervals = kGossipLost / kHelloInterval;
 
 int ms(milliseconds time) {
@@ -121,7 +121,7 @@ void Gossip::forget(const NodeId& peer) {
 
 void Gossip::expect(const NodeId& peer) {
   Subscription& subscription = subscriptions_.at(peer);
-  if (++subscription.silent_intervals % kSilentIntervalsMax == 0) subscription.is_due = true;
+  if (++subscription.silent_intervals % kGossipSilentIntervalsMax == 0) subscription.is_due = true;
 }
 
 void Gossip::heard(const NodeId& peer) {
@@ -152,7 +152,7 @@ void Gossip::beat() {
 void Gossip::connect(Subscription& subscription, const std::vector<TcpEndpoint>& found) {
   subscription.is_due = false;
   auto next = subscription.endpoint ? std::find(found.begin(), found.end(), *subscription.endpoint) : found.end();
-  if (next != found.end() && subscription.silent_intervals >= kSilentIntervalsMax) {
+  if (next != found.end() && subscription.silent_intervals >= kGossipSilentIntervalsMax) {
     // After an error in the protocol ZeroMQ does not connect again: the peer may have run with keys, and now without. Or the
     // peer listens only on another address of its name.
     ++next;

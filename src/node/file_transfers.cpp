@@ -56,6 +56,13 @@ std::optional<server::HttpResponse> file_of(const std::map<Op, StrokePtr>& parts
   return file;
 }
 
+server::HttpResponse stored_response(const std::string& name) {
+  server::HttpResponse response;
+  response.status = 201;
+  response.body = JsonWriter().begin_object().member("file", name).end_object().take();
+  return response;
+}
+
 }  // namespace
 
 void FileTransfers::begin(server::Allowed<StoreFile>&& request, MonotonicMs now_ms) {
@@ -142,13 +149,17 @@ void FileTransfers::on_answer(ConnId conn, Upload& upload, HttpAnswer& answer) {
   const auto* error = std::get_if<SendError>(&answer);
   // The same bytes were stored before with another type.
   if (error != nullptr && error->code != ErrorCode::op_reused) upload.refusal = response_to(*error);
+  if (const auto* ack = std::get_if<SendAck>(&answer)) upload.was_known = upload.was_known || ack->duplicate;
   const bool done = upload.answered == ops_of(upload.request.body.size());
   if (upload.refusal && upload.answered == upload.sent) return finish(conn, std::move(*upload.refusal));
   if (!done) return resume(conn);
-  server::HttpResponse response;
-  response.status = 201;
-  response.body = JsonWriter().begin_object().member("file", upload.name).end_object().take();
-  finish(conn, std::move(response));
+  if (!upload.was_known) return finish(conn, stored_response(upload.name));
+  Download check;
+  check.request.drawing = upload.request.drawing;
+  check.request.name = upload.name;
+  check.ends_upload = true;
+  transfers_.at(conn).state = std::move(check);  // in place of `upload`
+  resume(conn);
 }
 
 void FileTransfers::on_answer(ConnId conn, Download& download, HttpAnswer& answer) {
@@ -162,6 +173,10 @@ void FileTransfers::on_answer(ConnId conn, Download& download, HttpAnswer& answe
   if (!file && !std::exchange(download.asked_others, true)) {
     download.ask_others = true;
     return resume(conn);
+  }
+  if (download.ends_upload) {
+    return finish(conn, file ? stored_response(download.request.name)
+                             : server::http_error(503, "the stored copy of the file cannot be read now: try again"));
   }
   if (!file) {
     return finish(conn, page.complete

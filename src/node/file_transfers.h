@@ -49,6 +49,7 @@ class FileTransfers {
     std::string name;        ///< of the file, once all is hashed
     Op sent = 0;
     Op answered = 0;
+    bool was_known = false;  ///< some part was stored before
     std::optional<server::HttpResponse> refusal;
   };
   struct Download {
@@ -57,6 +58,8 @@ class FileTransfers {
     std::map<Op, StrokePtr> parts;
     bool ask_others = false;    ///< before the next page, this node gets what other nodes have
     bool asked_others = false;  ///< that has happened
+    bool ends_upload =
+        false;  ///< the parts that were stored before may be damaged: the answer says whether the file is whole
   };
   using State = std::variant<Upload, Download>;
   struct Transfer {

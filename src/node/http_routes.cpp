@@ -280,12 +280,36 @@ HttpAction route_document(HttpRequest& request, std::string_view encoded_room) {
   });
 }
 
-std::optional<Report> report_of(std::string_view path) {
-  if (path == "/readyz") return Report::ready;
-  if (path == "/metrics") return Report::metrics;
-  if (path == "/status") return Report::status;
-  if (path == "/verify") return Report::verify;
-  return std::nullopt;
+// ---- reports --------------------------------------------------------------------------------------------------------
+
+struct ReportRoute {
+  std::string_view path;
+  std::string_view method;  ///< GET stands for HEAD, too
+  Right right;              ///< on all channels
+  Report report;
+  std::optional<Report> without_right;  ///< nothing: the request is refused
+};
+
+constexpr ReportRoute kReportRoutes[] = {
+    {"/readyz", "GET", Right::none, Report::ready, std::nullopt},
+    {"/metrics", "GET", Right::admin, Report::metrics, std::nullopt},
+    {"/status", "GET", Right::admin, Report::status, Report::nodes},
+    {"/verify", "GET", Right::admin, Report::verify, std::nullopt},
+    {"/verify", "POST", Right::admin, Report::begin_verify, std::nullopt},
+};
+
+HttpAction route_report(const HttpRequest& request, std::string_view path) {
+  std::string methods;
+  for (const ReportRoute& route : kReportRoutes) {
+    if (route.path != path) continue;
+    const bool reads = route.method == "GET";
+    methods.append(methods.empty() ? "" : ", ").append(reads ? "GET, HEAD" : route.method);
+    if (reads ? !is_read(request.method) : route.method != request.method) continue;
+    if (route.right == Right::none || request.access.may(route.right, {})) return route.report;
+    if (route.without_right) return *route.without_right;
+    return request.denied(reads ? "read" : "begin", path);
+  }
+  return methods.empty() ? server::http_error(404, "there is nothing at this address") : server::wrong_method(methods);
 }
 
 }  // namespace
@@ -300,16 +324,7 @@ HttpAction route(HttpRequest&& request) {
   }
   constexpr std::string_view documents = "/documents/";
   if (path.substr(0, documents.size()) == documents) return route_document(request, path.substr(documents.size()));
-
-  const auto report = report_of(path);
-  if (!report) return server::http_error(404, "there is nothing at this address");
-  const bool begins_verify = *report == Report::verify && request.method == "POST";
-  if (!is_read(request.method) && !begins_verify) {
-    return server::wrong_method(*report == Report::verify ? "GET, HEAD, POST" : "GET, HEAD");
-  }
-  if (*report == Report::ready || request.access.may(Right::admin, {}))
-    return begins_verify ? Report::begin_verify : *report;
-  return *report == Report::status ? HttpAction(Report::nodes) : request.denied(begins_verify ? "begin" : "read", path);
+  return route_report(request, path);
 }
 
 std::string channel_of(std::string_view target) {

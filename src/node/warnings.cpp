@@ -137,13 +137,20 @@ void add_lost(const Snapshot& now, Warnings& out) {
     drawings.push_back(lost.channel + " (" + counted(lost.strokes, "stroke") + ")");
   }
   if (drawings.empty()) return;
+  constexpr std::size_t kNamedMax = 24;
+  const std::size_t others = drawings.size() - std::min(drawings.size(), kNamedMax);
+  drawings.resize(drawings.size() - others);
   std::sort(drawings.begin(), drawings.end());
+  if (others != 0) drawings.push_back("and " + std::to_string(others) + " more in lost_strokes of /status");
   out.push_back(
       {"loss",
        "Strokes of these drawings are lost: " + joined(drawings) +
-           ". They were damaged on the disk, and no node has a copy. All other strokes are there. If you "
-           "have an exported copy, inkmesh import puts it into a drawing with another name. This problem ends when a "
-           "backup brings the strokes back, when the drawing is cleared or deleted, or after 30 days."});
+           ". They were damaged on the disk, and no node has a copy. All other strokes are there. A document of Yjs "
+           "also lacks the text that builds on a lost edit. If you "
+           "have an exported copy, inkmesh import puts it into a drawing with another name. Before you restore a "
+           "backup, read 'Damaged disks' in docs/monitoring.md. This problem ends when a "
+           "backup brings the strokes back, when they are erased, or after 30 days. If an image is missing, add it "
+           "again: its loss is reported for the 30 days."});
 }
 
 void add_disk(const Snapshot& now, Warnings& out) {

@@ -26,7 +26,7 @@ constexpr std::uint32_t kMagic = 0xBEEFC0DE;
 constexpr unsigned kDepthMax = 32;
 
 template <typename Number>
-Number get(std::string_view bytes, std::size_t offset) {
+Number number_at(std::string_view bytes, std::size_t offset) {
   Number number = 0;
   std::memcpy(&number, bytes.data() + offset, sizeof number);
   return number;
@@ -36,20 +36,20 @@ Number get(std::string_view bytes, std::size_t offset) {
 
 Tree decode_tree(std::string_view bytes) {
   if (bytes.size() < kTreeBytes) return {};
-  return {get<std::uint64_t>(bytes, 40), get<std::uint16_t>(bytes, 6), get<std::uint64_t>(bytes, 32)};
+  return {number_at<std::uint64_t>(bytes, 40), number_at<std::uint16_t>(bytes, 6), number_at<std::uint64_t>(bytes, 32)};
 }
 
 std::optional<CommitPage> decode_commit_page(std::string_view bytes) {
   constexpr std::size_t size = 152;
   constexpr std::size_t trees = kPageHeaderBytes + 24;
-  if (bytes.size() < size || (get<std::uint16_t>(bytes, 10) & kCommit) == 0) return std::nullopt;
-  if (get<std::uint32_t>(bytes, 16) != kMagic || get<std::uint32_t>(bytes, 20) != 1) return std::nullopt;
+  if (bytes.size() < size || (number_at<std::uint16_t>(bytes, 10) & kCommit) == 0) return std::nullopt;
+  if (number_at<std::uint32_t>(bytes, 16) != kMagic || number_at<std::uint32_t>(bytes, 20) != 1) return std::nullopt;
   CommitPage commit;
-  commit.page_bytes = get<std::uint32_t>(bytes, trees);
+  commit.page_bytes = number_at<std::uint32_t>(bytes, trees);
   commit.free_pages = decode_tree(bytes.substr(trees));
   commit.tables = decode_tree(bytes.substr(trees + kTreeBytes));
-  commit.last_page = get<std::uint64_t>(bytes, trees + 2 * kTreeBytes);
-  commit.number = get<std::uint64_t>(bytes, trees + 2 * kTreeBytes + 8);
+  commit.last_page = number_at<std::uint64_t>(bytes, trees + 2 * kTreeBytes);
+  commit.number = number_at<std::uint64_t>(bytes, trees + 2 * kTreeBytes + 8);
   const bool is_power_of_two = (commit.page_bytes & (commit.page_bytes - 1)) == 0;
   if (commit.page_bytes < 256 || commit.page_bytes > 65'536 || !is_power_of_two) return std::nullopt;
   return commit;
@@ -114,22 +114,22 @@ std::uint64_t PageFile::take_differences() {
 // ---- TreePage -------------------------------------------------------------------------------------------------------
 
 std::optional<TreePage> TreePage::decode(std::string_view bytes, PageNumber number) {
-  if (bytes.size() < kPageHeaderBytes || get<std::uint64_t>(bytes, 0) != number) return std::nullopt;
-  const unsigned flags = get<std::uint16_t>(bytes, 10);
-  const std::size_t lower = get<std::uint16_t>(bytes, 12);
+  if (bytes.size() < kPageHeaderBytes || number_at<std::uint64_t>(bytes, 0) != number) return std::nullopt;
+  const unsigned flags = number_at<std::uint16_t>(bytes, 10);
+  const std::size_t lower = number_at<std::uint16_t>(bytes, 12);
   if (flags != kBranch && flags != kLeaf) return std::nullopt;
   if (lower < kPageHeaderBytes || lower > bytes.size() || lower % 2 != 0) return std::nullopt;
   return TreePage(bytes, flags == kLeaf, (lower - kPageHeaderBytes) / 2);
 }
 
 std::size_t TreePage::node(std::size_t index) const {
-  return get<std::uint16_t>(bytes_, kPageHeaderBytes + 2 * index);
+  return number_at<std::uint16_t>(bytes_, kPageHeaderBytes + 2 * index);
 }
 
 bool TreePage::is_whole(std::size_t index) const {
   const std::size_t at = node(index);
   if (at < kPageHeaderBytes + 2 * size_ || at + kNodeHeaderBytes > bytes_.size()) return false;
-  std::size_t end = at + kNodeHeaderBytes + get<std::uint16_t>(bytes_, at + 6);
+  std::size_t end = at + kNodeHeaderBytes + number_at<std::uint16_t>(bytes_, at + 6);
   if (end > bytes_.size()) return false;
   if (!is_leaf_) return true;
   const Value value = this->value(index);
@@ -139,26 +139,26 @@ bool TreePage::is_whole(std::size_t index) const {
 
 std::string_view TreePage::key(std::size_t index) const {
   const std::size_t at = node(index);
-  return bytes_.substr(at + kNodeHeaderBytes, get<std::uint16_t>(bytes_, at + 6));
+  return bytes_.substr(at + kNodeHeaderBytes, number_at<std::uint16_t>(bytes_, at + 6));
 }
 
 PageNumber TreePage::child(std::size_t index) const {
   const std::size_t at = node(index);
-  return get<std::uint16_t>(bytes_, at) | PageNumber{get<std::uint16_t>(bytes_, at + 2)} << 16U |
-         PageNumber{get<std::uint16_t>(bytes_, at + 4)} << 32U;
+  return number_at<std::uint16_t>(bytes_, at) | PageNumber{number_at<std::uint16_t>(bytes_, at + 2)} << 16U |
+         PageNumber{number_at<std::uint16_t>(bytes_, at + 4)} << 32U;
 }
 
 TreePage::Value TreePage::value(std::size_t index) const {
   const std::size_t at = node(index);
-  const unsigned flags = get<std::uint16_t>(bytes_, at + 4);
-  const std::size_t begin = at + kNodeHeaderBytes + get<std::uint16_t>(bytes_, at + 6);
+  const unsigned flags = number_at<std::uint16_t>(bytes_, at + 4);
+  const std::size_t begin = at + kNodeHeaderBytes + number_at<std::uint16_t>(bytes_, at + 6);
   Value value;
-  value.size = get<std::uint32_t>(bytes_, at);
+  value.size = number_at<std::uint32_t>(bytes_, at);
   value.is_tree = (flags & kTreeValue) != 0;
   if ((flags & kLongValue) == 0) {
     value.bytes = bytes_.substr(std::min(begin, bytes_.size()), value.size);
   } else if (begin + sizeof(PageNumber) <= bytes_.size()) {
-    value.page = get<std::uint64_t>(bytes_, begin);
+    value.page = number_at<std::uint64_t>(bytes_, begin);
   } else {
     value.page = UINT64_MAX;
   }
@@ -246,7 +246,7 @@ std::string TreeWalk::long_value(std::string_view key, PageNumber first, std::si
   if (size > size_max) return {};
   const std::uint64_t pages = (kPageHeaderBytes - 1 + size) / file_.page_bytes() + 1;
   const auto value_in = [&](std::string_view bytes) {
-    const bool is_first = bytes.size() >= kPageHeaderBytes + size && get<std::uint64_t>(bytes, 0) == first;
+    const bool is_first = bytes.size() >= kPageHeaderBytes + size && number_at<std::uint64_t>(bytes, 0) == first;
     return is_first ? bytes.substr(kPageHeaderBytes, size) : std::string_view();
   };
   const std::string bytes = file_.read(first, pages, [&](std::string_view copy) {

@@ -66,7 +66,7 @@ void check_name(std::string_view name, std::size_t bytes_max) {
   require(false, ("a name of " + std::to_string(name.size()) + " bytes in the store").c_str());
 }
 
-std::size_t whole_blocks(std::size_t bytes) {
+std::size_t whole_wal_blocks(std::size_t bytes) {
   return (bytes + kWalBlockBytes - 1) / kWalBlockBytes * kWalBlockBytes;
 }
 
@@ -456,7 +456,7 @@ void WalEntryWriter::add(const Append::Item& item) {
 }
 
 std::size_t WalEntryWriter::bytes() const {
-  return whole_blocks(bytes_.size());
+  return whole_wal_blocks(bytes_.size());
 }
 
 std::string_view WalEntryWriter::finish(std::uint64_t generation, std::uint64_t previous, std::uint64_t& checksum) {
@@ -467,12 +467,12 @@ std::string_view WalEntryWriter::finish(std::uint64_t generation, std::uint64_t 
   put(bytes_.data() + 28, kWalMagic);
   checksum = XXH3_64bits(bytes_.data() + 8, bytes_.size() - 8);
   put(bytes_.data(), checksum);
-  bytes_.resize(whole_blocks(bytes_.size()), '\0');
+  bytes_.resize(whole_wal_blocks(bytes_.size()), '\0');
   return bytes_;
 }
 
 std::size_t WalEntry::bytes() const {
-  return whole_blocks(kWalHeaderBytes + payload.size());
+  return whole_wal_blocks(kWalHeaderBytes + payload.size());
 }
 
 std::optional<WalEntry> decode_wal_entry(std::string_view bytes) {

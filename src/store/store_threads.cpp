@@ -33,6 +33,8 @@ constexpr std::uint64_t kPauseUsMin = 1'500;
 constexpr std::uint64_t kPauseUsMax = 10'000;
 constexpr std::uint64_t kPauseFactor = 24;
 constexpr std::uint64_t kIdleUsSavedMax = 160'000;
+/// So long spare copies wait for a write that somebody waits for.
+constexpr std::chrono::milliseconds kSpareWait{20};
 
 std::uint64_t in_us(std::chrono::steady_clock::duration time) {
   return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(time).count());
@@ -87,7 +89,8 @@ StoreThreads::~StoreThreads() {
 void StoreThreads::submit(Append&& append) {
   const std::size_t bytes = bytes_of(append);
   const std::size_t strokes = append.items.size();
-  enqueue(Write{std::move(append), bytes, strokes});
+  const bool spare = append.spare;
+  enqueue(Write{std::move(append), bytes, strokes, spare});
 }
 
 void StoreThreads::submit(Repair&& repair) {
@@ -122,8 +125,9 @@ void StoreThreads::enqueue(Write&& write) {
     const MutexLock lock(write_mutex_);
     waiting_bytes_ += write.bytes;
     waiting_strokes_ += write.strokes;
+    const bool is_first_awaited = !write.spare && ++awaited_writes_ == 1;
     writes_.push_back(std::move(write));
-    wake = writes_.size() == 1 || is_group_large();
+    wake = writes_.size() == 1 || is_first_awaited || is_group_large();
   }
   if (wake) write_wake_.notify_one();
 }
@@ -195,15 +199,18 @@ bool StoreThreads::next_group(std::vector<Write>& group) {
   } else {
     write_wake_.wait(lock, is_ready);
   }
+  const auto is_urgent = [this]() REQUIRES(write_mutex_) {
+    return is_group_large() || stopping_writes_ || !read_error_.empty();
+  };
+  if (interval_.count() == 0) {
+    write_wake_.wait_for(lock, kSpareWait,
+                         [&]() REQUIRES(write_mutex_) { return awaited_writes_ != 0 || is_urgent(); });
+  }
   const auto now = Clock::now();
   const Clock::duration pause = interval_.count() > 0
                                     ? committed_at_ + interval_ - now
                                     : std::chrono::microseconds(pace_.wait_us(in_us(now.time_since_epoch())));
-  if (pause.count() > 0) {
-    write_wake_.wait_for(lock, pause, [this]() REQUIRES(write_mutex_) {
-      return is_group_large() || stopping_writes_ || !read_error_.empty();
-    });
-  }
+  if (pause.count() > 0) write_wake_.wait_for(lock, pause, is_urgent);
   if (!read_error_.empty()) fatal_error_ = read_error_;
   if (writes_.empty() || !fatal_error_.empty()) return false;
   take_group(group);
@@ -220,6 +227,7 @@ void StoreThreads::take_group(std::vector<Write>& group) {
     strokes += next.strokes;
     waiting_bytes_ -= next.bytes;
     waiting_strokes_ -= next.strokes;
+    if (!next.spare) --awaited_writes_;
     group.push_back(std::move(next));
     writes_.pop_front();
     if (std::holds_alternative<Repair>(group.front().request)) return;

@@ -81,6 +81,7 @@ class StoreThreads {
     std::variant<Append, Repair, MetaEntry> request;
     std::size_t bytes = 0;
     std::size_t strokes = 0;
+    bool spare = false;  ///< see Append
   };
   struct Failure {
     std::uint64_t generation = 0;
@@ -120,6 +121,7 @@ class StoreThreads {
   std::deque<Write> writes_ GUARDED_BY(write_mutex_);
   std::size_t waiting_bytes_ GUARDED_BY(write_mutex_) = 0;    ///< of writes_
   std::size_t waiting_strokes_ GUARDED_BY(write_mutex_) = 0;  ///< of writes_
+  std::size_t awaited_writes_ GUARDED_BY(write_mutex_) = 0;   ///< of writes_: those that are not spare
   bool stopping_writes_ GUARDED_BY(write_mutex_) = false;
   std::string read_error_ GUARDED_BY(write_mutex_);  ///< not empty: a thread that reads has ended
 

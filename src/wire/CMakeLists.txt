@@ -7,5 +7,7 @@ inkmesh_library(inkmesh_wire
   mesh_codec.cpp
   readable.cpp
 )
+# Tests link the program with another mesh_codec.cpp (tests/e2e/CMakeLists.txt).
+set_source_files_properties(mesh_codec.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 target_link_libraries(inkmesh_wire PUBLIC inkmesh_core)
 target_include_directories(inkmesh_wire SYSTEM PRIVATE ${CEREAL_INCLUDE_DIR})

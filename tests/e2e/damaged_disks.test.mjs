@@ -11,14 +11,13 @@ const CHANNEL = 'drawing';
 const STROKES = 20;
 const DAMAGED = { ws1: [3, 9, 15], ws2: [5, 17] };
 
-/** Changes a letter in each copy of these strokes, in the tables and in the log. */
-async function damage(node, numbers) {
+/** Changes a letter in each copy of these texts, in the tables and in the log. */
+async function damage(node, texts) {
   let changed = 0;
   for (const name of ['data.mdb', 'journal.0', 'journal.1']) {
     const file = path.join(node.dataFolder, name);
     const bytes = await readFile(file);
-    for (const number of numbers) {
-      const text = `ink-${number}!`;
+    for (const text of texts) {
       for (let at = bytes.indexOf(text); at >= 0; at = bytes.indexOf(text, at + 1)) {
         bytes[at] ^= 1;
         changed += 1;
@@ -26,7 +25,7 @@ async function damage(node, numbers) {
     }
     await writeFile(file, bytes);
   }
-  assert.ok(changed >= numbers.length);
+  assert.ok(changed >= texts.length);
 }
 
 for (const signal of ['SIGTERM', 'SIGKILL']) {
@@ -43,7 +42,7 @@ for (const signal of ['SIGTERM', 'SIGKILL']) {
       }
       await author.close();
       await Promise.all(cluster.nodes.map((node) => node.child.stop(signal)));
-      for (const node of cluster.nodes) await damage(node, DAMAGED[node.id]);
+      for (const node of cluster.nodes) await damage(node, DAMAGED[node.id].map((number) => `ink-${number}!`));
       for (const node of cluster.nodes) node.start();
       await cluster.ready();
     });
@@ -71,3 +70,22 @@ for (const signal of ['SIGTERM', 'SIGKILL']) {
     });
   });
 }
+
+it('an image whose stored copy is damaged is called stored only when it can be read', async () => {
+  const cluster = await Cluster.start({ nodes: 1 });
+  try {
+    const [node] = cluster.nodes;
+    const image = Buffer.from(Array.from({ length: 30_000 }, (_, i) => i).join());
+    const files = `${node.http}/channels/${CHANNEL}/files`;
+    const upload = () => fetch(files, { method: 'POST', body: image, headers: { connection: 'close' } });
+    const { file } = await (await upload()).json();
+    await node.stop();
+    await damage(node, [image.subarray(60_000, 60_030).toString('base64')]);
+    node.start();
+    await node.ready();
+    await until('it is stored again', async () => (await upload()).status === 201, 30_000);
+    assert.deepEqual(Buffer.from(await (await fetch(`${files}/${file}`)).arrayBuffer()), image);
+  } finally {
+    await cluster.stop();
+  }
+});

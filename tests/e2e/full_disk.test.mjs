@@ -1,6 +1,6 @@
 // The strokes of other nodes fill a home's disk. A deletion still reaches it, and makes room.
 import assert from 'node:assert/strict';
-import { mkdir } from 'node:fs/promises';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { Client } from './client.mjs';
@@ -67,5 +67,44 @@ describe('a home whose disk is full', () => {
     await full.ready();
     assert.equal((await httpGet(`${full.http}/channels/${CHANNEL}/strokes`)).status, 410);
     await author.close();
+  });
+});
+
+describe('both homes of a drawing are full', () => {
+  let cluster;
+  let homes;
+
+  before(async () => {
+    cluster = await Cluster.start({ nodes: 3, settings: { replicas: 2, ack: 2, storage: { map_size: '4MiB' } } });
+    const { channel } = await (await fetch(`${cluster.nodes[0].http}/status?channel=${CHANNEL}`)).json();
+    homes = channel.homes.map((id) => cluster.node(id));
+    let op = 0;
+    await until('no home takes clients', async () => {
+      for (const home of homes) {
+        const body = JSON.stringify({ client: 'ann', op: ++op, data: 'x'.repeat(30_000) });
+        const signal = AbortSignal.timeout(2_000);
+        // A stroke for which only one home has room gets no answer.
+        await fetch(`${home.http}/channels/${CHANNEL}/strokes`, { method: 'POST', body, signal }).catch(() => {});
+      }
+      const answers = await Promise.all(homes.map((home) => httpGet(`${home.http}/readyz`)));
+      return answers.every(({ status }) => status === 503);
+    }, 90_000);
+  });
+  after(() => cluster?.stop());
+
+  it('export works at such a node', async () => {
+    const file = path.join(cluster.folder, 'large.jsonl');
+    const { code, stderr } = await run(inkmesh, ['export', homes[0].http, CHANNEL, '--output', file]);
+    assert.equal(code, 0, stderr);
+    assert.ok((await readFile(file)).length > 1_000_000);
+  });
+
+  it('inkmesh restart does not wait for the other one', async () => {
+    // This systemctl names the node's process, and fails to restart it: so the command ends there.
+    const script = `#!/bin/sh\n[ "$1" = show ] && echo ${homes[0].pid}\n`;
+    await writeFile(path.join(cluster.folder, 'systemctl'), script, { mode: 0o755 });
+    const env = { PATH: `${cluster.folder}:${process.env.PATH}` };
+    const { stderr } = await run(inkmesh, ['restart', homes[0].id, '--turn', '10'], { env, timeoutMs: 80_000 });
+    assert.match(stderr, /restarting inkmesh@/);
   });
 });

@@ -80,6 +80,8 @@ it('with a mistake in the cluster file, a reload and `inkmesh restart` fail and 
   await inside('cp -a /etc/inkmesh/cluster.yaml good; echo "replicsa: 2" >>/etc/inkmesh/cluster.yaml');
   assert.notEqual((await machine.attempt('systemctl reload inkmesh@ws1')).code, 0);
   assert.match(await inside('systemctl status inkmesh@ws1'), /unknown key; did you mean "replicas"\?/);
+  await until('the node reports the failed reload', async () =>
+    /^inkmesh_reload_failed 1$/m.test(await inside('curl -sk https://127.0.0.1/metrics')));
   const restart = await machine.attempt('inkmesh restart ws1');
   assert.equal(restart.code, 2, restart.stderr);
   assert.match(restart.stderr, /unknown key/);

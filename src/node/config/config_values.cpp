@@ -31,11 +31,11 @@ bool is_host_name(std::string_view text) {
 
 constexpr std::int64_t kDayS = 86'400;
 
-struct Unit {
+struct SizeUnit {
   std::string_view name;
   unsigned shift;
 };
-constexpr std::array<Unit, 5> kUnits{{{"TiB", 40}, {"GiB", 30}, {"MiB", 20}, {"KiB", 10}, {"B", 0}}};
+constexpr std::array<SizeUnit, 5> kUnits{{{"TiB", 40}, {"GiB", 30}, {"MiB", 20}, {"KiB", 10}, {"B", 0}}};
 
 /// Damerau-Levenshtein distance (restricted).
 std::size_t edit_distance(std::string_view a, std::string_view b) {
@@ -147,6 +147,8 @@ std::optional<std::string> parse_pattern(std::string_view text) {
   if (valid_pattern(text)) return std::string(text);
   // The beginning of a board's name is not the beginning of its channel.
   if (text.empty() || text.find('*') != std::string_view::npos) return std::nullopt;
+  // Commands call a document so. It is no board.
+  if (text.substr(0, 4) == "yjs/") return std::nullopt;
   // People who know the channels of boards write the prefix before any name: "drawing_class 7b".
   const bool has_prefix = text.substr(0, board::kPrefix.size()) == board::kPrefix;
   return channel_of_board(has_prefix ? text.substr(board::kPrefix.size()) : text);
@@ -166,7 +168,7 @@ std::optional<std::uint64_t> parse_size(std::string_view text) {
   const auto digits = static_cast<std::size_t>(unit_begin - text.begin());
   const auto number = parse_whole(text.substr(0, digits));
   if (!number) return std::nullopt;
-  for (const Unit& unit : kUnits) {
+  for (const SizeUnit& unit : kUnits) {
     if (text.substr(digits) != unit.name) continue;
     if (*number > (std::numeric_limits<std::uint64_t>::max() >> unit.shift)) return std::nullopt;
     return *number << unit.shift;
@@ -175,7 +177,7 @@ std::optional<std::uint64_t> parse_size(std::string_view text) {
 }
 
 std::string format_size(std::uint64_t bytes) {
-  for (const Unit& unit : kUnits) {
+  for (const SizeUnit& unit : kUnits) {
     const std::uint64_t one = std::uint64_t{1} << unit.shift;
     if (bytes >= one && bytes % one == 0) return std::to_string(bytes / one) + std::string(unit.name);
   }
