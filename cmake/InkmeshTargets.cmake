@@ -5,6 +5,12 @@ target_include_directories(inkmesh_common INTERFACE ${CMAKE_SOURCE_DIR}/include 
 target_compile_options(inkmesh_common INTERFACE -Wall -Wextra -Wpedantic -Wconversion -Wshadow -Werror
                                                 -fno-omit-frame-pointer)
 target_link_libraries(inkmesh_common INTERFACE Threads::Threads)
+if(CMAKE_UNITY_BUILD)
+  # GCC takes the sources of a batch for headers, whose classes must not have members from an unnamed namespace.
+  target_compile_options(inkmesh_common INTERFACE $<$<COMPILE_LANG_AND_ID:CXX,GNU>:-Wno-subobject-linkage>)
+  # A batch names its sources by absolute paths. Without them in __FILE__, ccache finds the objects of another checkout.
+  target_compile_options(inkmesh_common INTERFACE -fmacro-prefix-map=${CMAKE_SOURCE_DIR}/=)
+endif()
 if(INKMESH_SANITIZE)
   target_compile_options(inkmesh_common INTERFACE -fsanitize=${INKMESH_SANITIZE} -fno-sanitize-recover=all)
   target_link_options(inkmesh_common INTERFACE -fsanitize=${INKMESH_SANITIZE})

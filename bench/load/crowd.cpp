@@ -11,7 +11,7 @@ namespace inkmesh::bench {
 namespace {
 
 constexpr std::uint64_t kTurn = 5 * kMillisecond;
-constexpr std::uint64_t kOpenWithin = 120 * kSecond;
+constexpr std::uint64_t kCrowdOpensWithin = 120 * kSecond;
 constexpr std::uint64_t kRetry = 100 * kMillisecond;
 /// After the kill, the generator needs this time to close 10,000 connections. Then the first client returns.
 constexpr double kCloseS = 0.2;
@@ -74,7 +74,7 @@ void Crowd::open_early() {
     const auto index = static_cast<std::uint32_t>(fleet_.size());
     fleet_.open(node_of(index), setting_.prefix + "-client-" + std::to_string(index));
   }
-  const auto give_up = now_ns() + kOpenWithin;
+  const auto give_up = now_ns() + kCrowdOpensWithin;
   while (missing_ != 0) {
     if (now_ns() > give_up) throw RunFailed(std::to_string(missing_) + " clients were not live in time");
     run_until(now_ns() + kTurn);
@@ -281,7 +281,7 @@ Result Crowd::run() {
   }
   if (wanted_.victim || !wanted_.early) schedule_arrivals();
   run_until(begin_ns_ + nanoseconds(setting_.measured_s));
-  const auto give_up = begin_ns_ + nanoseconds(wanted_.within_s) + kOpenWithin;
+  const auto give_up = begin_ns_ + nanoseconds(wanted_.within_s) + kCrowdOpensWithin;
   while (missing_ != 0 && now_ns() < give_up)
     run_until(now_ns() + kTurn);
   end_ns_ = now_ns();

@@ -10,7 +10,7 @@
 namespace inkmesh::bench {
 namespace {
 
-constexpr std::uint64_t kOpenWithin = 60 * kSecond;
+constexpr std::uint64_t kDrawingsOpenWithin = 60 * kSecond;
 constexpr std::uint64_t kCatchUpWithin = 60 * kSecond;
 constexpr std::uint64_t kQuiet = 100 * kMillisecond;  // wait for repeated strokes after the last delivery
 constexpr std::size_t kFirstRing = 16;
@@ -56,7 +56,7 @@ void Drawing::open_all() {
   for (std::size_t i = 0; i < roles_.size(); ++i) {
     fleet_.open(roles_[i].member.node, setting_.prefix + "-" + std::to_string(i), roles_[i].member.silent);
   }
-  const auto give_up = now_ns() + kOpenWithin;
+  const auto give_up = now_ns() + kDrawingsOpenWithin;
   while (fleet_.unfinished() != 0 || unsubscribed_ != 0) {
     if (now_ns() > give_up) {
       throw RunFailed(std::to_string(fleet_.unfinished()) + " connections did not open, " +

@@ -16,7 +16,7 @@ namespace {
 
 constexpr std::uint64_t kFirstSubscribe = 1'000'000'000;  // ids of subscribe requests; a publish uses its op as id
 constexpr std::uint64_t kRetryMs = 200;
-constexpr std::uint64_t kTurn = 5 * kMillisecond;
+constexpr std::uint64_t kFailoverTurn = 5 * kMillisecond;
 constexpr std::uint64_t kBeforeKill = 15 * kMillisecond;  // about the time from a publish to its acknowledgement
 
 double milliseconds(std::uint64_t from, std::uint64_t to) {
@@ -238,7 +238,7 @@ void Failover::open_all() {
   const auto give_up = now_ns() + nanoseconds(wanted_.within_s);
   while (!std::ranges::all_of(people_, &Person::live)) {
     if (now_ns() > give_up) throw RunFailed("not all clients were live in time");
-    fleet_.turn(kTurn);
+    fleet_.turn(kFailoverTurn);
   }
   // The clients draw at different times, so that some strokes are always outstanding.
   const auto period = nanoseconds(1 / wanted_.rate);
@@ -250,7 +250,7 @@ void Failover::open_all() {
 void Failover::draw_until(std::uint64_t end_ns) {
   const auto period = nanoseconds(1 / wanted_.rate);
   for (auto now = now_ns(); now < end_ns; now = now_ns()) {
-    auto next = std::min(end_ns, now + kTurn);
+    auto next = std::min(end_ns, now + kFailoverTurn);
     for (std::uint32_t i = 0; i < people_.size(); ++i) {
       Person& person = people_[i];
       if (person.next_due_ns <= now) {
@@ -274,7 +274,7 @@ bool Failover::all_recovered() const {
 void Failover::wait_for_heal() {
   std::string line;
   for (const auto give_up = now_ns() + nanoseconds(60); now_ns() < give_up;) {
-    draw_until(now_ns() + kTurn);
+    draw_until(now_ns() + kFailoverTurn);
     pollfd input{.fd = STDIN_FILENO, .events = POLLIN, .revents = 0};
     if (poll(&input, 1, 0) <= 0) continue;
     std::array<char, 128> bytes{};
@@ -347,7 +347,7 @@ Result Failover::run() {
     if (kill(*wanted_.victim, SIGKILL) != 0) throw RunFailed("cannot kill process " + std::to_string(*wanted_.victim));
     const auto give_up = fault_ns_ + nanoseconds(wanted_.within_s);
     while (!all_recovered() && now_ns() < give_up)
-      draw_until(now_ns() + kTurn);
+      draw_until(now_ns() + kFailoverTurn);
     if (!all_recovered()) throw RunFailed("not all clients were acknowledged and live in time after the kill");
   } else {
     wait_for_heal();
@@ -355,7 +355,7 @@ Result Failover::run() {
   const auto give_up = now_ns() + nanoseconds(wanted_.within_s);
   while (!missing().empty() && now_ns() < give_up) {
     send_due(now_ns());
-    fleet_.turn(kTurn);
+    fleet_.turn(kFailoverTurn);
   }
   const Moment end = sample_moment(setting_.processes);
   announce("end");

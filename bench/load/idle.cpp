@@ -5,7 +5,7 @@
 namespace inkmesh::bench {
 namespace {
 
-constexpr std::uint64_t kOpenWithin = 120 * kSecond;
+constexpr std::uint64_t kIdleOpenWithin = 120 * kSecond;
 
 }  // namespace
 
@@ -20,7 +20,7 @@ void Idle::open(std::uint32_t count) {
     if (wanted_.people != 0) ++unsubscribed_;
     fleet_.open(number % nodes, setting_.prefix + "-" + std::to_string(number));
   }
-  const auto give_up = now_ns() + kOpenWithin;
+  const auto give_up = now_ns() + kIdleOpenWithin;
   while (fleet_.unfinished() != 0 || unsubscribed_ != 0) {
     if (now_ns() > give_up) {
       throw RunFailed(std::to_string(fleet_.unfinished() + unsubscribed_) + " connections were not open in time");

@@ -18,11 +18,6 @@
 #include "load/reconnect.h"
 
 namespace inkmesh::bench {
-
-void announce(const std::string& line) {
-  std::cout << line << std::endl;
-}
-
 namespace {
 
 constexpr const char* kAbout =

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <iostream>
 #include <memory>
 #include <string>
 #include <vector>
@@ -32,6 +33,8 @@ struct Setting {
 };
 
 /// Prints a line and flushes it, for the program that runs this one.
-void announce(const std::string& line);
+inline void announce(const std::string& line) {
+  std::cout << line << std::endl;
+}
 
 }  // namespace inkmesh::bench

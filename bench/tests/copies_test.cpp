@@ -7,7 +7,7 @@
 
 #include "load/plans.h"
 
-namespace inkmesh::bench {
+namespace inkmesh::bench::copies_test {
 namespace {
 
 std::vector<std::uint32_t> copies(const MeshCase& wanted, std::uint32_t homes) {
@@ -46,4 +46,4 @@ TEST(CopiesTest, ReadersCauseNone) {
 }
 
 }  // namespace
-}  // namespace inkmesh::bench
+}  // namespace inkmesh::bench::copies_test

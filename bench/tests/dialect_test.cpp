@@ -3,7 +3,7 @@
 
 #include "load/dialect.h"
 
-namespace inkmesh::bench {
+namespace inkmesh::bench::dialect_test {
 namespace {
 
 TEST(DialectTest, InkmeshSendsTheCursor) {
@@ -21,4 +21,4 @@ TEST(DialectTest, OtherServersHaveNoCursors) {
 }
 
 }  // namespace
-}  // namespace inkmesh::bench
+}  // namespace inkmesh::bench::dialect_test

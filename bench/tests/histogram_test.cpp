@@ -7,7 +7,7 @@
 #include <random>
 #include <vector>
 
-namespace inkmesh::bench {
+namespace inkmesh::bench::histogram_test {
 namespace {
 
 TEST(Histogram, QuantilesAreWithinTwoPercent) {
@@ -54,4 +54,4 @@ TEST(Histogram, CurveRises) {
 }
 
 }  // namespace
-}  // namespace inkmesh::bench
+}  // namespace inkmesh::bench::histogram_test

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-namespace inkmesh::bench {
+namespace inkmesh::bench::ledger_test {
 namespace {
 
 // A channel with two publishers and two subscribers, and a second channel.
@@ -97,4 +97,4 @@ TEST_F(LedgerTest, StrokeOfAnotherChannelIsWrong) {
 }
 
 }  // namespace
-}  // namespace inkmesh::bench
+}  // namespace inkmesh::bench::ledger_test

@@ -9,7 +9,7 @@
 
 #include "common/net.h"
 
-namespace inkmesh::bench {
+namespace inkmesh::bench::links_test {
 namespace {
 
 // A listening socket at a free port, and a connection to it.
@@ -68,4 +68,4 @@ TEST_F(LinksTest, IgnoresOtherPorts) {
 }
 
 }  // namespace
-}  // namespace inkmesh::bench
+}  // namespace inkmesh::bench::links_test

@@ -4,7 +4,7 @@
 
 #include "load/strokes.h"
 
-namespace inkmesh::bench {
+namespace inkmesh::bench::marker_test {
 namespace {
 
 constexpr Mark kMark{.publisher = 0xabc123, .seq = 4'000'000'001, .due_ns = 0x0123456789abcdef};
@@ -61,4 +61,4 @@ TEST(Marker, StrokesAreAboutTwoHundredBytes) {
 }
 
 }  // namespace
-}  // namespace inkmesh::bench
+}  // namespace inkmesh::bench::marker_test

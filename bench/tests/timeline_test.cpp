@@ -4,7 +4,7 @@
 
 #include "common/clock.h"
 
-namespace inkmesh::bench {
+namespace inkmesh::bench::timeline_test {
 namespace {
 
 TEST(Timeline, EachIntervalHasItsOwnQuantiles) {
@@ -18,4 +18,4 @@ TEST(Timeline, EachIntervalHasItsOwnQuantiles) {
 }
 
 }  // namespace
-}  // namespace inkmesh::bench
+}  // namespace inkmesh::bench::timeline_test

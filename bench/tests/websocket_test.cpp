@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace inkmesh::bench {
+namespace inkmesh::bench::websocket_test {
 namespace {
 
 constexpr std::size_t kLargest = 1 << 20;
@@ -52,4 +52,4 @@ TEST(WebSocket, AcceptKeyMatchesTheStandard) {
 }
 
 }  // namespace
-}  // namespace inkmesh::bench
+}  // namespace inkmesh::bench::websocket_test

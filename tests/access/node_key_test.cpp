@@ -8,7 +8,7 @@
 #include <fstream>
 #include <stdexcept>
 
-namespace inkmesh::access {
+namespace inkmesh::access::node_key_test {
 namespace {
 
 class NodeKeyTest : public ::testing::Test {
@@ -65,4 +65,4 @@ TEST_F(NodeKeyTest, AKeyOfAnUnknownKindHasNoText) {
 }
 
 }  // namespace
-}  // namespace inkmesh::access
+}  // namespace inkmesh::access::node_key_test

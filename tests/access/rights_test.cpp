@@ -2,7 +2,7 @@
 
 #include "inkmesh/access.h"
 
-namespace inkmesh {
+namespace inkmesh::rights_test {
 namespace {
 
 TEST(Rights, TheHighestMatchingPatternCounts) {
@@ -37,4 +37,4 @@ TEST(User, IdsAreTextWithoutControlCharacters) {
 }
 
 }  // namespace
-}  // namespace inkmesh
+}  // namespace inkmesh::rights_test

@@ -12,7 +12,7 @@
 
 #include "access/openssl.h"
 
-namespace inkmesh::access {
+namespace inkmesh::access::token_test {
 namespace {
 
 constexpr std::int64_t kNow = 1'800'000'000;
@@ -239,4 +239,4 @@ TEST(FullName, FollowsFromTheUser) {
 }
 
 }  // namespace
-}  // namespace inkmesh::access
+}  // namespace inkmesh::access::token_test

@@ -11,7 +11,7 @@
 
 #include "base/utf8.h"
 
-namespace inkmesh {
+namespace inkmesh::board_name_test {
 namespace {
 
 TEST(BoardName, IsTheChannelOfThePage) {
@@ -127,4 +127,4 @@ TEST(BoardName, AgreesWithTheScriptOfThePageForEachCharacter) {
 }
 
 }  // namespace
-}  // namespace inkmesh
+}  // namespace inkmesh::board_name_test

@@ -6,7 +6,7 @@
 
 #include "base/fair_queue.h"
 
-namespace inkmesh {
+namespace inkmesh::fair_queue_test {
 namespace {
 
 struct Client : FairQueue::Member {
@@ -141,4 +141,4 @@ TEST(FairQueue, AGroupWithCreditGoesFirst) {
 }
 
 }  // namespace
-}  // namespace inkmesh
+}  // namespace inkmesh::fair_queue_test

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace inkmesh {
+namespace inkmesh::ip_network_test {
 namespace {
 
 bool contains(const char* network, const char* address) {
@@ -46,4 +46,4 @@ TEST(IpNetwork, OtherTextIsRefused) {
 }
 
 }  // namespace
-}  // namespace inkmesh
+}  // namespace inkmesh::ip_network_test

@@ -4,7 +4,7 @@
 
 #include <cstdint>
 
-namespace inkmesh {
+namespace inkmesh::json_writer_test {
 namespace {
 
 TEST(JsonWriter, SetsCommasBetweenValues) {
@@ -28,4 +28,4 @@ TEST(JsonWriter, EscapesStrings) {
 }
 
 }  // namespace
-}  // namespace inkmesh
+}  // namespace inkmesh::json_writer_test

@@ -10,7 +10,7 @@
 
 #include "base/clock.h"
 
-namespace inkmesh {
+namespace inkmesh::pace_test {
 namespace {
 
 constexpr std::uint64_t kShortest = 100;
@@ -110,4 +110,4 @@ TEST(Pace, NoWaitIsLongerThanTheLastPause) {
 }
 
 }  // namespace
-}  // namespace inkmesh
+}  // namespace inkmesh::pace_test

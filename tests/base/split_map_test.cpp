@@ -5,7 +5,7 @@
 
 #include "base/split_map.h"
 
-namespace inkmesh {
+namespace inkmesh::split_map_test {
 namespace {
 
 std::uint64_t mixed(std::uint64_t key) {
@@ -38,4 +38,4 @@ TEST(SplitMap, HoldsWhatAMapHolds) {
 }
 
 }  // namespace
-}  // namespace inkmesh
+}  // namespace inkmesh::split_map_test

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-namespace inkmesh::cli {
+namespace inkmesh::cli::board_changes_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -152,4 +152,4 @@ TEST(BoardChanges, ImagesAreStoredOnce) {
 }
 
 }  // namespace
-}  // namespace inkmesh::cli
+}  // namespace inkmesh::cli::board_changes_test

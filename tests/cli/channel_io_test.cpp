@@ -9,7 +9,7 @@
 #include "cli/usage_error.h"
 #include "fake_node.h"
 
-namespace inkmesh::cli {
+namespace inkmesh::cli::channel_io_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -118,4 +118,4 @@ TEST(ChannelSettings, TheChannelMustBeValid) {
 }
 
 }  // namespace
-}  // namespace inkmesh::cli
+}  // namespace inkmesh::cli::channel_io_test

@@ -8,7 +8,7 @@
 #include "cli/usage_error.h"
 #include "fake_node.h"
 
-namespace inkmesh::cli {
+namespace inkmesh::cli::channel_name_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -96,4 +96,4 @@ TEST(UnusedChannel, ANodeThatDoesNotAnswerCausesNoWarning) {
 }
 
 }  // namespace
-}  // namespace inkmesh::cli
+}  // namespace inkmesh::cli::channel_name_test

@@ -12,7 +12,7 @@
 #include "access/node_key.h"
 #include "access/openssl.h"
 
-namespace inkmesh::cli {
+namespace inkmesh::cli::check_files_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -106,4 +106,4 @@ TEST_F(CheckFiles, TheFolderOfAStoreMustBeUsable) {
 }
 
 }  // namespace
-}  // namespace inkmesh::cli
+}  // namespace inkmesh::cli::check_files_test

@@ -10,7 +10,7 @@
 #include "cli/usage_error.h"
 #include "fake_node.h"
 
-namespace inkmesh::cli {
+namespace inkmesh::cli::delete_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -83,4 +83,4 @@ TEST(DeleteCommand, WithoutATerminalItNeedsYes) {
 }
 
 }  // namespace
-}  // namespace inkmesh::cli
+}  // namespace inkmesh::cli::delete_test

@@ -17,7 +17,7 @@
 #include "base/cluster_config.h"
 #include "node/config/config_yaml.h"
 
-namespace inkmesh::cli {
+namespace inkmesh::cli::dev_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -120,4 +120,4 @@ TEST(Dev, DescribesHowAProcessEnded) {
 }
 
 }  // namespace
-}  // namespace inkmesh::cli
+}  // namespace inkmesh::cli::dev_test

@@ -11,7 +11,7 @@
 
 #include "cli/usage_error.h"
 
-namespace inkmesh::cli {
+namespace inkmesh::cli::draw_test {
 namespace {
 
 using Clock = Publisher::Clock;
@@ -241,4 +241,4 @@ TEST_F(StrokeSourceTest, DoesNotWaitForAPipe) {
 }
 
 }  // namespace
-}  // namespace inkmesh::cli
+}  // namespace inkmesh::cli::draw_test

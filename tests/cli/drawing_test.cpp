@@ -12,7 +12,7 @@
 
 #include "cli/usage_error.h"
 
-namespace inkmesh::cli {
+namespace inkmesh::cli::drawing_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -82,6 +82,12 @@ TEST(Drawing, OfDuplicatesTheFirstIsPainted) {
   EXPECT_THAT(painted({stroke(4), copy, stroke(5)}), ElementsAre("b~1:5", "a~1:5"));
   EXPECT_THAT(painted({stroke(4), copy, R"({"origin":"c~1","seq":1,"removes":{"b~1":[[5,5]]}})"}),
               ElementsAre("a~1:4"));
+}
+
+TEST(Drawing, OfTheVersionsOfAShapeTheLastIsPainted) {
+  const std::string version = R"(,"removes":{"a~1":[[1,1]],"1-7~replaced":[[1,1]]})";
+  EXPECT_THAT(painted({stroke(1), stroke(4, version), stroke(2, version), stroke(3), stroke(5)}),
+              ElementsAre("a~1:3", "a~1:4", "a~1:5"));
 }
 
 TEST(Drawing, AnEntryKeepsItsBytesOnOneLine) {
@@ -233,4 +239,4 @@ TEST(ReadDrawingFile, RefusesOtherFilesAndCutOnes) {
 }
 
 }  // namespace
-}  // namespace inkmesh::cli
+}  // namespace inkmesh::cli::drawing_test

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-namespace inkmesh::cli {
+namespace inkmesh::cli::element_order_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -90,4 +90,4 @@ TEST(ElementOrder, OneElementThatMovesLeavesTheOthersAlone) {
 }
 
 }  // namespace
-}  // namespace inkmesh::cli
+}  // namespace inkmesh::cli::element_order_test

@@ -6,7 +6,7 @@
 
 #include "base/json_writer.h"
 
-namespace inkmesh::cli {
+namespace inkmesh::cli::json_slice_test {
 namespace {
 
 TEST(JsonSlice, MembersKeepTheirBytes) {
@@ -100,4 +100,4 @@ TEST(JsonSlice, TextsAreUnescaped) {
 }
 
 }  // namespace
-}  // namespace inkmesh::cli
+}  // namespace inkmesh::cli::json_slice_test

@@ -15,7 +15,7 @@
 #include "cli/usage_error.h"
 #include "fake_node.h"
 
-namespace inkmesh::cli {
+namespace inkmesh::cli::node_client_test {
 namespace {
 
 using std::chrono::milliseconds;
@@ -169,4 +169,4 @@ TEST(Url, RefusesOtherText) {
 }
 
 }  // namespace
-}  // namespace inkmesh::cli
+}  // namespace inkmesh::cli::node_client_test

@@ -8,7 +8,7 @@
 #include "cli/json_slice.h"
 #include "cli/usage_error.h"
 
-namespace inkmesh::cli {
+namespace inkmesh::cli::scene_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -121,4 +121,4 @@ TEST(ScenePicture, APictureWithoutADrawingIsExplained) {
 }
 
 }  // namespace
-}  // namespace inkmesh::cli
+}  // namespace inkmesh::cli::scene_test

@@ -8,7 +8,7 @@
 #include "cli/commands.h"
 #include "fake_node.h"
 
-namespace inkmesh::cli {
+namespace inkmesh::cli::status_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -40,4 +40,4 @@ TEST(StatusCommand, SaysWhyTheProblemsOfANodeAreUnknown) {
 }
 
 }  // namespace
-}  // namespace inkmesh::cli
+}  // namespace inkmesh::cli::status_test

@@ -6,7 +6,7 @@
 #include <stdexcept>
 #include <string>
 
-namespace inkmesh::cli {
+namespace inkmesh::cli::tail_test {
 namespace {
 
 constexpr const char* kOrigin = "ws1~5k2m9x1q";
@@ -168,4 +168,4 @@ TEST(ChannelReader, OnlyAMapOfOriginsIsACursor) {
 }
 
 }  // namespace
-}  // namespace inkmesh::cli
+}  // namespace inkmesh::cli::tail_test

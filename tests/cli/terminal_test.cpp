@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace inkmesh::cli {
+namespace inkmesh::cli::terminal_test {
 namespace {
 
 TEST(Table, AlignsItsColumns) {
@@ -17,4 +17,4 @@ TEST(Table, AlignsItsColumns) {
 }
 
 }  // namespace
-}  // namespace inkmesh::cli
+}  // namespace inkmesh::cli::terminal_test

@@ -6,7 +6,7 @@
 
 #include "cli/usage_error.h"
 
-namespace inkmesh::cli {
+namespace inkmesh::cli::text_input_test {
 namespace {
 
 using namespace std::string_literals;
@@ -74,4 +74,4 @@ TEST(TextDecoder, NamesOtherEncodingsAndWhatToDo) {
 }
 
 }  // namespace
-}  // namespace inkmesh::cli
+}  // namespace inkmesh::cli::text_input_test

@@ -11,7 +11,7 @@
 #include "cli/repair_watch.h"
 #include "fake_node.h"
 
-namespace inkmesh::cli {
+namespace inkmesh::cli::verify_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -140,4 +140,4 @@ TEST(VerifyCommand, ExplainsRefusals) {
 }
 
 }  // namespace
-}  // namespace inkmesh::cli
+}  // namespace inkmesh::cli::verify_test

@@ -11,7 +11,7 @@
 
 #include "inkmesh/core.h"
 
-namespace inkmesh {
+namespace inkmesh::admission_test {
 namespace {
 
 constexpr MonotonicMs kStepMs = 50;
@@ -266,4 +266,4 @@ TEST_F(AloneTest, ANodeAloneServesWhateverHappens) {
 }
 
 }  // namespace
-}  // namespace inkmesh
+}  // namespace inkmesh::admission_test

@@ -8,7 +8,7 @@
 #include "core/busy_channels.h"
 #include "inkmesh/stroke.h"
 
-namespace inkmesh::core {
+namespace inkmesh::core::busy_channels_test {
 namespace {
 
 using testing::UnorderedElementsAre;
@@ -45,4 +45,4 @@ TEST(BusyChannels, ForgetsWhatWasBusyLongAgo) {
 }
 
 }  // namespace
-}  // namespace inkmesh::core
+}  // namespace inkmesh::core::busy_channels_test

@@ -10,7 +10,7 @@
 #include "inkmesh/core.h"
 #include "two_nodes.h"
 
-namespace inkmesh {
+namespace inkmesh::catch_up_test {
 namespace {
 
 constexpr std::size_t kPeers = 100;
@@ -248,4 +248,4 @@ TEST_F(CatchUpTest, ASilentPullGivesWayToAPeerThatOffersStrokes) {
 }
 
 }  // namespace
-}  // namespace inkmesh
+}  // namespace inkmesh::catch_up_test

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace inkmesh::core {
+namespace inkmesh::core::channel_states_test {
 namespace {
 
 struct Number : ChannelState {
@@ -28,4 +28,4 @@ TEST(ChannelStates, EachPartHasItsOwnStateOfAChannel) {
 }
 
 }  // namespace
-}  // namespace inkmesh::core
+}  // namespace inkmesh::core::channel_states_test

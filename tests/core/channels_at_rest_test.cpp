@@ -13,7 +13,7 @@
 #include "inkmesh/core.h"
 #include "two_nodes.h"
 
-namespace inkmesh {
+namespace inkmesh::channels_at_rest_test {
 namespace {
 
 const Channel kDrawing = "drawing";
@@ -191,4 +191,4 @@ TEST_F(ChannelsAtRest, TheyCanBeDeleted) {
 }
 
 }  // namespace
-}  // namespace inkmesh
+}  // namespace inkmesh::channels_at_rest_test

@@ -9,7 +9,7 @@
 
 #include "inkmesh/stroke.h"
 
-namespace inkmesh::core {
+namespace inkmesh::core::cluster_map_test {
 namespace {
 
 std::vector<NodeId> nodes(std::size_t count) {
@@ -70,4 +70,4 @@ TEST(ClusterMap, AnotherAckChangesTheListHash) {
 }
 
 }  // namespace
-}  // namespace inkmesh::core
+}  // namespace inkmesh::core::cluster_map_test

@@ -12,7 +12,7 @@
 #include "inkmesh/core.h"
 #include "two_nodes.h"
 
-namespace inkmesh {
+namespace inkmesh::compaction_test {
 namespace {
 
 const Channel kDrawing = "drawing";
@@ -532,4 +532,4 @@ TEST_F(CompactionTest, ANearlyFullStoreAcceptsOnlyDeletions) {
 }
 
 }  // namespace
-}  // namespace inkmesh
+}  // namespace inkmesh::compaction_test

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace inkmesh::core {
+namespace inkmesh::core::connections_test {
 namespace {
 
 constexpr std::size_t kUnsentMax = 100'000;
@@ -74,4 +74,4 @@ TEST(Connections, ACursorTakesMemoryUntilItIsDropped) {
 }
 
 }  // namespace
-}  // namespace inkmesh::core
+}  // namespace inkmesh::core::connections_test

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace inkmesh {
+namespace inkmesh::cursor_test {
 namespace {
 
 const Origin kA = "ws1~5k2m9x1q";
@@ -57,4 +57,4 @@ TEST(Cursor, KeepsOriginsSorted) {
 }
 
 }  // namespace
-}  // namespace inkmesh
+}  // namespace inkmesh::cursor_test

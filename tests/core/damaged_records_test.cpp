@@ -14,7 +14,7 @@
 #include "inkmesh/core.h"
 #include "two_nodes.h"
 
-namespace inkmesh {
+namespace inkmesh::damaged_records_test {
 namespace {
 
 const Channel kDrawing = "drawing";
@@ -269,4 +269,4 @@ TEST_F(DamagedRecords, ADeletedDrawingHasNoDamage) {
 }
 
 }  // namespace
-}  // namespace inkmesh
+}  // namespace inkmesh::damaged_records_test

@@ -11,7 +11,7 @@
 #include "inkmesh/core.h"
 #include "two_nodes.h"
 
-namespace inkmesh {
+namespace inkmesh::deletions_test {
 namespace {
 
 const Channel kDrawing = "drawing";
@@ -181,4 +181,4 @@ TEST_F(DeletionsTest, ARestartedNodeAsksItsPeersWhatTheyHaveDeleted) {
 }
 
 }  // namespace
-}  // namespace inkmesh
+}  // namespace inkmesh::deletions_test

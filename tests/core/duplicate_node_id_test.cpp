@@ -13,7 +13,7 @@
 
 #include "inkmesh/core.h"
 
-namespace inkmesh {
+namespace inkmesh::duplicate_node_id_test {
 namespace {
 
 using testing::ElementsAre;
@@ -350,4 +350,4 @@ TEST_F(DuplicateNodeId, APausedProcessIsNoSecondOne) {
 }
 
 }  // namespace
-}  // namespace inkmesh
+}  // namespace inkmesh::duplicate_node_id_test

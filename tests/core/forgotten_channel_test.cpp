@@ -11,7 +11,7 @@
 #include "inkmesh/core.h"
 #include "two_nodes.h"
 
-namespace inkmesh {
+namespace inkmesh::forgotten_channel_test {
 namespace {
 
 class ForgottenChannel : public testing::Test {
@@ -96,4 +96,4 @@ TEST_F(ForgottenChannel, ASubscriberLeavesWhileItsReadWaitsForOthers) {
 }
 
 }  // namespace
-}  // namespace inkmesh
+}  // namespace inkmesh::forgotten_channel_test

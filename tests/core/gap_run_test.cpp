@@ -10,7 +10,7 @@
 #include "inkmesh/core.h"
 #include "two_nodes.h"
 
-namespace inkmesh {
+namespace inkmesh::gap_run_test {
 namespace {
 
 const Channel kDrawing = "drawing";
@@ -104,4 +104,4 @@ TEST_F(GapRunTest, ARefusedGapIsTakenBackAsAWhole) {
 }
 
 }  // namespace
-}  // namespace inkmesh
+}  // namespace inkmesh::gap_run_test

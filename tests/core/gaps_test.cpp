@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-namespace inkmesh::core {
+namespace inkmesh::core::gaps_test {
 namespace {
 
 const Origin kA = "ws1~aaaaaaaa";
@@ -281,4 +281,4 @@ TEST(Gaps, MarksThatOnlyClientsNeedAreDropped) {
 }
 
 }  // namespace
-}  // namespace inkmesh::core
+}  // namespace inkmesh::core::gaps_test

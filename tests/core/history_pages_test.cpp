@@ -14,7 +14,7 @@
 #include "inkmesh/core.h"
 #include "two_nodes.h"
 
-namespace inkmesh {
+namespace inkmesh::history_pages_test {
 namespace {
 
 const Channel kDrawing = "drawing";
@@ -284,4 +284,4 @@ TEST(RemovalMarks, HaveTheFormOfOriginsAndAreNone) {
 }
 
 }  // namespace
-}  // namespace inkmesh
+}  // namespace inkmesh::history_pages_test

@@ -8,7 +8,7 @@
 #include "inkmesh/core.h"
 #include "two_nodes.h"
 
-namespace inkmesh {
+namespace inkmesh::in_flight_test {
 namespace {
 
 struct InFlightTest : testing::Test {
@@ -84,4 +84,4 @@ TEST_F(InFlightTest, BytesThatWereSentBeforeTheLinkBrokeAreForgotten) {
 }
 
 }  // namespace
-}  // namespace inkmesh
+}  // namespace inkmesh::in_flight_test

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace inkmesh::core {
+namespace inkmesh::core::interest_test {
 namespace {
 
 struct InterestTest : testing::Test {
@@ -135,4 +135,4 @@ TEST_F(InterestTest, WithTooManyProvisionalChannelsAPeerCountsAsInterestedInAll)
 }
 
 }  // namespace
-}  // namespace inkmesh::core
+}  // namespace inkmesh::core::interest_test

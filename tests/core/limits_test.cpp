@@ -10,7 +10,7 @@
 #include "inkmesh/stroke.h"
 #include "two_nodes.h"
 
-namespace inkmesh {
+namespace inkmesh::limits_test {
 namespace {
 
 struct LimitsTest : testing::Test {
@@ -75,4 +75,4 @@ TEST_F(LimitsTest, PullsInFlightAreBounded) {
 }
 
 }  // namespace
-}  // namespace inkmesh
+}  // namespace inkmesh::limits_test

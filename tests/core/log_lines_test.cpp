@@ -9,7 +9,7 @@
 #include "inkmesh/core.h"
 #include "two_nodes.h"
 
-namespace inkmesh {
+namespace inkmesh::log_lines_test {
 namespace {
 
 TEST(LogLines, AFullDiskIsReportedOnceInTenSecondsWithACount) {
@@ -67,4 +67,4 @@ TEST(LogLines, CausesAreLimitedOneByOneAndTheLastLineIsNotLost) {
 }
 
 }  // namespace
-}  // namespace inkmesh
+}  // namespace inkmesh::log_lines_test

@@ -9,7 +9,7 @@
 #include "inkmesh/core.h"
 #include "two_nodes.h"
 
-namespace inkmesh {
+namespace inkmesh::long_cursor_test {
 namespace {
 
 Origin origin(unsigned epoch) {
@@ -80,4 +80,4 @@ TEST(LongCursors, OfALoadedStoreAreOneLogLine) {
 }
 
 }  // namespace
-}  // namespace inkmesh
+}  // namespace inkmesh::long_cursor_test

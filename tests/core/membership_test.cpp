@@ -12,7 +12,7 @@
 #include "core/turn.h"
 #include "inkmesh/effect.h"
 
-namespace inkmesh::core {
+namespace inkmesh::core::membership_test {
 namespace {
 
 const Epoch kNew = "bbbbbbbb";
@@ -169,4 +169,4 @@ TEST_F(StrokesAheadTest, OfManyNodesThoseWithTheLatestTimesAreKept) {
 }
 
 }  // namespace
-}  // namespace inkmesh::core
+}  // namespace inkmesh::core::membership_test

@@ -6,7 +6,7 @@
 #include "inkmesh/stroke.h"
 #include "inkmesh/types.h"
 
-namespace inkmesh {
+namespace inkmesh::names_test {
 namespace {
 
 TEST(Names, ChannelsHave1To128AllowedCharacters) {
@@ -72,4 +72,4 @@ TEST(Names, AnEpochHas40Bits) {
 }
 
 }  // namespace
-}  // namespace inkmesh
+}  // namespace inkmesh::names_test

@@ -7,7 +7,7 @@
 #include "inkmesh/core.h"
 #include "two_nodes.h"
 
-namespace inkmesh {
+namespace inkmesh::other_version_test {
 namespace {
 
 TEST(OtherVersion, IsLoggedOnceAMinuteAndForgottenOnceThePeerIsUpgradedOrSilent) {
@@ -48,4 +48,4 @@ TEST(OtherVersion, IsLoggedOnceAMinuteAndForgottenOnceThePeerIsUpgradedOrSilent)
 }
 
 }  // namespace
-}  // namespace inkmesh
+}  // namespace inkmesh::other_version_test

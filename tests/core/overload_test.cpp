@@ -12,7 +12,7 @@
 #include "inkmesh/core.h"
 #include "two_nodes.h"
 
-namespace inkmesh {
+namespace inkmesh::overload_test {
 namespace {
 
 const Channel kCrowd = "crowd";
@@ -374,4 +374,4 @@ TEST_F(OverloadTest, WithoutFreeMemoryPublishesAreRefused) {
 }
 
 }  // namespace
-}  // namespace inkmesh
+}  // namespace inkmesh::overload_test

@@ -8,7 +8,7 @@
 #include "inkmesh/core.h"
 #include "two_nodes.h"
 
-namespace inkmesh {
+namespace inkmesh::presence_test {
 namespace {
 
 TEST(Presence, SetsOfChannelsThatAreNotOpenHereAreIgnored) {
@@ -138,4 +138,4 @@ TEST(Presence, AfterEachNewConnectionOfAPeerItsSetsAreAskedForAgain) {
 }
 
 }  // namespace
-}  // namespace inkmesh
+}  // namespace inkmesh::presence_test

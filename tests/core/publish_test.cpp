@@ -10,7 +10,7 @@
 #include "inkmesh/stroke.h"
 #include "two_nodes.h"
 
-namespace inkmesh {
+namespace inkmesh::publish_test {
 namespace {
 
 const Origin kMe = "me~bbbbbbbb";
@@ -122,4 +122,4 @@ TEST_F(PublishTest, AnOpOfOtherDataIsRefused) {
 }
 
 }  // namespace
-}  // namespace inkmesh
+}  // namespace inkmesh::publish_test

@@ -9,7 +9,7 @@
 #include "inkmesh/core.h"
 #include "two_nodes.h"
 
-namespace inkmesh {
+namespace inkmesh::pull_server_test {
 namespace {
 
 constexpr std::size_t kChannels = 40;  // more than are read at once
@@ -91,4 +91,4 @@ TEST_F(PullServerTest, WaitingPullsThatNeedNoReadDoNotDelayTheOthers) {
 }
 
 }  // namespace
-}  // namespace inkmesh
+}  // namespace inkmesh::pull_server_test

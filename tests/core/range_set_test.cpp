@@ -12,7 +12,7 @@
 
 #include "inkmesh/types.h"
 
-namespace inkmesh {
+namespace inkmesh::range_set_test {
 namespace {
 
 using namespace std::string_literals;
@@ -127,4 +127,4 @@ TEST(RangeSet, OtherBytesAreRefused) {
 }
 
 }  // namespace
-}  // namespace inkmesh
+}  // namespace inkmesh::range_set_test

@@ -8,7 +8,7 @@
 #include "core/turn.h"
 #include "inkmesh/stroke.h"
 
-namespace inkmesh::core {
+namespace inkmesh::core::resting_channels_test {
 namespace {
 
 const Origin kA = "ws1~aaaaaaaa";
@@ -116,4 +116,4 @@ TEST(RestingChannels, OneTakesLessThanAHundredBytes) {
 }
 
 }  // namespace
-}  // namespace inkmesh::core
+}  // namespace inkmesh::core::resting_channels_test

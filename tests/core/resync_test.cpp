@@ -14,7 +14,7 @@
 #include "inkmesh/core.h"
 #include "two_nodes.h"
 
-namespace inkmesh {
+namespace inkmesh::resync_test {
 namespace {
 
 const std::vector<NodeId> kNodes{"me", "ws1"};
@@ -133,4 +133,4 @@ TEST(Resync, AReasonOfTheOperatorOrTheStoreIsKept) {
 }
 
 }  // namespace
-}  // namespace inkmesh
+}  // namespace inkmesh::resync_test

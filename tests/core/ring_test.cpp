@@ -6,7 +6,7 @@
 
 #include "base/ring.h"
 
-namespace inkmesh::core {
+namespace inkmesh::core::ring_test {
 namespace {
 
 TEST(Ring, BehavesLikeADeque) {
@@ -58,4 +58,4 @@ TEST(Ring, RemovedValuesAreDestroyed) {
 }
 
 }  // namespace
-}  // namespace inkmesh::core
+}  // namespace inkmesh::core::ring_test

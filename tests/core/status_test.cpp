@@ -11,7 +11,7 @@
 #include "inkmesh/core.h"
 #include "two_nodes.h"
 
-namespace inkmesh {
+namespace inkmesh::status_test {
 namespace {
 
 constexpr TimeUs kDayUs = TimeUs{86'400} * 1'000'000;
@@ -154,4 +154,4 @@ TEST_F(StatusOfOldStrokesTest, AForkIsCountedEachTimeAndChangesNothing) {
 }
 
 }  // namespace
-}  // namespace inkmesh
+}  // namespace inkmesh::status_test

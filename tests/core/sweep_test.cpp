@@ -4,7 +4,7 @@
 
 #include <vector>
 
-namespace inkmesh::core {
+namespace inkmesh::core::sweep_test {
 namespace {
 
 /// Checks that the parts follow each other, and returns what they have of all hashes, in units of Sweep::kAll.
@@ -53,4 +53,4 @@ TEST(Sweep, APartHasAboutSoManyChannels) {
 }
 
 }  // namespace
-}  // namespace inkmesh::core
+}  // namespace inkmesh::core::sweep_test

@@ -11,7 +11,7 @@
 #include <variant>
 #include <vector>
 
-namespace inkmesh::core {
+namespace inkmesh::core::witnessed_time_test {
 namespace {
 
 constexpr std::int64_t kHour = 3600;
@@ -200,4 +200,4 @@ TEST(WitnessedTime, ErrsOnlyOnTheSideOfKeepingLonger) {
 }
 
 }  // namespace
-}  // namespace inkmesh::core
+}  // namespace inkmesh::core::witnessed_time_test

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-namespace inkmesh::fuzz {
+namespace inkmesh::fuzz::allowance_test {
 namespace {
 
 constexpr Growth kGrowth{16, 1024};
@@ -76,4 +76,4 @@ TEST(Allowance, EndsWithTheDecoder) {
 }
 
 }  // namespace
-}  // namespace inkmesh::fuzz
+}  // namespace inkmesh::fuzz::allowance_test

@@ -41,6 +41,13 @@ class Lint(unittest.TestCase):
         for finding, name, *_ in SAMPLES:
             self.assertRegex(done.stdout, rf'(?m)^.*{name}:\d+.*{finding}', finding)
 
+    def test_sources_that_are_read_together_keep_their_names_and_lines(self) -> None:
+        _, name, text, fault, _ = SAMPLES[0]
+        header = '#pragma once\ninline bool same(int one) {\n  return one == one;\n}\n'
+        done = lint(self.folder, [('first.cpp', 'int first();\n\n'), (name, text.format(fault)), ('same.h', header)])
+        places = sorted(line.split('/')[-1].split(':')[:2] for line in done.stdout.splitlines())
+        self.assertEqual(places, [[name, '6'], ['same.h', '3']], done.stdout)
+
     def test_files_without_faults_pass(self) -> None:
         done = lint(self.folder, [(name, text.format(right)) for _, name, text, _, right in SAMPLES])
         self.assertEqual((done.returncode, done.stdout), (0, 'No findings.\n'), done.stderr)

@@ -7,7 +7,7 @@
 
 #include "mesh/addresses.h"
 
-namespace inkmesh::mesh {
+namespace inkmesh::mesh::addresses_test {
 namespace {
 
 using ::testing::Contains;
@@ -47,4 +47,4 @@ TEST(Addresses, AnIpv4AddressInsideIpv6IsShownAsIpv4) {
 }
 
 }  // namespace
-}  // namespace inkmesh::mesh
+}  // namespace inkmesh::mesh::addresses_test

@@ -13,7 +13,7 @@
 #include "raw_peer.h"
 #include "wire/mesh_codec.h"
 
-namespace inkmesh::mesh {
+namespace inkmesh::mesh::links_test {
 namespace {
 
 using std::chrono::steady_clock;
@@ -379,4 +379,4 @@ TEST(GossipOfStrangers, IsCountedAndHarmless) {
 }
 
 }  // namespace
-}  // namespace inkmesh::mesh
+}  // namespace inkmesh::mesh::links_test

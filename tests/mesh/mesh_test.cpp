@@ -8,7 +8,7 @@
 
 #include "mesh_bench.h"
 
-namespace inkmesh::mesh {
+namespace inkmesh::mesh::mesh_test {
 namespace {
 
 using std::chrono::milliseconds;
@@ -193,4 +193,4 @@ TEST(Mesh, AnIpv4AddressIsReportedAsOneByAListenerOfAnyFamily) {
 }
 
 }  // namespace
-}  // namespace inkmesh::mesh
+}  // namespace inkmesh::mesh::mesh_test

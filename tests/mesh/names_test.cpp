@@ -34,7 +34,7 @@ extern "C" int getaddrinfo(const char* node, const char* service, const addrinfo
   return original(node, service, hints, found);
 }
 
-namespace inkmesh::mesh {
+namespace inkmesh::mesh::names_test {
 namespace {
 
 using std::chrono::milliseconds;
@@ -102,4 +102,4 @@ TEST(HostNames, ThatAreNotAnsweredDelayNoOtherPeer) {
 }
 
 }  // namespace
-}  // namespace inkmesh::mesh
+}  // namespace inkmesh::mesh::names_test

@@ -8,7 +8,7 @@
 
 #include "node/effects.h"
 
-namespace inkmesh::node {
+namespace inkmesh::node::effects_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -239,4 +239,4 @@ TEST(CarryOut, ClosesAClientOnlyAfterItsGoaway) {
 }
 
 }  // namespace
-}  // namespace inkmesh::node
+}  // namespace inkmesh::node::effects_test

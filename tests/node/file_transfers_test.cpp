@@ -6,7 +6,7 @@
 
 #include "node/file_transfers.h"
 
-namespace inkmesh::node {
+namespace inkmesh::node::file_transfers_test {
 namespace {
 
 constexpr ConnId kConn = kConnHttpBit | 9;
@@ -146,4 +146,4 @@ TEST_F(FileTransfersTest, ATransferWithoutAnAnswerIsForgotten) {
 }
 
 }  // namespace
-}  // namespace inkmesh::node
+}  // namespace inkmesh::node::file_transfers_test

@@ -7,7 +7,7 @@
 
 #include "node/http_routes.h"
 
-namespace inkmesh::node {
+namespace inkmesh::node::http_routes_test {
 namespace {
 
 using ::testing::Contains;
@@ -246,4 +246,4 @@ TEST(HttpRoutes, ReadinessIs200Or503WithReasons) {
 }
 
 }  // namespace
-}  // namespace inkmesh::node
+}  // namespace inkmesh::node::http_routes_test

@@ -6,7 +6,7 @@
 
 #include "node/inbox.h"
 
-namespace inkmesh::node {
+namespace inkmesh::node::inbox_test {
 namespace {
 
 /// A request of a client that may do everything.
@@ -91,4 +91,4 @@ TEST(Inbox, KeepsTheStoresAnswersApart) {
 }
 
 }  // namespace
-}  // namespace inkmesh::node
+}  // namespace inkmesh::node::inbox_test

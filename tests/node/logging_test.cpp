@@ -12,7 +12,7 @@
 #include "node/logging.h"
 #include "node/node.h"
 
-namespace inkmesh::node {
+namespace inkmesh::node::logging_test {
 namespace {
 
 TEST(Logging, TextHasKeysAndValues) {
@@ -122,4 +122,4 @@ TEST(LoggingDeathTest, ABlockedReaderDoesNotBlockTheNode) {
 }
 
 }  // namespace
-}  // namespace inkmesh::node
+}  // namespace inkmesh::node::logging_test

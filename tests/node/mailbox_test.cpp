@@ -10,7 +10,7 @@
 
 #include "node/mailbox.h"
 
-namespace inkmesh::node {
+namespace inkmesh::node::mailbox_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -125,4 +125,4 @@ TEST(Mailbox, LosesNothingBetweenManyThreads) {
 }
 
 }  // namespace
-}  // namespace inkmesh::node
+}  // namespace inkmesh::node::mailbox_test

@@ -6,7 +6,7 @@
 
 #include "node/memory.h"
 
-namespace inkmesh::node {
+namespace inkmesh::node::memory_test {
 namespace {
 
 namespace fs = std::filesystem;
@@ -63,4 +63,4 @@ TEST(AnonymousBytes, GrowWithWhatIsAllocated) {
 }
 
 }  // namespace
-}  // namespace inkmesh::node
+}  // namespace inkmesh::node::memory_test

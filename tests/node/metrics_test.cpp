@@ -10,7 +10,7 @@
 #include "node/metrics.h"
 #include "snapshot_sample.h"
 
-namespace inkmesh::node {
+namespace inkmesh::node::metrics_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -159,4 +159,4 @@ TEST(Metrics, ANodeWithoutPeersHasNoEmptyFamilies) {
 }
 
 }  // namespace
-}  // namespace inkmesh::node
+}  // namespace inkmesh::node::metrics_test

@@ -5,7 +5,7 @@
 #include "node/problems.h"
 #include "node/warnings.h"
 
-namespace inkmesh::node {
+namespace inkmesh::node::problems_test {
 namespace {
 
 using ::testing::AllOf;
@@ -183,10 +183,10 @@ TEST(Problems, LostStrokesNameTheirDrawingsForAMonth) {
   now.time_us = 100 * kDayUs;
   now.core.lost_strokes = {{"drawing_a", 1, 71 * kDayUs}, {"drawing_b", 2, 70 * kDayUs}};
   EXPECT_THAT(problems_of(now),
-              ElementsAre(AllOf(HasSubstr("are lost: drawing_a (1 stroke)."), HasSubstr("All other strokes are there"),
-                                Not(HasSubstr("drawing_b")),
-                                HasSubstr("ends when a backup brings the strokes back, when the drawing is cleared or "
-                                          "deleted, or after 30 days"))));
+              ElementsAre(AllOf(
+                  HasSubstr("are lost: drawing_a (1 stroke)."), HasSubstr("All other strokes are there"),
+                  Not(HasSubstr("drawing_b")),
+                  HasSubstr("ends when a backup brings the strokes back, when they are erased, or after 30 days"))));
   EXPECT_EQ(lost_strokes(now), 1U) << "metrics and inkmesh verify agree";
 }
 
@@ -349,4 +349,4 @@ TEST(Problems, TwoProcessesUnderOneId) {
 }
 
 }  // namespace
-}  // namespace inkmesh::node
+}  // namespace inkmesh::node::problems_test

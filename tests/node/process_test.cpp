@@ -2,7 +2,7 @@
 
 #include "node/process.h"
 
-namespace inkmesh::node {
+namespace inkmesh::node::process_test {
 namespace {
 
 TEST(Process, ReportsItsUsage) {
@@ -52,4 +52,4 @@ TEST(Process, RandomBitsDiffer) {
 }
 
 }  // namespace
-}  // namespace inkmesh::node
+}  // namespace inkmesh::node::process_test

@@ -3,7 +3,7 @@
 
 #include "node/reload.h"
 
-namespace inkmesh::node {
+namespace inkmesh::node::reload_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -63,4 +63,4 @@ TEST(Reload, LinksWithoutKeysStaySo) {
 }
 
 }  // namespace
-}  // namespace inkmesh::node
+}  // namespace inkmesh::node::reload_test

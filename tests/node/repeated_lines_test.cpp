@@ -2,7 +2,7 @@
 
 #include "node/repeated_lines.h"
 
-namespace inkmesh::node {
+namespace inkmesh::node::repeated_lines_test {
 namespace {
 
 constexpr MonotonicMs kPeriod = RepeatedLines::kPeriodMs;
@@ -69,4 +69,4 @@ TEST(RepeatedLines, SoManyTextsAtOnceAreWrittenThatNoneIsRemembered) {
 }
 
 }  // namespace
-}  // namespace inkmesh::node
+}  // namespace inkmesh::node::repeated_lines_test

@@ -19,7 +19,7 @@
 #include "store/rewrite.h"
 #include "support/held_port.h"
 
-namespace inkmesh::node {
+namespace inkmesh::node::run_node_test {
 namespace {
 
 using ::testing::HasSubstr;
@@ -277,4 +277,4 @@ TEST_F(RunNode, SaysGoodbyeToItsClients) {
 }
 
 }  // namespace
-}  // namespace inkmesh::node
+}  // namespace inkmesh::node::run_node_test

@@ -8,7 +8,7 @@
 
 #include "node/process_signals.h"
 
-namespace inkmesh::node {
+namespace inkmesh::node::signals_test {
 namespace {
 
 /// A process that waits for the first signal, tells which it was, and then only for its end.
@@ -107,4 +107,4 @@ TEST(ProcessSignals, TheOtherOneDoesNot) {
 }
 
 }  // namespace
-}  // namespace inkmesh::node
+}  // namespace inkmesh::node::signals_test

@@ -9,7 +9,7 @@
 #include "snapshot_sample.h"
 #include "wire/mesh_codec.h"
 
-namespace inkmesh::node {
+namespace inkmesh::node::status_json_test {
 namespace {
 
 rapidjson::Document status(ClusterConfig config = {}, const Snapshot& now = sample_snapshot(),
@@ -188,4 +188,4 @@ TEST(StatusJson, HasTheNodesCounters) {
 }
 
 }  // namespace
-}  // namespace inkmesh::node
+}  // namespace inkmesh::node::status_json_test

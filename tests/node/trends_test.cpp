@@ -2,7 +2,7 @@
 
 #include "node/trends.h"
 
-namespace inkmesh::node {
+namespace inkmesh::node::trends_test {
 namespace {
 
 constexpr MonotonicMs kHourMs = 3'600'000;
@@ -68,4 +68,4 @@ TEST(Trends, CountTheRepairsOfAWeek) {
 }
 
 }  // namespace
-}  // namespace inkmesh::node
+}  // namespace inkmesh::node::trends_test

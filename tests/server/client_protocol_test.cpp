@@ -15,7 +15,7 @@
 #include "base/clock.h"
 #include "server/client_protocol.h"
 
-namespace inkmesh::server {
+namespace inkmesh::server::client_protocol_test {
 namespace {
 
 static_assert(!std::is_constructible_v<Allowed<Event>, Publish>, "only code that checks requests allows them");
@@ -284,4 +284,4 @@ TEST_F(TokenProtocolTest, AnExpiredTokenIsRefusedLater) {
 }
 
 }  // namespace
-}  // namespace inkmesh::server
+}  // namespace inkmesh::server::client_protocol_test

@@ -10,7 +10,7 @@
 #include "server_fixture.h"
 #include "wire/frames.h"
 
-namespace inkmesh::server::test {
+namespace inkmesh::server::test::compression_test {
 namespace {
 
 constexpr const char* kOffer = "Sec-WebSocket-Extensions: permessage-deflate; client_max_window_bits\r\n";
@@ -171,4 +171,4 @@ TEST(CompressionThread, NothingIsCompressedAfterAJobThatHadToWait) {
 }
 
 }  // namespace
-}  // namespace inkmesh::server::test
+}  // namespace inkmesh::server::test::compression_test

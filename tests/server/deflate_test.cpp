@@ -10,7 +10,7 @@
 
 #include "base/websocket_frame.h"
 
-namespace inkmesh::server {
+namespace inkmesh::server::deflate_test {
 namespace {
 
 using Result = Inflater::Result;
@@ -231,4 +231,4 @@ TEST(Deflater, WritesGzip) {
 }
 
 }  // namespace
-}  // namespace inkmesh::server
+}  // namespace inkmesh::server::deflate_test

@@ -7,7 +7,7 @@
 #include "server_fixture.h"
 #include "wire/frames.h"
 
-namespace inkmesh::server::test {
+namespace inkmesh::server::test::endpoints_test {
 namespace {
 
 /// Each message begins with the name of a channel. A stroke is published there, and the message comes back.
@@ -143,4 +143,4 @@ TEST_F(Endpoints, AStoppingNodeTellsEachClientInItsOwnForm) {
 }
 
 }  // namespace
-}  // namespace inkmesh::server::test
+}  // namespace inkmesh::server::test::endpoints_test

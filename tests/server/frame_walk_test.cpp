@@ -5,7 +5,7 @@
 #include "raw_client.h"
 #include "server/frame_walk.h"
 
-namespace inkmesh::server {
+namespace inkmesh::server::frame_walk_test {
 namespace {
 
 using test::client_frame;
@@ -122,4 +122,4 @@ TEST(FrameWalk, FramesBeginAfterTheRequestsBlankLine) {
 }
 
 }  // namespace
-}  // namespace inkmesh::server
+}  // namespace inkmesh::server::frame_walk_test

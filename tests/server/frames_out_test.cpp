@@ -7,7 +7,7 @@
 #include "server_fixture.h"
 #include "wire/frames.h"
 
-namespace inkmesh::server::test {
+namespace inkmesh::server::test::frames_out_test {
 namespace {
 
 class FramesOut : public ServerTest {
@@ -208,4 +208,4 @@ TEST_F(FramesOut, EachWayToEndAConnectionReportsConnClosedOnce) {
 }
 
 }  // namespace
-}  // namespace inkmesh::server::test
+}  // namespace inkmesh::server::test::frames_out_test

@@ -8,7 +8,7 @@
 
 #include "server_fixture.h"
 
-namespace inkmesh::server::test {
+namespace inkmesh::server::test::handshake_test {
 namespace {
 
 using Clock = std::chrono::steady_clock;
@@ -220,4 +220,4 @@ TEST_F(Handshake, ThousandsOfHandshakesDoNotDelayOthers) {
 }
 
 }  // namespace
-}  // namespace inkmesh::server::test
+}  // namespace inkmesh::server::test::handshake_test

@@ -7,7 +7,7 @@
 
 #include "server_fixture.h"
 
-namespace inkmesh::server::test {
+namespace inkmesh::server::test::hazards_test {
 namespace {
 
 using Clock = std::chrono::steady_clock;
@@ -384,4 +384,4 @@ TEST_F(Hazards, AResetConnectionReportsConnClosedOnce) {
 }
 
 }  // namespace
-}  // namespace inkmesh::server::test
+}  // namespace inkmesh::server::test::hazards_test

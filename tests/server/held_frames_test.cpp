@@ -6,7 +6,7 @@
 
 #include "server/outbox.h"
 
-namespace inkmesh::server {
+namespace inkmesh::server::held_frames_test {
 namespace {
 
 std::vector<std::string> next(const Outbox<std::string>& box) {
@@ -53,4 +53,4 @@ TEST(HeldFrames, OfAClosedConnectionAreDropped) {
 }
 
 }  // namespace
-}  // namespace inkmesh::server
+}  // namespace inkmesh::server::held_frames_test

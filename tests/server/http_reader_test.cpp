@@ -5,7 +5,7 @@
 #include "inkmesh/types.h"
 #include "server/http_reader.h"
 
-namespace inkmesh::server::test {
+namespace inkmesh::server::test::http_reader_test {
 namespace {
 
 using State = HttpReader::State;
@@ -109,4 +109,4 @@ TEST(HttpReader, TheClientDecidesWhetherTheConnectionStays) {
 }
 
 }  // namespace
-}  // namespace inkmesh::server::test
+}  // namespace inkmesh::server::test::http_reader_test

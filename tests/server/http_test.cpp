@@ -5,7 +5,7 @@
 #include "server/http.h"
 #include "server_fixture.h"
 
-namespace inkmesh::server::test {
+namespace inkmesh::server::test::http_test {
 namespace {
 
 std::string get(const std::string& target, const std::string& more = "", const std::string& method = "GET") {
@@ -426,4 +426,4 @@ TEST_F(Http, PagesBehindAProxyAreOwnPages) {
 }
 
 }  // namespace
-}  // namespace inkmesh::server::test
+}  // namespace inkmesh::server::test::http_test

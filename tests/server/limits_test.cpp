@@ -8,7 +8,7 @@
 #include "server/limits.h"
 #include "server/timer_wheel.h"
 
-namespace inkmesh::server {
+namespace inkmesh::server::limits_test {
 namespace {
 
 TEST(TokenBucket, AllowsABurstThenTheRate) {
@@ -193,4 +193,4 @@ TEST(AddressCounts, Ipv6AddressesOfOneNetworkCountTogether) {
 }
 
 }  // namespace
-}  // namespace inkmesh::server
+}  // namespace inkmesh::server::limits_test

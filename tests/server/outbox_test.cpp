@@ -6,7 +6,7 @@
 
 #include "server/outbox.h"
 
-namespace inkmesh::server {
+namespace inkmesh::server::outbox_test {
 namespace {
 
 using Box = Outbox<std::string>;
@@ -154,4 +154,4 @@ TEST(Outbox, BytesAndCreditAddUpInAnyOrderOfCalls) {
 }
 
 }  // namespace
-}  // namespace inkmesh::server
+}  // namespace inkmesh::server::outbox_test

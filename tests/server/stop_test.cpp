@@ -4,7 +4,7 @@
 
 #include "server_fixture.h"
 
-namespace inkmesh::server::test {
+namespace inkmesh::server::test::stop_test {
 namespace {
 
 using Clock = std::chrono::steady_clock;
@@ -130,4 +130,4 @@ TEST_F(Stop, FreesThePortAtOnce) {
 }
 
 }  // namespace
-}  // namespace inkmesh::server::test
+}  // namespace inkmesh::server::test::stop_test

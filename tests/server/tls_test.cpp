@@ -10,7 +10,7 @@
 #include "server_fixture.h"
 #include "tls_client.h"
 
-namespace inkmesh::server::test {
+namespace inkmesh::server::test::tls_test {
 namespace {
 
 using Clock = std::chrono::steady_clock;
@@ -240,4 +240,4 @@ TEST_F(Tls, ClientsAreSentToOtherNodes) {
 }
 
 }  // namespace
-}  // namespace inkmesh::server::test
+}  // namespace inkmesh::server::test::tls_test

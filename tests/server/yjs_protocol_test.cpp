@@ -5,7 +5,7 @@
 #include "yjs/messages.h"
 #include "yjs/room_name.h"
 
-namespace inkmesh::server::test {
+namespace inkmesh::server::test::yjs_protocol_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -137,4 +137,4 @@ TEST_F(YjsProtocol, ABusyNodeAsksTheClientToComeBack) {
 }
 
 }  // namespace
-}  // namespace inkmesh::server::test
+}  // namespace inkmesh::server::test::yjs_protocol_test

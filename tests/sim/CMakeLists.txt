@@ -37,33 +37,7 @@ inkmesh_test(test_sim
   SOURCES documents_test.cpp history_test.cpp joining_test.cpp operations_test.cpp promises_test.cpp repair_test.cpp routing_test.cpp runs_test.cpp scenarios_test.cpp standins_test.cpp starting_test.cpp
   LINKS inkmesh_simulation
 )
-target_compile_definitions(test_sim PRIVATE INKMESH_SCENARIOS="${CMAKE_SOURCE_DIR}/tests/scenarios")
-
-# The same simulation with deliberate bugs that a switch turns on: mutants.txt lists them as edits. The changed sources
-# take the place of the library's.
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
-set(mutants ${CMAKE_CURRENT_BINARY_DIR}/mutants)
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS mutants.txt)
-file(STRINGS mutants.txt mutated_sources REGEX "^  (src|tests)/.*\\.cpp$")
-list(TRANSFORM mutated_sources STRIP)
-list(REMOVE_DUPLICATES mutated_sources)
-list(TRANSFORM mutated_sources PREPEND ${CMAKE_SOURCE_DIR}/ OUTPUT_VARIABLE original_sources)
-list(TRANSFORM mutated_sources PREPEND ${mutants}/)
-add_custom_command(
-  OUTPUT ${mutants}/mutants.h ${mutated_sources}
-  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/mutants.py ${CMAKE_SOURCE_DIR} ${mutants}
-  DEPENDS mutants.py mutants.txt ${original_sources}
-  VERBATIM)
-add_executable(inkmesh_mutants mutants.cpp ${mutants}/mutants.h ${mutated_sources})
-target_include_directories(inkmesh_mutants PRIVATE ${mutants} .)
-target_link_libraries(inkmesh_mutants PRIVATE inkmesh_simulation)
-
-add_test(NAME sim.mutants_list COMMAND inkmesh_mutants --list)
-set_tests_properties(sim.mutants_list PROPERTIES LABELS sim TIMEOUT 30
-  PASS_REGULAR_EXPRESSION "show_past_gap +shows strokes although")
-add_test(NAME sim.mutants_show COMMAND inkmesh_mutants --seed 14 --seeds 1 --show show_past_gap)
-set_tests_properties(sim.mutants_show PROPERTIES LABELS sim TIMEOUT 60
-  PASS_REGULAR_EXPRESSION "BROKEN: .*again: inkmesh_mutants --seed 14 --seeds 1 --show show_past_gap\n.*BUG")
+set_source_files_properties(scenarios_test.cpp PROPERTIES COMPILE_DEFINITIONS INKMESH_SCENARIOS="${CMAKE_SOURCE_DIR}/tests/scenarios")
 
 # Random seeds. A build with sanitizers needs ten times as long: .ci/run gives it some of its own.
 if(NOT INKMESH_SANITIZE)
@@ -71,8 +45,8 @@ if(NOT INKMESH_SANITIZE)
   add_test(NAME sim.partitions COMMAND inkmesh_sim --partitions --seeds 100 --keep-going)
   add_test(NAME sim.fifty_nodes COMMAND inkmesh_sim --nodes 50 --clients 10 --ops 200 --seeds 3 --keep-going)
   add_test(NAME sim.many_clients COMMAND inkmesh_sim --nodes 5 --ops 500 --clients 2000 --seeds 1)
-  add_test(NAME sim.mutants COMMAND inkmesh_mutants)
-  set_tests_properties(sim.seeds sim.partitions sim.fifty_nodes sim.many_clients sim.mutants PROPERTIES LABELS sim TIMEOUT 600)
+  set_tests_properties(sim.seeds sim.partitions sim.fifty_nodes sim.many_clients PROPERTIES LABELS sim TIMEOUT 600)
+  include(mutants.cmake)
 endif()
 
 # Minutes of them: only with scripts/test --soak.

@@ -5,7 +5,7 @@
 
 #include "scene.h"
 
-namespace inkmesh::sim {
+namespace inkmesh::sim::documents_test {
 namespace {
 
 const Channel kDrawing = "yjs:plan";
@@ -63,4 +63,4 @@ TEST(Documents, SavedEditsSurviveTheLossOfAnyOneMachine) {
 }
 
 }  // namespace
-}  // namespace inkmesh::sim
+}  // namespace inkmesh::sim::documents_test

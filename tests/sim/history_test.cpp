@@ -9,7 +9,7 @@
 
 #include "shrink.h"
 
-namespace inkmesh::sim {
+namespace inkmesh::sim::history_test {
 namespace {
 
 const Channel kDrawing = "drawing_1";
@@ -118,4 +118,4 @@ TEST(Shrink, ReportsWhenItCannotSimplify) {
 }
 
 }  // namespace
-}  // namespace inkmesh::sim
+}  // namespace inkmesh::sim::history_test

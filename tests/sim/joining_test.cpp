@@ -5,7 +5,7 @@
 
 #include "scene.h"
 
-namespace inkmesh::sim {
+namespace inkmesh::sim::joining_test {
 namespace {
 
 const Channel kDrawing = "drawing_abc123";
@@ -83,4 +83,4 @@ INSTANTIATE_TEST_SUITE_P(Ways, BecomingInterested,
                          [](const auto& tested) { return std::string(tested.param.name); });
 
 }  // namespace
-}  // namespace inkmesh::sim
+}  // namespace inkmesh::sim::joining_test

@@ -5,7 +5,7 @@
 
 #include "scene.h"
 
-namespace inkmesh::sim {
+namespace inkmesh::sim::operations_test {
 namespace {
 
 const Channel kDrawing = "drawing_1";
@@ -262,4 +262,4 @@ TEST(Clocks, AClockAYearAheadDoesNotAffectOtherNodes) {
 }
 
 }  // namespace
-}  // namespace inkmesh::sim
+}  // namespace inkmesh::sim::operations_test

@@ -8,7 +8,7 @@
 
 #include "scene.h"
 
-namespace inkmesh::sim {
+namespace inkmesh::sim::promises_test {
 namespace {
 
 const Channel kDrawing = "drawing_abc123";
@@ -393,4 +393,4 @@ TEST(Acks, CountCopiesThatAPeerConfirmedBeforeItWasDown) {
 }
 
 }  // namespace
-}  // namespace inkmesh::sim
+}  // namespace inkmesh::sim::promises_test

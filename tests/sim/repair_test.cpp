@@ -9,7 +9,7 @@
 
 #include "scene.h"
 
-namespace inkmesh::sim {
+namespace inkmesh::sim::repair_test {
 namespace {
 
 const Channel kDrawing = "drawing_abc123";
@@ -375,4 +375,4 @@ TEST(AntiEntropy, TrafficDependsOnTheDifferenceNotOnTheStoreSize) {
 }
 
 }  // namespace
-}  // namespace inkmesh::sim
+}  // namespace inkmesh::sim::repair_test

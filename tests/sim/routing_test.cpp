@@ -7,7 +7,7 @@
 #include "inkmesh/types.h"
 #include "scene.h"
 
-namespace inkmesh::sim {
+namespace inkmesh::sim::routing_test {
 namespace {
 
 const Channel kDrawing = "drawing_abc123";
@@ -218,4 +218,4 @@ TEST(SlowReaders, FiftyOfThemStayWithinTheirBounds) {
 }
 
 }  // namespace
-}  // namespace inkmesh::sim
+}  // namespace inkmesh::sim::routing_test

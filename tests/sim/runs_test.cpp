@@ -8,7 +8,7 @@
 #include "run.h"
 #include "shrink.h"
 
-namespace inkmesh::sim {
+namespace inkmesh::sim::runs_test {
 namespace {
 
 TEST(Runs, TheSameSeedGivesTheSameTrace) {
@@ -87,4 +87,4 @@ TEST(Checker, FindsViolations) {
 }
 
 }  // namespace
-}  // namespace inkmesh::sim
+}  // namespace inkmesh::sim::runs_test

@@ -12,7 +12,7 @@
 
 #include "scenario.h"
 
-namespace inkmesh::sim {
+namespace inkmesh::sim::scenarios_test {
 namespace {
 
 std::string read(const std::filesystem::path& path) {
@@ -69,4 +69,4 @@ INSTANTIATE_TEST_SUITE_P(Files, Scenarios, testing::ValuesIn(files()),
                          [](const auto& tested) { return tested.param.stem().string(); });
 
 }  // namespace
-}  // namespace inkmesh::sim
+}  // namespace inkmesh::sim::scenarios_test

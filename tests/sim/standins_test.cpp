@@ -6,7 +6,7 @@
 
 #include "scene.h"
 
-namespace inkmesh::sim {
+namespace inkmesh::sim::standins_test {
 namespace {
 
 const Channel kDrawing = "drawing_abc123";
@@ -255,4 +255,4 @@ TEST(StandIns, AreReplacedAfterACrash) {
 }
 
 }  // namespace
-}  // namespace inkmesh::sim
+}  // namespace inkmesh::sim::standins_test

@@ -5,7 +5,7 @@
 
 #include "scene.h"
 
-namespace inkmesh::sim {
+namespace inkmesh::sim::starting_test {
 namespace {
 
 bool ready(const Scene& scene, NodeIndex node) {
@@ -58,4 +58,4 @@ TEST(Starting, WaitsForTheStrokesThatItMissed) {
 }
 
 }  // namespace
-}  // namespace inkmesh::sim
+}  // namespace inkmesh::sim::starting_test

@@ -13,7 +13,7 @@
 
 #include "each_store.h"
 
-namespace inkmesh::store {
+namespace inkmesh::store::compaction_contract_test {
 namespace {
 
 using testing::IsEmpty;
@@ -407,4 +407,4 @@ TYPED_TEST(CompactionContract, RandomCompactionsDeleteExactlyWhatWasRemoved) {
 }
 
 }  // namespace
-}  // namespace inkmesh::store
+}  // namespace inkmesh::store::compaction_contract_test

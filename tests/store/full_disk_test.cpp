@@ -8,7 +8,7 @@
 #include "fixture.h"
 #include "loop_disk.h"
 
-namespace inkmesh::store {
+namespace inkmesh::store::full_disk_test {
 namespace {
 
 const Origin kA = "ws1~00000000";
@@ -71,4 +71,4 @@ TEST_F(FullDisk, OfOtherFilesTakesDeletions) {
 }
 
 }  // namespace
-}  // namespace inkmesh::store
+}  // namespace inkmesh::store::full_disk_test

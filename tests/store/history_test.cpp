@@ -14,7 +14,7 @@
 #include "store/lmdb_env.h"
 #include "store/rewrite.h"
 
-namespace inkmesh::store {
+namespace inkmesh::store::history_test {
 namespace {
 
 using testing::ElementsAre;
@@ -380,4 +380,4 @@ TEST_F(HistoryOnDisk, ARewriteKeepsTheHistoryWithoutWhatWasRemovedForGood) {
 }
 
 }  // namespace
-}  // namespace inkmesh::store
+}  // namespace inkmesh::store::history_test

@@ -9,7 +9,7 @@
 #include "disk.h"
 #include "store/lmdb_env.h"
 
-namespace inkmesh::store {
+namespace inkmesh::store::lmdb_damage_test {
 namespace {
 
 using testing::AllOf;
@@ -344,4 +344,4 @@ TEST(LmdbStoreDamageDeathTest, ACrashOnATruncatedFileLogsTheRemedy) {
 }
 
 }  // namespace
-}  // namespace inkmesh::store
+}  // namespace inkmesh::store::lmdb_damage_test

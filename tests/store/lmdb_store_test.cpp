@@ -20,7 +20,7 @@
 #include "faults.h"
 #include "store/lmdb_env.h"
 
-namespace inkmesh::store {
+namespace inkmesh::store::lmdb_store_test {
 namespace {
 
 using testing::AllOf;
@@ -506,4 +506,4 @@ TEST_F(LmdbStoreFaults, AStoreIsNotOpenedWithoutAFlush) {
 }
 
 }  // namespace
-}  // namespace inkmesh::store
+}  // namespace inkmesh::store::lmdb_store_test

@@ -10,7 +10,7 @@
 #include "fixture.h"
 #include "store/record.h"
 
-namespace inkmesh::store {
+namespace inkmesh::store::record_test {
 namespace {
 
 std::string encoded(const Key& key, const Stroke& stroke, bool duplicate = false) {
@@ -413,4 +413,4 @@ TEST(WalEntry, ATruncatedPayloadIsRefused) {
 }
 
 }  // namespace
-}  // namespace inkmesh::store
+}  // namespace inkmesh::store::record_test

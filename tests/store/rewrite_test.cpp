@@ -25,7 +25,7 @@
 #include "faults.h"
 #include "store/lmdb_env.h"
 
-namespace inkmesh::store {
+namespace inkmesh::store::rewrite_test {
 namespace {
 
 using testing::AllOf;
@@ -465,4 +465,4 @@ TEST_F(Rewrite, ARandomDamagedByteNeverChangesARecord) {
 }
 
 }  // namespace
-}  // namespace inkmesh::store
+}  // namespace inkmesh::store::rewrite_test

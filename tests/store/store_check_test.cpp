@@ -11,7 +11,7 @@
 #include "store/lmdb_env.h"
 #include "store/rewrite.h"
 
-namespace inkmesh::store {
+namespace inkmesh::store::store_check_test {
 namespace {
 
 using testing::ElementsAre;
@@ -308,4 +308,4 @@ TEST_F(DamageOnDisk, OfTheWriteAheadLogIsMended) {
 }
 
 }  // namespace
-}  // namespace inkmesh::store
+}  // namespace inkmesh::store::store_check_test

@@ -10,7 +10,7 @@
 
 #include "each_store.h"
 
-namespace inkmesh::store {
+namespace inkmesh::store::store_contract_test {
 namespace {
 
 using testing::IsEmpty;
@@ -378,4 +378,4 @@ TYPED_TEST(StoreContract, RandomAppendsAndReadsAgreeWithAModel) {
 }
 
 }  // namespace
-}  // namespace inkmesh::store
+}  // namespace inkmesh::store::store_contract_test

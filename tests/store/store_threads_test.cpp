@@ -16,7 +16,7 @@
 #include "store/store_threads.h"
 #include "support/memory_store.h"
 
-namespace inkmesh::store {
+namespace inkmesh::store::store_threads_test {
 namespace {
 
 using testing::ElementsAre;
@@ -181,6 +181,18 @@ TEST(StoreThreads, MetaEntriesInARowShareACommit) {
     EXPECT_EQ(threads.stats().commits, 3U);
   }
   EXPECT_EQ(store.meta().size(), 200U);
+}
+
+TEST(StoreThreads, ASpareCopyWaitsForOtherWritesAndIsStoredWithoutThem) {
+  GatedStore store;
+  Answers answers;
+  StoreThreads threads(store, Durability::sync, 100, answers.on_answer(), answers.on_fatal());
+  Append spare = numbered(1, 1);
+  spare.spare = true;
+  const Clock::time_point submitted = Clock::now();
+  threads.submit(std::move(spare));
+  EXPECT_EQ(answers.next<Committed>().ticket, 1U);
+  EXPECT_GE(Clock::now() - submitted, std::chrono::milliseconds(20));
 }
 
 TEST(StoreThreads, AThousandWaitingAppendsShareACommit) {
@@ -577,4 +589,4 @@ TEST(StoreThreadsOnDisk, AFailedFlushIsFatalAndLosesNothingAcknowledged) {
 }
 
 }  // namespace
-}  // namespace inkmesh::store
+}  // namespace inkmesh::store::store_threads_test

@@ -14,7 +14,7 @@
 #include "fixture.h"
 #include "support/memory_store.h"
 
-namespace inkmesh::store {
+namespace inkmesh::store::verifier_test {
 namespace {
 
 using Clock = std::chrono::steady_clock;
@@ -195,4 +195,4 @@ TEST(VerifierWithoutADisk, HasNothingToCheck) {
 }
 
 }  // namespace
-}  // namespace inkmesh::store
+}  // namespace inkmesh::store::verifier_test

@@ -12,7 +12,7 @@
 #include "store/wal_store.h"
 #include "support/memory_store.h"
 
-namespace inkmesh::store {
+namespace inkmesh::store::wal_store_test {
 namespace {
 
 using testing::IsEmpty;
@@ -635,4 +635,4 @@ TEST(WalStoreDeathTest, AWrongSeqAborts) {
 }
 
 }  // namespace
-}  // namespace inkmesh::store
+}  // namespace inkmesh::store::wal_store_test

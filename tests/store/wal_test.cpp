@@ -10,7 +10,7 @@
 #include "fixture.h"
 #include "store/wal.h"
 
-namespace inkmesh::store {
+namespace inkmesh::store::wal_test {
 namespace {
 
 using testing::ElementsAre;
@@ -205,4 +205,4 @@ TEST_F(WalFiles, ASegmentOfAnotherSizeIsRecovered) {
 }
 
 }  // namespace
-}  // namespace inkmesh::store
+}  // namespace inkmesh::store::wal_test

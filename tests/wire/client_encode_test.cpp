@@ -6,7 +6,7 @@
 #include "wire/client_codec.h"
 #include "wire/frames.h"
 
-namespace inkmesh::wire {
+namespace inkmesh::wire::client_encode_test {
 namespace {
 
 using testing::ElementsAre;
@@ -315,4 +315,4 @@ TEST(ClientEncode, ErrorCodesHaveNamesAndHttpStatusCodes) {
 }
 
 }  // namespace
-}  // namespace inkmesh::wire
+}  // namespace inkmesh::wire::client_encode_test

@@ -8,7 +8,7 @@
 #include "wire/client_codec.h"
 #include "wire/json_scanner.h"
 
-namespace inkmesh::wire {
+namespace inkmesh::wire::client_hostile_test {
 namespace {
 
 using test::Random;
@@ -242,4 +242,4 @@ TEST(ClientHostile, ACursorOfAWholeFrameIsRead) {
 }
 
 }  // namespace
-}  // namespace inkmesh::wire
+}  // namespace inkmesh::wire::client_hostile_test

@@ -3,7 +3,7 @@
 
 #include "wire/client_codec.h"
 
-namespace inkmesh::wire {
+namespace inkmesh::wire::client_parse_test {
 namespace {
 
 template <class Request>
@@ -391,4 +391,4 @@ TEST(ClientParse, HttpPublish) {
 }
 
 }  // namespace
-}  // namespace inkmesh::wire
+}  // namespace inkmesh::wire::client_parse_test

@@ -13,7 +13,7 @@
 #include "mesh_samples.h"
 #include "wire/mesh_codec.h"
 
-namespace inkmesh::wire {
+namespace inkmesh::wire::fuzz_seeds_test {
 namespace {
 
 namespace fs = std::filesystem;
@@ -92,4 +92,4 @@ TEST(FuzzSeeds, AreMessagesOfThePresentVersion) {
 }
 
 }  // namespace
-}  // namespace inkmesh::wire
+}  // namespace inkmesh::wire::fuzz_seeds_test

@@ -8,7 +8,7 @@
 #include "base/utf8.h"
 #include "random_values.h"
 
-namespace inkmesh::wire {
+namespace inkmesh::wire::json_scanner_test {
 namespace {
 
 using test::Random;
@@ -272,4 +272,4 @@ TEST(JsonScanner, AgreesWithRapidJson) {
 }
 
 }  // namespace
-}  // namespace inkmesh::wire
+}  // namespace inkmesh::wire::json_scanner_test

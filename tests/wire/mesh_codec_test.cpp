@@ -7,7 +7,7 @@
 
 #include "mesh_samples.h"
 
-namespace inkmesh::wire {
+namespace inkmesh::wire::mesh_codec_test {
 namespace {
 
 using test::Random;
@@ -334,4 +334,4 @@ TEST(MeshCodecDeathTest, ARunWithAGapIsNeverWritten) {
 }
 
 }  // namespace
-}  // namespace inkmesh::wire
+}  // namespace inkmesh::wire::mesh_codec_test

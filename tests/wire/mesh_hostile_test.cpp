@@ -6,7 +6,7 @@
 #include "mesh_samples.h"
 #include "wire/mesh_codec.h"
 
-namespace inkmesh::wire {
+namespace inkmesh::wire::mesh_hostile_test {
 namespace {
 
 using test::Random;
@@ -217,4 +217,4 @@ TEST(MeshHostile, ACursorOutOfOrderOrWithZeroIsRefused) {
 }
 
 }  // namespace
-}  // namespace inkmesh::wire
+}  // namespace inkmesh::wire::mesh_hostile_test

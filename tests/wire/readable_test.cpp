@@ -6,7 +6,7 @@
 
 #include "wire/readable.h"
 
-namespace inkmesh::wire {
+namespace inkmesh::wire::readable_test {
 namespace {
 
 std::string readable(std::string json) {
@@ -31,4 +31,4 @@ TEST(Readable, HalfAnEmojiBecomesAReplacementCharacter) {
 }
 
 }  // namespace
-}  // namespace inkmesh::wire
+}  // namespace inkmesh::wire::readable_test

@@ -3,7 +3,7 @@
 
 #include "config_test_support.h"
 
-namespace inkmesh::config {
+namespace inkmesh::config::config_nodes_test {
 namespace {
 
 TEST(ConfigNodes, AWrongAddressIsReportedWithItsLineAndKey) {
@@ -133,4 +133,4 @@ TEST(ConfigNodes, AcceptsUpToAThousandNodes) {
 }
 
 }  // namespace
-}  // namespace inkmesh::config
+}  // namespace inkmesh::config::config_nodes_test

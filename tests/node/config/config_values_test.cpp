@@ -6,7 +6,7 @@
 
 #include "base/cluster_config.h"
 
-namespace inkmesh::config {
+namespace inkmesh::config::config_values_test {
 namespace {
 
 std::string read_back(const std::string& text) {
@@ -144,6 +144,7 @@ TEST(ConfigOrigin, IsWrittenAsBrowsersSendIt) {
 TEST(ConfigPattern, IsAChannelItsBeginningOrABoard) {
   EXPECT_EQ(parse_pattern("drawing_*"), "drawing_*");
   EXPECT_EQ(parse_pattern("*"), "*");
+  EXPECT_EQ(parse_pattern("yjs/notes"), std::nullopt) << "it is no board";
   EXPECT_EQ(parse_pattern("plan"), "plan") << "a channel of this name may be meant";
   EXPECT_EQ(parse_pattern("class 7b"), "drawing_u:Y2xhc3MgN2I");
   EXPECT_EQ(parse_pattern("会议"), "drawing_u:5Lya6K6u");
@@ -183,4 +184,4 @@ TEST(ConfigNearest, FindsSimilarWordsOnly) {
 }
 
 }  // namespace
-}  // namespace inkmesh::config
+}  // namespace inkmesh::config::config_values_test

@@ -12,7 +12,7 @@
 #include "base/cluster_config.h"
 #include "config_test_support.h"
 
-namespace inkmesh::config {
+namespace inkmesh::config::config_yaml_test {
 namespace {
 
 using ::testing::ElementsAre;
@@ -316,4 +316,4 @@ TEST(ConfigYaml, AWrittenFileHasTheSameSettings) {
 }
 
 }  // namespace
-}  // namespace inkmesh::config
+}  // namespace inkmesh::config::config_yaml_test

@@ -1,0 +1,48 @@
+# The simulation with deliberate bugs that a switch turns on: mutants.txt lists them as edits.
+find_package(Python3 REQUIRED COMPONENTS Interpreter)
+set(mutants ${CMAKE_CURRENT_BINARY_DIR}/mutants)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS mutants.txt)
+file(STRINGS mutants.txt mutated REGEX "^  (src|tests)/.*\\.cpp$")
+list(TRANSFORM mutated STRIP)
+list(REMOVE_DUPLICATES mutated)
+list(TRANSFORM mutated PREPEND ${CMAKE_SOURCE_DIR}/ OUTPUT_VARIABLE original_sources)
+list(TRANSFORM mutated PREPEND ${mutants}/ OUTPUT_VARIABLE mutated_sources)
+add_custom_command(
+  OUTPUT ${mutants}/mutants.h ${mutated_sources}
+  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/mutants.py ${CMAKE_SOURCE_DIR} ${mutants}
+  DEPENDS mutants.py mutants.txt ${original_sources}
+  VERBATIM)
+add_custom_target(mutated_sources DEPENDS ${mutants}/mutants.h)
+
+add_executable(inkmesh_mutants mutants.cpp)
+add_dependencies(inkmesh_mutants mutated_sources)
+target_include_directories(inkmesh_mutants PRIVATE ${mutants} .)
+target_link_libraries(inkmesh_mutants PRIVATE inkmesh_simulation)
+
+# One object of a library has many sources. So the program gets a copy of each whole library, with the changed sources in it.
+foreach(library inkmesh_core inkmesh_documents inkmesh_simulation)
+  get_target_property(folder ${library} SOURCE_DIR)
+  get_target_property(names ${library} SOURCES)
+  file(RELATIVE_PATH folder ${CMAKE_SOURCE_DIR} ${folder})
+  add_library(${library}_mutated OBJECT)
+  foreach(name ${names})
+    if(${folder}/${name} IN_LIST mutated)
+      target_sources(${library}_mutated PRIVATE ${mutants}/${folder}/${name})
+    else()
+      target_sources(${library}_mutated PRIVATE ${CMAKE_SOURCE_DIR}/${folder}/${name})
+    endif()
+  endforeach()
+  add_dependencies(${library}_mutated mutated_sources)
+  target_include_directories(${library}_mutated PRIVATE ${mutants} .)
+  target_link_libraries(${library}_mutated PRIVATE ${library})
+  target_link_libraries(inkmesh_mutants PRIVATE ${library}_mutated)
+endforeach()
+
+add_test(NAME sim.mutants COMMAND inkmesh_mutants)
+set_tests_properties(sim.mutants PROPERTIES LABELS sim TIMEOUT 900)
+add_test(NAME sim.mutants_list COMMAND inkmesh_mutants --list)
+set_tests_properties(sim.mutants_list PROPERTIES LABELS sim TIMEOUT 30
+  PASS_REGULAR_EXPRESSION "show_past_gap +shows strokes although")
+add_test(NAME sim.mutants_show COMMAND inkmesh_mutants --seed 14 --seeds 1 --show show_past_gap)
+set_tests_properties(sim.mutants_show PROPERTIES LABELS sim TIMEOUT 60
+  PASS_REGULAR_EXPRESSION "BROKEN: .*again: inkmesh_mutants --seed 14 --seeds 1 --show show_past_gap\n.*BUG")
