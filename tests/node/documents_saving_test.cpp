@@ -8,7 +8,6 @@ namespace {
 
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
-using ::testing::SizeIs;
 
 const ConnId kAnn = person(1);
 const ConnId kBob = person(2);
@@ -84,7 +83,7 @@ TEST_F(DocumentsSaving, ALargeEditIsStoredAlthoughItsClientHasLeft) {
   one_.documents.take(std::move(paste), now_ms_);
   one_.documents.on_closed(kAnn, now_ms_);
   settle();
-  EXPECT_THAT(got<yjs::Edit>(two_, kBob), SizeIs(1));
+  EXPECT_GT(got<yjs::Edit>(two_, kBob).at(0).size(), 3'000'000U);
   EXPECT_FALSE(one_.documents.serves(kAnn));
 }
 
