@@ -209,7 +209,7 @@ it("an application's own excalidrawAPI that leaves out that of the hook is named
   await window.close();
 });
 
-it('another key opens the board anew, and a wrong or missing one is said', async () => {
+it('another key opens the board anew, and a wrong or missing one is named as a mistake', async () => {
   const [key, other] = [await newKey({ crypto: webcrypto }), await newKey({ crypto: webcrypto })];
   const window = await open('keys', { query: `&key=${key}` });
   await window.draw('r', [300, 300], [360, 400]);

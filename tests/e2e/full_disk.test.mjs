@@ -76,7 +76,9 @@ describe('both homes of a drawing are full', () => {
 
   before(async () => {
     cluster = await Cluster.start({ nodes: 3, settings: { replicas: 2, ack: 2, storage: { map_size: '4MiB' } } });
-    const { channel } = await (await fetch(`${cluster.nodes[0].http}/status?channel=${CHANNEL}`)).json();
+    const [{ http }] = cluster.nodes;
+    await fetch(`${http}/channels/${CHANNEL}/strokes`, { method: 'POST', body: '{"client":"bob","op":1,"data":1}' });
+    const { channel } = await (await fetch(`${http}/status?channel=${CHANNEL}`)).json();
     homes = channel.homes.map((id) => cluster.node(id));
     let op = 0;
     await until('no home takes clients', async () => {

@@ -111,6 +111,7 @@ add_library(inkmesh_fuzzed STATIC
   ${src}/yjs/update.cpp
   ${src}/yjs/update_read.cpp
 )
+set_source_files_properties(${src}/wire/mesh_codec.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON) # as in src/wire
 set_source_files_properties(${src}/node/version.cpp PROPERTIES
   COMPILE_DEFINITIONS INKMESH_VERSION="${PROJECT_VERSION}")
 target_link_libraries(inkmesh_fuzzed PUBLIC inkmesh_common OpenSSL::SSL ZLIB::ZLIB PRIVATE yaml-cpp ${UNISTRING})

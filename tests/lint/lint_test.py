@@ -1,5 +1,6 @@
 """Each tool of scripts/lint, and scripts/mutexes, finds a fault in a file, and none in the file without it."""
 
+import re
 import subprocess
 import tempfile
 import unittest
@@ -45,8 +46,8 @@ class Lint(unittest.TestCase):
         _, name, text, fault, _ = SAMPLES[0]
         header = '#pragma once\ninline bool same(int one) {\n  return one == one;\n}\n'
         done = lint(self.folder, [('first.cpp', 'int first();\n\n'), (name, text.format(fault)), ('same.h', header)])
-        places = sorted(line.split('/')[-1].split(':')[:2] for line in done.stdout.splitlines())
-        self.assertEqual(places, [[name, '6'], ['same.h', '3']], done.stdout)
+        places = set(re.findall(r'(\w+\.\w+:\d+):\d+: warning', done.stdout))
+        self.assertEqual(places, {f'{name}:6', 'same.h:3'}, done.stdout)
 
     def test_files_without_faults_pass(self) -> None:
         done = lint(self.folder, [(name, text.format(right)) for _, name, text, _, right in SAMPLES])

@@ -41,6 +41,12 @@ test('people with different keys on an empty board are told', { timeout: 120_000
     const element = { id: String(Math.random()), type: 'rectangle', x: 0, y: 0, width: 9, height: 9, version: 1, versionNonce: 1, seed: 1 };
     excalidraw.updateScene({ elements: [...excalidraw.getSceneElements(), element] });
   }); // prettier-ignore
-  await Promise.all([draw(ann), draw(eve)]);
+  // Both draw before they learn of each other: a page that knows of another key stores nothing.
+  for (const page of [ann, eve]) {
+    await page.evaluate(() => window.inkmesh.client.close());
+    await draw(page);
+    await page.waitForFunction(() => window.inkmesh.client.state.waiting > 0);
+  }
+  for (const page of [ann, eve]) await page.evaluate(() => window.inkmesh.client.connect());
   for (const page of [ann, eve]) await page.getByText('This link has the key of another board').waitFor();
 });
