@@ -50,5 +50,7 @@ elseif(INKMESH_TESTS)
   add_subdirectory(tests)
 endif()
 
-add_subdirectory(bench)
+if(NOT INKMESH_SANITIZE)
+  add_subdirectory(bench)
+endif()
 include(InkmeshPackage)
