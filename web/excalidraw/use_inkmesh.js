@@ -76,12 +76,13 @@ export function useInkmesh(channel, options = {}) {
   useEffect(() => {
     let isOver = false;
     let opened;
-    const unwatch = /** @type {any} */ (latest.current.layer)?.watch?.(({ wrongKey }) => setIsWrongKey(wrongKey));
+    let unwatch;
     const begin = async () => {
       const { nodes, readOnly: _, ...rest } = latest.current;
       const given = typeof rest.token === 'function' ? fetchToken : rest.token;
       used.current = { token: given, name: rest.name, color: rest.color };
       const connect = nodes ? { urls: nodes } : {};
+      unwatch = /** @type {any} */ (rest.layer)?.watch?.(({ wrongKey }) => setIsWrongKey(wrongKey));
       const drawing = await open(channel, { ...connect, ...rest, token: given, presence: true });
       if (isOver) return drawing.client.close();
       opened = new ExcalidrawBinding(drawing, setState, rest);
