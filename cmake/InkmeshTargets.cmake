@@ -37,11 +37,15 @@ function(inkmesh_test name)
   target_link_libraries(${name} PRIVATE inkmesh_common ${arg_LINKS} GTest::gmock GTest::gtest GTest::gtest_main)
   # -O1 compiles tests 25 % faster. At that level GCC warns of variables that are in fact initialized.
   target_compile_options(${name} PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1 -Wno-maybe-uninitialized>)
+  set(timeout_s 120)
+  if(INKMESH_SANITIZE)
+    set(timeout_s 480)
+  endif()
   if(INKMESH_SANITIZE MATCHES address)
     # The same checks as calls: they are compiled faster than inlined ones.
     target_compile_options(${name} PRIVATE $<$<CXX_COMPILER_ID:GNU>:--param=asan-instrumentation-with-call-threshold=0>)
   endif()
-  gtest_discover_tests(${name} TEST_LIST ${name}_tests PROPERTIES TIMEOUT 120 DISCOVERY_TIMEOUT 60)
+  gtest_discover_tests(${name} TEST_LIST ${name}_tests PROPERTIES TIMEOUT ${timeout_s} DISCOVERY_TIMEOUT 60)
   # gtest_discover_tests() keeps only the first of several labels, so this file sets them afterwards.
   set(labels ${CMAKE_CURRENT_BINARY_DIR}/${name}_labels.cmake)
   file(WRITE ${labels} "set_tests_properties(\${${name}_tests} PROPERTIES LABELS \"${arg_LABELS}\")\n")

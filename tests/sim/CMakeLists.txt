@@ -57,4 +57,4 @@ add_test(NAME soak.fifty_nodes CONFIGURATIONS soak COMMAND inkmesh_sim --nodes 5
 add_test(NAME soak.two_hundred_nodes CONFIGURATIONS soak COMMAND inkmesh_sim --nodes 200 --clients 1000 --ops 500 --seed 2)
 add_test(NAME soak.many_clients CONFIGURATIONS soak COMMAND inkmesh_sim --nodes 5 --ops 500 --clients 2000 --seed 2 --seeds 6 --keep-going)
 set_tests_properties(soak.seeds soak.long_runs soak.partitions soak.fifty_nodes soak.two_hundred_nodes soak.many_clients
-  PROPERTIES LABELS soak TIMEOUT 3600)
+  PROPERTIES LABELS soak TIMEOUT 1800)

@@ -294,6 +294,13 @@ TEST_F(DamageOnDisk, OfTheFirstPagesIsMended) {
 }
 
 TEST_F(DamageOnDisk, OfTheWriteAheadLogIsMended) {
+  // The stroke must stay in the log, however long the search on the disk takes.
+  WalSettings wal;
+  wal.folder = disk_->path() + "/ws1";
+  wal.segment_bytes = std::filesystem::file_size(wal.folder + "/journal.0");
+  wal.checkpoint_after = std::chrono::hours(1);
+  store_.reset();
+  store_ = std::make_unique<WalStore>(open_lmdb_store({wal.folder, 16 * kMiB}), wal);
   const StrokePtr stroke = make_stroke("drawing", kA, 301, "\"fresh-ink\"");
   ASSERT_EQ(write(*store_, append_of({stroke})).result, WriteResult::ok);
   ASSERT_GE(disk_->flip("fresh-ink"), 1);
