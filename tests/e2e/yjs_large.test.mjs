@@ -4,11 +4,12 @@ import { randomBytes } from 'node:crypto';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import WebSocket from 'ws';
 import * as Y from 'yjs';
 import { Cluster } from './cluster.mjs';
 import { Child, memoryMib, patience, sleep, until } from './process.mjs';
 import { startTextCanary } from './text_canary.mjs';
-import { Person, sameText } from './yjs_people.mjs';
+import { Person, sameText, yjsAddress } from './yjs_people.mjs';
 
 const SLEEPER = path.join(path.dirname(fileURLToPath(import.meta.url)), 'yjs_sleeper.mjs');
 const CROWD = 200;
@@ -145,4 +146,14 @@ it('an image that is replaced again and again does not fill the document', async
   assert.equal(copy.status, 200);
   assert.ok((await copy.arrayBuffer()).byteLength < 2 * IMAGE_BYTES);
   [author, reader].forEach((one) => one.leave());
+});
+
+it('a message over the limit stops a client for good, but not at a node that may be behind', async () => {
+  const closeCode = () => new Promise((resolve) => {
+    const socket = new WebSocket(`${yjsAddress(cluster, 0)}/limit`, { perMessageDeflate: false });
+    socket.on('open', () => socket.send(Buffer.alloc(11 << 20))).on('close', resolve).on('error', () => {});
+  });
+  await until('4413', async () => (await closeCode()) === 4413, 30_000, 500);
+  await cluster.nodes[2].kill();
+  await until('1013', async () => (await closeCode()) === 1013, 30_000, 500);
 });
