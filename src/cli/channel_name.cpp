@@ -7,6 +7,7 @@
 #include <thread>
 
 #include "base/board_name.h"
+#include "base/reserved_names.h"
 #include "cli/json_slice.h"
 #include "cli/usage_error.h"
 #include "yjs/room_name.h"
@@ -18,7 +19,6 @@ using Clock = std::chrono::steady_clock;
 using std::chrono::milliseconds;
 
 constexpr std::string_view kBoardPrefix = "drawing_";
-constexpr std::string_view kRoomDrawing = "yjs:";
 constexpr milliseconds kLookupTimeout{5'000};
 /// How long a node may take to learn from the others whether they have strokes.
 constexpr milliseconds kLookupCompleteTimeout{3'000};
@@ -116,7 +116,7 @@ void refuse_encrypted_board(const Channel& channel) {
 }
 
 bool is_room_name(const Channel& channel) {
-  return channel.compare(0, kRoomDrawing.size(), kRoomDrawing) == 0;
+  return channel.compare(0, kRoomPrefix.size(), kRoomPrefix) == 0;
 }
 
 std::string explain_unused(const Channel& channel, const Channel& meant) {

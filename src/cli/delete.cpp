@@ -7,6 +7,7 @@
 #include <thread>
 
 #include "base/percent_encoding.h"
+#include "base/reserved_names.h"
 #include "base/text.h"
 #include "cli/channel_io.h"
 #include "cli/channel_name.h"
@@ -69,7 +70,7 @@ int run_delete(const DeleteArguments& arguments) {
   };
   WholeDrawing drawing = read();
   // Its strokes do not show whether there is a Yjs document with this name, and a copy of the drawing would lack it.
-  const bool may_have_document = arguments.channel.compare(0, 4, "yjs:") == 0;
+  const bool may_have_document = has_room_prefix(arguments.channel);
   if (drawing.complete && drawing.cursor.empty() && (!may_have_document || file)) {
     throw std::runtime_error("nothing was deleted: " +
                              explain_unused(arguments.channel, meant_instead_of(session.settings, arguments.channel)));

@@ -13,6 +13,7 @@
 #include "access/encoding.h"
 #include "base/clock.h"
 #include "base/json_writer.h"
+#include "base/reserved_names.h"
 #include "base/text.h"
 #include "cli/terminal.h"
 #include "cli/usage_error.h"
@@ -90,7 +91,7 @@ void Drawing::take(const JsonObject& entry) {
     const auto origins = slice_object(removes);
     if (!origins) refuse_entry("`removes` is not an object");
     for (const auto& [origin, raw] : origins->members()) {
-      if (origin.find("~replaced") != std::string::npos) shape = origin;
+      if (is_replacement_mark(origin)) shape = origin;
       const auto ranges = slice_array(raw);
       if (!ranges) refuse_entry("`removes` has no ranges for " + origin);
       for (const std::string_view range : *ranges) {

@@ -36,11 +36,6 @@ std::uint64_t strokes_named(const ChannelLog& log, const RangeSet& removes) {
   return named;
 }
 
-bool removes_for_good(const RangeSet& removes) {
-  return std::any_of(removes.entries().begin(), removes.entries().end(),
-                     [](const auto& entry) { return !forgotten_epoch(entry.first).empty(); });
-}
-
 std::uint64_t strokes_in(const ChannelLog& log) {
   std::uint64_t strokes = 0;
   for (const auto& [origin, origin_log] : log.origins)

@@ -1,7 +1,5 @@
 #include "core/former_readers.h"
 
-#include <algorithm>
-
 #include "core/removal_marks.h"
 
 namespace inkmesh::core {
@@ -11,16 +9,11 @@ namespace {
 constexpr std::size_t kUntoldMax = 100'000;
 constexpr std::size_t kToldPerTick = 50;
 
-bool expunges(const RangeSet& removes) {
-  return std::any_of(removes.entries().begin(), removes.entries().end(),
-                     [](const auto& entry) { return epoch_of(entry.first) == epoch_of(kExpunged); });
-}
-
 }  // namespace
 
 void FormerReaders::on_removal(const ChannelLog& log, const Stroke& removal) {
   const bool tells = log.homes.empty() ? removal.origin == logs_.own() : log.self_home;
-  if (!tells || log.deleted() || !expunges(*removal.removes)) return;
+  if (!tells || log.deleted() || !removes_for_good(*removal.removes, kExpunged)) return;
   for (const NodeIx peer : cluster_.peers()) {
     if (!log.is_home(peer) && untold_[peer].size() < kUntoldMax / cluster_.size()) untold_[peer].insert(log.name);
   }

@@ -5,6 +5,7 @@
 #include <memory>
 #include <utility>
 
+#include "base/reserved_names.h"
 #include "core/removal_marks.h"
 
 namespace inkmesh::core {
@@ -33,7 +34,7 @@ struct Kept {
  private:
   void add_removes(const RangeSet& of_part) {
     for (const auto& [name, ranges] : of_part.entries()) {
-      if (is_for_clients(name)) continue;
+      if (is_replacement_mark(name)) continue;
       for (const NumberRange& range : ranges)
         removes.add(name, range);
     }

@@ -2,7 +2,7 @@
 //
 // Each node announces its set by gossip, as numbered changes: only the first subscriber of a channel and the last one
 // to leave are a change. Heartbeats carry the number and a digest of the set. A peer that sees a gap or another digest
-// asks for the full set (InterestWant, InterestFull). Presence follows the same protocol (presence.h).
+// asks for the full set (InterestWant, InterestFull).
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
 // Presence: which clients have a channel open, on which nodes.
 //
-// Each node tells interested peers its own connections as a numbered set, by the protocol of interest.h: changes, and
+// Each node tells interested peers its own connections as a numbered set: changes, and
 // the full set where one was missed (PresenceDelta, PresenceFull, PresenceWant). It follows a channel only while one of
 // its own clients has it open.
 //

@@ -5,6 +5,7 @@
 #include <unordered_map>
 #include <utility>
 
+#include "base/reserved_names.h"
 #include "core/removal_marks.h"
 
 namespace inkmesh::core {
@@ -32,6 +33,17 @@ Stroke removal_of(const KnownOp& named, std::string user) {
   strokes.add(named.origin, {named.seq, named.seq});
   removal.removes = std::make_shared<const RangeSet>(std::move(strokes));
   return removal;
+}
+
+Refusal unknown_op(const Channel& channel) {
+  Refusal refusal{ErrorCode::not_found, "no node knows a stroke with this op"};
+  if (has_room_prefix(channel)) {
+    refusal.message +=
+        ". Edits of a Yjs document are not removed one by one: delete the text in an editor, or the whole document "
+        "with "
+        "DELETE /documents/ROOM";
+  }
+  return refusal;
 }
 
 }  // namespace
@@ -80,7 +92,7 @@ Publisher::Decision Publisher::decide(const ChannelLog& log, Publish publish) co
     if (repeated_.has_room(publish.conn)) return publish;
     return Refusal{ErrorCode::rate_limited, "too many repeated publishes wait", 1000};
   }
-  if (publish.removes_op) return Refusal{ErrorCode::not_found, "no node knows a stroke with this op"};
+  if (publish.removes_op) return unknown_op(log.name);
   return stroke_of(std::move(publish));
 }
 
@@ -109,11 +121,9 @@ std::optional<Refusal> Publisher::refusal(bool no_room) const {
 /// A removal must not name strokes that nobody has drawn yet, or that this node is far from having: it could hide later
 /// strokes.
 std::optional<Refusal> Publisher::check_removes(const ChannelLog& log, const RangeSet& removes) const {
-  const RangeSet::Entries& named = removes.entries();
   // Strokes that are removed for good are named by their epoch alone. A removal can have very many such names.
   std::unordered_map<std::string_view, Seq> by_epoch;
-  if (std::any_of(named.begin(), named.end(),
-                  [](const auto& entry) { return !forgotten_epoch(entry.first).empty(); })) {
+  if (removes_for_good(removes)) {
     for (const auto& [origin, origin_log] : log.origins)
       by_epoch.emplace(epoch_of(origin), origin_log.appended());
   }
@@ -126,9 +136,9 @@ std::optional<Refusal> Publisher::check_removes(const ChannelLog& log, const Ran
     return origin_log == nullptr ? 0 : origin_log->appended();
   };
   Seq ahead_max = 0;
-  for (const auto& [name, ranges] : named) {
+  for (const auto& [name, ranges] : removes.entries()) {
     const Seq last = ranges.back().last;
-    const Seq appended = is_for_clients(name) ? last : appended_of(name);
+    const Seq appended = is_replacement_mark(name) ? last : appended_of(name);
     const bool is_own = name == logs_.own() || forgotten_epoch(name) == epoch_of(logs_.own());
     if (is_own && last > appended) {
       return Refusal{ErrorCode::bad_message, "`removes` names strokes that nobody has drawn yet"};

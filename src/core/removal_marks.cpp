@@ -1,12 +1,11 @@
 #include "core/removal_marks.h"
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
 namespace inkmesh::core {
 namespace {
-
-constexpr std::string_view kReplaced = "~replaced";
 
 bool ends_with(std::string_view name, std::string_view end) {
   return name.size() >= end.size() && name.substr(name.size() - end.size()) == end;
@@ -18,12 +17,14 @@ std::string_view epoch_of(std::string_view origin) {
   return origin.substr(origin.rfind('~') + 1);
 }
 
-bool is_for_clients(std::string_view name) {
-  return ends_with(name, kReplaced);
-}
-
 std::string_view forgotten_epoch(std::string_view name) {
   return ends_with(name, kExpunged) || ends_with(name, kOutdated) ? node_of(name) : std::string_view();
+}
+
+bool removes_for_good(const RangeSet& removes, std::string_view mark) {
+  return std::any_of(removes.entries().begin(), removes.entries().end(), [mark](const auto& entry) {
+    return !forgotten_epoch(entry.first).empty() && ends_with(entry.first, mark);
+  });
 }
 
 void add_marked(RangeSet& removes, std::string_view mark) {

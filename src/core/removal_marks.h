@@ -4,7 +4,7 @@
 //   EPOCH~expunged      a person removes these strokes for good, also from the history, whether they were removed before or not.
 //                       EPOCH is that of their origin
 //   EPOCH~outdated      a node does the same: `keep` says so, or the strokes are duplicates of a removed one
-//   NAME~replaced       for clients: of all strokes with the same name they show the last one
+//   NAME~replaced       for clients: see is_replacement_mark()
 #pragma once
 
 #include <string_view>
@@ -19,10 +19,11 @@ constexpr std::string_view kOutdated = "~outdated";
 
 /// The part of an origin behind `~`.
 std::string_view epoch_of(std::string_view origin);
-/// True for the names that only clients need. Gaps do not keep them.
-bool is_for_clients(std::string_view name);
 /// The epoch of the origin whose strokes are removed for good; empty: the name is another one.
 std::string_view forgotten_epoch(std::string_view name);
+
+/// True if the removal removes some strokes for good. `mark`: under this one; empty: under either.
+bool removes_for_good(const RangeSet& removes, std::string_view mark = {});
 
 /// Adds the strokes of all origins once more, under their epoch and that mark.
 void add_marked(RangeSet& removes, std::string_view mark);

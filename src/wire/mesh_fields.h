@@ -163,7 +163,7 @@ template <class Archive>
 void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, SignalMessage& m) {
   auto& [channel, signal] = m;
   auto& [client, key, data, user] = signal;
-  ar(channel_name(channel), client_name(client), user_id(user), signal_key(key), Json{data});
+  ar(channel_name(channel), client_name(client), user_id(user), key_of_signal(key), Json{data});
 }
 
 template <class Archive>

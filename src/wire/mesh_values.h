@@ -52,7 +52,7 @@ inline Name user_id(std::string& value) {
   return {value, [](std::string_view id) { return valid_text(id, kUserBytesMax); }};
 }
 /// Empty: the signal has none.
-inline Name signal_key(std::string& value) {
+inline Name key_of_signal(std::string& value) {
   return {value, [](std::string_view key) { return key.empty() || valid_client(key); }};
 }
 inline Number seq_from_1(Seq& value) {

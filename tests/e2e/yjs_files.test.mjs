@@ -135,6 +135,9 @@ it('mistakes get an answer that says what to do', async () => {
     [['delete', url, 'yjs/nobody', '--yes'], 1, /nothing was deleted/],
     [['export', url, 'yjs/'], 2, /1 to 1000 bytes/],
   ];
+  const removal = await fetch(`${url}/channels/yjs:copy/strokes/ann/1`, { method: 'DELETE' });
+  assert.equal(removal.status, 404);
+  assert.match(await removal.text(), /delete the text in an editor, or the whole document with DELETE \/documents\/ROOM/);
   for (const [args, code, text] of mistakes) {
     const answer = await tool(...args);
     assert.equal(answer.code, code, `${args.join(' ')}: ${answer.stderr}`);

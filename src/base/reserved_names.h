@@ -1,0 +1,21 @@
+// Parts of names that nodes and the commands give a meaning to.
+#pragma once
+
+#include <string_view>
+
+namespace inkmesh {
+
+/// The drawing of a room of Yjs has a name that begins so (yjs/room_name.h).
+constexpr std::string_view kRoomPrefix = "yjs:";
+inline bool has_room_prefix(std::string_view channel) {
+  return channel.substr(0, kRoomPrefix.size()) == kRoomPrefix;
+}
+
+/// True for `NAME~replaced` in the `removes` of a stroke. Of all strokes with the same name, clients show the last one. Gaps do not keep
+/// these names.
+inline bool is_replacement_mark(std::string_view name) {
+  constexpr std::string_view mark = "~replaced";
+  return name.size() >= mark.size() && name.substr(name.size() - mark.size()) == mark;
+}
+
+}  // namespace inkmesh
