@@ -26,7 +26,8 @@ std::string one_update(std::vector<yjs::Update>&& updates, const yjs::Summary& a
   return yjs::write(merge_all(std::move(updates), all));
 }
 
-std::string newer_update(const std::vector<SharedBytes>& updates, const yjs::StateVector& than) {
+std::string newer_update(const std::vector<SharedBytes>& updates, const yjs::StateVector& than,
+                         const yjs::SharedDeletions& known) {
   yjs::Summary all;
   std::vector<yjs::Update> newer;
   for (const SharedBytes& bytes : updates) {
@@ -35,7 +36,7 @@ std::string newer_update(const std::vector<SharedBytes>& updates, const yjs::Sta
     update = yjs::newer(std::move(update), than);
     if (!update.empty()) newer.push_back(std::move(update));
   }
-  return one_update(std::move(newer), all);
+  return yjs::write(yjs::without(merge_all(std::move(newer), all), known));
 }
 
 Merged merge_updates(const MergeInput& input) {

@@ -17,8 +17,9 @@ namespace inkmesh::node {
 /// One compacted update that says all that `updates` say. `all`: of these.
 std::string one_update(std::vector<yjs::Update>&& updates, const yjs::Summary& all);
 
-/// Everything in `updates` that a client with this state vector lacks, as one update.
-std::string newer_update(const std::vector<SharedBytes>& updates, const yjs::StateVector& than);
+/// Everything in `updates` that a client with this state vector and these deletions lacks, as one update.
+std::string newer_update(const std::vector<SharedBytes>& updates, const yjs::StateVector& than,
+                         const yjs::SharedDeletions& known);
 
 struct MergeInput {
   std::vector<SharedBytes> recent;   ///< came since the last merge, each in one stroke

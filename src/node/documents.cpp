@@ -17,8 +17,7 @@ constexpr MonotonicMs kFinishMergeMs = 60'000;
 /// that may have strokes is away.
 constexpr MonotonicMs kEmptyWaitMs = 15'000;
 /// The strokes of a node that has returned are here within this time.
-constexpr MonotonicMs kReturnMs = 3'000;
-constexpr MonotonicMs kLookAgainMs = 500;
+constexpr MonotonicMs kReturnMs = 5'000;
 /// A node that cannot subscribe yet, because it starts, tries again for so long.
 constexpr MonotonicMs kSubscribeMs = 10'000;
 /// Bytes that one turn reads and merges, and sends to people who lack something.
@@ -91,7 +90,6 @@ DocumentOutput Documents::take_output() {
 
 void Documents::advance(MonotonicMs now_ms, bool node_is_away) {
   now_ms_ = now_ms;
-  node_is_away_ = node_is_away;
   if (node_is_away) away_ms_ = now_ms;
   for (served_bytes_ = 0; served_bytes_ < kTurnBytes && !looks_.empty() && looks_.begin()->first <= now_ms_;) {
     served_bytes_ += kLookBytes;
@@ -112,6 +110,10 @@ MonotonicMs Documents::next_ms() const {
   if (!looks_.empty()) next_ms = std::min(next_ms, looks_.begin()->first);
   const bool is_told = changed_.empty() && untold_.empty();
   return is_told ? next_ms : std::min(next_ms, writes_.next_ms());
+}
+
+bool Documents::may_be_behind() const {
+  return away_ms_ != 0 && now_ms_ < away_ms_ + kReturnMs;
 }
 
 DocumentStats Documents::stats() const {
@@ -186,18 +188,21 @@ void Documents::send_away(Document& document, std::uint16_t code, const std::str
 
 bool Documents::may_answer(const Document& document) const {
   if (!document.live) return false;
-  const bool all_are_there = !node_is_away_ && (away_ms_ == 0 || now_ms_ >= away_ms_ + kReturnMs);
-  return !document.content.empty() || document.complete || all_are_there ||
+  return !document.content.empty() || document.complete || !may_be_behind() ||
          now_ms_ >= document.opened_ms + kEmptyWaitMs;
+}
+
+void Documents::hold(Document& document) {
+  if (document.wake_ms == 0) document.wake_ms = now_ms_ + Document::kWakeMs;
+  plan(document);
 }
 
 void Documents::plan(Document& document) {
   MonotonicMs next_ms = std::numeric_limits<MonotonicMs>::max();
-  for (const MonotonicMs due_ms : {document.subscribe_ms, document.close_ms, document.merge_ms, document.ask_ms}) {
+  for (const MonotonicMs due_ms :
+       {document.subscribe_ms, document.close_ms, document.merge_ms, document.ask_ms, document.wake_ms}) {
     if (due_ms != 0) next_ms = std::min(next_ms, due_ms);
   }
-  // Also when the wait has just ended: look() tells the people.
-  if (document.held) next_ms = std::min(next_ms, now_ms_ + kLookAgainMs);
   if (const auto awareness_ms = document.awareness.next_ms()) next_ms = std::min(next_ms, *awareness_ms);
   if (!document.lost.empty()) next_ms = std::min(next_ms, document.lost.front().first);
   next_ms = std::max(next_ms, now_ms_ + 1);
@@ -214,8 +219,8 @@ void Documents::look(Document& document) {
   }
   if (document.subscribe_ms != 0 && now_ms_ >= document.subscribe_ms) subscribe(document);
   if (document.ask_ms != 0 && now_ms_ >= document.ask_ms) ask_for_safety(document);
-  if (document.held && may_answer(document)) {
-    document.held = false;
+  if (document.wake_ms != 0 && now_ms_ >= document.wake_ms) {
+    document.wake_ms = 0;
     wake(document);
     confirm(document);
   }

@@ -48,6 +48,7 @@ struct DocumentSizes {
   std::size_t merge_edits = 500;  ///< that came since the last merge: then nodes merge
   std::size_t read_here_bytes = std::size_t{1}
                                 << 20U;  ///< more of updates take some milliseconds, and are a DocumentJob
+  std::size_t many_deletions = 100;      ///< ranges: then a person who returns gets only those that it does not know
 };
 
 class Documents {
@@ -77,6 +78,8 @@ class Documents {
   void advance(MonotonicMs now_ms, bool node_is_away);
   /// When advance() has something to do next.
   MonotonicMs next_ms() const;
+  /// True while another node is away, and for some seconds after its return: this node may lack large parts of a document.
+  bool may_be_behind() const;
 
   // The results of all that.
 
@@ -105,10 +108,12 @@ class Documents {
 
     DocumentClient& client;
     Document& document;
-    const std::string name;  ///< see server::OfDocument. Several of a connection may be at one document
-    bool greeted = false;    ///< the node has asked for what it lacks
-    bool asked = false;      ///< the client waits for sync step 2
-    bool has_asked = false;  ///< at some time
+    const std::string name;    ///< see server::OfDocument. Several of a connection may be at one document
+    bool greeted = false;      ///< the node has asked for what it lacks
+    bool asked = false;        ///< the client waits for sync step 2
+    MonotonicMs asked_ms = 0;  ///< when it has asked last; 0: never
+    yjs::SharedDeletions
+        deletions;  ///< that the client knows, from its sync step 2 until it has everything. May be null
     // Answers to edits, see documents_saving.cpp.
     bool syncing = true;                               ///< answers are kept back
     bool awaits_step2 = true;                          ///< the client has not answered the node's sync step 1
@@ -157,6 +162,8 @@ class Documents {
   void look(Document& document);
   /// False: the document is empty here, and maybe not elsewhere.
   bool may_answer(const Document& document) const;
+  /// Some person gets no answer yet. The document's people are looked at again soon.
+  void hold(Document& document);
   /// False: the document would be too large with the update. The client's connection is closed then.
   bool has_room_for(Person& person, const server::CheckedUpdate& update);
   void note_too_large(const Document& document);
@@ -176,6 +183,8 @@ class Documents {
   Person* find(const server::OfDocument& request);
   /// Null: it is at another node, or has left.
   const Person* author_of(const Stroke& stroke) const;
+  /// The person has sent an update. If the client wants to know when it is safe, one call of tell_saved() must follow.
+  void note_update(Person& person, const server::OfUpdate& request);
   void leave(Person& person);
   void forget(Person& person);
   /// Counts what a client has asked for, and does not read.
@@ -183,6 +192,8 @@ class Documents {
   /// Gives the client what it lacks, as long as it has room.
   void serve(DocumentClient& client);
   void serve(Person& person);
+  /// True while the person is about to say which deletions it knows, and that saves many bytes.
+  bool awaits_deletions(const Person& person) const;
   void give_updates(Person& person);
   void give_last(Person& person, const SharedBytes& update);
   void send_with_bytes(Person& person, std::string message, const SharedBytes& bytes);
@@ -203,8 +214,6 @@ class Documents {
   void ask_for_awareness(const Document& document);
 
   // Saving.
-  /// The person's update gets one call of tell_saved().
-  static void expect_answer(Person& person, const server::OfUpdate& request);
   void tell_saved(const PersonKey& key, bool saved);
   void give_answers(Person& person);
   /// The person is told once all strokes that are visible now are safe.
@@ -224,8 +233,7 @@ class Documents {
   const ClientName name_;
   const DocumentSizes sizes_;
   MonotonicMs now_ms_ = 0;
-  bool node_is_away_ = false;
-  MonotonicMs away_ms_ = 0;  ///< when a node was away last
+  MonotonicMs away_ms_ = 0;  ///< when a node was away last; 0: never
   DocumentOutput output_;
   DocumentClients clients_{output_};
   std::map<PersonKey, Person> people_;

@@ -19,20 +19,16 @@ constexpr std::size_t kOnWay = 16;
 
 void Documents::plan_merge(Document& document) {
   const bool ends = document.people.empty() && document.other_nodes == 0;
-  const std::size_t recent = document.content.recent();
-  const bool is_due =
-      recent >= (ends ? kRecentAtEnd : sizes_.merge_edits) || document.content.has_grown() || document.needs_room;
-  if (!is_due || !document.live || document.working || document.merging() || document.merge_ms != 0) return;
+  if (document.merge_ms != 0 || !document.wants_merge(ends ? kRecentAtEnd : sizes_.merge_edits)) return;
   document.merge_ms = now_ms_ + 1 + random_() % kSpreadMs;
   plan(document);
 }
 
 void Documents::merge(Document& document) {
   document.merge_ms = 0;
-  DocumentContent& content = document.content;
   // Another node may have been first.
-  const bool is_due = content.recent() >= kRecentAtEnd || content.has_grown() || document.needs_room;
-  if (!is_due || !document.live || document.working || document.merging()) return;
+  if (!document.wants_merge(kRecentAtEnd)) return;
+  DocumentContent& content = document.content;
   content.forget_growth();
   document.needs_room = false;
   auto mergeable = std::make_shared<const DocumentContent::Mergeable>(content.mergeable());

@@ -104,12 +104,11 @@ void Documents::leave(Person& person) {
 void Documents::forget(Person& person) {
   // The next person may have the same name, and has not made these edits.
   const PersonKey key(person.client.conn, person.name);
-  for (auto edit = edits_.lower_bound({key.first, 0});
-       person.unanswered != 0 && edit != edits_.end() && edit->first.first == key.first;)
-    edit = edit->second == person.name ? edits_.erase(edit) : std::next(edit);
-  auto& unconfirmed = person.document.unconfirmed;
-  const auto is_own = [&key](const auto& edit) { return edit.first == key; };
   if (person.unanswered != 0) {
+    for (auto edit = edits_.lower_bound({key.first, 0}); edit != edits_.end() && edit->first.first == key.first;)
+      edit = edit->second == person.name ? edits_.erase(edit) : std::next(edit);
+    auto& unconfirmed = person.document.unconfirmed;
+    const auto is_own = [&key](const auto& edit) { return edit.first == key; };
     unconfirmed.erase(std::remove_if(unconfirmed.begin(), unconfirmed.end(), is_own), unconfirmed.end());
   }
   untold_.leave(person);
@@ -122,7 +121,7 @@ void Documents::handle(server::SyncRequest&& request) {
   person->lacks = DocumentContent::Position{std::make_shared<const yjs::StateVector>(std::move(request.vector)), 0};
   person->asked = true;
   // With each step 1, a Hocuspocus client counts anew, and waits for the answer to a step 2 of its own.
-  if (std::exchange(person->has_asked, true) && !person->name.empty()) {
+  if (std::exchange(person->asked_ms, now_ms_) != 0 && !person->name.empty()) {
     person->greeted = false;
     person->syncing = person->awaits_step2 = true;
   }
@@ -136,6 +135,7 @@ void Documents::count_requests(DocumentClient& client) {
        next != people_.end() && next->first.first == client.conn; ++next) {
     const Person& person = next->second;
     if (person.asked && person.lacks) bytes += person.lacks->vector->size() * sizeof(yjs::Id);
+    if (person.deletions != nullptr) bytes += person.deletions->size() * sizeof(yjs::ClockRange);
   }
   clients_.hold_requests(client, bytes);
 }
@@ -145,11 +145,19 @@ void Documents::handle(server::DocumentAnswer&& request) {
   clients_.send(client, with_name(request.name, request.message), nullptr, 0, now_ms_);
 }
 
+void Documents::note_update(Person& person, const server::OfUpdate& request) {
+  if (request.confirm) ++person.unanswered;
+  if (request.unasked || !std::exchange(person.awaits_step2, false) || !person.asked) return;
+  person.deletions = std::make_shared<const yjs::Deletions>(request.update->update().deletions);
+  count_requests(person.client);
+  clients_.wait(person.client);
+}
+
 void Documents::handle(server::EditRequest&& request) {
   Person* const person = find(request);
   if (person == nullptr) return;
   Document& document = person->document;
-  if (request.confirm) expect_answer(*person, request);
+  note_update(*person, request);
   if (document.content.summary().has(request.update->update())) {
     if (request.confirm) await_safety(document, *person);
     return;
@@ -161,11 +169,12 @@ void Documents::handle(server::EditRequest&& request) {
 }
 
 void Documents::handle(server::EditOfReader&& request) {
-  if (Person* const person = find(request)) {
-    expect_answer(*person, request);
-    const bool has_news = !person->document.content.summary().has(request.update->update());
-    tell_saved(PersonKey(request.conn, person->name), !has_news);
-  }
+  Person* const person = find(request);
+  if (person == nullptr) return;
+  note_update(*person, request);
+  if (!request.confirm) return;
+  const bool has_news = !person->document.content.summary().has(request.update->update());
+  tell_saved(PersonKey(request.conn, person->name), !has_news);
 }
 
 void Documents::handle(server::AwarenessRequest&& request) {
@@ -221,24 +230,28 @@ void Documents::serve(Person& person) {
   }
   if (person.told != document.awareness.last_change()) untold_.add(person);
   if (!person.lacks || document.working) return;
-  if (may_answer(document)) {
-    give_updates(person);
-  } else {
-    document.held = true;
-    plan(document);  // to look again
-  }
+  if (!may_answer(document) || awaits_deletions(person)) return hold(document);
+  give_updates(person);
+}
+
+/// A state vector does not tell which deletions a client knows. But its sync step 2 has all of them, and follows the node's step 1 at
+/// once. A client that sends none gets all deletions.
+bool Documents::awaits_deletions(const Person& person) const {
+  const bool returns = person.asked && person.lacks->arrived == 0 && !person.lacks->vector->empty();
+  return returns && person.awaits_step2 && now_ms_ < person.asked_ms + Document::kWakeMs &&
+         person.document.content.summary().deleted().ranges().size() >= sizes_.many_deletions;
 }
 
 void Documents::give_updates(Person& person) {
   Document& document = person.document;
   DocumentContent& content = document.content;
   document.used_ms = now_ms_;
-  // Most people who return lack at most deletions, which a state vector does not tell.
+  // Most people who return lack at most deletions.
   if (person.lacks->arrived == 0 && content.summary().covered_by(*person.lacks->vector)) {
     const std::size_t work = kRangeBytes * content.summary().ranges();
     served_bytes_ += work;
     clients_.charge(person.client, work);
-    return give_last(person, shared(yjs::write(content.summary().deletions())));
+    return give_last(person, shared(yjs::write(yjs::without(content.summary().deletions(), person.deletions))));
   }
   if (content.dropped()) {
     content.refill();
@@ -257,9 +270,11 @@ void Documents::give_updates(Person& person) {
   const std::size_t work = work_of(updates);
   clients_.charge(person.client, work);
   const bool is_whole = lacks_all();
+  // All newcomers share the whole document.
+  const yjs::SharedDeletions known = is_whole ? nullptr : person.deletions;
   if (work <= sizes_.read_here_bytes) {
     served_bytes_ += work;
-    const SharedBytes update = shared(newer_update(updates, *person.lacks->vector));
+    const SharedBytes update = shared(newer_update(updates, *person.lacks->vector, known));
     if (is_whole) {
       document.whole = update;
       document.whole_at = content.position();
@@ -268,8 +283,8 @@ void Documents::give_updates(Person& person) {
   }
   run(document, person.client.share, work,
       [this, key = PersonKey(person.client.conn, person.name), updates = std::move(updates),
-       than = person.lacks->vector, position = content.position(), is_whole]() -> DocumentResult {
-        SharedBytes update = shared(newer_update(updates, *than));
+       than = person.lacks->vector, known, position = content.position(), is_whole]() -> DocumentResult {
+        SharedBytes update = shared(newer_update(updates, *than, known));
         return [this, key, update = std::move(update), position, is_whole] {
           const auto found = people_.find(key);
           if (found == people_.end()) return;
@@ -289,6 +304,7 @@ void Documents::give_updates(Person& person) {
 /// With this update the person has everything.
 void Documents::give_last(Person& person, const SharedBytes& update) {
   person.lacks.reset();
+  person.deletions = nullptr;
   const bool asked = std::exchange(person.asked, false);
   send_with_bytes(person, asked ? yjs::encode(yjs::SyncStep2{}) : yjs::encode(yjs::Edit{}), update);
 }

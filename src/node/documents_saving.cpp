@@ -20,11 +20,6 @@ constexpr std::size_t kUnconfirmedMax = 10'000;
 
 }  // namespace
 
-void Documents::expect_answer(Person& person, const server::OfUpdate& request) {
-  ++person.unanswered;
-  if (!request.unasked) person.awaits_step2 = false;
-}
-
 void Documents::tell_saved(const PersonKey& key, bool saved) {
   const auto found = people_.find(key);
   if (found == people_.end()) return;
@@ -70,10 +65,7 @@ void Documents::ask_for_safety(Document& document) {
 
 void Documents::confirm(Document& document) {
   // A Hocuspocus client takes "all is saved" for "synced".
-  if (!document.unconfirmed.empty() && !may_answer(document)) {
-    document.held = true;
-    return plan(document);
-  }
+  if (!document.unconfirmed.empty() && !may_answer(document)) return hold(document);
   const auto waits = [&](const auto& edit) { return !document.safety.is_safe(edit.second); };
   const auto safe = std::stable_partition(document.unconfirmed.begin(), document.unconfirmed.end(), waits);
   const std::vector<std::pair<PersonKey, Cursor>> confirmed(safe, document.unconfirmed.end());

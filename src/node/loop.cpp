@@ -41,8 +41,6 @@ constexpr std::uint64_t kTurnUsMin = 250;
 constexpr std::uint64_t kTurnUsMax = 4'000;
 constexpr std::uint64_t kLongTurnUs = 500;
 constexpr std::uint64_t kMeasureLoadUs = 1'000'000;
-/// So long after a peer has returned, this node may lack large parts of a document.
-constexpr MonotonicMs kCatchUpMs = 5'000;
 constexpr MonotonicMs kCheckMemoryMs = 100;
 constexpr MonotonicMs kCheckHealthMs = 60'000;
 constexpr MonotonicMs kLogWarningsMs = 86'400'000;
@@ -138,10 +136,8 @@ void Loop::turn() {
   if (now_.monotonic_ms >= parts_.core.next_wakeup()) step(Tick{});
   parts_.core.end_turn(now_, effects_);
   apply_effects(effects_, *this);
-  const bool node_is_away = parts_.core.node_is_away();
-  if (node_is_away) behind_until_ms_ = now_.monotonic_ms + kCatchUpMs;
-  parts_.server.set_may_be_behind(now_.monotonic_ms < behind_until_ms_);
-  documents_.advance(now_.monotonic_ms, node_is_away);
+  documents_.advance(now_.monotonic_ms, parts_.core.node_is_away());
+  parts_.server.set_may_be_behind(documents_.may_be_behind());
   send_documents();
 
   const auto took = std::chrono::duration_cast<microseconds>(steady_clock::now() - start).count();

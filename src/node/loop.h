@@ -142,7 +142,6 @@ class Loop : private EffectSink {
   std::uint64_t load_measured_us_ = 0;
   std::uint64_t busy_us_then_ = 0;  ///< stats_.busy_us_total when the load was measured
   MonotonicMs memory_checked_ms_ = 0;
-  MonotonicMs behind_until_ms_ = 0;  ///< see Server::set_may_be_behind()
   bool memory_nearly_full_ = false;
   MonotonicMs next_health_ms_ = 0;
   std::string certificate_impairment_;                       ///< that the core knows

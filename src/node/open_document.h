@@ -23,6 +23,8 @@ struct Documents::Document {
   static constexpr MonotonicMs kLingerMs = 10'000;
   /// A person whose connection was lost keeps the cursor for so long, and may come back at any node.
   static constexpr MonotonicMs kLostMs = 3'000;
+  /// An answer that is held back is looked at again after this time.
+  static constexpr MonotonicMs kWakeMs = 500;
   /// For updates of which parts are missing.
   static constexpr std::size_t kUnfinishedBytesMax = std::size_t{64} << 20;
 
@@ -37,11 +39,11 @@ struct Documents::Document {
   bool live = false;             ///< the strokes of this node were read
   bool shown = false;            ///< they were once: people get each edit
   bool complete = false;         ///< no other node has more
-  bool held = false;             ///< people wait for an answer, because the document may be empty only here
   bool working = false;          ///< another thread works for it
   MonotonicMs opened_ms = 0;     ///< when it has subscribed first
   MonotonicMs subscribe_ms = 0;  ///< when to try again. 0: it has subscribed
   MonotonicMs close_ms = 0;      ///< nobody is there. 0: somebody is
+  MonotonicMs wake_ms = 0;       ///< when to look at people whose answers are held back. 0: there are none
   MonotonicMs used_ms = 0;       ///< when somebody needed its updates last
   MonotonicMs look_ms = 0;       ///< its entry in looks_
   std::size_t memory_bytes = 0;  ///< as counted in documents_bytes_
@@ -65,6 +67,11 @@ struct Documents::Document {
   std::shared_ptr<const RangeSet> removes;  ///< what the last one of them removes
   std::size_t unanswered = 0;               ///< published ones
 
+  /// `edits`: so many since the last merge are reason enough.
+  bool wants_merge(std::size_t edits) const {
+    const bool is_due = content.recent() >= edits || content.has_grown() || needs_room;
+    return is_due && live && !working && !merging();
+  }
   bool merging() const {
     return unanswered > 0 || !merged.empty();
   }

@@ -76,11 +76,10 @@ struct SyncRequest : OfDocument {
 struct OfUpdate : OfDocument {
   CheckedUpdatePtr update;
   bool unasked = false;  ///< it is no answer to the node's sync step 1
-};
-struct EditRequest : OfUpdate {
   bool confirm = false;  ///< the client wants to know when the edit is safe
 };
-/// A reader's client also sends updates, which have no news. It gets an answer as in EditRequest::confirm, and nothing is stored.
+struct EditRequest : OfUpdate {};
+/// A reader's client also sends updates. They tell what it knows, and nothing is stored.
 struct EditOfReader : OfUpdate {};
 struct AwarenessChange : OfDocument {
   yjs::AwarenessEntries entries;

@@ -333,19 +333,10 @@ class YjsProtocol : public ClientProtocol {
       if (state.has_names) return tell(client, name, yjs::encode(yjs::SyncStatus{false}), now_ms);
       return close_with(refusal->too_large ? kCloseTooLarge : kCloseBadRequest, refusal->reason);
     }
-    Reply reply;
-    if (room->second.access.may(Right::write, room->second.drawing)) {
-      EditRequest request;
-      request.update = std::move(std::get<CheckedUpdatePtr>(checked));
-      request.unasked = unasked;
-      request.confirm = state.has_names;
-      reply = ask_in_room(client, name, std::move(request), now_ms);
-    } else if (state.has_names) {
-      EditOfReader request;
-      request.update = std::move(std::get<CheckedUpdatePtr>(checked));
-      request.unasked = unasked;
-      reply = ask_in_room(client, name, std::move(request), now_ms);
-    }
+    OfUpdate request{{}, std::move(std::get<CheckedUpdatePtr>(checked)), unasked, state.has_names};
+    Reply reply = room->second.access.may(Right::write, room->second.drawing)
+                      ? ask_in_room(client, name, EditRequest{std::move(request)}, now_ms)
+                      : ask_in_room(client, name, EditOfReader{std::move(request)}, now_ms);
     reply.pause_ms = count_late(client, 1 + update.size() / kPublishBytes, now_ms);
     return reply;
   }

@@ -280,4 +280,18 @@ Update newer(Update update, const StateVector& than) {
   return update;
 }
 
+Update without(Update update, const SharedDeletions& known) {
+  if (known == nullptr) return update;
+  const auto is_known = [&known](const ClockRange& range) {
+    const auto behind = std::upper_bound(known->begin(), known->end(), range.first,
+                                         [](const Id& id, const ClockRange& other) { return id < other.first; });
+    if (behind == known->begin()) return false;
+    const ClockRange& before = *std::prev(behind);
+    return before.first.client == range.first.client && before.end >= range.end;
+  };
+  Deletions& all = update.deletions;
+  all.erase(std::remove_if(all.begin(), all.end(), is_known), all.end());
+  return update;
+}
+
 }  // namespace inkmesh::yjs

@@ -13,6 +13,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -61,11 +62,14 @@ struct Struct {
   }
 };
 
+/// By id. They neither overlap nor touch.
+using Deletions = std::vector<ClockRange>;
+using SharedDeletions = std::shared_ptr<const Deletions>;
+
 struct Update {
   /// By id. They do not overlap. There may be gaps, which Yjs calls Skip.
   std::vector<Struct> structs;
-  /// By id. They neither overlap nor touch.
-  std::vector<ClockRange> deletions;
+  Deletions deletions;
 
   /// True when it changes nothing: sync step 2 for a client that has everything.
   bool empty() const {
@@ -90,6 +94,9 @@ Update merge(std::vector<Update> updates);
 /// The part of the update that a document with this state vector lacks. It has all deletions, because a vector does not
 /// tell them.
 Update newer(Update update, const StateVector& than);
+
+/// The update without those of its deletions that lie within one of `known`. Null: the same update.
+Update without(Update update, const SharedDeletions& known);
 
 /// Cuts `from` at `length` clocks, with 0 < `length` < `from.length`. `from` becomes the first piece. Returns the second
 /// one. Only structs of strings, values and deletions are longer than 1.

@@ -58,15 +58,15 @@ const most = async (value) => Math.max(...(await Promise.all(cluster.nodes.map((
 
 /**
  * Opens the document with a client that does not read what it gets. Resolves with the time in ms, and the bytes of sync step 2.
- * @param {string} address @param {Uint8Array} [vector]
+ * @param {string} address
  * @returns {Promise<{ ms: number, update: Uint8Array }>}
  */
-function receive(address, vector = Uint8Array.of(0)) {
+function receive(address) {
   const began = performance.now();
   const socket = new WebSocket(`${address.replace('http', 'ws')}/yjs/${room}`);
   return new Promise((resolve, reject) => {
     socket.on('error', reject);
-    socket.on('open', () => socket.send(Uint8Array.of(0, 0, vector.length, ...vector)));
+    socket.on('open', () => socket.send(Uint8Array.of(0, 0, 1, 0)));
     socket.on('message', (/** @type {Buffer} */ message) => {
       if (message[0] !== 0 || message[1] !== 1) return;
       const ms = performance.now() - began;
@@ -78,6 +78,22 @@ function receive(address, vector = Uint8Array.of(0)) {
   });
 }
 
+/**
+ * A person who has this much of the document returns. Resolves with the bytes of all messages until the client is synced, and its text.
+ * @param {Uint8Array} known an update
+ */
+async function returns(known) {
+  const doc = new Y.Doc();
+  Y.applyUpdate(doc, known);
+  const person = new Person(cluster, 0, room, { doc });
+  let bytes = 0;
+  /** @type {any} */ (person.provider.ws).on('message', (/** @type {ArrayBuffer} */ message) => (bytes += message.byteLength));
+  await person.synced();
+  const text = person.text.toString();
+  person.leave();
+  return { bytes, text };
+}
+
 it('a long session stays small, and opens at once after a restart', async () => {
   const edits = process.env.INKMESH_TRACE ? await recorded(process.env.INKMESH_TRACE) : session();
   const author = await new Person(cluster, 0, room).synced();
@@ -87,7 +103,7 @@ it('a long session stays small, and opens at once after a restart', async () => 
     if (inserted !== '') author.text.insert(place, inserted);
     if (i % 200 === 0) await until('the node reads', () => socket.bufferedAmount < 50_000, 60_000, 1);
   }
-  const earlier = Y.encodeStateVector(author.doc);
+  const earlier = Y.encodeStateAsUpdate(author.doc);
   author.text.insert(Math.floor(author.text.length / 2), 'ten letter');
   const text = author.text.toString();
   const reader = await new Person(cluster, 1, room).synced(60_000);
@@ -105,15 +121,15 @@ it('a long session stays small, and opens at once after a restart', async () => 
   await cluster.ready();
   const first = await receive(cluster.nodes[0].http);
   const again = await receive(cluster.nodes[0].http);
-  const rest = await receive(cluster.nodes[0].http, earlier);
+  const rest = await returns(earlier);
   const began = performance.now();
   const late = await new Person(cluster, 2, room).synced();
   const ms = performance.now() - began;
   console.log(`# ${first.update.length} bytes after ${first.ms.toFixed()} ms, again after ${again.ms.toFixed()} ms, in a client ` +
-    `after ${ms.toFixed()} ms; ${rest.update.length} bytes for ten letters`);
+    `after ${ms.toFixed()} ms; ${rest.bytes} bytes for ten letters`);
   assert.equal(late.text.toString(), text);
-  // A state vector does not tell deletions, so all of them are sent.
-  assert.ok(rest.update.length < first.update.length / 5, `${rest.update.length} bytes`);
+  assert.equal(rest.text, text);
+  assert.ok(rest.bytes < 300, `${rest.bytes} bytes`);
   assert.ok(first.ms < 1_000 * patience, `${first.ms} ms`);
   assert.ok(ms < 3_000 * patience, `${ms} ms`);
   late.leave();

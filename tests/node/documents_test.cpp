@@ -121,6 +121,20 @@ TEST_F(DocumentsTest, ACursorDoesNotProlongTheWait) {
   EXPECT_THAT(got<yjs::SyncStep2>(one_, kAnn), ElementsAre(kNothing));
 }
 
+TEST_F(DocumentsTest, ACursorThatKeepsMovingDoesNotProlongTheWait) {
+  away_ = true;
+  one_.complete = false;
+  open(one_, kAnn);
+  sync(one_, kAnn);
+  auto change = of<server::AwarenessChange>(kAnn);
+  for (std::uint64_t clock = 1; clock <= 160; ++clock) {
+    change.entries = {{1, clock, "{}"}};
+    ask(one_, change);
+    pass(100);
+  }
+  EXPECT_THAT(got<yjs::SyncStep2>(one_, kAnn), ElementsAre(kNothing));
+}
+
 TEST_F(DocumentsTest, WhileAnEmptyDocumentWaitsNothingIsSaved) {
   away_ = true;
   one_.complete = false;
@@ -290,6 +304,7 @@ TEST_F(DocumentsTest, InAnEmptyDocumentNothingHasToBeSaved) {
 TEST_F(DocumentsTest, AReadersEditIsNotSaved) {
   open(one_, kAnn, kName);
   auto request = of<server::EditOfReader>(kAnn, kName);
+  request.confirm = true;
   request.update = checked(kNothing);
   ask(one_, request);
   request.update = checked(letter(1, 0, 'a'));
@@ -401,6 +416,44 @@ TEST_F(DocumentsTest, APersonWhoReturnsGetsDeletionsAndNobodyReadsTheDocument) {
   sync(one_, kBob, {{9, 10'000}});
   EXPECT_THAT(got<yjs::SyncStep2>(one_, kBob), ElementsAre(deletion));
   EXPECT_EQ(count<Subscribe>(one_), 1U);
+}
+
+/// Every second one of the first letters of client 9 is deleted: so many.
+std::string scattered_deletions(yjs::Clock count) {
+  yjs::Update update;
+  for (yjs::Clock i = 0; i < count; ++i)
+    update.deletions.push_back({{9, 2 * i}, 2 * i + 1});
+  return yjs::write(update);
+}
+
+TEST_F(DocumentsTest, APersonWhoReturnsGetsOnlyDeletionsThatItDoesNotKnow) {
+  join(one_, kAnn);
+  edit(one_, kAnn, text(9, 1'000));
+  edit(one_, kAnn, scattered_deletions(300));
+  const yjs::Deletions last = {{{9, 598}, 599}};
+  for (const yjs::Clock letters : {1'000U, 990U}) {
+    const ConnId conn = person(letters);
+    open(one_, conn);
+    sync(one_, conn, {{9, letters}});
+    EXPECT_THAT(got<yjs::SyncStep2>(one_, conn), IsEmpty());
+    auto step2 = of<server::EditOfReader>(conn);
+    step2.update = checked(scattered_deletions(299));
+    ask(one_, step2);
+    const std::vector<std::string> answers = got<yjs::SyncStep2>(one_, conn);
+    ASSERT_THAT(answers, SizeIs(1));
+    EXPECT_EQ(checked(answers[0])->update().deletions, last);
+    EXPECT_THAT(checked(answers[0])->update().structs, SizeIs(letters == 990 ? 1 : 0));
+  }
+}
+
+TEST_F(DocumentsTest, AClientThatDoesNotTellItsDeletionsGetsAllOfThem) {
+  join(one_, kAnn);
+  edit(one_, kAnn, text(9, 1'000));
+  edit(one_, kAnn, scattered_deletions(300));
+  open(one_, kBob);
+  sync(one_, kBob, {{9, 1'000}});
+  pass(500);
+  EXPECT_THAT(got<yjs::SyncStep2>(one_, kBob), ElementsAre(scattered_deletions(300)));
 }
 
 // ---- limits ---------------------------------------------------------------------------------------------------------

@@ -7,7 +7,7 @@ namespace inkmesh::sim {
 namespace {
 
 /// With these sizes a few people cause merges, and most of these are made while further edits come.
-constexpr node::DocumentSizes kSizes{12, 100};
+constexpr node::DocumentSizes kSizes{12, 100, 2};
 constexpr SimUs kJobUsMax = 50_ms;
 
 template <typename News, typename = void>
