@@ -31,6 +31,14 @@ const { values: options } = parseArgs({
 const [texts, peopleEach, rate] = [options.texts, options.people, options.rate].map(Number);
 const [settleMs, warmMs, measuredMs] = [options.settle, options.warm, options.seconds].map((text) => Number(text) * 1000);
 
+const cluster = { nodes: options.url.map((url) => ({ http: url.replace('ws', 'http') })) };
+
+/** Somebody opens a text at a node. @param {number} node @param {number} text */
+function personAt(node, text) {
+  const room = `${options.prefix}-${text}`;
+  return options.client === 'hocuspocus' ? new HocuspocusPerson(cluster, node, room) : new Person(cluster, node, room, { roams: false });
+}
+
 /** People who write, and what they have got from each other. */
 class Writers {
   letters = 0;
@@ -46,15 +54,11 @@ class Writers {
   #typedAt = new Map();
 
   constructor() {
-    const cluster = { nodes: options.url.map((url) => ({ http: url.replace('ws', 'http') })) };
     // In the order in which they type, so that consecutive letters are in different texts.
     this.people = Array.from({ length: texts * peopleEach }, (_, i) => {
       const text = i % texts;
-      const node = text + Math.floor(i / texts);
-      const room = `${options.prefix}-${text}`;
-      return options.client === 'hocuspocus'
-        ? this.#withSaves(new HocuspocusPerson(cluster, node, room))
-        : new Person(cluster, node, room, { roams: false });
+      const person = personAt(text + Math.floor(i / texts), text);
+      return person instanceof HocuspocusPerson ? this.#withSaves(person) : person;
     });
     for (const { doc } of this.people) {
       this.#typedAt.set(doc.clientID, []);
@@ -95,6 +99,21 @@ class Writers {
     await until('everybody has every letter', () => this.deliveries === this.letters * (peopleEach - 1), LAST_LETTERS_MS);
     await Promise.all(this.groups.map((group) => sameText(group)));
     await this.#saved(LAST_LETTERS_MS);
+  }
+
+  /** A newcomer opens each text, one after the other. Resolves with the times in ms, from the connection until all letters are there. */
+  async timesToOpen() {
+    const times = [];
+    for (const [text, [{ text: written }]] of this.groups.entries()) {
+      const began = performance.now();
+      const person = personAt(text, text);
+      const whole = new Promise((resolve) => person.text.observe(() => person.text.length === written.length && resolve(performance.now())));
+      await person.synced(OPEN_MS);
+      await sameText([person, { text: written }]);
+      times.push((await whole) - began);
+      person.leave();
+    }
+    return times;
   }
 
   /** Drops the times that were measured until now. */
@@ -161,7 +180,7 @@ async function measure() {
   await writers.finished();
   const figures = {
     deliveries, deliveries_per_s: (deliveries * 1000) / measuredMs, cpu_us_per_delivery: cpu_us / deliveries,
-    latency_us, ack_latency_us, send_late_us, ...used,
+    latency_us, ack_latency_us, open_latency_us: percentiles(await writers.timesToOpen()), send_late_us, ...used,
   };
   const busyPercent = Math.round(used.generator_busy * 100);
   const failures = used.generator_busy > BUSY_MAX ? [`the generator was ${busyPercent} % busy: it may be the bottleneck`] : [];

@@ -55,7 +55,7 @@ TRAFFIC_PLOTS = ("link_bytes_per_stroke", "link_bytes_per_copy", "cpu_us_per_del
 IDLE_PLOTS = ("bytes_per_connection", "cpu_us_per_open")
 INGEST_PLOTS = ("acks_per_s", "cpu_us_per_stroke", "ack_latency")
 SLOW_PLOTS = ("latency", "rss_growth_mib", "cpu_us_per_delivery")
-DOCUMENTS_PLOTS = ("cpu_us_per_delivery", "latency", "memory_mib")
+DOCUMENTS_PLOTS = ("cpu_us_per_delivery", "latency", "memory_mib", "open_latency")
 CATCHUP_PLOTS = ("caught_up_per_s", "catchup_p50", "cpu_us_per_delivery")
 
 WORKLOADS = [
