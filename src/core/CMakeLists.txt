@@ -27,6 +27,7 @@ inkmesh_library(inkmesh_core
   names.cpp
   peer_copies.cpp
   peer_messages.cpp
+  peer_sender.cpp
   pending_acks.cpp
   presence.cpp
   publish.cpp

@@ -46,7 +46,8 @@ Core::Parts::Parts(const CoreSettings& given)
       in_flight(turn, cluster, given.limits.inflight_bytes),
       standins(basics, copies),
       replication(basics, copies, in_flight, standins),
-      forwarding(basics, copies, in_flight, standins, replication),
+      peer_sender(basics, copies, in_flight, standins, replication),
+      forwarding(basics, standins, peer_sender),
       anti_entropy(basics, epochs, replication, core::mix(given.seed)),
       catch_up(basics, replication, anti_entropy, given.limits, first_request(given.seed, 1)),
       pull_server(basics, anti_entropy, notes, given.limits.waiting_pulls),
@@ -461,7 +462,7 @@ void Core::Parts::on(const Tick&) {
   // From here on the order does not matter.
   in_flight.tick();
   replication.tick();
-  forwarding.tick();
+  peer_sender.tick();
   acks.tick();
   repeated.tick();
   subscriptions.tick();

@@ -1,7 +1,7 @@
 // Interest: the channels that a node's clients have open. Strokes go only to interested nodes, to homes and to their stand-ins.
 //
-// Each node announces its set by gossip, as numbered changes: only the first subscriber of a channel and the last one
-// to leave are a change. Heartbeats carry the number and a digest of the set. A peer that sees a gap or another digest
+// Each node tells all others its set, as numbered changes: only the first subscriber of a channel and the last one
+// to leave are a change. Heartbeats carry the number and a digest of the set. A peer that misses a number, or sees another digest,
 // asks for the full set (InterestWant, InterestFull).
 #pragma once
 

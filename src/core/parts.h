@@ -27,6 +27,7 @@
 #include "core/membership.h"
 #include "core/node_notes.h"
 #include "core/peer_copies.h"
+#include "core/peer_sender.h"
 #include "core/pending_acks.h"
 #include "core/presence.h"
 #include "core/publish.h"
@@ -144,6 +145,7 @@ struct Core::Parts {
   core::InFlight in_flight;
   core::StandIns standins;
   core::Replication replication;
+  core::PeerSender peer_sender;
   core::Forwarding forwarding;
   core::AntiEntropy anti_entropy;
   core::CatchUp catch_up;

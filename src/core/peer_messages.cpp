@@ -37,7 +37,7 @@ void Core::Parts::check_session(NodeIx peer) {
     interest.forget(peer);
     // Before anti-entropy begins: it confirms nothing to the peer until the search has ended.
     replication.begin_search(peer);
-    forwarding.forget(peer);
+    peer_sender.forget(peer);
     // The process may have dialled this node when another one was the peer. It learns at once that its frames count.
     turn.emit(SendHello{cluster.id(peer), membership.peer(peer).epoch});
   }

@@ -60,6 +60,7 @@ class Subscriptions : Basics {
 
   // ---- connections --------------------------------------------------------------------------------------------------
 
+  /// The connection has more room.
   void on_credit(const SendCredit& event);
   /// The channels that the connection has open and may not read any more.
   std::vector<ChannelLog*> forbidden(ConnId conn, const Rights& rights) const;
