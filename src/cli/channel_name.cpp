@@ -24,7 +24,7 @@ constexpr milliseconds kLookupTimeout{5'000};
 constexpr milliseconds kLookupCompleteTimeout{3'000};
 constexpr milliseconds kLookupPause{100};
 
-constexpr std::string_view kRoomPrefix = "yjs/";
+constexpr std::string_view kRoomFolder = "yjs/";
 constexpr std::size_t kRoomBytesMax = 1'000;
 
 bool has_prefix(std::string_view name) {
@@ -66,8 +66,8 @@ Channel channel_named(const std::string& text) {
 }
 
 std::string room_named(const std::string& text) {
-  if (text.substr(0, kRoomPrefix.size()) != kRoomPrefix) return {};
-  std::string room = text.substr(kRoomPrefix.size());
+  if (text.substr(0, kRoomFolder.size()) != kRoomFolder) return {};
+  std::string room = text.substr(kRoomFolder.size());
   if (room.empty() || room.size() > kRoomBytesMax) throw UsageError(text + ": a room's name has 1 to 1000 bytes");
   return room;
 }
@@ -115,13 +115,9 @@ void refuse_encrypted_board(const Channel& channel) {
                    "board's page instead, where shapes of Excalidraw can be pasted");
 }
 
-bool is_room_name(const Channel& channel) {
-  return channel.compare(0, kRoomPrefix.size(), kRoomPrefix) == 0;
-}
-
 std::string explain_unused(const Channel& channel, const Channel& meant) {
   const std::string text = "nobody has ever drawn on the channel " + channel + ". ";
-  if (is_room_name(channel)) {
+  if (has_room_prefix(channel)) {
     return text + "If you mean the document of a room, write yjs/ROOM, with the name that its app uses.";
   }
   if (meant.empty()) return text + "Is the name right?";

@@ -35,9 +35,6 @@ void warn_if_no_board(const Channel& channel, const std::function<void(const std
 /// For commands that draw what nobody has encrypted: throws a UsageError if the channel is an encrypted board.
 void refuse_encrypted_board(const Channel& channel);
 
-/// Whether `/status` and `/mesh` have such names for documents of Yjs. A drawing may have one, too.
-bool is_room_name(const Channel& channel);
-
 /// Sentences such as "nobody has ever drawn on the channel plan. Is the name right?". `meant`: of meant_instead_of().
 std::string explain_unused(const Channel& channel, const Channel& meant);
 

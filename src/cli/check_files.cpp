@@ -22,6 +22,7 @@
 #include "base/clock.h"
 #include "base/cluster_config.h"
 #include "base/network_file_system.h"
+#include "base/reserved_names.h"
 #include "base/text.h"
 #include "node/config/config_values.h"
 
@@ -82,6 +83,11 @@ class Checks {
       for (const TokenKeySettings& key : cluster_.auth->keys)
         files.push_back(key.file);
       read(files, [this] { static_cast<void>(access::TokenChecker(*cluster_.auth)); });
+    }
+    for (const KeepRule& rule : cluster_.keep) {
+      if (!has_room_prefix(rule.channels) || rule.days + rule.strokes == 0) continue;
+      found_.warnings.push_back("keep: days and strokes do not count for the Yjs documents of " + rule.channels +
+                                ", because a text needs its old parts. idle_days deletes documents that nobody edits");
     }
     if (!node_.empty()) {
       const NodeSettings& own = node_settings(cluster_, node_);

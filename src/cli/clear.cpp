@@ -2,6 +2,7 @@
 #include <stdexcept>
 #include <string>
 
+#include "base/reserved_names.h"
 #include "base/text.h"
 #include "cli/channel_io.h"
 #include "cli/channel_name.h"
@@ -29,7 +30,7 @@ int run_clear(const ClearArguments& arguments) {
   const std::string strokes = counted(drawing.strokes.size(), "stroke");
   if (drawing.strokes.empty()) {
     const Channel meant = drawing.cursor.empty() ? meant_instead_of(session.settings, arguments.channel) : Channel();
-    const bool is_other = !meant.empty() || (drawing.cursor.empty() && is_room_name(arguments.channel));
+    const bool is_other = !meant.empty() || (drawing.cursor.empty() && has_room_prefix(arguments.channel));
     console.say(is_other ? explain_unused(arguments.channel, meant) : arguments.channel + " is empty");
     return is_other ? kUnused : kOk;
   }

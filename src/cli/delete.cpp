@@ -75,6 +75,7 @@ int run_delete(const DeleteArguments& arguments) {
     throw std::runtime_error("nothing was deleted: " +
                              explain_unused(arguments.channel, meant_instead_of(session.settings, arguments.channel)));
   }
+  if (file) require_no_document(arguments, session);
   if (!arguments.yes) {
     const std::string question = "Delete " + arguments.channel + " with " + (drawing.complete ? "" : "at least ") +
                                  counted(drawing.strokes.size(), "stroke") +

@@ -13,11 +13,13 @@
 #include <vector>
 
 #include "base/percent_encoding.h"
+#include "base/reserved_names.h"
 #include "cli/channel_io.h"
 #include "cli/drawing.h"
 #include "cli/node_client.h"
 #include "cli/terminal.h"
 #include "cli/usage_error.h"
+#include "yjs/room_name.h"
 #include "yjs/update.h"
 
 namespace inkmesh::cli {
@@ -142,6 +144,20 @@ int import_document(const DrawArguments& arguments, const std::string& bytes) {
   console.clear();
   console.say("merged " + size_text(bytes.size()) + " into the room " + arguments.room);
   return kOk;
+}
+
+void require_no_document(const DeleteArguments& arguments, const ChannelSession& session) {
+  if (!has_room_prefix(arguments.channel)) return;
+  std::string encoded = arguments.channel.substr(kRoomPrefix.size());
+  const bool is_digest = encoded.rfind("::", 0) == 0;
+  std::replace(encoded.begin(), encoded.end(), ':', '%');
+  DeleteArguments of_room = arguments;
+  const bool has_room = append_percent_decoded(of_room.room, encoded) && !of_room.room.empty() &&
+                        yjs::drawing_of_room(of_room.room) == arguments.channel;
+  if (!is_digest && (!has_room || read_document(of_room, session).is_empty)) return;
+  throw std::runtime_error("nothing was deleted: the document of a room would go with " + arguments.channel +
+                           ", and the copy would lack it. Copy both with `inkmesh export`, the document as yjs/" +
+                           (is_digest ? "ROOM" : of_room.room) + ". Then delete without --export");
 }
 
 int delete_document(const DeleteArguments& arguments) {

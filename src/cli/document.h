@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "cli/channel_io.h"
 #include "cli/commands.h"
 
 namespace inkmesh::cli {
@@ -14,6 +15,9 @@ int export_document(const ExportArguments& arguments);
 /// `bytes`: of the file.
 int import_document(const DrawArguments& arguments, const std::string& bytes);
 int delete_document(const DeleteArguments& arguments);
+
+/// Throws if the drawing `arguments.channel` may have a document: it would be deleted with the drawing, and is in no copy of it.
+void require_no_document(const DeleteArguments& arguments, const ChannelSession& session);
 
 /// For commands that only drawings have: throws a UsageError if a room is named. `instead`: a sentence that says what to do.
 void refuse_document(const ChannelArguments& arguments, const std::string& instead);

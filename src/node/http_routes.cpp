@@ -264,6 +264,13 @@ HttpAction route_document(HttpRequest& request, std::string_view encoded_room) {
     });
   }
   if (request.method == "DELETE") {
+    // The address of a stroke's removal would delete another room.
+    if (encoded_room.find("/strokes/") != std::string_view::npos) {
+      return refusal(
+          ErrorCode::bad_message,
+          "edits of a document are not removed one by one: delete the text in an editor, or the whole document with "
+          "DELETE /documents/ROOM. In the name of a room, write %2F for each slash");
+    }
     return allow(Event(), [&] { return Asked<DeleteChannel>(DeleteChannel{request.conn, 0, drawing}); });
   }
   if (request.method != "POST") return server::wrong_method("GET, HEAD, POST, DELETE");

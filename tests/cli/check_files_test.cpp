@@ -88,6 +88,13 @@ TEST_F(CheckFiles, WithoutANodeMissingFilesAreOnlyNamed) {
   EXPECT_THAT(check_files(cluster_, "ws1").mistakes, ElementsAre(HasSubstr("none.pem")));
 }
 
+TEST_F(CheckFiles, ARuleByAgeForDocumentsSaysWhatToDoInstead) {
+  cluster_.keep = {{"yjs:notes*", 0, 0, 90}, {"chat_*", 3, 0, 0}};
+  EXPECT_THAT(check_files(cluster_, {}).warnings, IsEmpty());
+  cluster_.keep[0].days = 3;
+  EXPECT_THAT(check_files(cluster_, {}).warnings, ElementsAre(HasSubstr("idle_days deletes documents")));
+}
+
 TEST_F(CheckFiles, TheKeyOfANodeMustBeTheListedOne) {
   const access::NodeKey key = access::NodeKey::generate();
   key.save(folder_ + "/ws1.key");

@@ -138,11 +138,19 @@ it('mistakes get an answer that says what to do', async () => {
   const removal = await fetch(`${url}/channels/yjs:copy/strokes/ann/1`, { method: 'DELETE' });
   assert.equal(removal.status, 404);
   assert.match(await removal.text(), /delete the text in an editor, or the whole document with DELETE \/documents\/ROOM/);
+  const inRoom = await fetch(`${url}/documents/copy/strokes/ann/1`, { method: 'DELETE' });
+  assert.equal(inRoom.status, 400);
+  assert.match(await inRoom.text(), /delete the text in an editor/);
   for (const [args, code, text] of mistakes) {
     const answer = await tool(...args);
     assert.equal(answer.code, code, `${args.join(' ')}: ${answer.stderr}`);
     assert.match(answer.stderr, text);
   }
+  // A drawing with the same name: its copy would lack the text.
+  await fetch(`${url}/channels/yjs:copy/strokes`, { method: 'POST', body: '{"client":"ann","op":2,"data":1}' });
+  const both = await tool('delete', url, 'yjs:copy', '--yes', '--export', 'both.jsonl');
+  assert.equal(both.code, 1);
+  assert.match(both.stderr, /nothing was deleted: .* yjs\/copy/);
   const refused = await send(0, 'copy', 'no update');
   assert.equal(refused.status, 400);
   assert.match((await refused.json()).message, /Y.encodeStateAsUpdate/);

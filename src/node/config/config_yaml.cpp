@@ -319,7 +319,8 @@ std::vector<KeepRule> read_keep(const Entry& list, Mistakes& mistakes) {
     if (const Entry* channels = section.require("channels", kPatternExpected)) {
       const std::string text = channels->value.IsScalar() ? channels->value.Scalar() : std::string();
       const auto pattern = parse_pattern(text);
-      if (!pattern) refuse(*channels, kPatternExpected, mistakes);
+      const std::string hint = text.rfind("yjs/", 0) == 0 ? " (rooms of Yjs are named yjs:ROOM here)" : "";
+      if (!pattern) refuse(*channels, kPatternExpected + hint, mistakes);
       rule.channels = pattern.value_or(std::string());
     }
     section.read({"", "days", Unit::count, 1, kKeepDaysMax, &rule.days});
