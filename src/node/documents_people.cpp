@@ -173,8 +173,10 @@ void Documents::handle(server::EditOfReader&& request) {
   if (person == nullptr) return;
   note_update(*person, request);
   if (!request.confirm) return;
-  const bool has_news = !person->document.content.summary().has(request.update->update());
-  tell_saved(PersonKey(request.conn, person->name), !has_news);
+  // Sync step 2 also has deletions that Yjs has derived, such as the loser of two values. No writer may have sent them yet.
+  const yjs::Summary& known = person->document.content.summary();
+  const yjs::Update& update = request.update->update();
+  tell_saved(PersonKey(request.conn, person->name), request.unasked ? known.has(update) : known.has_insertions(update));
 }
 
 void Documents::handle(server::AwarenessRequest&& request) {

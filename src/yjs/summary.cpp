@@ -27,11 +27,14 @@ void Summary::add(const Update& update) {
     deleted_.add(deletion);
 }
 
-bool Summary::has(const Update& update) const {
+bool Summary::has_insertions(const Update& update) const {
   return std::all_of(update.structs.begin(), update.structs.end(),
-                     [this](const Struct& part) { return inserted_.has(range_of(part)); }) &&
-         std::all_of(update.deletions.begin(), update.deletions.end(),
-                     [this](const ClockRange& deletion) { return deleted_.has(deletion); });
+                     [this](const Struct& part) { return inserted_.has(range_of(part)); });
+}
+
+bool Summary::has(const Update& update) const {
+  return has_insertions(update) && std::all_of(update.deletions.begin(), update.deletions.end(),
+                                               [this](const ClockRange& deletion) { return deleted_.has(deletion); });
 }
 
 bool Summary::is_waste(const Update& update) const {

@@ -313,6 +313,20 @@ TEST_F(DocumentsTest, AReadersEditIsNotSaved) {
   EXPECT_THAT(strokes_, IsEmpty());
 }
 
+TEST_F(DocumentsTest, ADeletionThatAReadersYjsHasDerivedIsNoEdit) {
+  join(one_, kBob);
+  edit(one_, kBob, letter(1, 0, 'a'));
+  open(one_, kAnn, kName);
+  auto request = of<server::EditOfReader>(kAnn, kName);
+  request.confirm = true;
+  request.update = checked({0, 1, 1, 1, 0, 1});
+  ask(one_, request);
+  EXPECT_THAT(answers(one_, kAnn, kName), ElementsAre(true));
+  request.unasked = true;
+  ask(one_, request);
+  EXPECT_THAT(answers(one_, kAnn, kName), ElementsAre(false)) << "the reader has deleted it";
+}
+
 TEST_F(DocumentsTest, AConnectionCarriesSeveralDocuments) {
   open(one_, kAnn, kName);
   open(one_, kAnn, kName + std::string("\0second", 7));
