@@ -12,7 +12,7 @@ std::vector<std::uint32_t> copies_by_member(const DrawingPlan& plan, const std::
   std::vector<NodeId> ids;
   for (std::uint32_t node = 0; node < nodes; ++node)
     ids.push_back("ws" + std::to_string(node + 1));
-  const core::ClusterMap cluster(ids, ids.front(), homes, 1);
+  const core::ClusterMap cluster({ids, homes, 1}, ids.front());
   std::vector<std::set<NodeId>> holders(plan.channels);
   for (std::uint32_t channel = 0; channel < plan.channels; ++channel) {
     for (const auto home : cluster.homes(channel_hash(channel_names[channel])))

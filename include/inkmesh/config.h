@@ -35,6 +35,8 @@ struct NodeSettings {
   /// The node's public keys, as `inkmesh keygen` prints them. Two while one replaces the other. Empty: links to the
   /// node are not encrypted.
   std::vector<std::string> keys = {};
+  std::string machine = {};  ///< empty: see machine_of()
+  std::string zone = {};     ///< of all nodes, or empty for all
 };
 
 enum class Durability {
@@ -113,7 +115,8 @@ struct AuthSettings {
 struct ClusterConfig {
   std::vector<NodeSettings> nodes;  ///< 1 to 1000, sorted by id; ids and addresses are unique
   std::uint32_t replicas = 2;       ///< homes of each channel, 0 to 16; more than there are nodes means all nodes
-  std::uint32_t ack = 2;            ///< disks that have a stroke before it is acknowledged; 1 to replicas and nodes
+  std::uint32_t ack = 2;            ///< machines that have a stroke before it is acknowledged; 1 to replicas and nodes
+  std::uint32_t ack_zones = 1;      ///< the same for zones; 1 to `ack` and zones
   StorageSettings storage;
   std::vector<KeepRule> keep;  ///< for each channel the first rule that matches counts; none: it is kept for ever
   LimitSettings limits;

@@ -22,6 +22,7 @@
 #include "inkmesh/config.h"
 #include "inkmesh/effect.h"
 #include "inkmesh/event.h"
+#include "inkmesh/node_list.h"
 #include "inkmesh/resync_reason.h"
 #include "inkmesh/types.h"
 
@@ -43,12 +44,9 @@ struct CoreLimits {
   std::uint64_t run_bytes = 64U << 20;         ///< waiting for the store, when strokes of peers are refused
 };
 
-struct CoreSettings {
-  NodeId self;
-  Epoch epoch;                ///< random, never used before
-  std::vector<NodeId> nodes;  ///< the whole cluster, self included
-  std::uint32_t replicas = 2;
-  std::uint32_t ack = 2;
+struct CoreSettings : NodeList {
+  NodeId self;  ///< one of `nodes`
+  Epoch epoch;  ///< random, never used before
   Durability durability = Durability::sync;
   std::uint32_t channels_per_connection = 256;
   std::size_t outbox_bytes = std::size_t{1} << 20;  ///< what one connection may have unsent
@@ -149,8 +147,11 @@ struct CoreStatus {
   bool needs_resync = false;
   ResyncReason resync_reason{};  ///< while needs_resync
   bool lists_differ = false;     ///< some node has another node list, replicas or ack, or is not on ours
-  bool full = false;             ///< an append found no room in the last 2 s
-  Epoch superseded_by;           ///< the process that the peers use in place of this one; empty: none
+  ListChangeStatus list_change;
+  std::string
+      lacks_quorum;  ///< the nodes that are up are not these, which an acknowledgement needs: "2 machines". Empty: they are
+  bool full = false;    ///< an append found no room in the last 2 s
+  Epoch superseded_by;  ///< the process that the peers use in place of this one; empty: none
   std::vector<PeerStatus> peers;
   std::vector<ChannelStatus> busy_channels;  ///< at most 24, in no order
   std::vector<StrokesAhead> strokes_ahead;

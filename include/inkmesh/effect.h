@@ -262,6 +262,12 @@ struct ProbePeer {
   NodeId peer;
 };
 
+/// Have links to these nodes from now on, and to no others. Until the first of these effects they are those of CoreSettings.
+struct SetPeers {
+  std::vector<NodeId> nodes;
+  std::uint64_t list_hash = 0;  ///< for Hello
+};
+
 // ---- to the operator ------------------------------------------------------------------------------------------------
 
 enum class Severity { debug, info, warning, error };
@@ -280,7 +286,7 @@ struct Halt {
 using Effect = std::variant<SendSubscribed, SendLive, SendUnsubscribed, DeliverStrokes, DeliverSignals, SendAck,
                             SendDeleted, SendError, SendPresence, SendPresenceChange, HistoryPage, SendGoAway,
                             TakeClients, Append, Repair, Compact, Erase, MetaEntry, Read, FindOp, SendGossip, SendFrame,
-                            SendHello, Redial, ProbePeer, LogLine, Halt>;
+                            SendHello, Redial, ProbePeer, LogLine, Halt, SetPeers>;
 
 using Effects = std::vector<Effect>;
 

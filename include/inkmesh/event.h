@@ -11,6 +11,7 @@
 #include "inkmesh/access.h"
 #include "inkmesh/cursor.h"
 #include "inkmesh/mesh_message.h"
+#include "inkmesh/node_list.h"
 #include "inkmesh/signal.h"
 #include "inkmesh/stroke.h"
 #include "inkmesh/types.h"
@@ -222,6 +223,11 @@ struct LimitsChanged {
   std::size_t outbox_bytes = 0;
 };
 
+/// The operator has given the node another list, which may lack the node itself. See core/list_change.h.
+struct ListChanged {
+  NodeList list;
+};
+
 /// What the process knows against this node, and the core does not: an expired certificate, for example. Replaces the
 /// reasons of the last such event.
 struct Impaired {
@@ -285,6 +291,6 @@ using Event =
     std::variant<ConnOpened, AccessChanged, ConnClosed, SendCredit, Subscribe, Unsubscribe, Publish, DeleteChannel,
                  SignalSent, PresenceRequest, HistoryRequest, Committed, AppendFailed, ReadDone, OpFound, Compacted,
                  Erased, DamageFound, StoreFill, FreeMemory, Impaired, GossipReceived, FrameReceived, PeerAnswered,
-                 PeerDisconnected, PeerDialled, OtherVersion, StrangerRefused, LimitsChanged, Tick, Drain>;
+                 PeerDisconnected, PeerDialled, OtherVersion, StrangerRefused, LimitsChanged, Tick, Drain, ListChanged>;
 
 }  // namespace inkmesh

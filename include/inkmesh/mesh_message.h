@@ -53,7 +53,7 @@ struct GossipMessage {
 struct Hello {
   NodeId node;
   Epoch epoch;
-  std::uint64_t list_hash = 0;  ///< of the node list, replicas and ack
+  std::uint64_t list_hash = 0;  ///< of the node list that is in force
   /// In answers, from the process that was dialled: it takes the frames of this epoch of the other end's node, and
   /// ignores those of any other. Empty: of none, the node is not on its list.
   Epoch accepts = {};

@@ -1,6 +1,7 @@
 // inkmesh check: validates a cluster file and explains what it means.
 #include <algorithm>
 #include <iostream>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -21,6 +22,23 @@ std::string place(const ServiceAddress& service, const std::string& url = {}) {
   return listen == advertise ? listen : advertise + " (listens at " + listen + ")";
 }
 
+/// Explains which failures an acknowledged stroke survives.
+std::string explain_places(const ClusterConfig& cluster) {
+  std::set<std::string> machines;
+  std::set<std::string> zones;
+  for (const NodeSettings& node : cluster.nodes) {
+    machines.insert(machine_of(node));
+    zones.insert(node.zone);
+  }
+  std::string text = "The nodes run on " + counted(machines.size(), "machine");
+  if (zones.size() > 1) text += " in " + counted(zones.size(), "zone");
+  if (machines.size() < cluster.ack) return text + ", fewer than ack: all of these disks may be on one machine.\n";
+  text += cluster.ack > 1 ? ". Each of these disks is on another machine" : "";
+  if (cluster.ack_zones > 1)
+    return text + ", and they are in " + counted(cluster.ack_zones, "zone") + " (ack_zones).\n";
+  return text + (zones.size() > 1 ? ". Other zones get the stroke a moment later (ack_zones: 1).\n" : ".\n");
+}
+
 /// Explains the file's effect on strangers.
 std::string explain_access(const ClusterConfig& cluster) {
   std::string text;
@@ -37,7 +55,7 @@ std::string explain_access(const ClusterConfig& cluster) {
   }
   text += cluster.tls ? "Clients connect with TLS (https and wss).\n"
                       : "Clients connect without TLS. On the open internet a load balancer must add it.\n";
-  if (!cluster.nodes.front().keys.empty()) {
+  if (is_encrypted(cluster)) {
     text += "Links between nodes are encrypted, and each node must prove its key.\n";
   } else {
     text += cluster.insecure
@@ -52,8 +70,10 @@ std::string explain_access(const ClusterConfig& cluster) {
 
 int run_check(const CheckArguments& arguments) {
   const ClusterConfig cluster = config::load_cluster(arguments.path);
-  if (!arguments.node.empty()) require_node(cluster, arguments.path, arguments.node);
-  const FileFindings files = check_files(cluster, arguments.node);
+  const bool leaves = arguments.may_leave && find_node(cluster.nodes, arguments.node) == nullptr;
+  const NodeId own = leaves ? NodeId() : arguments.node;
+  if (!own.empty()) require_node(cluster, arguments.path, own);
+  const FileFindings files = check_files(cluster, own);
   for (const std::string& text : files.mistakes)
     std::cerr << arguments.path << ": " << text << '\n';
   for (const std::string& text : files.warnings)
@@ -68,7 +88,8 @@ int run_check(const CheckArguments& arguments) {
   std::cout << arguments.path << " is correct.\n\n"
             << table.text() << "\nEach channel is stored by " << counted(homes, "node")
             << " (replicas), and by every node whose clients draw in it or have it open.\n"
-            << "A stroke is acknowledged when it is on " << counted(cluster.ack, "disk") << " (ack).\n";
+            << "A stroke is acknowledged when it is on " << counted(cluster.ack, "disk") << " (ack).\n"
+            << explain_places(cluster);
   if (storage.durability == Durability::sync) {
     std::cout << "A stroke is on the first disk before any client sees it (durability: sync).\n";
   } else {

@@ -38,7 +38,8 @@ struct DevArguments {
 
 struct CheckArguments {
   std::string path = "cluster.yaml";
-  std::string node;  ///< also the files of this node, on this machine; empty: of none
+  std::string node;        ///< also the files of this node, on this machine; empty: of none
+  bool may_leave = false;  ///< `node` need not be in the file
   bool quiet = false;
 };
 

@@ -9,6 +9,7 @@
 #include "cli/commands.h"
 #include "cli/usage_error.h"
 #include "node/config/config_yaml.h"
+#include "node/config/unfinished_change.h"
 
 namespace inkmesh::cli {
 
@@ -22,7 +23,9 @@ void require_node(const ClusterConfig& cluster, const std::string& path, const N
 
 int run_node(const NodeArguments& arguments) {
   const ClusterConfig cluster = config::load_cluster(arguments.config);
-  require_node(cluster, arguments.config, arguments.node);
+  // A node that is leaving is only on the old list.
+  if (!config::UnfinishedChange(cluster.storage, arguments.node).resume(cluster))
+    require_node(cluster, arguments.config, arguments.node);
   node::RunOptions options = arguments.options;
   options.reload = [path = arguments.config] { return config::load_cluster(path); };
   return node::run_node(cluster, arguments.node, options);

@@ -333,6 +333,8 @@ void describe_dev(CLI::App& command, DevArguments& arguments) {
 void describe_check(CLI::App& command, CheckArguments& arguments) {
   add(command, "FILE", arguments.path, "The cluster file", "")->capture_default_str();
   add(command, "-n,--node", arguments.node, "Also check the key and the storage of this server's node", "ID");
+  command.add_flag("--may-leave", arguments.may_leave,
+                   "With --node: the file may lack the node, which then leaves the cluster");
   command.add_flag("-q,--quiet", arguments.quiet, "Print only mistakes and warnings");
 }
 

@@ -21,9 +21,13 @@ inkmesh_library(inkmesh_core
   history_pages.cpp
   in_flight.cpp
   interest.cpp
+  layout.cpp
   links.cpp
+  list_change.cpp
+  list_steps.cpp
   lost_strokes.cpp
   membership.cpp
+  move.cpp
   names.cpp
   peer_copies.cpp
   peer_messages.cpp

@@ -13,7 +13,7 @@ constexpr std::size_t kAwayPerTick = 20;
 /// Of the reason in a close frame.
 constexpr std::size_t kReasonBytesMax = 100;
 
-std::string joined(const std::vector<std::string>& reasons) {
+std::string all_of(const std::vector<std::string>& reasons) {
   std::string text;
   for (const std::string& reason : reasons)
     text += (text.empty() ? "" : "; ") + reason;
@@ -65,16 +65,16 @@ void Admission::tick(State state) {
   const bool lasts = fault_since_ms_ != 0 && (is_new || !away_for_.empty());
   const bool waits = !state.starting.empty();
   const bool others = (lasts || waits) && some_is_better_off();
-  // The peers use the other process in this one's place: they are better off.
-  if (!state.superseded.empty()) {
-    send_away({state.superseded});
+  // The peers do not count this process: they are better off.
+  if (!state.excluded.empty()) {
+    send_away({state.excluded});
   } else {
     send_away(lasts && others ? faults_ : std::vector<std::string>());
   }
   if (state.draining) {
     take("draining: the node is about to stop");
   } else if (!away_for_.empty()) {
-    take(joined(away_for_));
+    take(all_of(away_for_));
   } else {
     take(waits && others ? state.starting : std::string());
   }

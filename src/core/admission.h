@@ -25,13 +25,14 @@ class Admission : Basics {
   struct State {
     /// Why clients are better served by other nodes, for people: `full: the disk has no room for new strokes`.
     std::vector<std::string> faults;
-    std::string superseded;  ///< another process runs as this node. Empty: none does
-    std::string starting;    ///< what the start waits for. Empty: nothing
+    std::string
+        excluded;  ///< why the peers do not count this process: another one runs as this node, or it joins or leaves. Empty: they do
+    std::string starting;  ///< what the start waits for. Empty: nothing
     bool draining = false;
   };
 
   Admission(const Basics& basics, NodeNotes& notes, const Connections& connections)
-      : Basics(basics), notes_(notes), connections_(connections), peers_(cluster_.size()) {}
+      : Basics(basics), notes_(notes), connections_(connections) {}
 
   void tick(State state);
   void on_unfit(NodeIx peer) {
@@ -43,6 +44,10 @@ class Admission : Basics {
   /// Why this node's clients are sent away; empty: they are not.
   const std::vector<std::string>& sent_away_for() const {
     return away_for_;
+  }
+  /// False once all of them were told.
+  bool has_clients() const {
+    return away_for_.empty() || !to_send_away_.empty();
   }
 
  private:
@@ -59,7 +64,7 @@ class Admission : Basics {
 
   NodeNotes& notes_;
   const Connections& connections_;
-  std::vector<Peer> peers_;
+  ByPeer<Peer> peers_;
   std::vector<std::string> faults_;  ///< the last ones
   MonotonicMs fault_since_ms_ = 0;   ///< 0: the node is well
   MonotonicMs fault_ms_ = 0;         ///< when there was one last

@@ -39,8 +39,7 @@ ChannelLogs::SharedPart AntiEntropy::range(NodeIx peer, unsigned depth, std::uin
 
 void AntiEntropy::offer_range(NodeIx peer, unsigned depth, std::uint64_t prefix) {
   logs_.for_each(
-      hashes_of(depth, prefix),
-      [&](const RestingChannel& channel) { return channel.is_home(cluster_.self()) && channel.is_home(peer); },
+      hashes_of(depth, prefix), [&](const RestingChannel& channel) { return logs_.is_shared(peer, channel.hash); },
       [&](ChannelLog& log) {
         if (log.held() && log.self_home && log.is_home(peer)) replication_.offer_all(peer, log);
       });
@@ -197,11 +196,8 @@ void AntiEntropy::on_handover_done(NodeIx node, const HandoverDone& done) {
 }
 
 bool AntiEntropy::enough_vouch() const {
-  std::size_t others = 0;
-  for (const NodeIx node : cluster_.peers()) {
-    if (!membership_.reachable(node) || membership_.peer(node).needs_resync) ++others;
-  }
-  return others < cluster_.ack();
+  return !cluster_.could_acknowledge(
+      [this](NodeIx node) { return !membership_.reachable(node) || membership_.peer(node).needs_resync; });
 }
 
 bool AntiEntropy::compared() const {
@@ -246,8 +242,9 @@ void AntiEntropy::tick() {
     if (!membership_.up(node)) continue;
     Peer& peer = peers_[node];
     const bool lost = peer.running && turn_.ms() >= peer.sent_ms + kDigestReplyMs;
-    const bool due =
-        !peer.running && (turn_.ms() >= peer.began_ms + kCompareMs || peer.began_after < last_query_of_all_);
+    // With another list all hashes differ, and all channels would be offered each time.
+    const bool is_time = turn_.ms() >= peer.began_ms + kCompareMs && membership_.same_list(node);
+    const bool due = !peer.running && (is_time || peer.began_after < last_query_of_all_);
     if (lost || due) start_comparison(node);
     peer.handed_over_once = peer.handed_over_once || handed_over(node);
     if (!peer.handed_over && turn_.ms() >= peer.asked_ms + kHandoverQueryMs) send_query(node);

@@ -28,7 +28,7 @@ class AntiEntropy : Basics {
  public:
   /// `seed`: never the same for two processes of a node, so that an answer to an earlier one does not count.
   AntiEntropy(const Basics& basics, EpochHistory& history, Replication& replication, std::uint64_t seed)
-      : Basics(basics), history_(history), replication_(replication), tokens_(seed), peers_(cluster_.size()) {}
+      : Basics(basics), history_(history), replication_(replication), tokens_(seed) {}
 
   /// The store needed a resync when this process started.
   void start_resync() {
@@ -45,7 +45,7 @@ class AntiEntropy : Basics {
   }
 
   /// This node knows every acknowledged stroke of the channels of which it is a home. The peers that cannot be reached
-  /// or need a resync themselves are fewer than `ack`, so none was acknowledged by them alone.
+  /// or need a resync themselves are no quorum, so none was acknowledged by them alone.
   bool compared() const;
   /// This node has everything that the peer holds for it.
   bool handed_over(NodeIx peer) const {
@@ -98,7 +98,7 @@ class AntiEntropy : Basics {
     std::uint64_t bytes = 0;
   };
 
-  /// The peers that cannot be reached, or whose stores may lack strokes that they acknowledged, are fewer than `ack`.
+  /// The peers that cannot be reached, or whose stores may lack strokes that they acknowledged, are no quorum.
   bool enough_vouch() const;
   ChannelLogs::SharedPart range(NodeIx peer, unsigned depth, std::uint64_t prefix) const;
   void offer_range(NodeIx peer, unsigned depth, std::uint64_t prefix);
@@ -116,7 +116,7 @@ class AntiEntropy : Basics {
   EpochHistory& history_;
   Replication& replication_;
   Random tokens_;
-  std::vector<Peer> peers_;
+  ByPeer<Peer> peers_;
   QueryNumber last_query_ = 0;
   QueryNumber last_query_of_all_ = 0;
   bool needs_resync_ = false;

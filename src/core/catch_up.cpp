@@ -4,6 +4,7 @@
 #include <iterator>
 #include <limits>
 
+#include "base/sorted.h"
 #include "core/timing.h"
 
 namespace inkmesh::core {
@@ -56,7 +57,7 @@ bool CatchUp::up_to_date(const ChannelLog& log) const {
 
 bool CatchUp::can_complete(const ChannelLog& log) const {
   if (cluster_.replicas() == 0) return membership_.missing() == 0;
-  if (membership_.missing() >= cluster_.ack()) return false;
+  if (cluster_.could_acknowledge([this](NodeIx peer) { return !membership_.up(peer); })) return false;
   return std::any_of(log.homes.begin(), log.homes.end(),
                      [this](NodeIx home) { return home == cluster_.self() || membership_.up(home); });
 }
@@ -85,8 +86,10 @@ CatchUp::Round CatchUp::request_round(ChannelLog& log) {
 
 std::vector<NodeIx> CatchUp::holders(const ChannelLog& log) const {
   std::vector<NodeIx> holders;
-  std::vector<bool> listed(cluster_.size());
+  const std::vector<NodeIx>& all = cluster_.layout().nodes();
+  std::vector<bool> listed(*std::max_element(all.begin(), all.end()) + 1);
   const auto add = [&](NodeIx node) {
+    if (!cluster_.layout().has(node)) return;
     if (membership_.reachable(node) && !listed[node]) holders.push_back(node);
     listed[node] = true;
   };
@@ -97,8 +100,8 @@ std::vector<NodeIx> CatchUp::holders(const ChannelLog& log) const {
   }
   if (cluster_.replicas() == 0 || cluster_.small()) {
     // All nodes, from another one for each channel: the first pulls are spread over the cluster.
-    for (NodeIx node = 0; node < cluster_.size(); ++node)
-      add(static_cast<NodeIx>((log.hash + node) % cluster_.size()));
+    for (std::size_t next = 0; next < all.size(); ++next)
+      add(all[(log.hash + next) % all.size()]);
   }
   return holders;
 }
@@ -108,7 +111,7 @@ void CatchUp::start_round(ChannelLog& log, State& state) {
   state.running = true;
   state.sessions = membership_.sessions();
   state.pulls_max = 1;
-  state.answers = 0;
+  state.answered.clear();
   state.found = Cursor{};
   state.home_answered = false;
   state.began_ms = turn_.ms();
@@ -118,15 +121,19 @@ void CatchUp::start_round(ChannelLog& log, State& state) {
   queue(log, state);
 }
 
-/// A stroke was acknowledged when `ack` nodes had committed it. If fewer nodes than that have not answered, one that
+/// A stroke was acknowledged when a quorum of nodes had committed it. If the nodes that have not answered are no quorum, one that
 /// answered has it. A larger cluster asks only some nodes, and relies on a home that has compared itself with all
 /// others.
 void CatchUp::end_round(ChannelLog& log, State& state) {
   state.running = false;
-  const std::size_t silent = cluster_.size() - 1 - state.answers;
-  const bool enough = !cluster_.small() || silent < cluster_.ack();
+  const auto is_silent = [&state](NodeIx peer) {
+    return !std::binary_search(state.answered.begin(), state.answered.end(), peer);
+  };
+  const bool enough = !cluster_.small() || !cluster_.could_acknowledge(is_silent);
   const bool home_answered = state.home_answered || (log.self_home && anti_entropy_.compared());
-  const bool complete = cluster_.replicas() == 0 ? silent == 0 : enough && home_answered;
+  const bool complete = cluster_.replicas() == 0
+                            ? std::none_of(cluster_.peers().begin(), cluster_.peers().end(), is_silent)
+                            : enough && home_answered;
   if (!complete || membership_.lists_differ()) return;
   state.complete_round = state.round;
   state.complete_heads = std::exchange(state.found, {});
@@ -355,7 +362,7 @@ void CatchUp::finish_answer(const ChannelLog& log, State& state, const PullInFli
   }
   if (!state.running || pull.round != state.round) return;
   state.pulls_max = std::min(state.pulls_max + 1, channel_pulls_max_);
-  if (!done.needs_resync) ++state.answers;
+  if (!done.needs_resync) insert_sorted(state.answered, pull.peer);
   state.found.merge(done.heads);
   state.home_answered = state.home_answered || (done.complete && log.is_home(pull.peer));
 }

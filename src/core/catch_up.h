@@ -118,8 +118,8 @@ class CatchUp : Basics {
     std::uint64_t sessions = 0;   ///< of all peers, when it began
     std::vector<NodeIx> holders;  ///< that have yet to be asked; the next one last
     std::size_t pulls_max = 1;
-    std::size_t answers = 0;  ///< of holders that have no more, and lost nothing
-    Cursor found;             ///< their heads
+    std::vector<NodeIx> answered;  ///< holders that have no more, and lost nothing; ascending
+    Cursor found;                  ///< their heads
     bool home_answered = false;
     Cursor reached;  ///< how far the exclusive pulls have come
     // The results of the rounds.

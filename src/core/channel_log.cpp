@@ -16,6 +16,11 @@ constexpr std::size_t kTrimAtOnce = 3000;
 constexpr std::size_t kLookedAtOnce = 20;
 constexpr std::size_t kLooksForAll = 200;
 
+/// A channel's hash, shifted by this, is its part of SharedChannels.
+constexpr unsigned kPartShift = 56;
+/// Channels that prepare_next_list() looks at, or one part if that has more.
+constexpr std::size_t kPreparedAtOnce = 5000;
+
 constexpr const char* kLongCursor =
     "each restart of a node that draws in the channel adds an origin. A cursor of over 400 origins does not fit into "
     "an HTTP request, one of over 3000 does not fit into a subscription: such clients load the channel from the start. "
@@ -123,8 +128,7 @@ ChannelLogs::ChannelLogs(Turn& turn, const ClusterMap& cluster, const DeletedCha
       own_(std::move(own)),
       durability_(durability),
       publish_bytes_max_(limits.publish_bytes),
-      run_bytes_max_(limits.run_bytes),
-      shared_(cluster.size()) {}
+      run_bytes_max_(limits.run_bytes) {}
 
 void ChannelLogs::load(const std::vector<StoredHead>& heads) {
   RestingChannel channel;
@@ -144,17 +148,10 @@ void ChannelLogs::load(const std::vector<StoredHead>& heads) {
 
 void ChannelLogs::load(RestingChannel& channel) {
   channel.hash = channel_hash(channel.name);
-  channel.homes = cluster_.homes(channel.hash);
   channel.upkeep.unchecked = true;
   resting_.put(channel);
   ++held_channels_;
-  if (channel.is_home(cluster_.self())) {
-    for (const NodeIx home : channel.homes) {
-      SharedPart& part = shared_[home][channel.hash >> 56U];
-      part.hash ^= state_of(channel);
-      ++part.channels;
-    }
-  }
+  share(shared_, cluster_.homes(channel.hash), channel.hash, {state_of(channel), 1});
   const auto origins = static_cast<std::uint32_t>(channel.heads.size());
   if (origins > kOriginsMany) ++loaded_with_many_origins_;
   if (origins > channel_origins_max_) longest_loaded_ = channel.name;
@@ -175,7 +172,7 @@ void ChannelLogs::start() {
 ChannelLog& ChannelLogs::open(const Channel& channel) {
   if (ChannelLog* const found = find(channel)) return *found;
   const std::uint64_t hash = channel_hash(channel);
-  ChannelLog& log = add(channel, hash, cluster_.homes(hash));
+  ChannelLog& log = add(channel, hash);
   log.deleted_ = deleted_.find(channel, hash) != nullptr;
   return log;
 }
@@ -186,12 +183,11 @@ ChannelLog* ChannelLogs::find(const Channel& channel) {
   return found == nullptr ? wake(channel, hash) : *found;
 }
 
-ChannelLog& ChannelLogs::add(Channel name, std::uint64_t hash, std::vector<NodeIx> homes) {
+ChannelLog& ChannelLogs::add(Channel name, std::uint64_t hash) {
   auto log = std::make_unique<ChannelLog>();
   log->name = std::move(name);
   log->hash = hash;
-  log->homes = std::move(homes);
-  log->self_home = log->is_home(cluster_.self());
+  set_homes(*log);
   ChannelLog& added = *log;
   channels_.emplace(std::pair(added.hash, added.name), std::move(log));
   by_name_.at(hash, added.name) = &added;
@@ -203,7 +199,7 @@ ChannelLog& ChannelLogs::add(Channel name, std::uint64_t hash, std::vector<NodeI
 ChannelLog* ChannelLogs::wake(const Channel& channel, std::uint64_t hash) {
   std::optional<RestingChannel> resting = resting_.take(channel, hash);
   if (!resting) return nullptr;
-  ChannelLog& log = add(std::move(resting->name), hash, std::move(resting->homes));
+  ChannelLog& log = add(std::move(resting->name), hash);
   for (const RestingChannel::Head& head : resting->heads) {
     OriginLog& origin_log = log.of(*head.origin);
     origin_log.visible_ = origin_log.appended_ = origin_log.committed_ = head.seq;
@@ -234,7 +230,7 @@ bool ChannelLogs::can_rest(const ChannelLog& log) {
 }
 
 RestingChannel ChannelLogs::at_rest(const ChannelLog& log) {
-  RestingChannel resting{log.name, log.hash, log.homes, {}, log.last_ts_, log.last_removal_ts_, log.upkeep};
+  RestingChannel resting{log.name, log.hash, {}, log.last_ts_, log.last_removal_ts_, log.upkeep};
   for (const auto& [origin, of] : log.origins) {
     if (of.committed() != 0) resting.heads.push_back({&origin, of.committed(), of.running_hash(), of.ts_});
   }
@@ -276,19 +272,22 @@ void ChannelLogs::mark_deleted(ChannelLog& log) {
   }
 }
 
-ChannelLogs::SharedPart ChannelLogs::shared(NodeIx peer, HashRange range) const {
-  SharedPart sum;
-  const auto add = [&sum](std::uint64_t state) {
-    sum.hash ^= state;
-    ++sum.channels;
-  };
+/// Calls `visit(hash, state)` for the channels in that range that have strokes here. None leaves its rest.
+template <typename Visit>
+void ChannelLogs::for_each_state(HashRange range, const Visit& visit) const {
   for (auto it = channels_.lower_bound({range.first, Channel()}); it != channels_.end(); ++it) {
     if (it->first.first > range.last) break;
-    const ChannelLog& log = *it->second;
-    if (log.held() && log.self_home && log.is_home(peer)) add(state_of(log));
+    if (it->second->held()) visit(it->second->hash, state_of(*it->second));
   }
-  resting_.for_each(range, [&](const RestingChannel& channel) {
-    if (channel.is_home(cluster_.self()) && channel.is_home(peer)) add(state_of(channel));
+  resting_.for_each(range, [&](const RestingChannel& channel) { visit(channel.hash, state_of(channel)); });
+}
+
+ChannelLogs::SharedPart ChannelLogs::shared(NodeIx peer, HashRange range) const {
+  SharedPart sum;
+  for_each_state(range, [&](std::uint64_t hash, std::uint64_t state) {
+    if (!is_shared(peer, hash)) return;
+    sum.hash ^= state;
+    ++sum.channels;
   });
   return sum;
 }
@@ -320,18 +319,69 @@ void ChannelLogs::set_head(ChannelLog& log, OriginLog& origin_log, Seq seq, std:
   log.state_hash_ ^= head_hash(origin_log.origin(), seq, running_hash);
   const std::uint64_t more = std::uint64_t{log.held()} - std::uint64_t{held};  // also one less
   held_channels_ += more;
-  if (!log.self_home) return;
-  for (const NodeIx home : log.homes) {
-    SharedPart& part = shared_[home][log.hash >> 56U];
-    part.hash ^= state ^ state_of(log);
-    part.channels += more;
-  }
+  const SharedPart change{state ^ state_of(log), more};
+  share(shared_, log.homes, log.hash, change);
+  if (log.hash >> kPartShift < next_parts_) share(next_shared_, cluster_.next()->homes(log.hash), log.hash, change);
 }
 
 void ChannelLogs::learn_hash(ChannelLog& log, OriginLog& origin_log, std::uint64_t running_hash) {
   if (origin_log.hash_committed_ != kUnknownHash || origin_log.appended_ != origin_log.committed_) return;
   set_head(log, origin_log, origin_log.committed_, running_hash);
   origin_log.hash_appended_ = running_hash;
+}
+
+// ---- homes ----------------------------------------------------------------------------------------------------------
+
+void ChannelLogs::set_homes(ChannelLog& log) const {
+  log.homes = cluster_.homes(log.hash);
+  log.self_home = log.is_home(cluster_.self());
+  log.joint_homes.clear();
+  if (cluster_.moving_to() == nullptr) return;
+  log.joint_homes = log.homes;
+  for (const NodeIx home : cluster_.next()->homes(log.hash)) {
+    if (!log.is_home(home)) log.joint_homes.push_back(home);
+  }
+}
+
+bool ChannelLogs::is_shared(NodeIx peer, std::uint64_t channel_hash) const {
+  const std::vector<NodeIx> homes = cluster_.homes(channel_hash);
+  return contains(homes, cluster_.self()) && contains(homes, peer);
+}
+
+void ChannelLogs::share(ByPeer<SharedChannels>& shared, const std::vector<NodeIx>& homes, std::uint64_t hash,
+                        SharedPart change) const {
+  if (!contains(homes, cluster_.self())) return;
+  for (const NodeIx home : homes) {
+    SharedPart& part = shared[home][hash >> kPartShift];
+    part.hash ^= change.hash;
+    part.channels += change.channels;
+  }
+}
+
+void ChannelLogs::follow_lists() {
+  next_shared_ = {};
+  next_parts_ = 0;
+  for (const auto& [key, log] : channels_)
+    set_homes(*log);
+}
+
+bool ChannelLogs::prepare_next_list() {
+  const std::size_t parts = std::max<std::size_t>(kPreparedAtOnce * kSharedParts / (size() + 1), 1);
+  for (const std::size_t end = std::min(next_parts_ + parts, kSharedParts); next_parts_ < end; ++next_parts_) {
+    const std::uint64_t first = std::uint64_t{next_parts_} << kPartShift;
+    for_each_state({first, first + (UINT64_MAX / kSharedParts)}, [this](std::uint64_t hash, std::uint64_t state) {
+      share(next_shared_, cluster_.next()->homes(hash), hash, {state, 1});
+    });
+  }
+  return next_parts_ == kSharedParts;
+}
+
+void ChannelLogs::take_next_list(const std::function<void()>& take) {
+  while (!prepare_next_list()) {
+  }
+  shared_ = std::move(next_shared_);
+  take();
+  follow_lists();
 }
 
 // ---- appending ------------------------------------------------------------------------------------------------------

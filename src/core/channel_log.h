@@ -109,6 +109,7 @@ struct ChannelLog {
   std::uint64_t hash = 0;  ///< channel_hash(name)
   std::vector<NodeIx> homes;
   bool self_home = false;
+  std::vector<NodeIx> joint_homes;  ///< while strokes move: `homes`, and then the other homes of the next list
   std::map<Origin, OriginLog, std::less<>> origins;
 
   // Owner: PendingAcks.
@@ -122,7 +123,12 @@ struct ChannelLog {
   OriginLog* find(std::string_view origin);
   const OriginLog* find(std::string_view origin) const;
   bool is_home(NodeIx node) const {
-    return std::find(homes.begin(), homes.end(), node) != homes.end();
+    return contains(homes, node);
+  }
+
+  /// The nodes that get all new strokes: its homes, and while strokes move those of the next list.
+  const std::vector<NodeIx>& all_homes() const {
+    return joint_homes.empty() ? homes : joint_homes;
   }
 
   /// The latest time of a stroke.
@@ -291,6 +297,13 @@ class ChannelLogs {
     return channels_.size() * of_channel + resting_.bytes();
   }
 
+  /// The next node list is another one, or strokes begin to move: sets the homes of all channels anew.
+  void follow_lists();
+  /// Computes a part of shared() for the next list. True: all of it is known.
+  bool prepare_next_list();
+  /// `take()` puts the next list in force. Takes long unless the list was prepared.
+  void take_next_list(const std::function<void()>& take);
+
   /// For the constructor of ChannelStates.
   std::size_t new_state_place();
 
@@ -415,6 +428,8 @@ class ChannelLogs {
   }
   /// The same for any range of hashes. Looks at all channels in it.
   SharedPart shared(NodeIx peer, HashRange range) const;
+  /// This node and the peer are homes of the channel.
+  bool is_shared(NodeIx peer, std::uint64_t channel_hash) const;
   /// The hash of a channel and its strokes here; 0: it has none.
   static std::uint64_t state_of(const ChannelLog& log) {
     return log.held() ? mix(log.hash ^ mix(log.state_hash())) : 0;
@@ -434,7 +449,13 @@ class ChannelLogs {
     std::vector<Appended> strokes;
   };
 
-  ChannelLog& add(Channel name, std::uint64_t hash, std::vector<NodeIx> homes);
+  ChannelLog& add(Channel name, std::uint64_t hash);
+  template <typename Visit>
+  void for_each_state(HashRange range, const Visit& visit) const;
+  void set_homes(ChannelLog& log) const;
+  /// Adds to what this node shares with each of a channel's homes, if it is one of them. `change`: of the channel's state_of().
+  void share(ByPeer<SharedChannels>& shared, const std::vector<NodeIx>& homes, std::uint64_t hash,
+             SharedPart change) const;
   ChannelLog* wake(const Channel& channel, std::uint64_t hash);
   void load(RestingChannel& channel);
   static bool can_rest(const ChannelLog& log);
@@ -456,7 +477,9 @@ class ChannelLogs {
   SplitMap<std::string_view, ChannelLog*> by_name_;  ///< by channel_hash()
   std::deque<ChannelLog*> awake_;                    ///< all of them, in the order in which rest() looks at them
   RestingChannels resting_;
-  std::vector<SharedChannels> shared_;  ///< by peer
+  ByPeer<SharedChannels> shared_;       ///< by peer
+  ByPeer<SharedChannels> next_shared_;  ///< the same for the next list,
+  std::size_t next_parts_ = 0;          ///< as far as these first parts go
   std::uint64_t held_channels_ = 0;
   std::uint32_t channel_origins_max_ = 0;
   std::size_t loaded_with_many_origins_ = 0;  ///< channels with more than kOriginsMany,

@@ -155,6 +155,10 @@ void Compaction::on_committed(const std::vector<ChannelLogs::Appended>& strokes,
 std::vector<NodeIx> Compaction::other_homes(const ChannelLog& log) const {
   std::vector<NodeIx> others = log.homes;
   others.erase(std::remove(others.begin(), others.end(), cluster_.self()), others.end());
+  // Homes on this machine count only if no other machine has one.
+  const auto is_here = [this](NodeIx home) { return cluster_.layout().same_machine(home, cluster_.self()); };
+  if (!std::all_of(others.begin(), others.end(), is_here))
+    others.erase(std::remove_if(others.begin(), others.end(), is_here), others.end());
   return others;
 }
 

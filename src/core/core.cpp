@@ -31,7 +31,7 @@ std::uint64_t first_request(std::uint64_t seed, std::uint64_t of) {
 
 Core::Parts::Parts(const CoreSettings& given)
     : settings(given),
-      cluster(given.nodes, given.self, given.replicas, given.ack),
+      cluster(first_list(given), given.self),
       witnessed(turn, given.meta),
       logs(turn, cluster, deleted, witnessed, make_origin(given.self, given.epoch), given.durability, given.limits),
       interest(turn, cluster, given.limits.provisional_interest),
@@ -46,9 +46,10 @@ Core::Parts::Parts(const CoreSettings& given)
       in_flight(turn, cluster, given.limits.inflight_bytes),
       standins(basics, copies),
       replication(basics, copies, in_flight, standins),
-      peer_sender(basics, copies, in_flight, standins, replication),
+      peer_sender(basics, copies, in_flight, replication),
       forwarding(basics, standins, peer_sender),
       anti_entropy(basics, epochs, replication, core::mix(given.seed)),
+      list_change(basics, notes, replication),
       catch_up(basics, replication, anti_entropy, given.limits, first_request(given.seed, 1)),
       pull_server(basics, anti_entropy, notes, given.limits.waiting_pulls),
       lost(turn, given.meta),
@@ -63,9 +64,7 @@ Core::Parts::Parts(const CoreSettings& given)
       publisher(basics, catch_up, forwarding, subscriptions, lost, acks, repeated),
       deletions(basics, deleted, catch_up, copies, acks, publisher),
       signals(basics, connections, in_flight, subscriptions),
-      presence(basics, connections),
-      sessions(cluster.size()),
-      received_strokes(cluster.size()) {}
+      presence(basics, connections) {}
 
 Core::Core(CoreSettings settings, const std::vector<StoredHead>& heads) : parts_(std::make_unique<Parts>(settings)) {
   std::vector<StoredHead> ordered = heads;
@@ -93,6 +92,7 @@ void Core::step(Event event, const Now& now, Effects& effects) {
     parts.epochs.begin();
     parts.logs.start();
     parts.compaction.start();
+    parts.begin_lists();
   }
   std::visit(Cases{
                  [&](ConnClosed& one) { parts.subscriptions.on_closed(one.conn); },
@@ -349,7 +349,7 @@ void Core::Parts::on(const AppendFailed& event) {
                     "the store refused " + std::to_string(strokes.size()) + " strokes: " +
                         (full ? "it is full. Clients keep them, and send them again" : "a write failed"));
   if (full) publisher.pause_for_space();
-  std::vector<bool> told(cluster.size());
+  core::ByPeer<bool> told;
   Strokes deletions_of_peers;
   for (const ChannelLogs::Appended& appended : strokes) {
     if (appended.log->deleted()) continue;
@@ -448,8 +448,10 @@ void Core::Parts::on(const Tick&) {
   tick_ms = turn.ms();
   // First: all other parts ask which peers are up.
   membership.tick();
-  for (const NodeIx peer : cluster.peers())
+  for (const NodeIx peer : cluster.contacts())
     check_session(peer);
+  // Before anti-entropy and admit_clients(), which follow the list.
+  advance_list_change();
   // Before admit_clients(). A node that was ready once is not starting any more, whatever it learns of its peers.
   was_ready = was_ready || start_waits_for() == nullptr;
   deletions.tick(turn.ms() - started_ms);
@@ -462,7 +464,7 @@ void Core::Parts::on(const Tick&) {
   // From here on the order does not matter.
   in_flight.tick();
   replication.tick();
-  peer_sender.tick();
+  forwarding.tick();
   acks.tick();
   repeated.tick();
   subscriptions.tick();
@@ -508,12 +510,16 @@ void Core::Parts::gossip(GossipBody body) {
 void Core::Parts::admit_clients() {
   core::Admission::State state;
   state.draining = publisher.draining();
-  if (membership.superseded()) state.superseded = "superseded: " + membership.why_superseded();
+  const std::string unlisted = list_change.refusal();
+  state.excluded = membership.superseded() ? "superseded: " + membership.why_superseded() : unlisted;
   if (publisher.store_is_full()) state.faults.emplace_back("full: the disk has no room for new strokes");
   if (membership.clock_wrong()) state.faults.push_back("clock: " + membership.clock_error());
   state.faults.insert(state.faults.end(), impairments.begin(), impairments.end());
   if (const char* const waits = was_ready ? nullptr : start_waits_for()) state.starting = waits;
   admission.tick(std::move(state));
+  // Clients draw until it is their turn to go.
+  publisher.exclude(admission.has_clients() ? std::string() : unlisted);
+  acks.suspend(list_change.joins());
 }
 
 }  // namespace inkmesh

@@ -43,10 +43,10 @@ std::optional<Refusal> Deletions::refusal() const {
   // A deletion makes room. With durability async it would have to be stored for certain.
   const bool no_room = logs_.durability() == Durability::async && publisher_.out_of_space();
   if (auto refused = publisher_.refusal(no_room)) return refused;
-  if (cluster_.size() - membership_.missing() >= cluster_.ack()) return std::nullopt;
+  if (membership_.has_quorum()) return std::nullopt;
   // Otherwise a deletion that its client has given up could still happen much later.
-  return Refusal{ErrorCode::unavailable,
-                 "a deletion needs " + std::to_string(cluster_.ack()) + " nodes, and fewer are up", 1000};
+  return Refusal{ErrorCode::unavailable, "a deletion needs " + cluster_.layout().quorum_text() + ", and fewer are up",
+                 1000};
 }
 
 StrokePtr Deletions::append(std::string deletion) {
@@ -113,7 +113,7 @@ void Deletions::ask_for_confirmations() {
   const ChannelLog* const log = logs_.find(kDeletionsChannel);
   if (log == nullptr || turn_.ms() < ask_ms_) return;
   ask_ms_ = turn_.ms() + kCompareMs;
-  for (NodeIx peer = 0; peer < cluster_.size(); ++peer) {
+  for (const NodeIx peer : cluster_.peers()) {
     if (membership_.up(peer) && copies_.missing_at(peer, *log) != 0) copies_.ask(peer, *log);
   }
 }

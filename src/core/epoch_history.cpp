@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <utility>
 
 #include "inkmesh/effect.h"
 #include "inkmesh/stroke.h"
@@ -65,9 +66,9 @@ const char* text_of(ResyncReason because) {
 
 EpochHistory::EpochHistory(Turn& turn, const ClusterMap& cluster, const std::map<std::string, std::string>& notes,
                            const Epoch& epoch)
-    : turn_(turn), cluster_(cluster), own_(find(notes, kOwn)), former_(cluster.size()) {
-  for (NodeIx node = 0; node < cluster_.size(); ++node)
-    present_.push_back(find(notes, kMet + cluster_.id(node)));
+    : turn_(turn), cluster_(cluster), own_(find(notes, kOwn)) {
+  for (auto note = notes.lower_bound(kMet); note != notes.end() && note->first.rfind(kMet, 0) == 0; ++note)
+    present_.emplace(note->first.substr(kMet.size()), note->second);
   needs_resync_ = read_mark(notes, cluster_.list_hash());
   if (own_.size() >= kEpochBytes) {
     last_ = make_origin(cluster_.id(cluster_.self()), own_.substr(own_.size() - kEpochBytes));
@@ -94,9 +95,9 @@ void EpochHistory::note_incomplete(ResyncReason because) {
 }
 
 void EpochHistory::met(NodeIx peer, const Epoch& epoch) {
-  if (present_[peer] == epoch) return;
-  former_[peer] = present_[peer];
-  present_[peer] = epoch;
+  Epoch& present = present_[cluster_.id(peer)];
+  if (present == epoch) return;
+  former_[peer] = std::exchange(present, epoch);
   turn_.emit(MetaEntry{kMet + cluster_.id(peer), epoch});
 }
 

@@ -10,7 +10,6 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "core/cluster_map.h"
 #include "core/turn.h"
@@ -54,8 +53,8 @@ class EpochHistory {
   const ClusterMap& cluster_;
   std::string own_;  ///< our epochs, one after the other; the last is this process's
   Origin last_;      ///< of the epoch before this one; empty: none, or the store is known to be set back
-  std::vector<Epoch> present_;
-  std::vector<Epoch> former_;
+  std::map<NodeId, Epoch> present_;
+  ByPeer<Epoch> former_;
   std::optional<ResyncReason> needs_resync_;
 };
 

@@ -15,18 +15,22 @@ namespace inkmesh::core {
 class FormerReaders : Basics {
  public:
   FormerReaders(const Basics& basics, NodeNotes& notes, CatchUp& catch_up)
-      : Basics(basics), notes_(notes), catch_up_(catch_up), untold_(cluster_.size()) {}
+      : Basics(basics), notes_(notes), catch_up_(catch_up) {}
 
   /// A stroke with `removes` was committed here.
   void on_removal(const ChannelLog& log, const Stroke& removal);
   /// A peer has a stroke that removes others of the channel for good.
   void on_note(const Channel& channel);
   void tick();
+  /// The node is no peer any more.
+  void forget(NodeIx peer) {
+    untold_[peer].clear();
+  }
 
  private:
   NodeNotes& notes_;
   CatchUp& catch_up_;
-  std::vector<std::set<Channel>> untold_;  ///< by peer. A peer that is down is told when it is back
+  ByPeer<std::set<Channel>> untold_;  ///< by peer. A peer that is down is told when it is back
 };
 
 }  // namespace inkmesh::core

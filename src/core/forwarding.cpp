@@ -14,6 +14,10 @@ void Forwarding::flush() {
     send_new(*log);
 }
 
+void Forwarding::tick() {
+  sender_.tick([this](NodeIx peer, const ChannelLog& log) { return needs(peer, log); });
+}
+
 void Forwarding::send_new(ChannelLog& log) {
   const NewStrokes batch = sender_.take_new(log);
   if (batch.strokes.empty()) return;
@@ -28,7 +32,7 @@ void Forwarding::send_new(ChannelLog& log) {
   };
   for (const NodeIx peer : interested)
     send(peer, peers_[peer].for_interest);
-  for (const NodeIx home : log.homes) {
+  for (const NodeIx home : log.all_homes()) {
     if (!is_interested(home)) send(home, peers_[home].as_home);
   }
   standins_.choose(log);

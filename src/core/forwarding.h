@@ -1,7 +1,7 @@
 // Forwarding: chooses the peers that get the strokes of this node's clients. These are the nodes whose clients have the channel open
 // (interest.h), and those that store it: homes and their stand-ins. A peer sends them to its own subscribers.
 //
-// PeerSender sees to it that a chosen peer gets the strokes, also if it is slow or its link breaks. Nothing here depends on how.
+// A chosen peer that is slow or away gets the strokes later. Nothing here depends on how.
 #pragma once
 
 #include <vector>
@@ -15,11 +15,12 @@ namespace inkmesh::core {
 class Forwarding : Basics {
  public:
   Forwarding(const Basics& basics, StandIns& standins, PeerSender& sender)
-      : Basics(basics), standins_(standins), sender_(sender), peers_(cluster_.size()) {}
+      : Basics(basics), standins_(standins), sender_(sender) {}
 
   /// Strokes of this node's clients became visible. The turn sends them.
   void forward(ChannelLog& log);
   void flush();
+  void tick();
 
   /// Sets what this part knows of the peer.
   void report(NodeIx peer, PeerStatus& status) const;
@@ -32,11 +33,15 @@ class Forwarding : Basics {
     Forwarded as_standin;
   };
 
+  /// The rule for one peer. send_new() applies it to all peers without asking each.
+  bool needs(NodeIx peer, const ChannelLog& log) const {
+    return interest_.interested(peer, log.hash) || standins_.stores(peer, log);
+  }
   void send_new(ChannelLog& log);
 
   StandIns& standins_;
   PeerSender& sender_;
-  std::vector<Peer> peers_;
+  ByPeer<Peer> peers_;
   std::vector<ChannelRef> channels_;  ///< with strokes to send in this turn
 };
 

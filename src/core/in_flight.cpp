@@ -48,13 +48,14 @@ void InFlight::count_again(NodeIx peer) {
 }
 
 void InFlight::tick() {
-  for (NodeIx peer = 0; peer < peers_.size(); ++peer) {
+  for (const NodeIx peer : cluster_.contacts()) {
     if (peers_[peer].bytes != 0 && turn_.ms() >= peers_[peer].changed_ms + kInflightMs) count_again(peer);
   }
 }
 
 void InFlight::end_turn() {
-  behind_ = std::any_of(peers_.begin(), peers_.end(), [this](const Peer& peer) {
+  behind_ = std::any_of(cluster_.contacts().begin(), cluster_.contacts().end(), [this](NodeIx node) {
+    const Peer& peer = peers_[node];
     return peer.bytes > bytes_max_ / 8 && turn_.ms() < peer.confirmed_ms + kConfirmingMs;
   });
 }

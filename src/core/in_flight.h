@@ -17,7 +17,7 @@ class InFlight {
  public:
   /// `bytes_max`: to one peer.
   InFlight(const Turn& turn, const ClusterMap& cluster, std::uint64_t bytes_max)
-      : turn_(turn), bytes_max_(bytes_max), peers_(cluster.size()) {}
+      : turn_(turn), cluster_(cluster), bytes_max_(bytes_max) {}
 
   /// Further strokes of that size can be sent. `to`: the peer's copy of this node's strokes in their channel.
   bool has_room(const PeerProgress& to, std::uint64_t bytes) const;
@@ -32,7 +32,7 @@ class InFlight {
   void tick();
   void end_turn();
 
-  /// Signals, which may be lost, can be sent to the peer.
+  /// Half of its room is free: enough for signals, and for strokes that were left out.
   bool has_room(NodeIx peer) const {
     return peers_[peer].bytes < bytes_max_ / 2;
   }
@@ -62,8 +62,9 @@ class InFlight {
   }
 
   const Turn& turn_;
+  const ClusterMap& cluster_;
   const std::uint64_t bytes_max_;
-  std::vector<Peer> peers_;
+  ByPeer<Peer> peers_;
   bool behind_ = false;
 };
 

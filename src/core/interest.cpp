@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <iterator>
-#include <numeric>
 #include <utility>
 
 #include "base/sorted.h"
@@ -11,9 +10,7 @@
 namespace inkmesh::core {
 
 Interest::Interest(Turn& turn, const ClusterMap& cluster, std::size_t provisional_max)
-    : turn_(turn), provisional_max_(provisional_max), peers_(cluster.size()), unknown_(cluster.size()) {
-  std::iota(unknown_.begin(), unknown_.end(), NodeIx{0});
-}
+    : turn_(turn), cluster_(cluster), provisional_max_(provisional_max), unknown_(cluster.layout().nodes()) {}
 
 bool Interest::open(std::uint64_t channel) {
   const bool first = ++counts_.at(channel, channel) == 1;
@@ -211,7 +208,7 @@ const std::vector<NodeIx>& Interest::interested(std::uint64_t channel) const {
 }
 
 void Interest::tick() {
-  for (NodeIx node = 0; node < peers_.size(); ++node) {
+  for (const NodeIx node : cluster_.contacts()) {
     Peer& peer = peers_[node];
     while (!peer.provisional_ends.empty() && turn_.ms() >= peer.provisional_ends.front().first) {
       const std::uint64_t channel = peer.provisional_ends.front().second;

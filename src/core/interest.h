@@ -114,12 +114,13 @@ class Interest {
   void unlist(NodeIx node, std::uint64_t channel);
 
   Turn& turn_;
+  const ClusterMap& cluster_;
   const std::size_t provisional_max_;
   SplitMap<std::uint64_t, std::uint32_t> counts_;  ///< subscribers of this node
   std::map<std::uint64_t, bool> changed_;          ///< in this turn: whether it was open when the turn began
   std::uint64_t version_ = 0;
   std::uint64_t digest_ = 0;  ///< xor of the mixed hashes
-  std::vector<Peer> peers_;
+  ByPeer<Peer> peers_;
   /// The peers' sets once more, by channel: ascending, none empty.
   SplitMap<std::uint64_t, std::vector<NodeIx>> by_channel_;
   std::vector<NodeIx> unknown_;                ///< ascending

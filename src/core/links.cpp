@@ -30,9 +30,11 @@ void Links::send_strokes(NodeIx peer, const Strokes& strokes, std::size_t run_by
 void Links::flush(NodeIx peer) {
   Peer& link = peers_[peer];
   if (link.next.messages.empty()) return;
-  ++link.frames_sent;
   link.next_bytes = 0;
-  turn_.emit(SendFrame{cluster_.id(peer), std::exchange(link.next, Frame{})});
+  Frame frame = std::exchange(link.next, Frame{});
+  if (!cluster_.is_contact(peer)) return;
+  ++link.frames_sent;
+  turn_.emit(SendFrame{cluster_.id(peer), std::move(frame)});
 }
 
 void Links::flush() {

@@ -13,9 +13,9 @@ namespace inkmesh::core {
 
 class Links {
  public:
-  Links(Turn& turn, const ClusterMap& cluster) : turn_(turn), cluster_(cluster), peers_(cluster.size()) {}
+  Links(Turn& turn, const ClusterMap& cluster) : turn_(turn), cluster_(cluster) {}
 
-  /// Leaves at the end of the turn. `bytes`: about the message's encoded size; frames are bounded by it.
+  /// Leaves at the end of the turn, if the node is a contact then. `bytes`: about the message's encoded size; frames are bounded by it.
   void send(NodeIx peer, LinkMessage message, std::size_t bytes = 64);
   /// The strokes in runs of about `run_bytes`.
   void send_strokes(NodeIx peer, const Strokes& strokes, std::size_t run_bytes, bool repair = false);
@@ -48,7 +48,7 @@ class Links {
 
   Turn& turn_;
   const ClusterMap& cluster_;
-  std::vector<Peer> peers_;
+  ByPeer<Peer> peers_;
   std::vector<NodeIx> receivers_;  ///< of this turn
 };
 

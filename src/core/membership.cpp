@@ -111,13 +111,24 @@ void Membership::note_call(NodeIx node, const PeerDialled& call) {
 
 void Membership::note_list(NodeIx node, std::uint64_t list_hash) {
   Peer& peer = peers_[node];
-  if (list_hash != cluster_.list_hash() && peer.list_hash != list_hash) {
-    turn_.log_repeated(Severity::error, "other list " + cluster_.id(node),
-                       "peer " + cluster_.id(node) + " runs with another node list, replicas or ack (here: " +
-                           std::to_string(cluster_.size()) + " nodes, replicas " + std::to_string(cluster_.replicas()) +
-                           ", ack " + std::to_string(cluster_.ack()) + "): give every node the same cluster.yaml");
-  }
-  peer.list_hash = list_hash;
+  const std::uint64_t before = std::exchange(peer.list_hash, list_hash);
+  if (before == list_hash) return;
+  // What the peer has compared and handed over holds for its old list.
+  if (before != 0) begin_session(node);
+  if (same_list(node) || has_next_list(node)) return;
+  turn_.log_repeated(Severity::error, "other list " + cluster_.id(node),
+                     "peer " + cluster_.id(node) + " runs with another node list, replicas or ack (here: " +
+                         std::to_string(cluster_.size()) + " nodes, replicas " + std::to_string(cluster_.replicas()) +
+                         ", ack of " + cluster_.layout().quorum_text() +
+                         "). Unless this node is just being added: give every node the same cluster.yaml");
+}
+
+void Membership::forget(NodeIx node) {
+  begin_session(node);
+  Peer fresh;
+  fresh.session = fresh.process_began = peers_[node].session;
+  peers_[node] = fresh;
+  clocks_changed_ = true;
 }
 
 void Membership::note_version(NodeIx node, std::uint8_t version) {
@@ -161,7 +172,7 @@ void Membership::note_stranger(const NodeId& id) {
 void Membership::tick() {
   check_clock();
   check_superseded();
-  for (const NodeIx node : cluster_.peers()) {
+  for (const NodeIx node : cluster_.contacts()) {
     Peer& peer = peers_[node];
     if (!peer.duplicate.process.epoch.empty()) report_duplicate(node);
     if (!up(node)) continue;
@@ -215,7 +226,8 @@ void Membership::report_duplicate(NodeIx node) {
 void Membership::check_superseded() {
   bool is_accepted = false;
   const Peer* accepts_other = nullptr;  // for the longest time
-  for (const Peer& peer : peers_) {
+  for (const NodeIx node : cluster_.peers()) {
+    const Peer& peer = peers_[node];
     is_accepted = is_accepted || peer.linked;
     if (peer.accepts_other_since_ms == 0) continue;
     const bool longer = accepts_other == nullptr || peer.accepts_other_since_ms < accepts_other->accepts_other_since_ms;
@@ -282,11 +294,23 @@ std::vector<StrokesAhead> Membership::strokes_ahead() const {
 }
 
 bool Membership::lists_differ() const {
+  if (cluster_.has_left() || (cluster_.next() != nullptr && cluster_.next()->hash() == uncounted_list_)) return true;
+  // Also if it is on the next list by now: it has yet to tell whether it has acknowledged strokes.
   if (!stranger_.empty() && turn_.ms() < stranger_ms_ + kStrangerMs) return true;
-  for (const NodeIx node : cluster_.peers()) {
-    if (up(node) && peers_[node].list_hash != 0 && !same_list(node)) return true;
+  for (const NodeIx node : cluster_.contacts()) {
+    if (!up(node) || peers_[node].list_hash == 0) continue;
+    if (!(cluster_.layout().has(node) ? same_list(node) : has_next_list(node))) return true;
   }
   return false;
+}
+
+bool Membership::has_quorum() const {
+  Quorum quorum = cluster_.quorum();
+  quorum.add(cluster_.self());
+  for (const NodeIx node : cluster_.contacts()) {
+    if (up(node)) quorum.add(node);
+  }
+  return quorum.is_reached();
 }
 
 std::string Membership::clock_error() const {

@@ -6,7 +6,7 @@
 // one that the peers use: their answers name the epoch whose frames they accept.
 //
 // One number says whether a peer is the one we knew: its session. It rises whenever frames from the peer or to it may be
-// lost, and whenever another process is the peer. So most parts of the core store what they learn of a peer with the
+// lost, and whenever another process is the peer. So some parts of the core store what they learn of a peer with the
 // peer's session, and compare the two later. The others are told by Core::Parts::check_session().
 //
 //   session == session(peer)         nothing of it can have changed without this node's knowledge
@@ -76,7 +76,7 @@ class Membership {
   };
 
   Membership(Turn& turn, const ClusterMap& cluster, Epoch own_epoch)
-      : turn_(turn), cluster_(cluster), own_epoch_(std::move(own_epoch)), peers_(cluster.size()) {}
+      : turn_(turn), cluster_(cluster), own_epoch_(std::move(own_epoch)) {}
 
   // ---- liveness ------------------------------------------------------------------------------------------------
 
@@ -95,6 +95,12 @@ class Membership {
   void note_version(NodeIx peer, std::uint8_t version);
   /// A node that is not on our list has dialled us.
   void note_stranger(const NodeId& id);
+  /// A node that joins has acknowledged strokes, or stored some for a node that counts it already. So the lists differ until it has joined.
+  void note_uncounted() {
+    if (cluster_.next() != nullptr) uncounted_list_ = cluster_.next()->hash();
+  }
+  /// The node is no contact any more. If it is listed again, nothing of this process counts.
+  void forget(NodeIx node);
 
   void tick();
 
@@ -107,6 +113,8 @@ class Membership {
   std::uint32_t process_began(NodeIx peer) const {
     return peers_[peer].process_began;
   }
+  /// Also when the node list has changed.
+  void begin_session(NodeIx node);
   /// Rises with the session of any peer. Never 0.
   std::uint64_t sessions() const {
     return sessions_;
@@ -161,10 +169,16 @@ class Membership {
   }
   /// Peers that are not up.
   std::size_t missing() const;
+  /// The nodes that are up are enough to acknowledge a stroke.
+  bool has_quorum() const;
 
   /// The peer is known to run with our node list, replicas and ack.
   bool same_list(NodeIx peer) const {
     return peers_[peer].list_hash == cluster_.list_hash();
+  }
+  /// The peer has the list in force that is this node's next one.
+  bool has_next_list(NodeIx peer) const {
+    return cluster_.next() != nullptr && peers_[peer].list_hash == cluster_.next()->hash();
   }
   /// A node is present that has another node list, replicas or ack, or is not on our list: there may be copies that we
   /// do not know of, and other nodes may see a channel's homes elsewhere.
@@ -202,7 +216,6 @@ class Membership {
     other,
   };
   bool heard(NodeIx node, const Epoch& epoch, Sign sign);
-  void begin_session(NodeIx node);
   void begin_epoch(NodeIx node, const Epoch& epoch);
   void note_list(NodeIx node, std::uint64_t list_hash);
   void note_duplicate(NodeIx node, const PeerDialled& call);
@@ -221,13 +234,14 @@ class Membership {
   Turn& turn_;
   const ClusterMap& cluster_;
   const Epoch own_epoch_;
-  std::vector<Peer> peers_;
+  ByPeer<Peer> peers_;
   std::uint64_t sessions_ = 1;
   Epoch rival_;  ///< the last process that a peer used in this one's place
   bool superseded_ = false;
   /// The latest time of each node's strokes, whether the node is on our list or not.
   std::map<NodeId, Furthest, std::less<>> furthest_;
-  NodeId stranger_;  ///< the last one; empty: there was none
+  std::uint64_t uncounted_list_ = 0;  ///< the hash of the next list at note_uncounted()
+  NodeId stranger_;                   ///< the last one; empty: there was none
   MonotonicMs stranger_ms_ = 0;
   MonotonicMs stranger_logged_ms_ = 0;
   // Every publish needs the lead, and every heartbeat may change it: it is computed when both have happened.

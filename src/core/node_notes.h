@@ -18,7 +18,9 @@ class NodeNotes {
   static constexpr const char* kLacks = "lacks";             ///< see repair.h
   static constexpr const char* kHashWanted = "hash-wanted";  ///< see running_hashes.h
   static constexpr const char* kHash = "hash";
-  static constexpr const char* kExpunged = "expunged";  ///< see former_readers.h
+  static constexpr const char* kExpunged = "expunged";    ///< see former_readers.h
+  static constexpr const char* kList = "list";            ///< see list_change.h
+  static constexpr const char* kUncounted = "uncounted";  ///< see Membership::note_uncounted()
 
   explicit NodeNotes(Links& links) : links_(links) {}
 

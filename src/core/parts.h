@@ -23,6 +23,7 @@
 #include "core/in_flight.h"
 #include "core/interest.h"
 #include "core/links.h"
+#include "core/list_change.h"
 #include "core/lost_strokes.h"
 #include "core/membership.h"
 #include "core/node_notes.h"
@@ -74,6 +75,7 @@ struct Core::Parts {
   void on(const StoreFill& event);
   void on(const FreeMemory& event);
   void on(const LimitsChanged& event);
+  void on(const ListChanged& event);
   // From the mesh.
   void on(const GossipReceived& event);
   void on(FrameReceived& event);
@@ -109,6 +111,16 @@ struct Core::Parts {
   void on(core::NodeIx peer, const Offer& offer);
   void on(core::NodeIx peer, const HeadsWanted& wanted);
   void leave(ConnId conn, core::ChannelLog& log);
+
+  // A change of the node list.
+  /// The list that is in force when the process starts.
+  static NodeList first_list(const CoreSettings& given);
+  void begin_lists();
+  void advance_list_change();
+  void begin_move();
+  void take_list(core::ListChange::Step step);
+  void leave_list(core::ListChange::Step step);
+  void update_contacts(const std::vector<core::NodeIx>& before);
 
   /// `deletion`: a stroke of kDeletionsChannel.
   void on_deletion(const Stroke& deletion);
@@ -148,6 +160,7 @@ struct Core::Parts {
   core::PeerSender peer_sender;
   core::Forwarding forwarding;
   core::AntiEntropy anti_entropy;
+  core::ListChange list_change;
   core::CatchUp catch_up;
   core::PullServer pull_server;
   core::LostStrokes lost;
@@ -164,8 +177,10 @@ struct Core::Parts {
   core::Signals signals;
   core::Presence presence;
 
-  std::vector<std::uint32_t> sessions;          ///< by peer: the last one that check_session() has seen
-  std::vector<std::uint64_t> received_strokes;  ///< by peer
+  core::ByPeer<std::uint32_t> sessions;          ///< by peer: the last one that check_session() has seen
+  core::ByPeer<std::uint64_t> received_strokes;  ///< by peer
+  bool has_peer_strokes = false;                 ///< a peer with this node's list has sent strokes of its own
+  std::string moving_mark;                       ///< as in the store: see list_steps.cpp
   core::BusyChannels busy;
   std::uint64_t forks = 0;
   std::vector<std::string> impairments;  ///< see Impaired

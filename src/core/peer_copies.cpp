@@ -44,11 +44,15 @@ std::uint64_t PeerCopies::missing_at(NodeIx peer, const ChannelLog& log) const {
 
 bool PeerCopies::is_spare(NodeIx peer, const ChannelLog& log, const Origin& origin) const {
   if (log.retried_acks != 0 || node_of(origin) != cluster_.id(peer) || log.name == kDeletionsChannel) return false;
-  const auto stores = [&](NodeIx home) {
-    return home != peer && membership_.reachable(home) && !membership_.peer(home).full;
-  };
-  const auto self = std::find(log.homes.begin(), log.homes.end(), cluster_.self());
-  return 1 + static_cast<std::size_t>(std::count_if(log.homes.begin(), self, stores)) >= cluster_.ack();
+  Quorum quorum = cluster_.quorum();
+  quorum.add(peer);
+  for (const NodeIx home : log.homes) {
+    if (home == cluster_.self()) break;
+    // A home in another zone may be far away.
+    const bool stores = membership_.reachable(home) && !membership_.peer(home).full;
+    if (stores && cluster_.layout().same_zone(home, peer)) quorum.add(home);
+  }
+  return quorum.is_reached();
 }
 
 void PeerCopies::ask(NodeIx peer, const ChannelLog& log) const {

@@ -7,6 +7,7 @@
 #include "core/gaps.h"
 #include "core/history_channel.h"
 #include "core/parts.h"
+#include "core/removal_marks.h"
 
 namespace inkmesh {
 
@@ -38,6 +39,7 @@ void Core::Parts::check_session(NodeIx peer) {
     // Before anti-entropy begins: it confirms nothing to the peer until the search has ended.
     replication.begin_search(peer);
     peer_sender.forget(peer);
+    list_change.on_new_process(peer);
     // The process may have dialled this node when another one was the peer. It learns at once that its frames count.
     turn.emit(SendHello{cluster.id(peer), membership.peer(peer).epoch});
   }
@@ -47,6 +49,9 @@ void Core::Parts::check_session(NodeIx peer) {
     pull_server.forget(peer);
     return;
   }
+  // Before this node confirms anything to a peer that joins.
+  list_change.tell(peer);
+  if (!cluster.layout().has(peer)) return;
   repeated.on_session(peer);
   repairs.on_session(peer);
   anti_entropy.begin(peer);
@@ -72,7 +77,7 @@ void Core::Parts::on(const PeerDialled& event) {
   const Hello& hello = event.hello;
   const auto peer = cluster.find(hello.node);
   if (!peer) {
-    membership.note_stranger(hello.node);
+    if (!list_change.has_left(hello) && !cluster.has_left()) membership.note_stranger(hello.node);
     turn.emit(SendHello{hello.node, {}});
     return;
   }
@@ -173,6 +178,8 @@ void Core::Parts::on(NodeIx peer, StrokeRun& run) {
                           " that this node never numbered: another process uses its id and epoch");
     return;
   }
+  has_peer_strokes =
+      has_peer_strokes || (membership.same_list(peer) && core::epoch_of(origin) == membership.peer(peer).epoch);
   if (last.ts > turn.now().wall_us + core::kTsLeadMaxUs) membership.ahead(origin, last.ts);
   // With durability async a node may have sent strokes that it did not store.
   if (missing && settings.durability == Durability::sync && epochs.set_back_within(origin)) {
@@ -205,9 +212,7 @@ void Core::Parts::on(NodeIx peer, const Confirm& confirm) {
   if (log == nullptr) {
     // Only homes and subscribers' nodes need to know its heads.
     const std::uint64_t hash = channel_hash(confirm.channel);
-    const std::vector<NodeIx> homes = cluster.homes(hash);
-    const bool is_home = std::find(homes.begin(), homes.end(), cluster.self()) != homes.end();
-    if (!is_home && !interest.ours(hash)) return;
+    if (!core::contains(cluster.homes(hash), cluster.self()) && !interest.ours(hash)) return;
     log = &logs.open(confirm.channel);
   }
   if (log->deleted()) return;
@@ -305,6 +310,13 @@ void Core::Parts::on(NodeIx peer, const SignalMessage& message) {
     hashes.on_answer(text);
   } else if (key == core::NodeNotes::kExpunged) {
     former_readers.on_note(text);
+  } else if (key == core::NodeNotes::kList) {
+    list_change.on_note(peer, text);
+    acks.suspend(list_change.joins());
+    if (list_change.joins() && (acks.has_acknowledged() || has_peer_strokes))
+      notes.send(peer, core::NodeNotes::kUncounted, {});
+  } else if (key == core::NodeNotes::kUncounted) {
+    membership.note_uncounted();
   }
 }
 

@@ -32,13 +32,12 @@ bool PeerSender::send(NodeIx peer, const NewStrokes& batch) {
   return true;
 }
 
-void PeerSender::tick() {
-  for (const NodeIx peer : cluster_.peers()) {
+void PeerSender::tick(const std::function<bool(NodeIx, const ChannelLog&)>& needs) {
+  for (const NodeIx peer : cluster_.contacts()) {
     std::set<ChannelRef>& skipped = skipped_[peer];
     if (skipped.empty() || !membership_.up(peer) || !in_flight_.has_room(peer) || !interest_.heard(peer)) continue;
     for (const ChannelRef& log : std::exchange(skipped, {})) {
-      if (!interest_.interested(peer, log->hash) && !standins_.stores(peer, *log)) continue;
-      replication_.tell_head(peer, *log, log->of(logs_.own()));
+      if (needs(peer, *log)) replication_.tell_head(peer, *log, log->of(logs_.own()));
     }
   }
 }

@@ -5,14 +5,13 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <set>
-#include <vector>
 
 #include "core/basics.h"
 #include "core/in_flight.h"
 #include "core/peer_copies.h"
 #include "core/replication.h"
-#include "core/standins.h"
 
 namespace inkmesh::core {
 
@@ -26,14 +25,8 @@ struct NewStrokes {
 
 class PeerSender : Basics {
  public:
-  PeerSender(const Basics& basics, const PeerCopies& copies, InFlight& in_flight, const StandIns& standins,
-             Replication& replication)
-      : Basics(basics),
-        copies_(copies),
-        in_flight_(in_flight),
-        standins_(standins),
-        replication_(replication),
-        skipped_(cluster_.size()) {}
+  PeerSender(const Basics& basics, const PeerCopies& copies, InFlight& in_flight, Replication& replication)
+      : Basics(basics), copies_(copies), in_flight_(in_flight), replication_(replication) {}
 
   /// The strokes of this node's clients that became visible since the last call.
   NewStrokes take_new(ChannelLog& log);
@@ -43,8 +36,9 @@ class PeerSender : Basics {
   void send_later(NodeIx peer, ChannelLog& log) {
     skipped_[peer].insert(&log);
   }
-  void tick();
-  /// Another process is the peer: it will ask for all that it lacks.
+  /// Tells peers that have room again of the strokes that were left out, if `needs(peer, channel)`.
+  void tick(const std::function<bool(NodeIx, const ChannelLog&)>& needs);
+  /// Another process is the peer, which will ask for all that it lacks; or the node is no contact any more.
   void forget(NodeIx peer) {
     skipped_[peer].clear();
   }
@@ -52,9 +46,8 @@ class PeerSender : Basics {
  private:
   const PeerCopies& copies_;
   InFlight& in_flight_;
-  const StandIns& standins_;
   Replication& replication_;
-  std::vector<std::set<ChannelRef>> skipped_;  ///< channels with strokes that the peer was not sent
+  ByPeer<std::set<ChannelRef>> skipped_;  ///< channels with strokes that the peer was not sent
 };
 
 }  // namespace inkmesh::core

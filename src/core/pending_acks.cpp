@@ -51,21 +51,28 @@ void PendingAcks::remove(ChannelLog& log, OriginLog& origin_log, Done done) {
 }
 
 /// A copy at a peer that is down may be lost. It counts again when the peer is back.
-std::size_t PendingAcks::copies(const OriginLog& origin_log, Seq seq) const {
-  const auto has = [&](const PeerProgress& progress) {
-    return progress.match >= seq && membership_.up(progress.peer) && copies_.valid(progress);
+unsigned PendingAcks::enough_copies(const OriginLog& origin_log, Seq seq) const {
+  Quorum quorum = cluster_.quorum();
+  unsigned copies = 0;
+  const auto count = [&](NodeIx node) {
+    quorum.add(node);
+    ++copies;
   };
-  const auto peers = std::count_if(origin_log.peers.begin(), origin_log.peers.end(), has);
-  return static_cast<std::size_t>(peers) + (origin_log.committed() >= seq ? 1 : 0);
+  if (origin_log.committed() >= seq) count(cluster_.self());
+  for (const PeerProgress& progress : origin_log.peers) {
+    if (progress.match >= seq && membership_.up(progress.peer) && copies_.valid(progress)) count(progress.peer);
+  }
+  return quorum.is_reached() ? copies : 0;
 }
 
 void PendingAcks::check(ChannelLog& log, OriginLog& origin_log) {
-  if (origin_log.pending_acks.empty()) return;
+  if (origin_log.pending_acks.empty() || is_suspended_) return;
   bool enough = true;  // later strokes have no more copies than earlier ones
   remove(log, origin_log, [&](const PendingAck& ack) {
-    const std::size_t have = enough ? copies(origin_log, ack.seq) : 0;
-    enough = have >= cluster_.ack();
+    const unsigned have = enough ? enough_copies(origin_log, ack.seq) : 0;
+    enough = have != 0;
     if (!enough) return false;
+    has_acknowledged_ = true;
     const auto& [conn, id] = ack.asker;
     if (ack.deletes != nullptr) {
       // This node acts on a deletion when it has committed it.
@@ -73,8 +80,7 @@ void PendingAcks::check(ChannelLog& log, OriginLog& origin_log) {
       turn_.emit(SendDeleted{conn, id, *ack.deletes});
       return true;
     }
-    turn_.emit(
-        SendAck{conn, id, log.name, origin_log.origin(), ack.seq, ack.ts, static_cast<unsigned>(have), ack.duplicate});
+    turn_.emit(SendAck{conn, id, log.name, origin_log.origin(), ack.seq, ack.ts, have, ack.duplicate});
     return true;
   });
 }
@@ -141,6 +147,10 @@ void PendingAcks::check_all() {
     for (auto& [origin, origin_log] : log->origins)
       check(*log, origin_log);
   }
+}
+
+void PendingAcks::suspend(bool is_suspended) {
+  if (std::exchange(is_suspended_, is_suspended) && !is_suspended) check_all();
 }
 
 void PendingAcks::tick() {

@@ -1,4 +1,4 @@
-// Publishes whose strokes have too few copies yet. Once `ack` nodes have committed a stroke, its publishers are answered.
+// Publishes whose strokes have too few copies yet. Once a quorum of nodes has committed a stroke, its publishers are answered.
 #pragma once
 
 #include <cstddef>
@@ -26,23 +26,33 @@ class PendingAcks : Basics {
   void refuse(ChannelLog& log, OriginLog& origin_log, Seq seq, AppendError error);
   /// The channel was deleted.
   void refuse_all(ChannelLog& log);
+  /// The quorum may be another one.
+  void check_all();
+  /// Answers no publish while the peers do not count this node: they would call a history complete without its strokes.
+  void suspend(bool is_suspended);
   void tick();
 
+  /// True once this process has acknowledged a publish.
+  bool has_acknowledged() const {
+    return has_acknowledged_;
+  }
   std::uint64_t size() const {
     return size_;
   }
 
  private:
-  std::size_t copies(const OriginLog& origin_log, Seq seq) const;
+  /// The number of nodes that have the stroke; 0: they are no quorum.
+  unsigned enough_copies(const OriginLog& origin_log, Seq seq) const;
   template <typename Done>
   void remove(ChannelLog& log, OriginLog& origin_log, Done done);
   void refuse_oldest();
-  void check_all();
   void ask_for_heads(ChannelLog& log, MonotonicMs& asked_ms);
 
   const PeerCopies& copies_;
   Replication& replication_;
   const std::size_t max_;
+  bool is_suspended_ = false;
+  bool has_acknowledged_ = false;
   std::uint64_t size_ = 0;
   std::uint64_t last_order_ = 0;
   std::uint64_t checked_sessions_ = 0;  ///< Membership::sessions() when all were checked last

@@ -109,6 +109,7 @@ std::optional<Refusal> Publisher::refusal(bool no_room) const {
   if (membership_.superseded()) {
     return Refusal{ErrorCode::unavailable, membership_.why_superseded() + "; use another node", 1000};
   }
+  if (!excluded_.empty()) return Refusal{ErrorCode::unavailable, excluded_ + "; use another node", 1000};
   if (membership_.clock_wrong()) {
     return Refusal{ErrorCode::unavailable, "the node's clock is " + membership_.clock_error(), 5000};
   }

@@ -80,6 +80,10 @@ class Publisher : Basics {
   bool store_is_full() const {
     return out_of_space() || fill_.refuse_publishes;
   }
+  /// Refuses all strokes for that reason. Empty: no longer.
+  void exclude(std::string reason) {
+    excluded_ = std::move(reason);
+  }
   void drain() {
     draining_ = true;
   }
@@ -114,6 +118,7 @@ class Publisher : Basics {
   bool memory_full_ = false;
   MonotonicMs no_space_until_ms_ = 0;
   bool draining_ = false;
+  std::string excluded_;
   std::uint64_t accepted_ = 0;
   std::uint64_t duplicates_ = 0;
 };

@@ -21,11 +21,7 @@ class PullServer : Basics {
  public:
   /// `waiting_max`: pulls of one peer that wait for its reads; later ones are dropped, and the peer asks again.
   PullServer(const Basics& basics, const AntiEntropy& anti_entropy, NodeNotes& notes, std::size_t waiting_max)
-      : Basics(basics),
-        anti_entropy_(anti_entropy),
-        notes_(notes),
-        waiting_max_(waiting_max),
-        peers_(cluster_.size()) {}
+      : Basics(basics), anti_entropy_(anti_entropy), notes_(notes), waiting_max_(waiting_max) {}
 
   void on_pull(NodeIx peer, Pull pull);
   void on_fetch(NodeIx peer, const Fetch& fetch);
@@ -64,7 +60,7 @@ class PullServer : Basics {
   const AntiEntropy& anti_entropy_;
   NodeNotes& notes_;
   const std::size_t waiting_max_;
-  std::vector<Peer> peers_;
+  ByPeer<Peer> peers_;
   std::map<Ticket, Reading> reads_;
   std::map<Ticket, std::pair<NodeIx, std::uint64_t>> op_queries_;  ///< peer and request
   std::vector<std::pair<NodeIx, OpQuery>> uncommitted_;            ///< for strokes that the store may still refuse

@@ -33,8 +33,7 @@ Repairs::Repairs(const Basics& basics, NodeNotes& notes, const PeerCopies& copie
       notes_(notes),
       copies_(copies),
       lost_(lost),
-      wanted_max_(std::min(wanted_max, std::max<std::size_t>(kAnswersMax / cluster_.size(), 1))),
-      asking_for_lost_(cluster_.size()) {}
+      wanted_max_(std::min(wanted_max, std::max<std::size_t>(kAnswersMax / cluster_.size(), 1))) {}
 
 void Repairs::on_damaged(const Channel& channel, const ReadDone::Damaged& record) {
   const Record key{channel, record.origin, record.seq};
@@ -48,7 +47,6 @@ void Repairs::on_damaged(const Channel& channel, const ReadDone::Damaged& record
                          " fails its checksum. It is fetched from another node");
   const auto added = wanted_.emplace(key, Wanted{channel_log}).first;
   Wanted& wanted = added->second;
-  wanted.answers.resize(cluster_.size());
   wanted.head = log->committed();
   // The strokes behind a lost one have been there for as long.
   const bool is_settled =
@@ -324,8 +322,8 @@ void Repairs::on_accepted(const Strokes& strokes) {
     if (!is_lost(*stroke)) continue;
     lost_.add(stroke->channel, stroke->origin, stroke->seq);
     // Another node than the sender may have the stroke.
-    for (AskingForLost& asking : asking_for_lost_)
-      asking = {turn_.ms() + kAskForLostSoonMs};
+    for (const NodeIx peer : cluster_.peers())
+      asking_for_lost_[peer] = {turn_.ms() + kAskForLostSoonMs};
   }
 }
 
@@ -354,14 +352,14 @@ void Repairs::forget(const Channel& channel) {
 
 std::vector<DamagedChannel> Repairs::report(std::size_t max) const {
   std::vector<DamagedChannel> report;
-  std::vector<std::vector<bool>> waits;
+  std::vector<ByPeer<bool>> waits;
   for (const auto& [record, wanted] : wanted_) {
     const std::string_view drawing = drawing_of(record.channel);
     // The files of a drawing follow it.
     if (report.empty() || report.back().name != drawing) {
       if (report.size() == max) break;
       report.push_back({Channel(drawing), 0, {}});
-      waits.emplace_back(cluster_.size());
+      waits.emplace_back();
     }
     ++report.back().strokes;
     for (const NodeIx peer : cluster_.peers())

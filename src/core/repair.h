@@ -89,10 +89,10 @@ class Repairs : Basics {
     bool by_head = false;      ///< because its head was before the stroke
   };
   struct Wanted {
-    ChannelRef log;                    ///< while this exists, the node knows how far peers have stored the channel
-    std::vector<Answer> answers = {};  ///< by peer
-    Seq head = 0;                      ///< of its origin, when the damage was noticed
-    MonotonicMs settled_ms = 0;        ///< earlier answers may be outdated
+    ChannelRef log;               ///< while this exists, the node knows how far peers have stored the channel
+    ByPeer<Answer> answers = {};  ///< by peer
+    Seq head = 0;                 ///< of its origin, when the damage was noticed
+    MonotonicMs settled_ms = 0;   ///< earlier answers may be outdated
     MonotonicMs next_ms = 0;
     std::size_t tries = 0;
     Ticket busy = 0;  ///< it is being read once more, or written
@@ -129,7 +129,7 @@ class Repairs : Basics {
   std::size_t asked_in_tick_ = 0;
   Record last_lost_;  ///< the last stroke that was given up; `seq`: the head when its damage was noticed
   Strokes lost_deletions_;
-  std::vector<AskingForLost> asking_for_lost_;  ///< by peer
+  ByPeer<AskingForLost> asking_for_lost_;  ///< by peer
   std::uint64_t repaired_ = 0;
 };
 

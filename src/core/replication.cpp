@@ -67,6 +67,13 @@ void Replication::tidy(ChannelLog& log) {
   if (state != nullptr && !state->head_update_queued && state->offers.empty()) states_.erase(log);
 }
 
+/// It is not planned.
+void Replication::erase_offer(ChannelLog& log, const OpenOffer& offer) {
+  std::vector<OpenOffer>& offers = states_.of(log).offers;
+  offers.erase(offers.begin() + (&offer - offers.data()));
+  tidy(log);
+}
+
 // ---- what is committed here -----------------------------------------------------------------------------------------
 
 void Replication::on_committed(const std::vector<ChannelLogs::Appended>& strokes) {
@@ -75,7 +82,7 @@ void Replication::on_committed(const std::vector<ChannelLogs::Appended>& strokes
     OriginLog& origin_log = *stroke.origin_log;
     if (stroke.from != kFromClient) tell_head(stroke.from, log, origin_log);
     queue_head_update(log, origin_log, stroke.from);
-    for (const NodeIx home : log.homes)
+    for (const NodeIx home : log.all_homes())
       track(home, log, origin_log);
     for (const NodeIx standin : standins_.of(log))
       track(standin, log, origin_log);
@@ -107,7 +114,7 @@ void Replication::queue_head_update(ChannelLog& log, OriginLog& origin_log, Node
 
 /// From now on the peer has to confirm what is committed here of the origin.
 void Replication::track(NodeIx peer, ChannelLog& log, OriginLog& origin_log) {
-  if (peer == cluster_.self() || copies_.has_all(peer, origin_log)) return;
+  if (!cluster_.is_contact(peer) || copies_.has_all(peer, origin_log)) return;
   PeerProgress& progress = copies_.of(peer, origin_log);
   if (progress.due != 0) return;
   progress.due = origin_log.committed();
@@ -155,7 +162,7 @@ void Replication::plan_offer(ChannelLog& log, OpenOffer& offer, MonotonicMs ms) 
 }
 
 void Replication::offer_now(ChannelLog& log) {
-  for (const NodeIx home : log.homes)
+  for (const NodeIx home : log.all_homes())
     offer_all(home, log);
   for (const NodeIx standin : standins_.of(log))
     offer_all(standin, log);
@@ -199,14 +206,17 @@ void Replication::continue_search(NodeIx peer) {
   };
   peers_[peer].after_restart.advance(Sweep::part_of(kSearchedAtOnce, logs_.size()), [&](HashRange range) {
     // Nothing waits for copies of a channel at rest, and it has no stand-ins.
-    const auto is_compared = [&](const RestingChannel& channel) { return channel.is_home(cluster_.self()); };
-    logs_.for_each(
-        range, [&](const RestingChannel& channel) { return channel.is_home(peer) && !is_compared(channel); }, search);
+    const auto is_wanted = [&](const RestingChannel& channel) {
+      const std::vector<NodeIx> homes = cluster_.homes(channel.hash);
+      return contains(homes, peer) && !contains(homes, cluster_.self());
+    };
+    logs_.for_each(range, is_wanted, search);
   });
 }
 
 bool Replication::pending() const {
-  return std::any_of(peers_.begin(), peers_.end(), [](const Peer& peer) { return peer.after_restart.running(); });
+  return std::any_of(cluster_.contacts().begin(), cluster_.contacts().end(),
+                     [this](NodeIx peer) { return searches(peer); });
 }
 
 void Replication::on_session(NodeIx peer) {
@@ -222,7 +232,7 @@ void Replication::on_session(NodeIx peer) {
 // ---- the turn's end -------------------------------------------------------------------------------------------------
 
 void Replication::flush() {
-  for (const NodeIx peer : cluster_.peers())
+  for (const NodeIx peer : cluster_.contacts())
     continue_search(peer);
   offer_to_new_standins();
   for (const NodeIx peer : confirms_to_)
@@ -246,7 +256,7 @@ void Replication::send_confirms(NodeIx peer) {
 void Replication::tick() {
   standins_.tick();
   offer_to_new_standins();
-  for (const NodeIx peer : cluster_.peers()) {
+  for (const NodeIx peer : cluster_.contacts()) {
     if (membership_.up(peer)) send_offers(peer);
   }
   send_head_updates();
@@ -263,9 +273,7 @@ void Replication::send_offers(NodeIx peer) {
     if (const std::optional<MonotonicMs> next_ms = add_offer(*log, offer, heads)) {
       plan_offer(*log, offer, *next_ms);
     } else {
-      std::vector<OpenOffer>& offers = states_.of(*log).offers;
-      offers.erase(offers.begin() + (&offer - offers.data()));
-      tidy(*log);
+      erase_offer(*log, offer);
     }
   }
   to.offer_bytes += heads.finish();
@@ -339,6 +347,12 @@ void Replication::forget(ChannelLog& log) {
     origin_log.peers.clear();
   }
   standins_.release(log);
+}
+
+void Replication::forget(NodeIx peer) {
+  peers_[peer].after_restart = {};
+  while (ChannelLog* const log = peers_[peer].offers.take_due(UINT64_MAX))
+    erase_offer(*log, *find_offer(*log, peer));
 }
 
 void Replication::report(NodeIx peer, PeerStatus& status) const {

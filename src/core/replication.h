@@ -27,12 +27,7 @@ class HeadsList;
 class Replication : Basics {
  public:
   Replication(const Basics& basics, const PeerCopies& copies, InFlight& in_flight, StandIns& standins)
-      : Basics(basics),
-        copies_(copies),
-        in_flight_(in_flight),
-        standins_(standins),
-        states_(logs_),
-        peers_(cluster_.size()) {}
+      : Basics(basics), copies_(copies), in_flight_(in_flight), standins_(standins), states_(logs_) {}
 
   /// Strokes were committed here: confirms them to their senders, and watches that the homes store them.
   void on_committed(const std::vector<ChannelLogs::Appended>& strokes);
@@ -46,7 +41,7 @@ class Replication : Basics {
   /// Offers all of the channel's strokes to the peer until it has confirmed them.
   void offer_all(NodeIx peer, ChannelLog& log);
 
-  /// Another process is the peer. What it has to store is looked for during the next turns.
+  /// Another process is the peer. The next turns search all channels for strokes that it has to store, and offer them.
   void begin_search(NodeIx peer) {
     peers_[peer].after_restart.begin();
   }
@@ -76,6 +71,8 @@ class Replication : Basics {
   bool confirmed(NodeIx peer, const Due& due) const;
   /// The channel was deleted: no peer has to confirm anything of it.
   void forget(ChannelLog& log);
+  /// The node is no contact any more.
+  void forget(NodeIx peer);
 
   /// Sets what this part knows of the peer.
   void report(NodeIx peer, PeerStatus& status) const;
@@ -103,6 +100,7 @@ class Replication : Basics {
   OpenOffer* find_offer(const ChannelLog& log, NodeIx peer) const;
   /// Erases a state without any of those. To be called when one of them ends.
   void tidy(ChannelLog& log);
+  void erase_offer(ChannelLog& log, const OpenOffer& offer);
   void track(NodeIx peer, ChannelLog& log, OriginLog& origin_log);
   void offer_to_new_standins();
   void plan_offer(ChannelLog& log, OpenOffer& offer, MonotonicMs ms);
@@ -118,7 +116,7 @@ class Replication : Basics {
   InFlight& in_flight_;
   StandIns& standins_;
   const ChannelStates<State> states_;
-  std::vector<Peer> peers_;
+  ByPeer<Peer> peers_;
   std::vector<NodeIx> confirms_to_;  ///< of this turn
   struct HeadUpdate {
     MonotonicMs since_ms = 0;

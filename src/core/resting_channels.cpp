@@ -49,10 +49,6 @@ Upkeep take_upkeep(std::string_view& record) {
 
 }  // namespace
 
-bool RestingChannel::is_home(NodeIx node) const {
-  return std::find(homes.begin(), homes.end(), node) != homes.end();
-}
-
 // ---- leaves ---------------------------------------------------------------------------------------------------------
 
 RestingChannels::Key RestingChannels::key_of(std::string_view name, std::uint64_t hash) {
@@ -151,9 +147,6 @@ std::uint32_t RestingChannels::number_of(const Origin& origin) {
 void RestingChannels::write(const RestingChannel& channel, std::string& record) {
   put_varint(record, channel.name.size());
   record.append(channel.name);
-  put_varint(record, channel.homes.size());
-  for (const NodeIx home : channel.homes)
-    put_varint(record, home);
   put_varint(record, channel.last_ts);
   put_varint(record, channel.last_removal_ts == 0 ? 0 : channel.last_ts - channel.last_removal_ts + 1);
   put_varint(record, channel.heads.size());
@@ -173,9 +166,6 @@ void RestingChannels::read(std::string_view record, RestingChannel& channel) con
   channel.name.assign(record.substr(0, name_bytes));
   record.remove_prefix(name_bytes);
   channel.hash = channel_hash(channel.name);
-  channel.homes.resize(take_own_varint(record));
-  for (NodeIx& home : channel.homes)
-    home = static_cast<NodeIx>(take_own_varint(record));
   channel.last_ts = take_own_varint(record);
   const std::uint64_t since_removal = take_own_varint(record);
   channel.last_removal_ts = since_removal == 0 ? 0 : channel.last_ts + 1 - since_removal;

@@ -1,7 +1,7 @@
 // Channels at rest: the node stores them, and no part of the core uses them now. Each takes about 60 bytes, where one in use takes a
 // thousand. ChannelLogs puts channels here and takes them back when somebody names them.
 //
-// A record has a channel's name, homes and heads. Records lie in leaves of some 2 KB: a channel belongs to the leaf with the highest
+// A record has a channel's name and heads. Records lie in leaves of some 2 KB: a channel belongs to the leaf with the highest
 // key up to its own. Within a leaf they have no order. A leaf that is too long is divided.
 #pragma once
 
@@ -16,7 +16,6 @@
 #include <utility>
 #include <vector>
 
-#include "core/cluster_map.h"
 #include "core/sweep.h"
 #include "core/upkeep.h"
 #include "inkmesh/types.h"
@@ -33,13 +32,10 @@ struct RestingChannel {
 
   Channel name;
   std::uint64_t hash = 0;  ///< channel_hash(name)
-  std::vector<NodeIx> homes;
   std::vector<Head> heads;
   TimeUs last_ts = 0;          ///< not before that of any head
   TimeUs last_removal_ts = 0;  ///< up to last_ts; 0: there was none
   Upkeep upkeep;
-
-  bool is_home(NodeIx node) const;
 };
 
 class RestingChannels {

@@ -30,8 +30,7 @@ Signals::Signals(const Basics& basics, Connections& connections, const InFlight&
       connections_(connections),
       in_flight_(in_flight),
       subscriptions_(subscriptions),
-      writes_(kWritesPerMs, kWritesSavedMax),
-      forwarded_(cluster_.size()) {}
+      writes_(kWritesPerMs, kWritesSavedMax) {}
 
 void Signals::on_client(SignalSent& event) {
   add(event.channel, QueuedSignal{event.conn, std::move(event.signal)}, connections_.share(event.conn));

@@ -85,7 +85,7 @@ class Signals : Basics {
   FairQueue by_writes_;                                                    ///< the same, by writes
   std::size_t bytes_ = 0;                                                  ///< of all waiting signals
   RateBudget writes_;
-  std::vector<std::uint64_t> forwarded_;  ///< by peer
+  ByPeer<std::uint64_t> forwarded_;  ///< by peer
   std::uint64_t delivered_ = 0;
 };
 

@@ -1,6 +1,7 @@
 #include "core/standins.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "core/timing.h"
 
@@ -13,10 +14,6 @@ constexpr std::size_t kWatchedPerTick = 2000;
 constexpr MonotonicMs kWatchedOftenMs = 2'000;
 constexpr MonotonicMs kWatchedAgainMs = 500;
 
-bool contains(const std::vector<NodeIx>& nodes, NodeIx node) {
-  return std::find(nodes.begin(), nodes.end(), node) != nodes.end();
-}
-
 }  // namespace
 
 const std::vector<NodeIx>& StandIns::of(const ChannelLog& log) const {
@@ -26,7 +23,7 @@ const std::vector<NodeIx>& StandIns::of(const ChannelLog& log) const {
 }
 
 bool StandIns::stores(NodeIx peer, const ChannelLog& log) const {
-  return log.is_home(peer) || contains(of(log), peer);
+  return contains(log.all_homes(), peer) || contains(of(log), peer);
 }
 
 // ---- which channels need one ----------------------------------------------------------------------------------------
@@ -62,7 +59,8 @@ void StandIns::tick() {
 }
 
 void StandIns::check(ChannelLog& log) {
-  const bool needed = log.retried_acks != 0 || std::any_of(log.homes.begin(), log.homes.end(), [&](NodeIx home) {
+  const std::vector<NodeIx>& homes = log.all_homes();
+  const bool needed = log.retried_acks != 0 || std::any_of(homes.begin(), homes.end(), [&](NodeIx home) {
                         if (home == cluster_.self()) return false;
                         return awaited_since(home, log) || (!of(log).empty() && !membership_.up(home));
                       });
@@ -89,26 +87,40 @@ void StandIns::choose(ChannelLog& log) {
     late_since_ms = std::max(late_since_ms, *since_ms);
     return true;
   };
+  // Of the nodes that are likely to confirm in time.
+  Quorum quorum = cluster_.quorum();
+  quorum.add(cluster_.self());
   std::size_t wanted = 0;
-  for (const NodeIx home : log.homes) {
-    if (home != cluster_.self() && (late(home) || !is_fit(home))) ++wanted;
+  for (const NodeIx home : log.all_homes()) {
+    if (home == cluster_.self()) continue;
+    if (!late(home) && is_fit(home)) {
+      quorum.add(home);
+    } else if (log.is_home(home)) {
+      ++wanted;
+    }
   }
   const bool had = !of(log).empty();
-  if (wanted == 0 && !had) return;
+  if (wanted == 0 && !had && quorum.is_reached()) return;
   std::vector<NodeIx> chosen = of(log);
-  const auto unfit = [this](NodeIx node) { return !is_fit(node); };
-  chosen.erase(std::remove_if(chosen.begin(), chosen.end(), unfit), chosen.end());
-  // A late stand-in may be cut off as its home is. Two more are asked at once, since half of the publisher's second is
-  // over.
-  wanted += 2 * static_cast<std::size_t>(std::count_if(chosen.begin(), chosen.end(), late));
-  if (wanted > chosen.size()) {
-    for (const NodeIx node : order(log, late_since_ms)) {
-      if (wanted <= chosen.size()) break;
-      if (contains(chosen, node) || !is_fit(node)) continue;
-      chosen.push_back(node);
-      new_.emplace_back(&log, node);
-      watch(log);
-      turn_.log(Severity::debug, "peer " + cluster_.id(node) + " is a stand-in for a home of channel " + log.name);
+  const auto cannot = [&](NodeIx node) { return !is_fit(node) || contains(log.all_homes(), node); };
+  chosen.erase(std::remove_if(chosen.begin(), chosen.end(), cannot), chosen.end());
+  for (const NodeIx standin : chosen) {
+    // A late stand-in may be cut off as its home is. Two more are asked at once, since half of the publisher's second is over.
+    if (late(standin)) {
+      wanted += 2;
+    } else {
+      quorum.add(standin);
+    }
+  }
+  if (wanted > chosen.size() || !quorum.is_reached()) {
+    const auto is_free = [&](NodeIx node) { return !cannot(node) && !contains(chosen, node); };
+    const std::vector<NodeIx> nodes = order(log, late_since_ms);
+    // First those on the machines and in the zones that an acknowledgement lacks.
+    for (const NodeIx node : nodes) {
+      if (is_free(node) && quorum.add(node)) add(log, node, chosen);
+    }
+    for (const NodeIx node : nodes) {
+      if (wanted > chosen.size() && is_free(node)) add(log, node, chosen);
     }
   }
   if (!had && !chosen.empty()) ++channels_;
@@ -116,12 +128,23 @@ void StandIns::choose(ChannelLog& log) {
   if (had || !chosen.empty()) states_.of(log).standins = std::move(chosen);
 }
 
-/// The nodes after the homes, in the channel's order. When a node is late since `late_since_ms` (0: none is), a
+void StandIns::add(ChannelLog& log, NodeIx node, std::vector<NodeIx>& chosen) {
+  chosen.push_back(node);
+  new_.emplace_back(&log, node);
+  watch(log);
+  turn_.log(Severity::debug, "peer " + cluster_.id(node) + " is a stand-in for a home of channel " + log.name);
+}
+
+/// The nodes in the channel's order, and while strokes move those that join. When a node is late since `late_since_ms` (0: none is), a
 /// partition may have taken others with it: nodes that were heard from since then come first, then those whose
 /// heartbeat is not overdue.
 std::vector<NodeIx> StandIns::order(const ChannelLog& log, MonotonicMs late_since_ms) const {
   std::vector<NodeIx> order = cluster_.order(log.hash);
-  order.erase(order.begin(), order.begin() + static_cast<std::ptrdiff_t>(log.homes.size()));
+  if (const Layout* const next = cluster_.moving_to()) {
+    const std::vector<NodeIx> all = next->order(log.hash);
+    std::copy_if(all.begin(), all.end(), std::back_inserter(order),
+                 [this](NodeIx node) { return !cluster_.layout().has(node); });
+  }
   if (late_since_ms == 0) return order;
   const auto doubt = [&](NodeIx node) {
     const MonotonicMs heard_ms = membership_.peer(node).heard_ms;
@@ -135,7 +158,7 @@ std::vector<NodeIx> StandIns::order(const ChannelLog& log, MonotonicMs late_sinc
 void StandIns::release(ChannelLog& log) {
   if (of(log).empty()) return;
   for (const auto& [origin, origin_log] : log.origins) {
-    for (const NodeIx home : log.homes) {
+    for (const NodeIx home : log.all_homes()) {
       const PeerProgress* progress = copies_.find(home, origin_log);
       if (progress != nullptr && progress->due != 0) return;
     }

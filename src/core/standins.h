@@ -56,6 +56,7 @@ class StandIns : Basics {
   /// Since when the peer has to confirm strokes for which a publisher waits; nothing: there are none.
   std::optional<MonotonicMs> awaited_since(NodeIx peer, const ChannelLog& log) const;
   std::vector<NodeIx> order(const ChannelLog& log, MonotonicMs late_since_ms) const;
+  void add(ChannelLog& log, NodeIx node, std::vector<NodeIx>& chosen);
   void check(ChannelLog& log);
 
   const PeerCopies& copies_;

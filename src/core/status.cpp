@@ -58,10 +58,12 @@ CoreStatus Core::Parts::status() {
   status.strokes_ahead = membership.strokes_ahead();
   status.clock_lead_ms = membership.clock_lead_ms();
   status.lists_differ = membership.lists_differ();
+  status.list_change = list_change.status();
+  if (!membership.has_quorum()) status.lacks_quorum = cluster.layout().quorum_text();
   status.full = publisher.out_of_space();
   if (membership.superseded()) status.superseded_by = membership.superseded_by();
   const ChannelLog* const deletions_log = logs.find(kDeletionsChannel);
-  for (const NodeIx node : cluster.peers()) {
+  for (const NodeIx node : cluster.contacts()) {
     const core::Membership::Peer& known = membership.peer(node);
     PeerStatus peer;
     replication.report(node, peer);
@@ -72,10 +74,10 @@ CoreStatus Core::Parts::status() {
     peer.epoch = known.epoch;
     peer.full = known.full;
     peer.needs_resync = membership.up(node) && known.needs_resync;
-    peer.same_list = membership.same_list(node);
+    peer.same_list = cluster.layout().has(node) ? membership.same_list(node) : membership.has_next_list(node);
     peer.duplicate = membership.duplicate(node);
     peer.other_version = membership.other_version(node);
-    peer.resync_waits = anti_entropy.resync_waits_for(node);
+    peer.resync_waits = cluster.layout().has(node) && anti_entropy.resync_waits_for(node);
     peer.handed_over = membership.up(node) && anti_entropy.handed_over(node);
     // A channel may have been deleted several times.
     if (deletions_log != nullptr)
@@ -184,7 +186,7 @@ std::vector<Waiting> Core::Parts::waiting() const {
       }
     }
   }
-  for (const NodeIx peer : cluster.peers()) {
+  for (const NodeIx peer : cluster.contacts()) {
     if (in_flight.bytes(peer) == 0) continue;
     Waiting& added = all.emplace_back();
     added.what = Waiting::What::in_flight;

@@ -32,6 +32,11 @@ class Sweep {
     return left_ != 0;
   }
 
+  /// Of the pass that is done, 0 to 100.
+  unsigned percent() const {
+    return static_cast<unsigned>((kAll - left_) * 100 / kAll);
+  }
+
   /// The part of all hashes that about `max` of `count` channels have.
   static std::uint64_t part_of(std::size_t max, std::size_t count) {
     return count <= max ? kAll : std::max<std::uint64_t>(kAll / count * max, 1);

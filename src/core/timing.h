@@ -46,6 +46,9 @@ constexpr MonotonicMs kDuplicateAfterMs = 1000;
 /// A duplicate whose Hellos are missing for this long is gone.
 constexpr MonotonicMs kDuplicateGoneMs = 4 * kHeartbeatMs;
 
+/// A peer that has put the next node list in force says within this time whether all nodes had moved their strokes.
+constexpr MonotonicMs kFollowListMs = 2 * kHeartbeatMs;
+
 /// Before a starting node is ready, it waits this long for the first heartbeat of every reachable peer.
 constexpr MonotonicMs kMeetPeersMs = 2 * kHeartbeatMs;
 /// It waits this long for peers to hand over the strokes that they hold for it.

@@ -62,8 +62,7 @@ void bind(zmq::socket_t& socket, const Address& address) {
 
 }  // namespace
 
-Gossip::Gossip(asio::io_context& io, Resolver& resolver, const ClusterConfig& config, const NodeSettings& self,
-               bool encrypted)
+Gossip::Gossip(asio::io_context& io, Resolver& resolver, const NodeSettings& self, bool encrypted)
     : resolver_(resolver), out_(context_, zmq::socket_type::pub), in_(context_, zmq::socket_type::sub), readable_(io) {
   if (encrypted) make_keys();
   set_options(out_, kOutMessagesMax);
@@ -80,10 +79,6 @@ Gossip::Gossip(asio::io_context& io, Resolver& resolver, const ClusterConfig& co
   }
   // One subscription, to everything: ZeroMQ ignores those past its high-water mark.
   in_.set(zmq::sockopt::subscribe, "");
-  for (const NodeSettings& node : config.nodes) {
-    if (node.id != self.id) subscriptions_[node.id].address = node.gossip.advertise;
-  }
-  beat();
   // Last, because it is ZeroMQ's descriptor: only the destructor gives it back.
   readable_.assign(in_.get(zmq::sockopt::fd));
 }
@@ -103,6 +98,17 @@ void Gossip::make_keys() {
   };
   public_key_ = decoded(public_text.data());
   secret_key_ = decoded(secret_text.data());
+}
+
+void Gossip::subscribe(const NodeId& peer, const Address& address) {
+  subscriptions_[peer].address = address;
+}
+
+void Gossip::unsubscribe(const NodeId& peer) {
+  disconnect(subscriptions_.at(peer));
+  subscriptions_.erase(peer);
+  // The call may have taken the descriptor's signal.
+  ready_ = true;
 }
 
 void Gossip::look_up_again(const NodeId& peer, const std::string& key) {
@@ -141,9 +147,11 @@ void Gossip::beat() {
       continue;
     }
     subscription.looking_up = true;
-    resolver_.look_up(subscription.address, [this, &subscription = subscription](std::vector<TcpEndpoint>&& found) {
-      subscription.looking_up = false;
-      if (!found.empty() && may_connect(subscription)) connect(subscription, found);
+    resolver_.look_up(subscription.address, [this, peer = node](std::vector<TcpEndpoint>&& found) {
+      // The peer may have left, or have another address by now.
+      const auto asked = subscriptions_.find(peer);
+      if (asked == subscriptions_.end() || !std::exchange(asked->second.looking_up, false)) return;
+      if (!found.empty() && may_connect(asked->second)) connect(asked->second, found);
     });
   }
 }

@@ -20,12 +20,11 @@ namespace inkmesh::mesh {
 
 class Gossip {
  public:
-  /// Binds `self`'s gossip address and connects to every other node's advertised one. Throws std::runtime_error with
+  /// Binds `self`'s gossip address. Throws std::runtime_error with
   /// the address and the reason when it cannot bind, zmq::error_t when ZeroMQ has no sockets left. `io` and `resolver`
   /// must outlive it. `encrypted`: with CURVE. Then only processes that know public_key() can subscribe, and they learn
   /// it on links.
-  Gossip(asio::io_context& io, Resolver& resolver, const ClusterConfig& config, const NodeSettings& self,
-         bool encrypted);
+  Gossip(asio::io_context& io, Resolver& resolver, const NodeSettings& self, bool encrypted);
   ~Gossip();
   Gossip(const Gossip&) = delete;
   Gossip& operator=(const Gossip&) = delete;
@@ -39,6 +38,9 @@ class Gossip {
     return public_key_;
   }
 
+  /// Reads the gossip of that peer from the next beat() on, at its advertised address.
+  void subscribe(const NodeId& peer, const Address& address);
+  void unsubscribe(const NodeId& peer);
   /// The peer's process has this public key. Its host name may have another address by now.
   void look_up_again(const NodeId& peer, const std::string& key);
   /// Reads no more gossip of the peer until look_up_again().

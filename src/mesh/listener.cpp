@@ -178,12 +178,7 @@ class Listener::InboundConnection final : public Connection::Owner {
 
 Listener::Listener(asio::io_context& io, Intake& intake, const Hello& self, const NodeKeys& keys, Received& received,
                    const Address& listen)
-    : io_(io),
-      intake_(intake),
-      self_(self),
-      keys_(keys),
-      received_(received),
-      connections_max_(kStrangersMax + kConnectionsOfPeer * received.size()) {
+    : io_(io), intake_(intake), self_(self), keys_(keys), received_(received) {
   std::string why;
   for (const TcpEndpoint& endpoint : look_up(listen)) {
     asio::error_code error;
@@ -235,9 +230,10 @@ void Listener::refuse(const std::string& address, const std::string& why) {
 }
 
 void Listener::make_room() {
-  if (connections_.size() < connections_max_) return;
+  const std::size_t connections_max = kStrangersMax + kConnectionsOfPeer * received_.size();
+  if (connections_.size() < connections_max) return;
   remove_ended();
-  if (connections_.size() < connections_max_) return;
+  if (connections_.size() < connections_max) return;
   auto oldest =
       std::find_if(connections_.begin(), connections_.end(), [](const auto& each) { return !each->is_peer(); });
   if (oldest == connections_.end()) oldest = connections_.begin();
@@ -260,6 +256,12 @@ void Listener::replace_earlier(const InboundConnection& by) {
 void Listener::answer(const NodeId& node, const Epoch& accepts) {
   for (const auto& connection : connections_) {
     if (connection->hello().node == node) connection->answer(accepts);
+  }
+}
+
+void Listener::end_connections(const NodeId& node) {
+  for (const auto& connection : connections_) {
+    if (connection->hello().node == node) connection->end();
   }
 }
 

@@ -21,7 +21,7 @@ namespace inkmesh::mesh {
 
 class Listener {
  public:
-  /// Bytes received from each node of the list.
+  /// Bytes received from each node that is a peer, or was one.
   using Received = std::map<NodeId, std::uint64_t, std::less<>>;
 
   /// Throws std::runtime_error with the address and the reason when it cannot listen. Processes that are no node of
@@ -34,6 +34,8 @@ class Listener {
 
   /// Answers the processes that have introduced themselves as that node.
   void answer(const NodeId& node, const Epoch& accepts);
+  /// The node was added to `received`. Its processes have to dial again: they were strangers.
+  void end_connections(const NodeId& node);
   /// Every kHelloInterval.
   void beat();
 
@@ -70,7 +72,6 @@ class Listener {
   const Hello& self_;
   const NodeKeys& keys_;
   Received& received_;
-  const std::size_t connections_max_;
   std::shared_ptr<int> alive_ = std::make_shared<int>();
   std::vector<std::unique_ptr<Acceptor>> acceptors_;
   std::vector<Acceptor*> resting_;  ///< no descriptor was left: they accept again with the next beat

@@ -30,6 +30,11 @@ Listener::Received counters_of(const ClusterConfig& config) {
   return counters;
 }
 
+bool same_addresses(const NodeSettings& a, const NodeSettings& b) {
+  return format_address(a.mesh.advertise) == format_address(b.mesh.advertise) &&
+         format_address(a.gossip.advertise) == format_address(b.gossip.advertise);
+}
+
 Hello with_key(Hello hello, const std::string& gossip_key) {
   hello.gossip_key = gossip_key;
   return hello;
@@ -40,22 +45,27 @@ Hello with_key(Hello hello, const std::string& gossip_key) {
 struct Mesh::Impl {
   Impl(asio::io_context& given, const ClusterConfig& config, const Hello& hello, const access::NodeKey* key);
 
+  void add(const NodeSettings& node);
+  void remove(const NodeId& id);
+  /// Accepts the keys of the cluster file, and those of peers that are leaving.
+  void list_keys();
   void beat();
   void schedule_beat();
   void take_gossip(std::size_t parts, std::string_view bytes, std::vector<Event>& events);
 
   struct Peer {
-    Address address;
+    NodeSettings settings;
     std::unique_ptr<Dialler> link;
     std::unique_ptr<Dialler> probe;
   };
 
   asio::io_context& io;
+  std::vector<NodeSettings> listed;  ///< in the cluster file
   NodeKeys keys;
   Resolver resolver;
   Intake intake;
   Gossip gossip;
-  const Hello self;
+  Hello self;
   Listener::Received received;
   Listener listener;
   const Dialler::Parts parts;
@@ -69,27 +79,46 @@ struct Mesh::Impl {
 
 Mesh::Impl::Impl(asio::io_context& given, const ClusterConfig& config, const Hello& hello, const access::NodeKey* key)
     : io(given),
+      listed(config.nodes),
       keys(key, config.nodes),
       resolver(io),
-      gossip(io, resolver, config, node_settings(config, hello.node), key != nullptr),
+      gossip(io, resolver, node_settings(config, hello.node), key != nullptr),
       self(with_key(hello, gossip.public_key())),
       received(counters_of(config)),
       listener(io, intake, self, keys, received, node_settings(config, self.node).mesh.listen),
       parts{io, resolver, intake, self, keys},
       beat_timer(io) {
-  for (const NodeSettings& node : config.nodes) {
-    if (node.id == self.node) {
-      own_address = std::make_unique<Dialler>(parts, node.id, node.mesh.advertise, Dialler::Kind::probe,
-                                              [this](const Hello& answer) { intake.add(PeerAnswered{answer}); });
-      continue;
-    }
-    Peer& peer = peers[node.id];
-    peer.address = node.mesh.advertise;
-    peer.link = std::make_unique<Dialler>(
-        parts, node.id, peer.address, Dialler::Kind::link,
-        [this](const Hello& answer) { gossip.look_up_again(answer.node, answer.gossip_key); });
+  own_address =
+      std::make_unique<Dialler>(parts, self.node, node_settings(config, self.node).mesh.advertise, Dialler::Kind::probe,
+                                [this](const Hello& answer) { intake.add(PeerAnswered{answer}); });
+  for (const NodeSettings& node : listed) {
+    if (node.id != self.node) add(node);
   }
+  gossip.beat();
   schedule_beat();
+}
+
+void Mesh::Impl::add(const NodeSettings& node) {
+  if (received.try_emplace(node.id).second) listener.end_connections(node.id);
+  gossip.subscribe(node.id, node.gossip.advertise);
+  Peer& peer = peers[node.id];
+  peer.settings = node;
+  peer.link =
+      std::make_unique<Dialler>(parts, node.id, node.mesh.advertise, Dialler::Kind::link,
+                                [this](const Hello& answer) { gossip.look_up_again(answer.node, answer.gossip_key); });
+}
+
+void Mesh::Impl::remove(const NodeId& id) {
+  peers.at(id).link->redial();  // for PeerDisconnected
+  gossip.unsubscribe(id);
+  peers.erase(id);
+}
+
+void Mesh::Impl::list_keys() {
+  std::vector<NodeSettings> nodes = listed;
+  for (const auto& [id, peer] : peers)
+    nodes.push_back(peer.settings);
+  keys.set_nodes(nodes);
 }
 
 void Mesh::Impl::schedule_beat() {
@@ -173,21 +202,41 @@ void Mesh::send(const Redial& effect) {
 
 void Mesh::send(const ProbePeer& effect) {
   Impl::Peer& peer = impl_->peers.at(effect.peer);
-  peer.probe = std::make_unique<Dialler>(impl_->parts, effect.peer, peer.address, Dialler::Kind::probe,
+  peer.probe = std::make_unique<Dialler>(impl_->parts, effect.peer, peer.settings.mesh.advertise, Dialler::Kind::probe,
                                          [&link = *peer.link](const Hello& answer) {
                                            if (answer.epoch != link.epoch()) link.redial();
                                          });
 }
 
+void Mesh::send(const SetPeers& effect) {
+  impl_->self.list_hash = effect.list_hash;
+  const std::set<NodeId> wanted(effect.nodes.begin(), effect.nodes.end());
+  for (auto next = impl_->peers.begin(); next != impl_->peers.end();) {
+    const NodeId id = (next++)->first;
+    if (wanted.count(id) == 0) impl_->remove(id);
+  }
+  for (const NodeSettings& node : impl_->listed) {
+    if (wanted.count(node.id) != 0 && impl_->peers.count(node.id) == 0) impl_->add(node);
+  }
+  impl_->list_keys();
+}
+
 void Mesh::apply(const std::vector<NodeSettings>& nodes, const access::NodeKey* key) {
+  impl_->listed = nodes;
   for (const NodeSettings& node : nodes) {
     const auto peer = impl_->peers.find(node.id);
-    if (peer == impl_->peers.end() || impl_->keys.lists_all_of(node)) continue;
-    // A key was taken off the list: the process at the other end may have it. It has to prove another one.
-    impl_->gossip.forget(node.id);
-    peer->second.link->redial();
+    if (peer == impl_->peers.end()) continue;
+    if (!same_addresses(std::exchange(peer->second.settings, node), node)) {
+      impl_->remove(node.id);
+      impl_->add(node);
+    } else if (!impl_->keys.lists_all_of(node)) {
+      // A key was taken off the list: the process at the other end may have it. It has to prove another one.
+      impl_->gossip.forget(node.id);
+      peer->second.link->redial();
+    }
   }
-  impl_->keys.apply(key, nodes);
+  if (key != nullptr) impl_->keys.set_own(*key);
+  impl_->list_keys();
 }
 
 void Mesh::finish() {

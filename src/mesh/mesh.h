@@ -60,9 +60,12 @@ class Mesh {
   void send(const SendHello& effect);
   void send(const Redial& effect);
   void send(const ProbePeer& effect);
+  /// New peers must be among the nodes of the last apply().
+  void send(const SetPeers& effect);
 
-  /// Takes other keys. Connections that have proved a key which is not listed any more end within 1 s. Whether links are
-  /// encrypted does not change.
+  /// Takes other keys, and other addresses of peers. Connections that have proved a key which is not listed any more end within 1 s. Whether
+  /// links are encrypted does not change. A peer that is not among `nodes` keeps its settings until SetPeers ends its link. `key`: null if it
+  /// stays.
   void apply(const std::vector<NodeSettings>& nodes, const access::NodeKey* key);
 
   /// Runs the io_context until all queued frames are written, for at most 250 ms. Sends nothing afterwards.

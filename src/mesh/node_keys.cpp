@@ -5,12 +5,16 @@
 namespace inkmesh::mesh {
 
 NodeKeys::NodeKeys(const access::NodeKey* own, const std::vector<NodeSettings>& nodes) {
-  apply(own, nodes);
+  if (own != nullptr) set_own(*own);
+  set_nodes(nodes);
 }
 
-void NodeKeys::apply(const access::NodeKey* own, const std::vector<NodeSettings>& nodes) {
-  if (own == nullptr) return;
-  context_ = std::make_shared<LinkContext>(*own, [this](const std::string& key) { return nodes_.count(key) != 0; });
+void NodeKeys::set_own(const access::NodeKey& own) {
+  context_ = std::make_shared<LinkContext>(own, [this](const std::string& key) { return nodes_.count(key) != 0; });
+}
+
+void NodeKeys::set_nodes(const std::vector<NodeSettings>& nodes) {
+  if (context_ == nullptr) return;
   nodes_.clear();
   for (const NodeSettings& node : nodes) {
     for (const std::string& key : node.keys)

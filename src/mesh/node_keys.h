@@ -19,8 +19,9 @@ class NodeKeys {
   NodeKeys(const NodeKeys&) = delete;
   NodeKeys& operator=(const NodeKeys&) = delete;
 
-  /// Handshakes from now on use these keys.
-  void apply(const access::NodeKey* own, const std::vector<NodeSettings>& nodes);
+  // Handshakes from now on use these keys.
+  void set_own(const access::NodeKey& own);
+  void set_nodes(const std::vector<NodeSettings>& nodes);
 
   /// False if `node` has fewer keys there than it has now.
   bool lists_all_of(const NodeSettings& node) const;

@@ -14,7 +14,7 @@
 namespace inkmesh::node {
 
 using StoreRequest = std::variant<Append, Repair, MetaEntry, Read, FindOp, Compact, Erase>;
-using MeshRequest = std::variant<SendGossip, SendFrame, SendHello, Redial, ProbePeer>;
+using MeshRequest = std::variant<SendGossip, SendFrame, SendHello, Redial, ProbePeer, SetPeers>;
 
 /// Receives the effects. The loop calls these functions on its thread, so they must not block.
 class EffectSink {

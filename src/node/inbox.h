@@ -26,8 +26,7 @@ struct NewSettings {
   ClusterConfig config;  ///< all that is in use from now on
   server::ServerPolicy server;
   std::uint64_t memory_max_bytes = 0;
-  std::vector<NodeSettings> nodes;             ///< for their keys
-  std::shared_ptr<const access::NodeKey> key;  ///< null: links are not encrypted
+  std::shared_ptr<const access::NodeKey> key;  ///< null: it stays, or links are not encrypted
 };
 
 using Mail = std::variant<Event, std::vector<SendCredit>, server::HttpRequest, server::DocumentRequest, DocumentResult,

@@ -7,11 +7,14 @@
 #include <optional>
 #include <stdexcept>
 #include <string>
+#include <system_error>
 #include <thread>
 #include <utility>
 #include <variant>
 
 #include "base/clock.h"
+#include "base/cluster_config.h"
+#include "node/config/unfinished_change.h"
 #include "node/http_routes.h"
 #include "node/logging.h"
 #include "node/memory.h"
@@ -340,11 +343,35 @@ void Loop::handle(Mail&& mail) {
 
 void Loop::apply(const NewSettings& settings) {
   parts_.server.apply(settings.server);
-  parts_.mesh.apply(settings.nodes, settings.key.get());
-  parts_.config = settings.config;
+  parts_.mesh.apply(settings.config.nodes, settings.key.get());
+  const ClusterConfig before = std::exchange(parts_.config, settings.config);
   parts_.memory_max_bytes = settings.memory_max_bytes;
   next_health_ms_ = 0;  // the certificate may be another one
   step(LimitsChanged{settings.server.limits.channels_per_connection, settings.server.limits.outbox_bytes});
+  const bool has_changed_before = list_changes();
+  step(ListChanged{node_list(settings.config)});
+  note_list_change(has_changed_before ? nullptr : &before);
+}
+
+bool Loop::list_changes() const {
+  using Stage = ListChangeStatus::Stage;
+  const Stage stage = parts_.core.status().list_change.stage;
+  return stage != Stage::none && stage != Stage::joining && stage != Stage::left;
+}
+
+/// `in_force`: null if the change has not begun just now. The loop waits for one flush of the disk then, before it tells a peer of the change.
+void Loop::note_list_change(const ClusterConfig* in_force) {
+  const config::UnfinishedChange change(parts_.config.storage, parts_.core.hello().node);
+  try {
+    if (!list_changes()) {
+      change.end();
+    } else if (in_force != nullptr) {
+      change.begin(*in_force);
+    }
+  } catch (const std::system_error& error) {
+    log(Severity::error, "the state of the node list was not stored: do not restart this node while the list changes",
+        {{"error", error.what()}});
+  }
 }
 
 void Loop::serve(server::HttpRequest&& request) {
@@ -454,6 +481,7 @@ void Loop::submit(StoreRequest&& request) {
 
 void Loop::submit(MeshRequest&& request) {
   std::visit([this](const auto& any) { parts_.mesh.send(any); }, request);
+  if (std::holds_alternative<SetPeers>(request)) note_list_change(nullptr);
 }
 
 void Loop::write_log(const LogLine& line) {

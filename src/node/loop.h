@@ -106,6 +106,8 @@ class Loop : private EffectSink {
   void step_documents();
   void send_documents();
   void apply(const NewSettings& settings);
+  bool list_changes() const;
+  void note_list_change(const ClusterConfig* in_force);
   void serve(server::HttpRequest&& request);
   server::HttpResponse report(Report kind, std::string_view target);
   bool stopped() const;

@@ -77,6 +77,8 @@ void add_node(Text& text, const CoreStatus& core) {
              !core.superseded_by.empty());
   text.gauge("cluster_files_differ", "1 while a reachable node runs with other nodes, replicas or ack.",
              core.lists_differ);
+  text.gauge("list_changes", "1 while the node list changes, and at a node that has left it.",
+             core.list_change.stage != ListChangeStatus::Stage::none);
   text.gauge("needs_resync", "1 while the node collects strokes that its store may have lost.", core.needs_resync);
   if (core.needs_resync) {
     text.family("resync_reason", "gauge", "Why the node resyncs its store; always 1, absent if it does not.");

@@ -25,6 +25,7 @@
 #include "base/text.h"
 #include "inkmesh/core.h"
 #include "mesh/mesh.h"
+#include "node/config/unfinished_change.h"
 #include "node/embedded_files.h"
 #include "node/inbox.h"
 #include "node/logging.h"
@@ -56,10 +57,7 @@ CoreSettings core_settings(const ClusterConfig& config, const NodeId& self) {
   CoreSettings settings;
   settings.self = self;
   settings.epoch = epoch_from_bits(random_bits());
-  for (const NodeSettings& node : config.nodes)
-    settings.nodes.push_back(node.id);
-  settings.replicas = config.replicas;
-  settings.ack = config.ack;
+  static_cast<NodeList&>(settings) = node_list(config);
   settings.durability = config.storage.durability;
   settings.keep = config.keep;
   settings.compact_after_ms = MonotonicMs{config.storage.compact_after_minutes} * 60'000;
@@ -211,8 +209,8 @@ void warn_if_open(const ClusterConfig& config) {
 
 /// A running node, as far as changed files can change it.
 struct Running {
-  const ClusterConfig started;  ///< with this file
-  ClusterConfig config;         ///< what was applied last
+  ClusterConfig used;    ///< see in_use()
+  ClusterConfig config;  ///< the file that was read last without a mistake
   NodeId self;
   RunOptions options;
   access::Validity certificate;  ///< in use
@@ -220,11 +218,6 @@ struct Running {
   /// The last reload failed only because of the certificate.
   bool reload_waits = false;
 };
-
-/// True where links between nodes are encrypted. They stay so, or not, until the node ends.
-bool is_encrypted(const Running& node) {
-  return !node_settings(node.started, node.self).keys.empty();
-}
 
 bool is_valid(const access::Validity& certificate, std::int64_t now_s) {
   return certificate.begin_s <= now_s && now_s < certificate.end_s;
@@ -238,17 +231,35 @@ void require_no_worse(const access::Validity& in_use, const access::Validity& ne
                            ": browsers would refuse it");
 }
 
+/// Throws std::runtime_error if nodes join while others leave. A new node knows only the new list, so a leaving one could not give it strokes.
+void require_one_direction(const ClusterConfig& in_force, const ClusterConfig& next) {
+  const auto only_in = [](const ClusterConfig& one, const ClusterConfig& other) {
+    std::vector<std::string> ids;
+    for (const NodeSettings& node : one.nodes) {
+      if (find_node(other.nodes, node.id) == nullptr) ids.push_back(node.id);
+    }
+    return joined(ids);
+  };
+  const std::string added = only_in(next, in_force);
+  const std::string removed = only_in(in_force, next);
+  if (added.empty() || removed.empty()) return;
+  throw std::runtime_error("nodes: expected a change that adds nodes or removes some, found both: it adds " + added +
+                           " and removes " + removed + ". Finish one of the two first");
+}
+
 /// Reads all files that `next` names, and gives the settings to the loop. If it throws std::exception, nothing has changed.
 void take_settings(Running& node, const ClusterConfig& next, Inbox& inbox) {
-  const NodeSettings& own = node_settings(next, node.self);
+  require_one_direction(config::UnfinishedChange(node.used.storage, node.self).resume(node.used).value_or(node.used),
+                        next);
   NewSettings settings;
-  settings.config = in_use(node.started, next);
+  settings.config = in_use(node.used, next, node.self);
   settings.server = server_policy(next);
   const access::Validity certificate = access::validity_of(settings.server.tls.get());
   require_no_worse(node.certificate, certificate, next);
   settings.memory_max_bytes = memory_max_bytes(next);
-  settings.nodes = next.nodes;
-  if (is_encrypted(node) && !own.keys.empty()) settings.key = own_key(next, own);
+  const NodeSettings* const own = find_node(next.nodes, node.self);
+  if (is_encrypted(node.used) && own != nullptr) settings.key = own_key(next, *own);
+  node.used = settings.config;
   inbox.put(std::move(settings));
   node.certificate = certificate;
 }
@@ -258,14 +269,10 @@ bool reload(Running& node, Inbox& inbox) {
   node.reload_waits = false;
   try {
     const ClusterConfig next = node.options.reload();
+    auto [changed, needs_restart] = compare(node.used, next, node.self);
     take_settings(node, next, inbox);
-    std::vector<std::string> needs_restart = compare(node.started, next).needs_restart;
-    if (is_encrypted(node) == node_settings(next, node.self).keys.empty()) {
-      needs_restart.emplace_back("encryption of links");
-    }
     if (node.options.log_level.empty()) set_log_level(next.log_level);
     set_log_format(node.options.log_json || next.log_json);
-    const std::vector<std::string> changed = compare(node.config, next).applied;
     log(Severity::info, "the cluster file, keys, secrets and certificates were read again and are in use",
         {{"changed_settings", changed.empty() ? "none" : joined(changed)}});
     if (!needs_restart.empty()) {
@@ -320,8 +327,10 @@ int wait_for_stop(const ProcessSignals& signals, Running node, Inbox& inbox) {
   }
 }
 
-void run_until_signal(const ClusterConfig& config, const NodeId& self, const RunOptions& options,
+void run_until_signal(const ClusterConfig& file, const NodeId& self, const RunOptions& options,
                       const ProcessSignals& signals) {
+  const std::optional<ClusterConfig> resumed = config::UnfinishedChange(file.storage, self).resume(file);
+  const ClusterConfig& config = resumed ? *resumed : file;
   const NodeSettings& own = node_settings(config, self);
   const server::ServerSettings server_options = server_settings(config, own, options);
   const access::Validity certificate = access::validity_of(server_options.tls.get());
@@ -363,11 +372,16 @@ void run_until_signal(const ClusterConfig& config, const NodeId& self, const Run
        {"store", path},
        {"threads", server_options.shards},
        {"nodes", config.nodes.size()}});
-  warn_if_open(config);
+  Running running{config, config, self, options, certificate};
+  if (resumed && options.reload) {
+    reload(running, inbox);
+  } else {
+    warn_if_open(config);
+  }
   tell_ready(options.ready_fd);
   tell_service_manager("READY=1");
 
-  const int signal = wait_for_stop(signals, {config, config, self, options, certificate}, inbox);
+  const int signal = wait_for_stop(signals, std::move(running), inbox);
   log(Severity::info, "node is stopping", {{"signal", signal == SIGINT ? "SIGINT" : "SIGTERM"}});
   tell_service_manager("STOPPING=1");
   inbox.put(Event{Drain{}});

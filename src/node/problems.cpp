@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/cluster_config.h"
 #include "base/text.h"
 #include "inkmesh/cursor.h"
 #include "node/warnings.h"
@@ -28,7 +29,7 @@ std::string full_store(const NodeId& node) {
 }
 
 void add_resync(const CoreStatus& core, Problems& out) {
-  if (!core.needs_resync) return;
+  if (!core.needs_resync || core.list_change.stage == ListChangeStatus::Stage::joining) return;
   std::vector<std::string> missing;
   bool one_is_away = false;
   for (const PeerStatus& peer : core.peers) {
@@ -45,13 +46,76 @@ void add_resync(const CoreStatus& core, Problems& out) {
   out.push_back(std::move(text));
 }
 
+/// Empty: the change waits for no removed node that is down.
+std::string removed_nodes_text(const ClusterConfig& config, const CoreStatus& core) {
+  const std::vector<NodeId>& awaited = core.list_change.waits_for;
+  std::vector<std::string> down;
+  for (const PeerStatus& peer : core.peers) {
+    const bool is_awaited = std::find(awaited.begin(), awaited.end(), peer.id) != awaited.end();
+    if (is_awaited && !is_reachable(peer) && find_node(config.nodes, peer.id) == nullptr) down.push_back(peer.id);
+  }
+  if (down.empty()) return {};
+  return "The change of the node list waits for removed nodes that are down: " + joined(down) +
+         ". They may have the only copies of strokes. Start them, if need be with the old cluster file and a reload "
+         "of the new one. If their disks are lost for good, delete old_list.yaml in the store's folder of a node that "
+         "stays, and restart that node.";
+}
+
+/// Empty: the list does not change.
+std::string list_change_text(const ClusterConfig& config, const CoreStatus& core) {
+  if (std::string text = removed_nodes_text(config, core); !text.empty()) return text;
+  using Stage = ListChangeStatus::Stage;
+  const ListChangeStatus& change = core.list_change;
+  const std::string& self = core.self;
+  const std::string others = joined(change.waits_for);
+  const std::string keep = change.leaves ? " Keep " + self + " running." : "";
+  switch (change.stage) {
+    case Stage::waiting:
+      return "The node list changes once " + others +
+             " can take part. Until then the old list is in force, and nothing changes for users. Put the "
+             "cluster file on each server and reload its node, start new nodes, and upgrade those of an older release.";
+    case Stage::moving:
+      return "The node list changes: " + self + " has given " + std::to_string(change.percent) +
+             " % of its drawings to their new homes" + (others.empty() ? "." : ", and is sending to " + others + ".") +
+             keep;
+    case Stage::moved:
+      return "The node list changes: " + self + " has given all drawings to their new homes" +
+             (others.empty() ? "." : ", and waits for " + others + ".") + keep;
+    case Stage::joining:
+      return self + " joins the cluster. It takes clients once the other nodes have given it its drawings.";
+    case Stage::left:
+      if (find_node(config.nodes, self) != nullptr)
+        return self + " has left the cluster, and is in the cluster file again. Restart it.";
+      return self + " has handed over its drawings and left the cluster. Its server may be switched off.";
+    case Stage::dropped:
+      return "The other nodes go on without " + self +
+             ", which has not handed over its drawings. It may have the only copies of strokes: keep its disk. Put its "
+             "line into the cluster file, reload all nodes, and remove it when that change is finished. If it is new "
+             "and has never had clients, stop it.";
+    case Stage::none:
+      break;
+  }
+  return {};
+}
+
+/// The lists differ although no listed peer has another one.
+void add_stranger(const CoreStatus& core, Problems& out) {
+  const auto differs = [](const PeerStatus& peer) { return is_reachable(peer) && !peer.same_list; };
+  const bool is_changing = core.list_change.stage != ListChangeStatus::Stage::none;
+  if (!core.lists_differ || is_changing || std::any_of(core.peers.begin(), core.peers.end(), differs)) return;
+  out.push_back("A node that is not in the cluster file connects to " + core.self +
+                ", whose log names it. Until this ends, no history is reported as complete. Ask that node with inkmesh "
+                "status before you stop it: it may have the only copies of strokes.");
+}
+
 void add_acknowledgements(const ClusterConfig& config, const CoreStatus& core, Problems& out) {
+  if (core.lacks_quorum.empty()) return;
   const auto reachable = 1 + std::count_if(core.peers.begin(), core.peers.end(), is_reachable);
-  if (static_cast<std::uint64_t>(reachable) >= config.ack) return;
-  out.push_back(core.self + " acknowledges no strokes: each must be on the disks of " + counted(config.ack, "node") +
-                " (ack), but " + core.self + " reaches " + std::to_string(reachable) +
-                ", itself included. People can draw, and their strokes are acknowledged later (" +
-                std::to_string(core.pending_acks) + " waiting). Start the missing nodes, or repair the network.");
+  out.push_back(core.self + " acknowledges no strokes: each must be on the disks of " + core.lacks_quorum +
+                " (ack), but " + core.self + " reaches " + counted(static_cast<std::uint64_t>(reachable), "node") +
+                ", itself included" + (reachable < config.ack ? "" : ", and these are too few machines or zones") +
+                ". People can draw, and their strokes are acknowledged later (" + std::to_string(core.pending_acks) +
+                " waiting). Start the missing nodes, or repair the network.");
 }
 
 void add_store(const Snapshot& now, Problems& out) {
@@ -114,6 +178,9 @@ std::string first_line(const std::string& reason) {
 }
 
 void add_reload(const Snapshot& now, Problems& out) {
+  const std::vector<std::string>& waiting = now.reload.needs_restart;
+  if (std::find(waiting.begin(), waiting.end(), "nodes") != waiting.end())
+    out.push_back(now.core.self + " listens at other addresses than its cluster file has. Restart it.");
   const std::string& self = now.core.self;
   if (!now.reload.failure.empty()) {
     out.push_back(self + " could not take the changed settings when it was reloaded, and goes on with the old ones: " +
@@ -126,10 +193,6 @@ void add_reload(const Snapshot& now, Problems& out) {
   }
 }
 
-bool has_keys(const ClusterConfig& config) {
-  return !config.nodes.empty() && !config.nodes.front().keys.empty();
-}
-
 /// Null: unknown.
 const mesh::MeshStats::Peer* link_to(const Snapshot& now, const PeerStatus& peer) {
   const auto link = std::find_if(now.mesh.peers.begin(), now.mesh.peers.end(),
@@ -139,10 +202,11 @@ const mesh::MeshStats::Peer* link_to(const Snapshot& now, const PeerStatus& peer
 
 void add_peer(const ClusterConfig& config, const Snapshot& now, const PeerStatus& peer, Problems& out) {
   const CoreStatus& core = now.core;
-  const std::string keys = has_keys(config) ? " If it runs, compare its key with the other nodes' cluster files." : "";
+  const std::string keys =
+      is_encrypted(config) ? " If it runs, compare its key with the other nodes' cluster files." : "";
   const std::string files =
       std::string(" If it runs, compare ") +
-      (has_keys(config) ? "its key with the other nodes' cluster files" : "its cluster file with this node's") +
+      (is_encrypted(config) ? "its key with the other nodes' cluster files" : "its cluster file with this node's") +
       ": all nodes have keys, or none.";
   const mesh::MeshStats::Peer* const link = link_to(now, peer);
   const bool is_linked = link != nullptr && link->is_linked;
@@ -170,11 +234,12 @@ void add_peer(const ClusterConfig& config, const Snapshot& now, const PeerStatus
   }
   if (peer.full) out.push_back(full_store(peer.id));
   // Nothing is known about the file of a peer that is not reachable or has only just started.
-  if (core.lists_differ && is_reachable(peer) && !peer.same_list) {
+  const bool joins = core.list_change.stage == ListChangeStatus::Stage::joining;
+  if (core.lists_differ && is_reachable(peer) && !peer.same_list && !joins) {
     const auto [first, second] = std::minmax({core.self, peer.id});
     out.push_back(first + " and " + second +
                   " run with different cluster files (nodes, replicas or ack). Until this ends, no history is reported "
-                  "as complete. Put the same file on every server, and restart one node after the other.");
+                  "as complete. Put the same file on every server, and reload each node.");
   }
   if (peer.other_version != 0) {
     const auto [older, newer] = std::minmax({unsigned{wire::kMeshVersion}, unsigned{peer.other_version}});
@@ -196,7 +261,7 @@ std::vector<std::string> access_problems(const ClusterConfig& config) {
     out.push_back(
         "Everybody who reaches a client port can read and write all drawings (auth: none). See docs/access.md.");
   }
-  if (config.insecure && !has_keys(config)) {
+  if (config.insecure && !is_encrypted(config)) {
     out.push_back(
         "Links between nodes are not encrypted (insecure: true): everybody who reaches the gossip and mesh ports can "
         "read and write all drawings. See docs/access.md.");
@@ -207,6 +272,9 @@ std::vector<std::string> access_problems(const ClusterConfig& config) {
 std::vector<std::string> problems(const ClusterConfig& config, const Snapshot& now) {
   const CoreStatus& core = now.core;
   Problems out;
+  if (std::string text = list_change_text(config, core); !text.empty()) out.push_back(std::move(text));
+  // It knows nothing of the cluster any more.
+  if (core.list_change.has_left()) return out;
   const std::string impairment = certificate_impairment(now.server, now.time_us);
   for (const std::string& reason : core.not_ready_reasons) {
     // The warning about the certificate says more.
@@ -214,6 +282,7 @@ std::vector<std::string> problems(const ClusterConfig& config, const Snapshot& n
   }
   add_reload(now, out);
   add_resync(core, out);
+  add_stranger(core, out);
   add_acknowledgements(config, core, out);
   add_store(now, out);
   for (Warning& warning : warnings(config, now))

@@ -1,9 +1,9 @@
 #include "node/reload.h"
 
-#include <algorithm>
 #include <map>
 #include <sstream>
 
+#include "base/cluster_config.h"
 #include "node/config/config_yaml.h"
 
 namespace inkmesh::node {
@@ -28,7 +28,7 @@ Values values_of(const ClusterConfig& config) {
   return values;
 }
 
-/// Nodes may get other keys while they run, but no other addresses.
+/// A new key of a node is reported apart from a change of the list.
 Values with_keys_apart(ClusterConfig config) {
   std::string keys;
   for (NodeSettings& node : config.nodes) {
@@ -43,36 +43,36 @@ Values with_keys_apart(ClusterConfig config) {
 
 }  // namespace
 
-ConfigChanges compare(const ClusterConfig& running, const ClusterConfig& next) {
+ConfigChanges compare(const ClusterConfig& running, const ClusterConfig& next, const NodeId& self) {
   Values before = with_keys_apart(running);
   Values wanted = with_keys_apart(next);
-  Values taken = with_keys_apart(in_use(running, next));
-  taken[kKeysOfNodes] = wanted[kKeysOfNodes];  // the caller knows whether links can be encrypted
+  Values taken = with_keys_apart(in_use(running, next, self));
   // Keys that only one of the files has.
   for (const auto& [key, value] : before)
     wanted.try_emplace(key);
   ConfigChanges changes;
   for (const auto& [key, value] : wanted) {
     if (taken[key] != before[key]) changes.applied.push_back(key);
-    if (taken[key] != value) changes.needs_restart.push_back(key);
+    if (taken[key] != value) changes.needs_restart.push_back(key == kKeysOfNodes ? "encryption of links" : key);
   }
   return changes;
 }
 
-ClusterConfig in_use(const ClusterConfig& started, const ClusterConfig& next) {
+ClusterConfig in_use(const ClusterConfig& running, const ClusterConfig& next, const NodeId& self) {
   ClusterConfig config = next;
-  config.nodes = started.nodes;
+  // Links stay encrypted, or not, until the node ends. Without its key, a new node could have no link.
+  if (is_encrypted(running) && !is_encrypted(next)) copy_node_list(running, config);
+  const NodeSettings* const own = find_node(running.nodes, self);
   for (NodeSettings& node : config.nodes) {
-    const auto listed = std::find_if(next.nodes.begin(), next.nodes.end(),
-                                     [&](const NodeSettings& other) { return other.id == node.id; });
-    // Links stay encrypted, or not, until the node ends.
-    const bool has_keys = !node.keys.empty() && listed != next.nodes.end() && !listed->keys.empty();
-    if (has_keys) node.keys = listed->keys;
+    if (!is_encrypted(running)) node.keys.clear();
+    if (node.id != self || own == nullptr) continue;
+    node.client.listen = own->client.listen;
+    node.gossip.listen = own->gossip.listen;
+    node.mesh.listen = own->mesh.listen;
+    node.admin = own->admin;
   }
-  config.replicas = started.replicas;
-  config.ack = started.ack;
-  config.keep = started.keep;
-  config.storage = started.storage;
+  config.keep = running.keep;
+  config.storage = running.storage;
   config.storage.rewrite_within_days = next.storage.rewrite_within_days;
   return config;
 }

@@ -14,9 +14,10 @@ struct ConfigChanges {
   std::vector<std::string> needs_restart;  ///< take effect when the node starts again
 };
 
-ConfigChanges compare(const ClusterConfig& running, const ClusterConfig& next);
+/// `running`: the settings that the node `self` uses.
+ConfigChanges compare(const ClusterConfig& running, const ClusterConfig& next, const NodeId& self);
 
-/// The settings of a node that was started with one file and then takes what it can of another one.
-ClusterConfig in_use(const ClusterConfig& started, const ClusterConfig& next);
+/// The settings of that node once it has taken what it can of another file. The file may lack the node.
+ClusterConfig in_use(const ClusterConfig& running, const ClusterConfig& next, const NodeId& self);
 
 }  // namespace inkmesh::node

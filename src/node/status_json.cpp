@@ -1,6 +1,7 @@
 #include "node/status_json.h"
 
 #include <unistd.h>
+#include <array>
 
 #include <algorithm>
 #include <utility>
@@ -41,6 +42,16 @@ void add_resync(JsonWriter& json, const CoreStatus& core) {
     if (peer.resync_waits) missing.push_back(peer.id);
   }
   add_list(json, "resync_waits_for", missing);
+}
+
+void add_list_change(JsonWriter& json, const ListChangeStatus& change) {
+  constexpr std::array<const char*, 7> stages = {"none", "waiting", "moving", "moved", "joining", "left", "dropped"};
+  json.key("list_change").begin_object();
+  json.member("stage", stages.at(static_cast<std::size_t>(change.stage)));
+  json.member("leaves", change.leaves);
+  json.member("percent", change.percent);
+  add_list(json, "waits_for", change.waits_for);
+  json.end_object();
 }
 
 void add_forwarded(JsonWriter& json, const PeerStatus& peer) {
@@ -228,7 +239,9 @@ std::string status_json(const ClusterConfig& config, const Snapshot& now, std::s
   add_nodes(json, config);
   json.member("replicas", config.replicas);
   json.member("ack", config.ack);
+  json.member("ack_zones", config.ack_zones);
   json.member("cluster_files_differ", core.lists_differ);
+  add_list_change(json, core.list_change);
   json.member("superseded_by", core.superseded_by);
   json.member("full", core.full);
   add_resync(json, core);

@@ -11,7 +11,7 @@ struct Number : ChannelState {
 
 TEST(ChannelStates, EachPartHasItsOwnStateOfAChannel) {
   Turn turn;
-  const ClusterMap cluster({"ws1"}, "ws1", 1, 1);
+  const ClusterMap cluster({{"ws1"}, 1, 1}, "ws1");
   const DeletedChannels deleted;
   WitnessedTime witnessed(turn, {});
   ChannelLogs logs(turn, cluster, deleted, witnessed, "ws1~aaaaaaaa", Durability::sync, CoreLimits());

@@ -20,8 +20,8 @@ std::vector<NodeId> nodes(std::size_t count) {
 }
 
 TEST(ClusterMap, AllNodesComputeTheSameHomes) {
-  const ClusterMap one(nodes(5), "ws1", 2, 2);
-  const ClusterMap other({"ws5", "ws3", "ws1", "ws2", "ws4"}, "ws4", 2, 2);
+  const ClusterMap one({nodes(5), 2, 2}, "ws1");
+  const ClusterMap other({{"ws5", "ws3", "ws1", "ws2", "ws4"}, 2, 2}, "ws4");
   EXPECT_EQ(one.list_hash(), other.list_hash());
   for (int i = 0; i < 100; ++i) {
     const std::uint64_t hash = channel_hash("drawing_" + std::to_string(i));
@@ -35,7 +35,7 @@ TEST(ClusterMap, AllNodesComputeTheSameHomes) {
 }
 
 TEST(ClusterMap, ChannelsSpreadEvenly) {
-  const ClusterMap map(nodes(5), "ws1", 2, 2);
+  const ClusterMap map({nodes(5), 2, 2}, "ws1");
   std::map<NodeIx, int> count;
   for (int i = 0; i < 10'000; ++i) {
     for (const NodeIx home : map.homes(channel_hash("c" + std::to_string(i))))
@@ -48,8 +48,8 @@ TEST(ClusterMap, ChannelsSpreadEvenly) {
 }
 
 TEST(ClusterMap, AnAddedNodeMovesOnlyTheChannelsThatItTakes) {
-  const ClusterMap five(nodes(5), "ws1", 2, 2);
-  const ClusterMap six(nodes(6), "ws1", 2, 2);
+  const ClusterMap five({nodes(5), 2, 2}, "ws1");
+  const ClusterMap six({nodes(6), 2, 2}, "ws1");
   for (int i = 0; i < 1'000; ++i) {
     const std::uint64_t hash = channel_hash("c" + std::to_string(i));
     std::set<NodeId> before;
@@ -61,12 +61,12 @@ TEST(ClusterMap, AnAddedNodeMovesOnlyTheChannelsThatItTakes) {
 }
 
 TEST(ClusterMap, MoreReplicasThanNodesMeansAllNodes) {
-  const ClusterMap map(nodes(3), "ws2", 16, 3);
+  const ClusterMap map({nodes(3), 16, 3}, "ws2");
   EXPECT_EQ(map.homes(1).size(), 3U);
 }
 
 TEST(ClusterMap, AnotherAckChangesTheListHash) {
-  EXPECT_NE(ClusterMap(nodes(3), "ws1", 2, 1).list_hash(), ClusterMap(nodes(3), "ws1", 2, 2).list_hash());
+  EXPECT_NE(ClusterMap({nodes(3), 2, 1}, "ws1").list_hash(), ClusterMap({nodes(3), 2, 2}, "ws1").list_hash());
 }
 
 }  // namespace

@@ -8,7 +8,7 @@ namespace {
 struct InterestTest : testing::Test {
   Effects effects;
   Turn turn;
-  ClusterMap cluster{{"ws1", "ws2"}, "ws1", 2, 2};
+  ClusterMap cluster{{{"ws1", "ws2"}, 2, 2}, "ws1"};
   Interest interest{turn, cluster, 2};
 
   InterestTest() {

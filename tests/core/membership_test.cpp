@@ -21,7 +21,7 @@ const Epoch kOld = "aaaaaaaa";
 struct MembershipTest : testing::Test {
   Turn turn;
   Effects effects;
-  ClusterMap cluster{{"me", "you"}, "me", 2, 1};
+  ClusterMap cluster{{{"me", "you"}, 2, 1}, "me"};
   Membership membership{turn, cluster, "mmmmmmmm"};
   NodeIx you = *cluster.find("you");
 
@@ -84,8 +84,8 @@ TEST_F(MembershipTest, ACallerWithAnotherListIsReportedWithOurs) {
   membership.note_call(you, {{"you", kNew, cluster.list_hash() + 1}});
   ASSERT_EQ(effects.size(), 1U);
   EXPECT_EQ(std::get<LogLine>(effects[0]).text,
-            "peer you runs with another node list, replicas or ack (here: 2 nodes, replicas 2, ack 1): give every node "
-            "the same cluster.yaml");
+            "peer you runs with another node list, replicas or ack (here: 2 nodes, replicas 2, ack of 1 node). Unless "
+            "this node is just being added: give every node the same cluster.yaml");
   EXPECT_TRUE(membership.lists_differ());
 }
 

@@ -18,7 +18,6 @@ RestingChannel channel_of(Channel name, Seq seq) {
   RestingChannel channel;
   channel.hash = channel_hash(name);
   channel.name = std::move(name);
-  channel.homes = {1, 300};
   channel.heads = {{&kA, seq, UINT64_MAX - seq, 1'700'000'000'000'000}, {&kB, 1, 0, 5}};
   channel.last_ts = 1'700'000'000'000'001;
   return channel;
@@ -27,7 +26,6 @@ RestingChannel channel_of(Channel name, Seq seq) {
 void expect_same(const RestingChannel& a, const RestingChannel& b) {
   EXPECT_EQ(a.name, b.name);
   EXPECT_EQ(a.hash, b.hash);
-  EXPECT_EQ(a.homes, b.homes);
   EXPECT_EQ(a.last_ts, b.last_ts);
   EXPECT_EQ(a.last_removal_ts, b.last_removal_ts);
   ASSERT_EQ(a.heads.size(), b.heads.size());

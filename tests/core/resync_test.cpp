@@ -21,7 +21,7 @@ const std::vector<NodeId> kNodes{"me", "ws1"};
 const Epoch kFormer = "99999999";
 
 std::string own_mark() {
-  return std::to_string(core::ClusterMap(kNodes, "me", 2, 2).list_hash());
+  return std::to_string(core::ClusterMap({kNodes, 2, 2}, "me").list_hash());
 }
 
 /// A node whose store has that mark, or none.

@@ -36,16 +36,14 @@ Snapshot healthy() {
   return now;
 }
 
-std::vector<std::string> problems_of(const Snapshot& now, std::uint32_t ack = 1) {
-  ClusterConfig config;
-  config.ack = ack;
-  return problems(config, now);
+std::vector<std::string> problems_of(const Snapshot& now) {
+  return problems(ClusterConfig(), now);
 }
 
 TEST(Problems, AHealthyNodeHasNone) {
   Snapshot now = healthy();
   now.core.channel_origins_max = 300;
-  EXPECT_THAT(problems_of(now, 2), IsEmpty());
+  EXPECT_THAT(problems_of(now), IsEmpty());
 }
 
 TEST(Problems, EachReasonOfNotBeingReady) {
@@ -107,10 +105,34 @@ TEST(Problems, TooFewNodesForAnAcknowledgement) {
   now.core.pending_acks = 7;
   now.core.peers[0].state = "suspect";
   now.core.peers.push_back(peer("ws3", "down"));
-  EXPECT_THAT(problems_of(now, 3)[0],
+  EXPECT_THAT(problems_of(now), ElementsAre(StartsWith("ws3 does not answer other nodes."))) << "two nodes are enough";
+  now.core.lacks_quorum = "3 nodes";
+  EXPECT_THAT(problems_of(now)[0],
               AllOf(HasSubstr("on the disks of 3 nodes (ack), but ws1 reaches 2"), HasSubstr("(7 waiting)")));
-  EXPECT_THAT(problems_of(now, 2), ElementsAre(StartsWith("ws3 does not answer other nodes.")))
-      << "two nodes are enough";
+}
+
+TEST(Problems, AChangeOfTheNodeListShowsItsProgress) {
+  using Stage = ListChangeStatus::Stage;
+  Snapshot now = healthy();
+  now.core.list_change = {Stage::waiting, false, 0, {"ws2", "ws4"}};
+  EXPECT_THAT(problems_of(now), ElementsAre(AllOf(StartsWith("The node list changes once"), HasSubstr("ws4"))));
+  now.core.list_change = {Stage::moving, true, 40, {"ws2"}};
+  EXPECT_THAT(problems_of(now), ElementsAre(AllOf(HasSubstr("40 %"), HasSubstr("Keep ws1 running."))));
+  now.core.list_change = {Stage::left, true, 0, {}};
+  now.core.not_ready_reasons = {"leaving"};
+  EXPECT_THAT(problems_of(now), ElementsAre(HasSubstr("Its server may be switched off.")));
+  now.core.list_change.stage = Stage::dropped;
+  EXPECT_THAT(problems_of(now), ElementsAre(AllOf(HasSubstr("keep its disk"), Not(HasSubstr("switched off")))));
+}
+
+TEST(Problems, RemovedNodesThatAreDownOrStillCall) {
+  Snapshot now = healthy();
+  now.core.lists_differ = true;
+  EXPECT_THAT(problems_of(now), ElementsAre(StartsWith("A node that is not in the cluster file connects to ws1")));
+  now.core.lists_differ = false;
+  now.core.peers[0].state = "down";
+  now.core.list_change = {ListChangeStatus::Stage::waiting, false, 0, {"ws2"}};
+  EXPECT_THAT(problems_of(now)[0], AllOf(HasSubstr("removed nodes that are down: ws2"), HasSubstr("old_list.yaml")));
 }
 
 TEST(Problems, AStoreThatIsFullOrWillBe) {
@@ -216,7 +238,7 @@ TEST(Problems, NoAdviceDestroysAStoreThatMayBeNeeded) {
     each.resync_waits = each.full = true;
     each.deletions_missing = 1;
   }
-  const std::vector<std::string> all = problems_of(now, 3);
+  const std::vector<std::string> all = problems_of(now);
   EXPECT_GE(all.size(), 10U);
   for (const std::string& text : all) {
     for (const char* dangerous :

@@ -34,7 +34,7 @@ set_tests_properties(sim.scale PROPERTIES LABELS "sim" TIMEOUT 120)
 
 inkmesh_test(test_sim
   LABELS sim
-  SOURCES documents_test.cpp history_test.cpp joining_test.cpp operations_test.cpp promises_test.cpp repair_test.cpp routing_test.cpp runs_test.cpp scenarios_test.cpp standins_test.cpp starting_test.cpp
+  SOURCES documents_test.cpp history_test.cpp joining_test.cpp list_change_test.cpp operations_test.cpp promises_test.cpp repair_test.cpp routing_test.cpp runs_test.cpp scenarios_test.cpp standins_test.cpp starting_test.cpp
   LINKS inkmesh_simulation
 )
 set_source_files_properties(scenarios_test.cpp PROPERTIES COMPILE_DEFINITIONS INKMESH_SCENARIOS="${CMAKE_SOURCE_DIR}/tests/scenarios")
@@ -43,9 +43,10 @@ set_source_files_properties(scenarios_test.cpp PROPERTIES COMPILE_DEFINITIONS IN
 if(NOT INKMESH_SANITIZE)
   add_test(NAME sim.seeds COMMAND inkmesh_sim --seeds 1000 --keep-going)
   add_test(NAME sim.partitions COMMAND inkmesh_sim --partitions --seeds 100 --keep-going)
+  add_test(NAME sim.list_changes COMMAND inkmesh_sim --list-changes --seeds 300 --keep-going)
   add_test(NAME sim.fifty_nodes COMMAND inkmesh_sim --nodes 50 --clients 10 --ops 200 --seeds 3 --keep-going)
   add_test(NAME sim.many_clients COMMAND inkmesh_sim --nodes 5 --ops 500 --clients 2000 --seeds 1)
-  set_tests_properties(sim.seeds sim.partitions sim.fifty_nodes sim.many_clients PROPERTIES LABELS sim TIMEOUT 600)
+  set_tests_properties(sim.seeds sim.partitions sim.list_changes sim.fifty_nodes sim.many_clients PROPERTIES LABELS sim TIMEOUT 600)
   include(mutants.cmake)
 endif()
 
@@ -53,8 +54,9 @@ endif()
 add_test(NAME soak.seeds CONFIGURATIONS soak COMMAND inkmesh_sim --seed 900001 --seeds 8000 --keep-going)
 add_test(NAME soak.long_runs CONFIGURATIONS soak COMMAND inkmesh_sim --nodes 5 --ops 500 --seeds 2000 --keep-going)
 add_test(NAME soak.partitions CONFIGURATIONS soak COMMAND inkmesh_sim --partitions --seed 101 --seeds 500 --keep-going)
+add_test(NAME soak.list_changes CONFIGURATIONS soak COMMAND inkmesh_sim --list-changes --seed 301 --seeds 6000 --keep-going)
 add_test(NAME soak.fifty_nodes CONFIGURATIONS soak COMMAND inkmesh_sim --nodes 50 --clients 10 --ops 200 --seed 4 --seeds 30 --keep-going)
 add_test(NAME soak.two_hundred_nodes CONFIGURATIONS soak COMMAND inkmesh_sim --nodes 200 --clients 1000 --ops 500 --seed 2)
 add_test(NAME soak.many_clients CONFIGURATIONS soak COMMAND inkmesh_sim --nodes 5 --ops 500 --clients 2000 --seed 2 --seeds 6 --keep-going)
-set_tests_properties(soak.seeds soak.long_runs soak.partitions soak.fifty_nodes soak.two_hundred_nodes soak.many_clients
+set_tests_properties(soak.seeds soak.long_runs soak.partitions soak.list_changes soak.fifty_nodes soak.two_hundred_nodes soak.many_clients
   PROPERTIES LABELS soak TIMEOUT 1800)

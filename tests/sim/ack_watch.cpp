@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "places.h"
 #include "sim_node.h"
 
 namespace inkmesh::sim {
@@ -71,7 +72,10 @@ void AckWatch::check(const Key& key) {
   const SimUs since = request.at - options_.ack_calm_us;
   if (nodes_[node]->starts() != starts || !nodes_[node]->healthy_since(since)) return;
   const std::vector<NodeIndex> helpers = this->helpers(node, since);
-  if (helpers.size() + 1 < nodes_[node]->ack()) return;
+  std::vector<NodeId> reached{nodes_[node]->id()};
+  for (const NodeIndex helper : helpers)
+    reached.push_back(nodes_[helper]->id());
+  if (!is_quorum(nodes_[node]->in_force(), reached) || !is_quorum(nodes_[node]->given(), reached)) return;
   ++due_;
   if (request.answered || checker_.channels().at(request.channel).delete_asked) return;
   if (request.retry && (request.out_of_reach || only_elsewhere(request, node, helpers))) return;

@@ -5,9 +5,9 @@
 //   - the node is healthy: its process runs without a pause, its loop and its disk handle everything within 100 ms
 //     (asynchronous commits: 100 ms after their interval), its store refuses nothing and finds no damaged record, and
 //     its clock does not jump;
-//   - at least `ack` - 1 other nodes are healthy as well;
+//   - so many other nodes are healthy as well that all are a quorum, also of the next list;
 //   - the links to them and back are connected, not cut, and lose no message, gossip included;
-//   - all these nodes run with the same node list, `replicas` and `ack`.
+//   - all these nodes have the same node list in force.
 // The other nodes may be down, cut off, slow or full, whether homes or not.
 // One case is exempt: a repeated publish whose stroke is stored, after half of the time, only on nodes that cannot be
 // reached. No reachable node can confirm it, and it must not get a second number. See docs/reliability.md.

@@ -4,6 +4,7 @@
 
 #include "core/deleted_channels.h"
 #include "core/history_channel.h"
+#include "places.h"
 
 namespace inkmesh::sim {
 namespace {
@@ -102,13 +103,15 @@ void Checker::observed(const StrokePtr& stroke) {
     violation(stroke->channel, "the ts of " + name_of(*stroke) + " does not increase with its seq");
 }
 
-unsigned Checker::copies(const Channel& channel, const Origin& origin, Seq seq) const {
-  return static_cast<unsigned>(std::count_if(disks_.begin(), disks_.end(), [&](const store::MemoryStore* disk) {
-    return disk->head(channel, origin) >= seq;
-  }));
+std::vector<NodeId> Checker::holders(const Channel& channel, const Origin& origin, Seq seq) const {
+  std::vector<NodeId> nodes;
+  for (NodeIndex node = 0; node < disks_.size(); ++node) {
+    if (disks_[node]->head(channel, origin) >= seq) nodes.push_back(ids_[node]);
+  }
+  return nodes;
 }
 
-void Checker::acked(const SendAck& ack, const ClientName& client, Op op, unsigned copies_least) {
+void Checker::acked(const SendAck& ack, const ClientName& client, Op op, const NodeList& list) {
   ++acks_;
   ChannelRecord& record = channels_[ack.channel];
   if (ack.removed) return check_removed(ack.channel, record, client, op);
@@ -124,15 +127,17 @@ void Checker::acked(const SendAck& ack, const ClientName& client, Op op, unsigne
   }
   if (stroke->client != client || stroke->op != op) violation(ack.channel, name + " is for " + name_of(*stroke));
   if (stroke->ts != ack.ts) violation(ack.channel, name + " has another ts");
-  if (ack.copies < copies_least) violation(ack.channel, name + " says " + std::to_string(ack.copies) + " copies");
+  if (ack.copies < list.ack) violation(ack.channel, name + " says " + std::to_string(ack.copies) + " copies");
   const unsigned there = copies(ack.channel, ack.origin, ack.seq);
   const bool lost = last_disk_loss_ && *last_disk_loss_ + kLossUnnoticedUs > agenda_.now();
   if (there < ack.copies && !lost && !record.delete_asked) {
     violation(ack.channel,
               name + " says " + std::to_string(ack.copies) + " copies, there are " + std::to_string(there));
   }
+  if (!lost && !record.delete_asked && !is_quorum(list, holders(ack.channel, ack.origin, ack.seq)))
+    violation(ack.channel, name + ": its copies are on too few machines, or in too few zones");
   // With `ack` 1, the only copy may have been lost a moment before the ack.
-  if (there == 0 && lost && copies_least == 1) return;
+  if (there == 0 && lost && list.ack == 1) return;
   record.acked.push_back(Acked{agenda_.now(), ack.origin, ack.seq});
 }
 

@@ -13,6 +13,7 @@
 
 #include "agenda.h"
 #include "inkmesh/effect.h"
+#include "inkmesh/node_list.h"
 #include "inkmesh/stroke.h"
 #include "network.h"
 #include "options.h"
@@ -31,7 +32,8 @@ class Checker {
   Checker(const Agenda& agenda, const Options& options) : agenda_(agenda), options_(options) {}
 
   /// Adds the disk of the next node. It must outlive the checker.
-  void add_disk(const store::MemoryStore& disk) {
+  void add_disk(const NodeId& node, const store::MemoryStore& disk) {
+    ids_.push_back(node);
     disks_.push_back(&disk);
   }
 
@@ -41,8 +43,8 @@ class Checker {
   void published(const Channel& channel, const ClientName& client, Op op, const Sent& sent);
   /// A node has delivered, forwarded or stored this stroke.
   void observed(const StrokePtr& stroke);
-  /// A node acknowledges a client's op. Its `ack` setting is `copies_least`.
-  void acked(const SendAck& ack, const ClientName& client, Op op, unsigned copies_least);
+  /// A node acknowledges a client's op. It has that list in force.
+  void acked(const SendAck& ack, const ClientName& client, Op op, const NodeList& list);
   /// The node `id` calls a history complete that was requested at `begun`: `cursor` must cover all that was
   /// acknowledged before.
   void complete(const NodeId& id, const Channel& channel, const Cursor& cursor, SimUs begun);
@@ -116,11 +118,16 @@ class Checker {
   static bool same_removes(const Stroke& stroke, const std::shared_ptr<const RangeSet>& removes);
   void check_removed(const Channel& channel, const ChannelRecord& record, const ClientName& client, Op op);
   void check_new(const ChannelRecord& record, const Stroke& stroke);
-  unsigned copies(const Channel& channel, const Origin& origin, Seq seq) const;
+  /// The nodes whose disks have the stroke.
+  std::vector<NodeId> holders(const Channel& channel, const Origin& origin, Seq seq) const;
+  unsigned copies(const Channel& channel, const Origin& origin, Seq seq) const {
+    return static_cast<unsigned>(holders(channel, origin, seq).size());
+  }
 
   const Agenda& agenda_;
   const Options& options_;
-  std::vector<const store::MemoryStore*> disks_;
+  std::vector<NodeId> ids_;
+  std::vector<const store::MemoryStore*> disks_;  ///< of these nodes
   std::map<Channel, ChannelRecord> channels_;
   std::optional<SimUs> last_disk_loss_;
   std::optional<Violation> violation_;

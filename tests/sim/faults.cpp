@@ -10,6 +10,7 @@ namespace inkmesh::sim {
 Faults::Faults(World& world, Random random)
     : world_(world), options_(world.options()), random_(random), backups_(world.size()) {
   repeat(options_.crash_every_us, &Faults::crash);
+  repeat(options_.machine_crash_every_us, &Faults::crash_machine);
   repeat(options_.damage_every_us, &Faults::damage);
   repeat(options_.lose_stroke_every_us, &Faults::lose_stroke);
   repeat(options_.impair_every_us, &Faults::impair);
@@ -59,6 +60,17 @@ void Faults::crash() {
       break;
     default:
       node.crash(random_.chance(300));
+  }
+}
+
+/// Or a whole zone.
+void Faults::crash_machine() {
+  if (options_.machines == 0) return;
+  const unsigned groups = options_.zones > 1 && random_.chance(300) ? options_.zones : options_.machines;
+  const auto group_of = [&](NodeIndex node) { return node % options_.machines % groups; };
+  const unsigned failing = group_of(any_node());
+  for (NodeIndex node = 0; node < world_.size(); ++node) {
+    if (group_of(node) == failing) world_.node(node).crash(true);
   }
 }
 

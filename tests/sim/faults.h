@@ -22,6 +22,7 @@ class Faults {
   using Fault = void (Faults::*)();
   void repeat(SimUs every_us, Fault fault);
   void crash();
+  void crash_machine();
   void partition();
   void cut_one_way();
   void reset();

@@ -1,66 +1,62 @@
 #include "list_change.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
 namespace inkmesh::sim {
 
 RollingChange::RollingChange(World& world, Random random) : world_(world), random_(random) {
-  const ListChange change = world_.options().list_change;
-  if (change == ListChange::none) return;
-  if (change == ListChange::copies) {
-    for (NodeIndex node = 0; node < world_.size(); ++node)
-      waiting_.push_back(node);
-  } else {
-    choose_subject(change == ListChange::join);
+  const Options& options = world_.options();
+  if (options.list_change == ListChange::none) return;
+  if (options.list_change == ListChange::join || options.list_change == ListChange::leave) choose_subjects();
+  for (NodeIndex node = 0; node < world_.size(); ++node) {
+    if (options.list_change == ListChange::places) world_.node(node).set_has_places(false);
+    const bool is_stopped = options.list_change == ListChange::leave && is_subject(node) && !options.by_reload;
+    if (!is_stopped) waiting_.push_back(node);
   }
-  const SimUs span = world_.options().faults_us;
-  world_.agenda().at(random_.between(span / 8, span / 2), [this] { begin(); });
+  world_.agenda().at(random_.between(options.faults_us / 8, options.faults_us / 2), [this] { begin(); });
 }
 
-void RollingChange::choose_subject(bool joins) {
-  const NodeIndex subject =
-      joins ? static_cast<NodeIndex>(world_.size() - 1) : static_cast<NodeIndex>(random_.below(world_.size()));
+void RollingChange::choose_subjects() {
+  const bool joins = world_.options().list_change == ListChange::join;
+  const std::size_t last = joins ? world_.size() - 1 : random_.below(world_.size());
+  for (std::size_t i = 0; i < world_.options().changed_nodes; ++i)
+    subjects_.push_back(static_cast<NodeIndex>((last + world_.size() - i) % world_.size()));
   std::vector<NodeId> all;
   std::vector<NodeId> without;
   for (NodeIndex node = 0; node < world_.size(); ++node) {
     all.push_back(world_.node(node).id());
-    if (node != subject) without.push_back(all.back());
-    if (node != subject || joins) waiting_.push_back(node);
+    if (!is_subject(node)) without.push_back(all.back());
+    world_.node(node).set_absent(joins && is_subject(node));
   }
   for (NodeIndex node = 0; node < world_.size(); ++node)
     world_.node(node).set_list(joins ? without : all);
-  world_.node(subject).set_absent(joins);
   list_ = joins ? all : without;
-  subject_ = subject;
+}
+
+bool RollingChange::is_subject(NodeIndex node) const {
+  return std::find(subjects_.begin(), subjects_.end(), node) != subjects_.end();
 }
 
 void RollingChange::begin() {
   if (over_) return;
   const Options& options = world_.options();
-  if (options.list_change == ListChange::leave) return remove();
-  if (subject_) {
-    world_.note(world_.node(*subject_).id() + " joins");
-  } else {
-    world_.note("replicas and ack become " + std::to_string(options.next_replicas) + " and " +
-                std::to_string(options.next_ack));
-  }
+  if (options.list_change == ListChange::leave && !options.by_reload) return remove();
+  world_.note("the cluster file changes");
   begun_ = true;
   roll();
 }
 
 void RollingChange::remove() {
   if (over_) return;
-  const NodeIndex subject = *subject_;
+  const NodeIndex subject = subjects_.front();
   if (!world_.checker().expendable(subject)) {
     world_.agenda().after(50'000, [this] { remove(); });
     return;
   }
-  world_.note(world_.node(subject).id() + " leaves for good");
   begun_ = true;
-  world_.node(subject).set_absent(true);
-  world_.node(subject).crash(false);
-  world_.lose_disk(subject);
+  world_.switch_off(subject);
   roll();
 }
 
@@ -69,31 +65,60 @@ void RollingChange::roll() {
   const auto next = waiting_.begin() + static_cast<std::ptrdiff_t>(random_.below(waiting_.size()));
   const NodeIndex node = *next;
   waiting_.erase(next);
-  restart(node);
+  give_file(node);
   world_.agenda().after(random_.below(1'000'000), [this] { roll(); });
 }
 
-void RollingChange::restart(NodeIndex node) {
+void RollingChange::give_file(NodeIndex node) {
   SimNode& each = world_.node(node);
   const Options& options = world_.options();
-  if (subject_) {
-    each.set_list(list_);
-  } else {
-    each.set_copies(options.next_replicas, options.next_ack);
-  }
-  if (node == subject_) {
+  if (is_subject(node) && options.list_change == ListChange::leave) return watch_leaving(node);
+  // A restart in place of a reload would go on without nodes that may have the only copies.
+  const bool must_reload = options.list_change == ListChange::leave && options.changed_nodes >= options.ack;
+  if (options.by_reload && must_reload && !each.up())
+    return world_.agenda().after(100_ms, [this, node] { give_file(node); });
+  if (!subjects_.empty()) each.set_list(list_);
+  if (options.list_change == ListChange::copies) each.set_copies(options.next_replicas, options.next_ack);
+  each.set_has_places(true);
+  if (is_subject(node)) {
     each.set_absent(false);
     each.start();
+  } else if (options.by_reload) {
+    each.reload(each.file());
   } else {
     // Faults starts it again, as after any crash.
     each.crash(false);
   }
 }
 
+/// The operator switches the node off when its status says so. One that was down gets the file when it runs.
+void RollingChange::watch_leaving(NodeIndex node) {
+  SimNode& leaving = world_.node(node);
+  const ListChangeStatus status = leaving.up() ? leaving.core().status().list_change : ListChangeStatus{};
+  const bool may_go = status.stage == ListChangeStatus::Stage::left;
+  if (may_go || (status.has_left() && world_.checker().expendable(node))) return world_.switch_off(node);
+  if (status.has_left()) return list_again(node);
+  if (!status.leaves) leaving.reload(leaving.file_with(list_));
+  world_.agenda().after(200_ms, [this, node] { watch_leaving(node); });
+}
+
+/// As the status of a node advises that may have the only copy of a stroke.
+void RollingChange::list_again(NodeIndex node) {
+  world_.note(world_.node(node).id() + " is listed again");
+  list_.push_back(world_.node(node).id());
+  subjects_.erase(std::find(subjects_.begin(), subjects_.end(), node));
+  for (NodeIndex other = 0; other < world_.size(); ++other) {
+    if (is_subject(other)) continue;
+    SimNode& each = world_.node(other);
+    each.set_list(list_);
+    each.reload(each.file());
+  }
+}
+
 void RollingChange::end() {
   over_ = true;
   for (const NodeIndex node : std::exchange(waiting_, {})) {
-    if (begun_) restart(node);
+    if (begun_) give_file(node);
   }
 }
 

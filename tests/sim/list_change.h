@@ -1,8 +1,7 @@
-// A change of the cluster file while nodes run: a node joins or leaves, or `replicas` and `ack` change. As an operator
-// would, it restarts one node after the other with the new file. The disk of a node that leaves is lost.
+// A change of the cluster file while nodes run: nodes join or leave, `replicas` and `ack` change, or the nodes get machines and zones. As an
+// operator would, it restarts or reloads one node after the other. The disk of a node that leaves is lost.
 #pragma once
 
-#include <optional>
 #include <vector>
 
 #include "random.h"
@@ -15,21 +14,24 @@ class RollingChange {
   /// Call before the nodes start. Does nothing where the options have no change.
   RollingChange(World& world, Random random);
 
-  /// Restarts the remaining nodes at once. A change that has not begun never does.
+  /// Gives the file to the remaining nodes at once. A change that has not begun never does.
   void end();
 
  private:
-  void choose_subject(bool joins);
+  void choose_subjects();
+  bool is_subject(NodeIndex node) const;
   void begin();
   void remove();
   void roll();
-  void restart(NodeIndex node);
+  void give_file(NodeIndex node);
+  void watch_leaving(NodeIndex node);
+  void list_again(NodeIndex node);
 
   World& world_;
   Random random_;
-  std::optional<NodeIndex> subject_;  ///< the node that joins or leaves; none: replicas and ack change
-  std::vector<NodeId> list_;          ///< the new node list
-  std::vector<NodeIndex> waiting_;    ///< not restarted yet
+  std::vector<NodeIndex> subjects_;  ///< the nodes that join or leave
+  std::vector<NodeId> list_;         ///< the new node list
+  std::vector<NodeIndex> waiting_;   ///< do not have the file yet
   bool begun_ = false;
   bool over_ = false;
 };

@@ -16,6 +16,8 @@ constexpr std::uint64_t kCopiesStream = 0x636f706965730001;
 constexpr std::uint64_t kCompactionStream = 0x636f6d70616374;
 constexpr std::uint64_t kDeletesStream = 0x64656c65746573;
 constexpr std::uint64_t kDocumentsStream = 0x646f63756d656e74;
+constexpr std::uint64_t kPlacesStream = 0x706c61636573;
+constexpr std::uint64_t kReloadStream = 0x72656c6f6164;
 constexpr std::uint64_t kLostStrokesStream = 0x6c6f73745f737472;
 
 /// The mean interval of a fault; often 0, which means never.
@@ -127,6 +129,45 @@ void draw_copies(Random random, Options& options) {
   options.next_ack = static_cast<unsigned>(random.between(1, ack_max));
 }
 
+/// Nodes share machines, which fail as a whole. Has its own random numbers, so that it does not change other seeds.
+void draw_places(Random random, Options& options, bool is_wanted) {
+  // Without one node, the others may be no quorum.
+  if (options.nodes < 3 || options.lose_one_for_good || !random.chance(is_wanted ? 600 : 200)) return;
+  options.machines = static_cast<unsigned>(random.between(2, options.nodes - 1));
+  if (random.chance(400)) options.zones = static_cast<unsigned>(random.between(2, std::min(options.machines, 3U)));
+  options.ack_zones = static_cast<unsigned>(random.between(1, options.zones));
+  if (options.crash_every_us != 0) options.machine_crash_every_us = 2 * options.crash_every_us;
+  if (options.list_change == ListChange::none && options.swap_per_mille == 0 && random.chance(400))
+    options.list_change = ListChange::places;
+}
+
+/// The file changes by reload. Has its own random numbers, so that it does not change other seeds.
+void draw_reload(Random random, Options& options, bool is_wanted) {
+  const unsigned spare = options.nodes - std::min(options.nodes, std::max(options.ack, 1U));
+  if (is_wanted && options.list_change == ListChange::none && spare != 0) {
+    options.list_change = random.chance(500) ? ListChange::join : ListChange::leave;
+    options.lose_one_for_good = false;
+  }
+  if (options.list_change == ListChange::none || !(is_wanted || random.chance(500))) return;
+  options.by_reload = true;
+  const bool leaves = options.list_change == ListChange::leave;
+  if (!leaves && options.list_change != ListChange::join) return;
+  // The nodes that stay must be able to serve all clients within the smallest limits.
+  if (random.chance(400))
+    options.changed_nodes = static_cast<unsigned>(random.between(1, leaves ? std::min(spare, 4U) : spare));
+  // These faults leave one copy of each stroke, which may be at a node that the others do not ask: it joins, or has left.
+  if (leaves) options.disk_loss_per_mille = options.swap_per_mille = 0;
+  options.damage_every_us = 0;
+  if (options.changed_nodes < options.ack) return;
+  // As docs/operations.md says: a node that stays must not forget such nodes before they have moved their strokes.
+  options.backup_every_us = 0;
+  if (leaves) return;
+  // New nodes that could acknowledge a stroke by themselves must hear from the others that they are joining.
+  options.crash_every_us = options.machine_crash_every_us = 0;
+  options.partition_every_us = options.one_way_every_us = options.pause_every_us = 0;
+  if (options.durability == Durability::async) options.full_every_us = options.refuse_every_us = 0;  // it halts
+}
+
 /// Limits that a few clients reach. Has its own random numbers, so that it does not change other draws of the seed.
 void draw_limits(Random random, CoreLimits& limits) {
   const auto draw = [&random](auto& limit, std::uint64_t from, std::uint64_t to) {
@@ -193,13 +234,18 @@ Options draw_options(std::uint64_t seed, const Overrides& overrides) {
   if (swap && (overrides.nodes == 0 || overrides.nodes >= 3)) draw_swaps(swaps, options, overrides.nodes);
   if (overrides.partitions) draw_partitions(random, options, overrides);
   if (!overrides.partitions) draw_copies(Random(seed ^ kCopiesStream), options);
+  draw_places(Random(seed ^ kPlacesStream), options, overrides.list_changes);
+  draw_reload(Random(seed ^ kReloadStream), options, overrides.list_changes);
   Random compaction(seed ^ kCompactionStream);
   if (compaction.chance(400)) options.compact_after_ms = compaction.between(50, 2000);
   Random deletes(seed ^ kDeletesStream);
   if (deletes.chance(300)) options.deletes = static_cast<unsigned>(deletes.between(1, options.channels));
   if (deletes.chance(150)) options.keep_strokes = static_cast<unsigned>(deletes.between(5, 50));
   Random lost(seed ^ kLostStrokesStream);
-  if (lost.chance(150) && !overrides.partitions && !options.lose_one_for_good)
+  const bool hands_over = options.by_reload && options.list_change == ListChange::leave;  // see draw_reload()
+  // A move waits for ever for a channel whose deletion only a new node still has.
+  const bool moves_deleted = options.by_reload && options.list_change == ListChange::join && options.deletes != 0;
+  if (lost.chance(150) && !overrides.partitions && !options.lose_one_for_good && !hands_over && !moves_deleted)
     options.lose_stroke_every_us = lost.between(500, 3000) * 1000;
   if (lost.chance(150) && !overrides.partitions) options.impair_every_us = lost.between(1000, 4000) * 1000;
   Random documents(seed ^ kDocumentsStream);
@@ -283,7 +329,12 @@ std::string describe(const Options& options) {
   const auto every = [&out](const char* name, SimUs us) {
     if (us != 0) out << ' ' << name << '/' << us / 1000 << "ms";
   };
+  if (options.machines != 0) {
+    out << ' ' << options.machines << " machines in " << options.zones << " zones, ack_zones " << options.ack_zones
+        << ';';
+  }
   every("crash", options.crash_every_us);
+  every("machine-crash", options.machine_crash_every_us);
   every("partition", options.partition_every_us);
   every("one-way", options.one_way_every_us);
   every("reset", options.reset_every_us);
@@ -297,8 +348,10 @@ std::string describe(const Options& options) {
   every("impair", options.impair_every_us);
   every("clock-jump", options.clock_jump_every_us);
   every("backup", options.backup_every_us);
-  if (options.list_change == ListChange::join) out << " node-joins";
-  if (options.list_change == ListChange::leave) out << " node-leaves";
+  if (options.list_change == ListChange::join) out << " joining-nodes " << options.changed_nodes;
+  if (options.list_change == ListChange::leave) out << " leaving-nodes " << options.changed_nodes;
+  if (options.list_change == ListChange::places) out << " gets-places";
+  if (options.list_change != ListChange::none && options.by_reload) out << " by-reload";
   if (options.list_change == ListChange::copies) {
     out << " becomes replicas " << options.next_replicas << ", ack " << options.next_ack;
   }
@@ -327,12 +380,12 @@ std::vector<Options> simpler(const Options& options) {
   const auto drop = [&](auto member) {
     if (options.*member != 0) add([member](Options& next) { next.*member = 0; });
   };
-  constexpr std::array<SimUs Options::*, 14> faults{
+  constexpr std::array<SimUs Options::*, 15> faults{
       &Options::crash_every_us,       &Options::partition_every_us,  &Options::one_way_every_us,
       &Options::reset_every_us,       &Options::choke_every_us,      &Options::pause_every_us,
       &Options::client_cut_every_us,  &Options::full_every_us,       &Options::refuse_every_us,
       &Options::damage_every_us,      &Options::clock_jump_every_us, &Options::backup_every_us,
-      &Options::lose_stroke_every_us, &Options::impair_every_us};
+      &Options::lose_stroke_every_us, &Options::impair_every_us,     &Options::machine_crash_every_us};
   const auto happens = [&](const auto every) { return options.*every != 0; };
   if (std::count_if(faults.begin(), faults.end(), happens) > 1) {
     add([&](Options& next) {
@@ -349,6 +402,8 @@ std::vector<Options> simpler(const Options& options) {
   }
   drop(&Options::clock_skew_ms_max);
   if (options.list_change != ListChange::none) add([](Options& next) { next.list_change = ListChange::none; });
+  drop(&Options::machines);
+  if (options.changed_nodes > 1) add([](Options& next) { --next.changed_nodes; });
   if (options.lose_one_for_good) add([](Options& next) { next.lose_one_for_good = false; });
   if (options.durability == Durability::async) add([](Options& next) { next.durability = Durability::sync; });
   for_each_limit([&](const char*, auto limit) {
@@ -367,7 +422,7 @@ std::vector<Options> simpler(const Options& options) {
   if (options.faults_us > 4_s) add([](Options& next) { next.faults_us /= 2; });
   if (options.faults_us > 1_s) add([](Options& next) { next.faults_us -= next.faults_us / 4; });
   const unsigned ack_most = std::max(options.ack, options.list_change == ListChange::copies ? options.next_ack : 0U);
-  if (options.nodes > 2 && options.nodes - 1 > ack_most) add([](Options& next) { --next.nodes; });
+  if (options.nodes > 2 && options.nodes - options.changed_nodes > ack_most) add([](Options& next) { --next.nodes; });
   if (options.turn_us_max > 20) add([](Options& next) { next.turn_us_max = 20; });
   if (options.data_bytes_max > 40) add([](Options& next) { next.data_bytes_max = 40; });
   return all;

@@ -12,8 +12,9 @@
 
 namespace inkmesh::sim {
 
-/// The setting of the cluster file that changes while nodes run: its node list, or `replicas` and `ack`.
-enum class ListChange { none, join, leave, copies };
+/// The setting of the cluster file that changes while nodes run: its nodes, `replicas` and `ack`, or the machines and zones that
+/// it names.
+enum class ListChange { none, join, leave, copies, places };
 
 struct Options {
   std::uint64_t seed = 1;
@@ -21,6 +22,9 @@ struct Options {
   unsigned nodes = 3;
   unsigned replicas = 2;
   unsigned ack = 2;
+  unsigned machines = 0;  ///< see places_of(); 0: each node has its own
+  unsigned zones = 1;
+  unsigned ack_zones = 1;
   Durability durability = Durability::sync;
   SimUs commit_interval_us = 100_ms;  ///< with Durability::async
 
@@ -64,6 +68,7 @@ struct Options {
   // Faults.
   unsigned gossip_loss_per_mille = 0;
   SimUs crash_every_us = 0;
+  SimUs machine_crash_every_us = 0;  ///< all nodes of a machine, or of a zone
   SimUs down_us_max = 3_s;
   unsigned disk_loss_per_mille = 0;  ///< of crashes; only where no acknowledged stroke is lost with the disk
   /// Of lost disks: soon after the node's start another node crashes, and one that was down starts.
@@ -86,6 +91,8 @@ struct Options {
   SimUs clock_jump_every_us = 0;
   SimUs backup_every_us = 0;  ///< backs up a node's store; it may replace a lost disk
   ListChange list_change = ListChange::none;
+  bool by_reload = false;      ///< false: nodes are restarted with the new file
+  unsigned changed_nodes = 1;  ///< that join or leave. Several only by reload
   unsigned next_replicas = 2;  ///< with ListChange::copies
   unsigned next_ack = 2;
 
@@ -105,6 +112,8 @@ struct Overrides {
   unsigned clients = 0;
   /// Healthy machines, and partitions with enough time between them for AckWatch to count nodes as healthy.
   bool partitions = false;
+  /// Each run has a change of the cluster file by reload, and most have machines.
+  bool list_changes = false;
 };
 Options draw_options(std::uint64_t seed, const Overrides& overrides = {});
 

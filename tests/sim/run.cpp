@@ -241,8 +241,14 @@ class AdmissionWatch {
     bool any_up = false;
     for (NodeIndex i = 0; i < world_.size(); ++i) {
       SimNode& node = world_.node(i);
-      any_up = any_up || node.up();
-      if (node.up() && node.server().takes_clients()) taken_at_ = world_.now();
+      if (!node.up()) continue;
+      if (node.server().takes_clients()) {
+        taken_at_ = world_.now();
+        continue;
+      }
+      // Nodes that join or leave take none, whatever becomes of the others.
+      const ListChangeStatus change = node.core().status().list_change;
+      any_up = any_up || !(change.leaves || change.stage == ListChangeStatus::Stage::joining);
     }
     if (!any_up) taken_at_ = world_.now();
     if (world_.now() > taken_at_ + kNoticedUs) {

@@ -66,14 +66,14 @@ TEST(Checker, FindsViolations) {
   EXPECT_TRUE(unpublished.first_violation());
 
   Checker short_of_copies(agenda, options);
-  short_of_copies.add_disk(one);
-  short_of_copies.add_disk(two);
+  short_of_copies.add_disk("ws1", one);
+  short_of_copies.add_disk("ws2", two);
   short_of_copies.published("drawing", "ann", 1, {"{}", nullptr});
   short_of_copies.observed(stroke);
   Append append{1, 1, {Append::Item{stroke, 1}}};
   ASSERT_EQ(one.append({&append}).result, store::WriteResult::ok);
   EXPECT_FALSE(short_of_copies.first_violation());
-  short_of_copies.acked(SendAck{1, 1, "drawing", "ws1~00000000", 1, 5, 2, false}, "ann", 1, 2);
+  short_of_copies.acked(SendAck{1, 1, "drawing", "ws1~00000000", 1, 5, 2, false}, "ann", 1, {{"ws1", "ws2"}});
   ASSERT_TRUE(short_of_copies.first_violation());
   EXPECT_NE(short_of_copies.first_violation()->text.find("there are 1"), std::string::npos);
 

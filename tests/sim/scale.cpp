@@ -164,7 +164,7 @@ void mark_complete(World& world) {
   std::vector<NodeId> ids;
   for (NodeIndex node = 0; node < world.size(); ++node)
     ids.push_back(world.node(node).id());
-  const core::ClusterMap cluster(ids, ids.front(), world.options().replicas, world.options().ack);
+  const core::ClusterMap cluster({ids, world.options().replicas, world.options().ack}, ids.front());
   for (NodeIndex node = 0; node < world.size(); ++node)
     world.node(node).store().set_meta({kCompleteMark, std::to_string(cluster.list_hash())});
 }

@@ -6,7 +6,9 @@
 
 #include "base/invariant.h"
 #include "bounds.h"
+#include "core/cluster_map.h"
 #include "describe.h"
+#include "places.h"
 
 namespace inkmesh::sim {
 namespace {
@@ -57,12 +59,11 @@ void SimNode::start() {
   CoreSettings settings;
   settings.self = id();
   settings.epoch = epoch_;
-  running_list_ = settings.nodes = list_.empty() ? wiring_.ids : list_;
+  const bool leaves = old_list_ && std::find(given_.nodes.begin(), given_.nodes.end(), id()) == given_.nodes.end();
+  if (!leaves) read(file());
+  static_cast<NodeList&>(settings) = old_list_.value_or(given_);
   note_trouble();
   store_high_ = false;
-  running_copies_ = copies_;
-  settings.replicas = running_copies_.first;
-  settings.ack = running_copies_.second;
   settings.durability = wiring_.options.durability;
   settings.outbox_bytes = wiring_.options.outbox_bytes;
   settings.limits = wiring_.options.limits;
@@ -87,6 +88,27 @@ void SimNode::start() {
   wiring_.network.node_started(index_);
   disk_->check_fill();
   schedule_tick();
+  if (old_list_) feed(ListChanged{given_});
+}
+
+NodeList SimNode::file_with(std::vector<NodeId> nodes) const {
+  NodeList file{std::move(nodes), copies_.first, copies_.second};
+  if (has_places_) file.places = places_of(wiring_.options, wiring_.ids);
+  file.ack_zones =
+      std::min({wiring_.options.ack_zones, file.ack, static_cast<unsigned>(spread_of(file, file.nodes).zones)});
+  return file;
+}
+
+void SimNode::read(const NodeList& file) {
+  given_ = file;
+  for (const NodeList& list : {NodeList{file.nodes, file.replicas, file.ack}, file})
+    known_lists_[core::ClusterMap(list, list.nodes.front()).list_hash()] = list;
+}
+
+void SimNode::reload(const NodeList& file) {
+  if (!up()) return;
+  read(file);
+  feed(ListChanged{file});
 }
 
 void SimNode::open_documents() {
@@ -108,6 +130,9 @@ void SimNode::open_documents() {
 void SimNode::crash(bool machine) {
   if (!up()) return;
   if (wiring_.trace.recording()) record({}, machine ? "crashes with its machine" : "crashes");
+  const bool is_changing = core_->hello().list_hash != core::ClusterMap(given_, given_.nodes.front()).list_hash();
+  old_list_.reset();
+  if (is_changing && core_->status().list_change.stage != ListChangeStatus::Stage::left) old_list_ = in_force();
   disk_->crash();
   core_.reset();
   documents_.reset();
@@ -370,7 +395,7 @@ void SimNode::check(const Effect& effect) {
       checker.violation(ack->channel, id() + " acknowledges an op that was not published there");
       return;
     }
-    checker.acked(*ack, op->second.first, op->second.second, this->ack());
+    checker.acked(*ack, op->second.first, op->second.second, in_force());
     publishing_.erase(op);
     wiring_.ack_watch.on_answer(index_, ack->conn, ack->id);
   } else if (const auto* deleted = std::get_if<SendDeleted>(&effect)) {

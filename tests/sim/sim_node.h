@@ -113,14 +113,27 @@ class SimNode {
     return reading_;
   }
 
-  /// Sets the node list from the next start on. The default is all nodes.
+  // ---- the cluster file, which counts from the next start or reload on ------------------------------------------------
+
+  /// The default is all nodes.
   void set_list(std::vector<NodeId> list) {
     list_ = std::move(list);
   }
-  /// Sets `replicas` and `ack` from the next start on. The default is that of the options.
+  /// The default is that of the options.
   void set_copies(unsigned replicas, unsigned ack) {
     copies_ = {replicas, ack};
   }
+  /// False: the node ignores the machines and zones of the options, as an earlier release would.
+  void set_has_places(bool has_places) {
+    has_places_ = has_places;
+  }
+  NodeList file() const {
+    return file_with(list_.empty() ? wiring_.ids : list_);
+  }
+  NodeList file_with(std::vector<NodeId> nodes) const;
+  /// Gives the process that file. Does nothing while the node is down.
+  void reload(const NodeList& file);
+
   /// An absent node is not installed: start() does nothing.
   void set_absent(bool absent) {
     absent_ = absent;
@@ -152,13 +165,21 @@ class SimNode {
   void note_trouble() {
     trouble_at_ = wiring_.agenda.now();
   }
-  /// True when both nodes are up with the same node list, `replicas` and `ack`.
+  /// True when both nodes are up with the same list in force.
   bool same_list(const SimNode& other) const {
-    return up() && other.up() && running_list_ == other.running_list_ && running_copies_ == other.running_copies_;
+    return up() && other.up() && core_->hello().list_hash == other.core_->hello().list_hash;
   }
-  /// The running process's `ack` setting.
-  unsigned ack() const {
-    return running_copies_.second;
+  /// Only while up.
+  const NodeList& in_force() const {
+    return known_lists_.at(core_->hello().list_hash);
+  }
+  /// Only while down. The next process has the list of its file in force at once.
+  void forget_old_list() {
+    old_list_.reset();
+  }
+  /// The file that the process has read last.
+  const NodeList& given() const {
+    return given_;
   }
 
   // ---- faults -----------------------------------------------------------------------------------------------------
@@ -193,6 +214,7 @@ class SimNode {
 
  private:
   Now now() const;
+  void read(const NodeList& file);
   void open_documents();
   void schedule_turn();
   void schedule_tick();
@@ -216,6 +238,7 @@ class SimNode {
   Random random_;
   std::vector<NodeId> list_;
   std::pair<unsigned, unsigned> copies_;  ///< replicas and ack
+  bool has_places_ = true;
   bool absent_ = false;
   TurnObserver* observer_ = nullptr;
   store::MemoryStore store_;
@@ -226,8 +249,9 @@ class SimNode {
   /// Scheduled actions compare it, so that those of an ended process do nothing.
   unsigned starts_ = 0;
   Epoch epoch_;
-  std::vector<NodeId> running_list_;              ///< of the running process
-  std::pair<unsigned, unsigned> running_copies_;  ///< of the running process
+  NodeList given_;
+  std::optional<NodeList> old_list_;  ///< in force at a crash during a change: see node/config/unfinished_change.h
+  std::map<std::uint64_t, NodeList> known_lists_;  ///< by their hashes
   SimUs started_at_ = 0;
   SimUs trouble_at_ = 0;
   bool store_high_ = false;  ///< the store is nearly full, as the core knows

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "bounds.h"
+#include "core/cluster_map.h"
 #include "core/gaps.h"
 #include "core/removal_marks.h"
 #include "describe.h"
@@ -28,7 +29,7 @@ World::World(const Options& options, bool record)
   for (NodeIndex index = 0; index < options_.nodes; ++index) {
     nodes_.push_back(std::make_unique<SimNode>(
         SimNode::Wiring{agenda_, trace_, checker_, network_, options_, ids_, ack_watch_}, index, random_.split()));
-    checker_.add_disk(nodes_.back()->store());
+    checker_.add_disk(ids_[index], nodes_.back()->store());
   }
 }
 
@@ -79,12 +80,21 @@ bool World::run_until_true(const std::function<bool()>& done, SimUs at_most) {
 void World::lose_disk(NodeIndex node) {
   if (trace_.recording()) note(ids_[node] + " loses its disk");
   nodes_[node]->store().lose_disk();
+  nodes_[node]->forget_old_list();
   checker_.disk_lost();
+}
+
+void World::switch_off(NodeIndex node) {
+  note(ids_[node] + " leaves for good");
+  nodes_[node]->set_absent(true);
+  nodes_[node]->crash(false);
+  lose_disk(node);
 }
 
 void World::restore(NodeIndex node, const store::MemoryStore::Backup& backup) {
   if (trace_.recording()) note(ids_[node] + " gets a backup");
   nodes_[node]->store().restore(backup);
+  nodes_[node]->forget_old_list();
   nodes_[node]->store().set_meta({kCompleteMark, std::string(name_of(ResyncReason::restored))});
 }
 
@@ -184,7 +194,17 @@ World::Difference World::document_difference() const {
   return {};
 }
 
+World::Difference World::list_difference() const {
+  for (const auto& node : nodes_) {
+    if (!node->up()) continue;
+    const std::uint64_t given = core::ClusterMap(node->given(), node->given().nodes.front()).list_hash();
+    if (node->core().hello().list_hash != given) return {{}, node->id() + " has not put its new node list in force"};
+  }
+  return {};
+}
+
 World::Difference World::difference() const {
+  if (Difference difference = list_difference(); !difference.empty()) return difference;
   for (const auto& client : clients_) {
     if (Difference difference = client_difference(*client); !difference.empty()) return difference;
   }
@@ -356,10 +376,19 @@ void World::check_compacted() {
   if (options_.compact_after_ms > soon_ms || options_.lose_one_for_good) return;
   for (const auto& [channel, record] : checker_.channels()) {
     if (record.delete_asked) continue;
+    // Without the removals that were lost with all disks that had them.
+    RangeSet removed;
+    const Cursor all = checker_.stored(channel);
+    for (const auto& [origin, strokes] : record.strokes) {
+      for (Seq seq = 1; seq <= std::min<Seq>(strokes.size(), all.at(origin)); ++seq) {
+        if (strokes[seq - 1] != nullptr && strokes[seq - 1]->removes != nullptr)
+          removed.add(*strokes[seq - 1]->removes);
+      }
+    }
     for (const NodeIndex home : homes(channel)) {
       for (const auto& [origin, strokes] : record.strokes) {
         for (Seq seq = 1; seq <= strokes.size(); ++seq) {
-          if (!record.removed.has(origin, seq)) continue;
+          if (!removed.has(origin, seq)) continue;
           const StrokePtr stored = nodes_[home]->store().intact(channel, origin, seq);
           if (stored == nullptr || stored->gap != nullptr) continue;
           checker_.violation(channel, nodes_[home]->id() + " still stores " + origin + ":" + std::to_string(seq) +
@@ -391,7 +420,7 @@ void World::check_history() {
       const bool has_history = channel != kDeletionsChannel && !is_document(channel);
       if (record.delete_asked || !has_history || !nodes_[node]->up() || failed()) continue;
       // Outlives this function: its last page may come late.
-      const auto told = std::make_shared<Told>(Told{node, channel, {}, false, false});
+      const auto told = std::make_shared<Told>(Told{node, channel, {}, false, false, checker_.stored(channel)});
       read_page(told, StartAt{});
       if (run_until_true([&] { return told->is_whole; }, 20_s)) {
         check_told(*told);
@@ -428,10 +457,13 @@ void World::check_told(const Told& told) {
   };
   // Without the removals that were lost with all disks that had them.
   RangeSet forgotten;
+  RangeSet forgotten_before;
   for (const auto& [origin, strokes] : record.strokes) {
     for (Seq seq = 1; seq <= std::min<Seq>(strokes.size(), all.at(origin)); ++seq) {
       const StrokePtr& stroke = strokes[seq - 1];
-      if (stroke != nullptr && stroke->removes != nullptr) core::add_forgotten(*stroke->removes, forgotten);
+      if (stroke == nullptr || stroke->removes == nullptr) continue;
+      core::add_forgotten(*stroke->removes, forgotten);
+      if (seq <= told.stored_before.at(origin)) core::add_forgotten(*stroke->removes, forgotten_before);
     }
   }
   for (const auto& [origin, strokes] : record.strokes) {
@@ -440,7 +472,8 @@ void World::check_told(const Told& told) {
       const bool is_told = told.strokes.count({origin, seq}) != 0;
       const bool is_forgotten = core::is_forgotten(forgotten, origin, seq);
       // While nodes are away, the one that knows of the removal may be among them.
-      if (is_told && is_forgotten && told.is_complete) return violation(origin, seq, " still has ");
+      if (is_told && told.is_complete && core::is_forgotten(forgotten_before, origin, seq))
+        return violation(origin, seq, " still has ");
       if (!is_told && !is_forgotten && !may_lack) return violation(origin, seq, " lacks ");
     }
   }

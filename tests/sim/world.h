@@ -101,6 +101,8 @@ class World {
 
   /// Replaces the disk of a node that is down by an empty one.
   void lose_disk(NodeIndex node);
+  /// Ends the node for good. Its disk is lost.
+  void switch_off(NodeIndex node);
   /// Replaces a lost disk by a backup. The node then starts with --restored.
   void restore(NodeIndex node, const store::MemoryStore::Backup& backup);
   /// Damages a stroke on all disks: the drawing loses it, and nothing else. Does nothing if any node has something else than an
@@ -119,7 +121,7 @@ class World {
       return text.empty();
     }
   };
-  /// The cluster has converged when every client is connected, has an ack for each publish, and is live and complete on
+  /// The cluster has converged when each node has its file in force; every client is connected, has an ack for each publish, and is live and complete on
   /// its channels; every home and every interested node stores each stroke that is on any disk; and every subscriber
   /// has seen it. People at a document know the same letters, and all that were called saved. Ignores nodes that are down.
   Difference difference() const;
@@ -143,6 +145,7 @@ class World {
   std::string disk_difference(const Channel& channel, const std::vector<bool>& interested) const;
   /// What is left of a channel that a client has deleted.
   std::string deletion_difference(const Channel& channel) const;
+  Difference list_difference() const;
   Difference client_difference(const SimClient& client) const;
   Difference document_difference() const;
   void check_presence_of(const SimClient& client, const Channel& channel,
@@ -156,6 +159,7 @@ class World {
     std::map<std::pair<Origin, Seq>, StrokePtr> strokes;
     bool is_whole = false;     ///< all pages have come
     bool is_complete = false;  ///< the last page says that nothing is missing
+    Cursor stored_before;      ///< on any disk, when the first page was asked for
   };
   void read_page(const std::shared_ptr<Told>& told, const StartAt& start);
   void check_told(const Told& told);

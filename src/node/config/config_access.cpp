@@ -101,10 +101,6 @@ void read_auth(const Entry& entry, ClusterConfig& config, Mistakes& mistakes) {
   config.auth = std::move(auth);
 }
 
-bool is_loopback(const Address& address) {
-  return address.host == "localhost" || address.host == "::1" || address.host.rfind("127.", 0) == 0;
-}
-
 }  // namespace
 
 void read_access(Section& file, ClusterConfig& config, Mistakes& mistakes) {

@@ -10,6 +10,7 @@
 #include <yaml-cpp/node/node.h>
 #include <yaml-cpp/node/parse.h>
 #include <yaml-cpp/parser.h>
+#include <set>
 
 #include <algorithm>
 #include <array>
@@ -45,7 +46,7 @@ constexpr std::uint64_t kTiB = kGiB << 10;
 /// The longest time of a KeepRule: 100 years.
 constexpr std::uint64_t kKeepDaysMax = 36'500;
 
-/// Every number of the file and its range, but for `ack`, whose range depends on others. docs/configuration.md has the
+/// Every number of the file and its range, but for `ack` and `ack_zones`, whose ranges depend on others. docs/configuration.md has the
 /// same table.
 std::vector<Number> numbers_of(ClusterConfig& config) {
   StorageSettings& storage = config.storage;
@@ -215,8 +216,32 @@ class NodeReader {
       }
     }
     if (const Entry* key = section.find("key")) node.keys = read_keys(*key);
+    if (const Entry* machine = section.find("machine")) node.machine = read_place(*machine);
+    const Entry* zone = section.find("zone");
+    if (zone != nullptr) node.zone = read_place(*zone);
+    check_zone(node, zone == nullptr ? Place{entry.key, entry.line} : Place{zone->key, zone->line});
     section.finish();
     return node;
+  }
+
+  std::string read_place(const Entry& entry) {
+    if (entry.value.IsScalar() && valid_client(entry.value.Scalar())) return entry.value.Scalar();
+    refuse(entry, "a name of 1 to 64 of A-Z a-z 0-9 _ . : -", mistakes_);
+    return "?";
+  }
+
+  /// All nodes have a zone, or none. A machine is in one zone.
+  void check_zone(const NodeSettings& node, const Place& place) {
+    if (!has_zones_) has_zones_ = !node.zone.empty();
+    const auto& [zone, owner] = zones_.try_emplace(machine_of(node), node.zone, place).first->second;
+    if (*has_zones_ == node.zone.empty()) {
+      mistakes_.push_back({place.line, place.key, "expected a zone for every node, or for none"});
+    } else if (zone != node.zone && !machine_of(node).empty()) {
+      mistakes_.push_back({place.line, place.key,
+                           "expected " + zone + " as in line " + std::to_string(owner.line) + ", found " + node.zone +
+                               ": both nodes are on the machine " + machine_of(node) +
+                               ". If they are not, give each a machine"});
+    }
   }
 
   /// One key, or a list while a new one replaces it. A key may be there only once.
@@ -257,6 +282,8 @@ class NodeReader {
   Mistakes& mistakes_;
   std::map<std::string, Place> ids_;
   std::map<std::string, Place> keys_;
+  std::optional<bool> has_zones_;                               ///< as the first node has
+  std::map<std::string, std::pair<std::string, Place>> zones_;  ///< by machine
   std::map<std::pair<std::string, std::uint16_t>, Place> advertised_;
 };
 
@@ -277,6 +304,14 @@ void read_ack(Section& file, ClusterConfig& config, Mistakes& mistakes) {
     refuse(*entry, "a whole number from 1 to " + std::to_string(max) + " (at most replicas, and the number of nodes)",
            mistakes);
   }
+}
+
+void read_ack_zones(Section& file, ClusterConfig& config) {
+  std::set<std::string> zones;
+  for (const NodeSettings& node : config.nodes)
+    zones.insert(node.zone);
+  const std::uint64_t max = std::clamp<std::uint64_t>(zones.size(), 1, config.ack);
+  file.read({"", "ack_zones", Unit::count, 1, max, &config.ack_zones});
 }
 
 void read_path(Section& section, ClusterConfig& config, Mistakes& mistakes) {
@@ -392,6 +427,7 @@ ClusterConfig read_cluster(const YAML::Node& root, std::string_view text, Mistak
   config.nodes = NodeReader(mistakes).read(file);
   read_numbers(file, "");
   read_ack(file, config, mistakes);
+  read_ack_zones(file, config);
   if (const Entry* entry = file.find("storage")) {
     Section storage(*entry, mistakes);
     read_path(storage, config, mistakes);
@@ -540,6 +576,8 @@ std::string to_yaml(const ClusterConfig& config) {
              service_yaml(node.*role.service, role.service == &NodeSettings::client ? node.client_url : "") + "\n";
     if (node.admin) out += "    admin: " + json_string(format_address(*node.admin)) + "\n";
     if (!node.keys.empty()) out += "    " + list_yaml("key", node.keys);
+    if (!node.machine.empty()) out += "    machine: " + json_string(node.machine) + "\n";
+    if (!node.zone.empty()) out += "    zone: " + json_string(node.zone) + "\n";
   }
   const auto add_numbers = [&](const std::string& section) {
     for (const Number& number : numbers) {
@@ -552,6 +590,7 @@ std::string to_yaml(const ClusterConfig& config) {
   };
   add_numbers("");
   out += "ack: " + std::to_string(config.ack) + "\n";
+  if (config.ack_zones != 1) out += "ack_zones: " + std::to_string(config.ack_zones) + "\n";
   out += "storage:\n  path: " + json_string(config.storage.path) + "\n";
   out += std::string("  durability: ") + (config.storage.durability == Durability::sync ? "sync" : "async") + "\n";
   add_numbers("storage");

@@ -108,10 +108,50 @@ TEST(ConfigYaml, NodesOnOneHostNeedDifferentFolders) {
       "cluster.yaml:7: storage.path: expected a folder, with {node} where the node's id goes, found \"data/{id}\"");
 }
 
+/// A file with a node in each line from 2 on. `more`: further keys of each.
+std::string with_hosts(const std::vector<std::pair<std::string, std::string>>& hosts_and_more) {
+  std::string text = "nodes:\n";
+  int number = 0;
+  for (const auto& [host, more] : hosts_and_more) {
+    const std::string digit = std::to_string(++number);
+    text += "  - {id: ws" + digit + ", client: " + host + ":808" + digit + ", gossip: " + host + ":908" + digit +
+            ", mesh: " + host + ":1008" + digit + more + "}\n";
+  }
+  return text + "auth: none\ninsecure: true\n";
+}
+
+TEST(ConfigYaml, TheMachineIsTheHostOfTheMeshAddressUnlessItIsNamed) {
+  const std::string text =
+      with_hosts({{"10.0.0.7", ""}, {"10.0.0.8", ", machine: big"}, {"127.0.0.1", ""}, {"127.0.0.2", ""}});
+  for (const ClusterConfig& config : {parse(text), parse(to_yaml(parse(text)))}) {
+    std::vector<std::string> machines;
+    for (const NodeSettings& node : config.nodes)
+      machines.push_back(machine_of(node));
+    EXPECT_THAT(machines, ElementsAre("10.0.0.7", "big", "localhost", "localhost"));
+  }
+  EXPECT_THAT(mistakes_in(with_hosts({{"10.0.0.7", ", machine: [a]"}})),
+              StartsWith("cluster.yaml:2: nodes[0].machine: expected a name of 1 to 64"));
+}
+
+TEST(ConfigYaml, EveryNodeHasAZoneOrNoneAndAMachineIsInOne) {
+  EXPECT_EQ(mistakes_in(with_hosts({{"10.0.0.7", ", zone: a"}, {"10.0.0.8", ""}})),
+            "cluster.yaml:3: nodes[1]: expected a zone for every node, or for none");
+  EXPECT_THAT(mistakes_in(with_hosts({{"10.0.0.7", ", zone: a"}, {"10.0.0.7", ", zone: b"}})),
+              StartsWith("cluster.yaml:3: nodes[1].zone: expected a as in line 2, found b"));
+}
+
+TEST(ConfigYaml, AckZonesIsAtMostAckAndTheNumberOfZones) {
+  const std::string two = with_hosts({{"10.0.0.7", ", zone: a"}, {"10.0.0.8", ", zone: b"}});
+  EXPECT_EQ(parse(two).ack_zones, 1U);
+  EXPECT_EQ(parse(to_yaml(parse(two + "ack_zones: 2\n"))).ack_zones, 2U);
+  EXPECT_THAT(mistakes_in(two + "ack: 1\nack_zones: 2\n"), StartsWith("cluster.yaml:7: ack_zones: expected"));
+  EXPECT_THAT(mistakes_in(kTwoNodes + "ack_zones: 2\n"), StartsWith("cluster.yaml:10: ack_zones: expected"));
+}
+
 TEST(ConfigYaml, UnknownKeysAreReportedWithTheMostSimilarOne) {
   EXPECT_EQ(mistakes_in(kOneNode + "replica: 2\n"), "cluster.yaml:6: replica: unknown key; did you mean \"replicas\"?");
   EXPECT_EQ(mistakes_in(kOneNode + "colour: red\n"),
-            "cluster.yaml:6: colour: unknown key; expected one of nodes, replicas, ack, storage, limits, "
+            "cluster.yaml:6: colour: unknown key; expected one of nodes, replicas, ack, ack_zones, storage, limits, "
             "key_file, tls, auth, insecure, log_level, log_format, keep, origins, trusted_proxies");
   EXPECT_EQ(mistakes_in(kOneNode + "replicas: 2\nack: 1\nreplicas: 3\n"),
             "cluster.yaml:8: replicas: given twice, first in line 6");

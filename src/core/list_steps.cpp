@@ -1,0 +1,129 @@
+// Takes the steps of a change of the node list (list_change.h) to the parts that they concern.
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/parts.h"
+
+namespace inkmesh {
+
+using core::NodeIx;
+using ListStep = core::ListChange::Step;
+
+namespace {
+
+/// The hash of the next list, from the begin of the move on. The next process goes on with it: peers may take that list at any moment.
+constexpr const char* kMovingMark = "moving";
+
+}  // namespace
+
+/// Earlier releases do not know machines. A store that was compared without them keeps its homes until all nodes can move their strokes.
+NodeList Core::Parts::first_list(const CoreSettings& given) {
+  const NodeList& listed = given;
+  NodeList without_places{listed.nodes, listed.replicas, listed.ack};
+  const auto mark = given.meta.find(kCompleteMark);
+  const std::string hash = std::to_string(core::ClusterMap(without_places, given.self).list_hash());
+  return mark != given.meta.end() && mark->second == hash ? without_places : listed;
+}
+
+void Core::Parts::begin_lists() {
+  const auto mark = settings.meta.find(kMovingMark);
+  if (mark != settings.meta.end()) moving_mark = mark->second;
+  on(ListChanged{settings});  // see first_list()
+}
+
+void Core::Parts::on(const ListChanged& event) {
+  const std::vector<NodeIx> contacts = cluster.contacts();
+  if (!cluster.set_next(event.list)) return;
+  turn.log(Severity::info,
+           cluster.next() == nullptr
+               ? "the node list stays as it was"
+               : "the node list changes once all nodes have the new one: inkmesh status shows the progress");
+  logs.follow_lists();
+  update_contacts(contacts);
+  list_change.on_next_list();
+  const std::string moved_to = std::exchange(moving_mark, {});
+  if (!moved_to.empty()) turn.emit(MetaEntry{kMovingMark, {}});
+  if (cluster.next() != nullptr && moved_to == std::to_string(cluster.next()->hash())) begin_move();
+  // A publish may have waited for a quorum of the next list.
+  acks.check_all();
+}
+
+void Core::Parts::advance_list_change() {
+  const ListStep step = list_change.tick(admission.has_clients());
+  if (step == ListStep::begin_move) {
+    begin_move();
+  } else if (step != ListStep::none) {
+    cluster.next()->has(cluster.self()) ? take_list(step) : leave_list(step);
+  }
+}
+
+void Core::Parts::begin_move() {
+  turn.log(Severity::info, "all nodes have the new node list: strokes move to their new homes");
+  cluster.begin_move();
+  moving_mark = std::to_string(cluster.next()->hash());
+  turn.emit(MetaEntry{kMovingMark, moving_mark});
+  logs.follow_lists();
+  list_change.on_step(ListStep::begin_move);
+  // Publishes that wait need copies at the next homes now.
+  for (const auto& [key, log] : logs.channels()) {
+    if (log->acks_listed) replication.offer_now(*log);
+  }
+}
+
+void Core::Parts::take_list(ListStep step) {
+  const std::vector<NodeIx> contacts = cluster.contacts();
+  const bool has_moved = list_change.has_moved();
+  logs.take_next_list([this] { cluster.take_next(); });
+  list_change.on_step(step);
+  update_contacts(contacts);
+  if (step == ListStep::take && !anti_entropy.needs_resync()) {
+    turn.log(Severity::info, "the new node list is in force");
+    epochs.note_complete();
+  } else {
+    turn.log(Severity::warning, "the new node list is in force, and strokes may not be at their homes: resyncing");
+    anti_entropy.require_resync(ResyncReason::other_list);
+  }
+  // What the nodes have compared and handed over holds for the old list.
+  for (const NodeIx peer : cluster.peers()) {
+    if (!has_moved) replication.begin_search(peer);
+    membership.begin_session(peer);
+    check_session(peer);
+  }
+  // The Hellos have the new hash: nodes that join or leave learn of it, too.
+  for (const NodeIx peer : contacts)
+    turn.emit(SendHello{cluster.id(peer), cluster.is_contact(peer) ? membership.peer(peer).epoch : Epoch()});
+  acks.check_all();
+}
+
+void Core::Parts::leave_list(ListStep step) {
+  const std::vector<NodeIx> contacts = cluster.contacts();
+  cluster.leave();
+  logs.follow_lists();
+  list_change.on_step(step);
+  update_contacts(contacts);
+  turn.log(Severity::info, "this node has handed over its strokes and left the cluster: it may be switched off");
+}
+
+/// `before`: the contacts until now.
+void Core::Parts::update_contacts(const std::vector<NodeIx>& before) {
+  for (const NodeIx peer : before) {
+    if (cluster.is_contact(peer)) continue;
+    list_change.forget(peer);
+    membership.forget(peer);
+    sessions[peer] = membership.session(peer);
+    interest.forget(peer);
+    in_flight.count_again(peer);
+    replication.forget(peer);
+    peer_sender.forget(peer);
+    pull_server.forget(peer);
+    former_readers.forget(peer);
+  }
+  SetPeers peers{{}, cluster.list_hash()};
+  for (const NodeIx peer : cluster.contacts())
+    peers.nodes.push_back(cluster.id(peer));
+  turn.emit(std::move(peers));
+}
+
+}  // namespace inkmesh

@@ -1,0 +1,293 @@
+// The node list changes by reloads, and nodes share machines and zones.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "scene.h"
+
+namespace inkmesh::sim::list_change_test {
+namespace {
+
+using Stage = ListChangeStatus::Stage;
+using ::testing::ElementsAre;
+
+/// Nodes ws1 to wsN.
+std::vector<NodeId> first(unsigned count) {
+  std::vector<NodeId> ids;
+  for (unsigned node = 1; node <= count; ++node)
+    ids.push_back("ws" + std::to_string(node));
+  return ids;
+}
+
+Channel drawing(unsigned number) {
+  return "drawing_" + std::to_string(number);
+}
+
+/// A cluster of which the first nodes run, and have stored some drawings.
+class Cluster {
+ public:
+  static constexpr unsigned kDrawings = 300;
+
+  Cluster(const Options& options, unsigned running, bool has_places = true) : world(options) {
+    for (NodeIndex node = 0; node < world.size(); ++node) {
+      world.node(node).set_list(first(running));
+      world.node(node).set_absent(node >= running);
+      world.node(node).set_has_places(has_places);
+    }
+    world.start();
+    world.run_for(3_s);
+    for (NodeIndex node = 0; node < running; ++node) {
+      SimClient& author = world.client("author" + std::to_string(node), node);
+      for (unsigned number = node; number < kDrawings; number += running)
+        author.publish(drawing(number));
+    }
+    world.run_for(15_s);  // the drawings are at rest
+  }
+
+  ListChangeStatus change_at(NodeIndex node) {
+    return world.node(node).core().status().list_change;
+  }
+  /// Writes the file on all servers, and reloads the nodes that run.
+  void reload(const std::vector<NodeId>& list) {
+    for (NodeIndex node = 0; node < world.size(); ++node) {
+      SimNode& each = world.node(node);
+      each.set_has_places(true);
+      if (std::find(list.begin(), list.end(), each.id()) != list.end()) each.set_list(list);
+      each.reload(each.file_with(list));
+      world.run_for(100_ms);
+    }
+  }
+  void start(NodeIndex node) {
+    world.node(node).set_absent(false);
+    world.node(node).start();
+  }
+  /// Until the first node has no change under way, somebody there draws in one drawing after the other and opens it. Each stroke is
+  /// acknowledged in time, each history is complete, and the node needs no resync.
+  testing::AssertionResult goes_unnoticed(SimUs at_most) {
+    SimClient& user = world.client("user" + std::to_string(world.clients().size()), 0);
+    const SimUs until = world.now() + at_most;
+    for (unsigned step = 0; change_at(0).stage != Stage::none; ++step) {
+      if (world.now() > until) return testing::AssertionFailure() << "the change does not end";
+      if (auto served = is_served(user, drawing(step % kDrawings)); !served) return served;
+      if (world.node(0).core().status().needs_resync) return testing::AssertionFailure() << "ws1 resyncs";
+    }
+    return holds();
+  }
+  testing::AssertionResult is_served(SimClient& user, const Channel& channel) {
+    user.subscribe(channel);
+    user.publish(channel);
+    const auto is_done = [&] { return user.outbox() == 0 && user.subscription(channel).complete; };
+    if (!world.run_until_true(is_done, 900_ms))
+      return holds() ? testing::AssertionFailure() << user.describe(channel) : holds();
+    user.unsubscribe(channel);
+    world.run_for(20_ms);
+    return holds();
+  }
+  testing::AssertionResult holds() const {
+    if (!world.failed()) return testing::AssertionSuccess();
+    return testing::AssertionFailure() << world.checker().first_violation()->text;
+  }
+  testing::AssertionResult converges() {
+    const World::Difference difference = world.converge(20_s, 100_ms);
+    if (!difference.empty()) return testing::AssertionFailure() << difference.channel << " " << difference.text;
+    world.check_end();
+    return holds();
+  }
+
+  World world;
+};
+
+/// Two nodes on each machine.
+Options on_machines(unsigned machines, unsigned zones = 1) {
+  Options options = calm(2 * machines, 2, 2);
+  options.machines = machines;
+  options.zones = zones;
+  return options;
+}
+
+TEST(ListChange, ThreeNodesGrowToSixAndShrinkToFourWhilePeopleDraw) {
+  Cluster cluster(calm(6, 2, 2), 3);
+  cluster.reload(first(6));
+  for (NodeIndex node = 3; node < 6; ++node)
+    cluster.start(node);
+  ASSERT_TRUE(cluster.goes_unnoticed(20_s));
+  ASSERT_TRUE(cluster.converges());
+  for (NodeIndex node = 3; node < 6; ++node)
+    EXPECT_NEAR(static_cast<double>(cluster.world.node(node).core().status().channels), 100, 25);
+
+  cluster.world.client("guest", 5).subscribe(drawing(1));
+  cluster.reload(first(4));
+  ASSERT_TRUE(cluster.goes_unnoticed(20_s));
+  cluster.world.run_for(2_s);
+  for (NodeIndex node = 4; node < 6; ++node) {
+    ASSERT_EQ(cluster.change_at(node).stage, Stage::left);
+    cluster.world.switch_off(node);
+  }
+  EXPECT_TRUE(cluster.converges());
+  for (NodeIndex node = 0; node < 4; ++node)
+    EXPECT_EQ(cluster.world.node(node).starts(), 1U);
+}
+
+TEST(ListChange, LinesForServersThatAreOffChangeNothing) {
+  Cluster cluster(calm(6, 2, 2), 3);
+  cluster.reload(first(6));
+  cluster.world.node(2).crash(false);
+  cluster.world.node(2).start();
+  cluster.world.run_for(5_s);
+  EXPECT_EQ(cluster.change_at(0).stage, Stage::waiting);
+  EXPECT_THAT(cluster.change_at(0).waits_for, ElementsAre("ws4", "ws5", "ws6"));
+  SimClient& user = cluster.world.client("user", 0);
+  for (unsigned number = 0; number < 20; ++number)
+    ASSERT_TRUE(cluster.is_served(user, drawing(number)));
+}
+
+TEST(ListChange, ANodeThatIsAwayMayHaveTheNextListInForce) {
+  Cluster cluster(calm(4, 2, 2), 3);
+  cluster.reload(first(4));
+  cluster.world.node(2).crash(true);
+  cluster.world.run_for(5_s);
+  SimClient& user = cluster.world.client("user", 0);
+  user.subscribe(drawing(1));
+  user.publish(drawing(1));
+  cluster.world.run_for(2_s);
+  EXPECT_EQ(user.outbox(), 0U);
+  EXPECT_FALSE(user.subscription(drawing(1)).complete) << "ws3 and ws4 would be a quorum of the next list";
+}
+
+TEST(ListChange, TheOldFileEndsAChangeThatWaits) {
+  Cluster cluster(calm(4, 2, 2), 3);
+  cluster.reload(first(4));
+  cluster.reload(first(3));
+  EXPECT_EQ(cluster.change_at(0).stage, Stage::none);
+  EXPECT_EQ(cluster.world.node(0).core().status().peers.size(), 2U);
+  EXPECT_TRUE(cluster.converges());
+}
+
+TEST(ListChange, ANodeThatJoinsTakesNoClientsBeforeTheListIsInForce) {
+  Cluster cluster(calm(5, 2, 2), 3);
+  cluster.reload(first(5));
+  cluster.start(3);
+  cluster.world.run_for(10_s);
+  EXPECT_EQ(cluster.change_at(3).stage, Stage::joining);
+  EXPECT_FALSE(cluster.world.node(3).server().takes_clients());
+  cluster.start(4);
+  ASSERT_TRUE(cluster.converges());
+  cluster.world.run_for(5_s);
+  EXPECT_TRUE(cluster.world.node(3).server().takes_clients());
+}
+
+TEST(ListChange, ADeadNodeIsRemovedButNotTwo) {
+  Cluster cluster(calm(5, 2, 2), 5);
+  cluster.world.node(3).crash(true);
+  cluster.world.switch_off(4);
+  cluster.reload(first(3));
+  cluster.world.run_for(10_s);
+  EXPECT_THAT(cluster.change_at(0).waits_for, ElementsAre("ws4", "ws5")) << "they may have the only copies";
+  cluster.world.node(3).start();
+  cluster.reload(first(3));
+  cluster.world.run_for(10_s);
+  ASSERT_EQ(cluster.change_at(3).stage, Stage::left);
+  cluster.world.switch_off(3);
+  EXPECT_TRUE(cluster.converges());
+}
+
+TEST(ListChange, ARemovedNodeThatHasNotMovedKeepsHistoriesIncompleteUntilItIsListedAgain) {
+  Cluster cluster(calm(4, 2, 2), 4);
+  cluster.world.node(0).crash(false);
+  cluster.reload(first(2));
+  cluster.world.node(0).start();
+  cluster.world.run_for(15_s);
+  EXPECT_EQ(cluster.change_at(3).stage, Stage::dropped);
+  EXPECT_TRUE(cluster.world.node(0).core().status().lists_differ);
+  cluster.reload(first(4));
+  EXPECT_TRUE(cluster.converges());
+}
+
+TEST(ListChange, ANodeThatJoinsTakesACorrectedFile) {
+  Cluster cluster(calm(5, 2, 2), 3);
+  cluster.reload(first(5));
+  cluster.start(3);
+  cluster.world.run_for(5_s);
+  cluster.reload(first(4));
+  EXPECT_TRUE(cluster.converges());
+}
+
+TEST(ListChange, ARestartWithOnlyTheNewFileEndsInAResync) {
+  Cluster cluster(calm(4, 2, 2), 3);
+  cluster.reload(first(4));
+  cluster.world.node(1).crash(false);
+  cluster.world.node(1).forget_old_list();
+  cluster.world.node(1).start();
+  cluster.world.run_for(3_s);
+  EXPECT_EQ(cluster.change_at(0).stage, Stage::none);
+  EXPECT_TRUE(cluster.world.node(0).core().status().needs_resync);
+  cluster.start(3);
+  EXPECT_TRUE(cluster.converges());
+}
+
+TEST(Places, AMachineThatBurnsTakesNoStrokeAndStopsNobody) {
+  Cluster cluster(on_machines(3), 6);
+  for (const NodeIndex node : {1U, 4U}) {
+    ASSERT_TRUE(cluster.world.checker().expendable(node));
+    cluster.world.switch_off(node);
+  }
+  cluster.world.run_for(5_s);
+  SimClient& user = cluster.world.client("user", 0);
+  for (unsigned number = 0; number < 50; ++number)
+    ASSERT_TRUE(cluster.is_served(user, drawing(number)));
+}
+
+TEST(Places, TwoNodesOfOneMachineAcknowledgeNothing) {
+  Cluster cluster(on_machines(2), 4);
+  cluster.world.node(1).crash(true);
+  cluster.world.node(3).crash(true);
+  SimClient& user = cluster.world.client("user", 0);
+  user.publish(drawing(1));
+  cluster.world.run_for(5_s);
+  EXPECT_EQ(user.outbox(), 1U);
+  EXPECT_EQ(cluster.world.node(0).core().status().lacks_quorum, "2 machines");
+  cluster.world.node(3).start();
+  EXPECT_TRUE(cluster.world.run_until_true([&] { return user.outbox() == 0; }, 5_s));
+}
+
+TEST(Places, WithAckZonesAZoneThatBurnsTakesNoStroke) {
+  Options options = on_machines(4, 2);
+  options.ack_zones = 2;
+  Cluster cluster(options, 8);
+  SimClient& user = cluster.world.client("user", 0);
+  for (unsigned number = 0; number < 50; ++number)
+    user.publish(drawing(number));
+  ASSERT_TRUE(cluster.world.run_until_true([&] { return user.outbox() == 0; }, 1_s));
+  for (const NodeIndex node : {0U, 2U, 4U, 6U}) {
+    ASSERT_TRUE(cluster.world.checker().expendable(node));
+    cluster.world.switch_off(node);
+  }
+}
+
+/// As in an upgrade from a release that does not know machines.
+TEST(Places, HomesMoveWhenTheLastNodeKnowsTheMachines) {
+  Cluster cluster(on_machines(2), 4, false);
+  const std::uint64_t old_hash = cluster.world.node(0).core().hello().list_hash;
+  for (NodeIndex node = 0; node < 4; ++node) {
+    EXPECT_EQ(cluster.world.node(0).core().hello().list_hash, old_hash);
+    cluster.world.node(node).set_has_places(true);
+    cluster.world.node(node).crash(false);
+    cluster.world.node(node).start();
+    cluster.world.run_for(node < 3 ? 5_s : 0);
+    EXPECT_FALSE(cluster.world.node(0).core().status().lists_differ);
+  }
+  ASSERT_TRUE(cluster.converges());
+  EXPECT_NE(cluster.world.node(0).core().hello().list_hash, old_hash);
+  EXPECT_FALSE(cluster.world.node(0).core().status().needs_resync);
+  for (const NodeIndex node : {0U, 2U}) {
+    ASSERT_TRUE(cluster.world.checker().expendable(node));
+    cluster.world.switch_off(node);
+  }
+}
+
+}  // namespace
+}  // namespace inkmesh::sim::list_change_test
