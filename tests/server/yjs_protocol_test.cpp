@@ -100,7 +100,7 @@ TEST_F(YjsProtocol, AMessageOverTheLimitEndsTheConnectionForGood) {
   EXPECT_EQ(one.read_close(), kCloseTooLarge);
 }
 
-TEST_F(YjsProtocol, AReaderGetsTheDocumentAndItsEditsAreDropped) {
+TEST_F(YjsProtocol, AReaderGetsTheDocumentAndMakesNoEdits) {
   allow("yjs:plan", Right::read);
   start();
   RawClient reader = at("/yjs/plan");
@@ -108,7 +108,8 @@ TEST_F(YjsProtocol, AReaderGetsTheDocumentAndItsEditsAreDropped) {
   send(reader, yjs::encode(yjs::Edit{kUpdate}));
   send(reader, yjs::encode(yjs::AwarenessSent{yjs::write_awareness({{1, 5, "{}"}})}));
   send(reader, yjs::encode(yjs::AwarenessWanted{}));
-  request<AwarenessRequest>(2);
+  request<EditOfReader>(2);
+  request<AwarenessRequest>(3);
   EXPECT_EQ(at("/yjs/other").read_close(), kCloseForbidden);
   EXPECT_EQ(at("/yjs/plan?token=wrong").read_close(), kCloseUnauthorized);
 }
