@@ -3,7 +3,7 @@ import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { Child, endAllOpen, freePorts, until } from './process.mjs';
+import { Child, endAllOpen, freePorts, run, until } from './process.mjs';
 import { Relay } from './relay.mjs';
 
 const here = path.dirname(fileURLToPath(import.meta.url));
@@ -32,6 +32,14 @@ export async function httpGet(url, timeoutMs = 10_000) {
     signal: AbortSignal.timeout(timeoutMs),
   });
   return { status: response.status, headers: response.headers, text: await response.text() };
+}
+
+/** Makes the key of a node, and returns its line for the cluster file. */
+export async function keygen(id, folder) {
+  await mkdir(folder, { recursive: true });
+  const made = await run(inkmesh, ['keygen', id, '--folder', folder]);
+  if (made.code !== 0) throw new Error(made.stderr);
+  return /^key: (".*")$/m.exec(made.stdout)[1];
 }
 
 /** Prometheus text as a list of {name, labels, value}. */
@@ -85,6 +93,9 @@ export class Node {
   }
   async stop() {
     return this.child.stop('SIGTERM');
+  }
+  reload() {
+    process.kill(this.pid, 'SIGHUP');
   }
   pause() {
     process.kill(this.pid, 'SIGSTOP');
@@ -160,13 +171,26 @@ export class Cluster {
 
   /** Writes the cluster file again, after changes of settings. */
   async writeConfig() {
-    await writeFile(this.configFile, this.yaml((node, role) => node[`${role}Port`]));
+    await this.writeList(this.nodes);
+  }
+
+  /** The same with only these nodes. */
+  async writeList(nodes, file = this.configFile) {
+    await writeFile(file, this.yaml((node, role) => node[`${role}Port`], nodes));
+    return file;
+  }
+
+  /** Makes a key for each node, in that folder. */
+  async addKeys(folder = path.join(this.folder, 'keys')) {
+    this.settings.key_file = `"${folder}/{node}.key"`;
+    for (const node of this.nodes) node.settings.key = await keygen(node.id, folder);
+    await this.writeConfig();
   }
 
   /** The text of a cluster file. `portOf(node, role)` is the port where other nodes reach that node. */
-  yaml(portOf) {
+  yaml(portOf, nodes = this.nodes) {
     const lines = ['nodes:'];
-    for (const node of this.nodes) {
+    for (const node of nodes) {
       lines.push(`  - id: ${node.id}`, `    client: 127.0.0.1:${node.port}`);
       for (const role of ['gossip', 'mesh']) {
         const listen = node[`${role}Port`];

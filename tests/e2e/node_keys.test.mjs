@@ -1,34 +1,20 @@
 // Nodes that prove who they are: encrypted links, strangers, a replaced key, and the change from a cluster without keys.
 import assert from 'node:assert/strict';
-import { mkdir, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import net from 'node:net';
 import path from 'node:path';
 import { afterEach, it } from 'node:test';
 import { Canary } from './canary.mjs';
 import { Client } from './client.mjs';
-import { Cluster, inkmesh } from './cluster.mjs';
+import { Cluster, keygen } from './cluster.mjs';
 import { run, sleep, until } from './process.mjs';
 
 let cluster;
 afterEach(() => cluster?.stop());
 
-/** Makes the key of a node, and returns its line for the cluster file. */
-async function keygen(id, folder) {
-  await mkdir(folder, { recursive: true });
-  const made = await run(inkmesh, ['keygen', id, '--folder', folder]);
-  assert.equal(made.code, 0, made.stderr);
-  return /^key: (".*")$/m.exec(made.stdout)[1];
-}
-
-async function addKeys(to, folder = path.join(to.folder, 'keys')) {
-  to.settings.key_file = `"${folder}/{node}.key"`;
-  for (const node of to.nodes) node.settings.key = await keygen(node.id, folder);
-  await to.writeConfig();
-}
-
 async function startWithKeys() {
   cluster = await Cluster.create();
-  await addKeys(cluster);
+  await cluster.addKeys();
   for (const node of cluster.nodes) node.start();
   await cluster.ready();
 }
@@ -73,7 +59,7 @@ it('nodes with keys form a cluster, and strangers stay outside', async () => {
 
 it('a recorded connection cannot be played again', async () => {
   cluster = await Cluster.create({ nodes: 2 });
-  await addKeys(cluster);
+  await cluster.addKeys();
   await cluster.relay();
   const [a, b] = cluster.nodes;
   // The bytes that b sends to the mesh address of a.
@@ -101,7 +87,7 @@ it('a recorded connection cannot be played again', async () => {
 
 it('a key that the cluster file does not list prevents the start', async () => {
   cluster = await Cluster.create();
-  await addKeys(cluster);
+  await cluster.addKeys();
   const [node] = cluster.nodes;
   node.settings.key = await keygen('ws1', path.join(cluster.folder, 'other'));
   await cluster.writeConfig();
@@ -150,7 +136,7 @@ it('a cluster without keys gets keys without losing a stroke', async () => {
   })();
   await sleep(500);
   // As in docs/operations.md: keys and the new file on all servers, then restart one node after the other.
-  await addKeys(cluster);
+  await cluster.addKeys();
   for (const node of cluster.nodes) {
     await node.stop();
     node.start();

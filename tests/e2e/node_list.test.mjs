@@ -1,7 +1,6 @@
 // The node list of a running cluster changes, one restart after the other: a node joins, then another one leaves with its disk.
 // Clients keep drawing, and the new homes get all acknowledged strokes.
 import assert from 'node:assert/strict';
-import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { Checker } from './checker.mjs';
@@ -17,14 +16,7 @@ const checker = new Checker();
 const authors = [];
 
 /** Writes a cluster file with only these nodes. */
-async function listOf(name, nodes) {
-  const allNodes = cluster.nodes;
-  cluster.nodes = nodes;
-  const file = path.join(cluster.folder, name);
-  await writeFile(file, cluster.yaml((node, role) => node[`${role}Port`]));
-  cluster.nodes = allNodes;
-  return file;
-}
+const listOf = (name, nodes) => cluster.writeList(nodes, path.join(cluster.folder, name));
 
 const draw = (count) => Promise.all(authors.flatMap((author) => CHANNELS.flatMap((channel) =>
   Array.from({ length: count }, (_, i) => author.publish(channel, { i })))));

@@ -71,15 +71,15 @@ it('a mistake in the file is a problem until a reload succeeds', async () => {
   assert.match((await run(inkmesh, ['status', node.http])).stdout, /goes on with the old ones/);
 
   cluster.settings.origins = '["https://app.example.org", capacitor://localhost, null]';
-  cluster.settings.replicas = 1;
+  cluster.settings.storage.commit_interval_ms = 7;
   await cluster.writeConfig();
   reload();
   await until('the reload has succeeded', async () => await failed() === 0);
   const after = await node.status();
   assert.doesNotMatch(after.problems.join('\n'), /could not take/);
   assert.equal(after.reload_failure, '');
-  assert.deepEqual(after.needs_restart, ['replicas']);
-  delete cluster.settings.replicas;
+  assert.deepEqual(after.needs_restart, ['storage.commit_interval_ms']);
+  delete cluster.settings.storage.commit_interval_ms;
 });
 
 it('a mistake in the cluster file does not keep a renewed certificate away', async () => {

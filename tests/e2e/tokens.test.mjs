@@ -187,7 +187,7 @@ it('SIGHUP revokes tokens within a second, and a broken file changes nothing', a
   const other = await connect(issuer.token({ a: 'read' }, { sub: 'ann' }));
   await Promise.all([revoked.next('welcome'), other.next('welcome')]);
   cluster.settings.auth.revoked = '[{sub: eve}]';
-  cluster.settings.replicas = 1;
+  cluster.settings.storage.commit_interval_ms = 7;
   await cluster.writeConfig();
   process.kill(node.pid, 'SIGHUP');
   const begin = performance.now();
@@ -195,8 +195,8 @@ it('SIGHUP revokes tokens within a second, and a broken file changes nothing', a
   assert.ok(performance.now() - begin < 1_500);
   const log = await node.log();
   assert.match(log, /were read again.*changed_settings="?auth\.revoked/);
-  assert.match(log, /take effect only when the node is restarted.*replicas/);
-  delete cluster.settings.replicas;
+  assert.match(log, /take effect only when the node is restarted.*commit_interval_ms/);
+  delete cluster.settings.storage.commit_interval_ms;
 
   await writeFile(cluster.configFile, 'nodes: [}');
   process.kill(node.pid, 'SIGHUP');

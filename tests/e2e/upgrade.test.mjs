@@ -65,7 +65,7 @@ it('with one upgraded node, the other two acknowledge, and its own publishes wai
   const [first, second, third] = cluster.nodes;
   await upgrade(first);
   await reportedByAll([second, third], [first]);
-  assert.match((await run(inkmesh, ['status', first.http])).stdout, /- ws1 acknowledges no strokes: .*ws1 reaches 1, itself included/);
+  assert.match((await run(inkmesh, ['status', first.http])).stdout, /- ws1 acknowledges no strokes: .*ws1 reaches 1 node, itself included/);
   for (const node of [second, third]) {
     const { took } = await acknowledged(node, `two_${node.id}`, 2_000);
     assert.ok(took !== undefined, `${node.id} acknowledges`);
