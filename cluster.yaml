@@ -25,7 +25,7 @@ nodes:
 # The number of nodes that always store a channel.
 replicas: 2
 
-# A stroke is acknowledged when it is on this many disks. 2 survives the loss of any one machine.
+# A stroke is acknowledged when it is on this many machines, or nodes if there are fewer machines. 2 survives the loss of any one.
 ack: 2
 
 storage:

@@ -37,7 +37,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} and another node run with different cluster files"
-          description: "Put the same file on every server, and restart one node after the other."
+          description: "Put the same file on every server, and reload each node."
+      - alert: InkmeshListChangeWaits
+        expr: inkmesh_list_changes == 1
+        for: 6h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has not finished a change of the node list, or has left the cluster"
+          description: "Run inkmesh status. It names the nodes for which the change waits."
       - alert: InkmeshTwoProcessesWithOneId
         expr: inkmesh_superseded == 1 or on(instance) (max by (instance) (inkmesh_peer_duplicate) == 1)
         for: 1m
@@ -60,7 +67,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} acknowledges no strokes"
-          description: "It reaches fewer nodes than ack asks for. Start the missing nodes, or repair the network."
+          description: "It reaches fewer machines than ack asks for. Start the missing nodes, or repair the network."
       - alert: InkmeshStrokesDamaged
         expr: inkmesh_damaged_channels > 0
         for: 15m

@@ -129,3 +129,14 @@ tests:
           - {labels: '{alertname="InkmeshCertificateExpires",instance="expired"}', value: 1}
           - {labels: '{alertname="InkmeshCertificateExpired",instance="expired"}', value: 1}
           - {labels: '{alertname="InkmeshClockOff",instance="bad"}', value: 1}
+
+  - name: a change of the node list
+    interval: 1m
+    input_series:
+      - {series: 'inkmesh_list_changes{instance="bad"}', values: "1x500"}
+      - {series: 'inkmesh_list_changes{instance="good"}', values: "1x60 0x440"}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 7h
+        exp_samples:
+          - {labels: '{alertname="InkmeshListChangeWaits",instance="bad"}', value: 1}
