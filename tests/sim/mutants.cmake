@@ -38,7 +38,16 @@ foreach(library inkmesh_core inkmesh_documents inkmesh_simulation)
   target_link_libraries(inkmesh_mutants PRIVATE ${library}_mutated)
 endforeach()
 
-add_test(NAME sim.mutants COMMAND inkmesh_mutants)
+# The search for a rare bug begins at the seed that has caught it last. After a change of the simulator it goes on from there.
+file(STRINGS mutants.txt bugs REGEX "^[a-z_]+$")
+foreach(rare keep_mark_of_old_list=867 resync_own_channels_only=2189 forget_unconfirmed=2580 compact_at_once=5597)
+  string(REPLACE "=" ";" rare ${rare})
+  list(POP_FRONT rare bug seed)
+  list(REMOVE_ITEM bugs ${bug})
+  add_test(NAME sim.mutant_${bug} COMMAND inkmesh_mutants --seed ${seed} ${bug})
+  set_tests_properties(sim.mutant_${bug} PROPERTIES LABELS sim TIMEOUT 900)
+endforeach()
+add_test(NAME sim.mutants COMMAND inkmesh_mutants ${bugs})
 set_tests_properties(sim.mutants PROPERTIES LABELS sim TIMEOUT 900)
 add_test(NAME sim.mutants_list COMMAND inkmesh_mutants --list)
 set_tests_properties(sim.mutants_list PROPERTIES LABELS sim TIMEOUT 30
