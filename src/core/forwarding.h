@@ -26,7 +26,7 @@ class Forwarding : Basics {
   void report(NodeIx peer, PeerStatus& status) const;
 
  private:
-  /// What was sent to it, by the reason.
+  /// The strokes that were sent to it, by the reason.
   struct Peer {
     Forwarded for_interest;
     Forwarded as_home;

@@ -34,7 +34,7 @@ class ListChange : Basics {
   ListChange(const Basics& basics, NodeNotes& notes, Replication& replication)
       : Basics(basics), notes_(notes), move_(basics, replication) {}
 
-  /// What the caller has to do now.
+  /// The next task of the caller.
   enum class Step {
     none,
     begin_move,

@@ -85,7 +85,7 @@ void Core::Parts::take_list(ListStep step) {
     turn.log(Severity::warning, "the new node list is in force, and strokes may not be at their homes: resyncing");
     anti_entropy.require_resync(ResyncReason::other_list);
   }
-  // What the nodes have compared and handed over holds for the old list.
+  // The comparisons and handovers so far hold for the old list.
   for (const NodeIx peer : cluster.peers()) {
     if (!has_moved) replication.begin_search(peer);
     membership.begin_session(peer);

@@ -113,7 +113,7 @@ void Membership::note_list(NodeIx node, std::uint64_t list_hash) {
   Peer& peer = peers_[node];
   const std::uint64_t before = std::exchange(peer.list_hash, list_hash);
   if (before == list_hash) return;
-  // What the peer has compared and handed over holds for its old list.
+  // The comparisons and handovers with the peer hold for its old list.
   if (before != 0) begin_session(node);
   if (same_list(node) || has_next_list(node)) return;
   turn_.log_repeated(Severity::error, "other list " + cluster_.id(node),
