@@ -388,14 +388,12 @@ void Documents::handle(SendError&& error) {
 
 void Documents::handle(SendPresence&& presence) {
   output_.credits.push_back(SendCredit{presence.conn, presence.credit_bytes});
-  if (Document* const document = find(presence.conn)) document->other_nodes = presence.total - 1;
 }
 
 /// Each node is one client of the channel. With a node, the awareness of its people is lost.
 void Documents::handle(SendPresenceChange&& change) {
   Document* const document = find(change.to->front());
   if (document == nullptr) return;
-  document->other_nodes = change.total - 1;
   for (const Present& node : change.left)
     document->awareness.lost(node.client, now_ms_);
   plan(*document);

@@ -6,8 +6,8 @@
 // A person who lacks something gets one message with all of it: a newcomer, and also somebody whose connection was full. Until
 // then the node keeps only the position of what the person has. Edits that come meanwhile are part of the message.
 //
-// After some hundred edits a node merges their strokes into one, which removes them. Several nodes may do that at once: each merges
-// only what it has, so nothing gets lost.
+// After some hundred edits, and when its last person leaves, a node merges their strokes into one, which removes them. Several nodes
+// may do that at once: each merges only what it has, so nothing gets lost.
 //
 // No sockets, threads or clock: requests and effects come in, and events, frames and jobs go out. The functions are in documents.cpp,
 // which opens and closes documents, and in documents_people.cpp, documents_saving.cpp and documents_merging.cpp.
@@ -224,7 +224,10 @@ class Documents {
   void on_safety_answer(Document& document, RequestId question, bool safe, bool removed);
 
   // Merging.
+  /// If enough has come since the last merge.
   void plan_merge(Document& document);
+  /// Also for a few edits.
+  void merge_soon(Document& document);
   void merge(Document& document);
   void publish_merge(Document& document, std::vector<std::string>&& strokes, RangeSet&& replaced);
   void publish_merged(Document& document);

@@ -8,8 +8,8 @@
 namespace inkmesh::node {
 namespace {
 
-/// Edits since the last merge, in a document that nobody edits any more.
-constexpr std::size_t kRecentAtEnd = 10;
+/// Fewer edits since the last merge are not worth another one.
+constexpr std::size_t kRecentMin = 10;
 /// Nodes begin at different times, and then look whether another one was first.
 constexpr MonotonicMs kSpreadMs = 1'000;
 /// Strokes of a merge that are published at once.
@@ -18,16 +18,20 @@ constexpr std::size_t kOnWay = 16;
 }  // namespace
 
 void Documents::plan_merge(Document& document) {
-  const bool ends = document.people.empty() && document.other_nodes == 0;
-  if (document.merge_ms != 0 || !document.wants_merge(ends ? kRecentAtEnd : sizes_.merge_edits)) return;
+  if (document.wants_merge(sizes_.merge_edits)) merge_soon(document);
+}
+
+void Documents::merge_soon(Document& document) {
+  if (document.merge_ms != 0) return;
   document.merge_ms = now_ms_ + 1 + random_() % kSpreadMs;
   plan(document);
 }
 
 void Documents::merge(Document& document) {
   document.merge_ms = 0;
+  if (document.working || document.merging()) return merge_soon(document);
   // Another node may have been first.
-  if (!document.wants_merge(kRecentAtEnd)) return;
+  if (!document.wants_merge(kRecentMin)) return;
   DocumentContent& content = document.content;
   content.forget_growth();
   document.needs_room = false;

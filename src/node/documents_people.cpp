@@ -94,10 +94,10 @@ void Documents::leave(Person& person) {
   forget(person);
   if (document.people.empty()) {
     document.close_ms = now_ms_ + Document::kLingerMs;
+    merge_soon(document);
   } else {
     document.share = document.people.front()->client.share;
   }
-  plan_merge(document);
   plan(document);
 }
 

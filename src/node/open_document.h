@@ -32,8 +32,7 @@ struct Documents::Document {
   ConnId conn = 0;
   std::uint64_t share = 0;  ///< the address that it counts for: that of the first one in `people`
   std::vector<Person*> people;
-  std::size_t other_nodes = 0;  ///< that have it open
-  Cursor seen;                  ///< all strokes that came, also removals and gaps
+  Cursor seen;  ///< all strokes that came, also removals and gaps
   DocumentContent content{kUnfinishedBytesMax};
   yjs::Awareness awareness;
   bool live = false;             ///< the strokes of this node were read

@@ -375,6 +375,23 @@ TEST_F(DocumentsTest, WhatTheLastPersonLeavesIsMerged) {
   EXPECT_EQ(count<ConnClosed>(one_), 1U);
 }
 
+TEST_F(DocumentsTest, EditsAreMergedWhenPeopleLeaveTwoNodesAtOnce) {
+  join(one_, kAnn);
+  join(two_, kBob);
+  for (Node* const node : {&one_, &two_}) {
+    SendPresenceChange change;
+    change.to = std::make_shared<const std::vector<ConnId>>(1, node->subscriber);
+    change.total = 2;
+    node->documents.take(std::move(change), now_ms_);
+  }
+  for (int clock = 0; clock < 20; ++clock)
+    edit(one_, kAnn, letter(1, static_cast<char>(clock), 'a'));
+  one_.documents.on_closed(kAnn, now_ms_);
+  two_.documents.on_closed(kBob, now_ms_);
+  pass(15'000);
+  EXPECT_THAT(kept_strokes(), SizeIs(1));
+}
+
 TEST_F(DocumentsTest, ALargeMergeReplacesOthersWithItsLastStroke) {
   join(one_, kAnn);
   for (char client = 1; client <= 5; ++client)
