@@ -258,6 +258,7 @@ Options draw_options(std::uint64_t seed, const Overrides& overrides) {
     draw_limits(limits, options.limits);
     // Requests that were refused for lack of room are repeated later.
     options.converge_us *= 2;
+    options.prompt_us *= 2;
   }
   // After a change of the node list every node compares its store with every other node.
   if (options.nodes > kManyNodes) options.converge_us *= 2;
