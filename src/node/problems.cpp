@@ -7,6 +7,7 @@
 #include "base/cluster_config.h"
 #include "base/text.h"
 #include "inkmesh/cursor.h"
+#include "node/config/unfinished_change.h"
 #include "node/warnings.h"
 #include "wire/mesh_codec.h"
 
@@ -57,8 +58,8 @@ std::string removed_nodes_text(const ClusterConfig& config, const CoreStatus& co
   if (down.empty()) return {};
   return "The change of the node list waits for removed nodes that are down: " + joined(down) +
          ". They may have the only copies of strokes. Start them, if need be with the old cluster file and a reload "
-         "of the new one. If their disks are lost for good, delete old_list.yaml in the store's folder of a node that "
-         "stays, and restart that node.";
+         "of the new one. If their disks are lost for good, delete " +
+         config::UnfinishedChange::kFileName + " in the store's folder of a node that stays, and restart that node.";
 }
 
 /// Empty: the list does not change.

@@ -11,6 +11,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/flush_folder.h"
 #include "store/disk_file.h"
 #include "store/store.h"
 
@@ -69,10 +70,7 @@ bool decode_entries(const std::vector<WalEntry>& entries, std::vector<Append::It
 }  // namespace
 
 void flush_names(const std::string& folder) {
-  const Descriptor fd(open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (!fd) throw_file_error(folder, "cannot be opened", errno);
-  // Some file systems have no fsync for folders. They do not need it.
-  if (fsync(fd.get()) != 0 && errno != EINVAL) throw_file_error(folder, "cannot be flushed to disk", errno);
+  if (const int code = flush_folder(folder)) throw_file_error(folder, "cannot be flushed to disk", code);
 }
 
 Wal::Wal(const std::string& folder, std::size_t segment_bytes, std::uint64_t applied) : segment_bytes_(segment_bytes) {

@@ -10,6 +10,7 @@
 
 #include "base/cluster_config.h"
 #include "base/descriptor.h"
+#include "base/flush_folder.h"
 #include "node/config/config_yaml.h"
 
 namespace inkmesh::config {
@@ -23,16 +24,14 @@ void replace_file(const std::filesystem::path& path, const std::string& text) {
   const bool is_written = file && write(file.get(), text.data(), text.size()) == static_cast<ssize_t>(text.size());
   if (!is_written || fsync(file.get()) != 0) throw std::system_error(errno, std::generic_category(), unfinished);
   std::filesystem::rename(unfinished, path);
-  const Descriptor folder(open(path.parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  // Some file systems have no fsync for folders. They do not need it.
-  if (!folder || (fsync(folder.get()) != 0 && errno != EINVAL))
-    throw std::system_error(errno, std::generic_category(), path.parent_path());
+  if (const int code = flush_folder(path.parent_path()))
+    throw std::system_error(code, std::generic_category(), path.parent_path());
 }
 
 }  // namespace
 
 UnfinishedChange::UnfinishedChange(const StorageSettings& storage, const NodeId& node)
-    : path_(path_of(storage.path, node) + "/old_list.yaml") {}
+    : path_(path_of(storage.path, node) + '/' + kFileName) {}
 
 void UnfinishedChange::begin(const ClusterConfig& in_force) const {
   ClusterConfig list;

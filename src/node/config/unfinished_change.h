@@ -12,12 +12,10 @@ namespace inkmesh::config {
 
 class UnfinishedChange {
  public:
+  static constexpr const char* kFileName = "old_list.yaml";
+
   /// Of that node.
   UnfinishedChange(const StorageSettings& storage, const NodeId& node);
-
-  const std::string& path() const {
-    return path_;
-  }
 
   /// Writes the node list of `in_force` to the disk. Throws std::system_error.
   void begin(const ClusterConfig& in_force) const;
