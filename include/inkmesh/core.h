@@ -232,6 +232,8 @@ class Core {
   /// About the memory that drawings at rest take.
   std::uint64_t bytes_at_rest() const;
   CoreStatus status() const;
+  /// That part of status(), which takes much less time.
+  ListChangeStatus list_change() const;
 
   // For checkers.
 

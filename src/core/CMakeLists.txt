@@ -14,6 +14,7 @@ inkmesh_library(inkmesh_core
   deleted_channels.cpp
   deletions.cpp
   epoch_history.cpp
+  fan_out.cpp
   former_readers.cpp
   forwarding.cpp
   gaps.cpp

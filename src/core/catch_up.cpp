@@ -96,7 +96,7 @@ std::vector<NodeIx> CatchUp::holders(const ChannelLog& log) const {
   for (const NodeIx home : log.homes)
     add(home);
   for (const NodeIx node : interest_.interested(log.hash)) {
-    if (interest_.known(node)) add(node);
+    if (interest_.is_current(node)) add(node);
   }
   if (cluster_.replicas() == 0 || cluster_.small()) {
     // All nodes, from another one for each channel: the first pulls are spread over the cluster.

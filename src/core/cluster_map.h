@@ -97,6 +97,10 @@ class ClusterMap {
   const Layout* moving_to() const {
     return is_moving_ ? next() : nullptr;
   }
+  /// There is a next list, and this node is not on it.
+  bool leaves() const {
+    return next_ && !next_->has(self_);
+  }
   /// The nodes that this one has links to: its peers, and those of the next list. None after leave().
   const std::vector<NodeIx>& contacts() const {
     return contacts_;

@@ -18,6 +18,9 @@
 
 namespace inkmesh::core {
 
+/// Strokes are sent to a connection in parts of about this size.
+constexpr std::size_t kSentTogetherBytes = std::size_t{128} << 10;
+
 struct Connection {
   ClientName client;
   UserPtr user;

@@ -42,6 +42,7 @@ Core::Parts::Parts(const CoreSettings& given)
       notes(links),
       hashes(basics, notes),
       connections(given.outbox_bytes),
+      fan_out(turn, logs, connections),
       copies(basics),
       in_flight(turn, cluster, given.limits.inflight_bytes),
       standins(basics, copies),
@@ -57,13 +58,13 @@ Core::Parts::Parts(const CoreSettings& given)
       compaction(basics, copies, witnessed, settings.keep, given.compact_after_ms),
       former_readers(basics, notes, catch_up),
       history_pages(basics, catch_up, given.limits.history_pages),
-      subscriptions(basics, connections, catch_up, given.channels_per_connection),
+      subscriptions(basics, connections, fan_out, catch_up, given.channels_per_connection),
       admission(basics, notes, connections),
       acks(basics, copies, replication, given.limits.pending_acks),
       repeated(basics, membership, catch_up, connections, given.limits.held_publishes, first_request(given.seed, 2)),
-      publisher(basics, catch_up, forwarding, subscriptions, lost, acks, repeated),
+      publisher(basics, catch_up, forwarding, fan_out, lost, acks, repeated),
       deletions(basics, deleted, catch_up, copies, acks, publisher),
-      signals(basics, connections, in_flight, subscriptions),
+      signals(basics, connections, in_flight, fan_out),
       presence(basics, connections) {}
 
 Core::Core(CoreSettings settings, const std::vector<StoredHead>& heads) : parts_(std::make_unique<Parts>(settings)) {
@@ -144,6 +145,10 @@ bool Core::node_is_away() const {
   return std::any_of(parts.cluster.peers().begin(), parts.cluster.peers().end(), [&parts](NodeIx peer) {
     return !parts.membership.up(peer) || parts.turn.ms() >= parts.membership.peer(peer).heard_ms + silent_ms;
   });
+}
+
+ListChangeStatus Core::list_change() const {
+  return parts_->list_change.status();
 }
 
 std::uint64_t Core::bytes_at_rest() const {
@@ -264,7 +269,7 @@ void Core::Parts::on(const Unsubscribe& event) {
 
 void Core::Parts::on_deletion(const Stroke& deletion) {
   for (ChannelLog* const log : deletions.learn(deletion)) {
-    for (const ConnId conn : subscriptions.next_subscribers(*log, 0, SIZE_MAX)) {
+    for (const ConnId conn : fan_out.next_subscribers(*log, 0, SIZE_MAX)) {
       subscriptions.unsubscribe(conn, *log);
       leave(conn, *log);
       turn.emit(SendDeleted{conn, std::nullopt, log->name});
@@ -321,7 +326,7 @@ void Core::Parts::on(const Committed& event) {
   }
   for (const ChannelLogs::Appended& stroke : strokes) {
     if (!stroke.became_visible) continue;
-    subscriptions.deliver(*stroke.log, {stroke.stroke});
+    fan_out.deliver(*stroke.log, {stroke.stroke});
     if (stroke.from == core::kFromClient) forwarding.forward(*stroke.log);
   }
   replication.on_committed(strokes);

@@ -15,34 +15,45 @@ void Forwarding::flush() {
 }
 
 void Forwarding::tick() {
-  sender_.tick([this](NodeIx peer, const ChannelLog& log) { return needs(peer, log); });
+  sender_.tick([this](NodeIx peer, const ChannelLog& log) { return is_chosen(peer, log); });
 }
 
-void Forwarding::send_new(ChannelLog& log) {
-  const NewStrokes batch = sender_.take_new(log);
-  if (batch.strokes.empty()) return;
-  const auto send = [&](NodeIx peer, Forwarded& for_reason) {
-    if (!sender_.send(peer, batch)) return;
-    for_reason.strokes += batch.strokes.size();
-    for_reason.bytes += batch.bytes;
-  };
+/// The rule: calls `visit(peer, reason)` once for each node that gets the channel's strokes.
+template <typename Visit>
+void Forwarding::for_each_chosen(const ChannelLog& log, const Visit& visit) const {
   const std::vector<NodeIx>& interested = interest_.interested(log.hash);
   const auto is_interested = [&](NodeIx peer) {
     return std::binary_search(interested.begin(), interested.end(), peer);
   };
   for (const NodeIx peer : interested)
-    send(peer, peers_[peer].for_interest);
+    visit(peer, &Peer::for_interest);
   for (const NodeIx home : log.all_homes()) {
-    if (!is_interested(home)) send(home, peers_[home].as_home);
+    if (!is_interested(home)) visit(home, &Peer::as_home);
   }
-  standins_.choose(log);
   for (const NodeIx standin : standins_.of(log)) {
-    if (!is_interested(standin)) send(standin, peers_[standin].as_standin);
+    if (!is_interested(standin)) visit(standin, &Peer::as_standin);
   }
-  // The interest of a peer that has just started is not known yet.
+}
+
+bool Forwarding::is_chosen(NodeIx peer, const ChannelLog& log) const {
+  bool found = false;
+  for_each_chosen(log, [&](NodeIx chosen, Forwarded Peer::* /*reason*/) { found = found || chosen == peer; });
+  return found;
+}
+
+void Forwarding::send_new(ChannelLog& log) {
+  const NewStrokes batch = sender_.take_new(log);
+  if (batch.strokes.empty()) return;
+  standins_.choose(log);
+  for_each_chosen(log, [&](NodeIx peer, Forwarded Peer::*reason) {
+    if (!sender_.send(peer, batch)) return;
+    Forwarded& sent = peers_[peer].*reason;
+    sent.strokes += batch.strokes.size();
+    sent.bytes += batch.bytes;
+  });
+  // A peer that has just started may turn out to be interested.
   for (const NodeIx peer : interest_.unknown()) {
-    const bool is_sent = is_interested(peer) || standins_.stores(peer, log);
-    if (membership_.up(peer) && !is_sent) sender_.send_later(peer, log);
+    if (membership_.up(peer) && !is_chosen(peer, log)) sender_.send_later(peer, log);
   }
 }
 

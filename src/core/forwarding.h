@@ -1,7 +1,7 @@
-// Forwarding: chooses the peers that get the strokes of this node's clients. These are the nodes whose clients have the channel open
-// (interest.h), and those that store it: homes and their stand-ins. A peer sends them to its own subscribers.
+// Fan-out to peers: chooses the peers that get the strokes of this node's clients. These are the nodes whose clients have the channel open
+// (interest.h), and those that store it: homes and their stand-ins. A peer sends them to its own subscribers (fan_out.h).
 //
-// A chosen peer that is slow or away gets the strokes later. Nothing here depends on how.
+// PeerSender sees to it that a chosen peer gets the strokes, at once or later. Nothing here depends on how.
 #pragma once
 
 #include <vector>
@@ -33,10 +33,9 @@ class Forwarding : Basics {
     Forwarded as_standin;
   };
 
-  /// The rule for one peer. send_new() applies it to all peers without asking each.
-  bool needs(NodeIx peer, const ChannelLog& log) const {
-    return interest_.interested(peer, log.hash) || standins_.stores(peer, log);
-  }
+  template <typename Visit>
+  void for_each_chosen(const ChannelLog& log, const Visit& visit) const;
+  bool is_chosen(NodeIx peer, const ChannelLog& log) const;
   void send_new(ChannelLog& log);
 
   StandIns& standins_;

@@ -67,17 +67,16 @@ void Interest::forget(NodeIx node) {
   insert_sorted(unknown_, node);
 }
 
-void Interest::set_known(NodeIx node) {
-  Peer& peer = peers_[node];
-  if (!peer.heard) erase_sorted(unknown_, node);
-  if (!peer.known) erase_sorted(stale_, node);
-  peer.heard = true;
-  peer.known = true;
+void Interest::set_current(NodeIx node) {
+  const State before = std::exchange(peers_[node].state, State::current);
+  if (before != State::current) erase_sorted(before == State::unknown ? unknown_ : stale_, node);
 }
 
+/// An unknown set stays so.
 void Interest::set_stale(NodeIx node) {
-  peers_[node].known = false;
-  if (peers_[node].heard) insert_sorted(stale_, node);
+  if (!is_current(node)) return;
+  peers_[node].state = State::stale;
+  insert_sorted(stale_, node);
 }
 
 void Interest::list(NodeIx node, std::uint64_t channel) {
@@ -103,14 +102,14 @@ Interest::Change Interest::want_full(Peer& peer) {
 
 Interest::Change Interest::apply(NodeIx node, const InterestDelta& delta) {
   Peer& peer = peers_[node];
-  if (delta.from + 1 <= peer.version && peer.known) return {};
-  if (!peer.known || delta.from != peer.version) {
+  if (delta.from + 1 <= peer.version && is_current(node)) return {};
+  if (!is_current(node) || delta.from != peer.version) {
     // The first change of a process tells its whole set.
     if (delta.from != 0) {
       set_stale(node);
       return want_full(peer);
     }
-    set_known(node);
+    set_current(node);
     for (const std::uint64_t channel : std::exchange(peer.channels, {}))
       unlist(node, channel);
     peer.digest = 0;
@@ -135,7 +134,7 @@ Interest::Change Interest::apply(NodeIx node, const InterestDelta& delta) {
 
 Interest::Change Interest::apply(NodeIx node, const InterestFull& full) {
   Peer& peer = peers_[node];
-  if (peer.known && full.version <= peer.version) return {};
+  if (is_current(node) && full.version <= peer.version) return {};
   Change change;
   std::unordered_set<std::uint64_t> now(full.channels.begin(), full.channels.end());
   for (const std::uint64_t channel : full.channels) {
@@ -154,7 +153,7 @@ Interest::Change Interest::apply(NodeIx node, const InterestFull& full) {
   for (const std::uint64_t channel : peer.channels)
     peer.digest ^= mix(channel);
   peer.version = full.version;
-  set_known(node);
+  set_current(node);
   peer.asked_ms = 0;
   return change;
 }
@@ -162,11 +161,11 @@ Interest::Change Interest::apply(NodeIx node, const InterestFull& full) {
 Interest::Change Interest::check(NodeIx node, std::uint64_t version, std::uint64_t digest) {
   Peer& peer = peers_[node];
   if (version == 0) {
-    set_known(node);
+    set_current(node);
     return {};
   }
-  if (peer.known && version < peer.version) return {};
-  if (peer.known && version == peer.version && digest == peer.digest) return {};
+  if (is_current(node) && version < peer.version) return {};
+  if (is_current(node) && version == peer.version && digest == peer.digest) return {};
   if (version == peer.version) peer.version = 0;  // a full set of the same version is taken then
   set_stale(node);
   return want_full(peer);
@@ -181,7 +180,7 @@ Interest::Change Interest::add_provisional(NodeIx node, std::uint64_t channel) {
     return {};
   }
   if (peer.provisional.size() >= provisional_max_) {
-    if (peer.heard) set_stale(node);
+    set_stale(node);
     return want_full(peer);
   }
   peer.provisional.emplace(channel, turn_.ms() + kProvisionalMs);
@@ -194,7 +193,7 @@ Interest::Change Interest::add_provisional(NodeIx node, std::uint64_t channel) {
 
 bool Interest::interested(NodeIx node, std::uint64_t channel) const {
   const Peer& peer = peers_[node];
-  return (peer.heard && !peer.known) || peer.channels.count(channel) != 0 || peer.provisional.count(channel) != 0;
+  return peer.state == State::stale || peer.channels.count(channel) != 0 || peer.provisional.count(channel) != 0;
 }
 
 const std::vector<NodeIx>& Interest::interested(std::uint64_t channel) const {

@@ -78,13 +78,12 @@ class Interest {
   const std::vector<NodeIx>& unknown() const {
     return unknown_;
   }
-  /// Some set of the peer has come since it started.
-  bool heard(NodeIx peer) const {
-    return peers_[peer].heard;
+  bool is_unknown(NodeIx peer) const {
+    return peers_[peer].state == State::unknown;
   }
   /// The peer's set is neither unknown nor stale.
-  bool known(NodeIx peer) const {
-    return peers_[peer].known;
+  bool is_current(NodeIx peer) const {
+    return peers_[peer].state == State::current;
   }
   std::size_t size(NodeIx peer) const {
     return peers_[peer].channels.size();
@@ -96,9 +95,9 @@ class Interest {
   void tick();
 
  private:
+  enum class State { unknown, stale, current };
   struct Peer {
-    bool heard = false;
-    bool known = false;
+    State state = State::unknown;
     std::uint64_t version = 0;
     std::uint64_t digest = 0;
     MonotonicMs asked_ms = 0;
@@ -107,7 +106,7 @@ class Interest {
     std::deque<std::pair<MonotonicMs, std::uint64_t>> provisional_ends;  ///< at the earliest, by time
   };
 
-  void set_known(NodeIx node);
+  void set_current(NodeIx node);
   void set_stale(NodeIx node);
   Change want_full(Peer& peer);
   void list(NodeIx node, std::uint64_t channel);

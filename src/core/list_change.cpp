@@ -57,10 +57,10 @@ ListChange::Step ListChange::tick(bool has_clients) {
   if (cluster_.next() == nullptr || cluster_.has_left()) return Step::none;
   if (turn_.ms() >= told_ms_ + kHeartbeatMs) tell_all();
   // The list of a node that joins is in force nowhere else, so it has nothing to move.
-  if (joins() && cluster_.next()->has(cluster_.self())) return Step::take_and_resync;
+  if (joins() && !cluster_.leaves()) return Step::take_and_resync;
   if (const Step step = follow(); step != Step::none) {
     // A node that has not handed over its strokes keeps calling. So the others call no history complete.
-    is_dropped_ = !cluster_.next()->has(cluster_.self()) && stage_ != Stage::moved;
+    is_dropped_ = cluster_.leaves() && stage_ != Stage::moved;
     return is_dropped_ ? Step::none : step;
   }
   if (is_dropped_) return Step::none;
@@ -108,10 +108,13 @@ std::vector<NodeIx> ListChange::behind(Stage stage) const {
 
 void ListChange::on_step(Step step) {
   if (step == Step::begin_move) return move_.begin();
+  end();
+  stage_ = step == Step::take ? Stage::taken : Stage::waiting;
+}
+
+void ListChange::end() {
   move_.end();
   follow_since_ms_ = 0;
-  if (cluster_.has_left()) return;
-  stage_ = step == Step::take ? Stage::taken : Stage::waiting;
 }
 
 void ListChange::forget(NodeIx peer) {
@@ -132,7 +135,7 @@ bool ListChange::joins() const {
 }
 
 std::string ListChange::refusal() const {
-  const bool leaves = cluster_.moving_to() != nullptr && !cluster_.next()->has(cluster_.self());
+  const bool leaves = cluster_.moving_to() != nullptr && cluster_.leaves();
   if (leaves || is_dropped_ || cluster_.has_left()) return "leaving: the node is not in the cluster file any more";
   return joins() ? "joining: the node gets its strokes from the others first" : "";
 }
@@ -144,7 +147,7 @@ ListChangeStatus ListChange::status() const {
     if (joins()) status.stage = Shown::joining;
     return status;
   }
-  status.leaves = !cluster_.next()->has(cluster_.self());
+  status.leaves = cluster_.leaves();
   std::vector<NodeIx> awaited;
   if (cluster_.has_left() || is_dropped_) {
     status.stage = is_dropped_ ? Shown::dropped : Shown::left;

@@ -48,6 +48,8 @@ class ListChange : Basics {
   void on_next_list();
   /// The caller has taken a step, with ClusterMap.
   void on_step(Step step);
+  /// In place of on_step(), at a node that has left.
+  void end();
   void on_note(NodeIx peer, const std::string& text);
   void on_new_process(NodeIx peer);
   /// The node is no contact any more.

@@ -55,7 +55,7 @@ void Core::Parts::advance_list_change() {
   if (step == ListStep::begin_move) {
     begin_move();
   } else if (step != ListStep::none) {
-    cluster.next()->has(cluster.self()) ? take_list(step) : leave_list(step);
+    cluster.leaves() ? leave_list() : take_list(step);
   }
 }
 
@@ -97,11 +97,11 @@ void Core::Parts::take_list(ListStep step) {
   acks.check_all();
 }
 
-void Core::Parts::leave_list(ListStep step) {
+void Core::Parts::leave_list() {
   const std::vector<NodeIx> contacts = cluster.contacts();
   cluster.leave();
   logs.follow_lists();
-  list_change.on_step(step);
+  list_change.end();
   update_contacts(contacts);
   turn.log(Severity::info, "this node has handed over its strokes and left the cluster: it may be switched off");
 }

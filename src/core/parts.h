@@ -17,6 +17,7 @@
 #include "core/connections.h"
 #include "core/deletions.h"
 #include "core/epoch_history.h"
+#include "core/fan_out.h"
 #include "core/former_readers.h"
 #include "core/forwarding.h"
 #include "core/history_pages.h"
@@ -119,7 +120,7 @@ struct Core::Parts {
   void advance_list_change();
   void begin_move();
   void take_list(core::ListChange::Step step);
-  void leave_list(core::ListChange::Step step);
+  void leave_list();
   void update_contacts(const std::vector<core::NodeIx>& before);
 
   /// `deletion`: a stroke of kDeletionsChannel.
@@ -153,6 +154,7 @@ struct Core::Parts {
   core::NodeNotes notes;
   core::RunningHashes hashes;
   core::Connections connections;
+  core::FanOut fan_out;
   core::PeerCopies copies;
   core::InFlight in_flight;
   core::StandIns standins;

@@ -191,7 +191,7 @@ void Core::Parts::on(NodeIx peer, StrokeRun& run) {
   }
   const ChannelLogs::Accepted accepted = logs.accept(log, run, peer, copies.is_spare(peer, log, origin));
   using Result = ChannelLogs::Accepted::Result;
-  subscriptions.deliver(log, accepted.visible);
+  fan_out.deliver(log, accepted.visible);
   repairs.on_accepted(accepted.visible);
   if (accepted.result != Result::ahead) catch_up.on_run(peer, log, origin);
   OriginLog& origin_log = log.of(origin);

@@ -35,7 +35,7 @@ bool PeerSender::send(NodeIx peer, const NewStrokes& batch) {
 void PeerSender::tick(const std::function<bool(NodeIx, const ChannelLog&)>& needs) {
   for (const NodeIx peer : cluster_.contacts()) {
     std::set<ChannelRef>& skipped = skipped_[peer];
-    if (skipped.empty() || !membership_.up(peer) || !in_flight_.has_room(peer) || !interest_.heard(peer)) continue;
+    if (skipped.empty() || !membership_.up(peer) || !in_flight_.has_room(peer) || interest_.is_unknown(peer)) continue;
     for (const ChannelRef& log : std::exchange(skipped, {})) {
       if (needs(peer, *log)) replication_.tell_head(peer, *log, log->of(logs_.own()));
     }

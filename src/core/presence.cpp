@@ -65,7 +65,7 @@ Presence::Followed& Presence::follow(ChannelLog& log) {
   it->second.version = last_version_;
   looks_.plan(log, it->second.look_ms, turn_.ms() + kWantAgainMs);
   for (const NodeIx peer : interest_.interested(log.hash)) {
-    const bool asks = membership_.up(peer) && interest_.known(peer);
+    const bool asks = membership_.up(peer) && interest_.is_current(peer);
     if (asks) links_.send(peer, PresenceWant{log.name});
   }
   return it->second;
@@ -248,10 +248,10 @@ void Presence::look(ChannelLog& log, Followed& followed) {
   bool again = turn_.ms() < followed.look_until_ms;
   for (const NodeIx peer : interest_.interested(log.hash)) {
     if (!membership_.up(peer)) continue;
-    again = again || !interest_.known(peer);
+    again = again || !interest_.is_current(peer);
     if (knows(peer, followed)) continue;
     again = true;
-    if (interest_.known(peer) && membership_.reachable(peer)) links_.send(peer, PresenceWant{log.name});
+    if (interest_.is_current(peer) && membership_.reachable(peer)) links_.send(peer, PresenceWant{log.name});
   }
   if (again) looks_.plan(log, followed.look_ms, turn_.ms() + kWantAgainMs);
 }

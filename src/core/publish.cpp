@@ -155,7 +155,7 @@ StrokePtr Publisher::append(ChannelLog& log, Stroke stroke) {
   ++accepted_;
   StrokePtr numbered = logs_.number(log, std::move(stroke));
   if (logs_.durability() == Durability::async) {
-    subscriptions_.deliver(log, {numbered});
+    fan_out_.deliver(log, {numbered});
     forwarding_.forward(log);
   }
   return numbered;

@@ -15,11 +15,11 @@
 
 #include "core/basics.h"
 #include "core/catch_up.h"
+#include "core/fan_out.h"
 #include "core/forwarding.h"
 #include "core/lost_strokes.h"
 #include "core/pending_acks.h"
 #include "core/repeated_publishes.h"
-#include "core/subscriptions.h"
 #include "core/timing.h"
 #include "inkmesh/event.h"
 
@@ -39,12 +39,12 @@ inline SendError error_for(const Asker& asker, Refusal refusal) {
 
 class Publisher : Basics {
  public:
-  Publisher(const Basics& basics, CatchUp& catch_up, Forwarding& forwarding, Subscriptions& subscriptions,
-            const LostStrokes& lost, PendingAcks& acks, RepeatedPublishes& repeated)
+  Publisher(const Basics& basics, CatchUp& catch_up, Forwarding& forwarding, FanOut& fan_out, const LostStrokes& lost,
+            PendingAcks& acks, RepeatedPublishes& repeated)
       : Basics(basics),
         catch_up_(catch_up),
         forwarding_(forwarding),
-        subscriptions_(subscriptions),
+        fan_out_(fan_out),
         lost_(lost),
         acks_(acks),
         repeated_(repeated) {}
@@ -109,7 +109,7 @@ class Publisher : Basics {
 
   CatchUp& catch_up_;
   Forwarding& forwarding_;
-  Subscriptions& subscriptions_;
+  FanOut& fan_out_;
   const LostStrokes& lost_;
   PendingAcks& acks_;
   RepeatedPublishes& repeated_;

@@ -24,12 +24,11 @@ std::size_t bytes_of(const Signal& signal) {
 
 }  // namespace
 
-Signals::Signals(const Basics& basics, Connections& connections, const InFlight& in_flight,
-                 const Subscriptions& subscriptions)
+Signals::Signals(const Basics& basics, Connections& connections, const InFlight& in_flight, const FanOut& fan_out)
     : Basics(basics),
       connections_(connections),
       in_flight_(in_flight),
-      subscriptions_(subscriptions),
+      fan_out_(fan_out),
       writes_(kWritesPerMs, kWritesSavedMax) {}
 
 void Signals::on_client(SignalSent& event) {
@@ -127,7 +126,7 @@ std::int64_t Signals::send(ChannelSignals& signals, const ChannelLog& log) {
     bytes += bytes_of(signal);
   const std::size_t writes = 1 + bytes / kBytesPerWrite;  // for each subscriber
   const std::size_t most = kWritesAtOnce / writes;
-  std::vector<ConnId> to = subscriptions_.next_subscribers(log, signals.reached, most);
+  std::vector<ConnId> to = fan_out_.next_subscribers(log, signals.reached, most);
   const bool last = to.size() < most;
   if (!to.empty()) signals.reached = to.back();
   const auto written = static_cast<std::int64_t>(to.size() * writes);

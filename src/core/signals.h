@@ -21,9 +21,9 @@
 #include "base/fair_queue.h"
 #include "core/basics.h"
 #include "core/connections.h"
+#include "core/fan_out.h"
 #include "core/in_flight.h"
 #include "core/rate_budget.h"
-#include "core/subscriptions.h"
 #include "inkmesh/event.h"
 #include "inkmesh/mesh_message.h"
 
@@ -31,8 +31,7 @@ namespace inkmesh::core {
 
 class Signals : Basics {
  public:
-  Signals(const Basics& basics, Connections& connections, const InFlight& in_flight,
-          const Subscriptions& subscriptions);
+  Signals(const Basics& basics, Connections& connections, const InFlight& in_flight, const FanOut& fan_out);
 
   /// From a client of this node: goes to the other subscribers here, and to interested peers.
   void on_client(SignalSent& event);
@@ -80,7 +79,7 @@ class Signals : Basics {
 
   Connections& connections_;
   const InFlight& in_flight_;
-  const Subscriptions& subscriptions_;
+  const FanOut& fan_out_;
   std::unordered_map<Channel, std::unique_ptr<ChannelSignals>> channels_;  ///< channels with signals
   FairQueue by_writes_;                                                    ///< the same, by writes
   std::size_t bytes_ = 0;                                                  ///< of all waiting signals

@@ -1,7 +1,6 @@
 #include "core/subscriptions.h"
 
 #include <algorithm>
-#include <tuple>
 
 #include "base/sorted.h"
 #include "core/timing.h"
@@ -9,8 +8,6 @@
 namespace inkmesh::core {
 namespace {
 
-/// Strokes that are sent together.
-constexpr std::size_t kSentBytes = std::size_t{128} << 10;
 /// What a turn sends to subscribers one by one, and what each of them counts beside its strokes.
 constexpr std::size_t kTurnBytes = std::size_t{1} << 20;
 constexpr std::size_t kServeBytes = std::size_t{4} << 10;
@@ -151,7 +148,7 @@ bool Subscriptions::subscribe(const Subscribe& event, ChannelLog& log) {
   subscriber.mode = mode_of(event.start.kind);
   subscriber.generation = ++last_generation_;
   subscriber.since_ms = turn_.ms();
-  insert_sorted(audiences_.of(log).replaying, event.conn);
+  fan_out_.add(event.conn, log);
   ++figures_.subscriptions;
   answer_by_.push_back({turn_.ms() + kAnswerMs, {event.conn, &log}});
   subscriber.round = catch_up_.request_round(log);
@@ -186,69 +183,31 @@ void Subscriptions::remove(Client& client, ChannelLog& log) {
   set_paused(client, subscriber, false);
   forget_cursor(client, subscriber);
   connections_.remove_subscription(client.connection);
+  if (subscriber.awaiting) {
+    const auto awaiting = awaiting_.find(log);
+    erase_sorted(awaiting->second, client.conn);
+    if (awaiting->second.empty()) awaiting_.erase(awaiting);
+  }
   client.subscribers.erase(&log);
   --figures_.subscriptions;
-  Audience& audience = audiences_.of(log);
-  if (erase_sorted(audience.following, client.conn)) audience.recipients = nullptr;
-  erase_sorted(audience.replaying, client.conn);
-  erase_sorted(audience.awaiting, client.conn);
-  if (audience.empty() && !audience.batch_listed) audiences_.erase(log);
+  fan_out_.remove(client.conn, log);
 }
 
 void Subscriptions::forget_cursor(const Client& client, Subscriber& subscriber) {
   connections_.drop_cursor(client.connection, std::exchange(subscriber.cursor_bytes, 0));
 }
 
-std::vector<ConnId> Subscriptions::next_subscribers(const ChannelLog& log, ConnId conn, std::size_t max) const {
-  std::vector<ConnId> next;
-  const Audience* const audience = audiences_.find(log);
-  if (audience == nullptr) return next;
-  const auto& [following, replaying] = std::tie(audience->following, audience->replaying);
-  auto a = std::upper_bound(following.begin(), following.end(), conn);
-  auto b = std::upper_bound(replaying.begin(), replaying.end(), conn);
-  while (next.size() < max && (a != following.end() || b != replaying.end())) {
-    const bool follows = b == replaying.end() || (a != following.end() && *a < *b);
-    next.push_back(follows ? *a++ : *b++);
-  }
-  return next;
-}
-
 // ---- following subscribers ------------------------------------------------------------------------------------------
 
-void Subscriptions::deliver(ChannelLog& log, const Strokes& strokes) {
-  Audience* const audience = audiences_.find(log);
-  if (audience == nullptr || strokes.empty()) return;
-  audience->batch.insert(audience->batch.end(), strokes.begin(), strokes.end());
-  if (!std::exchange(audience->batch_listed, true)) batches_.emplace_back(&log);
-}
-
-void Subscriptions::send_batch(ChannelLog& log, Audience& audience) {
-  std::size_t begin = 0;
-  std::size_t bytes = 0;
-  for (std::size_t i = 0; i < audience.batch.size() && !audience.following.empty(); ++i) {
-    bytes += stroke_bytes(*audience.batch[i]);
-    if (bytes < kSentBytes && i + 1 != audience.batch.size()) continue;
-    send_to_following(log, audience, begin, i + 1, bytes);
-    begin = i + 1;
-    bytes = 0;
-  }
-}
-
-/// Strokes [begin, end) of the batch, to all that follow and have room. The others get a cursor just before them.
-void Subscriptions::send_to_following(ChannelLog& log, Audience& audience, std::size_t begin, std::size_t end,
-                                      std::size_t bytes) {
-  std::vector<ConnId> full;
-  for (const ConnId conn : audience.following) {
-    if (!connections_.take_all_room(conn, bytes)) full.push_back(conn);
-  }
-  if (!full.empty()) {
+void Subscriptions::send_new(ChannelLog& log) {
+  for (const auto& [conns, missed] : fan_out_.send(log)) {
     Cursor before = log.visible();
-    for (std::size_t i = audience.batch.size(); i > begin; --i)
-      before.set(audience.batch[i - 1]->origin, first_seq(*audience.batch[i - 1]) - 1);
-    for (const ConnId conn : full) {
+    for (auto stroke = missed.rbegin(); stroke != missed.rend(); ++stroke)
+      before.set((*stroke)->origin, first_seq(**stroke) - 1);
+    for (const ConnId conn : conns) {
       Client& client = clients_.at(conn);
       Subscriber& subscriber = client.subscribers.at(&log);
-      stop_following(client, log, subscriber, before);
+      begin_replay(subscriber, before);
       if (connections_.has_room(client.connection)) {
         queue(client, log, subscriber);
       } else {
@@ -256,43 +215,28 @@ void Subscriptions::send_to_following(ChannelLog& log, Audience& audience, std::
       }
     }
   }
-  if (audience.following.empty()) return;
-  if (!audience.recipients) audience.recipients = std::make_shared<const std::vector<ConnId>>(audience.following);
-  Strokes strokes(audience.batch.begin() + static_cast<std::ptrdiff_t>(begin),
-                  audience.batch.begin() + static_cast<std::ptrdiff_t>(end));
-  figures_.strokes_delivered += strokes.size() * audience.following.size();
-  turn_.emit(DeliverStrokes{audience.recipients, std::move(strokes), bytes});
 }
 
 void Subscriptions::follow(const Client& client, ChannelLog& log, Subscriber& subscriber) {
   subscriber.state = State::following;
   subscriber.cursor = Cursor{};
   forget_cursor(client, subscriber);
-  Audience& audience = audiences_.of(log);
-  erase_sorted(audience.replaying, client.conn);
-  insert_sorted(audience.following, client.conn);
-  audience.recipients = nullptr;
+  fan_out_.follow(client.conn, log);
 }
 
-void Subscriptions::stop_following(const Client& client, ChannelLog& log, Subscriber& subscriber, Cursor cursor) {
+void Subscriptions::begin_replay(Subscriber& subscriber, Cursor cursor) {
   subscriber.state = State::replaying;
   subscriber.cursor = std::move(cursor);
-  Audience& audience = audiences_.of(log);
-  erase_sorted(audience.following, client.conn);
-  insert_sorted(audience.replaying, client.conn);
-  audience.recipients = nullptr;
 }
 
 void Subscriptions::rewind(ChannelLog& log) {
-  Audience* const audience = audiences_.find(log);
-  if (audience == nullptr) return;
-  send_batch(log, *audience);
-  audience->batch.clear();
-  const std::vector<ConnId> following = audience->following;
+  send_new(log);
+  const std::vector<ConnId> following = fan_out_.following(log);
   for (const ConnId conn : following) {
     Client& client = clients_.at(conn);
     Subscriber& subscriber = client.subscribers.at(&log);
-    stop_following(client, log, subscriber, log.visible());
+    fan_out_.stop_following(conn, log);
+    begin_replay(subscriber, log.visible());
     queue(client, log, subscriber);
   }
 }
@@ -335,7 +279,7 @@ void Subscriptions::replay(Client& client, ChannelLog& log, Subscriber& subscrib
   set_paused(client, subscriber, !has_room);
   if (!has_room) return;
   // This fits, but for a single larger stroke.
-  const std::size_t sent_bytes = std::min(kSentBytes, connections_.part_bytes());
+  const std::size_t sent_bytes = std::min(kSentTogetherBytes, connections_.part_bytes());
   Strokes strokes;
   std::size_t bytes = 0;
   for (const auto& [origin, origin_log] : log.origins) {
@@ -363,7 +307,7 @@ void Subscriptions::send(const Client& client, Subscriber& subscriber, Strokes s
   client.connection.unsent_bytes += bytes;
   turn_bytes_ += bytes;
   subscriber.served = true;
-  figures_.strokes_delivered += strokes.size();
+  figures_.strokes_replayed += strokes.size();
   turn_.emit(DeliverStrokes{only(client.conn), std::move(strokes), bytes});
 }
 
@@ -453,11 +397,13 @@ bool Subscriptions::awaits_complete(const ChannelLog& log, const Subscriber& sub
 }
 
 void Subscriptions::await_complete(const Client& client, ChannelLog& log, Subscriber& subscriber) {
-  if (!std::exchange(subscriber.awaiting, true)) insert_sorted(audiences_.of(log).awaiting, client.conn);
+  if (!std::exchange(subscriber.awaiting, true)) insert_sorted(awaiting_[&log], client.conn);
 }
 
 void Subscriptions::serve_awaiting(ChannelLog& log) {
-  for (const ConnId conn : std::exchange(audiences_.of(log).awaiting, {})) {
+  const auto awaiting = awaiting_.extract(&log);
+  if (awaiting.empty()) return;
+  for (const ConnId conn : awaiting.mapped()) {
     Client& client = clients_.at(conn);
     Subscriber& subscriber = client.subscribers.at(&log);
     subscriber.awaiting = false;
@@ -491,21 +437,16 @@ void Subscriptions::wait_for_repair(const Client& client, ChannelLog& log, Subsc
 // ---- the turn -------------------------------------------------------------------------------------------------------
 
 void Subscriptions::flush() {
-  for (const ChannelRef& log : std::exchange(batches_, {})) {
-    Audience& audience = audiences_.of(*log);
-    send_batch(*log, audience);
-    audience.batch.clear();
-    audience.batch_listed = false;
-    for (const ConnId conn : audience.replaying) {
+  for (const ChannelRef& log : fan_out_.take_channels()) {
+    send_new(*log);
+    for (const ConnId conn : fan_out_.replaying(*log)) {
       Client& client = clients_.at(conn);
       Subscriber& subscriber = client.subscribers.at(log);
       if (subscriber.state == State::replaying && !subscriber.reading) queue(client, *log, subscriber);
     }
-    if (audience.empty()) audiences_.erase(*log);
   }
-  for (ChannelLog* log : catch_up_.take_finished()) {
-    if (audiences_.find(*log) != nullptr) serve_awaiting(*log);
-  }
+  for (ChannelLog* log : catch_up_.take_finished())
+    serve_awaiting(*log);
   // Subscribers that are queued again wait for the next turn.
   for (std::size_t left = ready_count_; left > 0 && turn_bytes_ < kTurnBytes; --left) {
     auto& waiting = static_cast<ClientQueue<ChannelRef>&>(ready_.take());
@@ -540,7 +481,7 @@ void Subscriptions::tick() {
 void Subscriptions::report(CoreStatus& status) const {
   status.subscriptions = figures_.subscriptions;
   status.paused_subscriptions = figures_.paused;
-  status.strokes_delivered = figures_.strokes_delivered;
+  status.strokes_delivered = fan_out_.sent() + figures_.strokes_replayed;
 }
 
 std::vector<std::pair<ClientName, const ChannelLog*>> Subscriptions::paused() const {

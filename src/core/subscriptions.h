@@ -2,7 +2,7 @@
 // buffer of a slow subscriber.
 //
 //   subscribe            has everything that is visible
-//   ----------> replaying --------------------------> following     gets each new stroke at once, in one frame for all
+//   ----------> replaying --------------------------> following     gets new strokes from fan_out.h
 //                   ^                                     |
 //                   +-------------------------------------+
 //                      its connection has no room for one
@@ -26,8 +26,8 @@
 #include "base/fair_queue.h"
 #include "core/basics.h"
 #include "core/catch_up.h"
-#include "core/channel_states.h"
 #include "core/connections.h"
+#include "core/fan_out.h"
 #include "inkmesh/core.h"
 #include "inkmesh/effect.h"
 #include "inkmesh/event.h"
@@ -36,11 +36,12 @@ namespace inkmesh::core {
 
 class Subscriptions : Basics {
  public:
-  Subscriptions(const Basics& basics, Connections& connections, CatchUp& catch_up, std::size_t channels_per_connection)
+  Subscriptions(const Basics& basics, Connections& connections, FanOut& fan_out, CatchUp& catch_up,
+                std::size_t channels_per_connection)
       : Basics(basics),
         connections_(connections),
+        fan_out_(fan_out),
         catch_up_(catch_up),
-        audiences_(logs_),
         channels_max_(channels_per_connection) {}
 
   /// True when the connection has the channel open now and did not before. False as well when the subscription was
@@ -49,11 +50,7 @@ class Subscriptions : Basics {
   /// False when the connection does not have the channel open.
   bool unsubscribe(ConnId conn, ChannelLog& log);
   bool subscribed(ConnId conn, const ChannelLog& log) const;
-  /// The channel's subscribers after `conn`, ascending, at most `max`.
-  std::vector<ConnId> next_subscribers(const ChannelLog& log, ConnId conn, std::size_t max) const;
 
-  /// Strokes that became visible, in order. The turn sends them.
-  void deliver(ChannelLog& log, const Strokes& strokes);
   /// Strokes that are visible will be hidden again (ChannelLogs::hide_uncommitted). All subscribers keep a cursor of
   /// their own from now on, past what is here, so that they get no stroke twice.
   void rewind(ChannelLog& log);
@@ -96,20 +93,6 @@ class Subscriptions : Basics {
   std::vector<std::pair<ClientName, const ChannelLog*>> paused() const;
 
  private:
-  /// The subscribers of one channel.
-  struct Audience : ChannelState {
-    std::vector<ConnId> following;  ///< ascending
-    std::vector<ConnId> replaying;  ///< ascending; the paused ones too
-    std::vector<ConnId> awaiting;   ///< ascending; served again when the channel may have become complete
-    Recipients recipients;          ///< `following` as the last frame had it; null once it has changed
-    Strokes batch;                  ///< strokes that became visible in this turn
-    bool batch_listed = false;      ///< in batches_
-
-    bool empty() const {
-      return following.empty() && replaying.empty();
-    }
-  };
-
   enum class State { replaying, following, paused };
   struct Subscriber {
     State state = State::replaying;
@@ -121,7 +104,7 @@ class Subscriptions : Basics {
     std::optional<TimeUs> since;  ///< it begins at this time
     bool reading = false;
     bool queued = false;           ///< on ready_
-    bool awaiting = false;         ///< in Audience::awaiting
+    bool awaiting = false;         ///< in awaiting_
     bool served = false;           ///< it was sent strokes
     std::size_t cursor_bytes = 0;  ///< of the cursor that the client has sent, while it is kept
     MonotonicMs since_ms = 0;      ///< when it subscribed
@@ -174,10 +157,10 @@ class Subscriptions : Basics {
   void set_paused(Client& client, Subscriber& subscriber, bool paused);
   void resume(Client& client);
 
-  void send_batch(ChannelLog& log, Audience& audience);
-  void send_to_following(ChannelLog& log, Audience& audience, std::size_t begin, std::size_t end, std::size_t bytes);
+  /// Sends the new strokes to the subscribers that follow. Those without room get a cursor.
+  void send_new(ChannelLog& log);
   void follow(const Client& client, ChannelLog& log, Subscriber& subscriber);
-  void stop_following(const Client& client, ChannelLog& log, Subscriber& subscriber, Cursor cursor);
+  static void begin_replay(Subscriber& subscriber, Cursor cursor);
 
   void serve(Client& client, ChannelLog& log, Subscriber& subscriber);
   void replay(Client& client, ChannelLog& log, Subscriber& subscriber);
@@ -196,12 +179,11 @@ class Subscriptions : Basics {
   void serve_awaiting(ChannelLog& log);
 
   Connections& connections_;
+  FanOut& fan_out_;
   CatchUp& catch_up_;
-  const ChannelStates<Audience> audiences_;
   std::size_t channels_max_;  ///< of one connection
   std::unordered_map<ConnId, Client> clients_;
   std::deque<ConnId> closed_;         ///< connections that are gone, and may have channels open
-  std::vector<ChannelRef> batches_;   ///< channels with strokes to send in this turn
   FairQueue ready_;                   ///< clients with subscribers to be served
   std::size_t ready_count_ = 0;       ///< these subscribers
   std::size_t turn_bytes_ = 0;        ///< that this turn has served
@@ -209,11 +191,13 @@ class Subscriptions : Basics {
   std::vector<Deadline> read_again_;  ///< subscribers without an answer, and when they try again
   FairQueue reads_waiting_;           ///< clients that wait for a read
   std::map<Ticket, Asked> reads_;
+  /// Ascending. They are served again when their channel may have become complete.
+  std::map<ChannelRef, std::vector<ConnId>, ByHash> awaiting_;
   std::uint64_t last_generation_ = 0;
   struct {
     std::uint64_t subscriptions = 0;
     std::uint64_t paused = 0;
-    std::uint64_t strokes_delivered = 0;
+    std::uint64_t strokes_replayed = 0;
   } figures_;
 };
 

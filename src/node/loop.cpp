@@ -355,7 +355,7 @@ void Loop::apply(const NewSettings& settings) {
 
 bool Loop::list_changes() const {
   using Stage = ListChangeStatus::Stage;
-  const Stage stage = parts_.core.status().list_change.stage;
+  const Stage stage = parts_.core.list_change().stage;
   return stage != Stage::none && stage != Stage::joining && stage != Stage::left;
 }
 

@@ -53,13 +53,13 @@ TEST_F(InterestTest, AFullSetLeavesOutTheRunningTurn) {
 }
 
 TEST_F(InterestTest, APeerIsUnknownUntilItsFirstSetComes) {
-  EXPECT_FALSE(interest.heard(kPeer));
+  EXPECT_TRUE(interest.is_unknown(kPeer));
   EXPECT_FALSE(interest.interested(kPeer, 42));
   interest.check(kPeer, 0, 0);
-  EXPECT_TRUE(interest.heard(kPeer));
+  EXPECT_FALSE(interest.is_unknown(kPeer));
   EXPECT_FALSE(interest.interested(kPeer, 42));
   interest.forget(kPeer);
-  EXPECT_FALSE(interest.heard(kPeer));
+  EXPECT_TRUE(interest.is_unknown(kPeer));
 }
 
 TEST_F(InterestTest, ChangesInOrderApplyAndAGapAsksForTheFullSet) {

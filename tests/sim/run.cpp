@@ -247,7 +247,7 @@ class AdmissionWatch {
         continue;
       }
       // Nodes that join or leave take none, whatever becomes of the others.
-      const ListChangeStatus change = node.core().status().list_change;
+      const ListChangeStatus change = node.core().list_change();
       any_up = any_up || !(change.leaves || change.stage == ListChangeStatus::Stage::joining);
     }
     if (!any_up) taken_at_ = world_.now();
