@@ -84,7 +84,7 @@ ReaderNews ChannelReader::take(std::string_view text) {
   } else if (type == "live") {
     news.live = true;
     news.complete = message->flag("complete");
-    if (!news.complete) news.note = "new strokes arrive, but older ones may be missing until more nodes can be reached";
+    if (!news.complete) news.note = "new strokes arrive, but older ones may be missing until more nodes have answered";
   }
   return news;
 }

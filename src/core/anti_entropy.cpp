@@ -88,9 +88,10 @@ void AntiEntropy::send_ranges(NodeIx node) {
   links_.send(node, std::move(digest), bytes);
 }
 
-void AntiEntropy::on_reply(NodeIx node, const DigestReply& reply) {
+std::optional<MonotonicMs> AntiEntropy::on_reply(NodeIx node, const DigestReply& reply) {
   Peer& peer = peers_[node];
-  if (!peer.running || reply.comparison != peer.comparison) return;
+  if (!peer.running || reply.comparison != peer.comparison) return std::nullopt;
+  const MonotonicMs round_trip_ms = turn_.ms() - peer.sent_ms;
   for (const DigestNode& child : reply.children) {
     const ChannelLogs::SharedPart ours = range(node, child.depth, child.prefix);
     if (ours.channels == 0 || ours.hash == child.hash) continue;
@@ -101,6 +102,7 @@ void AntiEntropy::on_reply(NodeIx node, const DigestReply& reply) {
     }
   }
   send_ranges(node);
+  return round_trip_ms;
 }
 
 void AntiEntropy::end_comparison(NodeIx node) {

@@ -16,6 +16,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "core/basics.h"
@@ -58,7 +59,8 @@ class AntiEntropy : Basics {
   /// everything.
   void begin(NodeIx peer);
   void on_digest(NodeIx peer, const Digest& digest);
-  void on_reply(NodeIx peer, const DigestReply& reply);
+  /// Returns the time since its question. Nothing: it answers an earlier one.
+  std::optional<MonotonicMs> on_reply(NodeIx peer, const DigestReply& reply);
   void on_handover_query(NodeIx peer, const HandoverQuery& query);
   void on_handover_done(NodeIx peer, const HandoverDone& done);
   void tick();

@@ -62,6 +62,22 @@ bool CatchUp::can_complete(const ChannelLog& log) const {
                      [this](NodeIx home) { return home == cluster_.self() || membership_.up(home); });
 }
 
+bool CatchUp::home_vouches(const ChannelLog& log, const State& state) const {
+  return state.home_answered || (log.self_home && anti_entropy_.compared());
+}
+
+bool CatchUp::waits_for_distant(const ChannelLog& log) const {
+  const State* state = find(log);
+  return state != nullptr && waits_for_distant(log, *state);
+}
+
+bool CatchUp::waits_for_distant(const ChannelLog& log, const State& state) const {
+  const auto is_distant = [this](NodeIx peer) { return membership_.is_distant(peer); };
+  return state.running && !state.pulls.empty() &&
+         std::all_of(state.pulls.begin(), state.pulls.end(), [&](const auto& pull) { return is_distant(pull.peer); }) &&
+         std::all_of(state.holders.begin(), state.holders.end(), is_distant) && home_vouches(log, state);
+}
+
 std::vector<ChannelRef> CatchUp::take_finished() {
   for (const ChannelRef& log : finished_)
     states_.at(log).finished = false;
@@ -117,6 +133,7 @@ void CatchUp::start_round(ChannelLog& log, State& state) {
   state.began_ms = turn_.ms();
   state.again_ms = turn_.ms() + kRoundAgainMs;
   state.holders = holders(log);
+  membership_.put_near_first(state.holders);
   std::reverse(state.holders.begin(), state.holders.end());
   queue(log, state);
 }
@@ -130,10 +147,9 @@ void CatchUp::end_round(ChannelLog& log, State& state) {
     return !std::binary_search(state.answered.begin(), state.answered.end(), peer);
   };
   const bool enough = !cluster_.small() || !cluster_.could_acknowledge(is_silent);
-  const bool home_answered = state.home_answered || (log.self_home && anti_entropy_.compared());
   const bool complete = cluster_.replicas() == 0
                             ? std::none_of(cluster_.peers().begin(), cluster_.peers().end(), is_silent)
-                            : enough && home_answered;
+                            : enough && home_vouches(log, state);
   if (!complete || membership_.lists_differ()) return;
   state.complete_round = state.round;
   state.complete_heads = std::exchange(state.found, {});
@@ -181,6 +197,7 @@ void CatchUp::start_queued() {
 
 void CatchUp::advance(ChannelLog& log, State& state) {
   pull_from_holders(log, state);
+  if (waits_for_distant(log, state)) note_finished(log, state);
   if (state.pulls.empty()) {
     if (state.running) end_round(log, state);
     pull_remote_heads(log, state);
@@ -225,7 +242,7 @@ void CatchUp::pull_remote_heads(ChannelLog& log, State& state) {
 /// offered meanwhile. That peer is pulled from first, and the silent ones are asked again afterwards.
 void CatchUp::replace_mute_pulls(ChannelLog& log, State& state) {
   const auto mute = [this](const PullInFlight& pull) {
-    return turn_.ms() >= pull.sent_ms + kPullMuteMs && !pull.answered;
+    return turn_.ms() >= pull.sent_ms + kPullMuteMs + membership_.delay_ms(pull.peer) && !pull.answered;
   };
   if (state.pulls.empty() || !std::all_of(state.pulls.begin(), state.pulls.end(), mute)) return;
   const auto offered = std::find_if(state.remote_heads.begin(), state.remote_heads.end(), [&](const auto& entry) {
@@ -419,8 +436,9 @@ bool CatchUp::look(ChannelLog& log, State& state) {
   const std::size_t pulls = state.pulls.size();
   for (std::size_t at = pulls; at-- > 0;) {
     const PullInFlight& pull = state.pulls[at];
-    const bool lost = pull.session != membership_.session(pull.peer) || turn_.ms() >= pull.heard_ms + kPullSilentMs ||
-                      turn_.ms() >= pull.sent_ms + kPullMaxMs;
+    const MonotonicMs until_ms = std::min(pull.heard_ms + kPullSilentMs, pull.sent_ms + kPullMaxMs);
+    const bool lost =
+        pull.session != membership_.session(pull.peer) || turn_.ms() >= until_ms + membership_.delay_ms(pull.peer);
     if (lost) drop(state, at);
   }
   if (state.pulls.size() < pulls) advance(log, state);

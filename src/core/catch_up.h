@@ -1,6 +1,6 @@
 // Catch-up: pulls the strokes that this node lacks, and knows when a channel's history is complete here.
 //
-// A round asks the channel's holders one after the other for everything past this node's cursor:
+// A round asks the channel's holders one after the other, near ones first, for everything past this node's cursor:
 //
 //   request_round()      a holder answers, and has no more     no holder is left
 //   ---------------> round ------------------------------------------------------> complete
@@ -62,9 +62,12 @@ class CatchUp : Basics {
   bool up_to_date(const ChannelLog& log) const;
   /// False while too few nodes can be reached for any round to be complete.
   bool can_complete(const ChannelLog& log) const;
+  /// True while the round waits for distant nodes alone, and a near home has answered. Only strokes that are on their way from
+  /// another zone can be missing then.
+  bool waits_for_distant(const ChannelLog& log) const;
   /// The peers that may have strokes of the channel and can be reached: its homes first.
   std::vector<NodeIx> holders(const ChannelLog& log) const;
-  /// The channels that may have become complete since the last call. Each is named once.
+  /// The channels that may have become complete since the last call, or wait for distant nodes alone. Each is named once.
   std::vector<ChannelRef> take_finished();
 
   /// The last client of this node has closed the channel: peers stop sending its strokes.
@@ -137,6 +140,9 @@ class CatchUp : Basics {
 
   const State* find(const ChannelLog& log) const;
   bool stores(const ChannelLog& log) const;
+  /// A home that has compared itself with all others has answered in this round, or is this node.
+  bool home_vouches(const ChannelLog& log, const State& state) const;
+  bool waits_for_distant(const ChannelLog& log, const State& state) const;
 
   void start_round(ChannelLog& log, State& state);
   void end_round(ChannelLog& log, State& state);

@@ -293,6 +293,20 @@ std::vector<StrokesAhead> Membership::strokes_ahead() const {
   return all;
 }
 
+/// One late answer comes from a lost packet or a busy peer.
+void Membership::note_round_trip(NodeIx node, MonotonicMs ms) {
+  Peer& peer = peers_[node];
+  const MonotonicMs before_ms = std::exchange(peer.last_round_trip_ms, std::min(ms, kRoundTripMaxMs));
+  const bool is_here = cluster_.layout().same_zone(node, cluster_.self());
+  peer.round_trip_ms = is_here ? 0 : std::min(before_ms, peer.last_round_trip_ms);
+}
+
+void Membership::put_near_first(std::vector<NodeIx>& nodes) const {
+  const auto is_near = [this](NodeIx node) { return !is_distant(node); };
+  if (!std::is_partitioned(nodes.begin(), nodes.end(), is_near))
+    std::stable_partition(nodes.begin(), nodes.end(), is_near);
+}
+
 bool Membership::lists_differ() const {
   if (cluster_.has_left() || (cluster_.next() != nullptr && cluster_.next()->hash() == uncounted_list_)) return true;
   // Also if it is on the next list by now: it has yet to tell whether it has acknowledged strokes.

@@ -51,6 +51,8 @@ class Membership {
     bool linked = false;              ///< and that process accepts this one's frames
     MonotonicMs linked_since_ms = 0;  ///< when `linked` changed, or the peer came up without it
     MonotonicMs doubted_ms = 0;       ///< until then: it left a question unanswered
+    MonotonicMs round_trip_ms = 0;    ///< the shorter one of the last two; 0: not known, or not of another zone
+    MonotonicMs last_round_trip_ms = kRoundTripMaxMs;
     bool full = false;
     bool needs_resync = true;  ///< until a heartbeat says otherwise
     std::int64_t clock_offset_ms = 0;
@@ -155,7 +157,7 @@ class Membership {
   /// dead, though not yet down.
   bool lately_reachable(NodeIx peer) const {
     const Peer& known = peers_[peer];
-    return up(peer) && (known.linked || turn_.ms() < known.linked_since_ms + kCutOffMs);
+    return up(peer) && (known.linked || turn_.ms() < known.linked_since_ms + kCutOffMs + delay_ms(peer));
   }
   /// It left a question unanswered: nothing depends on it alone for a while.
   void doubt(NodeIx peer) {
@@ -189,6 +191,21 @@ class Membership {
     return known.other_version_ms != 0 && turn_.ms() < known.other_version_ms + kStrangerMs ? known.other_version : 0;
   }
   static std::string name_of(State state);
+
+  // ---- distance -----------------------------------------------------------------------------------------------------
+
+  /// The peer has taken so long for an answer that needs no disk.
+  void note_round_trip(NodeIx peer, MonotonicMs ms);
+  /// It is in another zone, and people would notice a round trip to it.
+  bool is_distant(NodeIx peer) const {
+    return peers_[peer].round_trip_ms >= kDistantMs;
+  }
+  /// How much longer an answer of the peer may take than that of a near one: a round trip, and another one after a lost packet.
+  MonotonicMs delay_ms(NodeIx peer) const {
+    return is_distant(peer) ? 2 * peers_[peer].round_trip_ms : 0;
+  }
+  /// Moves the distant ones to the end, and keeps the order otherwise.
+  void put_near_first(std::vector<NodeIx>& nodes) const;
 
   // ---- clocks -------------------------------------------------------------------------------------------------------
 

@@ -145,7 +145,9 @@ void Core::Parts::on(FrameReceived& event) {
                    [&](StoreFull&) { membership.set_full(*peer, true); },
                    [&](InterestFull& one) { on_interest(*peer, interest.apply(*peer, one)); },
                    [&](Digest& one) { anti_entropy.on_digest(*peer, one); },
-                   [&](DigestReply& one) { anti_entropy.on_reply(*peer, one); },
+                   [&](DigestReply& one) {
+                     if (const auto ms = anti_entropy.on_reply(*peer, one)) membership.note_round_trip(*peer, *ms);
+                   },
                    [&](HandoverDone& one) { anti_entropy.on_handover_done(*peer, one); },
                    [&](OpQuery& one) { pull_server.on_op_query(*peer, one); },
                    [&](PresenceFull& one) { presence.on_full(*peer, one); },

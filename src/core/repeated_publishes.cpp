@@ -127,8 +127,8 @@ void RepeatedPublishes::tick() {
     const auto question = next++;
     std::set<NodeIx>& asked = question->second.asked;
     const ChannelLog& log = logs_.open(question->second.publishes.front().channel);
-    const bool late = turn_.ms() >= question->second.until_ms;
     for (auto peer = asked.begin(); peer != asked.end();) {
+      const bool late = turn_.ms() >= question->second.until_ms + membership_.delay_ms(*peer);
       if (late) doubts_.doubt(*peer);
       peer = late || !may_answer(*peer, log) ? asked.erase(peer) : std::next(peer);
     }

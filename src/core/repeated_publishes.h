@@ -79,7 +79,7 @@ class RepeatedPublishes : Basics {
   struct Question {
     std::vector<Publish> publishes;  ///< of one op, at least one
     std::set<NodeIx> asked;          ///< peers that have not answered
-    MonotonicMs until_ms = 0;
+    MonotonicMs until_ms = 0;        ///< for a near peer
   };
   using Questions = std::map<std::uint64_t, Question>;
 

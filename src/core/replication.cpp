@@ -112,6 +112,10 @@ void Replication::queue_head_update(ChannelLog& log, OriginLog& origin_log, Node
 
 // ---- what peers have committed --------------------------------------------------------------------------------------
 
+MonotonicMs Replication::offer_after_ms(NodeIx peer, const OriginLog& origin_log) const {
+  return (origin_log.origin() == logs_.own() ? kOfferOwnMs : kOfferOthersMs) + membership_.delay_ms(peer);
+}
+
 /// From now on the peer has to confirm what is committed here of the origin.
 void Replication::track(NodeIx peer, ChannelLog& log, OriginLog& origin_log) {
   if (!cluster_.is_contact(peer) || copies_.has_all(peer, origin_log)) return;
@@ -120,7 +124,7 @@ void Replication::track(NodeIx peer, ChannelLog& log, OriginLog& origin_log) {
   progress.due = origin_log.committed();
   progress.due_since_ms = turn_.ms();
   const bool own = origin_log.origin() == logs_.own();
-  const MonotonicMs offer_ms = turn_.ms() + (own ? kOfferOwnMs : kOfferOthersMs);
+  const MonotonicMs offer_ms = turn_.ms() + offer_after_ms(peer, origin_log);
   OpenOffer* offer = find_offer(log, peer);
   if (offer == nullptr) {
     offer = &states_.of(log).offers.emplace_back();
@@ -288,7 +292,7 @@ std::optional<MonotonicMs> Replication::add_offer(const ChannelLog& log, OpenOff
   for (const auto& [origin, origin_log] : log.origins) {
     const PeerProgress* progress = copies_.find(open.peer, origin_log);
     if (progress == nullptr || progress->due == 0) continue;
-    const MonotonicMs offer_ms = progress->due_since_ms + (origin == logs_.own() ? kOfferOwnMs : kOfferOthersMs);
+    const MonotonicMs offer_ms = progress->due_since_ms + offer_after_ms(open.peer, origin_log);
     now = now || turn_.ms() >= offer_ms;
     next_ms = std::min(next_ms, offer_ms);
     if (origin_log.running_hash() == kUnknownHash) {

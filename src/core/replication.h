@@ -101,6 +101,8 @@ class Replication : Basics {
   /// Erases a state without any of those. To be called when one of them ends.
   void tidy(ChannelLog& log);
   void erase_offer(ChannelLog& log, const OpenOffer& offer);
+  /// How long the peer has to confirm strokes before they are offered.
+  MonotonicMs offer_after_ms(NodeIx peer, const OriginLog& origin_log) const;
   void track(NodeIx peer, ChannelLog& log, OriginLog& origin_log);
   void offer_to_new_standins();
   void plan_offer(ChannelLog& log, OpenOffer& offer, MonotonicMs ms);

@@ -83,7 +83,7 @@ void StandIns::choose(ChannelLog& log) {
   MonotonicMs late_since_ms = 0;  // the latest of those that are late
   const auto late = [&](NodeIx node) {
     const std::optional<MonotonicMs> since_ms = awaited_since(node, log);
-    if (!since_ms || turn_.ms() < *since_ms + kStandinMs) return false;
+    if (!since_ms || turn_.ms() < *since_ms + kStandinMs + membership_.delay_ms(node)) return false;
     late_since_ms = std::max(late_since_ms, *since_ms);
     return true;
   };
@@ -135,7 +135,7 @@ void StandIns::add(ChannelLog& log, NodeIx node, std::vector<NodeIx>& chosen) {
   turn_.log(Severity::debug, "peer " + cluster_.id(node) + " is a stand-in for a home of channel " + log.name);
 }
 
-/// The nodes in the channel's order, and while strokes move those that join. When a node is late since `late_since_ms` (0: none is), a
+/// The nodes in the channel's order, near ones first, and while strokes move those that join. When a node is late since `late_since_ms` (0: none is), a
 /// partition may have taken others with it: nodes that were heard from since then come first, then those whose
 /// heartbeat is not overdue.
 std::vector<NodeIx> StandIns::order(const ChannelLog& log, MonotonicMs late_since_ms) const {
@@ -145,6 +145,7 @@ std::vector<NodeIx> StandIns::order(const ChannelLog& log, MonotonicMs late_sinc
     std::copy_if(all.begin(), all.end(), std::back_inserter(order),
                  [this](NodeIx node) { return !cluster_.layout().has(node); });
   }
+  membership_.put_near_first(order);
   if (late_since_ms == 0) return order;
   const auto doubt = [&](NodeIx node) {
     const MonotonicMs heard_ms = membership_.peer(node).heard_ms;

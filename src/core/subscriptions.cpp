@@ -393,7 +393,7 @@ std::optional<Channel> Subscriptions::on_read(const ReadDone& done) {
 
 bool Subscriptions::awaits_complete(const ChannelLog& log, const Subscriber& subscriber) const {
   return turn_.ms() < subscriber.since_ms + kAnswerMs && catch_up_.can_complete(log) &&
-         !catch_up_.complete(log, subscriber.round);
+         !catch_up_.complete(log, subscriber.round) && !catch_up_.waits_for_distant(log);
 }
 
 void Subscriptions::await_complete(const Client& client, ChannelLog& log, Subscriber& subscriber) {
@@ -412,7 +412,7 @@ void Subscriptions::serve_awaiting(ChannelLog& log) {
 }
 
 /// One `live` with complete: true as soon as the history is complete; before that, one with false, if it takes too
-/// long.
+/// long or needs another zone.
 void Subscriptions::tell_live(const Client& client, ChannelLog& log, Subscriber& subscriber) {
   if (subscriber.told_complete) return;
   const bool complete = catch_up_.complete(log, subscriber.round);

@@ -18,6 +18,11 @@ constexpr MonotonicMs kTickMs = 50;
 constexpr MonotonicMs kAnswerMs = 1000;
 /// A healthy peer answers a question within this time, its disk included.
 constexpr MonotonicMs kReplyMs = 250;
+/// The times in this file are for peers that are near. A peer of another zone is distant from this round trip on. Each wait for it is
+/// then longer by Membership::delay_ms().
+constexpr MonotonicMs kDistantMs = 10;
+/// A longer round trip is a fault, and no distance.
+constexpr MonotonicMs kRoundTripMaxMs = 500;
 
 // ---- membership -----------------------------------------------------------------------------------------------------
 

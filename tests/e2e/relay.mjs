@@ -1,5 +1,6 @@
-// A TCP relay between two processes. A test can cut, stall and reset its connections.
+// A TCP relay between two processes. A test can cut, stall, slow down and reset its connections.
 import net from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 export class Relay {
   static listen(port, targetPort) {
@@ -30,8 +31,14 @@ export class Relay {
     for (const [from, to] of [[near, far], [far, near]]) {
       from.on('error', end);
       from.on('close', end);
-      from.on('data', (bytes) => {
+      const pass = (bytes) => {
         if (!to.write(bytes)) from.pause();
+      };
+      let passed = Promise.resolve();
+      from.on('data', (bytes) => {
+        if (!this.delayMs) return pass(bytes);
+        const due = sleep(this.delayMs());
+        passed = passed.then(() => due).then(() => pass(bytes));
       });
       to.on('drain', () => {
         if (this.state !== 'stalled') from.resume();
@@ -49,6 +56,11 @@ export class Relay {
   forwardTo(targetPort) {
     this.targetPort = targetPort;
     this.reset();
+  }
+
+  /** From now on, each piece of data takes `delayMs()` milliseconds, and none overtakes another. */
+  delay(delayMs) {
+    this.delayMs = delayMs;
   }
 
   /** Resets all connections, and all new ones. */

@@ -4,11 +4,15 @@
 #include <utility>
 #include <variant>
 
+#include "places.h"
+
 namespace inkmesh::sim {
 namespace {
 
 constexpr SimUs kHelloUs = 500_ms;
 constexpr SimUs kSilenceUs = 2_s;
+/// Linux sends a lost packet again so long after its acknowledgement was due.
+constexpr SimUs kRetransmitUs = 200_ms;
 
 std::uint64_t strokes_in(const Frame& frame) {
   std::uint64_t strokes = 0;
@@ -31,10 +35,13 @@ Network::Network(Agenda& agenda, Random random, const Options& options, Ports po
       starts_(options.nodes, 0),
       gossip_loss_per_mille_(options.gossip_loss_per_mille) {}
 
-SimUs Network::delay() {
+SimUs Network::delay(NodeIndex a, NodeIndex b) {
   // Most messages take about the least; some take long.
   const SimUs spread = options_.link_us_max - options_.link_us_min;
-  return options_.link_us_min + random_.below(1 + (random_.chance(900) ? spread / 8 : spread));
+  const SimUs near_us = options_.link_us_min + random_.below(1 + (random_.chance(900) ? spread / 8 : spread));
+  if (options_.zone_us == 0 || zone_of(options_, a) == zone_of(options_, b)) return near_us;
+  const bool is_lost = random_.chance(options_.zone_loss_per_mille);
+  return near_us + options_.zone_us + (is_lost ? 2 * options_.zone_us + kRetransmitUs : 0);
 }
 
 // ---- sending --------------------------------------------------------------------------------------------------------
@@ -56,7 +63,7 @@ void Network::send(NodeIndex from, NodeIndex to, Frame&& frame) {
 
 void Network::travel(NodeIndex from, NodeIndex to, FramePtr frame) {
   Link& way = link(from, to);
-  way.last_arrival = std::max(way.last_arrival, agenda_.now() + delay());
+  way.last_arrival = std::max(way.last_arrival, agenda_.now() + delay(from, to));
   agenda_.at(way.last_arrival, [this, from, to, flight = way.in_flight, epoch = way.epoch, frame = std::move(frame)] {
     if (link(from, to).in_flight != flight || !node_up_[to]) return;
     ports_.feed(to, FrameReceived{ports_.id(from), epoch, std::move(*frame)});
@@ -68,7 +75,7 @@ void Network::answer(NodeIndex from, NodeIndex to, const Epoch& accepts) {
   std::optional<Hello> hello = ports_.hello(from);
   if (!way.connected || way.losing || !hello || link(from, to).is_cut) return;
   hello->accepts = accepts;
-  way.last_answer = std::max(way.last_answer, agenda_.now() + delay());
+  way.last_answer = std::max(way.last_answer, agenda_.now() + delay(from, to));
   agenda_.at(way.last_answer, [this, from, to, connection = way.connection, hello = std::move(*hello)] {
     Link& then = link(to, from);
     if (then.connection != connection || !then.connected || then.losing || link(from, to).is_cut) return;
@@ -79,7 +86,7 @@ void Network::answer(NodeIndex from, NodeIndex to, const Epoch& accepts) {
 }
 
 void Network::probe(NodeIndex from, NodeIndex to) {
-  agenda_.after(delay() + delay(), [this, from, to] {
+  agenda_.after(delay(from, to) + delay(from, to), [this, from, to] {
     const bool answered = node_up_[from] && ports_.hello(to) && passes(from, to);
     if (answered && starts_[to] != link(from, to).process) disconnect(from, to);
   });
@@ -94,7 +101,7 @@ void Network::gossip(NodeIndex from, const GossipMessage& message) {
       way.hurt_at = agenda_.now();
       continue;
     }
-    way.last_gossip = std::max(way.last_gossip, agenda_.now() + delay());
+    way.last_gossip = std::max(way.last_gossip, agenda_.now() + delay(from, to));
     agenda_.at(way.last_gossip, [this, from, to, shared] {
       if (node_up_[to] && !link(from, to).is_cut) ports_.feed(to, GossipReceived{*shared});
     });
@@ -150,7 +157,7 @@ void Network::say_hello(NodeIndex from, NodeIndex to, bool first) {
   if (!hello) way.answered_at = agenda_.now();
   if (hello && !way.losing && !way.is_cut) {
     way.epoch = hello->epoch;
-    way.last_arrival = std::max(way.last_arrival, agenda_.now() + delay());
+    way.last_arrival = std::max(way.last_arrival, agenda_.now() + delay(from, to));
     agenda_.at(way.last_arrival, [this, from, to, flight = way.in_flight, first, hello = *hello] {
       if (link(from, to).in_flight == flight && node_up_[to]) ports_.feed(to, PeerDialled{hello, {}, first});
     });

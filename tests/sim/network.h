@@ -113,7 +113,8 @@ class Network {
   const Link& link(NodeIndex from, NodeIndex to) const {
     return links_[from * nodes_ + to];
   }
-  SimUs delay();
+  /// Of a message between these two, in either direction.
+  SimUs delay(NodeIndex a, NodeIndex b);
   void travel(NodeIndex from, NodeIndex to, FramePtr frame);
   void flush_held(NodeIndex from, NodeIndex to);
   bool passes(NodeIndex from, NodeIndex to) const {

@@ -17,6 +17,7 @@ constexpr std::uint64_t kCompactionStream = 0x636f6d70616374;
 constexpr std::uint64_t kDeletesStream = 0x64656c65746573;
 constexpr std::uint64_t kDocumentsStream = 0x646f63756d656e74;
 constexpr std::uint64_t kPlacesStream = 0x706c61636573;
+constexpr std::uint64_t kDistanceStream = 0x64697374616e6365;
 constexpr std::uint64_t kReloadStream = 0x72656c6f6164;
 constexpr std::uint64_t kLostStrokesStream = 0x6c6f73745f737472;
 
@@ -188,6 +189,16 @@ void draw_limits(Random random, CoreLimits& limits) {
   draw(limits.run_bytes, 2 * limits.publish_bytes, 4 * limits.publish_bytes);
 }
 
+void draw_distance(Random random, Options& options) {
+  if (options.zones == 1 || !random.chance(500)) return;
+  options.zone_us = random.pick(std::vector<SimUs>{10_ms, 40_ms, 100_ms});
+  options.zone_loss_per_mille = random.pick(std::vector<unsigned>{0, 10});
+  // A repeated publish waits for a peer, then for a home, then for a stand-in: two round trips for each.
+  if (options.ack_us != 0) options.ack_us += 12 * options.zone_us;
+  // No time holds for packets that may be lost again and again.
+  if (options.zone_loss_per_mille != 0) options.ack_us = 0;
+}
+
 /// Healthy machines with partitions between them.
 void draw_partitions(Random& random, Options& options, const Overrides& overrides) {
   if (overrides.nodes == 0) options.nodes = static_cast<unsigned>(random.between(3, 9));
@@ -266,6 +277,7 @@ Options draw_options(std::uint64_t seed, const Overrides& overrides) {
   const bool slow =
       options.limits.run_bytes < CoreLimits{}.run_bytes || options.limits.inflight_bytes < CoreLimits{}.inflight_bytes;
   if (slow) options.ack_us = 0;
+  draw_distance(Random(seed ^ kDistanceStream), options);
   // Each client's socket reports send credit, and each peer sends several messages a second. A node that takes one
   // event a turn would never catch up with many of them.
   options.events_per_turn_max = std::max(options.events_per_turn_max, 2 * overrides.clients / options.nodes);
@@ -334,6 +346,8 @@ std::string describe(const Options& options) {
     out << ' ' << options.machines << " machines in " << options.zones << " zones, ack_zones " << options.ack_zones
         << ';';
   }
+  if (options.zone_us != 0)
+    out << ' ' << options.zone_us / 1000 << " ms between zones, loss " << options.zone_loss_per_mille << "/1000;";
   every("crash", options.crash_every_us);
   every("machine-crash", options.machine_crash_every_us);
   every("partition", options.partition_every_us);
@@ -403,6 +417,8 @@ std::vector<Options> simpler(const Options& options) {
   }
   drop(&Options::clock_skew_ms_max);
   if (options.list_change != ListChange::none) add([](Options& next) { next.list_change = ListChange::none; });
+  drop(&Options::zone_loss_per_mille);
+  drop(&Options::zone_us);
   drop(&Options::machines);
   if (options.changed_nodes > 1) add([](Options& next) { --next.changed_nodes; });
   if (options.lose_one_for_good) add([](Options& next) { next.lose_one_for_good = false; });

@@ -53,6 +53,8 @@ struct Options {
   // Machines and network.
   SimUs link_us_min = 100;
   SimUs link_us_max = 2_ms;
+  SimUs zone_us = 0;                 ///< what a line between zones adds, one way
+  unsigned zone_loss_per_mille = 0;  ///< of messages on these lines. TCP sends them again
   SimUs client_us_max = 5_ms;
   SimUs commit_us_min = 200;
   SimUs commit_us_max = 3_ms;

@@ -12,12 +12,17 @@
 
 namespace inkmesh::sim {
 
-/// The nodes are dealt to the machines, and those to the zones. Empty if the options have no machines.
+/// From 0. The nodes are dealt to the machines, and those to the zones.
+inline std::size_t zone_of(const Options& options, std::size_t node) {
+  return options.machines == 0 ? 0 : node % options.machines % options.zones;
+}
+
+/// Empty if the options have no machines.
 inline std::map<NodeId, NodePlace> places_of(const Options& options, const std::vector<NodeId>& ids) {
   std::map<NodeId, NodePlace> places;
   for (std::size_t node = 0; node < ids.size() && options.machines != 0; ++node) {
     const std::size_t machine = node % options.machines;
-    places[ids[node]] = {"m" + std::to_string(machine + 1), "z" + std::to_string(machine % options.zones + 1)};
+    places[ids[node]] = {"m" + std::to_string(machine + 1), "z" + std::to_string(zone_of(options, node) + 1)};
   }
   return places;
 }
