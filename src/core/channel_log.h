@@ -126,7 +126,7 @@ struct ChannelLog {
     return contains(homes, node);
   }
 
-  /// The nodes that get all new strokes: its homes, and while strokes move those of the next list.
+  /// The homes that get new strokes.
   const std::vector<NodeIx>& all_homes() const {
     return joint_homes.empty() ? homes : joint_homes;
   }

@@ -53,7 +53,7 @@ bool Connections::take_room(ConnId conn, std::size_t bytes) {
   return true;
 }
 
-bool Connections::take_all_room(ConnId conn, std::size_t bytes) {
+bool Connections::take_strokes(ConnId conn, std::size_t bytes) {
   Connection* const to = find(conn);
   if (to == nullptr || to->unsent_bytes + to->reserved_bytes + bytes > unsent_bytes_limit_) return false;
   to->unsent_bytes += bytes;

@@ -2,7 +2,7 @@
 //
 // A client that reads slowly must cost a bounded amount of memory. So the core counts the bytes that it sends to each connection,
 // and the server reports those that have left it (SendCredit). A connection has room while at most half of what it may have unsent
-// is used.
+// is used. The other half is kept for new strokes.
 //
 // The subscriptions of a connection take memory, too. Connections of one share (ConnOpened::share) have one part of it together.
 #pragma once
@@ -63,8 +63,8 @@ class Connections {
   }
   /// Counts a message of that size, which the caller sends. False: the connection has no room, and must not get it.
   bool take_room(ConnId conn, std::size_t bytes);
-  /// The same for new strokes: they may use all that the connection may have unsent.
-  bool take_all_room(ConnId conn, std::size_t bytes);
+  /// Counts new strokes of that size, which the caller sends. False: the connection would have more unsent than it may.
+  bool take_strokes(ConnId conn, std::size_t bytes);
   /// The server has sent so much. Null: the connection is not open.
   Connection* on_credit(const SendCredit& event);
 

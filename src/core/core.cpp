@@ -188,6 +188,9 @@ void Core::Parts::end_turn() {
   logs.flush();
   // After that Append, because it may have strokes of the deleted channel.
   deletions.flush();
+  for (const core::ChannelRef& log : fan_out.take_channels())
+    subscriptions.on_sent(*log, fan_out.send(*log));
+  // After the fan-out: a subscriber that begins to follow must not get this turn's strokes twice.
   subscriptions.flush();
   history_pages.flush();
   // After the strokes: signals and presence get the room that those leave in the connections.

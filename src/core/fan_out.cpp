@@ -19,19 +19,19 @@ const std::vector<ConnId>& nobody() {
 // ---- subscribers ------------------------------------------------------------------------------------------------------
 
 void FanOut::add(ConnId conn, ChannelLog& log) {
-  insert_sorted(audiences_.of(log).replaying, conn);
+  insert_sorted(audiences_.of(log).others, conn);
 }
 
 void FanOut::remove(ConnId conn, ChannelLog& log) {
   Audience& audience = audiences_.of(log);
   if (erase_sorted(audience.following, conn)) audience.recipients = nullptr;
-  erase_sorted(audience.replaying, conn);
+  erase_sorted(audience.others, conn);
   if (audience.empty() && !audience.listed) audiences_.erase(log);
 }
 
 void FanOut::follow(ConnId conn, ChannelLog& log) {
   Audience& audience = audiences_.of(log);
-  erase_sorted(audience.replaying, conn);
+  erase_sorted(audience.others, conn);
   insert_sorted(audience.following, conn);
   audience.recipients = nullptr;
 }
@@ -39,7 +39,7 @@ void FanOut::follow(ConnId conn, ChannelLog& log) {
 void FanOut::stop_following(ConnId conn, ChannelLog& log) {
   Audience& audience = audiences_.of(log);
   erase_sorted(audience.following, conn);
-  insert_sorted(audience.replaying, conn);
+  insert_sorted(audience.others, conn);
   audience.recipients = nullptr;
 }
 
@@ -48,19 +48,19 @@ const std::vector<ConnId>& FanOut::following(const ChannelLog& log) const {
   return audience == nullptr ? nobody() : audience->following;
 }
 
-const std::vector<ConnId>& FanOut::replaying(const ChannelLog& log) const {
+const std::vector<ConnId>& FanOut::others(const ChannelLog& log) const {
   const Audience* const audience = audiences_.find(log);
-  return audience == nullptr ? nobody() : audience->replaying;
+  return audience == nullptr ? nobody() : audience->others;
 }
 
 std::vector<ConnId> FanOut::next_subscribers(const ChannelLog& log, ConnId conn, std::size_t max) const {
   const std::vector<ConnId>& some = following(log);
-  const std::vector<ConnId>& others = replaying(log);
+  const std::vector<ConnId>& rest = others(log);
   auto a = std::upper_bound(some.begin(), some.end(), conn);
-  auto b = std::upper_bound(others.begin(), others.end(), conn);
+  auto b = std::upper_bound(rest.begin(), rest.end(), conn);
   std::vector<ConnId> next;
-  while (next.size() < max && (a != some.end() || b != others.end())) {
-    const bool follows = b == others.end() || (a != some.end() && *a < *b);
+  while (next.size() < max && (a != some.end() || b != rest.end())) {
+    const bool follows = b == rest.end() || (a != some.end() && *a < *b);
     next.push_back(follows ? *a++ : *b++);
   }
   return next;
@@ -93,7 +93,7 @@ std::vector<FanOut::Stopped> FanOut::send(ChannelLog& log) {
     std::size_t bytes = 0;
     while (end != kept.end() && bytes < kSentTogetherBytes)
       bytes += stroke_bytes(**end++);
-    if (std::vector<ConnId> full = take_room(*audience, bytes); !full.empty()) {
+    if (std::vector<ConnId> full = count_for_following(*audience, bytes); !full.empty()) {
       for (const ConnId conn : full)
         stop_following(conn, log);
       stopped.push_back({std::move(full), Strokes(begin, kept.end())});
@@ -104,10 +104,10 @@ std::vector<FanOut::Stopped> FanOut::send(ChannelLog& log) {
   return stopped;
 }
 
-std::vector<ConnId> FanOut::take_room(const Audience& audience, std::size_t bytes) {
+std::vector<ConnId> FanOut::count_for_following(const Audience& audience, std::size_t bytes) {
   std::vector<ConnId> full;
   for (const ConnId conn : audience.following) {
-    if (!connections_.take_all_room(conn, bytes)) full.push_back(conn);
+    if (!connections_.take_strokes(conn, bytes)) full.push_back(conn);
   }
   return full;
 }

@@ -1,9 +1,9 @@
 // Fan-out to subscribers: sends the visible strokes of a channel to the clients of this node. forwarding.h does so for peers.
 //
-// A subscriber that has got all earlier strokes follows the channel. At the end of a turn it gets the turn's strokes, in one frame for
-// all that follow. If its connection has no room for them, it stops following.
+// A subscriber that has got all earlier strokes follows the channel. At the end of a turn, Core::Parts::end_turn() calls send(). All that
+// follow then get the turn's strokes in the same frames. A subscriber stops following if its connection cannot take them.
 //
-// All other subscribers are replaying, and get nothing from here. Subscriptions sends them what they lack, and lets them follow then.
+// The other subscribers get nothing from here. Subscriptions sends them what they lack, and lets them follow then.
 #pragma once
 
 #include <cstddef>
@@ -24,7 +24,7 @@ class FanOut {
 
   // ---- subscribers ----------------------------------------------------------------------------------------------------
 
-  /// Adds a subscriber, which is replaying.
+  /// Adds a subscriber, which does not follow yet.
   void add(ConnId conn, ChannelLog& log);
   void remove(ConnId conn, ChannelLog& log);
   /// The subscriber has got all visible strokes.
@@ -33,7 +33,7 @@ class FanOut {
 
   // Ascending. Valid until the next change.
   const std::vector<ConnId>& following(const ChannelLog& log) const;
-  const std::vector<ConnId>& replaying(const ChannelLog& log) const;
+  const std::vector<ConnId>& others(const ChannelLog& log) const;
   /// The channel's subscribers after `conn`, ascending, at most `max`.
   std::vector<ConnId> next_subscribers(const ChannelLog& log, ConnId conn, std::size_t max) const;
 
@@ -44,7 +44,7 @@ class FanOut {
   /// The channels that have subscribers and were given strokes since the last call. The caller must send() each.
   std::vector<ChannelRef> take_channels();
 
-  /// Subscribers that have stopped following, because their connections had no room.
+  /// Subscribers that have stopped following, because their connections could not take more.
   struct Stopped {
     std::vector<ConnId> conns;
     Strokes missed;  ///< the visible strokes that they were not sent
@@ -61,18 +61,18 @@ class FanOut {
   /// The subscribers of one channel.
   struct Audience : ChannelState {
     std::vector<ConnId> following;
-    std::vector<ConnId> replaying;
+    std::vector<ConnId> others;
     Recipients recipients;  ///< `following` as the last frame had it; null once it has changed
     Strokes kept;           ///< for send()
     bool listed = false;    ///< in channels_
 
     bool empty() const {
-      return following.empty() && replaying.empty();
+      return following.empty() && others.empty();
     }
   };
 
-  /// The subscribers that follow, and whose connections have no room for so many bytes. The others' room is taken.
-  std::vector<ConnId> take_room(const Audience& audience, std::size_t bytes);
+  /// Counts so many bytes for each subscriber that follows. Returns those whose connections cannot take them.
+  std::vector<ConnId> count_for_following(const Audience& audience, std::size_t bytes);
   void send_to_following(Audience& audience, Strokes strokes, std::size_t bytes);
 
   Turn& turn_;

@@ -1,7 +1,8 @@
 // Fan-out to peers: chooses the peers that get the strokes of this node's clients. These are the nodes whose clients have the channel open
 // (interest.h), and those that store it: homes and their stand-ins. A peer sends them to its own subscribers (fan_out.h).
 //
-// PeerSender sees to it that a chosen peer gets the strokes, at once or later. Nothing here depends on how.
+// PeerSender sees to it that a chosen peer gets the strokes, at once or later. Nothing here depends on how. A node that is not chosen
+// still fetches the strokes by itself if it is interested or a home: leaving it out makes strokes late, and loses none.
 #pragma once
 
 #include <vector>

@@ -1,8 +1,4 @@
 // Interest: the channels that a node's clients have open. Strokes go only to interested nodes, to homes and to their stand-ins.
-//
-// Each node tells all others its set, as numbered changes: only the first subscriber of a channel and the last one
-// to leave are a change. Heartbeats carry the number and a digest of the set. A peer that misses a number, or sees another digest,
-// asks for the full set (InterestWant, InterestFull).
 #pragma once
 
 #include <cstdint>
@@ -26,7 +22,26 @@ class Interest {
   /// `provisional_max`: channels of one peer that are known from its pulls only.
   Interest(Turn& turn, const ClusterMap& cluster, std::size_t provisional_max);
 
-  // ---- this node's set; channels by channel_hash() ------------------------------------------------------------------
+  // ---- which peers are interested; channels by channel_hash() --------------------------------------------------------
+
+  /// Also true while this node cannot tell.
+  bool interested(NodeIx peer, std::uint64_t channel) const;
+  /// All interested peers, ascending. Valid until the next call or change.
+  const std::vector<NodeIx>& interested(std::uint64_t channel) const;
+  /// Peers that have not told their interest since they started, ascending; and this node.
+  const std::vector<NodeIx>& unknown() const {
+    return unknown_;
+  }
+  bool is_unknown(NodeIx peer) const {
+    return peers_[peer].state == State::unknown;
+  }
+
+  // ---- how nodes learn that -----------------------------------------------------------------------------------------
+  // Each node tells all others its set, as numbered changes: only the first subscriber of a channel and the last one to leave are a
+  // change. Heartbeats carry the number and a digest of the set. A peer that misses a number, or sees another digest, asks for the full
+  // set (InterestWant, InterestFull). Until that comes, the set is stale, and counts as interest in every channel.
+
+  // This node's set.
 
   /// A client subscribes. True for the first one.
   bool open(std::uint64_t channel);
@@ -53,13 +68,13 @@ class Interest {
   /// The turn's changes as the next version; nothing when there are none.
   std::optional<InterestDelta> flush();
 
-  // ---- the peers' sets ----------------------------------------------------------------------------------------------
+  // The peers' sets.
 
   /// The peer has restarted: its set is unknown until the first one comes.
   void forget(NodeIx peer);
 
   struct Change {
-    bool want_full = false;             ///< there is a gap: ask for the full set
+    bool want_full = false;             ///< a change is missing: ask for the full set
     std::vector<std::uint64_t> opened;  ///< channels that the peer has newly open
     std::vector<std::uint64_t> closed;
   };
@@ -70,17 +85,6 @@ class Interest {
   /// The peer pulled the channel for a subscriber, before its gossip came. That counts for two seconds.
   Change add_provisional(NodeIx peer, std::uint64_t channel);
 
-  /// A stale set (a change was lost) counts as interest in every channel until it is repaired.
-  bool interested(NodeIx peer, std::uint64_t channel) const;
-  /// All interested peers, ascending. Valid until the next call or change.
-  const std::vector<NodeIx>& interested(std::uint64_t channel) const;
-  /// Peers of which no set has come since they started, ascending; and this node.
-  const std::vector<NodeIx>& unknown() const {
-    return unknown_;
-  }
-  bool is_unknown(NodeIx peer) const {
-    return peers_[peer].state == State::unknown;
-  }
   /// The peer's set is neither unknown nor stale.
   bool is_current(NodeIx peer) const {
     return peers_[peer].state == State::current;

@@ -199,8 +199,17 @@ void Subscriptions::forget_cursor(const Client& client, Subscriber& subscriber) 
 
 // ---- following subscribers ------------------------------------------------------------------------------------------
 
-void Subscriptions::send_new(ChannelLog& log) {
-  for (const auto& [conns, missed] : fan_out_.send(log)) {
+void Subscriptions::on_sent(ChannelLog& log, const std::vector<FanOut::Stopped>& stopped) {
+  give_cursors(log, stopped);
+  for (const ConnId conn : fan_out_.others(log)) {
+    Client& client = clients_.at(conn);
+    Subscriber& subscriber = client.subscribers.at(&log);
+    if (subscriber.state == State::replaying && !subscriber.reading) queue(client, log, subscriber);
+  }
+}
+
+void Subscriptions::give_cursors(ChannelLog& log, const std::vector<FanOut::Stopped>& stopped) {
+  for (const auto& [conns, missed] : stopped) {
     Cursor before = log.visible();
     for (auto stroke = missed.rbegin(); stroke != missed.rend(); ++stroke)
       before.set((*stroke)->origin, first_seq(**stroke) - 1);
@@ -230,7 +239,7 @@ void Subscriptions::begin_replay(Subscriber& subscriber, Cursor cursor) {
 }
 
 void Subscriptions::rewind(ChannelLog& log) {
-  send_new(log);
+  give_cursors(log, fan_out_.send(log));
   const std::vector<ConnId> following = fan_out_.following(log);
   for (const ConnId conn : following) {
     Client& client = clients_.at(conn);
@@ -437,14 +446,6 @@ void Subscriptions::wait_for_repair(const Client& client, ChannelLog& log, Subsc
 // ---- the turn -------------------------------------------------------------------------------------------------------
 
 void Subscriptions::flush() {
-  for (const ChannelRef& log : fan_out_.take_channels()) {
-    send_new(*log);
-    for (const ConnId conn : fan_out_.replaying(*log)) {
-      Client& client = clients_.at(conn);
-      Subscriber& subscriber = client.subscribers.at(log);
-      if (subscriber.state == State::replaying && !subscriber.reading) queue(client, *log, subscriber);
-    }
-  }
   for (ChannelLog* log : catch_up_.take_finished())
     serve_awaiting(*log);
   // Subscribers that are queued again wait for the next turn.

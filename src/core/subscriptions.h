@@ -51,6 +51,8 @@ class Subscriptions : Basics {
   bool unsubscribe(ConnId conn, ChannelLog& log);
   bool subscribed(ConnId conn, const ChannelLog& log) const;
 
+  /// FanOut has sent new strokes to the subscribers that follow. The others get them from here.
+  void on_sent(ChannelLog& log, const std::vector<FanOut::Stopped>& stopped);
   /// Strokes that are visible will be hidden again (ChannelLogs::hide_uncommitted). All subscribers keep a cursor of
   /// their own from now on, past what is here, so that they get no stroke twice.
   void rewind(ChannelLog& log);
@@ -93,6 +95,7 @@ class Subscriptions : Basics {
   std::vector<std::pair<ClientName, const ChannelLog*>> paused() const;
 
  private:
+  /// `following` exactly while FanOut lists it so.
   enum class State { replaying, following, paused };
   struct Subscriber {
     State state = State::replaying;
@@ -157,8 +160,7 @@ class Subscriptions : Basics {
   void set_paused(Client& client, Subscriber& subscriber, bool paused);
   void resume(Client& client);
 
-  /// Sends the new strokes to the subscribers that follow. Those without room get a cursor.
-  void send_new(ChannelLog& log);
+  void give_cursors(ChannelLog& log, const std::vector<FanOut::Stopped>& stopped);
   void follow(const Client& client, ChannelLog& log, Subscriber& subscriber);
   static void begin_replay(Subscriber& subscriber, Cursor cursor);
 

@@ -28,17 +28,17 @@ TEST(Connections, AMessageNeedsAConnectionWithHalfItsRoomFree) {
 
 TEST(Connections, NewStrokesMayUseAllRoom) {
   Connections connections = three_connections();
-  EXPECT_TRUE(connections.take_all_room(1, kUnsentMax / 2 + 1));
+  EXPECT_TRUE(connections.take_strokes(1, kUnsentMax / 2 + 1));
   EXPECT_FALSE(connections.take_room(1, 1));
-  EXPECT_TRUE(connections.take_all_room(1, kUnsentMax / 2 - 1));
-  EXPECT_FALSE(connections.take_all_room(1, 1));
+  EXPECT_TRUE(connections.take_strokes(1, kUnsentMax / 2 - 1));
+  EXPECT_FALSE(connections.take_strokes(1, 1));
 }
 
 TEST(Connections, AClosedConnectionHasNoRoom) {
   Connections connections = three_connections();
   connections.close(1);
   EXPECT_FALSE(connections.take_room(1, 1));
-  EXPECT_FALSE(connections.take_all_room(1, 1));
+  EXPECT_FALSE(connections.take_strokes(1, 1));
   EXPECT_EQ(connections.on_credit({1, 1}), nullptr);
   EXPECT_EQ(connections.share(1), 0U);
 }

@@ -57,7 +57,7 @@ TEST_F(FanOutTest, TheStrokesOfATurnAreOneFrameForAllThatFollow) {
   ASSERT_EQ(effects_.size(), 1U);
   EXPECT_THAT(*frame(0).to, ElementsAre(1, 3));
   EXPECT_EQ(frame(0).strokes, strokes);
-  EXPECT_THAT(fan_out_.replaying(log_), ElementsAre(2));
+  EXPECT_THAT(fan_out_.others(log_), ElementsAre(2));
   EXPECT_THAT(fan_out_.next_subscribers(log_, 1, 5), ElementsAre(2, 3));
   EXPECT_EQ(fan_out_.sent(), 4U);
 }
@@ -65,7 +65,7 @@ TEST_F(FanOutTest, TheStrokesOfATurnAreOneFrameForAllThatFollow) {
 TEST_F(FanOutTest, ASubscriberWithoutRoomStopsFollowingAtTheFirstStrokeThatItMisses) {
   fan_out_.follow(1, log_);
   fan_out_.follow(2, log_);
-  ASSERT_TRUE(connections_.take_all_room(2, kUnsentBytesMax - kSentTogetherBytes * 3 / 2));
+  ASSERT_TRUE(connections_.take_strokes(2, kUnsentBytesMax - kSentTogetherBytes * 3 / 2));
   const Strokes strokes{stroke(kSentTogetherBytes), stroke(kSentTogetherBytes), stroke()};
   fan_out_.deliver(log_, strokes);
   const std::vector<FanOut::Stopped> stopped = fan_out_.send(log_);
