@@ -6,8 +6,8 @@
 //               async: once it is numbered). A peer's stroke is visible once it is appended, because it was visible
 //               at its origin
 //
-// ChannelLogs is the only writer of these three. Two parts keep something with each origin: PeerCopies knows which peers have
-// copies, and PendingAcks which publishes wait for them. The knowledge of other parts about a channel is theirs alone (channel_states.h).
+// ChannelLogs is the only writer of these three. Fields with an `owner` belong to that part. All else that a part knows of a
+// channel is private to it (channel_states.h).
 #pragma once
 
 #include <algorithm>

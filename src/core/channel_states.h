@@ -8,7 +8,7 @@
 
 namespace inkmesh::core {
 
-/// `State` inherits ChannelState.
+/// `State` inherits ChannelState. A new user of this class raises ChannelLog::kStates.
 template <typename State>
 class ChannelStates {
  public:

@@ -1,7 +1,7 @@
 // Fan-out to subscribers: sends the visible strokes of a channel to the clients of this node. forwarding.h does so for peers.
 //
 // A subscriber that has got all earlier strokes follows the channel. At the end of a turn, Core::Parts::end_turn() calls send(). All that
-// follow then get the turn's strokes in the same frames. A subscriber stops following if its connection cannot take them.
+// follow then get the turn's strokes in one effect, which the node encodes once. A subscriber stops following if its connection cannot take them.
 //
 // The other subscribers get nothing from here. Subscriptions sends them what they lack, and lets them follow then.
 #pragma once
@@ -62,7 +62,7 @@ class FanOut {
   struct Audience : ChannelState {
     std::vector<ConnId> following;
     std::vector<ConnId> others;
-    Recipients recipients;  ///< `following` as the last frame had it; null once it has changed
+    Recipients recipients;  ///< `following` as the last effect had it; null once it has changed
     Strokes kept;           ///< for send()
     bool listed = false;    ///< in channels_
 

@@ -18,7 +18,8 @@ void Forwarding::tick() {
   sender_.tick([this](NodeIx peer, const ChannelLog& log) { return is_chosen(peer, log); });
 }
 
-/// The rule: calls `visit(peer, reason)` once for each node that gets the channel's strokes.
+/// The rule: calls `visit(peer, reason)` once for each node that gets the channel's strokes. This node may be one of them: PeerSender
+/// leaves it out.
 template <typename Visit>
 void Forwarding::for_each_chosen(const ChannelLog& log, const Visit& visit) const {
   const std::vector<NodeIx>& interested = interest_.interested(log.hash);

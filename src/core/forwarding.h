@@ -1,8 +1,9 @@
 // Fan-out to peers: chooses the peers that get the strokes of this node's clients. These are the nodes whose clients have the channel open
 // (interest.h), and those that store it: homes and their stand-ins. A peer sends them to its own subscribers (fan_out.h).
 //
-// PeerSender sees to it that a chosen peer gets the strokes, at once or later. Nothing here depends on how. A node that is not chosen
-// still fetches the strokes by itself if it is interested or a home: leaving it out makes strokes late, and loses none.
+// PeerSender sees to it that a chosen peer gets the strokes, at once or later. Nothing here depends on how.
+//
+// A wrong choice makes strokes late, and loses none: interested nodes and homes also fetch what they lack.
 #pragma once
 
 #include <vector>
@@ -20,7 +21,9 @@ class Forwarding : Basics {
 
   /// Strokes of this node's clients became visible. The turn sends them.
   void forward(ChannelLog& log);
+  /// Sends them, at the end of the turn.
   void flush();
+  /// Lets chosen peers have the strokes that could not be sent at once.
   void tick();
 
   /// Sets what this part knows of the peer.

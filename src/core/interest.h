@@ -24,7 +24,7 @@ class Interest {
 
   // ---- which peers are interested; channels by channel_hash() --------------------------------------------------------
 
-  /// Also true while this node cannot tell.
+  /// Also true while this node has missed a change of the peer's interest. False for a peer of unknown().
   bool interested(NodeIx peer, std::uint64_t channel) const;
   /// All interested peers, ascending. Valid until the next call or change.
   const std::vector<NodeIx>& interested(std::uint64_t channel) const;

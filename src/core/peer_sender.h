@@ -1,7 +1,7 @@
 // Sends new strokes of this node's clients to one peer, as far as it has room for them (in_flight.h). Forwarding chooses the peers.
 //
 // A stroke is sent to a peer unasked at most once. If it is left out, the peer is told this node's head once it has room, and asks for
-// what it lacks (catch_up.h). It does the same after strokes were lost on the way.
+// what it lacks (catch_up.h). It asks by itself after it was down, and after strokes were lost on the way.
 #pragma once
 
 #include <cstdint>

@@ -1,7 +1,8 @@
 // Replication: sees to it that the nodes which have to store a channel have all of its strokes, whichever node numbered them. These are its
 // homes and stand-ins. New strokes come to them by themselves (forwarding.h).
 //
-//   confirm    a node that has committed strokes tells their sender its head
+//   confirm    a node that has committed strokes tells their sender its head. Half a second later, homes and the origin tell it to
+//              all homes and interested nodes, which ask for the strokes that they lack
 //   offer      a node that holds strokes which a home has not confirmed tells the home its heads, until the home has
 //              confirmed them. The home asks for those that it lacks
 #pragma once

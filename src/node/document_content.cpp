@@ -17,6 +17,8 @@ constexpr std::size_t kGrownBytes = std::size_t{4} << 20;
 constexpr std::size_t kGrownPart = 4;
 /// A node that publishes an update in parts has stopped if no further part came for so long, while all nodes were there.
 constexpr MonotonicMs kUnfinishedMs = 3'600'000;
+/// For so long after a part of a merge, other nodes leave the merging to its node.
+constexpr MonotonicMs kNextPartMs = 3'000;
 
 }  // namespace
 
@@ -33,6 +35,9 @@ bool DocumentContent::names(const RangeSet& strokes, std::uint64_t number) const
 }
 
 std::optional<DocumentContent::Arrived> DocumentContent::take(const Stroke& stroke, MonotonicMs now_ms) {
+  const std::size_t bytes_before = stored_bytes_;
+  if (yjs::is_part_named(stroke.data, kMergePrefix))
+    merge_awaited_ms_ = stroke.removes == nullptr ? now_ms + kNextPartMs : 0;
   if (stroke.removes != nullptr) remove(*stroke.removes);
   if (stroke.data.empty() || removed_.has(stroke.origin, stroke.seq)) return std::nullopt;
   using Outcome = yjs::UpdateCollector::Outcome;
@@ -46,6 +51,9 @@ std::optional<DocumentContent::Arrived> DocumentContent::take(const Stroke& stro
       arrived.update = std::move(*update);
       arrived.strokes = std::move(result.strokes);
       arrived.is_merge = stroke.removes != nullptr;
+      const bool replaces_little = bytes_before - stored_bytes_ < arrived.bytes->size() / 2;
+      arrived.is_copy =
+          arrived.is_merge && arrived.strokes.size() > 1 && replaces_little && summary_.has(arrived.update);
       arrived.recent = arrived.strokes.size() == 1 && !arrived.is_merge;
       return arrived;
     }
@@ -57,9 +65,11 @@ std::optional<DocumentContent::Arrived> DocumentContent::take(const Stroke& stro
 void DocumentContent::add(Arrived&& arrived) {
   summary_.add(arrived.update);
   ++last_arrived_;
+  if (arrived.is_merge) ++merges_;
   if (dropped_) return;
   stored_bytes_ += arrived.bytes->size();
   grown_bytes_ = arrived.is_merge ? 0 : grown_bytes_ + arrived.bytes->size();
+  if (arrived.is_merge) has_copy_ = arrived.is_copy;
   parts_ += arrived.update.parts();
   recent_ += arrived.recent ? 1 : 0;
   stored_.push_back(
@@ -94,7 +104,7 @@ std::vector<SharedBytes> DocumentContent::after(const Position& position) const 
 // ---- merging --------------------------------------------------------------------------------------------------------
 
 bool DocumentContent::has_grown() const {
-  return grown_bytes_ >= std::max(kGrownBytes, stored_bytes_ / kGrownPart);
+  return has_copy_ || grown_bytes_ >= std::max(kGrownBytes, stored_bytes_ / kGrownPart);
 }
 
 DocumentContent::Mergeable DocumentContent::mergeable() const {
@@ -133,6 +143,7 @@ std::size_t DocumentContent::kept_bytes() const {
 
 void DocumentContent::drop_updates() {
   dropped_ = true;
+  has_copy_ = false;
   std::vector<Stored>().swap(stored_);
   stored_bytes_ = grown_bytes_ = parts_ = recent_ = 0;
 }

@@ -21,6 +21,9 @@
 
 namespace inkmesh::node {
 
+/// The begin of the name of a merge that has several strokes.
+constexpr const char* kMergePrefix = "merge-";
+
 class DocumentContent {
  public:
   /// `bytes_max`: of updates of which parts are missing.
@@ -33,6 +36,7 @@ class DocumentContent {
     std::vector<std::uint64_t> strokes;  ///< see number_of()
     bool recent = false;                 ///< no merge, and no more than one stroke
     bool is_merge = false;
+    bool is_copy = false;  ///< a merge of what another one has merged before
   };
   /// Takes the next stroke. Nothing: it completes no update, or one that was merged into another.
   std::optional<Arrived> take(const Stroke& stroke, MonotonicMs now_ms);
@@ -68,11 +72,21 @@ class DocumentContent {
   std::size_t recent() const {
     return recent_;
   }
-  /// Megabytes have come since the last merge. They may have replaced other content, an image for example.
+  /// A merge may free many bytes. Megabytes have come since the last one, which may have replaced an image for example. Or two nodes have
+  /// merged at once.
   bool has_grown() const;
   /// A merge begins.
   void forget_growth() {
     grown_bytes_ = 0;
+    has_copy_ = false;
+  }
+  /// Merges that have arrived.
+  std::uint64_t merges() const {
+    return merges_;
+  }
+  /// The first strokes of a merge have arrived, and the last one is likely to follow.
+  bool awaits_merge(MonotonicMs now_ms) const {
+    return now_ms < merge_awaited_ms_;
   }
   /// The content now, and the names of its strokes.
   struct Mergeable {
@@ -136,8 +150,11 @@ class DocumentContent {
   std::vector<Stored> stored_;  ///< in the order of their arrival
   std::size_t stored_bytes_ = 0;
   std::size_t grown_bytes_ = 0;  ///< see has_grown()
-  std::size_t parts_ = 0;        ///< of stored_
-  std::size_t recent_ = 0;       ///< the same
+  bool has_copy_ = false;        ///< the same
+  std::uint64_t merges_ = 0;
+  MonotonicMs merge_awaited_ms_ = 0;  ///< until then
+  std::size_t parts_ = 0;             ///< of stored_
+  std::size_t recent_ = 0;            ///< the same
   std::uint64_t last_arrived_ = 0;
   RangeSet removed_;  ///< strokes whose updates were merged into others. Some may come later
   std::size_t useless_ = 0;

@@ -55,10 +55,11 @@ Merged merge_updates(const MergeInput& input) {
   std::vector<yjs::StoredUpdate> earlier;
   for (std::size_t i = 0; i < earlier_updates.size(); ++i) {
     const yjs::Update& update = earlier_updates[i];
-    earlier.push_back({input.earlier[i]->size(), update.parts(), all.is_waste(update)});
+    earlier.push_back({input.earlier[i]->size(), update.parts(), yjs::content_bytes(update, all.deleted())});
   }
+  yjs::mark_copies(earlier_updates, earlier);
   Merged merged;
-  merged.also = yjs::merge_with({yjs::write(recent).size(), recent.parts(), false}, earlier);
+  merged.also = yjs::merge_with({yjs::write(recent).size(), recent.parts()}, earlier, input.makes_room);
   if (input.recent.empty() && merged.also.empty()) return merged;
   updates = {recent};
   for (const std::size_t position : merged.also)

@@ -24,6 +24,7 @@ std::string newer_update(const std::vector<SharedBytes>& updates, const yjs::Sta
 struct MergeInput {
   std::vector<SharedBytes> recent;   ///< came since the last merge, each in one stroke
   std::vector<SharedBytes> earlier;  ///< the other updates
+  bool makes_room = false;           ///< the document is full
 };
 struct Merged {
   std::string update;             ///< replaces all recent ones,

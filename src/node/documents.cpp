@@ -255,12 +255,12 @@ void Documents::run(Document& document, std::uint64_t share, std::size_t bytes, 
 // ---- memory ---------------------------------------------------------------------------------------------------------
 
 /// Deletions always have room.
-bool Documents::has_room_for(Person& person, const server::CheckedUpdate& update) {
+bool Documents::has_room_for(Person& person, const yjs::Update& update, std::size_t bytes) {
   Document& document = person.document;
   const DocumentContent& content = document.content;
-  const bool fits = content.kept_bytes() + update.bytes().size() <= kDocumentBytesMax &&
-                    content.parts() + update.update().parts() <= kDocumentPartsMax;
-  if (fits || update.update().structs.empty()) return true;
+  const bool fits =
+      content.kept_bytes() + bytes <= kDocumentBytesMax && content.parts() + update.parts() <= kDocumentPartsMax;
+  if (fits || update.structs.empty()) return true;
   note_too_large(document);
   clients_.close(person.client, server::kCloseTryAgainLater, "the document is too large for this edit");
   // A merge drops what was deleted.

@@ -6,7 +6,7 @@
 // A person who lacks something gets one message with all of it: a newcomer, and also somebody whose connection was full. Until
 // then the node keeps only the position of what the person has. Edits that come meanwhile are part of the message.
 //
-// After some hundred edits, and when its last person leaves, a node merges their strokes into one, which removes them. Several nodes
+// After some hundred edits, and when the people who edited have left, a node merges their strokes into one, which removes them. Several nodes
 // may do that at once: each merges only what it has, so nothing gets lost.
 //
 // No sockets, threads or clock: requests and effects come in, and events, frames and jobs go out. The functions are in documents.cpp,
@@ -115,11 +115,12 @@ class Documents {
     yjs::SharedDeletions
         deletions;  ///< that the client knows, from its sync step 2 until it has everything. May be null
     // Answers to edits, see documents_saving.cpp.
-    bool syncing = true;                               ///< answers are kept back
-    bool awaits_step2 = true;                          ///< the client has not answered the node's sync step 1
-    std::size_t unanswered = 0;                        ///< edits that may not be safe
-    std::size_t owed = 0;                              ///< answers `saved` that were not sent
-    std::uint64_t told = 0;                            ///< the last change of awareness that it knows
+    bool syncing = true;                 ///< answers are kept back
+    bool awaits_step2 = true;            ///< the client has not answered the node's sync step 1
+    std::size_t unanswered = 0;          ///< edits that may not be safe
+    std::size_t owed = 0;                ///< answers `saved` that were not sent
+    std::vector<yjs::ClockRange> ahead;  ///< of a reader: what it got from another node, and this one lacks
+    std::uint64_t told = 0;              ///< the last change of awareness that it knows
     std::optional<DocumentContent::Position> lacks{};  ///< all past this. Nothing: it gets each edit
 
     /// For yjs::Awareness.
@@ -128,6 +129,11 @@ class Documents {
     }
   };
   using PersonKey = std::pair<ConnId, std::string>;
+  /// An edit whose client waits for `saved`.
+  struct UnsavedEdit {
+    std::string name;       ///< see Person
+    bool is_whole = false;  ///< false: its strokes lack what others have, so these must be safe, too
+  };
 
   void handle(server::OpenDocument&& request);
   void handle(server::DocumentAnswer&& request);
@@ -165,7 +171,7 @@ class Documents {
   /// Some person gets no answer yet. The document's people are looked at again soon.
   void hold(Document& document);
   /// False: the document would be too large with the update. The client's connection is closed then.
-  bool has_room_for(Person& person, const server::CheckedUpdate& update);
+  bool has_room_for(Person& person, const yjs::Update& update, std::size_t bytes);
   void note_too_large(const Document& document);
   void count_memory(Document& document);
   void make_room();
@@ -185,6 +191,8 @@ class Documents {
   const Person* author_of(const Stroke& stroke) const;
   /// The person has sent an update. If the client wants to know when it is safe, one call of tell_saved() must follow.
   void note_update(Person& person, const server::OfUpdate& request);
+  /// Publishes `update`, which is the request's or a part of it. `bytes`: the same, as written.
+  void store(Person& person, const server::EditRequest& request, const yjs::Update& update, const std::string& bytes);
   void leave(Person& person);
   void forget(Person& person);
   /// Counts what a client has asked for, and does not read.
@@ -220,6 +228,8 @@ class Documents {
   void await_safety(Document& document, const Person& person);
   void ask_for_safety(Document& document);
   void confirm(Document& document);
+  /// Readers whose insertions have all arrived are told that they are saved.
+  void confirm_readers(Document& document);
   void on_edit_stored(const SendAck& ack);
   void on_safety_answer(Document& document, RequestId question, bool safe, bool removed);
 
@@ -240,8 +250,7 @@ class Documents {
   DocumentOutput output_;
   DocumentClients clients_{output_};
   std::map<PersonKey, Person> people_;
-  std::map<std::pair<ConnId, Op>, std::string>
-      edits_;  ///< the last stroke of each edit that is to be confirmed, and the name
+  std::map<std::pair<ConnId, Op>, UnsavedEdit> edits_;  ///< by their last strokes
   std::map<Channel, std::unique_ptr<Document>> documents_;
   std::map<ConnId, Document*> by_conn_;
   std::set<std::pair<MonotonicMs, ConnId>> looks_;  ///< documents, by the time when they have something to do

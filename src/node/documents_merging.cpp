@@ -18,7 +18,8 @@ constexpr std::size_t kOnWay = 16;
 }  // namespace
 
 void Documents::plan_merge(Document& document) {
-  if (document.wants_merge(sizes_.merge_edits)) merge_soon(document);
+  const bool ends = document.people.empty() && document.edited;
+  if (document.wants_merge(ends ? kRecentMin : sizes_.merge_edits)) merge_soon(document);
 }
 
 void Documents::merge_soon(Document& document) {
@@ -29,22 +30,26 @@ void Documents::merge_soon(Document& document) {
 
 void Documents::merge(Document& document) {
   document.merge_ms = 0;
-  if (document.working || document.merging()) return merge_soon(document);
+  DocumentContent& content = document.content;
+  if (document.working || document.merging() || content.awaits_merge(now_ms_)) return merge_soon(document);
   // Another node may have been first.
   if (!document.wants_merge(kRecentMin)) return;
-  DocumentContent& content = document.content;
   content.forget_growth();
-  document.needs_room = false;
-  auto mergeable = std::make_shared<const DocumentContent::Mergeable>(content.mergeable());
+  if (document.people.empty()) document.edited = false;
+  const auto mergeable = std::make_shared<DocumentContent::Mergeable>(content.mergeable());
+  mergeable->input.makes_room = std::exchange(document.needs_room, false);
   run(document, document.share, content.stored_bytes(),
-      [this, conn = document.conn, mergeable, name = new_update_name()]() -> DocumentResult {
+      [this, conn = document.conn, mergeable, merges = content.merges(),
+       name = kMergePrefix + new_update_name()]() -> DocumentResult {
         const Merged merged = merge_updates(mergeable->input);
         if (merged.update.empty()) return [] {};
         const auto strokes = std::make_shared<std::vector<std::string>>(yjs::to_stroke_data(merged.update, name));
-        return [this, conn, mergeable, also = merged.also, strokes] {
+        return [this, conn, mergeable, merges, also = merged.also, strokes] {
           Document* const merging = find(conn);
-          const bool was_first = merging != nullptr && merging->content.recent() >= mergeable->recent.size();
-          if (!was_first) return;
+          if (merging == nullptr) return;
+          // Another node was first. Its merge may lack some edits.
+          if (merging->content.merges() != merges || merging->content.awaits_merge(now_ms_))
+            return merge_soon(*merging);
           publish_merge(*merging, std::move(*strokes),
                         merging->content.removal_of(*mergeable, also, now_ms_, away_ms_));
         };
@@ -83,6 +88,7 @@ void Documents::on_merge_answer(Document& document, bool stored) {
   if (document.unanswered > 0) --document.unanswered;
   if (!stored) document.merged.clear();
   publish_merged(document);
+  if (stored) plan_merge(document);
 }
 
 }  // namespace inkmesh::node

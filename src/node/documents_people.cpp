@@ -18,6 +18,11 @@ constexpr std::size_t kSinceBytesMax = std::size_t{256} << 10;
 constexpr std::size_t kServeBytes = 1'000;
 constexpr std::size_t kRangeBytes = 30;
 
+/// Of a longer update only the news are stored. A client with a copy of its own, or a back end, may send the whole document.
+constexpr std::size_t kStoredWholeBytesMax = 1'000;
+/// Of insertions that a reader has, and this node lacks.
+constexpr std::size_t kAheadRangesMax = 100;
+
 /// Of awareness: so much costs another write, also because clients of Yjs send back what they are told.
 constexpr std::size_t kBytesPerWrite = 1'024;
 
@@ -94,7 +99,7 @@ void Documents::leave(Person& person) {
   forget(person);
   if (document.people.empty()) {
     document.close_ms = now_ms_ + Document::kLingerMs;
-    merge_soon(document);
+    if (document.edited) merge_soon(document);
   } else {
     document.share = document.people.front()->client.share;
   }
@@ -106,7 +111,7 @@ void Documents::forget(Person& person) {
   const PersonKey key(person.client.conn, person.name);
   if (person.unanswered != 0) {
     for (auto edit = edits_.lower_bound({key.first, 0}); edit != edits_.end() && edit->first.first == key.first;)
-      edit = edit->second == person.name ? edits_.erase(edit) : std::next(edit);
+      edit = edit->second.name == person.name ? edits_.erase(edit) : std::next(edit);
     auto& unconfirmed = person.document.unconfirmed;
     const auto is_own = [&key](const auto& edit) { return edit.first == key; };
     unconfirmed.erase(std::remove_if(unconfirmed.begin(), unconfirmed.end(), is_own), unconfirmed.end());
@@ -123,6 +128,7 @@ void Documents::handle(server::SyncRequest&& request) {
   // With each step 1, a Hocuspocus client counts anew, and waits for the answer to a step 2 of its own.
   if (std::exchange(person->asked_ms, now_ms_) != 0 && !person->name.empty()) {
     person->greeted = false;
+    person->ahead.clear();
     person->syncing = person->awaits_step2 = true;
   }
   count_requests(person->client);
@@ -162,10 +168,21 @@ void Documents::handle(server::EditRequest&& request) {
     if (request.confirm) await_safety(document, *person);
     return;
   }
-  if (!has_room_for(*person, *request.update)) return;
-  const Op last = clients_.publish(person->client, document.channel,
-                                   yjs::to_stroke_data(request.update->bytes(), new_update_name()));
-  if (request.confirm && last != 0) edits_.emplace(std::pair(request.conn, last), person->name);
+  const std::string& whole = request.update->bytes();
+  if (whole.size() <= kStoredWholeBytesMax) return store(*person, request, request.update->update(), whole);
+  const yjs::Update news = document.content.summary().news_in(request.update->update());
+  store(*person, request, news, yjs::write(news));
+}
+
+void Documents::store(Person& person, const server::EditRequest& request, const yjs::Update& update,
+                      const std::string& bytes) {
+  if (!has_room_for(person, update, bytes.size())) return;
+  person.document.edited = true;
+  const Op last =
+      clients_.publish(person.client, person.document.channel, yjs::to_stroke_data(bytes, new_update_name()));
+  // Sync step 2 leaves out what the node has.
+  const bool is_whole = request.unasked && bytes.size() == request.update->bytes().size();
+  if (request.confirm && last != 0) edits_.emplace(std::pair(request.conn, last), UnsavedEdit{person.name, is_whole});
 }
 
 void Documents::handle(server::EditOfReader&& request) {
@@ -173,10 +190,19 @@ void Documents::handle(server::EditOfReader&& request) {
   if (person == nullptr) return;
   note_update(*person, request);
   if (!request.confirm) return;
-  // Sync step 2 also has deletions that Yjs has derived, such as the loser of two values. No writer may have sent them yet.
+  const PersonKey key(request.conn, person->name);
   const yjs::Summary& known = person->document.content.summary();
-  const yjs::Update& update = request.update->update();
-  tell_saved(PersonKey(request.conn, person->name), request.unasked ? known.has(update) : known.has_insertions(update));
+  if (request.unasked) return tell_saved(key, known.has(request.update->update()));
+  // Sync step 2 also has deletions that Yjs has derived, such as the loser of two values. No writer may have sent them yet.
+  yjs::Summary own;
+  own.add(request.update->update());
+  std::vector<yjs::ClockRange>& ahead = person->ahead;
+  ahead.clear();
+  for (const auto& [first, end] : own.inserted().ranges()) {
+    if (ahead.size() <= kAheadRangesMax && !known.inserted().has({first, end})) ahead.push_back({first, end});
+  }
+  tell_saved(key, ahead.empty());
+  if (ahead.size() > kAheadRangesMax) ahead.clear();
 }
 
 void Documents::handle(server::AwarenessRequest&& request) {
@@ -348,7 +374,7 @@ const Documents::Person* Documents::author_of(const Stroke& stroke) const {
   const DocumentClient* const client = clients_.find(stroke.client);
   if (client == nullptr) return nullptr;
   const auto edit = edits_.find({client->conn, stroke.op});
-  const auto person = people_.find({client->conn, edit == edits_.end() ? std::string() : edit->second});
+  const auto person = people_.find({client->conn, edit == edits_.end() ? std::string() : edit->second.name});
   return person == people_.end() ? nullptr : &person->second;
 }
 
@@ -370,6 +396,7 @@ void Documents::deliver(Document& document, const StrokePtr& stroke) {
         });
   }
   document.content.add(std::move(*arrived));
+  confirm_readers(document);
 }
 
 void Documents::keep_alive() {

@@ -74,16 +74,30 @@ void Documents::confirm(Document& document) {
     tell_saved(key, true);
 }
 
-void Documents::on_edit_stored(const SendAck& ack) {
-  const auto edit = edits_.find({ack.conn, ack.id});
-  if (edit != edits_.end()) {
-    tell_saved(PersonKey(ack.conn, edit->second), true);
-    edits_.erase(edit);
+void Documents::confirm_readers(Document& document) {
+  const auto has_arrived = [&](const yjs::ClockRange& range) {
+    return document.content.summary().inserted().has(range);
+  };
+  for (Person* const person : document.people) {
+    if (person->ahead.empty() || !std::all_of(person->ahead.begin(), person->ahead.end(), has_arrived)) continue;
+    person->ahead.clear();
+    ++person->owed;
+    give_answers(*person);
   }
+}
+
+void Documents::on_edit_stored(const SendAck& ack) {
   const auto document = documents_.find(ack.channel);
-  if (document == documents_.end() || ack.removed) return;
-  document->second->safety.on_safe(ack.origin, ack.seq);
-  confirm(*document->second);
+  if (document != documents_.end() && !ack.removed) document->second->safety.on_safe(ack.origin, ack.seq);
+  if (const auto edit = edits_.extract({ack.conn, ack.id}); !edit.empty()) {
+    const PersonKey key(ack.conn, edit.mapped().name);
+    if (edit.mapped().is_whole) {
+      tell_saved(key, true);
+    } else if (const auto person = people_.find(key); person != people_.end()) {
+      await_safety(person->second.document, person->second);
+    }
+  }
+  if (document != documents_.end()) confirm(*document->second);
 }
 
 /// `removed`: a merge has replaced the stroke. Then that one must be safe.

@@ -59,8 +59,9 @@ struct Documents::Document {
   std::map<RequestId, std::pair<Origin, Seq>> questions;  ///< strokes that were published again
   MonotonicMs ask_ms = 0;                                 ///< when to do that once more. 0: not
   // Merging.
-  MonotonicMs merge_ms = 0;                 ///< when to merge. 0: not planned
-  bool needs_room = false;                  ///< an edit was refused since the last merge,
+  MonotonicMs merge_ms = 0;  ///< when to merge. 0: not planned
+  bool edited = false;       ///< by a person of this node, which therefore merges when the last one has left
+  bool needs_room = false;   ///< an edit was refused since the last merge,
   DocumentContent::Position refused_at;     ///< when the content was this
   std::deque<std::string> merged;           ///< the data of strokes that are not published yet
   std::shared_ptr<const RangeSet> removes;  ///< what the last one of them removes

@@ -86,6 +86,11 @@ class ClientProtocol {
     return kCloseUnauthorized;
   }
 
+  /// The client has sent a message over the limit. True: it may have a shorter one after it has connected again.
+  virtual bool may_shorten(const ClientState& /*client*/, MonotonicMs /*now_ms*/) {
+    return false;
+  }
+
   /// Reports ConnClosed once, if ConnOpened was reported.
   void on_closed(ClientState& client);
 

@@ -8,6 +8,7 @@
 #include <utility>
 #include <variant>
 
+#include "base/clock.h"
 #include "server/limits.h"
 #include "server/proxy_protocol.h"
 #include "server/shard.h"
@@ -294,7 +295,8 @@ void Connection::on_message(const Message& message) {
 
 std::uint16_t Connection::too_large_code() const {
   const std::uint16_t code = protocol_->endpoint().too_large_code;
-  const bool may_fit_later = code == kCloseTooLarge && shard_->shared_.may_be_behind.load(std::memory_order_relaxed);
+  const bool may_fit_later = code == kCloseTooLarge && (shard_->shared_.may_be_behind.load(std::memory_order_relaxed) ||
+                                                        protocol_->may_shorten(client_, monotonic_ms()));
   return may_fit_later ? kCloseTryAgainLater : code;
 }
 

@@ -32,6 +32,9 @@ constexpr std::size_t kPublishBytes = std::size_t{64} << 10;
 constexpr std::size_t kRoomBytesMax = 1'000;
 /// A client whose token has expired is asked for another one, and has so long to send it.
 constexpr std::int64_t kRenewalS = 10;
+/// For so long, and for so many clients, a shard knows that a message was too large.
+constexpr MonotonicMs kTooLargeMs = 60'000;
+constexpr std::size_t kTooLargeMax = 1'000;
 constexpr const char* kRoomForbidden = "the client may not open this room any more";
 
 /// Nothing: the address has none, or none that can be read.
@@ -128,11 +131,26 @@ class YjsProtocol : public ClientProtocol {
     return close_code_for(reason);
   }
 
+  /// A page sends its whole copy of the document if it reads that from IndexedDB while it is connected. The next connection begins with
+  /// the difference. So a client of y-websocket is stopped only by its second message over the limit.
+  bool may_shorten(const ClientState& client, MonotonicMs now_ms) override {
+    if (client.own == nullptr || state_of(client).has_names || state_of(client).rooms.empty()) return false;
+    for (auto next = too_large_.begin(); next != too_large_.end();)
+      next = now_ms >= next->second + kTooLargeMs ? too_large_.erase(next) : std::next(next);
+    return too_large_.size() < kTooLargeMax && too_large_.try_emplace(place_of(client), now_ms).second;
+  }
+
   std::string goaway(std::uint32_t /*retry_ms*/) const override {
     return {};
   }
 
  private:
+  /// The address and the room of a client of y-websocket.
+  using Place = std::pair<std::uint64_t, Channel>;
+  static Place place_of(const ClientState& client) {
+    return {client.share, state_of(client).rooms.begin()->second.drawing};
+  }
+
   static std::uint16_t code_of(const SendError& error) {
     switch (error.code) {
       case ErrorCode::unauthorized:
@@ -328,6 +346,7 @@ class YjsProtocol : public ClientProtocol {
     const YjsState& state = state_of(client);
     const auto room = state.rooms.find(name);
     if (room == state.rooms.end()) return {};
+    if (!unasked && !state.has_names) too_large_.erase(place_of(client));
     auto checked = CheckedUpdate::check(update);
     if (const auto* refusal = std::get_if<yjs::Refusal>(&checked)) {
       if (state.has_names) return tell(client, name, yjs::encode(yjs::SyncStatus{false}), now_ms);
@@ -340,6 +359,8 @@ class YjsProtocol : public ClientProtocol {
     reply.pause_ms = count_late(client, 1 + update.size() / kPublishBytes, now_ms);
     return reply;
   }
+
+  std::map<Place, MonotonicMs> too_large_;  ///< when a message was over the limit, until a sync step 2 is not
 };
 
 }  // namespace

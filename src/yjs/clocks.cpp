@@ -32,6 +32,13 @@ ClockSet::Ranges::const_iterator ClockSet::at_or_after(const Id& id) const {
   return before->first.client == id.client && before->second > id.clock ? before : behind;
 }
 
+Clock ClockSet::count(const ClockRange& range) const {
+  Clock count = 0;
+  for (auto at = at_or_after(range.first); at != ranges_.end() && at->first < Id{range.first.client, range.end}; ++at)
+    count += std::min(at->second, range.end) - std::max(at->first.clock, range.first.clock);
+  return count;
+}
+
 bool ClockSet::has(const ClockRange& range) const {
   const auto found = at_or_after(range.first);
   return found != ranges_.end() && found->first.client == range.first.client &&

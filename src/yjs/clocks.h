@@ -58,6 +58,8 @@ class ClockSet {
   void add(ClockRange range);
   /// True when the set has all clocks of `range`.
   bool has(const ClockRange& range) const;
+  /// How many clocks of `range` the set has.
+  Clock count(const ClockRange& range) const;
   /// The first range that ends after `id`: it has `id`, or lies behind it.
   Ranges::const_iterator at_or_after(const Id& id) const;
 

@@ -1,24 +1,36 @@
 // Which of a document's stored updates a node merges next. Their sizes grow geometrically, so a document has few of them,
-// and a byte is rewritten only a few times.
+// and a byte is rewritten only a few times. An update is also merged when that frees a good part of its bytes.
 #pragma once
 
 #include <cstddef>
 #include <vector>
 
+#include "yjs/clocks.h"
+#include "yjs/update.h"
+
 namespace inkmesh::yjs {
 
 struct StoredUpdate {
-  std::size_t bytes = 0;  ///< as written
-  std::size_t parts = 0;  ///< Update::parts()
-  bool waste = false;     ///< Summary::is_waste()
+  std::size_t bytes = 0;        ///< as written
+  std::size_t parts = 0;        ///< Update::parts()
+  std::size_t waste_bytes = 0;  ///< about the part of `bytes` that a merge drops: deleted content, or all of a copy
+  bool has_copies = false;      ///< others are copies of it. They go only if it is merged with them
 };
+
+/// About the bytes of the update's letters and values that have these clocks.
+std::size_t content_bytes(const Update& update, const ClockSet& clocks);
+
+/// Nodes that merge at the same time each store the result. This marks one update and its copies in `stored`, if there are any.
+/// `stored` and `updates`: the same updates, in the same order.
+void mark_copies(const std::vector<Update>& updates, std::vector<StoredUpdate>& stored);
 
 /// A typed letter takes 24 bytes, and one or two once it is merged. So a node first merges and compacts all updates that
 /// have come since the last merge: `recent`. This function says which of the earlier ones to merge with it: their
-/// positions in `earlier`, ascending.
+/// positions in `earlier`, ascending. `makes_room`: the document is full, so any waste is worth a merge.
 ///
 /// An update that needs several strokes counts as an earlier one from the begin. Otherwise an image would be rewritten
 /// because of the letters beside it. Before a merged update replaces others, make sure that read() accepts it.
-std::vector<std::size_t> merge_with(const StoredUpdate& recent, const std::vector<StoredUpdate>& earlier);
+std::vector<std::size_t> merge_with(const StoredUpdate& recent, const std::vector<StoredUpdate>& earlier,
+                                    bool makes_room = false);
 
 }  // namespace inkmesh::yjs

@@ -89,6 +89,11 @@ std::vector<std::string> to_stroke_data(std::string_view update, std::string_vie
   return strokes;
 }
 
+bool is_part_named(std::string_view data, std::string_view prefix) {
+  const std::string begin = R"({"u":")" + std::string(prefix);
+  return data.substr(0, begin.size()) == begin;
+}
+
 UpdateCollector::Result UpdateCollector::take(std::string_view data, std::string_view origin, std::uint64_t stroke,
                                               std::uint64_t now_ms) {
   wire::JsonScanner scanner(data, 1);

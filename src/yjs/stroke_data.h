@@ -23,6 +23,9 @@ constexpr std::size_t kStrokeUpdateBytes = 45'000;
 /// An update that needs one stroke does not use it.
 std::vector<std::string> to_stroke_data(std::string_view update, std::string_view name);
 
+/// True for the data of a part of an update whose name begins so.
+bool is_part_named(std::string_view data, std::string_view prefix);
+
 /// Makes updates of the strokes of one document.
 class UpdateCollector {
  public:

@@ -1,6 +1,7 @@
 #include "yjs/summary.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace inkmesh::yjs {
 namespace {
@@ -27,23 +28,18 @@ void Summary::add(const Update& update) {
     deleted_.add(deletion);
 }
 
-bool Summary::has_insertions(const Update& update) const {
-  return std::all_of(update.structs.begin(), update.structs.end(),
-                     [this](const Struct& part) { return inserted_.has(range_of(part)); });
-}
-
 bool Summary::has(const Update& update) const {
-  return has_insertions(update) && std::all_of(update.deletions.begin(), update.deletions.end(),
-                                               [this](const ClockRange& deletion) { return deleted_.has(deletion); });
+  return std::all_of(update.structs.begin(), update.structs.end(),
+                     [this](const Struct& part) { return inserted_.has(range_of(part)); }) &&
+         std::all_of(update.deletions.begin(), update.deletions.end(),
+                     [this](const ClockRange& deletion) { return deleted_.has(deletion); });
 }
 
-bool Summary::is_waste(const Update& update) const {
-  const auto has_content = [](const Struct& part) {
-    return part.content != Content::collected && part.content != Content::deleted;
-  };
-  return std::any_of(update.structs.begin(), update.structs.end(), has_content) &&
-         std::all_of(update.structs.begin(), update.structs.end(),
-                     [this](const Struct& part) { return deleted_.has(range_of(part)); });
+Update Summary::news_in(Update update) const {
+  Deletions& all = update.deletions;
+  all.erase(std::remove_if(all.begin(), all.end(), [this](const ClockRange& one) { return deleted_.has(one); }),
+            all.end());
+  return newer(std::move(update), state_vector());
 }
 
 bool Summary::covered_by(const StateVector& vector) const {

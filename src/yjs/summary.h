@@ -16,11 +16,8 @@ class Summary {
 
   /// True when the update has no news: everything that it inserts and deletes was added. Such an update needs no stroke.
   bool has(const Update& update) const;
-  /// The same without its deletions.
-  bool has_insertions(const Update& update) const;
-
-  /// True when all that the update inserts is deleted, and its content still takes memory. compact() then makes it small.
-  bool is_waste(const Update& update) const;
+  /// The update without most of what was added: a few known insertions behind a gap may stay.
+  Update news_in(Update update) const;
 
   /// True when somebody with this state vector lacks no insertion, but maybe deletions.
   bool covered_by(const StateVector& vector) const;

@@ -9,7 +9,7 @@ import * as Y from 'yjs';
 import { Cluster } from './cluster.mjs';
 import { Child, memoryMib, patience, sleep, until } from './process.mjs';
 import { startTextCanary } from './text_canary.mjs';
-import { Person, sameText, yjsAddress } from './yjs_people.mjs';
+import { HocuspocusPerson, Person, sameText, yjsAddress } from './yjs_people.mjs';
 
 const SLEEPER = path.join(path.dirname(fileURLToPath(import.meta.url)), 'yjs_sleeper.mjs');
 const CROWD = 200;
@@ -146,6 +146,60 @@ it('an image that is replaced again and again does not fill the document', async
   assert.equal(copy.status, 200);
   assert.ok((await copy.arrayBuffer()).byteLength < 2 * IMAGE_BYTES);
   [author, reader].forEach((one) => one.leave());
+});
+
+/** The memory of all open documents at a node. @param {number} node */
+const documentBytes = async (node) => (await cluster.nodes[node].status()).documents.bytes;
+
+it('nor does a preview that is replaced together with other edits', async () => {
+  const author = await new HocuspocusPerson(cluster, 0, 'previews').synced();
+  for (let round = 0; round < 36; ++round) {
+    author.doc.transact(() => {
+      author.doc.getMap('images').set('preview', new Uint8Array(2_000_000).fill(round));
+      author.write('saved\n');
+    });
+    await author.saved(30_000);
+  }
+  author.leave();
+});
+
+it('nor does a back end that sends the whole document after each change', async () => {
+  const doc = new Y.Doc();
+  doc.getMap('images').set('photo', randomBytes(2_000_000));
+  for (let round = 0; round < 36; ++round) {
+    doc.getText('text').insert(0, 'x');
+    const answer = await fetch(`${cluster.nodes[0].http}/documents/posted`, { method: 'POST', body: Buffer.from(Y.encodeStateAsUpdate(doc)) });
+    assert.equal(answer.status, 201, `POST ${round}`);
+  }
+  const reader = await new Person(cluster, 1, 'posted').synced();
+  assert.equal(reader.text.length, 36);
+  reader.leave();
+});
+
+it('people who leave three nodes at once leave one copy of their board', async () => {
+  await until('no document is open', async () => (await documentBytes(1)) === 0, 60_000, 500);
+  const people = await Promise.all([0, 1, 2].map((node) => new HocuspocusPerson(cluster, node, 'meeting').synced()));
+  for (let shape = 0; shape < 90; ++shape) people[shape % 3].doc.getMap('shapes').set(String(shape), randomBytes(40_000));
+  await until('all shapes', () => people.every(({ doc }) => doc.getMap('shapes').size === 90));
+  await Promise.all(people.map((person) => person.saved()));
+  const watcher = await new Person(cluster, 1, 'meeting').synced();
+  people.forEach((person) => person.leave());
+  await sleep(4_000);
+  // The node also keeps the whole document for newcomers.
+  await until('one copy', async () => (await documentBytes(1)) < 2.5 * 90 * 40_000, 20_000, 500);
+  watcher.leave();
+});
+
+it('a page that reads a large document from its own storage while it connects goes on', async () => {
+  const author = await new HocuspocusPerson(cluster, 0, 'cached').synced();
+  for (const name of ['a', 'b', 'c']) author.doc.getMap('images').set(name, randomBytes(4_000_000));
+  await author.saved(30_000);
+  const page = new Person(cluster, 0, 'cached', { roams: false });
+  await new Promise((resolve) => page.provider.on('status', ({ status }) => status === 'connected' && resolve(status)));
+  Y.applyUpdate(page.doc, Y.encodeStateAsUpdate(author.doc));
+  page.write('typed');
+  await sameText([author, page], (text) => text === 'typed', 30_000);
+  [author, page].forEach((one) => one.leave());
 });
 
 it('a message over the limit stops a client for good, but not at a node that may be behind', async () => {

@@ -1,13 +1,17 @@
 // Documents of Yjs with the clients of Hocuspocus: they know when an edit is saved.
 import assert from 'node:assert/strict';
+import { webcrypto } from 'node:crypto';
 import { after, before, it } from 'node:test';
 import { HocuspocusProviderWebsocket } from '@hocuspocus/provider';
-import * as provider2 from 'hocuspocus-provider2';
 import * as provider3 from 'hocuspocus-provider3';
 import WebSocket from 'ws';
 import { Cluster } from './cluster.mjs';
 import { sleep } from './process.mjs';
 import { HocuspocusPerson, Person, sameText, yjsAddress } from './yjs_people.mjs';
+
+// Release 2 needs this when it is loaded, and Node.js 18 does not have it.
+globalThis.crypto ??= /** @type {any} */ (webcrypto);
+const provider2 = await import('hocuspocus-provider2');
 
 let cluster;
 before(async () => {
@@ -56,6 +60,28 @@ it('at a node that is cut off nothing is saved, and people see each other', asyn
   for (const relay of links) relay.heal();
   await ann.saved(15_000);
   leave(ann, bob);
+});
+
+it('"saved" is true for a client whose node lost its disk before', async () => {
+  const [first, second, third] = cluster.nodes;
+  const ann = await new HocuspocusPerson(cluster, 0, 'burnt').synced();
+  const links = cluster.between([first]);
+  for (const relay of links) relay.cut();
+  ann.write('a sentence');
+  await sleep(500);
+  assert.ok(ann.provider.unsyncedChanges > 0);
+  await first.kill();
+  await first.removeData();
+  ann.socket.configuration.url = yjsAddress(cluster, 1);
+  await ann.saved(20_000);
+  ann.leave();
+  await second.kill();
+  const bob = await new HocuspocusPerson(cluster, cluster.nodes.indexOf(third), 'burnt').synced();
+  assert.equal(bob.text.toString(), 'a sentence');
+  bob.leave();
+  for (const relay of links) relay.heal();
+  for (const node of [first, second]) node.start();
+  await cluster.ready();
 });
 
 it('a connection carries many documents, and closes each for itself', async () => {

@@ -108,6 +108,7 @@ add_library(inkmesh_fuzzed STATIC
   ${src}/yjs/clocks.cpp
   ${src}/yjs/compact.cpp
   ${src}/yjs/lib0.cpp
+  ${src}/yjs/merge_plan.cpp
   ${src}/yjs/messages.cpp
   ${src}/yjs/room_name.cpp
   ${src}/yjs/stroke_data.cpp

@@ -8,6 +8,7 @@
 
 #include "target.h"
 #include "yjs/compact.h"
+#include "yjs/merge_plan.h"
 #include "yjs/summary.h"
 #include "yjs/update.h"
 
@@ -49,7 +50,8 @@ void check_compacted(Update update) {
   expect(summary.has(update));
   compact(update, summary.deleted());
   const std::string once = check_written(update);
-  expect(summary_of(update) == summary && !summary.is_waste(update));
+  expect(summary_of(update) == summary && content_bytes(update, summary.deleted()) == 0);
+  expect(summary.has(summary.news_in(update)) && summary_of(Summary().news_in(update)) == summary);
   auto again = read_within(once);
   compact(*again, summary.deleted());
   expect(write(*again) == once);

@@ -327,6 +327,37 @@ TEST_F(DocumentsTest, ADeletionThatAReadersYjsHasDerivedIsNoEdit) {
   EXPECT_THAT(answers(one_, kAnn, kName), ElementsAre(false)) << "the reader has deleted it";
 }
 
+TEST_F(DocumentsTest, AReaderThatIsAheadOfTheNodeIsSavedWhenTheNodeHasCaughtUp) {
+  join(two_, kBob);
+  open(one_, kAnn, kName);
+  auto request = of<server::EditOfReader>(kAnn, kName);
+  request.confirm = true;
+  request.update = checked(letter(1, 0, 'a'));
+  ask(one_, request);
+  EXPECT_THAT(answers(one_, kAnn, kName), ElementsAre(false));
+  edit(two_, kBob, letter(2, 0, 'b'));
+  EXPECT_THAT(answers(one_, kAnn, kName), IsEmpty());
+  edit(two_, kBob, letter(1, 0, 'a'));
+  EXPECT_THAT(answers(one_, kAnn, kName), ElementsAre(true));
+}
+
+TEST_F(DocumentsTest, OfAWholeDocumentOnlyTheNewsAreStored) {
+  join(two_, kBob);
+  edit(two_, kBob, text(1, 30'000));
+  open(one_, kAnn, kName);
+  one_.acknowledges = false;
+  auto whole = of<server::EditRequest>(kAnn, kName);
+  whole.update = checked(text(1, 30'010));
+  whole.confirm = true;
+  ask(one_, whole);
+  ASSERT_THAT(strokes_, SizeIs(2));
+  EXPECT_LT(strokes_[1]->data.size(), 50U);
+  acknowledge(one_);
+  EXPECT_THAT(answers(one_, kAnn, kName), IsEmpty()) << "the part that was left out may not be safe";
+  acknowledge(one_);
+  EXPECT_THAT(answers(one_, kAnn, kName), ElementsAre(true));
+}
+
 TEST_F(DocumentsTest, AConnectionCarriesSeveralDocuments) {
   open(one_, kAnn, kName);
   open(one_, kAnn, kName + std::string("\0second", 7));

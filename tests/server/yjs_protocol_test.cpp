@@ -92,12 +92,17 @@ TEST_F(YjsProtocol, BrokenAndForbiddenMessagesEndTheConnectionForGood) {
   EXPECT_EQ(unfinished.read_close(), kCloseBadRequest);
 }
 
-TEST_F(YjsProtocol, AMessageOverTheLimitEndsTheConnectionForGood) {
+TEST_F(YjsProtocol, TheSecondMessageOverTheLimitEndsTheConnectionForGood) {
   start();
-  RawClient one = at("/yjs/plan");
   const std::string frame = client_frame(kFin | kBinary, std::string((std::size_t{10} << 20) + 1, 'a'));
-  one.send_raw(std::string_view(frame).substr(0, 100'000));
-  EXPECT_EQ(one.read_close(), kCloseTooLarge);
+  const auto close_code = [&](const char* room) {
+    RawClient one = at(room);
+    one.send_raw(std::string_view(frame).substr(0, 100'000));
+    return one.read_close();
+  };
+  EXPECT_EQ(close_code("/yjs/plan"), kCloseTryAgainLater);
+  EXPECT_EQ(close_code("/yjs/other"), kCloseTryAgainLater);
+  EXPECT_EQ(close_code("/yjs/plan"), kCloseTooLarge);
 }
 
 TEST_F(YjsProtocol, AReaderGetsTheDocumentAndMakesNoEdits) {

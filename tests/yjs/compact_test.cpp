@@ -6,6 +6,7 @@
 
 #include "parsed.h"
 #include "samples.h"
+#include "yjs/merge_plan.h"
 
 namespace inkmesh::yjs::compact_test {
 namespace {
@@ -62,9 +63,9 @@ TEST(Compact, UsesDeletionsOfOtherUpdates) {
   Summary document = summary_of(typed(1, 0, "abc"));
   document.add({{}, {{{1, 0}, 3}}});
   Update update = typed(1, 0, "abc");
-  EXPECT_TRUE(document.is_waste(update));
+  EXPECT_EQ(content_bytes(update, document.deleted()), 3U);
   compact(update, document.deleted());
-  EXPECT_FALSE(document.is_waste(update));
+  EXPECT_EQ(content_bytes(update, document.deleted()), 0U);
   EXPECT_EQ(to_hex(write(update)), to_hex(from_hex("0101 0100 0101017403 00")));
 }
 

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <string>
+#include <string_view>
 #include <vector>
 
 #include "yjs/clocks.h"
@@ -14,7 +16,7 @@ namespace {
 using Positions = std::vector<std::size_t>;
 
 constexpr StoredUpdate text(std::size_t bytes) {
-  return {bytes, bytes / 20 + 1, false};
+  return {bytes, bytes / 20 + 1};
 }
 
 TEST(MergePlan, TakesThoseThatAreNotMuchLarger) {
@@ -25,14 +27,46 @@ TEST(MergePlan, TakesThoseThatAreNotMuchLarger) {
 }
 
 TEST(MergePlan, TakesAnImageOnlyWhenItIsDeleted) {
-  const StoredUpdate image{5'000'000, 1, false};
-  const StoredUpdate deleted{5'000'000, 1, true};
+  const StoredUpdate image{5'000'000, 1};
+  const StoredUpdate deleted{5'000'000, 1, 4'999'980};
   // The deleted one becomes small, so it is no reason to rewrite the other one.
   EXPECT_EQ(merge_with(text(1'000), {image, deleted}), (Positions{1}));
 }
 
+TEST(MergePlan, TakesAnUpdateOfWhichAGoodPartIsDeleted) {
+  const StoredUpdate little{5'000'000, 9, 1'000'000};
+  const StoredUpdate much{5'000'000, 9, 2'000'000};
+  EXPECT_EQ(merge_with(text(1'000), {little}), Positions());
+  EXPECT_EQ(merge_with(text(1'000), {much}), (Positions{0}));
+  EXPECT_EQ(merge_with(text(1'000), {little}, true), (Positions{0})) << "the document is full";
+}
+
+TEST(MergePlan, TakesCopiesTogetherWithTheirOriginal) {
+  const auto letters = [](YjsClient client, Clock count) {
+    static const std::string all(1'000'000, 'a');
+    Struct part;
+    part.id = {client, 0};
+    part.length = count;
+    part.content = Content::string;
+    part.bytes = std::string_view(all).substr(0, count);
+    return Update{{part}, {}};
+  };
+  const auto chosen = [](const std::vector<Update>& updates) {
+    std::vector<StoredUpdate> stored;
+    stored.reserve(updates.size());
+    for (const Update& update : updates)
+      stored.push_back({update.structs[0].bytes.size(), 1});
+    mark_copies(updates, stored);
+    return merge_with({}, stored);
+  };
+  EXPECT_EQ(chosen({letters(1, 100'000), letters(2, 900'000), letters(1, 100'000), letters(1, 99'000)}),
+            (Positions{0, 2, 3}));
+  EXPECT_EQ(chosen({letters(1, 900'000), letters(1, 50'000)}), Positions()) << "the copy is not worth it";
+  EXPECT_EQ(chosen({letters(1, 900'000), letters(2, 900'000)}), Positions());
+}
+
 TEST(MergePlan, TheResultCanBeRead) {
-  const StoredUpdate large{1'000, kPartsMax / 2, true};
+  const StoredUpdate large{1'000, kPartsMax / 2, 900};
   EXPECT_EQ(merge_with(text(1'000), {large, text(1'000)}), (Positions{1}));
 }
 

@@ -149,8 +149,8 @@ void merge_as_a_node(const std::vector<std::string>& edits, JsonWriter& report) 
     std::vector<StoredUpdate> earlier;
     earlier.reserve(stored.size());
     for (const std::string& bytes : stored)
-      earlier.push_back({bytes.size(), read_or_throw(bytes).parts(), false});
-    const auto chosen = merge_with({write(merged).size(), merged.parts(), false}, earlier);
+      earlier.push_back({bytes.size(), read_or_throw(bytes).parts()});
+    const auto chosen = merge_with({write(merged).size(), merged.parts()}, earlier);
     std::vector<Update> all{std::move(merged)};
     for (const std::size_t at : chosen)
       all.push_back(read_or_throw(stored[at]));
