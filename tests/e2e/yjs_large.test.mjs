@@ -165,7 +165,7 @@ it('nor does a preview that is replaced together with other edits', async () => 
 
 it('nor does a back end that sends the whole document after each change', async () => {
   const doc = new Y.Doc();
-  doc.getMap('images').set('photo', randomBytes(2_000_000));
+  doc.getMap('images').set('photo', new Uint8Array(randomBytes(2_000_000)));
   for (let round = 0; round < 36; ++round) {
     doc.getText('text').insert(0, 'x');
     const answer = await fetch(`${cluster.nodes[0].http}/documents/posted`, { method: 'POST', body: Buffer.from(Y.encodeStateAsUpdate(doc)) });
@@ -179,7 +179,7 @@ it('nor does a back end that sends the whole document after each change', async 
 it('people who leave three nodes at once leave one copy of their board', async () => {
   await until('no document is open', async () => (await documentBytes(1)) === 0, 60_000, 500);
   const people = await Promise.all([0, 1, 2].map((node) => new HocuspocusPerson(cluster, node, 'meeting').synced()));
-  for (let shape = 0; shape < 90; ++shape) people[shape % 3].doc.getMap('shapes').set(String(shape), randomBytes(40_000));
+  for (let shape = 0; shape < 90; ++shape) people[shape % 3].doc.getMap('shapes').set(String(shape), new Uint8Array(randomBytes(40_000)));
   await until('all shapes', () => people.every(({ doc }) => doc.getMap('shapes').size === 90));
   await Promise.all(people.map((person) => person.saved()));
   const watcher = await new Person(cluster, 1, 'meeting').synced();
@@ -192,7 +192,7 @@ it('people who leave three nodes at once leave one copy of their board', async (
 
 it('a page that reads a large document from its own storage while it connects goes on', async () => {
   const author = await new HocuspocusPerson(cluster, 0, 'cached').synced();
-  for (const name of ['a', 'b', 'c']) author.doc.getMap('images').set(name, randomBytes(4_000_000));
+  for (const name of ['a', 'b', 'c']) author.doc.getMap('images').set(name, new Uint8Array(randomBytes(4_000_000)));
   await author.saved(30_000);
   const page = new Person(cluster, 0, 'cached', { roams: false });
   await new Promise((resolve) => page.provider.on('status', ({ status }) => status === 'connected' && resolve(status)));
