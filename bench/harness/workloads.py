@@ -59,8 +59,8 @@ DOCUMENTS_PLOTS = ("cpu_us_per_delivery", "latency", "memory_mib", "open_latency
 CATCHUP_PLOTS = ("caught_up_per_s", "catchup_p50", "cpu_us_per_delivery")
 
 WORKLOADS = [
-    Workload("fanout", "One drawing, 500 readers, 200 strokes/s",
-             ["fanout", "--subscribers", "500", "--rate", "200"]),
+    Workload("fanout", "One drawing, 500 readers, 100 strokes/s",
+             ["fanout", "--subscribers", "500", "--rate", "100"]),
     Workload("fanout-closed", "One drawing, 500 readers, as fast as possible: 16 outstanding strokes",
              ["fanout", "--subscribers", "500", "--window", "16"],
              # Without the floor: there the generator is the bottleneck, because the floor sends each frame separately.
