@@ -1,5 +1,6 @@
 // Two zones with a round trip of 80 ms and lost packets between them: people of one zone do not wait for the other one. Prints what was measured.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { afterEach, it } from 'node:test';
 import { Checker } from './checker.mjs';
 import { Client } from './client.mjs';
@@ -48,7 +49,7 @@ async function work() {
   for (let i = 0; i < DRAWINGS; ++i) {
     const channel = `drawing_${i}`;
     const { origin, seq } = await timed('draw', () => author.publish(channel, { x: i }));
-    await timed('open', () => reader.subscribe(channel));
+    await timed('open', () => Promise.race([once(reader, 'live'), reader.subscribe(channel)]));
     await timed('undo', () => reader.publish(channel, undefined, { [origin]: [[seq, seq]] }));
     const person = new Person(cluster, 1, `text_${i}`);
     await timed('text', () => new Promise((resolve) => person.provider.once('sync', resolve)));
