@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { afterEach, it } from 'node:test';
+import * as Y from 'yjs';
 import { Checker } from './checker.mjs';
 import { Client } from './client.mjs';
 import { Cluster } from './cluster.mjs';
@@ -12,6 +13,10 @@ const ROUND_TRIP_MS = 80;
 /** Linux sends a lost packet again so long after its acknowledgement was due. */
 const RETRANSMIT_MS = 200;
 const DRAWINGS = 31;
+
+const doc = new Y.Doc();
+doc.getText('text').insert(0, 'x');
+const letter = Buffer.from(Y.encodeStateAsUpdate(doc));
 
 /** @type {any} */
 let cluster;
@@ -51,8 +56,11 @@ async function work() {
     const { origin, seq } = await timed('draw', () => author.publish(channel, { x: i }));
     await timed('open', () => Promise.race([once(reader, 'live'), reader.subscribe(channel)]));
     await timed('undo', () => reader.publish(channel, undefined, { [origin]: [[seq, seq]] }));
+    const posted = await fetch(`${cluster.nodes[0].http}/documents/text_${i}`, { method: 'POST', body: letter });
+    assert.equal(posted.status, 201);
     const person = new Person(cluster, 1, `text_${i}`);
     await timed('text', () => new Promise((resolve) => person.provider.once('sync', resolve)));
+    assert.equal(person.text.toString(), 'x');
     person.leave();
   }
   await checker.finish(cluster.nodes);

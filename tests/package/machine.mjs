@@ -21,7 +21,8 @@ export class Machine {
     machine.folder = await mkdtemp(path.join(tmpdir(), 'inkmesh-package-'));
     const systemd = new Child(path.join(here, 'machine'), [machine.folder]);
     machine.systemd = systemd;
-    await until('the copy of this machine runs', () => systemd.stdout.includes('\n') || systemd.exit, 20_000);
+    // The script gives up before this time is over, and says why.
+    await until('the copy of this machine runs', () => systemd.stdout.includes('\n') || systemd.exit, 90_000);
     if (systemd.exit?.code === SKIPPED) {
       console.log(`Skipped: this machine does not allow namespaces and mounts. ${systemd.stderr}`);
       await rm(machine.folder, { recursive: true });

@@ -93,6 +93,7 @@ TEST_F(YjsProtocol, BrokenAndForbiddenMessagesEndTheConnectionForGood) {
 }
 
 TEST_F(YjsProtocol, TheSecondMessageOverTheLimitEndsTheConnectionForGood) {
+  use_shards(1);  // each one counts by itself
   start();
   const std::string frame = client_frame(kFin | kBinary, std::string((std::size_t{10} << 20) + 1, 'a'));
   const auto close_code = [&](const char* room) {

@@ -40,7 +40,7 @@ endforeach()
 
 # The search for a rare bug begins at the seed that has caught it last. After a change of the simulator it goes on from there.
 file(STRINGS mutants.txt bugs REGEX "^[a-z_]+$")
-foreach(rare keep_mark_of_old_list=867 resync_own_channels_only=2189 forget_unconfirmed=2580 compact_at_once=5597)
+foreach(rare keep_mark_of_old_list=867 resync_own_channels_only=2189 forget_unconfirmed=3867 compact_at_once=5597)
   string(REPLACE "=" ";" rare ${rare})
   list(POP_FRONT rare bug seed)
   list(REMOVE_ITEM bugs ${bug})
@@ -52,6 +52,6 @@ set_tests_properties(sim.mutants PROPERTIES LABELS sim TIMEOUT 900)
 add_test(NAME sim.mutants_list COMMAND inkmesh_mutants --list)
 set_tests_properties(sim.mutants_list PROPERTIES LABELS sim TIMEOUT 30
   PASS_REGULAR_EXPRESSION "show_past_gap +shows strokes although")
-add_test(NAME sim.mutants_show COMMAND inkmesh_mutants --seed 14 --seeds 1 --show show_past_gap)
+add_test(NAME sim.mutants_show COMMAND inkmesh_mutants --seed 8 --seeds 1 --show show_past_gap)
 set_tests_properties(sim.mutants_show PROPERTIES LABELS sim TIMEOUT 60
-  PASS_REGULAR_EXPRESSION "BROKEN: .*again: inkmesh_mutants --seed 14 --seeds 1 --show show_past_gap\n.*BUG")
+  PASS_REGULAR_EXPRESSION "BROKEN: .*again: inkmesh_mutants --seed 8 --seeds 1 --show show_past_gap\n.*BUG")
