@@ -64,6 +64,8 @@ struct StorageSettings {
   std::uint32_t compact_after_minutes = 60;  ///< how long after their removal strokes are deleted; 0 to 10'080
   /// How long the disk may have bytes of deleted strokes before the node reports a problem; 1 to 365.
   std::uint32_t rewrite_within_days = 7;
+  std::uint32_t extra_copies_minutes =
+      1440;  ///< how long a node keeps an unused drawing of which it is no home; 1 to 5'256'000
 };
 
 /// Limits of one node.

@@ -3,12 +3,12 @@
 // The core decides and has no side effects; the caller acts. The same events at the same times give the same effects.
 // One turn: step() for each event, end_turn() once, then apply all effects in order. The caller must
 //   - answer every Append and Repair in the order given: with Committed once the strokes are durable, or with AppendFailed;
-//   - look up the op of every Publish in the store before its step(), and put the result into `known`;
-//   - answer every Read, FindOp, Compact and Erase;
+//   - look up the op of every Publish in the store before its step(), and put the result into `known`, or set `is_op_unread`;
+//   - answer every Read, FindOp, Compact, Erase and AskIndex;
 //   - send a SendFrame or report PeerDisconnected: a frame is never lost silently;
 //   - return send credit for what has left a connection, or a slow client is never written to again;
 //   - call step(Tick) no later than next_wakeup();
-//   - end the process on Halt. A new process gets a new epoch and all stored heads.
+//   - end the process on Halt. A new process gets a new epoch.
 // One thread at a time may use a core. src/node/loop.cpp is the caller in a node, tests/sim the one in the simulator.
 #pragma once
 
@@ -42,6 +42,7 @@ struct CoreLimits {
   std::uint64_t inflight_bytes = 8U << 20;     ///< of strokes that were sent to one peer and are not confirmed
   std::uint64_t publish_bytes = 32U << 20;     ///< waiting for the store, when publishes are refused
   std::uint64_t run_bytes = 64U << 20;         ///< waiting for the store, when strokes of peers are refused
+  MonotonicMs rest_ms = 6000;  ///< a channel stays in memory for so long after its last stroke, at least
 };
 
 struct CoreSettings : NodeList {
@@ -52,19 +53,11 @@ struct CoreSettings : NodeList {
   std::size_t outbox_bytes = std::size_t{1} << 20;  ///< what one connection may have unsent
   std::vector<KeepRule> keep;                       ///< the first one that matches a channel counts
   MonotonicMs compact_after_ms = 3'600'000;  ///< strokes are deleted so long after their removal, see core/compaction.h
-  std::uint64_t seed = 0;                    ///< random, for request numbers
+  MonotonicMs extra_copies_ms =
+      86'400'000;          ///< an extra copy stays for so long after its last stroke, see core/extra_copies.h
+  std::uint64_t seed = 0;  ///< random, for request numbers
   CoreLimits limits;
   std::map<std::string, std::string> meta;  ///< the store's meta entries, by name
-};
-
-/// The last stroke of one origin in one channel, as the store holds it.
-struct StoredHead {
-  Channel channel;
-  Origin origin;
-  Seq seq = 0;
-  std::uint64_t running_hash = 0;  ///< after the stroke, see next_running_hash()
-  TimeUs ts = 0;
-  bool has_removals = false;  ///< some stroke up to this one is a removal, or was one
 };
 
 /// Another process that runs under a node's id. Its frames are ignored.
@@ -162,8 +155,10 @@ struct CoreStatus {
   std::uint64_t subscriptions = 0;
   std::uint64_t paused_subscriptions = 0;
   std::uint64_t channels = 0;  ///< in the store
+  std::uint64_t channels_in_memory = 0;
+  std::uint64_t copies_given_away = 0;
   std::uint64_t interest_channels = 0;
-  std::uint32_t channel_origins_max = 0;  ///< the length of the longest cursor
+  std::uint32_t channel_origins_max = 0;  ///< the length of the longest cursor, of the channels that were used
   std::uint64_t strokes_accepted = 0;     ///< numbered by this node
   std::uint64_t strokes_delivered = 0;    ///< counted for each subscriber
   std::uint64_t signals_delivered = 0;
@@ -204,15 +199,10 @@ struct Waiting {
 
 class Core {
  public:
-  /// `heads`: those that the store holds, in any order. For a large store see load().
-  Core(CoreSettings settings, const std::vector<StoredHead>& heads);
+  Core(CoreSettings settings, const StoreAtStart& stored);
   ~Core();
   Core(const Core&) = delete;
   Core& operator=(const Core&) = delete;
-
-  /// Takes the heads that the store holds, before the first turn. They are ordered by channel. With several calls, each has all heads
-  /// of its channels, and a later one has later channels.
-  void load(const std::vector<StoredHead>& heads);
 
   /// Appends the event's effects. Strokes for subscribers, frames and store writes wait for the end of the turn.
   void step(Event event, const Now& now, Effects& effects);
@@ -222,15 +212,13 @@ class Core {
 
   /// Introduces this process to peers, on every link.
   Hello hello() const;
-  /// True while the store reads for a subscriber or a peer: the caller should not delay its next turn.
+  /// True while the store reads for a client or a peer: the caller should not delay its next turn.
   bool reading() const;
   /// True while so much waits for the store, or for peers, that a further stroke would be late. The caller should leave requests of
   /// clients where they are: what it takes later, it can take in fair order.
   bool behind() const;
   /// True while a listed node does not answer: it may have strokes that this one lacks.
   bool node_is_away() const;
-  /// About the memory that drawings at rest take.
-  std::uint64_t bytes_at_rest() const;
   CoreStatus status() const;
   /// That part of status(), which takes much less time.
   ListChangeStatus list_change() const;
@@ -240,7 +228,7 @@ class Core {
   /// The channel's homes, in the channel's order.
   std::vector<NodeId> homes(const Channel& channel) const;
   std::vector<Waiting> waiting() const;
-  /// The heads of the channel's committed strokes, without `ts`.
+  /// The heads of the channel's committed strokes, without `ts`. None for a channel at rest.
   std::vector<StoredHead> committed(const Channel& channel) const;
 
  private:

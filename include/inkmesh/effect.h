@@ -207,6 +207,9 @@ constexpr std::size_t kMetaBytesMax = 2000;
 /// The entry that marks a complete store. Its value is ClusterMap::list_hash() in decimal. With any other value the
 /// store needs a resync: the value is name_of(ResyncReason).
 inline const std::string kCompleteMark = "whole";
+/// The entry that says since when the store's files have bytes of deleted strokes: microseconds since 1970, in decimal. Empty or
+/// missing: they have none. An earlier time stays.
+inline constexpr const char* kDeletedEntry = "deleted";
 
 /// Read strokes past a cursor, at least all that were reported as committed before. Answered by ReadDone.
 struct Read {
@@ -231,6 +234,12 @@ struct FindOp {
   Channel channel;
   ClientName client;
   Op op = 0;
+};
+
+/// Answered by IndexAnswered, in any order.
+struct AskIndex {
+  Ticket ticket = 0;
+  IndexQuery query;
 };
 
 // ---- to the mesh ----------------------------------------------------------------------------------------------------
@@ -286,7 +295,7 @@ struct Halt {
 using Effect = std::variant<SendSubscribed, SendLive, SendUnsubscribed, DeliverStrokes, DeliverSignals, SendAck,
                             SendDeleted, SendError, SendPresence, SendPresenceChange, HistoryPage, SendGoAway,
                             TakeClients, Append, Repair, Compact, Erase, MetaEntry, Read, FindOp, SendGossip, SendFrame,
-                            SendHello, Redial, ProbePeer, LogLine, Halt, SetPeers>;
+                            SendHello, Redial, ProbePeer, LogLine, Halt, SetPeers, AskIndex>;
 
 using Effects = std::vector<Effect>;
 

@@ -10,6 +10,7 @@
 
 #include "inkmesh/access.h"
 #include "inkmesh/cursor.h"
+#include "inkmesh/index.h"
 #include "inkmesh/mesh_message.h"
 #include "inkmesh/node_list.h"
 #include "inkmesh/signal.h"
@@ -90,7 +91,8 @@ struct Publish {
   std::optional<KnownOp> known = {};
   std::string user = {};  ///< see Stroke
   std::shared_ptr<const RangeSet> removes = {};
-  bool removes_op = false;  ///< removes the stroke with this op, and adds nothing. With `retry`
+  bool removes_op = false;    ///< removes the stroke with this op, and adds nothing. With `retry`
+  bool is_op_unread = false;  ///< the caller would have to wait for the disk to set `known`. The core asks with FindOp
 };
 
 /// Deletes a channel for good. Answered by SendDeleted.
@@ -128,6 +130,8 @@ struct Committed {
   Ticket ticket = 0;
   /// Channels of this Append or of one that was committed with it, in which a stroke has the (client, op) of another one.
   std::vector<Channel> duplicates = {};
+  /// Of a Repair that gives up strokes of kDeletionsChannel: their data, as far as the index has it.
+  std::vector<std::string> lost_deletions = {};
 };
 
 enum class AppendError {
@@ -186,7 +190,14 @@ struct Compacted {
 /// The answer to an Erase.
 struct Erased {
   Channel channel;
-  bool done = false;  ///< false: to be tried again later
+  bool done = false;          ///< false: to be tried again later
+  std::uint64_t strokes = 0;  ///< that are gone
+};
+
+/// The answer to an AskIndex.
+struct IndexAnswered {
+  Ticket ticket = 0;
+  IndexAnswer answer;
 };
 
 /// The store's own check (store/store.h, VerifyProgress) has found records of the channel that the disk returns wrongly.
@@ -287,10 +298,10 @@ struct Tick {};
 /// The node is about to stop: it stops being ready. What is pending goes on.
 struct Drain {};
 
-using Event =
-    std::variant<ConnOpened, AccessChanged, ConnClosed, SendCredit, Subscribe, Unsubscribe, Publish, DeleteChannel,
-                 SignalSent, PresenceRequest, HistoryRequest, Committed, AppendFailed, ReadDone, OpFound, Compacted,
-                 Erased, DamageFound, StoreFill, FreeMemory, Impaired, GossipReceived, FrameReceived, PeerAnswered,
-                 PeerDisconnected, PeerDialled, OtherVersion, StrangerRefused, LimitsChanged, Tick, Drain, ListChanged>;
+using Event = std::variant<ConnOpened, AccessChanged, ConnClosed, SendCredit, Subscribe, Unsubscribe, Publish,
+                           DeleteChannel, SignalSent, PresenceRequest, HistoryRequest, Committed, AppendFailed,
+                           ReadDone, OpFound, Compacted, Erased, DamageFound, StoreFill, FreeMemory, Impaired,
+                           GossipReceived, FrameReceived, PeerAnswered, PeerDisconnected, PeerDialled, OtherVersion,
+                           StrangerRefused, LimitsChanged, Tick, Drain, ListChanged, IndexAnswered>;
 
 }  // namespace inkmesh

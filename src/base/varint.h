@@ -13,7 +13,7 @@ inline void put_varint(std::string& out, std::uint64_t number) {
   out.push_back(static_cast<char>(number));
 }
 
-/// Removes a number from the begin of `bytes`. Only for what put_varint() has written in this process: nothing is checked.
+/// Removes a number from the begin of `bytes`. Only for what put_varint() has written for certain: nothing is checked.
 inline std::uint64_t take_own_varint(std::string_view& bytes) {
   std::uint64_t number = 0;
   for (unsigned shift = 0;; shift += 7) {

@@ -6,20 +6,26 @@ inkmesh_library(inkmesh_core
   anti_entropy.cpp
   catch_up.cpp
   channel_log.cpp
+  channel_pass.cpp
+  channel_rest.cpp
   cluster_map.cpp
   compaction.cpp
   connections.cpp
   core.cpp
   cursor.cpp
+  delayed_events.cpp
   deleted_channels.cpp
   deletions.cpp
+  due_channels.cpp
   epoch_history.cpp
+  extra_copies.cpp
   fan_out.cpp
   former_readers.cpp
   forwarding.cpp
   gaps.cpp
   history_channel.cpp
   history_pages.cpp
+  home_search.cpp
   in_flight.cpp
   interest.cpp
   layout.cpp
@@ -30,6 +36,7 @@ inkmesh_library(inkmesh_core
   membership.cpp
   move.cpp
   names.cpp
+  offering.cpp
   peer_copies.cpp
   peer_messages.cpp
   peer_sender.cpp
@@ -42,7 +49,6 @@ inkmesh_library(inkmesh_core
   removal_marks.cpp
   repeated_publishes.cpp
   replication.cpp
-  resting_channels.cpp
   resync_reason.cpp
   running_hashes.cpp
   signals.cpp

@@ -2,55 +2,64 @@
 
 #include "core/timing.h"
 
+#include <utility>
+
 namespace inkmesh::core {
 namespace {
 
-/// A range of channel hashes is given by its leading nibbles.
-constexpr unsigned kDepthMax = 16;
-/// ChannelLogs keeps the hashes of ranges down to this depth.
-constexpr unsigned kSharedDepth = 2;
 constexpr std::size_t kRangeBytes = 17;
 constexpr std::size_t kRangesPerMessage = 64;
 /// A range of so few channels is offered instead of compared further.
 constexpr std::size_t kOfferAll = 16;
+/// A comparison waits while the peer has not confirmed so many offered channels.
+constexpr std::size_t kComparedOffersMax = 2000;
 
-HashRange hashes_of(unsigned depth, std::uint64_t prefix) {
-  return {prefix, depth == 0 ? UINT64_MAX : prefix + ((std::uint64_t{1} << (64 - 4 * depth)) - 1)};
-}
-
-std::uint64_t child_prefix(std::uint64_t prefix, unsigned child_depth, unsigned child) {
-  return prefix | (std::uint64_t{child} << (64 - 4 * child_depth));
+/// The 16 parts of the range, or a single hash itself.
+std::vector<HashPrefix> parts_of(const DigestNode& whole) {
+  if (whole.depth >= HashPrefix::kDepthMax) return {{HashPrefix::kDepthMax, whole.prefix}};
+  const unsigned depth = whole.depth + 1U;
+  std::vector<HashPrefix> parts;
+  for (std::uint64_t digit = 0; digit < 16; ++digit)
+    parts.push_back({depth, whole.prefix | (digit << (64 - 4 * depth))});
+  return parts;
 }
 
 }  // namespace
 
-/// The channels of the range of which this node and the peer are homes.
-ChannelLogs::SharedPart AntiEntropy::range(NodeIx peer, unsigned depth, std::uint64_t prefix) const {
-  if (depth > kSharedDepth) return logs_.shared(peer, hashes_of(depth, prefix));
-  ChannelLogs::SharedPart sum;
-  const std::size_t first = prefix >> 56U;
-  const std::size_t parts = ChannelLogs::kSharedParts >> (4 * depth);
-  for (std::size_t part = first; part < first + parts; ++part) {
-    sum.hash ^= logs_.shared(peer)[part].hash;
-    sum.channels += logs_.shared(peer)[part].channels;
-  }
-  return sum;
+void AntiEntropy::ask_store(NodeIx node, Question& question) {
+  const Layout* const next = cluster_.next();
+  question.ours = logs_.index().ask<RangesSummed>(
+      SumRanges{cluster_.layout().list(), cluster_.list_hash(), next == nullptr ? 0 : next->hash(),
+                cluster_.id(cluster_.self()), cluster_.id(node), question.ranges});
 }
 
-void AntiEntropy::offer_range(NodeIx peer, unsigned depth, std::uint64_t prefix) {
-  logs_.for_each(
-      hashes_of(depth, prefix), [&](const RestingChannel& channel) { return logs_.is_shared(peer, channel.hash); },
-      [&](ChannelLog& log) {
-        if (log.held() && log.self_home && log.is_home(peer)) replication_.offer_all(peer, log);
-      });
+/// Of the channels of which this node and the peer are homes.
+std::optional<std::vector<RangeSum>> AntiEntropy::take_sums(NodeIx node, Question& question) {
+  std::optional<RangesSummed> answer = question.ours.take();
+  if (answer && answer->is_ready) return std::move(answer->sums);
+  if (answer) ask_store(node, question);
+  return std::nullopt;
+}
+
+void AntiEntropy::advance() {
+  for (const NodeIx node : cluster_.contacts()) {
+    answer_digest(node);
+    continue_comparison(node);
+  }
+}
+
+void AntiEntropy::forget(NodeIx node) {
+  Peer& peer = peers_[node];
+  peer.running = false;
+  peer.offering = {};
+  peer.due.clear();
 }
 
 void AntiEntropy::begin(NodeIx node) {
   Peer& peer = peers_[node];
-  peer.running = false;
   // Strokes that an earlier process of the peer had to confirm may be found by the next comparison: the peer confirms
   // them no more.
-  peer.due.clear();
+  forget(node);
   peer.due_for = peer.ended_after = peer.confirmed_for;
   start_comparison(node);
   new_query(node);
@@ -64,8 +73,32 @@ void AntiEntropy::start_comparison(NodeIx node) {
   ++peer.comparison;
   peer.began_after = last_query_;
   peer.began_ms = turn_.ms();
-  peer.ranges.assign(1, DigestNode{0, 0, 0});
-  send_ranges(node);
+  peer.sent_ms.reset();
+  peer.ranges.clear();
+  peer.offering.stop();
+  peer.reply = {{DigestNode{}}, {HashPrefix{}}, {}};
+  ask_store(node, peer.reply);
+}
+
+void AntiEntropy::continue_comparison(NodeIx node) {
+  Peer& peer = peers_[node];
+  if (const auto sums = peer.running ? take_sums(node, peer.reply) : std::nullopt) {
+    for (std::size_t at = 0; at < sums->size(); ++at) {
+      const DigestNode& theirs = peer.reply.theirs.at(at);
+      const RangeSum& ours = (*sums)[at];
+      const bool is_first = theirs.depth == 0;  // the peer's hash is not known
+      if (!is_first && (ours.channels == 0 || ours.hash == theirs.hash)) continue;
+      if (!is_first && (ours.channels <= kOfferAll || theirs.depth >= HashPrefix::kDepthMax)) {
+        peer.offering.add(peer.reply.ranges.at(at).range());
+      } else {
+        peer.ranges.push_back(DigestNode{theirs.depth, theirs.prefix, ours.hash});
+      }
+    }
+  }
+  peer.offering.advance(logs_, replication_, kComparedOffersMax, [this, node](std::uint64_t hash) {
+    return cluster_.is_shared(node, hash) ? std::vector{node} : std::vector<NodeIx>();
+  });
+  if (peer.running && !peer.sent_ms && !peer.reply.ours.is_open() && !peer.offering.running()) send_ranges(node);
 }
 
 void AntiEntropy::send_ranges(NodeIx node) {
@@ -77,10 +110,8 @@ void AntiEntropy::send_ranges(NodeIx node) {
   Digest digest;
   digest.comparison = peer.comparison;
   while (!peer.ranges.empty() && digest.nodes.size() < kRangesPerMessage) {
-    DigestNode next = peer.ranges.back();
+    digest.nodes.push_back(peer.ranges.back());
     peer.ranges.pop_back();
-    next.hash = range(node, next.depth, next.prefix).hash;
-    digest.nodes.push_back(next);
   }
   peer.sent_ms = turn_.ms();
   const std::size_t bytes = 16 + digest.nodes.size() * kRangeBytes;
@@ -90,18 +121,13 @@ void AntiEntropy::send_ranges(NodeIx node) {
 
 std::optional<MonotonicMs> AntiEntropy::on_reply(NodeIx node, const DigestReply& reply) {
   Peer& peer = peers_[node];
-  if (!peer.running || reply.comparison != peer.comparison) return std::nullopt;
-  const MonotonicMs round_trip_ms = turn_.ms() - peer.sent_ms;
-  for (const DigestNode& child : reply.children) {
-    const ChannelLogs::SharedPart ours = range(node, child.depth, child.prefix);
-    if (ours.channels == 0 || ours.hash == child.hash) continue;
-    if (ours.channels <= kOfferAll || child.depth >= kDepthMax) {
-      offer_range(node, child.depth, child.prefix);
-    } else {
-      peer.ranges.push_back(DigestNode{child.depth, child.prefix, 0});
-    }
-  }
-  send_ranges(node);
+  if (!peer.running || !peer.sent_ms || reply.comparison != peer.comparison) return std::nullopt;
+  const MonotonicMs round_trip_ms = turn_.ms() - *std::exchange(peer.sent_ms, std::nullopt);
+  peer.reply = {reply.children, {}, {}};
+  for (const DigestNode& child : reply.children)
+    peer.reply.ranges.push_back({child.depth, child.prefix});
+  if (!reply.children.empty()) ask_store(node, peer.reply);
+  continue_comparison(node);
   return round_trip_ms;
 }
 
@@ -116,19 +142,34 @@ void AntiEntropy::end_comparison(NodeIx node) {
 // ---- a peer compares ------------------------------------------------------------------------------------------------
 
 void AntiEntropy::on_digest(NodeIx node, const Digest& digest) {
-  DigestReply reply;
-  reply.comparison = digest.comparison;
+  Peer& peer = peers_[node];
+  peer.digest_comparison = digest.comparison;
+  peer.digest = {digest.nodes, {}, {}};
   for (const DigestNode& theirs : digest.nodes) {
-    if (range(node, theirs.depth, theirs.prefix).hash == theirs.hash) continue;
-    const unsigned depth = std::min<unsigned>(theirs.depth + 1U, kDepthMax);
-    const unsigned children = theirs.depth >= kDepthMax ? 1 : 16;
-    for (unsigned child = 0; child < children; ++child) {
-      const std::uint64_t prefix = children == 1 ? theirs.prefix : child_prefix(theirs.prefix, depth, child);
-      reply.children.push_back(DigestNode{static_cast<std::uint8_t>(depth), prefix, range(node, depth, prefix).hash});
+    for (const HashPrefix& part : parts_of(theirs))
+      peer.digest.ranges.push_back(part);
+  }
+  ask_store(node, peer.digest);
+}
+
+void AntiEntropy::answer_digest(NodeIx node) {
+  Peer& peer = peers_[node];
+  const auto sums = take_sums(node, peer.digest);
+  if (!sums) return;
+  DigestReply reply;
+  reply.comparison = peer.digest_comparison;
+  auto sum = sums->begin();
+  for (const DigestNode& theirs : peer.digest.theirs) {
+    const std::size_t before = reply.children.size();
+    std::uint64_t whole = 0;
+    for (const HashPrefix& part : parts_of(theirs)) {
+      reply.children.push_back(DigestNode{static_cast<std::uint8_t>(part.depth), part.prefix, sum->hash});
+      whole ^= (sum++)->hash;
     }
+    if (whole == theirs.hash) reply.children.resize(before);
   }
   const std::size_t bytes = 16 + reply.children.size() * kRangeBytes;
-  peers_[node].bytes += bytes;
+  peer.bytes += bytes;
   links_.send(node, std::move(reply), bytes);
 }
 
@@ -144,6 +185,7 @@ void AntiEntropy::on_handover_query(NodeIx node, const HandoverQuery& query) {
   peer.query_token = query.token;
   peer.query = ++last_query_;
   peer.of_all = query.needs_resync;
+  search_.on_query(node, query.needs_resync);
   // Comparisons that are running may have begun before the strokes that the peer lost were here.
   if (peer.of_all) last_query_of_all_ = last_query_;
   start_comparison(node);
@@ -151,7 +193,7 @@ void AntiEntropy::on_handover_query(NodeIx node, const HandoverQuery& query) {
 
 void AntiEntropy::check_confirmed(NodeIx node) {
   Peer& peer = peers_[node];
-  if (replication_.searches(node)) return;
+  if (search_.searches(node)) return;
   // Strokes that come later wait for the next collection. Otherwise steady drawing would keep a query open for ever.
   const bool wanted = peer.confirmed_for < std::max(peer.query, last_query_of_all_);
   if (wanted && peer.due_for == peer.confirmed_for && peer.ended_after > peer.confirmed_for) {
@@ -240,10 +282,11 @@ void AntiEntropy::check_resync() {
 }
 
 void AntiEntropy::tick() {
+  advance();
   for (const NodeIx node : cluster_.peers()) {
     if (!membership_.up(node)) continue;
     Peer& peer = peers_[node];
-    const bool lost = peer.running && turn_.ms() >= peer.sent_ms + kDigestReplyMs;
+    const bool lost = peer.running && peer.sent_ms && turn_.ms() >= *peer.sent_ms + kDigestReplyMs;
     // With another list all hashes differ, and all channels would be offered each time.
     const bool is_time = turn_.ms() >= peer.began_ms + kCompareMs && membership_.same_list(node);
     const bool due = !peer.running && (is_time || peer.began_after < last_query_of_all_);

@@ -3,7 +3,8 @@
 // Two homes of the same channels can hash the same set. The first one sends the hash of all these channels. The second
 // one answers with the hashes of the 16 parts of each range that differs, and so on, down to ranges of few channels,
 // which the first one then offers one by one. The bytes on the wire grow with the difference. What else a node holds
-// for a home (channels of which it is no home itself) it offers once when the home starts (Replication::begin_search).
+// for a home (channels of which it is no home itself) it offers until the home has confirmed it (home_search.h). The
+// hashes come from the store's index, so each step waits for an answer of the store.
 //
 // A home asks every peer after its own start, after the peer's, and after a broken link whether it has everything that
 // the peer holds for it (HandoverQuery). The peer answers once that is so (HandoverDone). When all reachable peers have
@@ -21,6 +22,8 @@
 
 #include "core/basics.h"
 #include "core/epoch_history.h"
+#include "core/home_search.h"
+#include "core/offering.h"
 #include "core/replication.h"
 
 namespace inkmesh::core {
@@ -28,8 +31,9 @@ namespace inkmesh::core {
 class AntiEntropy : Basics {
  public:
   /// `seed`: never the same for two processes of a node, so that an answer to an earlier one does not count.
-  AntiEntropy(const Basics& basics, EpochHistory& history, Replication& replication, std::uint64_t seed)
-      : Basics(basics), history_(history), replication_(replication), tokens_(seed) {}
+  AntiEntropy(const Basics& basics, EpochHistory& history, Replication& replication, HomeSearch& search,
+              std::uint64_t seed)
+      : Basics(basics), history_(history), replication_(replication), search_(search), tokens_(seed) {}
 
   /// The store needed a resync when this process started.
   void start_resync() {
@@ -63,6 +67,10 @@ class AntiEntropy : Basics {
   std::optional<MonotonicMs> on_reply(NodeIx peer, const DigestReply& reply);
   void on_handover_query(NodeIx peer, const HandoverQuery& query);
   void on_handover_done(NodeIx peer, const HandoverDone& done);
+  /// The node is no contact any more.
+  void forget(NodeIx peer);
+  /// With each answer of the index.
+  void advance();
   void tick();
 
   /// About what digests took, since the start.
@@ -74,13 +82,25 @@ class AntiEntropy : Basics {
   /// Counts the queries of all peers. A comparison that began after a query covers what was here then.
   using QueryNumber = std::uint64_t;
 
+  /// Ranges with the peer's hashes, and the query for this node's.
+  struct Question {
+    std::vector<DigestNode> theirs;
+    std::vector<HashPrefix> ranges;
+    Awaited<RangesSummed> ours;
+  };
+
   struct Peer {
     // This node's comparison with the peer.
     bool running = false;
     std::uint64_t comparison = 0;
     MonotonicMs began_ms = 0;
-    MonotonicMs sent_ms = 0;
-    std::vector<DigestNode> ranges;  ///< that differ, and are compared next
+    std::optional<MonotonicMs> sent_ms;  ///< of the Digest that has no reply yet
+    Question reply;                      ///< the last one
+    Offering offering;                   ///< small ranges that differ
+    std::vector<DigestNode> ranges;      ///< larger ones, with this node's hashes. They are compared next
+    // The peer's comparison with this node.
+    std::uint64_t digest_comparison = 0;
+    Question digest;
     // Queries are answered together. Each number means: all queries up to this one.
     QueryNumber began_after = 0;        ///< the latest comparison began after them
     QueryNumber ended_after = 0;        ///< the latest finished comparison began after them
@@ -102,11 +122,13 @@ class AntiEntropy : Basics {
 
   /// The peers that cannot be reached, or whose stores may lack strokes that they acknowledged, are no quorum.
   bool enough_vouch() const;
-  ChannelLogs::SharedPart range(NodeIx peer, unsigned depth, std::uint64_t prefix) const;
-  void offer_range(NodeIx peer, unsigned depth, std::uint64_t prefix);
+  void ask_store(NodeIx peer, Question& question);
+  std::optional<std::vector<RangeSum>> take_sums(NodeIx peer, Question& question);
 
   void start_comparison(NodeIx peer);
+  void continue_comparison(NodeIx peer);
   void send_ranges(NodeIx peer);
+  void answer_digest(NodeIx peer);
   void end_comparison(NodeIx peer);
   void check_confirmed(NodeIx peer);
   void check_query(NodeIx peer, QueryNumber confirmed_by_all);
@@ -117,6 +139,7 @@ class AntiEntropy : Basics {
 
   EpochHistory& history_;
   Replication& replication_;
+  HomeSearch& search_;
   Random tokens_;
   ByPeer<Peer> peers_;
   QueryNumber last_query_ = 0;

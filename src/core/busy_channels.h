@@ -2,8 +2,10 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "inkmesh/types.h"
@@ -15,6 +17,8 @@ class BusyChannels {
   struct Entry {
     Channel name;
     std::uint64_t signals = 0;  ///< of this node's clients, since the channel is in the list
+    /// Of this node's clients in the drawing and in its document, when each was in memory last. Nothing: it had no strokes here.
+    std::array<std::optional<std::uint64_t>, 2> strokes = {};
   };
 
   /// A client opens the channel, or has sent something. Files and the document of a drawing count for it. `hash`:
@@ -29,6 +33,12 @@ class BusyChannels {
     if (use == uses_.end()) use = add(name, hash);
     ++use->count;
     return entries_[static_cast<std::size_t>(use - uses_.begin())];
+  }
+
+  /// Null: the drawing with that hash is not in the list.
+  Entry* find(std::uint64_t hash) {
+    const auto use = std::find_if(uses_.begin(), uses_.end(), [hash](const Use& each) { return each.hash == hash; });
+    return use == uses_.end() ? nullptr : &entries_[static_cast<std::size_t>(use - uses_.begin())];
   }
 
   const std::vector<Entry>& entries() const {
@@ -55,8 +65,7 @@ class BusyChannels {
         std::min_element(uses_.begin(), uses_.end(), [](const Use& a, const Use& b) { return a.count < b.count; });
     least->hash = hash;
     Entry& entry = entries_[static_cast<std::size_t>(least - uses_.begin())];
-    entry.name = drawing_of(name);
-    entry.signals = 0;
+    entry = {Channel(drawing_of(name)), 0};
     return least;
   }
 

@@ -45,6 +45,11 @@ bool CatchUp::asked(const ChannelLog& log, Round round) const {
   return state == nullptr || (state->round >= round && !state->running && log.committed().covers(state->found));
 }
 
+bool CatchUp::is_in_round(const ChannelLog& log) const {
+  const State* state = find(log);
+  return state != nullptr && state->running;
+}
+
 const Cursor* CatchUp::complete_heads(const ChannelLog& log) const {
   const State* state = find(log);
   return state == nullptr ? nullptr : &state->complete_heads;

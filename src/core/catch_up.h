@@ -72,6 +72,8 @@ class CatchUp : Basics {
 
   /// The last client of this node has closed the channel: peers stop sending its strokes.
   void on_closed(ChannelLog& log);
+  /// A round of the channel is running.
+  bool is_in_round(const ChannelLog& log) const;
   /// The channel was deleted.
   void forget(ChannelLog& log);
 

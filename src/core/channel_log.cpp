@@ -12,14 +12,6 @@ namespace {
 constexpr std::size_t kRecentStrokes = 64;
 /// Channels that trim_quiet() looks at.
 constexpr std::size_t kTrimAtOnce = 3000;
-/// So many channels rest() looks at, and one in so many. So it comes to each within 10 s.
-constexpr std::size_t kLookedAtOnce = 20;
-constexpr std::size_t kLooksForAll = 200;
-
-/// A channel's hash, shifted by this, is its part of SharedChannels.
-constexpr unsigned kPartShift = 56;
-/// Channels that prepare_next_list() looks at, or one part if that has more.
-constexpr std::size_t kPreparedAtOnce = 5000;
 
 constexpr const char* kLongCursor =
     "each restart of a node that draws in the channel adds an origin. A cursor of over 400 origins does not fit into "
@@ -49,10 +41,6 @@ auto place_of_peer(Peers& peers, NodeIx node) {
 }
 
 }  // namespace
-
-std::uint64_t head_hash(const Origin& origin, Seq seq, std::uint64_t running_hash) {
-  return seq == 0 ? 0 : mix(channel_hash(origin) ^ mix(seq ^ mix(running_hash)));
-}
 
 // ---- one origin, one channel ----------------------------------------------------------------------------------------
 
@@ -105,6 +93,11 @@ const OriginLog* ChannelLog::find(std::string_view origin) const {
   return it == origins.end() ? nullptr : &it->second;
 }
 
+Seq ChannelLog::last_had(const Origin& origin) const {
+  const OriginLog* const origin_log = find(origin);
+  return std::max(origin_log == nullptr ? 0 : origin_log->appended(), given_ ? given_->at(origin) : 0);
+}
+
 Cursor ChannelLog::visible() const {
   return cursor_of(*this, [](const OriginLog& log) { return log.visible(); });
 }
@@ -128,140 +121,17 @@ ChannelLogs::ChannelLogs(Turn& turn, const ClusterMap& cluster, const DeletedCha
       own_(std::move(own)),
       durability_(durability),
       publish_bytes_max_(limits.publish_bytes),
-      run_bytes_max_(limits.run_bytes) {}
-
-void ChannelLogs::load(const std::vector<StoredHead>& heads) {
-  RestingChannel channel;
-  for (auto head = heads.begin(); head != heads.end();) {
-    require(last_loaded_ < head->channel, "stored heads are ordered by channel");
-    last_loaded_ = channel.name = head->channel;
-    channel.heads.clear();
-    channel.last_ts = channel.last_removal_ts = 0;
-    for (; head != heads.end() && head->channel == channel.name; ++head) {
-      channel.heads.push_back({&head->origin, head->seq, head->running_hash, head->ts});
-      channel.last_ts = std::max(channel.last_ts, head->ts);
-      if (head->has_removals) channel.last_removal_ts = std::max(channel.last_removal_ts, head->ts);
-    }
-    load(channel);
-  }
-}
-
-void ChannelLogs::load(RestingChannel& channel) {
-  channel.hash = channel_hash(channel.name);
-  channel.upkeep.unchecked = true;
-  resting_.put(channel);
-  ++held_channels_;
-  share(shared_, cluster_.homes(channel.hash), channel.hash, {state_of(channel), 1});
-  const auto origins = static_cast<std::uint32_t>(channel.heads.size());
-  if (origins > kOriginsMany) ++loaded_with_many_origins_;
-  if (origins > channel_origins_max_) longest_loaded_ = channel.name;
-  channel_origins_max_ = std::max(channel_origins_max_, origins);
-  const bool is_hash_missing = std::any_of(channel.heads.begin(), channel.heads.end(),
-                                           [](const auto& head) { return head.running_hash == kUnknownHash; });
-  if (is_hash_missing) wake(channel.name, channel.hash);  // the hash is asked for
-}
-
-void ChannelLogs::start() {
-  started_ = true;
-  if (loaded_with_many_origins_ == 0) return;
-  turn_.log(Severity::warning, std::to_string(loaded_with_many_origins_) + " channels have more than " +
-                                   std::to_string(kOriginsMany) + " origins; channel " + longest_loaded_ +
-                                   " has the most, " + std::to_string(channel_origins_max_) + ": " + kLongCursor);
-}
-
-ChannelLog& ChannelLogs::open(const Channel& channel) {
-  if (ChannelLog* const found = find(channel)) return *found;
-  const std::uint64_t hash = channel_hash(channel);
-  ChannelLog& log = add(channel, hash);
-  log.deleted_ = deleted_.find(channel, hash) != nullptr;
-  return log;
-}
-
-ChannelLog* ChannelLogs::find(const Channel& channel) {
-  const std::uint64_t hash = channel_hash(channel);
-  ChannelLog* const* found = by_name_.find(hash, channel);
-  return found == nullptr ? wake(channel, hash) : *found;
-}
-
-ChannelLog& ChannelLogs::add(Channel name, std::uint64_t hash) {
-  auto log = std::make_unique<ChannelLog>();
-  log->name = std::move(name);
-  log->hash = hash;
-  set_homes(*log);
-  ChannelLog& added = *log;
-  channels_.emplace(std::pair(added.hash, added.name), std::move(log));
-  by_name_.at(hash, added.name) = &added;
-  awake_.push_back(&added);
-  return added;
-}
-
-/// Null: the channel is not at rest.
-ChannelLog* ChannelLogs::wake(const Channel& channel, std::uint64_t hash) {
-  std::optional<RestingChannel> resting = resting_.take(channel, hash);
-  if (!resting) return nullptr;
-  ChannelLog& log = add(std::move(resting->name), hash);
-  for (const RestingChannel::Head& head : resting->heads) {
-    OriginLog& origin_log = log.of(*head.origin);
-    origin_log.visible_ = origin_log.appended_ = origin_log.committed_ = head.seq;
-    origin_log.hash_appended_ = origin_log.hash_committed_ = head.running_hash;
-    origin_log.ts_ = head.ts;
-    log.state_hash_ ^= head_hash(*head.origin, head.seq, head.running_hash);
-    if (*head.origin == own_) log.taken_ = head.seq;
-    if (head.running_hash == kUnknownHash) unknown_hashes_.push_back({&log, &origin_log});
-  }
-  log.held_origins_ = static_cast<std::uint32_t>(resting->heads.size());
-  log.last_ts_ = resting->last_ts;
-  log.last_removal_ts_ = resting->last_removal_ts;
-  log.upkeep = resting->upkeep;
-  return &log;
-}
-
-/// A part that refers to a channel may rely on more than its heads.
-bool ChannelLogs::can_rest(const ChannelLog& log) {
-  // Status needs the copies of deletions at all times.
-  if (log.references_ != 0 || log.name == kDeletionsChannel) return false;
-  const auto has_state = [](const auto& state) { return state != nullptr; };
-  if (std::any_of(log.states_.begin(), log.states_.end(), has_state)) return false;
-  return std::all_of(log.origins.begin(), log.origins.end(), [](const auto& entry) {
-    const OriginLog& of = entry.second;
-    const bool is_stored = of.appended() == of.committed() && of.visible() == of.committed();
-    return is_stored && of.recent_.empty() && of.pending_acks.empty();
-  });
-}
-
-RestingChannel ChannelLogs::at_rest(const ChannelLog& log) {
-  RestingChannel resting{log.name, log.hash, {}, log.last_ts_, log.last_removal_ts_, log.upkeep};
-  for (const auto& [origin, of] : log.origins) {
-    if (of.committed() != 0) resting.heads.push_back({&origin, of.committed(), of.running_hash(), of.ts_});
-  }
-  return resting;
-}
-
-void ChannelLogs::rest(const std::function<bool(const PeerProgress&)>& is_awaited) {
-  const std::size_t some = kLookedAtOnce + awake_.size() / kLooksForAll;
-  for (std::size_t left = std::min(awake_.size(), some); left > 0; --left) {
-    ChannelLog* const log = awake_.front();
-    awake_.pop_front();
-    const auto is_waited_for = [&](const auto& entry) {
-      return std::any_of(entry.second.peers.begin(), entry.second.peers.end(), is_awaited);
-    };
-    if (!can_rest(*log) || std::any_of(log->origins.begin(), log->origins.end(), is_waited_for)) {
-      awake_.push_back(log);
-      continue;
-    }
-    if (log->held()) resting_.put(at_rest(*log));
-    by_name_.erase(log->hash, log->name);
-    channels_.erase(std::pair(log->hash, log->name));
-  }
-}
+      run_bytes_max_(limits.run_bytes),
+      rest_ms_(limits.rest_ms),
+      index_(turn) {}
 
 std::size_t ChannelLogs::new_state_place() {
   require(state_places_ < ChannelLog::kStates, "each part that keeps a state of channels has a place for it");
   return state_places_++;
 }
 
-void ChannelLogs::mark_deleted(ChannelLog& log) {
-  log.deleted_ = true;
+void ChannelLogs::mark_deleted(ChannelLog& log, DeletionPlace deletion) {
+  log.deletion_ = std::move(deletion);
   log.last_removal_ts_ = 0;
   for (auto& [origin, origin_log] : log.origins) {
     set_head(log, origin_log, 0, 0);
@@ -272,44 +142,19 @@ void ChannelLogs::mark_deleted(ChannelLog& log) {
   }
 }
 
-/// Calls `visit(hash, state)` for the channels in that range that have strokes here. None leaves its rest.
-template <typename Visit>
-void ChannelLogs::for_each_state(HashRange range, const Visit& visit) const {
-  for (auto it = channels_.lower_bound({range.first, Channel()}); it != channels_.end(); ++it) {
-    if (it->first.first > range.last) break;
-    if (it->second->held()) visit(it->second->hash, state_of(*it->second));
-  }
-  resting_.for_each(range, [&](const RestingChannel& channel) { visit(channel.hash, state_of(channel)); });
-}
-
-ChannelLogs::SharedPart ChannelLogs::shared(NodeIx peer, HashRange range) const {
-  SharedPart sum;
-  for_each_state(range, [&](std::uint64_t hash, std::uint64_t state) {
-    if (!is_shared(peer, hash)) return;
-    sum.hash ^= state;
-    ++sum.channels;
-  });
-  return sum;
-}
-
-std::uint64_t ChannelLogs::state_of(const RestingChannel& channel) {
-  std::uint64_t state_hash = 0;
-  for (const RestingChannel::Head& head : channel.heads)
-    state_hash ^= head_hash(*head.origin, head.seq, head.running_hash);
-  return mix(channel.hash ^ mix(state_hash));
-}
-
-/// An origin is never removed, so a channel passes the bound once.
 void ChannelLogs::count_origin(ChannelLog& log) {
   channel_origins_max_ = std::max(channel_origins_max_, ++log.held_origins_);
-  if (!started_ || log.held_origins_ != kOriginsMany + 1) return;
+  if (log.held_origins_ == kOriginsMany + 1) warn_of_origins(log);
+}
+
+void ChannelLogs::warn_of_origins(const ChannelLog& log) {
   turn_.log(Severity::warning,
             "channel " + log.name + " has " + std::to_string(log.held_origins_) + " origins: " + kLongCursor);
 }
 
 void ChannelLogs::set_head(ChannelLog& log, OriginLog& origin_log, Seq seq, std::uint64_t running_hash) {
   const bool held = log.held();
-  const std::uint64_t state = state_of(log);
+  log.stored_upkeep_.reset();
   if (origin_log.committed_ == 0 && seq != 0) count_origin(log);
   if (running_hash == kUnknownHash && origin_log.hash_committed_ != kUnknownHash)
     unknown_hashes_.push_back({&log, &origin_log});
@@ -317,11 +162,7 @@ void ChannelLogs::set_head(ChannelLog& log, OriginLog& origin_log, Seq seq, std:
   origin_log.committed_ = seq;
   origin_log.hash_committed_ = running_hash;
   log.state_hash_ ^= head_hash(origin_log.origin(), seq, running_hash);
-  const std::uint64_t more = std::uint64_t{log.held()} - std::uint64_t{held};  // also one less
-  held_channels_ += more;
-  const SharedPart change{state ^ state_of(log), more};
-  share(shared_, log.homes, log.hash, change);
-  if (log.hash >> kPartShift < next_parts_) share(next_shared_, cluster_.next()->homes(log.hash), log.hash, change);
+  held_channels_ += std::uint64_t{log.held()} - std::uint64_t{held};  // also one less
 }
 
 void ChannelLogs::learn_hash(ChannelLog& log, OriginLog& origin_log, std::uint64_t running_hash) {
@@ -343,45 +184,9 @@ void ChannelLogs::set_homes(ChannelLog& log) const {
   }
 }
 
-bool ChannelLogs::is_shared(NodeIx peer, std::uint64_t channel_hash) const {
-  const std::vector<NodeIx> homes = cluster_.homes(channel_hash);
-  return contains(homes, cluster_.self()) && contains(homes, peer);
-}
-
-void ChannelLogs::share(ByPeer<SharedChannels>& shared, const std::vector<NodeIx>& homes, std::uint64_t hash,
-                        SharedPart change) const {
-  if (!contains(homes, cluster_.self())) return;
-  for (const NodeIx home : homes) {
-    SharedPart& part = shared[home][hash >> kPartShift];
-    part.hash ^= change.hash;
-    part.channels += change.channels;
-  }
-}
-
 void ChannelLogs::follow_lists() {
-  next_shared_ = {};
-  next_parts_ = 0;
   for (const auto& [key, log] : channels_)
     set_homes(*log);
-}
-
-bool ChannelLogs::prepare_next_list() {
-  const std::size_t parts = std::max<std::size_t>(kPreparedAtOnce * kSharedParts / (size() + 1), 1);
-  for (const std::size_t end = std::min(next_parts_ + parts, kSharedParts); next_parts_ < end; ++next_parts_) {
-    const std::uint64_t first = std::uint64_t{next_parts_} << kPartShift;
-    for_each_state({first, first + (UINT64_MAX / kSharedParts)}, [this](std::uint64_t hash, std::uint64_t state) {
-      share(next_shared_, cluster_.next()->homes(hash), hash, {state, 1});
-    });
-  }
-  return next_parts_ == kSharedParts;
-}
-
-void ChannelLogs::take_next_list(const std::function<void()>& take) {
-  while (!prepare_next_list()) {
-  }
-  shared_ = std::move(next_shared_);
-  take();
-  follow_lists();
 }
 
 // ---- appending ------------------------------------------------------------------------------------------------------
@@ -410,6 +215,7 @@ void ChannelLogs::append(ChannelLog& log, OriginLog& origin_log, StrokePtr strok
 }
 
 StrokePtr ChannelLogs::number(ChannelLog& log, Stroke given) {
+  require(log.is_known() && !lacks_own(log), "a node numbers a stroke only when it has all that it numbered before");
   OriginLog& origin_log = log.of(own_);
   auto stroke = std::make_shared<Stroke>(std::move(given));
   stroke->channel = log.name;
@@ -476,7 +282,7 @@ std::vector<ChannelLogs::Appended> ChannelLogs::committed(Ticket ticket) {
     OriginLog& origin_log = *appended.origin_log;
     waiting_bytes_ -= stroke_bytes(*appended.stroke);
     pending_ops_.erase(appended.stroke);
-    if (appended.log->deleted_) continue;
+    if (appended.log->deleted()) continue;
     set_head(*appended.log, origin_log, seq, appended.running_hash);
     if (origin_log.visible_ < seq) {
       origin_log.visible_ = seq;

@@ -27,12 +27,11 @@
 #include "base/split_map.h"
 #include "core/cluster_map.h"
 #include "core/deleted_channels.h"
+#include "core/index_queries.h"
 #include "core/peer_progress.h"
 #include "core/pending_ack.h"
-#include "core/resting_channels.h"
-#include "core/sweep.h"
+#include "core/state_hash.h"
 #include "core/turn.h"
-#include "core/upkeep.h"
 #include "core/witnessed_time.h"
 #include "inkmesh/core.h"
 #include "inkmesh/cursor.h"
@@ -56,6 +55,10 @@ class OriginLog {
   }
   Seq visible() const {
     return visible_;
+  }
+  /// Of the last appended stroke.
+  TimeUs ts() const {
+    return ts_;
   }
   /// After the last committed stroke.
   std::uint64_t running_hash() const {
@@ -116,7 +119,18 @@ struct ChannelLog {
   std::uint32_t retried_acks = 0;  ///< pending acks of strokes that were known before their publish
   bool acks_listed = false;        ///< in PendingAcks::channels_
 
-  Upkeep upkeep;  ///< owner: Compaction
+  // Owner: Compaction.
+  Upkeep upkeep;
+  std::uint64_t compact_ms = 0;        ///< when it is looked at for removed strokes; 0: not planned
+  std::uint64_t removed_recently = 0;  ///< numbers that were named since the last compaction
+
+  MonotonicMs own_back_by_ms = 0;  ///< owner: DelayedEvents; until then publishes wait for strokes that were given away
+  bool is_touched = false;         ///< ChannelLogs::wake() sets it, ExtraCopies clears it
+
+  /// False while the store is asked for its heads, or gives it away. Nothing but its name and homes may be used then.
+  bool is_known() const {
+    return whereabouts_ == Whereabouts::known;
+  }
 
   /// That origin's log, made when there is none.
   OriginLog& of(const Origin& origin);
@@ -137,8 +151,21 @@ struct ChannelLog {
   }
   /// It has no strokes, and takes none.
   bool deleted() const {
-    return deleted_;
+    return deletion_.has_value();
   }
+  const std::optional<DeletionPlace>& deletion() const {
+    return deletion_;
+  }
+  /// See StoredChannel.
+  bool is_changed() const {
+    return !stored_upkeep_;
+  }
+  /// The same.
+  const std::optional<Cursor>& given() const {
+    return given_;
+  }
+  /// The last stroke of one of this node's processes that the node has had, also if it has given the stroke away.
+  Seq last_had(const Origin& origin) const;
   /// False while nothing of the channel is committed here.
   bool held() const {
     return state_hash_ != 0;
@@ -147,7 +174,7 @@ struct ChannelLog {
   TimeUs last_removal_ts() const {
     return last_removal_ts_;
   }
-  /// xor over the origins of the hashes of (origin, head, running hash): equal copies have equal hashes.
+  /// See state_hash_of().
   std::uint64_t state_hash() const {
     return state_hash_;
   }
@@ -164,7 +191,13 @@ struct ChannelLog {
   /// The parts that keep a state of channels.
   static constexpr std::size_t kStates = 3;
 
+  enum class Whereabouts : std::uint8_t { unasked, asked, asked_urgently, known, leaving };
+
   std::array<std::unique_ptr<ChannelState>, kStates> states_;
+  Whereabouts whereabouts_ = Whereabouts::unasked;
+  std::optional<Upkeep> stored_upkeep_;  ///< nothing: the channel counts as changed in the store
+  std::optional<DeletionPlace> deletion_;
+  std::optional<Cursor> given_;
   Seq taken_ = 0;  ///< the last stroke that ChannelLogs::take_own() has returned
   std::uint64_t state_hash_ = 0;
   TimeUs last_ts_ = 0;  ///< the latest time of a stroke that was numbered or accepted
@@ -172,14 +205,10 @@ struct ChannelLog {
   std::uint32_t references_ = 0;  ///< how many ChannelRefs there are
   MonotonicMs appended_ms_ = 0;   ///< when a stroke was appended last
   TimeUs last_removal_ts_ = 0;
-  bool deleted_ = false;
   // Each keeps the channel from being listed twice.
   bool in_trim_ = false;
   bool in_recent_ = false;
 };
-
-/// The hash of one origin's head, as it goes into a channel's state hash. 0 for seq 0.
-std::uint64_t head_hash(const Origin& origin, Seq seq, std::uint64_t running_hash);
 
 /// A pointer to a channel that stays in memory as long as the pointer exists. Every container has these: a plain pointer or
 /// reference is for one call.
@@ -246,69 +275,85 @@ constexpr TimeUs kTsLeadMaxUs = TimeUs{24} * 3600 * 1'000'000;
 /// The sender of strokes that clients of this node published.
 constexpr NodeIx kFromClient = UINT32_MAX;
 
+enum class Urgency {
+  background,
+  urgent,  ///< a client may wait
+};
+
 class ChannelLogs {
  public:
   ChannelLogs(Turn& turn, const ClusterMap& cluster, const DeletedChannels& deleted, WitnessedTime& witnessed,
               Origin own, Durability durability, const CoreLimits& limits);
 
-  /// Takes heads that the store holds, ordered by channel: all of each channel, and later channels with each call. Before the
-  /// first turn.
-  void load(const std::vector<StoredHead>& heads);
-  /// In the first turn: warns of loaded channels with very many origins.
-  void start();
+  /// Before the first turn.
+  void start(const StoreAtStart& stored);
 
-  // ---- channels -----------------------------------------------------------------------------------------------------
-  // A channel that no part uses is at rest (resting_channels.h), and not in channels(). open() and find() bring it back with all of
-  // its heads: "not in channels()" never means "no strokes".
+  // ---- channels in memory, and at rest (channel_rest.cpp) ---------------------------------------------------------------
+  // A channel that no part uses is at rest: only the store knows it. So "not in memory" never means "no strokes".
+  //
+  //              wake()          LookedUp            unused, and the store has its plans
+  //   at rest ---------> asked -----------> known ----------------------------------------> at rest
+  //                        ^                  |
+  //                        +---- leaving <----+ give_away()
 
-  /// Those that are not at rest, by (hash, name): a range of hashes is a range here.
+  /// Those in memory, known or not, by (hash, name): a range of hashes is a range here.
   using Channels = std::map<std::pair<std::uint64_t, Channel>, std::unique_ptr<ChannelLog>>;
   const Channels& channels() const {
     return channels_;
   }
-  /// The channel, made when there is none.
-  ChannelLog& open(const Channel& channel);
-  /// Null: there is none.
-  ChannelLog* find(const Channel& channel);
-  /// Calls `visit(log)` for the channels in that range, for those at rest only if `wanted(resting)`.
-  template <typename Wanted, typename Visit>
-  void for_each(HashRange range, Wanted&& wanted, Visit&& visit) {
-    std::vector<Channel> resting;
-    resting_.for_each(range, [&](const RestingChannel& channel) {
-      if (wanted(channel)) resting.push_back(channel.name);
-    });
-    for (const Channel& channel : resting)
-      wake(channel, channel_hash(channel));
+  /// Calls `visit(log)` for those of channels() in that range.
+  template <typename Visit>
+  void for_each(HashRange range, Visit&& visit) {
     for (auto it = channels_.lower_bound({range.first, Channel()}); it != channels_.end(); ++it) {
       if (it->first.first > range.last) return;
       visit(*it->second);
     }
   }
-  /// Puts some of the channels to rest that nobody uses, and forgets them if they have no strokes. `is_awaited(progress)`: a peer has
-  /// yet to confirm strokes.
-  void rest(const std::function<bool(const PeerProgress&)>& is_awaited);
-  /// All channels.
-  std::size_t size() const {
-    return channels_.size() + resting_.size();
-  }
-  /// About the memory of channels, without their strokes.
-  std::uint64_t bytes() const {
-    constexpr std::uint64_t of_channel = 1000;  // measured
-    return channels_.size() * of_channel + resting_.bytes();
+  /// Brings the channel into memory. It may not be known yet.
+  ChannelLog& wake(const Channel& channel, Urgency urgency);
+  /// A channel that is known, because a ChannelRef or the running event keeps it so.
+  ChannelLog& at(const Channel& channel);
+  /// Null: the channel is not known, so no part uses it.
+  ChannelLog* find(const Channel& channel);
+  bool is_in_memory(const Channel& channel) const;
+  /// Asks the store for the channels that wake() has named since the last call.
+  void flush_look_ups();
+
+  struct Woken {
+    ChannelRef log;
+    bool is_changed = false;  ///< see StoredChannel
+  };
+  /// After an answer of the index: the channels that are known now. A deleted one has its heads until mark_deleted().
+  std::vector<Woken> take_woken();
+  IndexQueries& index() {
+    return index_;
   }
 
-  /// The next node list is another one, or strokes begin to move: sets the homes of all channels anew.
+  /// Looks at some channels, and puts those to rest that nobody uses. `review(log)` comes first, and returns false if a part needs it.
+  void rest(const std::function<bool(ChannelLog&)>& review);
+  /// All its strokes are committed, and nothing refers to it but so many ChannelRefs.
+  static bool is_unused(const ChannelLog& log, std::uint32_t references);
+  /// Has the store erase the channel. is_unused() must hold, with the caller's reference.
+  void give_away(ChannelLog& log);
+  /// The channel lacks strokes that this process has numbered and given away. It must not number any until they are back.
+  bool lacks_own(const ChannelLog& log) const {
+    if (!log.given_) return false;
+    const OriginLog* const own = log.find(own_);
+    return log.given_->at(own_) > (own == nullptr ? 0 : own->appended());
+  }
+  /// Channels, since the start.
+  std::uint64_t given_away() const {
+    return given_away_;
+  }
+
+  /// The list in force or the next one is another one, or strokes begin to move: sets the homes of all channels anew.
   void follow_lists();
-  /// Computes a part of shared() for the next list. True: all of it is known.
-  bool prepare_next_list();
-  /// `take()` puts the next list in force. Takes long unless the list was prepared.
-  void take_next_list(const std::function<void()>& take);
 
   /// For the constructor of ChannelStates.
   std::size_t new_state_place();
 
   /// Forgets the channel's strokes. It stays in memory, because lists may refer to it.
-  void mark_deleted(ChannelLog& log);
+  void mark_deleted(ChannelLog& log, DeletionPlace deletion);
   /// The last Append that was given to the store.
   Ticket last_append() const {
     return last_append_;
@@ -414,29 +459,8 @@ class ChannelLogs {
   std::uint64_t held_channels() const {
     return held_channels_;
   }
-  /// A part of the channels of which this node and a peer are homes.
-  struct SharedPart {
-    std::uint64_t hash = 0;  ///< xor over the channels, see ChannelLogs::state_of()
-    std::uint64_t channels = 0;
-  };
-  static constexpr std::size_t kSharedParts = 256;
-  using SharedChannels = std::array<SharedPart, kSharedParts>;
-  /// The channels that this node shares with the peer, in parts by the first byte of channel_hash(). They are kept with
-  /// each commit, so that a comparison of two nodes does not go through all channels.
-  const SharedChannels& shared(NodeIx peer) const {
-    return shared_[peer];
-  }
-  /// The same for any range of hashes. Looks at all channels in it.
-  SharedPart shared(NodeIx peer, HashRange range) const;
-  /// This node and the peer are homes of the channel.
-  bool is_shared(NodeIx peer, std::uint64_t channel_hash) const;
-  /// The hash of a channel and its strokes here; 0: it has none.
-  static std::uint64_t state_of(const ChannelLog& log) {
-    return log.held() ? mix(log.hash ^ mix(log.state_hash())) : 0;
-  }
-  static std::uint64_t state_of(const RestingChannel& channel);
 
-  /// The most origins that a channel has: the length of the longest cursor.
+  /// The most origins of a channel that was in memory: the length of the longest cursor.
   std::uint32_t channel_origins_max() const {
     return channel_origins_max_;
   }
@@ -449,17 +473,22 @@ class ChannelLogs {
     std::vector<Appended> strokes;
   };
 
+  /// A query, and the channels that wait for its answer.
+  template <typename Answer>
+  struct Asked {
+    Awaited<Answer> answer;
+    std::vector<ChannelRef> logs;
+  };
+
   ChannelLog& add(Channel name, std::uint64_t hash);
-  template <typename Visit>
-  void for_each_state(HashRange range, const Visit& visit) const;
   void set_homes(ChannelLog& log) const;
-  /// Adds to what this node shares with each of a channel's homes, if it is one of them. `change`: of the channel's state_of().
-  void share(ByPeer<SharedChannels>& shared, const std::vector<NodeIx>& homes, std::uint64_t hash,
-             SharedPart change) const;
-  ChannelLog* wake(const Channel& channel, std::uint64_t hash);
-  void load(RestingChannel& channel);
-  static bool can_rest(const ChannelLog& log);
-  static RestingChannel at_rest(const ChannelLog& log);
+  void load(ChannelLog& log, const StoredChannel& stored);
+  void ask_for(ChannelLog& log, Urgency urgency);
+  void take_look_ups(std::deque<Asked<LookedUp>>& asked, std::vector<Woken>& woken);
+  bool can_rest(ChannelLog& log);
+  void store_plans();
+  void erase_leaving();
+  void warn_of_origins(const ChannelLog& log);
   void append(ChannelLog& log, OriginLog& origin_log, StrokePtr stroke, NodeIx from, bool spare);
   void set_head(ChannelLog& log, OriginLog& origin_log, Seq seq, std::uint64_t running_hash);
   void count_origin(ChannelLog& log);
@@ -473,21 +502,25 @@ class ChannelLogs {
   const Durability durability_;
   const std::uint64_t publish_bytes_max_;
   const std::uint64_t run_bytes_max_;
+  const MonotonicMs rest_ms_;
   Channels channels_;
   SplitMap<std::string_view, ChannelLog*> by_name_;  ///< by channel_hash()
   std::deque<ChannelLog*> awake_;                    ///< all of them, in the order in which rest() looks at them
-  RestingChannels resting_;
-  ByPeer<SharedChannels> shared_;       ///< by peer
-  ByPeer<SharedChannels> next_shared_;  ///< the same for the next list,
-  std::size_t next_parts_ = 0;          ///< as far as these first parts go
+  std::size_t woken_ = 0;                            ///< since the last rest()
+  IndexQueries index_;
+  std::array<std::vector<ChannelRef>, 2> unasked_;    ///< by Urgency
+  std::array<std::deque<Asked<LookedUp>>, 2> asked_;  ///< the same
+  std::vector<ChannelRef> to_rest_;                   ///< unused ones whose plans the store lacks
+  Asked<PutToRestDone> resting_;
+  PutToRest resting_items_;  ///< of that query
+  MonotonicMs store_plans_ms_ = 0;
+  std::vector<ChannelRef> to_erase_;  ///< leaving ones
+  Asked<GivenAway> erasing_;
+  std::uint64_t given_away_ = 0;
   std::uint64_t held_channels_ = 0;
   std::uint32_t channel_origins_max_ = 0;
-  std::size_t loaded_with_many_origins_ = 0;  ///< channels with more than kOriginsMany,
-  Channel longest_loaded_;                    ///< and the one with the most
-  Channel last_loaded_;
   std::vector<Head> unknown_hashes_;
   std::size_t state_places_ = 0;
-  bool started_ = false;
 
   Append next_;                         ///< the turn's strokes,
   std::vector<Appended> appended_;      ///< and what is known of each

@@ -56,6 +56,15 @@ class ClusterMap {
   std::vector<NodeIx> homes(std::uint64_t channel_hash) const {
     return layout_.homes(channel_hash);
   }
+  /// This node and the peer are homes of the channel.
+  bool is_shared(NodeIx peer, std::uint64_t channel_hash) const {
+    const std::vector<NodeIx> all = homes(channel_hash);
+    return contains(all, self_) && contains(all, peer);
+  }
+  /// Channels have homes, and not all nodes are.
+  bool has_extra_copies() const {
+    return replicas() != 0 && replicas() < size();
+  }
   /// So few nodes that all of them are asked about a channel.
   bool small() const {
     return size() <= kSmallMax;

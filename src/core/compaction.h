@@ -9,19 +9,23 @@
 //
 // The removals must be on the disk of another home first. Otherwise a node could pass on a gap and then fail with the only
 // removal that explains it: other nodes would show the stroke for ever. For the history a node needs no other one.
+//
+// Plans stay with a channel at rest, in the store. If the store has none yet, or has them for other KeepRules, a first pass looks at
+// all channels that may need some. The meta entry kPlannedMark has a hash of the rules, and how far that pass has come.
 #pragma once
 
 #include <cstddef>
 #include <map>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "core/basics.h"
+#include "core/channel_pass.h"
 #include "core/looks.h"
 #include "core/peer_copies.h"
-#include "core/sweep.h"
 #include "core/witnessed_time.h"
 #include "inkmesh/config.h"
 #include "inkmesh/event.h"
@@ -35,10 +39,18 @@ class Compaction : Basics {
              const std::vector<KeepRule>& keep, MonotonicMs after_ms)
       : Basics(basics), copies_(copies), witnessed_(witnessed), keep_(keep), after_ms_(after_ms) {}
 
-  /// In the first turn. Which strokes an earlier process has deleted is not known: all channels with removals are due, in the
-  /// course of `after_ms`.
-  void start() {
-    first_pass_.begin();
+  /// In the first turn. `meta`: see CoreSettings.
+  void start(const std::map<std::string, std::string>& meta);
+  /// The channel is known now. `is_changed`: see StoredChannel. Then an earlier process may have left removed strokes.
+  void on_woken(ChannelLog& log, bool is_changed);
+  /// To be called for each channel in memory every few seconds, and before it goes to rest.
+  void review(ChannelLog& log);
+  /// The channel was deleted.
+  void forget(ChannelLog& log);
+  /// No look is late, so further channels may be woken for theirs.
+  bool has_room() const;
+  bool drops_history() const {
+    return drop_history_;
   }
   /// `duplicates`: see Committed.
   void on_committed(const std::vector<ChannelLogs::Appended>& strokes, const std::vector<Channel>& duplicates);
@@ -61,21 +73,24 @@ class Compaction : Basics {
   std::size_t due() const {
     return due_.size() + jobs_.size();
   }
-  /// About the memory of what is planned.
-  std::uint64_t bytes() const {
-    constexpr std::uint64_t of_look = 48;
-    return (due_.size() + expiry_.size() + history_.size()) * of_look;
-  }
 
  private:
   struct Job {
     Cursor upto;  ///< what was committed when the job began
     MonotonicMs began_ms = 0;
-    Ticket ticket = 0;  ///< 0: waits until another home has confirmed `upto`
+    Ticket ticket = 0;                       ///< 0: waits until another home has confirmed `upto`
+    std::optional<ChannelRef> partner = {};  ///< see partner_of(), if the drawing may be deleted for lack of use
+    bool is_idle_checked = false;
   };
 
   void continue_first_pass();
-  void plan_first_looks(ChannelLog& log);
+  void note_first_pass(std::uint64_t place);
+  bool needs_looks(const Channel& channel, bool has_removals) const;
+  void plan_first_looks(ChannelLog& log, MonotonicMs delay_ms);
+  void plan(DistantLooks& looks, ChannelLog& log, MonotonicMs delay_ms);
+  std::uint64_t near_ms(const DistantLooks& looks) const;
+  /// False: the job is given up for now.
+  bool continue_job(ChannelLog& log, Job& job);
   void plan(ChannelLog& log, MonotonicMs delay_ms);
   void begin(ChannelLog& log);
   const KeepRule* rule_for(std::string_view drawing) const;
@@ -83,7 +98,7 @@ class Compaction : Basics {
   const KeepRule* rule_of(const Channel& channel) const;
   /// After so many days without a stroke, the drawing is deleted, with its document. 0: never.
   std::uint32_t idle_days(const Channel& channel) const;
-  /// When somebody has used the drawing or its document last.
+  /// When somebody has used the drawing or its document last, as far as these are known.
   TimeUs last_use(const ChannelLog& log) const;
   /// Plans the time at which strokes of that age, or the whole channel, are too old.
   void plan_expiry(ChannelLog& log, TimeUs oldest_ts);
@@ -103,12 +118,13 @@ class Compaction : Basics {
   const WitnessedTime& witnessed_;
   const std::vector<KeepRule>& keep_;
   const MonotonicMs after_ms_;
-  Sweep first_pass_;                              ///< through the channels of earlier processes
-  DistantLooks due_{logs_, &Upkeep::compact_ms};  ///< channels with removals
-  DistantLooks expiry_{logs_,
-                       &Upkeep::expiry_ms};  ///< channels with a KeepRule: whether it is time to remove something
-  DistantLooks history_{logs_,
-                        &Upkeep::history_ms};  ///< channels with a history: whether it is time to delete some of it
+  ChannelPass first_pass_;
+  std::uint64_t first_pass_upto_ = 0;          ///< the hash that the pass may come to by now
+  std::vector<Channel> unstored_;              ///< that the pass has given plans, which the store may not have yet
+  MonotonicMs note_ms_ = UINT64_MAX;           ///< when kPlannedMark is written next
+  Looks due_;                                  ///< channels with removals
+  DistantLooks expiry_{&Upkeep::expiry_ms};    ///< channels with a KeepRule: whether it is time to remove something
+  DistantLooks history_{&Upkeep::history_ms};  ///< channels with a history: whether it is time to delete some of it
   std::map<ChannelRef, Job> jobs_;
   struct Forgetting {
     Ticket ticket = 0;

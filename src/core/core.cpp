@@ -49,9 +49,14 @@ Core::Parts::Parts(const CoreSettings& given)
       replication(basics, copies, in_flight, standins),
       peer_sender(basics, copies, in_flight, replication),
       forwarding(basics, standins, peer_sender),
-      anti_entropy(basics, epochs, replication, core::mix(given.seed)),
+      due(basics, witnessed),
+      search(basics, replication, due),
+      anti_entropy(basics, epochs, replication, search, core::mix(given.seed)),
       list_change(basics, notes, replication),
       catch_up(basics, replication, anti_entropy, given.limits, first_request(given.seed, 1)),
+      delayed(basics, catch_up, given.limits.run_bytes),
+      extra_copies(basics, notes, copies, replication, anti_entropy, catch_up, delayed, given.extra_copies_ms,
+                   first_request(given.seed, 3)),
       pull_server(basics, anti_entropy, notes, given.limits.waiting_pulls),
       lost(turn, given.meta),
       repairs(basics, notes, copies, lost, given.limits.damaged_records),
@@ -67,22 +72,14 @@ Core::Parts::Parts(const CoreSettings& given)
       signals(basics, connections, in_flight, fan_out),
       presence(basics, connections) {}
 
-Core::Core(CoreSettings settings, const std::vector<StoredHead>& heads) : parts_(std::make_unique<Parts>(settings)) {
-  std::vector<StoredHead> ordered = heads;
-  std::stable_sort(ordered.begin(), ordered.end(),
-                   [](const StoredHead& a, const StoredHead& b) { return a.channel < b.channel; });
-  load(ordered);
+Core::Core(CoreSettings settings, const StoreAtStart& stored) : parts_(std::make_unique<Parts>(settings)) {
+  parts_->logs.start(stored);
+  const bool is_index_new = settings.meta.count(kSearchedMark) == 0;
+  parts_->deletions.start(stored, is_index_new || parts_->epochs.needs_resync().has_value());
   if (parts_->epochs.needs_resync()) parts_->anti_entropy.start_resync();
 }
 
 Core::~Core() = default;
-
-void Core::load(const std::vector<StoredHead>& heads) {
-  parts_->logs.load(heads);
-  parts_->deletions.start();
-  for (const StoredHead& head : heads)
-    parts_->membership.holds(head.origin, head.ts);
-}
 
 void Core::step(Event event, const Now& now, Effects& effects) {
   Parts& parts = *parts_;
@@ -91,21 +88,30 @@ void Core::step(Event event, const Now& now, Effects& effects) {
     parts.started_ms = now.monotonic_ms;
     parts.witnessed.begin();
     parts.epochs.begin();
-    parts.logs.start();
-    parts.compaction.start();
+    parts.compaction.start(parts.settings.meta);
+    parts.search.start(parts.settings.meta);
+    parts.extra_copies.start();
     parts.begin_lists();
   }
+  if (!parts.delayed.delays(event)) parts.take(event);
+  parts.logs.flush_look_ups();
+}
+
+void Core::Parts::take(Event& event) {
   std::visit(Cases{
-                 [&](ConnClosed& one) { parts.subscriptions.on_closed(one.conn); },
-                 [&](SendCredit& one) { parts.subscriptions.on_credit(one); },
-                 [&](Publish& one) { parts.publisher.publish(std::move(one)); },
-                 [&](DeleteChannel& one) { parts.deletions.request(one); },
-                 [&](Erased& one) { parts.deletions.on_erased(one); },
-                 [&](DamageFound& one) { parts.want_repairs(one.channel, one.damaged); },
-                 [&](Impaired& one) { parts.impairments = one.reasons; },
-                 [&](auto& other) { parts.on(other); },
+                 [&](ConnClosed& one) { subscriptions.on_closed(one.conn); },
+                 [&](SendCredit& one) { subscriptions.on_credit(one); },
+                 [&](Publish& one) { publisher.publish(std::move(one)); },
+                 [&](DeleteChannel& one) { deletions.request(one); },
+                 [&](Erased& one) { deletions.on_erased(one); },
+                 [&](Impaired& one) { impairments = one.reasons; },
+                 [&](auto& other) { on(other); },
              },
              event);
+}
+
+void Core::Parts::resume_clients() {
+  delayed.resume([this](Event& event) { take(event); });
 }
 
 void Core::end_turn(const Now& now, Effects& effects) {
@@ -130,11 +136,11 @@ Hello Core::hello() const {
 }
 
 bool Core::reading() const {
-  return parts_->subscriptions.reading() || parts_->pull_server.reading();
+  return parts_->subscriptions.reading() || parts_->pull_server.reading() || parts_->delayed.clients_wait();
 }
 
 bool Core::behind() const {
-  return parts_->logs.behind() || parts_->in_flight.behind();
+  return parts_->logs.behind() || parts_->in_flight.behind() || parts_->delayed.behind();
 }
 
 bool Core::node_is_away() const {
@@ -149,10 +155,6 @@ bool Core::node_is_away() const {
 
 ListChangeStatus Core::list_change() const {
   return parts_->list_change.status();
-}
-
-std::uint64_t Core::bytes_at_rest() const {
-  return parts_->logs.bytes() + parts_->compaction.bytes();
 }
 
 std::vector<NodeId> Core::homes(const Channel& channel) const {
@@ -188,6 +190,7 @@ void Core::Parts::end_turn() {
   logs.flush();
   // After that Append, because it may have strokes of the deleted channel.
   deletions.flush();
+  logs.flush_look_ups();
   for (const core::ChannelRef& log : fan_out.take_channels())
     subscriptions.on_sent(*log, fan_out.send(*log));
   // After the fan-out: a subscriber that begins to follow must not get this turn's strokes twice.
@@ -244,7 +247,7 @@ void Core::Parts::on(const Subscribe& event) {
         kTooManyChannelsRetryMs});
     return;
   }
-  ChannelLog& log = logs.open(event.channel);
+  ChannelLog& log = logs.at(event.channel);
   if (log.deleted()) {
     turn.emit(SendError{event.conn, event.id, ErrorCode::deleted, "the channel was deleted", 0});
     return;
@@ -270,19 +273,25 @@ void Core::Parts::on(const Unsubscribe& event) {
   turn.emit(SendUnsubscribed{event.conn, event.id, event.channel});
 }
 
-void Core::Parts::on_deletion(const Stroke& deletion) {
-  for (ChannelLog* const log : deletions.learn(deletion)) {
-    for (const ConnId conn : fan_out.next_subscribers(*log, 0, SIZE_MAX)) {
-      subscriptions.unsubscribe(conn, *log);
-      leave(conn, *log);
-      turn.emit(SendDeleted{conn, std::nullopt, log->name});
-    }
-    acks.refuse_all(*log);
-    logs.mark_deleted(*log);
-    replication.forget(*log);
-    catch_up.forget(*log);
-    repairs.forget(log->name);
+void Core::Parts::on_deletion(const Stroke& deletion, bool is_stored) {
+  for (ChannelLog* const log : deletions.learn(deletion, is_stored))
+    forget_deleted(*log, {deletion.origin, deletion.seq});
+}
+
+void Core::Parts::forget_deleted(ChannelLog& log, const DeletionPlace& deletion) {
+  if (log.held() || !log.appended().empty()) deletions.erase_later(log);
+  for (const ConnId conn : fan_out.next_subscribers(log, 0, SIZE_MAX)) {
+    subscriptions.unsubscribe(conn, log);
+    leave(conn, log);
+    turn.emit(SendDeleted{conn, std::nullopt, log.name});
   }
+  acks.refuse_all(log);
+  logs.mark_deleted(log, deletion);
+  replication.forget(log);
+  catch_up.forget(log);
+  compaction.forget(log);
+  repairs.forget(log.name);
+  note_busy(log);
 }
 
 bool Core::Parts::refuse_early_reader(ConnId conn, std::optional<RequestId> id) {
@@ -309,7 +318,7 @@ void Core::Parts::on(const PresenceRequest& event) {
 
 void Core::Parts::on(HistoryRequest& event) {
   if (refuse_early_reader(event.conn, std::nullopt)) return;
-  if (logs.open(event.channel).deleted()) {
+  if (logs.at(event.channel).deleted()) {
     turn.emit(SendError{event.conn, std::nullopt, ErrorCode::deleted, "the channel was deleted", 0});
     return;
   }
@@ -323,10 +332,11 @@ void Core::Parts::on(const Committed& event) {
   pull_server.on_store_answered();
   if (strokes.empty()) {
     repairs.on_committed(event.ticket);
-    for (const StrokePtr& lost_deletion : repairs.take_lost_deletions())
-      deletions.replace(*lost_deletion);
+    for (const std::string& deletion : event.lost_deletions)
+      deletions.replace(deletion);
     return;
   }
+  delayed.on_committed(strokes);
   for (const ChannelLogs::Appended& stroke : strokes) {
     if (!stroke.became_visible) continue;
     fan_out.deliver(*stroke.log, {stroke.stroke});
@@ -340,7 +350,7 @@ void Core::Parts::on(const Committed& event) {
       former_readers.on_removal(*stroke.log, *stroke.stroke);
     }
     if (stroke.log->name == kDeletionsChannel) {
-      on_deletion(*stroke.stroke);
+      on_deletion(*stroke.stroke, true);
     } else if (stroke.from == core::kFromClient && stroke.stroke->seq % kStrokesOfUse == 1) {
       busy.use(stroke.log->name, stroke.log->hash, turn.ms());
     }
@@ -385,7 +395,7 @@ void Core::Parts::on(const AppendFailed& event) {
   }
   // They hold all the same: the peers have them on their disks. What they delete makes room.
   for (const StrokePtr& deletion : deletions_of_peers)
-    on_deletion(*deletion);
+    on_deletion(*deletion, false);
 }
 
 void Core::Parts::on(const ReadDone& event) {
@@ -396,20 +406,63 @@ void Core::Parts::on(const ReadDone& event) {
   if (!channel && deletions.on_read(event)) {
     channel = kDeletionsChannel;
     for (const StrokePtr& stroke : event.strokes)
-      on_deletion(*stroke);
+      on_deletion(*stroke, true);
   }
   if (channel) want_repairs(*channel, event.damaged);
 }
 
 void Core::Parts::want_repairs(const Channel& channel, const std::vector<ReadDone::Damaged>& records) {
-  const ChannelLog* const log = logs.find(channel);
-  if (log == nullptr || log->deleted()) return;
-  for (const ReadDone::Damaged& record : records)
-    repairs.on_damaged(channel, record);
+  if (records.empty()) return;
+  Event found = DamageFound{channel, records};
+  if (!delayed.delays(found)) take(found);
+}
+
+void Core::Parts::on(const DamageFound& event) {
+  if (logs.at(event.channel).deleted()) return;
+  for (const ReadDone::Damaged& record : event.damaged)
+    repairs.on_damaged(event.channel, record);
+}
+
+void Core::Parts::on(IndexAnswered& event) {
+  if (const auto* const listed = std::get_if<ChannelsListed>(&event.answer)) deletions.on_counted(listed->deletions);
+  const bool is_look_up = std::holds_alternative<LookedUp>(event.answer);
+  logs.index().on_answer(std::move(event));
+  // All of them before any event: an event may name another one.
+  const std::vector<ChannelLogs::Woken> woken = logs.take_woken();
+  for (const auto& [log, is_changed] : woken)
+    on_woken(*log, is_changed);
+  for (const ChannelLogs::Woken& one : woken)
+    delayed.resume(*one.log, [this](NodeIx peer, LinkMessage& message) { take(peer, message); });
+  if (is_look_up) resume_clients();
+  advance_passes();
+  anti_entropy.advance();
+  deletions.advance();
+}
+
+void Core::Parts::on_woken(ChannelLog& log, bool is_changed) {
+  if (log.deleted()) return forget_deleted(log, *log.deletion());
+  for (const auto& [origin, origin_log] : log.origins)
+    membership.holds(origin, origin_log.ts());
+  if (is_changed) replication.on_changed(log);
+  compaction.on_woken(log, is_changed);
+}
+
+void Core::Parts::advance_passes() {
+  due.advance(compaction.has_room() && deletions.has_room(), compaction.drops_history());
+  search.advance();
+}
+
+bool Core::Parts::review(ChannelLog& log) {
+  compaction.review(log);
+  note_busy(log);
+  const auto is_awaited = [this](const core::PeerProgress& progress) { return in_flight.awaits(progress); };
+  return std::none_of(log.origins.begin(), log.origins.end(), [&](const auto& entry) {
+    return std::any_of(entry.second.peers.begin(), entry.second.peers.end(), is_awaited);
+  });
 }
 
 void Core::Parts::on(const OpFound& event) {
-  if (pull_server.on_op_found(event)) return;
+  if (pull_server.on_op_found(event) || delayed.on_op_found(event, [this](Event& next) { take(next); })) return;
   for (Publish& publish : repeated.on_found(event))
     publisher.publish(std::move(publish));
 }
@@ -463,6 +516,8 @@ void Core::Parts::on(const Tick&) {
   // Before admit_clients(). A node that was ready once is not starting any more, whatever it learns of its peers.
   was_ready = was_ready || start_waits_for() == nullptr;
   deletions.tick(turn.ms() - started_ms);
+  // Before anti-entropy, which waits for the searches.
+  advance_passes();
   const bool needed_resync = anti_entropy.needs_resync();
   anti_entropy.tick();
   admit_clients();
@@ -470,6 +525,7 @@ void Core::Parts::on(const Tick&) {
   const bool news = anti_entropy.needs_resync() != needed_resync;
   if (turn.ms() >= heartbeat_ms + core::kHeartbeatMs || news) send_heartbeat();
   // From here on the order does not matter.
+  resume_clients();
   in_flight.tick();
   replication.tick();
   forwarding.tick();
@@ -490,7 +546,9 @@ void Core::Parts::on(const Tick&) {
   interest.tick();
   logs.trim_quiet();
   turn.log_left_out();
-  logs.rest([this](const core::PeerProgress& progress) { return in_flight.awaits(progress); });
+  extra_copies.tick();
+  // Last, and not while a search has yet to come to the channels whose offers a peer's restart has ended.
+  if (!replication.pending()) logs.rest([this](ChannelLog& log) { return review(log); });
 }
 
 void Core::Parts::on(const Drain&) {

@@ -9,35 +9,44 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <utility>
+#include <string_view>
 
+#include "inkmesh/index.h"
 #include "inkmesh/stroke.h"
 #include "inkmesh/types.h"
 
 namespace inkmesh::core {
 
+/// Names a deleted drawing: its channel_hash() as 8 bytes, the highest first, and 16 bytes of its SHA-256.
+using DeletedName = std::string;
+
+/// The deletions that hold at this node, and that its store has refused. All others are in the store's index.
 class DeletedChannels {
  public:
-  /// The data of the stroke that deletes a channel: a JSON string of its hash and the begin of its SHA-256, in hexadecimal.
-  static std::string deletion_of(const Channel& channel);
-  /// Returns the channel_hash() of the deleted channel; nothing if the stroke is not a deletion, or the channel is known.
-  std::optional<std::uint64_t> add(const Stroke& deletion);
+  /// The name under which the channel's drawing would be deleted. The files of a deleted drawing are deleted.
+  static DeletedName name_of(const Channel& channel);
+  /// Nothing if the stroke is no deletion.
+  static std::optional<DeletedName> name_in(const Stroke& deletion);
+  static std::uint64_t hash_in(std::string_view name);
+  /// The data of the stroke that deletes a drawing: its name in hexadecimal, as a JSON string.
+  static std::string deletion_with(std::string_view name);
+  static std::string deletion_of(const Channel& channel) {
+    return deletion_with(name_of(channel));
+  }
 
-  /// The number of the stroke that deleted the channel.
-  struct Place {
-    Origin origin;
-    Seq seq = 0;
-  };
-  /// Null: it is not deleted. The files of a deleted drawing are deleted. `hash`: channel_hash(channel).
-  const Place* find(const Channel& channel, std::uint64_t hash) const;
-  /// The data of the stroke at that place; empty if it has deleted no channel.
-  std::string deletion_at(const Origin& origin, Seq seq) const;
+  void add(const DeletedName& name, const DeletionPlace& place) {
+    deletions_.emplace(name, place);
+  }
+  void erase(const DeletedName& name) {
+    deletions_.erase(name);
+  }
+  std::optional<DeletionPlace> find(const Channel& channel) const;
   std::size_t size() const {
     return deletions_.size();
   }
 
  private:
-  std::map<std::pair<std::uint64_t, std::string>, Place> deletions_;  ///< by hash, and digest as 16 bytes
+  std::map<DeletedName, DeletionPlace> deletions_;
 };
 
 }  // namespace inkmesh::core

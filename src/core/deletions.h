@@ -1,12 +1,14 @@
 // Deletes channels. A stroke of kDeletionsChannel names each deleted one (deleted_channels.h). A node acts on that stroke
-// when it is committed, and when it reads the channel after its start.
+// when it is committed. From then on the store's index says that the channel is deleted, and lists it as due until it is erased.
 //
 //   learn() --> the other parts forget the channel --> its last Append is answered --> Erase --> Erased
 //                                                                                        ^         |
 //                                                                                        +---------+ not done: again later
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
@@ -14,6 +16,7 @@
 
 #include "core/basics.h"
 #include "core/catch_up.h"
+#include "core/channel_pass.h"
 #include "core/deleted_channels.h"
 #include "core/peer_copies.h"
 #include "core/pending_acks.h"
@@ -29,18 +32,27 @@ class Deletions : Basics {
             PendingAcks& acks, Publisher& publisher)
       : Basics(basics), names_(names), catch_up_(catch_up), copies_(copies), acks_(acks), publisher_(publisher) {}
 
-  /// Once the heads that the store holds are loaded.
-  void start() {
-    known_ = cluster_.size() == 1 && logs_.find(kDeletionsChannel) == nullptr;
-  }
+  /// After ChannelLogs::start(). `is_doubted`: the index may lack deletions whose records are damaged. Then all records are read.
+  void start(const StoreAtStart& stored, bool is_doubted);
   /// A client deletes a channel.
   void request(const DeleteChannel& request);
   /// This node deletes a channel by itself, unless it takes no strokes now.
   void delete_channel(const Channel& channel);
   /// That deletion was lost with damaged records. The channel stays deleted, also for nodes that start later.
-  void replace(const Stroke& lost);
-  /// Returns the channels that the stroke deletes: the caller lets all parts forget them.
-  std::vector<ChannelLog*> learn(const Stroke& deletion);
+  void replace(std::string lost) {
+    append(std::move(lost));
+  }
+  /// Returns the channels in memory that the stroke deletes: the caller lets all parts forget them. Those at rest are woken.
+  /// `is_stored`: false if the store has refused the stroke.
+  std::vector<ChannelLog*> learn(const Stroke& deletion, bool is_stored);
+  /// The store has to erase the deleted channel.
+  void erase_later(ChannelLog& log);
+  /// `stored`: see ChannelsListed::deletions.
+  void on_counted(std::uint64_t stored) {
+    stored_ = std::max(stored_, stored);
+  }
+  /// With each answer of the index.
+  void advance();
   /// False when the ticket is not one of these.
   bool on_read(const ReadDone& event);
   void on_erased(const Erased& event);
@@ -55,7 +67,13 @@ class Deletions : Basics {
   }
   /// Deleted channels of which the store may have something.
   std::size_t erasing() const {
-    return erasures_.size();
+    return std::max<std::size_t>(erasures_.size(), at_rest_.running() ? 1 : 0);
+  }
+  /// False while so many wait for the store that no further ones should be woken.
+  bool has_room() const;
+  /// Deleted drawings.
+  std::uint64_t size() const {
+    return stored_ + names_.size();
   }
 
  private:
@@ -78,8 +96,11 @@ class Deletions : Basics {
   PendingAcks& acks_;
   Publisher& publisher_;
 
-  std::map<Channel, Erasure> erasures_;
-  Cursor seen_;         ///< the strokes of kDeletionsChannel that were read from the store
+  std::map<ChannelRef, Erasure> erasures_;
+  ChannelPass at_rest_;  ///< over the hashes of new deletions
+  std::uint64_t stored_ = 0;
+  Cursor doubted_;      ///< the strokes of kDeletionsChannel that are to be read from the store,
+  Cursor seen_;         ///< and those that were
   Ticket reading_ = 0;  ///< 0: not now
   MonotonicMs read_again_ms_ = 0;
   CatchUp::Round round_ = 0;  ///< its end answers what was deleted while this node was away; 0: no peer was up yet

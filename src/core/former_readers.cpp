@@ -20,8 +20,10 @@ void FormerReaders::on_removal(const ChannelLog& log, const Stroke& removal) {
 }
 
 void FormerReaders::on_note(const Channel& channel) {
-  ChannelLog* const log = logs_.find(channel);
-  if (log != nullptr && log->held() && !catch_up_.up_to_date(*log)) catch_up_.request_round(*log);
+  ChannelLog& log = logs_.at(channel);
+  // Free pages of the store may still have the strokes.
+  if (log.given()) turn_.emit(MetaEntry{kDeletedEntry, std::to_string(turn_.now().wall_us)});
+  if (log.held() && !catch_up_.up_to_date(log)) catch_up_.request_round(log);
 }
 
 void FormerReaders::tick() {

@@ -34,9 +34,10 @@ void HistoryPages::request(HistoryRequest request) {
     turn_.emit(SendError{request.conn, std::nullopt, ErrorCode::unavailable, "too many history requests at once", 500});
     return;
   }
-  if (request.stored_only) return read(PendingPage{std::move(request), 0, 0, false});
-  const CatchUp::Round round = catch_up_.request_round(logs_.open(request.channel));
-  start(PendingPage{std::move(request), round, turn_.ms() + kAnswerMs, false});
+  ChannelLog& log = logs_.at(request.channel);
+  if (request.stored_only) return read(PendingPage{&log, std::move(request), 0, 0, false});
+  const CatchUp::Round round = catch_up_.request_round(log);
+  start(PendingPage{&log, std::move(request), round, turn_.ms() + kAnswerMs, false});
 }
 
 /// A page is read from the store: strokes that were pulled count once they are committed.
@@ -47,7 +48,7 @@ bool HistoryPages::is_complete(const ChannelLog& log, const PendingPage& page) c
 /// While too few nodes can be reached for a complete history, the page has what those can give. Their copies know of removals that this
 /// node may have missed.
 bool HistoryPages::waits(const PendingPage& page) const {
-  const ChannelLog& log = logs_.open(page.request.channel);
+  const ChannelLog& log = *page.log;
   if (turn_.ms() >= page.until_ms) return false;
   return catch_up_.can_complete(log) ? !is_complete(log, page) : !catch_up_.asked(log, page.round);
 }
@@ -70,7 +71,7 @@ void HistoryPages::read(PendingPage page) {
     (removed ? removed_queue_ : queue_).push_back(std::move(page));
     return;
   }
-  page.complete = !page.request.stored_only && is_complete(logs_.open(page.request.channel), page);
+  page.complete = !page.request.stored_only && is_complete(*page.log, page);
   Read read;
   read.ticket = turn_.next_ticket();
   read.channel = page.request.channel;
@@ -121,7 +122,7 @@ std::optional<Channel> HistoryPages::on_read(const ReadDone& done) {
 }
 
 void HistoryPages::answer(HistoryPage page) {
-  if (logs_.open(page.channel).deleted()) {
+  if (logs_.at(page.channel).deleted()) {
     turn_.emit(SendError{page.conn, std::nullopt, ErrorCode::deleted, "the channel was deleted", 0});
     return;
   }
@@ -134,7 +135,7 @@ void HistoryPages::answer(HistoryPage page) {
 // ---- removed strokes of other nodes ---------------------------------------------------------------------------------
 
 void HistoryPages::fill(HistoryPage page, const ReadDone& done) {
-  const ChannelLog& log = logs_.open(page.channel);
+  ChannelLog& log = logs_.at(page.channel);
   // From the first gap of each origin on. Of origins without gaps nothing is wanted.
   Cursor wanted;
   const Origin* last = nullptr;
@@ -145,7 +146,7 @@ void HistoryPages::fill(HistoryPage page, const ReadDone& done) {
     last = &stroke->origin;
     wanted.set(stroke->origin, std::max(stroke->gap->first - 1, done.after.at(stroke->origin)));
   }
-  Filling filling{std::move(page), done.after, done.forgotten, {}, {}, {}, {}, {}, turn_.ms() + kAnswerMs};
+  Filling filling{&log, std::move(page), done.after, done.forgotten, {}, {}, {}, {}, {}, turn_.ms() + kAnswerMs};
   if (last == nullptr || log.deleted()) return finish(std::move(filling));
   filling.asked = catch_up_.holders(log);
   filling.missing = log.homes.empty() ? cluster_.peers() : log.homes;

@@ -49,6 +49,7 @@ class HistoryPages : Basics {
 
  private:
   struct PendingPage {
+    ChannelRef log;
     HistoryRequest request;
     CatchUp::Round round = 0;
     MonotonicMs until_ms = 0;
@@ -56,6 +57,7 @@ class HistoryPages : Basics {
   };
   using Place = std::pair<Origin, Seq>;
   struct Filling {
+    ChannelRef log;
     HistoryPage page;
     Cursor after;                      ///< where it begins
     RangeSet forgotten;                ///< see ReadDone

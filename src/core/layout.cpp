@@ -22,7 +22,8 @@ std::uint16_t number_in(std::map<std::string, std::uint16_t>& numbers, const std
 }  // namespace
 
 Layout::Layout(const NodeList& list, const std::function<NodeIx(const NodeId&)>& index_of)
-    : replicas_(std::min<std::size_t>(list.replicas, list.nodes.size())),
+    : list_(std::make_shared<const NodeList>(list)),
+      replicas_(std::min<std::size_t>(list.replicas, list.nodes.size())),
       ack_(list.ack),
       ack_zones_(list.ack_zones),
       hash_(mix(replicas_ * 1000 + ack_)),

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -18,6 +19,9 @@ class Layout {
   /// `index_of` gives each node its number.
   Layout(const NodeList& list, const std::function<NodeIx(const NodeId&)>& index_of);
 
+  const std::shared_ptr<const NodeList>& list() const {
+    return list_;
+  }
   /// By id.
   const std::vector<NodeIx>& nodes() const {
     return nodes_;
@@ -68,6 +72,7 @@ class Layout {
   std::vector<NodeIx> first_of(std::uint64_t channel_hash, std::size_t count) const;
   void spread_homes(std::vector<NodeIx>& order) const;
 
+  std::shared_ptr<const NodeList> list_;
   std::vector<NodeIx> nodes_;
   std::vector<Spot> spots_;  ///< by node
   std::size_t machines_ = 0;

@@ -46,6 +46,8 @@ void ListChange::on_new_process(NodeIx peer) {
 
 void ListChange::on_next_list() {
   move_.end();
+  sums_ = {};
+  has_sums_ = false;
   stage_ = Stage::waiting;
   follow_since_ms_ = 0;
   is_dropped_ = false;
@@ -66,7 +68,7 @@ ListChange::Step ListChange::tick(bool has_clients) {
   if (is_dropped_) return Step::none;
   if (cluster_.moving_to() == nullptr) return behind(Stage::waiting).empty() ? Step::begin_move : Step::none;
   move_.tick();
-  const bool is_prepared = logs_.prepare_next_list();
+  const bool is_prepared = prepare_sums();
   const std::vector<NodeIx> awaited = behind(Stage::moved);
   // A peer may not hear a leaving node that this one hears. So a node that stays has not moved before those that leave have.
   const bool others_leave =
@@ -75,6 +77,17 @@ ListChange::Step ListChange::tick(bool has_clients) {
   const Stage stage = is_moved ? Stage::moved : Stage::waiting;
   if (std::exchange(stage_, stage) != stage) tell_all();
   return is_moved && stays(cluster_.self()) && awaited.empty() ? Step::take : Step::none;
+}
+
+/// Has the store compute what anti-entropy needs with the next list, so that no history is incomplete for long. True: it has.
+bool ListChange::prepare_sums() {
+  if (const std::optional<RangesSummed> answer = sums_.take()) has_sums_ = answer->is_ready;
+  if (has_sums_ || cluster_.leaves()) return true;
+  if (sums_.is_open()) return false;
+  const Layout& next = *cluster_.next();
+  sums_ = logs_.index().ask<RangesSummed>(
+      SumRanges{next.list(), next.hash(), cluster_.list_hash(), cluster_.id(cluster_.self()), {}, {}});
+  return false;
 }
 
 /// Follows a peer that has the next list in force. Its note may come after its Hello.

@@ -88,11 +88,14 @@ class ListChange : Basics {
     return peers_[peer].hash == cluster_.next()->hash() && peers_[peer].stage >= stage;
   }
   Step follow();
+  bool prepare_sums();
   std::vector<NodeIx> behind(Stage stage) const;
   void tell_all();
 
   NodeNotes& notes_;
   Move move_;
+  Awaited<RangesSummed> sums_;  ///< of the next list
+  bool has_sums_ = false;
   ByPeer<Peer> peers_;
   Stage stage_ = Stage::waiting;
   bool has_told_ = false;            ///< of a next list: peers must learn that there is none any more

@@ -75,7 +75,10 @@ void Core::Parts::begin_move() {
 void Core::Parts::take_list(ListStep step) {
   const std::vector<NodeIx> contacts = cluster.contacts();
   const bool has_moved = list_change.has_moved();
-  logs.take_next_list([this] { cluster.take_next(); });
+  cluster.take_next();
+  logs.follow_lists();
+  search.on_list(has_moved);
+  extra_copies.on_list();
   list_change.on_step(step);
   update_contacts(contacts);
   if (step == ListStep::take && !anti_entropy.needs_resync()) {
@@ -116,6 +119,8 @@ void Core::Parts::update_contacts(const std::vector<NodeIx>& before) {
     interest.forget(peer);
     in_flight.count_again(peer);
     replication.forget(peer);
+    search.forget(peer);
+    anti_entropy.forget(peer);
     peer_sender.forget(peer);
     pull_server.forget(peer);
     former_readers.forget(peer);

@@ -55,45 +55,47 @@ class Looks {
   std::set<std::pair<MonotonicMs, ChannelRef>> looks_;
 };
 
-/// The same for looks that may be days away: until then the channel can be at rest.
+/// The same for looks that may be days away, in WitnessedTime::ms(). Only those up to `near_ms` keep their channel in memory. The
+/// others are in its Upkeep, and the store has them while the channel is at rest (due_channels.h).
 class DistantLooks {
  public:
   /// `planned_ms`: the time of a channel's look, 0 without one.
-  DistantLooks(ChannelLogs& logs, MonotonicMs Upkeep::*planned_ms) : logs_(logs), planned_ms_(planned_ms) {}
+  explicit DistantLooks(std::uint64_t Upkeep::*planned_ms) : planned_ms_(planned_ms) {}
 
   /// Plans a look at `ms`, unless an earlier one is planned.
-  void plan(ChannelLog& log, MonotonicMs ms) {
-    MonotonicMs& planned_ms = log.upkeep.*planned_ms_;
+  void plan(ChannelLog& log, std::uint64_t ms, std::uint64_t near_ms) {
+    const std::uint64_t planned_ms = log.upkeep.*planned_ms_;
     if (planned_ms != 0 && planned_ms <= ms) return;
-    if (planned_ms != 0) looks_.erase(looks_.find({planned_ms, log.hash}));
-    planned_ms = ms;
-    looks_.emplace(ms, log.hash);
+    cancel(log);
+    log.upkeep.*planned_ms_ = ms;
+    review(log, near_ms);
   }
+  void cancel(ChannelLog& log) {
+    looks_.erase({std::exchange(log.upkeep.*planned_ms_, 0), &log});
+  }
+  /// The channel's look may be near by now.
+  void review(ChannelLog& log, std::uint64_t near_ms) {
+    const std::uint64_t planned_ms = log.upkeep.*planned_ms_;
+    if (planned_ms != 0 && planned_ms <= near_ms) looks_.emplace(planned_ms, &log);
+  }
+  /// The near ones.
   std::size_t size() const {
     return looks_.size();
   }
+  bool due(std::uint64_t now_ms) const {
+    return !looks_.empty() && looks_.begin()->first <= now_ms;
+  }
   /// The channel whose look is due, the longest first; null: none is.
-  ChannelLog* take_due(MonotonicMs now_ms) {
-    ChannelLog* due = nullptr;
-    while (due == nullptr && !looks_.empty() && looks_.begin()->first <= now_ms) {
-      const auto [ms, hash] = *looks_.begin();
-      looks_.erase(looks_.begin());
-      const auto is_due = [this, at_ms = ms](const Upkeep& upkeep) { return upkeep.*planned_ms_ == at_ms; };
-      // The files of a drawing have its hash. None of them: the channel was deleted.
-      logs_.for_each(
-          {hash, hash}, [&](const RestingChannel& channel) { return is_due(channel.upkeep); },
-          [&](ChannelLog& log) {
-            if (due == nullptr && is_due(log.upkeep)) due = &log;
-          });
-    }
-    if (due != nullptr) due->upkeep.*planned_ms_ = 0;
-    return due;
+  ChannelLog* take_due(std::uint64_t now_ms) {
+    if (!due(now_ms)) return nullptr;
+    ChannelLog* const log = looks_.begin()->second;
+    cancel(*log);
+    return log;
   }
 
  private:
-  ChannelLogs& logs_;
-  MonotonicMs Upkeep::*const planned_ms_;
-  std::multiset<std::pair<MonotonicMs, std::uint64_t>> looks_;  ///< by time, then by the channel's hash
+  std::uint64_t Upkeep::*const planned_ms_;
+  std::set<std::pair<std::uint64_t, ChannelRef>> looks_;
 };
 
 }  // namespace inkmesh::core

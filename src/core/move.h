@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "core/basics.h"
+#include "core/offering.h"
 #include "core/replication.h"
-#include "core/sweep.h"
 
 namespace inkmesh::core {
 
@@ -17,36 +17,33 @@ class Move : Basics {
 
   /// Also anew, when another process is a home: its disk may be another one.
   void begin() {
-    awaited_.clear();
-    sweep_.begin();
+    offering_ = {};
+    offering_.add({});
   }
   void end() {
-    awaited_.clear();
-    sweep_ = {};
+    offering_ = {};
   }
   /// While ClusterMap::moving_to() is not null.
   void tick();
 
   /// The homes of the next list have all that was here at begin().
   bool is_done() const {
-    return !sweep_.running() && awaited_.empty();
+    return offering_.is_done();
   }
   /// Of all channels, 0 to 100.
-  unsigned percent() const;
+  unsigned percent() const {
+    return offering_.percent();
+  }
   /// The peers that have yet to confirm offered strokes, ascending.
-  std::vector<NodeIx> waits_for() const;
+  std::vector<NodeIx> waits_for() const {
+    return offering_.waits_for();
+  }
 
  private:
-  struct Awaited {
-    NodeIx home = 0;
-    Replication::Due strokes;
-  };
-
-  void offer(ChannelLog& log);
+  std::vector<NodeIx> takers(std::uint64_t hash) const;
 
   Replication& replication_;
-  Sweep sweep_;
-  std::vector<Awaited> awaited_;
+  Offering offering_;
   MonotonicMs offered_ms_ = 0;  ///< all of them again
 };
 

@@ -21,6 +21,9 @@ class NodeNotes {
   static constexpr const char* kExpunged = "expunged";    ///< see former_readers.h
   static constexpr const char* kList = "list";            ///< see list_change.h
   static constexpr const char* kUncounted = "uncounted";  ///< see Membership::note_uncounted()
+  static constexpr const char* kGiving = "giving";        ///< see extra_copies.h
+  static constexpr const char* kMayGive = "may-give";
+  static constexpr const char* kGive = "give";
 
   explicit NodeNotes(Links& links) : links_(links) {}
 

@@ -15,12 +15,16 @@
 #include "core/cluster_map.h"
 #include "core/compaction.h"
 #include "core/connections.h"
+#include "core/delayed_events.h"
 #include "core/deletions.h"
+#include "core/due_channels.h"
 #include "core/epoch_history.h"
+#include "core/extra_copies.h"
 #include "core/fan_out.h"
 #include "core/former_readers.h"
 #include "core/forwarding.h"
 #include "core/history_pages.h"
+#include "core/home_search.h"
 #include "core/in_flight.h"
 #include "core/interest.h"
 #include "core/links.h"
@@ -59,6 +63,10 @@ Cases(Functions...) -> Cases<Functions...>;
 struct Core::Parts {
   explicit Parts(const CoreSettings& given);
 
+  /// Takes an event that need not wait to its part.
+  void take(Event& event);
+  void resume_clients();
+
   // Events from clients.
   void on(const ConnOpened& event);
   void on(const AccessChanged& event);
@@ -73,6 +81,8 @@ struct Core::Parts {
   void on(const ReadDone& event);
   void on(const OpFound& event);
   void on(const Compacted& event);
+  void on(const DamageFound& event);
+  void on(IndexAnswered& event);
   void on(const StoreFill& event);
   void on(const FreeMemory& event);
   void on(const LimitsChanged& event);
@@ -90,6 +100,8 @@ struct Core::Parts {
   void on(const Drain& event);
 
   // Messages of a frame.
+  void take(core::NodeIx peer, LinkMessage& message);
+  void on(core::NodeIx peer, const Fetch& message);
   void on(core::NodeIx peer, const InterestWant& message);
   void on(core::NodeIx peer, StrokeRun& message);
   void on(core::NodeIx peer, Pull& message);
@@ -124,7 +136,15 @@ struct Core::Parts {
   void update_contacts(const std::vector<core::NodeIx>& before);
 
   /// `deletion`: a stroke of kDeletionsChannel.
-  void on_deletion(const Stroke& deletion);
+  void on_deletion(const Stroke& deletion, bool is_stored);
+  void forget_deleted(core::ChannelLog& log, const DeletionPlace& deletion);
+  void on_woken(core::ChannelLog& log, bool is_changed);
+  /// The passes over the store go on.
+  void advance_passes();
+  /// False: a part needs the channel in memory. See ChannelLogs::rest().
+  bool review(core::ChannelLog& log);
+  /// Status shows a busy channel also while it is at rest.
+  void note_busy(const core::ChannelLog& log);
   /// Answers `unavailable` while a starting node does not know yet which channels were deleted. Returns true when it did.
   bool refuse_early_reader(ConnId conn, std::optional<RequestId> id);
   /// Decides whether this node takes clients.
@@ -161,9 +181,13 @@ struct Core::Parts {
   core::Replication replication;
   core::PeerSender peer_sender;
   core::Forwarding forwarding;
+  core::DueChannels due;
+  core::HomeSearch search;
   core::AntiEntropy anti_entropy;
   core::ListChange list_change;
   core::CatchUp catch_up;
+  core::DelayedEvents delayed;
+  core::ExtraCopies extra_copies;
   core::PullServer pull_server;
   core::LostStrokes lost;
   core::Repairs repairs;

@@ -15,6 +15,7 @@ using core::ChannelLog;
 using core::ChannelLogs;
 using core::NodeIx;
 using core::OriginLog;
+using core::Urgency;
 
 // ---- peers ----------------------------------------------------------------------------------------------------------
 
@@ -137,42 +138,42 @@ void Core::Parts::on(FrameReceived& event) {
   const auto peer = sender(event.peer, event.epoch);
   if (!peer) return;
   links.received(*peer);
-  for (LinkMessage& message : event.frame.messages) {
-    std::visit(Cases{
-                   [&](Fetch& one) {
-                     if (!repairs.on_fetch(*peer, one)) pull_server.on_fetch(*peer, one);
-                   },
-                   [&](StoreFull&) { membership.set_full(*peer, true); },
-                   [&](InterestFull& one) { on_interest(*peer, interest.apply(*peer, one)); },
-                   [&](Digest& one) { anti_entropy.on_digest(*peer, one); },
-                   [&](DigestReply& one) {
-                     if (const auto ms = anti_entropy.on_reply(*peer, one)) membership.note_round_trip(*peer, *ms);
-                   },
-                   [&](HandoverDone& one) { anti_entropy.on_handover_done(*peer, one); },
-                   [&](OpQuery& one) { pull_server.on_op_query(*peer, one); },
-                   [&](PresenceFull& one) { presence.on_full(*peer, one); },
-                   [&](PresenceDelta& one) { presence.on_delta(*peer, one); },
-                   [&](PresenceWant& one) { presence.on_want(*peer, one); },
-                   [&](auto& other) { on(*peer, other); },
-               },
-               message);
-  }
+  for (LinkMessage& message : event.frame.messages)
+    take(*peer, message);
+}
+
+void Core::Parts::take(NodeIx peer, LinkMessage& message) {
+  std::visit(Cases{
+                 [&](StoreFull&) { membership.set_full(peer, true); },
+                 [&](InterestFull& one) { on_interest(peer, interest.apply(peer, one)); },
+                 [&](Digest& one) { anti_entropy.on_digest(peer, one); },
+                 [&](DigestReply& one) {
+                   if (const auto ms = anti_entropy.on_reply(peer, one)) membership.note_round_trip(peer, *ms);
+                 },
+                 [&](HandoverDone& one) { anti_entropy.on_handover_done(peer, one); },
+                 [&](OpQuery& one) { pull_server.on_op_query(peer, one); },
+                 [&](PresenceFull& one) { presence.on_full(peer, one); },
+                 [&](PresenceDelta& one) { presence.on_delta(peer, one); },
+                 [&](PresenceWant& one) { presence.on_want(peer, one); },
+                 [&](auto& other) { on(peer, other); },
+             },
+             message);
 }
 
 // ---- strokes and heads ----------------------------------------------------------------------------------------------
 
 void Core::Parts::on(NodeIx peer, StrokeRun& run) {
-  received_strokes[peer] += run.strokes.size();
-  if (run.repair) {
-    repairs.on_run(peer, run);
+  const auto question = core::question_of(run.channel());
+  if (!question && delayed.known(peer, run.channel(), Urgency::urgent, [&] { return std::move(run); }) == nullptr)
     return;
-  }
-  if (const auto question = core::question_of(run.channel())) return history_pages.on_run(peer, *question, run);
+  received_strokes[peer] += run.strokes.size();
+  if (question) return history_pages.on_run(peer, *question, run);
+  if (run.repair) return repairs.on_run(peer, run);
   const Origin& origin = run.origin();
   const Stroke& last = *run.strokes.back();
-  ChannelLog& log = logs.open(run.channel());
+  ChannelLog& log = logs.at(run.channel());
   if (log.deleted()) return;
-  const bool missing = last.seq > log.of(origin).appended();
+  const bool missing = last.seq > log.last_had(origin);
   if (origin == logs.own() && missing) {
     ++forks;
     turn.log_repeated(Severity::error, "strokes that this node never numbered",
@@ -202,6 +203,13 @@ void Core::Parts::on(NodeIx peer, StrokeRun& run) {
   }
   if (accepted.result == Result::ahead) catch_up.note_remote_head(peer, log, origin, last.seq, 0);
   if (accepted.result == Result::busy) catch_up.note_remote_head(peer, log, origin, last.seq, core::kRoundAgainMs);
+  // Publishes may have waited for these strokes.
+  if (origin == logs.own() && log.own_back_by_ms != 0) resume_clients();
+}
+
+void Core::Parts::on(NodeIx peer, const Fetch& fetch) {
+  if (delayed.known(peer, fetch.channel, Urgency::background, [&] { return fetch; }) == nullptr) return;
+  if (!repairs.on_fetch(peer, fetch)) pull_server.on_fetch(peer, fetch);
 }
 
 void Core::Parts::on(NodeIx peer, const Heads& message) {
@@ -210,14 +218,13 @@ void Core::Parts::on(NodeIx peer, const Heads& message) {
 }
 
 void Core::Parts::on(NodeIx peer, const Confirm& confirm) {
-  ChannelLog* log = logs.find(confirm.channel);
-  if (log == nullptr) {
+  if (!logs.is_in_memory(confirm.channel)) {
     // Only homes and subscribers' nodes need to know its heads.
     const std::uint64_t hash = channel_hash(confirm.channel);
     if (!core::contains(cluster.homes(hash), cluster.self()) && !interest.ours(hash)) return;
-    log = &logs.open(confirm.channel);
   }
-  if (log->deleted()) return;
+  ChannelLog* const log = delayed.known(peer, confirm.channel, Urgency::background, [&] { return Heads{{confirm}}; });
+  if (log == nullptr || log->deleted()) return;
   const bool stores = log->self_home || interest.ours(log->hash);
   // A publish waits here for copies of strokes that this node may not have yet.
   const bool awaited = log->retried_acks != 0;
@@ -228,8 +235,9 @@ void Core::Parts::on(NodeIx peer, const Confirm& confirm) {
 }
 
 void Core::Parts::on(NodeIx peer, const Offer& offer) {
-  ChannelLog& log = logs.open(offer.channel);
-  if (log.deleted()) return;
+  ChannelLog* const known = delayed.known(peer, offer.channel, Urgency::background, [&] { return Heads{{offer}}; });
+  if (known == nullptr || known->deleted()) return;
+  ChannelLog& log = *known;
   bool same = true;
   std::uint64_t hash = 0;
   for (const auto& [origin, seq] : offer.heads.seqs()) {
@@ -250,7 +258,7 @@ void Core::Parts::on(NodeIx peer, const Offer& offer) {
 }
 
 void Core::Parts::on(NodeIx peer, const HeadsWanted& wanted) {
-  ChannelLog* const log = logs.find(wanted.channel);
+  ChannelLog* const log = delayed.known(peer, wanted.channel, Urgency::background, [&] { return Heads{{wanted}}; });
   if (log == nullptr) return;
   for (auto& [origin, origin_log] : log->origins) {
     if (origin_log.committed() != 0) replication.tell_head(peer, *log, origin_log);
@@ -259,17 +267,19 @@ void Core::Parts::on(NodeIx peer, const HeadsWanted& wanted) {
 
 void Core::Parts::on(NodeIx peer, Pull& message) {
   if (message.interested) on_interest(peer, interest.add_provisional(peer, channel_hash(message.channel)));
-  pull_server.on_pull(peer, std::move(message));
+  const Channel channel = core::question_of(message.channel) ? Channel(drawing_of(message.channel)) : message.channel;
+  ChannelLog* const log = delayed.known(peer, channel, Urgency::urgent, [&] { return message; });
+  if (log != nullptr) pull_server.on_pull(peer, *log, std::move(message));
 }
 
 void Core::Parts::on(NodeIx peer, const PullDone& message) {
   if (const auto question = core::question_of(message.channel)) {
     return history_pages.on_pull_done(peer, *question, message);
   }
-  ChannelLog& log = logs.open(message.channel);
-  if (log.deleted()) return;
-  catch_up.on_pull_done(peer, log, message);
-  repairs.on_heads(peer, log.name, message.heads);
+  ChannelLog* const log = delayed.known(peer, message.channel, Urgency::urgent, [&] { return message; });
+  if (log == nullptr || log->deleted()) return;
+  catch_up.on_pull_done(peer, *log, message);
+  repairs.on_heads(peer, log->name, message.heads);
 }
 
 // ---- the other messages ---------------------------------------------------------------------------------------------
@@ -302,6 +312,12 @@ void Core::Parts::on(NodeIx peer, const SignalMessage& message) {
   if (!core::NodeNotes::is_note(message)) return signals.on_peer(peer, message);
   const std::string text = core::NodeNotes::text_of(message);
   const std::string& key = message.signal.key;
+  if (key == core::NodeNotes::kHashWanted || key == core::NodeNotes::kExpunged) {
+    const Channel channel = text.substr(0, text.find(' '));
+    if (!valid_channel(channel) ||
+        delayed.known(peer, channel, Urgency::background, [&] { return message; }) == nullptr)
+      return;
+  }
   if (key == core::NodeNotes::kUnfit) {
     admission.on_unfit(peer);
   } else if (key == core::NodeNotes::kLacks) {
@@ -311,7 +327,7 @@ void Core::Parts::on(NodeIx peer, const SignalMessage& message) {
   } else if (key == core::NodeNotes::kHash) {
     hashes.on_answer(text);
   } else if (key == core::NodeNotes::kExpunged) {
-    former_readers.on_note(text);
+    former_readers.on_note(text.substr(0, text.find(' ')));
   } else if (key == core::NodeNotes::kList) {
     list_change.on_note(peer, text);
     acks.suspend(list_change.joins());
@@ -319,6 +335,12 @@ void Core::Parts::on(NodeIx peer, const SignalMessage& message) {
       notes.send(peer, core::NodeNotes::kUncounted, {});
   } else if (key == core::NodeNotes::kUncounted) {
     membership.note_uncounted();
+  } else if (key == core::NodeNotes::kGiving) {
+    extra_copies.on_giving(peer, text);
+  } else if (key == core::NodeNotes::kMayGive) {
+    extra_copies.on_question(peer, text);
+  } else if (key == core::NodeNotes::kGive) {
+    extra_copies.on_answer(peer, text);
   }
 }
 

@@ -50,7 +50,7 @@ Refusal unknown_op(const Channel& channel) {
 
 void Publisher::publish(Publish publish) {
   const Asker asker{publish.conn, publish.id};
-  ChannelLog& log = logs_.open(publish.channel);
+  ChannelLog& log = logs_.at(publish.channel);
   Decision decision = decide(log, std::move(publish));
   if (auto* const stroke = std::get_if<Stroke>(&decision)) {
     const StrokePtr numbered = append(log, std::move(*stroke));
@@ -84,6 +84,11 @@ Publisher::Decision Publisher::decide(const ChannelLog& log, Publish publish) co
   // A publish that only removes makes room.
   const bool no_room = publish.data.empty() ? fill_.refuse_removals : fill_.refuse_publishes;
   if (auto refused = refusal(no_room || out_of_space())) return std::move(*refused);
+  if (logs_.lacks_own(log)) {
+    return Refusal{ErrorCode::unavailable,
+                   "the node needs the drawing from its homes first, and none has answered; use another node",
+                   kNamedAheadRetryMs, true};
+  }
   if (known) return removal_of(*known, std::move(publish.user));
   if (publish.removes != nullptr) {
     if (auto refused = check_removes(log, *publish.removes)) return std::move(*refused);
@@ -162,7 +167,7 @@ StrokePtr Publisher::append(ChannelLog& log, Stroke stroke) {
 }
 
 void Publisher::remove(ChannelLog& log, RangeSet strokes) {
-  if (log.deleted()) return;
+  if (log.deleted() || logs_.lacks_own(log)) return;
   Stroke removal;
   add_marked(strokes, kOutdated);
   removal.removes = std::make_shared<const RangeSet>(std::move(strokes));

@@ -27,10 +27,10 @@ Strokes under_name(const Strokes& strokes, const Channel& channel) {
 
 }  // namespace
 
-void PullServer::on_pull(NodeIx node, Pull pull) {
+void PullServer::on_pull(NodeIx node, ChannelLog& log, Pull pull) {
   Peer& peer = peers_[node];
   const Channel channel = pull.channel;
-  const bool again = !peer.pulls.insert_or_assign(channel, std::move(pull)).second;
+  const bool again = !peer.pulls.insert_or_assign(channel, OpenPull{&log, std::move(pull)}).second;
   if (again) return;
   if (peer.reads < kPullReadsMax) {
     read(node, channel);
@@ -43,9 +43,8 @@ void PullServer::on_pull(NodeIx node, Pull pull) {
 
 void PullServer::read(NodeIx node, const Channel& channel) {
   const bool of_history = question_of(channel).has_value();
-  const ChannelLog* log = logs_.find(of_history ? Channel(drawing_of(channel)) : channel);
-  const Pull& pull = peers_[node].pulls.at(channel);
-  if (log == nullptr || log->deleted() || pull.cursor.covers(log->committed())) {
+  const auto& [log, pull] = peers_[node].pulls.at(channel);
+  if (log->deleted() || pull.cursor.covers(log->committed())) {
     finish(node, channel, false, true);
     return;
   }
@@ -103,13 +102,12 @@ void PullServer::answer(const Reading& reading, const ReadDone& done) {
 
 /// `complete`: every committed stroke past the cursor was sent.
 void PullServer::finish(NodeIx peer, const Channel& channel, bool more, bool complete) {
-  const ChannelLog* log = logs_.find(channel);
   const auto pull = peers_[peer].pulls.find(channel);
   PullDone done;
-  done.request = pull->second.request;
+  done.request = pull->second.pull.request;
   done.channel = channel;
+  if (!question_of(channel)) done.heads = pull->second.log->committed();
   peers_[peer].pulls.erase(pull);
-  if (log != nullptr) done.heads = log->committed();
   done.more = more;
   done.complete = complete && !more && anti_entropy_.compared();
   done.needs_resync = anti_entropy_.needs_resync();

@@ -23,7 +23,8 @@ class PullServer : Basics {
   PullServer(const Basics& basics, const AntiEntropy& anti_entropy, NodeNotes& notes, std::size_t waiting_max)
       : Basics(basics), anti_entropy_(anti_entropy), notes_(notes), waiting_max_(waiting_max) {}
 
-  void on_pull(NodeIx peer, Pull pull);
+  /// `log`: the channel whose strokes it asks for.
+  void on_pull(NodeIx peer, ChannelLog& log, Pull pull);
   void on_fetch(NodeIx peer, const Fetch& fetch);
   void on_op_query(NodeIx peer, const OpQuery& query);
 
@@ -46,9 +47,13 @@ class PullServer : Basics {
     Channel channel;
     std::optional<Fetch> fetch = {};  ///< nothing: for a Pull
   };
+  struct OpenPull {
+    ChannelRef log;
+    Pull pull;
+  };
   struct Peer {
     std::size_t reads = 0;
-    std::map<Channel, Pull> pulls;  ///< the latest of each channel that is being read or waits
+    std::map<Channel, OpenPull> pulls;  ///< the latest of each channel that is being read or waits
     std::deque<Channel> waiting;
   };
 

@@ -213,19 +213,19 @@ void Repairs::write(Strokes strokes, bool lost) {
     if (it != wanted_.end()) it->second.busy = repair.ticket;
   }
   repair.strokes = strokes;
-  writing_.emplace(repair.ticket, Writing{std::move(strokes), lost});
+  ChannelLog& log = logs_.at(strokes.front()->channel);
+  writing_.emplace(repair.ticket, Writing{&log, std::move(strokes), lost});
   turn_.emit(std::move(repair));
 }
 
 bool Repairs::on_committed(Ticket ticket) {
   const auto written = writing_.find(ticket);
   if (written == writing_.end()) return false;
-  const auto [strokes, lost] = std::move(written->second);
+  const auto [log, strokes, lost] = std::move(written->second);
   writing_.erase(written);
   std::size_t repaired = 0;
   for (const StrokePtr& stroke : strokes) {
-    const ChannelLog* const log = logs_.find(stroke->channel);
-    if (log == nullptr || log->deleted()) continue;
+    if (log->deleted()) continue;
     const Seq first = first_seq(*stroke);
     Seq head = 0;
     for (auto it = find(stroke->channel, stroke->origin, first, stroke->seq); it != wanted_.end();
@@ -237,7 +237,6 @@ bool Repairs::on_committed(Ticket ticket) {
       last_lost_ = {stroke->channel, stroke->origin, head};
       // Of a damaged gap, one number after the other is lost.
       read({stroke->channel, stroke->origin, stroke->seq + 1}, 0);
-      if (stroke->channel == kDeletionsChannel) lost_deletions_.push_back(stroke);
       lost_.add(stroke->channel, stroke->origin, stroke->seq);
       turn_.log_repeated(
           Severity::error, "lost stroke",

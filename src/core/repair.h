@@ -58,10 +58,6 @@ class Repairs : Basics {
   bool on_committed(Ticket ticket);
   bool on_failed(Ticket ticket);
   void tick();
-  /// The lost strokes of kDeletionsChannel since the last call.
-  Strokes take_lost_deletions() {
-    return std::exchange(lost_deletions_, {});
-  }
 
   /// Since the start.
   std::uint64_t repaired() const {
@@ -104,6 +100,7 @@ class Repairs : Basics {
     LostStrokes::Place last = {};  ///< that was asked for in this pass
   };
   struct Writing {
+    ChannelRef log;
     Strokes strokes;
     bool lost = false;  ///< the gap of a lost stroke
   };
@@ -128,7 +125,6 @@ class Repairs : Basics {
   std::map<Ticket, Writing> writing_;
   std::size_t asked_in_tick_ = 0;
   Record last_lost_;  ///< the last stroke that was given up; `seq`: the head when its damage was noticed
-  Strokes lost_deletions_;
   ByPeer<AskingForLost> asking_for_lost_;  ///< by peer
   std::uint64_t repaired_ = 0;
 };

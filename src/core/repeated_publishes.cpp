@@ -8,17 +8,16 @@
 #include "core/timing.h"
 
 namespace inkmesh::core {
-namespace {
 
-std::vector<Publish> with_answer(std::vector<Publish> publishes, const std::optional<KnownOp>& known) {
+std::vector<Publish> RepeatedPublishes::with_answer(std::vector<Publish> publishes,
+                                                    const std::optional<KnownOp>& known) {
   for (Publish& publish : publishes) {
     publish.retry = false;
     publish.known = known;
+    channels_.erase(channels_.find(&logs_.at(publish.channel)));
   }
   return publishes;
 }
-
-}  // namespace
 
 /// A home is waited for while its link may only have been reset, another peer while its link stands.
 bool RepeatedPublishes::may_answer(NodeIx peer, const ChannelLog& log) const {
@@ -48,6 +47,7 @@ void RepeatedPublishes::add(Publish publish) {
   }
   ++waiting_of_share_[waiting.share];
   ++waiting_count_;
+  channels_.emplace(&logs_.at(publish.channel));
   waiting.publishes.push_back(std::move(publish));
   waiting_.add(waiting);
   flush();
@@ -83,7 +83,7 @@ MonotonicMs RepeatedPublishes::next_ms() const {
 // ---- peers are asked ------------------------------------------------------------------------------------------------
 
 void RepeatedPublishes::ask(Publish publish) {
-  ChannelLog& log = logs_.open(publish.channel);
+  ChannelLog& log = logs_.at(publish.channel);
   catch_up_.request_round(log);
   if (const auto same = by_op_.find(key_of(publish)); same != by_op_.end()) {
     questions_.at(same->second).publishes.push_back(std::move(publish));
@@ -126,7 +126,7 @@ void RepeatedPublishes::tick() {
   for (auto next = questions_.begin(); next != questions_.end();) {
     const auto question = next++;
     std::set<NodeIx>& asked = question->second.asked;
-    const ChannelLog& log = logs_.open(question->second.publishes.front().channel);
+    const ChannelLog& log = logs_.at(question->second.publishes.front().channel);
     for (auto peer = asked.begin(); peer != asked.end();) {
       const bool late = turn_.ms() >= question->second.until_ms + membership_.delay_ms(*peer);
       if (late) doubts_.doubt(*peer);

@@ -92,6 +92,7 @@ class RepeatedPublishes : Basics {
   void send(NodeIx peer, std::uint64_t request, const Publish& publish);
   void look_up(std::vector<Publish> publishes);
   std::vector<Publish> take(Questions::iterator question);
+  std::vector<Publish> with_answer(std::vector<Publish> publishes, const std::optional<KnownOp>& known);
 
   Membership& doubts_;  ///< of peers that leave a question unanswered
   CatchUp& catch_up_;
@@ -107,6 +108,7 @@ class RepeatedPublishes : Basics {
   std::map<OpKey, std::uint64_t> by_op_;  ///< to the number of the question
   std::uint64_t last_request_;
   std::map<Ticket, std::vector<Publish>> looked_up_;  ///< in the store, at last
+  std::multiset<ChannelRef> channels_;                ///< one for each publish that waits
 };
 
 }  // namespace inkmesh::core

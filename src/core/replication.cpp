@@ -160,6 +160,13 @@ void Replication::offer_all(NodeIx peer, ChannelLog& log) {
   }
 }
 
+void Replication::on_changed(ChannelLog& log) {
+  for (const NodeIx home : log.all_homes()) {
+    // Anti-entropy compares the channels of which both nodes are homes.
+    if (!log.self_home || !log.is_home(home)) offer_all(home, log);
+  }
+}
+
 /// At `ms` at the latest.
 void Replication::plan_offer(ChannelLog& log, OpenOffer& offer, MonotonicMs ms) {
   peers_[offer.peer].offers.plan(log, offer.next_ms, ms);
@@ -208,14 +215,8 @@ void Replication::continue_search(NodeIx peer) {
     const bool compared = log.self_home && log.is_home(peer) && !pending;
     if (!compared) offer_all(peer, log);
   };
-  peers_[peer].after_restart.advance(Sweep::part_of(kSearchedAtOnce, logs_.size()), [&](HashRange range) {
-    // Nothing waits for copies of a channel at rest, and it has no stand-ins.
-    const auto is_wanted = [&](const RestingChannel& channel) {
-      const std::vector<NodeIx> homes = cluster_.homes(channel.hash);
-      return contains(homes, peer) && !contains(homes, cluster_.self());
-    };
-    logs_.for_each(range, is_wanted, search);
-  });
+  peers_[peer].after_restart.advance(Sweep::part_of(kSearchedAtOnce, logs_.channels().size()),
+                                     [&](HashRange range) { logs_.for_each(range, search); });
 }
 
 bool Replication::pending() const {

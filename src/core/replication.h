@@ -39,10 +39,13 @@ class Replication : Basics {
   /// A publish waits for more copies of strokes that the channel had before. They are offered to the homes at once, and
   /// homes that are slow or down get stand-ins for them as for new strokes.
   void offer_now(ChannelLog& log);
+  /// An earlier process has stored strokes of the channel that its homes may lack.
+  void on_changed(ChannelLog& log);
   /// Offers all of the channel's strokes to the peer until it has confirmed them.
   void offer_all(NodeIx peer, ChannelLog& log);
 
-  /// Another process is the peer. The next turns search all channels for strokes that it has to store, and offer them.
+  /// Another process is the peer. The next turns search the channels in memory for strokes that it has to store, and offer them.
+  /// home_search.h says when those at rest are searched.
   void begin_search(NodeIx peer) {
     peers_[peer].after_restart.begin();
   }

@@ -62,7 +62,7 @@ CoreStatus Core::Parts::status() {
   if (!membership.has_quorum()) status.lacks_quorum = cluster.layout().quorum_text();
   status.full = publisher.out_of_space();
   if (membership.superseded()) status.superseded_by = membership.superseded_by();
-  const ChannelLog* const deletions_log = logs.find(kDeletionsChannel);
+  const ChannelLog& deletions_log = logs.at(kDeletionsChannel);
   for (const NodeIx node : cluster.contacts()) {
     const core::Membership::Peer& known = membership.peer(node);
     PeerStatus peer;
@@ -80,8 +80,7 @@ CoreStatus Core::Parts::status() {
     peer.resync_waits = cluster.layout().has(node) && anti_entropy.resync_waits_for(node);
     peer.handed_over = membership.up(node) && anti_entropy.handed_over(node);
     // A channel may have been deleted several times.
-    if (deletions_log != nullptr)
-      peer.deletions_missing = std::min<std::uint64_t>(copies.missing_at(node, *deletions_log), deleted.size());
+    peer.deletions_missing = std::min(copies.missing_at(node, deletions_log), deletions.size() + deletions.erasing());
     peer.clock_offset_ms = known.clock_offset_ms;
     peer.interest_channels = interest.size(node);
     peer.provisional_interest = interest.provisional(node);
@@ -97,6 +96,8 @@ CoreStatus Core::Parts::status() {
   subscriptions.report(status);
   status.signals_delivered = signals.delivered();
   status.channels = logs.held_channels();
+  status.channels_in_memory = logs.channels().size();
+  status.copies_given_away = logs.given_away();
   status.channel_origins_max = logs.channel_origins_max();
   status.interest_channels = interest.size();
   status.strokes_accepted = publisher.accepted();
@@ -113,11 +114,19 @@ CoreStatus Core::Parts::status() {
   status.forks = forks;
   status.repairs = repairs.repaired();
   status.recent_bytes = logs.recent_bytes();
-  status.deleted_channels = deleted.size();
+  status.deleted_channels = deletions.size();
   status.erasing_channels = deletions.erasing();
   status.compactions_due = compaction.due();
   status.strokes_compacted = compaction.removed();
   return status;
+}
+
+void Core::Parts::note_busy(const ChannelLog& log) {
+  core::BusyChannels::Entry* const entry = busy.find(log.hash);
+  if (entry == nullptr || (log.name != entry->name && !is_document(log.name))) return;
+  const OriginLog* const own = log.find(logs.own());
+  entry->strokes.at(log.name == entry->name ? 0 : 1) =
+      log.held() ? std::optional(own == nullptr ? 0 : own->committed()) : std::nullopt;
 }
 
 std::vector<ChannelStatus> Core::Parts::busy_channels() {
@@ -132,26 +141,21 @@ std::vector<ChannelStatus> Core::Parts::busy_channels() {
   for (const core::BusyChannels::Entry& entry : busy.entries()) {
     const ChannelLog* const drawing = logs.find(entry.name);
     const ChannelLog* const document = logs.find(document_channel(entry.name));
+    for (const ChannelLog* const log : {drawing, document}) {
+      if (log != nullptr) note_busy(*log);
+    }
     const ChannelLog* const log = drawing == nullptr ? document : drawing;
-    if (log == nullptr || log->deleted()) continue;
+    if (log == nullptr ? !entry.strokes[0] && !entry.strokes[1] : log->deleted()) continue;
+    const std::uint64_t hash = channel_hash(entry.name);
     ChannelStatus& channel = all.emplace_back();
     channel.name = entry.name;
-    if (drawing != nullptr) channel.subscribers = interest.count(drawing->hash);
-    bool is_open_here = false;
-    for (const ChannelLog* const one : {drawing, document}) {
-      if (one == nullptr) continue;
-      const OriginLog* const own = one->find(logs.own());
-      if (own != nullptr) channel.strokes += own->committed();
-      for (NodeId& node : ids(interest.interested(one->hash))) {
-        const auto end = channel.interested.end();
-        if (std::find(channel.interested.begin(), end, node) == end) channel.interested.push_back(std::move(node));
-      }
-      is_open_here = is_open_here || interest.count(one->hash) != 0;
-    }
-    if (is_open_here) channel.interested.push_back(settings.self);
+    if (drawing != nullptr) channel.subscribers = interest.count(hash);
+    channel.strokes = entry.strokes[0].value_or(0) + entry.strokes[1].value_or(0);
+    channel.interested = ids(interest.interested(hash));
+    if (interest.count(hash) != 0) channel.interested.push_back(settings.self);
     channel.signals = entry.signals;
-    channel.homes = ids(log->homes);
-    channel.standins = ids(standins.of(*log));
+    channel.homes = ids(cluster.homes(hash));
+    if (log != nullptr) channel.standins = ids(standins.of(*log));
   }
   return all;
 }

@@ -1,4 +1,4 @@
-// A pass over channels that is spread over many turns, so that none of them takes long. It goes through the channels in order of their
+// A pass over channels in memory that is spread over many turns, so that none of them takes long. It goes through the channels in order of their
 // hashes, part by part. So a channel that comes or leaves meanwhile does not disturb it.
 #pragma once
 
@@ -7,13 +7,9 @@
 #include <cstdint>
 #include <utility>
 
-namespace inkmesh::core {
+#include "inkmesh/index.h"
 
-/// The channels with these channel_hash(), both ends included.
-struct HashRange {
-  std::uint64_t first = 0;
-  std::uint64_t last = UINT64_MAX;
-};
+namespace inkmesh::core {
 
 class Sweep {
  public:

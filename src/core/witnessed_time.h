@@ -42,6 +42,10 @@ class WitnessedTime {
   std::uint64_t minutes() const {
     return static_cast<std::uint64_t>(now()) + 1;
   }
+  /// The same in milliseconds, and later than kDeletedDueMs. After a start it is up to some minutes less than before.
+  std::uint64_t ms() const {
+    return witnessed_ms_ + turn_.ms() - began_ms_ + kDeletedDueMs + 1;
+  }
   /// All strokes with times before this one are older than `days` for certain. 0: none is.
   TimeUs older_than(std::uint32_t days) const;
   /// When older_than(days) is past `ts`, at the earliest.

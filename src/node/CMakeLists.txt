@@ -31,6 +31,7 @@ inkmesh_library(inkmesh_node
   process_signals.cpp
   reload.cpp
   repeated_lines.cpp
+  rewriter.cpp
   service_manager.cpp
   status_json.cpp
   trends.cpp

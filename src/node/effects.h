@@ -13,7 +13,7 @@
 
 namespace inkmesh::node {
 
-using StoreRequest = std::variant<Append, Repair, MetaEntry, Read, FindOp, Compact, Erase>;
+using StoreRequest = std::variant<Append, Repair, MetaEntry, Read, FindOp, Compact, Erase, AskIndex>;
 using MeshRequest = std::variant<SendGossip, SendFrame, SendHello, Redial, ProbePeer, SetPeers>;
 
 /// Receives the effects. The loop calls these functions on its thread, so they must not block.

@@ -47,7 +47,7 @@ constexpr std::uint64_t kMeasureLoadUs = 1'000'000;
 constexpr MonotonicMs kCheckMemoryMs = 100;
 constexpr MonotonicMs kCheckHealthMs = 60'000;
 constexpr MonotonicMs kLogWarningsMs = 86'400'000;
-constexpr std::uint64_t kMemoryForClients = std::uint64_t{64} << 20;
+constexpr std::uint64_t kMemoryMin = std::uint64_t{64} << 20;
 
 Now read_clocks() {
   const auto wall = system_clock::now().time_since_epoch();
@@ -173,8 +173,7 @@ std::int64_t Loop::wait_ms() const {
 
 void Loop::check_memory() {
   memory_checked_ms_ = now_.monotonic_ms;
-  // However many drawings there are, clients can use them.
-  const std::uint64_t max = std::max(parts_.memory_max_bytes, parts_.core.bytes_at_rest() + kMemoryForClients);
+  const std::uint64_t max = std::max(parts_.memory_max_bytes, kMemoryMin);
   stats_.memory_max_bytes = max;
   stats_.memory_bytes = anonymous_bytes();
   const std::uint64_t used = stats_.memory_bytes;
@@ -280,7 +279,7 @@ void Loop::take_mail(std::uint64_t until_us) {
 void Loop::step(Event&& event) {
   ++stats_.events;
   if (auto* publish = std::get_if<Publish>(&event)) {
-    publish->known = parts_.store.find_op(publish->channel, publish->client, publish->op);
+    publish->is_op_unread = !parts_.store.is_new_op(publish->channel, publish->client, publish->op);
   }
   parts_.core.step(std::move(event), now_, effects_);
 }
@@ -346,6 +345,7 @@ void Loop::apply(const NewSettings& settings) {
   parts_.mesh.apply(settings.config.nodes, settings.key.get());
   const ClusterConfig before = std::exchange(parts_.config, settings.config);
   parts_.memory_max_bytes = settings.memory_max_bytes;
+  parts_.rewriter.set_within_days(settings.config.storage.rewrite_within_days);
   next_health_ms_ = 0;  // the certificate may be another one
   step(LimitsChanged{settings.server.limits.channels_per_connection, settings.server.limits.outbox_bytes});
   const bool has_changed_before = list_changes();
@@ -437,7 +437,7 @@ Snapshot Loop::snapshot() const {
   now.store_full_in_s = trends_.full_in_s();
   now.repairs_in_week = trends_.repairs_in_week(now.core.repairs);
   now.time_us = now_.wall_us;
-  now.rewrite_failure = parts_.rewrite_failure;
+  now.rewrite_failure = parts_.rewriter.failure();
   now.dev_controls = parts_.dev_controls;
   return now;
 }

@@ -22,6 +22,7 @@
 #include "node/file_transfers.h"
 #include "node/http_routes.h"
 #include "node/inbox.h"
+#include "node/rewriter.h"
 #include "node/snapshot.h"
 #include "node/trends.h"
 #include "server/fair_thread.h"
@@ -70,8 +71,8 @@ class Loop : private EffectSink {
     store::Store& store;
     store::StoreThreads& store_threads;
     server::Server& server;
-    std::string rewrite_failure;  ///< see store::OpenedStore
-    std::string dev_controls;     ///< see RunOptions
+    Rewriter& rewriter;
+    std::string dev_controls;  ///< see RunOptions
   };
 
   explicit Loop(Parts parts);

@@ -61,6 +61,7 @@ CoreSettings core_settings(const ClusterConfig& config, const NodeId& self) {
   settings.durability = config.storage.durability;
   settings.keep = config.keep;
   settings.compact_after_ms = MonotonicMs{config.storage.compact_after_minutes} * 60'000;
+  settings.extra_copies_ms = MonotonicMs{config.storage.extra_copies_minutes} * 60'000;
   settings.channels_per_connection = config.limits.channels_per_connection;
   settings.outbox_bytes = config.limits.outbox_bytes;
   settings.seed = random_bits();
@@ -157,15 +158,19 @@ void mark_restored(store::Store& store) {
   }
 }
 
-/// Opens the store. If it has bytes of deleted strokes, they are removed first, which takes minutes for many GB.
-store::OpenedStore open_store(const store::LmdbSettings& settings, const ProcessSignals& signals) {
+/// Opens the store. A repair takes minutes for many GB, and a new index some seconds for each million drawings.
+store::OpenedStore open_store(store::LmdbSettings settings, const ProcessSignals& signals) {
   constexpr MonotonicMs log_every_ms = 10'000;
   const MonotonicMs begin_ms = monotonic_ms();
   MonotonicMs logged_ms = begin_ms;
+  settings.on_indexing = [](unsigned percent) {
+    log(percent == 0 ? Severity::debug : Severity::info,
+        "the node makes the index of its store, and then takes clients", {{"percent", percent}});
+  };
   store::OpenedStore opened = store::open_rewritten_store(settings, [&](const store::RewriteProgress& progress) {
     if (monotonic_ms() >= logged_ms + log_every_ms) {
       logged_ms = monotonic_ms();
-      log(Severity::info, "the node removes the bytes of deleted strokes from its disk, and then takes clients",
+      log(Severity::info, "the node copies its store into a new file, and then takes clients",
           {{"copied_records", progress.records}, {"all_records", progress.records_total}});
     }
     return !signals.stop_waits();
@@ -347,8 +352,8 @@ void run_until_signal(const ClusterConfig& file, const NodeId& self, const RunOp
   }
   settings.meta = store->meta();
   const Epoch epoch = settings.epoch;
-  Core core(settings, {});
-  store->read_heads([&core](const std::vector<StoredHead>& heads) { core.load(heads); });
+  Core core(settings, store->at_start());
+  Rewriter rewriter(*store, config.storage.rewrite_within_days, opened.rewrite_failure);
 
   asio::io_context io(1);
   Inbox inbox(io);
@@ -359,8 +364,8 @@ void run_until_signal(const ClusterConfig& file, const NodeId& self, const RunOp
   mesh::Mesh mesh(io, config, core.hello(), key.get());
   server::Server server(server_options, inbox.sink(server_options.shards > 0 ? Woken::yes : Woken::no),
                         embedded_files(), io);
-  Loop loop({config, memory_max_bytes(config), inbox, core, io, mesh, *store, store_threads, server,
-             opened.rewrite_failure, options.dev_controls});
+  Loop loop({config, memory_max_bytes(config), inbox, core, io, mesh, *store, store_threads, server, rewriter,
+             options.dev_controls});
   std::thread loop_thread([&loop] { run_loop(loop); });
 
   log(Severity::info, "node started",

@@ -53,7 +53,7 @@ struct Snapshot {
   std::optional<std::uint64_t> store_full_in_s;  ///< see Trends
   std::uint64_t repairs_in_week = 0;             ///< of damaged strokes
   TimeUs time_us = 0;                            ///< of the snapshot
-  std::string rewrite_failure;                   ///< see store::OpenedStore
+  std::string rewrite_failure;                   ///< see Rewriter
   std::string dev_controls;                      ///< see RunOptions
 };
 

@@ -256,6 +256,8 @@ std::string status_json(const ClusterConfig& config, const Snapshot& now, std::s
   json.member("paused_subscriptions", core.paused_subscriptions);
   json.member("interest_channels", core.interest_channels);
   json.member("channels", core.channels);
+  json.member("channels_in_memory", core.channels_in_memory);
+  json.member("copies_given_away", core.copies_given_away);
   json.member("channel_origins_max", core.channel_origins_max);
   add_strokes(json, core);
   add_documents(json, now.documents);

@@ -164,15 +164,22 @@ void add_disk(const Snapshot& now, Warnings& out) {
                              "status reports no problem."});
 }
 
+void add_index(const Snapshot& now, Warnings& out) {
+  if (now.store.has_index) return;
+  out.push_back({"index", now.core.self +
+                              " had no room for the index of its store when it started. It serves all drawings, "
+                              "but slowly, and needs more memory. Make room on its disk, or raise "
+                              "storage.map_size, and restart it."});
+}
+
 void add_deleted_bytes(const ClusterConfig& config, const Snapshot& now, Warnings& out) {
   const TimeUs since = now.store.deleted_since_us;
   if (since == 0) return;
   const std::string& self = now.core.self;
   const std::string meaning = " No client can read them, but a person with the disk can.";
   if (!now.rewrite_failure.empty()) {
-    out.push_back(
-        {"deleted bytes", self + " could not remove the bytes of deleted strokes from its disk when it started." +
-                              meaning + " The reason: " + now.rewrite_failure});
+    out.push_back({"deleted bytes", self + " could not remove the bytes of deleted strokes from its disk." + meaning +
+                                        " The reason: " + now.rewrite_failure});
     return;
   }
   const std::uint64_t days = now.time_us > since ? (now.time_us - since) / kDayUs : 0;
@@ -180,8 +187,7 @@ void add_deleted_bytes(const ClusterConfig& config, const Snapshot& now, Warning
   out.push_back({"deleted bytes",
                  "The disk of " + self + " still has the bytes of strokes that were deleted " + counted(days, "day") +
                      " ago (storage.rewrite_within_days: " + std::to_string(config.storage.rewrite_within_days) + ")." +
-                     meaning + " Restart " + self +
-                     ": it removes them before it takes clients, who use other nodes meanwhile."});
+                     meaning + " Restart " + self + " if its log does not show that it is removing them."});
 }
 
 }  // namespace
@@ -196,6 +202,7 @@ std::vector<Warning> warnings(const ClusterConfig& config, const Snapshot& now) 
   add_disk(now, out);
   add_verify(now, out);
   add_deleted_bytes(config, now, out);
+  add_index(now, out);
   return out;
 }
 

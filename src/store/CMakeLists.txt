@@ -6,8 +6,15 @@ inkmesh_library(inkmesh_store
   damaged_log.cpp
   disk_file.cpp
   history_table.cpp
+  index_reader.cpp
+  index_records.cpp
+  index_scan.cpp
+  index_writer.cpp
+  live_copy.cpp
   lmdb_env.cpp
+  lmdb_index.cpp
   lmdb_pages.cpp
+  lmdb_rewrite.cpp
   lmdb_store.cpp
   map_access.cpp
   memtable.cpp
@@ -21,6 +28,7 @@ inkmesh_library(inkmesh_store
   store_threads.cpp
   verifier.cpp
   wal.cpp
+  wal_index.cpp
   wal_store.cpp
   write_batch.cpp
 )

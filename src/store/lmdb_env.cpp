@@ -6,6 +6,7 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <filesystem>
@@ -80,7 +81,28 @@ bool get(MDB_txn* txn, MDB_dbi table, std::string_view key, std::string_view& va
   return true;
 }
 
+Changes* changes_of(MDB_txn* txn) {
+  return static_cast<Changes*>(mdb_env_get_userctx(mdb_txn_env(txn)));
+}
+
+namespace {
+
+void note_change(MDB_txn* txn, MDB_dbi table, std::string_view key) {
+  if (Changes* const changes = changes_of(txn)) changes->keys.emplace(table, key);
+}
+
+}  // namespace
+
+bool erase(MDB_txn* txn, MDB_dbi table, std::string_view key) {
+  note_change(txn, table, key);
+  MDB_val at = to_val(key);
+  const int code = mdb_del(txn, table, &at, nullptr);
+  if (code != MDB_NOTFOUND) check(code, "cannot delete from a table");
+  return code != MDB_NOTFOUND;
+}
+
 void put(MDB_txn* txn, MDB_dbi table, std::string_view key, std::string_view value) {
+  note_change(txn, table, key);
   MDB_val at = to_val(key);
   MDB_val bytes = to_val(value);
   check(mdb_put(txn, table, &at, &bytes, 0), "cannot write to a table");
@@ -126,6 +148,18 @@ void on_failed_assertion(MDB_env* /*env*/, const char* assertion) {
 
 LmdbError::LmdbError(int code_, const std::string& problem) : StoreError(text_of(code_, problem)), code(code_) {}
 
+namespace {
+
+std::string head_is_damaged(const std::string& folder, std::string name) {
+  std::replace(name.begin(), name.end(), '\0', ' ');
+  return "store folder " + folder + ": the head of " + name + " is damaged on disk. " + kRemedy;
+}
+
+}  // namespace
+
+DamagedHead::DamagedHead(const std::string& folder, std::string_view key_)
+    : StoreError(head_is_damaged(folder, std::string(key_))), key(key_) {}
+
 void throw_damaged(const std::string& folder, const std::string& part) {
   mark_damaged(folder.c_str());
   refuse(folder, part + " is damaged on disk. " + kRemedy);
@@ -134,7 +168,7 @@ void throw_damaged(const std::string& folder, const std::string& part) {
 // ---- the environment ------------------------------------------------------------------------------------------------
 
 Env::Env(const std::string& folder, std::uint64_t map_size_bytes, Descriptor lock)
-    : folder_(folder), map_size_bytes_(map_size_bytes), lock_(std::move(lock)), readers_(folder_) {
+    : folder_(folder), map_size_bytes_(map_size_bytes), lock_(std::move(lock)), readers_(std::in_place, folder_) {
   if (lock_) see_file();
   open();
 }
@@ -175,19 +209,33 @@ void Env::reopen() {
   open();
 }
 
+void Env::reopen(const std::function<void()>& replace) {
+  mdb_env_close(std::exchange(env_, nullptr));
+  readers_.reset();
+  replace();
+  readers_.emplace(folder_);
+  open();
+}
+
+void Env::note_changes(Changes* changes) {
+  changes_ = changes;
+  if (env_ != nullptr) mdb_env_set_userctx(env_, changes);
+}
+
 void Env::set_map_bytes(std::uint64_t bytes) {
   check(mdb_env_set_mapsize(env_, bytes), "cannot set the map's size");
 }
 
 void Env::open_file() {
-  constexpr MDB_dbi tables_max = 8;
+  constexpr MDB_dbi tables_max = 8;  // also of release 0.1.0, which opens all tables for its rewrite
   constexpr unsigned readers_max = 256;
   check(mdb_env_set_mapsize(env_, map_size_bytes_), "cannot set the map's size");
   check(mdb_env_set_maxdbs(env_, tables_max), "cannot set the number of tables");
   check(mdb_env_set_maxreaders(env_, readers_max), "cannot set the number of readers");
   // LMDB's faster sync modes lose commits or the whole file in a power cut. MDB_NOTLS: threads share snapshots.
-  check(mdb_env_open(env_, readers_.folder().c_str(), MDB_NOTLS, 0640), "cannot open data.mdb");
+  check(mdb_env_open(env_, readers_->folder().c_str(), MDB_NOTLS, 0640), "cannot open data.mdb");
   check(mdb_env_set_assert(env_, on_failed_assertion), "cannot set up LMDB");
+  note_changes(changes_);
   check(mdb_env_get_fd(env_, &fd_), "cannot get the file's descriptor");
   // LMDB sets close-on-exec for some of its descriptors only.
   if (const int flags = fcntl(fd_, F_GETFD); flags >= 0) fcntl(fd_, F_SETFD, flags | FD_CLOEXEC);
@@ -199,7 +247,7 @@ void Env::open_file() {
 void Env::clear_dead_readers() const {
   int cleared = 0;
   check(mdb_reader_check(env_, &cleared), "cannot check the table of readers");
-  readers_.link();
+  readers_->link();
 }
 
 MDB_envinfo Env::info() const {
@@ -274,6 +322,17 @@ std::optional<Record> TableCursor::find(MDB_cursor_op op, std::string_view key) 
 bool TableCursor::has_prefix(std::string_view prefix) {
   const auto record = find(MDB_SET_RANGE, prefix);
   return record && record->key.substr(0, prefix.size()) == prefix;
+}
+
+int TableCursor::put(std::string_view key, MDB_val& value, unsigned flags) {
+  note_change(mdb_cursor_txn(cursor_), mdb_cursor_dbi(cursor_), key);
+  MDB_val at = to_val(key);
+  return mdb_cursor_put(cursor_, &at, &value, flags);
+}
+
+void TableCursor::erase(std::string_view key) {
+  note_change(mdb_cursor_txn(cursor_), mdb_cursor_dbi(cursor_), key);
+  check(mdb_cursor_del(cursor_, 0), "cannot delete from a table");
 }
 
 Snapshot::Snapshot(const Env& env, const Tables& tables) {

@@ -7,9 +7,11 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <shared_mutex>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/descriptor.h"
@@ -46,7 +48,29 @@ struct Tables {
   MDB_dbi strokes = 0;
   MDB_dbi ops = 0;
   MDB_dbi removed = 0;  ///< 0: the disk had no room to make it. Then there is no history until the next start
+  MDB_dbi index = 0;    ///< see index_records.h. For this and the next one, 0: the same
+  MDB_dbi given = 0;
+  enum class Index { missing, building, complete } index_state = Index::missing;
+
+  bool has_index() const {
+    return index_state == Index::complete;
+  }
 };
+
+/// A head that must be made again before the channel can be read.
+struct DamagedHead : StoreError {
+  DamagedHead(const std::string& folder, std::string_view key_);
+  std::string key;
+};
+
+/// What write transactions have changed, for a copy that is made meanwhile (live_copy.h). Also of transactions that were aborted.
+struct Changes {
+  using Keys = std::set<std::pair<MDB_dbi, std::string>>;
+  Keys keys;
+  bool has_deleted = false;  ///< see mark_deleted()
+};
+/// Null: they are not noted.
+Changes* changes_of(MDB_txn* txn);
 
 std::uint64_t entry_count(MDB_txn* txn, MDB_dbi table);
 /// The pages that the table takes.
@@ -54,6 +78,8 @@ std::uint64_t page_count(MDB_txn* txn, MDB_dbi table);
 /// Returns false when there is no such key. `value`: valid until the next write of the transaction.
 bool get(MDB_txn* txn, MDB_dbi table, std::string_view key, std::string_view& value);
 void put(MDB_txn* txn, MDB_dbi table, std::string_view key, std::string_view value);
+/// Returns false when there is no such key. All writes go through put(), erase() or a TableCursor, which note Changes.
+bool erase(MDB_txn* txn, MDB_dbi table, std::string_view key);
 
 /// Creates the folder if it is missing, and locks it while the descriptor is open. Throws StoreError if the folder is in
 /// use or on a network file system.
@@ -93,8 +119,12 @@ class Env {
   /// True after a commit that LMDB could not finish, as on a full disk with copy-on-write: it refuses all transactions until
   /// the environment is opened again. The file has the commit before.
   bool has_given_up() const;
+  /// Writers note their changes there from now on; null: nowhere. No write transaction may exist.
+  void note_changes(Changes* changes);
   // No transaction may exist.
   void reopen();
+  /// `replace()` may put another data.mdb in the folder, and must remove lock.mdb then.
+  void reopen(const std::function<void()>& replace);
   /// LMDB does not use pages past the map.
   void set_map_bytes(std::uint64_t bytes);
 
@@ -108,7 +138,8 @@ class Env {
   const std::string folder_;
   const std::uint64_t map_size_bytes_;
   const Descriptor lock_;
-  const ReaderTable readers_;
+  std::optional<ReaderTable> readers_;
+  Changes* changes_ = nullptr;
   MDB_env* env_ = nullptr;
   int fd_ = -1;
   std::uint64_t page_bytes_ = 0;
@@ -153,6 +184,10 @@ class TableCursor {
   std::optional<Record> find(MDB_cursor_op op, std::string_view key = {});
   /// True when the table has a key with this prefix.
   bool has_prefix(std::string_view prefix);
+  /// As mdb_cursor_put(), which may set `value`. Returns its code.
+  int put(std::string_view key, MDB_val& value, unsigned flags);
+  /// Deletes the record that was found last. `key`: its key.
+  void erase(std::string_view key);
 
  private:
   MDB_cursor* cursor_ = nullptr;

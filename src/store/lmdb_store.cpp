@@ -23,139 +23,35 @@
 #include "core/gaps.h"
 #include "core/removal_marks.h"
 #include "store/disk_file.h"
-#include "store/history_table.h"
-#include "store/lmdb_env.h"
-#include "store/record.h"
-#include "store/removed_strokes.h"
+#include "store/index_records.h"
+#include "store/lmdb_store_class.h"
 #include "store/rewrite.h"
-#include "store/store_check.h"
-#include "store/store_identity.h"
-#include "store/write_batch.h"
 
 namespace inkmesh::store {
 namespace {
 
 constexpr std::uint64_t kMapBytesMin = std::uint64_t{256} << 10;
 
-std::string describe_head(std::string_view key) {
-  std::string name(key);
-  std::replace(name.begin(), name.end(), '\0', ' ');
-  return "the head of " + name;
-}
-
-// ---- the store ------------------------------------------------------------------------------------------------------
-
-/// A head that must be made again before the channel can be read.
-struct DamagedHead : StoreError {
-  DamagedHead(const std::string& folder, std::string_view key_)
-      : StoreError("store folder " + folder + ": " + describe_head(key_) + " is damaged on disk. " + kRemedy),
-        key(key_) {}
-  std::string key;
-};
-
 /// The disk has no room for a larger data.mdb.
 struct FileCannotGrow : LmdbError {
   using LmdbError::LmdbError;
 };
 
-/// One origin's strokes in a channel: 1 to head.seq.
-struct Log {
-  Origin origin;
-  Head head;
-};
-
-class LmdbStore final : public Store {
- public:
-  explicit LmdbStore(const LmdbSettings& settings);
-
-  WriteOutcome append(const std::vector<const Append*>& groups) override;
-  WriteOutcome repair(const Repair& repair) override;
-  WriteOutcome put_meta(const std::vector<MetaEntry>& entries) override;
-  std::map<std::string, std::string> meta() override;
-  void read_heads(const TakeHeads& take) override;
-  Seq head(const Channel& channel, std::string_view origin) const override;
-  bool has_channel(const Channel& channel) const override;
-  ReadDone read(const Read& read) override;
-  std::optional<KnownOp> find_op(const Channel& channel, const ClientName& client, Op op) override;
-  Op highest_op(const Channel& channel, const ClientName& client) override;
-  StoreUsage usage() override;
-  Compacted compact(const Compact& compact) override;
-  Erased erase(const Channel& channel) override;
-  bool shrink_history() override {
-    return history_.shrink();
-  }
-  WriteOutcome append_after_loss(const Append& strokes) override;
-  std::optional<Checked> check_part(const std::string& from) override;
-
- private:
-  void open_tables() REQUIRES(write_mutex_);
-  void open_tables(bool has_room) REQUIRES(write_mutex_);
-  void check_heads();
-  void mend_heads(const std::vector<std::string>& keys);
-  [[noreturn]] void throw_damaged(const std::string& part) const {
-    store::throw_damaged(env_.folder(), part);
-  }
-
-  using Fill = std::function<void(WriteBatch&)>;
-  WriteOutcome write(const Fill& fill);
-  WriteOutcome commit(const Fill& fill, bool may_grow) REQUIRES(write_mutex_);
-  WriteOutcome commit_within_file(const Fill& fill, const LmdbError& no_room) REQUIRES(write_mutex_);
-  bool erase_all(MDB_dbi table, const Channel& channel, bool& found);
-  WriteOutcome outcome_of(const LmdbError& error) REQUIRES(write_mutex_);
-  void reserve_disk(std::uint64_t pages) REQUIRES(write_mutex_);
-  int grow_file(std::uint64_t size_bytes) REQUIRES(write_mutex_);
-  void clear_dead_readers() REQUIRES(write_mutex_);
-  static std::optional<KnownOp> find_op(TableCursor& ops, const Channel& channel, const ClientName& client, Op op);
-
-  ReadDone read_once(const Read& read);
-  template <typename Visit>
-  void for_each_log(Snapshot& snapshot, const Channel& channel, const Origin& only, const Visit& visit);
-  bool read_log(Snapshot& snapshot, const Channel& channel, const Log& log, RemovedStrokes* removed, Page& page,
-                ReadDone& done);
-  Seq seq_before(MDB_txn* txn, const Channel& channel, const Log& log, TimeUs since);
-  template <typename Visit>
-  bool for_each_page(const Compact& compact, const Origin& origin, Compacted& answer, const Visit& visit);
-  bool compact_origin(const Compact& compact, const Origin& origin, const RangeSet& removed, const RangeSet& forgotten,
-                      core::Expiry& expiry, Compacted& answer);
-  void find_duplicates(const Strokes& strokes, const RangeSet& removed, RangeSet& duplicates);
-  void list_damaged(Snapshot& snapshot, const Channel& channel, const Log& log, Seq first, ReadDone& done);
-  void check_repaired(const Channel& channel, const ReadDone::Damaged& record, std::uint64_t commit);
-
-  Env env_;
-  Tables tables_;
-  mutable SnapshotPool snapshots_;
-  std::atomic<std::uint64_t> channels_{0};
-
-  Mutex repaired_mutex_;
-  /// Strokes that were repaired since the start, with the number of the commit.
-  std::map<std::tuple<Channel, Origin, Seq>, std::uint64_t> repaired_ GUARDED_BY(repaired_mutex_);
-
-  /// Held while stored records are read and then replaced.
-  Mutex replace_mutex_;
-
-  /// Held while a channel is erased.
-  Mutex erasing_;
-  StoreCheck check_;
-  HistoryTable history_;
-
-  /// Several threads write, one at a time.
-  Mutex write_mutex_;
-  std::string fatal_error_ GUARDED_BY(write_mutex_);  ///< not empty: nothing is written any more
-  StoreIdentity identity_ GUARDED_BY(write_mutex_);
-  bool can_reserve_ GUARDED_BY(write_mutex_) = true;
-  std::uint64_t reserved_bytes_ GUARDED_BY(write_mutex_) = 0;
-  std::chrono::steady_clock::time_point readers_cleared_ GUARDED_BY(write_mutex_);
-};
+}  // namespace
 
 LmdbStore::LmdbStore(const LmdbSettings& settings)
     : env_(settings.path, settings.map_size_bytes),
       snapshots_(env_, tables_),
-      check_(env_, snapshots_, tables_, *this, erasing_, [this](const auto& fill) { return write(fill); }),
       history_(snapshots_, tables_, [this](const auto& fill) { return write(fill); }),
       identity_(settings.path, settings.node) {
   open_tables();
   clear_dead_readers();
-  check_heads();
+  open_check();
+  open_index(settings);
+}
+
+void LmdbStore::open_check() {
+  check_.emplace(env_, snapshots_, tables_, *this, erasing_, [this](const auto& fill) { return write(fill); });
 }
 
 /// A node must be able to start and read on a full disk.
@@ -169,51 +65,46 @@ void LmdbStore::open_tables() {
   }
 }
 
+/// Also when the environment was opened again. The handles are the same then, and other threads may be reading them.
 void LmdbStore::open_tables(bool has_room) {
+  const std::uint64_t last_commit = env_.info().me_last_txnid;
+  Tables tables;
   WriteTxn txn(env_);
   MDB_dbi root = 0;
   check(mdb_dbi_open(txn.get(), nullptr, 0, &root), "cannot open the root table");
   const bool is_new = entry_count(txn.get(), root) == 0;
   const unsigned flags = has_room ? MDB_CREATE : 0;
-  const int code = mdb_dbi_open(txn.get(), "meta", is_new ? flags : 0, &tables_.meta);
+  const int code = mdb_dbi_open(txn.get(), "meta", is_new ? flags : 0, &tables.meta);
   if (code == MDB_NOTFOUND && is_new) throw LmdbError(ENOSPC, "cannot make the tables");
   if (code == MDB_NOTFOUND) {
     throw StoreError("store folder " + env_.folder() + ": data.mdb is not an inkmesh store. Give this node another " +
                      "storage.path.");
   }
   check(code, "cannot open the table meta");
-  identity_.check(txn.get(), tables_.meta, env_.fd(), is_new, has_room);
-  check(mdb_dbi_open(txn.get(), "heads", flags, &tables_.heads), "cannot open the table heads");
-  check(mdb_dbi_open(txn.get(), "strokes", flags, &tables_.strokes), "cannot open the table strokes");
-  check(mdb_dbi_open(txn.get(), "ops", flags, &tables_.ops), "cannot open the table ops");
-  open_history(txn.get(), flags, tables_);
-  txn.commit();
-}
-
-/// Counts the channels, and makes damaged heads anew: a writer needs them.
-void LmdbStore::check_heads() {
-  std::vector<std::string> damaged;
-  {
-    const auto snapshot = snapshots_.take();
-    std::string last;
-    for (auto record = snapshot->heads->find(MDB_FIRST); record; record = snapshot->heads->find(MDB_NEXT)) {
-      if (!decode_head(record->key, record->value)) damaged.emplace_back(record->key);
-      const std::string_view channel = channel_in_head_key(record->key);
-      if (channel == last) continue;
-      last = channel;
-      ++channels_;
-    }
+  const bool is_stamped = is_stamp_valid(txn.get(), tables.meta, last_commit);
+  identity_.check(txn.get(), tables.meta, env_.fd(), is_new, has_room);
+  check(mdb_dbi_open(txn.get(), "heads", flags, &tables.heads), "cannot open the table heads");
+  check(mdb_dbi_open(txn.get(), "strokes", flags, &tables.strokes), "cannot open the table strokes");
+  check(mdb_dbi_open(txn.get(), "ops", flags, &tables.ops), "cannot open the table ops");
+  open_history(txn.get(), flags, tables);
+  for (const auto& [name, table] : {std::pair("given", &tables.given), std::pair("index", &tables.index)}) {
+    if (const int found = mdb_dbi_open(txn.get(), name, flags, table); found != MDB_NOTFOUND)
+      check(found, "cannot open the index");
   }
-  if (!damaged.empty()) mend_heads(damaged);
+  if (is_stamped && tables.index != 0 && tables.given != 0) tables.index_state = Tables::Index::complete;
+  txn.commit();
+  const auto handles = [](const Tables& of) {
+    return std::tie(of.meta, of.heads, of.strokes, of.ops, of.removed, of.given, of.index);
+  };
+  if (handles(tables) != handles(tables_)) tables_ = tables;
 }
 
-void LmdbStore::mend_heads(const std::vector<std::string>& keys) {
+void LmdbStore::mend_head(const std::string& key) {
   const WriteOutcome outcome = write([&](WriteBatch& batch) {
-    for (const std::string& key : keys) {
-      const auto names = names_in_key(key, 0);
-      const bool is_made = names && valid_origin(names->other) && batch.make_head(names->channel, names->other);
-      if (!is_made) throw_damaged(describe_head(key));
-    }
+    const auto names = names_in_key(key, 0);
+    if (names && valid_origin(names->other) && batch.make_head(names->channel, names->other)) return;
+    mark_damaged();
+    throw DamagedHead(env_.folder(), key);
   });
   if (outcome.result != WriteResult::ok) throw StoreError(outcome.detail);
 }
@@ -232,32 +123,6 @@ std::map<std::string, std::string> LmdbStore::meta() {
   for (const auto& [name, waiting] : identity_.waiting())
     add(name, waiting);
   return entries;
-}
-
-void LmdbStore::read_heads(const TakeHeads& take) {
-  constexpr std::size_t some = 4096;
-  const auto snapshot = snapshots_.take();
-  std::vector<StoredHead> heads;
-  std::uint64_t left = entry_count(snapshot->txn, tables_.heads);
-  std::string last;
-  for (auto record = snapshot->heads->find(MDB_FIRST); record; record = snapshot->heads->find(MDB_NEXT)) {
-    const std::string_view bytes = record->key;
-    const std::string_view channel = channel_in_head_key(bytes);
-    const auto head = decode_head(bytes, record->value);
-    if (!head || channel.empty()) throw_damaged(describe_head(bytes));
-    // With a damaged branch page LMDB skips heads or returns some twice. The strokes of a skipped head would be lost.
-    if (!(last < bytes) || left == 0) throw_damaged("the table heads");
-    --left;
-    last = bytes;
-    if (heads.size() >= some && heads.back().channel != channel) {
-      take(heads);
-      heads.clear();
-    }
-    heads.push_back({Channel(channel), Origin(bytes.substr(channel.size() + 1)), head->seq, head->running_hash,
-                     head->ts, head->has_removals});
-  }
-  if (left != 0) throw_damaged("the table heads");
-  if (!heads.empty()) take(heads);
 }
 
 StoreUsage LmdbStore::usage() {
@@ -287,6 +152,7 @@ StoreUsage LmdbStore::usage() {
   usage.capacity_bytes = std::min(usage.map_bytes, usage.file_bytes + disk_free_bytes);
   usage.strokes = entry_count(snapshot->txn, tables_.strokes);
   usage.channels = channels_;
+  usage.has_index = tables_.has_index();
   usage.deleted_since_us = deleted_since(snapshot->txn, tables_.meta);
   add_history(snapshot->txn, tables_, env_.page_bytes(), usage);
   return usage;
@@ -318,6 +184,7 @@ WriteOutcome LmdbStore::commit(const Fill& fill, bool may_grow) {
     for (const auto& [name, waiting] : identity_.waiting())
       put(txn.get(), tables_.meta, name, waiting);
     fill(batch);
+    batch.finish();
     if (may_grow) reserve_disk(batch.pages_max());
     new_channels = batch.new_channels();
     duplicates = batch.take_duplicates();
@@ -371,7 +238,8 @@ WriteOutcome LmdbStore::append_after_loss(const Append& strokes) {
 }
 
 std::optional<Checked> LmdbStore::check_part(const std::string& from) {
-  return check_.run(from);
+  const MutexLock lock(check_mutex_);
+  return check_->run(from);
 }
 
 WriteOutcome LmdbStore::repair(const Repair& repair) {
@@ -381,6 +249,7 @@ WriteOutcome LmdbStore::repair(const Repair& repair) {
       batch.repair(*stroke);
   });
   if (outcome.result != WriteResult::ok) return outcome;
+  outcome.lost_deletions = lost_deletions(repair);
   constexpr std::size_t repaired_max = 100'000;
   // While a snapshot is leased, the map stays where it is.
   const std::uint64_t commit = [this] {
@@ -483,12 +352,7 @@ void LmdbStore::for_each_log(Snapshot& snapshot, const Channel& channel, const O
 }
 
 ReadDone LmdbStore::read(const Read& read) {
-  try {
-    return read_once(read);
-  } catch (const DamagedHead& damaged) {
-    mend_heads({damaged.key});
-  }
-  return read_once(read);
+  return with_heads_mended([&] { return read_once(read); });
 }
 
 ReadDone LmdbStore::read_once(const Read& read) {
@@ -715,38 +579,36 @@ bool LmdbStore::compact_origin(const Compact& compact, const Origin& origin, con
 }
 
 Erased LmdbStore::erase(const Channel& channel) {
-  const MutexLock erasing(erasing_);
-  bool found = false;
-  // The heads come last: after a crash they tell what is left.
-  for (const MDB_dbi table : {tables_.removed, tables_.strokes, tables_.ops, tables_.heads}) {
-    if (table == 0) continue;
-    found = false;
-    if (!erase_all(table, channel, found)) return {channel, false};
-  }
-  if (found) --channels_;
-  return {channel, true};
+  GivenAway gone;
+  const bool done = erase_channels({channel}, true, gone);
+  return {channel, done, gone.strokes};
 }
 
-/// Returns false when the store does not take the writes. `found` is set when the table has had entries of the channel.
-bool LmdbStore::erase_all(MDB_dbi table, const Channel& channel, bool& found) {
-  constexpr std::size_t at_once_max = 4096;
-  const Key prefix = Key::of_heads(channel);
+/// Returns false when the store does not take the writes. Adds what it has erased to `gone`.
+bool LmdbStore::erase_channels(const std::vector<Channel>& channels, bool for_good, GivenAway& gone) {
+  constexpr std::size_t records_max = 4096;
+  constexpr std::size_t channels_max = 32;  // their pages may have to be read from the disk, while other writers wait
+  const MutexLock erasing(erasing_);
   // A full store has room for few changes at once. The first ones make room for more.
-  for (std::size_t at_once = at_once_max; at_once != 0;) {
-    std::size_t erased = 0;
+  for (std::size_t next = 0, at_once = records_max; next < channels.size();) {
+    WriteBatch::Erasure erasure;
+    std::size_t end = 0;
     const MutexLock lock(replace_mutex_);
-    const WriteOutcome outcome =
-        write([&](WriteBatch& batch) { erased = batch.erase_some(table, prefix.bytes(), at_once); });
-    if (outcome.result == WriteResult::fatal) return false;
-    if (outcome.result == WriteResult::full) {
-      at_once /= 2;
-      continue;
-    }
-    found = found || erased != 0;
-    if (erased < at_once) return true;
-    at_once = std::min(at_once_max, 2 * at_once);
+    const WriteOutcome outcome = write([&](WriteBatch& batch) {
+      erasure = {at_once, for_good};
+      end = next;
+      while (end < std::min(channels.size(), next + channels_max) && batch.erase_channel(channels[end], erasure))
+        ++end;
+    });
+    at_once = outcome.result == WriteResult::ok ? std::min(records_max, 2 * at_once) : at_once / 2;
+    if (outcome.result == WriteResult::fatal || at_once == 0) return false;
+    if (outcome.result == WriteResult::full) continue;
+    next = end;
+    channels_ -= erasure.gone.channels;
+    gone.channels += erasure.gone.channels;
+    gone.strokes += erasure.gone.strokes;
   }
-  return false;
+  return true;
 }
 
 /// Adds those strokes that are not removed while another one with the same (client, op) is.
@@ -768,8 +630,6 @@ void LmdbStore::find_duplicates(const Strokes& strokes, const RangeSet& removed,
     }
   }
 }
-
-}  // namespace
 
 std::unique_ptr<Store> open_lmdb_store(const LmdbSettings& settings) {
   if (settings.map_size_bytes < kMapBytesMin) {

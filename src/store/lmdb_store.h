@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -15,9 +16,11 @@ struct LmdbSettings {
   std::uint64_t map_size_bytes = 0;
   /// The node whose store this is: written into a new store, compared with an existing one. Empty: not checked.
   NodeId node = {};
+  /// Called again and again while the index is made, with the part that is done: 0 to 100. May be empty.
+  std::function<void(unsigned percent)> on_indexing = {};
 };
 
-/// Opens or creates the store. Throws StoreError if the folder is in use, on a network file system, another node's,
+/// Opens or creates the store, and makes its index if that is missing or outdated. Throws StoreError if the folder is in use, on a network file system, another node's,
 /// written in a newer format or visibly damaged.
 std::unique_ptr<Store> open_lmdb_store(const LmdbSettings& settings);
 

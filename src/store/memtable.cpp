@@ -19,6 +19,7 @@ void Memtable::add(const Append::Item& item) {
   auto log = find_log(channel.logs, stroke.origin);
   if (log == channel.logs.end()) log = channel.logs.insert(log, Log{stroke.origin, stroke.seq, {}});
   log->strokes.push_back(static_cast<Place>(channel.items.size()));
+  log->has_removals = log->has_removals || stroke.removes != nullptr;
   channel.items.push_back(item);
 
   auto& ops = ops_[{stroke.channel, stroke.client}];
@@ -58,6 +59,20 @@ void Memtable::read(const Channel& channel, const Cursor& after, std::string_vie
     for (std::size_t i = begin; i < end; ++i)
       strokes.push_back(found->second.items[log.strokes[i]].stroke);
   }
+}
+
+void Memtable::add_heads(std::string_view channel, std::vector<StoredHead>& heads) const {
+  const auto found = channels_.find(channel);
+  if (found == channels_.end()) return;
+  for (const Log& log : found->second.logs) {
+    const auto& [last, running_hash] = found->second.items[log.strokes.back()];
+    heads.push_back({last->channel, last->origin, last->seq, running_hash, last->ts, log.has_removals});
+  }
+}
+
+void Memtable::add_heads(std::vector<StoredHead>& heads) const {
+  for (const auto& [channel, strokes] : channels_)
+    add_heads(channel, heads);
 }
 
 std::vector<Append::Item> Memtable::by_channel() const {

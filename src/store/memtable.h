@@ -63,14 +63,10 @@ class Memtable {
   /// stroke of an op also reaches LMDB first.
   std::vector<Append::Item> by_channel() const;
 
-  /// Calls `visit(item)` with the last stroke of each origin in each channel.
-  template <typename Visit>
-  void for_each_head(const Visit& visit) const {
-    for (const auto& [name, channel] : channels_) {
-      for (const Log& log : channel.logs)
-        visit(channel.items[log.strokes.back()]);
-    }
-  }
+  /// Appends the last stroke of each origin in the channel.
+  void add_heads(std::string_view channel, std::vector<StoredHead>& heads) const;
+  /// The same for all channels.
+  void add_heads(std::vector<StoredHead>& heads) const;
 
  private:
   /// An index into ChannelStrokes::items.
@@ -81,6 +77,7 @@ class Memtable {
     std::string_view origin;
     Seq first = 0;
     std::vector<Place> strokes;
+    bool has_removals = false;
   };
   struct ChannelStrokes {
     std::vector<Append::Item> items;

@@ -246,6 +246,12 @@ bool is_intact(std::string_view key, std::string_view value) {
   return value.size() >= kChecksumBytes && intact(key, value);
 }
 
+std::string with_checksum(std::string_view key, std::string_view body) {
+  std::string value;
+  append_number(value, checksum(key, body));
+  return value.append(body);
+}
+
 void encode_stroke(std::string_view key, const Stroke& stroke, bool is_duplicate, std::string& out) {
   // All fields are named, here and below, so that a new one does not compile until it is stored.
   const auto& [channel, origin, seq, ts, client, op, data, duplicate, user, removes, gap] = stroke;

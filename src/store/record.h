@@ -49,6 +49,9 @@ class Key {
 /// True when a value that begins with a checksum is as it was written.
 bool is_intact(std::string_view key, std::string_view value);
 
+/// A value that begins with a checksum.
+std::string with_checksum(std::string_view key, std::string_view body);
+
 // ---- strokes --------------------------------------------------------------------------------------------------------
 
 /// Replaces `out` by the value of a stroke or a gap. The key of a gap has its last number.

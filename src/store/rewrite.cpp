@@ -35,10 +35,7 @@ namespace {
 
 /// The key of kDeletedEntry in the table meta.
 constexpr std::string_view kDeletedKey = "note:deleted";
-/// The folder of the new environment, in that of the store.
-std::string new_folder(const std::string& folder) {
-  return folder + "/data.new";
-}
+constexpr std::uint64_t kRewrittenAtStartBytesMax = std::uint64_t{16} << 20;
 
 // ---- the copy: in a child process -----------------------------------------------------------------------------------
 
@@ -50,20 +47,16 @@ struct Report {
   std::array<char, 1'000> failure{};  ///< ends with 0
 };
 
-/// Copies the store into `new_folder(settings.path)`. The parent has the lock of the store's folder.
+/// Copies the store into `folder_of_copy(settings.path)`. The parent has the lock of the store's folder.
 void copy_store(const LmdbSettings& settings, std::uint64_t file_bytes, Report& report) {
-  const std::string folder = new_folder(settings.path);
+  const std::string folder = folder_of_copy(settings.path);
   const std::uint64_t map_bytes = std::max(settings.map_size_bytes, file_bytes);
   {
     const Env to(folder, map_bytes);
     copy_records(settings.path + "/data.mdb", to, report.progress);
-    // Gives back the reserved room that is not used.
-    const std::uint64_t size = (to.info().me_last_pgno + 1) * to.page_bytes();
-    if (ftruncate(to.fd(), static_cast<off_t>(size)) != 0)
-      throw LmdbError(errno, "cannot set the size of the new file");
-    if (fsync(to.fd()) != 0) throw LmdbError(errno, "cannot flush the new file");
+    trim_file(to);
   }
-  // Checks that the new store can be opened, and writes the identity of its file.
+  // Checks that the new store can be opened, and writes the identity of its file and its index.
   open_lmdb_store({folder, map_bytes, settings.node});
 }
 
@@ -101,11 +94,6 @@ std::unique_ptr<Report, UnmapReport> shared_report() {
   return std::unique_ptr<Report, UnmapReport>(new (memory) Report);
 }
 
-std::string no_room(std::uint64_t needed_bytes) {
-  return "the disk has no room for the new file. Free " + std::to_string((needed_bytes >> 20U) + 1) +
-         " MiB on it and restart the node.";
-}
-
 /// Waits for the end of the child, and ends it when `go_on` returns false. Returns false then.
 bool wait_for(pid_t child, const Report& report, const ContinueRewrite& go_on) {
   constexpr std::chrono::milliseconds interval{10};
@@ -133,30 +121,9 @@ std::string copy_in_child(const LmdbSettings& settings, const StoreUsage& usage,
   const bool may_continue = wait_for(child, *report, go_on);
   if (report->is_complete) return {};
   if (!may_continue) return "the node was asked to stop.";
-  if (report->no_room) return no_room(usage.used_bytes);
+  if (report->no_room) return no_room_for_rewrite(usage.used_bytes);
   if (report->failure[0] != 0) return report->failure.data();
   return "the process that copies the records has crashed.";
-}
-
-/// Removes what an unfinished rewrite has left.
-void remove_copy(const std::string& folder) {
-  std::error_code error;
-  std::filesystem::remove_all(new_folder(folder), error);
-  if (error) {
-    throw StoreError("store folder " + new_folder(folder) + ": cannot be removed: " + error.message() +
-                     ". Remove it, and start the node again.");
-  }
-}
-
-/// Puts the copy in place of data.mdb: a crash leaves one or the other. Returns why it failed; empty: it did not.
-std::string replace_file(const std::string& folder) {
-  std::error_code error;
-  // LMDB's table of readers has the number of the old file's last commit. LMDB creates it anew.
-  std::filesystem::remove(folder + "/lock.mdb", error);
-  if (!error) std::filesystem::rename(new_folder(folder) + "/data.mdb", folder + "/data.mdb", error);
-  if (error) return "the new file cannot replace data.mdb: " + error.message() + ".";
-  flush_names(folder);
-  return {};
 }
 
 /// Returns why the store was not rewritten; empty: it was.
@@ -165,7 +132,7 @@ std::string rewrite(const LmdbSettings& settings, const StoreUsage& usage, const
   remove_copy(settings.path);
   std::error_code error;
   const std::uint64_t free_bytes = std::filesystem::space(settings.path, error).available;
-  if (!error && free_bytes < usage.used_bytes) return no_room(usage.used_bytes);
+  if (!error && free_bytes < usage.used_bytes) return no_room_for_rewrite(usage.used_bytes);
   std::string failure = copy_in_child(settings, usage, lock, go_on);
   if (failure.empty()) failure = replace_file(settings.path);
   if (failure.empty()) clear_damaged_mark(settings.path);
@@ -200,9 +167,41 @@ void repair_file(const LmdbSettings& settings, const ContinueRewrite& go_on) {
 
 }  // namespace
 
+std::string folder_of_copy(const std::string& folder) {
+  return folder + "/data.new";
+}
+
+std::string no_room_for_rewrite(std::uint64_t needed_bytes) {
+  return "the disk has no room for the new file. Free " + std::to_string((needed_bytes >> 20U) + 1) +
+         " MiB on it, and wait an hour or restart the node.";
+}
+
+void remove_copy(const std::string& folder) {
+  std::error_code error;
+  std::filesystem::remove_all(folder_of_copy(folder), error);
+  if (error) {
+    throw StoreError("store folder " + folder_of_copy(folder) + ": cannot be removed: " + error.message() +
+                     ". Remove it, and start the node again.");
+  }
+}
+
+std::string replace_file(const std::string& folder) {
+  std::error_code error;
+  // LMDB's table of readers has the number of the old file's last commit. LMDB creates it anew.
+  std::filesystem::remove(folder + "/lock.mdb", error);
+  if (!error) std::filesystem::rename(folder_of_copy(folder) + "/data.mdb", folder + "/data.mdb", error);
+  if (error) return "the new file cannot replace data.mdb: " + error.message() + ".";
+  flush_names(folder);
+  return {};
+}
+
+void set_deleted_since(MDB_txn* txn, unsigned meta, TimeUs since_us) {
+  put(txn, meta, kDeletedKey, since_us == 0 ? std::string() : std::to_string(since_us));
+}
+
 void mark_deleted(MDB_txn* txn, unsigned meta, TimeUs now_us) {
-  if (deleted_since(txn, meta) != 0) return;
-  put(txn, meta, kDeletedKey, std::to_string(now_us));
+  if (Changes* const changes = changes_of(txn)) changes->has_deleted = true;
+  if (deleted_since(txn, meta) == 0) set_deleted_since(txn, meta, now_us);
 }
 
 TimeUs deleted_since(MDB_txn* txn, unsigned meta) {
@@ -224,7 +223,7 @@ OpenedStore open_rewritten_store(const LmdbSettings& settings, const ContinueRew
   }
   remove_copy(settings.path);
   const StoreUsage usage = lmdb->usage();
-  if (usage.deleted_since_us != 0) {
+  if (usage.deleted_since_us != 0 && usage.used_bytes <= kRewrittenAtStartBytesMax) {
     opened.file_bytes_before = usage.file_bytes;
     lmdb.reset();
     opened.rewrite_failure = rewrite(settings, usage, go_on);

@@ -1,6 +1,7 @@
 // The store rewrite: it removes the bytes of deleted strokes from the disk. LMDB reuses the pages of deleted records
 // without clearing them, and its file never shrinks. So all records are copied into a new file, which then replaces
-// data.mdb. This happens when a node starts, before it uses the store. A damaged file is repaired in the same way.
+// data.mdb. A small store is rewritten when a node starts, before it is used. A damaged file is repaired in the same way. Larger
+// stores are rewritten while they are in use (Store::rewrite(), live_copy.h).
 // docs/storage_format.md describes the steps.
 #pragma once
 
@@ -17,34 +18,35 @@ struct MDB_txn;
 
 namespace inkmesh::store {
 
-/// The name of the MetaEntry that says since when the store's files have bytes of deleted strokes: microseconds since
-/// 1970, in decimal. Empty or missing: they have none.
-inline constexpr const char* kDeletedEntry = "deleted";
-
-/// Every transaction that deletes records calls this, so that the next start rewrites the store. An earlier time stays.
+/// Every transaction that deletes records calls this, which sets kDeletedEntry. An earlier time stays.
 /// `meta`: the handle of that table.
 void mark_deleted(MDB_txn* txn, unsigned meta, TimeUs now_us);
 /// 0: the store's files have no bytes of deleted strokes.
 TimeUs deleted_since(MDB_txn* txn, unsigned meta);
+void set_deleted_since(MDB_txn* txn, unsigned meta, TimeUs since_us);
 
-struct RewriteProgress {
-  std::uint64_t records = 0;  ///< copied so far
-  std::uint64_t records_total = 0;
-};
-/// Called every 10 ms during a rewrite. Returns false to give it up.
-using ContinueRewrite = std::function<bool(const RewriteProgress&)>;
+// The new file. `folder`: that of the store.
+
+std::string folder_of_copy(const std::string& folder);
+/// Removes what a rewrite has left. Throws StoreError.
+void remove_copy(const std::string& folder);
+/// Puts the copy in place of data.mdb: a crash leaves one or the other. Returns why it failed; empty: it did not.
+std::string replace_file(const std::string& folder);
+/// The reason, for an operator.
+std::string no_room_for_rewrite(std::uint64_t needed_bytes);
 
 struct OpenedStore {
   std::unique_ptr<WalStore> store;
   bool is_rewritten = false;
   /// data.mdb was damaged. A new file has all its intact records, and the node gets the others from its peers.
   bool is_repaired = false;
-  /// Why the files still have bytes of deleted strokes, and the remedy. Empty: they have none. The next start tries again.
+  /// Why a rewrite was given up, and the remedy. Empty: none was.
   std::string rewrite_failure;
   std::uint64_t file_bytes_before = 0;  ///< of data.mdb; 0 when no rewrite was due
 };
 
-/// Opens or creates the store of a node like open_store(). Rewrites it before, if it has bytes of deleted strokes.
+/// Opens or creates the store of a node like open_store(). Rewrites it before, if it has bytes of deleted strokes and is so small that
+/// this takes a fraction of a second.
 OpenedStore open_rewritten_store(const LmdbSettings& settings, const ContinueRewrite& go_on);
 
 }  // namespace inkmesh::store

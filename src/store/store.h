@@ -17,6 +17,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "inkmesh/core.h"
@@ -41,8 +42,9 @@ enum class WriteResult {
 
 struct WriteOutcome {
   WriteResult result = WriteResult::ok;
-  std::string detail;                    ///< for an operator; empty when ok
-  std::vector<Channel> duplicates = {};  ///< see Committed
+  std::string detail;                            ///< for an operator; empty when ok
+  std::vector<Channel> duplicates = {};          ///< see Committed
+  std::vector<std::string> lost_deletions = {};  ///< the same
 };
 
 struct StoreUsage {
@@ -57,6 +59,7 @@ struct StoreUsage {
   TimeUs deleted_since_us = 0;
   std::uint64_t history_strokes = 0;  ///< removed ones that can still be read
   std::uint64_t history_bytes = 0;    ///< their part of used_bytes
+  bool has_index = true;              ///< false: the start had no room to make it. Queries read whole tables then
 };
 
 /// The check of everything that is stored, against what the disk returns. It runs all the time, slowly.
@@ -77,6 +80,19 @@ struct Checked {
   std::vector<DamageFound> missing = {};  ///< strokes that only another node can have
   std::string next = {};                  ///< where the next part begins; empty: the pass has ended
 };
+
+/// Strokes that a store before this one has, and that this one may lack: see Store::ask().
+struct NewerStrokes {
+  std::vector<StoredHead> heads;  ///< in any order. An origin may be there twice
+  Strokes deletions;              ///< of kDeletionsChannel
+};
+
+struct RewriteProgress {
+  std::uint64_t records = 0;  ///< copied so far
+  std::uint64_t records_total = 0;
+};
+/// Called every few milliseconds during a rewrite. Returns false to give it up.
+using ContinueRewrite = std::function<bool(const RewriteProgress&)>;
 
 class Store {
  public:
@@ -106,15 +122,18 @@ class Store {
   /// All meta entries: name and value.
   virtual std::map<std::string, std::string> meta() = 0;
 
-  /// Calls `take` with the heads of all origins in all channels, some thousand at a time, as Core::load() needs them.
-  using TakeHeads = std::function<void(const std::vector<StoredHead>&)>;
-  virtual void read_heads(const TakeHeads& take) = 0;
-  /// The same in one list.
-  std::vector<StoredHead> heads() {
-    std::vector<StoredHead> all;
-    read_heads([&all](const std::vector<StoredHead>& some) { all.insert(all.end(), some.begin(), some.end()); });
-    return all;
+  /// What a Core needs to start.
+  StoreAtStart at_start();
+
+  // ---- the index: any thread, but one for queries that write -------------------------------------------------------
+
+  /// See inkmesh/index.h. The answer is as if the store had the `newer` strokes, too.
+  virtual IndexAnswer ask(const IndexQuery& query, const NewerStrokes& newer) = 0;
+  IndexAnswer ask(const IndexQuery& query) {
+    return ask(query, {});
   }
+  /// All heads, by channel and origin. For small stores.
+  std::vector<StoredHead> heads();
 
   // ---- reads: any thread ------------------------------------------------------------------------------------------
   // Each call reads a snapshot of its own. A damaged stroke is part of the answer. A StoreError means that more than
@@ -126,6 +145,10 @@ class Store {
   virtual ReadDone read(const Read& read) = 0;
   /// The first stroke that was stored with this (channel, client, op), or the news that it was removed.
   virtual std::optional<KnownOp> find_op(const Channel& channel, const ClientName& client, Op op) = 0;
+  /// True if find_op() would find nothing, and the store knows that without its disk. It mostly does after a find_op() for the client.
+  virtual bool is_new_op(const Channel& /*channel*/, const ClientName& /*client*/, Op /*op*/) {
+    return false;
+  }
   /// The highest op of a client in a channel; 0 when nothing is stored.
   virtual Op highest_op(const Channel& channel, const ClientName& client) = 0;
   virtual StoreUsage usage() = 0;
@@ -141,6 +164,14 @@ class Store {
     return false;
   }
 
+  // ---- the rewrite: one thread ------------------------------------------------------------------------------------
+
+  /// Removes the bytes of deleted strokes from the disk while the store is in use (rewrite.h). Returns why it has not, for an
+  /// operator; empty: it has. `go_on` may pause.
+  virtual std::string rewrite(const ContinueRewrite& /*go_on*/) {
+    return {};
+  }
+
   // ---- the check: one thread --------------------------------------------------------------------------------------
 
   /// Compares the next part of what the disk returns with what was stored, within some milliseconds. `from`: Checked::next of
@@ -149,6 +180,24 @@ class Store {
     return std::nullopt;
   }
 };
+
+inline StoreAtStart Store::at_start() {
+  return {usage().channels, std::get<ChannelsListed>(ask(ListChannels{{}, 1})).deletions,
+          std::get<LookedUp>(ask(LookUp{{kDeletionsChannel}})).channels.at(0)};
+}
+
+inline std::vector<StoredHead> Store::heads() {
+  LookUp look_up;
+  const auto listed = std::get<ChannelsListed>(ask(ListChannels{{HashRange()}, SIZE_MAX}));
+  for (const ListedChannel& channel : listed.channels)
+    look_up.channels.push_back(channel.name);
+  std::sort(look_up.channels.begin(), look_up.channels.end());
+  std::vector<StoredHead> all;
+  const auto found = std::get<LookedUp>(ask(look_up));
+  for (const StoredChannel& channel : found.channels)
+    all.insert(all.end(), channel.heads.begin(), channel.heads.end());
+  return all;
+}
 
 /// Collects the strokes of a ReadDone up to the limits of its Read.
 class Page {

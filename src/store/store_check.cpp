@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "store/index_records.h"
 #include "store/map_access.h"
 #include "store/record.h"
 
@@ -13,7 +14,7 @@ namespace inkmesh::store {
 namespace {
 
 /// In this order. The one without a name: the first pages, the free list and the root table.
-constexpr std::array<std::string_view, 6> kParts = {"", "heads", "meta", "ops", "strokes", "removed"};
+constexpr std::array<std::string_view, 8> kParts = {"", "heads", "meta", "ops", "strokes", "removed", "index", "given"};
 /// A longer read transaction would make the file grow.
 constexpr std::chrono::milliseconds kPartTime{5};
 
@@ -37,6 +38,7 @@ class StoreCheck::Part final : public TreeVisitor {
         is_strokes_(table == "strokes"),
         is_heads_(table == "heads"),
         is_history_(table == "removed"),
+        is_index_(table == "index" || table == "given"),
         next(from) {
     // `from` is the last key and a 0x00.
     if (is_strokes_ && from.size() > sizeof(Seq) + 1) begin_after(std::string_view(from).substr(0, from.size() - 1));
@@ -44,6 +46,7 @@ class StoreCheck::Part final : public TreeVisitor {
 
   bool is_intact(std::string_view key, std::string_view value) const override {
     if (is_history_) return is_removed_intact(key, value);
+    if (is_index_) return is_index_intact(key, value);
     return !has_checksums_ || store::is_intact(key, value);
   }
   void on_record(std::string_view key, std::string_view value) override {
@@ -66,6 +69,7 @@ class StoreCheck::Part final : public TreeVisitor {
   const bool is_strokes_;
   const bool is_heads_;
   const bool is_history_;
+  const bool is_index_;
   const std::chrono::steady_clock::time_point end_ = std::chrono::steady_clock::now() + kPartTime;
   std::string log_;  ///< of the last stroke
   Seq last_ = 0;     ///< its number
@@ -150,12 +154,13 @@ void StoreCheck::check_root() {
 
 void StoreCheck::check_table(const std::string& table, const std::string& from, Checked& answer) {
   Part part(table, from);
+  const bool is_index = table == "index" || table == "given";
   {
     const auto snapshot = snapshots_.take();
     constexpr MDB_dbi root = 1;
     std::string_view tree;
     const bool has_table = get(snapshot->txn, root, table, tree);
-    if (!has_table && table == "removed") return;  // see Tables
+    if (!has_table && (table == "removed" || is_index)) return;  // see Tables
     if (!has_table) throw_damaged(env_.folder(), "the root table");
     TreeWalk(file_, part).run(decode_tree(tree), from);
     for (const Part::Place& head : part.heads) {
@@ -167,7 +172,8 @@ void StoreCheck::check_table(const std::string& table, const std::string& from, 
     };
     part.logs.erase(std::remove_if(part.logs.begin(), part.logs.end(), has_head), part.logs.end());
   }
-  if (part.has_lost) throw_damaged(env_.folder(), "a page of the table " + table);
+  if (part.has_lost || (is_index && !part.damaged.empty()))
+    throw_damaged(env_.folder(), "a page of the table " + table);
   if (!part.has_ended) answer.next = part.next;
   answer.damaged += part.damaged.size();
   for (const Part::Place& place : part.missing)

@@ -5,6 +5,7 @@
 //   a damaged head or op                    is made again from the strokes
 //   a damaged or missing stroke             is reported: another node has it
 //   a damaged removed stroke                is deleted: the history goes on without it
+//   a damaged record of the index,
 //   a page that is wrong everywhere         ends the process: the next start repairs the store (rewrite.h)
 #pragma once
 

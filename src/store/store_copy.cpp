@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <lmdb.h>
+#include <unistd.h>
 
 #include <array>
 #include <cerrno>
@@ -13,6 +14,7 @@
 #include <vector>
 
 #include "inkmesh/resync_reason.h"
+#include "store/index_records.h"
 #include "store/lmdb_pages.h"
 #include "store/record.h"
 #include "store/store_identity.h"
@@ -49,7 +51,7 @@ class TableWriter {
 
   void commit() {
     cursor_.reset();
-    reserve_disk();
+    reserve_for_commit(env_, 2 * bytes_);
     txn_->commit();
     txn_.reset();
   }
@@ -61,17 +63,6 @@ class TableWriter {
     MDB_dbi table = 0;
     check(mdb_dbi_open(txn_->get(), table_.c_str(), MDB_CREATE, &table), "cannot create a table");
     cursor_ = std::make_unique<TableCursor>(txn_->get(), table);
-  }
-
-  /// To LMDB a disk that fills up during a commit looks like a broken one. So room is reserved before it.
-  void reserve_disk() const {
-    constexpr std::uint64_t slack_pages = 64;
-    const std::uint64_t size = (env_.info().me_last_pgno + slack_pages) * env_.page_bytes() + 2 * bytes_;
-    int code = 0;
-    do {
-      code = fallocate(env_.fd(), 0, 0, static_cast<off_t>(size)) == 0 ? 0 : errno;
-    } while (code == EINTR);
-    if (code != EOPNOTSUPP && code != ENOSYS) check(code, "cannot reserve room on the disk");
   }
 
   const Env& env_;
@@ -122,7 +113,8 @@ class TableCopy final : public TreeVisitor {
 
   void on_record(std::string_view key, std::string_view value) override {
     ++records;
-    if (table_ == "meta" && key == kFileKey) return;  // the new file gets its own
+    if (table_ == "meta" && (key == kFileKey || key == kStampKey)) return;  // the new file gets its own
+    if (table_ == "index" || (table_ == "given" && !is_index_intact(key, value))) return;
     if (table_ == kHistoryTable) {
       // Without an intact record of what it must not show, a channel has no history. So that one stays, also damaged.
       if (names_in_key(key, sizeof(Seq)) && !is_removed_intact(key, value)) return;
@@ -251,6 +243,22 @@ void make_indexes(const Env& env) {
 
 }  // namespace
 
+void reserve_for_commit(const Env& env, std::uint64_t bytes) {
+  constexpr std::uint64_t slack_pages = 64;
+  const auto used = static_cast<off_t>(env.info().me_last_pgno * env.page_bytes());
+  int code = 0;
+  do {
+    code = fallocate(env.fd(), 0, used, static_cast<off_t>(slack_pages * env.page_bytes() + bytes)) == 0 ? 0 : errno;
+  } while (code == EINTR);
+  if (code != EOPNOTSUPP && code != ENOSYS) check(code, "cannot reserve room on the disk");
+}
+
+void trim_file(const Env& env) {
+  const std::uint64_t size = (env.info().me_last_pgno + 1) * env.page_bytes();
+  if (ftruncate(env.fd(), static_cast<off_t>(size)) != 0) throw LmdbError(errno, "cannot set the size of the new file");
+  if (fsync(env.fd()) != 0) throw LmdbError(errno, "cannot flush the new file");
+}
+
 void copy_records(const std::string& from, const Env& to, CopyProgress& progress) {
   const auto commit = last_commit(from);
   if (!commit) throw StoreError(from + " has no readable commit: it is not an inkmesh store, or its begin is damaged.");
@@ -270,8 +278,9 @@ void copy_records(const std::string& from, const Env& to, CopyProgress& progress
     records.note_pages(commit->last_page + 1);
     records.run(tree);
     writer.commit();
-    // What is lost of the history is not made again.
-    has_lost = has_lost || (name != kHistoryTable && (copy.has_lost || copy.records != tree.records));
+    // What is lost of the history is not made again. Only processes that have ended need the table given.
+    const bool is_needed = name != kHistoryTable && name != "index" && name != "given";
+    has_lost = has_lost || (is_needed && (copy.has_lost || copy.records != tree.records));
     for (PageNumber page = 0; page < seen.size(); ++page)
       seen[page] = seen[page] || records.seen()[page];
   }

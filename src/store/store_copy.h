@@ -16,7 +16,12 @@ struct CopyProgress {
 
 /// `from`: a data.mdb that no process changes. If it has damaged pages, heads or ops, the copy gets new heads and ops, made
 /// from the strokes, and is marked as incomplete: the node compares it with its peers. A damaged stroke alone is left out,
-/// and reads report it as damaged. Throws StoreError.
+/// and reads report it as damaged. The index is left out, too. Throws StoreError.
 void copy_records(const std::string& from, const Env& to, CopyProgress& progress);
+
+/// To LMDB a disk that fills up during a commit looks like a broken one. So this reserves room for `bytes` more before it.
+void reserve_for_commit(const Env& env, std::uint64_t bytes);
+/// Gives back the reserved room that is not used, and flushes the file.
+void trim_file(const Env& env);
 
 }  // namespace inkmesh::store

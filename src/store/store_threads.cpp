@@ -67,6 +67,8 @@ StoreThreads::StoreThreads(Store& store, Durability durability, std::uint32_t co
       writer_([this] { write_loop(); }),
       reader_([this] { answer_loop(reads_, "store-reader"); }),
       compactor_([this] { answer_loop(compactions_, "store-compact"); }),
+      looker_([this] { answer_loop(look_ups_, "store-look-up"); }),
+      surveyor_([this] { answer_loop(surveys_, "store-survey"); }),
       verifier_(
           store, [this](DamageFound&& found) { answer_(std::move(found)); },
           [this](const std::string& reason) { end_by_reader(reason); }) {}
@@ -77,11 +79,10 @@ StoreThreads::~StoreThreads() {
     stopping_writes_ = true;
   }
   write_wake_.notify_all();
-  stop(reads_);
-  stop(compactions_);
-  writer_.join();
-  reader_.join();
-  compactor_.join();
+  for (Queue* const queue : {&reads_, &compactions_, &look_ups_, &surveys_})
+    stop(*queue);
+  for (std::thread* const thread : {&writer_, &reader_, &compactor_, &looker_, &surveyor_})
+    thread->join();
 }
 
 // ---- requests -------------------------------------------------------------------------------------------------------
@@ -108,7 +109,7 @@ void StoreThreads::submit(Read&& read) {
 }
 
 void StoreThreads::submit(FindOp&& find) {
-  enqueue(reads_, std::move(find));
+  enqueue(look_ups_, std::move(find));
 }
 
 void StoreThreads::submit(Compact&& compact) {
@@ -117,6 +118,13 @@ void StoreThreads::submit(Compact&& compact) {
 
 void StoreThreads::submit(Erase&& erase) {
   enqueue(compactions_, std::move(erase));
+}
+
+void StoreThreads::submit(AskIndex&& ask) {
+  const auto* const channels = std::get_if<LookUp>(&ask.query);
+  const bool writes = std::holds_alternative<PutToRest>(ask.query) || std::holds_alternative<GiveAway>(ask.query);
+  Queue& of_reads = channels != nullptr && channels->is_urgent ? look_ups_ : surveys_;
+  enqueue(writes ? compactions_ : of_reads, std::move(ask));
 }
 
 void StoreThreads::enqueue(Write&& write) {
@@ -164,8 +172,10 @@ StoreThreadStats StoreThreads::stats() const {
     const MutexLock lock(write_mutex_);
     stats.queue_now += writes_.size();
   }
-  const MutexLock lock(reads_.mutex);
-  stats.queue_now += reads_.queries.size();
+  for (const Queue* const queue : {&reads_, &look_ups_}) {
+    const MutexLock lock(queue->mutex);
+    stats.queue_now += queue->queries.size();
+  }
   return stats;
 }
 
@@ -238,8 +248,8 @@ void StoreThreads::take_group(std::vector<Write>& group) {
 void StoreThreads::commit(std::vector<Write>& group) {
   Write& first = group.front();
   if (const auto* repair = std::get_if<Repair>(&first.request)) {
-    const WriteResult result = timed(first.strokes, [&] { return store_.repair(*repair); }).result;
-    if (result != WriteResult::fatal) answer_write(repair->ticket, result);
+    const WriteOutcome outcome = timed(first.strokes, [&] { return store_.repair(*repair); });
+    if (outcome.result != WriteResult::fatal) answer_write(repair->ticket, outcome.result, outcome);
   } else if (std::holds_alternative<MetaEntry>(first.request)) {
     std::vector<MetaEntry> entries;
     entries.reserve(group.size());
@@ -268,7 +278,7 @@ void StoreThreads::commit_appends(const std::vector<Write>& group) {
   for (const Write& write : group) {
     const auto& append = std::get<Append>(write.request);
     const WriteResult result = has_failed(append) ? failure_->result : outcome.result;
-    answer_write(append.ticket, result, std::exchange(outcome.duplicates, {}));
+    answer_write(append.ticket, result, {result, {}, std::exchange(outcome.duplicates, {})});
   }
   if (outcome.result != WriteResult::ok) failure_ = Failure{generation_max, outcome.result};
 }
@@ -296,9 +306,9 @@ WriteOutcome StoreThreads::timed(std::size_t strokes, const std::function<WriteO
   return outcome;
 }
 
-void StoreThreads::answer_write(Ticket ticket, WriteResult result, std::vector<Channel> duplicates) {
+void StoreThreads::answer_write(Ticket ticket, WriteResult result, WriteOutcome news) {
   if (result == WriteResult::ok) {
-    answer_(Committed{ticket, std::move(duplicates)});
+    answer_(Committed{ticket, std::move(news.duplicates), std::move(news.lost_deletions)});
   } else {
     answer_(AppendFailed{ticket, result == WriteResult::full ? AppendError::full : AppendError::failed});
   }
@@ -328,7 +338,7 @@ void StoreThreads::answer_loop(Queue& queue, const char* name) {
   try {
     while (const auto query = next_query(queue)) {
       Event answer = look_up(*query);
-      {
+      if (!std::holds_alternative<AskIndex>(*query)) {
         const MutexLock lock(stats_mutex_);
         ++stats_.reads;
       }
@@ -362,6 +372,7 @@ Event StoreThreads::look_up(const Query& query) {
   if (const auto* read = std::get_if<Read>(&query)) return store_.read(*read);
   if (const auto* compact = std::get_if<Compact>(&query)) return store_.compact(*compact);
   if (const auto* erase = std::get_if<Erase>(&query)) return store_.erase(erase->channel);
+  if (const auto* ask = std::get_if<AskIndex>(&query)) return IndexAnswered{ask->ticket, store_.ask(ask->query)};
   const auto& find = std::get<FindOp>(query);
   return OpFound{find.ticket, store_.find_op(find.channel, find.client, find.op)};
 }

@@ -1,4 +1,5 @@
-// The threads of a store: a writer, a reader, one that compacts, and one that checks (verifier.h). Writes that arrive during a commit share the next one.
+// The threads of a store: a writer, a reader, one that compacts, one that checks (verifier.h), and two for the index: one answers
+// what clients wait for, the other one all else. Writes that arrive during a commit share the next one.
 #pragma once
 
 #include <chrono>
@@ -33,7 +34,7 @@ struct StoreThreadStats {
 
 class StoreThreads {
  public:
-  /// Called with each answer (Committed, AppendFailed, ReadDone, OpFound, Compacted, Erased, DamageFound, StoreFill) on the
+  /// Called with each answer (Committed, AppendFailed, ReadDone, OpFound, Compacted, Erased, IndexAnswered, DamageFound, StoreFill) on the
   /// thread that found it. Must not block or throw.
   using Answer = std::function<void(Event&&)>;
   /// Called once, on the writer's thread, when the store can no longer be trusted. The process must end.
@@ -54,6 +55,7 @@ class StoreThreads {
   void submit(FindOp&& find);
   void submit(Compact&& compact);
   void submit(Erase&& erase);
+  void submit(AskIndex&& ask);
 
   /// Begins a pass of the check now, or makes the present one faster. Any thread.
   void verify() {
@@ -68,7 +70,7 @@ class StoreThreads {
 
  private:
   using Clock = std::chrono::steady_clock;
-  using Query = std::variant<Read, FindOp, Compact, Erase>;
+  using Query = std::variant<Read, FindOp, Compact, Erase, AskIndex>;
   /// Queries that one thread answers in order.
   struct Queue {
     mutable Mutex mutex;
@@ -102,10 +104,10 @@ class StoreThreads {
   void commit_appends(const std::vector<Write>& group);
   bool has_failed(const Append& append) const;
   WriteOutcome timed(std::size_t strokes, const std::function<WriteOutcome()>& write);
-  void answer_write(Ticket ticket, WriteResult result, std::vector<Channel> duplicates = {});
+  void answer_write(Ticket ticket, WriteResult result, WriteOutcome news = {});
   void check_fill();
 
-  // The reader's thread, and the one that compacts.
+  // The threads with a Queue.
   void answer_loop(Queue& queue, const char* name);
   void end_by_reader(const std::string& reason);
   static std::optional<Query> next_query(Queue& queue);
@@ -127,6 +129,8 @@ class StoreThreads {
 
   Queue reads_;
   Queue compactions_;
+  Queue look_ups_;
+  Queue surveys_;
 
   mutable Mutex stats_mutex_;
   StoreThreadStats stats_ GUARDED_BY(stats_mutex_);
@@ -141,6 +145,8 @@ class StoreThreads {
   std::thread writer_;
   std::thread reader_;
   std::thread compactor_;
+  std::thread looker_;
+  std::thread surveyor_;
   Verifier verifier_;
 };
 

@@ -6,7 +6,6 @@
 #include <cerrno>
 #include <charconv>
 #include <exception>
-#include <set>
 #include <system_error>
 #include <utility>
 
@@ -129,11 +128,12 @@ WalStore::~WalStore() {
 void WalStore::recover() {
   count_stored();
   RecoveredWal recovered = wal_.take_recovered();
+  const std::vector<StoredHead> stored = heads_before(recovered);
   wal_damaged_ = recovered.damaged || !follows_lmdb(recovered);
   if (wal_damaged_) waiting_meta_ = {{kCompleteMark, std::string(name_of(ResyncReason::lost_records))}};
   // After the restore of an older data.mdb so much is missing that peers must send all of it.
   if ((wal_damaged_ || !recovered.doubtful.empty()) && !recovered.is_newer) {
-    recover_damaged(std::move(recovered));
+    recover_damaged(std::move(recovered), stored);
   } else {
     recover(std::move(recovered.segments));
   }
@@ -178,9 +178,9 @@ void WalStore::checkpoint_recovered() {
 }
 
 /// The strokes behind lost ones are stored, too: perhaps no other node has them. The lost ones count as damaged.
-void WalStore::recover_damaged(RecoveredWal&& recovered) {
+void WalStore::recover_damaged(RecoveredWal&& recovered, const std::vector<StoredHead>& stored) {
   Append found;
-  found.items = strokes_of_damaged_log(std::move(recovered), lmdb_->heads());
+  found.items = strokes_of_damaged_log(std::move(recovered), stored);
   if (found.items.empty()) return;
   const WriteOutcome outcome = write_lmdb([&](Store& lmdb) { return lmdb.append_after_loss(found); });
   // Without room the next entries would overwrite these strokes.
@@ -246,6 +246,15 @@ void WalStore::check_seqs(const std::vector<const Append*>& groups) const {
 }
 
 WriteOutcome WalStore::append_to_wal(const std::vector<const Append*>& groups) {
+  for (const Append* group : groups) {
+    const Stroke* last = nullptr;
+    for (const Append::Item& item : group->items) {
+      const Stroke& stroke = *item.stroke;
+      if (last == nullptr || last->client != stroke.client || last->channel != stroke.channel)
+        page_in_ops(stroke.channel, stroke.client);
+      last = &stroke;
+    }
+  }
   const MutexLock wal_lock(wal_mutex_);
   while (!wal_.fits(entry_)) {
     if (!wait_for_checkpoint()) return failure();
@@ -320,6 +329,15 @@ bool WalStore::knows_op(const Stroke& stroke) const {
   return sealed_.find_op(stroke.channel, stroke.client, stroke.op) ||
          active_.find_op(stroke.channel, stroke.client, stroke.op) ||
          lmdb_->find_op(stroke.channel, stroke.client, stroke.op);
+}
+
+/// Lets the disk work before cached_highest_op() holds the mutex, for which the node's loop may wait.
+void WalStore::page_in_ops(const Channel& channel, const ClientName& client) {
+  {
+    const MutexLock lock(mutex_);
+    if (highest_ops_.find(channel, client) != nullptr) return;
+  }
+  lmdb_->highest_op(channel, client);
 }
 
 /// The mutex keeps strokes from moving to LMDB meanwhile. The reference is valid until the next call.
@@ -632,6 +650,7 @@ void WalStore::add_memtable_strokes(const Read& read, const Strokes& strokes, Re
 
 std::optional<KnownOp> WalStore::find_op(const Channel& channel, const ClientName& client, Op op) {
   StrokePtr pending;
+  page_in_ops(channel, client);
   {
     const MutexLock lock(mutex_);
     check_alive();
@@ -642,6 +661,12 @@ std::optional<KnownOp> WalStore::find_op(const Channel& channel, const ClientNam
   if (auto stored = lmdb_->find_op(channel, client, op)) return stored;
   if (!pending) return std::nullopt;
   return KnownOp{pending->origin, pending->seq, pending->ts, data_hash(pending->data, pending->removes.get())};
+}
+
+bool WalStore::is_new_op(const Channel& channel, const ClientName& client, Op op) {
+  const MutexLock lock(mutex_);
+  const Op* const highest = highest_ops_.find(channel, client);
+  return highest != nullptr && op > *highest;
 }
 
 Op WalStore::highest_op(const Channel& channel, const ClientName& client) {
@@ -679,18 +704,6 @@ Compacted WalStore::compact(const Compact& compact) {
   const MutexLock lock(mutex_);
   strokes_ -= std::min(strokes_, answer.removed);
   return answer;
-}
-
-Erased WalStore::erase(const Channel& channel) {
-  {
-    // Strokes in the WAL would reach LMDB later.
-    const MutexLock wal_lock(wal_mutex_);
-    if (!checkpoint_all()) return {channel, false};
-  }
-  Erased erased = lmdb_->erase(channel);
-  const MutexLock lock(mutex_);
-  if (active_.empty() && sealed_.empty()) count_stored();
-  return erased;
 }
 
 bool WalStore::shrink_history() {
@@ -736,42 +749,6 @@ std::map<std::string, std::string> WalStore::meta() {
   entries.erase(kCheckpointEntry);
   entries.erase(kDeletedEntry);
   return entries;
-}
-
-void WalStore::read_heads(const TakeHeads& take) {
-  const bool has_lmdb_all = [this] {
-    const MutexLock lock(mutex_);
-    return active_.empty() && sealed_.empty();
-  }();
-  if (has_lmdb_all) return lmdb_->read_heads(take);
-  std::map<std::pair<Channel, Origin>, StoredHead> heads;
-  for (StoredHead& head : lmdb_->heads()) {
-    auto name = std::make_pair(head.channel, head.origin);
-    heads.emplace_hint(heads.end(), std::move(name), std::move(head));
-  }
-  std::set<std::pair<Channel, Origin>> removing;  // origins with removals in the memtables
-  const auto raise = [&](const Append::Item& item) {
-    const Stroke& stroke = *item.stroke;
-    StoredHead& head = heads[{stroke.channel, stroke.origin}];
-    const bool has_removals = head.has_removals || removing.count({stroke.channel, stroke.origin}) != 0;
-    if (stroke.seq > head.seq)
-      head = {stroke.channel, stroke.origin, stroke.seq, item.running_hash, stroke.ts, has_removals};
-  };
-  {
-    const MutexLock lock(mutex_);
-    for (const Memtable* memtable : {&sealed_, &active_}) {
-      for (const Append::Item& item : memtable->by_channel()) {
-        if (item.stroke->removes != nullptr) removing.emplace(item.stroke->channel, item.stroke->origin);
-      }
-    }
-    sealed_.for_each_head(raise);
-    active_.for_each_head(raise);
-  }
-  std::vector<StoredHead> all;
-  all.reserve(heads.size());
-  for (auto& [name, head] : heads)
-    all.push_back(std::move(head));
-  take(all);
 }
 
 StoreUsage WalStore::usage() {

@@ -70,17 +70,20 @@ class WalStore final : public Store {
   WriteOutcome repair(const Repair& repair) override;
   WriteOutcome put_meta(const std::vector<MetaEntry>& entries) override;
   std::map<std::string, std::string> meta() override;
-  void read_heads(const TakeHeads& take) override;
+  using Store::ask;
+  IndexAnswer ask(const IndexQuery& query, const NewerStrokes& newer) override;
   Seq head(const Channel& channel, std::string_view origin) const override;
   bool has_channel(const Channel& channel) const override;
   ReadDone read(const Read& read) override;
   std::optional<KnownOp> find_op(const Channel& channel, const ClientName& client, Op op) override;
+  bool is_new_op(const Channel& channel, const ClientName& client, Op op) override;
   Op highest_op(const Channel& channel, const ClientName& client) override;
   StoreUsage usage() override;
   Compacted compact(const Compact& compact) override;
   Erased erase(const Channel& channel) override;
   bool shrink_history() override;
   std::optional<Checked> check_part(const std::string& from) override;
+  std::string rewrite(const ContinueRewrite& go_on) override;
 
   /// Moves all strokes to LMDB and overwrites the WAL with zeros: nothing is left in it of deleted strokes.
   WriteOutcome clear_wal();
@@ -98,7 +101,8 @@ class WalStore final : public Store {
   bool follows_lmdb(const RecoveredWal& recovered) const;
   void recover(std::vector<RecoveredWal::Segment>&& segments) NO_THREAD_SAFETY_ANALYSIS;
   void checkpoint_recovered() NO_THREAD_SAFETY_ANALYSIS;
-  void recover_damaged(RecoveredWal&& recovered) NO_THREAD_SAFETY_ANALYSIS;
+  std::vector<StoredHead> heads_before(const RecoveredWal& recovered);
+  void recover_damaged(RecoveredWal&& recovered, const std::vector<StoredHead>& stored) NO_THREAD_SAFETY_ANALYSIS;
   void test_disk() NO_THREAD_SAFETY_ANALYSIS;
 
   // The writer's thread.
@@ -127,6 +131,10 @@ class WalStore final : public Store {
   void set_failure(const WriteOutcome& outcome);
   bool wait_for_checkpoint() REQUIRES(wal_mutex_);
   bool checkpoint_stored();
+  bool checkpoint_channels(const std::vector<Channel>& channels);
+  NewerStrokes in_memtables(const IndexQuery& query) const;
+  void count_erased(const GivenAway& gone);
+  void page_in_ops(const Channel& channel, const ClientName& client);
   bool is_log_intact();
   void check_alive() const REQUIRES(mutex_);
   Op& cached_highest_op(const Channel& channel, const ClientName& client) REQUIRES(mutex_);

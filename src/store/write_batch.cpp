@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "base/invariant.h"
+#include "core/deleted_channels.h"
 #include "core/gaps.h"
 #include "core/removal_marks.h"
 #include "store/removed_strokes.h"
@@ -90,13 +91,21 @@ void WriteBatch::erase_removed(const std::vector<std::string>& keys, bool for_go
     const auto record = removed.find(MDB_SET_KEY, key);
     if (!record) continue;
     freed_pages_ += record->value.size() / page_bytes_ + 1;
-    check(mdb_cursor_del(removed.get(), 0), "cannot delete a removed stroke");
+    removed.erase(key);
   }
   puts_ += keys.size();
   if (for_good) mark_deleted(txn_, tables_.meta, wall_us());
 }
 
+void WriteBatch::erase_meta(std::string_view name) {
+  erase(txn_, tables_.meta, std::string(kEntryPrefix).append(name));
+}
+
 void WriteBatch::put_meta(const MetaEntry& entry) {
+  if (entry.name == kDeletedEntry && !entry.value.empty()) {
+    if (Changes* const changes = changes_of(txn_)) changes->has_deleted = true;
+    if (deleted_since(txn_, tables_.meta) != 0) return;
+  }
   put(txn_, tables_.meta, std::string(kEntryPrefix) + entry.name, entry.value);
   // Without its table this process cannot note what it removes for good. Then the next start empties the table.
   if (entry.name == kLivesEntry && tables_.removed != 0) put(txn_, tables_.meta, kHistoryKey, entry.value);
@@ -107,7 +116,23 @@ void WriteBatch::put_heads() {
     std::array<char, kHeadValueBytes> value;
     encode_head(key, head, value.data());
     put(txn_, tables_.heads, key, {value.data(), value.size()});
+    new_heads_.emplace(channel_in_head_key(key));
   }
+}
+
+void WriteBatch::finish() {
+  while (tables_.has_index() && !new_heads_.empty()) {
+    const Channel& channel = *new_heads_.begin();
+    try {
+      index_.set_heads(channel, stored_heads({txn_, tables_, {}}, channel));
+      new_heads_.erase(new_heads_.begin());
+    } catch (const DamagedHead& damaged) {
+      const auto names = names_in_key(damaged.key, 0);
+      if (!names || !valid_origin(names->other) || !make_head(names->channel, names->other))
+        throw LmdbError(MDB_CORRUPTED, "a head of " + channel + " is damaged");
+    }
+  }
+  if (tables_.index_state != Tables::Index::missing) index_.finish();
 }
 
 bool WriteBatch::make_head(std::string_view channel, std::string_view origin) {
@@ -145,6 +170,7 @@ bool WriteBatch::make_head(std::string_view channel, std::string_view origin) {
   }
   encode_head(key.bytes(), head, bytes.data());
   put(txn_, tables_.heads, key.bytes(), {bytes.data(), bytes.size()});
+  new_heads_.emplace(channel);
   ++puts_;
   return true;
 }
@@ -170,7 +196,7 @@ void WriteBatch::erase_stray(MDB_dbi table, std::string_view key) {
     const auto head = get(txn_, tables_.heads, log, stored) ? decode_head(log, stored) : std::nullopt;
     if (head && seq_in_key(key) <= head->seq) return;
   }
-  check(mdb_cursor_del(cursor.get(), 0), "cannot delete a damaged record");
+  cursor.erase(key);
   ++puts_;
 }
 
@@ -181,7 +207,7 @@ std::size_t WriteBatch::erase_some(MDB_dbi table, std::string_view prefix, std::
        record = cursor.find(MDB_NEXT)) {
     if (record->key.substr(0, prefix.size()) != prefix) break;
     freed_pages_ += record->value.size() / page_bytes_ + 1;
-    check(mdb_cursor_del(cursor.get(), 0), "cannot delete from a table");
+    cursor.erase(record->key);
     ++erased;
   }
   puts_ += erased;
@@ -189,9 +215,36 @@ std::size_t WriteBatch::erase_some(MDB_dbi table, std::string_view prefix, std::
   return erased;
 }
 
+bool WriteBatch::erase_channel(const Channel& channel, Erasure& erasure) {
+  const Key prefix = Key::of_heads(channel);
+  // The heads come last: after a crash they tell what is left.
+  for (const MDB_dbi table : {tables_.removed, tables_.strokes, tables_.ops, tables_.heads}) {
+    const std::size_t erased =
+        table == 0 ? 0 : erase_some(table, prefix.bytes(), erasure.records_left, erasure.for_good);
+    if (table == tables_.strokes) erasure.gone.strokes += erased;
+    if (table == tables_.heads && erased != 0) {
+      new_heads_.insert(channel);
+      if (!TableCursor(txn_, table).has_prefix(prefix.bytes())) ++erasure.gone.channels;
+    }
+    erasure.records_left -= erased;
+    if (erasure.records_left == 0) return false;
+  }
+  return true;
+}
+
+bool WriteBatch::has_history(const Channel& channel) const {
+  if (tables_.removed == 0) return false;
+  // The key of what no history may show is the prefix itself.
+  const std::string prefix(Key::of_heads(channel).bytes());
+  const auto record = TableCursor(txn_, tables_.removed).find(MDB_SET_RANGE, prefix + '\0');
+  return record && record->key.substr(0, prefix.size()) == prefix;
+}
+
 std::uint64_t WriteBatch::pages_max() const {
   constexpr std::uint64_t slack = 64;
-  const std::uint64_t dirty = long_pages_ + pages_touched(tables_.heads, heads_.size(), 0) +
+  const std::uint64_t of_index =
+      tables_.index == 0 ? 0 : pages_touched(tables_.index, index_.writes(), 0) + 3 * index_.bytes() / page_bytes_;
+  const std::uint64_t dirty = long_pages_ + of_index + pages_touched(tables_.heads, heads_.size(), 0) +
                               pages_touched(tables_.strokes, heads_.size(), stroke_bytes_) +
                               pages_touched(tables_.ops, puts_, 0) +
                               (tables_.removed == 0 ? 0 : pages_touched(tables_.removed, 0, removed_bytes_));
@@ -247,9 +300,12 @@ void WriteBatch::put_record(const Stroke& stroke, bool duplicate) {
   const Key key = Key::of_stroke(stroke.channel, stroke.origin, stroke.seq);
   encode_stroke(key.bytes(), stroke, duplicate, value_);
   const std::size_t size = value_.size();
-  MDB_val at = to_val(key.bytes());
   MDB_val value = to_val(value_);
-  check(mdb_cursor_put(strokes_.get(), &at, &value, 0), "cannot write a stroke");
+  check(strokes_.put(key.bytes(), value, 0), "cannot write a stroke");
+  if (tables_.has_index() && stroke.channel == kDeletionsChannel) {
+    if (const auto name = core::DeletedChannels::name_in(stroke))
+      index_.add_deletion(*name, {stroke.origin, stroke.seq});
+  }
   ++puts_;
   // LMDB stores a value of half a page or more in pages of its own.
   if (size > page_bytes_ / 4) long_pages_ += size / page_bytes_ + 2;
@@ -272,7 +328,7 @@ void WriteBatch::erase_records(const Channel& channel, const Origin& origin, Num
     const Seq seq = seq_in_key(record->key, first);
     if (seq == 0 || seq > seqs.last) return;
     freed_pages_ += record->value.size() / page_bytes_ + 1;
-    check(mdb_cursor_del(strokes_.get(), 0), "cannot delete a stroke");
+    strokes_.erase(record->key);
     ++puts_;
   }
 }
@@ -307,7 +363,7 @@ void WriteBatch::remove_ops(const Channel& channel, const ClientName& client, Nu
     const auto first = decode_removed_ops(record->key, record->value);
     if (last > ops.last && (!first || *first > ops.last + 1)) break;
     if (first) ops = {std::min(*first, ops.first), std::max(last, ops.last)};
-    check(mdb_cursor_del(cursor.get(), 0), "cannot delete an op");
+    cursor.erase(record->key);
   }
   const Key end = Key::of_op(channel, client, ops.last);
   std::array<char, kRemovedOpsBytes> bytes;
@@ -321,9 +377,8 @@ bool WriteBatch::put_op(const Stroke& stroke) {
   std::array<char, kOpValueBytesMax> bytes;
   const KnownOp known{stroke.origin, stroke.seq, stroke.ts, data_hash(stroke.data, stroke.removes.get())};
   const std::size_t size = encode_op(key.bytes(), known, bytes.data());
-  MDB_val at = to_val(key.bytes());
   MDB_val value{size, bytes.data()};
-  const int code = mdb_cursor_put(ops_.get(), &at, &value, MDB_NOOVERWRITE);
+  const int code = ops_.put(key.bytes(), value, MDB_NOOVERWRITE);
   if (code == MDB_SUCCESS) return is_removed(key);
   if (code != MDB_KEYEXIST) check(code, "cannot write an op");
   if (decode_removed_ops(key.bytes(), to_view(value))) return true;
@@ -340,8 +395,7 @@ bool WriteBatch::is_removed(const Key& op) {
   if (!next || !same_author(next->key, op.bytes())) return false;
   const auto first = decode_removed_ops(next->key, next->value);
   if (!first || *first > op_in_key(op.bytes())) return false;
-  MDB_val at = to_val(op.bytes());
-  check(mdb_del(txn_, tables_.ops, &at, nullptr), "cannot delete an op");
+  erase(txn_, tables_.ops, op.bytes());
   return true;
 }
 

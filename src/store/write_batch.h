@@ -1,15 +1,17 @@
-// The writes of one LMDB transaction: keeps strokes, heads and ops in step with each other.
+// The writes of one LMDB transaction: keeps strokes, heads, ops and the index in step with each other.
 #pragma once
 
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <unordered_set>
 #include <utility>
 #include <vector>
 
+#include "store/index_writer.h"
 #include "store/lmdb_env.h"
 #include "store/record.h"
 #include "store/store.h"
@@ -31,6 +33,7 @@ class WriteBatch {
         tables_(tables),
         strokes_(txn.get(), tables.strokes),
         ops_(txn.get(), tables.ops),
+        index_(txn.get(), tables),
         page_bytes_(page_bytes) {}
 
   void append(const Append::Item& item);
@@ -62,7 +65,23 @@ class WriteBatch {
   /// Deletes at most `max` entries of a table whose keys begin so. Returns the number of those that it has deleted.
   /// `for_good`: their bytes must leave the disk with the next rewrite.
   std::size_t erase_some(MDB_dbi table, std::string_view prefix, std::size_t max, bool for_good = true);
+  struct Erasure {
+    std::size_t records_left = 0;  ///< that the transaction may still delete
+    bool for_good = true;          ///< see erase_some()
+    GivenAway gone = {};
+  };
+  /// Deletes records of a channel, its heads last. Returns false if some may be left.
+  bool erase_channel(const Channel& channel, Erasure& erasure);
+  /// The history has removed strokes of the channel.
+  bool has_history(const Channel& channel) const;
   void put_meta(const MetaEntry& entry);
+  void erase_meta(std::string_view name);
+  /// Only if the tables have an index, or get one.
+  IndexWriter& index() {
+    return index_;
+  }
+  /// After all writes: brings the index up to date.
+  void finish();
 
   /// The number of channels whose first stroke is in this batch.
   std::uint64_t new_channels() const {
@@ -111,7 +130,9 @@ class WriteBatch {
   const Tables& tables_;
   TableCursor strokes_;
   TableCursor ops_;
-  std::string value_;  ///< a buffer
+  IndexWriter index_;
+  std::set<Channel, std::less<>> new_heads_;  ///< the channels that have some, or fewer
+  std::string value_;                         ///< a buffer
   const std::uint64_t page_bytes_;
   /// By their keys. Those of the strokes so far.
   std::map<std::string, Head, std::less<>> heads_;

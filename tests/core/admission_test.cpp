@@ -9,6 +9,7 @@
 #include <variant>
 #include <vector>
 
+#include "indexed_core.h"
 #include "inkmesh/core.h"
 
 namespace inkmesh::admission_test {
@@ -20,7 +21,7 @@ constexpr MonotonicMs kStepMs = 50;
 class Admission : public testing::Test {
  protected:
   struct Node {
-    std::unique_ptr<Core> core;
+    std::unique_ptr<IndexedCore> core;
     std::vector<Event> inbox;
     std::vector<TakeClients> takes;
     std::vector<std::pair<MonotonicMs, ConnId>> sent_away;
@@ -54,7 +55,7 @@ class Admission : public testing::Test {
     settings.replicas = settings.ack = static_cast<std::uint32_t>(std::min<std::size_t>(ids_.size(), 2));
     settings.seed = epochs_;
     Node& node = nodes_[id];
-    node.core = std::make_unique<Core>(settings, std::vector<StoredHead>{});
+    node.core = std::make_unique<IndexedCore>(settings, std::vector<StoredHead>{});
     node.inbox.clear();
     node.takes.clear();
     node.up = true;

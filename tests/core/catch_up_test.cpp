@@ -25,7 +25,7 @@ struct CatchUpTest : testing::Test {
   };
 
   MonotonicMs ms = 1000;
-  std::unique_ptr<Core> core;
+  std::unique_ptr<IndexedCore> core;
   std::vector<Asked> asked;  ///< and not answered
   std::vector<SendLive> lives;
   std::vector<HistoryPage> pages;
@@ -40,7 +40,7 @@ struct CatchUpTest : testing::Test {
     settings.nodes.push_back(settings.self);
     for (std::size_t i = 0; i < kPeers; ++i)
       settings.nodes.push_back(peer(i));
-    core = std::make_unique<Core>(settings, std::vector<StoredHead>{});
+    core = std::make_unique<IndexedCore>(settings, std::vector<StoredHead>{});
     start(*core);
     for (std::size_t i = 0; i < kPeers; ++i) {
       step(GossipReceived{GossipMessage{peer(i), "aaaaaaaa", Heartbeat{}}});

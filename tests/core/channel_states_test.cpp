@@ -17,11 +17,11 @@ TEST(ChannelStates, EachPartHasItsOwnStateOfAChannel) {
   ChannelLogs logs(turn, cluster, deleted, witnessed, "ws1~aaaaaaaa", Durability::sync, CoreLimits());
   const ChannelStates<Number> one(logs);
   const ChannelStates<Number> other(logs);
-  ChannelLog& log = logs.open("drawing_1");
+  ChannelLog& log = logs.wake("drawing_1", Urgency::urgent);
   EXPECT_EQ(one.find(log), nullptr);
   one.of(log).value = 7;
   EXPECT_EQ(one.of(log).value, 7);
-  EXPECT_EQ(one.find(logs.open("drawing_2")), nullptr);
+  EXPECT_EQ(one.find(logs.wake("drawing_2", Urgency::urgent)), nullptr);
   EXPECT_EQ(other.find(log), nullptr);
   one.erase(log);
   EXPECT_EQ(one.find(log), nullptr);

@@ -1,4 +1,4 @@
-// A channel that nobody uses takes few bytes, and is the same as before when somebody names it.
+// A channel that nobody uses takes no memory, and is the same as before when somebody names it.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -27,7 +27,7 @@ class ChannelsAtRest : public testing::Test {
     settings.replicas = replicas;
     settings.ack = 1;
     settings.nodes = std::move(nodes);
-    core_ = std::make_unique<Core>(settings, heads);
+    core_ = std::make_unique<IndexedCore>(settings, heads);
     turn({ConnOpened{1, "ann"}, Tick{}});
     run(2000);
   }
@@ -83,7 +83,7 @@ class ChannelsAtRest : public testing::Test {
     return append->items.front().stroke;
   }
 
-  std::unique_ptr<Core> core_;
+  std::unique_ptr<IndexedCore> core_;
   MonotonicMs ms_ = 1000;
   std::uint64_t hash_ = 0;
 };
@@ -92,9 +92,9 @@ TEST_F(ChannelsAtRest, TheNextStrokeGetsTheNextNumber) {
   start({"me"});
   ASSERT_TRUE(draw(1));
   const std::uint64_t hash = hash_;
-  const std::uint64_t in_use = core_->bytes_at_rest();
+  EXPECT_EQ(core_->status().channels_in_memory, 2U) << "with the deletions";
   run(20'000);
-  EXPECT_LT(core_->bytes_at_rest() + 700, in_use);
+  EXPECT_EQ(core_->status().channels_in_memory, 1U);
   const StrokePtr next = draw(2);
   ASSERT_TRUE(next);
   EXPECT_EQ(next->seq, 2U);

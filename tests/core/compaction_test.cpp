@@ -28,8 +28,8 @@ class CompactionTest : public testing::Test {
     settings.nodes = std::move(nodes);
     settings.compact_after_ms = compact_after_ms;
     settings.keep = keep_;
-    core_ = std::make_unique<Core>(settings, heads);
-    turn({ConnOpened{1, "ann"}});
+    core_ = std::make_unique<IndexedCore>(settings, heads);
+    turn({ConnOpened{1, "ann"}, Tick{}});
   }
 
   Effects turn(std::vector<Event> events) {
@@ -98,7 +98,7 @@ class CompactionTest : public testing::Test {
     store(removal(2, {{kOwn, {{1, 1}}}}));
   }
 
-  std::unique_ptr<Core> core_;
+  std::unique_ptr<IndexedCore> core_;
   std::vector<KeepRule> keep_;
   MonotonicMs ms_ = 1000;
   int asked_ = 0;
@@ -321,6 +321,26 @@ TEST_F(CompactionTest, MergedStrokesOfADocumentAreDeletedSoonAndHaveNoHistory) {
   ASSERT_TRUE(compact);
   EXPECT_EQ(compact->channel, merge.channel);
   EXPECT_EQ(compact->removed_at, 0U);
+}
+
+TEST_F(CompactionTest, TheNextProcessKeepsThePlansAndCompactsNothingAgain) {
+  start({"me"}, {}, 1000);
+  draw_and_remove();
+  const auto compact = run(2000);
+  ASSERT_TRUE(compact);
+  turn({Compacted{compact->ticket, kDrawing, true, 2}});
+  run(30'000);
+  ASSERT_EQ(core_->status().channels_in_memory, 1U);
+  CoreSettings settings = two_nodes();
+  settings.nodes = {"me"};
+  settings.replicas = settings.ack = 1;
+  settings.compact_after_ms = 1000;
+  settings.meta[kPlannedMark] = "0 " + std::to_string(UINT64_MAX);
+  core_ = std::make_unique<IndexedCore>(core_->index, settings);
+  EXPECT_FALSE(run(10'000));
+  EXPECT_TRUE(forgets_.empty());
+  ms_ += 7 * kDayMs;
+  EXPECT_TRUE(run_until_forgetting(180'000));
 }
 
 // ---- the history ----------------------------------------------------------------------------------------------------

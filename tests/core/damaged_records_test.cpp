@@ -38,7 +38,8 @@ class DamagedRecords : public testing::Test {
     CoreSettings settings = two_nodes();
     settings.nodes = {"me", "ws1", "ws2"};
     settings.meta = std::move(meta);
-    core_ = std::make_unique<Core>(settings, std::vector<StoredHead>{{kDrawing, kOrigin, kHead, 7, 1000 + kHead}});
+    core_ =
+        std::make_unique<IndexedCore>(settings, std::vector<StoredHead>{{kDrawing, kOrigin, kHead, 7, 1000 + kHead}});
   }
 
   /// The store finds the same record damaged each time.
@@ -106,7 +107,7 @@ class DamagedRecords : public testing::Test {
     return Fetch{kDrawing, kOrigin, kDamaged, kDamaged};
   }
 
-  std::unique_ptr<Core> core_;
+  std::unique_ptr<IndexedCore> core_;
   MonotonicMs ms_ = 1000;
   std::vector<NodeId> up_{"ws1", "ws2"};
   std::vector<Event> answers_;

@@ -26,7 +26,7 @@ class DeletionsTest : public testing::Test {
     settings.replicas = settings.ack = 1;
     std::vector<StoredHead> heads{{kDrawing, kBefore, 5, 7, 1}};
     if (deletions != 0) heads.push_back({kDeletionsChannel, kBefore, deletions, 7, 1});
-    core_ = std::make_unique<Core>(settings, heads);
+    core_ = std::make_unique<IndexedCore>(settings, heads);
   }
 
   Effects turn(std::vector<Event> events) {
@@ -48,7 +48,7 @@ class DeletionsTest : public testing::Test {
     return error ? error->code : ErrorCode::bad_message;
   }
 
-  std::unique_ptr<Core> core_;
+  std::unique_ptr<IndexedCore> core_;
   MonotonicMs ms_ = 1000;
 };
 
@@ -100,7 +100,7 @@ TEST_F(DeletionsTest, ADeletedChannelIsClosedAndErased) {
 }
 
 TEST_F(DeletionsTest, APeersDeletionHoldsAlthoughTheStoreHasNoRoomForIt) {
-  core_ = std::make_unique<Core>(two_nodes(), std::vector<StoredHead>{{kDrawing, kBefore, 5, 7, 1}});
+  core_ = std::make_unique<IndexedCore>(two_nodes(), std::vector<StoredHead>{{kDrawing, kBefore, 5, 7, 1}});
   const auto peer = [] { return GossipReceived{GossipMessage{"ws1", "aaaaaaaa", Heartbeat{}}}; };
   while (ms_ < 7000)
     turn({peer(), answer_of("ws1"), Tick{}});
@@ -153,7 +153,7 @@ TEST_F(DeletionsTest, ASecondDeletionHasTheSameAnswerAndStoresNothing) {
 TEST_F(DeletionsTest, WithoutEnoughNodesNothingIsDeleted) {
   CoreSettings settings = two_nodes();
   settings.ack = 2;
-  core_ = std::make_unique<Core>(settings, std::vector<StoredHead>{});
+  core_ = std::make_unique<IndexedCore>(settings, std::vector<StoredHead>{});
   const Effects effects = turn({Tick{}, DeleteChannel{2, 9, kDrawing}});
   EXPECT_FALSE(first<Append>(effects));
   const auto error = first<SendError>(effects);
@@ -163,7 +163,8 @@ TEST_F(DeletionsTest, WithoutEnoughNodesNothingIsDeleted) {
 
 TEST_F(DeletionsTest, ARestartedNodeAsksItsPeersWhatTheyHaveDeleted) {
   CoreSettings settings = two_nodes();
-  core_ = std::make_unique<Core>(settings, std::vector<StoredHead>{{kDeletionsChannel, kBefore, 1, 7, 1}});
+  core_ = std::make_unique<IndexedCore>(settings, std::vector<StoredHead>{{kDeletionsChannel, kBefore, 1, 7, 1}});
+  core_->index.add_deletion(*deletion(1, kDrawing));
   bool asked = false;
   for (int i = 0; i < 100 && !asked; ++i) {
     const Effects effects =

@@ -11,6 +11,7 @@
 #include <variant>
 #include <vector>
 
+#include "indexed_core.h"
 #include "inkmesh/core.h"
 
 namespace inkmesh::duplicate_node_id_test {
@@ -37,7 +38,7 @@ struct Process {
 
   NodeId id;
   std::string address;
-  std::unique_ptr<Core> core;  ///< none: it has ended
+  std::unique_ptr<IndexedCore> core;  ///< none: it has ended
   Epoch epoch;
   bool paused = false;
   std::map<NodeId, Connection> connections;
@@ -79,7 +80,7 @@ class DuplicateNodeId : public testing::Test {
     settings.nodes = kNodes;
     settings.seed = epochs;
     process->address = address;
-    process->core = std::make_unique<Core>(settings, std::vector<StoredHead>{});
+    process->core = std::make_unique<IndexedCore>(settings, std::vector<StoredHead>{});
     processes.push_back(std::move(process));
     return *processes.back();
   }

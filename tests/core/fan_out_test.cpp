@@ -41,7 +41,7 @@ class FanOutTest : public ::testing::Test {
   const DeletedChannels deleted_{};
   WitnessedTime witnessed_{turn_, {}};
   ChannelLogs logs_{turn_, cluster_, deleted_, witnessed_, "ws1~aaaaaaaa", Durability::sync, CoreLimits()};
-  ChannelLog& log_ = logs_.open("drawing_1");
+  ChannelLog& log_ = logs_.wake("drawing_1", Urgency::urgent);
   Connections connections_{kUnsentBytesMax};
   FanOut fan_out_{turn_, logs_, connections_};
 };

@@ -35,7 +35,7 @@ class ForgottenChannel : public testing::Test {
       turn(at, {Tick{}});
   }
 
-  Core core_{two_nodes(), {}};
+  IndexedCore core_{two_nodes(), {}};
 };
 
 TEST_F(ForgottenChannel, TheLastSubscriberLeavesInTheTurnOfTheTick) {

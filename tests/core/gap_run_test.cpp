@@ -60,7 +60,7 @@ class GapRunTest : public testing::Test {
   }
 
   using Places = std::vector<std::pair<Seq, Seq>>;
-  Core core_{two_nodes(), {{kDrawing, kOrigin, 45, 7, 45}}};
+  IndexedCore core_{two_nodes(), {{kDrawing, kOrigin, 45, 7, 45}}};
 };
 
 TEST_F(GapRunTest, AGapThatBeginsBeforeTheHeadIsCut) {

@@ -125,7 +125,7 @@ class HistoryPagesTest : public testing::Test {
     return text;
   }
 
-  Core core_{two_nodes(), {{kDrawing, kA, 10, 1, 1, true}, {kDrawing, kB, 10, 1, 1, true}}};
+  IndexedCore core_{two_nodes(), {{kDrawing, kA, 10, 1, 1, true}, {kDrawing, kB, 10, 1, 1, true}}};
   MonotonicMs ms_ = 1100;
   std::vector<Read> reads_;
   std::vector<Pull> pulls_;
@@ -230,7 +230,7 @@ TEST(HistoryOfNodesThatAreLeft, HasWhatTheyKnow) {
   CoreSettings settings = two_nodes();
   settings.nodes = {"me", "ws1", "ws2"};  // ws2 was lost for good
   settings.replicas = 0;
-  Core core(settings, {{kDrawing, kA, 1, 1, 1, false}});
+  IndexedCore core(settings, {{kDrawing, kA, 1, 1, 1, false}});
   start(core);
   MonotonicMs ms = 1100;
   const auto turn = [&](std::vector<Event> events) {

@@ -12,7 +12,7 @@ namespace inkmesh::in_flight_test {
 namespace {
 
 struct InFlightTest : testing::Test {
-  Core core{two_nodes(), {}};
+  IndexedCore core{two_nodes(), {}};
   Effects effects;
   MonotonicMs ms = 1000;
 

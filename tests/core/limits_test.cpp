@@ -14,7 +14,7 @@ namespace inkmesh::limits_test {
 namespace {
 
 struct LimitsTest : testing::Test {
-  Core core{settings(), {}};
+  IndexedCore core{settings(), {}};
   Effects effects;
   MonotonicMs ms = 1000;
 

@@ -16,7 +16,7 @@ TEST(LogLines, AFullDiskIsReportedOnceInTenSecondsWithACount) {
   CoreSettings settings = two_nodes();
   settings.nodes = {"me"};
   settings.replicas = settings.ack = 1;
-  Core core(settings, {});
+  IndexedCore core(settings, {});
   Now now{1000, 1'000'000'000};
   Effects effects;
   const auto turn = [&](Event event) {

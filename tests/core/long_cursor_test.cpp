@@ -18,7 +18,7 @@ Origin origin(unsigned epoch) {
 
 /// A node whose store holds a stroke of each of so many epochs of ws1 in each of those channels.
 struct OfManyEpochs {
-  Core core;
+  IndexedCore core;
   Effects effects;
 
   OfManyEpochs(const std::vector<Channel>& channels, unsigned epochs) : core(two_nodes(), heads(channels, epochs)) {
@@ -71,11 +71,11 @@ TEST(LongCursors, AreLoggedOnceForEachChannel) {
   EXPECT_EQ(node.warned(), std::vector<std::string>{"channel other has 301 origins"});
 }
 
-TEST(LongCursors, OfALoadedStoreAreOneLogLine) {
+TEST(LongCursors, OfChannelsAtRestAreLoggedWhenTheLongestSoFarIsUsed) {
   OfManyEpochs node({"drawing", "other"}, kOriginsMany + 5);
-  EXPECT_EQ(node.warned(),
-            std::vector<std::string>{"2 channels have more than 300 origins; channel drawing has the most, 305"});
   node.draws("drawing", 1000);
+  EXPECT_EQ(node.warned(), std::vector<std::string>{"channel drawing has 305 origins"});
+  node.draws("other", 1000);
   EXPECT_EQ(node.warned(), std::vector<std::string>{});
 }
 

@@ -11,7 +11,7 @@ namespace inkmesh::other_version_test {
 namespace {
 
 TEST(OtherVersion, IsLoggedOnceAMinuteAndForgottenOnceThePeerIsUpgradedOrSilent) {
-  Core core(two_nodes(), {});
+  IndexedCore core(two_nodes(), {});
   MonotonicMs ms = 1000;
   int logged = 0;
   const auto step = [&](Event event) {

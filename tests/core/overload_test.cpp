@@ -23,7 +23,7 @@ class OverloadTest : public testing::Test {
     CoreSettings settings = two_nodes();
     settings.nodes = {"me"};
     settings.replicas = settings.ack = 1;
-    core_ = std::make_unique<Core>(settings, std::vector<StoredHead>{});
+    core_ = std::make_unique<IndexedCore>(settings, std::vector<StoredHead>{});
   }
 
   Effects turn(std::vector<Event> events = {}) {
@@ -68,7 +68,7 @@ class OverloadTest : public testing::Test {
     CoreSettings settings = two_nodes();
     settings.nodes = {"me"};
     settings.replicas = settings.ack = 1;
-    core_ = std::make_unique<Core>(settings, heads);
+    core_ = std::make_unique<IndexedCore>(settings, heads);
   }
   /// The store answers each read with strokes of 40 KB.
   static std::vector<Event> answer_reads(const Effects& effects) {
@@ -85,7 +85,7 @@ class OverloadTest : public testing::Test {
     return events;
   }
 
-  std::unique_ptr<Core> core_;
+  std::unique_ptr<IndexedCore> core_;
   MonotonicMs ms_ = 1000;
   Op op_ = 0;
 };

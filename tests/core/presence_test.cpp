@@ -12,7 +12,7 @@ namespace inkmesh::presence_test {
 namespace {
 
 TEST(Presence, SetsOfChannelsThatAreNotOpenHereAreIgnored) {
-  Core core(two_nodes(), {});
+  IndexedCore core(two_nodes(), {});
   start(core);
   Effects effects;
   const Now now{1000, 1'000'000};
@@ -44,7 +44,7 @@ TEST(Presence, SetsOfChannelsThatAreNotOpenHereAreIgnored) {
 using List = std::shared_ptr<const std::vector<Present>>;
 
 TEST(Presence, AnswersShareOneListUntilSomethingChanges) {
-  Core core(two_nodes(), {});
+  IndexedCore core(two_nodes(), {});
   start(core);
   const Now now{1000, 1'000'000};
   const auto turn = [&](std::vector<Event> events) {
@@ -73,7 +73,7 @@ TEST(Presence, AnswersShareOneListUntilSomethingChanges) {
 }
 
 TEST(Presence, ARepeatedSetOfAPeerChangesNothing) {
-  Core core(two_nodes(), {});
+  IndexedCore core(two_nodes(), {});
   start(core);
   const Now now{1000, 1'000'000};
   const auto clients = [&](const LinkMessage& message) {
@@ -103,7 +103,7 @@ TEST(Presence, ARepeatedSetOfAPeerChangesNothing) {
 }
 
 TEST(Presence, AfterEachNewConnectionOfAPeerItsSetsAreAskedForAgain) {
-  Core core(two_nodes(), {});
+  IndexedCore core(two_nodes(), {});
   start(core);
   MonotonicMs ms = 1000;
   Effects effects;

@@ -50,7 +50,7 @@ struct PublishTest : testing::Test {
     return error ? error->code : ErrorCode::bad_message;
   }
 
-  Core core{two_nodes(), {}};
+  IndexedCore core{two_nodes(), {}};
   Effects effects;
   MonotonicMs ms = 1000;
 };

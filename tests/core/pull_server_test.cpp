@@ -19,7 +19,7 @@ Channel channel(std::size_t i) {
 }
 
 struct PullServerTest : testing::Test {
-  Core core{two_nodes(), heads()};
+  IndexedCore core{two_nodes(), heads()};
   std::vector<Read> reads;      ///< that the store has not answered
   std::vector<PullDone> dones;  ///< sent to the peer
   std::uint64_t last_request = 0;

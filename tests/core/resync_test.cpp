@@ -26,7 +26,7 @@ std::string own_mark() {
 
 /// A node whose store has that mark, or none.
 struct Started {
-  Core core;
+  IndexedCore core;
   Effects effects;
 
   explicit Started(const std::optional<std::string>& mark) : core(settings(mark), {}) {

@@ -18,7 +18,7 @@ constexpr TimeUs kDayUs = TimeUs{86'400} * 1'000'000;
 const std::vector<NodeId> kNodes{"me", "ws1", "ws2"};
 
 struct StatusTest : testing::Test {
-  Core core;
+  IndexedCore core;
   Effects effects;
   Now now{1000, 100 * kDayUs};
 
@@ -119,6 +119,7 @@ struct StatusOfOldStrokesTest : StatusTest {
 };
 
 TEST_F(StatusOfOldStrokesTest, StoredStrokesWithFutureTimesNameTheirNode) {
+  turn(HistoryRequest{1, "drawing", {}});
   EXPECT_EQ(ahead(), "gone 365 ws1 30 ");
   now.wall_us += 30 * kDayUs;
   turn(Tick{});

@@ -18,7 +18,7 @@ class ThreeNodes {
     CoreSettings settings = two_nodes();
     settings.nodes = {"me", "ws1", "ws2"};
     settings.meta = std::move(meta);
-    core = std::make_unique<Core>(settings, heads);
+    core = std::make_unique<IndexedCore>(settings, heads);
   }
 
   /// The first channel whose homes are these, in this order.
@@ -65,7 +65,7 @@ class ThreeNodes {
     return found;
   }
 
-  std::unique_ptr<Core> core;
+  std::unique_ptr<IndexedCore> core;
   std::vector<NodeId> up{"ws1", "ws2"};
 
  private:

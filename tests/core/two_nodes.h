@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "core/channel_log.h"
+#include "indexed_core.h"
 #include "inkmesh/core.h"
 
 namespace inkmesh {
@@ -48,7 +49,7 @@ inline bool asks_for_heads(const LinkMessage& message, const Channel& channel) {
 }
 
 /// Lets a node start that meets no peer: at 1001 ms it takes clients.
-inline void start(Core& core) {
+inline void start(IndexedCore& core) {
   for (const MonotonicMs ms : {MonotonicMs{1}, MonotonicMs{1001}}) {
     Effects effects;
     core.step(Tick{}, Now{ms, 1'000'000}, effects);

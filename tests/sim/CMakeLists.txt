@@ -34,7 +34,7 @@ set_tests_properties(sim.scale PROPERTIES LABELS "sim" TIMEOUT 120)
 
 inkmesh_test(test_sim
   LABELS sim
-  SOURCES documents_test.cpp history_test.cpp joining_test.cpp list_change_test.cpp operations_test.cpp promises_test.cpp repair_test.cpp routing_test.cpp runs_test.cpp scenarios_test.cpp standins_test.cpp starting_test.cpp zones_test.cpp
+  SOURCES documents_test.cpp history_test.cpp joining_test.cpp list_change_test.cpp operations_test.cpp promises_test.cpp repair_test.cpp rest_test.cpp routing_test.cpp runs_test.cpp scenarios_test.cpp standins_test.cpp starting_test.cpp zones_test.cpp
   LINKS inkmesh_simulation
 )
 set_source_files_properties(scenarios_test.cpp PROPERTIES COMPILE_DEFINITIONS INKMESH_SCENARIOS="${CMAKE_SOURCE_DIR}/tests/scenarios")

@@ -73,7 +73,8 @@ Excess past_bounds(SimNode& node, const Options& options) {
     return more("authors waiting", status.pending_acks, authors, first(node, Waiting::What::ack));
   }
   for (const PeerStatus& peer : status.peers) {
-    const std::uint64_t inflight = limits.inflight_bytes + options.events_per_turn_max * stroke + kRemovalBytes;
+    const std::uint64_t of_turn = std::max<std::uint64_t>(options.events_per_turn_max, node.append_strokes_max());
+    const std::uint64_t inflight = limits.inflight_bytes + of_turn * stroke + kRemovalBytes;
     if (peer.inflight_bytes > inflight) {
       return more("in flight to " + peer.id, peer.inflight_bytes, inflight,
                   first(node, Waiting::What::in_flight, peer.id));

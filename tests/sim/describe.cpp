@@ -65,6 +65,20 @@ Channel member_channel(const Variant& variant) {
       variant);
 }
 
+std::string query_text(const IndexQuery& query) {
+  constexpr std::array<const char*, std::variant_size_v<IndexQuery>> names = {"look-up", "list",        "list-due",
+                                                                              "sum",     "put-to-rest", "give-away"};
+  std::string text = names.at(query.index());
+  if (const auto* const look_up = std::get_if<LookUp>(&query)) {
+    for (const Channel& channel : look_up->channels)
+      text += " " + channel;
+  } else if (const auto* const give = std::get_if<GiveAway>(&query)) {
+    for (const GiveAway::Item& item : give->items)
+      text += " " + item.channel;
+  }
+  return text;
+}
+
 template <typename Item, typename Get>
 std::string groups_text(const std::vector<Item>& items, Get get) {
   Strokes strokes;
@@ -214,6 +228,7 @@ std::string describe(const Event& event) {
           [](const PeerDisconnected& e) { return join("disconnected ", e.peer); },
           [](const DeleteChannel& e) { return join("delete ", conn_text(e.conn), " #", e.id, " ", e.channel); },
           [](const Erased& e) { return join("erased ", e.channel, e.done ? "" : " not done"); },
+          [](const IndexAnswered& e) { return join("index-answer #", e.ticket); },
           [](const Tick&) -> std::string { return "tick"; },
           [](const ListChanged& e) { return join("reload with ", e.list.nodes.size(), " nodes"); },
           [](const Drain&) -> std::string { return "drain"; },
@@ -278,6 +293,7 @@ std::string describe(const Effect& effect) {
             return join("deleted ", conn_text(e.conn), e.id ? join(" #", *e.id) : "", " ", e.channel);
           },
           [](const Compact& e) { return join("compact #", e.ticket, " ", e.channel, " up to ", describe(e.upto)); },
+          [](const AskIndex& e) { return join("ask-index #", e.ticket, " ", query_text(e.query)); },
           [](const Erase& e) { return join("erase ", e.channel); },
           [](const TakeClients& e) -> std::string { return e.takes ? "take clients" : "take no clients: " + e.reason; },
           [](const SendHello& e) { return join("hello to ", e.peer, ", accepts ", e.accepts); },

@@ -78,7 +78,7 @@ void Disk::commit() {
   if (const auto* repair = std::get_if<Repair>(&group.front())) {
     const store::WriteOutcome outcome = store_.repair(*repair);
     if (outcome.result == store::WriteResult::ok) {
-      answer_later(Committed{repair->ticket});
+      answer_later(Committed{repair->ticket, {}, outcome.lost_deletions});
     } else {
       answer_later(AppendFailed{repair->ticket, AppendError::full});
     }
@@ -191,6 +191,19 @@ void Disk::submit(const Compact& compact) {
 
 void Disk::submit(const Erase& erase) {
   read_later([this, erase]() -> Event { return store_.erase(erase.channel); });
+}
+
+// ---- the threads of the index
+
+/// The answers come in any order, and commits since the snapshot are not in them.
+void Disk::submit(const AskIndex& ask) {
+  const SimUs half_us = options_.read_us_max / 2 + 1;
+  agenda_.after(random_.below(half_us), [this, alive = alive_, ask, half_us] {
+    if (!*alive) return;
+    agenda_.after(random_.below(half_us), [this, alive, answer = store_.ask(ask.query), ticket = ask.ticket] {
+      if (*alive) callbacks_.answer(IndexAnswered{ticket, answer});
+    });
+  });
 }
 
 }  // namespace inkmesh::sim

@@ -40,6 +40,7 @@ class Disk {
   void submit(const FindOp& find);
   void submit(const Compact& compact);
   void submit(const Erase& erase);
+  void submit(const AskIndex& ask);
 
   /// The process ends. A running commit reaches the disk or not, waiting writes are lost, and no answer follows.
   void crash();

@@ -132,6 +132,24 @@ TEST(ListChange, ThreeNodesGrowToSixAndShrinkToFourWhilePeopleDraw) {
     EXPECT_EQ(cluster.world.node(node).starts(), 1U);
 }
 
+TEST(ListChange, TheOldHomesGiveTheirCopiesAway) {
+  Options options = calm(6, 2, 2);
+  options.extra_copies_ms = 10'000;
+  Cluster cluster(options, 3);
+  cluster.reload(first(6));
+  for (NodeIndex node = 3; node < 6; ++node)
+    cluster.start(node);
+  ASSERT_TRUE(cluster.goes_unnoticed(20_s));
+  cluster.world.run_for(40_s);
+  ASSERT_TRUE(cluster.converges());
+  std::uint64_t copies = 0;
+  for (NodeIndex node = 0; node < 6; ++node) {
+    copies += cluster.world.node(node).core().status().channels;
+    EXPECT_NEAR(static_cast<double>(cluster.world.node(node).store().usage().channels), 100, 25);
+  }
+  EXPECT_EQ(copies, 2 * Cluster::kDrawings);
+}
+
 TEST(ListChange, LinesForServersThatAreOffChangeNothing) {
   Cluster cluster(calm(6, 2, 2), 3);
   cluster.reload(first(6));

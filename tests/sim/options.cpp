@@ -19,6 +19,7 @@ constexpr std::uint64_t kDocumentsStream = 0x646f63756d656e74;
 constexpr std::uint64_t kPlacesStream = 0x706c61636573;
 constexpr std::uint64_t kDistanceStream = 0x64697374616e6365;
 constexpr std::uint64_t kReloadStream = 0x72656c6f6164;
+constexpr std::uint64_t kRestStream = 0x72657374;
 constexpr std::uint64_t kLostStrokesStream = 0x6c6f73745f737472;
 
 /// The mean interval of a fault; often 0, which means never.
@@ -199,6 +200,15 @@ void draw_distance(Random random, Options& options) {
   if (options.zone_loss_per_mille != 0) options.ack_us = 0;
 }
 
+/// Channels go to rest, and copies are given away, between the strokes of a run. Has its own random numbers.
+void draw_rest(Random random, Options& options) {
+  if (random.chance(700)) options.limits.rest_ms = random.between(0, 1500);
+  if (!random.chance(400)) return;
+  options.extra_copies_ms = random.between(100, 2000);
+  // Many channels, so that some are unused for a while.
+  if (random.chance(500)) options.channels = std::max(options.channels, 8U);
+}
+
 /// Healthy machines with partitions between them.
 void draw_partitions(Random& random, Options& options, const Overrides& overrides) {
   if (overrides.nodes == 0) options.nodes = static_cast<unsigned>(random.between(3, 9));
@@ -277,6 +287,7 @@ Options draw_options(std::uint64_t seed, const Overrides& overrides) {
   const bool slow =
       options.limits.run_bytes < CoreLimits{}.run_bytes || options.limits.inflight_bytes < CoreLimits{}.inflight_bytes;
   if (slow) options.ack_us = 0;
+  draw_rest(Random(seed ^ kRestStream), options);
   draw_distance(Random(seed ^ kDistanceStream), options);
   // Each client's socket reports send credit, and each peer sends several messages a second. A node that takes one
   // event a turn would never catch up with many of them.
@@ -374,6 +385,7 @@ std::string describe(const Options& options) {
   if (options.swap_per_mille != 0) out << " swap-while-refilling";
   if (options.lose_one_for_good) out << " lose-for-good";
   if (options.deletes != 0) out << " deletes " << options.deletes;
+  if (options.extra_copies_ms != Options().extra_copies_ms) out << " extra-copies " << options.extra_copies_ms << "ms";
   if (options.keep_strokes != 0) out << " keeps " << options.keep_strokes;
   if (options.gossip_loss_per_mille != 0) out << " gossip-loss " << options.gossip_loss_per_mille << "/1000";
   if (options.people != 0) out << " people " << options.people << " with " << options.edits << " edits";

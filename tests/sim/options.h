@@ -101,6 +101,9 @@ struct Options {
   /// See CoreSettings. With a short time, removed strokes are deleted while faults happen.
   MonotonicMs compact_after_ms = 3'600'000;
 
+  /// See CoreSettings. With a short time, nodes give copies away while faults happen.
+  MonotonicMs extra_copies_ms = 86'400'000;
+
   unsigned deletes = 0;       ///< how often a client deletes a channel
   unsigned keep_strokes = 0;  ///< see KeepRule; 0: all are kept
 

@@ -68,6 +68,7 @@ void SimNode::start() {
   settings.outbox_bytes = wiring_.options.outbox_bytes;
   settings.limits = wiring_.options.limits;
   settings.compact_after_ms = wiring_.options.compact_after_ms;
+  settings.extra_copies_ms = wiring_.options.extra_copies_ms;
   if (wiring_.options.keep_strokes != 0) settings.keep = {{"*", 0, wiring_.options.keep_strokes, 0}};
   settings.seed = random_.next();
   settings.meta = store_.meta();
@@ -79,7 +80,7 @@ void SimNode::start() {
                                              [this](const std::string& reason) {
                                                wiring_.checker.violation({}, id() + "'s store is broken: " + reason);
                                              }});
-  core_ = std::make_unique<Core>(std::move(settings), store_.heads());
+  core_ = std::make_unique<Core>(std::move(settings), store_.at_start());
   inbox_.clear();
   fed_at_.clear();
   turn_set_ = false;
@@ -260,7 +261,8 @@ void SimNode::take_turn() {
     if (wiring_.trace.recording()) record(channel_of(event), "<- " + describe(event));
     wiring_.trace.mix(index_, event.index());
     if (auto* publish = std::get_if<Publish>(&event)) {
-      publish->known = store_.find_op(publish->channel, publish->client, publish->op);
+      // As in a node: the disk is asked for known ops, and now and then for a client's highest one.
+      publish->is_op_unread = publish->op % 16 == 1 || store_.find_op(publish->channel, publish->client, publish->op);
       publishing_[{publish->conn, publish->id}] = {publish->client, publish->op};
     } else if (const auto* request = std::get_if<DeleteChannel>(&event)) {
       publishing_[{request->conn, request->id}] = {};
@@ -319,6 +321,7 @@ void SimNode::apply(Effect& effect) {
     for (const Append::Item& item : append->items)
       bytes += stroke_bytes(*item.stroke);
     storing_bytes_ += bytes;
+    append_strokes_max_ = std::max(append_strokes_max_, append->items.size());
     disk_->submit(std::move(*append));
   } else if (auto* repair = std::get_if<Repair>(&effect)) {
     disk_->submit(std::move(*repair));
@@ -333,6 +336,8 @@ void SimNode::apply(Effect& effect) {
     disk_->submit(*compact);
   } else if (const auto* erase = std::get_if<Erase>(&effect)) {
     disk_->submit(*erase);
+  } else if (const auto* ask = std::get_if<AskIndex>(&effect)) {
+    disk_->submit(*ask);
   } else if (const auto* gossip = std::get_if<SendGossip>(&effect)) {
     wiring_.network.gossip(index_, gossip->message);
   } else if (auto* frame = std::get_if<SendFrame>(&effect)) {

@@ -108,6 +108,10 @@ class SimNode {
   std::uint64_t storing_bytes() const {
     return storing_bytes_;
   }
+  /// Of one turn. Publishes that have waited for the store come on top of the turn's events.
+  std::size_t append_strokes_max() const {
+    return append_strokes_max_;
+  }
   /// The channels of reads that the store has not answered.
   const std::map<Ticket, Channel>& reading() const {
     return reading_;
@@ -273,6 +277,7 @@ class SimNode {
   std::map<std::pair<ConnId, RequestId>, std::pair<ClientName, Op>> publishing_;
   std::map<Ticket, std::uint64_t> storing_;
   std::uint64_t storing_bytes_ = 0;
+  std::size_t append_strokes_max_ = 0;
   std::map<Ticket, Channel> reading_;
   SimUs bounds_at_ = 0;  ///< time of the next check
 };

@@ -257,7 +257,9 @@ void World::check_disks(const Channel& channel, const Checker::ChannelRecord& re
     }
     if (!node->up()) continue;
     if (node->core().status().forks != 0) checker_.violation(channel, node->id() + " has seen a fork");
-    for (const StoredHead& head : node->core().committed(channel)) {
+    std::vector<StoredHead> heads = node->core().committed(channel);
+    if (heads.empty()) heads = std::get<LookedUp>(node->store().ask(LookUp{{channel}})).channels.front().heads;
+    for (const StoredHead& head : heads) {
       if (head.running_hash == core::kUnknownHash) continue;
       const auto [known, first] = running_hashes.try_emplace({head.origin, head.seq}, head.running_hash, node->id());
       if (!first && known->second.first != head.running_hash) {

@@ -1,14 +1,14 @@
 inkmesh_test(test_store
   LABELS store
   SOURCES record_test.cpp wal_test.cpp store_contract_test.cpp compaction_contract_test.cpp lmdb_store_test.cpp lmdb_damage_test.cpp rewrite_test.cpp
-          store_check_test.cpp history_test.cpp full_disk_test.cpp faults.cpp
+          store_check_test.cpp history_test.cpp index_test.cpp full_disk_test.cpp faults.cpp
   LINKS inkmesh_memory_store inkmesh_store ${LMDB_LIBRARY}
 )
 target_include_directories(test_store SYSTEM PRIVATE ${LMDB_INCLUDE_DIR})
 
 inkmesh_test(test_store_threads
   LABELS store threads
-  SOURCES store_threads_test.cpp verifier_test.cpp wal_store_test.cpp faults.cpp
+  SOURCES live_rewrite_test.cpp store_threads_test.cpp verifier_test.cpp wal_store_test.cpp faults.cpp
   LINKS inkmesh_memory_store inkmesh_store
 )
 

@@ -320,6 +320,12 @@ TEST(LmdbStoreDamage, AFileWithDamagedCommitNumbersIsRefused) {
 TEST(LmdbStoreDamage, MissingHeadsAreAnError) {
   const TemporaryFolder folder;
   ASSERT_EQ(write(*open_lmdb(folder), make_append("drawing", kA, 1, 3)).result, WriteResult::ok);
+  // The next start reads all heads, to make the index anew.
+  with_tables(folder, [](MDB_txn* txn) {
+    MDB_dbi index = 0;
+    ASSERT_EQ(mdb_dbi_open(txn, "index", 0, &index), 0);
+    ASSERT_EQ(mdb_drop(txn, index, 1), 0);
+  });
   // The root table describes the table: four page counts of 8 bytes, then its number of entries.
   const std::string name = "heads";
   const std::string bytes = file_bytes(folder.file());

@@ -41,7 +41,7 @@ constexpr TimeUs kNow = 1'700'000'000'000'000;
 
 using Records = std::map<std::string, std::string>;
 
-/// All records by table, without the entries of the table meta that a start may change.
+/// All records by table, without the index and the entries of the table meta that a start may change.
 std::map<std::string, Records> records_of(const TemporaryFolder& folder) {
   std::map<std::string, Records> tables;
   with_tables(folder, [&](MDB_txn* txn) {
@@ -54,10 +54,11 @@ std::map<std::string, Records> records_of(const TemporaryFolder& folder) {
     };
     Records names;
     read(nullptr, names);
+    names.erase("index");
     for (const auto& [name, ignored] : names)
       read(name.c_str(), tables[name]);
   });
-  for (const char* changed : {"inode", "note:deleted", "note:journal"})
+  for (const char* changed : {"index", "inode", "note:deleted", "note:journal"})
     tables["meta"].erase(changed);
   return tables;
 }
@@ -164,16 +165,17 @@ TEST_F(Rewrite, AllOtherRecordsStay) {
     MDB_val value = to_val("text");
     ASSERT_EQ(mdb_dbi_open(txn, "a table of a later release", MDB_CREATE, &table), 0);
     ASSERT_EQ(mdb_put(txn, table, &key, &value, 0), 0);
-    ASSERT_EQ(mdb_dbi_open(txn, "an empty table", MDB_CREATE, &table), 0);
   });
   const auto before = records_of(folder_);
   ASSERT_EQ(before.at("strokes").size(), 1'000U);
   ASSERT_EQ(before.size(), 7U);
+  ASSERT_THAT(before.at("given"), IsEmpty());
   ASSERT_TRUE(open_rewritten(folder_).is_rewritten);
   EXPECT_EQ(records_of(folder_), before);
 }
 
 TEST_F(Rewrite, TheFileShrinks) {
+  open_lmdb(folder_);  // makes the index anew, for which the file may grow
   const auto before = std::filesystem::file_size(folder_.file());
   const OpenedStore opened = open_rewritten(folder_);
   EXPECT_EQ(opened.file_bytes_before, before);
@@ -202,6 +204,15 @@ TEST_F(Rewrite, ItHappensOnceForEachDeletion) {
   delete_channel(folder_, kKept);
   EXPECT_TRUE(open_rewritten(folder_).is_rewritten);
   EXPECT_THAT(files_with(folder_, kKept), IsEmpty());
+}
+
+TEST_F(Rewrite, AStartDoesNotWaitForALargeOne) {
+  ASSERT_EQ(write(*open_lmdb(folder_), make_append("large", kA, 1, 400, std::string(50'000, 'x'))).result,
+            WriteResult::ok);
+  const OpenedStore opened = open_rewritten(folder_);
+  EXPECT_FALSE(opened.is_rewritten);
+  EXPECT_THAT(opened.rewrite_failure, IsEmpty());
+  EXPECT_EQ(opened.store->usage().deleted_since_us, kNow);
 }
 
 TEST_F(Rewrite, TheMarkKeepsTheFirstTime) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 #include <memory>
+#include <variant>
 
 #include "core/gaps.h"
 #include "core/removal_marks.h"
@@ -68,6 +69,8 @@ bool MemoryStore::put(const Append::Item& item) {
     kept = std::move(marked);
   }
   channel.origins[stroke.origin].push_back(Record{std::move(kept), item.running_hash, false});
+  index_.set_head({stroke.channel, stroke.origin, stroke.seq, item.running_hash, stroke.ts, stroke.removes != nullptr});
+  index_.add_deletion(stroke);
   used_bytes_ += stroke_bytes(stroke);
   ++strokes_;
   return duplicate;
@@ -125,6 +128,7 @@ void MemoryStore::replace(Records& records, const StrokePtr& stroke) {
 WriteOutcome MemoryStore::repair(const Repair& repair) {
   const Lock lock(mutex_);
   if (const auto outcome = injected()) return *outcome;
+  WriteOutcome outcome;
   for (const StrokePtr& stroke : repair.strokes) {
     const auto channel = channels_.find(stroke->channel);
     if (channel == channels_.end()) continue;
@@ -134,8 +138,12 @@ WriteOutcome MemoryStore::repair(const Repair& repair) {
     if (stroke->gap != nullptr) channel->second.removed_ops.add(stroke->gap->ops);
     if (stroke->removes != nullptr) core::add_forgotten(*stroke->removes, channel->second.forgotten);
     if (has_op(*stroke)) channel->second.ops.try_emplace(OpKey{stroke->client, stroke->op}, known_op(*stroke));
+    index_.add_deletion(*stroke);
+    if (stroke->channel != kDeletionsChannel || stroke->gap == nullptr) continue;
+    for (std::string& deletion : index_.deletions_in(*stroke))
+      outcome.lost_deletions.push_back(std::move(deletion));
   }
-  return {};
+  return outcome;
 }
 
 WriteOutcome MemoryStore::put_meta(const std::vector<MetaEntry>& entries) {
@@ -165,12 +173,6 @@ std::size_t MemoryStore::place_of(const Records& records, Seq seq) {
   return static_cast<std::size_t>(at - records.begin());
 }
 
-bool MemoryStore::ChannelRecords::has_removals(const Origin& origin) const {
-  const Records& records = origins.find(origin)->second;
-  return std::any_of(records.begin(), records.end(),
-                     [](const Record& record) { return record.stroke->removes != nullptr; });
-}
-
 const MemoryStore::Records* MemoryStore::find(const Channel& channel, std::string_view origin) const {
   const auto found = channels_.find(channel);
   if (found == channels_.end()) return nullptr;
@@ -178,18 +180,23 @@ const MemoryStore::Records* MemoryStore::find(const Channel& channel, std::strin
   return records == found->second.origins.end() ? nullptr : &records->second;
 }
 
-void MemoryStore::read_heads(const TakeHeads& take) {
-  std::vector<StoredHead> heads;
-  {
-    const Lock lock(mutex_);
-    for (const auto& [channel, held] : channels_) {
-      for (const auto& [origin, records] : held.origins) {
-        heads.push_back(StoredHead{channel, origin, head_of(records), records.back().running_hash,
-                                   records.back().stroke->ts, held.has_removals(origin)});
-      }
-    }
+IndexAnswer MemoryStore::ask(const IndexQuery& query, const NewerStrokes& /*newer*/) {
+  const Lock lock(mutex_);
+  if (const auto* const give = std::get_if<GiveAway>(&query)) return give_away(*give);
+  if (std::holds_alternative<PutToRest>(query) && used_bytes_ >= map_bytes_) return PutToRestDone{};
+  return std::visit([this](const auto& one) -> IndexAnswer { return index_.answer(one); }, query);
+}
+
+GivenAway MemoryStore::give_away(const GiveAway& query) {
+  GiveAway possible;
+  std::uint64_t strokes = 0;
+  for (const GiveAway::Item& item : query.items) {
+    const auto found = channels_.find(item.channel);
+    if (found == channels_.end() || !found->second.history.empty()) continue;
+    possible.items.push_back(item);
+    strokes += erase_records(item.channel);
   }
-  take(heads);
+  return {index_.answer(possible).channels, strokes};
 }
 
 bool MemoryStore::has_channel(const Channel& channel) const {
@@ -371,8 +378,14 @@ void MemoryStore::forget(ChannelRecords& channel, const Compact& compact, Compac
 
 Erased MemoryStore::erase(const Channel& channel) {
   const Lock lock(mutex_);
+  index_.erase(channel);
+  return {channel, true, erase_records(channel)};
+}
+
+std::uint64_t MemoryStore::erase_records(const Channel& channel) {
+  const std::uint64_t before = strokes_;
   const auto found = channels_.find(channel);
-  if (found == channels_.end()) return {channel, true};
+  if (found == channels_.end()) return 0;
   for (const auto& [origin, records] : found->second.origins) {
     for (const Record& record : records) {
       used_bytes_ -= stroke_bytes(*record.stroke);
@@ -381,7 +394,7 @@ Erased MemoryStore::erase(const Channel& channel) {
     strokes_ -= records.size();
   }
   channels_.erase(found);
-  return {channel, true};
+  return before - strokes_;
 }
 
 /// Adds the strokes that are not removed while another one with the same (client, op) is.
@@ -408,6 +421,7 @@ void MemoryStore::find_duplicates(const ChannelRecords& channel, const RangeSet&
 void MemoryStore::lose_disk() {
   const Lock lock(mutex_);
   channels_.clear();
+  index_ = {};
   used_bytes_ = strokes_ = damaged_ = 0;
   meta_.clear();
 }
@@ -418,11 +432,12 @@ struct MemoryStore::Backup {
   std::uint64_t strokes = 0;
   std::uint64_t damaged = 0;
   std::map<std::string, std::string> meta;
+  MemoryIndex index;
 };
 
 std::shared_ptr<const MemoryStore::Backup> MemoryStore::backup() const {
   const Lock lock(mutex_);
-  return std::make_shared<const Backup>(Backup{channels_, used_bytes_, strokes_, damaged_, meta_});
+  return std::make_shared<const Backup>(Backup{channels_, used_bytes_, strokes_, damaged_, meta_, index_});
 }
 
 void MemoryStore::set_meta(const MetaEntry& entry) {
@@ -437,6 +452,7 @@ void MemoryStore::restore(const Backup& backup) {
   strokes_ = backup.strokes;
   damaged_ = backup.damaged;
   meta_ = backup.meta;
+  index_ = backup.index;
 }
 
 void MemoryStore::refuse_next(WriteResult result, unsigned times) {

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "store/store.h"
+#include "support/memory_index.h"
 
 namespace inkmesh::store {
 
@@ -26,7 +27,9 @@ class MemoryStore : public Store {
   WriteOutcome repair(const Repair& repair) override;
   WriteOutcome put_meta(const std::vector<MetaEntry>& entries) override;
   std::map<std::string, std::string> meta() override;
-  void read_heads(const TakeHeads& take) override;
+  using Store::ask;
+  /// Leaves the `newer` strokes out.
+  IndexAnswer ask(const IndexQuery& query, const NewerStrokes& newer) override;
   Seq head(const Channel& channel, std::string_view origin) const override;
   bool has_channel(const Channel& channel) const override;
   ReadDone read(const Read& read) override;
@@ -78,7 +81,6 @@ class MemoryStore : public Store {
     RangeSet removed_ops;  ///< by client
     std::map<std::pair<Origin, Seq>, Removed> history;
     RangeSet forgotten;  ///< see ReadDone
-    bool has_removals(const Origin& origin) const;
     /// The removed stroke with the lowest number from `first` to `last`, of that time or later; null: there is none.
     StrokePtr removed(const Origin& origin, Seq first, Seq last, TimeUs since = 0) const;
   };
@@ -88,6 +90,9 @@ class MemoryStore : public Store {
   bool put(const Append::Item& item);
   const Records* find(const Channel& channel, std::string_view origin) const;
   void replace(Records& records, const StrokePtr& stroke);
+  GivenAway give_away(const GiveAway& query);
+  /// Returns how many records there were.
+  std::uint64_t erase_records(const Channel& channel);
   static Seq head_of(const Records& records);
   /// The place of the record that has this number.
   static std::size_t place_of(const Records& records, Seq seq);
@@ -98,6 +103,7 @@ class MemoryStore : public Store {
 
   mutable std::mutex mutex_;
   std::map<Channel, ChannelRecords, std::less<>> channels_;
+  MemoryIndex index_;
   std::uint64_t map_bytes_ = UINT64_MAX;
   std::uint64_t used_bytes_ = 0;
   std::uint64_t strokes_ = 0;

@@ -57,6 +57,7 @@ std::vector<Number> numbers_of(ClusterConfig& config) {
       {"storage", "commit_interval_ms", Unit::count, 1, 10'000, &storage.commit_interval_ms},
       {"storage", "compact_after_minutes", Unit::count, 0, 10'080, &storage.compact_after_minutes},
       {"storage", "rewrite_within_days", Unit::count, 1, 365, &storage.rewrite_within_days},
+      {"storage", "extra_copies_minutes", Unit::count, 1, 5'256'000, &storage.extra_copies_minutes},
       {"limits", "connections", Unit::count, 1, 1'000'000, &limits.connections},
       {"limits", "connections_per_address", Unit::count, 1, 1'000'000, &limits.connections_per_address},
       {"limits", "handshakes", Unit::count, 1, 1'000'000, &limits.handshakes},

@@ -1,0 +1,98 @@
+#include "node/rewriter.h"
+
+#include <pthread.h>
+
+#include <exception>
+#include <utility>
+
+#include "base/clock.h"
+#include "node/logging.h"
+#include "node/node.h"
+#include "node/process.h"
+
+namespace inkmesh::node {
+namespace {
+
+/// A node that has started catches up with its peers first.
+constexpr std::chrono::seconds kLookAtStore{5};
+constexpr std::chrono::hours kRewriteAgain{1};
+constexpr std::chrono::seconds kLogRewrite{10};
+constexpr TimeUs kHalfDayUs = TimeUs{12} * 3600 * 1'000'000;
+
+}  // namespace
+
+Rewriter::Rewriter(store::Store& store, std::uint32_t within_days, std::string failure)
+    : store_(store),
+      deleted_at_start_us_(store.usage().deleted_since_us),
+      within_days_(within_days),
+      failure_(std::move(failure)),
+      thread_([this] { run(); }) {}
+
+Rewriter::~Rewriter() {
+  {
+    const MutexLock lock(mutex_);
+    stopping_ = true;
+  }
+  wake_.notify_all();
+  thread_.join();
+}
+
+void Rewriter::set_within_days(std::uint32_t days) {
+  const MutexLock lock(mutex_);
+  within_days_ = days;
+}
+
+std::string Rewriter::failure() const {
+  const MutexLock lock(mutex_);
+  return failure_;
+}
+
+bool Rewriter::pause(Clock::duration time) {
+  MutexLock lock(mutex_);
+  return !wake_.wait_for(lock, time, [this]() REQUIRES(mutex_) { return stopping_; });
+}
+
+void Rewriter::run() {
+  pthread_setname_np(pthread_self(), "store-rewrite");
+  try {
+    while (pause(failure().empty() ? Clock::duration(kLookAtStore) : kRewriteAgain)) {
+      if (is_due()) rewrite();
+    }
+  } catch (const std::exception& error) {
+    end_process(kExitHalted, std::string("the store failed: ") + error.what());
+  }
+}
+
+bool Rewriter::is_due() const {
+  const TimeUs since_us = store_.usage().deleted_since_us;
+  const MutexLock lock(mutex_);
+  return since_us != 0 && (since_us == deleted_at_start_us_ || wall_us() >= since_us + within_days_ * kHalfDayUs);
+}
+
+void Rewriter::rewrite() {
+  const MonotonicMs began_ms = monotonic_ms();
+  const std::uint64_t file_bytes_before = store_.usage().file_bytes;
+  Clock::time_point resumed = Clock::now();
+  Clock::time_point log_at = resumed;
+  std::string failure = store_.rewrite([&](const store::RewriteProgress& progress) {
+    if (resumed >= log_at) {
+      log_at = resumed + kLogRewrite;
+      log(Severity::info, "the node removes the bytes of deleted strokes from its disk, and serves clients meanwhile",
+          {{"copied_records", progress.records}, {"all_records", progress.records_total}});
+    }
+    // Clients have half of the disk's time.
+    const bool goes_on = pause(Clock::now() - resumed);
+    resumed = Clock::now();
+    return goes_on;
+  });
+  if (failure.empty()) {
+    log(Severity::info, "the bytes of deleted strokes were removed from the disk",
+        {{"ms", monotonic_ms() - began_ms},
+         {"file_bytes_before", file_bytes_before},
+         {"file_bytes", store_.usage().file_bytes}});
+  }
+  const MutexLock lock(mutex_);
+  failure_ = std::move(failure);
+}
+
+}  // namespace inkmesh::node

@@ -1,0 +1,50 @@
+// The thread that removes the bytes of deleted strokes from the disk while the node runs (store/rewrite.h). It does so soon after a start,
+// and when half of storage.rewrite_within_days has passed since a deletion.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <thread>
+
+#include "base/mutex.h"
+#include "store/store.h"
+
+namespace inkmesh::node {
+
+/// Any thread may call its functions. It ends the process if the store turns out to be damaged.
+class Rewriter {
+ public:
+  /// `store` must outlive the object. `failure`: of the rewrite at the start; empty: none has failed.
+  Rewriter(store::Store& store, std::uint32_t within_days, std::string failure);
+  /// Gives up a rewrite that is running.
+  ~Rewriter();
+  Rewriter(const Rewriter&) = delete;
+  Rewriter& operator=(const Rewriter&) = delete;
+
+  void set_within_days(std::uint32_t days);
+  /// Why the last rewrite was given up, and the remedy. Empty: it was not.
+  std::string failure() const;
+
+ private:
+  using Clock = std::chrono::steady_clock;
+
+  void run();
+  /// False: the object ends.
+  bool pause(Clock::duration time);
+  bool is_due() const;
+  void rewrite();
+
+  store::Store& store_;
+  const TimeUs deleted_at_start_us_;  ///< see StoreUsage::deleted_since_us
+
+  mutable Mutex mutex_;
+  ConditionVariable wake_;
+  bool stopping_ GUARDED_BY(mutex_) = false;
+  std::uint32_t within_days_ GUARDED_BY(mutex_);
+  std::string failure_ GUARDED_BY(mutex_);
+
+  std::thread thread_;
+};
+
+}  // namespace inkmesh::node

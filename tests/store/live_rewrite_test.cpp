@@ -1,0 +1,116 @@
+// The rewrite of a store that is in use.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <atomic>
+#include <cerrno>
+#include <filesystem>
+#include <fstream>
+#include <memory>
+#include <string>
+#include <thread>
+
+#include "faults.h"
+#include "fixture.h"
+#include "store/rewrite.h"
+
+namespace inkmesh::store::live_rewrite_test {
+namespace {
+
+const Origin kA = "ws1~00000000";
+const std::string kSecret = "\"a-secret-of-ink\"";
+constexpr Seq kKept = 2500;
+
+class LiveRewrite : public testing::Test {
+ protected:
+  /// The store is copied in several steps.
+  void SetUp() override {
+    ASSERT_EQ(write(*store_, make_append("kept", kA, 1, kKept, '"' + std::string(4000, 'k') + '"')).result,
+              WriteResult::ok);
+    for (const char* channel : {"deleted", "another"})
+      ASSERT_EQ(write(*store_, make_append(channel, kA, 1, 50, channel[0] == 'd' ? kSecret : "{}")).result,
+                WriteResult::ok);
+    ASSERT_EQ(store_->put_meta({{kCompleteMark, "7"}, {kSearchedMark, "7"}}).result, WriteResult::ok);
+    ASSERT_TRUE(store_->erase("deleted").done);
+    ASSERT_TRUE(has_secret());
+  }
+
+  bool has_secret() const {
+    bool found = false;
+    for (const auto& entry : std::filesystem::recursive_directory_iterator(folder_.path())) {
+      if (!entry.is_regular_file()) continue;
+      std::string bytes(entry.file_size(), '\0');
+      std::ifstream(entry.path(), std::ios::binary).read(bytes.data(), static_cast<std::streamsize>(bytes.size()));
+      found = found || bytes.find(kSecret) != std::string::npos;
+    }
+    return found;
+  }
+  void restart() {
+    store_.reset();
+    store_ = open_wal_store(folder_);
+  }
+
+  TemporaryFolder folder_;
+  std::unique_ptr<WalStore> store_ = open_wal_store(folder_, std::chrono::milliseconds(0));
+  FaultsEnd at_the_end_;
+};
+
+TEST_F(LiveRewrite, DeletedBytesGoAndAllWritesOfThatTimeStay) {
+  std::atomic<bool> has_ended{false};
+  Seq written = 0;
+  // Before and behind the place that the copy has come to.
+  std::thread writer([&] {
+    for (unsigned after_end = 0; after_end < 5; after_end += has_ended ? 1 : 0) {
+      ++written;
+      for (const char* channel : {"first", "last"})
+        EXPECT_EQ(write(*store_, make_append(channel, kA, written, written)).result, WriteResult::ok);
+      EXPECT_EQ(store_->read(read_of("first")).strokes.size(), written);
+      store_->check_part("");
+    }
+  });
+  EXPECT_EQ(store_->rewrite([](const RewriteProgress&) { return true; }), "");
+  has_ended = true;
+  writer.join();
+  EXPECT_FALSE(has_secret());
+  EXPECT_EQ(store_->usage().deleted_since_us, 0U);
+  restart();
+  EXPECT_FALSE(store_->wal_damaged());
+  EXPECT_THAT(store_->meta(),
+              testing::ElementsAre(testing::Pair(kSearchedMark, "7"), testing::Pair(kCompleteMark, "7")))
+      << "the file is no copy, and has its index";
+  EXPECT_EQ(store_->read(read_of("kept")).strokes.size(), kKept);
+  for (const char* channel : {"first", "last"})
+    EXPECT_EQ(store_->read(read_of(channel)).strokes.size(), written);
+  EXPECT_EQ(store_->heads().size(), 4U);
+}
+
+TEST_F(LiveRewrite, ADeletionOfThatTimeHoldsAndAsksForTheNextRewrite) {
+  const std::string failure = store_->rewrite([this](const RewriteProgress& progress) {
+    return progress.records < 100 || !store_->has_channel("another") || store_->erase("another").done;
+  });
+  EXPECT_EQ(failure, "");
+  EXPECT_FALSE(has_secret());
+  EXPECT_NE(store_->usage().deleted_since_us, 0U);
+  restart();
+  EXPECT_THAT(store_->read(read_of("another")).strokes, testing::IsEmpty());
+  EXPECT_EQ(store_->usage().strokes, kKept);
+}
+
+TEST_F(LiveRewrite, AStopOrAFullDiskLeavesTheStoreAsItWas) {
+  EXPECT_THAT(store_->rewrite([](const RewriteProgress& progress) { return progress.records < 100; }),
+              testing::HasSubstr("asked to stop"));
+  const auto fills_disk = [](const RewriteProgress&) {
+    faults.fallocate_errno = ENOSPC;
+    return true;
+  };
+  EXPECT_THAT(store_->rewrite(fills_disk), testing::HasSubstr("no room"));
+  faults.fallocate_errno = 0;
+  EXPECT_FALSE(std::filesystem::exists(folder_of_copy(folder_.path())));
+  EXPECT_EQ(write(*store_, make_append("later", kA, 1, 1)).result, WriteResult::ok);
+  restart();
+  EXPECT_NE(store_->usage().deleted_since_us, 0U);
+  EXPECT_EQ(store_->read(read_of("kept")).strokes.size(), kKept);
+}
+
+}  // namespace
+}  // namespace inkmesh::store::live_rewrite_test

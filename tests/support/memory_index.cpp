@@ -1,0 +1,151 @@
+#include "support/memory_index.h"
+
+#include <algorithm>
+#include <tuple>
+
+#include "core/cluster_map.h"
+#include "core/state_hash.h"
+
+namespace inkmesh::store {
+
+using core::DeletedChannels;
+
+void MemoryIndex::set_head(const StoredHead& head, bool is_changed) {
+  StoredChannel& stored = entries_[key_of(head.channel)].stored;
+  auto place = std::partition_point(stored.heads.begin(), stored.heads.end(),
+                                    [&head](const StoredHead& other) { return other.origin < head.origin; });
+  if (place == stored.heads.end() || place->origin != head.origin) place = stored.heads.insert(place, head);
+  const bool had_removals = place->has_removals;
+  *place = head;
+  place->has_removals = had_removals || head.has_removals;
+  stored.is_changed = is_changed;
+}
+
+void MemoryIndex::add_deletion(const Stroke& stroke) {
+  if (stroke.channel != kDeletionsChannel) return;
+  if (const auto name = DeletedChannels::name_in(stroke)) deletions_[*name] = {stroke.origin, stroke.seq};
+}
+
+void MemoryIndex::erase(const Channel& channel) {
+  entries_.erase(key_of(channel));
+}
+
+std::optional<DeletionPlace> MemoryIndex::deletion_of(const Channel& channel) const {
+  const auto found = deletions_.empty() ? deletions_.end() : deletions_.find(DeletedChannels::name_of(channel));
+  return found == deletions_.end() ? std::nullopt : std::optional(found->second);
+}
+
+std::vector<std::string> MemoryIndex::deletions_in(const Stroke& gap) const {
+  std::vector<std::string> found;
+  for (const auto& [name, place] : deletions_) {
+    if (place.origin == gap.origin && place.seq >= first_seq(gap) && place.seq <= gap.seq)
+      found.push_back(DeletedChannels::deletion_with(name));
+  }
+  return found;
+}
+
+StoreAtStart MemoryIndex::at_start() const {
+  return {entries_.size(), deletions_.size(), answer(LookUp{{kDeletionsChannel}}).channels.front()};
+}
+
+LookedUp MemoryIndex::answer(const LookUp& query) const {
+  LookedUp found;
+  for (const Channel& channel : query.channels) {
+    const auto entry = entries_.find(key_of(channel));
+    StoredChannel& stored =
+        found.channels.emplace_back(entry == entries_.end() ? StoredChannel() : entry->second.stored);
+    stored.deletion = deletion_of(channel);
+    if (const auto given = given_.find(channel); given != given_.end()) stored.given = given->second;
+  }
+  return found;
+}
+
+ChannelsListed MemoryIndex::answer(const ListChannels& query) const {
+  ChannelsListed listed{{}, {}, deletions_.size()};
+  std::uint64_t last_hash = 0;
+  for (const HashRange& range : query.ranges) {
+    for (auto next = entries_.lower_bound({range.first, {}}); next != entries_.end(); ++next) {
+      const auto& [hash, name] = next->first;
+      if (hash > range.last) break;
+      if (listed.channels.size() >= query.limit && hash != last_hash) {
+        listed.rest.push_back({hash, range.last});
+        break;
+      }
+      last_hash = hash;
+      const std::vector<StoredHead>& heads = next->second.stored.heads;
+      listed.channels.push_back(
+          {name, std::any_of(heads.begin(), heads.end(), [](const StoredHead& head) { return head.has_removals; })});
+    }
+  }
+  return listed;
+}
+
+DueListed MemoryIndex::answer(const ListDue& query) const {
+  const auto is_before = [](const DueChannel& a, const DueChannel& b) {
+    return std::tie(a.due_ms, a.name) < std::tie(b.due_ms, b.name);
+  };
+  DueListed listed;
+  for (const auto& [key, entry] : entries_) {
+    std::optional<std::uint64_t> due_ms = entry.stored.is_changed ? kChangedDueMs : entry.stored.upkeep.due_ms();
+    if (deletion_of(key.second)) due_ms = kDeletedDueMs;
+    if (!due_ms || *due_ms > query.until_ms) continue;
+    const DueChannel due{*due_ms, key.second, entry.stored.upkeep.history_ms != 0};
+    if (is_before(query.after, due)) listed.channels.push_back(due);
+  }
+  std::sort(listed.channels.begin(), listed.channels.end(), is_before);
+  listed.channels.resize(std::min(listed.channels.size(), query.limit));
+  return listed;
+}
+
+void MemoryIndex::find_homes(const SumRanges& query) {
+  std::optional<core::ClusterMap> cluster;
+  for (auto& [key, entry] : entries_) {
+    if (summed_list_ == query.list_hash && !entry.homes.empty()) continue;
+    if (!cluster) cluster.emplace(*query.list, query.self);
+    entry.homes = {NodeId()};
+    for (const core::NodeIx home : cluster->homes(key.first))
+      entry.homes.push_back(cluster->id(home));
+  }
+  summed_list_ = query.list_hash;
+}
+
+RangesSummed MemoryIndex::answer(const SumRanges& query) {
+  if (query.ranges.empty()) return {true, {}};
+  find_homes(query);
+  RangesSummed summed{true, {}};
+  for (const HashPrefix& prefix : query.ranges) {
+    RangeSum& sum = summed.sums.emplace_back();
+    const HashRange range = prefix.range();
+    for (auto next = entries_.lower_bound({range.first, {}}); next != entries_.end() && next->first.first <= range.last;
+         ++next) {
+      const std::vector<NodeId>& homes = next->second.homes;
+      if (std::count(homes.begin(), homes.end(), query.self) + std::count(homes.begin(), homes.end(), query.peer) != 2)
+        continue;
+      sum.hash ^= core::state_of(next->first.first, core::state_hash_of(next->second.stored.heads));
+      ++sum.channels;
+    }
+  }
+  return summed;
+}
+
+PutToRestDone MemoryIndex::answer(const PutToRest& query) {
+  for (const PutToRest::Item& item : query.items) {
+    const auto entry = entries_.find(key_of(item.channel));
+    if (entry == entries_.end() || core::state_hash_of(entry->second.stored.heads) != item.state_hash) continue;
+    entry->second.stored.is_changed = false;
+    entry->second.stored.upkeep = item.upkeep;
+  }
+  return {true};
+}
+
+GivenAway MemoryIndex::answer(const GiveAway& query) {
+  GivenAway gone;
+  for (const GiveAway::Item& item : query.items) {
+    if (entries_.erase(key_of(item.channel)) == 0) continue;
+    given_[item.channel] = item.own;
+    ++gone.channels;
+  }
+  return gone;
+}
+
+}  // namespace inkmesh::store

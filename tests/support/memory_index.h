@@ -1,0 +1,55 @@
+// The store's index (inkmesh/index.h) without a disk, in the plainest way: for MemoryStore, and for tests of one core.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/deleted_channels.h"
+#include "inkmesh/index.h"
+#include "inkmesh/stroke.h"
+
+namespace inkmesh::store {
+
+/// Not thread-safe.
+class MemoryIndex {
+ public:
+  /// The origin's head is this one now. Its channel counts as changed, if `is_changed`.
+  void set_head(const StoredHead& head, bool is_changed = true);
+  /// Does nothing for other strokes than deletions.
+  void add_deletion(const Stroke& stroke);
+  void erase(const Channel& channel);
+  /// The data of the deletions that a gap stands for.
+  std::vector<std::string> deletions_in(const Stroke& gap) const;
+  StoreAtStart at_start() const;
+
+  LookedUp answer(const LookUp& query) const;
+  ChannelsListed answer(const ListChannels& query) const;
+  DueListed answer(const ListDue& query) const;
+  RangesSummed answer(const SumRanges& query);
+  PutToRestDone answer(const PutToRest& query);
+  GivenAway answer(const GiveAway& query);
+
+ private:
+  using Key = std::pair<std::uint64_t, Channel>;
+  struct Entry {
+    StoredChannel stored;
+    std::vector<NodeId> homes;  ///< on the list with `summed_list_`; empty: not computed
+  };
+
+  static Key key_of(const Channel& channel) {
+    return {channel_hash(channel), channel};
+  }
+  std::optional<DeletionPlace> deletion_of(const Channel& channel) const;
+  void find_homes(const SumRanges& query);
+
+  std::map<Key, Entry> entries_;
+  std::map<core::DeletedName, DeletionPlace> deletions_;
+  std::map<Channel, Cursor> given_;
+  std::uint64_t summed_list_ = 0;
+};
+
+}  // namespace inkmesh::store
