@@ -38,8 +38,10 @@ storage:
   commit_interval_ms: 100
   # Removed strokes are deleted so long after their removal.
   compact_after_minutes: 60
-  # A start of a node removes the bytes of deleted strokes from its disk. A node that has them for longer reports it.
+  # A node removes the bytes of deleted strokes from its disk within this time.
   rewrite_within_days: 7
+  # A node that is no home of a drawing keeps its copy for so long after the last stroke. Release 0.1.0 does not know this key.
+  # extra_copies_minutes: 1440
 
 # How long drawings are kept: for ever, without rules. docs/configuration.md#keep
 # keep:

@@ -165,6 +165,8 @@ struct PutToRest {
     Channel channel;
     std::uint64_t state_hash = 0;  ///< xor of core::head_hash() over its heads
     Upkeep upkeep;
+    /// Heads whose running hash peers have told (core/running_hashes.h). They replace stored ones with the same seq and an unknown hash.
+    std::vector<StoredHead> learned = {};
   };
   std::vector<Item> items;
 };

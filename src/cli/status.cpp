@@ -58,7 +58,7 @@ class DeletionTable {
     const bool has_bytes = store && store->number("deleted_since").value_or(0) != 0;
     table_.add({status.text("node"), std::to_string(known),
                 unfinished == 0 ? "deleted" : "left of " + counted(unfinished, "channel"),
-                has_bytes ? "until the next restart" : "none"});
+                has_bytes ? "until the next rewrite" : "none"});
   }
 
   /// Empty if no channel was ever deleted.

@@ -169,6 +169,7 @@ void ChannelLogs::learn_hash(ChannelLog& log, OriginLog& origin_log, std::uint64
   if (origin_log.hash_committed_ != kUnknownHash || origin_log.appended_ != origin_log.committed_) return;
   set_head(log, origin_log, origin_log.committed_, running_hash);
   origin_log.hash_appended_ = running_hash;
+  log.has_learned_hash_ = true;
 }
 
 // ---- homes ----------------------------------------------------------------------------------------------------------

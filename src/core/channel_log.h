@@ -205,6 +205,7 @@ struct ChannelLog {
   std::uint32_t references_ = 0;  ///< how many ChannelRefs there are
   MonotonicMs appended_ms_ = 0;   ///< when a stroke was appended last
   TimeUs last_removal_ts_ = 0;
+  bool has_learned_hash_ = false;  ///< see learn_hash()
   // Each keeps the channel from being listed twice.
   bool in_trim_ = false;
   bool in_recent_ = false;

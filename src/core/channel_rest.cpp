@@ -196,7 +196,11 @@ void ChannelLogs::store_plans() {
   resting_items_.items.clear();
   for (const ChannelRef& log : to_rest_) {
     if (!is_unused(*log, 1)) continue;
-    resting_items_.items.push_back({log->name, log->state_hash_, log->upkeep});
+    PutToRest::Item& item =
+        resting_items_.items.emplace_back(PutToRest::Item{log->name, log->state_hash_, log->upkeep});
+    for (const auto& [origin, of] : log->origins) {
+      if (log->has_learned_hash_) item.learned.push_back({log->name, origin, of.committed(), of.running_hash()});
+    }
     resting_.logs.push_back(log);
   }
   to_rest_.clear();

@@ -161,6 +161,14 @@ RangesSummed LmdbStore::sum_ranges(const SumRanges& query, const NewerStrokes& n
 }
 
 PutToRestDone LmdbStore::put_to_rest(const PutToRest& query) {
+  // In a transaction before, because a new head makes its channel a changed one.
+  for (const PutToRest::Item& item : query.items) {
+    const auto learn = [&item](WriteBatch& batch) {
+      for (const StoredHead& head : item.learned)
+        batch.learn_hash(head);
+    };
+    if (!item.learned.empty() && write(learn).result != WriteResult::ok) return {false};
+  }
   const auto fill = [&query](WriteBatch& batch) {
     for (const PutToRest::Item& item : query.items)
       batch.index().put_to_rest(item);

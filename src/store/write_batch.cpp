@@ -175,6 +175,16 @@ bool WriteBatch::make_head(std::string_view channel, std::string_view origin) {
   return true;
 }
 
+void WriteBatch::learn_hash(const StoredHead& learned) {
+  const Key key = Key::of_head(learned.channel, learned.origin);
+  std::string_view stored;
+  auto head = get(txn_, tables_.heads, key.bytes(), stored) ? decode_head(key.bytes(), stored) : std::nullopt;
+  if (!head || head->seq != learned.seq || head->running_hash != core::kUnknownHash) return;
+  head->running_hash = learned.running_hash;
+  heads_.emplace(key.bytes(), *head);
+  put_heads();
+}
+
 void WriteBatch::restore_ops(const Stroke& stroke) {
   if (stroke.gap == nullptr) {
     if (has_op(stroke) && !stroke.duplicate) put_op(stroke);

@@ -57,6 +57,8 @@ class WriteBatch {
 
   /// Makes a damaged or missing head again from its strokes. Returns false when there are none.
   bool make_head(std::string_view channel, std::string_view origin);
+  /// See PutToRest::Item::learned.
+  void learn_hash(const StoredHead& learned);
   /// Adds the ops of a stored stroke that the table ops lacks.
   void restore_ops(const Stroke& stroke);
   /// Deletes a damaged record of a stroke or an op that no repair replaces: its key names nothing that is stored.

@@ -132,6 +132,28 @@ TEST(ListChange, ThreeNodesGrowToSixAndShrinkToFourWhilePeopleDraw) {
     EXPECT_EQ(cluster.world.node(node).starts(), 1U);
 }
 
+TEST(ListChange, TheNewHomesHaveEachAcknowledgedStrokeWhenTheListComesInForce) {
+  Cluster cluster(calm(6, 2, 2), 3);
+  World& world = cluster.world;
+  cluster.reload(first(6));
+  for (NodeIndex node = 3; node < 6; ++node)
+    cluster.start(node);
+  SimClient& user = world.client("user", 0);
+  for (unsigned step = 0; cluster.change_at(0).stage != Stage::none && step < 2000; ++step) {
+    user.publish(drawing(step % Cluster::kDrawings));
+    world.run_for(5_ms);
+  }
+  ASSERT_EQ(cluster.change_at(0).stage, Stage::none);
+  for (const auto& [channel, record] : world.checker().channels()) {
+    for (const Checker::Acked& acked : record.acked) {
+      // The last ones may be on their way.
+      if (acked.at + 100_ms > world.now()) continue;
+      for (const NodeIndex home : world.homes(channel))
+        ASSERT_GE(world.node(home).store().head(channel, acked.origin), acked.seq) << channel;
+    }
+  }
+}
+
 TEST(ListChange, TheOldHomesGiveTheirCopiesAway) {
   Options options = calm(6, 2, 2);
   options.extra_copies_ms = 10'000;
@@ -257,6 +279,26 @@ TEST(Places, AMachineThatBurnsTakesNoStrokeAndStopsNobody) {
   SimClient& user = cluster.world.client("user", 0);
   for (unsigned number = 0; number < 50; ++number)
     ASSERT_TRUE(cluster.is_served(user, drawing(number)));
+}
+
+TEST(Places, RemovedStrokesStayUntilAnotherMachineHasTheRemoval) {
+  Options options = on_machines(2);
+  options.replicas = 4;
+  options.compact_after_ms = 1000;
+  Scene scene(options);
+  SimClient& author = scene.world.client("author", 0);
+  author.set_stay(true);
+  author.subscribe(drawing(1));
+  author.publish(drawing(1));
+  ASSERT_TRUE(scene.converges(2_s));
+  for (const NodeIndex node : {NodeIndex{1}, NodeIndex{3}})
+    scene.world.node(node).crash(true);
+  author.clear(drawing(1));
+  scene.world.run_for(5_s);
+  EXPECT_EQ(scene.world.node(0).core().status().strokes_compacted, 0U);
+  scene.world.start();
+  EXPECT_TRUE(
+      scene.world.run_until_true([&] { return scene.world.node(0).core().status().strokes_compacted != 0; }, 70_s));
 }
 
 TEST(Places, TwoNodesOfOneMachineAcknowledgeNothing) {

@@ -19,6 +19,12 @@ add_dependencies(inkmesh_mutants mutated_sources)
 target_include_directories(inkmesh_mutants PRIVATE ${mutants} .)
 target_link_libraries(inkmesh_mutants PRIVATE inkmesh_simulation)
 
+# The tests of test_sim with these bugs.
+add_executable(inkmesh_mutant_tests mutant_switch.cpp $<TARGET_OBJECTS:test_sim>)
+add_dependencies(inkmesh_mutant_tests mutated_sources)
+target_include_directories(inkmesh_mutant_tests PRIVATE ${mutants})
+target_link_libraries(inkmesh_mutant_tests PRIVATE inkmesh_simulation GTest::gmock GTest::gtest GTest::gtest_main)
+
 # One object of a library has many sources. So the program gets a copy of each whole library, with the changed sources in it.
 foreach(library inkmesh_core inkmesh_documents inkmesh_simulation)
   get_target_property(folder ${library} SOURCE_DIR)
@@ -36,6 +42,7 @@ foreach(library inkmesh_core inkmesh_documents inkmesh_simulation)
   target_include_directories(${library}_mutated PRIVATE ${mutants} .)
   target_link_libraries(${library}_mutated PRIVATE ${library})
   target_link_libraries(inkmesh_mutants PRIVATE ${library}_mutated)
+  target_link_libraries(inkmesh_mutant_tests PRIVATE ${library}_mutated)
 endforeach()
 
 # The search for a rare bug begins at the seed that has caught it last. After a change of the simulator it goes on from there.

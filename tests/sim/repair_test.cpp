@@ -154,9 +154,10 @@ struct TwentyStrokes {
   }
   /// The heads of all nodes have the same running hash, and none reports a fork.
   testing::AssertionResult hashes_agree() {
+    scene.world.run_for(30_s);  // the drawing goes to rest
     std::set<std::uint64_t> hashes;
     for (const NodeIndex node : {first, second}) {
-      for (const StoredHead& head : scene.world.node(node).core().committed(kDrawing)) {
+      for (const StoredHead& head : store(node).heads()) {
         if (head.origin == origin) hashes.insert(head.running_hash);
       }
       if (scene.world.node(node).core().status().forks != 0) return testing::AssertionFailure() << "a fork";

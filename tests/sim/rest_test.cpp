@@ -75,9 +75,18 @@ TEST(Rest, TheNextProcessOffersWhatAHomeHasNotConfirmed) {
   scene.world.node(home).crash(false);
   scene.author.publish(kDrawing);
   scene.world.run_for(20_s);
-  scene.author.stop();
   for (NodeIndex node = 0; node < scene.world.size(); ++node)
     scene.restart(node);
+  EXPECT_TRUE(scene.converges(5_s));
+}
+
+TEST(Rest, AHomeThatReturnsGetsWhatWasDrawnMeanwhile) {
+  ExtraCopy scene(86'400'000, 1);
+  const NodeIndex home = scene.world.homes(kDrawing).front();
+  scene.world.node(home).crash(false);
+  scene.author.publish(kDrawing);
+  scene.world.run_for(20_s);
+  scene.world.node(home).start();
   EXPECT_TRUE(scene.converges(5_s));
 }
 

@@ -11,6 +11,7 @@
 
 #include "core/cluster_map.h"
 #include "core/deleted_channels.h"
+#include "core/gaps.h"
 #include "core/state_hash.h"
 #include "disk.h"
 #include "each_store.h"
@@ -153,6 +154,17 @@ TYPED_TEST(IndexContract, AChannelIsChangedUntilItIsPutToRestAndThenDueByItsPlan
   draw(store, kB, 0, 1);
   EXPECT_TRUE(look_up(store, drawing(0)).is_changed);
   EXPECT_TRUE(look_up(store, drawing(0)).upkeep == plans);
+}
+
+TYPED_TEST(IndexContract, AHashThatAPeerHasToldStays) {
+  Append append = make_append("drawing", kA, 1, 1);
+  append.items.front().running_hash = core::kUnknownHash;
+  must_write(this->store(), append);
+  const std::vector<StoredHead> learned{{"drawing", kA, 1, 77}};
+  this->store().ask(PutToRest{{{"drawing", core::state_hash_of(learned), {}, learned}}});
+  const StoredChannel stored = look_up(this->restarted(), "drawing");
+  EXPECT_EQ(stored.heads.at(0).running_hash, 77U);
+  EXPECT_FALSE(stored.is_changed);
 }
 
 TYPED_TEST(IndexContract, ADeletedDrawingStaysDeletedAndIsDueUntilItIsErased) {

@@ -4,6 +4,7 @@
 #include <tuple>
 
 #include "core/cluster_map.h"
+#include "core/gaps.h"
 #include "core/state_hash.h"
 
 namespace inkmesh::store {
@@ -131,7 +132,14 @@ RangesSummed MemoryIndex::answer(const SumRanges& query) {
 PutToRestDone MemoryIndex::answer(const PutToRest& query) {
   for (const PutToRest::Item& item : query.items) {
     const auto entry = entries_.find(key_of(item.channel));
-    if (entry == entries_.end() || core::state_hash_of(entry->second.stored.heads) != item.state_hash) continue;
+    if (entry == entries_.end()) continue;
+    for (StoredHead& head : entry->second.stored.heads) {
+      for (const StoredHead& learned : item.learned) {
+        if (learned.origin == head.origin && learned.seq == head.seq && head.running_hash == core::kUnknownHash)
+          head.running_hash = learned.running_hash;
+      }
+    }
+    if (core::state_hash_of(entry->second.stored.heads) != item.state_hash) continue;
     entry->second.stored.is_changed = false;
     entry->second.stored.upkeep = item.upkeep;
   }
