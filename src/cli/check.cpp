@@ -1,6 +1,7 @@
 // inkmesh check: validates a cluster file and explains what it means.
 #include <algorithm>
 #include <iostream>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -25,10 +26,10 @@ std::string place(const ServiceAddress& service, const std::string& url = {}) {
 /// Explains which failures an acknowledged stroke survives.
 std::string explain_places(const ClusterConfig& cluster) {
   std::set<std::string> machines;
-  std::set<std::string> zones;
+  std::map<std::string, std::set<std::string>> zones;  // with their machines
   for (const NodeSettings& node : cluster.nodes) {
     machines.insert(machine_of(node));
-    zones.insert(node.zone);
+    zones[node.zone].insert(machine_of(node));
   }
   std::string text = "The nodes run on " + counted(machines.size(), "machine");
   if (zones.size() > 1) text += " in " + counted(zones.size(), "zone");
@@ -36,7 +37,15 @@ std::string explain_places(const ClusterConfig& cluster) {
   text += cluster.ack > 1 ? ". Each of these disks is on another machine" : "";
   if (cluster.ack_zones > 1)
     return text + ", and they are in " + counted(cluster.ack_zones, "zone") + " (ack_zones).\n";
-  return text + (zones.size() > 1 ? ". Other zones get the stroke a moment later (ack_zones: 1).\n" : ".\n");
+  if (zones.size() == 1) return text + ".\n";
+  const std::size_t needed = cluster.ack * zones.size();
+  const auto has_enough = [&cluster](const auto& zone) { return zone.second.size() >= cluster.ack; };
+  const bool has_homes = cluster.replicas == 0 || cluster.replicas >= needed || cluster.ack == 1;
+  if (has_homes && std::all_of(zones.begin(), zones.end(), has_enough))
+    return text + ". Other zones get the stroke a moment later (ack_zones: 1).\n";
+  return text +
+         ". They may be in one zone (ack_zones: 1).\nSome acknowledgements wait for another zone. None does with " +
+         counted(cluster.ack, "machine") + " in each zone and replicas: " + std::to_string(needed) + ".\n";
 }
 
 /// Explains the file's effect on strangers.

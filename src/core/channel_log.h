@@ -324,8 +324,10 @@ class ChannelLogs {
     ChannelRef log;
     bool is_changed = false;  ///< see StoredChannel
   };
-  /// After an answer of the index: the channels that are known now. A deleted one has its heads until mark_deleted().
-  std::vector<Woken> take_woken();
+  /// Takes any answer of the index. Returns the channels that are known now. A deleted one has its heads until mark_deleted().
+  std::vector<Woken> on_answer(IndexAnswered event);
+  /// That query is a LookUp for which a client may wait.
+  bool is_urgent(Ticket query) const;
   IndexQueries& index() {
     return index_;
   }
@@ -336,6 +338,10 @@ class ChannelLogs {
   static bool is_unused(const ChannelLog& log, std::uint32_t references);
   /// Has the store erase the channel. is_unused() must hold, with the caller's reference.
   void give_away(ChannelLog& log);
+  /// The store has not finished with the channels of give_away().
+  bool is_giving_away() const {
+    return !to_erase_.empty() || erasing_.answer.is_open();
+  }
   /// The channel lacks strokes that this process has numbered and given away. It must not number any until they are back.
   bool lacks_own(const ChannelLog& log) const {
     if (!log.given_) return false;
@@ -485,7 +491,7 @@ class ChannelLogs {
   void set_homes(ChannelLog& log) const;
   void load(ChannelLog& log, const StoredChannel& stored);
   void ask_for(ChannelLog& log, Urgency urgency);
-  void take_look_ups(std::deque<Asked<LookedUp>>& asked, std::vector<Woken>& woken);
+  void on_given_away();
   bool can_rest(ChannelLog& log);
   void store_plans();
   void erase_leaving();
@@ -509,9 +515,9 @@ class ChannelLogs {
   std::deque<ChannelLog*> awake_;                    ///< all of them, in the order in which rest() looks at them
   std::size_t woken_ = 0;                            ///< since the last rest()
   IndexQueries index_;
-  std::array<std::vector<ChannelRef>, 2> unasked_;    ///< by Urgency
-  std::array<std::deque<Asked<LookedUp>>, 2> asked_;  ///< the same
-  std::vector<ChannelRef> to_rest_;                   ///< unused ones whose plans the store lacks
+  std::array<std::vector<ChannelRef>, 2> unasked_;   ///< by Urgency
+  std::map<Ticket, std::vector<ChannelRef>> asked_;  ///< by their LookUp
+  std::vector<ChannelRef> to_rest_;                  ///< unused ones whose plans the store lacks
   Asked<PutToRestDone> resting_;
   PutToRest resting_items_;  ///< of that query
   MonotonicMs store_plans_ms_ = 0;

@@ -78,46 +78,51 @@ void ChannelLogs::flush_look_ups() {
     LookUp look_up{{}, urgency == Urgency::urgent};
     for (const ChannelRef& log : logs)
       look_up.channels.push_back(log->name);
-    asked_.at(static_cast<std::size_t>(urgency))
-        .push_back({index_.ask<LookedUp>(std::move(look_up)), std::exchange(logs, {})});
+    const Ticket ticket = turn_.next_ticket();
+    asked_.emplace(ticket, std::exchange(logs, {}));
+    turn_.emit(AskIndex{ticket, std::move(look_up)});
   }
 }
 
-std::vector<ChannelLogs::Woken> ChannelLogs::take_woken() {
-  if (const std::optional<GivenAway> gone = erasing_.answer.take()) {
-    held_channels_ -= gone->channels;
-    given_away_ += gone->channels;
-    for (const ChannelRef& log : std::exchange(erasing_.logs, {})) {
-      log->whereabouts_ = ChannelLog::Whereabouts::unasked;
-      ask_for(*log, Urgency::background);
-    }
-  }
+std::vector<ChannelLogs::Woken> ChannelLogs::on_answer(IndexAnswered event) {
   std::vector<Woken> woken;
-  for (std::deque<Asked<LookedUp>>& asked : asked_)
-    take_look_ups(asked, woken);
+  const auto asked = asked_.extract(event.ticket);
+  if (asked.empty()) {
+    index_.on_answer(std::move(event));
+    on_given_away();
+    return woken;
+  }
+  auto stored = std::get<LookedUp>(event.answer).channels.begin();
+  for (auto next = asked.mapped().begin(); next != asked.mapped().end(); ++next, ++stored) {
+    ChannelLog& log = **next;
+    if (log.whereabouts_ >= ChannelLog::Whereabouts::known) continue;
+    if (stored->is_leaving) {
+      log.given_ = stored->given;
+      give_away(log);
+      continue;
+    }
+    const std::uint32_t origins_max = channel_origins_max_;
+    load(log, *stored);
+    if (log.held_origins_ > std::max(origins_max, kOriginsMany)) warn_of_origins(log);
+    woken.push_back({&log, stored->is_changed});
+  }
   return woken;
 }
 
-void ChannelLogs::take_look_ups(std::deque<Asked<LookedUp>>& asked, std::vector<Woken>& woken) {
-  while (!asked.empty()) {
-    const std::optional<LookedUp> answer = asked.front().answer.take();
-    if (!answer) return;
-    const std::vector<ChannelRef> logs = std::move(asked.front().logs);
-    asked.pop_front();
-    for (std::size_t next = 0; next < logs.size(); ++next) {
-      ChannelLog& log = *logs[next];
-      const StoredChannel& stored = answer->channels.at(next);
-      if (log.whereabouts_ >= ChannelLog::Whereabouts::known) continue;
-      if (stored.is_leaving) {
-        log.given_ = stored.given;
-        give_away(log);
-        continue;
-      }
-      const std::uint32_t origins_max = channel_origins_max_;
-      load(log, stored);
-      if (log.held_origins_ > std::max<std::size_t>(origins_max, kOriginsMany)) warn_of_origins(log);
-      woken.push_back({&log, stored.is_changed});
-    }
+bool ChannelLogs::is_urgent(Ticket query) const {
+  const auto asked = asked_.find(query);
+  return asked != asked_.end() && asked->second.front()->whereabouts_ == ChannelLog::Whereabouts::asked_urgently;
+}
+
+/// The store may have kept some of the channels.
+void ChannelLogs::on_given_away() {
+  const std::optional<GivenAway> gone = erasing_.answer.take();
+  if (!gone) return;
+  held_channels_ -= gone->channels;
+  given_away_ += gone->channels;
+  for (const ChannelRef& log : std::exchange(erasing_.logs, {})) {
+    log->whereabouts_ = ChannelLog::Whereabouts::unasked;
+    ask_for(*log, Urgency::urgent);
   }
 }
 

@@ -425,15 +425,16 @@ void Core::Parts::on(const DamageFound& event) {
 
 void Core::Parts::on(IndexAnswered& event) {
   if (const auto* const listed = std::get_if<ChannelsListed>(&event.answer)) deletions.on_counted(listed->deletions);
-  const bool is_look_up = std::holds_alternative<LookedUp>(event.answer);
-  logs.index().on_answer(std::move(event));
+  const bool is_urgent = logs.is_urgent(event.ticket);
   // All of them before any event: an event may name another one.
-  const std::vector<ChannelLogs::Woken> woken = logs.take_woken();
+  const std::vector<ChannelLogs::Woken> woken = logs.on_answer(std::move(event));
   for (const auto& [log, is_changed] : woken)
     on_woken(*log, is_changed);
   for (const ChannelLogs::Woken& one : woken)
     delayed.resume(*one.log, [this](NodeIx peer, LinkMessage& message) { take(peer, message); });
-  if (is_look_up) resume_clients();
+  if (!woken.empty()) resume_clients();
+  // The passes wake channels in the background.
+  if (is_urgent) return;
   advance_passes();
   anti_entropy.advance();
   deletions.advance();

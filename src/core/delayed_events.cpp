@@ -65,6 +65,7 @@ bool DelayedEvents::delays(Event& event) {
   if (!sender.conn) return false;
   ChannelLog* const log = sender.channel == nullptr ? nullptr : &logs_.wake(*sender.channel, Urgency::urgent);
   const auto* const arrived = std::get_if<Publish>(&event);
+  if (arrived != nullptr) fetch_own(*log);
   const bool awaits_op = arrived != nullptr && arrived->is_op_unread;
   if (!awaits_op && clients_.count(*sender.conn) == 0 && is_ready(log, event)) return false;
 
@@ -81,15 +82,17 @@ bool DelayedEvents::delays(Event& event) {
   return true;
 }
 
-/// `log`: null if the event needs no channel. Fetches the strokes that a publish needs.
-bool DelayedEvents::is_ready(ChannelLog* log, const Event& event) {
+/// Asks the homes for the strokes that a publish needs, if this node has given them away.
+void DelayedEvents::fetch_own(ChannelLog& log) {
+  if (!log.is_known() || !logs_.lacks_own(log) || log.deleted() || log.own_back_by_ms != 0) return;
+  log.own_back_by_ms = turn_.ms() + kOwnBackMs;
+  catch_up_.request_round(log);
+}
+
+/// `log`: null if the event needs no channel.
+bool DelayedEvents::is_ready(const ChannelLog* log, const Event& event) const {
   if (log == nullptr || !log->is_known()) return log == nullptr;
-  if (!logs_.lacks_own(*log) || log->deleted() || !std::holds_alternative<Publish>(event)) return true;
-  if (log->own_back_by_ms == 0) {
-    log->own_back_by_ms = turn_.ms() + kOwnBackMs;
-    catch_up_.request_round(*log);
-  }
-  return turn_.ms() >= log->own_back_by_ms;
+  return !std::holds_alternative<Publish>(event) || !logs_.lacks_own(*log) || turn_.ms() >= log->own_back_by_ms;
 }
 
 void DelayedEvents::resume(const TakeEvent& take) {
@@ -149,6 +152,8 @@ void DelayedEvents::delay(NodeIx peer, ChannelLog& log, LinkMessage message) {
 }
 
 void DelayedEvents::resume(ChannelLog& log, const std::function<void(NodeIx, LinkMessage&)>& take) {
+  const auto publish = publishes_.lower_bound(OpOfPublish(log.name, {}, 0));
+  if (publish != publishes_.end() && publish->second->channel == log.name) fetch_own(log);
   const auto delayed = messages_.extract(log.name);
   if (delayed.empty()) return;
   for (OfPeer& next : delayed.mapped()) {

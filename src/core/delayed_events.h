@@ -54,7 +54,7 @@ class DelayedEvents : Basics {
     delay(peer, log, take_message());
     return nullptr;
   }
-  /// The channel is known now: passes on its messages, unless another process is their sender by now.
+  /// The channel is known now: fetches what its publishes need, and passes on its messages, unless another process is their sender by now.
   void resume(ChannelLog& log, const std::function<void(NodeIx, LinkMessage&)>& take);
   /// Drops the peer's messages about the channel.
   void forget(NodeIx peer, const Channel& channel);
@@ -74,7 +74,8 @@ class DelayedEvents : Basics {
     LinkMessage message;
   };
 
-  bool is_ready(ChannelLog* log, const Event& event);
+  bool is_ready(const ChannelLog* log, const Event& event) const;
+  void fetch_own(ChannelLog& log);
   Clients::iterator resume(Clients::iterator client, const TakeEvent& take);
   void delay(NodeIx peer, ChannelLog& log, LinkMessage message);
 

@@ -10,11 +10,13 @@ namespace inkmesh::core {
 namespace {
 
 constexpr std::size_t kGivenAtOnce = 1000;
+/// A client that names a channel waits until the store has erased it, and those that go with it.
+constexpr std::size_t kErasedChannelsMax = 128;
+constexpr Seq kErasedStrokesMax = 4000;
 constexpr std::size_t kNoteBytes = 8192;
 /// A confirmed offer ends when it would be repeated.
 constexpr MonotonicMs kOfferingMs = 3 * kOfferAgainMs;
-/// Shorter than an offer lasts. So an offer since the peers were told still keeps its channel here.
-constexpr MonotonicMs kTellingMs = kOfferAgainMs;
+constexpr MonotonicMs kTellingMs = kAnswerMs + kRoundTripMaxMs;
 /// So many passes begin in the time for which a copy stays.
 constexpr MonotonicMs kPassesPerKeep = 4;
 constexpr MonotonicMs kFirstPassMaxMs = 10 * kMinuteMs;
@@ -64,9 +66,10 @@ void ExtraCopies::tick() {
   } else if (stage_ == Stage::offering) {
     if (is_late || std::all_of(batch_.begin(), batch_.end(), [this](const ChannelRef& log) { return can_go(*log); }))
       tell();
-  } else if (is_late || sessions_ != membership_.sessions()) {
+  } else if (sessions_ != membership_.sessions() || (is_late && !silent_.empty())) {
+    // After a new session this node offers channels by itself, and the peer counts them again.
     enter(Stage::collecting);
-  } else if (silent_.empty()) {
+  } else if (silent_.empty() && !logs_.is_giving_away()) {
     give_away();
   }
 }
@@ -120,10 +123,17 @@ void ExtraCopies::on_answer(NodeIx peer, const std::string& text) {
 }
 
 void ExtraCopies::give_away() {
-  for (const ChannelRef& log : batch_) {
-    if (!log->is_touched && can_go(*log)) logs_.give_away(*log);
+  Seq strokes = 0;
+  for (std::size_t left = kErasedChannelsMax; left > 0 && strokes < kErasedStrokesMax && !batch_.empty(); --left) {
+    ChannelLog& log = *batch_.back();
+    if (!log.is_touched && can_go(log)) {
+      for (const auto& [origin, origin_log] : log.origins)
+        strokes += origin_log.committed();
+      logs_.give_away(log);
+    }
+    batch_.pop_back();
   }
-  enter(Stage::collecting);
+  if (batch_.empty()) enter(Stage::collecting);
 }
 
 // ---- the copies of peers --------------------------------------------------------------------------------------------

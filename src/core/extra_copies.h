@@ -2,7 +2,7 @@
 // home of an earlier list. The node gives such a copy away when it has got no stroke for long, and nobody uses it.
 //
 //                  a batch is full                all homes have                  all peers have
-//   collecting --------------------> offering -------------------> telling ---------------------> the store erases the batch
+//   collecting --------------------> offering -------------------> telling ---------------------> the store erases a few at a time
 //                                                 confirmed it                    stopped counting it
 //
 // Only homes count, and only their present processes. Homes never give a channel away. So two nodes cannot each rely on the other.

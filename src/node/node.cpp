@@ -163,7 +163,10 @@ store::OpenedStore open_store(store::LmdbSettings settings, const ProcessSignals
   constexpr MonotonicMs log_every_ms = 10'000;
   const MonotonicMs begin_ms = monotonic_ms();
   MonotonicMs logged_ms = begin_ms;
-  settings.on_indexing = [](unsigned percent) {
+  settings.on_indexing = [&signals](unsigned percent) {
+    if (percent != 0 && signals.stop_waits())
+      throw std::runtime_error(
+          "the node was asked to stop. Its next start begins again to make the index of its store");
     log(percent == 0 ? Severity::debug : Severity::info,
         "the node makes the index of its store, and then takes clients", {{"percent", percent}});
   };
@@ -353,7 +356,7 @@ void run_until_signal(const ClusterConfig& file, const NodeId& self, const RunOp
   settings.meta = store->meta();
   const Epoch epoch = settings.epoch;
   Core core(settings, store->at_start());
-  Rewriter rewriter(*store, config.storage.rewrite_within_days, opened.rewrite_failure);
+  Rewriter rewriter(*store, path, config.storage.rewrite_within_days, opened.rewrite_failure);
 
   asio::io_context io(1);
   Inbox inbox(io);

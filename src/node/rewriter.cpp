@@ -1,11 +1,15 @@
 #include "node/rewriter.h"
 
+#include <fcntl.h>
 #include <pthread.h>
+#include <sys/file.h>
 
+#include <cerrno>
 #include <exception>
 #include <utility>
 
 #include "base/clock.h"
+#include "base/descriptor.h"
 #include "node/logging.h"
 #include "node/node.h"
 #include "node/process.h"
@@ -21,9 +25,10 @@ constexpr TimeUs kHalfDayUs = TimeUs{12} * 3600 * 1'000'000;
 
 }  // namespace
 
-Rewriter::Rewriter(store::Store& store, std::uint32_t within_days, std::string failure)
+Rewriter::Rewriter(store::Store& store, std::string folder, std::uint32_t within_days, std::string failure)
     : store_(store),
-      deleted_at_start_us_(store.usage().deleted_since_us),
+      folder_(std::move(folder)),
+      is_store_new_(store.usage().channels == 0 && store.usage().deleted_since_us == 0),
       within_days_(within_days),
       failure_(std::move(failure)),
       thread_([this] { run(); }) {}
@@ -55,21 +60,28 @@ bool Rewriter::pause(Clock::duration time) {
 void Rewriter::run() {
   pthread_setname_np(pthread_self(), "store-rewrite");
   try {
-    while (pause(failure().empty() ? Clock::duration(kLookAtStore) : kRewriteAgain)) {
-      if (is_due()) rewrite();
-    }
+    if (!pause(kLookAtStore)) return;
+    // By now the node has finished deletions that its stop has interrupted, and has learned of those that it has missed.
+    const TimeUs deleted_at_start_us = is_store_new_ ? 0 : store_.usage().deleted_since_us;
+    if (!failure().empty() && !pause(kRewriteAgain)) return;
+    do {
+      if (is_due(deleted_at_start_us)) rewrite();
+    } while (pause(failure().empty() ? Clock::duration(kLookAtStore) : kRewriteAgain));
   } catch (const std::exception& error) {
     end_process(kExitHalted, std::string("the store failed: ") + error.what());
   }
 }
 
-bool Rewriter::is_due() const {
+bool Rewriter::is_due(TimeUs deleted_at_start_us) const {
   const TimeUs since_us = store_.usage().deleted_since_us;
   const MutexLock lock(mutex_);
-  return since_us != 0 && (since_us == deleted_at_start_us_ || wall_us() >= since_us + within_days_ * kHalfDayUs);
+  return since_us != 0 && (since_us == deleted_at_start_us || wall_us() >= since_us + within_days_ * kHalfDayUs);
 }
 
 void Rewriter::rewrite() {
+  // A node that may not open that folder does not wait.
+  const Descriptor turn(open((folder_ + "/..").c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (turn && flock(turn.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) return;
   const MonotonicMs began_ms = monotonic_ms();
   const std::uint64_t file_bytes_before = store_.usage().file_bytes;
   Clock::time_point resumed = Clock::now();

@@ -1,5 +1,6 @@
 // The thread that removes the bytes of deleted strokes from the disk while the node runs (store/rewrite.h). It does so soon after a start,
-// and when half of storage.rewrite_within_days has passed since a deletion.
+// and when half of storage.rewrite_within_days has passed since a deletion. Nodes whose folders lie side by side take turns, because each
+// needs free space on their disk.
 #pragma once
 
 #include <chrono>
@@ -15,8 +16,8 @@ namespace inkmesh::node {
 /// Any thread may call its functions. It ends the process if the store turns out to be damaged.
 class Rewriter {
  public:
-  /// `store` must outlive the object. `failure`: of the rewrite at the start; empty: none has failed.
-  Rewriter(store::Store& store, std::uint32_t within_days, std::string failure);
+  /// `store` must outlive the object. `folder`: its folder. `failure`: of the rewrite at the start; empty: none has failed.
+  Rewriter(store::Store& store, std::string folder, std::uint32_t within_days, std::string failure);
   /// Gives up a rewrite that is running.
   ~Rewriter();
   Rewriter(const Rewriter&) = delete;
@@ -32,11 +33,13 @@ class Rewriter {
   void run();
   /// False: the object ends.
   bool pause(Clock::duration time);
-  bool is_due() const;
+  /// `deleted_at_start_us`: see StoreUsage::deleted_since_us.
+  bool is_due(TimeUs deleted_at_start_us) const;
   void rewrite();
 
   store::Store& store_;
-  const TimeUs deleted_at_start_us_;  ///< see StoreUsage::deleted_since_us
+  const std::string folder_;
+  const bool is_store_new_;  ///< it has no bytes from before the start
 
   mutable Mutex mutex_;
   ConditionVariable wake_;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/state_hash.h"
+#include "store/record.h"
 
 namespace inkmesh::store {
 namespace {
@@ -100,9 +101,21 @@ StoredChannel IndexReader::look_up(const Channel& channel) {
   const core::DeletedName name = DeletedChannels::name_of(channel);
   stored.deletion = deletion_of(name);
   const std::string of_given = given_key(name, channel);
-  if (tables.given != 0 && get(view_.txn, tables.given, of_given, value))
-    stored.given = decode_given({of_given, value});
+  if (tables.given == 0 || !get(view_.txn, tables.given, of_given, value)) return stored;
+  GivenRecord given = decode_given({of_given, value});
+  stored.given = std::move(given.own);
+  // The index is new since a crash. An older release may have run in between, and fetched the strokes again.
+  if (tables.has_index() && given.leaving_state != 0 && given.leaving_state == core::state_hash_of(stored.heads))
+    stored.is_leaving = stored.is_leaving || lacks_first_stroke(stored.heads.front());
   return stored;
+}
+
+/// An erasure begins with it.
+bool IndexReader::lacks_first_stroke(const StoredHead& head) const {
+  const Key first = Key::of_stroke(head.channel, head.origin, 1);
+  const auto record = TableCursor(view_.txn, view_.tables.strokes).find(MDB_SET_RANGE, first.bytes());
+  return !record || seq_in_key(record->key, first) == 0 ||
+         decode_first_seq(record->key, record->value).value_or(1) != 1;
 }
 
 // ---- deletions ------------------------------------------------------------------------------------------------------

@@ -41,6 +41,7 @@ class IndexReader {
   const IndexRecords& scanned(IndexKind kind);
   StoredChannel look_up(const Channel& channel);
   std::optional<DeletionPlace> deletion_of(const core::DeletedName& name);
+  bool lacks_first_stroke(const StoredHead& head) const;
   std::uint64_t count_deletions();
   bool add_newer(const std::string& key, std::vector<StoredHead>& heads) const;
   std::optional<std::uint64_t> list(HashRange range, std::size_t limit, std::vector<ListedChannel>& channels);

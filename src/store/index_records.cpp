@@ -171,20 +171,22 @@ std::string given_key(std::string_view deleted_name, std::string_view channel) {
   return key;
 }
 
-std::string encode_given(std::string_view key, const Cursor& own) {
+std::string encode_given(std::string_view key, const GivenRecord& given) {
   BodyWriter body;
-  for (const auto& [origin, seq] : own.seqs())
+  body.numbers({given.leaving_state});
+  for (const auto& [origin, seq] : given.own.seqs())
     body.text(origin).numbers({seq});
   return body.value(key);
 }
 
-Cursor decode_given(const Record& record) {
-  Cursor own;
-  for (BodyReader body(record); !body.at_end();) {
+GivenRecord decode_given(const Record& record) {
+  BodyReader body(record);
+  GivenRecord given{{}, body.number()};
+  while (!body.at_end()) {
     const Origin origin = body.text();
-    own.set(origin, body.number());
+    given.own.set(origin, body.number());
   }
-  return own;
+  return given;
 }
 
 // ---- sums -----------------------------------------------------------------------------------------------------------

@@ -55,8 +55,13 @@ DeletionPlace decode_deletion(const Record& record);
 
 /// In the table given. It begins with `deleted_name`, the channel's core::DeletedName, and does not show the channel's name.
 std::string given_key(std::string_view deleted_name, std::string_view channel);
-std::string encode_given(std::string_view key, const Cursor& own);
-Cursor decode_given(const Record& record);
+struct GivenRecord {
+  Cursor own;  ///< see GiveAway
+  std::uint64_t leaving_state =
+      0;  ///< the channel's state hash while its strokes are erased, and then 0. It outlives the index
+};
+std::string encode_given(std::string_view key, const GivenRecord& given);
+GivenRecord decode_given(const Record& record);
 
 // ---- sums -----------------------------------------------------------------------------------------------------------
 

@@ -88,6 +88,12 @@ void IndexWriter::replace(const Channel& channel, const std::optional<IndexEntry
 
 void IndexWriter::set_heads(const Channel& channel, const std::vector<StoredHead>& heads) {
   const std::optional<IndexEntry> before = entry(channel);
+  if (heads.empty() && before && before->is_leaving) {
+    const std::string key = given_key(core::DeletedChannels::name_of(channel), channel);
+    std::string_view value;
+    if (get(txn_, tables_.given, key, value))
+      write(tables_.given, key, encode_given(key, {decode_given({key, value}).own, 0}));
+  }
   if (heads.empty()) return replace(channel, before, std::nullopt);
   IndexEntry after = before.value_or(IndexEntry());
   after.state_hash = core::state_hash_of(heads);
@@ -139,7 +145,7 @@ bool IndexWriter::begin_to_give(const GiveAway::Item& item) {
   after.is_leaving = true;
   replace(item.channel, before, after);
   const std::string key = given_key(core::DeletedChannels::name_of(item.channel), item.channel);
-  write(tables_.given, key, encode_given(key, item.own));
+  write(tables_.given, key, encode_given(key, {item.own, before->state_hash}));
   if (before->is_deleted) mark_deleted(txn_, tables_.meta, wall_us());
   return true;
 }

@@ -1,6 +1,8 @@
 // The rewrite of an LmdbStore that is in use. Writers and readers wait only while the last changes are copied and the files change places.
 #include <fcntl.h>
 
+#include <algorithm>
+#include <cerrno>
 #include <filesystem>
 #include <system_error>
 
@@ -63,6 +65,9 @@ std::string LmdbStore::copy_and_replace(const ContinueRewrite& go_on) {
   LiveCopy copy(env_, snapshots_, tables_, folder_of_copy(env_.folder()), usage().map_bytes);
   for (unsigned last_steps = 0; last_steps < kLastStepsMax;) {
     if (!go_on(copy.progress())) return "the node was asked to stop.";
+    // Other programs may fill the disk meanwhile. The history must not make room for the new file.
+    if (const StoreUsage now = usage(); now.capacity_bytes < std::min(now.map_bytes, now.used_bytes / 3 * 4))
+      throw LmdbError(ENOSPC, "cannot copy the store");
     const Changes::Keys changed = take_changes();
     copy.step(changed);
     if (copy.is_at_end()) last_steps = changed.size() < kLastChangesMax ? kLastStepsMax : last_steps + 1;

@@ -16,7 +16,7 @@ struct LmdbSettings {
   std::uint64_t map_size_bytes = 0;
   /// The node whose store this is: written into a new store, compared with an existing one. Empty: not checked.
   NodeId node = {};
-  /// Called again and again while the index is made, with the part that is done: 0 to 100. May be empty.
+  /// Called again and again while the index is made, with the part that is done: 0 to 100. May be empty, and may throw.
   std::function<void(unsigned percent)> on_indexing = {};
 };
 

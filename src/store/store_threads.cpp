@@ -336,6 +336,8 @@ void StoreThreads::check_fill() {
 void StoreThreads::answer_loop(Queue& queue, const char* name) {
   pthread_setname_np(pthread_self(), name);
   try {
+    // Nobody waits for this thread soon after a start.
+    if (&queue == &compactions_) store_.learn_channels();
     while (const auto query = next_query(queue)) {
       Event answer = look_up(*query);
       if (!std::holds_alternative<AskIndex>(*query)) {

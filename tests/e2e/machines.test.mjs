@@ -5,7 +5,7 @@ import { inkmeshReleased, withoutReleased } from '../compat/released.mjs';
 import { Checker } from './checker.mjs';
 import { Client } from './client.mjs';
 import { Cluster, inkmesh } from './cluster.mjs';
-import { sleep, until } from './process.mjs';
+import { run, sleep, until } from './process.mjs';
 
 /** @typedef {import('./cluster.mjs').Node} Node */
 
@@ -77,6 +77,15 @@ for (const [name, settings, keysOf, needed] of /** @type {const} */ ([
     await burn(checker);
   });
 }
+
+it('inkmesh check says whether acknowledgements wait for another zone', async () => {
+  for (const [replicas, expected] of /** @type {const} */ ([[2, /wait for another zone.*replicas: 4/], [4, /Other zones get the stroke a moment later/]])) {
+    await cluster?.stop();
+    cluster = await Cluster.create({ nodes: 4, settings: { replicas } });
+    await place((zone, machine) => ({ zone, machine }));
+    assert.match((await run(inkmesh, ['check', cluster.configFile])).stdout, expected);
+  }
+});
 
 it('strokes of the release before get a copy on a second machine', { skip: withoutReleased }, async () => {
   cluster = await Cluster.create({ nodes: 4 });

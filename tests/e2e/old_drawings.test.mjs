@@ -96,3 +96,16 @@ it('a large store loses the bytes of a deleted drawing while the node takes stro
   assert.equal((await first.history('large')).strokes.length, 600);
   assert.doesNotMatch(await first.log(), /was restored|is a copy|"?fork/);
 });
+
+it('a node that learns of a deletion at its start loses the bytes without a second restart', async () => {
+  const away = cluster.nodes[1];
+  const client = new Client({ urls: [away.ws], name: 'missed' });
+  await client.publish('missed', { text: SECRET });
+  await client.close();
+  await away.stop();
+  assert.equal((await fetch(`${first.http}/channels/missed`, { method: 'DELETE', headers: { connection: 'close' } })).status, 200);
+  away.start();
+  await cluster.ready();
+  const hasBytes = async (/** @type {string} */ name) => (await readFile(path.join(away.dataFolder, name))).includes(SECRET);
+  await until('no file has the bytes', async () => !(await Promise.all(['data.mdb', 'journal.0', 'journal.1'].map(hasBytes))).includes(true), 60_000);
+});

@@ -127,7 +127,8 @@ it('what is removed for good is in no history, also not at a node that was away,
   for (const node of cluster.nodes) {
     await until(`${node.id} does not tell it`, async () => dataOf((await historyOf(node, channel)).strokes).length === 0);
     await compacted(node, channel, []);
-    await until(`${node.id} has bytes to remove`, async () => (await node.status()).store.deleted_since !== 0, PATIENCE_MS);
+    await until(`${node.id} has bytes to remove`, async () => (await node.status()).store.deleted_since !== 0
+      || (await node.log()).includes('the bytes of deleted strokes were removed'), PATIENCE_MS);
   }
   await until('the histories are shortened', async () => {
     const found = await Promise.all(cluster.nodes.map((node) => historyOf(node, channel)));

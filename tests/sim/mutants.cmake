@@ -45,9 +45,35 @@ foreach(library inkmesh_core inkmesh_documents inkmesh_simulation)
   target_link_libraries(inkmesh_mutant_tests PRIVATE ${library}_mutated)
 endforeach()
 
-# The search for a rare bug begins at the seed that has caught it last. After a change of the simulator it goes on from there.
+# Random seeds seldom meet these bugs. Each must fail the test that stands beside it.
 file(STRINGS mutants.txt bugs REGEX "^[a-z_]+$")
-foreach(rare keep_mark_of_old_list=867 resync_own_channels_only=2189 forget_unconfirmed=3867 compact_at_once=5597)
+foreach(pair
+    forget_returned_homes=Rest.AHomeThatReturnsGetsWhatWasDrawnMeanwhile
+    forget_changed_channels=Rest.TheNextProcessOffersWhatAHomeHasNotConfirmed
+    refill_from_memory=Rest.AHomeThatHasLostItsDiskGetsDrawingsAtRest
+    give_away_unconfirmed=ExtraCopies.StayWhileANodeIsAwayOrAClientHasTheDrawingOpen
+    forget_unconfirmed=StandIns.HandBackStrokesWhoseOriginIsLost
+    serve_before_deletions=Files/Scenarios.*/a_deletion_while_a_node_is_away
+    standin_on_same_machine=Places.AMachineThatBurnsTakesNoStrokeAndStopsNobody
+    ignore_zones=Places.WithAckZonesAZoneThatBurnsTakesNoStroke
+    compact_at_once=Places.RemovedStrokesStayUntilAnotherMachineHasTheRemoval
+    compact_beside_own_machine=Places.RemovedStrokesStayUntilAnotherMachineHasTheRemoval
+    count_machines_too_early=Places.HomesMoveWhenTheLastNodeKnowsTheMachines
+    leave_without_moving=ListChange.ThreeNodesGrowToSixAndShrinkToFourWhilePeopleDraw
+    ack_by_old_list_only=ListChange.TheNewHomesHaveEachAcknowledgedStrokeWhenTheListComesInForce
+    take_list_at_once=ListChange.TheNewHomesHaveEachAcknowledgedStrokeWhenTheListComesInForce
+    wait_for_unborn_node=ListChange.LinesForServersThatAreOffChangeNothing
+    take_distant_peers_for_near=Zones.TimeLimitsFollowTheRoundTrip)
+  string(REPLACE "=" ";" pair ${pair})
+  list(POP_FRONT pair bug test)
+  list(REMOVE_ITEM bugs ${bug})
+  add_test(NAME sim.mutant_${bug} COMMAND inkmesh_mutant_tests --gtest_filter=${test})
+  set_tests_properties(sim.mutant_${bug} PROPERTIES LABELS sim TIMEOUT 120
+    ENVIRONMENT INKMESH_MUTANT=${bug} PASS_REGULAR_EXPRESSION "1 FAILED TEST")
+endforeach()
+
+# The search for a rare bug begins at the seed that has caught it last. After a change of the simulator it goes on from there.
+foreach(rare keep_mark_of_old_list=867 resync_own_channels_only=2189 keep_inflight_bytes=397 count_given_copies=259 apply_deleted=186)
   string(REPLACE "=" ";" rare ${rare})
   list(POP_FRONT rare bug seed)
   list(REMOVE_ITEM bugs ${bug})

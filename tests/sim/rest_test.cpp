@@ -116,6 +116,20 @@ TEST(ExtraCopies, TheNodeGoesOnWithItsNextNumber) {
   EXPECT_TRUE(scene.converges(1_s));
 }
 
+TEST(ExtraCopies, ManyPublishesFetchTheirDrawingsAtOnce) {
+  ExtraCopy scene(1000);
+  const auto draw = [&scene] {
+    for (unsigned number = 0; number < 300; ++number)
+      scene.author.publish("drawing_" + std::to_string(number));
+  };
+  draw();
+  ASSERT_TRUE(scene.world.run_until_true([&] { return scene.status().copies_given_away > 80; }, 30_s));
+  scene.world.run_for(1_s);
+  draw();
+  EXPECT_TRUE(scene.acknowledged(scene.author, 100_ms));
+  EXPECT_TRUE(scene.converges(1_s));
+}
+
 TEST(ExtraCopies, StrokesThatReturnAreNoSignOfARestoredStore) {
   ExtraCopy scene(1000);
   ASSERT_TRUE(scene.world.run_until_true([&] { return !scene.is_here(); }, 20_s));

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -15,7 +16,9 @@
 #include "core/state_hash.h"
 #include "disk.h"
 #include "each_store.h"
+#include "store/index_records.h"
 #include "store/lmdb_env.h"
+#include "store/record.h"
 
 namespace inkmesh::store::index_test {
 namespace {
@@ -239,7 +242,8 @@ TEST(IndexOnDisk, IsMadeAnewOnlyAfterAnotherProgramHasWritten) {
   erase_behind_the_index(folder, drawing(1));
   const auto store = open();
   EXPECT_EQ(made, 2U);
-  EXPECT_THAT(store->meta(), IsEmpty()) << "the core looks at all channels again";
+  EXPECT_THAT(store->meta(), ElementsAre(testing::Key(kDeletedEntry)))
+      << "the core looks at all channels again, and the old index had the name";
   EXPECT_EQ(store->usage().channels, 100U);
   EXPECT_THAT(due(*store, UINT64_MAX), ElementsAre(std::pair(kDeletedDueMs, drawing(5))));
   expect_right_sums(*store, kThree);
@@ -268,6 +272,47 @@ TEST(IndexOnDisk, AStoreWithoutRoomForItGivesTheSameAnswers) {
   }
   EXPECT_TRUE(open_lmdb(folder)->usage().has_index);
   EXPECT_EQ(open_lmdb(folder)->usage().channels, 4999U);
+}
+
+TEST(IndexOnDisk, OnlyADrawingOfWhichTheStoreHasNothingIsNew) {
+  const TemporaryFolder folder;
+  {
+    const auto store = open_wal_store(folder);
+    draw(*store, kA, 0, 2);
+    store->ask(GiveAway{{{drawing(1), {}}}});
+    must_write(*store, append_of({deletion(1, drawing(2))}));
+  }
+  const auto store = open_wal_store(folder);
+  EXPECT_FALSE(store->is_new_channel(drawing(5))) << "not known yet";
+  store->learn_channels();
+  must_write(*store, append_of({deletion(2, drawing(3)), make_stroke(drawing(4), kA, 1)}));
+  for (unsigned number = 0; number < 6; ++number)
+    EXPECT_EQ(store->is_new_channel(document_channel(drawing(number))), number == 5) << number;
+}
+
+TEST(IndexOnDisk, AHalfErasedCopyIsStillLeavingWithANewIndex) {
+  const TemporaryFolder folder;
+  must_write(*open_lmdb(folder), make_append("long", kA, 1, 3));
+  const std::uint64_t state_hash = core::state_hash_of(open_lmdb(folder)->heads());
+  const auto write_behind_the_index = [&](const char* name, const std::function<void(MDB_txn*, MDB_dbi)>& change) {
+    with_tables(folder, [&](MDB_txn* txn) {
+      MDB_dbi table = 0;
+      ASSERT_EQ(mdb_dbi_open(txn, name, 0, &table), 0);
+      change(txn, table);
+    });
+  };
+  const std::string key = given_key(core::DeletedChannels::name_of("long"), "long");
+  write_behind_the_index("given", [&](MDB_txn* txn, MDB_dbi table) {
+    put(txn, table, key, encode_given(key, {{}, state_hash}));
+  });
+  EXPECT_FALSE(look_up(*open_lmdb(folder), "long").is_leaving) << "it is whole";
+  write_behind_the_index("strokes",
+                         [](MDB_txn* txn, MDB_dbi table) { erase(txn, table, Key::of_stroke("long", kA, 1).bytes()); });
+  const auto store = open_lmdb(folder);
+  EXPECT_TRUE(look_up(*store, "long").is_leaving);
+  EXPECT_EQ(std::get<GivenAway>(store->ask(GiveAway{{{"long", {}}}})).channels, 1U);
+  must_write(*store, make_append("long", kA, 1, 3));
+  EXPECT_FALSE(look_up(*store, "long").is_leaving);
 }
 
 TEST(IndexOnDisk, AHiddenHeadIsNoEmptyChannel) {

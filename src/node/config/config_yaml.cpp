@@ -290,29 +290,33 @@ class NodeReader {
 
 // ---- the rest -------------------------------------------------------------------------------------------------------
 
+/// A number from 1 to `max`. `limits`: the other keys that `max` comes from. Without an entry `count` stays.
+void read_count(const Entry* entry, std::uint64_t max, const std::string& limits, std::uint32_t& count,
+                Mistakes& mistakes) {
+  if (entry == nullptr) return;
+  const auto found = parse_whole(entry->value.Scalar());
+  if (found && *found >= 1 && *found <= max) {
+    count = static_cast<std::uint32_t>(*found);
+  } else {
+    refuse(*entry, "a whole number from 1 to " + std::to_string(max) + " (at most " + limits + ")", mistakes);
+  }
+}
+
 /// `ack` is at most `replicas` and the number of nodes. Its default is 2 where that is possible.
 void read_ack(Section& file, ClusterConfig& config, Mistakes& mistakes) {
   // Without nodes there is a mistake already, and no number to compare `ack` with.
   const std::uint64_t nodes = config.nodes.empty() ? kAckMax : config.nodes.size();
   const std::uint64_t max = std::min<std::uint64_t>(std::max(config.replicas, 1U), nodes);
   config.ack = static_cast<std::uint32_t>(std::min<std::uint64_t>(2, max));
-  const Entry* entry = file.find("ack");
-  if (entry == nullptr) return;
-  const auto found = parse_whole(entry->value.Scalar());
-  if (found && *found >= 1 && *found <= max) {
-    config.ack = static_cast<std::uint32_t>(*found);
-  } else {
-    refuse(*entry, "a whole number from 1 to " + std::to_string(max) + " (at most replicas, and the number of nodes)",
-           mistakes);
-  }
+  read_count(file.find("ack"), max, "replicas, and the number of nodes", config.ack, mistakes);
 }
 
-void read_ack_zones(Section& file, ClusterConfig& config) {
+void read_ack_zones(Section& file, ClusterConfig& config, Mistakes& mistakes) {
   std::set<std::string> zones;
   for (const NodeSettings& node : config.nodes)
     zones.insert(node.zone);
   const std::uint64_t max = std::clamp<std::uint64_t>(zones.size(), 1, config.ack);
-  file.read({"", "ack_zones", Unit::count, 1, max, &config.ack_zones});
+  read_count(file.find("ack_zones"), max, "ack, and the number of zones of the nodes", config.ack_zones, mistakes);
 }
 
 void read_path(Section& section, ClusterConfig& config, Mistakes& mistakes) {
@@ -428,7 +432,7 @@ ClusterConfig read_cluster(const YAML::Node& root, std::string_view text, Mistak
   config.nodes = NodeReader(mistakes).read(file);
   read_numbers(file, "");
   read_ack(file, config, mistakes);
-  read_ack_zones(file, config);
+  read_ack_zones(file, config, mistakes);
   if (const Entry* entry = file.find("storage")) {
     Section storage(*entry, mistakes);
     read_path(storage, config, mistakes);

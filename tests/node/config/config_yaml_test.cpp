@@ -145,7 +145,10 @@ TEST(ConfigYaml, AckZonesIsAtMostAckAndTheNumberOfZones) {
   EXPECT_EQ(parse(two).ack_zones, 1U);
   EXPECT_EQ(parse(to_yaml(parse(two + "ack_zones: 2\n"))).ack_zones, 2U);
   EXPECT_THAT(mistakes_in(two + "ack: 1\nack_zones: 2\n"), StartsWith("cluster.yaml:7: ack_zones: expected"));
-  EXPECT_THAT(mistakes_in(kTwoNodes + "ack_zones: 2\n"), StartsWith("cluster.yaml:10: ack_zones: expected"));
+  EXPECT_THAT(
+      mistakes_in(kTwoNodes + "ack_zones: 2\n"),
+      StartsWith(
+          "cluster.yaml:10: ack_zones: expected a whole number from 1 to 1 (at most ack, and the number of zones"));
 }
 
 TEST(ConfigYaml, UnknownKeysAreReportedWithTheMostSimilarOne) {
