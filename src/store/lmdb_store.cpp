@@ -48,6 +48,9 @@ LmdbStore::LmdbStore(const LmdbSettings& settings)
   clear_dead_readers();
   open_check();
   open_index(settings);
+  const MutexLock lock(write_mutex_);
+  reserves_ahead_ = true;
+  reserved_bytes_ = 0;
 }
 
 void LmdbStore::open_check() {
@@ -301,7 +304,7 @@ void LmdbStore::reserve_disk(std::uint64_t pages) {
   if (needed <= reserved_bytes_) return;
   const std::uint64_t step = std::min(step_bytes_max, std::max(env_.page_bytes(), map / 64));
   const std::uint64_t ahead = std::min(map, (needed + step - 1) / step * step + 2 * step);
-  if (grow_file(ahead) == 0) return;
+  if (reserves_ahead_ && grow_file(ahead) == 0) return;
   const int code = grow_file(needed);
   if (means_full(code)) throw FileCannotGrow(code, "cannot reserve room on the disk");
   if (code != 0) throw LmdbError(code, "cannot reserve room on the disk");

@@ -147,6 +147,8 @@ class LmdbStore final : public Store {
   Changes changes_ GUARDED_BY(write_mutex_);  ///< during a rewrite
   bool can_reserve_ GUARDED_BY(write_mutex_) = true;
   std::uint64_t reserved_bytes_ GUARDED_BY(write_mutex_) = 0;
+  /// Not in the constructor: on a small disk the WAL's files must get their room first.
+  bool reserves_ahead_ GUARDED_BY(write_mutex_) = false;
   std::chrono::steady_clock::time_point readers_cleared_ GUARDED_BY(write_mutex_);
 };
 

@@ -174,7 +174,7 @@ TEST(Problems, BytesOfDeletedStrokes) {
   EXPECT_THAT(problems_of(now), IsEmpty());
   now.store.deleted_since_us = 93 * day_us;
   EXPECT_THAT(problems_of(now), ElementsAre(AllOf(HasSubstr("deleted 7 days ago (storage.rewrite_within_days: 7)"),
-                                                  HasSubstr("Restart ws1: "))));
+                                                  HasSubstr("Restart ws1 if its log"))));
   now.store.deleted_since_us = now.time_us;
   now.rewrite_failure = "the disk has no room. Free 7 MiB.";
   EXPECT_THAT(problems_of(now), ElementsAre(AllOf(StartsWith("ws1 could not remove"), HasSubstr("Free 7 MiB."))));

@@ -382,11 +382,12 @@ TEST(StoreThreads, ReadsAreAnsweredInOrderDuringACommit) {
   threads.submit(numbered(2, 2));
   store.await_write();
   threads.submit(read_numbered(10));
-  threads.submit(FindOp{12, "drawing", "client-of-ws1", 1});
-  threads.submit(FindOp{13, "drawing", "client-of-ws1", 2});
   const auto read = answers.next<ReadDone>();
   EXPECT_EQ(read.ticket, 10U);
   EXPECT_EQ(read.strokes.size(), 1U);
+  // Ops have a thread of their own.
+  threads.submit(FindOp{12, "drawing", "client-of-ws1", 1});
+  threads.submit(FindOp{13, "drawing", "client-of-ws1", 2});
   const auto known = answers.next<OpFound>();
   EXPECT_EQ(known.ticket, 12U);
   EXPECT_TRUE(known.known);

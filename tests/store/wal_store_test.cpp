@@ -553,13 +553,13 @@ TEST(HighestOps, AFullCacheForgetsTheLessRecentlyUsedHalf) {
   EXPECT_EQ(ops.find("drawin", "gann"), nullptr);
 }
 
-TEST(WalStore, ANewOpNeedsOneLookUpForEachClient) {
+TEST(WalStore, OnlyTheFirstOpOfAClientIsLookedUp) {
   WithFakeLmdb with(kNever);
   for (Seq seq = 1; seq <= 50; ++seq) {
     EXPECT_FALSE(with.store->find_op("drawing", "client-of-ws1", seq));
     ASSERT_EQ(write(*with.store, make_append("drawing", kA, seq, seq)).result, WriteResult::ok);
   }
-  EXPECT_EQ(with.lmdb->op_look_ups_, 1U);
+  EXPECT_EQ(with.lmdb->op_look_ups_, 2U) << "one reads the pages, and one holds the mutex";
   EXPECT_TRUE(with.store->find_op("drawing", "client-of-ws1", 50));
 }
 
