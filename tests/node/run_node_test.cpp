@@ -204,8 +204,7 @@ TEST_F(RunNode, KeepsWhatItAcknowledgedThroughSigkillUnderANewEpoch) {
 TEST_F(RunNode, RemovesTheBytesOfDeletedStrokesFromItsDiskWhenItStarts) {
   alone();
   const store::LmdbSettings settings{folder_ + "/ws1", config_.storage.map_size_bytes, "ws1"};
-  const store::WriteOutcome marked =
-      store::open_store(settings)->put_meta({{kDeletedEntry, "1700000000000000"}});
+  const store::WriteOutcome marked = store::open_store(settings)->put_meta({{kDeletedEntry, "1700000000000000"}});
   ASSERT_EQ(marked.result, store::WriteResult::ok);
   ASSERT_EQ(store::open_store(settings)->usage().deleted_since_us, 1'700'000'000'000'000U);
   ASSERT_TRUE(start());
