@@ -47,6 +47,9 @@ class Memtable {
   bool has_channel(std::string_view channel) const {
     return channels_.count(channel) != 0;
   }
+  std::size_t channels() const {
+    return channels_.size();
+  }
   /// The last seq of an origin in a channel; 0 for none.
   Seq head(std::string_view channel, std::string_view origin) const;
   /// The first stroke that was added with this op; null for none.

@@ -19,6 +19,9 @@
 namespace inkmesh::store {
 namespace {
 
+/// The index takes about 13 us for each channel of a checkpoint, and writers wait for all of it when the WAL is full.
+constexpr std::size_t kChannelsPerCheckpoint = 8192;
+
 /// The meta entry with the last generation of the WAL that LMDB has completely, in decimal. Only WalStore sees it.
 constexpr const char* kCheckpointEntry = "journal";
 
@@ -137,7 +140,7 @@ void WalStore::recover() {
   } else {
     recover(std::move(recovered.segments));
   }
-  if (failure_.result == WriteResult::ok) test_disk();
+  test_disk();
 }
 
 /// False when strokes are missing between those of LMDB and those of the WAL.
@@ -191,12 +194,13 @@ void WalStore::recover_damaged(RecoveredWal&& recovered, const std::vector<Store
 
 /// A node whose disk takes no writes must not take clients.
 void WalStore::test_disk() {
-  // LMDB has all strokes now.
-  if (wal_.has_entries()) wal_.next_segment();
+  // A full device below the file system looks like a full disk to LMDB. Only the WAL's flush shows the difference.
+  const bool has_lmdb_all = failure_.result == WriteResult::ok;
+  if (has_lmdb_all && wal_.has_entries()) wal_.next_segment();
   bool flush_failed = false;
   const int code = wal_.test_disk(flush_failed);
   WriteOutcome outcome = code == 0 ? WriteOutcome() : wal_failure(code, flush_failed);
-  if (outcome.result == WriteResult::ok) {
+  if (has_lmdb_all && outcome.result == WriteResult::ok) {
     outcome = put_meta({{kCheckpointEntry, std::to_string(wal_.generation() - 1)}});
   }
   if (outcome.result != WriteResult::fatal) return;
@@ -276,6 +280,7 @@ WriteOutcome WalStore::append_to_wal(const std::vector<const Append*>& groups) {
       if (add(active_, item)) outcome.duplicates.push_back(item.stroke->channel);
     }
   }
+  if (active_.channels() >= kChannelsPerCheckpoint) checkpoint_wake_.notify_one();
   return outcome;
 }
 
@@ -496,7 +501,7 @@ bool WalStore::wait_for_sealed() {
         continue;
       }
       const auto due = active_since_ + checkpoint_after_;
-      if (!stopping_ && Clock::now() < due) {
+      if (!stopping_ && Clock::now() < due && active_.channels() < kChannelsPerCheckpoint) {
         checkpoint_wake_.wait_until(lock, due);
         continue;
       }
@@ -514,12 +519,13 @@ std::vector<Append::Item> WalStore::sealed_items() const {
 
 /// The size of the next transaction of a checkpoint. Readers, meta entries and the flushes of the WAL wait for its flush, so it is
 /// short. Larger ones write fewer pages for each stroke: they are for times in which strokes arrive nearly as quickly as LMDB
-/// takes them.
+/// takes them, and for so many channels that each transaction would write much of the index again.
 std::size_t WalStore::transaction_strokes() const {
   constexpr std::size_t usual = 512;
   constexpr std::size_t hurried = 4096;
   const MutexLock lock(mutex_);
-  return active_.bytes() > sealed_.bytes() / 2 ? hurried : usual;
+  const bool changes_much_of_index = sealed_.channels() > std::max<std::uint64_t>(hurried, channels_ / 16);
+  return changes_much_of_index || active_.bytes() > sealed_.bytes() / 2 ? hurried : usual;
 }
 
 /// Writes the sealed memtable to LMDB and frees its segment. After a failure the next call goes on where this one
