@@ -71,7 +71,7 @@ struct StoredChannel {
   std::optional<Cursor> given = {};  ///< GiveAway::Item::own. Nothing: it was never given away
 };
 
-/// What a starting core needs of the index.
+/// The part of the index that a starting core needs.
 struct StoreAtStart {
   std::uint64_t channels = 0;
   std::uint64_t deletions = 0;      ///< deleted drawings

@@ -10,7 +10,7 @@
 namespace inkmesh::core {
 namespace {
 
-/// What an event or a message takes without its strokes, about.
+/// The rough size of an event or a message without its strokes.
 constexpr std::uint64_t kDelayedBytes = 512;
 constexpr std::uint64_t kDelayedBehindBytes = std::uint64_t{1} << 20;
 /// A publish waits so long for strokes that this node has given away. Then it is refused.

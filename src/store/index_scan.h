@@ -1,4 +1,4 @@
-// What the index says, read from the tables that it follows from: to make it, and to answer without it.
+// The contents of the index, computed from the other tables. A store uses them to make the index, and to answer without it.
 #pragma once
 
 #include <cstddef>

@@ -63,7 +63,7 @@ struct DamagedHead : StoreError {
   std::string key;
 };
 
-/// What write transactions have changed, for a copy that is made meanwhile (live_copy.h). Also of transactions that were aborted.
+/// The changes of write transactions, for a copy that is made meanwhile (live_copy.h). Also of transactions that were aborted.
 struct Changes {
   using Keys = std::set<std::pair<MDB_dbi, std::string>>;
   Keys keys;

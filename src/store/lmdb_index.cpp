@@ -46,7 +46,7 @@ void LmdbStore::open_index(const LmdbSettings& settings) {
   // The start itself may have written. On a full disk a later write renews the stamp.
   if (tables_.has_index() && !is_stamped()) write([](WriteBatch&) {});
   if (!tables_.has_index() && !build_index(settings)) {
-    // What there is of it takes room that deletions need.
+    // An unfinished index takes room that deletions need.
     const bool has_begun = tables_.index_state != Tables::Index::missing;
     tables_.index_state = Tables::Index::missing;
     if (has_begun) write([](WriteBatch& batch) { batch.index().clear(); });

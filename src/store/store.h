@@ -122,7 +122,7 @@ class Store {
   /// All meta entries: name and value.
   virtual std::map<std::string, std::string> meta() = 0;
 
-  /// What a Core needs to start.
+  /// The stored state that a Core needs to start.
   StoreAtStart at_start();
 
   // ---- the index: any thread, but one for queries that write -------------------------------------------------------

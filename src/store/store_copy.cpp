@@ -278,7 +278,7 @@ void copy_records(const std::string& from, const Env& to, CopyProgress& progress
     records.note_pages(commit->last_page + 1);
     records.run(tree);
     writer.commit();
-    // What is lost of the history is not made again. Only processes that have ended need the table given.
+    // Lost records of the history are not made again. Only processes that have ended need the table given.
     const bool is_needed = name != kHistoryTable && name != "index" && name != "given";
     has_lost = has_lost || (is_needed && (copy.has_lost || copy.records != tree.records));
     for (PageNumber page = 0; page < seen.size(); ++page)

@@ -1,4 +1,4 @@
-// What a WalStore does with whole channels: queries to the index, erasures, the rewrite.
+// The operations of a WalStore on whole channels: queries to the index, erasures, the rewrite.
 #include <algorithm>
 #include <set>
 #include <utility>
