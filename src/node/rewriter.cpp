@@ -23,12 +23,16 @@ constexpr std::chrono::hours kRewriteAgain{1};
 constexpr std::chrono::seconds kLogRewrite{10};
 constexpr TimeUs kHalfDayUs = TimeUs{12} * 3600 * 1'000'000;
 
+bool is_unwritten(const store::StoreUsage& usage) {
+  return usage.channels == 0 && usage.deleted_since_us == 0;
+}
+
 }  // namespace
 
 Rewriter::Rewriter(store::Store& store, std::string folder, std::uint32_t within_days, std::string failure)
     : store_(store),
       folder_(std::move(folder)),
-      is_store_new_(store.usage().channels == 0 && store.usage().deleted_since_us == 0),
+      is_store_new_(is_unwritten(store.usage())),
       within_days_(within_days),
       failure_(std::move(failure)),
       thread_([this] { run(); }) {}
