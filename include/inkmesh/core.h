@@ -39,6 +39,8 @@ struct CoreLimits {
   std::size_t provisional_interest = 100'000;  ///< channels of one peer that are known from its pulls only
   std::size_t damaged_records = 10'000;        ///< that are fetched from peers
   std::size_t history_pages = 1000;            ///< for HTTP
+  std::size_t owed_channels = 10'000;          ///< that stay in memory for one home that is down
+  std::size_t filter_words = 1U << 18;         ///< of the DrawingFilter; 0: the store is asked for each new drawing
   std::uint64_t inflight_bytes = 8U << 20;     ///< of strokes that were sent to one peer and are not confirmed
   std::uint64_t publish_bytes = 32U << 20;     ///< waiting for the store, when publishes are refused
   std::uint64_t run_bytes = 64U << 20;         ///< waiting for the store, when strokes of peers are refused

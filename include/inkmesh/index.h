@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "inkmesh/cursor.h"
+#include "inkmesh/drawing_filter.h"
 #include "inkmesh/node_list.h"
 #include "inkmesh/types.h"
 
@@ -76,6 +77,7 @@ struct StoreAtStart {
   std::uint64_t channels = 0;
   std::uint64_t deletions = 0;      ///< deleted drawings
   StoredChannel of_deletions = {};  ///< kDeletionsChannel
+  bool has_index = true;            ///< false: there was no room for it. Then no channel counts as changed or due
 };
 
 // Meta entries of the core. A store that makes its index anew deletes them.
@@ -105,6 +107,19 @@ struct ChannelsListed {
   std::vector<ListedChannel> channels;
   std::vector<HashRange> rest;  ///< of the ranges, past the limit
   std::uint64_t deletions = 0;  ///< all deleted drawings
+};
+
+/// Asks for a filter with all drawings of which a LookUp can find something. May take a second.
+struct FilterDrawings {
+  std::size_t words = 1;  ///< see DrawingFilter
+
+  /// A store with more gets no filter: too many bits would be set, and each start would read too much.
+  std::uint64_t drawings_max() const {
+    return std::uint64_t{words} * 8;
+  }
+};
+struct DrawingsFiltered {
+  std::optional<DrawingFilter> filter;  ///< nothing: the store has too many drawings, or no index
 };
 
 /// A changed channel is due at this time, whatever its Upkeep says.
@@ -188,8 +203,9 @@ struct GivenAway {
   std::uint64_t strokes = 0;
 };
 
-using IndexQuery = std::variant<LookUp, ListChannels, ListDue, SumRanges, PutToRest, GiveAway>;
+using IndexQuery = std::variant<LookUp, ListChannels, FilterDrawings, ListDue, SumRanges, PutToRest, GiveAway>;
 /// In the order of IndexQuery.
-using IndexAnswer = std::variant<LookedUp, ChannelsListed, DueListed, RangesSummed, PutToRestDone, GivenAway>;
+using IndexAnswer =
+    std::variant<LookedUp, ChannelsListed, DrawingsFiltered, DueListed, RangesSummed, PutToRestDone, GivenAway>;
 
 }  // namespace inkmesh

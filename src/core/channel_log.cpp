@@ -123,7 +123,9 @@ ChannelLogs::ChannelLogs(Turn& turn, const ClusterMap& cluster, const DeletedCha
       publish_bytes_max_(limits.publish_bytes),
       run_bytes_max_(limits.run_bytes),
       rest_ms_(limits.rest_ms),
-      index_(turn) {}
+      index_(turn),
+      uses_filter_(limits.filter_words != 0),
+      filter_(std::max<std::size_t>(limits.filter_words, 1)) {}
 
 std::size_t ChannelLogs::new_state_place() {
   require(state_places_ < ChannelLog::kStates, "each part that keeps a state of channels has a place for it");

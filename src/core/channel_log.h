@@ -310,6 +310,16 @@ class ChannelLogs {
       visit(*it->second);
     }
   }
+  /// In the first turn: asks the store which drawings it has.
+  void ask_for_filter();
+  /// Nothing of the drawing with that hash is at rest. False: something may be.
+  bool has_nothing_at_rest(std::uint64_t hash) const {
+    return is_filter_whole_ && filter_.lacks(hash);
+  }
+  /// The drawing with that hash is deleted.
+  void note_deletion(std::uint64_t hash) {
+    filter_.add(hash);
+  }
   /// Brings the channel into memory. It may not be known yet.
   ChannelLog& wake(const Channel& channel, Urgency urgency);
   /// A channel that is known, because a ChannelRef or the running event keeps it so.
@@ -332,8 +342,14 @@ class ChannelLogs {
     return index_;
   }
 
-  /// Looks at some channels, and puts those to rest that nobody uses. `review(log)` comes first, and returns false if a part needs it.
-  void rest(const std::function<bool(ChannelLog&)>& review);
+  enum class Need {
+    none,
+    owed,  ///< a home that is down lacks strokes of it: at rest it must count as changed
+    in_memory,
+  };
+  using Review = std::function<Need(ChannelLog&)>;
+  /// Looks at some channels, and puts those to rest that nobody uses. `review(log)` comes first, and tells what the parts need.
+  void rest(const Review& review);
   /// All its strokes are committed, and nothing refers to it but so many ChannelRefs.
   static bool is_unused(const ChannelLog& log, std::uint32_t references);
   /// Has the store erase the channel. is_unused() must hold, with the caller's reference.
@@ -492,8 +508,9 @@ class ChannelLogs {
   void load(ChannelLog& log, const StoredChannel& stored);
   void ask_for(ChannelLog& log, Urgency urgency);
   void on_given_away();
-  bool can_rest(ChannelLog& log);
-  void store_plans();
+  void on_filtered();
+  bool can_rest(ChannelLog& log, Need need);
+  void store_plans(const Review& review);
   void erase_leaving();
   void warn_of_origins(const ChannelLog& log);
   void append(ChannelLog& log, OriginLog& origin_log, StrokePtr stroke, NodeIx from, bool spare);
@@ -515,6 +532,11 @@ class ChannelLogs {
   std::deque<ChannelLog*> awake_;                    ///< all of them, in the order in which rest() looks at them
   std::size_t woken_ = 0;                            ///< since the last rest()
   IndexQueries index_;
+  bool has_index_ = true;  ///< see StoreAtStart
+  const bool uses_filter_;
+  DrawingFilter filter_;          ///< of the drawings that were deleted or have gone to rest since the start,
+  bool is_filter_whole_ = false;  ///< and of the earlier ones
+  Awaited<DrawingsFiltered> earlier_drawings_;
   std::array<std::vector<ChannelRef>, 2> unasked_;   ///< by Urgency
   std::map<Ticket, std::vector<ChannelRef>> asked_;  ///< by their LookUp
   std::vector<ChannelRef> to_rest_;                  ///< unused ones whose plans the store lacks

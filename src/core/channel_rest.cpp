@@ -20,6 +20,7 @@ constexpr std::size_t kPlansPerWrite = 2000;
 
 void ChannelLogs::start(const StoreAtStart& stored) {
   held_channels_ = stored.channels;
+  has_index_ = stored.has_index;
   load(add(kDeletionsChannel, channel_hash(kDeletionsChannel)), stored.of_deletions);
 }
 
@@ -53,10 +54,22 @@ ChannelLog& ChannelLogs::add(Channel name, std::uint64_t hash) {
 
 // ---- from the store into memory -------------------------------------------------------------------------------------
 
+void ChannelLogs::ask_for_filter() {
+  if (uses_filter_) earlier_drawings_ = index_.ask<DrawingsFiltered>(FilterDrawings{filter_.words()});
+}
+
+void ChannelLogs::on_filtered() {
+  const std::optional<DrawingsFiltered> earlier = earlier_drawings_.take();
+  if (!earlier || !earlier->filter) return;
+  filter_.add(*earlier->filter);
+  is_filter_whole_ = true;
+}
+
 ChannelLog& ChannelLogs::wake(const Channel& channel, Urgency urgency) {
   const std::uint64_t hash = channel_hash(channel);
   ChannelLog* const* found = by_name_.find(hash, channel);
   ChannelLog& log = found == nullptr ? add(channel, hash) : **found;
+  if (found == nullptr && has_nothing_at_rest(hash)) load(log, {});
   log.is_touched = true;
   ask_for(log, urgency);
   return log;
@@ -90,6 +103,7 @@ std::vector<ChannelLogs::Woken> ChannelLogs::on_answer(IndexAnswered event) {
   if (asked.empty()) {
     index_.on_answer(std::move(event));
     on_given_away();
+    on_filtered();
     return woken;
   }
   auto stored = std::get<LookedUp>(event.answer).channels.begin();
@@ -163,31 +177,33 @@ bool ChannelLogs::is_unused(const ChannelLog& log, std::uint32_t references) {
 }
 
 /// If only its plans keep the channel in memory, they are stored next.
-bool ChannelLogs::can_rest(ChannelLog& log) {
-  if (!is_unused(log, 0) || log.name == kDeletionsChannel) return false;
+bool ChannelLogs::can_rest(ChannelLog& log, Need need) {
+  if (need == Need::in_memory || !is_unused(log, 0) || log.name == kDeletionsChannel) return false;
+  if (need == Need::owed) return has_index_;
   if (!log.held() || log.stored_upkeep_ == log.upkeep) return true;
   if (turn_.ms() >= log.appended_ms_ + rest_ms_ && to_rest_.size() < kPlansPerWrite) to_rest_.emplace_back(&log);
   return false;
 }
 
-void ChannelLogs::rest(const std::function<bool(ChannelLog&)>& review) {
-  store_plans();
+void ChannelLogs::rest(const Review& review) {
+  store_plans(review);
   erase_leaving();
   const std::size_t some = kLookedAtOnce + awake_.size() / kLooksForAll + kLooksForWoken * std::exchange(woken_, 0);
   for (std::size_t left = std::min(awake_.size(), some); left > 0; --left) {
     ChannelLog* const log = awake_.front();
     awake_.pop_front();
-    if (!log->is_known() || !review(*log) || !can_rest(*log)) {
+    if (!log->is_known() || !can_rest(*log, review(*log))) {
       awake_.push_back(log);
       continue;
     }
+    if (log->held() || log->given_) filter_.add(log->hash);
     by_name_.erase(log->hash, log->name);
     channels_.erase(std::pair(log->hash, log->name));
   }
 }
 
 /// One write at a time, for many channels.
-void ChannelLogs::store_plans() {
+void ChannelLogs::store_plans(const Review& review) {
   if (const std::optional<PutToRestDone> answer = resting_.answer.take()) {
     for (std::size_t next = 0; answer->done && next < resting_.logs.size(); ++next) {
       const PutToRest::Item& item = resting_items_.items[next];
@@ -200,7 +216,7 @@ void ChannelLogs::store_plans() {
   store_plans_ms_ = turn_.ms() + rest_ms_;
   resting_items_.items.clear();
   for (const ChannelRef& log : to_rest_) {
-    if (!is_unused(*log, 1)) continue;
+    if (review(*log) != Need::none || !is_unused(*log, 1)) continue;
     PutToRest::Item& item =
         resting_items_.items.emplace_back(PutToRest::Item{log->name, log->state_hash_, log->upkeep});
     for (const auto& [origin, of] : log->origins) {

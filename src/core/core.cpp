@@ -46,7 +46,7 @@ Core::Parts::Parts(const CoreSettings& given)
       copies(basics),
       in_flight(turn, cluster, given.limits.inflight_bytes),
       standins(basics, copies),
-      replication(basics, copies, in_flight, standins),
+      replication(basics, copies, in_flight, standins, given.limits.owed_channels),
       peer_sender(basics, copies, in_flight, replication),
       forwarding(basics, standins, peer_sender),
       due(basics, witnessed),
@@ -75,7 +75,8 @@ Core::Parts::Parts(const CoreSettings& given)
 Core::Core(CoreSettings settings, const StoreAtStart& stored) : parts_(std::make_unique<Parts>(settings)) {
   parts_->logs.start(stored);
   const bool is_index_new = settings.meta.count(kSearchedMark) == 0;
-  parts_->deletions.start(stored, is_index_new || parts_->epochs.needs_resync().has_value());
+  const bool may_be_damaged = parts_->epochs.needs_resync() && !parts_->epochs.has_other_list();
+  parts_->deletions.start(stored, is_index_new || may_be_damaged);
   if (parts_->epochs.needs_resync()) parts_->anti_entropy.start_resync();
 }
 
@@ -88,6 +89,7 @@ void Core::step(Event event, const Now& now, Effects& effects) {
     parts.started_ms = now.monotonic_ms;
     parts.witnessed.begin();
     parts.epochs.begin();
+    parts.logs.ask_for_filter();
     parts.compaction.start(parts.settings.meta);
     parts.search.start(parts.settings.meta);
     parts.extra_copies.start();
@@ -331,7 +333,10 @@ void Core::Parts::on(const Committed& event) {
   const std::vector<ChannelLogs::Appended> strokes = logs.committed(event.ticket);
   pull_server.on_store_answered();
   if (strokes.empty()) {
-    repairs.on_committed(event.ticket);
+    // The index lacks a deletion whose record was damaged when the index was made.
+    for (const StrokePtr& stroke : repairs.on_committed(event.ticket)) {
+      if (stroke->channel == kDeletionsChannel) on_deletion(*stroke, true);
+    }
     for (const std::string& deletion : event.lost_deletions)
       deletions.replace(deletion);
     return;
@@ -449,17 +454,20 @@ void Core::Parts::on_woken(ChannelLog& log, bool is_changed) {
 }
 
 void Core::Parts::advance_passes() {
-  due.advance(compaction.has_room() && deletions.has_room(), compaction.drops_history());
+  if (replication.resume_offers()) due.wake_changed_again();
+  due.advance({replication.has_room(), compaction.has_room() && deletions.has_room()}, compaction.drops_history());
   search.advance();
 }
 
-bool Core::Parts::review(ChannelLog& log) {
+ChannelLogs::Need Core::Parts::review(ChannelLog& log) {
+  using Need = ChannelLogs::Need;
   compaction.review(log);
   note_busy(log);
   const auto is_awaited = [this](const core::PeerProgress& progress) { return in_flight.awaits(progress); };
-  return std::none_of(log.origins.begin(), log.origins.end(), [&](const auto& entry) {
-    return std::any_of(entry.second.peers.begin(), entry.second.peers.end(), is_awaited);
-  });
+  for (const auto& [origin, origin_log] : log.origins) {
+    if (std::any_of(origin_log.peers.begin(), origin_log.peers.end(), is_awaited)) return Need::in_memory;
+  }
+  return replication.is_owed(log) ? Need::owed : Need::none;
 }
 
 void Core::Parts::on(const OpFound& event) {
@@ -526,6 +534,7 @@ void Core::Parts::on(const Tick&) {
   const bool news = anti_entropy.needs_resync() != needed_resync;
   if (turn.ms() >= heartbeat_ms + core::kHeartbeatMs || news) send_heartbeat();
   // From here on the order does not matter.
+  membership.report_lists(list_change.joins());
   resume_clients();
   in_flight.tick();
   replication.tick();

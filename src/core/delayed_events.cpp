@@ -66,7 +66,8 @@ bool DelayedEvents::delays(Event& event) {
   ChannelLog* const log = sender.channel == nullptr ? nullptr : &logs_.wake(*sender.channel, Urgency::urgent);
   const auto* const arrived = std::get_if<Publish>(&event);
   if (arrived != nullptr) fetch_own(*log);
-  const bool awaits_op = arrived != nullptr && arrived->is_op_unread;
+  // A channel without committed strokes has no ops in the store.
+  const bool awaits_op = arrived != nullptr && arrived->is_op_unread && (!log->is_known() || log->held());
   if (!awaits_op && clients_.count(*sender.conn) == 0 && is_ready(log, event)) return false;
 
   client_bytes_ += delayed_bytes(event);

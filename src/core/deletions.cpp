@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "base/sorted.h"
 #include "core/timing.h"
 
 namespace inkmesh::core {
@@ -65,6 +66,7 @@ std::vector<ChannelLog*> Deletions::learn(const Stroke& deletion, bool is_stored
   if (!name) return deleted;
   is_stored ? names_.erase(*name) : names_.add(*name, {deletion.origin, deletion.seq});
   const std::uint64_t hash = DeletedChannels::hash_in(*name);
+  logs_.note_deletion(hash);
   logs_.for_each({hash, hash}, [&](ChannelLog& log) {
     if (DeletedChannels::name_of(log.name) == *name) deleted.push_back(&log);
   });
@@ -111,13 +113,23 @@ bool Deletions::on_read(const ReadDone& event) {
   return true;
 }
 
+void Deletions::on_heads(NodeIx peer, const Cursor& heads) {
+  if (known_) return;
+  insert_sorted(heard_, peer);
+  heard_heads_.merge(heads);
+}
+
 /// Those of the time when this node was away.
 void Deletions::ask_for_earlier_ones(MonotonicMs up_ms) {
   ChannelLog& log = logs_.at(kDeletionsChannel);
   const bool alone = membership_.missing() + 1 == cluster_.size();
   if (round_ == 0 && !alone) round_ = catch_up_.request_round(log);
+  // No round is complete while all nodes resync.
+  const bool has_all =
+      log.committed().covers(heard_heads_) && std::all_of(cluster_.peers().begin(), cluster_.peers().end(),
+                                                          [this](NodeIx peer) { return contains(heard_, peer); });
   const bool asked = alone ? cluster_.size() == 1 || up_ms >= kMeetPeersMs
-                           : catch_up_.complete(log, round_) || up_ms >= kStartHandoverMs;
+                           : has_all || catch_up_.complete(log, round_) || up_ms >= kStartHandoverMs;
   // No node may have a copy of a damaged record.
   const bool is_read = seen_.covers(doubted_) || up_ms >= kStartHandoverMs;
   known_ = asked && is_read && log.committed().covers(log.appended());

@@ -51,6 +51,8 @@ class Deletions : Basics {
   void on_counted(std::uint64_t stored) {
     stored_ = std::max(stored_, stored);
   }
+  /// The peer has answered a pull of kDeletionsChannel with these heads.
+  void on_heads(NodeIx peer, const Cursor& heads);
   /// With each answer of the index.
   void advance();
   /// False when the ticket is not one of these.
@@ -103,9 +105,11 @@ class Deletions : Basics {
   Cursor seen_;         ///< and those that were
   Ticket reading_ = 0;  ///< 0: not now
   MonotonicMs read_again_ms_ = 0;
-  CatchUp::Round round_ = 0;  ///< its end answers what was deleted while this node was away; 0: no peer was up yet
-  bool known_ = false;        ///< all that the other nodes knew at the start
-  MonotonicMs ask_ms_ = 0;    ///< when to ask peers which deletions they have
+  CatchUp::Round round_ = 0;   ///< its end answers what was deleted while this node was away; 0: no peer was up yet
+  std::vector<NodeIx> heard_;  ///< the peers that have told their heads since the start, ascending,
+  Cursor heard_heads_;         ///< and these heads
+  bool known_ = false;         ///< all that the other nodes knew at the start
+  MonotonicMs ask_ms_ = 0;     ///< when to ask peers which deletions they have
 };
 
 }  // namespace inkmesh::core

@@ -11,16 +11,17 @@ constexpr std::size_t kDuePerPage = 64;
 
 }  // namespace
 
-void DueChannels::advance(bool has_room, bool drop_history) {
-  has_woken_changed_ = has_woken_changed_ || advance(by_time_, kChangedDueMs, kChangedPerPage, false);
+void DueChannels::advance(Room room, bool drop_history) {
+  has_woken_changed_ =
+      has_woken_changed_ || (room.for_changed && advance(by_time_, kChangedDueMs, kChangedPerPage, false));
   if (!has_woken_changed_) return;
-  // Channels that this process changes are in memory.
+  // Channels that change from now on are in memory, or wait for wake_changed_again().
   if (by_time_.after.due_ms == kChangedDueMs) by_time_.after = {kDeletedDueMs};
-  if (has_room && turn_.ms() >= by_time_.next_ms &&
+  if (room.for_looks && turn_.ms() >= by_time_.next_ms &&
       advance(by_time_, witnessed_.ms() + kWakeEarlyMs, kDuePerPage, false)) {
     by_time_.next_ms = turn_.ms() + kWakeEarlyMs / 2;
   }
-  if (has_room && drop_history && turn_.ms() >= for_room_.next_ms &&
+  if (room.for_looks && drop_history && turn_.ms() >= for_room_.next_ms &&
       advance(for_room_, UINT64_MAX, kDuePerPage, true)) {
     for_room_ = {};
     for_room_.next_ms = turn_.ms() + kMinuteMs;

@@ -1,4 +1,4 @@
-// Wakes the channels at rest that need this node: after its start those that the process before it has left changed, then each one shortly
+// Wakes the channels at rest that need this node: the changed ones after its start and after a home's long absence, then each one shortly
 // before its next planned look, and deleted ones of which the store still has strokes. The other parts act when a channel is known.
 #pragma once
 
@@ -21,10 +21,19 @@ class DueChannels : Basics {
  public:
   DueChannels(const Basics& basics, const WitnessedTime& witnessed) : Basics(basics), witnessed_(witnessed) {}
 
-  /// With each tick and each answer of the index. `has_room`: the channels so far are done. `drop_history`: see StoreFill. Then
-  /// all channels with a history are due.
-  void advance(bool has_room, bool drop_history);
-  /// All channels that earlier processes have left changed have been known since the start.
+  /// The parts that act on woken channels have done most of those so far.
+  struct Room {
+    bool for_changed = false;
+    bool for_looks = false;
+  };
+  /// With each tick and each answer of the index. `drop_history`: see StoreFill. Then all channels with a history are due.
+  void advance(Room room, bool drop_history);
+  /// This process has put changed channels to rest.
+  void wake_changed_again() {
+    by_time_ = {};
+    has_woken_changed_ = false;
+  }
+  /// All channels that were changed at the start, or at wake_changed_again(), have been known since then.
   bool has_woken_changed() const {
     return has_woken_changed_;
   }

@@ -31,6 +31,10 @@ class EpochHistory {
   const std::optional<ResyncReason>& needs_resync() const {
     return needs_resync_;
   }
+  /// The store is intact, and resyncs only because its homes are other ones.
+  bool has_other_list() const {
+    return needs_resync_ == ResyncReason::other_list;
+  }
   void note_complete();
   void note_incomplete(ResyncReason because);
 

@@ -1,7 +1,7 @@
 // The search for extra copies at rest that their homes lack. Anti-entropy compares only what two homes share.
 //
-// A channel goes to rest when its homes have confirmed it, and a restart of either node leaves that true. So the whole store is
-// searched only
+// The homes have confirmed each channel at rest that does not count as changed. A restart of either node leaves that true. So the whole
+// store is searched only
 //   - for a peer whose store may have lost strokes,
 //   - for all peers, if a node list comes in force without a move, or if the index is new.
 // The meta entry kSearchedMark has the hash of the list for which the second kind has ended.
@@ -37,7 +37,8 @@ class HomeSearch : Basics {
 
   /// Further strokes may have to be offered to the peer, of channels in memory or at rest.
   bool searches(NodeIx peer) const {
-    return replication_.searches(peer) || !due_.has_woken_changed() || !peers_[peer].offering.is_done();
+    return replication_.searches(peer) || replication_.has_dropped(peer) || !due_.has_woken_changed() ||
+           !peers_[peer].offering.is_done();
   }
 
  private:

@@ -115,12 +115,23 @@ void Membership::note_list(NodeIx node, std::uint64_t list_hash) {
   if (before == list_hash) return;
   // The comparisons and handovers with the peer hold for its old list.
   if (before != 0) begin_session(node);
-  if (same_list(node) || has_next_list(node)) return;
-  turn_.log_repeated(Severity::error, "other list " + cluster_.id(node),
-                     "peer " + cluster_.id(node) + " runs with another node list, replicas or ack (here: " +
-                         std::to_string(cluster_.size()) + " nodes, replicas " + std::to_string(cluster_.replicas()) +
-                         ", ack of " + cluster_.layout().quorum_text() +
-                         "). Unless this node is just being added: give every node the same cluster.yaml");
+  // The peer may be about to tell this node that it joins.
+  peer.report_list_ms = turn_.ms() + kFollowListMs;
+}
+
+void Membership::report_lists(bool joins) {
+  for (const NodeIx node : cluster_.contacts()) {
+    MonotonicMs& report_ms = peers_[node].report_list_ms;
+    // The peers take the list one after the other.
+    if (report_ms != 0 && joins) report_ms = turn_.ms() + kFollowListMs;
+    if (report_ms == 0 || turn_.ms() < report_ms) continue;
+    report_ms = 0;
+    if (peers_[node].list_hash == 0 || same_list(node) || has_next_list(node)) continue;
+    turn_.log_repeated(Severity::error, "other list " + cluster_.id(node),
+                       "peer " + cluster_.id(node) + " runs with another node list, replicas or ack (here: " +
+                           std::to_string(cluster_.size()) + " nodes, replicas " + std::to_string(cluster_.replicas()) +
+                           ", ack of " + cluster_.layout().quorum_text() + "): give every node the same cluster.yaml");
+  }
 }
 
 void Membership::forget(NodeIx node) {
@@ -153,7 +164,7 @@ void Membership::note_heartbeat(NodeIx node, const Heartbeat& beat) {
   peer.needs_resync = beat.needs_resync;
   const auto theirs = static_cast<std::int64_t>(beat.wall_us);
   const auto ours = static_cast<std::int64_t>(turn_.now().wall_us);
-  peer.clock_offset_ms = (theirs - ours) / 1000;
+  peer.clock_offset_ms = (theirs - ours) / 1000 + static_cast<std::int64_t>(peer.round_trip_ms / 2);
   peer.clock_known = true;
   clocks_changed_ = true;
 }

@@ -57,7 +57,8 @@ class Membership {
     bool needs_resync = true;  ///< until a heartbeat says otherwise
     std::int64_t clock_offset_ms = 0;
     bool clock_known = false;
-    std::uint64_t list_hash = 0;  ///< 0: unknown
+    std::uint64_t list_hash = 0;     ///< 0: unknown
+    MonotonicMs report_list_ms = 0;  ///< when it is compared with ours for the log; 0: it was
     std::uint8_t other_version = 0;
     MonotonicMs other_version_ms = 0;  ///< 0: it uses our version of the mesh protocol, as far as is known
     MonotonicMs other_version_logged_ms = 0;
@@ -105,6 +106,8 @@ class Membership {
   void forget(NodeIx node);
 
   void tick();
+  /// Logs the peers that have come with another list. `joins`: see ListChange. Another list is no mistake then.
+  void report_lists(bool joins);
 
   // ---- sessions -------------------------------------------------------------------------------------------------
 

@@ -141,8 +141,8 @@ struct Core::Parts {
   void on_woken(core::ChannelLog& log, bool is_changed);
   /// The passes over the store go on.
   void advance_passes();
-  /// False: a part needs the channel in memory. See ChannelLogs::rest().
-  bool review(core::ChannelLog& log);
+  /// See ChannelLogs::rest().
+  core::ChannelLogs::Need review(core::ChannelLog& log);
   /// Status shows a busy channel also while it is at rest.
   void note_busy(const core::ChannelLog& log);
   /// Answers `unavailable` while a starting node does not know yet which channels were deleted. Returns true when it did.

@@ -266,8 +266,10 @@ void Core::Parts::on(NodeIx peer, const HeadsWanted& wanted) {
 }
 
 void Core::Parts::on(NodeIx peer, Pull& message) {
-  if (message.interested) on_interest(peer, interest.add_provisional(peer, channel_hash(message.channel)));
+  const std::uint64_t hash = channel_hash(message.channel);
+  if (message.interested) on_interest(peer, interest.add_provisional(peer, hash));
   const Channel channel = core::question_of(message.channel) ? Channel(drawing_of(message.channel)) : message.channel;
+  if (logs.has_nothing_at_rest(hash) && !logs.is_in_memory(channel)) return pull_server.on_pull_of_new(peer, message);
   ChannelLog* const log = delayed.known(peer, channel, Urgency::urgent, [&] { return message; });
   if (log != nullptr) pull_server.on_pull(peer, *log, std::move(message));
 }
@@ -280,6 +282,7 @@ void Core::Parts::on(NodeIx peer, const PullDone& message) {
   if (log == nullptr || log->deleted()) return;
   catch_up.on_pull_done(peer, *log, message);
   repairs.on_heads(peer, log->name, message.heads);
+  if (log->name == kDeletionsChannel) deletions.on_heads(peer, message.heads);
 }
 
 // ---- the other messages ---------------------------------------------------------------------------------------------

@@ -41,6 +41,10 @@ void PullServer::on_pull(NodeIx node, ChannelLog& log, Pull pull) {
   }
 }
 
+void PullServer::on_pull_of_new(NodeIx peer, const Pull& pull) {
+  send_done(peer, pull, {}, false, true);
+}
+
 void PullServer::read(NodeIx node, const Channel& channel) {
   const bool of_history = question_of(channel).has_value();
   const auto& [log, pull] = peers_[node].pulls.at(channel);
@@ -103,15 +107,19 @@ void PullServer::answer(const Reading& reading, const ReadDone& done) {
 /// `complete`: every committed stroke past the cursor was sent.
 void PullServer::finish(NodeIx peer, const Channel& channel, bool more, bool complete) {
   const auto pull = peers_[peer].pulls.find(channel);
-  PullDone done;
-  done.request = pull->second.pull.request;
-  done.channel = channel;
-  if (!question_of(channel)) done.heads = pull->second.log->committed();
+  send_done(peer, pull->second.pull, question_of(channel) ? Cursor() : pull->second.log->committed(), more, complete);
   peers_[peer].pulls.erase(pull);
+}
+
+void PullServer::send_done(NodeIx peer, const Pull& pull, Cursor heads, bool more, bool complete) {
+  PullDone done;
+  done.request = pull.request;
+  done.channel = pull.channel;
+  done.heads = std::move(heads);
   done.more = more;
   done.complete = complete && !more && anti_entropy_.compared();
   done.needs_resync = anti_entropy_.needs_resync();
-  const std::size_t bytes = 64 + channel.size() + done.heads.size() * 40;
+  const std::size_t bytes = 64 + pull.channel.size() + done.heads.size() * 40;
   links_.send(peer, std::move(done), bytes);
 }
 

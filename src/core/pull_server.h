@@ -25,6 +25,8 @@ class PullServer : Basics {
 
   /// `log`: the channel whose strokes it asks for.
   void on_pull(NodeIx peer, ChannelLog& log, Pull pull);
+  /// This node has nothing of the channel.
+  void on_pull_of_new(NodeIx peer, const Pull& pull);
   void on_fetch(NodeIx peer, const Fetch& fetch);
   void on_op_query(NodeIx peer, const OpQuery& query);
 
@@ -61,6 +63,7 @@ class PullServer : Basics {
   void start_read(Reading reading, Read read);
   void answer(const Reading& reading, const ReadDone& done);
   void finish(NodeIx peer, const Channel& channel, bool more, bool complete);
+  void send_done(NodeIx peer, const Pull& pull, Cursor heads, bool more, bool complete);
 
   const AntiEntropy& anti_entropy_;
   NodeNotes& notes_;

@@ -218,9 +218,9 @@ void Repairs::write(Strokes strokes, bool lost) {
   turn_.emit(std::move(repair));
 }
 
-bool Repairs::on_committed(Ticket ticket) {
+Strokes Repairs::on_committed(Ticket ticket) {
   const auto written = writing_.find(ticket);
-  if (written == writing_.end()) return false;
+  if (written == writing_.end()) return {};
   const auto [log, strokes, lost] = std::move(written->second);
   writing_.erase(written);
   std::size_t repaired = 0;
@@ -258,7 +258,7 @@ bool Repairs::on_committed(Ticket ticket) {
                        std::to_string(repaired) + " damaged records were repaired: " + std::to_string(repaired_) +
                            " since the start, " + std::to_string(wanted_.size()) + " are left");
   }
-  return true;
+  return strokes;
 }
 
 bool Repairs::on_failed(Ticket ticket) {

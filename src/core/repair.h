@@ -54,8 +54,8 @@ class Repairs : Basics {
   void forget(const Channel& channel);
   /// The channel that was read; nothing when the ticket is not one of these.
   std::optional<Channel> on_read(const ReadDone& done);
-  /// False when the ticket is not a repair's.
-  bool on_committed(Ticket ticket);
+  /// Returns the strokes that were written: none when the ticket is not a repair's.
+  Strokes on_committed(Ticket ticket);
   bool on_failed(Ticket ticket);
   void tick();
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/sorted.h"
 #include "core/gaps.h"
 #include "core/timing.h"
 
@@ -9,12 +10,24 @@ namespace inkmesh::core {
 namespace {
 
 constexpr std::size_t kOffersPerTick = 1000;
+/// Changed channels are woken until so many wait for one peer.
+constexpr std::size_t kWokenOffersMax = 30'000;
 /// Channels that one turn looks at for a peer that has restarted.
 constexpr std::size_t kSearchedAtOnce = 5000;
 /// Channels whose missing strokes a report counts one by one.
 constexpr std::size_t kCountedExactly = 1000;
 /// Of one message.
 constexpr std::size_t kHeadsBytes = std::size_t{256} << 10;
+
+/// Anti-entropy compares the channels of which both nodes are homes.
+bool is_compared(const ChannelLog& log, NodeIx peer) {
+  return log.self_home && log.is_home(peer);
+}
+
+bool has_pending_acks(const ChannelLog& log) {
+  return std::any_of(log.origins.begin(), log.origins.end(),
+                     [](const auto& origin) { return !origin.second.pending_acks.empty(); });
+}
 
 }  // namespace
 
@@ -162,8 +175,7 @@ void Replication::offer_all(NodeIx peer, ChannelLog& log) {
 
 void Replication::on_changed(ChannelLog& log) {
   for (const NodeIx home : log.all_homes()) {
-    // Anti-entropy compares the channels of which both nodes are homes.
-    if (!log.self_home || !log.is_home(home)) offer_all(home, log);
+    if (!is_compared(log, home)) offer_all(home, log);
   }
 }
 
@@ -209,11 +221,8 @@ bool Replication::confirmed(NodeIx peer, const Due& due) const {
 void Replication::continue_search(NodeIx peer) {
   const auto search = [this, peer](ChannelLog& log) {
     if (!log.held() || !standins_.stores(peer, log)) return;
-    const bool pending = std::any_of(log.origins.begin(), log.origins.end(),
-                                     [](const auto& origin) { return !origin.second.pending_acks.empty(); });
-    // Anti-entropy compares the channels of which both nodes are homes. A pending ack does not wait for that.
-    const bool compared = log.self_home && log.is_home(peer) && !pending;
-    if (!compared) offer_all(peer, log);
+    // A pending ack does not wait for anti-entropy.
+    if (!is_compared(log, peer) || has_pending_acks(log)) offer_all(peer, log);
   };
   peers_[peer].after_restart.advance(Sweep::part_of(kSearchedAtOnce, logs_.channels().size()),
                                      [&](HashRange range) { logs_.for_each(range, search); });
@@ -232,6 +241,52 @@ void Replication::on_session(NodeIx peer) {
     offer.urgent = true;
     plan_offer(*log, offer, turn_.ms() + kTickMs);
   }
+}
+
+// ---- a home that is down for long -----------------------------------------------------------------------------------
+
+void Replication::drop_offers(NodeIx peer) {
+  Looks& offers = peers_[peer].offers;
+  for (std::size_t left = kOffersPerTick; left > 0 && offers.size() > owed_max_; --left) {
+    ChannelLog* const log = offers.take_due(turn_.ms());
+    if (log == nullptr) return;
+    OpenOffer& offer = *find_offer(*log, peer);
+    offer.next_ms = 0;
+    if (has_pending_acks(*log) || !standins_.have_confirmed(*log)) {
+      plan_offer(*log, offer, turn_.ms() + kOfferAgainMs);
+      continue;
+    }
+    insert_sorted(dropped_for_, peer);
+    erase_offer(*log, offer);
+    for (auto& [origin, origin_log] : log->origins)
+      copies_.of(peer, origin_log).due = 0;
+    standins_.release(*log);
+  }
+}
+
+bool Replication::is_owed(const ChannelLog& log) const {
+  return std::any_of(dropped_for_.begin(), dropped_for_.end(), [&log](NodeIx peer) {
+    return log.is_changed() && contains(log.all_homes(), peer) && !is_compared(log, peer);
+  });
+}
+
+bool Replication::resume_offers() {
+  bool has_ended = false;
+  for (const NodeIx peer : std::exchange(dropped_for_, {})) {
+    if (membership_.up(peer)) begin_search(peer);
+    if (membership_.up(peer) || !cluster_.is_contact(peer)) {
+      has_ended = true;
+    } else {
+      dropped_for_.push_back(peer);
+    }
+  }
+  return has_ended;
+}
+
+bool Replication::has_room() const {
+  return std::none_of(cluster_.contacts().begin(), cluster_.contacts().end(), [this](NodeIx peer) {
+    return peers_[peer].offers.size() > kWokenOffersMax && membership_.reachable(peer) && !membership_.peer(peer).full;
+  });
 }
 
 // ---- the turn's end -------------------------------------------------------------------------------------------------
@@ -261,9 +316,8 @@ void Replication::send_confirms(NodeIx peer) {
 void Replication::tick() {
   standins_.tick();
   offer_to_new_standins();
-  for (const NodeIx peer : cluster_.contacts()) {
-    if (membership_.up(peer)) send_offers(peer);
-  }
+  for (const NodeIx peer : cluster_.contacts())
+    membership_.up(peer) ? send_offers(peer) : drop_offers(peer);
   send_head_updates();
 }
 

@@ -5,6 +5,9 @@
 //              all homes and interested nodes, which ask for the strokes that they lack
 //   offer      a node that holds strokes which a home has not confirmed tells the home its heads, until the home has
 //              confirmed them. The home asks for those that it lacks
+//
+// An offer keeps its channel in memory. So past CoreLimits::owed_channels the oldest offers to a home that is down are dropped. When the
+// home returns, anti-entropy finds the channels of which both nodes are homes. The others have stayed changed, and are woken as after a start.
 #pragma once
 
 #include <cstdint>
@@ -27,8 +30,14 @@ class HeadsList;
 
 class Replication : Basics {
  public:
-  Replication(const Basics& basics, const PeerCopies& copies, InFlight& in_flight, StandIns& standins)
-      : Basics(basics), copies_(copies), in_flight_(in_flight), standins_(standins), states_(logs_) {}
+  Replication(const Basics& basics, const PeerCopies& copies, InFlight& in_flight, StandIns& standins,
+              std::size_t owed_max)
+      : Basics(basics),
+        copies_(copies),
+        in_flight_(in_flight),
+        standins_(standins),
+        owed_max_(owed_max),
+        states_(logs_) {}
 
   /// Strokes were committed here: confirms them to their senders, and watches that the homes store them.
   void on_committed(const std::vector<ChannelLogs::Appended>& strokes);
@@ -55,6 +64,16 @@ class Replication : Basics {
   }
   /// The same for any peer: the next turn should come at once.
   bool pending() const;
+  /// Offers to the peer were dropped, and resume_offers() has not seen it return.
+  bool has_dropped(NodeIx peer) const {
+    return contains(dropped_for_, peer);
+  }
+  /// An offer of the channel may have been dropped, and anti-entropy would not repeat it.
+  bool is_owed(const ChannelLog& log) const;
+  /// Begins a search for each such peer that has returned. True: changed channels at rest must be woken.
+  bool resume_offers();
+  /// False while so many offers wait for peers that take strokes that no further changed channels should be woken.
+  bool has_room() const;
   /// Offers that were sent to the peer, and its confirmations, may be lost.
   void on_session(NodeIx peer);
   void flush();
@@ -111,6 +130,7 @@ class Replication : Basics {
   void offer_to_new_standins();
   void plan_offer(ChannelLog& log, OpenOffer& offer, MonotonicMs ms);
   void send_offers(NodeIx peer);
+  void drop_offers(NodeIx peer);
   /// When to look at it again; nothing: the peer has confirmed everything.
   std::optional<MonotonicMs> add_offer(const ChannelLog& log, OpenOffer& open, HeadsList& heads) const;
   void continue_search(NodeIx peer);
@@ -121,8 +141,10 @@ class Replication : Basics {
   const PeerCopies& copies_;
   InFlight& in_flight_;
   StandIns& standins_;
+  const std::size_t owed_max_;
   const ChannelStates<State> states_;
   ByPeer<Peer> peers_;
+  std::vector<NodeIx> dropped_for_;  ///< ascending
   std::vector<NodeIx> confirms_to_;  ///< of this turn
   struct HeadUpdate {
     MonotonicMs since_ms = 0;

@@ -156,14 +156,18 @@ std::vector<NodeIx> StandIns::order(const ChannelLog& log, MonotonicMs late_sinc
   return order;
 }
 
-void StandIns::release(ChannelLog& log) {
-  if (of(log).empty()) return;
+bool StandIns::is_due(const std::vector<NodeIx>& nodes, const ChannelLog& log) const {
   for (const auto& [origin, origin_log] : log.origins) {
-    for (const NodeIx home : log.all_homes()) {
-      const PeerProgress* progress = copies_.find(home, origin_log);
-      if (progress != nullptr && progress->due != 0) return;
+    for (const NodeIx node : nodes) {
+      const PeerProgress* progress = copies_.find(node, origin_log);
+      if (progress != nullptr && progress->due != 0) return true;
     }
   }
+  return false;
+}
+
+void StandIns::release(ChannelLog& log) {
+  if (of(log).empty() || is_due(log.all_homes(), log)) return;
   // Nothing depends on what a former stand-in has not confirmed.
   for (auto& [origin, origin_log] : log.origins) {
     for (const NodeIx standin : of(log))

@@ -22,6 +22,10 @@ class StandIns : Basics {
   const std::vector<NodeIx>& of(const ChannelLog& log) const;
   /// The peer has to store the channel: it is a home or a stand-in.
   bool stores(NodeIx peer, const ChannelLog& log) const;
+  /// Its stand-ins have all strokes that they were to store.
+  bool have_confirmed(const ChannelLog& log) const {
+    return !is_due(of(log), log);
+  }
 
   /// Chooses as many as the channel needs now.
   void choose(ChannelLog& log);
@@ -53,6 +57,8 @@ class StandIns : Basics {
     const Membership::Peer& known = membership_.peer(peer);
     return membership_.lately_reachable(peer) && !known.full && turn_.ms() >= known.doubted_ms;
   }
+  /// One of the nodes has yet to confirm strokes of the channel.
+  bool is_due(const std::vector<NodeIx>& nodes, const ChannelLog& log) const;
   /// Since when the peer has to confirm strokes for which a publisher waits; nothing: there are none.
   std::optional<MonotonicMs> awaited_since(NodeIx peer, const ChannelLog& log) const;
   std::vector<NodeIx> order(const ChannelLog& log, MonotonicMs late_since_ms) const;

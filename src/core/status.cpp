@@ -41,8 +41,8 @@ const char* Core::Parts::start_waits_for() const {
   const MonotonicMs up_ms = started_ms == 0 ? 0 : turn.ms() - started_ms;
   if (up_ms < core::kMeetPeersMs && membership.missing() > 0)
     return "starting: the node has not heard from every peer yet";
-  if (up_ms < core::kStartHandoverMs && anti_entropy.handover_pending())
-    return "starting: the node is catching up with its peers";
+  const MonotonicMs handover_ms = epochs.has_other_list() ? core::kStartOtherListMs : core::kStartHandoverMs;
+  if (up_ms < handover_ms && anti_entropy.handover_pending()) return "starting: the node is catching up with its peers";
   if (!deletions.known()) return "starting: the node does not know yet which channels were deleted";
   return nullptr;
 }

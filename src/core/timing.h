@@ -58,6 +58,8 @@ constexpr MonotonicMs kFollowListMs = 2 * kHeartbeatMs;
 constexpr MonotonicMs kMeetPeersMs = 2 * kHeartbeatMs;
 /// It waits this long for peers to hand over the strokes that they hold for it.
 constexpr MonotonicMs kStartHandoverMs = 4000;
+/// The same with another node list. Peers search their whole stores then, which takes long in large ones.
+constexpr MonotonicMs kStartOtherListMs = 500;
 
 // ---- clients --------------------------------------------------------------------------------------------------------
 

@@ -282,18 +282,6 @@ void Loop::step(Event&& event) {
     publish->is_op_unread = !parts_.store.is_new_op(publish->channel, publish->client, publish->op);
   }
   parts_.core.step(std::move(event), now_, effects_);
-  answer_for_new_channels();
-}
-
-/// A LookUp is the last effect of its step. If the store has nothing of its channels, the answer needs no thread.
-void Loop::answer_for_new_channels() {
-  const auto* const ask = effects_.empty() ? nullptr : std::get_if<AskIndex>(&effects_.back());
-  const auto* const look_up = ask == nullptr ? nullptr : std::get_if<LookUp>(&ask->query);
-  const auto is_new = [this](const Channel& channel) { return parts_.store.is_new_channel(channel); };
-  if (look_up == nullptr || !std::all_of(look_up->channels.begin(), look_up->channels.end(), is_new)) return;
-  IndexAnswered answer{ask->ticket, LookedUp{std::vector<StoredChannel>(look_up->channels.size())}};
-  effects_.pop_back();
-  parts_.core.step(std::move(answer), now_, effects_);
 }
 
 /// Also the events that came of the core's last effects.

@@ -102,7 +102,6 @@ class Loop : private EffectSink {
   void take_answers(std::uint64_t until_us);
   void take_mail(std::uint64_t until_us);
   void step(Event&& event);
-  void answer_for_new_channels();
   void handle(Mail&& mail);
   void handle_written(const std::vector<SendCredit>& written);
   void step_documents();

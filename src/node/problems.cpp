@@ -72,9 +72,10 @@ std::string list_change_text(const ClusterConfig& config, const CoreStatus& core
   const std::string keep = change.leaves ? " Keep " + self + " running." : "";
   switch (change.stage) {
     case Stage::waiting:
-      return "The node list changes once " + others +
-             " can take part. Until then the old list is in force, and nothing changes for users. Put the "
-             "cluster file on each server and reload its node, start new nodes, and upgrade those of an older release.";
+      return "The node list changes once " + others + " can take part. Until then the old list is in force" +
+             (core.lacks_quorum.empty() ? ", and nothing changes for users." : ".") +
+             " Put the cluster file on each server and reload its node, start new nodes, and upgrade those of an older "
+             "release. If a node is lost for good, remove its line in the same file.";
     case Stage::moving:
       return "The node list changes: " + self + " has given " + std::to_string(change.percent) +
              " % of its drawings to their new homes" + (others.empty() ? "." : ", and is sending to " + others + ".") +
@@ -221,7 +222,7 @@ void add_peer(const ClusterConfig& config, const Snapshot& now, const PeerStatus
                   " again if it has stopped, or repair the network." + files);
   }
   if (peer.state == "unknown") {
-    out.push_back(peer.id + " has not been reached since " + core.self + " started. Start " + peer.id +
+    out.push_back(peer.id + " has not been reached by other nodes since they started. Start " + peer.id +
                   " if it does not run." + files + std::string(kRemoveLostNodes));
   }
   if (!is_reachable(peer) && peer.deletions_missing != 0) {

@@ -120,28 +120,27 @@ bool IndexReader::lacks_first_stroke(const StoredHead& head) const {
 
 // ---- deletions ------------------------------------------------------------------------------------------------------
 
-std::optional<DeletionPlace> IndexReader::deletion_of(const core::DeletedName& name) {
+std::optional<DeletionPlace> IndexReader::stored_deletion(const core::DeletedName& name) {
   std::optional<DeletionPlace> place;
   const std::string key = index_key(IndexKind::deletion, name);
   for_each(key, key, [&place](const Record& record) {
     place = decode_deletion(record);
     return false;
   });
+  return place;
+}
+
+std::optional<DeletionPlace> IndexReader::deletion_of(const core::DeletedName& name) {
   const auto newer = newer_deletions_.find(name);
-  return newer == newer_deletions_.end() ? place : newer->second;
+  return newer == newer_deletions_.end() ? stored_deletion(name) : newer->second;
 }
 
 std::uint64_t IndexReader::count_deletions() {
   const bool has_index = view_.tables.has_index();
   std::uint64_t count =
       has_index ? read_stamp(view_.txn, view_.tables.meta).deletions : scanned(IndexKind::deletion).size();
-  count += newer_deletions_.size();
   for (const auto& [name, place] : newer_deletions_) {
-    const std::string key = index_key(IndexKind::deletion, name);
-    for_each(key, key, [&count](const Record&) {
-      --count;
-      return false;
-    });
+    if (!stored_deletion(name)) ++count;
   }
   return count;
 }
@@ -195,6 +194,32 @@ std::optional<std::uint64_t> IndexReader::list(HashRange range, std::size_t limi
   for (const auto& [key, has_removals] : found)
     channels.push_back({Channel(name_in_index_key(key)), has_removals});
   return rest;
+}
+
+DrawingsFiltered IndexReader::answer(const FilterDrawings& query) {
+  const Tables& tables = view_.tables;
+  if (!tables.has_index()) return {};
+  const IndexStamp stamp = read_stamp(view_.txn, tables.meta);
+  std::uint64_t left = stamp.channels + stamp.deletions + entry_count(view_.txn, tables.given);
+  if (left > query.drawings_max()) return {};
+  DrawingFilter filter(query.words);
+  const auto add_table = [&](MDB_dbi table, const std::string& end, std::size_t hash_at) {
+    TableCursor cursor(view_.txn, table);
+    for (auto record = cursor.find(MDB_FIRST); record && (end.empty() || record->key < end);
+         record = cursor.find(MDB_NEXT), --left) {
+      // A damaged key would make a drawing a new one.
+      if (!is_index_intact(record->key, record->value)) throw_damaged(view_.folder, "the index");
+      filter.add(DeletedChannels::hash_in(record->key.substr(hash_at)));
+    }
+  };
+  // Channels and deletions are the first kinds.
+  add_table(tables.index, index_key(IndexKind::list), 1);
+  add_table(tables.given, {}, 0);
+  if (left != 0) throw_damaged(view_.folder, "the index");
+  for_each_newer({}, [&filter](const std::string& key) { filter.add(number_in_index_key(key)); });
+  for (const auto& [name, place] : newer_deletions_)
+    filter.add(DeletedChannels::hash_in(name));
+  return {std::move(filter)};
 }
 
 DueListed IndexReader::answer(const ListDue& query) {

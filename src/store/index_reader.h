@@ -24,6 +24,7 @@ class IndexReader {
 
   LookedUp answer(const LookUp& query);
   ChannelsListed answer(const ListChannels& query);
+  DrawingsFiltered answer(const FilterDrawings& query);
   DueListed answer(const ListDue& query);
   /// `has_sums`: the index has all sums of the list. Otherwise each channel is read.
   RangesSummed answer(const SumRanges& query, bool has_sums);
@@ -41,6 +42,7 @@ class IndexReader {
   const IndexRecords& scanned(IndexKind kind);
   StoredChannel look_up(const Channel& channel);
   std::optional<DeletionPlace> deletion_of(const core::DeletedName& name);
+  std::optional<DeletionPlace> stored_deletion(const core::DeletedName& name);
   bool lacks_first_stroke(const StoredHead& head) const;
   std::uint64_t count_deletions();
   bool add_newer(const std::string& key, std::vector<StoredHead>& heads) const;

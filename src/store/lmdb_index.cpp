@@ -138,28 +138,6 @@ IndexAnswer LmdbStore::ask(const IndexQuery& query, const NewerStrokes& newer) {
       query);
 }
 
-bool LmdbStore::for_each_hash(std::uint64_t max, const std::function<void(std::uint64_t)>& visit) {
-  const auto snapshot = snapshots_.take();
-  if (!tables_.has_index()) return false;
-  const IndexStamp stamp = read_stamp(snapshot->txn, tables_.meta);
-  std::uint64_t left = stamp.channels + stamp.deletions + entry_count(snapshot->txn, tables_.given);
-  if (left > max) return false;
-  const auto visit_table = [&](MDB_dbi table, const std::string& end, std::size_t hash_at) {
-    TableCursor cursor(snapshot->txn, table);
-    for (auto record = cursor.find(MDB_FIRST); record && (end.empty() || record->key < end);
-         record = cursor.find(MDB_NEXT), --left) {
-      // A damaged key would make a drawing a new one.
-      if (!is_index_intact(record->key, record->value)) throw_damaged("the index");
-      visit(core::DeletedChannels::hash_in(record->key.substr(hash_at)));
-    }
-  };
-  // Channels and deletions are the first kinds.
-  visit_table(tables_.index, index_key(IndexKind::list), 1);
-  visit_table(tables_.given, {}, 0);
-  if (left != 0) throw_damaged("the index");
-  return true;
-}
-
 RangesSummed LmdbStore::sum_ranges(const SumRanges& query, const NewerStrokes& newer) {
   const auto read_lists = [this] { return summed_lists(snapshots_.take()->txn, tables_); };
   const auto is_summed = [&query](const SummedList& list) {

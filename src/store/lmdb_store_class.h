@@ -37,7 +37,6 @@ class LmdbStore final : public Store {
   std::map<std::string, std::string> meta() override;
   using Store::ask;
   IndexAnswer ask(const IndexQuery& query, const NewerStrokes& newer) override;
-  bool for_each_hash(std::uint64_t max, const std::function<void(std::uint64_t)>& visit) override;
   Seq head(const Channel& channel, std::string_view origin) const override;
   bool has_channel(const Channel& channel) const override;
   ReadDone read(const Read& read) override;

@@ -132,16 +132,6 @@ class Store {
   IndexAnswer ask(const IndexQuery& query) {
     return ask(query, {});
   }
-  /// True if a LookUp would find nothing at all, and the store knows that without its disk.
-  virtual bool is_new_channel(const Channel& /*channel*/) const {
-    return false;
-  }
-  /// Reads what is_new_channel() needs, once. May take a second.
-  virtual void learn_channels() {}
-  /// Calls `visit` with channel_hash() of all that a LookUp can find. Returns false, without a call, if there are more than `max`.
-  virtual bool for_each_hash(std::uint64_t /*max*/, const std::function<void(std::uint64_t)>& /*visit*/) {
-    return false;
-  }
   /// All heads, by channel and origin. For small stores.
   std::vector<StoredHead> heads();
 
@@ -192,8 +182,9 @@ class Store {
 };
 
 inline StoreAtStart Store::at_start() {
-  return {usage().channels, std::get<ChannelsListed>(ask(ListChannels{{}, 1})).deletions,
-          std::get<LookedUp>(ask(LookUp{{kDeletionsChannel}})).channels.at(0)};
+  const StoreUsage stored = usage();
+  return {stored.channels, std::get<ChannelsListed>(ask(ListChannels{{}, 1})).deletions,
+          std::get<LookedUp>(ask(LookUp{{kDeletionsChannel}})).channels.at(0), stored.has_index};
 }
 
 inline std::vector<StoredHead> Store::heads() {

@@ -123,8 +123,10 @@ void StoreThreads::submit(Erase&& erase) {
 void StoreThreads::submit(AskIndex&& ask) {
   const auto* const channels = std::get_if<LookUp>(&ask.query);
   const bool writes = std::holds_alternative<PutToRest>(ask.query) || std::holds_alternative<GiveAway>(ask.query);
+  // The filter takes long, and nobody waits for compactions soon after a start.
+  const bool is_long = std::holds_alternative<FilterDrawings>(ask.query);
   Queue& of_reads = channels != nullptr && channels->is_urgent ? look_ups_ : surveys_;
-  enqueue(writes ? compactions_ : of_reads, std::move(ask));
+  enqueue(writes || is_long ? compactions_ : of_reads, std::move(ask));
 }
 
 void StoreThreads::enqueue(Write&& write) {
@@ -336,8 +338,6 @@ void StoreThreads::check_fill() {
 void StoreThreads::answer_loop(Queue& queue, const char* name) {
   pthread_setname_np(pthread_self(), name);
   try {
-    // Nobody waits for this thread soon after a start.
-    if (&queue == &compactions_) store_.learn_channels();
     while (const auto query = next_query(queue)) {
       Event answer = look_up(*query);
       if (!std::holds_alternative<AskIndex>(*query)) {

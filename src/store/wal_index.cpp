@@ -53,15 +53,6 @@ IndexAnswer WalStore::ask(const IndexQuery& query, const NewerStrokes& /*newer*/
   return lmdb_->ask(query, in_memtables(query));
 }
 
-void WalStore::learn_channels() {
-  if (lmdb_->for_each_hash(DrawingFilter::kDrawingsMax, [this](std::uint64_t hash) { drawings_.add(hash); }))
-    drawings_.set_complete();
-}
-
-bool WalStore::is_new_channel(const Channel& channel) const {
-  return drawings_.lacks(channel_hash(channel));
-}
-
 /// The strokes that may matter for a query that reads.
 NewerStrokes WalStore::in_memtables(const IndexQuery& query) const {
   NewerStrokes newer;

@@ -165,7 +165,6 @@ void WalStore::recover(std::vector<RecoveredWal::Segment>&& segments) {
     if (!is_last) sealed_generation_ = segment.generation;
     for (const Append::Item& item : segment.items) {
       const bool is_next = item.stroke->seq == head(item.stroke->channel, item.stroke->origin) + 1;
-      drawings_.add(*item.stroke);
       if (is_next) add(is_last ? active_ : sealed_, item);
     }
   }
@@ -222,10 +221,6 @@ WriteOutcome WalStore::append(const std::vector<const Append*>& groups) {
   while (!has_room_for(groups, usage())) {
     if (shrink_history()) continue;
     return {WriteResult::full, "the store is full: the rest of its room is for deletions, removals and compaction."};
-  }
-  for (const Append* group : groups) {
-    for (const Append::Item& item : group->items)
-      drawings_.add(*item.stroke);
   }
   // The memtable numbers strokes by their position, so gaps cannot be there. They only come with catch-up.
   if (has_gap(groups)) return append_to_lmdb(groups);
@@ -300,8 +295,6 @@ WriteOutcome WalStore::append_to_lmdb(const std::vector<const Append*>& groups) 
 }
 
 WriteOutcome WalStore::repair(const Repair& repair) {
-  for (const StrokePtr& stroke : repair.strokes)
-    drawings_.add(*stroke);
   const MutexLock wal_lock(wal_mutex_);
   // LMDB can overwrite a stroke only after it has it.
   if (!checkpoint_all()) return failure();
@@ -677,7 +670,6 @@ std::optional<KnownOp> WalStore::find_op(const Channel& channel, const ClientNam
 }
 
 bool WalStore::is_new_op(const Channel& channel, const ClientName& client, Op op) {
-  if (is_new_channel(channel)) return true;
   const MutexLock lock(mutex_);
   const Op* const highest = highest_ops_.find(channel, client);
   return highest != nullptr && op > *highest;

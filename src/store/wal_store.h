@@ -23,7 +23,6 @@
 #include <vector>
 
 #include "base/mutex.h"
-#include "store/drawing_filter.h"
 #include "store/lmdb_store.h"
 #include "store/memtable.h"
 #include "store/store.h"
@@ -73,8 +72,6 @@ class WalStore final : public Store {
   std::map<std::string, std::string> meta() override;
   using Store::ask;
   IndexAnswer ask(const IndexQuery& query, const NewerStrokes& newer) override;
-  bool is_new_channel(const Channel& channel) const override;
-  void learn_channels() override;
   Seq head(const Channel& channel, std::string_view origin) const override;
   bool has_channel(const Channel& channel) const override;
   ReadDone read(const Read& read) override;
@@ -149,7 +146,6 @@ class WalStore final : public Store {
   const std::chrono::milliseconds checkpoint_after_;
   const std::size_t wal_entry_bytes_max_;  ///< larger ones go to LMDB at once
   bool wal_damaged_ = false;
-  DrawingFilter drawings_;
   WalEntryWriter entry_;  ///< the writer's thread only
 
   /// Held while the WAL is written. Locked before mutex_.

@@ -102,6 +102,29 @@ TEST_F(ChannelsAtRest, TheNextStrokeGetsTheNextNumber) {
   EXPECT_EQ(core_->status().channels, 1U);
 }
 
+TEST_F(ChannelsAtRest, ANewDrawingNeedsNoAnswerOfTheStore) {
+  start({"me", "ws1"}, {{"old", kOther, 5, 7, 1}});
+  core_->is_slow = true;
+  EXPECT_EQ(sent<PullDone>(turn({frame_of("ws1", {Pull{1, "new", {}, true}})})).size(), 1U);
+  EXPECT_EQ(core_->status().channels_in_memory, 1U) << "the deletions";
+  Publish publish{1, 1, kDrawing, "ann", 1, "{}", false, std::nullopt};
+  publish.is_op_unread = true;
+  const Effects effects = turn({publish});
+  EXPECT_TRUE(first<Append>(effects));
+  EXPECT_FALSE(first<AskIndex>(effects));
+  EXPECT_TRUE(first<AskIndex>(turn({frame_of("ws1", {Pull{2, "old", {}, true}})})));
+}
+
+TEST_F(ChannelsAtRest, ADeletedDrawingIsNoNewOne) {
+  start({"me"});
+  const auto append = first<Append>(turn({DeleteChannel{1, 1, kDrawing}}));
+  ASSERT_TRUE(append);
+  turn({Committed{append->ticket}});
+  run(20'000);
+  ASSERT_EQ(core_->status().channels_in_memory, 1U);
+  EXPECT_FALSE(draw(2));
+}
+
 TEST_F(ChannelsAtRest, ThePeerIsToldTheHeads) {
   start({"me", "ws1"}, {{kDrawing, kOther, 5, 7, 1}});
   const auto confirm = told<Confirm>(turn({frame_of("ws1", {Heads{{HeadsWanted{kDrawing}}}})}));

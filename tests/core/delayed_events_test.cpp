@@ -62,9 +62,10 @@ TEST_F(DelayedEventsTest, AClientThatHasLeftMeanwhileLeavesNoSubscription) {
 }
 
 TEST_F(DelayedEventsTest, AnOpThatIsCommittedMeanwhileIsKnown) {
-  Publish again = publish(1, "open", 1);
+  answer(turn({Subscribe{2, 2, "resting", {}}}));
+  Publish again = publish(1, "resting", 1);
   again.is_op_unread = true;
-  const Effects asked = turn({again, publish(2, "open", 1)});
+  const Effects asked = turn({again, publish(2, "resting", 1)});
   turn({Committed{all<Append>(asked).at(0).ticket}});
   EXPECT_TRUE(all<Append>(turn({OpFound{all<FindOp>(asked).at(0).ticket, std::nullopt}})).empty());
   EXPECT_EQ(core_.status().duplicates, 1U);

@@ -67,6 +67,35 @@ TEST_F(DeletionsTest, AStartingNodeTakesNoReadersBeforeItKnowsTheDeletions) {
   EXPECT_EQ(answer_to_reader(), ErrorCode::deleted);
 }
 
+TEST_F(DeletionsTest, AnotherListDoesNotDelayAStart) {
+  CoreSettings settings = two_nodes();
+  settings.meta = {{kCompleteMark, "1234"}, {kSearchedMark, "1234"}};
+  core_ =
+      std::make_unique<IndexedCore>(settings, std::vector<StoredHead>{{kDeletionsChannel, kBefore, 1'000'000, 7, 1}});
+  // The peer resyncs, too, and does not finish its handover.
+  const Hello own = core_->hello();
+  std::vector<LinkMessage> answers;
+  for (int tick = 0; tick < 14; ++tick) {
+    const Effects effects =
+        turn({answer_of("ws1", own.list_hash), frame_of("ws1", std::exchange(answers, {})), Tick{}});
+    EXPECT_FALSE(first<Read>(effects)) << "the index has all deletions";
+    for (const SendFrame& sent : all<SendFrame>(effects)) {
+      for (const LinkMessage& message : sent.frame.messages) {
+        const auto* const pull = std::get_if<Pull>(&message);
+        if (pull == nullptr) continue;
+        PullDone done;
+        done.request = pull->request;
+        done.channel = pull->channel;
+        done.heads = pull->cursor;
+        done.needs_resync = true;
+        answers.emplace_back(std::move(done));
+      }
+    }
+  }
+  EXPECT_TRUE(core_->status().needs_resync);
+  EXPECT_TRUE(core_->status().ready);
+}
+
 TEST_F(DeletionsTest, ADamagedRecordDoesNotKeepTheNodeFromStarting) {
   start(1);
   const MonotonicMs begin_ms = ms_;
@@ -75,6 +104,19 @@ TEST_F(DeletionsTest, ADamagedRecordDoesNotKeepTheNodeFromStarting) {
     EXPECT_EQ(core_->status().ready, ms_ >= begin_ms + 4050) << ms_;
   }
   EXPECT_TRUE(core_->status().ready);
+}
+
+TEST_F(DeletionsTest, ADeletionWhoseRecordIsRepairedHolds) {
+  core_ = std::make_unique<IndexedCore>(two_nodes(), std::vector<StoredHead>{{kDeletionsChannel, kBefore, 1, 7, 1}});
+  turn({answer_of("ws1"), ConnOpened{1, "ann"}, DamageFound{kDeletionsChannel, {{kBefore, 1}}}});
+  const StrokePtr copy = deletion(1, kDrawing);
+  const auto repair = first<Repair>(turn({frame_of("ws1", {StrokeRun{{copy}, true}})}));
+  ASSERT_TRUE(repair);
+  core_->index.add_deletion(*copy);
+  turn({Committed{repair->ticket}});
+  const auto refused = first<SendError>(turn({Publish{1, 1, kDrawing, "ann", 1, "{}"}}));
+  ASSERT_TRUE(refused);
+  EXPECT_EQ(refused->code, ErrorCode::deleted);
 }
 
 TEST_F(DeletionsTest, ADeletedChannelIsClosedAndErased) {

@@ -82,10 +82,15 @@ TEST_F(MembershipTest, ACallerWithAnotherListIsReportedWithOurs) {
   dialled(1000, kNew);
   effects.clear();
   membership.note_call(you, {{"you", kNew, cluster.list_hash() + 1}});
+  turn.begin(Now{2000, 1'000'000}, effects);
+  membership.report_lists(true);
+  EXPECT_TRUE(effects.empty()) << "a node that joins expects it";
+  turn.begin(Now{3000, 1'000'000}, effects);
+  membership.report_lists(false);
   ASSERT_EQ(effects.size(), 1U);
   EXPECT_EQ(std::get<LogLine>(effects[0]).text,
-            "peer you runs with another node list, replicas or ack (here: 2 nodes, replicas 2, ack of 1 node). Unless "
-            "this node is just being added: give every node the same cluster.yaml");
+            "peer you runs with another node list, replicas or ack (here: 2 nodes, replicas 2, ack of 1 node): give "
+            "every node the same cluster.yaml");
   EXPECT_TRUE(membership.lists_differ());
 }
 

@@ -37,6 +37,7 @@ async function reportedByAll() {
   for (const node of cluster.nodes) {
     await until(`${node.id} reports different files`, async () => (await node.status()).cluster_files_differ, 5_000);
     assert.equal((await node.metrics()).find(({ name }) => name === 'inkmesh_cluster_files_differ').value, 1);
+    await until(`${node.id} logs different files`, async () => /another node list/.test(await node.log()), 5_000);
     assert.match(await node.log(), /peer ws\d runs with another node list, replicas or ack \(here: \d nodes, replicas \d, ack of \d nodes?\).* give every node the same cluster\.yaml/);
     assert.match((await run(inkmesh, ['status', node.http])).stdout, /run with different cluster files/);
     assert.equal((await node.page(CHANNELS[0])).complete, false);

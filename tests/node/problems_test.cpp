@@ -56,10 +56,12 @@ TEST(Problems, PeersThatCannotBeReached) {
   Snapshot now = healthy();
   now.core.peers.push_back(peer("ws3", "down"));
   now.core.peers.push_back(peer("ws4", "unknown"));
-  EXPECT_THAT(problems_of(now),
-              ElementsAre(StartsWith("ws3 does not answer other nodes."),
-                          AllOf(StartsWith("ws4 has not been reached since ws1 started. Start ws4 if it does not run."),
-                                HasSubstr("all nodes have keys, or none"))));
+  EXPECT_THAT(
+      problems_of(now),
+      ElementsAre(
+          StartsWith("ws3 does not answer other nodes."),
+          AllOf(StartsWith("ws4 has not been reached by other nodes since they started. Start ws4 if it does not run."),
+                HasSubstr("all nodes have keys, or none"))));
 }
 
 TEST(Problems, APeerWithoutHeartbeatsWhoseMeshAddressAnswers) {
@@ -116,6 +118,9 @@ TEST(Problems, AChangeOfTheNodeListShowsItsProgress) {
   Snapshot now = healthy();
   now.core.list_change = {Stage::waiting, false, 0, {"ws2", "ws4"}};
   EXPECT_THAT(problems_of(now), ElementsAre(AllOf(StartsWith("The node list changes once"), HasSubstr("ws4"))));
+  now.core.lacks_quorum = "2 zones";
+  EXPECT_THAT(problems_of(now)[0], AllOf(Not(HasSubstr("nothing changes")), HasSubstr("remove its line")));
+  now.core.lacks_quorum.clear();
   now.core.list_change = {Stage::moving, true, 40, {"ws2"}};
   EXPECT_THAT(problems_of(now), ElementsAre(AllOf(HasSubstr("40 %"), HasSubstr("Keep ws1 running."))));
   now.core.list_change = {Stage::left, true, 0, {}};

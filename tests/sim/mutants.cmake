@@ -50,6 +50,7 @@ file(STRINGS mutants.txt bugs REGEX "^[a-z_]+$")
 foreach(pair
     forget_returned_homes=Rest.AHomeThatReturnsGetsWhatWasDrawnMeanwhile
     forget_changed_channels=Rest.TheNextProcessOffersWhatAHomeHasNotConfirmed
+    rest_as_if_confirmed=Rest.DrawingsLeaveTheMemoryWhileTheirHomeIsDown
     refill_from_memory=Rest.AHomeThatHasLostItsDiskGetsDrawingsAtRest
     give_away_unconfirmed=ExtraCopies.StayWhileANodeIsAwayOrAClientHasTheDrawingOpen
     forget_unconfirmed=StandIns.HandBackStrokesWhoseOriginIsLost

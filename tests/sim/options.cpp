@@ -20,6 +20,7 @@ constexpr std::uint64_t kPlacesStream = 0x706c61636573;
 constexpr std::uint64_t kDistanceStream = 0x64697374616e6365;
 constexpr std::uint64_t kReloadStream = 0x72656c6f6164;
 constexpr std::uint64_t kRestStream = 0x72657374;
+constexpr std::uint64_t kMemoryStream = 0x6d656d6f7279;
 constexpr std::uint64_t kLostStrokesStream = 0x6c6f73745f737472;
 
 /// The mean interval of a fault; often 0, which means never.
@@ -209,6 +210,12 @@ void draw_rest(Random random, Options& options) {
   if (random.chance(500)) options.channels = std::max(options.channels, 8U);
 }
 
+/// Nodes have a filter that is often wrong, or none. They keep few channels in memory for a home that is down. Has its own random numbers.
+void draw_memory(Random random, Options& options) {
+  options.filter_words = random.pick(std::vector<std::size_t>{0, 1, 64});
+  if (random.chance(500)) options.limits.owed_channels = random.between(0, 2);
+}
+
 /// Healthy machines with partitions between them.
 void draw_partitions(Random& random, Options& options, const Overrides& overrides) {
   if (overrides.nodes == 0) options.nodes = static_cast<unsigned>(random.between(3, 9));
@@ -288,6 +295,7 @@ Options draw_options(std::uint64_t seed, const Overrides& overrides) {
       options.limits.run_bytes < CoreLimits{}.run_bytes || options.limits.inflight_bytes < CoreLimits{}.inflight_bytes;
   if (slow) options.ack_us = 0;
   draw_rest(Random(seed ^ kRestStream), options);
+  draw_memory(Random(seed ^ kMemoryStream), options);
   draw_distance(Random(seed ^ kDistanceStream), options);
   // Each client's socket reports send credit, and each peer sends several messages a second. A node that takes one
   // event a turn would never catch up with many of them.
@@ -337,6 +345,7 @@ void for_each_limit(Visit visit) {
   visit("hints", &CoreLimits::provisional_interest);
   visit("damaged-records", &CoreLimits::damaged_records);
   visit("pages", &CoreLimits::history_pages);
+  visit("owed-channels", &CoreLimits::owed_channels);
   visit("inflight-bytes", &CoreLimits::inflight_bytes);
   visit("publish-bytes", &CoreLimits::publish_bytes);
   visit("run-bytes", &CoreLimits::run_bytes);

@@ -107,7 +107,8 @@ struct Options {
   unsigned deletes = 0;       ///< how often a client deletes a channel
   unsigned keep_strokes = 0;  ///< see KeepRule; 0: all are kept
 
-  CoreLimits limits;  ///< some seeds draw limits that a few clients reach
+  std::size_t filter_words = 64;  ///< in place of that in `limits`, which takes too much memory for many nodes
+  CoreLimits limits;              ///< some seeds draw limits that a few clients reach
 };
 
 /// Options that the command line fixes; 0: the seed decides.

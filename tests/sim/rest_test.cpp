@@ -1,6 +1,7 @@
 // Drawings at rest are only in the store, and extra copies of them go.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <string>
 
 #include "scene.h"
@@ -88,6 +89,33 @@ TEST(Rest, AHomeThatReturnsGetsWhatWasDrawnMeanwhile) {
   scene.world.run_for(20_s);
   scene.world.node(home).start();
   EXPECT_TRUE(scene.converges(5_s));
+}
+
+TEST(Rest, DrawingsLeaveTheMemoryWhileTheirHomeIsDown) {
+  constexpr unsigned drawings = 400;
+  constexpr std::size_t owed = 10;
+  for (const unsigned replicas : {1U, 2U}) {
+    Options options = calm(4, replicas, replicas);
+    options.limits.owed_channels = owed;
+    Scene scene(options);
+    scene.world.node(3).crash(false);
+    SimClient& author = scene.world.client("author", 0);
+    for (unsigned number = 0; number < drawings; ++number)
+      author.publish("drawing_" + std::to_string(number));
+    ASSERT_TRUE(scene.acknowledged(author, 5_s));
+    scene.world.run_for(60_s);
+    for (NodeIndex node = 0; node < 3; ++node)
+      EXPECT_LE(scene.world.node(node).core().status().channels_in_memory, owed + 1) << "with the deletions";
+
+    scene.world.node(3).start();
+    ASSERT_TRUE(scene.world.run_until_true([&] { return scene.world.node(3).core().status().ready; }, 3_s));
+    for (unsigned number = 0; number < drawings; ++number) {
+      const Channel drawing = "drawing_" + std::to_string(number);
+      const std::vector<NodeIndex> homes = scene.world.homes(drawing);
+      EXPECT_EQ(scene.world.node(3).store().has_channel(drawing), std::count(homes.begin(), homes.end(), 3) == 1);
+    }
+    EXPECT_TRUE(scene.converges(5_s));
+  }
 }
 
 TEST(Rest, AHomeThatHasLostItsDiskGetsDrawingsAtRest) {

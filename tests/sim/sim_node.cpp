@@ -67,6 +67,7 @@ void SimNode::start() {
   settings.durability = wiring_.options.durability;
   settings.outbox_bytes = wiring_.options.outbox_bytes;
   settings.limits = wiring_.options.limits;
+  settings.limits.filter_words = wiring_.options.filter_words;
   settings.compact_after_ms = wiring_.options.compact_after_ms;
   settings.extra_copies_ms = wiring_.options.extra_copies_ms;
   if (wiring_.options.keep_strokes != 0) settings.keep = {{"*", 0, wiring_.options.keep_strokes, 0}};
@@ -235,7 +236,10 @@ void SimNode::schedule_tick() {
   wiring_.agenda.at(when, [this, when, starts = starts_] {
     if (starts != starts_ || tick_at_ != when) return;
     if (documents_ != nullptr && now().monotonic_ms < core_->next_wakeup()) return schedule_turn();
-    feed(Tick{});
+    // As in a node, ticks do not pile up behind other events.
+    if (std::none_of(inbox_.begin(), inbox_.end(),
+                     [](const Event& event) { return std::holds_alternative<Tick>(event); }))
+      feed(Tick{});
   });
 }
 

@@ -1,6 +1,7 @@
 // Zones that are far apart: people of one zone do not wait for the other one, and distance is not taken for a fault.
 #include <gtest/gtest.h>
 
+#include <cstdlib>
 #include <string>
 
 #include "scene.h"
@@ -92,6 +93,8 @@ TEST(Zones, TimeLimitsFollowTheRoundTrip) {
   options.ack_us = 0;
   Scene scene(options);
   scene.world.run_for(10_s);
+  for (const PeerStatus& peer : scene.world.node(0).core().status().peers)
+    EXPECT_LT(std::abs(peer.clock_offset_ms), 50) << "a heartbeat's way is no error of a clock";
   SimClient& author = connected(scene, "author", 0);
   author.subscribe(drawing(1));
   EXPECT_TRUE(scene.world.run_until_true([&] { return author.subscription(drawing(1)).complete; }, 2_s));

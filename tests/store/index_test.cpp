@@ -283,11 +283,19 @@ TEST(IndexOnDisk, OnlyADrawingOfWhichTheStoreHasNothingIsNew) {
     must_write(*store, append_of({deletion(1, drawing(2))}));
   }
   const auto store = open_wal_store(folder);
-  EXPECT_FALSE(store->is_new_channel(drawing(5))) << "not known yet";
-  store->learn_channels();
   must_write(*store, append_of({deletion(2, drawing(3)), make_stroke(drawing(4), kA, 1)}));
+  const auto filter = std::get<DrawingsFiltered>(store->ask(FilterDrawings{1000})).filter;
+  ASSERT_TRUE(filter);
   for (unsigned number = 0; number < 6; ++number)
-    EXPECT_EQ(store->is_new_channel(document_channel(drawing(number))), number == 5) << number;
+    EXPECT_EQ(filter->lacks(channel_hash(document_channel(drawing(number)))), number == 5) << number;
+}
+
+TEST(IndexOnDisk, AStoreWithTooManyDrawingsHasNoFilter) {
+  const TemporaryFolder folder;
+  const auto store = open_lmdb(folder);
+  draw(*store, kA, 0, 9);
+  EXPECT_FALSE(std::get<DrawingsFiltered>(store->ask(FilterDrawings{1})).filter);
+  EXPECT_TRUE(std::get<DrawingsFiltered>(store->ask(FilterDrawings{2})).filter);
 }
 
 TEST(IndexOnDisk, AHalfErasedCopyIsStillLeavingWithANewIndex) {

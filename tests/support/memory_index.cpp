@@ -81,6 +81,18 @@ ChannelsListed MemoryIndex::answer(const ListChannels& query) const {
   return listed;
 }
 
+DrawingsFiltered MemoryIndex::answer(const FilterDrawings& query) const {
+  if (entries_.size() + deletions_.size() + given_.size() > query.drawings_max()) return {};
+  DrawingFilter filter(query.words);
+  for (const auto& [key, entry] : entries_)
+    filter.add(key.first);
+  for (const auto& [name, place] : deletions_)
+    filter.add(DeletedChannels::hash_in(name));
+  for (const auto& [channel, own] : given_)
+    filter.add(channel_hash(channel));
+  return {std::move(filter)};
+}
+
 DueListed MemoryIndex::answer(const ListDue& query) const {
   const auto is_before = [](const DueChannel& a, const DueChannel& b) {
     return std::tie(a.due_ms, a.name) < std::tie(b.due_ms, b.name);

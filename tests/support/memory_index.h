@@ -28,6 +28,7 @@ class MemoryIndex {
 
   LookedUp answer(const LookUp& query) const;
   ChannelsListed answer(const ListChannels& query) const;
+  DrawingsFiltered answer(const FilterDrawings& query) const;
   DueListed answer(const ListDue& query) const;
   RangesSummed answer(const SumRanges& query);
   PutToRestDone answer(const PutToRest& query);
