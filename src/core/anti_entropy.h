@@ -30,6 +30,9 @@ namespace inkmesh::core {
 
 class AntiEntropy : Basics {
  public:
+  /// Counts the queries of all peers. A comparison that began after a query covers what was here then.
+  using QueryNumber = std::uint64_t;
+
   /// `seed`: never the same for two processes of a node, so that an answer to an earlier one does not count.
   AntiEntropy(const Basics& basics, EpochHistory& history, Replication& replication, HomeSearch& search,
               std::uint64_t seed)
@@ -59,6 +62,15 @@ class AntiEntropy : Basics {
   /// Some peer that answers has yet to hand over what it holds for this node.
   bool handover_pending() const;
 
+  /// Compares with all peers anew, as for the query of a peer that resyncs.
+  QueryNumber compare_with_all() {
+    return last_query_of_all_ = ++last_query_;
+  }
+  /// The peer has everything that this node held for it at that query.
+  bool has_confirmed(NodeIx peer, QueryNumber query) const {
+    return peers_[peer].confirmed_for >= query;
+  }
+
   /// The peer is new or returned, or its link was broken: compares with it, and asks it to say when this node has
   /// everything.
   void begin(NodeIx peer);
@@ -79,9 +91,6 @@ class AntiEntropy : Basics {
   }
 
  private:
-  /// Counts the queries of all peers. A comparison that began after a query covers what was here then.
-  using QueryNumber = std::uint64_t;
-
   /// Ranges with the peer's hashes, and the query for this node's.
   struct Question {
     std::vector<DigestNode> theirs;

@@ -27,6 +27,11 @@ std::uint64_t first_request(std::uint64_t seed, std::uint64_t of) {
   return core::mix(seed ^ of) >> 16;
 }
 
+/// This process has numbered the stroke, and others may have it.
+bool is_shown_own(const ChannelLogs::Appended& appended) {
+  return appended.from == core::kFromClient && appended.origin_log->visible() >= appended.stroke->seq;
+}
+
 }  // namespace
 
 Core::Parts::Parts(const CoreSettings& given)
@@ -52,7 +57,7 @@ Core::Parts::Parts(const CoreSettings& given)
       due(basics, witnessed),
       search(basics, replication, due),
       anti_entropy(basics, epochs, replication, search, core::mix(given.seed)),
-      list_change(basics, notes, replication),
+      list_change(basics, notes, replication, anti_entropy),
       catch_up(basics, replication, anti_entropy, given.limits, first_request(given.seed, 1)),
       delayed(basics, catch_up, given.limits.run_bytes),
       extra_copies(basics, notes, copies, replication, anti_entropy, catch_up, delayed, given.extra_copies_ms,
@@ -372,21 +377,21 @@ void Core::Parts::on(const AppendFailed& event) {
                     "the store refused " + std::to_string(strokes.size()) + " strokes: " +
                         (full ? "it is full. Clients keep them, and send them again" : "a write failed"));
   if (full) publisher.pause_for_space();
+  // Before any stroke is hidden below: strokes of this process may have come back from a peer, too.
+  if (std::any_of(strokes.begin(), strokes.end(), is_shown_own)) {
+    turn.emit(Halt{"a stroke that subscribers have seen could not be stored: its number must not be used again"});
+    return;
+  }
   core::ByPeer<bool> told;
   Strokes deletions_of_peers;
   for (const ChannelLogs::Appended& appended : strokes) {
     if (appended.log->deleted()) continue;
     const Stroke& stroke = *appended.stroke;
-    const bool visible = appended.origin_log->visible() >= stroke.seq;
     if (appended.from == core::kFromClient) {
-      if (visible) {
-        turn.emit(Halt{"a stroke that subscribers have seen could not be stored: its number must not be used again"});
-        return;
-      }
       acks.refuse(*appended.log, *appended.origin_log, stroke.seq, event.error);
       continue;
     }
-    if (visible) {
+    if (appended.origin_log->visible() >= stroke.seq) {
       subscriptions.rewind(*appended.log);
       logs.hide_uncommitted(*appended.origin_log);
     }
@@ -457,6 +462,7 @@ void Core::Parts::advance_passes() {
   if (replication.resume_offers()) due.wake_changed_again();
   due.advance({replication.has_room(), compaction.has_room() && deletions.has_room()}, compaction.drops_history());
   search.advance();
+  list_change.advance();
 }
 
 ChannelLogs::Need Core::Parts::review(ChannelLog& log) {

@@ -67,7 +67,6 @@ ListChange::Step ListChange::tick(bool has_clients) {
   }
   if (is_dropped_) return Step::none;
   if (cluster_.moving_to() == nullptr) return behind(Stage::waiting).empty() ? Step::begin_move : Step::none;
-  move_.tick();
   const bool is_prepared = prepare_sums();
   const std::vector<NodeIx> awaited = behind(Stage::moved);
   // A peer may not hear a leaving node that this one hears. So a node that stays has not moved before those that leave have.

@@ -31,8 +31,8 @@ namespace inkmesh::core {
 
 class ListChange : Basics {
  public:
-  ListChange(const Basics& basics, NodeNotes& notes, Replication& replication)
-      : Basics(basics), notes_(notes), move_(basics, replication) {}
+  ListChange(const Basics& basics, NodeNotes& notes, Replication& replication, AntiEntropy& anti_entropy)
+      : Basics(basics), notes_(notes), move_(basics, replication, anti_entropy) {}
 
   /// The next task of the caller.
   enum class Step {
@@ -43,6 +43,10 @@ class ListChange : Basics {
   };
   /// `has_clients`: that this node has not sent away yet.
   Step tick(bool has_clients);
+  /// With each tick and each answer of the index.
+  void advance() {
+    if (cluster_.moving_to() != nullptr && !is_dropped_) move_.advance();
+  }
 
   /// The next list is another one, or there is none any more.
   void on_next_list();

@@ -125,6 +125,23 @@ TEST_F(ChannelsAtRest, ADeletedDrawingIsNoNewOne) {
   EXPECT_FALSE(draw(2));
 }
 
+TEST_F(ChannelsAtRest, ANumberThatWasShownIsNotUsedAgainWhenTheStoreRefusesStrokesThatReturn) {
+  store::MemoryIndex index;
+  index.set_head({kDrawing, kOwn, 1, 7, 1});
+  index.answer(GiveAway{{{kDrawing, Cursor(Cursor::Map{{kOwn, 1}})}}});
+  CoreSettings settings = two_nodes();
+  settings.durability = Durability::async;
+  core_ = std::make_unique<IndexedCore>(index, settings);
+  turn({ConnOpened{1, "ann"}});
+  run(2000);
+  const auto returning = std::make_shared<const Stroke>(Stroke{kDrawing, kOwn, 1, 1, "ann", 1, "{}"});
+  const auto append =
+      first<Append>(turn({Publish{1, 2, kDrawing, "ann", 2, "{}"}, frame_of("ws1", {StrokeRun{{returning}}})}));
+  ASSERT_TRUE(append);
+  ASSERT_EQ(append->items.size(), 2U);
+  EXPECT_TRUE(first<Halt>(turn({AppendFailed{append->ticket, AppendError::full}})));
+}
+
 TEST_F(ChannelsAtRest, ThePeerIsToldTheHeads) {
   start({"me", "ws1"}, {{kDrawing, kOther, 5, 7, 1}});
   const auto confirm = told<Confirm>(turn({frame_of("ws1", {Heads{{HeadsWanted{kDrawing}}}})}));

@@ -154,6 +154,36 @@ TEST(ListChange, TheNewHomesHaveEachAcknowledgedStrokeWhenTheListComesInForce) {
   }
 }
 
+TEST(ListChange, DrawingsThatKeepTheirHomesStayAtRest) {
+  Cluster cluster(calm(3, 3, 2), 3);
+  cluster.world.run_for(15_s);
+  cluster.world.node(2).crash(true);
+  cluster.reload(first(2));
+  const auto in_memory = [&] { return cluster.world.node(0).core().status().channels_in_memory; };
+  EXPECT_TRUE(
+      cluster.world.run_until_true([&] { return cluster.change_at(0).stage == Stage::none || in_memory() > 1; }, 5_s));
+  EXPECT_EQ(in_memory(), 1U) << "the deletions";
+}
+
+TEST(ListChange, AHomeThatStaysHasAllStrokesBeforeAnotherOneLeaves) {
+  Options options = calm(3, 3, 2);
+  options.appends_per_commit_max = 1;
+  options.commit_us_min = options.commit_us_max = 20_ms;
+  options.ack_us = 0;  // the disk is slower than the clients
+  Cluster cluster(options, 3);
+  cluster.world.node(1).crash(false);
+  SimClient& author = cluster.world.client("late", 0);
+  author.set_stay(true);
+  for (unsigned number = 0; number < 5 * Cluster::kDrawings; ++number)
+    author.publish(drawing(number));
+  cluster.world.run_for(60_s);
+  ASSERT_EQ(author.outbox(), 0U);
+  cluster.start(1);
+  cluster.reload(first(2));
+  ASSERT_TRUE(cluster.world.run_until_true([&] { return cluster.change_at(0).stage == Stage::none; }, 60_s));
+  EXPECT_EQ(cluster.world.node(1).store().usage().strokes, 6 * Cluster::kDrawings);
+}
+
 TEST(ListChange, TheOldHomesGiveTheirCopiesAway) {
   Options options = calm(6, 2, 2);
   options.extra_copies_ms = 10'000;

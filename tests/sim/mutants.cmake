@@ -61,6 +61,7 @@ foreach(pair
     compact_beside_own_machine=Places.RemovedStrokesStayUntilAnotherMachineHasTheRemoval
     count_machines_too_early=Places.HomesMoveWhenTheLastNodeKnowsTheMachines
     leave_without_moving=ListChange.ThreeNodesGrowToSixAndShrinkToFourWhilePeopleDraw
+    move_without_comparison=ListChange.AHomeThatStaysHasAllStrokesBeforeAnotherOneLeaves
     ack_by_old_list_only=ListChange.TheNewHomesHaveEachAcknowledgedStrokeWhenTheListComesInForce
     take_list_at_once=ListChange.TheNewHomesHaveEachAcknowledgedStrokeWhenTheListComesInForce
     wait_for_unborn_node=ListChange.LinesForServersThatAreOffChangeNothing

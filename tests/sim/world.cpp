@@ -476,7 +476,9 @@ void World::check_told(const Told& told) {
       // While nodes are away, the one that knows of the removal may be among them.
       if (is_told && told.is_complete && core::is_forgotten(forgotten_before, origin, seq))
         return violation(origin, seq, " still has ");
-      if (!is_told && !is_forgotten && !may_lack) return violation(origin, seq, " lacks ");
+      // A compaction may have written a removal since the question.
+      const bool is_missing = !is_told && !is_forgotten && seq <= told.stored_before.at(origin);
+      if (is_missing && !may_lack) return violation(origin, seq, " lacks ");
     }
   }
   for (const auto& [place, stroke] : told.strokes)
@@ -484,15 +486,11 @@ void World::check_told(const Told& told) {
 }
 
 void World::check_left_over() {
-  // A compaction may have written a removal a moment ago.
-  const bool any = std::any_of(nodes_.begin(), nodes_.end(), [this](const auto& node) {
-    return node->up() && !left_over(*node, options_).text.empty();
-  });
-  if (any) run_for(1_s);
   for (const auto& node : nodes_) {
-    if (!node->up()) continue;
+    // A compaction may have written a removal a moment ago, or an extra copy is being offered.
+    if (run_until_true([&] { return !node->up() || left_over(*node, options_).text.empty(); }, 1_s)) continue;
+    if (failed()) return;
     const Excess left = left_over(*node, options_);
-    if (left.text.empty()) continue;
     checker_.violation(left.channel, node->id() + " still has at the end: " + left.text, left.topic);
   }
 }
