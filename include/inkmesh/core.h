@@ -199,6 +199,10 @@ struct Waiting {
   ClientName client;
 };
 
+/// The listed nodes that were added since the store was complete, if that is the only change of the list. This node has never met them.
+/// The caller should start the core without them, and add them with ListChanged: then no history waits for them.
+std::vector<NodeId> added_nodes(const CoreSettings& settings);
+
 class Core {
  public:
   Core(CoreSettings settings, const StoreAtStart& stored);

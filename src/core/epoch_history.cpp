@@ -77,6 +77,10 @@ EpochHistory::EpochHistory(Turn& turn, const ClusterMap& cluster, const std::map
   if (own_.size() > kOwnBytesMax) own_.erase(0, own_.size() - kOwnBytesMax);
 }
 
+bool EpochHistory::has_met(const std::map<std::string, std::string>& notes, const NodeId& node) {
+  return notes.count(kMet + node) != 0;
+}
+
 void EpochHistory::begin() {
   turn_.emit(MetaEntry{kOwn, own_});
   if (!needs_resync_) return;

@@ -24,6 +24,9 @@ class EpochHistory {
   EpochHistory(Turn& turn, const ClusterMap& cluster, const std::map<std::string, std::string>& notes,
                const Epoch& epoch);
 
+  /// An earlier process has met the node. `notes`: those of the store.
+  static bool has_met(const std::map<std::string, std::string>& notes, const NodeId& node);
+
   /// Notes this process's epoch, before anything else goes to the store.
   void begin();
 

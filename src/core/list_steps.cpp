@@ -1,5 +1,6 @@
 // Takes the steps of a change of the node list (list_change.h) to the parts that they concern.
 #include <algorithm>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -16,15 +17,37 @@ namespace {
 /// The hash of the next list, from the begin of the move on. The next process goes on with it: peers may take that list at any moment.
 constexpr const char* kMovingMark = "moving";
 
+NodeList without_places(const NodeList& list) {
+  return {list.nodes, list.replicas, list.ack};
+}
+
+bool was_complete_with(const NodeList& list, const CoreSettings& given) {
+  const auto mark = given.meta.find(kCompleteMark);
+  return mark != given.meta.end() && mark->second == std::to_string(core::ClusterMap(list, given.self).list_hash());
+}
+
 }  // namespace
+
+std::vector<NodeId> added_nodes(const CoreSettings& settings) {
+  std::vector<NodeId> added;
+  NodeList before = settings;
+  before.nodes.clear();
+  std::set<std::string> zones;
+  for (const NodeId& id : settings.nodes) {
+    const bool is_known = id == settings.self || core::EpochHistory::has_met(settings.meta, id);
+    (is_known ? before.nodes : added).push_back(id);
+    if (is_known) zones.insert(settings.places.empty() ? std::string() : settings.places.at(id).zone);
+  }
+  if (before.ack > before.nodes.size() || before.ack_zones > zones.size()) return {};
+  const bool is_only_change =
+      was_complete_with(before, settings) || was_complete_with(without_places(before), settings);
+  return is_only_change ? added : std::vector<NodeId>();
+}
 
 /// Earlier releases do not know machines. A store that was compared without them keeps its homes until all nodes can move their strokes.
 NodeList Core::Parts::first_list(const CoreSettings& given) {
   const NodeList& listed = given;
-  NodeList without_places{listed.nodes, listed.replicas, listed.ack};
-  const auto mark = given.meta.find(kCompleteMark);
-  const std::string hash = std::to_string(core::ClusterMap(without_places, given.self).list_hash());
-  return mark != given.meta.end() && mark->second == hash ? without_places : listed;
+  return was_complete_with(without_places(listed), given) ? without_places(listed) : listed;
 }
 
 void Core::Parts::begin_lists() {

@@ -236,7 +236,9 @@ void Core::Parts::on(NodeIx peer, const Confirm& confirm) {
 
 void Core::Parts::on(NodeIx peer, const Offer& offer) {
   ChannelLog* const known = delayed.known(peer, offer.channel, Urgency::background, [&] { return Heads{{offer}}; });
-  if (known == nullptr || known->deleted()) return;
+  if (known == nullptr) return;
+  // The peer waits for an answer until it has the deletion. A node that joins does not compare deletions with it.
+  if (known->deleted()) return replication.offer_all(peer, logs.at(kDeletionsChannel));
   ChannelLog& log = *known;
   bool same = true;
   std::uint64_t hash = 0;

@@ -335,11 +335,22 @@ int wait_for_stop(const ProcessSignals& signals, Running node, Inbox& inbox) {
   }
 }
 
+/// `file` without the nodes that it adds to the store's list. Empty: it adds none, or changes more than that.
+std::optional<ClusterConfig> before_additions(ClusterConfig file, const NodeId& self, store::Store& store) {
+  CoreSettings settings = core_settings(file, self);
+  settings.meta = store.meta();
+  const std::vector<NodeId> added = added_nodes(settings);
+  if (added.empty()) return std::nullopt;
+  for (const NodeId& id : added)
+    file.nodes.erase(file.nodes.begin() + (find_node(file.nodes, id) - file.nodes.data()));
+  return file;
+}
+
 void run_until_signal(const ClusterConfig& file, const NodeId& self, const RunOptions& options,
                       const ProcessSignals& signals) {
   const std::optional<ClusterConfig> resumed = config::UnfinishedChange(file.storage, self).resume(file);
-  const ClusterConfig& config = resumed ? *resumed : file;
-  const NodeSettings& own = node_settings(config, self);
+  ClusterConfig config = resumed.value_or(file);
+  const NodeSettings own = node_settings(config, self);
   const server::ServerSettings server_options = server_settings(config, own, options);
   const access::Validity certificate = access::validity_of(server_options.tls.get());
 
@@ -347,12 +358,15 @@ void run_until_signal(const ClusterConfig& file, const NodeId& self, const RunOp
   const std::string path = path_of(config.storage.path, self);
   const store::OpenedStore opened = open_store({path, config.storage.map_size_bytes, self}, signals);
   const auto& store = opened.store;
-  CoreSettings settings = core_settings(config, self);
   if (options.restored) mark_restored(*store);
   if (store->wal_damaged()) {
     log(Severity::warning, "the store's write-ahead log has lost records: the node resyncs from its peers",
         {{"store", path}});
   }
+  // A start with new lines is a start with the old file, and a reload.
+  const auto before = resumed || !options.reload ? std::nullopt : before_additions(file, self, *store);
+  if (before) config = *before;
+  CoreSettings settings = core_settings(config, self);
   settings.meta = store->meta();
   const Epoch epoch = settings.epoch;
   Core core(settings, store->at_start());
@@ -381,7 +395,7 @@ void run_until_signal(const ClusterConfig& file, const NodeId& self, const RunOp
        {"threads", server_options.shards},
        {"nodes", config.nodes.size()}});
   Running running{config, config, self, options, certificate};
-  if (resumed && options.reload) {
+  if ((resumed || before) && options.reload) {
     reload(running, inbox);
   } else {
     warn_if_open(config);

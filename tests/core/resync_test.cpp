@@ -132,5 +132,18 @@ TEST(Resync, AReasonOfTheOperatorOrTheStoreIsKept) {
   }
 }
 
+TEST(AddedNodes, AreThoseThatWereNeverMetIfNothingElseHasChanged) {
+  CoreSettings settings = Started::settings(own_mark());
+  settings.meta["met ws1"] = kFormer;
+  EXPECT_TRUE(added_nodes(settings).empty());
+  settings.nodes = {"me", "ws1", "ws2", "ws3"};
+  EXPECT_EQ(added_nodes(settings), (std::vector<NodeId>{"ws2", "ws3"}));
+  settings.ack = settings.replicas = 3;
+  EXPECT_TRUE(added_nodes(settings).empty());
+  settings.ack = settings.replicas = 2;
+  settings.meta["met ws2"] = kFormer;
+  EXPECT_TRUE(added_nodes(settings).empty()) << "ws2 may have strokes";
+}
+
 }  // namespace
 }  // namespace inkmesh::resync_test

@@ -59,6 +59,20 @@ after(async () => {
   await cluster?.stop();
 });
 
+it('a line for a server that is off changes nothing for users, also without a reload', async () => {
+  const old = all.slice(0, 3);
+  await resynced(old);
+  const four = await listOf('four.yaml', all);
+  await roll([...old, old[0]], four);
+  for (const node of old) {
+    assert.equal((await node.status()).needs_resync, false);
+    for (const channel of CHANNELS) assert.equal((await node.page(channel)).complete, true);
+  }
+  assert.match((await old[0].status()).problems[0], /The node list changes once ws4 can take part/);
+  await roll(old, await listOf('three.yaml', old));
+  assert.doesNotMatch((await old[0].status()).problems.join(), /ws4/);
+});
+
 it('a new node becomes a home and gets the strokes of its channels', async () => {
   const four = await listOf('four.yaml', all);
   all[3].configFile = four;

@@ -271,9 +271,7 @@ Options draw_options(std::uint64_t seed, const Overrides& overrides) {
   if (deletes.chance(150)) options.keep_strokes = static_cast<unsigned>(deletes.between(5, 50));
   Random lost(seed ^ kLostStrokesStream);
   const bool hands_over = options.by_reload && options.list_change == ListChange::leave;  // see draw_reload()
-  // A move waits for ever for a channel whose deletion only a new node still has.
-  const bool moves_deleted = options.by_reload && options.list_change == ListChange::join && options.deletes != 0;
-  if (lost.chance(150) && !overrides.partitions && !options.lose_one_for_good && !hands_over && !moves_deleted)
+  if (lost.chance(150) && !overrides.partitions && !options.lose_one_for_good && !hands_over)
     options.lose_stroke_every_us = lost.between(500, 3000) * 1000;
   if (lost.chance(150) && !overrides.partitions) options.impair_every_us = lost.between(1000, 4000) * 1000;
   Random documents(seed ^ kDocumentsStream);
