@@ -95,6 +95,7 @@ struct PeerStatus {
   std::uint64_t deletions_missing = 0;        ///< deletions of channels that it has not confirmed
   std::uint64_t lag_strokes = 0;              ///< strokes that it has to store and has not confirmed
   std::uint64_t inflight_bytes = 0;           ///< of strokes that were sent to it and are not confirmed
+  std::uint64_t round_trip_ms = 0;            ///< that time limits follow; 0: not known, or it is in this zone
   std::int64_t clock_offset_ms = 0;           ///< its wall clock minus ours
   std::uint64_t interest_channels = 0;
   std::uint64_t provisional_interest = 0;  ///< see CoreLimits

@@ -34,7 +34,7 @@ std::string explain_places(const ClusterConfig& cluster) {
   std::string text = "The nodes run on " + counted(machines.size(), "machine");
   if (zones.size() > 1) text += " in " + counted(zones.size(), "zone");
   if (machines.size() < cluster.ack) return text + ", fewer than ack: all of these disks may be on one machine.\n";
-  text += cluster.ack > 1 ? ". Each of these disks is on another machine" : "";
+  text += cluster.ack > 1 ? ". The disks of an acknowledgement are on different machines" : "";
   if (cluster.ack_zones > 1)
     return text + ", and they are in " + counted(cluster.ack_zones, "zone") + " (ack_zones).\n";
   if (zones.size() == 1) return text + ".\n";

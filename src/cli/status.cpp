@@ -35,9 +35,11 @@ std::string cell(const JsonObject& object, std::string_view name, const char* un
   return (raw.front() == '"' ? object.text(name) : std::string(raw)) + unit;
 }
 
-std::string milliseconds_of(const JsonObject& object, std::string_view name_us) {
-  const auto us = object.number(name_us);
-  return us ? one_decimal(static_cast<double>(*us) / 1000) + " ms" : "-";
+/// TCP does not see the way behind a proxy or a tunnel's end.
+std::string round_trip_of(const JsonObject& peer) {
+  const std::uint64_t us =
+      std::max(peer.number("rtt_us").value_or(0), peer.number("zone_round_trip_ms").value_or(0) * 1000);
+  return us == 0 ? "-" : one_decimal(static_cast<double>(us) / 1000) + " ms";
 }
 
 std::vector<std::string_view> elements_of(const JsonObject& object, std::string_view name) {
@@ -225,7 +227,7 @@ Table peer_table(const JsonObject& status) {
     const auto peer = slice_object(raw);
     if (!peer) continue;
     table.add({cell(*peer, "id"), cell(*peer, "state"), cell(*peer, "epoch"), cell(*peer, "lag_strokes"),
-               size_text(peer->number("window_bytes").value_or(0)), milliseconds_of(*peer, "rtt_us"),
+               size_text(peer->number("window_bytes").value_or(0)), round_trip_of(*peer),
                cell(*peer, "clock_offset_ms", " ms"), forwarded(*peer, "interest"), forwarded(*peer, "home"),
                forwarded(*peer, "standin"), cell(*peer, "received_strokes")});
   }

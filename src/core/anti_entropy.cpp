@@ -240,7 +240,7 @@ void AntiEntropy::on_handover_done(NodeIx node, const HandoverDone& done) {
 }
 
 bool AntiEntropy::enough_vouch() const {
-  return !cluster_.could_acknowledge(
+  return !membership_.could_acknowledge(
       [this](NodeIx node) { return !membership_.reachable(node) || membership_.peer(node).needs_resync; });
 }
 

@@ -62,7 +62,7 @@ bool CatchUp::up_to_date(const ChannelLog& log) const {
 
 bool CatchUp::can_complete(const ChannelLog& log) const {
   if (cluster_.replicas() == 0) return membership_.missing() == 0;
-  if (cluster_.could_acknowledge([this](NodeIx peer) { return !membership_.up(peer); })) return false;
+  if (membership_.could_acknowledge([this](NodeIx peer) { return !membership_.up(peer); })) return false;
   return std::any_of(log.homes.begin(), log.homes.end(),
                      [this](NodeIx home) { return home == cluster_.self() || membership_.up(home); });
 }
@@ -151,7 +151,7 @@ void CatchUp::end_round(ChannelLog& log, State& state) {
   const auto is_silent = [&state](NodeIx peer) {
     return !std::binary_search(state.answered.begin(), state.answered.end(), peer);
   };
-  const bool enough = !cluster_.small() || !cluster_.could_acknowledge(is_silent);
+  const bool enough = !cluster_.small() || !membership_.could_acknowledge(is_silent);
   const bool complete = cluster_.replicas() == 0
                             ? std::none_of(cluster_.peers().begin(), cluster_.peers().end(), is_silent)
                             : enough && home_vouches(log, state);

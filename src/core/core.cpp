@@ -193,6 +193,7 @@ void Core::Parts::end_turn() {
   // After all confirmations and commits of the turn: one look at the copies of each origin.
   for (const auto& [log, origin_log] : replication.take_progress())
     acks.check(*log, *origin_log);
+  note_own_list();
   // After all strokes of the turn were numbered or accepted: one Append.
   logs.flush();
   // After that Append, because it may have strokes of the deleted channel.

@@ -106,7 +106,7 @@ std::vector<NodeIx> ListChange::behind(Stage stage) const {
   const auto is_gone = [&](NodeIx peer) {
     return !next.has(peer) && !membership_.up(peer) && !has_reached(peer, Stage::moved);
   };
-  const bool can_do_without = !cluster_.could_acknowledge(is_gone);
+  const bool can_do_without = !membership_.could_acknowledge(is_gone);
   std::vector<NodeIx> nodes;
   for (const NodeIx peer : cluster_.contacts()) {
     bool is_there = has_reached(peer, stage);

@@ -16,6 +16,8 @@ namespace {
 
 /// The hash of the next list, from the begin of the move on. The next process goes on with it: peers may take that list at any moment.
 constexpr const char* kMovingMark = "moving";
+/// The hash of a list with which strokes may have been acknowledged here, before the store was complete.
+constexpr const char* kOwnListMark = "acknowledged";
 
 NodeList without_places(const NodeList& list) {
   return {list.nodes, list.replicas, list.ack};
@@ -53,7 +55,18 @@ NodeList Core::Parts::first_list(const CoreSettings& given) {
 void Core::Parts::begin_lists() {
   const auto mark = settings.meta.find(kMovingMark);
   if (mark != settings.meta.end()) moving_mark = mark->second;
+  const auto own_list = settings.meta.find(kOwnListMark);
+  has_own_list_mark = own_list != settings.meta.end() && own_list->second == std::to_string(cluster.list_hash());
+  has_peer_strokes = has_own_list_mark;
   on(ListChanged{settings});  // see first_list()
+}
+
+/// Before the turn's strokes go to the store. The node may turn out to be one that joins: then its next process, too, must tell the others
+/// of these strokes (NodeNotes::kUncounted).
+void Core::Parts::note_own_list() {
+  if (has_own_list_mark || !anti_entropy.needs_resync() || (!has_peer_strokes && publisher.accepted() == 0)) return;
+  has_own_list_mark = true;
+  turn.emit(MetaEntry{kOwnListMark, std::to_string(cluster.list_hash())});
 }
 
 void Core::Parts::on(const ListChanged& event) {
@@ -149,8 +162,10 @@ void Core::Parts::update_contacts(const std::vector<NodeIx>& before) {
     former_readers.forget(peer);
   }
   SetPeers peers{{}, cluster.list_hash()};
-  for (const NodeIx peer : cluster.contacts())
+  for (const NodeIx peer : cluster.contacts()) {
     peers.nodes.push_back(cluster.id(peer));
+    if (core::EpochHistory::has_met(settings.meta, cluster.id(peer))) membership.note_heard_before(peer);
+  }
   turn.emit(std::move(peers));
 }
 

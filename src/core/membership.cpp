@@ -56,6 +56,7 @@ void Membership::begin_epoch(NodeIx node, const Epoch& epoch) {
   Peer& peer = peers_[node];
   begin_session(node);
   peer.epoch = epoch;
+  peer.was_heard = true;
   peer.process_began = peer.session;
   peer.linked = false;
   peer.full = false;
@@ -138,6 +139,7 @@ void Membership::forget(NodeIx node) {
   begin_session(node);
   Peer fresh;
   fresh.session = fresh.process_began = peers_[node].session;
+  fresh.was_heard = peers_[node].was_heard;
   peers_[node] = fresh;
   clocks_changed_ = true;
 }
@@ -318,8 +320,8 @@ void Membership::put_near_first(std::vector<NodeIx>& nodes) const {
     std::stable_partition(nodes.begin(), nodes.end(), is_near);
 }
 
-bool Membership::lists_differ() const {
-  if (cluster_.has_left() || (cluster_.next() != nullptr && cluster_.next()->hash() == uncounted_list_)) return true;
+bool Membership::has_other_lists() const {
+  if (cluster_.has_left()) return true;
   // Also if it is on the next list by now: it has yet to tell whether it has acknowledged strokes.
   if (!stranger_.empty() && turn_.ms() < stranger_ms_ + kStrangerMs) return true;
   for (const NodeIx node : cluster_.contacts()) {

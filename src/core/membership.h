@@ -58,6 +58,7 @@ class Membership {
     std::int64_t clock_offset_ms = 0;
     bool clock_known = false;
     std::uint64_t list_hash = 0;     ///< 0: unknown
+    bool was_heard = false;          ///< also by an earlier process of this node
     MonotonicMs report_list_ms = 0;  ///< when it is compared with ours for the log; 0: it was
     std::uint8_t other_version = 0;
     MonotonicMs other_version_ms = 0;  ///< 0: it uses our version of the mesh protocol, as far as is known
@@ -101,6 +102,10 @@ class Membership {
   /// A node that joins has acknowledged strokes, or stored some for a node that counts it already. So the lists differ until it has joined.
   void note_uncounted() {
     if (cluster_.next() != nullptr) uncounted_list_ = cluster_.next()->hash();
+  }
+  /// An earlier process of this node has heard the node.
+  void note_heard_before(NodeIx node) {
+    peers_[node].was_heard = true;
   }
   /// The node is no contact any more. If it is listed again, nothing of this process counts.
   void forget(NodeIx node);
@@ -185,9 +190,22 @@ class Membership {
   bool has_next_list(NodeIx peer) const {
     return cluster_.next() != nullptr && peers_[peer].list_hash == cluster_.next()->hash();
   }
+  /// See ClusterMap. Before the move, a node that joins holds nothing unless it was ever heard.
+  template <typename IsNamed>
+  bool could_acknowledge(IsNamed&& is_named) const {
+    return cluster_.could_acknowledge(
+        is_named, [this](NodeIx node) { return cluster_.moving_to() != nullptr || peers_[node].was_heard; });
+  }
   /// A node is present that has another node list, replicas or ack, or is not on our list: there may be copies that we
   /// do not know of, and other nodes may see a channel's homes elsewhere.
-  bool lists_differ() const;
+  bool lists_differ() const {
+    return has_uncounted() || has_other_lists();
+  }
+  /// The same without note_uncounted(). False: holders() are all nodes that may have strokes.
+  bool has_other_lists() const;
+  const std::vector<NodeIx>& holders() const {
+    return has_uncounted() ? cluster_.contacts() : cluster_.peers();
+  }
   /// The other version of the mesh protocol that the peer uses; 0: none, or the peer is silent.
   std::uint8_t other_version(NodeIx peer) const {
     const Peer& known = peers_[peer];
@@ -237,6 +255,9 @@ class Membership {
   };
   bool heard(NodeIx node, const Epoch& epoch, Sign sign);
   void begin_epoch(NodeIx node, const Epoch& epoch);
+  bool has_uncounted() const {
+    return cluster_.next() != nullptr && cluster_.next()->hash() == uncounted_list_;
+  }
   void note_list(NodeIx node, std::uint64_t list_hash);
   void note_duplicate(NodeIx node, const PeerDialled& call);
   void report_duplicate(NodeIx node);

@@ -129,6 +129,7 @@ struct Core::Parts {
   /// The list that is in force when the process starts.
   static NodeList first_list(const CoreSettings& given);
   void begin_lists();
+  void note_own_list();
   void advance_list_change();
   void begin_move();
   void take_list(core::ListChange::Step step);
@@ -205,8 +206,10 @@ struct Core::Parts {
 
   core::ByPeer<std::uint32_t> sessions;          ///< by peer: the last one that check_session() has seen
   core::ByPeer<std::uint64_t> received_strokes;  ///< by peer
-  bool has_peer_strokes = false;                 ///< a peer with this node's list has sent strokes of its own
-  std::string moving_mark;                       ///< as in the store: see list_steps.cpp
+  bool has_peer_strokes =
+      false;  ///< a peer with this node's list has sent strokes of its own, or an earlier process has the mark
+  bool has_own_list_mark = false;  ///< as in the store: see note_own_list()
+  std::string moving_mark;         ///< as in the store: see list_steps.cpp
   core::BusyChannels busy;
   std::uint64_t forks = 0;
   std::vector<std::string> impairments;  ///< see Impaired

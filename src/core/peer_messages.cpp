@@ -52,9 +52,9 @@ void Core::Parts::check_session(NodeIx peer) {
   }
   // Before this node confirms anything to a peer that joins.
   list_change.tell(peer);
+  repairs.on_session(peer);
   if (!cluster.layout().has(peer)) return;
   repeated.on_session(peer);
-  repairs.on_session(peer);
   anti_entropy.begin(peer);
 }
 

@@ -81,7 +81,7 @@ void Repairs::look(Records::iterator at) {
   // The gap needs the time of the stroke before it.
   const bool is_first = at == wanted_.begin() || std::prev(at)->first.channel != record.channel ||
                         std::prev(at)->first.origin != record.origin;
-  if (is_first && nobody_has(record, wanted) && !membership_.lists_differ()) {
+  if (is_first && nobody_has(record, wanted) && !membership_.has_other_lists()) {
     // The disk may have returned the record wrongly only once. The stroke before it gives the gap its time.
     at->second.busy = read(record, 1);
   } else {
@@ -92,7 +92,9 @@ void Repairs::look(Records::iterator at) {
 void Repairs::ask(const Record& record, Wanted& wanted) {
   // In the channel's order, homes first. The first one alone, because it has a copy most likely.
   const std::size_t most = wanted.tries == 0 ? 1 : std::max(kPeersAtOnce, cluster_.size() / 4);
-  const std::vector<NodeIx> order = cluster_.order(channel_hash(record.channel));
+  std::vector<NodeIx> order = cluster_.order(channel_hash(record.channel));
+  std::copy_if(membership_.holders().begin(), membership_.holders().end(), std::back_inserter(order),
+               [this](NodeIx node) { return !cluster_.layout().has(node); });
   // While a node is away that may have a copy, the word of the others that they have none need not be fresh.
   const bool waits = std::any_of(order.begin(), order.end(), [&](NodeIx peer) {
     return peer != cluster_.self() && !membership_.up(peer) && wanted.answers[peer].lacks_ms == 0;
@@ -147,7 +149,7 @@ bool Repairs::lacks(NodeIx peer, const Record& record, const Wanted& wanted) con
 }
 
 bool Repairs::nobody_has(const Record& record, const Wanted& wanted) const {
-  for (const NodeIx peer : cluster_.peers()) {
+  for (const NodeIx peer : membership_.holders()) {
     if (wanted.answers[peer].lacks_ms < wanted.settled_ms || !lacks(peer, record, wanted)) return false;
   }
   return true;

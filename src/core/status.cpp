@@ -79,8 +79,10 @@ CoreStatus Core::Parts::status() {
     peer.other_version = membership.other_version(node);
     peer.resync_waits = cluster.layout().has(node) && anti_entropy.resync_waits_for(node);
     peer.handed_over = membership.up(node) && anti_entropy.handed_over(node);
-    // A channel may have been deleted several times.
-    peer.deletions_missing = std::min(copies.missing_at(node, deletions_log), deletions.size() + deletions.erasing());
+    // A channel may have been deleted several times. A new node that was never heard has none.
+    if (cluster.layout().has(node) || known.was_heard)
+      peer.deletions_missing = std::min(copies.missing_at(node, deletions_log), deletions.size() + deletions.erasing());
+    peer.round_trip_ms = known.round_trip_ms;
     peer.clock_offset_ms = known.clock_offset_ms;
     peer.interest_channels = interest.size(node);
     peer.provisional_interest = interest.provisional(node);

@@ -239,26 +239,22 @@ void require_no_worse(const access::Validity& in_use, const access::Validity& ne
                            ": browsers would refuse it");
 }
 
-/// Throws std::runtime_error if nodes join while others leave. A new node knows only the new list, so a leaving one could not give it strokes.
-void require_one_direction(const ClusterConfig& in_force, const ClusterConfig& next) {
-  const auto only_in = [](const ClusterConfig& one, const ClusterConfig& other) {
-    std::vector<std::string> ids;
-    for (const NodeSettings& node : one.nodes) {
-      if (find_node(other.nodes, node.id) == nullptr) ids.push_back(node.id);
-    }
-    return joined(ids);
-  };
-  const std::string added = only_in(next, in_force);
-  const std::string removed = only_in(in_force, next);
-  if (added.empty() || removed.empty()) return;
-  throw std::runtime_error("nodes: expected a change that adds nodes or removes some, found both: it adds " + added +
-                           " and removes " + removed + ". Finish one of the two first");
+/// Throws std::runtime_error if this node leaves while others join. A new node knows only the new list, so this one could not give it strokes.
+void require_one_direction(const ClusterConfig& in_force, const ClusterConfig& next, const NodeId& self) {
+  std::vector<std::string> added;
+  for (const NodeSettings& node : next.nodes) {
+    if (find_node(in_force.nodes, node.id) == nullptr) added.push_back(node.id);
+  }
+  if (added.empty() || find_node(next.nodes, self) != nullptr) return;
+  throw std::runtime_error("nodes: expected a change that adds nodes or removes running ones, found both: it adds " +
+                           joined(added) + " and removes " + self + ". Keep the line of " + self +
+                           " until the new nodes have joined");
 }
 
 /// Reads all files that `next` names, and gives the settings to the loop. If it throws std::exception, nothing has changed.
 void take_settings(Running& node, const ClusterConfig& next, Inbox& inbox) {
   require_one_direction(config::UnfinishedChange(node.used.storage, node.self).resume(node.used).value_or(node.used),
-                        next);
+                        next, node.self);
   NewSettings settings;
   settings.config = in_use(node.used, next, node.self);
   settings.server = server_policy(next);

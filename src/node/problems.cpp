@@ -70,10 +70,12 @@ std::string list_change_text(const ClusterConfig& config, const CoreStatus& core
   const std::string& self = core.self;
   const std::string others = joined(change.waits_for);
   const std::string keep = change.leaves ? " Keep " + self + " running." : "";
+  const auto is_here_or_new = [](const PeerStatus& peer) { return peer.state != "down"; };
   switch (change.stage) {
     case Stage::waiting:
       return "The node list changes once " + others + " can take part. Until then the old list is in force" +
-             (core.lacks_quorum.empty() ? ", and nothing changes for users." : ".") +
+             (std::all_of(core.peers.begin(), core.peers.end(), is_here_or_new) ? ", and nothing changes for users."
+                                                                                : ".") +
              " Put the cluster file on each server and reload its node, start new nodes, and upgrade those of an older "
              "release. If a node is lost for good, remove its line in the same file.";
     case Stage::moving:
@@ -117,7 +119,8 @@ void add_acknowledgements(const ClusterConfig& config, const CoreStatus& core, P
                 " (ack), but " + core.self + " reaches " + counted(static_cast<std::uint64_t>(reachable), "node") +
                 ", itself included" + (reachable < config.ack ? "" : ", and these are too few machines or zones") +
                 ". People can draw, and their strokes are acknowledged later (" + std::to_string(core.pending_acks) +
-                " waiting). Start the missing nodes, or repair the network.");
+                " waiting). Start the missing nodes, or repair the network." +
+                (config.ack_zones > 1 ? " If a zone is lost, see 'Change the cluster' in docs/operations.md." : ""));
 }
 
 void add_store(const Snapshot& now, Problems& out) {

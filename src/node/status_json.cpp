@@ -97,6 +97,7 @@ void add_peer(JsonWriter& json, const PeerStatus& peer, const mesh::MeshStats& m
   json.member("epoch", peer.epoch);
   json.member("lag_strokes", peer.lag_strokes);
   json.member("window_bytes", peer.inflight_bytes);
+  json.member("zone_round_trip_ms", peer.round_trip_ms);
   json.member("clock_offset_ms", peer.clock_offset_ms);
   json.member("full", peer.full);
   json.member("needs_resync", peer.needs_resync);

@@ -73,10 +73,10 @@ it('lines for servers that are still off change nothing for users', async () => 
   await until('a history is complete', async () => (await all[0].page(CHANNELS[0])).complete);
 });
 
-it('a file that adds and removes nodes at once is refused', async () => {
+it('a running node refuses a file that removes it and adds others', async () => {
   await cluster.writeList(all.slice(1));
-  all[1].reload();
-  await until('the reload has failed', async () => /adds ws4.*ws6 and removes ws1/.test((await all[1].status()).reload_failure));
+  all[0].reload();
+  await until('the reload has failed', async () => /adds ws4.*ws6 and removes ws1/.test((await all[0].status()).reload_failure));
   await reloadWith(all);
 });
 

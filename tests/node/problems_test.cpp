@@ -118,9 +118,9 @@ TEST(Problems, AChangeOfTheNodeListShowsItsProgress) {
   Snapshot now = healthy();
   now.core.list_change = {Stage::waiting, false, 0, {"ws2", "ws4"}};
   EXPECT_THAT(problems_of(now), ElementsAre(AllOf(StartsWith("The node list changes once"), HasSubstr("ws4"))));
-  now.core.lacks_quorum = "2 zones";
+  now.core.peers[0].state = "down";
   EXPECT_THAT(problems_of(now)[0], AllOf(Not(HasSubstr("nothing changes")), HasSubstr("remove its line")));
-  now.core.lacks_quorum.clear();
+  now.core.peers[0].state = "up";
   now.core.list_change = {Stage::moving, true, 40, {"ws2"}};
   EXPECT_THAT(problems_of(now), ElementsAre(AllOf(HasSubstr("40 %"), HasSubstr("Keep ws1 running."))));
   now.core.list_change = {Stage::left, true, 0, {}};

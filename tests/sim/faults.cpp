@@ -1,5 +1,6 @@
 #include "faults.h"
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -172,8 +173,15 @@ void Faults::damage() {
   // The record may be a gap: it is damaged with all its numbers.
   const StrokePtr record = world_.node(node).store().intact(head.channel, head.origin, seq);
   if (record == nullptr) return;
+  const std::vector<NodeIndex> homes = world_.homes(head.channel);
+  const bool gives_copies_away = options_.replicas != 0 && options_.extra_copies_ms != Options().extra_copies_ms;
   for (Seq each = first_seq(*record); each <= record->seq; ++each) {
     if (!world_.checker().has_other_copy(node, head.channel, head.origin, each)) return;
+    // An extra copy may be given away before a node finds the damage.
+    const auto has_it = [&](NodeIndex home) {
+      return home != node && world_.node(home).store().intact(head.channel, head.origin, each) != nullptr;
+    };
+    if (gives_copies_away && std::none_of(homes.begin(), homes.end(), has_it)) return;
   }
   world_.note(world_.node(node).id() + "'s record of " + head.channel + " " + head.origin + ":" + std::to_string(seq) +
               " is damaged");

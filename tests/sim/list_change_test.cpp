@@ -215,17 +215,59 @@ TEST(ListChange, LinesForServersThatAreOffChangeNothing) {
     ASSERT_TRUE(cluster.is_served(user, drawing(number)));
 }
 
-TEST(ListChange, ANodeThatIsAwayMayHaveTheNextListInForce) {
+TEST(ListChange, ANewNodeCountsForHistoriesOnlyOnceItHasRun) {
   Cluster cluster(calm(4, 2, 2), 3);
   cluster.reload(first(4));
   cluster.world.node(2).crash(true);
   cluster.world.run_for(5_s);
   SimClient& user = cluster.world.client("user", 0);
-  user.subscribe(drawing(1));
-  user.publish(drawing(1));
+  EXPECT_TRUE(cluster.is_served(user, drawing(1)));
+  cluster.start(3);
+  cluster.world.run_for(3_s);
+  cluster.world.node(3).crash(true);
+  cluster.world.node(0).crash(false);
+  cluster.world.node(0).start();
+  cluster.world.run_for(10_s);
+  user.subscribe(drawing(3));
   cluster.world.run_for(2_s);
-  EXPECT_EQ(user.outbox(), 0U);
-  EXPECT_FALSE(user.subscription(drawing(1)).complete) << "ws3 and ws4 would be a quorum of the next list";
+  EXPECT_FALSE(user.subscription(drawing(3)).complete) << "ws3 and ws4 would be a quorum of the next list";
+}
+
+TEST(ListChange, ANewNodeReplacesADeadOneInOneChange) {
+  Cluster cluster(calm(4, 2, 2), 3);
+  cluster.world.switch_off(2);
+  cluster.world.run_for(5_s);
+  cluster.reload({"ws1", "ws2", "ws4"});
+  cluster.start(3);
+  ASSERT_TRUE(cluster.goes_unnoticed(20_s));
+  EXPECT_TRUE(cluster.converges());
+  EXPECT_GT(cluster.world.node(3).core().status().channels, Cluster::kDrawings / 2);
+}
+
+TEST(ListChange, NewNodesTellOfStrokesThatTheyHaveAcknowledgedAloneBeforeARestart) {
+  Cluster cluster(calm(6, 2, 2), 3);
+  World& world = cluster.world;
+  cluster.reload(first(6));
+  for (NodeIndex node = 0; node < 3; ++node)
+    world.node(node).crash(false);
+  cluster.start(3);
+  cluster.start(4);
+  SimClient& early = world.client("early", 3);
+  early.set_stay(true);
+  early.publish(drawing(1));
+  ASSERT_TRUE(world.run_until_true([&] { return early.outbox() == 0; }, 10_s));
+  for (NodeIndex node = 0; node < 5; ++node) {
+    world.node(node).crash(false);
+    world.node(node).start();
+  }
+  world.run_for(10_s);
+  SimClient& user = world.client("user", 0);
+  for (unsigned number = 1; number < 3; ++number)
+    user.subscribe(drawing(number));
+  world.run_for(2_s);
+  EXPECT_FALSE(user.subscription(drawing(2)).complete) << "the change waits for ws6";
+  cluster.start(5);
+  EXPECT_TRUE(cluster.converges());
 }
 
 TEST(ListChange, TheOldFileEndsAChangeThatWaits) {

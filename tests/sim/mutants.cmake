@@ -75,7 +75,7 @@ foreach(pair
 endforeach()
 
 # The search for a rare bug begins at the seed that has caught it last. After a change of the simulator it goes on from there.
-foreach(rare keep_mark_of_old_list=970 resync_own_channels_only=4470 keep_inflight_bytes=397 count_given_copies=1178 apply_deleted=186)
+foreach(rare keep_mark_of_old_list=970 resync_own_channels_only=4470 keep_inflight_bytes=397 count_given_copies=1786 apply_deleted=186)
   string(REPLACE "=" ";" rare ${rare})
   list(POP_FRONT rare bug seed)
   list(REMOVE_ITEM bugs ${bug})

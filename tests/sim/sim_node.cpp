@@ -73,6 +73,13 @@ void SimNode::start() {
   if (wiring_.options.keep_strokes != 0) settings.keep = {{"*", 0, wiring_.options.keep_strokes, 0}};
   settings.seed = random_.next();
   settings.meta = store_.meta();
+  // As in a node. Runs with restarts in place of reloads stand for release 0.1.0, too.
+  if (!old_list_ && wiring_.options.by_reload) {
+    const std::vector<NodeId> added = added_nodes(settings);
+    for (const NodeId& node : added)
+      settings.nodes.erase(std::find(settings.nodes.begin(), settings.nodes.end(), node));
+    if (!added.empty()) old_list_ = settings;
+  }
   if (wiring_.trace.recording()) record({}, "starts as " + origin());
   disk_ =
       std::make_unique<Disk>(wiring_.agenda, random_.split(), wiring_.options, store_,

@@ -45,6 +45,7 @@ NodeIndex World::index_of(const NodeId& id) const {
 std::vector<NodeIndex> World::homes(const Channel& channel) const {
   std::vector<NodeIndex> homes;
   const auto up = std::find_if(nodes_.begin(), nodes_.end(), [](const auto& node) { return node->up(); });
+  if (up == nodes_.end()) return homes;
   for (const NodeId& id : (*up)->core().homes(channel))
     homes.push_back(index_of(id));
   return homes;

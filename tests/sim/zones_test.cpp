@@ -93,6 +93,10 @@ TEST(Zones, TimeLimitsFollowTheRoundTrip) {
   options.ack_us = 0;
   Scene scene(options);
   scene.world.run_for(10_s);
+  EXPECT_NEAR(static_cast<double>(scene.peer(0, 1).round_trip_ms + scene.peer(0, 2).round_trip_ms +
+                                  scene.peer(0, 3).round_trip_ms),
+              900, 50)
+      << "two peers are distant";
   for (const PeerStatus& peer : scene.world.node(0).core().status().peers)
     EXPECT_LT(std::abs(peer.clock_offset_ms), 50) << "a heartbeat's way is no error of a clock";
   SimClient& author = connected(scene, "author", 0);
