@@ -12,7 +12,7 @@
 //
 // A node that joins knows only the next list. The others do not count it, and tell it so: it takes no clients and acknowledges nothing until
 // the list is in force. A node that leaves sends its clients away from `moving` on. The others do not wait for leaving nodes that are
-// down, unless these could have acknowledged a stroke by themselves. A node that leaves cannot give strokes to one that joins, so such a change needs the leaving nodes to be off.
+// down, unless these could have acknowledged a stroke by themselves. Only nodes that are down can leave while others join.
 //
 // Nodes tell each other their stage in notes (node_notes.h), which release 0.1.0 ignores. So a change waits until the last node is upgraded.
 #pragma once

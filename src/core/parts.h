@@ -206,8 +206,8 @@ struct Core::Parts {
 
   core::ByPeer<std::uint32_t> sessions;          ///< by peer: the last one that check_session() has seen
   core::ByPeer<std::uint64_t> received_strokes;  ///< by peer
-  bool has_peer_strokes =
-      false;  ///< a peer with this node's list has sent strokes of its own, or an earlier process has the mark
+  /// A peer with this node's list has sent strokes of its own, or an earlier process has left the mark.
+  bool has_peer_strokes = false;
   bool has_own_list_mark = false;  ///< as in the store: see note_own_list()
   std::string moving_mark;         ///< as in the store: see list_steps.cpp
   core::BusyChannels busy;
