@@ -118,6 +118,7 @@ TEST(Problems, AChangeOfTheNodeListShowsItsProgress) {
   Snapshot now = healthy();
   now.core.list_change = {Stage::waiting, false, 0, {"ws2", "ws4"}};
   EXPECT_THAT(problems_of(now), ElementsAre(AllOf(StartsWith("The node list changes once"), HasSubstr("ws4"))));
+  now.core.list_change.waits_for = {"ws4"};
   now.core.peers[0].state = "down";
   EXPECT_THAT(problems_of(now)[0], AllOf(Not(HasSubstr("nothing changes")), HasSubstr("remove its line")));
   now.core.peers[0].state = "up";
