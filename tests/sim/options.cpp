@@ -300,6 +300,9 @@ Options draw_options(std::uint64_t seed, const Overrides& overrides) {
   options.events_per_turn_max = std::max(options.events_per_turn_max, 2 * overrides.clients / options.nodes);
   // Nor would it with hundreds of publishes that clients repeat.
   options.events_per_turn_max = std::max(options.events_per_turn_max, overrides.ops / 100);
+  // Nor with 400 turns a second, if twenty clients end up at it after a crash of the others.
+  if (options.turn_us_max > 1_ms && options.clients > 20)
+    options.events_per_turn_max = std::max(options.events_per_turn_max, 4U);
   // Each client reads the store by itself. The smallest windows and the slowest disk are too slow for thousands.
   if (overrides.clients >= 1000) {
     options.outbox_bytes = std::max(options.outbox_bytes, std::size_t{64} << 10U);
