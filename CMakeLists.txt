@@ -28,6 +28,7 @@ endif()
 
 find_package(Threads REQUIRED)
 include(InkmeshTargets)
+include(InkmeshTests)
 
 # Dependencies: include <- core <- {wire, store} <- access <- {mesh, server, yjs} <- node <- the program.
 add_subdirectory(src/core)

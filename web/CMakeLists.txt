@@ -34,19 +34,5 @@ target_link_libraries(inkmesh_web PUBLIC ZLIB::ZLIB)
 
 if(INKMESH_TESTS)
   enable_testing()
-  file(GLOB unit_tests CONFIGURE_DEPENDS test/*.test.js)
-  add_test(NAME web.unit COMMAND ${NODE_PROGRAM} --test ${unit_tests} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-  set_tests_properties(web.unit PROPERTIES LABELS web TIMEOUT 300)
-  # With a browser, but without nodes.
-  add_test(NAME web.package COMMAND ${NODE_PROGRAM} --test test/package/package.test.js
-           WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-  set_tests_properties(web.package PROPERTIES LABELS "web;browser" TIMEOUT 600 RESOURCE_LOCK chromium)
-  file(GLOB browser_tests CONFIGURE_DEPENDS test/browser/*.test.js)
-  foreach(browser_test IN LISTS browser_tests)
-    get_filename_component(name ${browser_test} NAME_WE)
-    add_test(NAME web.browser.${name} COMMAND ${NODE_PROGRAM} --test ${browser_test}
-             WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-    set_tests_properties(web.browser.${name} PROPERTIES LABELS "web;browser" TIMEOUT 900 RESOURCE_LOCK chromium
-                         ENVIRONMENT "INKMESH_BIN=$<TARGET_FILE:inkmesh>;INKMESH_SANITIZE=${INKMESH_SANITIZE}")
-  endforeach()
+  add_subdirectory(test)
 endif()

@@ -5,8 +5,8 @@
 // A delivery is a letter that another person has got. Its latency counts from the moment when it was typed.
 import { setImmediate as takeTurns } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { sleep, until } from '../../tests/e2e/process.mjs';
-import { HocuspocusPerson, Person, sameText } from '../../tests/e2e/yjs_people.mjs';
+import { sleep, until } from '../../tests/e2e/support/process.mjs';
+import { HocuspocusPerson, Person, sameText } from '../../tests/e2e/support/yjs_people.mjs';
 import { moment, usage } from './usage.mjs';
 
 const OPEN_MS = 30_000;

@@ -2,7 +2,7 @@
 // node, the process is killed, and a line of JSON with the recovery times is printed.
 //   node failover_browser.mjs ws1=http://127.0.0.1:8001 ws2=http://127.0.0.1:8002 ...
 import readline from 'node:readline';
-import { sleep } from '../../tests/e2e/process.mjs';
+import { sleep } from '../../tests/e2e/support/process.mjs';
 
 const BEFORE_MS = 400;
 

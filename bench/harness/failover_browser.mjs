@@ -1,5 +1,5 @@
 // Recovery of the whiteboard in headless Chromium after its node is killed: see failover.mjs.
-import { launch, Window } from '../../tests/e2e/browser.mjs';
+import { launch, Window } from '../../tests/e2e/support/browser.mjs';
 import { measureFailover } from './failover.mjs';
 
 const browser = await launch();

@@ -1,6 +1,6 @@
 // Recovery of clients of the JavaScript library after their node is killed: see failover.mjs.
 import { createRequire } from 'node:module';
-import { sleep, until } from '../../tests/e2e/process.mjs';
+import { sleep, until } from '../../tests/e2e/support/process.mjs';
 import { Drawing, InkmeshClient } from '../../web/client/inkmesh.js';
 import { measureFailover } from './failover.mjs';
 

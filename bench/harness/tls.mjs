@@ -3,10 +3,10 @@
 //   node bench/harness/tls.mjs [CONNECTIONS]     uses build/release/inkmesh, or INKMESH_BIN
 import { readFile } from 'node:fs/promises';
 import tls from 'node:tls';
-import { Cluster } from '../../tests/e2e/cluster.mjs';
-import { freePorts, memoryMib, sleep } from '../../tests/e2e/process.mjs';
-import { makeCertificate } from '../../tests/e2e/tokens.mjs';
-import { Wire } from '../../tests/e2e/wire.mjs';
+import { Cluster } from '../../tests/e2e/support/cluster.mjs';
+import { freePorts, memoryMib, sleep } from '../../tests/e2e/support/process.mjs';
+import { makeCertificate } from '../../tests/e2e/support/tokens.mjs';
+import { Wire } from '../../tests/e2e/support/wire.mjs';
 
 const connections = Number(process.argv[2] ?? 2000);
 const AT_ONCE = 50;

@@ -4,10 +4,10 @@ import assert from 'node:assert/strict';
 import { readFile, rm } from 'node:fs/promises';
 import { after, before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { launch } from '../e2e/browser.mjs';
-import { Client } from '../e2e/client.mjs';
-import { Cluster, temporaryFolder } from '../e2e/cluster.mjs';
-import { Child, freePort, until } from '../e2e/process.mjs';
+import { launch } from '../e2e/support/browser.mjs';
+import { Client } from '../e2e/support/client.mjs';
+import { Cluster, temporaryFolder } from '../e2e/support/cluster.mjs';
+import { Child, freePort, until } from '../e2e/support/process.mjs';
 import { succeed, whileActive } from './command.mjs';
 import { freshProject, serve } from './project.mjs';
 

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { setTimeout as pause } from 'node:timers/promises';
-import { Child } from '../e2e/process.mjs';
+import { Child } from '../e2e/support/process.mjs';
 
 /** Longer than npm waits for an answer of its registry, which is 300 s, before it asks again. */
 const IDLE_MS = 400_000;

@@ -5,8 +5,8 @@ import { cp, mkdir, readFile, readdir, rm, symlink, writeFile } from 'node:fs/pr
 import http from 'node:http';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { projectRoot, temporaryFolder } from '../e2e/cluster.mjs';
-import { startWithTokens } from '../e2e/tokens.mjs';
+import { projectRoot, temporaryFolder } from '../e2e/support/cluster.mjs';
+import { startWithTokens } from '../e2e/support/tokens.mjs';
 import { succeed } from './command.mjs';
 import { npmInstall } from './project.mjs';
 

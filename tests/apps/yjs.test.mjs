@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
 import { after, before, test } from 'node:test';
-import { launch, watch } from '../e2e/browser.mjs';
-import { Cluster, temporaryFolder } from '../e2e/cluster.mjs';
-import { freePort, until, whileOpen } from '../e2e/process.mjs';
-import { Relay } from '../e2e/relay.mjs';
+import { launch, watch } from '../e2e/support/browser.mjs';
+import { Cluster, temporaryFolder } from '../e2e/support/cluster.mjs';
+import { freePort, until, whileOpen } from '../e2e/support/process.mjs';
+import { Relay } from '../e2e/support/relay.mjs';
 import { succeed } from './command.mjs';
 import { freshProject, serve } from './project.mjs';
 

@@ -1,4 +1,4 @@
-// What `inkmesh dev` plans, checks and reports. tests/e2e/dev.test.mjs runs it.
+// What `inkmesh dev` plans, checks and reports. tests/e2e/commands/dev.test.mjs runs it.
 #include "cli/dev.h"
 
 #include <arpa/inet.h>

@@ -2,10 +2,10 @@
 // browser is read by the page of today.
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
-import { BoardWindow, sameScene } from '../e2e/board.mjs';
-import { launch } from '../e2e/browser.mjs';
-import { Cluster, inkmesh } from '../e2e/cluster.mjs';
-import { until } from '../e2e/process.mjs';
+import { BoardWindow, sameScene } from '../e2e/support/board.mjs';
+import { launch } from '../e2e/support/browser.mjs';
+import { Cluster, inkmesh } from '../e2e/support/cluster.mjs';
+import { until } from '../e2e/support/process.mjs';
 import { inkmeshReleased, withoutReleased } from './released.mjs';
 
 const options = { skip: withoutReleased };

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { temporaryFolder } from '../e2e/cluster.mjs';
-import { run } from '../e2e/process.mjs';
-import { makeCertificate } from '../e2e/tokens.mjs';
+import { temporaryFolder } from '../e2e/support/cluster.mjs';
+import { run } from '../e2e/support/process.mjs';
+import { makeCertificate } from '../e2e/support/tokens.mjs';
 
 /** Runs `inkmesh check` on a copy of the file. Returns the exit code and what it prints. */
 export async function check(program, file) {

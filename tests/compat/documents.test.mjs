@@ -1,9 +1,9 @@
 // Documents of Yjs in a cluster that is being upgraded: nodes of the last release store them like files of drawings, and delete them.
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { Cluster } from '../e2e/cluster.mjs';
-import { until } from '../e2e/process.mjs';
-import { Person, sameText } from '../e2e/yjs_people.mjs';
+import { Cluster } from '../e2e/support/cluster.mjs';
+import { until } from '../e2e/support/process.mjs';
+import { Person, sameText } from '../e2e/support/yjs_people.mjs';
 import { inkmeshReleased, latest, withoutReleased } from './released.mjs';
 
 describe(`documents beside nodes of ${latest.name}`, { skip: withoutReleased }, () => {

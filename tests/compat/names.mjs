@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { Cluster } from '../e2e/cluster.mjs';
-import { run, until } from '../e2e/process.mjs';
-import { Issuer } from '../e2e/tokens.mjs';
-import { Wire } from '../e2e/wire.mjs';
+import { Cluster } from '../e2e/support/cluster.mjs';
+import { run, until } from '../e2e/support/process.mjs';
+import { Issuer } from '../e2e/support/tokens.mjs';
+import { Wire } from '../e2e/support/wire.mjs';
 import { buildShim } from '../faults/host.mjs';
 
 const DAY_NS = 86_400_000_000_000n;

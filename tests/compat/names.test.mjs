@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { readFile, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
-import { inkmesh, projectRoot, temporaryFolder } from '../e2e/cluster.mjs';
+import { inkmesh, projectRoot, temporaryFolder } from '../e2e/support/cluster.mjs';
 import { check } from './cluster_file.mjs';
 import { namesOf } from './names.mjs';
 import { namesOfPackages } from './package_names.mjs';

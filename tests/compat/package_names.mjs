@@ -1,7 +1,7 @@
 // The names that an application uses of an npm package: exports, their members, and options. From TypeScript's view of the types.
 import { createRequire } from 'node:module';
 import path from 'node:path';
-import { projectRoot } from '../e2e/cluster.mjs';
+import { projectRoot } from '../e2e/support/cluster.mjs';
 
 const web = path.join(projectRoot, 'web');
 const ts = createRequire(path.join(web, 'package.json'))('typescript');

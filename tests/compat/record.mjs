@@ -7,7 +7,7 @@ import { execFileSync } from 'node:child_process';
 import { copyFile, mkdir, readFile, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { temporaryFolder } from '../e2e/cluster.mjs';
+import { temporaryFolder } from '../e2e/support/cluster.mjs';
 import { check, missingKeys } from './cluster_file.mjs';
 import { namesOf } from './names.mjs';
 import { releasesFolder } from './released.mjs';

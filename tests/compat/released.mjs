@@ -3,8 +3,8 @@ import { existsSync } from 'node:fs';
 import { mkdir, readFile, readdir } from 'node:fs/promises';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { projectRoot } from '../e2e/cluster.mjs';
-import { run } from '../e2e/process.mjs';
+import { projectRoot } from '../e2e/support/cluster.mjs';
+import { run } from '../e2e/support/process.mjs';
 
 export const releasesFolder = path.join(path.dirname(fileURLToPath(import.meta.url)), 'releases');
 

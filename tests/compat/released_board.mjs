@@ -4,7 +4,7 @@ import { writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { createRequire } from 'node:module';
 import path from 'node:path';
-import { projectRoot } from '../e2e/cluster.mjs';
+import { projectRoot } from '../e2e/support/cluster.mjs';
 
 const web = path.join(projectRoot, 'web');
 const { build } = createRequire(path.join(web, 'package.json'))('esbuild');

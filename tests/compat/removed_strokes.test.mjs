@@ -1,9 +1,9 @@
 // Nodes of the last release, which have no history of removed strokes, beside nodes that have one, and a return to that release.
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
-import { Client } from '../e2e/client.mjs';
-import { Cluster, httpGet, inkmesh } from '../e2e/cluster.mjs';
-import { until } from '../e2e/process.mjs';
+import { Client } from '../e2e/support/client.mjs';
+import { Cluster, httpGet, inkmesh } from '../e2e/support/cluster.mjs';
+import { until } from '../e2e/support/process.mjs';
 import { inkmeshReleased, withoutReleased } from './released.mjs';
 
 const CHANNEL = 'drawing_history';

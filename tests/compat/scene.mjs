@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { Cluster } from '../e2e/cluster.mjs';
-import { rawMembers } from '../e2e/json_raw.mjs';
-import { run, until } from '../e2e/process.mjs';
-import { Issuer } from '../e2e/tokens.mjs';
+import { Cluster } from '../e2e/support/cluster.mjs';
+import { rawMembers } from '../e2e/support/json_raw.mjs';
+import { run, until } from '../e2e/support/process.mjs';
+import { Issuer } from '../e2e/support/tokens.mjs';
 
 /** Small log files, so that stores stay small. */
 export const STORAGE = { map_size: '8MiB' };

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { Client } from '../e2e/client.mjs';
-import { Cluster, inkmesh } from '../e2e/cluster.mjs';
-import { run, until } from '../e2e/process.mjs';
+import { Client } from '../e2e/support/client.mjs';
+import { Cluster, inkmesh } from '../e2e/support/cluster.mjs';
+import { run, until } from '../e2e/support/process.mjs';
 import { releases, unpack } from './released.mjs';
 import { call, fileName, read, STORAGE } from './scene.mjs';
 

@@ -3,7 +3,7 @@
 // Unpacks the package of the latest release into FOLDER, for tests that run old and new nodes side by side.
 import { rm } from 'node:fs/promises';
 import path from 'node:path';
-import { run } from '../e2e/process.mjs';
+import { run } from '../e2e/support/process.mjs';
 import { latest, unpack, withoutReleased } from './released.mjs';
 
 const [folder] = process.argv.slice(2);

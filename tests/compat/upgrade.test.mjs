@@ -3,11 +3,11 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { BackgroundLoad } from '../e2e/background_load.mjs';
-import { Checker } from '../e2e/checker.mjs';
-import { Client } from '../e2e/client.mjs';
-import { Cluster, inkmesh } from '../e2e/cluster.mjs';
-import { run, until } from '../e2e/process.mjs';
+import { BackgroundLoad } from '../e2e/support/background_load.mjs';
+import { Checker } from '../e2e/support/checker.mjs';
+import { Client } from '../e2e/support/client.mjs';
+import { Cluster, inkmesh } from '../e2e/support/cluster.mjs';
+import { run, until } from '../e2e/support/process.mjs';
 import { inkmeshReleased, latest, releases, unpack, withoutReleased } from './released.mjs';
 import { call, fileName, read, STORAGE } from './scene.mjs';
 

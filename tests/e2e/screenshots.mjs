@@ -3,10 +3,10 @@
 // Takes the pictures of the README.
 import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
-import { launch } from './browser.mjs';
-import { temporaryFolder } from './cluster.mjs';
-import { startDev } from './dev.mjs';
-import { sleep } from './process.mjs';
+import { launch } from './support/browser.mjs';
+import { temporaryFolder } from './support/cluster.mjs';
+import { startDev } from './support/dev.mjs';
+import { sleep } from './support/process.mjs';
 
 const SIZE = { width: 1280, height: 720 };
 

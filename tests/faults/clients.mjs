@@ -1,7 +1,7 @@
 // The clients of a run, and a checker with further checks for runs with faults.
-import { Checker } from '../e2e/checker.mjs';
-import { Client } from '../e2e/client.mjs';
-import { sleep } from '../e2e/process.mjs';
+import { Checker } from '../e2e/support/checker.mjs';
+import { Client } from '../e2e/support/client.mjs';
+import { sleep } from '../e2e/support/process.mjs';
 
 const NEVER_MS = 2 ** 31 - 1;
 const REFUSED_MS = 2_000; // a client that is refused for this long changes its node

@@ -1,7 +1,7 @@
 // Faults of disks and of their power supply.
 import { access, open, readFile, rm, statfs } from 'node:fs/promises';
 import path from 'node:path';
-import { sleep } from '../e2e/process.mjs';
+import { sleep } from '../e2e/support/process.mjs';
 import { sh } from './lab.mjs';
 import { onOne } from './one_host.mjs';
 import { Random } from './random.mjs';

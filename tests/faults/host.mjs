@@ -4,8 +4,8 @@ import { closeSync, existsSync, openSync, readFileSync, readSync, writeSync } fr
 import { rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { httpGet, inkmesh, Node } from '../e2e/cluster.mjs';
-import { Child } from '../e2e/process.mjs';
+import { httpGet, inkmesh, Node } from '../e2e/support/cluster.mjs';
+import { Child } from '../e2e/support/process.mjs';
 import { sh } from './lab.mjs';
 
 export const PORTS = { client: 8080, gossip: 9080, mesh: 10080 };

@@ -1,8 +1,8 @@
 // Faults of a node's identity: another node's store, and a second process under the same id.
 import { cp, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { inkmesh } from '../e2e/cluster.mjs';
-import { Child } from '../e2e/process.mjs';
+import { inkmesh } from '../e2e/support/cluster.mjs';
+import { Child } from '../e2e/support/process.mjs';
 import { onOne } from './one_host.mjs';
 
 const REFUSED_MS = 10_000;

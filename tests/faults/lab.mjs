@@ -6,7 +6,7 @@ import { mkdir, mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { Child, until } from '../e2e/process.mjs';
+import { Child, until } from '../e2e/support/process.mjs';
 
 const PREFIX = 'inkf';
 const DISK_MIB = 384;

@@ -1,5 +1,5 @@
 // Faults of links: partitions, lost and late packets, low bandwidth and resets.
-import { sleep } from '../e2e/process.mjs';
+import { sleep } from '../e2e/support/process.mjs';
 import { onOne } from './one_host.mjs';
 
 const RESET_EVERY_MS = [100, 900];

@@ -2,7 +2,7 @@
 import { rm } from 'node:fs/promises';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
-import { projectRoot } from '../e2e/cluster.mjs';
+import { projectRoot } from '../e2e/support/cluster.mjs';
 import { FAULTS } from './faults.mjs';
 import { distribution } from './journal.mjs';
 import { obstacleToLab, removeLeftovers } from './lab.mjs';

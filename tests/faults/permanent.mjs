@@ -1,6 +1,6 @@
 // A run with one permanent fault. Clients of the other nodes must not be delayed, and no acknowledged stroke may be missing
 // on the other nodes.
-import { sleep, until } from '../e2e/process.mjs';
+import { sleep, until } from '../e2e/support/process.mjs';
 import { FAULTS } from './faults.mjs';
 import { Run } from './run.mjs';
 

@@ -1,6 +1,6 @@
 // Faults of processes: killed, paused, with a wrong clock, or restarted one after the other as in an upgrade.
 import { readFile } from 'node:fs/promises';
-import { sleep, until } from '../e2e/process.mjs';
+import { sleep, until } from '../e2e/support/process.mjs';
 import { onOne } from './one_host.mjs';
 
 const TWO_MINUTES_MS = 120_000;

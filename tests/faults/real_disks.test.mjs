@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { readFile, readdir, readlink, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { Client } from '../e2e/client.mjs';
-import { Cluster, httpGet } from '../e2e/cluster.mjs';
-import { sleep, until } from '../e2e/process.mjs';
+import { Client } from '../e2e/support/client.mjs';
+import { Cluster, httpGet } from '../e2e/support/cluster.mjs';
+import { sleep, until } from '../e2e/support/process.mjs';
 import { Disk, obstacleTo } from './disk.mjs';
 import { obstacleToDisks, sh } from './lab.mjs';
 

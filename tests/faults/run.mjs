@@ -1,7 +1,7 @@
 // One run: clients draw on a cluster while the faults of the seed come and go. Then all faults end, and the final checks run.
 import { mkdir, copyFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { sleep, until } from '../e2e/process.mjs';
+import { sleep, until } from '../e2e/support/process.mjs';
 import { FaultChecker, Drawer } from './clients.mjs';
 import { Journal } from './journal.mjs';
 import { Lab } from './lab.mjs';

@@ -1,6 +1,6 @@
 // The cluster of a run: its hosts, the packet filters between them, and the active faults.
 import { readFile } from 'node:fs/promises';
-import { sleep, until } from '../e2e/process.mjs';
+import { sleep, until } from '../e2e/support/process.mjs';
 import { Host } from './host.mjs';
 import { FAULTS } from './faults.mjs';
 import { clash } from './schedule.mjs';

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { after, before, it } from 'node:test';
-import { httpGet } from '../e2e/cluster.mjs';
-import { Child, freePorts, run, until } from '../e2e/process.mjs';
+import { httpGet } from '../e2e/support/cluster.mjs';
+import { Child, freePorts, run, until } from '../e2e/support/process.mjs';
 
 const here = path.dirname(fileURLToPath(import.meta.url));
 const build = process.env.INKMESH_BUILD ?? path.resolve(here, '../../build/release');

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { latest } from '../compat/released.mjs';
-import { Child, run, until } from '../e2e/process.mjs';
+import { Child, run, until } from '../e2e/support/process.mjs';
 
 const here = path.dirname(fileURLToPath(import.meta.url));
 export const build = process.env.INKMESH_BUILD ?? path.resolve(here, '../../build/release');

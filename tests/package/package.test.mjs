@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import { withoutReleased } from '../compat/released.mjs';
-import { until } from '../e2e/process.mjs';
+import { until } from '../e2e/support/process.mjs';
 import { build, Machine } from './machine.mjs';
 
 let machine;

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { after, before, it } from 'node:test';
 import { withoutReleased } from '../compat/released.mjs';
-import { until } from '../e2e/process.mjs';
+import { until } from '../e2e/support/process.mjs';
 import { Machine } from './machine.mjs';
 
 const here = path.dirname(fileURLToPath(import.meta.url));

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import WebSocket from 'ws';
-import { startWithTokens } from '../../../tests/e2e/tokens.mjs';
+import { startWithTokens } from '../../../tests/e2e/support/tokens.mjs';
 import { InkmeshClient } from '../../client/inkmesh.js';
 import { Fixture, draw, live, scribble, showsAll, state } from './fixture.mjs';
 

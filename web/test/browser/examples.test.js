@@ -8,8 +8,8 @@ import path from 'node:path';
 import { after, before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
-import { Cluster } from '../../../tests/e2e/cluster.mjs';
-import { until } from '../../../tests/e2e/process.mjs';
+import { Cluster } from '../../../tests/e2e/support/cluster.mjs';
+import { until } from '../../../tests/e2e/support/process.mjs';
 import { launch } from './fixture.mjs';
 
 const web = fileURLToPath(new URL('../..', import.meta.url));

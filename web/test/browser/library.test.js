@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, beforeEach, test } from 'node:test';
 import { build } from 'esbuild';
-import { Cluster } from '../../../tests/e2e/cluster.mjs';
+import { Cluster } from '../../../tests/e2e/support/cluster.mjs';
 import { launch } from './fixture.mjs';
 
 const PAGE = 'http://localhost/'; // an address at which Web Locks exist. No server is behind it

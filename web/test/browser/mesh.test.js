@@ -4,10 +4,10 @@ import { rm } from 'node:fs/promises';
 import { after, before, test } from 'node:test';
 import { chromium } from 'playwright-core';
 import WebSocket from 'ws';
-import { Cluster, temporaryFolder } from '../../../tests/e2e/cluster.mjs';
-import { startDev } from '../../../tests/e2e/dev.mjs';
-import { until } from '../../../tests/e2e/process.mjs';
-import { startWithTokens } from '../../../tests/e2e/tokens.mjs';
+import { Cluster, temporaryFolder } from '../../../tests/e2e/support/cluster.mjs';
+import { startDev } from '../../../tests/e2e/support/dev.mjs';
+import { until } from '../../../tests/e2e/support/process.mjs';
+import { startWithTokens } from '../../../tests/e2e/support/tokens.mjs';
 import { Editor, InkmeshClient } from '../../client/inkmesh.js';
 
 const people = [];

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import WebSocket from 'ws';
-import { Cluster } from '../../../tests/e2e/cluster.mjs';
-import { until } from '../../../tests/e2e/process.mjs';
+import { Cluster } from '../../../tests/e2e/support/cluster.mjs';
+import { until } from '../../../tests/e2e/support/process.mjs';
 import { Editor, InkmeshClient } from '../../client/inkmesh.js';
 
 const clients = [];

@@ -1,0 +1,7 @@
+e2e_test(origins)
+e2e_test(tokens)
+e2e_test(tls)
+e2e_test(node_keys)
+e2e_test(tls_certificates)
+e2e_test(tls_neighbours)
+e2e_test(tls_taken_away)

@@ -1,0 +1,156 @@
+// The history: removed strokes stay readable for some days at every node, and what is removed for good at none.
+import assert from 'node:assert/strict';
+import { readFile, readdir } from 'node:fs/promises';
+import path from 'node:path';
+import { after, before, it } from 'node:test';
+import { Client } from '../support/client.mjs';
+import { Cluster, httpGet } from '../support/cluster.mjs';
+import { until } from '../support/process.mjs';
+
+const PATIENCE_MS = 90_000;
+
+/** Asks a node for all pages of a channel with removed strokes. */
+async function historyOf(node, channel) {
+  const strokes = [];
+  for (let cursor = {}; ; ) {
+    const query = new URLSearchParams({ removed: '1', cursor: JSON.stringify(cursor) });
+    const { status, text } = await httpGet(`${node.http}/channels/${channel}/strokes?${query}`);
+    assert.equal(status, 200, text);
+    const page = JSON.parse(text);
+    strokes.push(...page.strokes);
+    if (!page.more) return { strokes, complete: page.complete };
+    cursor = page.cursor;
+  }
+}
+
+const dataOf = (strokes) => strokes.filter(({ data }) => data !== undefined).map(({ data }) => data.i).sort((a, b) => a - b);
+const range = (first, last) => Array.from({ length: last - first + 1 }, (_, i) => first + i);
+
+/** `removes` for these acknowledged strokes. */
+function removesOf(acks, forGood = false) {
+  const removes = {};
+  for (const { origin, seq } of acks) {
+    (removes[origin] ??= []).push([seq, seq]);
+    if (forGood) (removes[`${origin.slice(origin.lastIndexOf('~') + 1)}~expunged`] ??= []).push([seq, seq]);
+  }
+  return removes;
+}
+
+/** Waits until the node has deleted strokes: a reader without `removed` gets only these. */
+async function compacted(node, channel, left) {
+  await until(`${node.id} has deleted the strokes of ${channel}`, async () => {
+    const { strokes } = await node.history(channel);
+    return JSON.stringify(dataOf(strokes)) === JSON.stringify(left);
+  }, PATIENCE_MS);
+}
+
+async function filesWith(node, text) {
+  const found = [];
+  for (const name of await readdir(node.dataFolder)) {
+    if ((await readFile(path.join(node.dataFolder, name))).includes(text)) found.push(name);
+  }
+  return found;
+}
+
+let cluster;
+let author;
+before(async () => {
+  cluster = await Cluster.start({
+    settings: {
+      replicas: 2,
+      ack: 2,
+      storage: { compact_after_minutes: 0 },
+      keep: '[{channels: "short_*", history_days: 0}]',
+    },
+  });
+  author = new Client({ urls: cluster.urls, name: 'author' });
+});
+after(async () => {
+  await author?.close();
+  await cluster?.stop();
+});
+
+const draw = (channel, count, more = {}) => Promise.all(range(1, count).map((i) => author.publish(channel, { i, ...more })));
+
+it('every node tells a drawing as it was written, after the strokes were deleted', async () => {
+  const acks = await draw('drawing_told', 30);
+  await author.publish('drawing_told', undefined, removesOf(acks.slice(10)));
+  for (const node of cluster.nodes) {
+    await compacted(node, 'drawing_told', range(1, 10));
+    const { strokes, complete } = await historyOf(node, 'drawing_told');
+    assert.deepEqual(dataOf(strokes), range(1, 30), node.id);
+    assert.equal(complete, true, node.id);
+    const removal = strokes.find(({ removes }) => removes);
+    assert.equal(removal.client, 'author');
+    assert.ok(removal.ts > 0);
+    assert.deepEqual(strokes.filter(({ first }) => first), [], 'no gaps are left');
+  }
+  assert.ok((await Promise.all(cluster.nodes.map((node) => node.status()))).some(({ store }) => store.history_strokes > 0));
+});
+
+it('a home that has lost its disk, and one that was away, tell it as well', async () => {
+  const channel = 'drawing_lost';
+  const [lost, away] = cluster.nodes;
+  const first = await draw(channel, 10);
+  await away.stop();
+  const others = cluster.nodes.filter((node) => node !== away);
+  const later = await Promise.all(range(11, 20).map((i) => author.publish(channel, { i })));
+  await author.publish(channel, undefined, removesOf([...first.slice(5), ...later]));
+  away.start();
+  await cluster.ready();
+  for (const node of others) await compacted(node, channel, range(1, 5));
+  await lost.kill();
+  await lost.removeData();
+  lost.start();
+  await cluster.ready();
+  for (const node of cluster.nodes) {
+    await until(`${node.id} has the whole history`, async () => {
+      const { strokes } = await historyOf(node, channel);
+      return JSON.stringify(dataOf(strokes)) === JSON.stringify(range(1, 20));
+    });
+  }
+});
+
+it('what is removed for good is in no history, also not at a node that was away, and leaves the disk', async () => {
+  const channel = 'drawing_secret';
+  const marker = 'marker-51c0ffee';
+  const acks = await draw(channel, 10, { marker });
+  await author.publish(channel, undefined, removesOf(acks.slice(0, 5)));
+  for (const node of cluster.nodes) await compacted(node, channel, range(6, 10));
+  const away = cluster.nodes[2];
+  await away.stop();
+  // The first five were removed before, the others are not.
+  await author.publish(channel, undefined, removesOf(acks, true));
+  for (const node of cluster.nodes.slice(0, 2)) assert.deepEqual(dataOf((await historyOf(node, channel)).strokes), [], node.id);
+  away.start();
+  await cluster.ready();
+  for (const node of cluster.nodes) {
+    await until(`${node.id} does not tell it`, async () => dataOf((await historyOf(node, channel)).strokes).length === 0);
+    await compacted(node, channel, []);
+    await until(`${node.id} has bytes to remove`, async () => (await node.status()).store.deleted_since !== 0
+      || (await node.log()).includes('the bytes of deleted strokes were removed'), PATIENCE_MS);
+  }
+  await until('the histories are shortened', async () => {
+    const found = await Promise.all(cluster.nodes.map((node) => historyOf(node, channel)));
+    return found.every(({ strokes }) => dataOf(strokes).length === 0);
+  });
+}, { timeout: 300_000 });
+
+it('a rule can end the history, and a deleted channel has none', async () => {
+  const acks = await draw('short_one', 5);
+  await author.publish('short_one', undefined, removesOf(acks.slice(2)));
+  for (const node of cluster.nodes) await compacted(node, 'short_one', [1, 2]);
+  await until('the last strokes are gone', async () => dataOf((await historyOf(cluster.nodes[0], 'short_one')).strokes).length === 2);
+  await draw('drawing_gone', 5);
+  const response = await fetch(`${cluster.nodes[0].http}/channels/drawing_gone`, { method: 'DELETE', headers: { connection: 'close' } });
+  assert.equal(response.status, 200);
+  for (const node of cluster.nodes) {
+    assert.equal((await httpGet(`${node.http}/channels/drawing_gone/strokes?removed=1`)).status, 410, node.id);
+  }
+});
+
+it('a wrong value of removed is refused', async () => {
+  const { status, text } = await httpGet(`${cluster.nodes[0].http}/channels/drawing_told/strokes?removed=yes`);
+  assert.equal(status, 400);
+  assert.match(text, /removed must be 1/);
+});

@@ -1,0 +1,7 @@
+e2e_test(command_connections)
+e2e_test(command_excalidraw BROWSER)
+e2e_test(command_files)
+e2e_test(command_names)
+e2e_test(command_verify)
+e2e_test(dev)
+e2e_test(drawings)

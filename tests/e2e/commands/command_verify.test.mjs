@@ -1,0 +1,74 @@
+// inkmesh verify, at nodes that want tokens.
+import assert from 'node:assert/strict';
+import { open, readFile } from 'node:fs/promises';
+import path from 'node:path';
+import { after, before, it } from 'node:test';
+import { inkmesh } from '../support/cluster.mjs';
+import { Child, run, sleep, until } from '../support/process.mjs';
+import { startWithTokens } from '../support/tokens.mjs';
+
+let cluster;
+let issuer;
+before(async () => {
+  ({ cluster, issuer } = await startWithTokens('{"*": write}'));
+});
+after(() => cluster?.stop());
+
+const verify = (token, ...options) => run(inkmesh, ['verify', cluster.nodes[0].http, ...options], { env: { INKMESH_TOKEN: token } });
+
+it('needs the right admin', async () => {
+  const without = await verify('');
+  assert.equal(without.code, 1);
+  assert.match(without.stderr, /wants a valid token with the right admin: --token names it/);
+  const writer = await verify(issuer.token({ '*': 'write' }));
+  assert.equal(writer.code, 1);
+  assert.match(writer.stderr, /it needs the right admin on \*/);
+});
+
+it('starts the check and leaves it to the node', async () => {
+  const { code, stderr } = await verify(issuer.token({ '*': 'admin' }), '--no-wait');
+  assert.equal(code, 0, stderr);
+  assert.match(stderr, /the node checks its stored strokes/);
+});
+
+it('waits for the end of the check, and shows how far it is', async () => {
+  const [node] = cluster.nodes;
+  const data = 'x'.repeat(50_000);
+  for (let op = 1; op <= 40; ++op) {
+    const { status } = await fetch(`${node.http}/channels/checked/strokes`, { method: 'POST', body: JSON.stringify({ client: 'ann', op, data }) });
+    assert.equal(status, 201);
+  }
+  const { code, stderr } = await verify(issuer.token({ '*': 'admin' }));
+  assert.equal(code, 0, stderr);
+  assert.match(stderr, /everything on the node's disk is undamaged/);
+});
+
+it('tells of a damaged stroke, waits for the other node, and ends when that has repaired it', async () => {
+  const [node, ...others] = cluster.nodes;
+  const publish = { method: 'POST', body: JSON.stringify({ client: 'ann', op: 1, data: `marked ${'x'.repeat(3_000)}` }) };
+  assert.equal((await fetch(`${node.http}/channels/damaged/strokes`, publish)).status, 201);
+  await node.stop(); // then the stroke is in the file that is changed here
+  node.start();
+  await Promise.all(cluster.nodes.map((each) => each.ready()));
+  for (const other of others) await other.stop();
+  const file = path.join(node.dataFolder, 'data.mdb');
+  const at = (await readFile(file)).indexOf('marked ');
+  assert.ok(at > 0);
+  const disk = await open(file, 'r+');
+  await disk.write('y', at + 100);
+  await disk.sync();
+  await disk.close();
+  const token = issuer.token({ '*': 'admin' });
+  const left = new Child(inkmesh, ['verify', node.http], { env: { INKMESH_TOKEN: token }, dieWithParent: false });
+  await until('it waits for the repair', () => left.stderr.includes('1 damaged stroke left to repair'), 30_000);
+  assert.equal((await left.stop('SIGINT')).code, 1);
+  assert.match(left.stderr, /stopped watching\. The check has ended, and the node goes on with the repairs/);
+
+  const command = verify(token);
+  await sleep(2_000);
+  for (const other of others) other.start();
+  const found = await command;
+  assert.equal(found.code, 0, found.stderr);
+  assert.match(found.stderr, /returned 1 damaged record\. Everything is repaired, and nothing is lost/);
+  assert.match((await verify(token)).stderr, /everything on the node's disk is undamaged/);
+});

@@ -1,0 +1,235 @@
+// Copying whole drawings with the command line, on a running cluster of three nodes.
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { readFile, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { Cluster, httpGet, inkmesh } from '../support/cluster.mjs';
+import { Child, run, until } from '../support/process.mjs';
+import { Wire } from '../support/wire.mjs';
+
+let cluster;
+let channels = 0;
+const freshChannel = () => `drawings_${++channels}`;
+const fileOf = (name) => path.join(cluster.folder, `${name}.jsonl`);
+const tool = (...args) => run(inkmesh, args, { cwd: cluster.folder });
+
+/** Draws from several nodes, so that the strokes have several origins. Returns their data in the order of painting. */
+async function draw(channel, count, offset = 0) {
+  const wires = await Promise.all(cluster.nodes.map((node, i) => Wire.open(node.ws, { hello: `author-${i}-${offset}` })));
+  for (const wire of wires) {
+    wire.send({ type: 'subscribe', id: 0, channel });
+    await wire.next('live');
+  }
+  const drawn = [];
+  for (let i = 1; i <= count; ++i) {
+    const ack = await wires[i % wires.length].ask({ type: 'publish', id: i, channel, op: i, data: { n: offset + i } });
+    assert.equal(ack.type, 'ack', ack.text);
+    drawn.push({ ...ack, n: offset + i });
+  }
+  await Promise.all(wires.map((wire) => wire.close()));
+  return inOrder(drawn).map(({ n }) => n);
+}
+
+const inOrder = (strokes) => [...strokes].sort((a, b) =>
+  a.ts - b.ts || (a.origin < b.origin ? -1 : a.origin > b.origin ? 1 : a.seq - b.seq));
+/** What is on a drawing: the numbers in the data, in the order of painting. Of duplicates the first counts. */
+async function numbers(channel) {
+  const seen = new Set();
+  return inOrder((await cluster.nodes[0].history(channel)).strokes)
+    .filter(({ client, op }) => !seen.has(`${client} ${op}`) && seen.add(`${client} ${op}`))
+    .map((stroke) => stroke.data.n);
+}
+
+before(async () => {
+  cluster = await Cluster.start({ settings: { limits: { publish_per_s: 100_000 } } });
+});
+after(() => cluster?.stop());
+
+describe('export and import', () => {
+  it('a drawing is copied into another channel with its strokes in order', async () => {
+    const [from, to] = [freshChannel(), freshChannel()];
+    const drawn = await draw(from, 60);
+    const file = fileOf(from);
+    const exported = await tool('export', cluster.nodes[1].http, from, '--output', file);
+    assert.equal(exported.code, 0, exported.stderr);
+    assert.match(exported.stderr, /wrote 60 strokes/);
+
+    const [first, ...lines] = (await readFile(file, 'utf8')).trimEnd().split('\n');
+    const about = JSON.parse(first);
+    assert.deepEqual([about.format, about.channel, about.strokes, about.complete], ['inkmesh drawing', from, 60, true]);
+    assert.ok(Math.abs(Date.parse(about.time) - Date.now()) < 60_000, about.time);
+    const page = (await httpGet(`${cluster.nodes[1].http}/channels/${from}/strokes`)).text;
+    for (const line of lines) assert.ok(page.includes(line), `the history has the same text: ${line}`);
+    assert.deepEqual(lines.map((line) => JSON.parse(line).data.n), drawn);
+
+    const imported = await tool('import', cluster.nodes[2].http, to, file);
+    assert.equal(imported.code, 0, imported.stderr);
+    assert.match(imported.stderr, /added 60 strokes/);
+    assert.deepEqual(await numbers(to), drawn);
+  });
+
+  it('images are copied with their drawing, and a copy survives its deletion', async () => {
+    const [from, to] = [freshChannel(), freshChannel()];
+    const image = randomBytes(300_000);
+    const [first, second, third] = cluster.nodes;
+    const stored = await fetch(`${first.http}/channels/${from}/files`, { method: 'POST', headers: { 'Content-Type': 'image/png' }, body: image });
+    const { file: hash } = await stored.json();
+    const names = { f: { id: '7', hash, notAFile: 'a'.repeat(64) } };
+    const stroke = JSON.stringify({ client: 'ann', op: 1, data: names });
+    assert.equal((await fetch(`${second.http}/channels/${from}/strokes`, { method: 'POST', body: stroke })).status, 201);
+
+    const deleted = await tool('delete', third.http, from, '--export', fileOf(from), '--yes');
+    assert.equal(deleted.code, 0, deleted.stderr);
+    assert.match(deleted.stderr, /wrote 1 stroke and 1 file to/);
+    const imported = await tool('import', second.http, to, fileOf(from));
+    assert.equal(imported.code, 0, imported.stderr);
+    assert.match(imported.stderr, /added 1 stroke and 1 file to/);
+    const copy = await fetch(`${first.http}/channels/${to}/files/${hash}`);
+    assert.equal(copy.headers.get('content-type'), 'image/png');
+    assert.ok(image.equals(Buffer.from(await copy.arrayBuffer())));
+    assert.deepEqual((await first.history(to)).strokes.map(({ data }) => data), [names]);
+  });
+
+  it('a stroke that names hundreds of files that do not exist hardly delays an export', async () => {
+    const channel = freshChannel();
+    const data = Array.from({ length: 800 }, () => randomBytes(32).toString('hex'));
+    const stroke = JSON.stringify({ client: 'ann', op: 1, data });
+    assert.equal((await fetch(`${cluster.nodes[0].http}/channels/${channel}/strokes`, { method: 'POST', body: stroke })).status, 201);
+    const begin = performance.now();
+    const exported = await tool('export', cluster.nodes[0].http, channel);
+    assert.equal(exported.code, 0, exported.stderr);
+    assert.ok(performance.now() - begin < 20_000); // one after the other they take 40 s
+  });
+
+  it('an import that is interrupted and repeated at other nodes adds each stroke once', async () => {
+    const channel = freshChannel();
+    const count = 1_000;
+    const file = fileOf(channel);
+    const lines = Array.from({ length: count }, (_, i) => `{"data":{"n":${i}}}\n`);
+    await writeFile(file, `{"format":"inkmesh drawing","version":1}\n${lines.join('')}`);
+    const first = new Child(inkmesh, ['import', cluster.nodes[0].http, channel, file]);
+    await until('a part is imported', async () => (await cluster.nodes[1].page(channel)).strokes.length > 20);
+    const exit = await first.stop('SIGINT');
+    assert.equal(exit.code, 1, first.stderr);
+    assert.match(first.stderr, /stopped \(\d+ of 1000 strokes are acknowledged\. The same command continues/);
+    const before = (await cluster.nodes[0].history(channel)).strokes.length;
+    assert.ok(before < count, 'the import was interrupted');
+
+    const second = await tool('import', cluster.nodes[1].http, channel, file);
+    assert.equal(second.code, 0, second.stderr);
+    const [, added] = /added (\d+) strokes/.exec(second.stderr);
+    const [, known] = /(\d+) strokes had been imported before/.exec(second.stderr);
+    assert.equal(Number(added) + Number(known), count);
+    assert.ok(known >= before, `${known} of ${before} strokes were recognized`);
+    assert.deepEqual(await numbers(channel), lines.map((_, i) => i));
+  });
+
+  it('an import goes on at another node when its node is killed', async () => {
+    const channel = freshChannel();
+    const count = 1_000;
+    const input = `{"format":"inkmesh drawing","version":1}\n${Array.from({ length: count }, (_, i) => `{"data":{"n":${i}}}\n`).join('')}`;
+    await writeFile(fileOf(channel), input);
+    const node = cluster.nodes[2];
+    const importing = new Child(inkmesh, ['import', node.http, channel, fileOf(channel)]);
+    await until('a part is imported', async () => (await cluster.nodes[0].page(channel)).strokes.length > 20);
+    assert.ok(importing.running);
+    await node.kill();
+    const exit = await importing.exited;
+    node.start();
+    assert.equal(exit.code, 0, importing.stderr);
+    assert.match(importing.stderr, /lost the connection to ws3/);
+    await cluster.ready();
+    assert.deepEqual(await numbers(channel), Array.from({ length: count }, (_, i) => i));
+  });
+
+  it('a file with a mistake is refused with file, line and field before anything is drawn', async () => {
+    const channel = freshChannel();
+    const file = fileOf(channel);
+    await writeFile(file, '{"format":"inkmesh drawing","version":1}\n{"data":1}\n{"dota":2}\n');
+    const refused = await tool('import', cluster.nodes[0].http, channel, file);
+    assert.equal(refused.code, 2);
+    assert.ok(refused.stderr.includes(`${file}:3: data: expected the data of a stroke, found nothing`), refused.stderr);
+    assert.deepEqual(await numbers(channel), []);
+  });
+
+  it('an export that may lack strokes says so and ends with 1', async () => {
+    const channel = freshChannel();
+    const drawn = await draw(channel, 6);
+    await Promise.all(cluster.nodes.slice(1).map((node) => node.kill()));
+    const partial = await tool('export', cluster.nodes[0].http, channel);
+    for (const node of cluster.nodes.slice(1)) node.start();
+    assert.equal(partial.code, 1);
+    assert.match(partial.stderr, /STROKES OR FILES MAY BE MISSING/);
+    const [about, ...strokes] = partial.stdout.trimEnd().split('\n').map((line) => JSON.parse(line));
+    assert.equal(about.complete, false);
+    assert.ok(strokes.every((stroke) => drawn.includes(stroke.data.n)));
+    await cluster.ready();
+  });
+});
+
+/** What `inkmesh export` finds on a drawing: the numbers in the data. */
+async function exported(channel) {
+  const { code, stdout, stderr } = await tool('export', cluster.nodes[2].http, channel);
+  assert.equal(code, 0, stderr);
+  return stdout.trimEnd().split('\n').slice(1).map((line) => JSON.parse(line).data.n);
+}
+
+/** Runs a command at a terminal and gives an answer to its question. */
+const answered = (answer, ...args) => run('sh', ['-c',
+  `(sleep 1; echo ${answer}; sleep 2) | script -qec "$0 $*" /dev/null`, inkmesh, ...args]);
+
+describe('clear', () => {
+  it('removes what is on the drawing, and people go on drawing', async () => {
+    const channel = freshChannel();
+    const drawn = await draw(channel, 20);
+    const file = fileOf(channel);
+    assert.equal((await tool('export', cluster.nodes[0].http, channel, '-o', file)).code, 0);
+    const cleared = await tool('clear', cluster.nodes[1].http, channel, '--yes');
+    assert.equal(cleared.code, 0, cleared.stderr);
+    assert.match(cleared.stderr, /removed 20 strokes/);
+    assert.deepEqual(await exported(channel), []);
+    const later = await draw(channel, 5, 100);
+    assert.deepEqual(await exported(channel), later);
+
+    assert.equal((await tool('import', cluster.nodes[0].http, channel, file)).code, 0);
+    assert.deepEqual(await exported(channel), [...later, ...drawn]);
+    assert.equal((await tool('clear', cluster.nodes[1].http, channel, '--yes')).code, 0);
+    const known = await tool('import', cluster.nodes[0].http, channel, file);
+    assert.match(known.stderr, /20 strokes had been imported before/);
+    assert.deepEqual(await exported(channel), [], 'removed strokes stay removed');
+    assert.equal((await tool('import', cluster.nodes[0].http, channel, file, '--client', 'again')).code, 0);
+    assert.deepEqual(await exported(channel), drawn);
+  });
+
+  it('asks first', async () => {
+    const channel = freshChannel();
+    const drawn = await draw(channel, 3);
+    const refused = await tool('clear', cluster.nodes[0].http, channel);
+    assert.equal(refused.code, 2);
+    assert.match(refused.stderr, /--yes/);
+    const no = await answered('n', 'clear', cluster.nodes[0].http, channel);
+    assert.match(no.stdout, /Remove 3 strokes from .*inkmesh export.*\[y\/N\]/);
+    assert.equal(no.code, 1);
+    assert.deepEqual(await exported(channel), drawn);
+    const yes = await answered('y', 'clear', cluster.nodes[0].http, channel);
+    assert.equal(yes.code, 0, yes.stdout);
+    assert.deepEqual(await exported(channel), []);
+  });
+});
+
+describe('delete', () => {
+  it('names what will be gone for good; without a yes it deletes nothing, with one it makes a copy first', async () => {
+    const channel = freshChannel();
+    const drawn = await draw(channel, 4);
+    const file = fileOf(channel);
+    const no = await answered('n', 'delete', cluster.nodes[0].http, channel, '--export', file);
+    assert.equal(no.code, 1);
+    assert.match(no.stdout, /with 4 strokes for good\? No drawing can ever have this name again\. \[y\/N\]/);
+    assert.match(no.stdout, /nothing was deleted/);
+    assert.deepEqual(await exported(channel), drawn);
+    const yes = await answered('y', 'delete', cluster.nodes[0].http, channel, '--export', file);
+    assert.equal(yes.code, 0, yes.stdout);
+    assert.equal((await readFile(file, 'utf8')).trimEnd().split('\n').length, 5);
+  });
+});

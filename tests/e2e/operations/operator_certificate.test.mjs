@@ -1,0 +1,136 @@
+// Certificates near and past their end: an operator is warned, and people go to another node.
+import assert from 'node:assert/strict';
+import { copyFile, readFile, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { after, before, it } from 'node:test';
+import { Cluster, httpGet, inkmesh } from '../support/cluster.mjs';
+import { freePorts, run, until } from '../support/process.mjs';
+import { makeCertificate } from '../support/tokens.mjs';
+
+const DAY_MS = 86_400_000;
+
+let cluster;
+let node;
+
+/** A certificate that is valid between these days from now. */
+async function certificateOf(name, fromDays, toDays) {
+  const at = (days) => new Date(Date.now() + days * DAY_MS).toISOString().replace(/\.\d+|[-:T]/g, '');
+  const file = (end) => path.join(cluster.folder, `${name}.${end}`);
+  await writeFile(file('cnf'), ['[ca]', 'default_ca = ca', '[ca]', `database = ${file('index')}`, `new_certs_dir = ${cluster.folder}`,
+    'default_md = sha256', 'policy = policy', 'copy_extensions = copy', 'rand_serial = yes', '[policy]', 'commonName = supplied', ''].join('\n'));
+  await writeFile(file('index'), '');
+  const steps = [
+    ['req', '-new', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-subj', `/CN=${name}`,
+      '-addext', 'subjectAltName=IP:127.0.0.1', '-keyout', file('key'), '-out', file('csr')],
+    ['ca', '-batch', '-notext', '-selfsign', '-config', file('cnf'), '-keyfile', file('key'), '-in', file('csr'),
+      '-startdate', at(fromDays), '-enddate', at(toDays), '-out', file('pem')],
+  ];
+  for (const step of steps) {
+    const { code, stderr } = await run('openssl', step);
+    assert.equal(code, 0, stderr);
+  }
+  return { certificate: file('pem'), key: file('key') };
+}
+
+/** Puts a certificate in place of the one that ws1 uses, as programs that renew certificates do. */
+async function replaceBy(files) {
+  await copyFile(files.key, node.files.key);
+  await copyFile(files.certificate, node.files.certificate);
+}
+
+const readiness = async () => {
+  const { status, text } = await httpGet(`${node.http}/readyz`);
+  return { status, reasons: JSON.parse(text).reasons };
+};
+
+before(async () => {
+  cluster = await Cluster.create({ nodes: 2 });
+  for (const each of cluster.nodes) {
+    const [port] = await freePorts(1);
+    each.settings.admin = `127.0.0.1:${port}`;
+    each.http = `http://127.0.0.1:${port}`;
+  }
+  // Each node has a certificate of its own.
+  for (const each of cluster.nodes) {
+    each.files = await makeCertificate(cluster.folder, each.id);
+    each.configFile = path.join(cluster.folder, `${each.id}.yaml`);
+    cluster.settings.tls = each.files;
+    await cluster.writeConfig();
+    await copyFile(cluster.configFile, each.configFile);
+  }
+  [node] = cluster.nodes;
+  await replaceBy(await certificateOf('soon', -80, 10));
+  for (const each of cluster.nodes) each.start();
+  await cluster.ready();
+});
+after(() => cluster?.stop());
+
+it('two weeks before the end there are a problem, a metric and a line in the log', async () => {
+  const status = await node.status();
+  assert.match(status.problems.join('\n'), /The certificate of ws1 \(.*ws1\.pem\) expires on \d{4}-\d\d-\d\d at \d\d:\d\d UTC, in (9|10) days\./);
+  assert.ok(Math.abs(status.certificate.end / 1000 - Date.now() - 10 * DAY_MS) < 60_000);
+  const end = (await node.metrics()).find(({ name }) => name === 'inkmesh_certificate_end_time_seconds');
+  assert.equal(end.value, status.certificate.end / 1e6);
+  await until('the log says so', async () => /warning ws1 The certificate of ws1/.test(await node.log()));
+  assert.equal((await readiness()).status, 200);
+  assert.deepEqual((await cluster.nodes[1].status()).problems.filter((text) => /certificate/.test(text)), []);
+});
+
+const problems = async () => (await node.status()).problems.join('\n');
+
+it('a valid certificate is not replaced by one that browsers refuse', async () => {
+  for (const [name, from, to, reason] of [['expired', -90, -1, 'has expired'], ['early', 1, 90, 'is not valid yet']]) {
+    const { end } = (await node.status()).certificate;
+    await replaceBy(await certificateOf(name, from, to));
+    process.kill(node.pid, 'SIGHUP');
+    await until(`the problem: ${reason}`, async () => (await problems()).includes(`ws1.pem ${reason}: browsers would refuse it`), 30_000);
+    assert.equal((await node.status()).certificate.end, end, 'the valid one stays in use');
+    assert.equal((await readiness()).status, 200);
+  }
+  assert.doesNotMatch(await node.log(), /the changed certificate is in use/);
+});
+
+it('a node that starts with an expired certificate takes no clients until it has a new one', async () => {
+  await node.stop();
+  await replaceBy(await certificateOf('expired', -90, -1));
+  node.start();
+  const refused = await until('the node is not ready because of it', async () => {
+    const found = await readiness().catch(() => undefined);
+    return found?.status === 503 && /certificate: it has expired/.test(found.reasons.join()) && found;
+  }, 30_000);
+  assert.ok(refused);
+  assert.match(await problems(), /The certificate of ws1 .* expired on .* browsers do not connect to ws1/);
+
+  await replaceBy(await makeCertificate(cluster.folder, 'renewed'));
+  await until('the node is ready again', async () => (await readiness()).status === 200, 30_000);
+  assert.doesNotMatch(await problems(), /certificate/);
+  assert.match(await readFile(node.logFile, 'utf8'), /the changed certificate is in use/);
+});
+
+it('inkmesh status says that a certificate has expired, and how to renew it', async () => {
+  const other = await Cluster.create({ nodes: 2 });
+  try {
+    const files = [await certificateOf('old', -90, -1), await makeCertificate(cluster.folder, 'good')];
+    for (const [i, each] of other.nodes.entries()) {
+      each.configFile = path.join(other.folder, `${each.id}.yaml`);
+      other.settings.tls = files[i];
+      await other.writeConfig();
+      await copyFile(other.configFile, each.configFile);
+      each.start();
+    }
+    const authorities = path.join(other.folder, 'authorities.pem');
+    await writeFile(authorities, (await Promise.all(files.map(({ certificate }) => readFile(certificate, 'utf8')))).join(''));
+    const status = ({ port }) => run(inkmesh, ['status', `https://127.0.0.1:${port}`], { env: { SSL_CERT_FILE: authorities } });
+    const good = await until('ws1 listens', async () => {
+      const found = await status(other.nodes[1]);
+      return found.code === 0 && !/refused/.test(found.stdout) && found;
+    }, 30_000);
+    assert.match(good.stdout, /Problems:\n(- .*\n)*- The certificate of ws1 has expired: browsers refuse it\. Renew it: /);
+    const bad = await status(other.nodes[0]);
+    assert.equal(bad.code, 1);
+    assert.match(bad.stderr, /The certificate of 127\.0\.0\.1:\d+ has expired: browsers refuse it\. Renew it: /);
+    assert.doesNotMatch(good.stdout + bad.stderr, /SSL_CERT_FILE/);
+  } finally {
+    await other.stop();
+  }
+});

@@ -1,0 +1,3 @@
+e2e_test(handwriting BROWSER)
+e2e_test(browser BROWSER)
+e2e_test(history_pad BROWSER)

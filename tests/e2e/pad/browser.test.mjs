@@ -1,0 +1,192 @@
+// Two browser windows on different nodes draw with the mouse while nodes are killed and restarted.
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { launch, Window } from '../support/browser.mjs';
+import { drawn } from '../support/checker.mjs';
+import { Cluster } from '../support/cluster.mjs';
+import { patience, sleep, until } from '../support/process.mjs';
+
+const BOARD = 'together';
+const CHANNEL = `drawing_${BOARD}`;
+const BACK_MS = 1_000;
+
+let cluster;
+let browser;
+let left;
+let right;
+
+before(async () => {
+  cluster = await Cluster.start();
+  browser = await launch();
+  left = await Window.open(browser, cluster.nodes[0].http, BOARD);
+  right = await Window.open(browser, cluster.nodes[1].http, BOARD);
+});
+after(async () => {
+  await browser?.close();
+  await cluster?.stop();
+});
+
+let lines = 0;
+/** The points of a line, at another place each time. */
+function wave() {
+  const y = 0.2 + (lines % 12) * 0.05;
+  const x = 0.15 + Math.floor(lines / 12) * 0.13;
+  ++lines;
+  return Array.from({ length: 6 }, (_, i) => [x + i * 0.05, y + (i % 2) * 0.04]);
+}
+
+/** Checks that both windows show `count` strokes and the same picture. Returns the picture. */
+async function same(count) {
+  for (const window of [left, right]) {
+    const state = await window.holds(count);
+    assert.deepEqual(state.violations, []);
+    assert.deepEqual(window.errors, []);
+    assert.deepEqual(window.elsewhere, [], 'the page sends requests only to the nodes');
+  }
+  const pictures = [await left.picture(), await right.picture()];
+  assert.deepEqual(pictures[0], pictures[1]);
+  assert.equal(pictures[0].painted > 0, count > 0);
+  const { strokes } = await cluster.nodes.find((node) => node.running).history(CHANNEL);
+  assert.equal(drawn(strokes).length, count);
+  return pictures[0];
+}
+
+describe('two windows on two nodes', () => {
+  it('draw together', async () => {
+    assert.deepEqual([(await left.state()).node, (await right.state()).node], ['ws1', 'ws2']);
+    await left.mouse(wave());
+    await right.holds(1);
+    await right.mouse(wave());
+    await left.mouse(wave());
+    const picture = await same(3);
+    assert.deepEqual([picture.width, picture.height], [1600, 1000]);
+  });
+
+  it('show the other client, its pointer and its line while it is being drawn', async () => {
+    const names = [(await left.state()).client, (await right.state()).client];
+    for (const window of [left, right]) {
+      const { present } = await window.when('two people', (now) => now.present.length === 2);
+      assert.deepEqual(present.map(({ client }) => client).sort(), [...names].sort());
+    }
+    const box = await right.page.locator('#stage').boundingBox();
+    const at = (x, y) => [box.x + x * box.width, box.y + y * box.height];
+    await right.page.mouse.move(...at(0.4, 0.5));
+    await right.page.mouse.move(...at(0.42, 0.5));
+    await left.when('the other\'s pointer', (now) => now.pointers.some(({ client }) => client === names[1]));
+    await right.page.mouse.down();
+    await right.page.mouse.move(...at(0.6, 0.6), { steps: 8 });
+    await left.when('the other\'s line while it is drawn', (now) => now.lines === 1);
+    await left.screenshot('browser', 'while-the-other-draws');
+    assert.equal((await left.state()).strokes, 3, 'an unfinished line is no stroke');
+    await right.page.mouse.up();
+    await same(4);
+    await left.when('the line has become a stroke', (now) => now.lines === 0);
+  });
+
+  it('a reload shows the same picture', async () => {
+    const before = await left.picture();
+    await left.reload();
+    await left.holds(4);
+    assert.deepEqual(await left.picture(), before);
+  });
+});
+
+describe('kill -9 of the node behind a window', () => {
+  let total = 4;
+
+  it(`it draws through another node within ${BACK_MS} ms, without missing or duplicate strokes`, async () => {
+    const at = (await left.state()).node;
+    assert.equal(at, 'ws1');
+    // The mouse keeps drawing meanwhile.
+    let stop = false;
+    let byMouse = 0;
+    const drawing = (async () => {
+      for (; !stop; ++byMouse) await left.mouse(wave());
+    })();
+    await left.watchReturn(at);
+    await sleep(400);
+    const killed = Date.now();
+    await cluster.node(at).kill();
+    const noted = await left.returned();
+    await sleep(300);
+    stop = true;
+    await drawing;
+    total += byMouse + noted.drawn;
+    const backMs = noted.backAt - killed;
+    console.log(`connected to ${(await left.state()).node} ${noted.connectedAt - killed} ms after the kill, drawing again after ` +
+      `${backMs} ms`);
+    assert.ok(backMs < BACK_MS * patience, `${backMs} ms`);
+    await same(total);
+    await left.screenshot('browser', 'after-the-kill');
+  });
+
+  it('after a restart the node shows the same picture', async () => {
+    const node = cluster.nodes[0];
+    node.start();
+    await node.ready();
+    const returned = await Window.open(browser, node.http, BOARD);
+    assert.equal((await returned.state()).node, 'ws1');
+    await returned.holds(total);
+    assert.deepEqual(await returned.picture(), await same(total));
+    await returned.close();
+  });
+
+  it('the eraser gives the same picture everywhere', async () => {
+    await left.page.keyboard.press('e');
+    await left.mouse([[0.15, 0.15], [0.15, 0.25]]);
+    await left.page.keyboard.press('p');
+    const { strokes } = await left.when('a line is erased', (now) => now.strokes + now.notInDrawing < total);
+    total = strokes;
+    const before = await same(total);
+    await right.reload();
+    await right.holds(total);
+    assert.deepEqual(await right.picture(), before);
+  });
+});
+
+describe('without a connection', () => {
+  it('strokes that are drawn offline are kept and sent later', async () => {
+    const { strokes: total } = await left.state();
+    for (const node of cluster.nodes) await node.kill();
+    await left.when('the loss is noticed', (now) => now.phase !== 'connected');
+    for (let i = 0; i < 3; ++i) await left.mouse(wave());
+    const offline = await left.when('three wait', (now) => now.waiting === 3 && now.notInDrawing === 3);
+    assert.equal(offline.strokes, total);
+    await until('the page shows that it is offline', async () =>
+      (await left.page.locator('#chip').getAttribute('data-tone')) === 'bad', 5_000);
+    await left.screenshot('browser', 'offline');
+    for (const node of cluster.nodes) node.start();
+    await cluster.ready();
+    await same(total + 3);
+    await until('the page shows that it is connected', async () =>
+      (await left.page.locator('#chip').getAttribute('data-tone')) === 'good', 5_000);
+  });
+
+  it('offline strokes survive a reload at the moment when the network returns', async () => {
+    const { strokes: total } = await left.state();
+    await left.context.setOffline(true);
+    const { url } = await left.state();
+    const node = cluster.nodes.find(({ port }) => url.includes(`:${port}/`));
+    await node.kill(); // the browser's offline mode keeps open WebSockets
+    await left.when('the loss is noticed', (now) => now.phase !== 'connected');
+    await left.mouse(wave());
+    await left.when('it waits', (now) => now.waiting === 1);
+    await sleep(200);
+    node.start();
+    await node.ready();
+    // The old page, the new one or both may send the stroke. It must appear once.
+    await left.context.setOffline(false);
+    await left.reload();
+    await same(total + 1);
+    await cluster.ready();
+  });
+
+  it('every node has all strokes', async () => {
+    const { strokes: total } = await left.state();
+    await until('all nodes have them', async () => {
+      for (const node of cluster.nodes) if (drawn((await node.history(CHANNEL)).strokes).length !== total) return false;
+      return true;
+    });
+    await right.screenshot('browser', 'at-the-end');
+  });
+});

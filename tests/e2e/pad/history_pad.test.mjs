@@ -1,0 +1,146 @@
+// The history of the handwriting pad: who wrote what, and lines that come back to their places.
+import assert from 'node:assert/strict';
+import { after, before, it } from 'node:test';
+import { launch, Window } from '../support/browser.mjs';
+import { Cluster } from '../support/cluster.mjs';
+import { CLASSIC, page as writing } from '../support/handwriting.mjs';
+import { sleep, until } from '../support/process.mjs';
+
+const STEP_MS = 1_200;
+
+let cluster;
+let browser;
+before(async () => {
+  cluster = await Cluster.start();
+  browser = await launch();
+});
+after(async () => {
+  await browser?.close();
+  await cluster?.stop();
+});
+
+/** A window of a person with this name. */
+async function open(name, node, board) {
+  const window = await Window.open(browser, cluster.nodes[node].http, board);
+  await window.page.evaluate((value) => localStorage.setItem('inkmesh.look', JSON.stringify({ name: value, color: '#1c7ed6' })), name);
+  await window.reload();
+  return window;
+}
+
+async function write({ page }, text, at) {
+  const lines = writing([...text], { at, size: 150, columns: 8 });
+  await page.evaluate((strokes) => {
+    for (const { p } of strokes) globalThis.inkmesh.board.draw({}, p);
+  }, lines);
+  return lines.length;
+}
+
+/** Erases everything in the left part of the window. */
+async function eraseLeft(window) {
+  await window.page.keyboard.press('e');
+  const rows = Array.from({ length: 40 }, (_, i) => 0.12 + i * 0.018);
+  await window.mouse(rows.flatMap((y, i) => (i % 2 ? [[0.42, y], [0.01, y]] : [[0.01, y], [0.42, y]])));
+  await window.page.keyboard.press('p');
+}
+
+async function openHistory({ page }) {
+  await page.getByRole('button', { name: 'History' }).click();
+  const dialog = page.getByRole('dialog', { name: 'History' });
+  await until('the history is read', async () => Number(await dialog.locator('input').getAttribute('max')) > 0);
+  const slider = dialog.getByRole('slider');
+  const goBackTo = (wanted) => until(`a step ${wanted}`, async () => {
+    if (wanted.test(await slider.getAttribute('aria-valuetext'))) return true;
+    await slider.press('ArrowLeft');
+    return false;
+  });
+  return { dialog, slider, goBackTo };
+}
+
+it('a half that was erased by mistake comes back, and what others wrote since stays', async () => {
+  const ann = await open('Ann', 0, 'lost');
+  const bob = await open('Bob', 1, 'lost');
+  const left = await write(ann, CLASSIC.slice(0, 2), [20, 120]);
+  await ann.holds(left);
+  await sleep(STEP_MS);
+  const right = await write(bob, CLASSIC.slice(2, 4), [600, 120]);
+  for (const window of [ann, bob]) await window.holds(left + right);
+  const whole = await ann.picture();
+  await sleep(STEP_MS);
+
+  await ann.page.keyboard.press('0');
+  await sleep(500);
+  await eraseLeft(ann);
+  const { strokes: rest } = await ann.when('lines are erased', ({ strokes, waiting }) => waiting === 0 && strokes < left + right);
+  await sleep(STEP_MS);
+  const later = await write(bob, CLASSIC.slice(4, 5), [600, 500]);
+  for (const window of [ann, bob]) await window.holds(rest + later);
+
+  const { dialog, slider, goBackTo } = await openHistory(ann);
+  assert.match(await slider.getAttribute('aria-valuetext'), /Bob · new/);
+  await goBackTo(/Ann · deleted/); // the eraser may have needed several seconds
+  await goBackTo(/new/);
+  await dialog.getByRole('button', { name: 'Bring this back' }).click();
+  await dialog.waitFor({ state: 'detached' });
+  for (const window of [ann, bob]) await window.holds(left + right + later);
+
+  await ann.page.keyboard.press('Control+z');
+  for (const window of [ann, bob]) await window.holds(rest + later);
+  await ann.page.keyboard.press('Control+y');
+  for (const window of [ann, bob]) await window.holds(left + right + later);
+
+  const again = await openHistory(ann);
+  await again.goBackTo(/Bob · new/);
+  await again.goBackTo(/deleted/);
+  await again.goBackTo(/new/);
+  await again.dialog.getByRole('button', { name: 'Bring this back' }).click();
+  await again.dialog.getByText('All of this is still there today.').waitFor();
+  await ann.page.keyboard.press('Escape');
+  await sleep(300);
+  for (const window of [ann, bob]) await window.holds(left + right + later);
+  await bob.page.evaluate((count) => {
+    const { client, board } = globalThis.inkmesh;
+    const own = board.strokes().filter((stroke) => stroke.client === client.client).slice(-count);
+    const removes = {};
+    for (const { origin, seq } of own) (removes[origin] ??= []).push([seq, seq]);
+    client.publish('drawing_lost', undefined, { removes });
+  }, later);
+  await ann.holds(left + right);
+  assert.deepEqual(await ann.picture(), whole, 'each line is in its old place');
+  assert.deepEqual([...ann.errors, ...bob.errors], []);
+  await Promise.all([ann.close(), bob.close()]);
+});
+
+it("a selected line is removed for good, and does not come back with anybody's undo", async () => {
+  const ann = await open('Ann', 0, 'secret');
+  const bob = await open('Bob', 1, 'secret');
+  await bob.mouse([[0.2, 0.3], [0.4, 0.3]]);
+  await sleep(STEP_MS);
+  await ann.mouse([[0.6, 0.3], [0.8, 0.3]]);
+  for (const window of [ann, bob]) await window.holds(2);
+  await bob.page.keyboard.press('Control+z');
+  for (const window of [ann, bob]) await window.holds(1);
+  await bob.page.keyboard.press('Control+y'); // the line has another number, and its old place
+  for (const window of [ann, bob]) await window.holds(2);
+  await bob.page.keyboard.press('Control+z');
+  for (const window of [ann, bob]) await window.holds(1);
+
+  const { dialog, slider } = await openHistory(ann);
+  await slider.press('Home');
+  await dialog.getByRole('button', { name: 'Select' }).click();
+  await ann.page.mouse.click(300, 216);
+  await dialog.getByRole('button', { name: 'Remove for good' }).click();
+  await dialog.getByRole('alertdialog').getByRole('button', { name: 'Remove for good' }).click();
+  const lines = (window) => window.strokes().then((strokes) => strokes.filter(({ drawable }) => drawable).length);
+  await until('gone from the time line', async () => (await dialog.locator('input').getAttribute('max')) === '0');
+  await sleep(500); // others learn it
+  for (const keys of ['Control+y', 'Control+z', 'Control+y']) {
+    await bob.page.keyboard.press(keys);
+    await sleep(400);
+    for (const window of [ann, bob]) assert.equal(await lines(window), 1, `after ${keys}`);
+  }
+  await until('no node knows it', async () => {
+    const pages = await Promise.all(cluster.nodes.map((node) => node.page('drawing_secret', '?removed=1')));
+    return pages.every(({ strokes }) => strokes.filter(({ data }) => data?.p).length === 1);
+  });
+  await Promise.all([ann.close(), bob.close()]);
+});

@@ -1,0 +1,6 @@
+e2e_test(lost_disk)
+e2e_test(damaged_disks)
+e2e_test(full_disk)
+e2e_test(old_drawings)
+e2e_test(copied_folder)
+e2e_test(backup)

@@ -1,0 +1,91 @@
+// Letters of strokes are changed on the disks of two nodes while these are down. No stroke is damaged on both, so all come back.
+import assert from 'node:assert/strict';
+import { readFile, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { Client } from '../support/client.mjs';
+import { Cluster, inkmesh } from '../support/cluster.mjs';
+import { run, until } from '../support/process.mjs';
+
+const CHANNEL = 'drawing';
+const STROKES = 20;
+const DAMAGED = { ws1: [3, 9, 15], ws2: [5, 17] };
+
+/** Changes a letter in each copy of these texts, in the tables and in the log. */
+async function damage(node, texts) {
+  let changed = 0;
+  for (const name of ['data.mdb', 'journal.0', 'journal.1']) {
+    const file = path.join(node.dataFolder, name);
+    const bytes = await readFile(file);
+    for (const text of texts) {
+      for (let at = bytes.indexOf(text); at >= 0; at = bytes.indexOf(text, at + 1)) {
+        bytes[at] ^= 1;
+        changed += 1;
+      }
+    }
+    await writeFile(file, bytes);
+  }
+  assert.ok(changed >= texts.length);
+}
+
+for (const signal of ['SIGTERM', 'SIGKILL']) {
+  describe(`damaged strokes on two disks, after ${signal}`, () => {
+    let cluster;
+    const drawn = [];
+
+    before(async () => {
+      cluster = await Cluster.start({ nodes: 2, settings: { replicas: 2, ack: 2 } });
+      const author = new Client({ urls: cluster.urls });
+      for (let i = 0; i < STROKES; ++i) {
+        drawn.push(`ink-${i}!`);
+        await author.publish(CHANNEL, { text: `ink-${i}!` });
+      }
+      await author.close();
+      await Promise.all(cluster.nodes.map((node) => node.child.stop(signal)));
+      for (const node of cluster.nodes) await damage(node, DAMAGED[node.id].map((number) => `ink-${number}!`));
+      for (const node of cluster.nodes) node.start();
+      await cluster.ready();
+    });
+    after(async () => {
+      await cluster?.stop();
+    });
+
+    it('are found by the check and repaired from the other node', async () => {
+      for (const node of cluster.nodes) {
+        const { code, stderr } = await run(inkmesh, ['verify', node.http], { timeoutMs: 60_000 });
+        assert.equal(code, 0, stderr);
+      }
+      for (const node of cluster.nodes) {
+        await until(`${node.id} has all strokes`, async () => (await node.history(CHANNEL)).strokes.length === STROKES, 30_000);
+        const { strokes } = await node.history(CHANNEL);
+        assert.deepEqual(strokes.map((stroke) => stroke.data.text), drawn);
+        assert.equal((await node.status()).damaged_records, 0);
+      }
+    });
+
+    it('stay repaired when one node is alone', async () => {
+      const [first, second] = cluster.nodes;
+      await second.stop();
+      assert.deepEqual((await first.history(CHANNEL)).strokes.map((stroke) => stroke.data.text), drawn);
+    });
+  });
+}
+
+it('an image whose stored copy is damaged is called stored only when it can be read', async () => {
+  const cluster = await Cluster.start({ nodes: 1 });
+  try {
+    const [node] = cluster.nodes;
+    const image = Buffer.from(Array.from({ length: 30_000 }, (_, i) => i).join());
+    const files = `${node.http}/channels/${CHANNEL}/files`;
+    const upload = () => fetch(files, { method: 'POST', body: image, headers: { connection: 'close' } });
+    const { file } = await (await upload()).json();
+    await node.stop();
+    await damage(node, [image.subarray(60_000, 60_030).toString('base64')]);
+    node.start();
+    await node.ready();
+    await until('it is stored again', async () => (await upload()).status === 201, 30_000);
+    assert.deepEqual(Buffer.from(await (await fetch(`${files}/${file}`)).arrayBuffer()), image);
+  } finally {
+    await cluster.stop();
+  }
+});

@@ -1,0 +1,112 @@
+// The strokes of other nodes fill a home's disk. A deletion still reaches it, and makes room.
+import assert from 'node:assert/strict';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { Client } from '../support/client.mjs';
+import { Cluster, httpGet, inkmesh } from '../support/cluster.mjs';
+import { run, until } from '../support/process.mjs';
+
+const CHANNEL = 'large';
+const STROKES = 700;
+const DATA = { text: 'x'.repeat(50_000) };
+
+/** Mounts a disk of 40 MB in a file. Returns false where that is not allowed. */
+async function mountDisk(image, folder) {
+  await mkdir(folder, { recursive: true });
+  for (const [command, ...args] of [
+    ['truncate', '-s', '40M', image],
+    ['mkfs.ext4', '-q', '-F', image],
+    ['mount', '-o', 'loop', image, folder],
+  ]) {
+    const { code } = await run(command, args).catch(() => ({ code: 1 }));
+    if (code !== 0) return false;
+  }
+  return true;
+}
+
+describe('a home whose disk is full', () => {
+  let cluster;
+  let full;
+  let mounted = false;
+
+  before(async () => {
+    cluster = await Cluster.create({ nodes: 3, settings: { replicas: 3, ack: 2 } });
+    full = cluster.nodes[1];
+    mounted = await mountDisk(path.join(cluster.folder, 'disk'), full.dataFolder);
+    if (!mounted) return;
+    for (const node of cluster.nodes) node.start();
+    await cluster.ready();
+  });
+  after(async () => {
+    await Promise.all((cluster?.nodes ?? []).filter((node) => node.running).map((node) => node.stop()));
+    if (mounted) await run('umount', [full.dataFolder]);
+    await cluster?.stop();
+  });
+
+  it('takes a deletion, and then strokes again', async (t) => {
+    if (!mounted) return t.skip('this user may not mount a disk in a file');
+    const author = new Client({ urls: [cluster.nodes[0].ws] });
+    for (let sent = 0; sent < STROKES; sent += 20) {
+      await Promise.all(Array.from({ length: 20 }, () => author.publish(CHANNEL, DATA)));
+    }
+    await until('the disk is full', async () => (await full.status()).full, 30_000);
+
+    const { code, stderr } = await run(inkmesh, ['delete', cluster.nodes[0].http, CHANNEL, '--yes']);
+    assert.equal(code, 0, stderr);
+    for (const node of cluster.nodes) {
+      await until(`${node.id} refuses the drawing`, async () => (
+        (await httpGet(`${node.http}/channels/${CHANNEL}/strokes`)).status === 410), 5_000);
+    }
+    await until('the disk has room', async () => !(await full.status()).full, 30_000);
+    await author.publish('next', DATA);
+    await until('the home has the next drawing', async () => (await full.history('next')).strokes.length === 1, 30_000);
+
+    await full.kill();
+    full.start();
+    await full.ready();
+    assert.equal((await httpGet(`${full.http}/channels/${CHANNEL}/strokes`)).status, 410);
+    await author.close();
+  });
+});
+
+describe('both homes of a drawing are full', () => {
+  let cluster;
+  let homes;
+
+  before(async () => {
+    cluster = await Cluster.start({ nodes: 3, settings: { replicas: 2, ack: 2, storage: { map_size: '4MiB' } } });
+    const [{ http }] = cluster.nodes;
+    await fetch(`${http}/channels/${CHANNEL}/strokes`, { method: 'POST', body: '{"client":"bob","op":1,"data":1}' });
+    const { channel } = await (await fetch(`${http}/status?channel=${CHANNEL}`)).json();
+    homes = channel.homes.map((id) => cluster.node(id));
+    let op = 0;
+    await until('no home takes clients', async () => {
+      for (const home of homes) {
+        const body = JSON.stringify({ client: 'ann', op: ++op, data: 'x'.repeat(30_000) });
+        const signal = AbortSignal.timeout(2_000);
+        // A stroke for which only one home has room gets no answer.
+        await fetch(`${home.http}/channels/${CHANNEL}/strokes`, { method: 'POST', body, signal }).catch(() => {});
+      }
+      const answers = await Promise.all(homes.map((home) => httpGet(`${home.http}/readyz`)));
+      return answers.every(({ status }) => status === 503);
+    }, 90_000);
+  });
+  after(() => cluster?.stop());
+
+  it('export works at such a node', async () => {
+    const file = path.join(cluster.folder, 'large.jsonl');
+    const { code, stderr } = await run(inkmesh, ['export', homes[0].http, CHANNEL, '--output', file]);
+    assert.equal(code, 0, stderr);
+    assert.ok((await readFile(file)).length > 1_000_000);
+  });
+
+  it('inkmesh restart does not wait for the other one', async () => {
+    // This systemctl names the node's process, and fails to restart it: so the command ends there.
+    const script = `#!/bin/sh\n[ "$1" = show ] && echo ${homes[0].pid}\n`;
+    await writeFile(path.join(cluster.folder, 'systemctl'), script, { mode: 0o755 });
+    const env = { PATH: `${cluster.folder}:${process.env.PATH}` };
+    const { stderr } = await run(inkmesh, ['restart', homes[0].id, '--turn', '10'], { env, timeoutMs: 80_000 });
+    assert.match(stderr, /restarting inkmesh@/);
+  });
+});

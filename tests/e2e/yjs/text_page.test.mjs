@@ -1,0 +1,117 @@
+// The text beside the board: people write at the nodes of `inkmesh dev`, and press the buttons that kill them.
+import assert from 'node:assert/strict';
+import { rm } from 'node:fs/promises';
+import { after, before, it } from 'node:test';
+import { launch, watch } from '../support/browser.mjs';
+import { temporaryFolder } from '../support/cluster.mjs';
+import { startDev } from '../support/dev.mjs';
+import { until } from '../support/process.mjs';
+
+let folder;
+let cluster;
+let browser;
+before(async () => {
+  folder = await temporaryFolder();
+  cluster = await startDev(folder, 'text');
+  browser = await launch();
+});
+after(async () => {
+  await browser?.close();
+  await cluster?.dev.stop();
+  await rm(folder, { recursive: true, force: true });
+});
+
+/** A window with the text of a room, in a browser of its own. */
+class TextWindow {
+  /** @param {import('playwright-core').Page} page */
+  constructor(page) {
+    this.page = page;
+    const { errors, elsewhere } = watch(page);
+    this.errors = errors;
+    this.elsewhere = elsewhere;
+    page.on('console', (message) => {
+      if (/Content Security Policy/.test(message.text())) errors.push(message.text());
+    });
+  }
+
+  /**
+   * @param {number} node
+   * @param {string} room
+   * @param {string} name
+   */
+  static async open(node, room, name, viewport = { width: 1000, height: 700 }) {
+    const context = await browser.newContext({ viewport });
+    const window = new TextWindow(await context.newPage());
+    await window.page.goto(`${cluster.urls[node]}/text?room=${encodeURIComponent(room)}`);
+    await window.page.getByLabel('Your name').fill(name);
+    await window.page.getByLabel('Your name').press('Enter');
+    await until('the text is there', () => window.page.evaluate(() => globalThis.inkmesh.provider.synced), 20_000);
+    return window;
+  }
+  get editor() {
+    return this.page.getByLabel('Text', { exact: true });
+  }
+  html() {
+    return this.page.evaluate(() => globalThis.inkmesh.editor.getHTML());
+  }
+  async connectedTo(node) {
+    await this.page.getByText(`Connected to ${node}`, { exact: true }).waitFor({ timeout: 20_000 });
+  }
+  async close() {
+    assert.deepEqual(this.errors, []);
+    assert.deepEqual(this.elsewhere, []);
+    await this.page.context().close();
+  }
+}
+
+async function sameText(windows, expected) {
+  let texts;
+  await until(`all have ${expected}`, async () => {
+    texts = await Promise.all(windows.map((window) => window.html()));
+    return texts.every((text) => text === texts[0]) && expected.test(texts[0]);
+  }, 20_000).catch((error) => {
+    throw new Error(`${error.message}: ${texts.join('\n')}`);
+  });
+}
+
+it('two people at two nodes write on while a node is killed', async () => {
+  const ann = await TextWindow.open(0, 'garden plan', 'Ann');
+  const bob = await TextWindow.open(1, 'garden plan', 'Bob');
+  await ann.connectedTo('ws1');
+  await ann.editor.click();
+  await ann.page.keyboard.type('Apples ');
+  await sameText([ann, bob], /Apples/);
+  await bob.page.locator('.collaboration-carets__label', { hasText: 'Ann' }).waitFor();
+  assert.equal(await ann.page.getByRole('list', { name: 'Other people' }).getByText('Bob').count(), 1);
+
+  await bob.page.getByRole('button', { name: 'Kill ws1' }).click();
+  await bob.page.getByRole('button', { name: 'Start ws1' }).waitFor({ timeout: 20_000 });
+  await ann.page.keyboard.type('and pears ');
+  await bob.editor.click();
+  await bob.page.keyboard.press('Control+End');
+  await bob.page.keyboard.press('Enter');
+  await bob.page.getByRole('button', { name: 'Bold' }).click();
+  await bob.page.keyboard.type('Roses');
+  await sameText([ann, bob], /Apples and pears .*<strong>Roses<\/strong>/);
+  await ann.page.getByText(/^Connected to ws[23]$/).waitFor();
+
+  await bob.page.getByRole('button', { name: 'Start ws1' }).click();
+  await bob.page.getByRole('button', { name: 'Kill ws1' }).waitFor({ timeout: 20_000 });
+  await until('the node is back', async () => (await fetch(`${cluster.urls[0]}/readyz`).catch(() => ({ status: 0 }))).status === 200, 20_000);
+  const late = await TextWindow.open(0, 'garden plan', 'Cem');
+  await sameText([ann, bob, late], /Apples and pears .*<strong>Roses<\/strong>/);
+  await Promise.all([ann, bob, late].map((window) => window.close()));
+});
+
+it('the page fits a phone, and leads to the board', async () => {
+  const phone = await TextWindow.open(2, 'phone', 'Ann', { width: 360, height: 640 });
+  const width = await phone.page.evaluate(() => document.documentElement.scrollWidth);
+  assert.ok(width <= 360, `${width} px`);
+  await phone.editor.click();
+  await phone.page.keyboard.type('# Shopping');
+  await phone.page.getByRole('button', { name: 'Undo' }).click();
+  await phone.page.keyboard.type('milk');
+  assert.match(await phone.html(), /milk/);
+  assert.match(await phone.page.getByRole('link', { name: 'Board' }).getAttribute('href'), /\?board=phone$/);
+  await phone.close();
+});

@@ -1,0 +1,12 @@
+file(GLOB unit_tests CONFIGURE_DEPENDS *.test.js)
+add_test(NAME web.unit COMMAND ${NODE_JS} --test ${unit_tests} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/..)
+set_tests_properties(web.unit PROPERTIES LABELS web PROCESSORS 3 TIMEOUT ${INKMESH_TEST_TIMEOUT_S})
+
+# With a browser, but without nodes.
+inkmesh_js_test(web.package package/package.test.js BROWSER LABELS web)
+
+file(GLOB browser_tests CONFIGURE_DEPENDS browser/*.test.js)
+foreach(file ${browser_tests})
+  get_filename_component(name ${file} NAME_WE)
+  inkmesh_js_test(web.browser.${name} ${file} BROWSER LABELS web FIXTURES e2e_packages)
+endforeach()
