@@ -1,7 +1,7 @@
 // A cluster that `inkmesh dev` runs.
 import path from 'node:path';
 import { httpGet, inkmesh } from './cluster.mjs';
-import { Child, freePort, until } from './process.mjs';
+import { Child, PATIENCE_MS, freePort, until } from './process.mjs';
 
 /**
  * Starts `inkmesh dev` and waits until its nodes are ready. The caller stops `dev`.
@@ -21,9 +21,9 @@ export async function startDev(folder, name, { nodes = 3, port, options = [] } =
   try {
     await until('every node is ready', async () => {
       if (!dev.running) throw new Error(`dev ended: ${JSON.stringify(dev.exit)} ${output()}`);
-      for (const url of urls) if ((await httpGet(`${url}/readyz`, 1_000)).status !== 200) return false;
+      for (const url of urls) if ((await httpGet(`${url}/readyz`, PATIENCE_MS)).status !== 200) return false;
       return true;
-    }, 20_000);
+    });
     const statuses = await Promise.all(urls.map(async (url) => JSON.parse((await httpGet(`${url}/status`)).text)));
     return { dev, urls, data, output, file: path.join(data, 'cluster.yaml'), pids: statuses.map((status) => status.pid) };
   } catch (error) {
