@@ -1,10 +1,9 @@
 // Raw TCP, HTTP and WebSocket connections, for requests and frames that no library would send.
 import { createHash, randomBytes } from 'node:crypto';
 import net from 'node:net';
-import { patience, whileOpen } from './process.mjs';
+import { PATIENCE_MS, patience, whileOpen } from './process.mjs';
 
 const GUID = '258EAFA5-E914-47DA-95CA-C5AB0DC85B11';
-const WAIT_MS = 10_000;
 
 export const opcode = { continuation: 0, text: 1, binary: 2, close: 8, ping: 9, pong: 10 };
 
@@ -79,7 +78,7 @@ export class Raw {
   }
 
   /** Resolves with the first truthy result of `probe`, which runs whenever bytes arrive and at the end. */
-  waitFor(what, probe, timeoutMs = WAIT_MS) {
+  waitFor(what, probe, timeoutMs = PATIENCE_MS) {
     return new Promise((resolve, reject) => {
       const fail = (why) => {
         clearTimeout(timer);
@@ -102,7 +101,7 @@ export class Raw {
   }
 
   /** Resolves when the other side closes the connection, and rejects after `timeoutMs`. */
-  async closedByPeer(timeoutMs = WAIT_MS) {
+  async closedByPeer(timeoutMs = PATIENCE_MS) {
     let timer;
     const late = new Promise((_, reject) => {
       timer = setTimeout(() => reject(new Error(`still open after ${timeoutMs} ms`)), timeoutMs * patience);
@@ -186,7 +185,7 @@ export class Raw {
   }
 
   /** The code of the close frame; 1005 when it has none, 1006 when the connection ends without one. */
-  async closeCode(timeoutMs = WAIT_MS) {
+  async closeCode(timeoutMs = PATIENCE_MS) {
     for (;;) {
       let next;
       try {

@@ -4,7 +4,7 @@ import WebSocket from 'ws';
 import * as Y from 'yjs';
 import { WebsocketProvider } from 'y-websocket';
 import { WebsocketProvider as WebsocketProvider2 } from 'y-websocket2';
-import { until, whileOpen } from './process.mjs';
+import { PATIENCE_MS, until, whileOpen } from './process.mjs';
 
 /** Unmodified, and without the channel between tabs: everything goes through the nodes. */
 const options = { disableBc: true, WebSocketPolyfill: /** @type {any} */ (WebSocket) };
@@ -37,7 +37,7 @@ export class Person {
     this.unregister = whileOpen(() => this.leave());
   }
 
-  async synced(timeoutMs = 10_000) {
+  async synced(timeoutMs = PATIENCE_MS) {
     await until('synced', () => this.provider.synced, timeoutMs);
     return this;
   }
@@ -100,7 +100,7 @@ export class HocuspocusPerson {
     this.unregister = whileOpen(() => this.leave());
   }
 
-  async synced(timeoutMs = 10_000) {
+  async synced(timeoutMs = PATIENCE_MS) {
     await until('synced', () => this.provider.isSynced, timeoutMs);
     return this;
   }
@@ -127,7 +127,7 @@ export class HocuspocusPerson {
  * @param {{ text: Y.Text }[]} people
  * @param {(text: string) => boolean} [expected]
  */
-export async function sameText(people, expected = () => true, timeoutMs = 10_000) {
+export async function sameText(people, expected = () => true, timeoutMs = PATIENCE_MS) {
   await until('the documents are equal', () => {
     const texts = people.map((person) => person.text.toString());
     return texts.every((text) => text === texts[0]) && expected(texts[0]);
