@@ -1,6 +1,6 @@
 // Checks the promises of docs/protocol.md from the clients' view: clients report every message (option `watch`), and at the
 // end the checker reads the history of each node over HTTP.
-import { until } from './process.mjs';
+import { PATIENCE_MS, until } from './process.mjs';
 
 const VIOLATIONS_MAX = 50;
 
@@ -167,8 +167,8 @@ export class Checker {
     return [...new Set([...this.publishes.values()].map((publish) => publish.channel))].sort();
   }
 
-  /** Waits until all nodes have equal histories and all clients have received them, then checks everything. */
-  async finish(nodes, { timeoutMs = 30_000, copiesMax = 2 } = {}) {
+  /** Waits until all nodes have equal histories and all clients have received them, then checks everything. `timeoutMs` 0: looks once. */
+  async finish(nodes, { timeoutMs = PATIENCE_MS, copiesMax = 2 } = {}) {
     const histories = new Map();
     let reason = '';
     const converged = async () => {
@@ -181,9 +181,10 @@ export class Checker {
       return true;
     };
     try {
-      await until('all to converge', converged, timeoutMs, 200);
+      if (timeoutMs > 0) await until('all to converge', converged, timeoutMs, 200);
+      else if (!(await converged())) throw new Error(reason);
     } catch (error) {
-      this.violation(`not converged within ${timeoutMs} ms: ${reason || error.message} (promises 3, 6)`);
+      this.violation(`not converged: ${reason || error.message} (promises 3, 6)`);
     }
     let copies = 0;
     let strokes = 0;

@@ -2,13 +2,13 @@
 // retries with the same op, and fail-over between nodes.
 import { EventEmitter } from 'node:events';
 import WebSocket from 'ws';
-import { patience, sleep, until, whileOpen } from './process.mjs';
+import { PATIENCE_MS, patience, sleep, until, whileOpen } from './process.mjs';
 
 const RECONNECT_MS = [20, 50, 100, 200, 400];
-const CONNECT_TIMEOUT_MS = 2_000;
 const SILENCE_MS = 5_000;
+const PING_MS = 1_500;
 const RETRY_MS = 200;
-const ACK_MS = 45_000; // a publish without an ack fails the test after this time
+const ACK_MS = 2 * PATIENCE_MS; // a publish without an ack fails the test after this time
 // The id of a publish is its op. Other requests count from here.
 const FIRST_ID = 1_000_000_000;
 
@@ -29,9 +29,13 @@ class Subscription {
 /**
  * Events: `connected`(welcome), `disconnected`(code), `live`, `stroke`(stroke, channel), `signal`, `presence`, `ack`(ack).
  * `watch`: a Checker that gets every message first.
+ * `silenceMs`: after so long without an answer it tries the next node. With one URL it has nowhere to go, and waits.
  */
 export class Client extends EventEmitter {
-  constructor({ urls, name = `c${process.pid}_${++names}`, start = 0, watch, keepStrokes = true, ackMs = ACK_MS }) {
+  constructor({
+    urls, name = `c${process.pid}_${++names}`, start = 0, watch, keepStrokes = true, ackMs = ACK_MS,
+    silenceMs = urls.length > 1 ? SILENCE_MS : PATIENCE_MS,
+  }) {
     super();
     this.urls = urls;
     this.name = name;
@@ -39,6 +43,7 @@ export class Client extends EventEmitter {
     this.watch = watch;
     this.keepStrokes = keepStrokes;
     this.ackMs = ackMs * patience;
+    this.silenceMs = silenceMs;
     this.subscriptions = new Map();
     this.outbox = new Map(); // op -> {channel, data, retry, resolve, reject}
     this.nextOp = 1;
@@ -66,7 +71,7 @@ export class Client extends EventEmitter {
     const subscription = new Subscription(channel, begin);
     this.subscriptions.set(channel, subscription);
     if (this.connected) this.sendSubscribe(subscription);
-    await until(`${this.name} live on ${channel}`, () => subscription.live, 20_000, 5);
+    await until(`${this.name} live on ${channel}`, () => subscription.live, PATIENCE_MS, 5);
     return subscription;
   }
 
@@ -161,19 +166,20 @@ export class Client extends EventEmitter {
     return new Promise((resolve) => {
       const socket = new WebSocket(this.url, ['inkmesh.v1'], {
         perMessageDeflate: false,
-        handshakeTimeout: CONNECT_TIMEOUT_MS,
+        handshakeTimeout: this.silenceMs,
       });
       this.socket = socket;
-      let lastHeard = Date.now();
-      // A paused node keeps its sockets open, so a ping without an answer means that it is down.
+      let unanswered = 0;
+      // A paused node keeps its sockets open, so pings without an answer mean that it is down. Counting them, instead of reading the
+      // clock, does not blame the node for a stall of this process.
       const guard = setInterval(() => {
         if (socket.readyState !== WebSocket.OPEN) return;
-        if (Date.now() - lastHeard > SILENCE_MS) socket.terminate();
+        if (++unanswered * PING_MS > this.silenceMs) socket.terminate();
         else this.send({ type: 'ping' });
-      }, SILENCE_MS / 3);
+      }, PING_MS);
       socket.on('open', () => this.send({ type: 'hello', client: this.name }));
       socket.on('message', (bytes) => {
-        lastHeard = Date.now();
+        unanswered = 0;
         const text = bytes.toString();
         this.take(JSON.parse(text), text);
       });

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { httpGet, Node } from './cluster.mjs';
-import { freePorts } from './process.mjs';
+import { freePorts, PATIENCE_MS } from './process.mjs';
 
 const ROLES = ['client', 'gossip', 'mesh'];
 
@@ -39,7 +39,7 @@ export async function reportedByAll(cluster, node) {
 }
 
 export const readiness = async (node) => {
-  const answer = await httpGet(`${node.http}/readyz`, 2_000);
+  const answer = await httpGet(`${node.http}/readyz`, PATIENCE_MS);
   return { status: answer.status, reasons: JSON.parse(answer.text).reasons };
 };
 

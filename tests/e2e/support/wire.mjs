@@ -1,8 +1,8 @@
 // A plain WebSocket connection for tests that send and expect single messages.
 import WebSocket from 'ws';
-import { patience, whileOpen } from './process.mjs';
+import { PATIENCE_MS, patience, whileOpen } from './process.mjs';
 
-const ANSWER_MS = 10_000;
+const CLOSE_MS = 10_000;
 
 export class Wire {
   /** Opens a connection. `protocols` are the WebSocket subprotocols. */
@@ -60,7 +60,7 @@ export class Wire {
   }
 
   /** Removes and returns the first message of a type, or for which a function returns true. Waits for it if needed. */
-  next(type, timeoutMs = ANSWER_MS) {
+  next(type, timeoutMs = PATIENCE_MS) {
     const matches = typeof type === 'function' ? type : (message) => message.type === type;
     return new Promise((resolve, reject) => {
       const waiter = { matches, what: type.toString() };
@@ -108,7 +108,7 @@ export class Wire {
 
   async close(code = 1000) {
     this.socket.close(code);
-    const timer = setTimeout(() => this.socket.terminate(), 2_000);
+    const timer = setTimeout(() => this.socket.terminate(), CLOSE_MS);
     const result = await this.closed;
     clearTimeout(timer);
     return result;
