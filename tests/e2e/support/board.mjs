@@ -1,8 +1,7 @@
 // Headless Chromium with the Excalidraw board of a node. web/README.md describes the page's interface for tests.
 import { watch } from './browser.mjs';
-import { sleep, until } from './process.mjs';
+import { PATIENCE_MS, sleep, until } from './process.mjs';
 
-const OPEN_MS = 30_000;
 /** Properties in which the author's editor may differ from that of others. */
 const OWN = ['version', 'versionNonce', 'updated', 'index', 'lastCommittedPoint', 'status'];
 
@@ -26,11 +25,11 @@ export class BoardWindow {
     await this.page.waitForFunction(
       () => globalThis.inkmesh?.state.connection === 'live'
         && globalThis.inkmesh.excalidraw?.getAppState().isLoading === false,
-      undefined, { timeout: OPEN_MS });
+      undefined, { polling: 50 });
   }
 
   /** Waits until everything that was changed here is stored. */
-  async saved(timeoutMs = 20_000) {
+  async saved(timeoutMs = PATIENCE_MS) {
     await sleep(200); // the editor reports changes with its next frame
     return until('saved', async () => {
       const { connection, waiting, error } = await this.state();
@@ -112,7 +111,7 @@ export class BoardWindow {
 }
 
 /** Waits until all windows show the same scene, and returns it. */
-export async function sameScene(windows, timeoutMs = 20_000) {
+export async function sameScene(windows, timeoutMs = PATIENCE_MS) {
   for (const window of windows) await window.saved(timeoutMs);
   let scenes;
   try {

@@ -1,18 +1,39 @@
 // Headless Chromium with the whiteboard of a node. web/README.md describes the page's interface for tests
 // (`window.inkmesh`).
+import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { chromium } from 'playwright-core';
 import { artifactFolder } from './cluster.mjs';
-import { sleep, until } from './process.mjs';
+import { PATIENCE_MS, patience, sleep, until } from './process.mjs';
 
-const FLAGS = ['--headless', '--no-sandbox', '--disable-gpu', '--disable-quic', '--no-first-run',
-  '--disable-background-networking', '--disable-component-update', '--disable-sync',
-  '--host-resolver-rules=MAP board.test 127.0.0.1']; // a page at that name is no secure context
-const LIVE_MS = 20_000;
+/** The headless shell comes first: it has no user interface of its own, which Chromium builds for each profile. */
+const PROGRAMS = ['chromium-headless-shell', 'chromium'];
+const FLAGS = [
+  '--disable-quic', '--no-first-run', '--disable-background-networking', '--disable-component-update', '--disable-sync',
+  '--host-resolver-rules=MAP board.test 127.0.0.1', // a page at that name is no secure context
+  // Fewer processes and threads, and no emulated GPU, save processor time. The second feature is Playwright's own choice.
+  '--disable-gpu', '--disable-software-rasterizer', '--disable-gpu-compositing', '--in-process-gpu', '--num-raster-threads=1',
+  '--enable-features=NetworkServiceInProcess2,CDPScreenshotNewSurface',
+  '--js-flags=--single-threaded-gc --min-semi-space-size=32',
+];
 
-/** `flags`: further ones of Chromium. */
+function findChromium() {
+  const folders = (process.env.PATH ?? '').split(path.delimiter);
+  const found = PROGRAMS.flatMap((name) => folders.map((folder) => path.resolve(folder, name))).find((file) => existsSync(file));
+  if (!found) throw new Error(`neither ${PROGRAMS.join(' nor ')} is on the PATH: install one, or set CHROMIUM_BIN`);
+  return found;
+}
+
+/** `flags`: further ones of Chromium. In its pages, Playwright waits as long as until() does. */
 export async function launch(...flags) {
-  return chromium.launch({ executablePath: process.env.CHROMIUM_BIN ?? '/usr/bin/chromium', args: [...FLAGS, ...flags] });
+  const browser = await chromium.launch({ executablePath: process.env.CHROMIUM_BIN ?? findChromium(), args: [...FLAGS, ...flags] });
+  const newContext = browser.newContext.bind(browser);
+  browser.newContext = async (options) => {
+    const context = await newContext(options);
+    context.setDefaultTimeout(PATIENCE_MS * patience);
+    return context;
+  };
+  return browser;
 }
 
 /** Lists what must not happen in a page: requests to other hosts, and errors. Both lists grow. */
@@ -46,20 +67,20 @@ export class Window {
   }
 
   /** Waits until `wanted(state)` is true, and returns that state. */
-  async when(what, wanted, timeoutMs = LIVE_MS) {
+  async when(what, wanted, timeoutMs = PATIENCE_MS) {
     let last;
     try {
       return await until(what, async () => {
         last = await this.state();
         return wanted(last) && last;
-      }, timeoutMs, 10);
+      }, timeoutMs);
     } catch (error) {
       throw new Error(`${error.message}; the page: ${JSON.stringify(last)}`);
     }
   }
 
   async live() {
-    await this.page.waitForFunction(() => globalThis.inkmesh !== undefined, undefined, { timeout: LIVE_MS });
+    await this.page.waitForFunction(() => globalThis.inkmesh !== undefined, undefined, { polling: 50 });
     return this.when('live', ({ subscription, complete }) => subscription === 'live' && complete);
   }
 
