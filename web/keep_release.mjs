@@ -3,7 +3,8 @@
 // Keeps the files of a release for the next one: while nodes are upgraded, and afterwards, people have pages of the release before
 // open, and ask new nodes for the files of these pages. FOLDER is that of build.mjs, such as build/release/web/files. Run it after
 // each release, and commit the folder `released`.
-import { mkdir, readFile, readdir, rm, writeFile } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { mkdir, readFile, readdir, readlink, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { brotliCompressSync, brotliDecompressSync } from 'node:zlib';
@@ -21,10 +22,32 @@ export async function filesBelow(folder) {
     .map((entry) => path.relative(folder, path.join(entry.parentPath ?? entry.path, entry.name)));
 }
 
+/**
+ * The files of a build without those that it has only for the release before. Files that have not changed belong to both releases:
+ * the build's pages or links lead to them.
+ *
+ * @param {string} folder
+ * @returns {Promise<string[]>}
+ */
+async function ownFiles(folder) {
+  const files = await filesBelow(folder);
+  const links = (await readdir(folder, { withFileTypes: true })).filter((entry) => entry.isSymbolicLink());
+  const linked = await Promise.all(links.map(({ name }) => readlink(path.join(folder, name))));
+  const wasKept = (file) => ['', PACKED].some((end) => existsSync(path.join(KEPT, file + end)));
+  const own = new Set(files.filter((file) => linked.includes(file) || !wasKept(file)));
+  for (const file of own) {
+    if (COMPRESSED.test(file)) continue;
+    const text = await readFile(path.join(folder, file), 'utf8');
+    for (const other of files) if (!own.has(other) && text.includes(path.basename(other))) own.add(other);
+  }
+  return [...own];
+}
+
 async function keep(folder) {
+  const files = await ownFiles(folder);
   await rm(KEPT, { recursive: true, force: true });
   // The other files have the same names in each release. These have a hash or a version in their names.
-  for (const file of (await filesBelow(folder)).filter((name) => /^assets\/|\.tgz$/.test(name))) {
+  for (const file of files.filter((name) => /^assets\/|\.tgz$/.test(name))) {
     const target = path.join(KEPT, file);
     const bytes = await readFile(path.join(folder, file));
     await mkdir(path.dirname(target), { recursive: true });
