@@ -20,7 +20,8 @@ list(FILTER sources EXCLUDE REGEX /client/built/)
 set(embedded ${CMAKE_CURRENT_BINARY_DIR}/embedded_files.cpp)
 add_custom_command(
   OUTPUT ${embedded}
-  COMMAND ${NODE_PROGRAM} ${CMAKE_CURRENT_SOURCE_DIR}/build.mjs ${CMAKE_CURRENT_BINARY_DIR}/files ${embedded}
+  # --no-opt: TypeScript and terser are done before V8 gains from optimizing them, which doubles the processor time.
+  COMMAND ${NODE_PROGRAM} --no-opt ${CMAKE_CURRENT_SOURCE_DIR}/build.mjs ${CMAKE_CURRENT_BINARY_DIR}/files ${embedded}
   DEPENDS ${installed} build.mjs embed.mjs keep_release.mjs licenses.mjs pack.mjs small_script.mjs released_packages.json ../package.json ../LICENSE
           ${sources}
   COMMENT "Bundling the pages"
