@@ -6,16 +6,17 @@ import { BoardWindow, sameScene } from '../e2e/support/board.mjs';
 import { launch } from '../e2e/support/browser.mjs';
 import { Cluster, inkmesh } from '../e2e/support/cluster.mjs';
 import { until } from '../e2e/support/process.mjs';
-import { inkmeshReleased, withoutReleased } from './released.mjs';
+import { change, inkmeshReleased, withoutReleased } from './released.mjs';
 
 const options = { skip: withoutReleased };
 let cluster;
 let browser;
 let old;
+let today;
 
 before(async () => {
   if (withoutReleased) return;
-  cluster = await Cluster.create();
+  cluster = await Cluster.create({ nodes: 2 });
   for (const node of cluster.nodes) {
     node.program = inkmeshReleased;
     node.start();
@@ -29,34 +30,32 @@ after(async () => {
   await cluster?.stop();
 });
 
+const bothShow = (count) => until(`${count} shapes`, async () => (await sameScene([old, today])).length === count);
+
 it('a page of the last release goes on while all nodes are upgraded', options, async () => {
   await old.draw('r', [500, 300], [700, 450]);
   await old.saved();
   for (const node of cluster.nodes) {
-    assert.equal((await node.stop()).code, 0);
-    node.program = inkmesh;
-    node.start();
+    await change(node, inkmesh);
     await cluster.ready();
   }
-  const today = await BoardWindow.open(browser, cluster.nodes[1].http, 'weeks');
+  today = await BoardWindow.open(browser, cluster.nodes[1].http, 'weeks');
   await old.draw('o', [300, 300], [420, 450]);
   await today.draw('r', [300, 500], [420, 600]);
-  assert.equal((await sameScene([old, today])).length, 3);
+  await bothShow(3);
   assert.deepEqual([old.errors, today.errors], [[], []]);
-  await today.close();
 });
 
 it('a shape that it could not send is sent by the page of today', options, async () => {
   for (const node of cluster.nodes) await node.kill();
   await old.draw('r', [500, 500], [700, 600]);
   await until('it waits', async () => (await old.state()).waiting > 0);
-  for (const node of cluster.nodes) node.start();
   // Before the old page finds the nodes, its address leads to the new one.
   await old.disconnect();
+  for (const node of cluster.nodes) node.start();
   await cluster.ready();
   await old.page.reload();
   await old.live();
-  const other = await BoardWindow.open(browser, cluster.nodes[2].http, 'weeks');
-  assert.equal((await sameScene([old, other])).length, 4);
+  await bothShow(4);
   assert.deepEqual(old.errors, []);
 });

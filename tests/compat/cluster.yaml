@@ -6,9 +6,12 @@ nodes:
     mesh: ws1.example.org:10081
     admin: 127.0.0.1:9090
     key: "@KEY1@"
-  - {id: ws2, client: 10.0.0.8:8081, gossip: 10.0.0.8:9081, mesh: "[2001:db8::8]:10081", key: ["@KEY2@", "@KEY3@"]}
+    machine: rack1-server1
+    zone: berlin
+  - {id: ws2, client: 10.0.0.8:8081, gossip: 10.0.0.8:9081, mesh: "[2001:db8::8]:10081", key: ["@KEY2@", "@KEY3@"], zone: lisbon}
 replicas: 2
 ack: 2
+ack_zones: 2
 storage:
   path: /var/lib/inkmesh/{node}
   map_size: 128GiB
@@ -16,10 +19,11 @@ storage:
   commit_interval_ms: 250
   compact_after_minutes: 0
   rewrite_within_days: 30
+  extra_copies_minutes: 120
 keep:
   - {channels: "chat_*", days: 30}
   - {channels: "log_*", strokes: 10000}
-  - {channels: "drawing_*", idle_days: 365}
+  - {channels: "drawing_*", idle_days: 365, history_days: 30}
 limits:
   connections: 50000
   connections_per_address: 20000
@@ -41,5 +45,6 @@ tls: {certificate: tls.pem, key: tls.key}
 key_file: "{node}.key"
 insecure: false
 log_level: warning
+log_format: json
 origins: ["https://app.example.org", "http://localhost:5173"]
-trusted_proxies: [10.0.0.2, "::1"]
+trusted_proxies: [10.0.0.2, "::1", 10.1.0.0/16]

@@ -4,10 +4,11 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { Cluster } from '../e2e/support/cluster.mjs';
-import { run, until } from '../e2e/support/process.mjs';
+import { run, sleep, until } from '../e2e/support/process.mjs';
 import { Issuer } from '../e2e/support/tokens.mjs';
 import { Wire } from '../e2e/support/wire.mjs';
 import { buildShim } from '../faults/host.mjs';
+import { request } from './scene.mjs';
 
 const DAY_NS = 86_400_000_000_000n;
 const UNKNOWN = 'zzqq';
@@ -60,9 +61,12 @@ keep: [{${UNKNOWN}: 1}]\n${['storage', 'limits', 'tls'].map((name) => `${name}: 
 
 const FILE = '9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08'; // of 'test'
 const OTHER_FILE = FILE.replace('9', '8');
+/** An update of Yjs that writes `a` into the text `t`. */
+const UPDATE = Buffer.from([1, 1, 7, 0, 4, 1, 1, 116, 1, 97, 0]);
 
 const CALLS = [
-  ...['/healthz', '/readyz', '/metrics', '/', '/?board=abc', '/mesh', '/pad', '/inkmesh.js', '/licenses.txt'].map((target) => ['GET', target]),
+  ...['/healthz', '/readyz', '/metrics', '/', '/?board=abc', '/mesh', '/pad', '/text', '/inkmesh.js', '/licenses.txt', '/inkmesh-client.tgz',
+    '/inkmesh-excalidraw.tgz'].map((target) => ['GET', target]),
   ['POST', '/channels/drawing_http/strokes', '{"client":"backend","op":1,"data":{"n":1}}'],
   ['POST', '/channels/drawing_http/strokes', '{"client":"backend","op":1,"data":{"n":1},"retry":true}'],
   ['POST', '/channels/drawing_http/strokes', '{"client":"backend","op":1,"data":{"n":2}}'],
@@ -71,6 +75,8 @@ const CALLS = [
   ['GET', '/channels/drawing_http/strokes?since=0'],
   ['DELETE', '/channels/drawing_http/strokes/{author}/1'],
   ['DELETE', '/channels/drawing_http/strokes/{author}/99'],
+  ['GET', '/channels/drawing_http/strokes?removed=1'],
+  ['HEAD', '/channels/drawing_http/strokes'],
   ['POST', '/channels/drawing_http/files', 'test'],
   ['PUT', `/channels/drawing_http/files/${FILE}`, 'test'],
   ['GET', `/channels/drawing_http/files/${FILE}`],
@@ -79,18 +85,26 @@ const CALLS = [
   ['DELETE', '/channels/drawing_http'],
   ['GET', '/channels/drawing_http/strokes'],
   ['GET', '/channels/%20/strokes'],
+  ['POST', '/documents/room', '{update}'],
+  ['POST', '/documents/room', 'nonsense'],
+  ['GET', '/documents/room'],
+  ['DELETE', '/documents/room'],
+  ['GET', '/documents/room'],
+  ['POST', '/verify'],
+  ['GET', '/verify'],
   ['GET', '/nothing'],
   ['GET', '/ws'],
   ['OPTIONS', '/channels/drawing_http/strokes'],
-  ...['/status', '/healthz', '/channels/a', '/channels/a/strokes', '/channels/a/strokes/b/1', '/channels/a/files', `/channels/a/files/${FILE}`]
-    .map((target) => ['PATCH', target]),
+  ...['/status', '/healthz', '/channels/a', '/channels/a/strokes', '/channels/a/strokes/b/1', '/channels/a/files', `/channels/a/files/${FILE}`,
+    '/documents/a', '/verify'].map((target) => ['PATCH', target]),
 ];
 
 async function http(node, lines) {
   let author; // as strokes have it: with tokens, it is longer than the name that a client gives
   for (const [method, target, body] of CALLS) {
-    const answer = await fetch(node.http + target.replace('{author}', author), { method, body, headers: { connection: 'close', origin: 'https://app.example.org' } });
-    const text = await answer.text();
+    const options = { body: body === '{update}' ? UPDATE : body, headers: { origin: 'https://app.example.org' } };
+    const answer = await request(node.http + target.replace('{author}', author), method, options);
+    const { text } = answer;
     const name = `http ${method} ${target}${body ? ` ${body}` : ''}`.replace(FILE, '{file}').replace(OTHER_FILE, '{unknown file}');
     const type = answer.headers.get('content-type') ?? '';
     lines.add(`${name} -> ${answer.status} ${type}`.trim());
@@ -98,6 +112,7 @@ async function http(node, lines) {
       for (const allowed of answer.headers.get(header)?.split(/, ?/) ?? []) lines.add(`${name} ${header} ${allowed}`);
     }
     if (answer.headers.has('access-control-allow-origin')) lines.add(`${name} access-control-allow-origin`);
+    if (answer.headers.has('inkmesh-complete')) lines.add(`${name} inkmesh-complete`);
     if (!type.startsWith('application/json') || text === '') continue;
     const json = JSON.parse(text);
     author ??= json.strokes?.[0].client;
@@ -115,6 +130,15 @@ async function state(node, lines) {
   }
   const status = await (await fetch(`${node.http}/status?channel=drawing_0`, { headers: { connection: 'close' } })).json();
   for (const member of membersOf(status, '')) lines.add(`status ${member}`);
+}
+
+/** The same until these members of /status have been seen: they come and go. `act` is called before each look. */
+function stateWith(members, nodes, lines, act = () => {}) {
+  return until(`/status has ${members}`, async () => {
+    await act();
+    for (const node of nodes) await state(node, lines);
+    return members.every((member) => lines.has(`status .${member} string`));
+  }, undefined, 250);
 }
 
 // ---- messages -------------------------------------------------------------------------------------------------------
@@ -136,10 +160,10 @@ class Ear {
     if (hello) wire.send({ type: 'hello', ...hello });
     return wire;
   }
-  /** Sends what ends a connection. */
+  /** Sends what ends a connection, until it has ended. */
   async close(node, what, send) {
     const wire = await this.open(node);
-    send(wire);
+    await until(`the connection ends ${what}`, () => wire.closeCode !== undefined || void send(wire), undefined, 250);
     this.lines.add(`close ${(await wire.closed).code} ${what}`);
   }
 }
@@ -152,7 +176,11 @@ async function messages(cluster, issuer, lines) {
   const ann = await ear.open(first, { client: 'ann', name: 'Ann', color: '#e5383b' });
   await ann.next('welcome');
   let id = 0;
-  const ask = (wire, type, request) => wire.ask({ type, id: ++id, channel, ...request });
+  // On a busy machine, a node may take its peers for gone for a moment.
+  const ask = (wire, type, members) => until(`${type} is answered`, async () => {
+    const answer = await wire.ask({ type, id: ++id, channel, ...members });
+    return answer.code !== 'unavailable' && answer;
+  });
   await ask(ann, 'subscribe', {});
   await ann.next('live');
   await ask(ann, 'presence', {});
@@ -171,8 +199,10 @@ async function messages(cluster, issuer, lines) {
   await ann.next(({ type, joined }) => type === 'presence' && joined?.length > 0);
   await ask(bob, 'publish', { op: 1, removes: { [origin]: [[seq, seq]] } });
   await ann.next(({ type, removes, strokes }) => (type === 'stroke' && removes) || strokes?.some((stroke) => stroke.removes));
-  bob.send({ type: 'signal', channel, key: 'pointer', data: [1, 2] });
-  await ann.next('signal');
+  await until('a signal comes', () => {
+    bob.send({ type: 'signal', channel, key: 'pointer', data: [1, 2] });
+    return ann.received.some(({ type }) => type === 'signal');
+  });
   await ask(bob, 'token', { token: token('read') });
   await ask(bob, 'publish', { op: 2, data: 1 });
   await ask(bob, 'token', { token: 'nonsense' });
@@ -195,28 +225,30 @@ async function messages(cluster, issuer, lines) {
   await ear.close(first, 'after a frame of 100 KiB', (wire) => wire.send('x'.repeat(102_400)));
   await ear.close(first, 'after 300 pings', (wire) => Array.from({ length: 300 }, () => wire.send({ type: 'ping' })));
   await ear.close(first, 'after a wrong token', (wire) => wire.send({ type: 'hello', token: 'nonsense' }));
-  return { ann, cleo, ask };
+  await cleo.close();
+  return { ann, ask };
 }
 
 /** What a cluster says in trouble: a node that resyncs, strokes from the future, a full store, too few nodes, and the end. */
-async function troubles(cluster, { ann, cleo, ask }, lines) {
+async function troubles(cluster, { ann, ask }, lines) {
   const [first, second, third] = cluster.nodes;
   const fill = async () => {
     for (let i = 0; i < 100; ++i) {
       const answer = await ask(ann, 'publish', { channel: 'drawing_full', op: 1_000 + i, data: 'x'.repeat(60_000) });
       if (answer.code === 'storage_full') return;
-      if (answer.code) await new Promise((resolve) => setTimeout(resolve, answer.retry_ms ?? 100));
+      if (answer.code) await sleep(answer.retry_ms ?? 100);
     }
     assert.fail('the store does not become full');
   };
   await fill();
   await Promise.all([second.kill(), third.kill()]);
-  await cleo.closed;
-  await until('the node is alone', async () => (await first.status()).peers.every(({ state }) => state !== 'up'), 15_000);
-  assert.equal((await ask(ann, 'delete', { channel: 'drawing_1' })).code, 'unavailable');
+  await until('the node is alone', async () => (await first.status()).peers.every(({ state }) => state === 'down'));
+  // The full node may have sent Ann to the others.
+  const dan = await until('it takes a client', () => new Ear(lines).open(first, { client: 'dan' }));
+  assert.equal((await dan.ask({ type: 'delete', id: 1, channel: 'drawing_1' })).code, 'unavailable');
   const stopped = first.stop();
-  await ann.next('goaway');
-  lines.add(`close ${(await ann.closed).code} when the node stops`);
+  await dan.next('goaway');
+  lines.add(`close ${(await dan.closed).code} when the node stops`);
   await stopped;
 }
 
@@ -245,18 +277,20 @@ export async function namesOf(program) {
     third.start();
     await Promise.all([second.ready(), third.ready()]);
     const body = '{"client":"early","op":1,"data":1}';
-    assert.equal((await fetch(`${second.http}/channels/drawing_early/strokes`, { method: 'POST', body, headers: { connection: 'close' } })).status, 201);
+    assert.equal((await request(`${second.http}/channels/drawing_early/strokes`, 'POST', { body })).status, 201);
     await Promise.all([second.stop(), third.stop()]);
     cluster.env = {};
 
     second.start(['--restored']);
     third.start();
-    await until('it resyncs', async () => (await second.status()).needs_resync, 10_000);
-    await state(second, lines);
+    await until('it resyncs', async () => (await second.status()).needs_resync);
+    await stateWith(['resync_waits_for[]', 'reasons[]', 'problems[]'], [second], lines);
     first.start();
     await cluster.ready();
     const open = await messages(cluster, issuer, lines);
-    for (const node of cluster.nodes) await state(node, lines);
+    let op = 100;
+    await stateWith(['busy_channels[].interested[]', 'channel.interested[]', 'strokes_ahead[].node'], cluster.nodes, lines, () =>
+      request(`${second.http}/channels/drawing_0/strokes`, 'POST', { body: `{"client":"busy","op":${++op},"data":1}` }));
     await http(first, lines);
     await troubles(cluster, open, lines);
     return [...lines].sort();

@@ -1,6 +1,6 @@
 // Programs and people outside know these names. Later releases may add some, and must not rename or remove any.
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
+import { createHash } from 'node:crypto';
 import { readFile, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
@@ -8,9 +8,16 @@ import { inkmesh, projectRoot, temporaryFolder } from '../e2e/support/cluster.mj
 import { check } from './cluster_file.mjs';
 import { namesOf } from './names.mjs';
 import { namesOfPackages } from './package_names.mjs';
-import { releases, unpack } from './released.mjs';
+import { installPackages, latest, withPackages as kept } from './released.mjs';
 
-const kept = releases.filter(({ folder }) => existsSync(path.join(folder, 'names.txt')));
+const web = path.join(projectRoot, 'web');
+/** The source of each address that applications import. */
+const SOURCES = {
+  client: { '.': 'client/inkmesh.js', './encrypted': 'encrypted/index.js', './history': 'history/index.js' },
+  excalidraw: { '.': 'excalidraw/index.js', './binding': 'excalidraw/binding.js' },
+};
+
+const readJson = async (file) => JSON.parse(await readFile(file, 'utf8'));
 const missing = (released, today) => released.filter((name) => !today.includes(name));
 
 let folder;
@@ -36,18 +43,31 @@ it('a cluster file with every key is accepted', async () => {
 });
 
 it('the exports of the npm packages, their members and options', async () => {
-  const entries = [path.join(projectRoot, 'web/client/inkmesh.js'), path.join(projectRoot, 'web/excalidraw/index.js')];
+  const pairs = []; // each address of each release
   for (const release of kept) {
-    for (const [name, entry] of [['client', 'package/esm/inkmesh.d.ts'], ['excalidraw', 'package/index.d.ts']]) {
-      const target = path.join(folder, release.name, name);
-      await unpack(path.join(release.folder, `inkmesh-${name}.tgz`), target);
-      entries.push(path.join(target, entry));
-      const addresses = async (file) => Object.keys(JSON.parse(await readFile(file, 'utf8')).exports);
-      assert.deepEqual(missing(await addresses(path.join(target, 'package/package.json')),
-        await addresses(path.join(projectRoot, 'web', name, 'package.json'))), [], `addresses of inkmesh-${name}`);
+    for (const [name, home] of Object.entries(await installPackages(release, path.join(folder, release.name)))) {
+      const { exports: then } = await readJson(path.join(home, 'package.json'));
+      const { exports: now } = await readJson(path.join(web, name, 'package.json'));
+      assert.deepEqual(missing(Object.keys(then), Object.keys(now)), [], `addresses of inkmesh-${name}`);
+      for (const [address, target] of Object.entries(then)) {
+        const types = target.types ?? target.import?.types;
+        if (!types) continue;
+        const title = `${path.join(`inkmesh-${name}`, address)} of ${release.name}`;
+        pairs.push({ title, files: [path.join(home, types), path.join(web, SOURCES[name][address])] });
+      }
     }
   }
-  const [client, excalidraw, ...released] = namesOfPackages(entries);
-  assert.ok(client.includes('Editor.draw'));
-  released.forEach((names, i) => assert.deepEqual(missing(names, i % 2 === 0 ? client : excalidraw), [], `missing since ${kept[i >> 1].name}`));
+  const names = namesOfPackages(pairs.flatMap(({ files }) => files));
+  assert.ok(names[0].includes('Editor.draw'));
+  pairs.forEach(({ title }, i) => assert.deepEqual(missing(names[2 * i], names[2 * i + 1]), [], `missing from ${title}`));
+});
+
+it('nodes serve the npm packages of the last release as they were released', async () => {
+  const hashes = Object.entries(await readJson(path.join(web, 'released_packages.json')));
+  assert.equal(hashes.length, 2);
+  for (const [file, hash] of hashes) {
+    for (const copy of [path.join(web, 'released', file), path.join(latest.folder, file.replace(/-[\d.]+tgz$/, '.tgz'))]) {
+      assert.equal(createHash('sha256').update(await readFile(copy)).digest('hex'), hash, copy);
+    }
+  }
 });

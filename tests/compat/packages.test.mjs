@@ -8,19 +8,16 @@ import { BoardWindow, sameScene } from '../e2e/support/board.mjs';
 import { launch } from '../e2e/support/browser.mjs';
 import { Cluster, temporaryFolder } from '../e2e/support/cluster.mjs';
 import { until } from '../e2e/support/process.mjs';
-import { latest, unpack } from './released.mjs';
+import { installPackages, withPackages } from './released.mjs';
 import { serveReleasedBoard } from './released_board.mjs';
 import WebSocket from '../e2e/node_modules/ws/wrapper.mjs';
 
 let cluster;
 let folder;
-const packages = {};
+const packages = new Map(); // release -> the folders of its packages
 before(async () => {
   folder = await temporaryFolder();
-  for (const name of ['client', 'excalidraw']) {
-    await unpack(path.join(latest.folder, `inkmesh-${name}.tgz`), path.join(folder, name));
-    packages[name] = path.join(folder, name, 'package');
-  }
+  for (const release of withPackages) packages.set(release, await installPackages(release, path.join(folder, release.name)));
   cluster = await Cluster.start();
 });
 after(async () => {
@@ -28,13 +25,14 @@ after(async () => {
   await rm(folder, { recursive: true });
 });
 
-describe(`inkmesh-client of ${latest.name}`, () => {
+const clientOf = (release, number) => describe(`inkmesh-client of ${release.name}`, () => {
+  const named = (name) => `drawing_${name}_${number}`;
   let library;
   const opened = [];
   const violations = [];
 
   before(async () => {
-    library = await import(pathToFileURL(path.join(packages.client, 'esm/inkmesh.js')));
+    library = await import(pathToFileURL(path.join(packages.get(release).client, 'esm/inkmesh.js')));
   });
   after(() => opened.forEach(({ client }) => client.close()));
 
@@ -48,8 +46,8 @@ describe(`inkmesh-client of ${latest.name}`, () => {
     drawing.waiting.length === 0 && JSON.stringify(drawing.strokes.map((stroke) => stroke.data)) === JSON.stringify(data));
 
   it('draws, undoes, redoes, erases and clears', async () => {
-    const ann = await open('drawing_editor');
-    const bob = await open('drawing_editor', 1);
+    const ann = await open(named('editor'));
+    const bob = await open(named('editor'), 1);
     ann.draw({ n: 1 });
     await shows(bob, { n: 1 });
     bob.draw({ n: 2 }, { n: 3 });
@@ -65,73 +63,79 @@ describe(`inkmesh-client of ${latest.name}`, () => {
   });
 
   it('shows the people and their signals', async () => {
-    const ann = await open('drawing_people', 0, { name: 'Ann', color: '#e5383b' });
-    const bob = await open('drawing_people', 2, { name: 'Bob' });
+    const ann = await open(named('people'), 0, { name: 'Ann', color: '#e5383b' });
+    const bob = await open(named('people'), 2, { name: 'Bob' });
     await until('both are listed', () => ann.subscription.present.length === 2 && bob.subscription.present.length === 2);
     assert.deepEqual(bob.subscription.present.map(({ name }) => name).sort(), ['Ann', 'Bob']);
-    const signalled = new Promise((resolve) => bob.subscription.on('signal', resolve));
-    ann.client.signal('drawing_people', { pointer: [1, 2] }, 'pointer');
-    const { client, data, key } = await signalled;
+    const signals = [];
+    bob.subscription.on('signal', (signal) => signals.push(signal));
+    // Nodes may drop a signal.
+    const { client, data, key } = await until('a signal comes', () => {
+      ann.client.signal(named('people'), { pointer: [1, 2] }, 'pointer');
+      return signals[0];
+    });
     assert.deepEqual([client, data, key], [ann.client.client, { pointer: [1, 2] }, 'pointer']);
     ann.client.close();
     await until('she has left', () => bob.subscription.present.length === 1);
   });
 
   it('stores images', async () => {
-    const ann = await open('drawing_images');
+    const ann = await open(named('images'));
     const bytes = Buffer.from(Array.from({ length: 100_000 }, (_, i) => i * i));
-    const hash = await ann.client.upload('drawing_images', new Blob([bytes], { type: 'image/png' }));
-    const bob = await open('drawing_images', 1);
-    const blob = await bob.client.download('drawing_images', hash);
+    const hash = await ann.client.upload(named('images'), new Blob([bytes], { type: 'image/png' }));
+    const bob = await open(named('images'), 1);
+    const blob = await bob.client.download(named('images'), hash);
     assert.equal(blob.type, 'image/png');
     assert.ok(Buffer.from(await blob.arrayBuffer()).equals(bytes));
   });
 
   it('reads the rest of a drawing after its cursor', async () => {
-    const ann = await open('drawing_return');
+    const ann = await open(named('return'));
     ann.draw({ n: 1 });
     await shows(ann, { n: 1 });
     const { cursor } = ann.subscription;
     const saved = structuredClone(cursor);
     ann.client.close();
-    const bob = await open('drawing_return', 1);
+    const bob = await open(named('return'), 1);
     bob.draw({ n: 2 });
     await shows(bob, { n: 1 }, { n: 2 });
     const client = new library.InkmeshClient({ urls: [cluster.nodes[2].ws], WebSocket });
     opened.push({ client });
     const came = [];
-    const subscription = client.subscribe('drawing_return', { cursor: saved });
+    const subscription = client.subscribe(named('return'), { cursor: saved });
     subscription.on('strokes', (strokes) => came.push(...strokes));
     subscription.on('reset', () => assert.fail('it begins again'));
     await new Promise((resolve) => subscription.on('live', resolve));
+    await until('the rest has come', () => came.length > 0);
     assert.deepEqual(came.map(({ data }) => data), [{ n: 2 }]);
   });
 
   it('goes on at another node when its node stops', async () => {
-    const ann = await open('drawing_goaway', 1);
-    const bob = await open('drawing_goaway', 2);
+    const ann = await open(named('goaway'), 1);
+    const bob = await open(named('goaway'), 2);
     ann.draw({ n: 1 });
     await shows(bob, { n: 1 });
-    const node = cluster.node(ann.client.state.node);
+    const node = cluster.node(await until('she is connected', () => ann.client.state.node));
     const stopped = node.stop();
     for (let n = 2; n <= 20; ++n) ann.draw({ n });
     // A stroke that was under way may be painted after later ones.
     const numbers = Array.from({ length: 20 }, (_, i) => i + 1);
     await until('all strokes are here once', () => ann.waiting.length === 0 &&
       bob.strokes.map(({ data }) => data.n).sort((a, b) => a - b).join() === numbers.join());
-    assert.notEqual(ann.client.state.node, node.id);
     assert.equal((await stopped).code, 0);
+    await until('she is at another node', () => ![undefined, node.id].includes(ann.client.state.node));
     node.start();
     await cluster.ready();
     assert.deepEqual(violations, []);
   });
 });
+withPackages.forEach(clientOf);
 
-describe(`inkmesh-excalidraw of ${latest.name}`, () => {
+describe('inkmesh-excalidraw of each release', () => {
   let site;
   let browser;
   before(async () => {
-    site = await serveReleasedBoard(folder, packages);
+    site = await serveReleasedBoard(folder, [...packages.values()].map(({ excalidraw }) => excalidraw));
     browser = await launch();
   });
   after(async () => {
@@ -141,25 +145,37 @@ describe(`inkmesh-excalidraw of ${latest.name}`, () => {
 
   it('shares a board with people who use the board of today', async () => {
     const [first, second] = cluster.nodes;
-    const ann = await BoardWindow.open(browser, site.http, 'released', { query: `&node=${encodeURIComponent(first.http)}` });
-    const bob = await BoardWindow.open(browser, second.http, 'released');
-    await ann.page.mouse.click(900, 300); // keys reach the editor after a click
-    await ann.draw('r', [500, 300], [700, 450]);
-    await bob.draw('o', [300, 300], [420, 450]);
-    assert.deepEqual((await sameScene([ann, bob])).map(({ type }) => type).sort(), ['ellipse', 'rectangle']);
-    await until('both see two people', async () => {
-      for (const window of [ann, bob]) if ((await window.state()).people.length !== 2) return false;
+    const today = await BoardWindow.open(browser, second.http, 'released');
+    const released = [];
+    for (const i of withPackages.keys()) {
+      const query = `&release=${i}&node=${encodeURIComponent(first.http)}`;
+      released.push(await BoardWindow.open(browser, site.http, 'released', { query }));
+    }
+    const all = [today, ...released];
+    const shows = (count) => until(`${count} shapes`, async () =>
+      (await Promise.all(all.map((window) => window.scene()))).every((scene) => scene.length === count));
+    await until('everybody sees all people', async () => {
+      for (const window of all) if ((await window.state()).people.length !== all.length) return false;
       return true;
     });
-    await ann.page.keyboard.press('Control+z');
-    await until('undone', async () => (await bob.scene()).length === 1);
-    await ann.page.keyboard.press('Control+Shift+z');
-    assert.equal((await sameScene([ann, bob])).length, 2);
 
-    const node = cluster.node((await ann.state()).node);
+    await today.draw('o', [300, 300], [420, 450]);
+    let shapes = 1;
+    for (const [i, window] of released.entries()) {
+      await window.page.mouse.click(900, 200); // keys reach the editor after a click
+      await window.draw('r', [500 + 100 * i, 300], [560 + 100 * i, 400]);
+      await shows(++shapes);
+      await window.page.keyboard.press('Control+z');
+      await shows(shapes - 1);
+      await window.page.keyboard.press('Control+Shift+z');
+      await shows(shapes);
+    }
+
+    const node = cluster.node(await until('a node', async () => (await released[0].state()).node));
     assert.equal((await node.stop()).code, 0);
-    await ann.draw('r', [500, 500], [700, 600]);
-    assert.equal((await sameScene([ann, bob])).length, 3);
-    assert.deepEqual([ann.errors, bob.errors], [[], []]);
+    for (const [i, window] of released.entries()) await window.draw('r', [500 + 100 * i, 500], [560 + 100 * i, 600]);
+    await shows(shapes + released.length);
+    await sameScene(all);
+    assert.deepEqual(all.flatMap(({ errors }) => errors), []);
   });
 });

@@ -1,7 +1,7 @@
-// node record.mjs CHECKOUT [stores]
+// node record.mjs CHECKOUT [stores|names|program|packages]...
 //
-// Keeps a release for the tests in this folder. CHECKOUT is a clone at its commit, with the program in build/release. With `stores`, only
-// its stores are kept. See README.md.
+// Keeps a release for the tests in this folder: all of it, or the named parts. CHECKOUT is a clone at its commit, with the program in
+// build/release. See README.md.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { copyFile, mkdir, readFile, readdir, rename, rm, writeFile } from 'node:fs/promises';
@@ -12,6 +12,9 @@ import { check, missingKeys } from './cluster_file.mjs';
 import { namesOf } from './names.mjs';
 import { releasesFolder } from './released.mjs';
 import { writeStores } from './scene.mjs';
+
+/** The packages of libraries whose names change with each release of Debian. The program's other libraries keep their names. */
+const SHORT_LIVED = /\blib(unistring|yaml-cpp)[\d.]+/g;
 
 const show = (command, ...args) => execFileSync(command, args, { stdio: ['ignore', 'pipe', 'inherit'] }).toString().trim();
 
@@ -38,8 +41,8 @@ async function recordNames(program, folder) {
   await copyFile(file, path.join(folder, 'cluster.yaml'));
 }
 
-/** The Debian package, without the manuals. */
-async function recordPackage(checkout, folder) {
+/** The Debian package without the manuals, and the libraries that a later Debian does not have. */
+async function recordProgram(checkout, folder) {
   const work = await temporaryFolder();
   try {
     show('cpack', '--config', path.join(checkout, 'build/release/CPackConfig.cmake'), '-B', work);
@@ -49,31 +52,36 @@ async function recordPackage(checkout, folder) {
     show('sh', '-ec', `cd '${content}' && rm -r usr/share/man usr/share/doc/inkmesh/*.md usr/share/doc/inkmesh/images
       find usr etc -type f | sort | xargs md5sum > DEBIAN/md5sums`);
     show('dpkg-deb', '--root-owner-group', '-Zxz', '-z9', '-Sextreme', '-b', content, path.join(folder, 'inkmesh.deb'));
+    const libraries = path.join(folder, 'libraries');
+    await mkdir(libraries, { recursive: true });
+    const needed = show('dpkg-deb', '--field', path.join(work, built), 'Depends').match(SHORT_LIVED);
+    execFileSync('apt-get', ['download', ...needed], { cwd: libraries, stdio: 'inherit' });
   } finally {
     await rm(work, { recursive: true });
   }
 }
 
-async function recordLibraries(checkout, folder) {
+async function recordNpmPackages(checkout, folder) {
   for (const name of ['client', 'excalidraw']) {
     const file = show(process.execPath, path.join(checkout, 'web/pack.mjs'), name, folder);
     await rename(file, path.join(folder, `inkmesh-${name}.tgz`));
   }
 }
 
-const [checkout, only] = process.argv.slice(2);
-if (!checkout || ![undefined, 'stores'].includes(only)) {
-  console.error('usage: node record.mjs CHECKOUT [stores]');
+const [checkout, ...named] = process.argv.slice(2);
+const program = path.resolve(checkout ?? '', 'build/release/inkmesh');
+const PARTS = {
+  stores: (folder) => recordStores(program, folder),
+  names: (folder) => recordNames(program, folder),
+  program: (folder) => recordProgram(checkout, folder),
+  packages: (folder) => recordNpmPackages(checkout, folder),
+};
+if (!checkout || !named.every((part) => part in PARTS)) {
+  console.error(`usage: node record.mjs CHECKOUT [${Object.keys(PARTS).join('|')}]...`);
   process.exit(2);
 }
-const program = path.resolve(checkout, 'build/release/inkmesh');
 const commit = show('git', '-C', checkout, 'log', '-1', '--format=%cs-%h', '--abbrev=7');
 const folder = path.join(releasesFolder, commit);
 await mkdir(folder, { recursive: true });
-await recordStores(program, folder);
-if (!only) {
-  await recordNames(program, folder);
-  await recordPackage(checkout, folder);
-  await recordLibraries(checkout, folder);
-}
+for (const part of named.length > 0 ? named : Object.keys(PARTS)) await PARTS[part](folder);
 console.log(show('du', '-ab', folder));

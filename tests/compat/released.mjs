@@ -1,4 +1,5 @@
 // The releases whose programs, stores and packages are kept here, and how tests get at them.
+import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, readdir } from 'node:fs/promises';
 import path from 'node:path';
@@ -14,18 +15,46 @@ export const releases = (await readdir(releasesFolder)).sort().map((name) => {
   return { name, folder, json: async (file) => JSON.parse(await readFile(path.join(folder, file), 'utf8')) };
 });
 
-/** The latest release whose program and packages are kept. */
+/** The releases whose names and npm packages are kept. */
+export const withPackages = releases.filter(({ folder }) => existsSync(path.join(folder, 'names.txt')));
+
+/** The latest release. Only its program is kept. */
 export const latest = releases.filter(({ folder }) => existsSync(path.join(folder, 'inkmesh.deb'))).at(-1);
+
+const libraries = path.join(latest.folder, 'libraries');
+/** The Debian packages of the latest release: the libraries that a later Debian does not have, and then the program. */
+export const releasedDebs = [...(await readdir(libraries).catch(() => [])).map((name) => path.join(libraries, name)), path.join(latest.folder, 'inkmesh.deb')];
 
 /** The program of the latest release, for tests that run old and new nodes side by side. */
 export const inkmeshReleased = process.env.INKMESH_RELEASED_BIN ?? path.join(projectRoot, 'build/release/released/usr/bin/inkmesh');
 
+/** A file of deploy/ as the latest release has shipped it, such as `nginx.conf`. */
+export const releasedExample = (name) => path.resolve(inkmeshReleased, '../../share/doc/inkmesh/examples', name);
+
 /** Why tests cannot run it here: for the option `skip`. */
 export const withoutReleased = process.arch !== 'x64' && `left out: the released program is for amd64, and this machine is ${process.arch}`;
 
-export async function unpack(archive, folder) {
+/** Restarts a node as another program. */
+export async function change(node, program) {
+  assert.equal((await node.stop()).code, 0);
+  node.program = program;
+  node.start();
+  await node.ready();
+}
+
+/** Unpacks the npm packages of a release as an application in `folder` has them. Returns the folder of each. */
+export async function installPackages(release, folder) {
+  const homes = {};
+  for (const name of ['client', 'excalidraw']) {
+    homes[name] = path.join(folder, 'node_modules', `inkmesh-${name}`);
+    await unpack(path.join(release.folder, `inkmesh-${name}.tgz`), homes[name], '--strip-components=1');
+  }
+  return homes;
+}
+
+export async function unpack(archive, folder, ...tarOptions) {
   await mkdir(folder, { recursive: true });
   const { code, stderr } = archive.endsWith('.deb') ? await run('dpkg-deb', ['-x', archive, folder])
-    : await run('tar', ['-xf', archive, '-C', folder]);
+    : await run('tar', ['-xf', archive, '-C', folder, ...tarOptions]);
   if (code !== 0) throw new Error(`${archive}: ${stderr}`);
 }

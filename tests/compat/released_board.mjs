@@ -1,5 +1,5 @@
 // A page as an application has it that was built with the released npm packages: Excalidraw in React. It has the same interface for
-// tests as the board of a node.
+// tests as the board of a node. `?release=N` chooses the packages.
 import { writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { createRequire } from 'node:module';
@@ -10,12 +10,13 @@ const web = path.join(projectRoot, 'web');
 const { build } = createRequire(path.join(web, 'package.json'))('esbuild');
 
 const PAGE = `<!doctype html><link rel="stylesheet" href="main.css"><div id="root" style="height: 100vh"></div><script type="module" src="main.js"></script>`;
-const MAIN = `import { createRoot } from 'react-dom/client';
+const main = (packages) => `import { createRoot } from 'react-dom/client';
 import { Excalidraw } from '@excalidraw/excalidraw';
 import '@excalidraw/excalidraw/index.css';
-import { useInkmesh } from 'inkmesh-excalidraw';
+${packages.map((home, i) => `import { useInkmesh as hook${i} } from ${JSON.stringify(path.join(home, 'index.js'))};`).join('\n')}
 
 const query = new URLSearchParams(location.search);
+const useInkmesh = [${packages.map((_, i) => `hook${i}`)}][query.get('release')];
 globalThis.inkmesh = {};
 let attach;
 const excalidrawAPI = (api) => {
@@ -32,14 +33,15 @@ createRoot(document.getElementById('root')).render(<Board />);
 `;
 const TYPES = { '.js': 'text/javascript', '.css': 'text/css', '.woff2': 'font/woff2' };
 
-/** Builds the page with the packages in these folders, and serves it. Returns its address and close(). */
-export async function serveReleasedBoard(folder, { client, excalidraw }) {
-  const main = path.join(folder, 'main.jsx');
-  await writeFile(main, MAIN);
+/** Builds one page with the folders of inkmesh-excalidraw of all releases, and serves it. Returns its address and close(). */
+export async function serveReleasedBoard(folder, packages) {
+  const entry = path.join(folder, 'main.jsx');
+  await writeFile(entry, main(packages));
   const { outputFiles } = await build({
-    entryPoints: [main], bundle: true, write: false, outdir: folder, format: 'esm', target: 'es2022', jsx: 'automatic',
+    entryPoints: [entry], bundle: true, write: false, outdir: folder, format: 'esm', target: 'es2022', jsx: 'automatic',
     conditions: ['production'], define: { 'process.env.NODE_ENV': '"production"' }, loader: { '.woff2': 'file' }, logLevel: 'warning',
-    alias: { 'inkmesh-client': path.join(client, 'esm/inkmesh.js'), 'inkmesh-excalidraw': path.join(excalidraw, 'index.js') },
+    // Parts that Excalidraw loads on demand, and that are most of its code.
+    external: ['@excalidraw/mermaid-to-excalidraw', './locales/*', './subset-*', 'pica', 'image-blob-reduce'],
     nodePaths: [path.join(web, 'node_modules')],
   });
   const files = new Map(outputFiles.map((file) => [`/${path.relative(folder, file.path)}`, file.contents]));

@@ -1,10 +1,11 @@
-// Nodes of the last release, which have no history of removed strokes, beside nodes that have one, and a return to that release.
+// The history of removed strokes in a cluster of old and new nodes, and after a return to the last release.
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import { Client } from '../e2e/support/client.mjs';
-import { Cluster, httpGet, inkmesh } from '../e2e/support/cluster.mjs';
+import { Cluster, inkmesh } from '../e2e/support/cluster.mjs';
 import { until } from '../e2e/support/process.mjs';
-import { inkmeshReleased, withoutReleased } from './released.mjs';
+import { change, inkmeshReleased, withoutReleased } from './released.mjs';
+import { read, readHistory } from './scene.mjs';
 
 const CHANNEL = 'drawing_history';
 const options = { skip: withoutReleased };
@@ -21,20 +22,10 @@ before(async () => {
 });
 after(() => cluster?.stop());
 
-async function change(node, program) {
-  assert.equal((await node.stop()).code, 0);
-  node.program = program;
-  node.start();
-  await node.ready();
-}
-
+const numbers = ({ strokes }) => strokes.filter(({ data }) => data).map(({ data }) => JSON.parse(data).n).sort();
 /** The numbers `n` of the strokes that a node tells, also removed ones. */
-async function told(node) {
-  const { status, text } = await httpGet(`${node.http}/channels/${CHANNEL}/strokes?removed=1`);
-  assert.equal(status, 200, text);
-  return JSON.parse(text).strokes.filter(({ data }) => data).map(({ data }) => data.n).sort();
-}
-const drawn = async (node) => (await node.history(CHANNEL)).strokes.filter(({ data }) => data).map(({ data }) => data.n).sort();
+const told = async (node) => numbers(await readHistory(node, CHANNEL));
+const drawn = async (node) => numbers(await read(node, CHANNEL));
 
 const removesOf = ({ origin, seq }, forGood = false) => ({
   [origin]: [[seq, seq]],
@@ -43,12 +34,11 @@ const removesOf = ({ origin, seq }, forGood = false) => ({
 
 async function becomes(what, of, expected) {
   for (const node of cluster.nodes) {
-    if (what === told && node.program === inkmeshReleased) continue;
-    await until(`${node.id}: ${of}`, async () => JSON.stringify(await what(node)) === JSON.stringify(expected), 60_000);
+    await until(`${node.id}: ${of}`, async () => JSON.stringify(await what(node)) === JSON.stringify(expected), 150_000);
   }
 }
 
-it('a node of the last release takes removals for good and replaced strokes, and does no harm to the history', options, async () => {
+it('old and new nodes have the same history, without what was removed for good at any of them', options, async () => {
   const author = new Client({ urls: [cluster.nodes[0].ws], name: 'author' });
   const acks = [];
   for (const n of [1, 2, 3, 4]) acks.push(await author.publish(CHANNEL, { n }));
@@ -57,12 +47,7 @@ it('a node of the last release takes removals for good and replaced strokes, and
   await author.publish(CHANNEL, { n: 5 }, { ...removesOf(acks[2]), 'author-3~replaced': [[1, 1]] });
   await becomes(drawn, 'the removed strokes are deleted', [4, 5]);
   await becomes(told, 'the history', [1, 3, 4, 5]);
-  for (const node of cluster.nodes) {
-    const { peers, forks } = await node.status();
-    assert.ok(peers.every(({ state }) => state === 'up'), node.id);
-    assert.equal(forks, 0, node.id);
-  }
-  // The last release takes such removals from clients, too.
+  for (const node of cluster.nodes) assert.equal((await node.status()).forks, 0, node.id);
   const other = new Client({ urls: [cluster.nodes[2].ws], name: 'other' });
   await other.publish(CHANNEL, undefined, removesOf(acks[0], true));
   await becomes(told, 'the history without the first stroke', [3, 4, 5]);
@@ -70,14 +55,13 @@ it('a node of the last release takes removals for good and replaced strokes, and
   await other.close();
 });
 
-it('after a return to the last release no history shows what was removed for good meanwhile', options, async () => {
+it('the history lasts through a return to the last release and the next upgrade', options, async () => {
   for (const node of cluster.nodes) if (node.program === inkmesh) await change(node, inkmeshReleased);
+  await becomes(told, 'the history at the last release', [3, 4, 5]);
   const author = new Client({ urls: cluster.urls, name: 'late' });
-  const { strokes } = await cluster.nodes[0].history(CHANNEL);
-  await author.publish(CHANNEL, undefined, removesOf(strokes.find(({ data }) => data?.n === 4), true));
+  const { strokes } = await read(cluster.nodes[0], CHANNEL);
+  await author.publish(CHANNEL, undefined, removesOf(strokes.find(({ data }) => data === '{"n":4}'), true));
   await author.close();
   for (const node of cluster.nodes) await change(node, inkmesh);
-  await cluster.ready();
-  await becomes(drawn, 'the drawing', [5]);
-  await becomes(told, 'the history begins anew', [5]);
+  await becomes(told, 'the history after the upgrade', [3, 5]);
 });

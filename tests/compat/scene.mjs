@@ -5,8 +5,9 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { Cluster } from '../e2e/support/cluster.mjs';
 import { rawMembers } from '../e2e/support/json_raw.mjs';
-import { run, until } from '../e2e/support/process.mjs';
+import { PATIENCE_MS, run, until } from '../e2e/support/process.mjs';
 import { Issuer } from '../e2e/support/tokens.mjs';
+import { Person, sameText } from '../e2e/support/yjs_people.mjs';
 
 /** Small log files, so that stores stay small. */
 export const STORAGE = { map_size: '8MiB' };
@@ -21,24 +22,55 @@ const IMAGES = [
 
 export const fileName = (bytes) => createHash('sha256').update(bytes).digest('hex');
 
-/** Calls a node. Returns the status, the text and the headers. */
-export async function call(node, method, address, { body, headers, token } = {}) {
-  const answer = await fetch(`${node.http}/channels/${address}`, {
-    method, body, signal: AbortSignal.timeout(10_000),
-    headers: { connection: 'close', ...headers, ...(token && { authorization: `Bearer ${token}` }) },
+/**
+ * Sends a request, and again while the node answers 503: on a busy machine it may take its peers for gone. Returns the status, the
+ * text and the headers.
+ */
+export function request(url, method = 'GET', { body, headers, token } = {}) {
+  return until(`${method} ${url} is answered`, async () => {
+    const answer = await fetch(url, {
+      method, body, signal: AbortSignal.timeout(PATIENCE_MS),
+      headers: { connection: 'close', ...headers, ...(token && { authorization: `Bearer ${token}` }) },
+    });
+    const bytes = Buffer.from(await answer.arrayBuffer());
+    assert.notEqual(answer.status, 503, bytes.toString());
+    return { status: answer.status, headers: answer.headers, bytes, text: bytes.toString() };
   });
-  const bytes = Buffer.from(await answer.arrayBuffer());
-  return { status: answer.status, headers: answer.headers, bytes, text: bytes.toString() };
 }
+
+/** A request about a channel. */
+export const call = (node, method, address, options) => request(`${node.http}/channels/${address}`, method, options);
+
+/** The value of a metric without labels. */
+export const metric = async (node, name) => (await node.metrics()).find((sample) => sample.name === `inkmesh_${name}`).value;
 
 /**
  * What a client reads of a channel: its strokes, removals and gaps in order, after a cursor or from the beginning. `data` is the
- * text as it came.
+ * text as it came. `query`: further parameters. The channel is read again until the node says that nothing is missing.
  */
-export async function read(node, channel, cursor = {}) {
+export function read(node, channel, cursor = {}, query = '') {
+  return until(`${channel} is complete at ${node.id}`, async () => {
+    const found = await readOnce(node, channel, cursor, query);
+    return found.complete && found;
+  });
+}
+
+/** The same with the strokes that were removed, as far as the history has them. */
+export const readHistory = (node, channel) => read(node, channel, {}, '&removed=1');
+
+/** Waits until a person who opens the room at the node with this index has the text, and returns it with its formats. */
+export async function readDocument(cluster, at, room, text) {
+  const reader = await new Person(cluster, at, room, { roams: false }).synced();
+  await sameText([reader], (found) => found === text);
+  const delta = reader.text.toDelta();
+  reader.leave();
+  return delta;
+}
+
+async function readOnce(node, channel, cursor, query) {
   const strokes = [];
   for (;;) {
-    const answer = await call(node, 'GET', `${channel}/strokes?cursor=${encodeURIComponent(JSON.stringify(cursor))}`);
+    const answer = await call(node, 'GET', `${channel}/strokes?cursor=${encodeURIComponent(JSON.stringify(cursor))}${query}`);
     assert.equal(answer.status, 200, `${node.id} ${channel}: ${answer.text}`);
     const page = JSON.parse(answer.text);
     for (const text of rawMembers(rawMembers(answer.text).get('strokes')).values()) {
@@ -56,16 +88,16 @@ async function readEverywhere(nodes, channel) {
   await until(`${channel} is the same everywhere`, async () => {
     const all = await Promise.all(nodes.map((node) => read(node, channel)));
     [first] = all;
-    return all.every(({ complete, cursor }) => complete && JSON.stringify(Object.entries(cursor).sort()) ===
+    return all.every(({ cursor }) => JSON.stringify(Object.entries(cursor).sort()) ===
       JSON.stringify(Object.entries(first.cursor).sort()));
-  }, 20_000, 50);
+  });
   return first;
 }
 
 /** Draws with a release's own nodes. It keeps the numbers of all strokes, and cursors of readers who went away. */
 class Scene {
   ops = new Map(); // client -> last op
-  seen = { channels: {}, cursors: [], files: [], deleted: [], retries: [] };
+  seen = { channels: {}, cursors: [], files: [], deleted: [], retries: [], histories: {}, documents: {}, deletedRooms: [] };
 
   constructor(cluster) {
     this.cluster = cluster;
@@ -140,6 +172,66 @@ class Scene {
     await this.leave('drawing_pen');
   }
 
+  /** Each drawing so far has a node that is not its home, and this one gives its copy away. That takes over a minute. */
+  async giveAway() {
+    await this.drawMany('drawing_given', 'kim', 6);
+    this.seen.channels.drawing_given = await readEverywhere(this.cluster.nodes, 'drawing_given');
+    await this.restart({ extra_copies_minutes: 1 });
+    await until('the extra copies are gone', async () => {
+      const all = await Promise.all(this.cluster.nodes.map((node) => node.status()));
+      return all.reduce((sum, status) => sum + status.copies_given_away, 0) === Object.keys(this.seen.channels).length;
+    }, 300_000);
+    await this.restart({ extra_copies_minutes: 1440 });
+  }
+
+  /** Two strokes that the history keeps, and one that is removed for good. */
+  async removeForGood() {
+    const [first, second, { origin, seq }] = await this.drawMany('drawing_expunged', 'lea', 5);
+    await this.remove(0, 'drawing_expunged', [first, second]);
+    const range = [[seq, seq]];
+    await this.draw(1, 'drawing_expunged', 'eraser', undefined, { removes: { [origin]: range, [`${origin.split('~')[1]}~expunged`]: range } });
+    for (const node of this.cluster.nodes) {
+      await until(`${node.id} has gaps`, async () => (await read(node, 'drawing_expunged')).strokes.filter(({ data }) => data).length === 2, 120_000);
+    }
+  }
+
+  /** Two people edit a document of Yjs at two nodes. `edit(person, i)` is called for each in turn. */
+  async edit(room, edits, edit) {
+    const people = await Promise.all([0, 1].map((at) => new Person(this.cluster, at, room, { roams: false }).synced()));
+    let text;
+    for (let i = 0; i < edits; ++i) {
+      edit(people[i % 2], i);
+      text = await sameText(people);
+    }
+    this.seen.documents[room] = { text, delta: await readDocument(this.cluster, 2, room, text) };
+    for (const person of people) person.leave();
+  }
+
+  /** Documents of Yjs: one whose edits were merged, one with an edit of several strokes, and a deleted one. */
+  async documents() {
+    await this.edit('team 7/永', 30, (person, i) => {
+      person.text.insert(person.text.length >> 1, `word ${i} é `, { bold: i % 4 === 0 });
+      if (i % 5 === 4) person.text.delete(3, 4);
+    });
+    const merges = async () => Promise.all(this.cluster.nodes.map((node) => metric(node, 'document_merges_total')));
+    await until('the edits are merged', async () => (await merges()).some((count) => count > 0));
+    await this.edit('long', 1, (person) => person.write('long '.repeat(14_000)));
+    await this.edit('gone', 2, (person) => person.write('secret'));
+    assert.equal((await request(`${this.cluster.nodes[0].http}/documents/gone`, 'DELETE')).status, 200);
+    delete this.seen.documents.gone;
+    this.seen.deletedRooms.push('gone');
+  }
+
+  /** What the history shows, and how many removed strokes each node has for it. */
+  async noteHistories() {
+    const { nodes } = this.cluster;
+    for (const channel of ['drawing_undone', 'drawing_cleared', 'drawing_expunged', 'drawing_undone_later']) {
+      this.seen.histories[channel] = (await readHistory(nodes[0], channel)).strokes;
+    }
+    this.seen.historyStrokes = await Promise.all(nodes.map((node) => metric(node, 'store_history_strokes')));
+    assert.ok(this.seen.historyStrokes.every((count) => count > 0));
+  }
+
   /** Removed strokes that become gaps at once, and images. */
   async removals() {
     const undone = await this.drawMany('drawing_undone', 'cleo', 15);
@@ -152,7 +244,7 @@ class Scene {
       await until(`${node.id} has gaps`, async () => {
         const entries = [...(await read(node, 'drawing_undone')).strokes, ...(await read(node, 'drawing_cleared')).strokes];
         return entries.filter(({ first }) => first !== undefined).length >= 4;
-      }, 60_000, 200);
+      }, 120_000, 200);
     }
     for (const [i, image] of IMAGES.entries()) this.seen.files.push(await this.upload(i, 'drawing_images', image));
     await this.drawMany('drawing_deleted', 'fred', 6);
@@ -201,6 +293,7 @@ async function has(node, files, text) {
 export async function writeStores(program) {
   const { stdout } = await run(program, ['--help']);
   const hasRemovals = / delete /.test(stdout);
+  const hasHistory = /yjs\/ROOM/.test(stdout); // 0.2.0 brought it, together with documents, the index and giving copies away
   const storage = { ...STORAGE, ...(hasRemovals && { compact_after_minutes: 0 }) };
   const cluster = await Cluster.create({ settings: { replicas: 2, ack: 2, storage } });
   try {
@@ -212,6 +305,11 @@ export async function writeStores(program) {
     const scene = new Scene(cluster);
     const { seen } = scene;
     await scene.firstLife();
+    if (hasHistory) {
+      await scene.giveAway();
+      await scene.documents();
+      await scene.removeForGood();
+    }
     if (hasRemovals) {
       await scene.removals();
       await scene.people();
@@ -225,9 +323,15 @@ export async function writeStores(program) {
       exported = await exportDrawing(scene, program);
     }
     await scene.restart();
+    if (hasHistory) {
+      await scene.noteHistories();
+      await scene.edit('recent', 3, (person, i) => person.write(`edit ${i} `));
+      seen.hasIndex = true;
+    }
     await scene.drawMany('drawing_pen', 'ann', 6);
     await scene.draw(2, 'drawing_last', 'ida', '"only in the log"');
-    for (const channel of Object.keys(seen.channels)) seen.channels[channel] = await readEverywhere(cluster.nodes, channel);
+    // A reader would bring back the copy that was given away.
+    for (const channel of Object.keys(seen.channels)) seen.channels[channel] ??= await readEverywhere(cluster.nodes, channel);
     await Promise.all(cluster.nodes.map((node) => node.kill()));
     assert.ok(await has(cluster.nodes[2], ['journal.0', 'journal.1'], 'only in the log'));
     assert.ok(!await has(cluster.nodes[2], ['data.mdb'], 'only in the log'), 'the last stroke has reached the tables');

@@ -7,7 +7,7 @@ import { Client } from '../e2e/support/client.mjs';
 import { Cluster, inkmesh } from '../e2e/support/cluster.mjs';
 import { run, until } from '../e2e/support/process.mjs';
 import { releases, unpack } from './released.mjs';
-import { call, fileName, read, STORAGE } from './scene.mjs';
+import { call, fileName, metric, read, readDocument, readHistory, request, STORAGE } from './scene.mjs';
 
 const covers = (removes, { origin, seq }) => (removes?.[origin] ?? []).some(([first, last]) => first <= seq && seq <= last);
 
@@ -38,7 +38,7 @@ for (const release of releases) {
     let cluster;
 
     before(async () => {
-      cluster = await Cluster.create({ settings: { replicas: 2, ack: 2, storage: STORAGE } });
+      cluster = await Cluster.create({ settings: { replicas: 2, ack: 2, storage: STORAGE, log_level: 'debug' } });
       await unpack(path.join(release.folder, 'stores.tar.xz'), path.join(cluster.folder, 'data'));
       for (const node of cluster.nodes) node.start();
       await cluster.ready();
@@ -52,7 +52,7 @@ for (const release of releases) {
         for (const [channel] of drawings()) if (!(await node.page(channel)).complete) return false;
       }
       return true;
-    }, 15_000);
+    });
 
     async function assertSeen() {
       for (const node of cluster.nodes) {
@@ -68,9 +68,24 @@ for (const release of releases) {
       for (const node of cluster.nodes) assert.match(await node.log(), /the store's files were copied/, node.id);
       await whole();
       for (const node of cluster.nodes) {
-        const { forks, damaged_records: damaged, problems } = await node.status();
-        assert.deepEqual([forks, damaged, problems], [0, 0, []], node.id);
+        await until(`${node.id} has no problems`, async () => {
+          const { forks, damaged_records: damaged, problems } = await node.status();
+          assert.deepEqual([forks, damaged, problems], [0, 0, []]);
+          return true;
+        });
       }
+    });
+
+    it(seen.hasIndex ? 'keep their index, and all records are intact' : 'get an index, and all records are intact', async () => {
+      await Promise.all(cluster.nodes.map(async (node) => {
+        assert.equal(/makes the index of its store/.test(await node.log()), !seen.hasIndex, node.id);
+        await request(`${node.http}/verify`, 'POST');
+        const { damaged, lost } = await until(`${node.id} has checked its store`, async () => {
+          const { verify } = await node.status();
+          return verify.whole > 0 && !verify.running && !verify.asked && verify;
+        });
+        assert.deepEqual([damaged, lost], [0, 0], node.id);
+      }));
     });
 
     it('have every stroke once and in order, with its author, time and text', assertSeen);
@@ -85,11 +100,37 @@ for (const release of releases) {
         assert.deepEqual(drawn(overHttp.strokes), rest, channel);
         const reader = new Client({ urls: [node.ws] });
         const subscription = await reader.subscribe(channel, { cursor });
+        await until(`${channel} has come`, () => Object.entries(end).every(([origin, seq]) =>
+          cursor[origin] === seq || subscription.strokes.some((stroke) => stroke.origin === origin && stroke.seq === seq)));
         assertEachOnce(subscription.strokes, cursor, end, `${channel} over WebSocket`);
         assert.deepEqual(drawn(subscription.strokes), rest.map((stroke) => ({ ...stroke, data: JSON.parse(stroke.data) })), channel);
         await reader.close();
       }
     });
+
+    if (seen.histories) {
+      it('have the history of removed strokes, without what was removed for good', async () => {
+        const withoutGaps = (strokes) => strokes.filter(({ first }) => first === undefined).sort((a, b) => a.ts - b.ts);
+        for (const [at, node] of cluster.nodes.entries()) {
+          // Each node has its own: it could get the answers below from the others.
+          assert.ok(await metric(node, 'store_history_strokes') >= seen.historyStrokes[at], node.id);
+          for (const [channel, strokes] of Object.entries(seen.histories)) {
+            assert.deepEqual(withoutGaps((await readHistory(node, channel)).strokes), withoutGaps(strokes), `${node.id} ${channel}`);
+          }
+        }
+      });
+    }
+
+    if (seen.documents) {
+      it('have the documents of Yjs, and nothing of deleted ones', async () => {
+        for (const [at, node] of cluster.nodes.entries()) {
+          for (const [room, { text, delta }] of Object.entries(seen.documents)) {
+            assert.deepEqual(await readDocument(cluster, at, room, text), delta, `${node.id} ${room}`);
+          }
+          for (const room of seen.deletedRooms) assert.equal((await request(`${node.http}/documents/${room}`)).status, 410, node.id);
+        }
+      });
+    }
 
     it('know the publishes of then', async () => {
       for (const [i, { channel, body, ...first }] of seen.retries.entries()) {

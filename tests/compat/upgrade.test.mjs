@@ -8,7 +8,7 @@ import { Checker } from '../e2e/support/checker.mjs';
 import { Client } from '../e2e/support/client.mjs';
 import { Cluster, inkmesh } from '../e2e/support/cluster.mjs';
 import { run, until } from '../e2e/support/process.mjs';
-import { inkmeshReleased, latest, releases, unpack, withoutReleased } from './released.mjs';
+import { change, inkmeshReleased, latest, releases, unpack, withoutReleased } from './released.mjs';
 import { call, fileName, read, STORAGE } from './scene.mjs';
 
 const CHANNELS = Array.from({ length: 6 }, (_, i) => `rolling_${i}`);
@@ -21,13 +21,6 @@ async function addKeys(cluster) {
     node.settings.key = /^key: (".*")$/m.exec(stdout)[1];
   }
   await cluster.writeConfig();
-}
-
-async function change(node, program) {
-  assert.equal((await node.stop()).code, 0);
-  node.program = program;
-  node.start();
-  await node.ready();
 }
 
 /** All running nodes see each other, with one version of the mesh protocol. */
@@ -48,7 +41,7 @@ const complete = (nodes, channels) => until('histories are complete everywhere',
     for (const channel of channels) if (!(await node.page(channel)).complete) return false;
   }
   return true;
-}, 15_000);
+});
 
 describe(`a rolling upgrade from ${latest.name}, and the way back`, { skip: withoutReleased }, () => {
   let cluster;
@@ -109,8 +102,7 @@ describe(`a rolling upgrade from ${latest.name}, and the way back`, { skip: with
   }
 
   for (const [title, program] of [['upgraded', inkmesh], ['set back', inkmeshReleased]]) {
-    it(`each node is ${title} while people draw`, async (t) => {
-      const from = Date.now();
+    it(`each node is ${title} while people draw`, async () => {
       for (const [at, node] of cluster.nodes.entries()) {
         await change(node, program);
         await assertOneCluster(cluster.nodes);
@@ -118,15 +110,14 @@ describe(`a rolling upgrade from ${latest.name}, and the way back`, { skip: with
       }
       await complete(cluster.nodes, CHANNELS);
       await assertPictures();
-      t.diagnostic(`the longest wait for an acknowledgement was ${drawing.longestSince(from)} ms`);
     });
   }
 
   it('every acknowledged stroke is everywhere, and no reader got one twice', async (t) => {
+    await until('people have drawn enough', () => drawing.acks.length > 100);
     const published = await drawing.stop();
     const { deliveries } = await checker.finish(cluster.nodes);
     t.diagnostic(`${published} strokes, ${deliveries} deliveries`);
-    assert.ok(published > 100);
   });
 });
 
@@ -150,7 +141,7 @@ describe(`a rolling upgrade where one disk still has the format of ${oldest.name
       node.start();
     }
     await Promise.all([first.ready(), second.ready()]);
-    const author = new Client({ urls: [first.ws, second.ws] });
+    const author = new Client({ urls: [first.ws] });
     await author.publish('drawing_pen', { since: 'the last release' });
     third.start(); // today's program finds format 2
     await third.ready();
