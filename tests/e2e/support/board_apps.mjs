@@ -15,6 +15,13 @@ const TYPES = { '.js': 'text/javascript', '.css': 'text/css', '.woff2': 'font/wo
 /** As strict as Excalidraw allows it. */
 const POLICY = "default-src 'self'; img-src 'self' data:; connect-src http://127.0.0.1:* ws://127.0.0.1:*";
 
+/** Changes the application's settings, and waits until React has rendered them. */
+export async function set(window, settings) {
+  await window.page.waitForFunction(() => globalThis.set, undefined, { polling: 60 });
+  await window.page.evaluate((more) => globalThis.set(more), settings);
+  await window.pass();
+}
+
 export class App {
   /** Bundles fixtures/board_app.jsx with React for development, where StrictMode mounts everything twice. */
   static async start() {
@@ -46,6 +53,7 @@ export class App {
     response.writeHead(content === undefined ? 404 : 200, {
       'content-type': pathname === '/' ? 'text/html' : TYPES[path.extname(pathname)] ?? 'text/plain',
       'content-security-policy': POLICY,
+      'cache-control': content === undefined ? 'no-store' : 'max-age=3600', // the browser keeps what it has compiled
     }).end(content);
   }
 

@@ -1,7 +1,9 @@
 // Files that people drop on a board, and the images that a board shows.
 import { randomBytes } from 'node:crypto';
 import { deflateSync } from 'node:zlib';
-import { until } from './process.mjs';
+import { PATIENCE_MS, until } from './process.mjs';
+
+const POLL_MS = 100;
 
 /** A PNG of random pixels, which cannot be compressed: 3 bytes for each. */
 export function png(width, height) {
@@ -31,7 +33,7 @@ export function png(width, height) {
 /** Drops a file on the board, as from a folder of the computer. */
 export async function drop(window, name, bytes) {
   const transfer = await window.page.evaluateHandle(([file, base64]) => {
-    const data = Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
+    const data = Uint8Array.fromBase64?.(base64) ?? Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
     const given = new DataTransfer();
     given.items.add(new File([data], file, { type: file.endsWith('.png') ? 'image/png' : '' }));
     return given;
@@ -45,11 +47,16 @@ export const images = (window) => window.page.evaluate(async () => {
   const files = excalidraw.getFiles();
   const shown = excalidraw.getSceneElements().filter(({ fileId }) => files[fileId]);
   return Promise.all(shown.map(async ({ fileId }) => {
-    const bytes = Uint8Array.from(atob(files[fileId].dataURL.split(',')[1]), (character) => character.charCodeAt(0));
+    const base64 = files[fileId].dataURL.split(',')[1];
+    const bytes = Uint8Array.fromBase64?.(base64) ?? Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
     const digest = new Uint8Array(await crypto.subtle.digest('SHA-256', bytes));
     return [...digest].map((byte) => byte.toString(16).padStart(2, '0')).join('');
   }));
 });
 
 /** The hash of the only image, when the editor has prepared it. */
-export const inserted = (window) => until('the image is inserted', async () => (await images(window))[0], 60_000);
+export const inserted = (window) => until('the image is inserted', async () => (await images(window))[0], PATIENCE_MS, POLL_MS);
+
+/** Waits until the editor can show an image. The page may try again after pauses that double. */
+export const showsImage = (window, hash) =>
+  until('the image is shown', async () => (await images(window)).includes(hash), 2 * PATIENCE_MS, POLL_MS);
