@@ -4,15 +4,12 @@ set(deploy ${CMAKE_SOURCE_DIR}/deploy)
 install(TARGETS inkmesh DESTINATION bin)
 install(FILES ${deploy}/inkmesh.1 DESTINATION share/man/man1)
 install(FILES ${CMAKE_SOURCE_DIR}/CHANGELOG.md DESTINATION share/doc/inkmesh RENAME changelog)
-install(CODE [[
-  execute_process(COMMAND gzip -9nf man/man1/inkmesh.1 doc/inkmesh/changelog
-    WORKING_DIRECTORY $ENV{DESTDIR}${CMAKE_INSTALL_PREFIX}/share COMMAND_ERROR_IS_FATAL ANY)
-]])
 install(FILES ${deploy}/haproxy.cfg ${deploy}/nginx.conf DESTINATION share/doc/inkmesh/examples)
 install(FILES ${deploy}/monitoring/prometheus.yml ${deploy}/monitoring/inkmesh.rules.yml ${deploy}/monitoring/grafana.json
   DESTINATION share/doc/inkmesh/examples)
 install(FILES ${CMAKE_SOURCE_DIR}/LICENSE DESTINATION share/doc/inkmesh RENAME copyright)
 install(DIRECTORY ${CMAKE_SOURCE_DIR}/docs/ DESTINATION share/doc/inkmesh)
+install(SCRIPT ${CMAKE_SOURCE_DIR}/cmake/install_docs.cmake)
 install(SCRIPT ${CMAKE_SOURCE_DIR}/cmake/install_service.cmake)
 
 set(CPACK_GENERATOR DEB)

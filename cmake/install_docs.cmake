@@ -1,0 +1,17 @@
+# Finishes the installed manuals. In the repository they link to files that are not installed, or are installed elsewhere.
+
+set(share $ENV{DESTDIR}${CMAKE_INSTALL_PREFIX}/share)
+
+file(GLOB pages ${share}/doc/inkmesh/*.md)
+foreach(page ${pages})
+  file(READ ${page} text)
+  string(REGEX REPLACE "\\[([^][]*)\\]\\(\\.\\./([^)#]*)[^)]*\\)" "\\1 (`\\2` in the source code)" text "${text}")
+  file(WRITE ${page} "${text}")
+endforeach()
+
+file(READ ${share}/doc/inkmesh/changelog text)
+string(REPLACE "](docs/" "](" text "${text}")
+file(WRITE ${share}/doc/inkmesh/changelog "${text}")
+
+execute_process(COMMAND gzip -9nf man/man1/inkmesh.1 doc/inkmesh/changelog
+  WORKING_DIRECTORY ${share} COMMAND_ERROR_IS_FATAL ANY)
