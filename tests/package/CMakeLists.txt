@@ -3,17 +3,16 @@
 if(INKMESH_SANITIZE)
   return()
 endif()
-find_program(NODE_JS NAMES node nodejs REQUIRED)
 
-add_test(NAME package.debian COMMAND ${NODE_JS} --test-reporter=spec ${CMAKE_CURRENT_SOURCE_DIR}/package.test.mjs)
-set_tests_properties(package.debian PROPERTIES LABELS "package;e2e" TIMEOUT 300 SKIP_RETURN_CODE 77
-  ENVIRONMENT "INKMESH_BUILD=${CMAKE_BINARY_DIR}")
+add_test(NAME package.make COMMAND ${NODE_JS} ${CMAKE_CURRENT_SOURCE_DIR}/packages.mjs)
+set_tests_properties(package.make PROPERTIES
+  FIXTURES_SETUP debian_packages
+  LABELS "package;e2e"
+  ENVIRONMENT INKMESH_BUILD=${CMAKE_BINARY_DIR}
+  TIMEOUT ${INKMESH_TEST_TIMEOUT_S}
+  COST 100)
 
-# Three nodes restart in turns of 12 s, three times.
-add_test(NAME package.rolling COMMAND ${NODE_JS} --test-reporter=spec ${CMAKE_CURRENT_SOURCE_DIR}/rolling.test.mjs)
-set_tests_properties(package.rolling PROPERTIES LABELS "package;e2e" TIMEOUT 400 SKIP_RETURN_CODE 77
-  ENVIRONMENT "INKMESH_BUILD=${CMAKE_BINARY_DIR}")
-
-add_test(NAME package.container COMMAND ${NODE_JS} --test-reporter=spec ${CMAKE_CURRENT_SOURCE_DIR}/container.test.mjs)
-set_tests_properties(package.container PROPERTIES LABELS "package;e2e" TIMEOUT 120 SKIP_RETURN_CODE 77
-  ENVIRONMENT "INKMESH_BUILD=${CMAKE_BINARY_DIR}")
+inkmesh_js_test(package.debian package.test.mjs LONG LABELS package e2e FIXTURES debian_packages)
+inkmesh_js_test(package.rolling rolling.test.mjs LONG LABELS package e2e FIXTURES debian_packages)
+inkmesh_js_test(package.container container.test.mjs LABELS package e2e)
+inkmesh_js_test(package.docs docs.test.mjs LABELS package e2e)

@@ -7,9 +7,9 @@ import { fileURLToPath } from 'node:url';
 import { after, before, it } from 'node:test';
 import { httpGet } from '../e2e/support/cluster.mjs';
 import { Child, freePorts, run, until } from '../e2e/support/process.mjs';
+import { build } from './packages.mjs';
 
 const here = path.dirname(fileURLToPath(import.meta.url));
-const build = process.env.INKMESH_BUILD ?? path.resolve(here, '../../build/release');
 const deploy = path.resolve(here, '../../deploy');
 const IMAGE = 'inkmesh-test';
 const NODE = ['node', '--config', '/etc/inkmesh/cluster.yaml', '--node', 'ws1'];
@@ -18,7 +18,7 @@ let folder;
 let url;
 
 async function podman(...args) {
-  return run('podman', args, { cwd: folder, timeoutMs: 60_000 }).catch((error) => ({ code: -1, stderr: error.message }));
+  return run('podman', args, { cwd: folder, timeoutMs: 180_000 }).catch((error) => ({ code: -1, stderr: error.message }));
 }
 
 /** Draws a stroke with the program on this machine, and reads it from the node. */

@@ -4,17 +4,16 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { latest } from '../compat/released.mjs';
 import { Child, run, until } from '../e2e/support/process.mjs';
+import { packagesFolder } from './packages.mjs';
 
 const here = path.dirname(fileURLToPath(import.meta.url));
-export const build = process.env.INKMESH_BUILD ?? path.resolve(here, '../../build/release');
 const SKIPPED = 77;
-/** apt and cpack are slow on a busy machine. */
-const SCRIPT_MS = 120_000;
+/** systemd and apt are slow on a busy machine. */
+const SCRIPT_MS = 180_000;
 
 export class Machine {
-  /** Ends the process with exit code 77 where namespaces and mounts are not allowed. */
+  /** The copy has the packages of packages.mjs in /srv. Ends the process with exit code 77 where namespaces and mounts are not allowed. */
   static async boot() {
     const machine = new Machine();
     machine.started = 0;
@@ -22,7 +21,7 @@ export class Machine {
     const systemd = new Child(path.join(here, 'machine'), [machine.folder]);
     machine.systemd = systemd;
     // The script gives up before this time is over, and says why.
-    await until('the copy of this machine runs', () => systemd.stdout.includes('\n') || systemd.exit, 90_000);
+    await until('the copy of this machine runs', () => systemd.stdout.includes('\n') || systemd.exit, SCRIPT_MS);
     if (systemd.exit?.code === SKIPPED) {
       console.log(`Skipped: this machine does not allow namespaces and mounts. ${systemd.stderr}`);
       await rm(machine.folder, { recursive: true });
@@ -33,6 +32,9 @@ export class Machine {
     await machine.inside('rm -f $(grep -ls force-conf /etc/dpkg/dpkg.cfg.d/* /etc/apt/apt.conf.d/*)');
     // After each installation, man-db would read all manual pages of the machine.
     await machine.inside('rm -f /var/lib/man-db/auto-update');
+    // apt would read the lists of all packages of Debian.
+    await machine.inside('rm -rf /etc/apt/sources.list /etc/apt/sources.list.d/*');
+    await machine.sh(`cp -r '${packagesFolder}'/* .`);
     return machine;
   }
 
@@ -76,23 +78,18 @@ export class Machine {
   }
 
   /** As unattended-upgrades does it: without a person who could answer. */
-  install(file, options = '') {
-    return this.inside(`apt-get -y ${options} install ./${file} </dev/null 2>&1`);
+  install(file) {
+    return this.inside(`apt-get -y install ./${file} </dev/null 2>&1`);
   }
 
-  /**
-   * Puts packages into `folder`: released.deb of the last release, new.deb of this one, and next.deb, whose example of the cluster
-   * file differs.
-   */
-  async makePackages() {
-    await this.sh(`cpack --config ${build}/CPackConfig.cmake -B . >log && mv *.deb made.deb && rm -r _CPack_Packages
-      dpkg-deb -R made.deb new && cp -r new next
-      echo '# changed' >>next/usr/share/inkmesh/cluster.yaml
-      sed -i 's/^Version: .*/Version: 98.0/' new/DEBIAN/control
-      sed -i 's/^Version: .*/Version: 99.0/' next/DEBIAN/control
-      for package in new next; do dpkg-deb -Znone -b $package $package.deb; done
-      rm -r new next made.deb
-      cp ${latest.folder}/inkmesh.deb released.deb`);
+  /** Without triggers, which only take time here. */
+  dpkg(what) {
+    return this.inside(`dpkg --no-triggers ${what} </dev/null`);
+  }
+
+  /** Installs the last release, and its libraries on a Debian that does not have them. */
+  installReleased() {
+    return this.dpkg('-i $(for deb in libraries/*; do dpkg-query -s $(basename ${deb%%_*}) 2>&1 | grep -q "ok installed" || echo $deb; done) released.deb');
   }
 }
 

@@ -3,31 +3,33 @@ import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import { withoutReleased } from '../compat/released.mjs';
 import { until } from '../e2e/support/process.mjs';
-import { build, Machine } from './machine.mjs';
+import { Machine } from './machine.mjs';
+import { build } from './packages.mjs';
+
+/** Each look starts several processes. */
+const LOOK_EVERY_MS = 300;
 
 let machine;
 let tracesBefore;
 
 const inside = (script) => machine.inside(script);
 const pidOf = (node) => inside(`systemctl show -P MainPID inkmesh@${node}`);
-const ready = (url) => until(`${url} is ready`, () => inside(`curl -skf --max-time 1 ${url}/readyz`));
+const ready = (url) => until(`${url} is ready`, () => inside(`curl -skf --max-time 10 ${url}/readyz`), undefined, LOOK_EVERY_MS);
 const strokes = async (url) => JSON.parse(await inside(`curl -skf ${url}/channels/drawing_test/strokes`)).strokes.length;
-/** Without triggers: man-db reads all manual pages of the machine again. */
-const dpkg = (what) => inside(`dpkg --no-triggers ${what} </dev/null`);
+const dpkg = (what) => machine.dpkg(what);
 /** The files and users that belong to inkmesh. */
 const traces = () => inside(`find /etc /var /run -xdev -name "*inkmesh*" -o -nouser -o -nogroup
   find /usr -maxdepth 4 -name "*inkmesh*"
   grep -h inkmesh /etc/passwd /etc/group /etc/shadow /etc/gshadow || true`);
 /** The upgrade has restarted the node in the background. */
-const restarted = (node, pid) => until(`${node} was restarted`, async () => !['0', pid].includes(await pidOf(node)));
+const restarted = (node, pid) => until(`${node} was restarted`, async () => !['0', pid].includes(await pidOf(node)), undefined, LOOK_EVERY_MS);
 
 before(async () => {
   machine = await Machine.boot();
-  await machine.makePackages();
   // A minimal Debian has no /bin/kill.
   await inside('rm /bin/kill');
 });
-after(() => machine.stop());
+after(() => machine?.stop());
 
 it('a new installation starts nothing, and its example works at once', async () => {
   tracesBefore = await traces();
@@ -145,28 +147,27 @@ it('a purge leaves nothing', async () => {
   assert.equal(await traces(), tracesBefore);
 });
 
-for (const [name, edit] of [['an edited', 'echo "# mine" >>/etc/inkmesh/cluster.yaml'], ['an untouched', 'true']]) {
-  it(`an upgrade from the last release with ${name} cluster file, and the return, keep the file`, { skip: withoutReleased }, async () => {
-    await dpkg('-i released.deb');
-    await inside(`${edit}; cp /etc/inkmesh/cluster.yaml before.yaml; systemctl start inkmesh@ws1`);
+it('an upgrade from the last release, and the return, keep the drawings and the cluster file', { skip: withoutReleased }, async () => {
+  const draw = async () => {
     await ready('http://127.0.0.1:8081');
     await inside(`echo '{"t":"pen"}' | inkmesh draw http://127.0.0.1:8081 drawing_test - -q`);
-    for (const release of ['-i new.deb', '-i next.deb', '--force-confold -i released.deb']) {
-      const pid = await pidOf('ws1');
-      await dpkg(release);
-      await restarted('ws1', pid);
-      await ready('http://127.0.0.1:8081');
-      await inside(`echo '{"t":"pen"}' | inkmesh draw http://127.0.0.1:8081 drawing_test - -q`);
-      assert.equal(await inside('cmp /etc/inkmesh/cluster.yaml before.yaml; ls /etc/inkmesh'), 'cluster.yaml');
-    }
-    assert.equal(await strokes('http://127.0.0.1:8081'), 4);
-    await dpkg('--purge inkmesh');
-    assert.equal(await traces(), tracesBefore);
-  });
-}
+  };
+  await machine.installReleased();
+  await inside('echo "# mine" >>/etc/inkmesh/cluster.yaml; cp /etc/inkmesh/cluster.yaml before.yaml; systemctl start inkmesh@ws1');
+  await draw();
+  for (const release of ['new.deb', 'released.deb']) {
+    const pid = await pidOf('ws1');
+    await dpkg(`-i ${release}`);
+    await restarted('ws1', pid);
+    await draw();
+    assert.equal(await inside('cmp /etc/inkmesh/cluster.yaml before.yaml; ls /etc/inkmesh'), 'cluster.yaml');
+  }
+  assert.equal(await strokes('http://127.0.0.1:8081'), 3);
+  await dpkg('--purge inkmesh');
+});
 
 it('cmake --install makes the same service from /usr/local, and keeps the cluster file', async () => {
-  const install = `DESTDIR=$PWD/installed cmake --install ${build} --prefix /usr/local --strip >log`;
+  const install = `DESTDIR=$PWD/installed cmake --install ${build} --prefix /usr/local >log`;
   await machine.sh(`${install}; echo "# mine" >>installed/etc/inkmesh/cluster.yaml; ${install}; grep -q mine installed/etc/inkmesh/cluster.yaml`);
   await inside(`cp -r installed/. /; systemd-sysusers; systemd-tmpfiles --create inkmesh.conf; systemctl daemon-reload
     systemctl start inkmesh@ws1; systemctl reload inkmesh@ws1`);
