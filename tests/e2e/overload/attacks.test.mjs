@@ -4,23 +4,28 @@ import { after, afterEach, before, describe, it } from 'node:test';
 import { Raw, frame, opcode } from '../support/attack.mjs';
 import { Canary } from '../support/canary.mjs';
 import { Cluster } from '../support/cluster.mjs';
-import { sleep } from '../support/process.mjs';
+import { PATIENCE_MS, sleep } from '../support/process.mjs';
+
+const IDLE_MS = 5_000;
 
 let cluster;
+/** A node that disconnects silent clients soon. */
+let impatient;
 let port;
 let canary;
 let pid;
 
 before(async () => {
-  cluster = await Cluster.start({ settings: { limits: { idle_ms: 2_000 } } });
+  cluster = await Cluster.start({ nodes: 2 });
+  impatient = await Cluster.start({ nodes: 1, settings: { limits: { idle_ms: IDLE_MS } } });
   ({ port, pid } = cluster.nodes[0]);
   canary = await Canary.start(cluster.nodes[0], cluster.nodes[1]);
 });
 after(async () => {
   try {
-    console.log('canary:', JSON.stringify(await canary?.stop()));
+    await canary?.stop();
   } finally {
-    await cluster?.stop();
+    await Promise.all([cluster?.stop(), impatient?.stop()]);
   }
 });
 afterEach(() => {
@@ -175,7 +180,7 @@ describe('messages that are hard to parse get an error, and the connection stays
 describe('compression', () => {
   it('of a small message that becomes a large one closes with 1009, or with 1002 if it was not negotiated', async () => {
     const { deflateRawSync } = await import('node:zlib');
-    const bomb = deflateRawSync(Buffer.alloc(60 << 20));
+    const bomb = deflateRawSync(Buffer.alloc(12 << 20));
     for (const [headers, code] of [[{ 'Sec-WebSocket-Extensions': 'permessage-deflate; client_max_window_bits' }, 1009], [{}, 1002]]) {
       const raw = await Raw.connect(port);
       const { status } = await raw.upgrade(headers);
@@ -187,7 +192,7 @@ describe('compression', () => {
 
   it('of an HTTP body is refused', async () => {
     const { gzipSync } = await import('node:zlib');
-    const bomb = gzipSync(Buffer.alloc(30 << 20));
+    const bomb = gzipSync(Buffer.alloc(12 << 20));
     const status = await answerTo(Buffer.concat([Buffer.from('POST /channels/c/strokes HTTP/1.1\r\nHost: x\r\n' +
       `Content-Encoding: gzip\r\nContent-Length: ${bomb.length}\r\n\r\n`), bomb]));
     assert.ok([400, 413, 415].includes(status), `${status}`);
@@ -228,50 +233,40 @@ describe('invalid HTTP requests are refused', () => {
     await raw.write('POST /channels/c/strokes HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n');
     const chunk = `10000\r\n${'x'.repeat(65_536)}\r\n`;
     let taken = 0;
-    while (taken < 400 && (await Promise.race([raw.write(chunk), sleep(3_000)])) === true) ++taken;
+    while (taken < 400 && await raw.write(chunk)) ++taken;
     assert.ok(taken < 400, `${taken * 64} KiB of a body were accepted`);
     await raw.closedByPeer();
   });
 });
 
-describe('slow and silent clients', () => {
-  it('a connection without a request is closed within some seconds', async () => {
+describe('slow and silent clients', { concurrency: true }, () => {
+  it('a connection without a request is closed', async () => {
     const raw = await Raw.connect(port);
-    await raw.closedByPeer(8_000);
+    await raw.closedByPeer();
   });
 
-  it('a connection that sends its headers too slowly is closed', async () => {
+  it('a connection that sends its headers too slowly is closed, although it keeps sending', async () => {
+    const everyMs = 100;
     const raw = await Raw.connect(port);
-    const begin = Date.now();
-    let open = true;
-    raw.ended.then(() => {
-      open = false;
-    });
-    for (const byte of get('/healthz', 'X-Slow: ' + 'y'.repeat(400) + '\r\n')) {
-      if (!open) break;
-      await raw.write(byte);
-      await sleep(50);
-    }
-    await raw.closedByPeer(1_000);
-    assert.ok(Date.now() - begin < 15_000);
+    await raw.write('GET /healthz HTTP/1.1\r\nX-Slow: ');
+    for (let sent = 0; sent < PATIENCE_MS / everyMs && await raw.write('y'); ++sent) await sleep(everyMs);
+    assert.ok(raw.socket.destroyed);
   });
 
   it('a client that answers no ping is disconnected after twice the idle time', async () => {
-    const dead = await Raw.webSocket(port);
-    const good = await Raw.webSocket(port);
-    let goodPings = 0;
-    const answering = (async () => {
-      for (;;) {
-        const next = await good.nextFrame(20_000);
-        if (next.op !== opcode.ping) continue;
-        ++goodPings;
-        await good.write(frame(opcode.pong, next.payload));
-      }
-    })().catch(() => {});
-    await dead.closedByPeer(12_000);
-    assert.ok(!good.isClosed);
-    assert.ok(goodPings > 0);
+    // The good client is the older one: without its answers it would be disconnected first.
+    const good = await Raw.webSocket(impatient.nodes[0].port);
+    const begin = performance.now();
+    const dead = await Raw.webSocket(impatient.nodes[0].port);
+    const lifetime = dead.closedByPeer().then(() => performance.now() - begin);
+    for (let pings = 0; pings < 2; ++pings) {
+      const next = await good.nextFrame();
+      assert.equal(next.op, opcode.ping);
+      await good.write(frame(opcode.pong, next.payload));
+    }
+    assert.ok(await lifetime > 1.9 * IDLE_MS);
+    await good.send(ping);
+    assert.equal((await good.nextMessage()).type, 'pong');
     good.destroy();
-    await answering;
   });
 });

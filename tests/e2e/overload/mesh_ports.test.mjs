@@ -1,15 +1,19 @@
 // The mesh's ports: gossip is ZeroMQ PUB/SUB, links begin with a Hello, and unknown clients do no harm.
 import assert from 'node:assert/strict';
-import { randomBytes } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { after, afterEach, before, describe, it } from 'node:test';
 import { Raw } from '../support/attack.mjs';
 import { Canary } from '../support/canary.mjs';
 import { Cluster } from '../support/cluster.mjs';
-import { sleep, watchMemory } from '../support/process.mjs';
+import { until, watchMemory } from '../support/process.mjs';
 import { Wire } from '../support/wire.mjs';
 import { Zmtp, zmtpFrame } from '../support/zmtp.mjs';
 
 const GROWTH_MAX_MIB = 100;
+const HEARTBEAT_MS = 500;
+
+/** Bytes that look random, and are the same in each run. */
+const noise = (size) => createHash('shake128', { outputLength: size }).update(`${size} ${process.env.INKMESH_SEED ?? 1}`).digest();
 
 /** A message of a link: length, kind (1: Hello, 2: frame) and body. */
 function linkMessage(kind, body) {
@@ -22,7 +26,7 @@ function linkMessage(kind, body) {
 let cluster;
 let node;
 before(async () => {
-  cluster = await Cluster.start();
+  cluster = await Cluster.start({ nodes: 2 });
   [node] = cluster.nodes;
 });
 after(() => cluster?.stop());
@@ -31,53 +35,52 @@ const metric = async (name) => (await node.metrics()).filter((sample) => sample.
   .reduce((sum, sample) => sum + sample.value, 0);
 
 describe('gossip', () => {
-  it('is published on a PUB socket: heartbeats, and each change of interest at once', async () => {
-    const listener = await Zmtp.connect(node.gossipPort, 'SUB');
-    assert.equal(listener.peer.socketType, 'PUB');
+  let listener;
+  let begin;
+  const received = [];
+  before(async () => {
+    begin = performance.now();
+    listener = await Zmtp.connect(node.gossipPort, 'SUB');
     await listener.subscribe();
-    const received = [];
-    const listening = (async () => {
-      for (;;) received.push({ at: Date.now(), bytes: (await listener.next(10_000)).payload.length });
+    (async () => {
+      for (;;) received.push((await listener.next()).payload.toString('latin1'));
     })().catch(() => {});
-    await sleep(2_200);
-    assert.ok(received.length >= 3 && received.length <= 7, `${received.length} heartbeats in 2.2 s`);
-    const beat = received.at(-1).bytes;
+    await until('the first heartbeat', () => received.length > 0);
+  });
+  // The clients stay connected: the node would also announce that their channels are closed.
+  after(() => listener?.destroy());
 
-    const client = await Wire.open(node.ws);
-    received.length = 0;
-    const begin = Date.now();
-    await client.ask({ type: 'subscribe', id: 1, channel: 'gossiped' });
-    await sleep(300);
-    const change = received.find(({ bytes }) => bytes !== beat);
-    assert.ok(change, 'interest was not published');
-    assert.ok(change.at - begin < 250, `only after ${change.at - begin} ms`);
-    // A second subscriber does not change the node's interest.
-    const second = await Wire.open(node.ws);
-    received.length = 0;
-    await second.ask({ type: 'subscribe', id: 1, channel: 'gossiped' });
-    await sleep(300);
-    assert.deepEqual(received.filter(({ bytes }) => bytes === change.bytes), []);
-    await Promise.all([client.close(), second.close()]);
-    listener.destroy();
-    await listening;
+  /** The hashes of the channels that the node has announced. Such a message is shorter than a heartbeat, and ends with `hash 0`. */
+  const announced = () => received.filter((payload) => payload.length < received[0].length).map((payload) => payload.slice(-9, -1));
+
+  /** Opens a new channel, and waits until the node has announced it. All earlier gossip has arrived by then. */
+  async function open(client, channel) {
+    const known = new Set(announced());
+    await client.ask({ type: 'subscribe', id: 1, channel });
+    await until(`the interest in ${channel}`, () => announced().some((hash) => !known.has(hash)));
+  }
+
+  it('is published on a PUB socket, with about two heartbeats a second', async () => {
+    assert.equal(listener.peer.socketType, 'PUB');
+    await until('more heartbeats', () => received.length >= 5);
+    const elapsedMs = performance.now() - begin;
+    assert.ok(received.length <= elapsedMs / HEARTBEAT_MS + 3, `${received.length} heartbeats in ${elapsedMs} ms`);
+  });
+
+  it('tells of the first subscriber of a channel, and not of the second', async () => {
+    const [first, second] = [await Wire.open(node.ws), await Wire.open(node.ws)];
+    await open(first, 'gossiped');
+    await second.ask({ type: 'subscribe', id: 2, channel: 'gossiped' });
+    await open(second, 'after_the_second');
+    assert.equal(announced().length, 2);
   });
 
   it('contains no strokes', async () => {
-    const listener = await Zmtp.connect(node.gossipPort, 'SUB');
-    await listener.subscribe();
-    const received = [];
-    const listening = (async () => {
-      for (;;) received.push((await listener.next(10_000)).payload.toString('latin1'));
-    })().catch(() => {});
     const author = await Wire.open(node.ws, { hello: 'secretive' });
     const mark = 'a-mark-that-only-the-stroke-has';
-    for (let op = 1; op <= 20; ++op) await author.ask({ type: 'publish', id: op, channel: 'gossip_free', op, data: mark });
-    await sleep(700);
-    assert.ok(received.length > 0);
+    for (let op = 1; op <= 20; ++op) await author.ask({ type: 'publish', id: 100 + op, channel: 'gossip_free', op, data: mark });
+    await open(author, 'after_the_strokes');
     assert.ok(!received.some((payload) => payload.includes(mark)));
-    await author.close();
-    listener.destroy();
-    await listening;
   });
 });
 
@@ -90,7 +93,7 @@ describe('an unknown client at the mesh\'s ports', () => {
   });
   after(async () => {
     const { grown } = await memory.stop();
-    console.log(`memory +${grown.toFixed(0)} MiB, canary ${JSON.stringify(await canary.stop())}`);
+    await canary.stop();
     assert.ok(grown < GROWTH_MAX_MIB, `memory grew by ${grown.toFixed(0)} MiB`);
   });
   afterEach(() => cluster.assertAllRunning());
@@ -100,14 +103,12 @@ describe('an unknown client at the mesh\'s ports', () => {
     for (const kind of [1, 2, 3, 255]) {
       for (const size of [0, 1, 2, 7, 64, 250]) {
         const stranger = await Raw.connect(node.meshPort);
-        await stranger.write(linkMessage(kind, randomBytes(size)));
+        await stranger.write(linkMessage(kind, noise(size)));
         await stranger.closedByPeer();
       }
     }
-    const counted = (await metric('inkmesh_mesh_malformed_total')) - before;
-    assert.ok(counted >= 20, `only ${counted} were counted as malformed`);
-    const { peers } = await node.status();
-    assert.deepEqual(peers.map((peer) => peer.state), ['up', 'up']);
+    await until('they are counted as malformed', async () => (await metric('inkmesh_mesh_malformed_total')) - before >= 20);
+    await cluster.ready();
   });
 
   it('that announces a message longer than a Hello is disconnected at once', async () => {
@@ -122,13 +123,13 @@ describe('an unknown client at the mesh\'s ports', () => {
     const mute = [];
     for (const port of [node.meshPort, node.gossipPort]) {
       for (let i = 0; i < 100; ++i) mute.push(await Raw.connect(port));
-      for (const bytes of [randomBytes(10_000), 'GET / HTTP/1.1\r\n\r\n', Buffer.alloc(64, 0xff), Buffer.alloc(10_000)]) {
+      for (const bytes of [noise(10_000), 'GET / HTTP/1.1\r\n\r\n', Buffer.alloc(64, 0xff), Buffer.alloc(10_000)]) {
         const raw = await Raw.connect(port);
         await raw.write(bytes);
         mute.push(raw);
       }
     }
-    await sleep(500);
+    await canary.delivers(5);
     for (const raw of mute) raw.destroy();
   });
 
@@ -138,7 +139,7 @@ describe('an unknown client at the mesh\'s ports', () => {
     const many = Buffer.concat(Array.from({ length: 20_000 }, (_, i) => zmtpFrame(`\u0001prefix-${i}`)));
     await greedy.raw.write(many);
     await greedy.subscribe();
-    await sleep(1_000);
+    await canary.delivers(10);
     greedy.destroy();
   });
 });

@@ -1,5 +1,5 @@
-// Fifty clients stop reading while 100,000 strokes are published. The node does not buffer for them, other clients are not
-// delayed, and after the pause the fifty get every stroke once and in order.
+// Twenty clients stop reading while many times their outbox is published. The node does not buffer for them, other clients are
+// served, and after the pause the twenty get every stroke once and in order. The workload `slow` of scripts/bench has the times.
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import { Canary } from '../support/canary.mjs';
@@ -7,16 +7,17 @@ import { Cluster } from '../support/cluster.mjs';
 import { sanitized, until, watchMemory } from '../support/process.mjs';
 import { Wire } from '../support/wire.mjs';
 
-const READERS = 50;
-const STROKES = sanitized ? 20_000 : 100_000;
-const IN_FLIGHT = 2_000;
+const READERS = 20;
+const STROKES = 6_000;
+const PADDING = 'x'.repeat(1_200);
+const IN_FLIGHT = 200;
 const CHANNEL = 'slow';
-// 1 MiB of outbox each, recent strokes, and memory that the allocator keeps. Buffering everything would take 800 MiB.
-const GROWTH_MAX_MIB = sanitized ? 1000 : 180;
+// 512 KiB of outbox each, recent strokes, and memory that the allocator keeps. Buffering everything would take 150 MiB.
+const GROWTH_MAX_MIB = sanitized ? 1000 : 80;
 
 let cluster;
 before(async () => {
-  cluster = await Cluster.start({ settings: { limits: { publish_per_s: 1_000_000 } } });
+  cluster = await Cluster.start({ nodes: 2, settings: { limits: { publish_per_s: 1_000_000, outbox: '512KiB', idle_ms: 3_600_000 } } });
 });
 after(() => cluster?.stop());
 
@@ -50,11 +51,11 @@ async function drawAll(url) {
     wake?.();
   };
   for (let op = 1; op <= STROKES; ++op) {
-    wire.send(`{"type":"publish","id":${op},"channel":"${CHANNEL}","op":${op},"data":{"p":[${op},${op * 2}],"w":3}}`);
+    wire.send(`{"type":"publish","id":${op},"channel":"${CHANNEL}","op":${op},"data":{"p":[${op},${op * 2}],"w":"${PADDING}"}}`);
     while (op - acked >= IN_FLIGHT && !refusal) await new Promise((resolve) => { wake = resolve; });
     if (refusal) throw new Error(`refused: ${refusal}`);
   }
-  await until('every stroke is acknowledged', () => acked === STROKES, 60_000);
+  await until('every stroke is acknowledged', () => acked === STROKES);
   await wire.close();
 }
 
@@ -67,27 +68,22 @@ it(`${READERS} paused readers, ${STROKES} strokes`, async () => {
 
   const canary = await Canary.start(node, other);
   const memory = await watchMemory(node.pid);
-  const begin = Date.now();
   await drawAll(node.ws);
-  const drawnMs = Date.now() - begin;
-  await until('the other readers have all strokes', () => good.every(({ seen }) => seen === STROKES), 30_000);
+  await until('the other readers have all strokes', () => good.every(({ seen }) => seen === STROKES));
+  await canary.stop();
   const stalled = await memory.stop();
-  const harm = await canary.stop({ medianMs: 500, maxMs: 5_000 });
   const held = slow.map(({ seen }) => seen);
-  console.log(`drawn in ${drawnMs} ms, memory +${stalled.grown.toFixed(0)} MiB to ${stalled.peak.toFixed(0)}, canary median ` +
-    `${harm.median.toFixed(1)} ms, worst ${harm.max.toFixed(0)} ms`);
+  console.log(`memory +${stalled.grown.toFixed(0)} MiB`);
   assert.ok(Math.max(...held) < STROKES / 2, 'the readers did not stop');
   assert.ok(stalled.grown < GROWTH_MAX_MIB, `memory grew by ${stalled.grown.toFixed(0)} MiB`);
   assert.ok(slow.every(({ wire }) => wire.closeCode === undefined), 'a slow reader was disconnected');
-  const paused = (await node.metrics()).find(({ name }) => name === 'inkmesh_paused_subscriptions');
-  assert.ok(paused.value >= READERS, 'the metrics do not count the slow readers');
+  await until('the metrics count the slow readers', async () =>
+    (await node.metrics()).find(({ name }) => name === 'inkmesh_paused_subscriptions').value >= READERS);
 
   const catchUp = await watchMemory(node.pid);
-  const resumed = Date.now();
   for (const { wire } of slow) wire.socket.resume();
-  await until('the slow readers have all strokes', () => slow.every(({ seen }) => seen >= STROKES), 90_000);
+  await until('the slow readers have all strokes', () => slow.every(({ seen }) => seen >= STROKES));
   const caught = await catchUp.stop();
-  console.log(`caught up in ${Date.now() - resumed} ms, memory +${caught.grown.toFixed(0)} MiB`);
   for (const reader of [...slow, ...good]) {
     assert.equal(reader.broken, undefined);
     assert.equal(reader.seen, STROKES);

@@ -7,8 +7,11 @@ const GUID = '258EAFA5-E914-47DA-95CA-C5AB0DC85B11';
 
 export const opcode = { continuation: 0, text: 1, binary: 2, close: 8, ping: 9, pong: 10 };
 
-/** A client's frame. `length` overrides the length in its header; `mask: false` leaves out the required mask. */
-export function frame(op, payload = '', { fin = true, rsv = 0, mask = true, length, wide = false } = {}) {
+/**
+ * A client's frame. `length` overrides the length in its header; `mask: false` leaves out the required mask.
+ * `zeroKey` masks with zeros, which is valid and costs nothing.
+ */
+export function frame(op, payload = '', { fin = true, rsv = 0, mask = true, zeroKey = false, length, wide = false } = {}) {
   const body = Buffer.from(payload);
   const size = length ?? body.length;
   const head = [(fin ? 0x80 : 0) | (rsv << 4) | op];
@@ -21,6 +24,7 @@ export function frame(op, payload = '', { fin = true, rsv = 0, mask = true, leng
     head.push(maskBit | 127, ...long);
   }
   if (!mask) return Buffer.concat([Buffer.from(head), body]);
+  if (zeroKey) return Buffer.concat([Buffer.from([...head, 0, 0, 0, 0]), body]);
   const key = randomBytes(4);
   const masked = Buffer.from(body);
   for (let i = 0; i < masked.length; ++i) masked[i] ^= key[i & 3];

@@ -1,7 +1,8 @@
 // The floods of flooder.mjs for documents of Yjs. The clients from npm are too slow for them, so their messages are made here.
 import { randomBytes } from 'node:crypto';
-import { Raw, frame, opcode } from './attack.mjs';
-import { sleep } from './process.mjs';
+import { frame, opcode } from './attack.mjs';
+
+/** @typedef {import('./attack.mjs').Raw} Raw */
 
 /** A number as Yjs writes it. @param {number} number @returns {number[]} */
 const varint = (number) => (number < 128 ? [number] : [(number % 128) + 128, ...varint(Math.floor(number / 128))]);
@@ -25,7 +26,7 @@ export function insertion(client, clock, letters) {
 const image = (client, key, bytes) => joined([1, 1], varint(client), [0, 0x23, 1], sized('map'), sized(key), sized(bytes), [0]);
 
 /** The frames of a client. @param {Buffer} payload */
-const message = (payload) => frame(opcode.binary, payload);
+const message = (payload) => frame(opcode.binary, payload, { zeroKey: true });
 /** @param {[number, number][]} clocks of each client that it knows */
 const syncStep1 = (clocks) => {
   const known = clocks.flatMap(([client, clock]) => [...varint(client), ...varint(clock)]);
@@ -51,126 +52,84 @@ function sendCursorsBack(raw) {
   };
 }
 
+/** @param {number} length @param {(i: number) => Buffer} make */
+const times = (length, make) => Buffer.concat(Array.from({ length }, (_, i) => make(i)));
+
+/** @param {Raw[]} all */
+function deaf(all) {
+  for (const raw of all) raw.stopReading();
+  return all;
+}
+
+/** The Yjs client of a connection. Floods in the same room have different ones. @param {number} connection */
+const clientOf = (connection) => (process.pid % 100_000) * 10_000 + connection + 1e9;
+
 /**
  * @typedef {object} Tools of flooder.mjs
- * @property {(path: string) => Promise<Raw | undefined>} webSocket
- * @property {(raw: Raw | undefined, bytes: Buffer) => Promise<void>} pour
- * @property {number} count
- * @property {() => boolean} timeLeft
- * @property {Record<string, any>} tally
+ * @property {(path: (i: number) => string) => Promise<Raw[]>} open
+ * @property {(all: Raw[], next: (i: number, round: number) => Buffer, options?: {rounds?: number, pauseMs?: number}) => Promise<unknown>} pour
+ * @property {(all: Raw[], bytes: (i: number) => Buffer) => Promise<unknown>} tell
+ * @property {(all: Raw[], question: Buffer) => Promise<unknown>} askAndStopReading
  */
 
-/** @param {Tools} tools @returns {Record<string, () => Promise<void>>} */
-export function yjsFloods({ webSocket, pour, count, timeLeft, tally }) {
-  /** Opens the connections, some at a time. @param {(i: number) => string} path */
-  async function openAll(path) {
-    /** @type {Raw[]} */
-    const opened = [];
-    for (let at = 0; at < count && timeLeft(); at += 50) {
-      const some = Array.from({ length: Math.min(50, count - at) }, (_, i) => webSocket(path(at + i)));
-      for (const raw of await Promise.all(some)) if (raw) opened.push(raw);
-    }
-    return opened;
-  }
-  /** Calls `next(i)` for each connection again and again, and writes what it returns. @param {Raw[]} all @param {(i: number) => Buffer} next */
-  const write = (all, next, pauseMs = 0) =>
-    Promise.all(
-      all.map(async (raw, i) => {
-        while (timeLeft() && !raw.isClosed) {
-          const bytes = next(i);
-          if (!(await Promise.race([raw.write(bytes), sleep(500)]))) break;
-          tally.written += bytes.length;
-          await sleep(pauseMs);
-        }
-      }),
-    );
-  const clients = Array.from({ length: count }, () => randomBytes(4).readUInt32BE());
+/** @param {Tools} tools @returns {Record<string, () => Promise<unknown>>} */
+export function yjsFloods({ open, pour, tell, askAndStopReading }) {
   /** @type {number[]} */
-  const clocks = clients.map(() => 0);
+  const clocks = [];
   /** The next edit of a client. @param {number} i @param {string} letters */
   const type = (i, letters) => {
-    clocks[i] += letters.length;
-    return edit(insertion(clients[i], clocks[i] - letters.length, letters));
+    const clock = clocks[i] ?? 0;
+    clocks[i] = clock + letters.length;
+    return edit(insertion(clientOf(i), clock, letters));
   };
-  const wait = async () => {
-    while (timeLeft()) await sleep(50);
-  };
+  let serial = 0;
 
   return {
     /** Edits far above the limit, by clients that read nothing. */
-    async yjs_edits() {
-      const all = await openAll(() => '/yjs/flooded');
-      for (const raw of all) raw.stopReading();
-      await write(all, (i) => Buffer.concat(Array.from({ length: 100 }, () => type(i, 'x'.repeat(100)))));
-    },
+    yjs_edits: async () => pour(deaf(await open(() => '/yjs/flooded')), (i) => times(100, () => type(i, 'x'.repeat(100))), { rounds: 22 }),
     /** Cursors without a pause, in the text in which others type. */
-    async yjs_cursors() {
-      const all = await openAll(() => '/yjs/typed');
-      let clock = 0;
-      await write(all, (i) => Buffer.concat(Array.from({ length: 50 }, () => cursor(clients[i], ++clock, { at: 'x'.repeat(1_000) }))));
-    },
+    yjs_cursors: async () => pour(await open(() => '/yjs/typed'), (i) => times(50, () => cursor(clientOf(i), ++serial, { at: 'x'.repeat(1_000) }))),
     /** Each of these clients invents people, with cursors as large as they may be. */
-    async yjs_strangers() {
-      const all = await openAll(() => '/yjs/typed');
-      let client = 0;
-      await write(all, () => Buffer.concat(Array.from({ length: 10 }, () => cursor(++client, 1, { at: 'x'.repeat(16_000) }))));
-    },
+    yjs_strangers: async () => pour(await open(() => '/yjs/typed'), () => times(10, () => cursor(++serial, 1, { at: 'x'.repeat(16_000) }))),
     /** Clients ask again and again what they lack of a large document, and read nothing. */
     async yjs_questions() {
-      const all = await openAll(() => '/yjs/heavy');
-      for (const raw of all) raw.stopReading();
-      await Promise.all(all.map((raw, i) => pour(raw, Buffer.concat(Array.from({ length: 50 }, () => syncStep1([[i + 1, 1]]))))));
+      const all = deaf(await open(() => '/yjs/heavy'));
+      const questions = all.map((_, i) => times(50, () => syncStep1([[i + 1, 1]])));
+      await pour(all, (i) => questions[i]);
     },
     /** Questions of 1 MB, by clients that read nothing. */
     async yjs_long_questions() {
-      const long = syncStep1(Array.from({ length: 120_000 }, (_, i) => [1e9 + i, 1]));
-      const all = await openAll(() => '/yjs/heavy');
-      for (const raw of all) raw.stopReading();
-      await Promise.all(all.map((raw) => raw.write(Buffer.concat([syncStep1([]), long]))));
-      await wait();
+      const questions = Buffer.concat([syncStep1([]), syncStep1(Array.from({ length: 120_000 }, (_, i) => [1e9 + i, 1]))]);
+      await askAndStopReading(await open(() => '/yjs/heavy'), questions);
     },
     /** A crowd opens a large document, and does not read it. */
-    async yjs_never_read() {
-      const all = await openAll(() => '/yjs/heavy');
-      for (const raw of all) raw.stopReading();
-      await Promise.all(all.map((raw) => raw.write(syncStep1([]))));
-      await wait();
-    },
+    yjs_never_read: async () => askAndStopReading(await open(() => '/yjs/heavy'), syncStep1([])),
     /** Images of 2 MB, at the allowed rate. */
     async yjs_images() {
-      const all = await openAll((i) => `/yjs/images_${i % 4}`);
       const bytes = randomBytes(2_000_000);
-      let client = 0;
-      await write(all, (i) => edit(image(++client, `${i}`, bytes)));
+      await pour(await open((i) => `/yjs/images_${i % 4}`), (i) => edit(image(++serial, `${i}`, bytes)), { rounds: 1, pauseMs: 150 });
     },
     /** Each connection opens 256 new documents, as after a mass reconnect. */
-    async yjs_documents() {
-      const all = await openAll(() => '/yjs');
-      await Promise.all(all.map((raw, i) => raw.write(Buffer.concat(Array.from({ length: 256 }, (_, j) => openRoom(`${process.pid} ${i} ${j}`))))));
-      await wait();
-    },
+    yjs_documents: async () => tell(await open(() => '/yjs'), (i) => times(256, (j) => openRoom(`${process.pid} ${i} ${j}`))),
     /** Opens and closes new documents without a pause. */
-    async yjs_open_and_close() {
-      tally.documents = 0;
-      await write(await openAll(() => '/yjs'), () =>
-        Buffer.concat(
-          Array.from({ length: 50 }, () => {
-            const room = `brief ${process.pid} ${++tally.documents}`;
-            return Buffer.concat([openRoom(room), closeRoom(room)]);
-          }),
-        ), 1);
-    },
+    yjs_open_and_close: async () =>
+      pour(await open(() => '/yjs'), () =>
+        times(50, () => {
+          const room = `brief ${process.pid} ${++serial}`;
+          return Buffer.concat([openRoom(room), closeRoom(room)]);
+        }),
+      ),
     /** A crowd in one text: everybody moves a cursor ten times a second, and every tenth person types. */
     async yjs_crowd() {
-      const all = await openAll(() => '/yjs/typed');
+      const all = await open(() => '/yjs/typed');
       for (const raw of all) sendCursorsBack(raw);
-      await Promise.all(all.map((raw) => raw.write(syncStep1([]))));
-      let clock = 0;
-      await write(all, (i) => {
-        const moved = cursor(clients[i], ++clock, { user: { name: `person ${i}`, color: '#336699' }, cursor: { anchor: clock, head: clock } });
+      await tell(all, () => syncStep1([]));
+      /** @param {number} i @param {number} round */
+      const act = (i, round) => {
+        const moved = cursor(clientOf(i), round + 1, { user: { name: `person ${i}`, color: '#336699' }, cursor: { anchor: round, head: round } });
         return i % 10 === 0 ? Buffer.concat([type(i, 'x'), moved]) : moved;
-      }, 100);
-      tally.received = all.reduce((sum, raw) => sum + raw.total, 0);
+      };
+      await pour(all, act, { rounds: 3, pauseMs: 100 });
     },
   };
 }
