@@ -4,6 +4,7 @@ from __future__ import annotations
 from html import escape
 from typing import Any
 
+import goals
 import micro
 import plots
 import recovery
@@ -286,6 +287,9 @@ def page(results: dict[str, Any]) -> str:
         sections += "<h1>Recovery after faults</h1><p>The samples of all runs. Each run was checked: every stroke was acknowledged, \
 and every subscriber received every stroke once and in order.</p>"
         sections += "".join(map(_recovery, recoveries))
+    if results.get("goals"):
+        sections += ("<h1>Figures with goals</h1><p>Medians of the valid runs, with the lowest and the highest round. The builds took "
+                     "turns, and their ratios are those within each round.</p>" + "".join(map(goals.section, results["goals"])))
     if "scale" in results:
         sections += scale.section(results["scale"])
     if "micro" in results:
@@ -325,6 +329,7 @@ def table(results: dict[str, Any]) -> str:
                 line += f"   {cell.disturbed} disturbed"
             lines.append(line)
         lines += [f"  {ratio}" for ratio in _comparisons(results, workload)[:6]]
+    lines += map(goals.table, results.get("goals", []))
     if "scale" in results:
         lines.append(scale.table(results["scale"]))
     if "micro" in results:

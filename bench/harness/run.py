@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Any
 
 import disk
+import goals
 import load
 import machine
 import micro
@@ -37,6 +38,7 @@ except ImportError:
     RIVALS = ()
 RUN_WITHIN_S = 240
 KNOWN = ("floor", *RIVALS)
+GOALS = goals.discover()
 
 
 def parse(arguments: list[str]) -> argparse.Namespace:
@@ -52,6 +54,9 @@ workloads (those with * are part of --short):
 recovery times (of the first build of inkmesh; --only recovery runs all five):
 {chr(10).join(f'  {r.name:<20} {r.title}' for r in RECOVERIES)}
 
+figures with goals (only with --only; --only {goals.NAME} runs all):
+{chr(10).join(f'  {g.name:<20} {g.title}' for g in GOALS)}
+
 examples:
   scripts/bench --only mesh --hold                            starts the servers, for profiling by hand
   scripts/bench --short                                       a check in two minutes
@@ -65,12 +70,12 @@ examples:
 
 Every delivery is checked. A run fails if a stroke is lost, repeated or out of order, or if the load generator uses more than
 80 % of a core. Figures are medians over the rounds.
-Exit codes: 0 all runs are valid, 1 a run failed, 2 the command line is wrong.""")
+Exit codes: 0 all runs are valid, also if goals are missed, 1 a run failed, 2 the command line is wrong.""")
     parser.add_argument("--short", action="store_true", help="only the main workloads, in three short rounds")
     parser.add_argument("--only", action="append", metavar="WORKLOAD", help="run only this workload; may be repeated")
     parser.add_argument("--against", default="floor", metavar="LIST",
                         help=f"other servers: {', '.join(KNOWN)}, or none [floor]")
-    parser.add_argument("--rounds", type=int, metavar="N", help="number of rounds [5, short: 3]; for recovery, number of faults [30, 30, 30, 5 and 10, short: 6, 6, 6, 1 and 2]")
+    parser.add_argument("--rounds", type=int, metavar="N", help="number of rounds [5, short: 3; for goals 3, short: 1]; for recovery, number of faults [30, 30, 30, 5 and 10, short: 6, 6, 6, 1 and 2]")
     parser.add_argument("--seconds", type=float, metavar="S", help="length of the measured window [5, short: 2]")
     parser.add_argument("--encrypted", action="store_true", help="measure each build with encrypted links as well")
     parser.add_argument("--inkmesh", action="append", metavar="[NAME=]PATH", help="the binary; repeat the option to compare builds")
@@ -83,14 +88,15 @@ Exit codes: 0 all runs are valid, 1 a run failed, 2 the command line is wrong.""
     parser.add_argument("--hold", action="store_true",
                         help="start the servers of --only WORKLOAD and wait, for profiling by hand")
     options = parser.parse_args(arguments)
-    names = [*(w.name for w in WORKLOADS), "recovery", *(r.name for r in RECOVERIES), scale.NAME, micro.NAME]
+    names = [*(w.name for w in WORKLOADS), "recovery", *(r.name for r in RECOVERIES), scale.NAME, micro.NAME,
+             goals.NAME, *(g.name for g in GOALS)]
     for name in options.only or []:
         if name not in names:
             parser.error(f"--only {name}: expected one of {', '.join(names)}")
     if options.hold and len(options.only or []) != 1:
         parser.error("--hold needs one --only WORKLOAD")
     if options.hold and options.only[0] not in [w.name for w in WORKLOADS]:
-        parser.error("--hold does not work with scale, micro or recovery")
+        parser.error("--hold does not work with scale, micro, recovery or goals")
     if options.rounds is not None and options.rounds < 1:
         parser.error("--rounds: at least 1")
     options.against = [] if options.against == "none" else options.against.split(",")
@@ -218,14 +224,29 @@ def note(workload: Workload, result: dict[str, Any]) -> str:
     return ", ".join(parts)
 
 
+def run_goals(chosen: list[goals.Workload], builds: list[Inkmesh], options: argparse.Namespace,
+              runs: list[dict[str, Any]]) -> None:
+    """Appends each run to `runs` when it ends, so that an interrupt keeps the finished ones."""
+    rounds = options.rounds or (1 if options.short else goals.ROUNDS)
+    plan = [(r, w, b) for r in range(rounds) for w in chosen for b in (builds if r % 2 == 0 else builds[::-1])]
+    for i, (number, workload, build) in enumerate(plan):
+        print(f"[{i + 1}/{len(plan)}] {workload.name} / {build.name}: ", end="", flush=True)
+        machine.wait_until_quiet(options.patience)
+        result = goals.run(workload, build.binary)
+        print(goals.note(result), flush=True)
+        runs.append({**result, "round": number + 1, "workload": workload.name, "contestant": build.name})
+
+
 def main(arguments: list[str]) -> int:
     options = parse(arguments)
     raise_descriptor_limit()
     chosen = [w for w in WORKLOADS if (w.name in options.only if options.only else not options.short or w.short)]
     wanted = [r for r in RECOVERIES
               if (r.name in options.only or "recovery" in options.only if options.only else not options.short)]
+    with_goals = [g for g in GOALS if {g.name, goals.NAME} & set(options.only or [])]
     rounds = options.rounds or (3 if options.short else 5)
     everyone = contestants(options)
+    builds = [s for s in everyone if isinstance(s, Inkmesh) and not s.encrypted]
     if options.hold:
         return hold(everyone[0], chosen[0], options)
     plan = [(r, w, s) for r in range(rounds) for w in chosen
@@ -234,6 +255,7 @@ def main(arguments: list[str]) -> int:
     runs: list[dict[str, Any]] = []
     begun = time.monotonic()
     recoveries: list[dict[str, Any]] = []
+    goal_runs: list[dict[str, Any]] = []
     stopped = False
     try:
         for i, (number, workload, servers) in enumerate(plan):
@@ -248,6 +270,7 @@ def main(arguments: list[str]) -> int:
             machine.wait_until_quiet(options.patience)
             recoveries.append(recovery.perform(one, everyone[0], options.tools, options.out / "data" / one.name,
                                                options.rounds, options.short, options.keep))
+        run_goals(with_goals, builds, options, goal_runs)
     except KeyboardInterrupt:
         stopped = True
         print("\nstopped: writing a report of the finished runs", flush=True)
@@ -261,6 +284,8 @@ def main(arguments: list[str]) -> int:
         "rounds": rounds,
         "runs": runs,
         "recoveries": recoveries,
+        "goals": [goals.summarise(g, own, [build.name for build in builds]) for g in with_goals
+                  if (own := [run for run in goal_runs if run["workload"] == g.name])],
     }
     if scale.NAME in (options.only or []) and not stopped:
         print(f"{scale.NAME}: ", end="", flush=True)
@@ -277,6 +302,7 @@ def main(arguments: list[str]) -> int:
     print(f"\n{options.out / 'report.html'}\n{options.out / 'results.json'}")
     good = all(run["ok"] for run in runs) and not any(run["failures"] for one in recoveries for run in one["runs"])
     good = good and results.get("scale", {"ok": True})["ok"] and not results.get("micro", {"failures": []})["failures"]
+    good = good and not any(run["failures"] for run in goal_runs)
     if stopped:
         return 130
     return 0 if good else 1
