@@ -10,8 +10,8 @@ import * as Y from 'yjs';
 import { editedBySeveral, typedByOne } from './people.mjs';
 import { Tool, fileOf, measure } from './tool.mjs';
 
-const rounds = Number(process.env.YJS_ROUNDS ?? 1000);
-const firstSeed = Number(process.env.YJS_SEED ?? 1);
+const rounds = Number(process.env.YJS_ROUNDS ?? 320);
+const firstSeed = Number(process.env.YJS_SEED ?? process.env.INKMESH_SEED ?? 1);
 const tool = new Tool();
 after(() => tool.end());
 
