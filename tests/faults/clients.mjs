@@ -134,6 +134,7 @@ export class Drawer extends Client {
     Object.assign(this, { checker, journal, channels, everyMs, bytes, random });
     this.ackedAtRequest = new Map(); // channel -> the acknowledged strokes at the time of the last subscribe
     this.refused = 0;
+    this.ackCount = 0;
     this.lastAckMs = Date.now();
     this.gapMs = 0; // the longest wait for an ack
     this.on('connected', ({ node }) => {
@@ -204,6 +205,7 @@ export class Drawer extends Client {
   }
   #acked() {
     const now = Date.now();
+    ++this.ackCount;
     this.refusedSinceMs = undefined;
     this.gapMs = Math.max(this.gapMs, now - this.lastAckMs);
     this.lastAckMs = now;

@@ -27,8 +27,9 @@ export class Disk {
     const disk = new Disk();
     Object.assign(disk, { image, folder, type });
     await mkdir(folder, { recursive: true });
-    await sh('fallocate', ['-l', `${mib}M`, image]);
+    await sh('truncate', ['-s', `${mib}M`, image]);
     await sh(MAKE[type][0], [...MAKE[type].slice(1), image]);
+    await sh('fallocate', ['-l', `${mib}M`, image]); // after mkfs, which makes holes
     await disk.mount();
     return disk;
   }
@@ -50,13 +51,19 @@ export class Disk {
 
   /** Takes all free space. */
   async fill() {
-    this.ballast = [];
+    this.ballast = [path.join(this.folder, 'ballast')];
+    // Most of it needs no writing.
+    const bulk = await this.#freeBytes() - 8 * 1024 * 1024;
+    if (bulk > 0) await sh('fallocate', ['-l', String(bulk), this.ballast[0]]).catch(() => {});
     // Some file systems free reserved blocks only when they are nearly full.
-    for (const size of ['64M', '1M', '64k', '4k']) {
+    for (const size of ['1M', '64k', '4k']) {
       const file = path.join(this.folder, `ballast_${size}`);
       this.ballast.push(file);
       await sh('dd', ['if=/dev/zero', `of=${file}`, `bs=${size}`, 'status=none', 'conv=fsync']).catch(() => {});
     }
+    return this.#freeBytes();
+  }
+  async #freeBytes() {
     const { bavail, bsize } = await statfs(this.folder);
     return bavail * bsize;
   }

@@ -16,8 +16,6 @@ fcntl.ioctl(disk, 0x8004587d, struct.pack("I", 2))`;
 const FLUSH_FAILED = /Input\/output error/g;
 const DISK_FULL = /over 90 % full|Make room on its disk/g;
 
-const DAMAGED = /Keep the folder/g;
-
 const isThere = (file) => access(file).then(() => true, () => false);
 
 export const POWER = {
@@ -70,15 +68,16 @@ export const FULL = {
     async begin(world, fault) {
       const host = world.host(fault.node);
       Object.assign(fault, { before: host.counters().flushesAffected, starts: host.starts, logged: host.logged(FLUSH_FAILED) });
-      world.mayEnd.add(fault.node);
+      world.mayEnd.set(fault.node, () => true);
       host.flush('failing');
     },
     async heal(world, fault) {
       const host = world.host(fault.node);
       const failed = host.counters().flushesAffected - fault.before;
       host.flush('good');
-      // The supervisor restarts the node. It may still be ending.
-      setTimeout(() => world.mayEnd.delete(fault.node), 1_500);
+      // The present process may have met a failure, and still be ending.
+      const { child } = host;
+      world.mayEnd.set(fault.node, () => host.child === child && child.stderr.match(FLUSH_FAILED) !== null);
       return {
         hadEffect: failed > 0,
         how: `${failed} flushes failed, the node reported it ${host.logged(FLUSH_FAILED) - fault.logged} times and was started ${host.starts - fault.starts} times`,
@@ -143,7 +142,7 @@ export const DISK = {
     async heal(world, { node, count }) {
       const host = world.host(node);
       const before = host.logged(DAMAGED_RECORD);
-      host.damaged = { loggedBefore: host.logged(DAMAGED) };
+      host.damaged = { ended: false };
       world.restart(node);
       await sleep(2_500); // long enough to find damage during the start
       const met = host.damaged.ended ? 'it ended and repaired its store' : `it has found ${host.logged(DAMAGED_RECORD) - before} damaged records`;

@@ -5,10 +5,11 @@ import { rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { httpGet, inkmesh, Node } from '../e2e/support/cluster.mjs';
-import { Child } from '../e2e/support/process.mjs';
+import { Child, until } from '../e2e/support/process.mjs';
 import { sh } from './lab.mjs';
 
 export const PORTS = { client: 8080, gossip: 9080, mesh: 10080 };
+const ANSWER_MS = 5_000;
 const SHIM_BYTES = 64;
 const SHIM = { clockNs: 0, flushMode: 8, flushDelayMs: 12, flushes: 16, flushesAffected: 24, clockReads: 32 };
 const FLUSH_MODES = { good: 0, failing: 1, slow: 2 };
@@ -86,15 +87,22 @@ export class Host extends Node {
   }
 
   async isAlive() {
-    return (await httpGet(`${this.http}/healthz`, 1_000)).status === 200;
+    return (await httpGet(`${this.http}/healthz`, ANSWER_MS)).status === 200;
   }
   async isReady() {
-    return (await httpGet(`${this.http}/readyz`, 1_000)).status === 200;
+    return (await httpGet(`${this.http}/readyz`, ANSWER_MS)).status === 200;
   }
 
   pause() {
     this.paused = true;
     super.pause();
+  }
+  /** The process may be ending or restarting after a failed flush. */
+  pauseWhenRunning() {
+    return until(`${this.id} runs`, () => {
+      if (this.running) this.pause();
+      return this.running;
+    });
   }
   resume() {
     this.paused = false;

@@ -2,10 +2,9 @@
 import { cp, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { inkmesh } from '../e2e/support/cluster.mjs';
-import { Child } from '../e2e/support/process.mjs';
+import { Child, PATIENCE_MS } from '../e2e/support/process.mjs';
 import { onOne } from './one_host.mjs';
 
-const REFUSED_MS = 10_000;
 const SECOND = 'second';
 const SECOND_PLACE = 30; // its address's last number, from 0
 
@@ -25,10 +24,12 @@ export const IDENTITY = {
       await host.kill();
       fault.own = `${host.dataFolder}.own`;
       await rename(host.dataFolder, fault.own);
-      // A copy from a running node may be inconsistent.
-      await cp(world.host(fault.other).dataFolder, host.dataFolder, { recursive: true });
+      // A copy from a node that writes could be damaged, and be refused for that reason.
+      const other = world.host(fault.other);
+      await other.pauseWhenRunning();
+      await cp(other.dataFolder, host.dataFolder, { recursive: true }).finally(() => other.resume());
       host.start();
-      const timer = setTimeout(() => host.child.stop('SIGKILL'), REFUSED_MS);
+      const timer = setTimeout(() => host.child.stop('SIGKILL'), PATIENCE_MS);
       fault.exit = await host.child.exited;
       clearTimeout(timer);
       fault.output = host.child.stderr;

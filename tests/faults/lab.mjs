@@ -12,7 +12,7 @@ const PREFIX = 'inkf';
 const DISK_MIB = 384;
 
 /** Runs a program and returns its output. Rejects with its error output. */
-export function sh(command, args, { input, timeoutMs = 30_000 } = {}) {
+export function sh(command, args, { input, timeoutMs = 120_000 } = {}) {
   return new Promise((resolve, reject) => {
     const child = execFile(command, args, { timeout: timeoutMs }, (error, stdout, stderr) => {
       if (error) reject(new Error(`${command} ${args.join(' ')}: ${stderr.trim() || error.message}`));

@@ -1,11 +1,9 @@
 // Faults of processes: killed, paused, with a wrong clock, or restarted one after the other as in an upgrade.
 import { readFile } from 'node:fs/promises';
-import { sleep, until } from '../e2e/support/process.mjs';
+import { PATIENCE_MS, sleep, until } from '../e2e/support/process.mjs';
 import { onOne } from './one_host.mjs';
 
 const TWO_MINUTES_MS = 120_000;
-const DRAIN_MS = 20_000;
-const READY_MS = 20_000;
 
 export const PROCESSES = {
   kill: onOne({
@@ -25,12 +23,12 @@ export const PROCESSES = {
     summary: 'SIGSTOP, then SIGCONT: its kernel keeps accepting connections',
     async begin(world, { node }) {
       const host = world.host(node);
-      await until(`${node} runs`, () => host.running); // it may be restarting after a failed flush
-      host.pause();
+      await host.pauseWhenRunning();
     },
     async heal(world, { node }) {
       const host = world.host(node);
-      const [, state] = /^State:\s+(\S)/m.exec(await readFile(`/proc/${host.pid}/status`, 'utf8'));
+      const status = await readFile(`/proc/${host.pid}/status`, 'utf8').catch(() => '');
+      const state = /^State:\s+(\S)/m.exec(status)?.[1];
       host.resume();
       return { hadEffect: state === 'T', how: `process state ${state}` };
     },
@@ -68,11 +66,11 @@ export const PROCESSES = {
           if (fault.enough) break;
           const host = world.host(id);
           // A process that has just started does not handle signals yet.
-          await until(`${id} answers`, () => host.running && host.isAlive(), READY_MS);
+          await until(`${id} answers`, () => host.running && host.isAlive());
           host.down = true;
-          fault.exits.push(await host.child.stop('SIGTERM', DRAIN_MS));
+          fault.exits.push(await host.child.stop('SIGTERM', PATIENCE_MS));
           world.restart(id);
-          await until(`${id} ready again`, () => host.isReady(), READY_MS);
+          await until(`${id} ready again`, () => host.isReady());
         }
       })();
     },

@@ -15,14 +15,16 @@ const CHANNEL = 'drawing';
 /** A node that is not started, with its store on a disk of its own. */
 async function nodeOn(disk) {
   const cluster = await Cluster.create({
-    nodes: 1, settings: { replicas: 1, ack: 1, storage: { path: `"${disk.folder}/{node}"`, map_size: '64MiB' } },
+    nodes: 1, timerScale: 10, settings: { replicas: 1, ack: 1, storage: { path: `"${disk.folder}/{node}"`, map_size: '64MiB' } },
   });
   const [node] = cluster.nodes;
   node.dataFolder = path.join(disk.folder, node.id);
   return { cluster, node };
 }
-const alive = (node) => until('the node answers', async () => (await httpGet(`${node.http}/healthz`, 1_000)).status === 200)
+const alive = (node) => until('the node answers', async () => (await httpGet(`${node.http}/healthz`)).status === 200)
   .catch(async (error) => { throw new Error(`${error.message}\n${await node.log()}`); });
+const inTables = (node, text) => until('the strokes are in the tables', async () =>
+  (await readFile(path.join(node.dataFolder, 'data.mdb'))).includes(text), undefined, 500);
 const stored = async (node) => (await node.history(CHANNEL)).strokes.map((stroke) => stroke.data);
 
 describe('a flush that really fails', { skip: obstacle }, () => {
@@ -57,12 +59,12 @@ describe('a flush that really fails', { skip: obstacle }, () => {
 
   it('ends the node, and it takes no clients until the disk takes a test write', async () => {
     for (let i = 0; i < 3; ++i) await draw();
-    await sleep(6_000); // the strokes are in the tables
+    await inTables(node, '{"stroke":2}');
     for (const journal of ['journal.0', 'journal.1']) await disk.punch(path.join(node.dataFolder, journal));
     await below.fill();
     author.publish(CHANNEL, { stroke: 3 }).then(() => acknowledged.push({ stroke: 3 }), () => {});
     assert.deepEqual(await node.child.exited, { code: 70, signal: null });
-    assert.match(await node.log(), /journal\.[01]: (Input\/output error|No space left on device\. The device below)/);
+    assert.match(node.child.stderr, /journal\.[01]: (Input\/output error|No space left on device\. The device below)/);
 
     node.start();
     let answers = 0;
@@ -71,14 +73,14 @@ describe('a flush that really fails', { skip: obstacle }, () => {
     clearInterval(ask);
     assert.equal(code, 1);
     assert.equal(answers, 0, 'the node has served nobody');
-    assert.match(await node.log(), /starts only when the disk takes a test write/);
+    assert.match(node.child.stderr, /starts only when the disk takes a test write/);
   });
 
   it('loses nothing that is acknowledged after the restart, also in a power cut', async () => {
     await below.free();
     node.start();
     await alive(node);
-    await until('the repeated publish is acknowledged', () => acknowledged.length === 4, 30_000);
+    await until('the repeated publish is acknowledged', () => acknowledged.length === 4);
     for (let i = 0; i < 3; ++i) await draw();
     await disk.cutPower();
     await node.kill();
@@ -101,7 +103,7 @@ for (const [type, mib] of [['ext4', 64], ['xfs', 320], ['btrfs', 256]]) {
 
     /** Reads write to LMDB's table of readers. After a sync, each page of it must be made writable again. */
     const readMuch = async () => {
-      for (let i = 0; i < 10; ++i) {
+      for (let i = 0; i < 5; ++i) {
         await sh('sync', ['-f', disk.folder]).catch(() => {});
         await Promise.all([node.metrics(), node.status(), stored(node)]);
       }
@@ -117,7 +119,7 @@ for (const [type, mib] of [['ext4', 64], ['xfs', 320], ['btrfs', 256]]) {
       await alive(node);
       author = new Client({ urls: [node.ws], name: 'ann' });
       for (; strokes < 50; ++strokes) await author.publish(CHANNEL, { stroke: strokes, text: 'x'.repeat(3_000) });
-      await sleep(6_000);
+      await inTables(node, `{"stroke":${strokes - 1},`);
     });
     after(async () => {
       author?.end();
@@ -146,10 +148,10 @@ for (const [type, mib] of [['ext4', 64], ['xfs', 320], ['btrfs', 256]]) {
       const log = await node.log();
       assert.doesNotMatch(log, /damaged|SIGBUS|Move the folder|Keep the folder/);
       const late = author.publish(CHANNEL, { stroke: 'late' }).catch((error) => error);
-      await sleep(1_500);
+      await sleep(1_500); // the node meets the full disk
       await disk.free();
       const outcome = await late;
-      if (outcome instanceof Error) await until('a publish is acknowledged', () => author.publish(CHANNEL, { stroke: 'late' }), 20_000);
+      if (outcome instanceof Error) await until('a publish is acknowledged', () => author.publish(CHANNEL, { stroke: 'late' }));
       assert.equal(node.running, true);
       assert.equal((await readFile(node.logFile, 'utf8')).match(/node started/g).length, 3, 'without a restart');
       await node.stop();

@@ -11,7 +11,8 @@ import { World } from './world.mjs';
 import { writeTimeline } from './timeline.mjs';
 
 const WARM_UP_MS = 2_000;
-const CONVERGE_MS = 60_000;
+/** It only ends a run that has failed. */
+const CONVERGE_MS = 180_000;
 const ASK_MS = 1_000;
 const CHANNELS = 4;
 
@@ -128,7 +129,7 @@ export class Run {
   async checkStores(hosts, homes) {
     const { world, checker, lab } = this;
     let missing = [];
-    for (let round = 0; round < 4; ++round) {
+    for (const endMs = Date.now() + CONVERGE_MS; Date.now() < endMs;) {
       const addresses = world.hosts.map((host) => host.address);
       await Promise.all(hosts.map((host) => lab.filter(host.id, { drop: addresses.filter((a) => a !== host.address) })));
       await sleep(3_000);

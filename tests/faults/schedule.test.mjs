@@ -28,7 +28,7 @@ it('schedules keep their limits, and use every kind of fault', () => {
       if (during.length === 3) ++three;
       for (const other of faults.slice(i + 1)) {
         const apart = other.atMs >= fault.atMs + fault.forMs || fault.atMs >= other.atMs + other.forMs;
-        assert.ok(apart || !clash(fault.claims, other.claims), `${JSON.stringify(fault)} and ${JSON.stringify(other)}`);
+        if (!apart && clash(fault.claims, other.claims)) assert.fail(`${JSON.stringify(fault)} and ${JSON.stringify(other)}`);
       }
     }
     assert.ok(faults.filter(({ kind }) => FAULTS[kind].losesDisk).length <= 1);

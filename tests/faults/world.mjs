@@ -1,14 +1,13 @@
 // The cluster of a run: its hosts, the packet filters between them, and the active faults.
 import { readFile } from 'node:fs/promises';
-import { sleep, until } from '../e2e/support/process.mjs';
+import { PATIENCE_MS, sleep, until } from '../e2e/support/process.mjs';
 import { Host } from './host.mjs';
 import { FAULTS } from './faults.mjs';
 import { clash } from './schedule.mjs';
 
-const READY_MS = 40_000;
 const SUPERVISOR_MS = 500;
 const WATCH_MS = 5;
-const DAMAGED = /Keep the folder/g;
+const DAMAGED = /Keep the folder/;
 
 /** The packet filters of all active faults. Each host's kernel gets their union. */
 class Links {
@@ -69,7 +68,7 @@ export class World {
     this.net = new Links(lab);
     this.drawers = [];
     this.active = new Map();
-    this.mayEnd = new Set(); // hosts whose process may end by itself because of a fault
+    this.mayEnd = new Map(); // host id -> function: whether a fault explains that its process has ended
   }
 
   host(id) {
@@ -85,7 +84,7 @@ export class World {
       host.start();
     }
     await Promise.all(this.hosts.map(async (host) => {
-      await host.ready(READY_MS);
+      await host.ready();
       this.journal.note('node', { node: host.id, state: 'ready', start: host.starts });
     }));
     this.supervising = this.#supervise();
@@ -117,10 +116,10 @@ export class World {
     while (!this.stopping) {
       for (const host of this.hosts) {
         if (host.running || host.down) continue;
-        if (host.damaged && host.logged(DAMAGED) > host.damaged.loggedBefore) {
+        if (host.damaged && DAMAGED.test(host.child.stderr)) {
           // The next start repairs the store.
-          host.damaged = { ended: true, loggedBefore: host.logged(DAMAGED) };
-        } else if (!this.mayEnd.has(host.id)) {
+          host.damaged.ended = true;
+        } else if (!this.mayEnd.get(host.id)?.()) {
           this.checker.violation(`${host.id} ended by itself: ${JSON.stringify(host.child.exit)} ${host.child.stderr.slice(-400)}`);
         }
         this.restart(host.id);
@@ -160,7 +159,7 @@ export class World {
           measured('restart_to_level', { strokes: wanted });
         }
         return ready && upToDate;
-      }, READY_MS, WATCH_MS);
+      }, PATIENCE_MS, WATCH_MS);
     };
     // Another fault may interrupt it. Then there is nothing to measure.
     watch().catch((error) => this.journal.note('not_up_to_date', { node: id, why: error.message }));
@@ -169,7 +168,7 @@ export class World {
   /** Call before ending a host's process: its clients will have to reconnect. Waits for a running restart first. */
   async announceDown(id) {
     const host = this.host(id);
-    await until(`${id} runs`, () => host.running, READY_MS);
+    await until(`${id} runs`, () => host.running);
     host.down = true;
     for (const drawer of this.drawers) drawer.nodeDown(id);
   }
