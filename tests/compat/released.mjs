@@ -1,7 +1,7 @@
 // The releases whose programs, stores and packages are kept here, and how tests get at them.
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { mkdir, readFile, readdir } from 'node:fs/promises';
+import { mkdir, readFile, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { projectRoot } from '../e2e/support/cluster.mjs';
@@ -20,10 +20,6 @@ export const withPackages = releases.filter(({ folder }) => existsSync(path.join
 
 /** The latest release. Only its program is kept. */
 export const latest = releases.filter(({ folder }) => existsSync(path.join(folder, 'inkmesh.deb'))).at(-1);
-
-const libraries = path.join(latest.folder, 'libraries');
-/** The Debian packages of the latest release: the libraries that a later Debian does not have, and then the program. */
-export const releasedDebs = [...(await readdir(libraries).catch(() => [])).map((name) => path.join(libraries, name)), path.join(latest.folder, 'inkmesh.deb')];
 
 /** The program of the latest release, for tests that run old and new nodes side by side. */
 export const inkmeshReleased = process.env.INKMESH_RELEASED_BIN ?? path.join(projectRoot, 'build/release/released/usr/bin/inkmesh');
@@ -57,4 +53,19 @@ export async function unpack(archive, folder, ...tarOptions) {
   const { code, stderr } = archive.endsWith('.deb') ? await run('dpkg-deb', ['-x', archive, folder])
     : await run('tar', ['-xf', archive, '-C', folder, ...tarOptions]);
   if (code !== 0) throw new Error(`${archive}: ${stderr}`);
+}
+
+/** Unpacks the latest release. Returns `folder`/usr/bin/inkmesh, a script that starts the program with the libraries that were kept. */
+export async function unpackProgram(folder) {
+  await rm(folder, { recursive: true, force: true });
+  const libraries = (await readdir(path.join(latest.folder, 'libraries'))).map((name) => `libraries/${name}`);
+  for (const deb of ['inkmesh.deb', ...libraries]) await unpack(path.join(latest.folder, deb), folder);
+  const script = path.resolve(folder, 'usr/bin/inkmesh');
+  await mkdir(path.join(folder, 'usr/libexec'));
+  await rename(script, path.join(folder, 'usr/libexec/inkmesh'));
+  await writeFile(script, `#!/bin/sh
+usr=\${0%/*}/..
+LD_LIBRARY_PATH=$usr/lib/x86_64-linux-gnu exec "$usr/libexec/inkmesh" "$@"
+`, { mode: 0o755 });
+  return script;
 }
