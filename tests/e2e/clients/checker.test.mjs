@@ -29,7 +29,7 @@ async function run(change = {}) {
   const cursor = {};
   for (const { origin, seq } of held) cursor[origin] = seq;
   const node = (id) => ({ id, history: async () => ({ strokes: held, cursor, complete: true }) });
-  return checker.finish([node('ws1'), node('ws2')], { timeoutMs: 300 });
+  return checker.finish([node('ws1'), node('ws2')], { timeoutMs: 0 });
 }
 
 describe('the checker', () => {
@@ -39,6 +39,7 @@ describe('the checker', () => {
   });
 
   const held = [stroke(A, 1, 1), stroke(A, 2, 2), stroke(B, 1, 3)];
+  const thrice = [...held, stroke(B, 2, 3, { ts: 1004 }), stroke(B, 3, 3, { ts: 1005 })];
   const broken = {
     'a gap': [{ strokes: [held[0], stroke(A, 3, 2), held[2]] }, /3 came, 2 was expected/],
     'a repeat': [{ strokes: [...held, held[1]] }, /2 came, 3 was expected/],
@@ -48,6 +49,7 @@ describe('the checker', () => {
     'two contents of one seq': [{ strokes: [held[0], stroke(A, 2, 2, { ts: 999 }), held[2]] }, /two contents/],
     'other data than was published': [{ strokes: [held[0], stroke(A, 2, 2, { data: {} }), held[2]] }, /not what/],
     'a stroke that nobody published': [{ strokes: [...held, stroke(B, 2, 9)] }, /never published/],
+    'three copies of one op': [{ held: thrice, strokes: thrice }, /3 copies of ann 3/],
     'too few copies': [{ copies: 1 }, /acked with 1 copies/],
     'an ack for another place': [{ acks: [[A, 1, 1], [A, 2, 2], [B, 1, 3], [B, 1, 1]] }, /acked as/],
     'a full history that starts later': [{ fullFrom: { [A]: 5 } }, /full from/],

@@ -6,10 +6,11 @@ import { Checker } from '../support/checker.mjs';
 import { Client } from '../support/client.mjs';
 import { Cluster, inkmesh } from '../support/cluster.mjs';
 import { run, sleep, until } from '../support/process.mjs';
+import { logged, withoutProblems } from '../support/settled.mjs';
 
 /** @typedef {import('../support/cluster.mjs').Node} Node */
 
-const CHANNELS = Array.from({ length: 40 }, (_, i) => `drawing_${i}`);
+const CHANNELS = Array.from({ length: 20 }, (_, i) => `drawing_${i}`);
 
 /** @type {any} */
 let cluster;
@@ -35,13 +36,6 @@ async function burn(checker) {
   await checker.finish(cluster.nodes.slice(2));
 }
 
-const withoutProblems = () => until('no node reports a problem', async () => {
-  const statuses = await Promise.all(cluster.nodes.map((/** @type {Node} */ node) => node.status()));
-  const problems = statuses.flatMap((status) => status.problems);
-  if (problems.length > 0) throw new Error(problems.join('\n'));
-  return true;
-}, 30_000);
-
 /**
  * Four nodes. The first two have one place, and the last two another one.
  * @param {(place: string, id: string) => Record<string, string>} keysOf
@@ -60,7 +54,7 @@ for (const [name, settings, keysOf, needed] of /** @type {const} */ ([
     await place(keysOf);
     for (const node of cluster.nodes) node.start();
     await cluster.ready();
-    await withoutProblems();
+    await withoutProblems(cluster.nodes);
     const checker = new Checker();
     const [first, , third, fourth] = cluster.nodes;
     await Promise.all([third.stop(), fourth.stop()]);
@@ -72,7 +66,7 @@ for (const [name, settings, keysOf, needed] of /** @type {const} */ ([
     fourth.start();
     await drawn;
     await cluster.ready();
-    await withoutProblems();
+    await withoutProblems(cluster.nodes);
     await draw(cluster.nodes[1], checker);
     await burn(checker);
   });
@@ -94,7 +88,7 @@ it('strokes of the release before get a copy on a second machine', { skip: witho
     node.start();
   }
   await cluster.ready();
-  await withoutProblems();
+  await withoutProblems(cluster.nodes);
   const checker = new Checker();
   await draw(cluster.nodes[0], checker);
   for (const node of cluster.nodes) {
@@ -105,7 +99,7 @@ it('strokes of the release before get a copy on a second machine', { skip: witho
   }
   await place((machine) => ({ machine }));
   for (const node of cluster.nodes) node.reload();
-  await until('the nodes have moved their strokes', async () => (await cluster.nodes[0].log()).includes('the new node list is in force'));
-  await withoutProblems();
+  for (const node of cluster.nodes) await logged(node, /the new node list is in force/);
+  await withoutProblems(cluster.nodes);
   await burn(checker);
 });

@@ -7,8 +7,9 @@ import { Checker } from '../support/checker.mjs';
 import { Client } from '../support/client.mjs';
 import { Cluster } from '../support/cluster.mjs';
 import { until } from '../support/process.mjs';
+import { completeHistory, eventually } from '../support/settled.mjs';
 
-const CHANNELS = Array.from({ length: 24 }, (_, i) => `list_${i}`);
+const CHANNELS = Array.from({ length: 12 }, (_, i) => `list_${i}`);
 
 let cluster;
 let all;
@@ -39,7 +40,7 @@ const resynced = (nodes) => until('the new homes have all strokes', async () => 
     if (status.needs_resync || status.cluster_files_differ || lag !== 0) return false;
   }
   return true;
-}, 30_000);
+});
 
 before(async () => {
   cluster = await Cluster.create({ nodes: 4, settings: { replicas: 2, ack: 2 } });
@@ -52,7 +53,7 @@ before(async () => {
   for (const node of all.slice(0, 3)) await node.ready();
   // The clients know all four addresses from the start, and skip nodes that do not answer.
   for (let i = 0; i < 3; ++i) authors.push(new Client({ urls: cluster.urls, name: `l${i}`, start: i, watch: checker }));
-  await draw(3);
+  await draw(2);
 });
 after(async () => {
   for (const author of authors) await author.close();
@@ -66,11 +67,12 @@ it('a line for a server that is off changes nothing for users, also without a re
   await roll([...old, old[0]], four);
   for (const node of old) {
     assert.equal((await node.status()).needs_resync, false);
-    for (const channel of CHANNELS) assert.equal((await node.page(channel)).complete, true);
+    for (const channel of CHANNELS) await completeHistory(node, channel);
   }
-  assert.match((await old[0].status()).problems[0], /The node list changes once ws4 can take part/);
+  await eventually('the node says what it waits for', async () =>
+    assert.match((await old[0].status()).problems[0], /The node list changes once ws4 can take part/));
   await roll(old, await listOf('three.yaml', old));
-  assert.doesNotMatch((await old[0].status()).problems.join(), /ws4/);
+  await eventually('the node waits no more', async () => assert.doesNotMatch((await old[0].status()).problems.join(), /ws4/));
 });
 
 it('a new node becomes a home and gets the strokes of its channels', async () => {

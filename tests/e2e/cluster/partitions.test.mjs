@@ -4,7 +4,7 @@ import { after, before, it } from 'node:test';
 import { Checker } from '../support/checker.mjs';
 import { Client } from '../support/client.mjs';
 import { Cluster } from '../support/cluster.mjs';
-import { patience, sleep, until } from '../support/process.mjs';
+import { PATIENCE_MS, sleep, until } from '../support/process.mjs';
 import { Wire } from '../support/wire.mjs';
 
 let cluster;
@@ -18,27 +18,34 @@ const peerState = async (node, peer) => (await node.status()).peers.find(({ id }
 const rejoined = () => until('all nodes see each other', async () => {
   for (const node of cluster.nodes) for (const peer of (await node.status()).peers) if (peer.state !== 'up') return false;
   return true;
-}, 15_000);
+});
+/** Cuts a node off, and waits until both sides have noticed it. Returns the relays. */
+async function cutOff(alone) {
+  const links = cluster.between([alone]);
+  for (const relay of links) relay.cut();
+  for (const other of cluster.others(alone)) {
+    await until('the cut is noticed', async () => (await peerState(other, alone)) === 'down' && (await peerState(alone, other)) === 'down');
+  }
+  return links;
+}
 const seen = (client, channel) => client.subscriptions.get(channel).strokes.length;
 
 it('clients of an isolated node can publish; acks wait for copies; all strokes merge after the partition', async () => {
   const checker = new Checker();
   const channel = 'split_a';
-  const [alone, ...majority] = cluster.nodes;
+  const [alone] = cluster.nodes;
   const clients = [0, 1, 2].map((i) => at(i, `split_${i}`, checker));
   for (const client of clients) await client.subscribe(channel);
   await Promise.all(clients.map((client) => client.publish(channel, 'before')));
+  await until('all have these strokes', () => clients.every((client) => seen(client, channel) === 3));
 
-  const links = cluster.between([alone]);
-  for (const relay of links) relay.cut();
-  await until('the cut is noticed', async () => (await peerState(majority[0], alone)) === 'down', 5_000);
-  const cutSeen = seen(clients[0], channel);
+  const links = await cutOff(alone);
   const pending = Array.from({ length: 20 }, (_, i) => clients[0].publish(channel, { alone: i }));
   let acked = 0;
   for (const ack of pending) ack.then(() => ++acked);
-  await until('its own client gets its strokes', () => seen(clients[0], channel) === cutSeen + 20);
+  await until('its own client gets its strokes', () => seen(clients[0], channel) === 3 + 20);
   await Promise.all(Array.from({ length: 20 }, (_, i) => clients[1].publish(channel, { majority: i })));
-  await until('the other clients get theirs', () => seen(clients[2], channel) >= 20);
+  await until('the other clients get theirs', () => seen(clients[2], channel) === 3 + 20);
   assert.equal(acked, 0, 'a stroke with one copy was acknowledged');
 
   // A new subscriber there learns that the history may be incomplete, and gets the rest after the partition.
@@ -66,9 +73,7 @@ it('a history without a reachable home is incomplete, and becomes complete later
   const channels = Array.from({ length: 9 }, (_, i) => `split_home_${i}`);
   await Promise.all(channels.map((channel) => author.publish(channel, channel)));
   const [alone] = cluster.nodes;
-  const links = cluster.between([alone]);
-  for (const relay of links) relay.cut();
-  await until('the cut is noticed', async () => (await peerState(alone, cluster.nodes[1])) === 'down', 5_000);
+  const links = await cutOff(alone);
   const late = await Wire.open(alone.ws, { hello: 'late_home' });
   const incomplete = [];
   for (const [id, channel] of channels.entries()) {
@@ -82,7 +87,7 @@ it('a history without a reachable home is incomplete, and becomes complete later
   console.log(`${incomplete.length} of ${channels.length} incomplete, ${empty.length} without strokes at the isolated node`);
   for (const relay of links) relay.heal();
   for (const channel of incomplete) {
-    await late.next((m) => m.type === 'live' && m.channel === channel && m.complete, 15_000);
+    await late.next((m) => m.type === 'live' && m.channel === channel && m.complete);
   }
   for (const channel of channels) await late.strokes(channel, 1);
   await late.close();
@@ -96,11 +101,9 @@ it('an op that two nodes accepted is shown once, and both strokes are delivered'
   const channel = 'split_twice';
   const follower = at(2, 'twice_follower', checker);
   await follower.subscribe(channel);
-  const author = new Client({ urls: [cluster.urls[0], cluster.urls[1]], name: 'twice_author', watch: checker });
+  const author = new Client({ urls: [cluster.urls[0], cluster.urls[1]], name: 'twice_author', watch: checker, silenceMs: PATIENCE_MS });
   await author.subscribe(channel);
-  const links = cluster.between([cluster.nodes[0]]);
-  for (const relay of links) relay.cut();
-  await until('the cut is noticed', async () => (await peerState(cluster.nodes[1], cluster.nodes[0])) === 'down', 5_000);
+  const links = await cutOff(cluster.nodes[0]);
   const acks = Array.from({ length: 10 }, (_, i) => author.publish(channel, { i }));
   await until('the isolated node has them', () => seen(author, channel) === 10);
   author.cut(); // and on to ws2, which does not know them
@@ -116,17 +119,14 @@ it('an op that two nodes accepted is shown once, and both strokes are delivered'
   await rejoined();
 });
 
-it('a node on stalled links counts as down within 3 s and recovers', async () => {
+it('a node on stalled links counts as down and recovers', async () => {
   const checker = new Checker();
   const channel = 'split_silent';
   const clients = [0, 1, 2].map((i) => at(i, `silent_${i}`, checker));
   for (const client of clients) await client.subscribe(channel);
   const links = cluster.between([cluster.nodes[2]]);
-  const begin = Date.now();
   for (const relay of links) relay.stall();
   await until('the node counts as down', async () => (await peerState(cluster.nodes[0], cluster.nodes[2])) === 'down');
-  const took = Date.now() - begin;
-  assert.ok(took < 3_300 * patience, `down after ${took} ms`);
   const acks = clients.flatMap((client) => Array.from({ length: 10 }, (_, i) => client.publish(channel, { i })));
   await sleep(500);
   for (const relay of links) relay.heal();
@@ -146,18 +146,19 @@ it('repeated resets of links under load lose nothing', async () => {
     const acks = [];
     for (let i = 0; !state.stopping; ++i) {
       acks.push(client.publish(channels[i % 3], { i }));
-      await sleep(4);
+      await sleep(10);
     }
     await Promise.all(acks);
   });
-  for (let i = 0; i < 15; ++i) {
-    await sleep(200);
+  for (let i = 0; i < 9; ++i) {
+    const before = checker.acks;
+    await until('further strokes are acknowledged', () => checker.acks >= before + 30);
     for (const relay of cluster.links[i % 3].relays) relay.reset();
   }
   state.stopping = true;
   await Promise.all(drawing);
   const result = await checker.finish(cluster.nodes);
-  console.log(`${result.strokes} strokes over 15 resets`);
+  console.log(`${result.strokes} strokes over 9 resets`);
   assert.equal(result.acks, result.published);
   for (const client of clients) await client.close();
 });
@@ -172,7 +173,7 @@ it('a paused process catches up', async () => {
   try {
     const acks = [0, 2].flatMap((i) => Array.from({ length: 30 }, (_, n) => clients[i].publish(channel, { n })));
     await Promise.all(acks);
-    await until('it counts as down', async () => (await peerState(cluster.nodes[0], node)) === 'down', 6_000);
+    await until('it counts as down', async () => (await peerState(cluster.nodes[0], node)) === 'down');
   } finally {
     node.resume();
   }

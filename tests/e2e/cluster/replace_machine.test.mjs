@@ -4,21 +4,22 @@ import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
-import { Cluster, inkmesh, Node } from '../support/cluster.mjs';
-import { freePorts, run, until } from '../support/process.mjs';
+import { Client } from '../support/client.mjs';
+import { Cluster, Node } from '../support/cluster.mjs';
+import { freePorts, until } from '../support/process.mjs';
+import { completeHistory } from '../support/settled.mjs';
 
 const CHANNELS = Array.from({ length: 12 }, (_, i) => `drawing_${i}`);
 
 let cluster;
 let drawn = 0;
 
-/** Draws a stroke in each channel. The command ends when all are acknowledged. */
+/** Draws a stroke in each channel, and waits until all are acknowledged. */
 async function draw(node) {
-  ++drawn;
-  await Promise.all(CHANNELS.map(async (channel) => {
-    const { code, stderr } = await run('sh', ['-c', `echo '{"n":${drawn}}' | ${inkmesh} draw ${node.http} ${channel} - -q`]);
-    assert.equal(code, 0, stderr);
-  }));
+  const n = ++drawn;
+  const author = new Client({ urls: [node.ws] });
+  await Promise.all(CHANNELS.map((channel) => author.publish(channel, { n })));
+  await author.close();
 }
 
 before(async () => {
@@ -58,11 +59,10 @@ it('the new machine gets the strokes of the old one', async () => {
     const statuses = await Promise.all(cluster.nodes.map((node) => node.status()));
     return statuses.every((status) => !status.needs_resync && !status.cluster_files_differ && status.ready
       && status.peers.every((peer) => peer.state === 'up' && peer.lag_strokes === 0));
-  }, 30_000);
+  });
   for (const channel of CHANNELS) {
     for (const node of cluster.nodes) {
-      const { strokes, complete } = await node.history(channel);
-      assert.equal(complete, true);
+      const { strokes } = await completeHistory(node, channel);
       assert.equal(strokes.length, drawn, `${channel} at ${node.id}`);
     }
   }

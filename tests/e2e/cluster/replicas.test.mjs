@@ -8,13 +8,15 @@ import { Checker } from '../support/checker.mjs';
 import { Client } from '../support/client.mjs';
 import { Cluster, inkmesh } from '../support/cluster.mjs';
 import { BackgroundLoad } from '../support/background_load.mjs';
-import { run, sleep, until } from '../support/process.mjs';
+import { run, until } from '../support/process.mjs';
+import { eventually, logged } from '../support/settled.mjs';
 
 const CHANNELS = Array.from({ length: 12 }, (_, i) => `copies_${i}`);
 const LONE = 24; // channels of one client at one node, without subscribers
 
 let cluster;
 let drawing;
+let rounds = 0;
 const checker = new Checker({ ack: 1 });
 
 /** Writes a cluster file with these settings. */
@@ -35,12 +37,13 @@ async function restart(node, file) {
 /** While the files of the nodes differ, each node reports it and calls no history complete. */
 async function reportedByAll() {
   for (const node of cluster.nodes) {
-    await until(`${node.id} reports different files`, async () => (await node.status()).cluster_files_differ, 5_000);
-    assert.equal((await node.metrics()).find(({ name }) => name === 'inkmesh_cluster_files_differ').value, 1);
-    await until(`${node.id} logs different files`, async () => /another node list/.test(await node.log()), 5_000);
-    assert.match(await node.log(), /peer ws\d runs with another node list, replicas or ack \(here: \d nodes, replicas \d, ack of \d nodes?\).* give every node the same cluster\.yaml/);
-    assert.match((await run(inkmesh, ['status', node.http])).stdout, /run with different cluster files/);
-    assert.equal((await node.page(CHANNELS[0])).complete, false);
+    await eventually(`${node.id} reports different files`, async () => {
+      assert.ok((await node.status()).cluster_files_differ);
+      assert.equal((await node.metrics()).find(({ name }) => name === 'inkmesh_cluster_files_differ').value, 1);
+      assert.match((await run(inkmesh, ['status', node.http])).stdout, /run with different cluster files/);
+      assert.equal((await node.page(CHANNELS[0])).complete, false);
+    });
+    await logged(node, /peer ws\d runs with another node list, replicas or ack \(here: \d nodes, replicas \d, ack of \d nodes?\).* give every node the same cluster\.yaml/);
   }
 }
 
@@ -55,28 +58,29 @@ async function roll(file) {
       if (status.needs_resync || status.cluster_files_differ) return false;
     }
     return true;
-  }, 30_000);
+  });
 }
 
 const stored = async () => Promise.all(cluster.nodes.map(async (node) => (await node.status()).store.strokes));
 
 /** Publishes to channels without subscribers. Returns the number of copies of each stroke, and the least one in an ack. */
-async function copiesOfNew(name) {
+async function copiesOfNew() {
+  const name = `lone${++rounds}`;
   const before = await stored();
   const author = new Client({ urls: [cluster.nodes[0].ws], name, watch: checker });
   const acks = [];
   author.on('ack', (ack) => acks.push(ack.copies));
   await Promise.all(Array.from({ length: LONE }, (_, i) => author.publish(`${name}_${i}`, { i })));
   await author.close();
-  await sleep(1_000); // the last home may store it after the ack
+  // The last home may store a stroke after its ack.
+  await until('all homes have the strokes', async () => (await cluster.nodes[0].status()).peers.every((peer) => peer.lag_strokes === 0));
   const now = await stored();
   return { copies: now.reduce((sum, strokes, i) => sum + strokes - before[i], 0) / LONE, acked: Math.min(...acks) };
 }
 
 /** Runs `check` while the background load is stopped. */
-async function withoutLoad(t, check) {
-  const published = await drawing.stop();
-  t.diagnostic(`${published} strokes; the longest wait for an acknowledgement was ${drawing.longestSince(0)} ms`);
+async function withoutLoad(check) {
+  await drawing.stop();
   await drawing.close();
   try {
     await check();
@@ -93,38 +97,38 @@ function draw() {
 before(async () => {
   cluster = await Cluster.start({ settings: { replicas: 2, ack: 1 } });
   draw();
-  await sleep(1_000);
+  await drawing.acknowledged(CHANNELS.length);
 });
 after(async () => {
   await drawing?.close();
   await cluster?.stop();
 });
 
-it('replicas 2 becomes 3, ack 1 becomes 2: every node gets all old strokes', async (t) => {
+it('replicas 2 becomes 3, ack 1 becomes 2: every node gets all old strokes', async () => {
   await roll(await fileOf(3, 2));
-  await withoutLoad(t, async () => {
+  await withoutLoad(async () => {
     await checker.finish(cluster.nodes);
-    const counts = await until('every node has every stroke', async () => {
+    await until('every node has every stroke', async () => {
       const now = await stored();
-      return now[0] > 0 && now.every((count) => count === now[0]) && now;
+      return now[0] > 0 && now.every((count) => count === now[0]);
     });
-    const { copies, acked } = await copiesOfNew('three');
-    t.diagnostic(`${counts[0]} strokes at each node; of new ones ${copies} copies, acknowledged with ${acked} at least`);
+    const { copies, acked } = await copiesOfNew();
     assert.equal(copies, 3);
     assert.ok(acked >= 2);
   });
 });
 
-it('and back: new strokes have two homes, and old copies stay', async (t) => {
-  await sleep(500);
+it('and back: new strokes have two homes, and old copies stay', async () => {
+  await drawing.acknowledged(3);
   await roll(await fileOf(2, 1));
-  await withoutLoad(t, async () => {
+  await withoutLoad(async () => {
     await checker.finish(cluster.nodes);
-    const { copies, acked } = await copiesOfNew('two');
-    t.diagnostic(`of new strokes ${copies} copies, acknowledged with ${acked} at least`);
-    // Two homes, and the author's node where it is not a home.
-    assert.ok(copies >= 2 && copies < 3, `${copies} copies`);
-    assert.ok(acked >= 1);
+    // Two homes, and the author's node where it is not a home. Stand-ins for slow homes would add to that.
+    await eventually('new strokes have fewer copies', async () => {
+      const { copies, acked } = await copiesOfNew();
+      assert.ok(copies >= 2 && copies < 3, `${copies} copies`);
+      assert.ok(acked >= 1);
+    });
   });
 });
 

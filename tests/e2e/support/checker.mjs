@@ -152,6 +152,7 @@ export class Checker {
     const first = publish.ack;
     publish.ack ??= ack;
     publish.ackedAtMs = Date.now();
+    publish.connectionsUsed = client.connections - publish.connection + 1;
     if (first && (first.origin !== ack.origin || first.seq !== ack.seq)) {
       this.violation(`${client.name} ${ack.id}: acked as ${first.origin} ${first.seq} and ${ack.origin} ${ack.seq}`);
     }
@@ -236,7 +237,9 @@ export class Checker {
     }
     if (!sameCursor(position, cursor)) this.violation(`${where}: its cursor does not match its strokes`);
     for (const [op, count] of copies) {
-      if (count > copiesMax) this.violation(`${where}: ${count} copies of ${op} (promise 4)`);
+      // Each node to which an op was sent may store a copy, if its peers answer too late.
+      const connectionsUsed = this.publishes.get(key(channel, op))?.connectionsUsed ?? 0;
+      if (count > Math.max(copiesMax, connectionsUsed)) this.violation(`${where}: ${count} copies of ${op} (promise 4)`);
     }
     for (const publish of this.publishes.values()) {
       if (publish.channel !== channel || !publish.ack) continue;

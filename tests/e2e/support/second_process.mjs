@@ -3,9 +3,11 @@ import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { httpGet, Node } from './cluster.mjs';
-import { freePorts, PATIENCE_MS } from './process.mjs';
+import { freePorts, PATIENCE_MS, sleep, until } from './process.mjs';
 
 const ROLES = ['client', 'gossip', 'mesh'];
+/** A starting process ends if another one answers at its address within this time (kOwnAddressMs, and a margin). */
+const OWN_ADDRESS_MS = 1_200;
 
 /**
  * A second process for that node, with addresses and a store of its own. `advertisesFirst`: its cluster file names the
@@ -31,6 +33,16 @@ export async function secondProcessOf(cluster, node, { advertisesFirst = true } 
 }
 
 export const peerOf = (status, id) => status.peers.find((peer) => peer.id === id);
+
+/** Starts the second process while the first one is paused. Waits until `peer` uses it, and the first one may be resumed. */
+export async function takeOver(second, peer) {
+  second.start();
+  await until('the others use the second process', async () => {
+    if (!second.running) throw new Error(`it ended: ${second.child.stderr.slice(-500)}`);
+    return peerOf(await peer.status(), second.id).epoch === (await second.status()).epoch;
+  });
+  await sleep(OWN_ADDRESS_MS);
+}
 
 /** Each other node reports that two processes run as that one. */
 export async function reportedByAll(cluster, node) {
