@@ -4,7 +4,7 @@ import { Checker } from '../../tests/e2e/support/checker.mjs';
 import { Cluster } from '../../tests/e2e/support/cluster.mjs';
 import { sleep, until } from '../../tests/e2e/support/process.mjs';
 import { isSuperseded, peerOf, secondProcessOf, takeOver } from '../../tests/e2e/support/second_process.mjs';
-import { reloadAll, withoutProblems } from '../../tests/e2e/support/settled.mjs';
+import { reloadAll, withoutProblems } from '../../tests/e2e/support/waits.mjs';
 import { figure } from './figure.mjs';
 
 const CHANNELS = Array.from({ length: 300 }, (_, i) => `drawing_${i}`);

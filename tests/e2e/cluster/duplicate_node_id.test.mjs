@@ -10,7 +10,7 @@ import { Cluster, inkmesh } from '../support/cluster.mjs';
 import { BackgroundLoad } from '../support/background_load.mjs';
 import { run, sleep, until } from '../support/process.mjs';
 import { isSuperseded, peerOf, readiness, reportedByAll, secondProcessOf, takeOver } from '../support/second_process.mjs';
-import { eventually, freeze, logged } from '../support/settled.mjs';
+import { eventually, freeze, logged } from '../support/waits.mjs';
 
 const CHANNELS = Array.from({ length: 6 }, (_, i) => `second_${i}`);
 

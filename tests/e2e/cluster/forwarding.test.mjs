@@ -6,7 +6,7 @@ import { Client } from '../support/client.mjs';
 import { Cluster, httpGet } from '../support/cluster.mjs';
 import { Wire } from '../support/wire.mjs';
 import { until } from '../support/process.mjs';
-import { eventually } from '../support/settled.mjs';
+import { eventually } from '../support/waits.mjs';
 
 const STROKES = 20;
 

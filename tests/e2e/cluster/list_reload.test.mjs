@@ -7,7 +7,7 @@ import { BackgroundLoad } from '../support/background_load.mjs';
 import { Checker } from '../support/checker.mjs';
 import { Cluster, httpGet, inkmesh } from '../support/cluster.mjs';
 import { freePorts, run, until } from '../support/process.mjs';
-import { eventually, reloadAll, withoutProblems } from '../support/settled.mjs';
+import { eventually, reloadAll, withoutProblems } from '../support/waits.mjs';
 
 /** @typedef {import('../support/cluster.mjs').Node} Node */
 

@@ -6,7 +6,7 @@ import { Checker } from '../support/checker.mjs';
 import { Client } from '../support/client.mjs';
 import { Cluster, inkmesh } from '../support/cluster.mjs';
 import { run, sleep, until } from '../support/process.mjs';
-import { logged, withoutProblems } from '../support/settled.mjs';
+import { logged, withoutProblems } from '../support/waits.mjs';
 
 /** @typedef {import('../support/cluster.mjs').Node} Node */
 

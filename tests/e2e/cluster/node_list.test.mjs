@@ -7,7 +7,7 @@ import { Checker } from '../support/checker.mjs';
 import { Client } from '../support/client.mjs';
 import { Cluster } from '../support/cluster.mjs';
 import { until } from '../support/process.mjs';
-import { completeHistory, eventually } from '../support/settled.mjs';
+import { completeHistory, eventually } from '../support/waits.mjs';
 
 const CHANNELS = Array.from({ length: 12 }, (_, i) => `list_${i}`);
 

@@ -7,7 +7,7 @@ import { after, before, it } from 'node:test';
 import { Client } from '../support/client.mjs';
 import { Cluster, Node } from '../support/cluster.mjs';
 import { freePorts, until } from '../support/process.mjs';
-import { completeHistory } from '../support/settled.mjs';
+import { completeHistory } from '../support/waits.mjs';
 
 const CHANNELS = Array.from({ length: 12 }, (_, i) => `drawing_${i}`);
 

@@ -9,7 +9,7 @@ import { Client } from '../support/client.mjs';
 import { Cluster, inkmesh } from '../support/cluster.mjs';
 import { BackgroundLoad } from '../support/background_load.mjs';
 import { run, until } from '../support/process.mjs';
-import { eventually, logged } from '../support/settled.mjs';
+import { eventually, logged } from '../support/waits.mjs';
 
 const CHANNELS = Array.from({ length: 12 }, (_, i) => `copies_${i}`);
 const LONE = 24; // channels of one client at one node, without subscribers

@@ -7,7 +7,7 @@ import { Client } from '../support/client.mjs';
 import { Cluster, inkmesh, inkmeshOtherVersion } from '../support/cluster.mjs';
 import { BackgroundLoad } from '../support/background_load.mjs';
 import { run, until } from '../support/process.mjs';
-import { eventually, logged } from '../support/settled.mjs';
+import { eventually, logged } from '../support/waits.mjs';
 
 const OTHER = 250; // as tests/e2e/CMakeLists.txt builds it
 const CHANNELS = Array.from({ length: 8 }, (_, i) => `upgrade_${i}`);

@@ -5,7 +5,7 @@ import * as Y from 'yjs';
 import { Client } from './client.mjs';
 import { Cluster } from './cluster.mjs';
 import { until } from './process.mjs';
-import { completeHistory } from './settled.mjs';
+import { completeHistory } from './waits.mjs';
 import { Person } from './yjs_people.mjs';
 
 export const ROUND_TRIP_MS = 80;
