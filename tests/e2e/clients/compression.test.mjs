@@ -9,7 +9,7 @@ import { launch, Window } from '../support/browser.mjs';
 import { Client } from '../support/client.mjs';
 import { Cluster } from '../support/cluster.mjs';
 import { CLASSIC, page } from '../support/handwriting.mjs';
-import { until } from '../support/process.mjs';
+import { PATIENCE_MS, until } from '../support/process.mjs';
 
 const BOARD = 'classic';
 const CHANNEL = `drawing_${BOARD}`;
@@ -18,7 +18,7 @@ const STROKES = page(CLASSIC, { at: [40, 30], size: 90, columns: 8 });
 let cluster;
 let browser;
 before(async () => {
-  cluster = await Cluster.start();
+  cluster = await Cluster.start({ nodes: 1, timerScale: 100 });
   browser = await launch();
   const author = new Client({ urls: cluster.urls });
   await Promise.all(STROKES.map((stroke) => author.publish(CHANNEL, stroke)));
@@ -37,7 +37,7 @@ async function whileCompressed(read) {
     const before = await saved();
     const result = await read();
     return (await saved()) > before && result;
-  }, 60_000, 1_100);
+  }, PATIENCE_MS, 1_100);
 }
 
 /** Opens the drawing with ws. Returns the strokes that came, and the bytes for them. */
@@ -65,13 +65,16 @@ async function open(perMessageDeflate) {
 }
 
 it('ws opens a drawing with a third of the bytes', async () => {
-  const [compressed, plain] = [await whileCompressed(() => open(true)), await open(false)];
+  const plain = await open(false);
+  const compressed = await until('a third of the bytes', async () => {
+    const opened = await open(true);
+    return opened.bytes < plain.bytes / 3 && opened;
+  }, PATIENCE_MS, 1_100);
   assert.equal(compressed.extensions, 'permessage-deflate');
   assert.equal(plain.extensions, '');
   assert.equal(plain.strokes.length, STROKES.length);
   assert.deepEqual(compressed.strokes, plain.strokes);
   console.log(`${compressed.bytes} bytes instead of ${plain.bytes}`);
-  assert.ok(compressed.bytes < plain.bytes / 3);
   compressed.socket.close();
   plain.socket.close();
 });
@@ -125,10 +128,11 @@ it('websockets for Python reads compressed messages, and others if it wants a wi
 });
 
 it('Chromium shows a drawing from compressed messages, and draws', async () => {
-  const window = await whileCompressed(async () => {
-    const opened = await Window.open(browser, cluster.nodes[0].http, BOARD);
-    await opened.holds(STROKES.length);
-    return opened;
+  let window;
+  await whileCompressed(async () => {
+    await window?.context.close();
+    window = await Window.open(browser, cluster.nodes[0].http, BOARD);
+    return window.holds(STROKES.length);
   });
   await window.mouse([[0.2, 0.9], [0.8, 0.95]]);
   await window.holds(STROKES.length + 1);
@@ -140,7 +144,7 @@ it('a history over HTTP is compressed', async () => {
   const compressed = await until('a compressed answer', async () => {
     const answer = await get('gzip');
     return answer.headers.get('content-encoding') === 'gzip' && answer;
-  }, 60_000, 1_100);
+  }, PATIENCE_MS, 1_100);
   const plain = await get('identity');
   assert.equal(plain.headers.get('content-encoding'), null);
   for (const answer of [compressed, plain]) assert.match(answer.headers.get('vary'), /Accept-Encoding/);

@@ -4,6 +4,7 @@ import { createHash, randomBytes } from 'node:crypto';
 import { after, before, it } from 'node:test';
 import { Cluster } from '../support/cluster.mjs';
 import { until } from '../support/process.mjs';
+import { deleteChannel } from '../support/waits.mjs';
 
 let cluster;
 before(async () => {
@@ -14,26 +15,30 @@ after(() => cluster?.stop());
 const address = (node, channel, name = '') => `${cluster.nodes[node].http}/channels/${channel}/files${name && `/${name}`}`;
 const sha256 = (bytes) => createHash('sha256').update(bytes).digest('hex');
 
+/** A fetch() that is repeated while the node answers 503, as it does when its peers are late. */
+async function ask(url, { headers = {}, ...options } = {}) {
+  const { answer, error } = await until(`an answer from ${url}`, () => fetch(url, { ...options, headers: { connection: 'close', ...headers } })
+    .then((answer) => answer.status !== 503 && { answer }, (error) => ({ error })));
+  if (error) throw error;
+  return answer;
+}
+
 async function upload(node, channel, body, type = 'image/png') {
-  const answer = await fetch(address(node, channel), { method: 'POST', body, headers: { 'content-type': type } });
+  const answer = await ask(address(node, channel), { method: 'POST', body, headers: { 'content-type': type } });
   return { status: answer.status, ...(await answer.json()) };
 }
 
 async function download(node, channel, name) {
-  const answer = await fetch(address(node, channel, name));
+  const answer = await ask(address(node, channel, name));
   return { status: answer.status, headers: answer.headers, bytes: Buffer.from(await answer.arrayBuffer()) };
 }
 
 it('a file of 5 MB can be read at every node, byte for byte', async () => {
   const image = randomBytes(5_000_000);
-  const began = performance.now();
   const stored = await upload(0, 'images', image);
-  console.log(`# stored after ${Math.round(performance.now() - began)} ms`);
   assert.deepEqual(stored, { status: 201, file: sha256(image) });
   for (const node of [0, 1, 2]) {
-    const begin = performance.now();
     const { status, headers, bytes } = await download(node, 'images', stored.file);
-    console.log(`# read at node ${node + 1} after ${Math.round(performance.now() - begin)} ms`);
     assert.equal(status, 200);
     assert.ok(bytes.equals(image));
     assert.equal(headers.get('content-type'), 'image/png');
@@ -44,7 +49,7 @@ it('a file of 5 MB can be read at every node, byte for byte', async () => {
 
 it('PUT checks the name, and an unknown file is 404', async () => {
   const bytes = Buffer.from('test');
-  const put = (name) => fetch(address(1, 'images', name), { method: 'PUT', body: bytes });
+  const put = (name) => ask(address(1, 'images', name), { method: 'PUT', body: bytes });
   assert.equal((await put(sha256(bytes))).status, 201);
   assert.equal((await put(sha256(Buffer.from('other')))).status, 400);
   assert.equal((await put('cat.png')).status, 400);
@@ -63,11 +68,8 @@ it('a file survives the loss of a node, and goes with its drawing', async () => 
   const { file } = await upload(0, 'gone', image);
   await cluster.nodes[0].kill();
   assert.ok((await download(1, 'gone', file)).bytes.equals(image));
-  await cluster.nodes[0].start();
-  await until('deleted', async () => {
-    const answer = await fetch(`${cluster.nodes[1].http}/channels/gone`, { method: 'DELETE' });
-    return answer.status === 200;
-  });
+  cluster.nodes[0].start();
+  await deleteChannel(cluster.nodes[1], 'gone');
   for (const node of [0, 1, 2]) await until('410', async () => (await download(node, 'gone', file)).status === 410);
   assert.equal((await upload(1, 'gone', image)).status, 410);
 });

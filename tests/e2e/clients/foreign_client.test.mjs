@@ -8,6 +8,7 @@ import { createInterface } from 'node:readline';
 import { after, before, it } from 'node:test';
 import { Cluster, projectRoot } from '../support/cluster.mjs';
 import { until } from '../support/process.mjs';
+import { deleteChannel } from '../support/waits.mjs';
 
 const CHANNEL = 'drawing_foreign';
 
@@ -29,7 +30,7 @@ class Follower {
   }
   async shows(...texts) {
     const expected = [...texts].sort().join();
-    await until(`it shows ${expected}`, () => [...this.texts].sort().join() === expected, 20_000).catch((error) => {
+    await until(`it shows ${expected}`, () => [...this.texts].sort().join() === expected).catch((error) => {
       throw new Error(`${error.message}, but: ${this.texts}. ${this.errors}`);
     });
   }
@@ -38,7 +39,7 @@ class Follower {
 let cluster;
 let followers;
 before(async () => {
-  cluster = await Cluster.start({ settings: { storage: { compact_after_minutes: 0 } } });
+  cluster = await Cluster.start({ timerScale: 10, settings: { storage: { compact_after_minutes: 0 } } });
   followers = [0, 1].map((first) => new Follower([...cluster.urls.slice(first), ...cluster.urls.slice(0, first)]));
 });
 after(async () => {
@@ -57,14 +58,14 @@ it('the functions on the page are those of the program', async () => {
 it('a foreign client keeps its drawing right', async () => {
   const [ann, bob] = followers;
   ann.type('one', 'two', 'three');
-  await bob.shows('one', 'two', 'three');
+  for (const follower of [ann, bob]) await follower.shows('one', 'two', 'three');
   ann.type('undo');
   bob.type('four');
   await ann.shows('one', 'two', 'four');
   await bob.shows('one', 'two', 'four');
 
   // The nodes delete the removed stroke, and the clients return to other nodes.
-  await until('the stroke is deleted', async () => (await cluster.nodes[0].status()).deletions.strokes > 0, 20_000);
+  await until('the stroke is deleted', async () => (await cluster.nodes[0].status()).deletions.strokes > 0);
   await cluster.nodes[0].kill();
   bob.type('five');
   for (const follower of [ann, bob]) await follower.shows('one', 'two', 'four', 'five');
@@ -80,9 +81,8 @@ it('a foreign client keeps its drawing right', async () => {
 });
 
 it('it learns that the drawing was deleted', async () => {
-  const ends = followers.map(({ process }) => new Promise((resolve) => process.once('exit', resolve)));
-  const answer = await fetch(`${cluster.nodes[1].http}/channels/${CHANNEL}`, { method: 'DELETE' });
-  assert.equal(answer.status, 200);
+  const ends = followers.map(({ process }) => new Promise((resolve) => process.once('close', resolve)));
+  await deleteChannel(cluster.nodes[1], CHANNEL);
   assert.deepEqual(await Promise.all(ends), followers.map(() => 1));
   for (const { errors } of followers) assert.match(errors, /the drawing was deleted/);
 });

@@ -4,6 +4,8 @@ import { once } from 'node:events';
 import http from 'node:http';
 import { after, before, describe, it } from 'node:test';
 import { Cluster, httpGet, parseMetrics } from '../support/cluster.mjs';
+import { until } from '../support/process.mjs';
+import { completeHistory, eventually } from '../support/waits.mjs';
 import { Wire } from '../support/wire.mjs';
 
 let cluster;
@@ -11,14 +13,17 @@ let channels = 0;
 const freshChannel = () => `http_${++channels}`;
 const strokesUrl = (node, channel, query = '') => `${cluster.nodes[node].http}/channels/${channel}/strokes${query}`;
 
-async function post(node, channel, body, headers = {}) {
-  const response = await fetch(strokesUrl(node, channel), {
-    method: 'POST',
-    headers: { 'content-type': 'application/json', connection: 'close', ...headers },
-    body: typeof body === 'string' ? body : JSON.stringify(body),
+/** Sends the request again after a 503, as docs/protocol.md asks. */
+function post(node, channel, body, headers = {}) {
+  return until('an answer other than 503', async () => {
+    const response = await fetch(strokesUrl(node, channel), {
+      method: 'POST',
+      headers: { 'content-type': 'application/json', connection: 'close', ...headers },
+      body: typeof body === 'string' ? body : JSON.stringify(body),
+    });
+    const text = await response.text();
+    return response.status !== 503 && { status: response.status, text, json: text.startsWith('{') ? JSON.parse(text) : undefined };
   });
-  const text = await response.text();
-  return { status: response.status, text, json: text.startsWith('{') ? JSON.parse(text) : undefined };
 }
 
 async function getJson(url) {
@@ -61,7 +66,8 @@ describe('probes', () => {
     assert.match(json.epoch, /^[0-9a-z]{8}$/);
     const addresses = Object.fromEntries(json.nodes.map((entry) => [entry.id, JSON.stringify(entry)]));
     for (const other of cluster.nodes) assert.ok(addresses[other.id].includes(`127.0.0.1:${other.port}`), addresses[other.id]);
-    assert.deepEqual(json.peers.map((peer) => [peer.id, peer.state]).sort(), [['ws1', 'up'], ['ws3', 'up']]);
+    await eventually('its peers are up', async () =>
+      assert.deepEqual((await node.status()).peers.map((peer) => [peer.id, peer.state]).sort(), [['ws1', 'up'], ['ws3', 'up']]));
     for (const field of ['channels', 'connections', 'interest_channels', 'store']) assert.notEqual(json[field], undefined, field);
   });
 
@@ -123,6 +129,7 @@ describe('POST /channels/{channel}/strokes', () => {
   it('a repeated op is a duplicate; with other data it is op_reused', async () => {
     const channel = freshChannel();
     const first = await post(0, channel, { client: 'backend', op: 5, data: 1 });
+    await completeHistory(cluster.nodes[1], channel);
     const again = await post(1, channel, { client: 'backend', op: 5, data: 1, retry: true });
     assert.ok(again.status === 200 || again.status === 201, again.text);
     assert.deepEqual([again.json.origin, again.json.seq, again.json.duplicate], [first.json.origin, 1, true]);
@@ -165,11 +172,12 @@ describe('GET /channels/{channel}/strokes', () => {
     for (let op = 1; op <= count; ++op) wire.send({ type: 'publish', id: op, channel, op, data: op });
     acks = [];
     while (acks.length < count) {
-      const answer = await wire.next((m) => m.type === 'ack' || m.type === 'error', 60_000);
+      const answer = await wire.next((m) => m.type === 'ack' || m.type === 'error');
       assert.equal(answer.type, 'ack', answer.text);
       acks.push(answer);
     }
     await wire.close();
+    for (const node of cluster.nodes) await completeHistory(node, channel);
   });
 
   it('returns pages of at most 1,000 strokes, from every node', async () => {
@@ -187,8 +195,10 @@ describe('GET /channels/{channel}/strokes', () => {
       } while (page.more);
       assert.equal(next - 1, count);
       assert.ok(sizes.every((size) => size > 0 && size <= 1000), `${sizes}`);
-      assert.equal(page.complete, true);
-      const end = await node.page(channel, query);
+      const end = await until('a complete page', async () => {
+        const last = await node.page(channel, query);
+        return last.complete && last;
+      });
       assert.deepEqual([end.strokes, end.more], [[], false]);
     }
   });
@@ -206,10 +216,10 @@ describe('GET /channels/{channel}/strokes', () => {
 
   it('an unknown channel is empty; an invalid cursor is 400', async () => {
     const unknown = freshChannel();
-    let empty = await cluster.nodes[1].page(unknown);
-    // A busy node may answer before all its peers have.
-    for (let i = 0; i < 20 && !empty.complete; ++i) empty = await cluster.nodes[1].page(unknown);
-    assert.deepEqual([empty.strokes, empty.cursor, empty.more, empty.complete], [[], {}, false, true]);
+    await eventually('all peers have answered', async () => {
+      const empty = await cluster.nodes[1].page(unknown);
+      assert.deepEqual([empty.strokes, empty.cursor, empty.more, empty.complete], [[], {}, false, true]);
+    });
     for (const query of ['?cursor=x', '?cursor=%5B%5D', '?cursor=%7B%22ws1~5k2m9x1q%22%3A-1%7D', '?since=-1', '?since=abc',
       '?since=1.5', '?cursor=%zz']) {
       const { status, json } = await getJson(strokesUrl(0, channel, query));

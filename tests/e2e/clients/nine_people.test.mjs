@@ -18,7 +18,7 @@ after(() => cluster?.stop());
 
 it('all clients see all strokes once, in order, and the same picture', async () => {
   const checker = new Checker();
-  const people = NAMES.map((name, i) => new Client({ urls: cluster.urls, name, start: Math.floor(i / 3), watch: checker }));
+  const people = NAMES.map((name, i) => new Client({ urls: [cluster.urls[Math.floor(i / 3)]], name, watch: checker }));
   for (const person of people) await person.subscribe(CHANNEL);
   people.forEach((person, i) => assert.equal(person.welcome.node, `ws${1 + Math.floor(i / 3)}`));
 
@@ -42,7 +42,11 @@ it('all clients see all strokes once, in order, and the same picture', async () 
   }));
   const { strokes, copies } = await checker.finish(cluster.nodes);
   assert.deepEqual([strokes, copies], [9 * STROKES, 0]);
-  assert.ok(pointers.size >= 8, `only ${[...pointers]} sent a signal that arrived`);
+  // Signals may be lost, so people go on moving their pointers.
+  await until('a signal of each other person has arrived', () => {
+    for (const person of people) person.signal(CHANNEL, { pointer: [0, 0] });
+    return pointers.size === 8;
+  });
 
   const picture = (strokesSeen) => drawn(strokesSeen).map(({ client, op, data }) => [client, op, data.pen]);
   const pictures = people.map((person) => picture(person.subscriptions.get(CHANNEL).strokes));

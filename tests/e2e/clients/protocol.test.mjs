@@ -4,6 +4,8 @@ import { after, before, describe, it } from 'node:test';
 import { Cluster } from '../support/cluster.mjs';
 import { Raw, frame, opcode } from '../support/attack.mjs';
 import { rawData } from '../support/json_raw.mjs';
+import { sleep } from '../support/process.mjs';
+import { completeHistory } from '../support/waits.mjs';
 import { Wire } from '../support/wire.mjs';
 
 const ID = /^[A-Za-z0-9_.:-]{1,64}$/;
@@ -225,6 +227,7 @@ suite('publish', () => {
     const channel = freshChannel();
     const wire = await open(0, { hello: 'own' });
     await wire.ask({ type: 'subscribe', id: 1, channel });
+    await wire.next('live');
     const ack = await acked(wire, publish(channel, 2, { own: true }));
     const [stroke] = await wire.strokes(channel, 1);
     const { origin, seq, ts } = ack;
@@ -250,6 +253,8 @@ suite('publish', () => {
     const channel = freshChannel();
     const wire = await open(0, { hello: 'twice' });
     const first = await acked(wire, publish(channel, 9, { a: 1 }));
+    // A node that does not have the stroke asks its peers, and stores a second copy if they answer late.
+    for (const node of cluster.nodes) await completeHistory(node, channel);
     const again = async (at, retry) => acked(at, publish(channel, 9, { a: 1 }, retry ? { retry } : {}));
     const elsewhere = [await open(1, { hello: 'twice' }), await open(2, { hello: 'twice' })];
     for (const [at, retry] of [[wire, false], [wire, true], [elsewhere[0], true], [elsewhere[1], true]]) {
@@ -257,7 +262,7 @@ suite('publish', () => {
       assert.deepEqual([ack.origin, ack.seq, ack.ts, ack.duplicate], [first.origin, first.seq, first.ts, true]);
       assert.ok(ack.copies >= 2);
     }
-    assert.equal((await cluster.nodes[1].history(channel)).strokes.length, 1);
+    assert.equal((await completeHistory(cluster.nodes[1], channel)).strokes.length, 1);
   });
 
   it('concurrent publishes with the same (client, op) are one stroke', async () => {
@@ -276,6 +281,7 @@ suite('publish', () => {
     await acked(wire, publish(channel, 1, 'first'));
     await refused(wire, publish(channel, 1, 'other'), 'op_reused');
     await refused(wire, publish(channel, 1, 'other', { retry: true }), 'op_reused');
+    await completeHistory(cluster.nodes[2], channel);
     const elsewhere = await open(2, { hello: 'reuse' });
     await refused(elsewhere, publish(channel, 1, 'third', { retry: true }), 'op_reused');
     assert.ok(!(await acked(wire, publish(freshChannel(), 1, 'other'))).duplicate);
@@ -347,22 +353,24 @@ suite('publish', () => {
 
   it('a client above ten times publish_per_s at once gets rate_limited with retry_ms, and may continue', async () => {
     const channel = freshChannel();
-    const strict = await Cluster.start({ nodes: 1, settings: { replicas: 1, ack: 1, limits: { publish_per_s: 20 } } });
+    const strict = await Cluster.start({ nodes: 1, settings: { replicas: 1, ack: 1, limits: { publish_per_s: 5 } } });
     try {
       const wire = await Wire.open(strict.urls[0], { hello: 'fast' });
-      assert.equal(wire.welcome.limits.publish_per_s, 20);
-      for (let op = 1; op <= 260; ++op) wire.send(publish(channel, op, op));
+      assert.equal(wire.welcome.limits.publish_per_s, 5);
+      const began = performance.now();
+      for (let op = 1; op <= 400; ++op) wire.send(publish(channel, op, op));
       let acks = 0;
       let error;
-      for (let i = 0; i < 260; ++i) {
+      for (let i = 0; i < 400; ++i) {
         const answer = await wire.next((m) => m.type === 'ack' || m.type === 'error');
         if (answer.type === 'ack') ++acks;
         else error = answer;
       }
       assert.equal(error?.code, 'rate_limited');
       assert.ok(error.retry_ms > 0 && error.retry_ms < 10_000, error.text);
-      assert.ok(acks >= 200 && acks <= 245, `${acks} of 260 were taken`);
-      await new Promise((resolve) => setTimeout(resolve, error.retry_ms));
+      const allowed = 50 + Math.ceil(5 * (performance.now() - began) / 1000);
+      assert.ok(acks >= 50 && acks <= allowed, `${acks} were taken, and ${allowed} allowed`);
+      await sleep(error.retry_ms);
       await acked(wire, publish(channel, error.id, error.id));
       await wire.close();
     } finally {

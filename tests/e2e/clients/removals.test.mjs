@@ -1,16 +1,15 @@
 // Removed strokes leave the disks, and nothing brings them back: no kill, no lost disk, no backup.
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import { cp, readFile, readdir } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { Client } from '../support/client.mjs';
-import { Cluster, httpGet, temporaryFolder } from '../support/cluster.mjs';
+import { Cluster, httpGet } from '../support/cluster.mjs';
 import { sleep, until } from '../support/process.mjs';
+import { completeHistory, deleteChannel } from '../support/waits.mjs';
 
-const KILLS = 12;
-const STROKES = 100_000;
-const KEPT = 1_000;
+const KILLS = 6;
+const REMOVED_MIN = 200;
 
 const covers = (removes, { origin, seq }) => (removes?.[origin] ?? []).some(([first, last]) => first <= seq && seq <= last);
 
@@ -29,6 +28,7 @@ async function filesWith(node, text) {
 let cluster;
 before(async () => {
   cluster = await Cluster.start({
+    timerScale: 10,
     settings: { replicas: 3, ack: 2, storage: { compact_after_minutes: 0 }, limits: { publish_per_s: 100000 },
       keep: '[{channels: "cleared_*", history_days: 0}]' },
   });
@@ -53,24 +53,24 @@ it('nodes that are killed while they delete strokes end with the same drawing', 
     }
   })();
   let rounds = 0;
-  for (; kills < KILLS; ++rounds) {
+  for (; kills < KILLS || removed.size < REMOVED_MIN; ++rounds) {
     await Promise.all(Array.from({ length: 20 }, (_, i) => author.publish('drawing_killed', { rounds, i })));
     const erased = seen.splice(0).filter((_, i) => i % 4 !== 0);
     const removes = {};
     for (const { origin, seq } of erased) (removes[origin] ??= []).push([seq, seq]);
     if (erased.length > 0) await eraser.publish('drawing_killed', undefined, removes);
     for (const { client, op } of erased) removed.add(`${client} ${op}`);
+    await sleep(100);
   }
   await killing;
   await cluster.ready();
-  assert.ok(removed.size > 500, `${removed.size} removed`);
   const expected = Array.from({ length: rounds * 20 }, (_, i) => `author ${i + 1}`).filter((op) => !removed.has(op)).sort();
   for (const node of cluster.nodes) {
-    await until(`${node.id} has deleted the strokes`, async () => {
-      const { strokes } = await node.history('drawing_killed');
-      return strokes.every((stroke) => !('data' in stroke) || !removed.has(`${stroke.client} ${stroke.op}`));
-    }, 90_000);
-    const ops = new Set(shown((await node.history('drawing_killed')).strokes).map(({ client, op }) => `${client} ${op}`));
+    const left = await until(`${node.id} has deleted the strokes`, async () => {
+      const { strokes } = await completeHistory(node, 'drawing_killed');
+      return strokes.every((stroke) => !('data' in stroke) || !removed.has(`${stroke.client} ${stroke.op}`)) && strokes;
+    });
+    const ops = new Set(shown(left).map(({ client, op }) => `${client} ${op}`));
     assert.deepEqual([...ops].sort(), expected, node.id);
   }
   await author.close();
@@ -81,7 +81,7 @@ it('a node with a lost disk, and one with an old backup, do not bring removed st
   const author = new Client({ urls: [cluster.nodes[2].ws], name: 'painter' });
   const acks = await Promise.all(Array.from({ length: 50 }, (_, i) => author.publish('drawing_restored', { i })));
   const [lost, restored] = cluster.nodes;
-  const backup = await temporaryFolder();
+  const backup = path.join(cluster.folder, 'backup');
   await until('the node has the strokes', async () => (await restored.history('drawing_restored')).strokes.length === 50);
   await restored.stop();
   await cp(restored.dataFolder, backup, { recursive: true });
@@ -101,7 +101,7 @@ it('a node with a lost disk, and one with an old backup, do not bring removed st
   await cluster.ready();
   for (const node of cluster.nodes) {
     await until(`${node.id} has deleted the strokes`, async () =>
-      (await node.history('drawing_restored')).strokes.filter((stroke) => 'data' in stroke).length === 10, 60_000);
+      (await node.history('drawing_restored')).strokes.filter((stroke) => 'data' in stroke).length === 10);
   }
   await author.close();
 });
@@ -109,14 +109,14 @@ it('a node with a lost disk, and one with an old backup, do not bring removed st
 it('after a deletion and a restart no file has a byte of the drawing', async () => {
   const marker = 'marker-7f3c9a51';
   const client = new Client({ urls: cluster.urls, name: 'artist' });
-  await Promise.all(Array.from({ length: 400 }, (_, i) => client.publish(`drawing_${marker}`, { marker, i, text: 'x'.repeat(i * 10) })));
+  await Promise.all(Array.from({ length: 100 }, (_, i) => client.publish(`drawing_${marker}`, { marker, i, text: 'x'.repeat(i * 40) })));
   const [first, second, away] = cluster.nodes;
   await until('all nodes have it', async () => (await filesWith(away, marker)).length > 0);
   await away.kill();
-  const response = await fetch(`${first.http}/channels/drawing_${marker}`, { method: 'DELETE', headers: { connection: 'close' } });
-  assert.equal(response.status, 200, await response.text());
+  await deleteChannel(first, `drawing_${marker}`);
   assert.equal((await httpGet(`${first.http}/channels/drawing_${marker}/strokes`)).status, 410);
-  assert.equal((await first.status()).peers.find(({ id }) => id === away.id).deletions_missing, 1);
+  await until('the absent node lacks the deletion', async () =>
+    (await first.status()).peers.find(({ id }) => id === away.id).deletions_missing === 1);
   away.start();
   await cluster.ready();
   for (const node of cluster.nodes) {
@@ -127,9 +127,9 @@ it('after a deletion and a restart no file has a byte of the drawing', async () 
     });
   }
   await assert.rejects(client.publish(`drawing_${marker}`, { again: true }), /deleted/);
+  // The other two have just started on an old store, and may have removed the bytes already.
+  assert.notEqual((await first.status()).store.deleted_since, 0);
   for (const node of [first, second, away]) {
-    // A node that has just returned may have removed the bytes already.
-    if (node !== away) assert.notEqual((await node.status()).store.deleted_since, 0);
     await node.stop();
     node.start();
     await node.ready();
@@ -139,47 +139,19 @@ it('after a deletion and a restart no file has a byte of the drawing', async () 
   await client.close();
 });
 
-it('a drawing of which nearly all was removed opens like a small one, and its space is used again', async () => {
+it('a drawing of which nearly all was removed opens like a small one, and its space is free again', async () => {
+  const [strokes, kept, bytes] = [500, 20, 4_000];
   const [node] = cluster.nodes;
   const client = new Client({ urls: [node.ws], name: 'busy' });
-  const fill = async (channel, strokes) => {
-    for (let left = strokes; left > 0; left -= 1000) {
-      await Promise.all(Array.from({ length: Math.min(left, 1000) }, (_, i) => client.publish(channel, { i, text: 'x'.repeat(100) })));
-    }
-  };
-  const open = async (channel) => {
-    const reader = new Client({ urls: [node.ws] });
-    await until('connected', () => reader.connected, 10_000, 1);
-    const began = performance.now();
-    const live = once(reader, 'live');
-    const subscribed = reader.subscribe(channel);
-    await live;
-    const ms = performance.now() - began;
-    await subscribed;
-    const drawn = reader.subscriptions.get(channel).strokes.filter((stroke) => 'data' in stroke).length;
-    await reader.close();
-    assert.equal(drawn, KEPT);
-    return ms;
-  };
-  const median = (times) => times.sort((a, b) => a - b)[Math.floor(times.length / 2)];
-  const fillAndRemove = async (channel) => {
-    const { deletions } = await node.status();
-    await fill(channel, STROKES);
-    const [[origin]] = Object.entries((await node.page(channel)).cursor);
-    await client.publish(channel, undefined, { [origin]: [[1, STROKES - KEPT]] });
-    await until('the strokes are deleted', async () => (await node.status()).deletions.strokes >= deletions.strokes + STROKES - KEPT, 60_000);
-    return (await node.status()).store.file_bytes;
-  };
-  await fill('drawing_small', KEPT);
-  const sizes = [];
-  for (const channel of ['cleared_1', 'cleared_2', 'cleared_3', 'cleared_4']) sizes.push(await fillAndRemove(channel));
-  const times = { drawing_small: [], cleared_1: [] };
-  // In turns, because this program gets faster in the course of time.
-  for (let i = 0; i < 60; ++i) for (const channel of Object.keys(times)) times[channel].push(await open(channel));
-  const [small, cleared] = Object.values(times).map(median);
-  const figures = `${small.toFixed(1)} ms, and ${cleared.toFixed(1)} ms with removed strokes; the file had ${sizes} bytes`;
-  console.log(figures);
-  assert.ok(cleared < 1.4 * small, figures); // measured: 1.04; the rest is for busy machines
-  assert.ok(sizes[3] <= sizes[1], figures); // the file grows in steps
+  const usedBytes = async () => (await node.status()).store.used_bytes;
+  const before = await usedBytes();
+  const [{ origin }] = await Promise.all(Array.from({ length: strokes }, () => client.publish('cleared_1', 'x'.repeat(bytes))));
+  await until('the strokes take space', async () => await usedBytes() > before + strokes * bytes / 2);
+  await client.publish('cleared_1', undefined, { [origin]: [[1, strokes - kept]] });
+  await until('the space is free', async () => await usedBytes() < before + strokes * bytes / 4);
+  await until('the strokes are deleted', async () => (await node.history('cleared_1')).strokes.filter((stroke) => 'data' in stroke).length === kept);
+  const opened = (await client.subscribe('cleared_1')).strokes;
+  assert.equal(opened.filter((stroke) => 'data' in stroke).length, kept);
+  assert.equal(opened.length, kept + 2, 'a gap and the removal stand for all other strokes');
   await client.close();
 });

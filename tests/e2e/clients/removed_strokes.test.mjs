@@ -1,13 +1,10 @@
 // The history: removed strokes stay readable for some days at every node, and what is removed for good at none.
 import assert from 'node:assert/strict';
-import { readFile, readdir } from 'node:fs/promises';
-import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { Client } from '../support/client.mjs';
 import { Cluster, httpGet } from '../support/cluster.mjs';
-import { until } from '../support/process.mjs';
-
-const PATIENCE_MS = 90_000;
+import { PATIENCE_MS, until } from '../support/process.mjs';
+import { deleteChannel } from '../support/waits.mjs';
 
 /** Asks a node for all pages of a channel with removed strokes. */
 async function historyOf(node, channel) {
@@ -41,21 +38,14 @@ async function compacted(node, channel, left) {
   await until(`${node.id} has deleted the strokes of ${channel}`, async () => {
     const { strokes } = await node.history(channel);
     return JSON.stringify(dataOf(strokes)) === JSON.stringify(left);
-  }, PATIENCE_MS);
-}
-
-async function filesWith(node, text) {
-  const found = [];
-  for (const name of await readdir(node.dataFolder)) {
-    if ((await readFile(path.join(node.dataFolder, name))).includes(text)) found.push(name);
-  }
-  return found;
+  });
 }
 
 let cluster;
 let author;
 before(async () => {
   cluster = await Cluster.start({
+    timerScale: 10,
     settings: {
       replicas: 2,
       ack: 2,
@@ -63,7 +53,7 @@ before(async () => {
       keep: '[{channels: "short_*", history_days: 0}]',
     },
   });
-  author = new Client({ urls: cluster.urls, name: 'author' });
+  author = new Client({ urls: cluster.urls, name: 'author', silenceMs: PATIENCE_MS });
 });
 after(async () => {
   await author?.close();
@@ -77,9 +67,11 @@ it('every node tells a drawing as it was written, after the strokes were deleted
   await author.publish('drawing_told', undefined, removesOf(acks.slice(10)));
   for (const node of cluster.nodes) {
     await compacted(node, 'drawing_told', range(1, 10));
-    const { strokes, complete } = await historyOf(node, 'drawing_told');
+    const { strokes } = await until(`${node.id} has the complete history`, async () => {
+      const history = await historyOf(node, 'drawing_told');
+      return history.complete && history;
+    });
     assert.deepEqual(dataOf(strokes), range(1, 30), node.id);
-    assert.equal(complete, true, node.id);
     const removal = strokes.find(({ removes }) => removes);
     assert.equal(removal.client, 'author');
     assert.ok(removal.ts > 0);
@@ -128,13 +120,13 @@ it('what is removed for good is in no history, also not at a node that was away,
     await until(`${node.id} does not tell it`, async () => dataOf((await historyOf(node, channel)).strokes).length === 0);
     await compacted(node, channel, []);
     await until(`${node.id} has bytes to remove`, async () => (await node.status()).store.deleted_since !== 0
-      || (await node.log()).includes('the bytes of deleted strokes were removed'), PATIENCE_MS);
+      || (await node.log()).includes('the bytes of deleted strokes were removed'));
   }
   await until('the histories are shortened', async () => {
     const found = await Promise.all(cluster.nodes.map((node) => historyOf(node, channel)));
     return found.every(({ strokes }) => dataOf(strokes).length === 0);
   });
-}, { timeout: 300_000 });
+});
 
 it('a rule can end the history, and a deleted channel has none', async () => {
   const acks = await draw('short_one', 5);
@@ -142,10 +134,9 @@ it('a rule can end the history, and a deleted channel has none', async () => {
   for (const node of cluster.nodes) await compacted(node, 'short_one', [1, 2]);
   await until('the last strokes are gone', async () => dataOf((await historyOf(cluster.nodes[0], 'short_one')).strokes).length === 2);
   await draw('drawing_gone', 5);
-  const response = await fetch(`${cluster.nodes[0].http}/channels/drawing_gone`, { method: 'DELETE', headers: { connection: 'close' } });
-  assert.equal(response.status, 200);
+  await deleteChannel(cluster.nodes[0], 'drawing_gone');
   for (const node of cluster.nodes) {
-    assert.equal((await httpGet(`${node.http}/channels/drawing_gone/strokes?removed=1`)).status, 410, node.id);
+    await until(`${node.id} refuses it`, async () => (await httpGet(`${node.http}/channels/drawing_gone/strokes?removed=1`)).status === 410);
   }
 });
 

@@ -4,6 +4,8 @@ import { after, before, describe, it } from 'node:test';
 import { Cluster } from '../support/cluster.mjs';
 import { Wire } from '../support/wire.mjs';
 import { sameCursor } from '../support/checker.mjs';
+import { until } from '../support/process.mjs';
+import { completeHistory } from '../support/waits.mjs';
 
 let cluster;
 let wires = [];
@@ -37,6 +39,14 @@ async function subscribe(wire, channel, begin = {}) {
   return subscribed;
 }
 
+/** The `live` with `complete: true`. One without it comes first if peers answer late. */
+async function complete(wire) {
+  for (;;) {
+    const live = await wire.next('live');
+    if (live.complete) return live;
+  }
+}
+
 const seqs = (strokes) => strokes.map((stroke) => stroke.seq);
 const range = (first, last) => Array.from({ length: last - first + 1 }, (_, i) => first + i);
 
@@ -65,18 +75,18 @@ suite('subscribe', () => {
       assert.equal(subscribed.mode, 'full');
       assert.deepEqual(subscribed.cursor, {});
       assert.deepEqual(seqs(await wire.strokes(channel, 30)), range(1, 30));
-      const live = await wire.next('live');
+      const live = await complete(wire);
       assert.deepEqual([live.channel, live.cursor, live.complete], [channel, { [origin]: 30 }, true]);
       assert.deepEqual(await wire.drained(), []);
     }
   });
 
-  it('an empty channel is live at once', async () => {
+  it('an empty channel becomes live', async () => {
     const channel = freshChannel();
     const wire = await open(1);
     const subscribed = await subscribe(wire, channel);
     assert.deepEqual([subscribed.mode, subscribed.cursor], ['full', {}]);
-    const live = await wire.next('live');
+    const live = await complete(wire);
     assert.deepEqual([live.cursor, live.complete], [{}, true]);
   });
 
@@ -93,7 +103,7 @@ suite('subscribe', () => {
       const strokes = await wire.strokes(channel, 5);
       assert.ok(strokes.every((stroke) => stroke.origin === a));
       assert.deepEqual(seqs(strokes), range(16, 20));
-      const live = await wire.next('live');
+      const live = await complete(wire);
       assert.deepEqual([live.cursor, live.complete], [{ [a]: 20, [b]: 10 }, true]);
       assert.deepEqual(await wire.drained(), []);
     }
@@ -149,18 +159,19 @@ suite('subscribe', () => {
       assert.ok(begin <= 12, `begins after ${begin}: misses some`);
       const strokes = await wire.strokes(channel, 20 - begin);
       assert.deepEqual(seqs(strokes), range(begin + 1, 20));
-      assert.deepEqual((await wire.next('live')).cursor, { [origin]: 20 });
+      assert.deepEqual((await complete(wire)).cursor, { [origin]: 20 });
     }
     const future = await open(0);
     const subscribed = await subscribe(future, channel, { since: acks[19].ts + 3_600_000_000 });
     assert.deepEqual(subscribed.cursor, { [origin]: 20 });
-    await future.next('live');
+    await complete(future);
     assert.deepEqual(await future.drained(), []);
   });
 
   it('live returns only strokes after its cursor', async () => {
     const channel = freshChannel();
     const [{ origin }] = await draw(0, channel, 5);
+    await completeHistory(cluster.nodes[1], channel);
     const wire = await open(1);
     const subscribed = await subscribe(wire, channel, { live: true });
     assert.equal(subscribed.mode, 'live');
@@ -177,10 +188,10 @@ suite('subscribe', () => {
     const wire = await open(0);
     await subscribe(wire, channel);
     assert.deepEqual(seqs(await wire.strokes(channel, 10)), range(1, 10));
-    await wire.next('live');
+    await complete(wire);
     await subscribe(wire, channel, { cursor: { [origin]: 7 } });
     assert.deepEqual(seqs(await wire.strokes(channel, 3)), range(8, 10));
-    await wire.next('live');
+    await complete(wire);
     await draw(1, channel, 1);
     await wire.strokes(channel, 1);
     assert.deepEqual(await wire.drained(), []);
@@ -202,6 +213,7 @@ suite('subscribe', () => {
   it('batches are at most 32 KiB, and larger strokes come alone', async () => {
     const channel = freshChannel();
     await draw(0, channel, 40, (op) => 'x'.repeat(op % 8 ? 9_000 : 60_000));
+    await completeHistory(cluster.nodes[1], channel);
     const wire = await open(1);
     let largest = 0;
     let batches = 0;
@@ -229,7 +241,7 @@ suite('subscribe', () => {
     const channel = freshChannel();
     const wire = await open(0);
     await subscribe(wire, channel);
-    await wire.next('live');
+    await complete(wire);
     const answer = await wire.ask({ type: 'unsubscribe', id: 4, channel });
     assert.deepEqual([answer.type, answer.channel], ['unsubscribed', channel]);
     await draw(0, channel, 2);
@@ -251,12 +263,10 @@ suite('signals', () => {
       await wire.next('live');
     }
     // Interest travels by gossip: the first signals may be lost.
-    let got = [];
-    for (let i = 0; i < 40 && got.length < 3; ++i) {
-      sender.send({ type: 'signal', channel, data: { x: i } });
-      await new Promise((resolve) => setTimeout(resolve, 50));
-      got = readers.filter((wire) => wire.received.some((m) => m.type === 'signal'));
-    }
+    await until('each reader has a signal', () => {
+      sender.send({ type: 'signal', channel, data: { x: 1 } });
+      return readers.every((wire) => wire.received.some((m) => m.type === 'signal'));
+    });
     for (const wire of readers) {
       const signal = await wire.next('signal');
       assert.deepEqual(Object.keys(signal).sort(), ['channel', 'client', 'data', 'type']);
@@ -293,23 +303,28 @@ suite('presence', () => {
     const bob = await open(1, 'bob');
     await subscribe(bob, channel);
     await ann.next('live');
-    let list;
-    for (let i = 0; i < 50; ++i) {
-      list = await ann.ask({ type: 'presence', id: i, channel });
-      assert.equal(list.channel, channel);
-      if (list.clients.length === 2) break;
-      await new Promise((resolve) => setTimeout(resolve, 50));
-    }
+    const list = await until('both are present', async () => {
+      const answer = await ann.ask({ type: 'presence', id: 1, channel });
+      return answer.clients.length === 2 && answer;
+    });
+    assert.equal(list.channel, channel);
     assert.deepEqual(present(list), ['ann@ws1', 'bob@ws2']);
-    ann.received.length = 0;
 
-    const change = (field, client) => ann.next((m) => m.type === 'presence' && m.id === undefined &&
-      m[field].some((entry) => entry.client === client));
+    // Ann would also see Cleo leave and join if her node took Cleo's for down. The neighbour at Cleo's node would not.
+    const neighbour = await open(2, 'neighbour');
+    await subscribe(neighbour, channel);
+    await neighbour.ask({ type: 'presence', id: 1, channel });
+    const seenByBoth = async (field, client) => {
+      const entries = (message) => (message[field] ?? []).filter((entry) => entry.client === client);
+      for (const wire of [ann, neighbour]) {
+        const change = await wire.next((m) => m.type === 'presence' && m.id === undefined && entries(m).length > 0);
+        assert.deepEqual(entries(change), [{ client, node: 'ws3' }]);
+        assert.ok(Array.isArray(change.joined) && Array.isArray(change.left), change.text);
+      }
+    };
     const first = await open(2, 'cleo');
     await subscribe(first, channel);
-    const joined = await change('joined', 'cleo');
-    assert.deepEqual(joined.joined, [{ client: 'cleo', node: 'ws3' }]);
-    assert.deepEqual(joined.left, []);
+    await seenByBoth('joined', 'cleo');
 
     const second = await open(2, 'cleo');
     await subscribe(second, channel);
@@ -318,15 +333,14 @@ suite('presence', () => {
     // A third client on the same node: its change arrives after any earlier one.
     const marker = await open(2, 'marker');
     await subscribe(marker, channel);
-    await change('joined', 'marker');
-    const about = ann.received.filter((m) => JSON.stringify(m).includes('cleo'));
+    await seenByBoth('joined', 'marker');
+    const about = neighbour.received.filter((m) => m.text.includes('cleo'));
     assert.deepEqual(about, [], 'a second connection of a client is not reported');
 
     second.terminate();
-    const left = await change('left', 'cleo');
-    assert.deepEqual(left.left, [{ client: 'cleo', node: 'ws3' }]);
+    await seenByBoth('left', 'cleo');
     await marker.ask({ type: 'unsubscribe', id: 9, channel });
-    await change('left', 'marker');
+    await seenByBoth('left', 'marker');
   });
 
   it('a client on two nodes counts twice', async () => {

@@ -8,8 +8,9 @@ import { Checker } from '../support/checker.mjs';
 import { Client } from '../support/client.mjs';
 import { Cluster } from '../support/cluster.mjs';
 import { BackgroundLoad } from '../support/background_load.mjs';
-import { run, sleep, until } from '../support/process.mjs';
+import { run, until } from '../support/process.mjs';
 import { peerOf } from '../support/second_process.mjs';
+import { completeHistory, eventually, freeze } from '../support/waits.mjs';
 
 const CHANNELS = Array.from({ length: 12 }, (_, i) => `backup_${i}`);
 
@@ -20,7 +21,7 @@ const copyRunning = async (node, folder) => {
 };
 /** A copy of all files at one moment, as a disk snapshot gives it. */
 const copyDisk = async (node, folder) => {
-  node.pause();
+  await freeze(node);
   await cp(node.dataFolder, folder, { recursive: true });
   node.resume();
 };
@@ -28,7 +29,7 @@ const copyStopped = async (node, folder) => {
   assert.equal((await node.stop()).code, 0);
   await cp(node.dataFolder, folder, { recursive: true });
   node.start();
-  await node.ready();
+  await node.cluster.ready();
 };
 const inNewFolder = async (node, folder) => {
   await rm(node.dataFolder, { recursive: true });
@@ -60,7 +61,7 @@ describe('a restored store', () => {
   before(async () => {
     cluster = await Cluster.start({ settings: { replicas: 2, ack: 2, storage: { map_size: '8MiB' } } });
     drawing = new BackgroundLoad({ urls: cluster.urls, channels: CHANNELS, watch: checker });
-    await sleep(500);
+    await drawing.acknowledged(3);
   });
   after(async () => {
     await drawing?.close();
@@ -75,7 +76,7 @@ describe('a restored store', () => {
   }
 
   for (const [i, { title, copy, put, options, because, logs }] of WAYS.entries()) {
-    it(title, async (t) => {
+    it(title, async () => {
       const [node, other, away] = cluster.nodes;
       const backup = path.join(cluster.folder, `backup_${i}`);
       await copy(node, backup);
@@ -86,33 +87,25 @@ describe('a restored store', () => {
       await put(node, backup);
       const logged = (await node.log()).length;
       node.start(options);
-      await until('it answers', () => node.status(), 10_000);
-      await until('the other node knows the new epoch', async () => {
+      await eventually('it resyncs, and cannot finish while one node is down', async () => {
+        const { epoch, needs_resync: resyncs, resync_reason: reason } = await node.status();
+        assert.deepEqual([resyncs, reason], [true, because]);
+        assert.match((await node.log()).slice(logged), logs);
         const peer = peerOf(await other.status(), node.id);
-        return peer.state === 'up' && peer.epoch === (await node.status()).epoch;
+        assert.deepEqual([peer.state, peer.epoch, peer.needs_resync], ['up', epoch, true]);
       });
-      await until('it resyncs', async () => (await node.status()).needs_resync, 3_000);
-      await sleep(500);
-      assert.equal((await node.status()).resync_reason, because, 'one node is still down');
-      assert.match((await node.log()).slice(logged), logs);
-      assert.equal(peerOf(await other.status(), node.id).needs_resync, true);
       await node.ready();
       for (const each of [node, other]) assert.equal((await each.page(CHANNELS[0])).complete, false, each.id);
+      assert.equal((await node.status()).resync_reason, because);
       away.start();
       await cluster.ready();
-      const from = Date.now();
-      await until('it has resynced', async () => !(await node.status()).needs_resync, 10_000);
-      t.diagnostic(`resynced ${Date.now() - from} ms after all nodes were ready`);
-      await until('histories are complete', async () => {
-        for (const each of cluster.nodes) if (!(await each.page(CHANNELS[0])).complete) return false;
-        return true;
-      }, 10_000);
+      await until('it has resynced', async () => !(await node.status()).needs_resync);
+      for (const each of cluster.nodes) await completeHistory(each, CHANNELS[0]);
     });
   }
 
-  it('no stroke is lost or repeated, and no seq has two contents', async (t) => {
-    const published = await drawing.stop();
-    t.diagnostic(`${published} strokes; the longest wait for an acknowledgement was ${drawing.longestSince(0)} ms`);
+  it('no stroke is lost or repeated, and no seq has two contents', async () => {
+    await drawing.stop();
     await checker.finish(cluster.nodes);
     for (const node of cluster.nodes) assert.equal((await node.status()).forks, 0);
   });

@@ -5,37 +5,15 @@ import { cp, rename, rm } from 'node:fs/promises';
 import { after, before, describe, it } from 'node:test';
 import { Checker } from '../support/checker.mjs';
 import { Client } from '../support/client.mjs';
-import { Cluster, httpGet } from '../support/cluster.mjs';
+import { Cluster } from '../support/cluster.mjs';
 import { BackgroundLoad } from '../support/background_load.mjs';
-import { sleep, until } from '../support/process.mjs';
-import { isSuperseded, peerOf, readiness, reportedByAll, secondProcessOf } from '../support/second_process.mjs';
+import { until } from '../support/process.mjs';
+import { isSuperseded, reportedByAll, secondProcessOf, takeOver } from '../support/second_process.mjs';
+import { freeze, logged } from '../support/waits.mjs';
 
 const CHANNELS = Array.from({ length: 6 }, (_, i) => `copy_${i}`);
 /** With small log files, older strokes soon move to data.mdb, so that a copy has strokes in both. */
 const SETTINGS = { replicas: 2, ack: 2, storage: { map_size: '8MiB' } };
-const TRIES = 5;
-
-/** Starts a node on a copy of that folder. A copy from a running node may be inconsistent. Then the start fails, and is repeated. */
-async function startOnCopy(node, folder, t) {
-  for (let i = 1; ; ++i) {
-    await rm(node.dataFolder, { recursive: true, force: true });
-    await cp(folder, node.dataFolder, { recursive: true });
-    node.start();
-    try {
-      await until('it answers', async () => {
-        if (!node.running) throw new Error('it ended');
-        return (await httpGet(`${node.http}/healthz`, 500)).status === 200;
-      }, 5_000, 20);
-      return;
-    } catch (error) {
-      assert.ok(!node.running, error.message);
-      assert.equal(node.child.exit.code, 1);
-      assert.match(node.child.stderr, /Move the folder away/);
-      t.diagnostic(`copy ${i} was torn: ${node.child.stderr.trim().split('\n').at(-1)}`);
-      assert.ok(i < TRIES, 'every copy is torn');
-    }
-  }
-}
 
 const noFork = async (nodes) => {
   for (const node of nodes) {
@@ -54,15 +32,15 @@ for (const [title, stopped] of [['while it runs', false], ['while it is stopped'
     const checker = new Checker();
 
     before(async () => {
-      cluster = await Cluster.start({ settings: SETTINGS });
+      cluster = await Cluster.start({ settings: SETTINGS, timerScale: 10 });
       [node] = cluster.nodes;
       second = await secondProcessOf(cluster, node);
       drawing = new BackgroundLoad({ urls: cluster.urls, channels: CHANNELS, watch: checker });
-      await sleep(2_500);
+      await drawing.acknowledged(15);
     });
     after(async () => {
       await drawing?.close();
-      await second?.kill();
+      await second?.child?.stop('SIGKILL');
       await cluster?.stop();
     });
 
@@ -76,21 +54,21 @@ for (const [title, stopped] of [['while it runs', false], ['while it is stopped'
         await node.ready();
       }
       // A second process starts only while the first one does not answer.
-      node.pause();
-      await startOnCopy(second, folder, t);
-      await until('the others use it', async () =>
-        peerOf(await cluster.nodes[1].status(), node.id).epoch === (await second.status()).epoch, 8_000);
+      await freeze(node);
+      await cp(folder, second.dataFolder, { recursive: true });
+      await takeOver(second, cluster.nodes[1]);
+      await second.ready();
       // Clients publish there before the process notices, and then move to the other nodes.
       const visitors = Array.from({ length: 3 }, (_, i) => new Client({ urls: [second.ws, ...cluster.urls], name: `v${i}`, watch: checker }));
       const drawn = visitors.flatMap((visitor) => CHANNELS.flatMap((channel) =>
-        Array.from({ length: 10 }, (_, i) => visitor.publish(channel, { visit: i }))));
-      await sleep(300);
+        Array.from({ length: 4 }, (_, i) => visitor.publish(channel, { visit: i }))));
+      await until('the second process has numbered strokes', async () => (await second.status()).strokes.accepted > 0);
       node.resume();
-      await until('the other nodes report two processes', () => reportedByAll(cluster, node), 5_000);
-      await until('the second one takes no clients', () => isSuperseded(second), 5_000);
-      await until('the first one goes on', async () => (await readiness(node)).status === 200, 8_000);
+      await until('the other nodes report two processes', () => reportedByAll(cluster, node));
+      await until('the second one takes no clients', () => isSuperseded(second));
+      await node.ready();
       assert.equal((await second.status()).resync_reason, 'copied', 'it lacks strokes from after the copy');
-      for (const peer of cluster.others(node)) assert.match(await peer.log(), /two processes run as ws1: .*Stop one of the two/);
+      for (const peer of cluster.others(node)) await logged(peer, /two processes run as ws1: .*Stop one of the two/);
       const acks = await Promise.all(drawn);
       const { epoch, strokes } = await second.status();
       t.diagnostic(`${acks.length} strokes were acknowledged; the second process had numbered ${strokes.accepted}, ` +
@@ -102,13 +80,13 @@ for (const [title, stopped] of [['while it runs', false], ['while it is stopped'
 
     it('its folder can replace the first one without a loss', async () => {
       await second.stop();
-      await sleep(1_000);
+      await drawing.acknowledged(CHANNELS.length);
       await node.kill();
       await rename(node.dataFolder, `${node.dataFolder}.first`);
       await rename(second.dataFolder, node.dataFolder);
       node.start();
       await node.ready();
-      await sleep(500);
+      await drawing.acknowledged(3);
       await drawing.stop();
       await checker.finish(cluster.nodes);
       const came = [...checker.contents.values()].filter(({ origin }) => origin === own.origin).length;
@@ -121,7 +99,7 @@ for (const [title, stopped] of [['while it runs', false], ['while it is stopped'
       await node.ready();
       await checker.finish(cluster.nodes);
       await noFork(cluster.nodes);
-      await until('it has resynced', async () => !(await node.status()).needs_resync, 10_000);
+      await until('it has resynced', async () => !(await node.status()).needs_resync);
     });
   });
 }
@@ -134,23 +112,20 @@ describe('a process on a copy of another node\'s folder', () => {
   });
   after(() => cluster?.stop());
 
-  it('is refused with instructions; on an empty folder the node is refilled', async (t) => {
+  it('is refused with instructions; on an empty folder the node is refilled', async () => {
     const [first, second] = cluster.nodes;
     const drawing = new BackgroundLoad({ urls: cluster.urls, channels: CHANNELS, watch: checker });
-    await sleep(1_000);
+    await drawing.acknowledged(CHANNELS.length);
     await second.kill();
     await rename(second.dataFolder, `${second.dataFolder}.own`);
     for (const stopped of [false, true]) {
+      await rm(second.dataFolder, { recursive: true, force: true });
       if (stopped) assert.equal((await first.stop()).code, 0);
-      for (let i = 1; ; ++i) {
-        await rm(second.dataFolder, { recursive: true, force: true });
-        await cp(first.dataFolder, second.dataFolder, { recursive: true });
-        second.start();
-        assert.equal((await second.child.exited).code, 1, second.child.stderr);
-        if (second.child.stderr.includes('is the store of node')) break;
-        assert.ok(!stopped && i < TRIES, second.child.stderr);
-        t.diagnostic(`copy ${i} was torn: ${second.child.stderr}`);
-      }
+      else await freeze(first);
+      await cp(first.dataFolder, second.dataFolder, { recursive: true });
+      if (!stopped) first.resume();
+      second.start();
+      assert.equal((await second.child.exited).code, 1, second.child.stderr);
       assert.match(second.child.stderr, /is the store of node ws1, and this is node ws2\. Give this node a storage\.path of its own, or an empty folder: its peers refill it/);
     }
     first.start();

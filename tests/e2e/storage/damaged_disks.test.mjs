@@ -35,7 +35,7 @@ for (const signal of ['SIGTERM', 'SIGKILL']) {
 
     before(async () => {
       cluster = await Cluster.start({ nodes: 2, settings: { replicas: 2, ack: 2 } });
-      const author = new Client({ urls: cluster.urls });
+      const author = new Client({ urls: [cluster.urls[0]] });
       for (let i = 0; i < STROKES; ++i) {
         drawn.push(`ink-${i}!`);
         await author.publish(CHANNEL, { text: `ink-${i}!` });
@@ -52,14 +52,14 @@ for (const signal of ['SIGTERM', 'SIGKILL']) {
 
     it('are found by the check and repaired from the other node', async () => {
       for (const node of cluster.nodes) {
-        const { code, stderr } = await run(inkmesh, ['verify', node.http], { timeoutMs: 60_000 });
+        const { code, stderr } = await run(inkmesh, ['verify', node.http]);
         assert.equal(code, 0, stderr);
       }
       for (const node of cluster.nodes) {
-        await until(`${node.id} has all strokes`, async () => (await node.history(CHANNEL)).strokes.length === STROKES, 30_000);
+        await until(`${node.id} has all strokes`, async () => (await node.history(CHANNEL)).strokes.length === STROKES);
         const { strokes } = await node.history(CHANNEL);
         assert.deepEqual(strokes.map((stroke) => stroke.data.text), drawn);
-        assert.equal((await node.status()).damaged_records, 0);
+        await until(`${node.id} has no damaged records`, async () => (await node.status()).damaged_records === 0);
       }
     });
 
@@ -83,7 +83,7 @@ it('an image whose stored copy is damaged is called stored only when it can be r
     await damage(node, [image.subarray(60_000, 60_030).toString('base64')]);
     node.start();
     await node.ready();
-    await until('it is stored again', async () => (await upload()).status === 201, 30_000);
+    await until('it is stored again', async () => (await upload()).status === 201);
     assert.deepEqual(Buffer.from(await (await fetch(`${files}/${file}`)).arrayBuffer()), image);
   } finally {
     await cluster.stop();

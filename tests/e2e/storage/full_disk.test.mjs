@@ -8,14 +8,14 @@ import { Cluster, httpGet, inkmesh } from '../support/cluster.mjs';
 import { run, until } from '../support/process.mjs';
 
 const CHANNEL = 'large';
-const STROKES = 700;
+const STROKES = 260;
 const DATA = { text: 'x'.repeat(50_000) };
 
-/** Mounts a disk of 40 MB in a file. Returns false where that is not allowed. */
+/** Mounts a disk of 16 MB in a file. Returns false where that is not allowed. */
 async function mountDisk(image, folder) {
   await mkdir(folder, { recursive: true });
   for (const [command, ...args] of [
-    ['truncate', '-s', '40M', image],
+    ['truncate', '-s', '16M', image],
     ['mkfs.ext4', '-q', '-F', image],
     ['mount', '-o', 'loop', image, folder],
   ]) {
@@ -31,7 +31,7 @@ describe('a home whose disk is full', () => {
   let mounted = false;
 
   before(async () => {
-    cluster = await Cluster.create({ nodes: 3, settings: { replicas: 3, ack: 2 } });
+    cluster = await Cluster.create({ nodes: 3, settings: { replicas: 3, ack: 2, storage: { map_size: '64MiB' } } });
     full = cluster.nodes[1];
     mounted = await mountDisk(path.join(cluster.folder, 'disk'), full.dataFolder);
     if (!mounted) return;
@@ -50,17 +50,17 @@ describe('a home whose disk is full', () => {
     for (let sent = 0; sent < STROKES; sent += 20) {
       await Promise.all(Array.from({ length: 20 }, () => author.publish(CHANNEL, DATA)));
     }
-    await until('the disk is full', async () => (await full.status()).full, 30_000);
+    await until('the disk is full', async () => (await full.status()).full);
 
     const { code, stderr } = await run(inkmesh, ['delete', cluster.nodes[0].http, CHANNEL, '--yes']);
     assert.equal(code, 0, stderr);
     for (const node of cluster.nodes) {
       await until(`${node.id} refuses the drawing`, async () => (
-        (await httpGet(`${node.http}/channels/${CHANNEL}/strokes`)).status === 410), 5_000);
+        (await httpGet(`${node.http}/channels/${CHANNEL}/strokes`)).status === 410));
     }
-    await until('the disk has room', async () => !(await full.status()).full, 30_000);
+    await until('the disk has room', async () => !(await full.status()).full);
     await author.publish('next', DATA);
-    await until('the home has the next drawing', async () => (await full.history('next')).strokes.length === 1, 30_000);
+    await until('the home has the next drawing', async () => (await full.history('next')).strokes.length === 1);
 
     await full.kill();
     full.start();
@@ -78,7 +78,7 @@ describe('both homes of a drawing are full', () => {
     cluster = await Cluster.start({ nodes: 3, settings: { replicas: 2, ack: 2, storage: { map_size: '4MiB' } } });
     const [{ http }] = cluster.nodes;
     await fetch(`${http}/channels/${CHANNEL}/strokes`, { method: 'POST', body: '{"client":"bob","op":1,"data":1}' });
-    const { channel } = await (await fetch(`${http}/status?channel=${CHANNEL}`)).json();
+    const channel = await until('the node names the homes', async () => JSON.parse((await httpGet(`${http}/status?channel=${CHANNEL}`)).text).channel);
     homes = channel.homes.map((id) => cluster.node(id));
     let op = 0;
     await until('no home takes clients', async () => {
@@ -106,7 +106,7 @@ describe('both homes of a drawing are full', () => {
     const script = `#!/bin/sh\n[ "$1" = show ] && echo ${homes[0].pid}\n`;
     await writeFile(path.join(cluster.folder, 'systemctl'), script, { mode: 0o755 });
     const env = { PATH: `${cluster.folder}:${process.env.PATH}` };
-    const { stderr } = await run(inkmesh, ['restart', homes[0].id, '--turn', '10'], { env, timeoutMs: 80_000 });
+    const { stderr } = await run(inkmesh, ['restart', homes[0].id, '--turn', '10'], { env, timeoutMs: 160_000 }); // its turn comes every 30 s
     assert.match(stderr, /restarting inkmesh@/);
   });
 });

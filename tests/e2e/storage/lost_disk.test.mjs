@@ -4,10 +4,11 @@ import { after, before, it } from 'node:test';
 import { Checker } from '../support/checker.mjs';
 import { Client } from '../support/client.mjs';
 import { Cluster, inkmesh } from '../support/cluster.mjs';
-import { run, until } from '../support/process.mjs';
+import { PATIENCE_MS, run, until } from '../support/process.mjs';
+import { completeHistory, eventually } from '../support/waits.mjs';
 
 const CHANNELS = Array.from({ length: 12 }, (_, i) => `disk_${i}`);
-const STROKES = 40;
+const STROKES = 20;
 
 let cluster;
 before(async () => {
@@ -18,7 +19,7 @@ after(() => cluster?.stop());
 
 it('a removed data folder is refilled from the peers, and no seq is used twice', async () => {
   const checker = new Checker();
-  const authors = cluster.nodes.map((_, start) => new Client({ urls: cluster.urls, name: `d${start}`, start, watch: checker }));
+  const authors = cluster.nodes.map((_, start) => new Client({ urls: cluster.urls, name: `d${start}`, start, watch: checker, silenceMs: PATIENCE_MS }));
   const draw = (authorsNow) => Promise.all(authorsNow.flatMap((author) => CHANNELS.flatMap((channel) =>
     Array.from({ length: STROKES / 4 }, (_, i) => author.publish(channel, { i, text: '画'.repeat(20) })))));
   await draw(authors);
@@ -32,8 +33,9 @@ it('a removed data folder is refilled from the peers, and no seq is used twice',
 
   const local = async (node) => (await node.status()).store.strokes;
   const expected = CHANNELS.length * (STROKES / 4) * 5;
-  await until('the store is refilled without subscribers', async () => (await local(lost)) >= expected, 30_000);
-  for (const node of cluster.nodes) assert.equal(await local(node), expected, node.id);
+  for (const node of cluster.nodes) {
+    await eventually('the store is filled without subscribers', async () => assert.equal(await local(node), expected, node.id));
+  }
 
   // The old clients have moved to other nodes, so a new client publishes through the restarted one.
   const fresh = new Client({ urls: [lost.ws], name: 'd_fresh', watch: checker });
@@ -48,7 +50,7 @@ it('a removed data folder is refilled from the peers, and no seq is used twice',
 
 it('the refilled node answers from its own store', async () => {
   const [lost, ...others] = cluster.nodes;
-  const full = await others[0].history(CHANNELS[3]);
+  const full = await completeHistory(others[0], CHANNELS[3]);
   for (const node of others) await node.kill();
   const page = await lost.history(CHANNELS[3]);
   assert.deepEqual(page.strokes.map((s) => [s.origin, s.seq, s.ts, s.data]), full.strokes.map((s) => [s.origin, s.seq, s.ts, s.data]));
@@ -63,19 +65,21 @@ it('a node that was emptied says for whom it waits, until all are there', async 
   await lost.removeData();
   lost.start();
   await lost.ready();
-  const { resync_reason: because, resync_waits_for: awaited } = await lost.status();
-  assert.match(because, /^(new_or_lost|lost_epoch)$/, 'a peer may have told it already');
-  assert.ok(awaited.includes(away.id), `${awaited}`);
-  const samples = (await lost.metrics()).filter(({ name, value }) => name === 'inkmesh_peer_resync_pending' && value === 1);
-  assert.deepEqual(samples.map(({ labels }) => labels.peer), awaited);
-  // `inkmesh status` asks each node for its own problems.
-  const { stdout } = await run(inkmesh, ['status', witness.http]);
-  assert.match(stdout, new RegExp(`- ${lost.id} is resyncing its store \\((new or lost|lost epoch)\\).* compare its store with .*${away.id} \\((down|unknown)\\)`));
+  await eventually('it names the absent node', async () => {
+    const { resync_reason: because, resync_waits_for: awaited } = await lost.status();
+    assert.match(because, /^(new_or_lost|lost_epoch)$/, 'a peer may have told it already');
+    assert.ok(awaited.includes(away.id), `${awaited}`);
+    const samples = (await lost.metrics()).filter(({ name, value }) => name === 'inkmesh_peer_resync_pending' && value === 1);
+    assert.deepEqual(samples.map(({ labels }) => labels.peer), awaited);
+    // `inkmesh status` asks each node for its own problems.
+    const { stdout } = await run(inkmesh, ['status', witness.http]);
+    assert.match(stdout, new RegExp(`- ${lost.id} is resyncing its store \\((new or lost|lost epoch)\\).* compare its store with .*${away.id} \\((down|unknown)\\)`));
+  });
   away.start();
   await cluster.ready();
-  await until('it is whole', async () => !(await lost.status()).needs_resync, 20_000);
+  await until('it is whole', async () => !(await lost.status()).needs_resync);
   const whole = await lost.status();
   assert.deepEqual(whole.resync_waits_for, []);
   assert.ok(!('resync_reason' in whole));
-  assert.doesNotMatch((await run(inkmesh, ['status', witness.http])).stdout, /resyncing/);
+  await eventually('inkmesh status says so', async () => assert.doesNotMatch((await run(inkmesh, ['status', witness.http])).stdout, /resyncing/));
 });

@@ -3,22 +3,22 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { after, before, it } from 'node:test';
+import { after, before, describe, it } from 'node:test';
+import { inkmeshReleased } from '../../compat/released.mjs';
 import { Client } from '../support/client.mjs';
 import { Cluster, httpGet } from '../support/cluster.mjs';
-import { until } from '../support/process.mjs';
+import { sleep, until } from '../support/process.mjs';
+import { completeHistory, deleteChannel, withoutProblems } from '../support/waits.mjs';
 
 /** @typedef {import('../support/cluster.mjs').Node} Node */
 
-const DRAWINGS = 3_000;
+const DRAWINGS = 300;
+/** Strokes of 50 kB: more than the 16 MiB up to which a start rewrites a store. */
+const LARGE = 380;
 const SECRET = 'a-secret-of-ink';
 
 /** @type {any} */
 let cluster;
-/** @type {Node} */
-let first;
-/** @type {Client} */
-let author;
 
 /** @param {(status: any) => number} figure */
 async function sumOf(figure) {
@@ -33,79 +33,103 @@ async function restart(node) {
   await cluster.ready();
 }
 
-before(async () => {
-  cluster = await Cluster.create({ settings: { limits: { publish_per_s: 100000 } } });
-  [first] = cluster.nodes;
-  for (const node of cluster.nodes) {
-    node.program = process.env.INKMESH_RELEASED_BIN;
+/** @param {Node} node */
+async function hasSecret(node) {
+  const files = await Promise.all(['data.mdb', 'journal.0', 'journal.1'].map((name) => readFile(path.join(node.dataFolder, name))));
+  return files.some((bytes) => bytes.includes(SECRET));
+}
+
+describe('stores of the released program', () => {
+  /** @type {Node} */
+  let first;
+  /** @type {Client} */
+  let author;
+
+  before(async () => {
+    cluster = await Cluster.create({ timerScale: 20 });
+    [first] = cluster.nodes;
+    for (const node of cluster.nodes) {
+      node.program = inkmeshReleased;
+      node.start();
+    }
+    await cluster.ready();
+    author = new Client({ urls: [first.ws], name: 'author' });
+    await Promise.all(Array.from({ length: DRAWINGS }, (_, i) => author.publish(`drawing_${i}`, { i })));
+    await deleteChannel(first, 'drawing_0');
+    cluster.settings.storage.extra_copies_minutes = 1;
+    await cluster.writeConfig();
+    for (const node of cluster.nodes) {
+      node.program = undefined;
+      await restart(node);
+    }
+  });
+  after(() => cluster?.stop());
+
+  it('have whole drawings, which leave the memory', async () => {
+    for (const node of cluster.nodes) {
+      assert.deepEqual((await completeHistory(node, 'drawing_1')).strokes.map((stroke) => stroke.data), [{ i: 1 }]);
+      assert.equal((await httpGet(`${node.http}/channels/drawing_0/strokes`)).status, 410);
+    }
+    await until('the drawings are at rest', async () => await sumOf((status) => status.channels_in_memory) < 10);
+  });
+
+  it('give extra copies away, and the node that has numbered their strokes goes on with the next number', async () => {
+    const drawings = Array.from({ length: 30 }, (_, i) => `drawing_${i + 1}`);
+    for (const channel of drawings) assert.equal((await author.publish(channel, { again: 1 })).seq, 1);
+    // Each node stores the deletions, too.
+    await until('two copies of each drawing are left', async () => await sumOf((status) => status.channels) === 2 * (DRAWINGS - 1) + 3, 120_000);
+    for (const channel of drawings) assert.equal((await author.publish(channel, { again: 2 })).seq, 2);
+    for (const channel of drawings) assert.equal((await completeHistory(first, channel)).strokes.length, 3);
+    await withoutProblems(cluster.nodes);
+  });
+});
+
+// The timers are not scaled: a node has the 5 s after its start to learn of deletions.
+describe('the bytes of a deleted drawing', () => {
+  before(async () => {
+    cluster = await Cluster.start({ nodes: 2, settings: { replicas: 2, ack: 1 } });
+  });
+  after(() => cluster?.stop());
+
+  it('leave a node that learns of the deletion at its start, without a second restart', async () => {
+    const [other, node] = cluster.nodes;
+    const author = new Client({ urls: [node.ws], name: 'missed' });
+    await author.publish('missed', { text: SECRET });
+    await author.close();
+    await node.stop();
+    assert.ok(await hasSecret(node));
+    await deleteChannel(other, 'missed');
     node.start();
-  }
-  await cluster.ready();
-  author = new Client({ urls: [first.ws], name: 'author' });
-  await Promise.all(Array.from({ length: DRAWINGS }, (_, i) => author.publish(`drawing_${i}`, { i })));
-  assert.equal((await fetch(`${first.http}/channels/drawing_0`, { method: 'DELETE', headers: { connection: 'close' } })).status, 200);
-  cluster.settings.storage.extra_copies_minutes = 1;
-  await cluster.writeConfig();
-  for (const node of cluster.nodes) {
-    node.program = undefined;
+    await cluster.ready();
+    await until('no file has the bytes', async () => (await node.status()).store.deleted_since === 0 && !(await hasSecret(node)));
+  });
+
+  it('leave a large store while the node takes strokes', async () => {
+    const node = cluster.nodes[1];
+    const author = new Client({ urls: [node.ws], name: 'author' });
+    await Promise.all(Array.from({ length: LARGE }, () => author.publish('large', { text: 'x'.repeat(50_000) })));
+    await author.publish('secret', { text: SECRET });
+    await deleteChannel(node, 'secret');
+    await until('the drawing is erased', async () => (await node.status()).store.deleted_since !== 0);
     await restart(node);
-  }
-});
-after(async () => {
-  await author?.close();
-  await cluster?.stop();
-});
-
-it('the drawings of the released program are whole, and leave the memory', async () => {
-  for (const node of cluster.nodes) {
-    await until(`${node.id} has a complete history`, async () => (await node.page('drawing_1')).complete);
-    assert.deepEqual((await node.page('drawing_1')).strokes.map((/** @type {any} */ stroke) => stroke.data), [{ i: 1 }]);
-    assert.equal((await httpGet(`${node.http}/channels/drawing_0/strokes`)).status, 410);
-  }
-  await until('the drawings are at rest', async () => await sumOf((status) => status.channels_in_memory) < 10, 40_000);
-});
-
-it('extra copies go, and the node that has numbered their strokes goes on with the next number', async () => {
-  const drawings = Array.from({ length: 30 }, (_, i) => `drawing_${i + 1}`);
-  for (const channel of drawings) assert.equal((await author.publish(channel, { again: 1 })).seq, 1);
-  // Each node stores the deletions, too.
-  await until('two copies of each drawing are left', async () => await sumOf((status) => status.channels) === 2 * (DRAWINGS - 1) + 3, 150_000);
-  for (const channel of drawings) assert.equal((await author.publish(channel, { again: 2 })).seq, 2);
-  for (const channel of drawings) assert.equal((await first.history(channel)).strokes.length, 3);
-  assert.deepEqual((await first.status()).problems, []);
-});
-
-it('a large store loses the bytes of a deleted drawing while the node takes strokes', async () => {
-  await Promise.all(Array.from({ length: 600 }, () => author.publish('large', { text: 'x'.repeat(50_000) })));
-  await author.publish('secret', { text: SECRET });
-  assert.equal((await fetch(`${first.http}/channels/secret`, { method: 'DELETE', headers: { connection: 'close' } })).status, 200);
-  await until('the drawing is erased', async () => (await first.status()).store.deleted_since !== 0);
-  await restart(first);
-  assert.notEqual((await first.status()).store.deleted_since, 0, 'the start has not waited');
-  await author.publish('meanwhile', {});
-  let strokes = 1;
-  await until('the store is rewritten', async () => {
-    await author.publish('meanwhile', { strokes: ++strokes });
-    return (await first.status()).store.deleted_since === 0;
-  }, 60_000);
-  for (const name of ['data.mdb', 'journal.0', 'journal.1']) assert.ok(!(await readFile(path.join(first.dataFolder, name))).includes(SECRET), name);
-  await first.kill();
-  first.start();
-  await cluster.ready();
-  assert.equal((await first.history('meanwhile')).strokes.length, strokes);
-  assert.equal((await first.history('large')).strokes.length, 600);
-  assert.doesNotMatch(await first.log(), /was restored|is a copy|"?fork/);
-});
-
-it('a node that learns of a deletion at its start loses the bytes without a second restart', async () => {
-  const away = cluster.nodes[1];
-  const client = new Client({ urls: [away.ws], name: 'missed' });
-  await client.publish('missed', { text: SECRET });
-  await client.close();
-  await away.stop();
-  assert.equal((await fetch(`${first.http}/channels/missed`, { method: 'DELETE', headers: { connection: 'close' } })).status, 200);
-  away.start();
-  await cluster.ready();
-  const hasBytes = async (/** @type {string} */ name) => (await readFile(path.join(away.dataFolder, name))).includes(SECRET);
-  await until('no file has the bytes', async () => !(await Promise.all(['data.mdb', 'journal.0', 'journal.1'].map(hasBytes))).includes(true), 60_000);
+    let strokes = 0;
+    let drawing = true;
+    const drawn = (async () => {
+      for (; drawing; await sleep(20)) await author.publish('meanwhile', { strokes: ++strokes });
+    })();
+    try {
+      await until('the store is rewritten', async () => (await node.status()).store.deleted_since === 0);
+    } finally {
+      drawing = false;
+    }
+    await drawn;
+    await until('the log says that the start has not waited', () => node.child.stderr.includes('and serves clients meanwhile'));
+    assert.ok(!(await hasSecret(node)));
+    await node.kill();
+    node.start();
+    await cluster.ready();
+    assert.equal((await node.history('meanwhile')).strokes.length, strokes);
+    assert.equal((await node.history('large')).strokes.length, LARGE);
+    assert.doesNotMatch(await node.log(), /was restored|is a copy|were copied|"?fork/);
+  });
 });
