@@ -3,18 +3,20 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { after, before, it } from 'node:test';
+import { after, before, describe, it } from 'node:test';
 import { BoardWindow, sameScene, storedNow } from '../support/board.mjs';
 import { launch } from '../support/browser.mjs';
 import { Cluster, inkmesh } from '../support/cluster.mjs';
 import { Child, run, until } from '../support/process.mjs';
+import { completeHistory, stallingLine } from './scenarios.mjs';
 
 let cluster;
 let browser;
 let boards = 0;
 before(async () => {
-  cluster = await Cluster.start();
-  browser = await launch();
+  cluster = await Cluster.start({ nodes: 2 });
+  // Without this feature the editor saves a file as a download, and not at a place that a person chooses.
+  browser = await launch('--disable-blink-features=FileSystemAccessLocal');
 });
 after(async () => {
   await browser?.close();
@@ -53,143 +55,143 @@ async function save(name, content) {
 const shown = async (window) => (await window.scene()).map((element) => JSON.parse(element));
 const ids = async (window) => (await shown(window)).map(({ id }) => id);
 
-it('a board shows a drawing that Excalidraw has saved: elements, order, image and background', async () => {
-  const [from, to] = [freshBoard(), freshBoard()];
-  const ann = await open(from);
-  await ann.draw('r', [300, 200], [500, 350]);
-  await ann.draw('o', [450, 300], [700, 500]);
-  await ann.draw('p', [300, 500], [420, 560], [500, 480]);
-  await ann.draw('a', [650, 200], [800, 300]);
-  const file = await save('saved.excalidraw', await ann.page.evaluate((dataURL) => {
-    const { excalidraw } = globalThis.inkmesh;
-    const image = { ...excalidraw.getSceneElements()[0], id: 'photo', type: 'image', fileId: 'f1', status: 'saved', scale: [1, 1], crop: null, index: 'a9' };
-    return JSON.stringify({
-      type: 'excalidraw', version: 2, source: location.origin,
-      elements: [...excalidraw.getSceneElements(), image],
-      appState: { gridSize: 20, viewBackgroundColor: '#fdf8f6' },
-      files: { f1: { id: 'f1', mimeType: 'image/png', created: 1, dataURL } },
-    }, null, 2);
-  }, `data:image/png;base64,${pixel}`));
+/** The elements that a channel has now, from the lowest to the highest. */
+async function stored(channel, node = 1) {
+  const elements = storedNow(await completeHistory(cluster.nodes[node], channel)).map(({ data }) => data.e);
+  return elements.filter((element) => element && !element.isDeleted).sort((a, b) => (a.index < b.index ? -1 : 1));
+}
 
-  const output = await succeed('import', cluster.nodes[1].http, `drawing_${to}`, file);
-  assert.match(output, /added 5 elements, added 1 image, changed 1 background on drawing_/);
-  const bob = await open(to, 2);
-  await until('the image is here', () => bob.page.evaluate(() => globalThis.inkmesh.excalidraw.getFiles().f1?.dataURL));
-  const [original, copy] = [await shown(ann), await shown(bob)];
-  assert.equal(original.length, 4);
-  assert.deepEqual(copy.slice(0, 4), original);
-  assert.equal(copy[4].id, 'photo');
-  assert.equal(await bob.page.evaluate(() => globalThis.inkmesh.excalidraw.getFiles().f1.dataURL), `data:image/png;base64,${pixel}`);
-  assert.equal(await bob.page.evaluate(() => globalThis.inkmesh.excalidraw.getAppState().viewBackgroundColor), '#fdf8f6');
+/** Exports the board as pictures with the drawing in them, as people do, and returns the files. The dialog stays open. */
+async function pictures({ page }) {
+  await page.keyboard.press('Escape');
+  await page.keyboard.press('Control+Shift+E');
+  // The dialog moves while it opens, so a click at a place could miss.
+  await page.locator('#exportEmbedSwitch').dispatchEvent('click');
+  await page.waitForFunction(() => globalThis.inkmesh.excalidraw.getAppState().exportEmbedScene);
+  const files = [];
+  for (const format of ['PNG', 'SVG']) {
+    const download = page.waitForEvent('download');
+    await page.getByLabel(`Export to ${format}`).click();
+    files.push(path.join(cluster.folder, `plan.excalidraw.${format.toLowerCase()}`));
+    await (await download).saveAs(files.at(-1));
+  }
+  return files;
+}
 
-  // As if somebody had drawn it: people move, delete and undo.
-  await bob.change(copy[0].id, { x: 5 });
-  await bob.saved();
-  const cleo = await open(to, 1);
-  await sameScene([bob, cleo]);
-  assert.equal((await shown(cleo)).find(({ id }) => id === copy[0].id).x, 5);
-  assert.deepEqual([...ann.errors, ...bob.errors, ...cleo.errors], []);
-  for (const window of [ann, bob, cleo]) await window.close();
+// Old files have no `index`: their order is that of the list.
+const old = drawing([shape('z', 'rectangle', 0, 0), shape('m', 'ellipse', 200, 0), shape('a', 'diamond', 400, 0)]);
+
+// Opening a board is expensive, so each of these cases goes on with Ann's window.
+describe('a board in a browser', () => {
+  const channel = 'drawing_plan';
+  let ann;
+  before(async () => {
+    await succeed('draw', cluster.nodes[0].http, channel, await save('plan.excalidraw', old));
+    ann = await open('plan', 1);
+  });
+  after(() => ann?.close());
+
+  it('shows an old file that inkmesh draw has taken, in its order', async () => {
+    await until('three elements', async () => (await ids(ann)).length === 3);
+    assert.deepEqual(await ids(ann), ['z', 'm', 'a']);
+  });
+
+  it('follows a changed file: no element is doubled, and what people have drawn stays', async () => {
+    assert.match(await succeed('import', cluster.nodes[1].http, channel, path.join(cluster.folder, 'plan.excalidraw')), /nothing is new/);
+    await ann.draw('r', [900, 500], [1000, 600]);
+    const own = await until("Ann's shape is stored", async () => (await stored(channel))[3]?.id);
+    await ann.change('m', { strokeColor: '#e03131' });
+    await until("Ann's change is stored", async () => (await stored(channel, 0))[1].strokeColor === '#e03131');
+    await ann.saved();
+
+    // z has moved, a is gone, d is new between z and m.
+    const next = drawing([shape('z', 'rectangle', 0, 300), shape('d', 'rectangle', 600, 0), shape('m', 'ellipse', 200, 0)]);
+    const output = await succeed('import', cluster.nodes[0].http, channel, await save('plan (1).excalidraw', next));
+    assert.match(output, /added 1 element, changed 1 element, removed 1 element/);
+    await until('the open board shows it', async () => {
+      const elements = await shown(ann);
+      assert.deepEqual(elements.map(({ id }) => id), ['z', 'd', 'm', own]);
+      return elements[0].y === 300;
+    });
+    assert.equal((await shown(ann))[2].strokeColor, '#e03131', "Ann's change stays");
+    const bob = await open('plan');
+    await sameScene([ann, bob]);
+    assert.equal((await stored(channel)).length, 4, 'each element has one stroke');
+    assert.deepEqual([...ann.errors, ...bob.errors], []);
+    await bob.close();
+  });
+
+  it('shows a drawing that Excalidraw has saved: elements, order, image and background', async () => {
+    await ann.draw('p', [300, 500], [420, 560], [500, 480]);
+    await ann.draw('a', [650, 200], [800, 300]);
+    await until('six elements are stored', async () => (await stored(channel)).length === 6);
+    await ann.saved();
+    const dataURL = `data:image/png;base64,${pixel}`;
+    const original = await shown(ann);
+    const file = await save('saved.excalidraw', await ann.page.evaluate((url) => {
+      const elements = globalThis.inkmesh.excalidraw.getSceneElements();
+      const index = `${elements.at(-1).index}V`;
+      const image = { ...elements[0], id: 'photo', type: 'image', fileId: 'f1', status: 'saved', scale: [1, 1], crop: null, index };
+      return JSON.stringify({
+        type: 'excalidraw', version: 2, source: location.origin,
+        elements: [...elements, image],
+        appState: { gridSize: 20, viewBackgroundColor: '#fdf8f6' },
+        files: { f1: { id: 'f1', mimeType: 'image/png', created: 1, dataURL: url } },
+      }, null, 2);
+    }, dataURL));
+
+    const output = await succeed('import', cluster.nodes[1].http, 'drawing_copy', file);
+    assert.match(output, /added 7 elements, added 1 image, changed 1 background on drawing_/);
+    const cleo = await open('copy');
+    const image = await until('the image is here', () => cleo.page.evaluate(() => globalThis.inkmesh.excalidraw.getFiles().f1?.dataURL));
+    assert.equal(image, dataURL);
+    const copy = await shown(cleo);
+    assert.deepEqual(copy.slice(0, -1), original);
+    assert.equal(copy.at(-1).id, 'photo');
+    await cleo.page.waitForFunction(() => globalThis.inkmesh.excalidraw.getAppState().viewBackgroundColor === '#fdf8f6');
+    assert.deepEqual([...ann.errors, ...cleo.errors], []);
+    await cleo.close();
+  });
+
+  it('exports pictures with the drawing in them, which are imported', async () => {
+    const note = 'ä 会议 🖊';
+    await ann.change('z', { customData: { note } });
+    await ann.select(); // otherwise only the last shape is exported
+    const expected = (await ids(ann)).map((id) => [id, id === 'z' ? note : undefined]);
+    for (const file of await pictures(ann)) {
+      for (const command of ['import', 'draw']) {
+        const copy = `drawing_${freshBoard()}`;
+        await succeed(command, cluster.nodes[0].http, copy, file);
+        assert.deepEqual((await stored(copy)).map(({ id, customData }) => [id, customData?.note]), expected, `${command} ${file}`);
+      }
+    }
+  });
 });
 
-it('inkmesh draw takes the file, too, also from standard input, and old files keep their order', async () => {
-  const board = freshBoard();
-  const old = drawing([shape('z', 'rectangle', 0, 0), shape('m', 'ellipse', 30, 10), shape('a', 'diamond', 60, 20)]);
-  await succeed('draw', cluster.nodes[0].http, `drawing_${board}`, await save('old.excalidraw', old));
-  const window = await open(board, 1);
-  assert.deepEqual(await ids(window), ['z', 'm', 'a']);
-  const piped = freshBoard();
-  const { code, stderr } = await run('sh', ['-c', `"$0" draw ${cluster.nodes[0].http} drawing_${piped} - < old.excalidraw`, inkmesh], { cwd: cluster.folder });
+it('inkmesh draw takes a file from standard input, too', async () => {
+  const channel = `drawing_${freshBoard()}`;
+  const file = await save('old.excalidraw', old);
+  const { code, stderr } = await run('sh', ['-c', '"$0" draw "$1" "$2" - < "$3"', inkmesh, cluster.nodes[0].http, channel, file]);
   assert.equal(code, 0, stderr);
-  const second = await open(piped);
-  assert.deepEqual(await ids(second), ['z', 'm', 'a']);
-  await window.close();
-  await second.close();
+  assert.deepEqual((await stored(channel)).map(({ id }) => id), ['z', 'm', 'a']);
 });
 
-it('a changed file changes the board: no element is doubled, and what people have drawn stays', async () => {
-  const board = freshBoard();
-  const channel = `drawing_${board}`;
-  const first = drawing([shape('a', 'rectangle', 0, 0), shape('b', 'ellipse', 200, 0), shape('c', 'diamond', 400, 0)]);
-  await succeed('import', cluster.nodes[0].http, channel, await save('plan.excalidraw', first));
-  assert.match(await succeed('import', cluster.nodes[1].http, channel, path.join(cluster.folder, 'plan.excalidraw')), /nothing is new/);
-
-  const ann = await open(board);
-  await ann.draw('r', [900, 500], [1000, 600]);
-  await ann.change('b', { strokeColor: '#e03131' });
-  await ann.saved();
-  const own = (await ids(ann)).find((id) => !['a', 'b', 'c'].includes(id));
-
-  // a has moved, c is gone, d is new between a and b.
-  const next = drawing([shape('a', 'rectangle', 0, 300), shape('d', 'rectangle', 600, 0), shape('b', 'ellipse', 200, 0)]);
-  const output = await succeed('import', cluster.nodes[2].http, channel, await save('plan (1).excalidraw', next));
-  assert.match(output, /added 1 element, changed 1 element, removed 1 element/);
-  await until('the open board shows it', async () => !(await ids(ann)).includes('c'));
-  const elements = await shown(ann);
-  assert.deepEqual(elements.map(({ id }) => id), ['a', 'd', 'b', own]);
-  assert.equal(elements[0].y, 300);
-  assert.equal(elements[2].strokeColor, '#e03131', "ann's change stays");
-  const bob = await open(board, 1);
-  await sameScene([ann, bob]);
-  const stored = storedNow((await cluster.nodes[0].history(channel)).strokes).filter(({ data }) => data.e && !data.e.isDeleted);
-  assert.equal(stored.length, 4, 'each element has one stroke');
-  assert.deepEqual([...ann.errors, ...bob.errors], []);
-  await ann.close();
-  await bob.close();
-});
-
-it('an import that was interrupted continues, and adds nothing twice', async () => {
-  const board = freshBoard();
-  const channel = `drawing_${board}`;
-  const count = 600;
-  const file = await save('large.excalidraw', drawing(Array.from({ length: count }, (_, i) => shape(`e${i}`, 'rectangle', i * 3, i))));
-  const child = new Child(inkmesh, ['import', cluster.nodes[0].http, channel, file]);
-  await until('a part is imported', async () => (await cluster.nodes[1].page(channel)).strokes.length > 20);
+it('an import that was interrupted continues, and adds nothing twice', async (test) => {
+  const channel = `drawing_${freshBoard()}`;
+  const names = Array.from({ length: 40 }, (_, i) => `e${i}`);
+  const file = await save('large.excalidraw', drawing(names.map((id, i) => shape(id, 'rectangle', i * 3, i))));
+  const line = await stallingLine(cluster.nodes[0]);
+  test.after(line.close);
+  const child = new Child(inkmesh, ['import', line.url, channel, file, '--stay']);
+  await until('a part is imported', async () => (await cluster.nodes[1].page(channel)).strokes.length > 2);
   assert.equal((await child.stop('SIGINT')).code, 1, child.stderr);
   assert.match(child.stderr, /The same command continues, and adds nothing twice/);
   await succeed('import', cluster.nodes[1].http, channel, file);
-  const { strokes } = await cluster.nodes[2].history(channel);
-  assert.equal(strokes.length, count);
-  const inOrder = strokes.map(({ data }) => data.e).sort((a, b) => (a.index < b.index ? -1 : 1));
-  assert.deepEqual(inOrder.map(({ id }) => id), Array.from({ length: count }, (_, i) => `e${i}`));
+  assert.equal((await completeHistory(cluster.nodes[0], channel)).length, names.length);
+  assert.deepEqual((await stored(channel)).map(({ id }) => id), names);
 });
 
-/** Exports the board as a picture with the drawing in it, as people do, and returns the file. */
-async function picture(window, format) {
-  const { page } = window;
-  await page.keyboard.press('Escape');
-  await page.keyboard.press('Control+Shift+E');
-  await page.locator('#exportEmbedSwitch').check({ force: true });
-  const download = page.waitForEvent('download');
-  await page.getByLabel(`Export to ${format}`).click();
-  const file = path.join(cluster.folder, `plan.excalidraw.${format.toLowerCase()}`);
-  await (await download).saveAs(file);
-  await page.keyboard.press('Escape');
-  return file;
-}
-
-it('pictures that Excalidraw has exported with the drawing in them are imported, and others are explained', async () => {
-  const ann = await open(freshBoard());
-  // Without these functions the editor saves a file as a download, and not at a place that a person chooses.
-  await ann.page.addInitScript(() => ['showOpenFilePicker', 'showSaveFilePicker'].forEach((name) => delete globalThis[name]));
-  await ann.page.reload();
-  await ann.live();
-  await ann.draw('r', [300, 200], [500, 350]);
-  await ann.page.evaluate(() => {
-    const { excalidraw } = globalThis.inkmesh;
-    const [first] = excalidraw.getSceneElements();
-    excalidraw.updateScene({ elements: [{ ...first, customData: { note: 'ä 会议 🖊' }, version: 99 }] });
-  });
-  for (const format of ['PNG', 'SVG']) {
-    const file = await picture(ann, format);
-    for (const command of ['import', 'draw']) {
-      const channel = `drawing_${freshBoard()}`;
-      await succeed(command, cluster.nodes[0].http, channel, file);
-      const { strokes } = await cluster.nodes[1].history(channel);
-      assert.deepEqual(strokes.map(({ data }) => data.e.customData?.note), ['ä 会议 🖊'], `${command} ${file}`);
-    }
-  }
-  await ann.close();
+it('a picture without a drawing is explained', async () => {
   const refused = await tool('import', cluster.nodes[0].http, 'drawing_x', await save('photo.png', Buffer.from(pixel, 'base64')));
   assert.equal(refused.code, 2);
   assert.match(refused.stderr, /photo\.png: a picture without a drawing in it\. Save the drawing in Excalidraw/);

@@ -10,9 +10,10 @@ import { Issuer } from '../support/tokens.mjs';
 
 let cluster;
 let url;
+let ops = 0;
 before(async () => {
-  cluster = await Cluster.start();
-  url = cluster.nodes[1].http;
+  cluster = await Cluster.start({ nodes: 1 });
+  url = cluster.nodes[0].http;
 });
 after(() => cluster?.stop());
 
@@ -20,12 +21,12 @@ const tool = (...args) => run(inkmesh, args, { cwd: cluster.folder });
 const channelOf = (board) => readAddress(`?board=${encodeURIComponent(board)}`).channel;
 
 async function draw(channel, data = { n: 1 }) {
-  const { status } = await fetch(`${cluster.nodes[0].http}/channels/${channel}/strokes`, {
-    method: 'POST', body: JSON.stringify({ client: 'ann', op: Date.now() * 1000 + Math.floor(Math.random() * 1000), data }),
+  const { status } = await fetch(`${url}/channels/${channel}/strokes`, {
+    method: 'POST', body: JSON.stringify({ client: 'ann', op: ++ops, data }), headers: { connection: 'close' },
   });
   assert.equal(status, 201);
 }
-const stored = async (channel) => (await cluster.nodes[2].history(channel)).strokes;
+const stored = async (channel) => (await cluster.nodes[0].history(channel)).strokes;
 
 describe('a wrong name', () => {
   it('an export of an unused channel ends with 3, names the drawing that was meant, and leaves no file', async () => {

@@ -4,7 +4,7 @@ import { open, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { inkmesh } from '../support/cluster.mjs';
-import { Child, run, sleep, until } from '../support/process.mjs';
+import { Child, run, until } from '../support/process.mjs';
 import { startWithTokens } from '../support/tokens.mjs';
 
 let cluster;
@@ -15,6 +15,11 @@ before(async () => {
 after(() => cluster?.stop());
 
 const verify = (token, ...options) => run(inkmesh, ['verify', cluster.nodes[0].http, ...options], { env: { INKMESH_TOKEN: token } });
+
+async function publish(node, channel, op, data) {
+  const request = { method: 'POST', body: JSON.stringify({ client: 'ann', op, data }), headers: { connection: 'close' } };
+  return (await fetch(`${node.http}/channels/${channel}/strokes`, request)).status;
+}
 
 it('needs the right admin', async () => {
   const without = await verify('');
@@ -34,9 +39,8 @@ it('starts the check and leaves it to the node', async () => {
 it('waits for the end of the check, and shows how far it is', async () => {
   const [node] = cluster.nodes;
   const data = 'x'.repeat(50_000);
-  for (let op = 1; op <= 40; ++op) {
-    const { status } = await fetch(`${node.http}/channels/checked/strokes`, { method: 'POST', body: JSON.stringify({ client: 'ann', op, data }) });
-    assert.equal(status, 201);
+  for (let op = 1; op <= 10; ++op) {
+    assert.equal(await publish(node, 'checked', op, data), 201);
   }
   const { code, stderr } = await verify(issuer.token({ '*': 'admin' }));
   assert.equal(code, 0, stderr);
@@ -45,8 +49,7 @@ it('waits for the end of the check, and shows how far it is', async () => {
 
 it('tells of a damaged stroke, waits for the other node, and ends when that has repaired it', async () => {
   const [node, ...others] = cluster.nodes;
-  const publish = { method: 'POST', body: JSON.stringify({ client: 'ann', op: 1, data: `marked ${'x'.repeat(3_000)}` }) };
-  assert.equal((await fetch(`${node.http}/channels/damaged/strokes`, publish)).status, 201);
+  assert.equal(await publish(node, 'damaged', 1, `marked ${'x'.repeat(3_000)}`), 201);
   await node.stop(); // then the stroke is in the file that is changed here
   node.start();
   await Promise.all(cluster.nodes.map((each) => each.ready()));
@@ -59,16 +62,18 @@ it('tells of a damaged stroke, waits for the other node, and ends when that has 
   await disk.sync();
   await disk.close();
   const token = issuer.token({ '*': 'admin' });
-  const left = new Child(inkmesh, ['verify', node.http], { env: { INKMESH_TOKEN: token }, dieWithParent: false });
-  await until('it waits for the repair', () => left.stderr.includes('1 damaged stroke left to repair'), 30_000);
+  const untilItWaits = async () => {
+    const command = new Child(inkmesh, ['verify', node.http], { env: { INKMESH_TOKEN: token } });
+    await until('it waits for the repair', () => command.stderr.includes('1 damaged stroke left to repair'));
+    return command;
+  };
+  const left = await untilItWaits();
   assert.equal((await left.stop('SIGINT')).code, 1);
   assert.match(left.stderr, /stopped watching\. The check has ended, and the node goes on with the repairs/);
 
-  const command = verify(token);
-  await sleep(2_000);
+  const found = await untilItWaits();
   for (const other of others) other.start();
-  const found = await command;
-  assert.equal(found.code, 0, found.stderr);
+  assert.equal((await found.exited).code, 0, found.stderr);
   assert.match(found.stderr, /returned 1 damaged record\. Everything is repaired, and nothing is lost/);
   assert.match((await verify(token)).stderr, /everything on the node's disk is undamaged/);
 });

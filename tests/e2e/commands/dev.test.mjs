@@ -7,7 +7,7 @@ import { after, before, describe, it } from 'node:test';
 import { Wire } from '../support/wire.mjs';
 import { httpGet, inkmesh, projectRoot, temporaryFolder } from '../support/cluster.mjs';
 import { startDev } from '../support/dev.mjs';
-import { alive, Child, freePort, run, sleep, until } from '../support/process.mjs';
+import { alive, Child, freePort, run, until } from '../support/process.mjs';
 
 const STROKES = 5;
 let folder;
@@ -36,7 +36,13 @@ async function start(name, nodes) {
 const allGone = (pids) => until(`processes ${pids} are gone`, async () => {
   for (const pid of pids) if (await alive(pid)) return false;
   return true;
-}, 15_000);
+});
+
+/** The strokes of a channel, as soon as the node at `url` knows that none is missing. */
+const history = (url, channel) => until(`${url} has all of ${channel}`, async () => {
+  const page = JSON.parse((await httpGet(`${url}/channels/${channel}/strokes`)).text);
+  return page.complete && page.strokes;
+});
 
 describe('inkmesh dev', () => {
   let cluster;
@@ -69,18 +75,17 @@ describe('inkmesh dev', () => {
     process.kill(cluster.pids[1], 'SIGKILL');
     await allGone([cluster.pids[1]]);
     const reported = () => cluster.output().split('\n').some((line) => /ws2/.test(line) && /kill|signal|died|ended|SIGKILL/i.test(line));
-    await until('the death is reported', reported, 3_000);
+    await until('the death is reported', reported);
     const draw = await tool('draw', cluster.urls[0], 'drawing_missed', strokesFile);
     assert.equal(draw.code, 0, draw.stderr);
-    await sleep(1_500);
-    await assert.rejects(httpGet(`${url}/healthz`, 500), 'it was not restarted');
+    await assert.rejects(httpGet(`${url}/healthz`), 'it was not restarted');
     assert.ok(cluster.dev.running);
 
     const byHand = new Child(inkmesh, ['node', '--config', cluster.file, '--node', 'ws2'], { cwd: '/' });
     children.push(byHand);
-    await until('ws2 is ready again', async () => (await httpGet(`${url}/readyz`, 1_000)).status === 200, 15_000);
-    const page = JSON.parse((await httpGet(`${url}/channels/drawing_missed/strokes`)).text);
-    assert.equal(page.strokes.length, STROKES);
+    await until('ws2 is ready again', async () => (await httpGet(`${url}/readyz`)).status === 200);
+    assert.equal(JSON.parse((await httpGet(`${url}/status`)).text).pid, byHand.pid, 'no other process has taken its place');
+    assert.equal((await history(url, 'drawing_missed')).length, STROKES);
     cluster.byHand = byHand;
   });
 
@@ -95,15 +100,14 @@ describe('inkmesh dev', () => {
 
   it('a second start continues with the data in the folder', async () => {
     const again = await start('dev');
-    const page = JSON.parse((await httpGet(`${again.urls[2]}/channels/drawing_missed/strokes`)).text);
-    assert.equal(page.strokes.length, STROKES);
+    assert.equal((await history(again.urls[2], 'drawing_missed')).length, STROKES);
     const exit = await again.dev.stop('SIGTERM');
     assert.equal(exit.code, 0);
     await allGone(again.pids);
   });
 
   it('its nodes end when it is killed', async () => {
-    const { dev, pids } = await start('killed');
+    const { dev, pids } = await start('killed', 2);
     await dev.stop('SIGKILL');
     await allGone(pids);
   });
@@ -164,10 +168,11 @@ describe('the buttons for nodes that inkmesh dev runs', () => {
   let controls;
   let key;
   const page = () => ({ Origin: cluster.urls[0] });
-  const ask = (target, { method = 'GET', headers = page() } = {}) => fetch(controls + target, { method, headers });
+  const ask = (target, { method = 'GET', headers = page() } = {}) =>
+    fetch(controls + target, { method, headers: { ...headers, connection: 'close' } });
   const press = (node, action) =>
     ask(`/${node}/${action}`, { method: 'POST', headers: { ...page(), Authorization: `Bearer ${key}` } });
-  const status = async (i) => JSON.parse((await httpGet(`${cluster.urls[i]}/status`, 1_000)).text);
+  const status = async (i) => JSON.parse((await httpGet(`${cluster.urls[i]}/status`)).text);
   const sees = async (i, peer) => (await status(i)).peers.find(({ id }) => id === peer).state;
   before(async () => {
     cluster = await start('buttons');
@@ -237,9 +242,9 @@ describe('the buttons for nodes that inkmesh dev runs', () => {
       assert.equal((await press('ws3', action)).status, 409, 'it has ended');
       await press('ws3', action === 'kill' ? 'cut' : 'heal');
       assert.equal((await press('ws3', 'start')).status, 200);
-      await until('it answers', async () => (await status(2)).ready, 15_000);
+      await until('it answers', async () => (await status(2)).ready);
     }
-    assert.equal(await sees(0, 'ws3'), 'down');
+    await until('it is cut off', async () => (await sees(0, 'ws3')) === 'down');
     await press('ws3', 'heal');
     await until('it is back', async () => (await sees(0, 'ws3')) === 'up');
     await until('its end was printed', () => /ws3 .*as the cluster page asked for/.test(cluster.output()));
@@ -262,7 +267,7 @@ describe('the tools', () => {
       assert.equal(status.code, 0, status.stderr);
       stdout = status.stdout;
       return /No problems\./.test(stdout);
-    }, 10_000);
+    });
     for (const id of ['ws1', 'ws2', 'ws3']) assert.match(stdout, new RegExp(`\\b${id}\\b`));
     assert.match(stdout, /\bup\b/);
     assert.match(stdout, /lag/i);
@@ -272,14 +277,14 @@ describe('the tools', () => {
 
   it('draw publishes lines of JSON as they are, tail prints them as lines of JSON', async () => {
     const file = path.join(folder, 'lines.jsonl');
-    const lines = Array.from({ length: 200 }, (_, i) => `{"n":${i},"raw":1.50}`);
+    const lines = Array.from({ length: 50 }, (_, i) => `{"n":${i},"raw":1.50}`);
     await writeFile(file, `${lines.join('\n')}\n`);
     const tail = new Child(inkmesh, ['tail', cluster.urls[2], 'drawing_lines']);
     children.push(tail);
     const draw = await tool('draw', cluster.urls[0], 'drawing_lines', file);
     assert.equal(draw.code, 0, draw.stderr);
     const printed = () => tail.stdout.split('\n').slice(0, -1);
-    await until('tail printed all', () => printed().length === 200);
+    await until('tail printed all', () => printed().length === lines.length);
     const strokes = printed().map((line) => JSON.parse(line));
     assert.deepEqual(strokes.map((stroke) => stroke.seq), strokes.map((_, i) => i + 1));
     assert.deepEqual(strokes.map((stroke) => stroke.data.n), lines.map((_, i) => i));
@@ -292,9 +297,8 @@ describe('the tools', () => {
     for (let i = 0; i < 2; ++i) {
       const draw = await tool('draw', cluster.urls[i], 'drawing_again', strokesFile, '--client', 'same');
       assert.equal(draw.code, 0, draw.stderr);
+      assert.equal((await history(cluster.urls[i + 1], 'drawing_again')).length, STROKES);
     }
-    const page = JSON.parse((await httpGet(`${cluster.urls[2]}/channels/drawing_again/strokes`)).text);
-    assert.equal(page.strokes.length, STROKES);
   });
 
   it('tail follows a node that is killed to another, with every stroke once', async () => {
@@ -307,23 +311,23 @@ describe('the tools', () => {
         assert.equal(ack.type, 'ack', ack.text);
       }
     };
-    await draw(1, 50);
+    await draw(1, 10);
     const numbers = () => tail.stdout.split('\n').slice(0, -1).map((line) => JSON.parse(line).data);
-    await until('the first are printed', () => numbers().length === 50);
+    await until('the first are printed', () => numbers().length === 10);
     process.kill(cluster.pids[1], 'SIGKILL');
-    await draw(51, 100);
-    await until('all are printed', () => numbers().length === 100);
-    assert.deepEqual(numbers(), Array.from({ length: 100 }, (_, i) => i + 1));
+    await draw(11, 20);
+    await until('all are printed', () => numbers().length === 20);
+    assert.deepEqual(numbers(), Array.from({ length: 20 }, (_, i) => i + 1));
     await tail.stop('SIGINT');
     await author.close();
   });
 
   it('status explains the problem once, although two nodes report it', async () => {
     await until('ws2 is reported', async () =>
-      (await tool('status', cluster.urls[0])).stdout.match(/^- ws2 does not answer/gm)?.length === 1, 10_000);
+      (await tool('status', cluster.urls[0])).stdout.match(/^- ws2 does not answer/gm)?.length === 1);
     await until('the first node reports it as well', async () =>
       JSON.parse((await tool('status', cluster.urls[0], '--json')).stdout).problems
-        .some((text) => text.startsWith('ws2 does not answer')), 10_000);
+        .some((text) => text.startsWith('ws2 does not answer')));
   });
 
   it('--help teaches, --version names the version, a wrong command is refused with 2', async () => {

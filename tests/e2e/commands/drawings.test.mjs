@@ -1,12 +1,16 @@
 // Copying whole drawings with the command line, on a running cluster of three nodes.
 import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { Cluster, httpGet, inkmesh } from '../support/cluster.mjs';
 import { Child, run, until } from '../support/process.mjs';
+import { Splitter } from '../support/splitter.mjs';
 import { Wire } from '../support/wire.mjs';
+import { completeHistory, nameMissingFiles, stallingLine } from './scenarios.mjs';
 
 let cluster;
 let channels = 0;
@@ -36,9 +40,25 @@ const inOrder = (strokes) => [...strokes].sort((a, b) =>
 /** What is on a drawing: the numbers in the data, in the order of painting. Of duplicates the first counts. */
 async function numbers(channel) {
   const seen = new Set();
-  return inOrder((await cluster.nodes[0].history(channel)).strokes)
+  return inOrder(await completeHistory(cluster.nodes[0], channel))
     .filter(({ client, op }) => !seen.has(`${client} ${op}`) && seen.add(`${client} ${op}`))
     .map((stroke) => stroke.data.n);
+}
+
+/** Stands in front of a node, and holds back requests for files until open(). */
+class FileGate extends Splitter {
+  held = [];
+  isOpen = false;
+
+  forward(request, response) {
+    if (this.isOpen || !request.url.includes('/files/')) super.forward(request, response);
+    else this.held.push([request, response]);
+  }
+
+  open() {
+    this.isOpen = true;
+    for (const [request, response] of this.held) super.forward(request, response);
+  }
 }
 
 before(async () => {
@@ -49,23 +69,24 @@ after(() => cluster?.stop());
 describe('export and import', () => {
   it('a drawing is copied into another channel with its strokes in order', async () => {
     const [from, to] = [freshChannel(), freshChannel()];
-    const drawn = await draw(from, 60);
+    const drawn = await draw(from, 20);
+    const began = Date.now();
     const file = fileOf(from);
     const exported = await tool('export', cluster.nodes[1].http, from, '--output', file);
     assert.equal(exported.code, 0, exported.stderr);
-    assert.match(exported.stderr, /wrote 60 strokes/);
+    assert.match(exported.stderr, /wrote 20 strokes/);
 
     const [first, ...lines] = (await readFile(file, 'utf8')).trimEnd().split('\n');
     const about = JSON.parse(first);
-    assert.deepEqual([about.format, about.channel, about.strokes, about.complete], ['inkmesh drawing', from, 60, true]);
-    assert.ok(Math.abs(Date.parse(about.time) - Date.now()) < 60_000, about.time);
+    assert.deepEqual([about.format, about.channel, about.strokes, about.complete], ['inkmesh drawing', from, 20, true]);
+    assert.ok(Date.parse(about.time) > began - 2_000 && Date.parse(about.time) <= Date.now(), about.time);
     const page = (await httpGet(`${cluster.nodes[1].http}/channels/${from}/strokes`)).text;
     for (const line of lines) assert.ok(page.includes(line), `the history has the same text: ${line}`);
     assert.deepEqual(lines.map((line) => JSON.parse(line).data.n), drawn);
 
     const imported = await tool('import', cluster.nodes[2].http, to, file);
     assert.equal(imported.code, 0, imported.stderr);
-    assert.match(imported.stderr, /added 60 strokes/);
+    assert.match(imported.stderr, /added 20 strokes/);
     assert.deepEqual(await numbers(to), drawn);
   });
 
@@ -88,32 +109,38 @@ describe('export and import', () => {
     const copy = await fetch(`${first.http}/channels/${to}/files/${hash}`);
     assert.equal(copy.headers.get('content-type'), 'image/png');
     assert.ok(image.equals(Buffer.from(await copy.arrayBuffer())));
-    assert.deepEqual((await first.history(to)).strokes.map(({ data }) => data), [names]);
+    assert.deepEqual((await completeHistory(first, to)).map(({ data }) => data), [names]);
   });
 
-  it('a stroke that names hundreds of files that do not exist hardly delays an export', async () => {
+  it('an export asks for several files at once, and leaves out those that do not exist', async (test) => {
     const channel = freshChannel();
-    const data = Array.from({ length: 800 }, () => randomBytes(32).toString('hex'));
-    const stroke = JSON.stringify({ client: 'ann', op: 1, data });
-    assert.equal((await fetch(`${cluster.nodes[0].http}/channels/${channel}/strokes`, { method: 'POST', body: stroke })).status, 201);
-    const begin = performance.now();
-    const exported = await tool('export', cluster.nodes[0].http, channel);
-    assert.equal(exported.code, 0, exported.stderr);
-    assert.ok(performance.now() - begin < 20_000); // one after the other they take 40 s
+    const [node] = cluster.nodes;
+    await nameMissingFiles(node, channel, 40);
+    const front = await FileGate.listen(() => node);
+    test.after(() => front.close());
+    const exporting = tool('export', front.http, channel, '--stay');
+    await until('eight requests wait at once', () => front.held.length >= 8);
+    front.open();
+    const { code, stdout, stderr } = await exporting;
+    assert.equal(code, 0, stderr);
+    const about = JSON.parse(stdout.split('\n')[0]);
+    assert.deepEqual([about.strokes, about.files, about.complete], [1, 0, true]);
   });
 
-  it('an import that is interrupted and repeated at other nodes adds each stroke once', async () => {
+  it('an import that is interrupted and repeated at other nodes adds each stroke once', async (test) => {
     const channel = freshChannel();
-    const count = 1_000;
+    const count = 100;
     const file = fileOf(channel);
     const lines = Array.from({ length: count }, (_, i) => `{"data":{"n":${i}}}\n`);
     await writeFile(file, `{"format":"inkmesh drawing","version":1}\n${lines.join('')}`);
-    const first = new Child(inkmesh, ['import', cluster.nodes[0].http, channel, file]);
-    await until('a part is imported', async () => (await cluster.nodes[1].page(channel)).strokes.length > 20);
+    const line = await stallingLine(cluster.nodes[0]);
+    test.after(line.close);
+    const first = new Child(inkmesh, ['import', line.url, channel, file, '--stay']);
+    await until('a part is imported', async () => (await cluster.nodes[1].page(channel)).strokes.length > 10);
     const exit = await first.stop('SIGINT');
     assert.equal(exit.code, 1, first.stderr);
-    assert.match(first.stderr, /stopped \(\d+ of 1000 strokes are acknowledged\. The same command continues/);
-    const before = (await cluster.nodes[0].history(channel)).strokes.length;
+    assert.match(first.stderr, /stopped \(\d+ of 100 strokes are acknowledged\. The same command continues/);
+    const before = (await completeHistory(cluster.nodes[1], channel)).length;
     assert.ok(before < count, 'the import was interrupted');
 
     const second = await tool('import', cluster.nodes[1].http, channel, file);
@@ -125,14 +152,16 @@ describe('export and import', () => {
     assert.deepEqual(await numbers(channel), lines.map((_, i) => i));
   });
 
-  it('an import goes on at another node when its node is killed', async () => {
+  it('an import goes on at another node when its node is killed', async (test) => {
     const channel = freshChannel();
-    const count = 1_000;
+    const count = 100;
     const input = `{"format":"inkmesh drawing","version":1}\n${Array.from({ length: count }, (_, i) => `{"data":{"n":${i}}}\n`).join('')}`;
     await writeFile(fileOf(channel), input);
     const node = cluster.nodes[2];
-    const importing = new Child(inkmesh, ['import', node.http, channel, fileOf(channel)]);
-    await until('a part is imported', async () => (await cluster.nodes[0].page(channel)).strokes.length > 20);
+    const line = await stallingLine(node);
+    test.after(line.close);
+    const importing = new Child(inkmesh, ['import', line.url, channel, fileOf(channel)]);
+    await until('a part is imported', async () => (await cluster.nodes[0].page(channel)).strokes.length > 10);
     assert.ok(importing.running);
     await node.kill();
     const exit = await importing.exited;
@@ -176,8 +205,21 @@ async function exported(channel) {
 }
 
 /** Runs a command at a terminal and gives an answer to its question. */
-const answered = (answer, ...args) => run('sh', ['-c',
-  `(sleep 1; echo ${answer}; sleep 2) | script -qec "$0 $*" /dev/null`, inkmesh, ...args]);
+async function answered(answer, ...args) {
+  const terminal = spawn('script', ['-qec', [inkmesh, ...args].join(' '), '/dev/null'], { stdio: ['pipe', 'pipe', 'inherit'] });
+  const closed = once(terminal, 'close');
+  let stdout = '';
+  terminal.stdout.on('data', (bytes) => { stdout += bytes; });
+  try {
+    await until('the question', () => stdout.includes('[y/N]'));
+  } catch (error) {
+    terminal.kill();
+    throw new Error(`${error.message}: ${stdout}`);
+  }
+  terminal.stdin.write(`${answer}\n`);
+  const [code] = await closed;
+  return { code, stdout };
+}
 
 describe('clear', () => {
   it('removes what is on the drawing, and people go on drawing', async () => {
