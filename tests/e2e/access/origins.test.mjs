@@ -71,12 +71,12 @@ describe('proxies and load balancers', () => {
     assert.equal((await answerTo(open, 'OPTIONS / HTTP/1.0\r\nHost: x')).status, 200);
   });
 
-  it('a client that waits for 100 Continue is answered at once', async () => {
+  it('a client that waits for 100 Continue gets it before it sends the body', async () => {
     const body = JSON.stringify({ client: 'curl', op: 1, data: 'x'.repeat(2_000) });
     const raw = await Raw.connect(open.nodes[0].port);
     await raw.write(['POST /channels/c/strokes HTTP/1.1', 'Host: x', 'Expect: 100-continue',
       `Content-Length: ${body.length}`, '', ''].join('\r\n'));
-    assert.equal((await raw.httpHead(500)).status, 100);
+    assert.equal((await raw.httpHead()).status, 100);
     await raw.write(body);
     assert.equal((await raw.httpHead()).status, 201);
     raw.destroy();

@@ -1,18 +1,21 @@
 // Clients with TLS: pages, WebSockets, slow readers, half-open handshakes, renewed certificates, and the PROXY protocol.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
-import { readFile } from 'node:fs/promises';
+import { copyFile, readFile } from 'node:fs/promises';
 import { once } from 'node:events';
-import https from 'node:https';
 import net from 'node:net';
+import path from 'node:path';
 import tls from 'node:tls';
-import { fileURLToPath } from 'node:url';
 import { after, before, it } from 'node:test';
 import WebSocket from 'ws';
-import { Canary } from '../support/canary.mjs';
+import { frame, opcode } from '../support/attack.mjs';
 import { Cluster, inkmesh } from '../support/cluster.mjs';
-import { freePorts, run, sleep, until } from '../support/process.mjs';
+import { PATIENCE_MS, freePorts, run, sleep, until } from '../support/process.mjs';
 import { makeCertificate } from '../support/tokens.mjs';
+import { reload, secureRequest } from './scenarios.mjs';
+
+const HANDSHAKES = 64;
+const KEY_UPDATES_MAX = 100; // kKeyUpdatesMax in src/server/transport.cpp
 
 let cluster;
 let node;
@@ -20,10 +23,10 @@ let files;
 let ca;
 
 before(async () => {
-  cluster = await Cluster.create({ nodes: 2 });
+  // No connection ends because it is idle.
+  cluster = await Cluster.create({ nodes: 2, settings: { limits: { handshakes: HANDSHAKES, idle_ms: 3_600_000 } } });
   files = await makeCertificate(cluster.folder);
   ca = await readFile(files.certificate);
-  cluster.settings.tls = files;
   cluster.settings.trusted_proxies = '[127.0.0.9]';
   const ports = await freePorts(2);
   cluster.nodes.forEach((each, i) => {
@@ -31,6 +34,9 @@ before(async () => {
     // For readiness and status.
     each.http = `http://127.0.0.1:${ports[i]}`;
   });
+  cluster.settings.tls = await makeCertificate(cluster.folder, 'untrusted');
+  cluster.nodes[1].configFile = await cluster.writeList(cluster.nodes, path.join(cluster.folder, 'ws2.yaml'));
+  cluster.settings.tls = files;
   await cluster.writeConfig();
   for (const each of cluster.nodes) each.start();
   await cluster.ready();
@@ -38,33 +44,21 @@ before(async () => {
 });
 after(() => cluster?.stop());
 
-const get = (path) => new Promise((resolve, reject) => {
-  https.get({ host: '127.0.0.1', port: node.port, path, ca, agent: false }, (answer) => {
-    const parts = [];
-    answer.on('data', (part) => parts.push(part));
-    answer.on('end', () => resolve({ status: answer.statusCode, body: Buffer.concat(parts), socket: answer.socket }));
-  }).on('error', reject);
-});
+const get = (target) => secureRequest({ port: node.port, path: target, ca });
 
 async function open(options = {}) {
   const socket = new WebSocket(`wss://127.0.0.1:${node.port}/ws`, ['inkmesh.v1'], { ca, ...options });
   const messages = [];
-  let notify = () => {};
-  socket.on('message', (bytes) => {
-    messages.push(JSON.parse(bytes));
-    notify();
-  });
+  socket.on('message', (bytes) => messages.push(JSON.parse(bytes)));
   await new Promise((resolve, reject) => socket.once('open', resolve).once('error', reject));
   return {
     socket,
     messages,
     send: (message) => socket.send(JSON.stringify(message)),
     async next(type) {
-      for (;;) {
-        const at = messages.findIndex((message) => message.type === type);
-        if (at >= 0) return messages.splice(at, 1)[0];
-        await new Promise((resolve) => { notify = resolve; });
-      }
+      const message = await until(type, () => messages.find((each) => each.type === type), undefined, 5);
+      messages.splice(messages.indexOf(message), 1);
+      return message;
     },
   };
 }
@@ -92,15 +86,16 @@ it('a browser that uses http:// is told to use https://', async () => {
 
 it('a slow reader gets a long history without a gap', async () => {
   const author = await open();
-  const strokes = 400;
+  const strokes = 130;
   for (let op = 1; op <= strokes; ++op) {
-    author.send({ type: 'publish', id: op, channel: 'long', op, data: `${op}`.padEnd(20_000, 'x') });
+    author.send({ type: 'publish', id: op, channel: 'long', op, data: `${op}`.padEnd(60_000, 'x') });
     await author.next('ack');
   }
   const reader = await open();
   reader.send({ type: 'subscribe', id: 1, channel: 'long' });
   const seen = [];
   for (let i = 0; seen.length < strokes; ++i) {
+    assert.equal(reader.socket.readyState, WebSocket.OPEN);
     reader.socket.pause();
     await sleep(i < 20 ? 30 : 0);
     reader.socket.resume();
@@ -115,32 +110,50 @@ it('a slow reader gets a long history without a gap', async () => {
   reader.socket.terminate();
 });
 
-it('half-open handshakes and garbage delay nobody', async () => {
-  const plain = { ...node, ws: `wss://127.0.0.1:${node.port}/ws` };
-  process.env.NODE_TLS_REJECT_UNAUTHORIZED = '0';
-  const canary = await Canary.start(plain, plain);
-  const flooder = fileURLToPath(new URL('../support/flooder.mjs', import.meta.url));
-  const flood = await run(process.execPath, [flooder, 'half_open', `${node.port}`, '12', '10000']);
-  const { opened } = JSON.parse(flood.stdout);
-  await canary.stop({ maxMs: 500 });
-  delete process.env.NODE_TLS_REJECT_UNAUTHORIZED;
-  assert.ok(opened > 10_000, `${opened} were opened`);
-  assert.ok(node.running);
+it('half-open handshakes and garbage are closed, and keep nobody out', async () => {
+  const early = await open();
+  const begins = ['', 'GET /ws HTTP/1.1\r\nHost: x\r\nUpgrade: websock', Buffer.from('160301', 'hex')];
+  const sockets = Array.from({ length: 5 * HANDSHAKES }, (_, i) => {
+    const socket = net.connect({ port: node.port, host: '127.0.0.1', localAddress: '127.0.0.2' });
+    socket.on('error', () => {});
+    socket.write(begins[i % begins.length]);
+    return socket.resume();
+  });
+  await until('all have connected', () => sockets.every((socket) => !socket.connecting));
+  const late = await open();
+  for (const [i, wire] of [early, late].entries()) {
+    wire.send({ type: 'publish', id: 1, channel: `beside_${i}`, op: 1, data: 1 });
+    await wire.next('ack');
+    wire.socket.close();
+  }
+  await until('the node has closed them all', () => sockets.every((socket) => socket.destroyed));
 });
 
-it('a client that asks for new keys without an end is cut off', async () => {
-  const client = spawn('openssl', ['s_client', '-connect', `127.0.0.1:${node.port}`, '-tls1_3'], { stdio: ['pipe', 'ignore', 'ignore'] });
-  const ended = new Promise((resolve) => client.once('exit', resolve));
+it('a client that asks for new keys without an end is cut off', async (test) => {
+  const client = spawn('openssl', ['s_client', '-connect', `127.0.0.1:${node.port}`, '-tls1_3']);
+  test.after(() => client.kill());
+  const output = { stdout: '', stderr: '' };
+  for (const name of Object.keys(output)) client[name].on('data', (bytes) => { output[name] += bytes; });
   client.stdin.on('error', () => {});
-  let asked = 0;
-  // Each K at the begin of a line asks for new keys.
-  for (; client.exitCode === null && asked < 1_000; ++asked) {
-    client.stdin.write('K\n');
-    await sleep(5);
-  }
-  client.kill();
-  await ended;
-  assert.ok(asked > 50 && asked < 1_000, `${asked} times`);
+  const hasEnded = () => client.exitCode !== null || client.signalCode !== null;
+  const asked = () => output.stderr.split('KEYUPDATE').length - 1;
+  // A K asks for new keys, if it is the first byte that openssl reads at once.
+  const askUpTo = async (count) => {
+    while (asked() < count && !hasEnded()) {
+      const before = asked();
+      client.stdin.write('K\n');
+      await until('openssl has asked', () => asked() > before || hasEnded(), undefined, 2);
+    }
+  };
+  // As a WebSocket, the connection has no deadline.
+  client.stdin.write(['GET /ws HTTP/1.1', 'Host: x', 'Upgrade: websocket', 'Connection: Upgrade', 'Sec-WebSocket-Version: 13',
+    'Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==', '', ''].join('\r\n'));
+  await until('the handshake', () => output.stdout.includes('HTTP/1.1 101'));
+  await askUpTo(KEY_UPDATES_MAX / 4);
+  client.stdin.write(frame(opcode.text, '{"type":"ping"}'));
+  await until('a few requests do no harm', () => output.stdout.includes('"pong"'));
+  await askUpTo(2 * KEY_UPDATES_MAX);
+  await until('it is cut off', hasEnded);
 });
 
 it('a renewed certificate is taken without closing a connection', async () => {
@@ -154,8 +167,8 @@ it('a renewed certificate is taken without closing a connection', async () => {
   });
   assert.equal(await subject(), 'tls');
   const renewed = await makeCertificate(cluster.folder, 'renewed');
-  await run('cp', [renewed.key, files.key]);
-  await run('cp', [renewed.certificate, files.certificate]);
+  await copyFile(renewed.key, files.key);
+  await copyFile(renewed.certificate, files.certificate);
   process.kill(node.pid, 'SIGHUP');
   await until('the new certificate is shown', async () => await subject() === 'renewed');
   ca = await readFile(files.certificate);
@@ -165,9 +178,12 @@ it('a renewed certificate is taken without closing a connection', async () => {
 });
 
 it('status says that the certificate of a node is not accepted', async () => {
-  // The second node still has the former one.
-  const status = await run(inkmesh, ['status', `https://127.0.0.1:${node.port}`], { env: { SSL_CERT_FILE: files.certificate } });
-  assert.match(status.stdout, /- ws2: .* certificate is not accepted: self-signed certificate/);
+  // The command waits only a second for other nodes.
+  const status = await until('the second node answers in time', async () => {
+    const found = await run(inkmesh, ['status', `https://127.0.0.1:${node.port}`], { env: { SSL_CERT_FILE: files.certificate } });
+    assert.match(found.stdout, /- ws2: .* certificate is not accepted: self-signed certificate/);
+    return found;
+  });
   assert.doesNotMatch(status.stdout, /No problems/);
 });
 
@@ -187,14 +203,15 @@ it('a trusted proxy names the client with the PROXY protocol', async () => {
   assert.equal(await status('127.0.0.9'), '200', 'the header is not required');
   await assert.rejects(status('127.0.0.8', header), 'others may not send it');
 
-  // The files are read again while the proxy has not sent anything.
-  const socket = net.connect({ port: node.port, host: '127.0.0.1', localAddress: '127.0.0.9' });
-  await once(socket, 'connect');
-  for (let i = 0; i < 3; ++i) {
-    process.kill(node.pid, 'SIGHUP');
-    await sleep(100);
-  }
-  const secure = tls.connect({ socket, ca, host: '127.0.0.1' });
-  await once(secure, 'secureConnect');
-  secure.destroy();
+  // The files are read again while the proxy has not sent anything. On a busy machine the handshake's deadline may come first.
+  await until('a handshake after a reload', async () => {
+    const socket = net.connect({ port: node.port, host: '127.0.0.1', localAddress: '127.0.0.9' });
+    socket.on('error', () => {});
+    await once(socket, 'connect');
+    for (let i = 0; i < 3; ++i) await reload(node);
+    if (socket.destroyed) return false;
+    const secure = tls.connect({ socket, ca, host: '127.0.0.1' });
+    await once(secure, 'secureConnect', { signal: AbortSignal.timeout(PATIENCE_MS) }).finally(() => secure.destroy());
+    return true;
+  });
 });

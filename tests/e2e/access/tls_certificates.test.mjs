@@ -36,7 +36,7 @@ it('a key of another kind prevents the start, and check names both files', async
   node.start();
   await until('the node ends', () => !node.running);
   assert.notEqual(node.child.exit.code, 0);
-  assert.match(await node.log(), refusal);
+  assert.match(node.child.stderr, refusal);
 });
 
 it('after a reload with a wrong key the old certificate stays in use', async () => {
