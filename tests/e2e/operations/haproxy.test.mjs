@@ -25,9 +25,16 @@ after(async () => {
 
 it('spreads clients over all nodes', async () => {
   const checker = new Checker();
-  const clients = Array.from({ length: 9 }, (_, i) => new Client({ urls: [`wss://${address}/ws`], name: `spread_${i}`, watch: checker }));
-  for (const client of clients) await client.subscribe('spread');
-  assert.deepEqual([...new Set(clients.map((client) => client.welcome.node))].sort(), ['ws1', 'ws2', 'ws3']);
+  const clients = [];
+  const nodes = new Set();
+  // The node with the fewest clients gets the next one, as soon as HAProxy has found it ready.
+  await until('each node has a client', async () => {
+    const client = new Client({ urls: [`wss://${address}/ws`], name: `spread_${clients.length}`, watch: checker });
+    client.on('connected', ({ node }) => nodes.add(node));
+    clients.push(client);
+    await client.subscribe('spread');
+    return nodes.size === cluster.nodes.length;
+  });
   await Promise.all(clients.map((client) => client.publish('spread', client.name)));
   await checker.finish(cluster.nodes);
   for (const client of clients) await client.close();
@@ -41,19 +48,21 @@ it('clients of a killed node reconnect and get the strokes that they missed', as
   const drawing = clients.map(async (client) => {
     for (let i = 0; !state.stopping; ++i) {
       await client.publish(CHANNEL, { by: client.name, i });
-      await sleep(5);
+      await sleep(100);
     }
   });
-  await sleep(300);
+  const drawOn = () => {
+    const before = checker.acks;
+    return until('the clients draw on', () => checker.acks >= before + 2 * clients.length);
+  };
+  await drawOn();
   const victimId = clients[0].welcome.node;
   const victim = cluster.node(victimId);
   const moved = clients.filter((client) => client.welcome.node === victimId);
-  const killed = Date.now();
   await victim.kill();
   await until('its clients are on other nodes', () =>
     moved.every((client) => client.connected && client.welcome.node !== victimId));
-  console.log(`${moved.length} clients of ${victimId} were back after ${Date.now() - killed} ms`);
-  await sleep(500);
+  await drawOn();
   victim.start();
   await victim.ready();
   await until('HAProxy sends clients to the restarted node again', async () => {
@@ -62,7 +71,7 @@ it('clients of a killed node reconnect and get the strokes that they missed', as
     const { node } = probe.welcome;
     await probe.close();
     return node === victimId;
-  }, 15_000);
+  });
   state.stopping = true;
   await Promise.all(drawing);
   const result = await checker.finish(cluster.nodes);

@@ -64,7 +64,7 @@ before(async () => {
   prometheus = new Child('prometheus', [
     `--config.file=${home}/prometheus.yml`, `--storage.tsdb.path=${home}/data`, `--web.listen-address=127.0.0.1:${port}`,
   ], { logFile: path.join(home, 'log') });
-  await until('Prometheus reads all nodes', async () => (await query('up{job="inkmesh"} == 1')).length === 3, 20_000);
+  await until('Prometheus reads all nodes', async () => (await query('up{job="inkmesh"} == 1')).length === 3, undefined, 250);
 });
 after(async () => {
   await prometheus?.stop();
@@ -72,7 +72,7 @@ after(async () => {
 });
 
 it('each alert fires when it should, and only then', async () => {
-  const { code, stdout, stderr } = await run('promtool', ['test', 'rules', 'inkmesh.rules_test.yml'], { cwd: folder });
+  const { code, stdout, stderr } = await run('promtool', ['test', 'rules', 'inkmesh.rules_test.yml'], { cwd: folder, timeoutMs: 300_000 });
   assert.equal(code, 0, stdout + stderr);
 });
 
@@ -103,12 +103,13 @@ it('each query of the dashboard returns data', async () => {
   await until('every panel has data', async () => {
     // Rates need strokes.
     await draw(++op);
-    for (const { title, expr } of queries) {
-      const filled = expr.replaceAll('$instance', '.*').replaceAll('$__rate_interval', '10s');
+    for (; queries.length > 0; queries.shift()) {
+      const [{ title, expr }] = queries;
+      const filled = expr.replaceAll('$instance', '.*').replaceAll('$__rate_interval', '1m');
       if ((await query(filled)).length === 0) throw new Error(`no data for "${title}": ${filled}`);
     }
     return true;
-  }, 30_000, 500);
+  }, undefined, 500);
 });
 
 it('a healthy cluster has no alert', async () => {

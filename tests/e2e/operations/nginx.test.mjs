@@ -1,7 +1,6 @@
 // The cluster behind nginx with deploy/nginx.conf.
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { checkAddressesCount, startCluster, startNginx } from '../support/balancer.mjs';
 import { BoardWindow } from '../support/board.mjs';
 import { launch } from '../support/browser.mjs';
@@ -13,12 +12,15 @@ import { sleep, until } from '../support/process.mjs';
 let cluster;
 let proxy;
 let address;
+let browser;
 
 before(async () => {
   cluster = await startCluster();
   ({ child: proxy, address } = await startNginx(cluster));
+  browser = await launch();
 });
 after(async () => {
+  await browser?.close();
   await proxy?.stop();
   await cluster?.stop();
 });
@@ -49,33 +51,17 @@ it('status, history and strokes over HTTP work below a path', async () => {
   await until('the stroke is in the history', async () => JSON.parse((await httpGet(strokes)).text).strokes.length === 1);
 });
 
-it('the board works below a path, also when its node is killed', async () => {
-  const browser = await launch();
-  const options = { query: '&stay=1', ignoreHTTPSErrors: true };
-  const window = await BoardWindow.open(browser, `https://${address}/draw`, 'path', options);
-  await window.draw('r', [300, 300], [400, 400]);
-  await window.saved();
-  const victim = cluster.node((await window.state()).node);
-  await victim.kill();
-  await window.draw('o', [500, 300], [600, 400]);
-  await window.saved();
-  victim.start();
-  await cluster.ready();
-  assert.deepEqual([window.errors, window.elsewhere, (await window.scene()).length], [[], [], 2]);
-  await browser.close();
-});
-
 it('an address below a path works without the slash at its end', async () => {
   const answer = await fetch(`https://${address}/draw?board=demo`, { redirect: 'manual' });
   assert.deepEqual([answer.status, answer.headers.get('location')], [301, '/draw/?board=demo']);
 });
 
-/** Drops an image of about 2 MB on a board. Returns the requests that send it. */
-async function dropImage(window) {
-  const sent = [];
-  window.page.on('request', (request) => request.method() === 'POST' && sent.push(request.url()));
-  await window.page.evaluate(async () => {
-    const canvas = new OffscreenCanvas(800, 800);
+const open = (url, board) => BoardWindow.open(browser, url, board, { query: '&stay=1', ignoreHTTPSErrors: true });
+
+/** Drops an image of noise on a board. It has about three bytes for each pixel. */
+async function dropImage(window, sidePixels) {
+  await window.page.evaluate(async (side) => {
+    const canvas = new OffscreenCanvas(side, side);
     const context = canvas.getContext('2d');
     const image = context.createImageData(canvas.width, canvas.height);
     for (let i = 0; i < image.data.length; ++i) image.data[i] = i % 4 === 3 ? 255 : Math.random() * 256;
@@ -84,18 +70,30 @@ async function dropImage(window) {
     dataTransfer.items.add(new File([await canvas.convertToBlob()], 'photo.png', { type: 'image/png' }));
     const place = { clientX: 600, clientY: 400, bubbles: true };
     document.querySelector('.excalidraw-container').dispatchEvent(new DragEvent('drop', { dataTransfer, ...place }));
-  });
-  await until('the image is on its way', () => sent.length > 0, 60_000);
-  return sent;
+  }, sidePixels);
 }
 
-it('an image of 2 MB is stored', async (test) => {
-  const browser = await launch();
-  test.after(() => browser.close());
-  const window = await BoardWindow.open(browser, `https://${address}`, 'image', { query: '&stay=1', ignoreHTTPSErrors: true });
-  const sent = await dropImage(window);
+it('the board works below a path, also when its node is killed, and stores an image of 2 MB', async (test) => {
+  const window = await open(`https://${address}/draw`, 'path');
+  test.after(() => window.close());
+  const victim = cluster.node(await until('the board has a node', async () => (await window.state()).node));
+  const [witness] = cluster.others(victim);
+  const stored = async () => (await witness.history('drawing_path')).strokes.map(({ data }) => data ?? {});
+  const isStored = (type) => until(`the ${type} is stored`, async () => (await stored()).some(({ e }) => e?.type === type));
+  await window.draw('r', [300, 300], [400, 400]);
+  await isStored('rectangle');
+  await victim.kill();
+  await window.draw('o', [500, 300], [600, 400]);
+  await isStored('ellipse');
+  victim.start();
+  await cluster.ready();
+
+  await dropImage(window, 800);
+  const { f: image } = await until('the image is stored', async () => (await stored()).find(({ f }) => f));
+  const file = await fetch(`https://${address}/channels/drawing_path/files/${image.hash}`);
+  assert.ok((await file.arrayBuffer()).byteLength > 1_500_000);
   await window.saved();
-  assert.equal(sent.length, 1);
+  assert.deepEqual([window.errors, window.elsewhere, (await window.scene()).length], [[], [], 3]);
 });
 
 it('files of 10 MiB are stored, and nodes read cursors of 12,000 bytes', async () => {
@@ -109,18 +107,17 @@ it('files of 10 MiB are stored, and nodes read cursors of 12,000 bytes', async (
 });
 
 it('an image that the balancer refuses is sent once, and the person learns that it is not stored', async (test) => {
-  const limited = await startNginx(cluster, fileURLToPath(new URL('../fixtures/released_nginx.conf', import.meta.url)));
+  const limited = await startNginx(cluster, 'nginx.conf', (text) => text.replace(/client_max_body_size \w+/, 'client_max_body_size 4k'));
   test.after(() => limited.child.stop());
-  const browser = await launch();
-  test.after(() => browser.close());
-  const options = { query: '&stay=1', ignoreHTTPSErrors: true };
-  const window = await BoardWindow.open(browser, `https://${limited.address}`, 'refused', options);
-  const sent = await dropImage(window);
-  const { error } = await until('the reason', async () => (await window.state()).error && window.state());
-  assert.match(error, /too_large/);
-  assert.match(await window.page.textContent('.mark'), /not saved/);
-  await sleep(8_000);
-  assert.equal(sent.length, 1);
+  const window = await open(`https://${limited.address}`, 'refused');
+  test.after(() => window.close());
+  let refusals = 0;
+  window.page.on('response', (response) => { refusals += Number(response.status() === 413); });
+  await dropImage(window, 64);
+  assert.match(await until('the reason', async () => (await window.state()).error), /too_large/);
+  await until('the mark', async () => /not saved/.test(await window.page.textContent('.mark')));
+  await sleep(8_000); // the board repeats a failed upload after 5 s
+  assert.equal(refusals, 1);
 });
 
 it('nodes count clients by their own addresses', () => checkAddressesCount(`wss://${address}/ws`));

@@ -1,5 +1,6 @@
 // Certificates near and past their end: an operator is warned, and people go to another node.
 import assert from 'node:assert/strict';
+import { X509Certificate } from 'node:crypto';
 import { copyFile, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
@@ -44,7 +45,7 @@ const readiness = async () => {
 };
 
 before(async () => {
-  cluster = await Cluster.create({ nodes: 2 });
+  cluster = await Cluster.create({ nodes: 2, timerScale: 10 });
   for (const each of cluster.nodes) {
     const [port] = await freePorts(1);
     each.settings.admin = `127.0.0.1:${port}`;
@@ -68,7 +69,7 @@ after(() => cluster?.stop());
 it('two weeks before the end there are a problem, a metric and a line in the log', async () => {
   const status = await node.status();
   assert.match(status.problems.join('\n'), /The certificate of ws1 \(.*ws1\.pem\) expires on \d{4}-\d\d-\d\d at \d\d:\d\d UTC, in (9|10) days\./);
-  assert.ok(Math.abs(status.certificate.end / 1000 - Date.now() - 10 * DAY_MS) < 60_000);
+  assert.equal(status.certificate.end / 1000, Date.parse(new X509Certificate(await readFile(node.files.certificate)).validTo));
   const end = (await node.metrics()).find(({ name }) => name === 'inkmesh_certificate_end_time_seconds');
   assert.equal(end.value, status.certificate.end / 1e6);
   await until('the log says so', async () => /warning ws1 The certificate of ws1/.test(await node.log()));
@@ -83,7 +84,7 @@ it('a valid certificate is not replaced by one that browsers refuse', async () =
     const { end } = (await node.status()).certificate;
     await replaceBy(await certificateOf(name, from, to));
     process.kill(node.pid, 'SIGHUP');
-    await until(`the problem: ${reason}`, async () => (await problems()).includes(`ws1.pem ${reason}: browsers would refuse it`), 30_000);
+    await until(`the problem: ${reason}`, async () => (await problems()).includes(`ws1.pem ${reason}: browsers would refuse it`));
     assert.equal((await node.status()).certificate.end, end, 'the valid one stays in use');
     assert.equal((await readiness()).status, 200);
   }
@@ -94,17 +95,16 @@ it('a node that starts with an expired certificate takes no clients until it has
   await node.stop();
   await replaceBy(await certificateOf('expired', -90, -1));
   node.start();
-  const refused = await until('the node is not ready because of it', async () => {
+  await until('the node is not ready because of it', async () => {
     const found = await readiness().catch(() => undefined);
-    return found?.status === 503 && /certificate: it has expired/.test(found.reasons.join()) && found;
-  }, 30_000);
-  assert.ok(refused);
-  assert.match(await problems(), /The certificate of ws1 .* expired on .* browsers do not connect to ws1/);
+    return found?.status === 503 && /certificate: it has expired/.test(found.reasons.join());
+  });
+  await until('the problem', async () => /The certificate of ws1 .* expired on .* browsers do not connect to ws1/.test(await problems()));
 
   await replaceBy(await makeCertificate(cluster.folder, 'renewed'));
-  await until('the node is ready again', async () => (await readiness()).status === 200, 30_000);
-  assert.doesNotMatch(await problems(), /certificate/);
-  assert.match(await readFile(node.logFile, 'utf8'), /the changed certificate is in use/);
+  await until('the node is ready again', async () => (await readiness()).status === 200);
+  await until('the problem has ended', async () => !/certificate/.test(await problems()));
+  await until('the log says so', async () => /the changed certificate is in use/.test(await node.log()));
 });
 
 it('inkmesh status says that a certificate has expired, and how to renew it', async () => {
@@ -121,11 +121,12 @@ it('inkmesh status says that a certificate has expired, and how to renew it', as
     const authorities = path.join(other.folder, 'authorities.pem');
     await writeFile(authorities, (await Promise.all(files.map(({ certificate }) => readFile(certificate, 'utf8')))).join(''));
     const status = ({ port }) => run(inkmesh, ['status', `https://127.0.0.1:${port}`], { env: { SSL_CERT_FILE: authorities } });
-    const good = await until('ws1 listens', async () => {
+    const good = await until('both nodes answer', async () => {
       const found = await status(other.nodes[1]);
-      return found.code === 0 && !/refused/.test(found.stdout) && found;
-    }, 30_000);
-    assert.match(good.stdout, /Problems:\n(- .*\n)*- The certificate of ws1 has expired: browsers refuse it\. Renew it: /);
+      assert.equal(found.code, 0, found.stderr);
+      assert.match(found.stdout, /Problems:\n(- .*\n)*- The certificate of ws1 has expired: browsers refuse it\. Renew it: /);
+      return found;
+    });
     const bad = await status(other.nodes[0]);
     assert.equal(bad.code, 1);
     assert.match(bad.stderr, /The certificate of 127\.0\.0\.1:\d+ has expired: browsers refuse it\. Renew it: /);

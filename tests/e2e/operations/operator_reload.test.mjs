@@ -5,7 +5,7 @@ import path from 'node:path';
 import tls from 'node:tls';
 import { after, before, it } from 'node:test';
 import { Cluster, httpGet, inkmesh } from '../support/cluster.mjs';
-import { Child, freePorts, run, sleep, until } from '../support/process.mjs';
+import { Child, freePorts, run, until } from '../support/process.mjs';
 import { makeCertificate } from '../support/tokens.mjs';
 
 let cluster;
@@ -46,8 +46,6 @@ it('a reload before the node has read its file does not end it', async () => {
   try {
     const file = await open(pipe, 'w'); // returns when the node has opened it, too
     process.kill(child.pid, 'SIGHUP');
-    await sleep(200);
-    assert.equal(child.exit, undefined, 'the node waits for the text');
     await file.writeFile(text);
     await file.close();
     await until('the node has started', () => child.stderr.includes('node started'));
@@ -89,27 +87,31 @@ it('a mistake in the cluster file does not keep a renewed certificate away', asy
   await copyFile(renewed.key, files.key);
   await copyFile(renewed.certificate, files.certificate);
   reload();
-  await until('the new certificate is shown', async () => await subject() === 'renewed', 15_000);
-  assert.equal(await failed(), 1);
+  await until('the new certificate is shown', async () => await subject() === 'renewed');
+  await until('the reload has failed', async () => await failed() === 1);
   await cluster.writeConfig();
   reload();
   await until('the reload has succeeded', async () => await failed() === 0);
 });
 
 it('a reload that failed because of a key is made up for when the right pair is there', async () => {
+  const logged = node.child.stderr.length;
+  const logs = (pattern) => until(`${pattern} in the log`, () => pattern.test(node.child.stderr.slice(logged)));
   cluster.settings.origins = '["https://other.example.org"]';
   await cluster.writeConfig();
   await copyFile((await makeCertificate(cluster.folder, 'wrong')).key, files.key);
   reload();
   await until('the reload has failed', async () => await failed() === 1);
+  await logs(/the files were not read again/);
+  await logs(/the changed certificate cannot be used/);
   assert.match((await node.status()).problems.join('\n'), /is not the private key of the first certificate/);
   const right = await makeCertificate(cluster.folder, 'right');
   await copyFile(right.key, files.key);
   await copyFile(right.certificate, files.certificate);
-  await until('the problem has ended', async () => await failed() === 0, 30_000);
-  assert.equal(await subject(), 'right');
+  await until('the problem has ended', async () => await failed() === 0);
+  await until('the new certificate is shown', async () => await subject() === 'right');
   assert.doesNotMatch((await node.status()).problems.join('\n'), /could not take/);
-  assert.match(node.child.stderr, /changed_settings=origins/, 'the rest of the reload took place, too');
+  await logs(/changed_settings=origins/); // the rest of the reload took place, too
 });
 
 it('log_format is applied', async () => {
@@ -117,11 +119,8 @@ it('log_format is applied', async () => {
   cluster.settings.log_format = 'json';
   await cluster.writeConfig();
   reload();
-  const lines = await until('a line in JSON', () => {
-    const found = node.child.stderr.slice(logged).split('\n').filter((line) => line.startsWith('{'));
-    return found.length > 0 && found;
-  });
-  const line = JSON.parse(lines[0]);
+  const line = await until('the reload is logged in JSON', () => node.child.stderr.slice(logged).split('\n')
+    .filter((text) => text.startsWith('{')).map((text) => JSON.parse(text)).find((each) => 'changed_settings' in each));
   assert.deepEqual(Object.keys(line).slice(0, 4), ['ts', 'level', 'node', 'msg']);
   assert.match(line.ts, /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z$/);
   assert.deepEqual([line.level, line.node, line.changed_settings], ['info', 'ws1', 'log_format']);

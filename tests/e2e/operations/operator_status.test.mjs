@@ -1,8 +1,9 @@
 // The HTTP calls for operators: the check of the disk, and HEAD wherever there is GET.
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
+import { Cluster } from '../support/cluster.mjs';
 import { freePorts, until } from '../support/process.mjs';
-import { startWithTokens } from '../support/tokens.mjs';
+import { Issuer } from '../support/tokens.mjs';
 
 let cluster;
 let issuer;
@@ -10,9 +11,10 @@ let node;
 let adminPort;
 
 before(async () => {
-  ({ cluster, issuer } = await startWithTokens('{}'));
+  cluster = await Cluster.create({ nodes: 1 });
+  issuer = await Issuer.create(cluster.folder);
+  cluster.settings.auth = { keys: `[${issuer.yaml}]`, anonymous: '{}' };
   [node] = cluster.nodes;
-  await node.stop();
   [adminPort] = await freePorts(1);
   node.settings.admin = `127.0.0.1:${adminPort}`;
   await cluster.writeConfig();
@@ -36,7 +38,7 @@ it('an administrator starts the check of the disk and sees its progress', async 
   const ended = await until('the check has ended', async () => {
     const progress = await (await ask('GET', '/verify', { '*': 'admin' })).json();
     return progress.whole >= before && progress;
-  }, 30_000);
+  });
   assert.deepEqual([ended.damaged, ended.repaired, ended.waiting, ended.lost], [0, 0, 0, 0]);
 });
 

@@ -4,7 +4,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import WebSocket from 'ws';
 import { Cluster, httpGet, projectRoot } from './cluster.mjs';
-import { Child, freePort, run, until } from './process.mjs';
+import { Child, PATIENCE_MS, freePort, run, until } from './process.mjs';
 import { makeCertificate } from './tokens.mjs';
 
 const nginx = process.env.NGINX_BIN ?? '/usr/sbin/nginx';
@@ -59,8 +59,8 @@ async function reachesNode(child, address) {
   return { child, address };
 }
 
-/** Starts nginx with the shipped file. Returns its process and its address, "127.0.0.1:PORT". */
-export async function startNginx(cluster, name = 'nginx.conf') {
+/** Starts nginx with the shipped file, which `edit` may change. Returns its process and its address, "127.0.0.1:PORT". */
+export async function startNginx(cluster, name = 'nginx.conf', edit = (text) => text) {
   const { certificate, key } = cluster.certificate;
   const { file, port } = await writeShipped(name, cluster, (free) => [
     ['listen 443 ', `listen 127.0.0.1:${free} `],
@@ -69,6 +69,7 @@ export async function startNginx(cluster, name = 'nginx.conf') {
     ['/run/nginx.pid', `${cluster.folder}/${free}-nginx.pid`],
     ['/var/log/nginx/', `${cluster.folder}/nginx-`],
   ]);
+  await writeFile(file, edit(await readFile(file, 'utf8')));
   const check = await run(nginx, ['-t', '-c', file]);
   assert.equal(check.code, 0, check.stdout + check.stderr);
   return reachesNode(new Child(nginx, ['-c', file, '-g', 'daemon off;']), `127.0.0.1:${port}`);
@@ -83,7 +84,9 @@ export async function startHaproxy(cluster, name = 'haproxy.cfg', edit = (text) 
   ]);
   const { certificate, key } = cluster.certificate;
   await writeFile(both, await readFile(certificate, 'utf8') + await readFile(key, 'utf8'));
-  await writeFile(file, edit(await readFile(file, 'utf8')));
+  // On a busy machine all nodes may be late for their checks at once, and HAProxy would cut off every client.
+  const patient = (await readFile(file, 'utf8')).replace(/timeout check \S+/, `timeout check ${PATIENCE_MS}ms`);
+  await writeFile(file, edit(patient));
   const check = await run(haproxy, ['-c', '-f', file]);
   assert.equal(check.code, 0, check.stdout + check.stderr);
   const child = new Child(haproxy, ['-db', '-f', file], { logFile: path.join(cluster.folder, 'haproxy.log') });
