@@ -1,28 +1,27 @@
-// Slow but healthy lines, in real time.
+// Slow but healthy lines, in simulated time.
 import assert from 'node:assert/strict';
-import { after, describe, it } from 'node:test';
-import WebSocket from 'ws';
+import { describe, it } from 'node:test';
 import { InkmeshClient } from '../client/inkmesh.js';
+import { FakeClock } from './support/fake_clock.mjs';
 import { FakeCluster } from './support/fake_cluster.mjs';
 import { SlowLine } from './support/slow_line.mjs';
 
 const CHANNEL = 'drawing_a';
+const LONG_ENOUGH_MS = 60_000;
 
-describe('a slow line', { concurrency: true }, () => {
-  const ended = [];
-  after(() => Promise.all(ended.map((end) => end())));
-
+describe('a slow line', () => {
   /** A client whose only way to its cluster is a slow line. */
-  async function connect(bytesPerS) {
+  async function connect(t, bytesPerS) {
+    const clock = new FakeClock();
     const cluster = await new FakeCluster().start([0]);
-    const line = await new SlowLine(cluster.nodes[0].port, bytesPerS).start();
-    const client = new InkmeshClient({ urls: [`ws://127.0.0.1:${line.port}/ws`], WebSocket });
-    ended.push(() => {
+    const line = new SlowLine(cluster.nodes[0], clock, bytesPerS);
+    const fetch = () => Promise.reject(new TypeError('Failed to fetch'));
+    const client = new InkmeshClient({ urls: ['ws://ws1/ws'], WebSocket: line.WebSocket, clock, fetch });
+    t.after(() => {
       client.close();
-      line.stop();
       return cluster.stop();
     });
-    return { cluster, line, client };
+    return { clock, cluster, line, client };
   }
 
   for (const [kilobytesPerS, strokes, kilobytes] of [
@@ -30,24 +29,26 @@ describe('a slow line', { concurrency: true }, () => {
     [15, 100, 5],
     [5, 3, 60],
   ]) {
-    it(`${kilobytesPerS} kB/s, ${strokes} of ${kilobytes} kB: one connection, each stroke once`, async () => {
-      const { line, client } = await connect(kilobytesPerS * 1_000);
+    it(`${kilobytesPerS} kB/s, ${strokes} of ${kilobytes} kB: one connection, each stroke once`, async (t) => {
+      const { clock, cluster, line, client } = await connect(t, kilobytesPerS * 1_000);
       const data = 'x'.repeat(kilobytes * 1_000);
-      await Promise.all(Array.from({ length: strokes }, () => client.publish(CHANNEL, data).acked));
+      for (let i = 0; i < strokes; ++i) client.publish(CHANNEL, data);
+      await clock.advance(LONG_ENOUGH_MS);
+      assert.deepEqual([client.state.waiting, cluster.channel(CHANNEL).strokes.length], [0, strokes]);
       assert.equal(line.connections, 1);
       assert.ok(line.sent < strokes * (data.length + 300) + 2_000, `${line.sent} bytes`);
     });
   }
 
-  it('a large drawing arrives slowly, while somebody draws: one connection', async () => {
-    const { cluster, line, client } = await connect(15_000);
+  it('a large drawing arrives slowly, while somebody draws: one connection', async (t) => {
+    const { clock, cluster, line, client } = await connect(t, 15_000);
     for (let op = 1; op <= 200; ++op) {
       cluster.append(CHANNEL, { origin: 'ws1~1', client: 'bob', op, data: 'x'.repeat(2_500) });
     }
     const subscription = client.subscribe(CHANNEL);
-    const { acked } = client.publish('drawing_b', 'small');
-    await subscription.once('live');
-    await acked;
+    client.publish('drawing_b', 'small');
+    await clock.advance(LONG_ENOUGH_MS);
+    assert.deepEqual([subscription.state, subscription.cursor, client.state.waiting], ['live', { 'ws1~1': 200 }, 0]);
     assert.equal(line.connections, 1);
     assert.ok(line.sent < 3_000, `${line.sent} bytes`);
   });

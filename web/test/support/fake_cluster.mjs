@@ -19,6 +19,7 @@ export class FakeCluster {
     this.nodes = [];
     this.channels = new Map(); // name -> {strokes, byOp, lastTs}
     this.deleted = new Set(); // names of deleted channels
+    this.pages = new Map(); // path -> HTML, beside the files of the folder
     this.acking = true;
     this.complete = true;
   }
@@ -108,9 +109,14 @@ class FakeNode {
     this.origin = `${this.id}~${String(++this.starts).padStart(8, '0')}`;
     this.server = http.createServer((request, response) => this.answer(request, response));
     this.sockets = new WebSocketServer({ server: this.server, path: '/ws', handleProtocols: () => 'inkmesh.v1' });
-    this.sockets.on('connection', (socket) => this.sessions.add(new FakeSession(this, socket)));
+    this.sockets.on('connection', (socket) => this.accept(socket));
     await new Promise((resolve) => this.server.listen(port, '127.0.0.1', resolve));
     this.port = this.server.address().port;
+  }
+
+  /** Begins a session on a WebSocket of `ws`, or on one that simulates it. */
+  accept(socket) {
+    this.sessions.add(new FakeSession(this, socket));
   }
 
   /** Closes all connections at once, like a process that gets SIGKILL. */
@@ -157,6 +163,11 @@ class FakeNode {
     if (deleted) {
       this.cluster.delete(deleted);
       response.end(JSON.stringify({ channel: deleted, deleted: true }));
+      return;
+    }
+    if (this.cluster.pages.has(pathname)) {
+      response.setHeader('Content-Type', TYPES['.html']);
+      response.end(this.cluster.pages.get(pathname));
       return;
     }
     const name = pathname === '/' ? 'index.html' : path.extname(pathname) ? pathname : `${pathname}.html`;

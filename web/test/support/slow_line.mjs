@@ -1,49 +1,58 @@
-import net from 'node:net';
+import { EventEmitter } from 'node:events';
 
-const PIECES_PER_S = 20;
+const HANDSHAKE_BYTES = 500;
 
-/** A TCP proxy that carries only so many bytes a second in each direction of a connection, like a telephone at the edge of its network. */
+/**
+ * A simulated line to a node of a FakeCluster. It carries only so many bytes a second in each direction of a connection, like a
+ * telephone at the edge of its network. Clients use it through the class `line.WebSocket`.
+ */
 export class SlowLine {
   connections = 0;
   sent = 0; // bytes from clients
-  #sockets = new Set();
 
   /**
-   * @param {number} port Of a node on this machine.
+   * @param {{accept: (socket: object) => void}} node
+   * @param {import('./fake_clock.mjs').FakeClock} clock
    * @param {number} bytesPerS
    */
-  constructor(port, bytesPerS) {
-    this.bytesPerS = bytesPerS;
-    this.server = net.createServer((client) => {
-      ++this.connections;
-      const node = net.connect(port, '127.0.0.1');
-      client.on('data', (bytes) => (this.sent += bytes.length));
-      // A connection that ends throws.
-      this.#carry(client, node).catch(() => node.destroy());
-      this.#carry(node, client).catch(() => client.destroy());
-    });
-  }
+  constructor(node, clock, bytesPerS) {
+    const line = this;
+    /** One direction of a connection: it calls `arrive` after these bytes and all earlier ones. */
+    const direction = () => {
+      let freeAt = 0;
+      return (bytes, arrive) => {
+        freeAt = Math.max(freeAt, clock.now()) + (1_000 * bytes) / bytesPerS;
+        clock.setTimeout(arrive, freeAt - clock.now());
+      };
+    };
 
-  async start() {
-    await new Promise((resolve) => this.server.listen(0, '127.0.0.1', resolve));
-    this.port = this.server.address().port;
-    return this;
-  }
+    this.WebSocket = class {
+      readyState = 0;
+      #up = direction();
+      #down = direction();
+      #atNode = Object.assign(new EventEmitter(), {
+        readyState: 1,
+        send: (data) => this.#down(data.length, () => this.onmessage?.({ data })),
+      });
 
-  stop() {
-    for (const socket of this.#sockets) socket.destroy();
-    this.server.close();
-  }
-
-  async #carry(from, to) {
-    this.#sockets.add(from);
-    const most = this.bytesPerS / PIECES_PER_S;
-    for await (const bytes of from.iterator({ destroyOnReturn: false })) {
-      for (let at = 0; at < bytes.length; at += most) {
-        const piece = bytes.subarray(at, at + most);
-        to.write(piece);
-        await new Promise((resolve) => setTimeout(resolve, (1_000 * piece.length) / this.bytesPerS));
+      constructor() {
+        ++line.connections;
+        node.accept(this.#atNode);
+        this.#down(HANDSHAKE_BYTES, () => {
+          this.readyState ||= 1;
+          this.onopen?.({});
+        });
       }
-    }
+
+      send(text) {
+        line.sent += text.length;
+        this.#up(text.length, () => this.#atNode.emit('message', text));
+      }
+
+      close() {
+        this.readyState = this.#atNode.readyState = 3;
+        this.#atNode.emit('close');
+      }
+    };
   }
 }
