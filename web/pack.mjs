@@ -5,13 +5,16 @@
 // The same sources always give the same bytes, in any folder and with any version of Node.
 import { createHash } from 'node:crypto';
 import { mkdir, readFile, readdir, rm, writeFile } from 'node:fs/promises';
+import { createRequire } from 'node:module';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { gzipSync } from 'fflate'; // the output of Node's own zlib depends on the processor
 import { Header } from 'tar';
-import ts from 'typescript';
 import { smallScript } from './small_script.mjs';
+
+/** @type {typeof import('typescript')} `import` would first search its 9 MB for the names of exports. */
+const ts = createRequire(import.meta.url)('typescript');
 
 const web = path.dirname(fileURLToPath(import.meta.url));
 const BUILT = path.join(web, 'client/built');
@@ -71,6 +74,7 @@ function types() {
     entries.map((file) => path.join(web, file)),
     {
       allowJs: true,
+      noCheck: true, // scripts/lint checks the types
       declaration: true,
       emitDeclarationOnly: true,
       stripInternal: true,

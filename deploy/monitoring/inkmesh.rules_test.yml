@@ -72,19 +72,19 @@ tests:
           - {labels: '{alertname="InkmeshDocumentTooLarge",instance="bad"}', value: 1}
           - {labels: '{alertname="InkmeshResyncTakesLong",instance="bad"}', value: 1}
 
-  # The tests' time begins at 0: a process that started then, and a check that never ended.
+  # The tests' time begins at 0. The times are 10 days and 5 days before that.
   - name: the check of the disk
     interval: 1m
     input_series:
-      - {series: 'inkmesh_verify_end_time_seconds{instance="bad"}', values: "0x14400"}
-      - {series: 'inkmesh_process_start_time_seconds{instance="bad"}', values: "0x14400"}
-      - {series: 'inkmesh_verify_end_time_seconds{instance="good"}', values: "0x7000 420000x7400"}
-      - {series: 'inkmesh_process_start_time_seconds{instance="good"}', values: "0x14400"}
-      - {series: 'inkmesh_verify_end_time_seconds{instance="young"}', values: "0x14400"}
-      - {series: 'inkmesh_process_start_time_seconds{instance="young"}', values: "420000x14400"}
+      - {series: 'inkmesh_verify_end_time_seconds{instance="bad"}', values: "-864000x90"}
+      - {series: 'inkmesh_process_start_time_seconds{instance="bad"}', values: "-864000x90"}
+      - {series: 'inkmesh_verify_end_time_seconds{instance="good"}', values: "-432000x90"}
+      - {series: 'inkmesh_process_start_time_seconds{instance="good"}', values: "-864000x90"}
+      - {series: 'inkmesh_verify_end_time_seconds{instance="young"}', values: "-864000x90"}
+      - {series: 'inkmesh_process_start_time_seconds{instance="young"}', values: "-432000x90"}
     promql_expr_test:
       - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
-        eval_time: 10d
+        eval_time: 70m
         exp_samples:
           - {labels: '{alertname="InkmeshCheckOfDiskOverdue",instance="bad"}', value: 1}
 
