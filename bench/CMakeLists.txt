@@ -36,7 +36,7 @@ inkmesh_library(inkmesh_bench_load
   load/timeline.cpp
   load/usage.cpp
 )
-target_link_libraries(inkmesh_bench_load PUBLIC inkmesh_bench_common PRIVATE inkmesh_core)
+target_link_libraries(inkmesh_bench_load PUBLIC inkmesh_bench_common PRIVATE inkmesh_model)
 
 add_executable(bench_load load/main.cpp)
 target_link_libraries(bench_load PRIVATE inkmesh_bench_load CLI11::CLI11)
@@ -67,6 +67,6 @@ if(benchmark_FOUND)
                                             benchmark::benchmark_main)
 endif()
 
-if(INKMESH_TESTS AND NOT INKMESH_FUZZ)
+if(INKMESH_TESTS)
   add_subdirectory(tests)
 endif()

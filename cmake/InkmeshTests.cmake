@@ -1,6 +1,6 @@
 # Functions that declare tests.
 #
-# scripts/test gives CTest four slots for each core. A test that mostly waits takes one slot, so several of them run beside the
+# scripts/test gives CTest five slots for each core. A test that mostly waits takes one slot, so several of them run beside the
 # tests that compute. No test runs alone, and none may depend on how fast the machine is.
 
 find_program(NODE_JS NAMES node nodejs REQUIRED)
@@ -10,6 +10,48 @@ set(INKMESH_TEST_TIMEOUT_S 400)
 if(INKMESH_SANITIZE)
   set(INKMESH_TEST_TIMEOUT_S 900)
 endif()
+
+# Options for the sources and programs of tests. The libraries that they test stay optimized.
+add_library(inkmesh_test_code INTERFACE)
+target_include_directories(inkmesh_test_code INTERFACE ${CMAKE_SOURCE_DIR}/tests)
+target_compile_options(inkmesh_test_code INTERFACE ${INKMESH_NOT_OPTIMIZED})
+target_link_libraries(inkmesh_test_code INTERFACE inkmesh_common)
+find_program(LLD ld.lld)
+if(LLD)
+  target_link_options(inkmesh_test_code INTERFACE -fuse-ld=lld)
+endif()
+
+# inkmesh_labels_need(LABELS [TARGET...]): the target tests_LABEL builds the programs that the tests with this label run.
+function(inkmesh_labels_need labels)
+  foreach(label ${labels})
+    if(NOT TARGET tests_${label})
+      add_custom_target(tests_${label})
+    endif()
+    if(ARGN)
+      add_dependencies(tests_${label} ${ARGN})
+    endif()
+  endforeach()
+endfunction()
+
+# inkmesh_test(NAME LABELS ... [SOURCES ...] LINKS ...): a GoogleTest program. Its sources are the named ones, or else every
+# *_test.cpp in the current folder and below it. CTest runs each of its tests in a process of its own. .ci/run repeats the tests
+# with the label `threads` under ThreadSanitizer.
+function(inkmesh_test name)
+  cmake_parse_arguments(arg "" "" "LABELS;SOURCES;LINKS" ${ARGN})
+  if(NOT arg_SOURCES)
+    file(GLOB_RECURSE arg_SOURCES CONFIGURE_DEPENDS *_test.cpp)
+  endif()
+  add_executable(${name} ${arg_SOURCES})
+  inkmesh_batch_by_folder(${name})
+  target_link_libraries(${name} PRIVATE inkmesh_test_code ${arg_LINKS} GTest::gmock GTest::gtest GTest::gtest_main)
+  gtest_discover_tests(${name} TEST_LIST ${name}_tests DISCOVERY_TIMEOUT ${INKMESH_TEST_TIMEOUT_S}
+    PROPERTIES TIMEOUT ${INKMESH_TEST_TIMEOUT_S})
+  # gtest_discover_tests() keeps only the first of several labels, so this file sets them afterwards.
+  set(labels ${CMAKE_CURRENT_BINARY_DIR}/${name}_labels.cmake)
+  file(WRITE ${labels} "set_tests_properties(\${${name}_tests} PROPERTIES LABELS \"${arg_LABELS}\")\n")
+  set_property(DIRECTORY APPEND PROPERTY TEST_INCLUDE_FILES ${labels})
+  inkmesh_labels_need("${arg_LABELS}" ${name})
+endfunction()
 
 # inkmesh_js_test(NAME FILE [LABELS ...] [FIXTURES ...] [BUSY] [BROWSER] [LONG]): a file for Node's test runner. It finds the
 # programs of this build in its environment. Exit status 77 says that this machine does not allow the test.
@@ -46,4 +88,5 @@ function(inkmesh_js_test name file)
     COST ${cost}
     TIMEOUT ${INKMESH_TEST_TIMEOUT_S}
     SKIP_RETURN_CODE 77)
+  inkmesh_labels_need("${arg_LABELS}" inkmesh inkmesh_other_version)
 endfunction()

@@ -2,7 +2,7 @@
 
 #include <set>
 
-#include "core/cluster_map.h"
+#include "core/cluster/cluster_map.h"
 #include "inkmesh/stroke.h"
 
 namespace inkmesh::bench {

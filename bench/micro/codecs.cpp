@@ -4,7 +4,7 @@
 #include <string>
 
 #include "micro/samples.h"
-#include "store/record.h"
+#include "store/common/record.h"
 #include "wire/client_codec.h"
 #include "wire/mesh_codec.h"
 

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "micro/samples.h"
-#include "store/lmdb_store.h"
-#include "store/wal_store.h"
+#include "store/lmdb/lmdb_store.h"
+#include "store/wal/wal_store.h"
 
 namespace inkmesh::bench {
 namespace {

@@ -177,7 +177,7 @@ struct Repair {
   std::vector<StrokePtr> strokes;
 };
 
-/// Delete the data of removed strokes of a channel, and put gaps in their place (core/gaps.h). Answered by
+/// Delete the data of removed strokes of a channel, and put gaps in their place (model/gaps.h). Answered by
 /// Compacted.
 struct Compact {
   Ticket ticket = 0;

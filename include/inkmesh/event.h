@@ -160,7 +160,7 @@ struct ReadDone {
   /// Where the read began: Read::after; with Read::since for each origin the seq before its first stroke at or after
   /// that time.
   Cursor after = {};
-  /// With Read::removed: the strokes of the channel that are in no history (core/removal_marks.h).
+  /// With Read::removed: the strokes of the channel that are in no history (model/removal_marks.h).
   RangeSet forgotten = {};
 };
 
@@ -200,7 +200,7 @@ struct IndexAnswered {
   IndexAnswer answer;
 };
 
-/// The store's own check (store/store.h, VerifyProgress) has found records of the channel that the disk returns wrongly.
+/// The store's own check (store/common/store.h, VerifyProgress) has found records of the channel that the disk returns wrongly.
 struct DamageFound {
   Channel channel;
   std::vector<ReadDone::Damaged> damaged;
@@ -234,7 +234,7 @@ struct LimitsChanged {
   std::size_t outbox_bytes = 0;
 };
 
-/// The operator has given the node another list, which may lack the node itself. See core/list_change.h.
+/// The operator has given the node another list, which may lack the node itself. See core/rebalance/list_change.h.
 struct ListChanged {
   NodeList list;
 };

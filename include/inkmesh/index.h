@@ -1,7 +1,7 @@
 // The store's index: what the core asks about channels that it does not have in memory, and the answers.
 //
 // An answer takes in all strokes that were reported as committed before its query, and perhaps later ones. Times are witnessed
-// time (core/witnessed_time.h) in milliseconds, so they hold for the next process, too.
+// time (core/log/witnessed_time.h) in milliseconds, so they hold for the next process, too.
 #pragma once
 
 #include <algorithm>
@@ -43,7 +43,7 @@ struct DeletionPlace {
   Seq seq = 0;
 };
 
-/// The plans of core/compaction.h for a channel, which the store keeps while the channel is at rest.
+/// The plans of core/retention/compaction.h for a channel, which the store keeps while the channel is at rest.
 struct Upkeep {
   bool has_duplicates = false;       ///< some stroke has the (client, op) of another one
   std::uint64_t expiry_ms = 0;       ///< when it is looked at for its KeepRule; 0: not planned
@@ -81,8 +81,8 @@ struct StoreAtStart {
 };
 
 // Meta entries of the core. A store that makes its index anew deletes them.
-inline constexpr const char* kSearchedMark = "searched";  ///< see core/home_search.h
-inline constexpr const char* kPlannedMark = "planned";    ///< see core/compaction.h
+inline constexpr const char* kSearchedMark = "searched";  ///< see core/sync/home_search.h
+inline constexpr const char* kPlannedMark = "planned";    ///< see core/retention/compaction.h
 
 // ---- queries that read ------------------------------------------------------------------------------------------------
 
@@ -180,7 +180,7 @@ struct PutToRest {
     Channel channel;
     std::uint64_t state_hash = 0;  ///< xor of core::head_hash() over its heads
     Upkeep upkeep;
-    /// Heads whose running hash peers have told (core/running_hashes.h). They replace stored ones with the same seq and an unknown hash.
+    /// Heads whose running hash peers have told (core/sync/running_hashes.h). They replace stored ones with the same seq and an unknown hash.
     std::vector<StoredHead> learned = {};
   };
   std::vector<Item> items;

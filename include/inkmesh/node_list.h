@@ -25,7 +25,7 @@ struct NodeList {
       {};  ///< of all nodes. Empty: each has a machine of its own, and all are in one zone
 };
 
-/// How far a change of the node list has come at one node. See core/list_change.h.
+/// How far a change of the node list has come at one node. See core/rebalance/list_change.h.
 struct ListChangeStatus {
   enum class Stage {
     none,

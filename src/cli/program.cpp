@@ -16,12 +16,12 @@
 
 #include "base/journal.h"
 #include "base/text.h"
-#include "cli/channel_name.h"
-#include "cli/commands.h"
-#include "cli/terminal.h"
-#include "cli/usage_error.h"
-#include "node/config/config_yaml.h"
-#include "node/version.h"
+#include "cli/common/channel_name.h"
+#include "cli/common/commands.h"
+#include "cli/common/terminal.h"
+#include "cli/common/usage_error.h"
+#include "config/config_yaml.h"
+#include "node/process/version.h"
 
 namespace inkmesh::cli {
 namespace {

@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "core/parts.h"
+#include "model/mix.h"
 
 namespace inkmesh {
 
@@ -36,6 +37,7 @@ bool is_shown_own(const ChannelLogs::Appended& appended) {
 
 Core::Parts::Parts(const CoreSettings& given)
     : settings(given),
+      turn(given.timer_scale),
       cluster(first_list(given), given.self),
       witnessed(turn, given.meta),
       logs(turn, cluster, deleted, witnessed, make_origin(given.self, given.epoch), given.durability, given.limits),
@@ -60,12 +62,12 @@ Core::Parts::Parts(const CoreSettings& given)
       list_change(basics, notes, replication, anti_entropy),
       catch_up(basics, replication, anti_entropy, given.limits, first_request(given.seed, 1)),
       delayed(basics, catch_up, given.limits.run_bytes),
-      extra_copies(basics, notes, copies, replication, anti_entropy, catch_up, delayed, given.extra_copies_ms,
-                   first_request(given.seed, 3)),
+      extra_copies(basics, notes, copies, replication, anti_entropy, catch_up, delayed,
+                   turn.scaled(given.extra_copies_ms), first_request(given.seed, 3)),
       pull_server(basics, anti_entropy, notes, given.limits.waiting_pulls),
       lost(turn, given.meta),
       repairs(basics, notes, copies, lost, given.limits.damaged_records),
-      compaction(basics, copies, witnessed, settings.keep, given.compact_after_ms),
+      compaction(basics, copies, witnessed, settings.keep, turn.scaled(given.compact_after_ms)),
       former_readers(basics, notes, catch_up),
       history_pages(basics, catch_up, given.limits.history_pages),
       subscriptions(basics, connections, fan_out, catch_up, given.channels_per_connection),

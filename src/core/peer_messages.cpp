@@ -4,10 +4,10 @@
 #include <utility>
 #include <variant>
 
-#include "core/gaps.h"
-#include "core/history_channel.h"
 #include "core/parts.h"
-#include "core/removal_marks.h"
+#include "model/gaps.h"
+#include "model/history_channel.h"
+#include "model/removal_marks.h"
 
 namespace inkmesh {
 
@@ -27,7 +27,7 @@ std::optional<NodeIx> Core::Parts::sender(const NodeId& id, const Epoch& epoch) 
 }
 
 /// Tells the parts that have to act before the peer's next message. The others compare the numbers of sessions themselves
-/// (core/membership.h). One reset of a connection begins two sessions, one when the link is lost and one when it stands
+/// (core/cluster/membership.h). One reset of a connection begins two sessions, one when the link is lost and one when it stands
 /// again: messages are sent only in the second one.
 void Core::Parts::check_session(NodeIx peer) {
   const std::uint32_t session = membership.session(peer);

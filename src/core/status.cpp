@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "core/parts.h"
+#include "inkmesh/core_status.h"
 
 namespace inkmesh {
 

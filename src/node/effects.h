@@ -6,9 +6,9 @@
 #include <variant>
 #include <vector>
 
+#include "documents/documents.h"
 #include "inkmesh/effect.h"
-#include "node/documents.h"
-#include "node/http_routes.h"
+#include "node/http/http_routes.h"
 #include "server/server.h"
 
 namespace inkmesh::node {

@@ -9,11 +9,11 @@
 #include <vector>
 
 #include "access/node_key.h"
+#include "documents/document_output.h"
 #include "inkmesh/config.h"
 #include "inkmesh/event.h"
-#include "node/document_output.h"
 #include "node/mailbox.h"
-#include "node/snapshot.h"
+#include "node/status/snapshot.h"
 #include "server/server.h"
 
 namespace inkmesh::node {

@@ -14,14 +14,15 @@
 
 #include "base/clock.h"
 #include "base/cluster_config.h"
-#include "node/config/unfinished_change.h"
-#include "node/http_routes.h"
-#include "node/logging.h"
-#include "node/memory.h"
-#include "node/metrics.h"
+#include "base/timer_scale.h"
+#include "config/unfinished_change.h"
+#include "node/http/http_routes.h"
 #include "node/node.h"
-#include "node/status_json.h"
-#include "node/warnings.h"
+#include "node/process/logging.h"
+#include "node/process/memory.h"
+#include "node/status/metrics.h"
+#include "node/status/status_json.h"
+#include "node/status/warnings.h"
 
 namespace inkmesh::node {
 namespace {
@@ -49,6 +50,12 @@ constexpr MonotonicMs kCheckHealthMs = 60'000;
 constexpr MonotonicMs kLogWarningsMs = 86'400'000;
 constexpr std::uint64_t kMemoryMin = std::uint64_t{64} << 20;
 
+DocumentSizes document_sizes() {
+  DocumentSizes sizes;
+  sizes.linger_ms /= timer_scale();
+  return sizes;
+}
+
 Now read_clocks() {
   const auto wall = system_clock::now().time_since_epoch();
   return {monotonic_ms(), static_cast<TimeUs>(std::chrono::duration_cast<microseconds>(wall).count())};
@@ -60,7 +67,7 @@ Loop::Loop(Parts parts)
     : parts_(std::move(parts)),
       work_(parts_.io.get_executor()),
       files_([this](ConnId conn, server::HttpResponse&& response) { parts_.server.answer(conn, std::move(response)); }),
-      documents_("yjs-" + parts_.core.hello().epoch),
+      documents_("yjs-" + parts_.core.hello().epoch, document_sizes()),
       document_transfers_(
           documents_, "http-" + parts_.core.hello().epoch,
           [this](ConnId conn, server::HttpResponse&& response) { parts_.server.answer(conn, std::move(response)); },
@@ -194,7 +201,7 @@ void Loop::check_memory() {
 }
 
 void Loop::check_health() {
-  next_health_ms_ = now_.monotonic_ms + kCheckHealthMs;
+  next_health_ms_ = now_.monotonic_ms + kCheckHealthMs / timer_scale();
   check_certificate();
   if (now_.monotonic_ms >= next_sample_ms_) {
     next_sample_ms_ = now_.monotonic_ms + Trends::kSampleMs;

@@ -13,21 +13,21 @@
 #include <asio/io_context.hpp>
 
 #include "base/pace.h"
+#include "documents/documents.h"
 #include "inkmesh/config.h"
 #include "inkmesh/core.h"
 #include "mesh/mesh.h"
-#include "node/document_transfers.h"
-#include "node/documents.h"
 #include "node/effects.h"
-#include "node/file_transfers.h"
-#include "node/http_routes.h"
+#include "node/http/document_transfers.h"
+#include "node/http/file_transfers.h"
+#include "node/http/http_routes.h"
 #include "node/inbox.h"
 #include "node/rewriter.h"
-#include "node/snapshot.h"
-#include "node/trends.h"
+#include "node/status/snapshot.h"
+#include "node/status/trends.h"
 #include "server/fair_thread.h"
 #include "server/server.h"
-#include "store/store.h"
+#include "store/common/store.h"
 #include "store/store_threads.h"
 
 namespace inkmesh::node {

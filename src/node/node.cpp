@@ -23,24 +23,25 @@
 #include "base/clock.h"
 #include "base/cluster_config.h"
 #include "base/text.h"
+#include "base/timer_scale.h"
+#include "config/reload.h"
+#include "config/unfinished_change.h"
 #include "inkmesh/core.h"
 #include "mesh/mesh.h"
-#include "node/config/unfinished_change.h"
-#include "node/embedded_files.h"
+#include "node/http/embedded_files.h"
 #include "node/inbox.h"
-#include "node/logging.h"
 #include "node/loop.h"
-#include "node/memory.h"
-#include "node/problems.h"
-#include "node/process.h"
-#include "node/process_signals.h"
-#include "node/reload.h"
-#include "node/service_manager.h"
-#include "node/version.h"
+#include "node/process/logging.h"
+#include "node/process/memory.h"
+#include "node/process/process.h"
+#include "node/process/process_signals.h"
+#include "node/process/service_manager.h"
+#include "node/process/version.h"
+#include "node/status/problems.h"
 #include "server/server.h"
 #include "store/rewrite.h"
 #include "store/store_threads.h"
-#include "store/wal_store.h"
+#include "store/wal/wal_store.h"
 
 namespace inkmesh::node {
 namespace {
@@ -64,6 +65,7 @@ CoreSettings core_settings(const ClusterConfig& config, const NodeId& self) {
   settings.extra_copies_ms = MonotonicMs{config.storage.extra_copies_minutes} * 60'000;
   settings.channels_per_connection = config.limits.channels_per_connection;
   settings.outbox_bytes = config.limits.outbox_bytes;
+  settings.timer_scale = timer_scale();
   settings.seed = random_bits();
   return settings;
 }
@@ -135,6 +137,7 @@ server::ServerSettings server_settings(const ClusterConfig& config, const NodeSe
   settings.node = self.id;
   settings.listen = self.client.listen;
   settings.shards = server_threads(options.threads);
+  settings.compression_wait_ms *= timer_scale();
   return settings;
 }
 
@@ -322,7 +325,7 @@ void renew_certificate(Running& node, Inbox& inbox) {
 int wait_for_stop(const ProcessSignals& signals, Running node, Inbox& inbox) {
   auto certificate = certificate_times(node.config);
   for (;;) {
-    const int signal = signals.wait(kLookAtFiles);
+    const int signal = signals.wait(scaled(kLookAtFiles));
     if (signal == SIGTERM || signal == SIGINT) return signal;
     if (!node.options.reload) continue;
     const bool is_renewed = std::exchange(certificate, certificate_times(node.config)) != certificate;
@@ -416,6 +419,10 @@ int run_node(const ClusterConfig& config, const NodeId& self, const RunOptions& 
   start_logging(options.log_level.empty() ? config.log_level : options.log_level, options.log_json || config.log_json,
                 self);
   try {
+    if (timer_scale() != 1) {
+      log(Severity::info, "background timers run faster, which is only for tests",
+          {{kTimerScaleVariable, std::to_string(timer_scale())}});
+    }
     run_until_signal(config, self, options, signals);
   } catch (const std::exception& error) {
     end_process(kExitCannotStart, error.what());

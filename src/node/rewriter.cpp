@@ -10,9 +10,10 @@
 
 #include "base/clock.h"
 #include "base/descriptor.h"
-#include "node/logging.h"
+#include "base/timer_scale.h"
 #include "node/node.h"
-#include "node/process.h"
+#include "node/process/logging.h"
+#include "node/process/process.h"
 
 namespace inkmesh::node {
 namespace {
@@ -64,13 +65,13 @@ bool Rewriter::pause(Clock::duration time) {
 void Rewriter::run() {
   pthread_setname_np(pthread_self(), "store-rewrite");
   try {
-    if (!pause(kLookAtStore)) return;
+    if (!pause(scaled(kLookAtStore))) return;
     // By now the node has finished deletions that its stop has interrupted, and has learned of those that it has missed.
     const TimeUs deleted_at_start_us = is_store_new_ ? 0 : store_.usage().deleted_since_us;
     if (!failure().empty() && !pause(kRewriteAgain)) return;
     do {
       if (is_due(deleted_at_start_us)) rewrite();
-    } while (pause(failure().empty() ? Clock::duration(kLookAtStore) : kRewriteAgain));
+    } while (pause(failure().empty() ? Clock::duration(scaled(kLookAtStore)) : kRewriteAgain));
   } catch (const std::exception& error) {
     end_process(kExitHalted, std::string("the store failed: ") + error.what());
   }

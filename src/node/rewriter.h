@@ -9,7 +9,7 @@
 #include <thread>
 
 #include "base/mutex.h"
-#include "store/store.h"
+#include "store/common/store.h"
 
 namespace inkmesh::node {
 

@@ -12,7 +12,6 @@
 #include <array>
 #include <atomic>
 #include <cerrno>
-#include <charconv>
 #include <chrono>
 #include <csignal>
 #include <cstring>
@@ -20,21 +19,19 @@
 #include <filesystem>
 #include <memory>
 #include <new>
-#include <string_view>
 #include <system_error>
 #include <thread>
 #include <utility>
 
 #include "base/descriptor.h"
-#include "store/disk_file.h"
-#include "store/lmdb_env.h"
-#include "store/store_copy.h"
+#include "store/common/disk_file.h"
+#include "store/lmdb/copy_folder.h"
+#include "store/lmdb/lmdb_env.h"
+#include "store/lmdb/store_copy.h"
 
 namespace inkmesh::store {
 namespace {
 
-/// The key of kDeletedEntry in the table meta.
-constexpr std::string_view kDeletedKey = "note:deleted";
 constexpr std::uint64_t kRewrittenAtStartBytesMax = std::uint64_t{16} << 20;
 
 // ---- the copy: in a child process -----------------------------------------------------------------------------------
@@ -166,51 +163,6 @@ void repair_file(const LmdbSettings& settings, const ContinueRewrite& go_on) {
 }
 
 }  // namespace
-
-std::string folder_of_copy(const std::string& folder) {
-  return folder + "/data.new";
-}
-
-std::string no_room_for_rewrite(std::uint64_t needed_bytes) {
-  return "the disk has no room for the new file. Free " + std::to_string((needed_bytes >> 20U) + 1) +
-         " MiB on it, and wait an hour or restart the node.";
-}
-
-void remove_copy(const std::string& folder) {
-  std::error_code error;
-  std::filesystem::remove_all(folder_of_copy(folder), error);
-  if (error) {
-    throw StoreError("store folder " + folder_of_copy(folder) + ": cannot be removed: " + error.message() +
-                     ". Remove it, and start the node again.");
-  }
-}
-
-std::string replace_file(const std::string& folder) {
-  std::error_code error;
-  // LMDB's table of readers has the number of the old file's last commit. LMDB creates it anew.
-  std::filesystem::remove(folder + "/lock.mdb", error);
-  if (!error) std::filesystem::rename(folder_of_copy(folder) + "/data.mdb", folder + "/data.mdb", error);
-  if (error) return "the new file cannot replace data.mdb: " + error.message() + ".";
-  flush_names(folder);
-  return {};
-}
-
-void set_deleted_since(MDB_txn* txn, unsigned meta, TimeUs since_us) {
-  put(txn, meta, kDeletedKey, since_us == 0 ? std::string() : std::to_string(since_us));
-}
-
-void mark_deleted(MDB_txn* txn, unsigned meta, TimeUs now_us) {
-  if (Changes* const changes = changes_of(txn)) changes->has_deleted = true;
-  if (deleted_since(txn, meta) == 0) set_deleted_since(txn, meta, now_us);
-}
-
-TimeUs deleted_since(MDB_txn* txn, unsigned meta) {
-  std::string_view text;
-  if (!get(txn, meta, kDeletedKey, text)) return 0;
-  TimeUs since = 0;
-  std::from_chars(text.data(), text.data() + text.size(), since);
-  return since;
-}
 
 OpenedStore open_rewritten_store(const LmdbSettings& settings, const ContinueRewrite& go_on) {
   OpenedStore opened;

@@ -11,29 +11,10 @@
 #include <string>
 
 #include "inkmesh/types.h"
-#include "store/lmdb_store.h"
-#include "store/wal_store.h"
-
-struct MDB_txn;
+#include "store/lmdb/lmdb_store.h"
+#include "store/wal/wal_store.h"
 
 namespace inkmesh::store {
-
-/// Every transaction that deletes records calls this, which sets kDeletedEntry. An earlier time stays.
-/// `meta`: the handle of that table.
-void mark_deleted(MDB_txn* txn, unsigned meta, TimeUs now_us);
-/// 0: the store's files have no bytes of deleted strokes.
-TimeUs deleted_since(MDB_txn* txn, unsigned meta);
-void set_deleted_since(MDB_txn* txn, unsigned meta, TimeUs since_us);
-
-// The new file. `folder`: that of the store.
-
-std::string folder_of_copy(const std::string& folder);
-/// Removes what a rewrite has left. Throws StoreError.
-void remove_copy(const std::string& folder);
-/// Puts the copy in place of data.mdb: a crash leaves one or the other. Returns why it failed; empty: it did not.
-std::string replace_file(const std::string& folder);
-/// The reason, for an operator.
-std::string no_room_for_rewrite(std::uint64_t needed_bytes);
 
 struct OpenedStore {
   std::unique_ptr<WalStore> store;

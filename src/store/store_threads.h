@@ -18,7 +18,7 @@
 #include "inkmesh/config.h"
 #include "inkmesh/effect.h"
 #include "inkmesh/event.h"
-#include "store/store.h"
+#include "store/common/store.h"
 #include "store/verifier.h"
 
 namespace inkmesh::store {

@@ -10,7 +10,7 @@
 
 #include "base/mutex.h"
 #include "inkmesh/event.h"
-#include "store/store.h"
+#include "store/common/store.h"
 
 namespace inkmesh::store {
 

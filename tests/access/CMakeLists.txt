@@ -1,1 +1,1 @@
-inkmesh_test(test_access LABELS access SOURCES node_key_test.cpp rights_test.cpp token_test.cpp LINKS inkmesh_access)
+inkmesh_test(test_access LABELS access LINKS inkmesh_access)

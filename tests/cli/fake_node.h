@@ -14,7 +14,7 @@
 #include <utility>
 
 #include "base/websocket_frame.h"
-#include "cli/node_client.h"
+#include "cli/common/node_client.h"
 
 namespace inkmesh::cli {
 

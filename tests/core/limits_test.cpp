@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "inkmesh/core.h"
+#include "inkmesh/core_status.h"
 #include "inkmesh/stroke.h"
 #include "two_nodes.h"
 

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "inkmesh/core.h"
+#include "inkmesh/core_status.h"
 #include "two_nodes.h"
 
 namespace inkmesh::status_test {

@@ -9,7 +9,7 @@
 #include <variant>
 #include <vector>
 
-#include "core/channel_log.h"
+#include "core/log/channel_log.h"
 #include "indexed_core.h"
 #include "inkmesh/core.h"
 

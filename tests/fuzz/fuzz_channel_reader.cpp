@@ -2,7 +2,7 @@
 // goes back only where the node sends a new one, and is valid in a new subscribe.
 #include <stdexcept>
 
-#include "cli/tail.h"
+#include "cli/drawings/tail.h"
 #include "target.h"
 
 namespace {

@@ -2,7 +2,7 @@
 // writing and reading them again.
 #include <string>
 
-#include "node/config/config_yaml.h"
+#include "config/config_yaml.h"
 #include "target.h"
 
 namespace {

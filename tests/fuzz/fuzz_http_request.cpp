@@ -3,7 +3,7 @@
 #include <string>
 #include <utility>
 
-#include "node/http_routes.h"
+#include "node/http/http_routes.h"
 #include "server/http.h"
 #include "target.h"
 #include "wire/client_codec.h"

@@ -3,7 +3,7 @@
 #include <vector>
 
 #include "base/json_writer.h"
-#include "cli/json_slice.h"
+#include "cli/common/json_slice.h"
 #include "target.h"
 
 namespace {

@@ -7,7 +7,7 @@
 #include <cstring>
 #include <string>
 
-#include "store/record.h"
+#include "store/common/record.h"
 #include "target.h"
 
 namespace {

@@ -1,7 +1,7 @@
 // An entry of the write-ahead log. Random bytes hardly ever have the right checksum, so all bytes are also decoded as
 // the payload of a valid entry. The result: a refusal, or strokes that are equal after they are encoded and decoded
 // again. The bytes need not be equal: a payload may repeat names that could be left out.
-#include "store/record.h"
+#include "store/common/record.h"
 #include "target.h"
 
 namespace {

@@ -5,4 +5,5 @@ endif()
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
 add_test(NAME house.rules COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/house_test.py)
-set_tests_properties(house.rules PROPERTIES LABELS house TIMEOUT 60)
+set_tests_properties(house.rules PROPERTIES LABELS house TIMEOUT ${INKMESH_TEST_TIMEOUT_S})
+inkmesh_labels_need(house)

@@ -54,13 +54,27 @@ class EachRule(unittest.TestCase):
 
     def test_dependencies(self):
         self.refuses(rules.dependencies, 'src/core/log.cpp', '#include "store/store.h"\n')
-        self.refuses(rules.dependencies, 'src/store/store.h', '#include "wire/mesh_codec.h"\n')
+        self.refuses(rules.dependencies, 'src/store/common/store.h', '#include "wire/mesh_codec.h"\n')
         self.refuses(rules.dependencies, 'src/mesh/mesh.cpp', '#include "server/server.h"\n')
         self.refuses(rules.dependencies, 'src/server/server.cpp', '  #  include "mesh/mesh.h"\n')
-        self.refuses(rules.dependencies, 'src/cli/tail.cpp', '#include "node/loop.h"\n')
+        self.refuses(rules.dependencies, 'src/cli/drawings/tail.cpp', '#include "node/loop.h"\n')
         self.refuses(rules.dependencies, 'include/inkmesh/core.h', '#include "core/log.h"\n')
+        self.refuses(rules.dependencies, 'src/core/log/looks.h', '#include "core/sync/repair.h"\n')
+        self.refuses(rules.dependencies, 'src/core/clients/publish.h', '#include "core/rebalance/move.h"\n')
+        self.refuses(rules.dependencies, 'src/core/clients/publish.h', '#include "core/parts.h"\n')
+        self.refuses(rules.dependencies, 'src/core/clients/publish.h', '#include "../parts.h"\n')
+        self.refuses(rules.dependencies, 'src/store/lmdb/lmdb_env.h', '#include "core/cluster/turn.h"\n')
+        self.refuses(rules.dependencies, 'src/documents/documents.h', '#include "core/cluster/turn.h"\n')
+        self.refuses(rules.dependencies, 'src/base/ring.h', '#include "model/gaps.h"\n')
+        self.refuses(rules.dependencies, 'src/core/unlisted/part.h', '')
+        self.allows(rules.dependencies, 'src/core/retention/deletions.h', '#include "core/cluster/turn.h"\n')
         self.allows(rules.dependencies, 'src/node/loop.cpp', '#include "server/server.h"\n#include <vector>\n')
-        self.allows(rules.dependencies, 'src/cli/node.cpp', '#include "node/node.h"\n')
+        self.allows(rules.dependencies, 'src/cli/admin/node.cpp', '#include "node/node.h"\n')
+
+    def test_mirrored_tests(self):
+        self.refuses(rules.mirrored_tests, 'tests/core/presence_test.cpp', '')
+        self.refuses(rules.mirrored_tests, 'tests/core/unlisted/part_test.cpp', '')
+        self.allows(rules.mirrored_tests, 'tests/core/clients/presence_test.cpp', '')
 
     def test_libraries(self):
         self.refuses(rules.libraries, 'src/node/node.cpp', '#include <websocketpp/server.hpp>\n')
@@ -86,7 +100,7 @@ class EachRule(unittest.TestCase):
         self.refuses(rules.own_header_first, 'tests/sim/history.cpp', '#include <map>\n#include "history.h"\n')
         self.allows(rules.own_header_first, 'tests/sim/history.cpp', '#include "history.h"\n#include <map>\n')
         self.refuses(rules.plain_words, 'scripts/test', '# Whoever is new')
-        self.refuses(rules.safe_store, 'src/store/lmdb_env.cpp', 'MDB_NOSYNC')
+        self.refuses(rules.safe_store, 'src/store/lmdb/lmdb_env.cpp', 'MDB_NOSYNC')
         self.refuses(rules.checked_mutexes, 'src/node/mailbox.h', 'std::mutex mutex_;')
 
 

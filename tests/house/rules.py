@@ -1,42 +1,65 @@
 """The rules for all files. A rule takes a file's path and text, and yields a message for each violation."""
 
+import glob
 import os
 import re
+from collections.abc import Iterator
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 LINES_MAX = 800
 
 STANDARD = re.compile(r'^<[a-z_0-9]+>$')
 
-# The headers that the files of a folder may include: their own and those of lower layers.
-DEPENDENCIES = {
-    'include/inkmesh/': ('inkmesh/',),
-    'src/base/': ('inkmesh/', 'base/'),
-    'src/core/': ('inkmesh/', 'base/', 'core/'),
-    'src/wire/': ('inkmesh/', 'base/', 'core/', 'wire/'),
-    'src/store/': ('inkmesh/', 'base/', 'core/', 'store/'),
-    'src/access/': ('inkmesh/', 'base/', 'wire/', 'access/'),
-    'src/yjs/': ('inkmesh/types.h', 'base/', 'wire/json_scanner.h', 'access/encoding.h', 'yjs/'),
-    'src/mesh/': ('inkmesh/', 'base/', 'core/', 'wire/', 'access/', 'mesh/'),
-    'src/server/': ('inkmesh/', 'base/', 'core/', 'wire/', 'access/', 'yjs/', 'server/'),
-    'src/node/config/': ('inkmesh/', 'base/', 'node/config/'),
-    'src/node/': ('inkmesh/', 'base/', 'core/', 'wire/', 'store/', 'access/', 'mesh/', 'server/', 'yjs/',
-                  'node/', 'web/'),
-    'src/cli/': ('inkmesh/', 'base/', 'access/', 'yjs/', 'wire/json_scanner.h', 'node/node.h', 'node/process.h', 'node/version.h', 'node/config/', 'cli/'),
-    'src/main.cpp': ('cli/',),
+# What the files of each folder of src/ may include, besides their own folder and FOUNDATION. A folder brings along all that it may
+# include itself. A header stands only for itself.
+FOUNDATION = ('inkmesh', 'base', 'model')
+LAYERS: dict[str, tuple[str, ...]] = {
+    'inkmesh': (),
+    'base': (),
+    'model': (),
+    'core/cluster': (),
+    'core/log': ('core/cluster',),
+    'core/replication': ('core/log',),
+    'core/sync': ('core/replication',),
+    'core/clients': ('core/sync',),
+    'core/rebalance': ('core/sync',),
+    'core/retention': ('core/clients',),
+    'core': ('core/rebalance', 'core/retention'),
+    'store/common': (),
+    'store/lmdb': ('store/common',),
+    'store/wal': ('store/lmdb',),
+    'store': ('store/wal',),
+    'wire': (),
+    'access': ('wire',),
+    'yjs': ('wire/json_scanner.h', 'access/encoding.h'),
+    'mesh': ('access',),
+    'server': ('access', 'yjs'),
+    'config': (),
+    'documents': ('server', 'core/cluster/rate_budget.h'),
+    'node/process': ('config',),
+    'node/status': ('node/process', 'documents', 'store', 'mesh'),
+    'node/http': ('node/status', 'web/embedded_files.h'),
+    'node': ('node/http',),
+    'cli/common': ('access', 'yjs', 'config', 'node/node.h', 'node/process/process.h', 'node/process/version.h'),
+    'cli/formats': ('cli/common',),
+    'cli/drawings': ('cli/formats',),
+    'cli/admin': ('cli/common',),
+    'cli/dev': ('cli/common', 'server/http_reader.h'),
+    'cli': ('cli/drawings', 'cli/admin', 'cli/dev'),
+    '': ('cli/program.h',),
 }
 
 # The folders that may include a library's headers.
 LIBRARIES = {
-    'websocketpp/': ('src/server/', 'src/cli/dev_controls.cpp'),
-    'asio': ('src/server/', 'src/mesh/', 'src/node/', 'src/cli/dev'),
+    'websocketpp/': ('src/server/',),
+    'asio': ('src/server/', 'src/mesh/', 'src/node/', 'src/cli/dev/'),
     'zmq': ('src/mesh/',),
     'lmdb.h': ('src/store/',),
     'cereal/': ('src/wire/',),
     'uninorm.h': ('src/base/',),
-    'yaml-cpp/': ('src/node/config/',),
+    'yaml-cpp/': ('src/config/',),
     'CLI/': ('src/cli/program.cpp',),
-    'openssl/': ('src/access/', 'src/server/transport.cpp', 'src/core/deleted_channels.cpp'),
+    'openssl/': ('src/access/', 'src/server/transport.cpp', 'src/model/deleted_channels.cpp'),
 }
 
 # The core has no clocks, random numbers, threads, sockets or files. (The simulator checks that it does not depend on the
@@ -57,7 +80,7 @@ PRIVATE_WORDS = re.compile(
 PLAIN_FOLDERS = ('src/', 'include/', 'web/', 'docs/', 'tests/', 'scripts/', 'README.md')
 # These still have such words. Remove an entry when it has none.
 PRIVATE_WORDS_LEFT = ()
-CHECKED_MUTEXES = ('src/access/', 'src/base/', 'src/mesh/', 'src/node/', 'src/server/', 'src/store/')
+CHECKED_MUTEXES = ('src/access/', 'src/base/', 'src/config/', 'src/documents/', 'src/mesh/', 'src/node/', 'src/server/', 'src/store/')
 UNSAFE_LMDB = re.compile(r'\bMDB_(NOSYNC|MAPASYNC|WRITEMAP|NOMETASYNC|NOLOCK)\b')
 INCLUDE = re.compile(r'^\s*#\s*include\s+([<"][^>"]+[>"])', re.M)
 
@@ -72,15 +95,41 @@ def includes(text):
     return INCLUDE.findall(text)
 
 
+def allowed_in(folder: str) -> set[str]:
+    """The folders and single headers that the files of a folder may include."""
+    below = FOUNDATION[:FOUNDATION.index(folder)] if folder in FOUNDATION else FOUNDATION
+    allowed = {folder, *below}
+    for entry in LAYERS[folder]:
+        allowed |= allowed_in(entry) if entry in LAYERS else {entry}
+    return allowed
+
+
 def dependencies(path, text):
-    if not is_cpp(path):
+    if not is_cpp(path) or not path.startswith(('src/', 'include/')):
         return
-    folder = next((folder for folder in DEPENDENCIES if path.startswith(folder)), None)
-    if folder is None:
+    folder = os.path.dirname(path.partition('/')[2])
+    if folder not in LAYERS:
+        yield 'is in a folder that LAYERS in tests/house/rules.py does not list'
         return
+    allowed = allowed_in(folder)
     for name in includes(text):
-        if name.startswith('"') and not name[1:].startswith(DEPENDENCIES[folder]):
-            yield f'includes {name}, but {folder} must not depend on it'
+        if name.startswith('"') and name[1:-1] not in allowed and os.path.dirname(name[1:-1]) not in allowed - {''}:
+            yield f'includes {name}, but {os.path.dirname(path)} must not depend on it'
+
+
+def mirrored_tests(path: str, text: str) -> Iterator[str]:
+    """A test that is named after a module is in the folder that mirrors the module's."""
+    top = path.split('/')[1] if path.startswith('tests/') and path.endswith('_test.cpp') else ''
+    if not top or top not in LAYERS:
+        return
+    folder = os.path.dirname(path).removeprefix('tests/')
+    name = os.path.basename(path).removesuffix('_test.cpp')
+    homes = [layer for layer in LAYERS if layer.partition('/')[0] == top
+             and glob.glob(os.path.join(ROOT, 'src', layer, f'{name}.*'))]
+    if folder not in LAYERS:
+        yield 'is in a folder that mirrors none of src/'
+    elif homes and folder not in homes:
+        yield f'tests src/{homes[0]}/{name}: move it to tests/{homes[0]}'
 
 
 def own_header_first(path, text):
@@ -104,10 +153,10 @@ def libraries(path, text):
 
 
 def pure_core(path, text):
-    if not path.startswith('src/core/'):
+    if not path.startswith(('src/core/', 'src/model/')):
         return
     for name in includes(text):
-        if IMPURE_HEADERS.match(name):
+        if IMPURE_HEADERS.match(name) or name in ('"base/clock.h"', '"base/timer_scale.h"'):
             yield f'includes {name}: the core has no side effects'
     for found in IMPURE_CALLS.finditer(text):
         yield f'uses {found.group()}: the core has no side effects'
@@ -159,5 +208,5 @@ def checked_mutexes(path, text):
         yield 'uses std::mutex: with the Mutex of base/mutex.h, clang checks what it guards'
 
 
-RULES = (dependencies, own_header_first, libraries, pure_core, guarded, marks, length, names, plain_words, safe_store,
-         checked_mutexes)
+RULES = (dependencies, mirrored_tests, own_header_first, libraries, pure_core, guarded, marks, length, names, plain_words,
+         safe_store, checked_mutexes)

@@ -20,23 +20,24 @@ set(simulation_sources
   sim_node.cpp
   world.cpp
 )
-add_library(inkmesh_simulation STATIC ${simulation_sources})
-target_link_libraries(inkmesh_simulation PUBLIC inkmesh_common inkmesh_memory_store inkmesh_documents)
+list(TRANSFORM simulation_sources PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
+# It has a deliberate bug, so it is compiled twice. The other sources need not be.
+set_source_files_properties(disk.cpp PROPERTIES UNITY_GROUP disk)
+inkmesh_library(inkmesh_simulation ${simulation_sources})
+target_link_libraries(inkmesh_simulation PUBLIC inkmesh_memory_store inkmesh_core inkmesh_documents)
 
 add_executable(inkmesh_sim main.cpp)
 target_link_libraries(inkmesh_sim PRIVATE inkmesh_simulation)
 
 # Measures what a mesh of hundreds of nodes costs each of them. The test only checks that the promises hold.
 add_executable(inkmesh_scale scale.cpp)
+target_compile_options(inkmesh_scale PRIVATE ${INKMESH_LESS_OPTIMIZED})
 target_link_libraries(inkmesh_scale PRIVATE inkmesh_simulation inkmesh_wire)
 add_test(NAME sim.scale COMMAND inkmesh_scale --nodes 3,20 --seconds 2)
 set_tests_properties(sim.scale PROPERTIES LABELS "sim" TIMEOUT 120)
 
-inkmesh_test(test_sim
-  LABELS sim
-  SOURCES documents_test.cpp history_test.cpp joining_test.cpp list_change_test.cpp operations_test.cpp promises_test.cpp repair_test.cpp rest_test.cpp routing_test.cpp runs_test.cpp scenarios_test.cpp standins_test.cpp starting_test.cpp zones_test.cpp
-  LINKS inkmesh_simulation
-)
+inkmesh_test(test_sim LABELS sim LINKS inkmesh_simulation)
+add_dependencies(tests_sim inkmesh_sim inkmesh_scale)
 set_source_files_properties(scenarios_test.cpp PROPERTIES COMPILE_DEFINITIONS INKMESH_SCENARIOS="${CMAKE_SOURCE_DIR}/tests/scenarios")
 
 # Random seeds. A build with sanitizers needs ten times as long: .ci/run gives it some of its own.

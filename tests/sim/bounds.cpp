@@ -4,7 +4,8 @@
 #include <optional>
 #include <utility>
 
-#include "core/presence.h"
+#include "core/clients/presence.h"
+#include "inkmesh/core_status.h"
 
 namespace inkmesh::sim {
 namespace {

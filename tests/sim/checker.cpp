@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "core/deleted_channels.h"
-#include "core/history_channel.h"
+#include "model/deleted_channels.h"
+#include "model/history_channel.h"
 #include "places.h"
 
 namespace inkmesh::sim {

@@ -4,6 +4,8 @@
 #include <string>
 #include <utility>
 
+#include "inkmesh/core_status.h"
+
 namespace inkmesh::sim {
 
 RollingChange::RollingChange(World& world, Random random) : world_(world), random_(random) {

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "inkmesh/core_status.h"
 #include "scene.h"
 
 namespace inkmesh::sim::list_change_test {

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "inkmesh/core_status.h"
 #include "scene.h"
 
 namespace inkmesh::sim::operations_test {

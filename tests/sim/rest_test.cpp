@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <string>
 
+#include "inkmesh/core_status.h"
 #include "scene.h"
 
 namespace inkmesh::sim::rest_test {

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "inkmesh/core_status.h"
 #include "inkmesh/types.h"
 #include "scene.h"
 

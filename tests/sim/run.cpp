@@ -4,9 +4,9 @@
 #include <optional>
 #include <utility>
 
-#include "core/removal_marks.h"
 #include "faults.h"
 #include "list_change.h"
+#include "model/removal_marks.h"
 #include "world.h"
 
 namespace inkmesh::sim {

@@ -16,7 +16,7 @@
 #include <variant>
 #include <vector>
 
-#include "core/cluster_map.h"
+#include "core/cluster/cluster_map.h"
 #include "parse_number.h"
 #include "scale_meter.h"
 #include "world.h"

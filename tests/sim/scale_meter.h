@@ -12,6 +12,7 @@
 #include <variant>
 #include <vector>
 
+#include "inkmesh/core_status.h"
 #include "inkmesh/stroke.h"
 #include "wire/mesh_codec.h"
 #include "world.h"

@@ -6,8 +6,8 @@
 #include <utility>
 #include <variant>
 
-#include "core/removal_marks.h"
 #include "describe.h"
+#include "model/removal_marks.h"
 #include "options.h"
 
 namespace inkmesh::sim {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "agenda.h"
-#include "node/documents.h"
+#include "documents/documents.h"
 #include "random.h"
 #include "server.h"
 

@@ -6,8 +6,9 @@
 
 #include "base/invariant.h"
 #include "bounds.h"
-#include "core/cluster_map.h"
+#include "core/cluster/cluster_map.h"
 #include "describe.h"
+#include "inkmesh/core_status.h"
 #include "places.h"
 
 namespace inkmesh::sim {

@@ -254,7 +254,7 @@ class SimNode {
   unsigned starts_ = 0;
   Epoch epoch_;
   NodeList given_;
-  std::optional<NodeList> old_list_;  ///< in force at a crash during a change: see node/config/unfinished_change.h
+  std::optional<NodeList> old_list_;  ///< in force at a crash during a change: see config/unfinished_change.h
   std::map<std::uint64_t, NodeList> known_lists_;  ///< by their hashes
   SimUs started_at_ = 0;
   SimUs trouble_at_ = 0;

@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "inkmesh/core_status.h"
 #include "scene.h"
 
 namespace inkmesh::sim::starting_test {

@@ -7,10 +7,11 @@
 #include <utility>
 
 #include "bounds.h"
-#include "core/cluster_map.h"
-#include "core/gaps.h"
-#include "core/removal_marks.h"
+#include "core/cluster/cluster_map.h"
 #include "describe.h"
+#include "inkmesh/core_status.h"
+#include "model/gaps.h"
+#include "model/removal_marks.h"
 
 namespace inkmesh::sim {
 

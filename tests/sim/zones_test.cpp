@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <string>
 
+#include "inkmesh/core_status.h"
 #include "scene.h"
 
 namespace inkmesh::sim::zones_test {

@@ -9,7 +9,7 @@
 #include <string>
 #include <utility>
 
-#include "store/lmdb_store.h"
+#include "store/lmdb/lmdb_store.h"
 
 namespace inkmesh::store {
 namespace {

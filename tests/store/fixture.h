@@ -14,9 +14,9 @@
 
 #include "inkmesh/effect.h"
 #include "inkmesh/stroke.h"
-#include "store/lmdb_store.h"
-#include "store/store.h"
-#include "store/wal_store.h"
+#include "store/common/store.h"
+#include "store/lmdb/lmdb_store.h"
+#include "store/wal/wal_store.h"
 
 namespace inkmesh::store {
 

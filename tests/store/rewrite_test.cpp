@@ -23,7 +23,8 @@
 
 #include "disk.h"
 #include "faults.h"
-#include "store/lmdb_env.h"
+#include "store/lmdb/deleted_mark.h"
+#include "store/lmdb/lmdb_env.h"
 
 namespace inkmesh::store::rewrite_test {
 namespace {

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <tuple>
 
-#include "core/cluster_map.h"
-#include "core/gaps.h"
-#include "core/state_hash.h"
+#include "core/cluster/cluster_map.h"
+#include "model/gaps.h"
+#include "model/state_hash.h"
 
 namespace inkmesh::store {
 

@@ -8,9 +8,9 @@
 #include <utility>
 #include <vector>
 
-#include "core/deleted_channels.h"
 #include "inkmesh/index.h"
 #include "inkmesh/stroke.h"
+#include "model/deleted_channels.h"
 
 namespace inkmesh::store {
 

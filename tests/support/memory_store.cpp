@@ -5,8 +5,8 @@
 #include <memory>
 #include <variant>
 
-#include "core/gaps.h"
-#include "core/removal_marks.h"
+#include "model/gaps.h"
+#include "model/removal_marks.h"
 
 namespace inkmesh::store {
 namespace {

@@ -1,5 +1,5 @@
 // A store without a disk, for tests and the simulator. It gives the same answers as the store of a node
-// (tests/store/store_contract_test.cpp), and it can lose its disk, refuse writes and damage strokes.
+// (tests/store/common/store_contract_test.cpp), and it can lose its disk, refuse writes and damage strokes.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "store/store.h"
+#include "store/common/store.h"
 #include "support/memory_index.h"
 
 namespace inkmesh::store {

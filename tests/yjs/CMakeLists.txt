@@ -1,15 +1,4 @@
-inkmesh_test(test_yjs LABELS yjs
-  SOURCES
-    awareness_test.cpp
-    clocks_test.cpp
-    compact_test.cpp
-    merge_plan_test.cpp
-    messages_test.cpp
-    room_name_test.cpp
-    stroke_data_test.cpp
-    update_test.cpp
-  LINKS inkmesh_yjs
-)
+inkmesh_test(test_yjs LABELS yjs LINKS inkmesh_yjs)
 
 # The library as a program, for tests with Yjs itself.
 add_executable(yjs_tool yjs_tool.cpp)

@@ -1,0 +1,49 @@
+// What the parts of the core keep for its status. Headers include this file and not core_status.h, so that a new metric compiles
+// only the sources that fill or read the status.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "inkmesh/types.h"
+
+namespace inkmesh {
+
+struct ChannelStatus;
+struct CoreStatus;
+struct PeerStatus;
+
+/// Another process that runs under a node's id. Its frames are ignored.
+struct DuplicateProcess {
+  Epoch epoch;
+  std::string address;  ///< empty: unknown
+};
+
+/// Strokes of a node have times more than a day ahead: its clock was wrong when it numbered them.
+struct StrokesAhead {
+  NodeId node;
+  std::uint64_t ahead_ms = 0;  ///< of the latest time
+};
+
+/// Strokes of this node's clients that were sent to a peer.
+struct Forwarded {
+  std::uint64_t strokes = 0;
+  std::uint64_t bytes = 0;  ///< about
+};
+
+/// Strokes of a channel that this node's disk returns wrongly.
+struct DamagedChannel {
+  Channel name;
+  std::uint64_t strokes = 0;
+  std::vector<NodeId> waits_for;  ///< nodes that may have a copy and have not answered yet
+};
+
+/// Strokes that were damaged at this node, and of which no node has a copy. Gaps have taken their place.
+struct LostStrokes {
+  Channel channel;
+  std::uint64_t strokes = 0;
+  TimeUs since_us = 0;  ///< when the first of them was given up
+};
+
+}  // namespace inkmesh

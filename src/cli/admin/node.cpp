@@ -1,0 +1,34 @@
+// inkmesh node: runs one node of a cluster.
+#include "node/node.h"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "base/text.h"
+#include "cli/common/commands.h"
+#include "cli/common/usage_error.h"
+#include "config/config_yaml.h"
+#include "config/unfinished_change.h"
+
+namespace inkmesh::cli {
+
+void require_node(const ClusterConfig& cluster, const std::string& path, const NodeId& node) {
+  std::vector<std::string> known;
+  for (const NodeSettings& listed : cluster.nodes)
+    known.push_back(listed.id);
+  if (std::find(known.begin(), known.end(), node) != known.end()) return;
+  throw UsageError("--node " + node + ": the nodes of " + path + " are " + joined(known));
+}
+
+int run_node(const NodeArguments& arguments) {
+  const ClusterConfig cluster = config::load_cluster(arguments.config);
+  // A node that is leaving is only on the old list.
+  if (!config::UnfinishedChange(cluster.storage, arguments.node).resume(cluster))
+    require_node(cluster, arguments.config, arguments.node);
+  node::RunOptions options = arguments.options;
+  options.reload = [path = arguments.config] { return config::load_cluster(path); };
+  return node::run_node(cluster, arguments.node, options);
+}
+
+}  // namespace inkmesh::cli

@@ -1,0 +1,116 @@
+// inkmesh token: makes tokens for clients, and explains why one is refused.
+#include "access/token.h"
+
+#include "access/openssl.h"
+
+#include <algorithm>
+#include <iostream>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/clock.h"
+#include "base/json_writer.h"
+#include "cli/common/channel_name.h"
+#include "cli/common/commands.h"
+#include "cli/common/usage_error.h"
+#include "config/config_values.h"
+#include "config/config_yaml.h"
+
+namespace inkmesh::cli {
+namespace {
+
+/// `90s`, `15m`, `1h`, `30d` in seconds.
+std::optional<std::uint64_t> parse_duration(const std::string& text) {
+  const std::string units = "smhd";
+  constexpr std::uint64_t unit_s[] = {1, 60, 3'600, 86'400};
+  const std::size_t unit = text.empty() ? std::string::npos : units.find(text.back());
+  const auto number = config::parse_whole(text.substr(0, text.empty() ? 0 : text.size() - 1));
+  constexpr std::uint64_t number_max = 100'000;
+  if (unit == std::string::npos || !number || *number == 0 || *number > number_max) return std::nullopt;
+  return *number * unit_s[unit];
+}
+
+/// A pattern as it is, or the channel of a board.
+std::string pattern_of(const std::string& text) {
+  if (valid_pattern(text)) return text;
+  if (!text.empty() && text.back() == '*') {
+    throw UsageError("--channel: * stands only behind A-Z a-z 0-9 _ . : -, found " + text +
+                     ". Name each board, or allow all of them with drawing_*");
+  }
+  return channel_named(text);
+}
+
+void add_rights(JsonWriter& json, std::string_view member,
+                const std::vector<std::pair<std::string, std::string>>& rights) {
+  json.key(member).begin_object();
+  for (const auto& [pattern, right] : rights)
+    json.member(pattern, right);
+  json.end_object();
+}
+
+std::string claims_of(const TokenArguments& arguments) {
+  const auto ttl = parse_duration(arguments.ttl);
+  if (!ttl) throw UsageError("--ttl: expected a duration such as 90s, 15m, 1h or 30d, found " + arguments.ttl);
+  const auto now = static_cast<std::uint64_t>(wall_s());
+  JsonWriter json;
+  json.begin_object().member("aud", arguments.audience).member("iat", now).member("exp", now + *ttl);
+  if (!arguments.user.empty()) json.member("sub", arguments.user);
+  if (!arguments.name.empty()) json.member("name", arguments.name);
+  if (!arguments.color.empty()) json.member("color", arguments.color);
+  std::vector<std::pair<std::string, std::string>> channels;
+  std::vector<std::pair<std::string, std::string>> rooms;
+  for (const std::string& channel : arguments.channels) {
+    const std::size_t equals = channel.rfind('=');  // the address of a page has others
+    const std::string name = channel.substr(0, equals);
+    const std::string right = equals == std::string::npos ? "" : channel.substr(equals + 1);
+    if (!right_of(right)) {
+      throw UsageError("--channel: expected CHANNEL=read, =write or =admin, as in drawing_*=write, found " + channel);
+    }
+    if (const std::string room = room_named(name); !room.empty()) {
+      rooms.emplace_back(room, right);
+    } else {
+      channels.emplace_back(pattern_of(name), right);
+    }
+  }
+  add_rights(json, "channels", channels);
+  if (!rooms.empty()) add_rights(json, "rooms", rooms);
+  return json.end_object().take();
+}
+
+int make(const TokenArguments& arguments) {
+  if (arguments.key.empty()) throw UsageError("--key is missing: the file with the secret or the private key");
+  if (arguments.channels.empty()) throw UsageError("--channel is missing, as in --channel 'drawing_*=write'");
+  const std::string key = access::read_file(arguments.key);
+  std::cout << access::sign_token(claims_of(arguments), access::algorithm_of(key), key, arguments.id) << '\n';
+  return kOk;
+}
+
+int explain(const TokenArguments& arguments) {
+  const ClusterConfig cluster = config::load_cluster(arguments.config);
+  if (!cluster.auth) throw UsageError(arguments.config + " has no auth: its nodes need no tokens");
+  const access::TokenChecker checker(*cluster.auth);
+  const auto checked = checker.check(arguments.check, wall_s());
+  if (const auto* reason = std::get_if<std::string>(&checked)) {
+    std::cerr << "Refused: " << *reason << ".\n";
+    return kFailed;
+  }
+  const access::Token& token = *std::get<access::TokenPtr>(checked);
+  std::cout << "Accepted. It expires in " << std::max<std::int64_t>(0, token.expires_s - wall_s()) << " s.\n";
+  if (token.user != nullptr) std::cout << "User: " << token.user->id << '\n';
+  for (const auto& [pattern, right] : token.rights->patterns())
+    std::cout << name_of(right) << ": " << pattern << '\n';
+  for (const auto& [pattern, right] : token.rooms->patterns())
+    std::cout << name_of(right) << ": yjs/" << pattern << '\n';
+  return kOk;
+}
+
+}  // namespace
+
+int run_token(const TokenArguments& arguments) {
+  return arguments.check.empty() ? make(arguments) : explain(arguments);
+}
+
+}  // namespace inkmesh::cli

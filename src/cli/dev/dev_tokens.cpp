@@ -1,0 +1,68 @@
+#include "cli/dev/dev_tokens.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdint>
+#include <cstring>
+#include <iomanip>
+#include <sstream>
+#include <stdexcept>
+
+#include "access/openssl.h"
+#include "access/token.h"
+#include "base/clock.h"
+#include "base/descriptor.h"
+#include "base/json_writer.h"
+#include "node/process/process.h"
+
+namespace inkmesh::cli {
+namespace {
+
+/// A link in an application's settings works as long as somebody develops it.
+constexpr std::uint64_t kValidDays = 365;
+constexpr std::uint64_t kSecondsPerDay = 86'400;
+
+std::string token_for(const TokenKeySettings& key, const std::string& secret, const std::string& right) {
+  const auto now = static_cast<std::uint64_t>(wall_s());
+  JsonWriter claims;
+  claims.begin_object()
+      .member("aud", AuthSettings().audience)
+      .member("iat", now)
+      .member("exp", now + kValidDays * kSecondsPerDay);
+  claims.key("channels").begin_object().member("*", right).end_object().end_object();
+  return access::sign_token(claims.take(), key.algorithm, secret, key.id);
+}
+
+}  // namespace
+
+AuthSettings dev_auth(const std::string& secret_file) {
+  AuthSettings auth;
+  auth.keys.push_back({"dev", TokenAlgorithm::hs256, secret_file});
+  return auth;
+}
+
+void make_secret(const std::string& path) {
+  std::ostringstream secret;
+  for (int i = 0; i < 4; ++i)
+    secret << std::hex << std::setfill('0') << std::setw(16) << node::random_bits();
+  const std::string text = secret.str() + '\n';
+  const Descriptor file(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+  if (!file && errno == EEXIST) return;
+  if (!file || ::write(file.get(), text.data(), text.size()) != static_cast<ssize_t>(text.size()))
+    throw std::runtime_error(path + ": cannot be written: " + std::strerror(errno));
+}
+
+std::string token_links(const TokenKeySettings& key, const std::string& address) {
+  const std::string secret = access::read_secret(key.file);
+  const std::string board = address + "/?board=demo#token=";
+  return "A link for people who draw:\n  " + board + token_for(key, secret, "write") +
+         "\nA link for people who only look:\n  " + board + token_for(key, secret, "read") +
+         "\nThe cluster page shows what the nodes do, and has buttons to stop them:\n  " + address +
+         "/mesh#token=" + token_for(key, secret, "admin") + "\nThese tokens hold for every channel and for " +
+         std::to_string(kValidDays) + " days. Your back end signs others with the key \"" + key.id +
+         "\", HS256. Its secret:\n  " + key.file + "\n";
+}
+
+}  // namespace inkmesh::cli

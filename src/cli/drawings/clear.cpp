@@ -1,0 +1,54 @@
+// inkmesh clear: removes everything that is on a drawing.
+#include <stdexcept>
+#include <string>
+
+#include "base/reserved_names.h"
+#include "base/text.h"
+#include "cli/common/channel_name.h"
+#include "cli/common/commands.h"
+#include "cli/common/terminal.h"
+#include "cli/drawings/channel_io.h"
+#include "cli/drawings/document.h"
+#include "cli/formats/drawing.h"
+
+namespace inkmesh::cli {
+
+int run_clear(const ClearArguments& arguments) {
+  refuse_document(
+      arguments,
+      "Editors would send a cleared text again. Delete the text in an editor, or the document with 'inkmesh delete'");
+  Console console("clear", arguments.quiet);
+  ChannelSession session = session_of(arguments, console);
+  session.settings.client = random_client("clear");
+  if (!arguments.yes) require_terminal();
+  const WholeDrawing drawing = read_drawing(session);
+  console.clear();
+  if (!drawing.complete) {
+    console.say(
+        "this node may lack strokes, because other nodes are down. Strokes that it does not know stay on the drawing");
+  }
+  const std::string strokes = counted(drawing.strokes.size(), "stroke");
+  if (drawing.strokes.empty()) {
+    const Channel meant = drawing.cursor.empty() ? meant_instead_of(session.settings, arguments.channel) : Channel();
+    const bool is_other = !meant.empty() || (drawing.cursor.empty() && has_room_prefix(arguments.channel));
+    console.say(is_other ? explain_unused(arguments.channel, meant) : arguments.channel + " is empty");
+    return is_other ? kUnused : kOk;
+  }
+  if (!arguments.yes &&
+      !agreed("Remove " + strokes + " from " + arguments.channel +
+              ", for everybody? The history keeps them for some days. `inkmesh export` makes a copy.")) {
+    console.warn("nothing was removed");
+    return kFailed;
+  }
+  OrderedPublisher publisher(session);
+  Op op = 0;
+  for (const std::string& removes : removals_up_to(drawing.cursor)) {
+    if (publisher.publish(++op, {}, removes) == OrderedPublisher::Result::stopped) {
+      throw std::runtime_error("stopped. A part of the drawing may be removed: the same command removes the rest");
+    }
+  }
+  console.say("removed " + strokes + " from " + arguments.channel);
+  return kOk;
+}
+
+}  // namespace inkmesh::cli

@@ -1,0 +1,355 @@
+// inkmesh draw: publishes the strokes of a file.
+#include "cli/drawings/draw.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cmath>
+#include <cstring>
+#include <stdexcept>
+#include <utility>
+
+#include "base/json_writer.h"
+#include "base/text.h"
+#include "cli/common/channel_name.h"
+#include "cli/common/commands.h"
+#include "cli/common/json_slice.h"
+#include "cli/common/node_client.h"
+#include "cli/common/terminal.h"
+#include "cli/common/usage_error.h"
+#include "cli/drawings/channel_io.h"
+#include "cli/drawings/document.h"
+#include "cli/drawings/import.h"
+#include "cli/formats/drawing.h"
+#include "cli/formats/scene.h"
+
+namespace inkmesh::cli {
+namespace {
+
+using Clock = std::chrono::steady_clock;
+using std::chrono::milliseconds;
+
+/// One JSON value can be a whole drawing.
+constexpr std::size_t kValueBytesMax = std::size_t{64} << 20;
+/// After a pause, this many seconds of the rate can be sent at once.
+constexpr double kBurstS = 0.05;
+constexpr std::size_t kUnsentBytesMax = std::size_t{256} << 10;
+
+bool is_blank(std::string_view text) {
+  return text.find_first_not_of(" \t\r\n") == std::string_view::npos;
+}
+
+}  // namespace
+
+StrokeSource::StrokeSource(const std::string& path) : name_(path == "-" ? "standard input" : path), decoder_(name_) {
+  file_ = Descriptor(path == "-" ? ::dup(STDIN_FILENO) : ::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  struct stat info {};
+  if (!file_ || ::fstat(file_.get(), &info) != 0) throw UsageError(name_ + ": " + std::strerror(errno));
+  if (S_ISDIR(info.st_mode)) throw UsageError(name_ + ": is a folder");
+  if (S_ISREG(info.st_mode)) size_bytes_ = static_cast<std::size_t>(info.st_size);
+}
+
+std::optional<std::string> StrokeSource::next() {
+  if (ready_.empty() && !at_end_) {
+    if (!input_ended_) read_some();
+    if (!is_picture_) take_lines();
+  }
+  if (ready_.empty()) return std::nullopt;
+  std::string stroke = std::move(ready_.front());
+  ready_.pop_front();
+  return stroke;
+}
+
+double StrokeSource::progress() const {
+  if (size_bytes_ == 0) return -1;
+  // The text of UTF-16 can be longer than the file.
+  return static_cast<double>(read_bytes_ - std::min(read_bytes_, text_.size())) / static_cast<double>(size_bytes_);
+}
+
+void StrokeSource::read_some() {
+  pollfd entry{file_.get(), POLLIN, 0};
+  if (::poll(&entry, 1, 0) <= 0) return;
+  std::array<char, 65536> buffer{};
+  const ssize_t got = ::read(file_.get(), buffer.data(), buffer.size());
+  if (got < 0 && errno != EINTR && errno != EAGAIN) throw std::runtime_error(name_ + ": " + std::strerror(errno));
+  if (got < 0) return;
+  const std::string_view bytes(buffer.data(), static_cast<std::size_t>(got));
+  if (got == 0) {
+    input_ended_ = true;
+    if (is_picture_) throw OtherDrawing(std::move(text_));
+    decoder_.end(text_);
+    return;
+  }
+  if (read_bytes_ == 0) is_picture_ = is_png(bytes);
+  if (is_picture_) {
+    text_ += bytes;
+  } else {
+    decoder_.take(bytes, text_);
+  }
+  read_bytes_ += bytes.size();
+  if (text_.size() > kValueBytesMax) refuse("a value over 64 MiB");
+}
+
+void StrokeSource::take_lines() {
+  while (ready_.empty()) {
+    const std::size_t end = text_.find('\n');
+    if (end == std::string::npos && !input_ended_) return;
+    const std::string line = text_.substr(0, end);
+    const std::size_t taken = end == std::string::npos ? text_.size() : end + 1;
+    if (!has_begun_ && !is_blank(line) && !json_mistake(line).empty()) {
+      // The first line alone is not JSON: perhaps the whole input is one value.
+      if (!input_ended_) return;
+      if (has_scene(text_)) throw OtherDrawing(std::move(text_));
+      if (json_mistake(text_).empty()) {
+        ++line_;
+        take_value(std::exchange(text_, {}));
+        at_end_ = true;
+        return;
+      }
+    }
+    text_.erase(0, taken);
+    if (taken == 0) {
+      at_end_ = true;
+      return;
+    }
+    ++line_;
+    if (!is_blank(line)) take_value(line);
+  }
+}
+
+void StrokeSource::take_value(std::string_view json) {
+  const bool is_first = !std::exchange(has_begun_, true);
+  if (const std::string mistake = json_mistake(json); !mistake.empty()) refuse("not JSON: " + mistake);
+  const auto object = slice_object(json);
+  if (object && object->text("format") == kDrawingFormat) refuse("an exported drawing. 'inkmesh import' draws it");
+  if (is_scene(json)) {
+    if (!is_first) refuse("a drawing of Excalidraw behind strokes. 'inkmesh import' draws it from a file of its own");
+    throw OtherDrawing(std::string(json));
+  }
+  const auto add = [this](std::string_view data) {
+    if (data.size() > kDataBytesMax) refuse("a stroke of " + std::to_string(data.size()) + " bytes; at most 65536");
+    ready_.emplace_back(data);
+  };
+  if (const auto elements = slice_array(json)) {
+    for (const std::string_view element : *elements)
+      add(element);
+    return;
+  }
+  json.remove_prefix(json.find_first_not_of(" \t\r\n"));
+  json.remove_suffix(json.size() - 1 - json.find_last_not_of(" \t\r\n"));
+  add(json);
+}
+
+void StrokeSource::refuse(const std::string& reason) const {
+  throw UsageError(name_ + ":" + std::to_string(line_) + ": " + reason);
+}
+
+/// True if a token is available.
+bool Publisher::refill(Clock::time_point now) {
+  if (now < hold_until_) return false;
+  const double passed_s = refilled_ ? std::chrono::duration<double>(now - *refilled_).count() : 0;
+  refilled_ = now;
+  tokens_ = std::min(tokens_ + passed_s * per_s_, std::max(1.0, per_s_ * kBurstS));
+  return tokens_ >= 1;
+}
+
+bool Publisher::has_room(Clock::time_point now) {
+  return pending_.size() < window_ && refill(now);
+}
+
+std::string Publisher::publish(std::string data) {
+  tokens_ -= 1;
+  const auto [at, is_new] = pending_.emplace(next_op_++, Pending{std::move(data), std::nullopt});
+  return message(at->first, at->second, false);
+}
+
+void Publisher::connection_lost(Clock::time_point now) {
+  for (auto& [op, pending] : pending_)
+    pending.repeat_at = now;
+}
+
+std::optional<std::string> Publisher::repeat(Clock::time_point now) {
+  const auto due = std::find_if(pending_.begin(), pending_.end(), [now](const auto& entry) {
+    return entry.second.repeat_at && *entry.second.repeat_at <= now;
+  });
+  if (due == pending_.end() || !refill(now)) return std::nullopt;
+  tokens_ -= 1;
+  ++counts_.resent;
+  due->second.repeat_at.reset();
+  return message(due->first, due->second, true);
+}
+
+void Publisher::take(std::string_view text, Clock::time_point now) {
+  const auto object = slice_object(text);
+  if (!object) throw std::runtime_error("the node sent a message that is not a JSON object");
+  const std::string type = object->text("type");
+  const auto id = object->number("id");
+  if (type == "ack" && id) {
+    if (pending_.erase(*id) == 0) return;
+    ++counts_.acked;
+    if (object->flag("duplicate")) ++counts_.duplicates;
+    const std::uint64_t copies = object->number("copies").value_or(0);
+    counts_.copies_min = counts_.copies_min == 0 ? copies : std::min(counts_.copies_min, copies);
+    return;
+  }
+  if (type != "error") return;
+  const std::string code = object->text("code");
+  const auto refused = id ? pending_.find(*id) : pending_.end();
+  if (refused != pending_.end() && (code == "rate_limited" || code == "unavailable")) {
+    const auto wait = milliseconds(std::clamp<std::uint64_t>(object->number("retry_ms").value_or(0), 50, 10'000));
+    refused->second.repeat_at = now + wait;
+    hold_until_ = std::max(hold_until_, now + wait);
+    return;
+  }
+  std::string reason = code + ": " + object->text("message");
+  if (code == "op_reused") reason += " (this --client has drawn something else here: choose another name)";
+  throw std::runtime_error(id ? "stroke " + std::to_string(*id) + ": " + reason : reason);
+}
+
+std::string Publisher::message(Op op, const Pending& pending, bool retry) const {
+  JsonWriter json;
+  json.begin_object().member("type", "publish").member("id", op).member("channel", channel_).member("op", op);
+  if (retry) json.member("retry", true);
+  json.key("data").raw(pending.data);
+  return json.end_object().take();
+}
+
+namespace {
+
+double seconds_since(Clock::time_point begin) {
+  return std::max(std::chrono::duration<double>(Clock::now() - begin).count(), 0.001);
+}
+
+/// One run of the command.
+class DrawCommand {
+ public:
+  DrawCommand(const DrawArguments& arguments, const ChannelSession& session, Console& console)
+      : arguments_(arguments),
+        session_(session),
+        console_(console),
+        source_(arguments.file),
+        publisher_(session.channel),
+        connection_(session.settings, session.report) {}
+
+  int run() {
+    refuse_encrypted_board(arguments_.channel);
+    warn_if_unused(session_.settings, session_.channel, session_.report);
+    connect();
+    begin_ = last_ack_ = Clock::now();
+    while (publisher_.outstanding() > 0 || (!source_.ended() && !stop_asked())) {
+      // After Ctrl-C the strokes on the way get some time for their acknowledgements.
+      if (!stop_asked()) give_up_at_ = Clock::now() + std::chrono::seconds(5);
+      if (Clock::now() >= give_up_at_) break;
+      if (!connection_.is_open()) connect();
+      const bool sent = send_due();
+      if (const auto message = connection_.receive(sent ? milliseconds(0) : milliseconds(5))) {
+        publisher_.take(*message, Clock::now());
+      }
+      watch_acknowledgements();
+      console_.show(source_.progress(), progress_text());
+    }
+    connection_.close();
+    console_.say(summary());
+    return publisher_.outstanding() == 0 && source_.ended() ? kOk : kFailed;
+  }
+
+ private:
+  void connect() {
+    connection_.connect();
+    publisher_.set_rate(connection_.publish_rate(arguments_.rate));
+    publisher_.connection_lost(Clock::now());
+  }
+
+  /// Sends what can be sent now. False if there was nothing.
+  bool send_due() {
+    bool sent = false;
+    while (connection_.unsent_bytes() < kUnsentBytesMax) {
+      const auto now = Clock::now();
+      auto message = publisher_.repeat(now);
+      if (!message) {
+        if (source_.ended() || stop_asked() || !publisher_.has_room(now)) break;
+        auto data = source_.next();
+        if (!data) break;
+        message = publisher_.publish(std::move(*data));
+      }
+      connection_.send(*message);
+      sent = true;
+    }
+    return sent;
+  }
+
+  /// Explains once why nothing happens.
+  void watch_acknowledgements() {
+    if (publisher_.counts().acked != acked_ || publisher_.outstanding() == 0) {
+      acked_ = publisher_.counts().acked;
+      last_ack_ = Clock::now();
+    } else if (!explained_ && Clock::now() - last_ack_ >= std::chrono::seconds(10)) {
+      explained_ = true;
+      console_.say("no acknowledgement for 10 s: " + counted(publisher_.outstanding(), "stroke") +
+                   " can be seen, but are not on enough disks yet. `inkmesh status` shows which nodes are down");
+    }
+  }
+
+  std::string rate_text() const {
+    const double rate = static_cast<double>(publisher_.counts().acked) / seconds_since(begin_);
+    return std::to_string(std::lround(rate)) + "/s";
+  }
+
+  std::string progress_text() const {
+    const Publisher::Counts& counts = publisher_.counts();
+    return counted(counts.acked, "stroke") + " acknowledged, " + rate_text() + ", " +
+           std::to_string(publisher_.outstanding()) + " waiting";
+  }
+
+  std::string summary() const {
+    const Publisher::Counts& counts = publisher_.counts();
+    std::string text = "drew " + counted(counts.acked, "stroke") + " in " + arguments_.channel + " as " +
+                       session_.settings.client + ", " + rate_text();
+    if (counts.copies_min > 0) text += ", each on at least " + counted(counts.copies_min, "disk");
+    if (counts.duplicates > 0) text += ", " + std::to_string(counts.duplicates) + " were there already";
+    if (counts.resent > 0) text += ", " + std::to_string(counts.resent) + " sent again";
+    if (connection_.reconnects() > 0) text += ", " + counted(connection_.reconnects(), "reconnect");
+    if (publisher_.outstanding() > 0) {
+      text += "; " + counted(publisher_.outstanding(), "stroke") + " without an acknowledgement";
+    }
+    return text;
+  }
+
+  const DrawArguments& arguments_;
+  const ChannelSession& session_;
+  Console& console_;
+  StrokeSource source_;
+  Publisher publisher_;
+  ClusterConnection connection_;
+  Clock::time_point begin_;
+  Clock::time_point give_up_at_;
+  std::uint64_t acked_ = 0;
+  Clock::time_point last_ack_;
+  bool explained_ = false;
+};
+
+}  // namespace
+
+int run_draw(const DrawArguments& arguments) {
+  refuse_document(arguments, "It has no strokes: 'inkmesh import' merges an update of Yjs");
+  Console console("draw", arguments.quiet);
+  ChannelSession session = session_of(arguments, console);
+  session.settings.client = arguments.client.empty() ? random_client("draw") : arguments.client;
+  if (!valid_client(session.settings.client)) {
+    throw UsageError("--client " + arguments.client + ": a client has 1 to 64 of A-Z a-z 0-9 _ . : -");
+  }
+  try {
+    return DrawCommand(arguments, session, console).run();
+  } catch (const OtherDrawing& found) {
+    DrawArguments import = arguments;
+    if (import.client.empty()) import.client = "import";
+    return import_drawing(import, found.bytes);
+  }
+}
+
+}  // namespace inkmesh::cli

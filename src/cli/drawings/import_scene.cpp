@@ -1,0 +1,100 @@
+// Imports of Excalidraw's drawings: the board shows them as if somebody had drawn them.
+#include <array>
+#include <string>
+
+#include "base/text.h"
+#include "cli/common/channel_name.h"
+#include "cli/common/terminal.h"
+#include "cli/drawings/channel_io.h"
+#include "cli/drawings/import.h"
+#include "cli/formats/board_changes.h"
+#include "cli/formats/scene.h"
+
+namespace inkmesh::cli {
+namespace {
+
+using Kind = BoardChange::Kind;
+using Result = OrderedPublisher::Result;
+
+/// What makes a file the same one after its drawing has changed: its name. Browsers add a number when they save it again, as
+/// in `plan (1).excalidraw`.
+std::string identity_of(const std::string& path) {
+  std::string name = path.substr(path.rfind('/') + 1);
+  const std::size_t begin = name.rfind('(');
+  const std::size_t end = begin == std::string::npos ? begin : name.find_first_not_of("0123456789", begin + 1);
+  if (end != std::string::npos && end > begin + 1 && name[end] == ')') {
+    name.erase(begin, end + 1 - begin);
+    if (begin > 0 && name[begin - 1] == ' ') name.erase(begin - 1, 1);
+  }
+  return "excalidraw " + name;
+}
+
+/// "added 3 elements, changed 1 element"
+class Summary {
+ public:
+  void count(Kind kind) {
+    ++counts_.at(static_cast<std::size_t>(kind));
+  }
+
+  std::string text() const {
+    std::string text;
+    const auto add = [&](const char* verb, Kind kind, const char* noun) {
+      const std::size_t count = counts_.at(static_cast<std::size_t>(kind));
+      if (count > 0) text += (text.empty() ? "" : ", ") + std::string(verb) + " " + counted(count, noun);
+    };
+    add("added", Kind::added, "element");
+    add("changed", Kind::changed, "element");
+    add("removed", Kind::removed, "element");
+    add("added", Kind::image, "image");
+    add("changed", Kind::background, "background");
+    return text;
+  }
+
+ private:
+  std::array<std::size_t, 5> counts_{};
+};
+
+}  // namespace
+
+int import_scene(const DrawArguments& arguments, const std::string& text, const std::string& name) {
+  refuse_encrypted_board(arguments.channel);
+  Console console("import", arguments.quiet);
+  ChannelSession session = session_of(arguments, console);
+  const Scene scene = read_scene(text, name);
+  session.settings.client = importer(arguments.client, arguments.channel, identity_of(arguments.file));
+  const WholeDrawing board = read_drawing(session);
+  if (board.cursor.empty()) warn_if_no_board(session.channel, session.report);
+  const BoardChanges planned = changes_for(scene, board, session.settings.client);
+  store_files(session, planned.files);
+  OrderedPublisher publisher(session, arguments.rate);
+  Summary summary;
+  std::size_t kept = 0;
+  publish_all(console, planned.changes.size(), "change",
+              " are on the board. The same command continues, and adds nothing twice", [&](std::size_t index) {
+                const BoardChange& change = planned.changes[index];
+                Result result = publisher.publish(change.op, change.data, change.removes);
+                if (result == Result::known && change.again != 0) {
+                  result = publisher.publish(change.again, change.data, change.removes);
+                }
+                if (result == Result::stored) summary.count(change.kind);
+                if (result == Result::known) ++kept;
+                return result;
+              });
+  const std::string changes = summary.text();
+  console.say((changes.empty() ? "nothing is new" : changes) + " on " + arguments.channel + ", from " + name);
+  if (kept > 0) {
+    console.say(
+        counted(kept, "change") +
+        " had been imported before, and people have changed the board since: their changes stay. To import the whole "
+        "file again, use another --client");
+  }
+  if (scene.files_missing > 0) {
+    console.say(
+        counted(scene.files_missing, "image") +
+        " cannot be shown: the file names them and does not have them. Save the drawing again in Excalidraw, with its "
+        "images visible");
+  }
+  return kOk;
+}
+
+}  // namespace inkmesh::cli

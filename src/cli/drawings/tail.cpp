@@ -1,0 +1,210 @@
+// inkmesh tail: prints the strokes of a channel as lines of JSON.
+#include "cli/drawings/tail.h"
+
+#include <algorithm>
+#include <cstdio>
+#include <stdexcept>
+#include <utility>
+
+#include "base/json_writer.h"
+#include "cli/common/channel_name.h"
+#include "cli/common/commands.h"
+#include "cli/common/terminal.h"
+#include "cli/common/usage_error.h"
+#include "cli/drawings/channel_io.h"
+#include "cli/drawings/document.h"
+#include "config/config_values.h"
+
+namespace inkmesh::cli {
+namespace {
+
+/// A longer cursor does not fit into a request of kFrameBytesMax.
+constexpr std::size_t kCursorBytesMax = 96'000;
+
+ReaderStart start_of(const TailArguments& arguments) {
+  ReaderStart start;
+  if (arguments.live) start.kind = ReaderStart::Kind::live;
+  if (arguments.since) {
+    start.kind = ReaderStart::Kind::since;
+    start.since = *arguments.since;
+  }
+  if (arguments.cursor.empty()) return start;
+  start.kind = ReaderStart::Kind::cursor;
+  const auto cursor = cursor_of(arguments.cursor);
+  if (!cursor) throw UsageError("--cursor: expected JSON such as {\"ws1~5k2m9x1q\":42}, found " + arguments.cursor);
+  start.cursor = *cursor;
+  return start;
+}
+
+}  // namespace
+
+ChannelReader::ChannelReader(Channel channel, ReaderStart start)
+    : channel_(std::move(channel)), start_(std::move(start)), cursor_(start_.cursor) {}
+
+std::string ChannelReader::subscribe_message() const {
+  JsonWriter message;
+  message.begin_object().member("type", "subscribe").member("id", 1).member("channel", channel_);
+  if (has_cursor()) {
+    // Without a cursor the node sends the channel from its start.
+    const std::string cursor = json_of(cursor_);
+    if (cursor.size() <= kCursorBytesMax) message.key("cursor").raw(cursor);
+  } else if (start_.kind == ReaderStart::Kind::since) {
+    message.member("since", start_.since);
+  } else if (start_.kind == ReaderStart::Kind::live) {
+    message.member("live", true);
+  }
+  return message.end_object().take();
+}
+
+ReaderNews ChannelReader::take(std::string_view text) {
+  ReaderNews news;
+  const auto message = slice_object(text);
+  if (!message) {
+    add_violation(news, "the node sent a message that is not a JSON object");
+    return news;
+  }
+  const std::string type = message->text("type");
+  if (type == "error") {
+    take_error(*message, news);
+    return news;
+  }
+  if (message->text("channel") != channel_) return news;
+  if (type == "stroke") {
+    take_stroke(*message, news);
+  } else if (type == "strokes") {
+    const auto strokes = slice_array(message->raw("strokes"));
+    if (!strokes) add_violation(news, "the node sent a message `strokes` without strokes");
+    for (const std::string_view raw : strokes.value_or(std::vector<std::string_view>{})) {
+      if (const auto stroke = slice_object(raw)) take_stroke(*stroke, news);
+    }
+  } else if (type == "deleted") {
+    throw std::runtime_error(channel_ + " was deleted");
+  } else if (type == "subscribed") {
+    take_subscribed(*message, news);
+  } else if (type == "live") {
+    news.live = true;
+    news.complete = message->flag("complete");
+    if (!news.complete) news.note = "new strokes arrive, but older ones may be missing until more nodes have answered";
+  }
+  return news;
+}
+
+void ChannelReader::take_subscribed(const JsonObject& message, ReaderNews& news) {
+  const auto cursor = cursor_of(message.raw("cursor"));
+  if (!cursor) {
+    add_violation(news, "the node sent a message `subscribed` without a cursor");
+    return;
+  }
+  const std::string mode = message.text("mode");
+  if (mode == "delta" && has_cursor() && *cursor != cursor_) {
+    add_violation(news, "the node continues from " + json_of(*cursor) + " instead of " + json_of(cursor_));
+  } else {
+    if (mode == "reset") news.note = "the drawing was reset: it starts again from its first stroke";
+    if (mode == "full" && has_cursor() && !cursor_.empty()) {
+      news.note = "the strokes are repeated from the first one, because the cursor is too long or unknown to the node";
+    }
+    cursor_ = *cursor;
+    news.from_start = mode != "delta";
+  }
+  subscribed_ = true;
+}
+
+bool ChannelReader::has_cursor() const {
+  return subscribed_ || start_.kind == ReaderStart::Kind::cursor;
+}
+
+void ChannelReader::take_stroke(const JsonObject& stroke, ReaderNews& news) {
+  const std::string origin = stroke.text("origin");
+  const auto seq = stroke.number("seq");
+  if (!valid_origin(origin) || !seq || *seq > kNumberMax || !subscribed_) {
+    add_violation(news, "the node sent a stroke without an origin, a seq or a subscription");
+    return;
+  }
+  const Seq expected = cursor_.at(origin) + 1;
+  // The strokes from `first` on were removed.
+  const Seq first = std::min(stroke.number("first").value_or(*seq), *seq);
+  if (first > expected || *seq < expected) {
+    add_violation(news, "the node sent seq " + std::to_string(first) + " of " + origin + " instead of " +
+                            std::to_string(expected));
+  }
+  if (*seq < expected) return;
+  cursor_.raise(origin, *seq);
+  JsonWriter line;
+  line.begin_object().member("channel", channel_);
+  for (const char* name : {"origin", "first", "seq", "ts", "client", "user", "op", "data", "removes", "duplicate"}) {
+    const std::string_view raw = stroke.raw(name);
+    if (!raw.empty()) line.key(name).raw(raw);
+  }
+  news.lines += on_one_line(line.end_object().take()) + '\n';
+  news.strokes.push_back(stroke);
+}
+
+void ChannelReader::take_error(const JsonObject& message, ReaderNews& news) {
+  const std::string text = message.text("code") + ": " + message.text("message");
+  const auto retry_ms = message.number("retry_ms");
+  if (!retry_ms || *retry_ms == 0 || message.number("id") != std::uint64_t{1}) throw std::runtime_error(text);
+  news.retry_ms = static_cast<std::uint32_t>(std::min<std::uint64_t>(*retry_ms, 10'000));
+  news.note = text;
+}
+
+void ChannelReader::add_violation(ReaderNews& news, std::string text) {
+  ++violations_;
+  news.violations.push_back(std::move(text));
+}
+
+std::optional<Cursor> cursor_of(std::string_view json) {
+  const auto object = slice_object(json);
+  if (!object) return std::nullopt;
+  Cursor cursor;
+  for (const JsonObject::Member& member : object->members()) {
+    const auto seq = config::parse_whole(member.raw);
+    if (!valid_origin(member.name) || !seq || *seq > kNumberMax) return std::nullopt;
+    cursor.set(member.name, *seq);
+  }
+  return cursor;
+}
+
+std::string json_of(const Cursor& cursor) {
+  JsonWriter json;
+  json.begin_object();
+  for (const auto& [origin, seq] : cursor.seqs())
+    json.member(origin, seq);
+  return json.end_object().take();
+}
+
+int run_tail(const TailArguments& arguments) {
+  refuse_document(arguments, "Its edits are no strokes: 'inkmesh export' writes the document");
+  Console console("tail", arguments.quiet);
+  const ChannelSession session = session_of(arguments, console);
+  ClusterConnection connection(session.settings, session.report);
+  ChannelReader reader(session.channel, start_of(arguments));
+  const auto unused = [&] { return meant_instead_of(session.settings, session.channel); };
+  bool explained = false;
+  const Received received = receive(connection, reader, !arguments.once, [&](const ReaderNews& news) {
+    std::fwrite(news.lines.data(), 1, news.lines.size(), stdout);
+    if (std::fflush(stdout) != 0) refuse_output();
+    for (const std::string& violation : news.violations)
+      console.warn("protocol violation: " + violation);
+    if (!news.note.empty()) console.say(news.note);
+    if (!arguments.once && news.complete && reader.cursor().empty() && !std::exchange(explained, true)) {
+      console.say(explain_unused(session.channel, unused()) + " This command waits for the first stroke");
+    }
+  });
+  connection.close();
+  if (received == Received::incomplete) {
+    throw std::runtime_error(
+        "strokes may be missing: no reachable node knows the whole channel, because a node is down or resyncing");
+  }
+  if (received == Received::complete && reader.cursor().empty()) {
+    const Channel meant = unused();
+    if (!meant.empty()) {
+      console.warn(explain_unused(session.channel, meant));
+      return kUnused;
+    }
+    console.say(explain_unused(session.channel, meant));
+  }
+  console.say("the cursor is " + json_of(reader.cursor()));
+  return reader.violations() > 0 ? kFailed : kOk;
+}
+
+}  // namespace inkmesh::cli

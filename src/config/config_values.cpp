@@ -1,0 +1,203 @@
+#include "config/config_values.h"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <ctime>
+#include <limits>
+#include <numeric>
+#include <regex>
+#include <utility>
+
+#include "base/board_name.h"
+#include "base/ip_network.h"
+#include "inkmesh/access.h"
+
+namespace inkmesh::config {
+namespace {
+
+constexpr std::size_t kHostBytesMax = 253;
+
+bool is_digit(char c) {
+  return c >= '0' && c <= '9';
+}
+
+/// True for labels of letters, digits, hyphens and underscores (which container networks use), joined by dots.
+bool is_host_name(std::string_view text) {
+  // "300.1.1.1" and "8081" are wrong addresses, not names.
+  static const std::regex form(R"((?=.*[A-Za-z_-])\w[\w-]{0,62}(\.\w[\w-]{0,62})*)");
+  return text.size() <= kHostBytesMax && std::regex_match(text.begin(), text.end(), form);
+}
+
+constexpr std::int64_t kDayS = 86'400;
+
+struct SizeUnit {
+  std::string_view name;
+  unsigned shift;
+};
+constexpr std::array<SizeUnit, 5> kUnits{{{"TiB", 40}, {"GiB", 30}, {"MiB", 20}, {"KiB", 10}, {"B", 0}}};
+
+/// Damerau-Levenshtein distance (restricted).
+std::size_t edit_distance(std::string_view a, std::string_view b) {
+  std::vector<std::size_t> before(b.size() + 1);
+  std::vector<std::size_t> last(b.size() + 1);
+  std::vector<std::size_t> row(b.size() + 1);
+  std::iota(last.begin(), last.end(), std::size_t{0});
+  for (std::size_t i = 1; i <= a.size(); ++i) {
+    row[0] = i;
+    for (std::size_t j = 1; j <= b.size(); ++j) {
+      const std::size_t replaced = last[j - 1] + (a[i - 1] == b[j - 1] ? 0U : 1U);
+      row[j] = std::min({last[j] + 1, row[j - 1] + 1, replaced});
+      if (i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1]) row[j] = std::min(row[j], before[j - 2] + 1);
+    }
+    std::swap(before, last);
+    std::swap(last, row);
+  }
+  return last[b.size()];
+}
+
+}  // namespace
+
+std::optional<Address> parse_address(std::string_view text) {
+  const std::size_t colon = text.rfind(':');
+  if (colon == std::string_view::npos) return std::nullopt;
+  const auto port = parse_whole(text.substr(colon + 1));
+  if (!port || *port < 1 || *port > std::numeric_limits<std::uint16_t>::max()) return std::nullopt;
+  std::string_view host = text.substr(0, colon);
+  const bool has_brackets = host.size() > 2 && host.front() == '[' && host.back() == ']';
+  if (has_brackets) host = host.substr(1, host.size() - 2);
+  const bool is_ipv6 = host.find(':') != std::string_view::npos;
+  const auto ip = host.find('/') == std::string_view::npos ? parse_network(host) : std::nullopt;
+  Address address{std::string(host), static_cast<std::uint16_t>(*port)};
+  if (ip && is_ipv6 == has_brackets) {
+    address.host = format_network(*ip);
+    return address;
+  }
+  if (has_brackets || !is_host_name(host)) return std::nullopt;
+  for (char& c : address.host) {
+    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
+  }
+  return address;
+}
+
+std::vector<std::string> hosts_meant(const std::string& host) {
+  if (host == "localhost") return {"127.0.0.1", "::1"};
+  return {host};
+}
+
+bool is_wildcard(const Address& address) {
+  return address.host == "0.0.0.0" || address.host == "::";
+}
+
+std::optional<std::int64_t> parse_time(std::string_view text) {
+  constexpr std::size_t bytes_max = 100;
+  static const std::regex form(
+      R"((\d{4})-(\d\d)-(\d\d)(?:[Tt ](\d\d):(\d\d):(\d\d)(?:\.(\d+))?(?:[Zz]|([+-])(\d\d):(\d\d)))?)");
+  std::cmatch part;
+  if (text.size() > bytes_max || !std::regex_match(text.data(), text.data() + text.size(), part, form)) return {};
+  const auto number = [&part](std::size_t at) { return part[at].matched ? std::stoi(part[at].str()) : 0; };
+  tm date{};
+  date.tm_year = number(1) - 1900;
+  date.tm_mon = number(2) - 1;
+  date.tm_mday = number(3);
+  const tm given = date;
+  const std::int64_t midnight = timegm(&date);
+  // timegm() turns February 30 into March 2.
+  const bool is_date = date.tm_mon == given.tm_mon && date.tm_mday == given.tm_mday;
+  const int second = number(6);
+  if (!is_date || number(4) > 23 || number(5) > 59 || second > 60 || number(9) > 23 || number(10) > 59) return {};
+  const int offset_minutes = (number(9) * 60 + number(10)) * (part[8] == "-" ? -1 : 1);
+  const bool has_fraction = part[7].str().find_first_not_of('0') != std::string::npos;
+  const std::int64_t seconds =
+      midnight + 60 * (number(4) * 60 + number(5) - offset_minutes) + second + (has_fraction ? 1 : 0);
+  // A leap second ends a day in UTC. It has the number of the second after it.
+  const bool ends_day = seconds % kDayS == 0 || (seconds - 1) % kDayS == 0;
+  return second < 60 || ends_day ? std::optional(seconds) : std::nullopt;
+}
+
+std::string format_time(std::int64_t seconds) {
+  std::array<char, 40> text{};
+  tm parts{};
+  const time_t time = seconds;
+  std::strftime(text.data(), text.size(), "%Y-%m-%dT%H:%M:%SZ", gmtime_r(&time, &parts));
+  return text.data();
+}
+
+std::optional<std::string> parse_origin(std::string_view text) {
+  if (text == "null") return std::string(text);
+  const std::size_t scheme = text.find("://");
+  if (scheme == std::string_view::npos || scheme == 0 || text[0] < 'a' || text[0] > 'z') return std::nullopt;
+  constexpr std::string_view letters = "abcdefghijklmnopqrstuvwxyz0123456789.-";
+  const std::string_view name = text.substr(0, scheme);
+  const std::string_view host = text.substr(scheme + 3);
+  if (name.find_first_not_of(std::string(letters) + "+") != std::string_view::npos || host.empty() ||
+      host.find_first_not_of(std::string(letters) + "_:[]") != std::string_view::npos) {
+    return std::nullopt;
+  }
+  for (const auto& [own_scheme, port] :
+       {std::pair<std::string_view, std::string_view>("https", ":443"), {"http", ":80"}}) {
+    if (name == own_scheme && host.size() > port.size() && host.substr(host.size() - port.size()) == port) {
+      text.remove_suffix(port.size());
+    }
+  }
+  return std::string(text);
+}
+
+std::optional<std::string> parse_pattern(std::string_view text) {
+  if (valid_pattern(text)) return std::string(text);
+  // The beginning of a board's name is not the beginning of its channel.
+  if (text.empty() || text.find('*') != std::string_view::npos) return std::nullopt;
+  // Commands call a document so. It is no board.
+  if (text.substr(0, 4) == "yjs/") return std::nullopt;
+  // People who know the channels of boards write the prefix before any name: "drawing_class 7b".
+  const bool has_prefix = text.substr(0, board::kPrefix.size()) == board::kPrefix;
+  return channel_of_board(has_prefix ? text.substr(board::kPrefix.size()) : text);
+}
+
+std::optional<std::uint64_t> parse_whole(std::string_view text) {
+  if (text.empty() || !is_digit(text.front()) || (text.front() == '0' && text.size() > 1)) return std::nullopt;
+  std::uint64_t number = 0;
+  const char* end = text.data() + text.size();
+  const auto [stop, error] = std::from_chars(text.data(), end, number);
+  if (error != std::errc{} || stop != end) return std::nullopt;
+  return number;
+}
+
+std::optional<std::uint64_t> parse_size(std::string_view text) {
+  const auto* unit_begin = std::find_if_not(text.begin(), text.end(), is_digit);
+  const auto digits = static_cast<std::size_t>(unit_begin - text.begin());
+  const auto number = parse_whole(text.substr(0, digits));
+  if (!number) return std::nullopt;
+  for (const SizeUnit& unit : kUnits) {
+    if (text.substr(digits) != unit.name) continue;
+    if (*number > (std::numeric_limits<std::uint64_t>::max() >> unit.shift)) return std::nullopt;
+    return *number << unit.shift;
+  }
+  return std::nullopt;
+}
+
+std::string format_size(std::uint64_t bytes) {
+  for (const SizeUnit& unit : kUnits) {
+    const std::uint64_t one = std::uint64_t{1} << unit.shift;
+    if (bytes >= one && bytes % one == 0) return std::to_string(bytes / one) + std::string(unit.name);
+  }
+  return "0B";
+}
+
+std::string nearest(std::string_view word, const std::vector<std::string>& known) {
+  constexpr std::size_t kWordBytesMax = 64;
+  if (word.size() > kWordBytesMax) return {};
+  std::string best;
+  std::size_t best_distance = std::max<std::size_t>(2, word.size() / 3) + 1;
+  for (const std::string& candidate : known) {
+    const std::size_t distance = edit_distance(word, candidate);
+    // At least half of the letters must match: any two short words have a small distance.
+    if (distance < best_distance && distance * 2 <= candidate.size()) {
+      best = candidate;
+      best_distance = distance;
+    }
+  }
+  return best;
+}
+
+}  // namespace inkmesh::config

@@ -1,0 +1,85 @@
+// Fan-out to subscribers: sends the visible strokes of a channel to the clients of this node. forwarding.h does so for peers.
+//
+// A subscriber that has got all earlier strokes follows the channel. At the end of a turn, Core::Parts::end_turn() calls send(). All that
+// follow then get the turn's strokes in one effect, which the node encodes once. A subscriber stops following if its connection cannot take them.
+//
+// The other subscribers get nothing from here. Subscriptions sends them what they lack, and lets them follow then.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "core/clients/connections.h"
+#include "core/cluster/turn.h"
+#include "core/log/channel_states.h"
+#include "inkmesh/effect.h"
+
+namespace inkmesh::core {
+
+class FanOut {
+ public:
+  FanOut(Turn& turn, ChannelLogs& logs, Connections& connections)
+      : turn_(turn), connections_(connections), audiences_(logs) {}
+
+  // ---- subscribers ----------------------------------------------------------------------------------------------------
+
+  /// Adds a subscriber, which does not follow yet.
+  void add(ConnId conn, ChannelLog& log);
+  void remove(ConnId conn, ChannelLog& log);
+  /// The subscriber has got all visible strokes.
+  void follow(ConnId conn, ChannelLog& log);
+  void stop_following(ConnId conn, ChannelLog& log);
+
+  // Ascending. Valid until the next change.
+  const std::vector<ConnId>& following(const ChannelLog& log) const;
+  const std::vector<ConnId>& others(const ChannelLog& log) const;
+  /// The channel's subscribers after `conn`, ascending, at most `max`.
+  std::vector<ConnId> next_subscribers(const ChannelLog& log, ConnId conn, std::size_t max) const;
+
+  // ---- strokes --------------------------------------------------------------------------------------------------------
+
+  /// Keeps strokes that became visible, in order, for send().
+  void deliver(ChannelLog& log, const Strokes& strokes);
+  /// The channels that have subscribers and were given strokes since the last call. The caller must send() each.
+  std::vector<ChannelRef> take_channels();
+
+  /// Subscribers that have stopped following, because their connections could not take more.
+  struct Stopped {
+    std::vector<ConnId> conns;
+    Strokes missed;  ///< the visible strokes that they were not sent
+  };
+  /// Sends the kept strokes to the subscribers that follow.
+  std::vector<Stopped> send(ChannelLog& log);
+
+  /// Strokes that were sent since the start, counted for each subscriber.
+  std::uint64_t sent() const {
+    return sent_;
+  }
+
+ private:
+  /// The subscribers of one channel.
+  struct Audience : ChannelState {
+    std::vector<ConnId> following;
+    std::vector<ConnId> others;
+    Recipients recipients;  ///< `following` as the last effect had it; null once it has changed
+    Strokes kept;           ///< for send()
+    bool listed = false;    ///< in channels_
+
+    bool empty() const {
+      return following.empty() && others.empty();
+    }
+  };
+
+  /// Counts so many bytes for each subscriber that follows. Returns those whose connections cannot take them.
+  std::vector<ConnId> count_for_following(const Audience& audience, std::size_t bytes);
+  void send_to_following(Audience& audience, Strokes strokes, std::size_t bytes);
+
+  Turn& turn_;
+  Connections& connections_;
+  const ChannelStates<Audience> audiences_;
+  std::vector<ChannelRef> channels_;  ///< with strokes to send in this turn
+  std::uint64_t sent_ = 0;
+};
+
+}  // namespace inkmesh::core

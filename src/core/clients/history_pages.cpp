@@ -1,0 +1,256 @@
+#include "core/clients/history_pages.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "core/cluster/timing.h"
+#include "model/gaps.h"
+#include "model/history_channel.h"
+#include "model/removal_marks.h"
+
+namespace inkmesh::core {
+namespace {
+
+constexpr std::size_t kPageBytes = std::size_t{512} << 10;
+constexpr std::size_t kPageStrokes = 1000;
+/// Pages that are read at once: each takes some MiB on its way to the client.
+constexpr std::size_t kPageReadsMax = 2;
+/// Pages with removed strokes that are read or filled at once. Each may take the answers of all nodes.
+constexpr std::size_t kFillingsMax = 8;
+/// In a page's cursor: this page, or one before it, lacks the answer of some node. So the reader's last page can say that the
+/// history is not complete. No origin has this name.
+const Origin kLacksAnswers = "~lacks";
+
+template <typename Nodes>
+void remove(Nodes& nodes, NodeIx node) {
+  nodes.erase(std::remove(nodes.begin(), nodes.end(), node), nodes.end());
+}
+
+}  // namespace
+
+void HistoryPages::request(HistoryRequest request) {
+  if (pending() >= pages_max_) {
+    turn_.emit(SendError{request.conn, std::nullopt, ErrorCode::unavailable, "too many history requests at once", 500});
+    return;
+  }
+  ChannelLog& log = logs_.at(request.channel);
+  if (request.stored_only) return read(PendingPage{&log, std::move(request), 0, 0, false});
+  const CatchUp::Round round = catch_up_.request_round(log);
+  start(PendingPage{&log, std::move(request), round, turn_.ms() + kAnswerMs, false});
+}
+
+/// A page is read from the store: strokes that were pulled count once they are committed.
+bool HistoryPages::is_complete(const ChannelLog& log, const PendingPage& page) const {
+  return catch_up_.complete(log, page.round) && log.committed().covers(*catch_up_.complete_heads(log));
+}
+
+/// While too few nodes can be reached for a complete history, the page has what those can give. Their copies know of removals that this
+/// node may have missed.
+bool HistoryPages::waits(const PendingPage& page) const {
+  const ChannelLog& log = *page.log;
+  if (turn_.ms() >= page.until_ms) return false;
+  return catch_up_.can_complete(log) ? !is_complete(log, page) : !catch_up_.asked(log, page.round);
+}
+
+void HistoryPages::start(PendingPage page) {
+  if (waits(page)) {
+    waiting_.push_back(std::move(page));
+  } else {
+    read(std::move(page));
+  }
+}
+
+void HistoryPages::read(PendingPage page) {
+  const bool removed = page.request.removed;
+  if (removed && removed_reads_ + fillings_.size() >= kFillingsMax) {
+    removed_queue_.push_back(std::move(page));
+    return;
+  }
+  if (reads_.size() >= kPageReadsMax) {
+    (removed ? removed_queue_ : queue_).push_back(std::move(page));
+    return;
+  }
+  page.complete = !page.request.stored_only && is_complete(*page.log, page);
+  Read read;
+  read.ticket = turn_.next_ticket();
+  read.channel = page.request.channel;
+  if (page.request.start.kind == StartAt::Kind::since) {
+    read.since = page.request.start.since;
+  } else {
+    read.after = page.request.start.cursor;
+  }
+  read.limit_bytes = kPageBytes;
+  read.limit_strokes = kPageStrokes;
+  if (removed) {
+    read.removed = Read::Removed::in_place;
+    ++removed_reads_;
+  }
+  reads_.emplace(read.ticket, std::move(page));
+  turn_.emit(std::move(read));
+}
+
+/// The page that waits longest. One with removed strokes waits for the others: they open drawings.
+void HistoryPages::read_next() {
+  std::deque<PendingPage>& next = queue_.empty() ? removed_queue_ : queue_;
+  if (next.empty() || reads_.size() >= kPageReadsMax) return;
+  if (&next == &removed_queue_ && removed_reads_ + fillings_.size() >= kFillingsMax) return;
+  PendingPage page = std::move(next.front());
+  next.pop_front();
+  read(std::move(page));
+}
+
+std::optional<Channel> HistoryPages::on_read(const ReadDone& done) {
+  const auto read = reads_.extract(done.ticket);
+  if (read.empty()) return std::nullopt;
+  const PendingPage& asked = read.mapped();
+  if (asked.request.removed) --removed_reads_;
+  HistoryPage page;
+  page.conn = asked.request.conn;
+  page.channel = asked.request.channel;
+  page.strokes = done.strokes;
+  page.cursor = done.after;
+  page.more = done.more;
+  page.complete = done.damaged.empty() && asked.complete;
+  if (asked.request.removed) {
+    fill(std::move(page), done);
+  } else {
+    answer(std::move(page));
+  }
+  read_next();
+  return asked.request.channel;
+}
+
+void HistoryPages::answer(HistoryPage page) {
+  if (logs_.at(page.channel).deleted()) {
+    turn_.emit(SendError{page.conn, std::nullopt, ErrorCode::deleted, "the channel was deleted", 0});
+    return;
+  }
+  for (const StrokePtr& stroke : page.strokes)
+    page.cursor.raise(stroke->origin, stroke->seq);
+  page.complete = page.complete && !page.more;
+  turn_.emit(std::move(page));
+}
+
+// ---- removed strokes of other nodes ---------------------------------------------------------------------------------
+
+void HistoryPages::fill(HistoryPage page, const ReadDone& done) {
+  ChannelLog& log = logs_.at(page.channel);
+  // From the first gap of each origin on. Of origins without gaps nothing is wanted.
+  Cursor wanted;
+  const Origin* last = nullptr;
+  for (const auto& [origin, origin_log] : log.origins)
+    wanted.set(origin, kNumberMax);
+  for (const StrokePtr& stroke : page.strokes) {
+    if (stroke->gap == nullptr || (last != nullptr && *last == stroke->origin)) continue;
+    last = &stroke->origin;
+    wanted.set(stroke->origin, std::max(stroke->gap->first - 1, done.after.at(stroke->origin)));
+  }
+  Filling filling{&log, std::move(page), done.after, done.forgotten, {}, {}, {}, {}, {}, turn_.ms() + kAnswerMs};
+  if (last == nullptr || log.deleted()) return finish(std::move(filling));
+  filling.asked = catch_up_.holders(log);
+  filling.missing = log.homes.empty() ? cluster_.peers() : log.homes;
+  remove(filling.missing, cluster_.self());
+  if (filling.asked.empty()) return finish(std::move(filling));
+  const Ticket question = turn_.next_ticket();
+  const Channel channel = history_channel(log.name, question);
+  for (const NodeIx peer : filling.asked)
+    links_.send(peer, Pull{question, channel, wanted, false}, channel.size() + 32 + wanted.size() * 40);
+  fillings_.emplace(question, std::move(filling));
+}
+
+void HistoryPages::on_run(NodeIx peer, std::uint64_t question, const StrokeRun& run) {
+  const auto it = fillings_.find(question);
+  if (it == fillings_.end()) return;
+  Filling& filling = it->second;
+  filling.last[peer] = Place(run.origin(), run.strokes.back()->seq);
+  for (const StrokePtr& stroke : run.strokes) {
+    const Place place(stroke->origin, stroke->seq);
+    if (stroke->gap != nullptr || is_forgotten(filling.forgotten, stroke->origin, stroke->seq)) continue;
+    if (filling.found.count(place) != 0) continue;
+    auto removed = std::make_shared<Stroke>(*stroke);
+    removed->channel = filling.page.channel;
+    filling.found.emplace(place, std::move(removed));
+  }
+}
+
+void HistoryPages::on_pull_done(NodeIx peer, std::uint64_t question, const PullDone& done) {
+  const auto it = fillings_.find(question);
+  if (it == fillings_.end()) return;
+  Filling& filling = it->second;
+  remove(filling.asked, peer);
+  // It may have lost its history with its disk.
+  if (!done.needs_resync) remove(filling.missing, peer);
+  if (const auto last = filling.last.find(peer); done.more && last != filling.last.end()) {
+    filling.end = filling.end ? std::min(*filling.end, last->second) : last->second;
+  }
+  if (!filling.asked.empty()) return;
+  Filling whole = std::move(filling);
+  fillings_.erase(it);
+  finish(std::move(whole));
+  read_next();
+}
+
+void HistoryPages::finish(Filling filling) {
+  HistoryPage& page = filling.page;
+  const Strokes log = std::exchange(page.strokes, {});
+  std::size_t bytes = 0;
+  const auto add = [&](StrokePtr stroke) {
+    const bool has_end = filling.end && stroke->origin == filling.end->first && stroke->seq > filling.end->second;
+    const bool is_past = filling.end && Place(stroke->origin, first_seq(*stroke)) > *filling.end;
+    if (is_past || bytes > 2 * kPageBytes || page.strokes.size() >= 2 * kPageStrokes) return false;
+    if (has_end) stroke = part_of_gap(*stroke, first_seq(*stroke), filling.end->second, stroke->removes);
+    bytes += stroke_bytes(*stroke);
+    page.strokes.push_back(std::move(stroke));
+    return !has_end;
+  };
+  for (const StrokePtr& stroke : log) {
+    const auto next = [&](Seq seq) -> StrokePtr {
+      const auto known = filling.found.lower_bound(Place(stroke->origin, seq));
+      const bool is_inside =
+          known != filling.found.end() && known->first.first == stroke->origin && known->first.second <= stroke->seq;
+      return is_inside ? known->second : nullptr;
+    };
+    const bool fits =
+        stroke->gap == nullptr ? add(stroke) : fill_gap(stroke, filling.after.at(stroke->origin) + 1, next, add);
+    if (fits) continue;
+    page.more = true;
+    break;
+  }
+  // An answer ended before the page begins: the reader goes on without it.
+  if (page.strokes.empty()) page.strokes = log;
+  const bool has_gaps = std::any_of(page.strokes.begin(), page.strokes.end(),
+                                    [](const StrokePtr& stroke) { return stroke->gap != nullptr; });
+  if (has_gaps && !filling.missing.empty()) page.cursor.set(kLacksAnswers, 1);
+  page.complete = page.complete && page.cursor.at(kLacksAnswers) == 0;
+  answer(std::move(page));
+}
+
+void HistoryPages::flush() {
+  constexpr std::size_t looks_max = 16;
+  for (std::size_t at = std::min(waiting_.size(), looks_max); at-- > 0;) {
+    if (waits(waiting_[at])) continue;
+    PendingPage page = std::move(waiting_[at]);
+    waiting_.erase(waiting_.begin() + static_cast<std::ptrdiff_t>(at));
+    read(std::move(page));
+  }
+}
+
+// ---- by the clock ---------------------------------------------------------------------------------------------------
+
+void HistoryPages::tick() {
+  for (PendingPage& page : std::exchange(waiting_, {}))
+    start(std::move(page));
+  for (auto it = fillings_.begin(); it != fillings_.end();) {
+    if (turn_.ms() < it->second.until_ms) {
+      ++it;
+      continue;
+    }
+    Filling late = std::move(it->second);
+    it = fillings_.erase(it);
+    finish(std::move(late));
+  }
+  read_next();
+}
+
+}  // namespace inkmesh::core

@@ -1,0 +1,91 @@
+// Pages of a channel's history, for HTTP.
+//
+//   request             the channel is complete,           the store                    no gaps, or nobody
+//   --------> waiting ----------------------------> reading ----------> has answered ------------------------> HistoryPage
+//                       or no more can be had, or                       |                 asked for them            ^
+//                       kAnswerMs have passed                           | removed strokes are asked for             |
+//                                                                       +-------------> filling --------------------+
+//                                                                           all peers have answered, or kAnswerMs have passed
+//
+// Filling: this node's store has put the removed strokes of its own history in place of gaps. For the gaps that are left, the other
+// holders of the channel are asked: this node may have come later, or have lost its disk.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "core/log/basics.h"
+#include "core/sync/catch_up.h"
+#include "inkmesh/effect.h"
+#include "inkmesh/event.h"
+#include "inkmesh/mesh_message.h"
+
+namespace inkmesh::core {
+
+class HistoryPages : Basics {
+ public:
+  /// `pages_max`: requests that wait for their answer. More are refused.
+  HistoryPages(const Basics& basics, CatchUp& catch_up, std::size_t pages_max)
+      : Basics(basics), catch_up_(catch_up), pages_max_(pages_max) {}
+
+  /// Answered by one HistoryPage.
+  void request(HistoryRequest request);
+  /// The channel that was read; nothing when the ticket is not one of these.
+  std::optional<Channel> on_read(const ReadDone& done);
+  /// A part of the answer to `question`: see history_channel().
+  void on_run(NodeIx peer, std::uint64_t question, const StrokeRun& run);
+  void on_pull_done(NodeIx peer, std::uint64_t question, const PullDone& done);
+  /// At the end of a turn: the channels of the first waiting pages may be complete now. The others wait for the next tick.
+  void flush();
+  void tick();
+
+  std::size_t pending() const {
+    return waiting_.size() + reads_.size() + queue_.size() + removed_queue_.size() + fillings_.size();
+  }
+
+ private:
+  struct PendingPage {
+    ChannelRef log;
+    HistoryRequest request;
+    CatchUp::Round round = 0;
+    MonotonicMs until_ms = 0;
+    bool complete = false;  ///< everything was committed when the read began
+  };
+  using Place = std::pair<Origin, Seq>;
+  struct Filling {
+    ChannelRef log;
+    HistoryPage page;
+    Cursor after;                      ///< where it begins
+    RangeSet forgotten;                ///< see ReadDone
+    std::vector<NodeIx> asked;         ///< and silent
+    std::vector<NodeIx> missing;       ///< nodes without whose answer strokes may be missing
+    std::map<Place, StrokePtr> found;  ///< removed strokes
+    std::map<NodeIx, Place> last;      ///< of each answer
+    std::optional<Place> end;          ///< some answer is not whole behind this place
+    MonotonicMs until_ms = 0;
+  };
+
+  bool is_complete(const ChannelLog& log, const PendingPage& page) const;
+  bool waits(const PendingPage& page) const;
+  void start(PendingPage page);
+  void read(PendingPage page);
+  void read_next();
+  void fill(HistoryPage page, const ReadDone& done);
+  void finish(Filling filling);
+  void answer(HistoryPage page);
+
+  CatchUp& catch_up_;
+  const std::size_t pages_max_;
+  std::vector<PendingPage> waiting_;  ///< for their channel to be complete
+  std::map<Ticket, PendingPage> reads_;
+  std::deque<PendingPage> queue_;          ///< for a read
+  std::deque<PendingPage> removed_queue_;  ///< the same, with removed strokes
+  std::size_t removed_reads_ = 0;
+  std::map<Ticket, Filling> fillings_;
+};
+
+}  // namespace inkmesh::core

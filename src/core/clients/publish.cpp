@@ -1,0 +1,177 @@
+#include "core/clients/publish.h"
+
+#include <algorithm>
+#include <string_view>
+#include <unordered_map>
+#include <utility>
+
+#include "base/reserved_names.h"
+#include "model/removal_marks.h"
+
+namespace inkmesh::core {
+namespace {
+
+/// A removal may name strokes so far past this node's heads: its client may have seen them at another node.
+constexpr Seq kNamedAheadMax = 1000;
+constexpr std::uint32_t kNamedAheadRetryMs = 250;
+
+Stroke stroke_of(Publish publish) {
+  Stroke stroke;
+  stroke.client = std::move(publish.client);
+  stroke.op = publish.op;
+  stroke.data = std::move(publish.data);
+  stroke.user = std::move(publish.user);
+  stroke.removes = std::move(publish.removes);
+  return stroke;
+}
+
+/// This node's removal of one stroke, which a client has named by its op.
+Stroke removal_of(const KnownOp& named, std::string user) {
+  Stroke removal;
+  removal.user = std::move(user);
+  RangeSet strokes;
+  strokes.add(named.origin, {named.seq, named.seq});
+  removal.removes = std::make_shared<const RangeSet>(std::move(strokes));
+  return removal;
+}
+
+Refusal unknown_op(const Channel& channel) {
+  Refusal refusal{ErrorCode::not_found, "no node knows a stroke with this op"};
+  if (has_room_prefix(channel)) {
+    refusal.message +=
+        ". Edits of a Yjs document are not removed one by one: delete the text in an editor, or the whole document "
+        "with "
+        "DELETE /documents/ROOM";
+  }
+  return refusal;
+}
+
+}  // namespace
+
+void Publisher::publish(Publish publish) {
+  const Asker asker{publish.conn, publish.id};
+  ChannelLog& log = logs_.at(publish.channel);
+  Decision decision = decide(log, std::move(publish));
+  if (auto* const stroke = std::get_if<Stroke>(&decision)) {
+    const StrokePtr numbered = append(log, std::move(*stroke));
+    acks_.add(log, numbered->origin, {numbered->seq, asker, numbered->ts});
+  } else if (const auto* const known = std::get_if<KnownOp>(&decision)) {
+    ++duplicates_;
+    if (known->removed) {
+      turn_.emit(SendAck{asker.conn, asker.id, log.name, {}, 0, 0, 0, false, true});
+    } else {
+      acks_.add(log, known->origin, {known->seq, asker, known->ts, true});
+    }
+  } else if (auto* const repeated = std::get_if<Publish>(&decision)) {
+    repeated_.add(std::move(*repeated));
+  } else {
+    auto& refusal = std::get<Refusal>(decision);
+    if (refusal.lacks_strokes) catch_up_.request_round(log);
+    turn_.emit(error_for(asker, std::move(refusal)));
+  }
+}
+
+Publisher::Decision Publisher::decide(const ChannelLog& log, Publish publish) const {
+  if (log.deleted()) return Refusal{ErrorCode::deleted, "the channel was deleted"};
+  // A publish of a known op is answered even while new ones are refused.
+  const std::optional<KnownOp> known = find_op(publish);
+  if (known && known->removed) return *known;
+  if (known && !publish.removes_op) {
+    if (known->data_hash == data_hash(publish.data, publish.removes.get())) return *known;
+    return Refusal{ErrorCode::op_reused,
+                   "op " + std::to_string(publish.op) + " of this client was used for other data"};
+  }
+  // A publish that only removes makes room.
+  const bool no_room = publish.data.empty() ? fill_.refuse_removals : fill_.refuse_publishes;
+  if (auto refused = refusal(no_room || out_of_space())) return std::move(*refused);
+  if (logs_.lacks_own(log)) {
+    return Refusal{ErrorCode::unavailable,
+                   "the node needs the drawing from its homes first, and none has answered; use another node",
+                   kNamedAheadRetryMs, true};
+  }
+  if (known) return removal_of(*known, std::move(publish.user));
+  if (publish.removes != nullptr) {
+    if (auto refused = check_removes(log, *publish.removes)) return std::move(*refused);
+  }
+  if (publish.retry && !catch_up_.up_to_date(log) && !repeated_.peers_to_ask(log).empty()) {
+    if (repeated_.has_room(publish.conn)) return publish;
+    return Refusal{ErrorCode::rate_limited, "too many repeated publishes wait", 1000};
+  }
+  if (publish.removes_op) return unknown_op(log.name);
+  return stroke_of(std::move(publish));
+}
+
+/// The stroke that has the publish's op, as far as this node knows.
+std::optional<KnownOp> Publisher::find_op(const Publish& publish) const {
+  if (auto pending = logs_.pending_op(publish.channel, publish.client, publish.op)) return pending;
+  // The store still knows the op of a lost stroke. It is stored again.
+  const bool lost = publish.known && lost_.has(publish.channel, publish.known->origin, publish.known->seq);
+  return lost ? std::nullopt : publish.known;
+}
+
+std::optional<Refusal> Publisher::refusal(bool no_room) const {
+  if (draining_) return Refusal{ErrorCode::unavailable, "the node is about to stop: use another one"};
+  if (membership_.superseded()) {
+    return Refusal{ErrorCode::unavailable, membership_.why_superseded() + "; use another node", 1000};
+  }
+  if (!excluded_.empty()) return Refusal{ErrorCode::unavailable, excluded_ + "; use another node", 1000};
+  if (membership_.clock_wrong()) {
+    return Refusal{ErrorCode::unavailable, "the node's clock is " + membership_.clock_error(), 5000};
+  }
+  if (no_room) return Refusal{ErrorCode::storage_full, "the node's store is full", 5000};
+  if (memory_full_) return Refusal{ErrorCode::unavailable, "the node is short of memory", 500};
+  if (!logs_.takes_publishes()) return Refusal{ErrorCode::unavailable, "the node's disk is behind", 250};
+  return std::nullopt;
+}
+
+/// A removal must not name strokes that nobody has drawn yet, or that this node is far from having: it could hide later
+/// strokes.
+std::optional<Refusal> Publisher::check_removes(const ChannelLog& log, const RangeSet& removes) const {
+  // Strokes that are removed for good are named by their epoch alone. A removal can have very many such names.
+  std::unordered_map<std::string_view, Seq> by_epoch;
+  if (removes_for_good(removes)) {
+    for (const auto& [origin, origin_log] : log.origins)
+      by_epoch.emplace(epoch_of(origin), origin_log.appended());
+  }
+  const auto appended_of = [&](std::string_view name) -> Seq {
+    if (const std::string_view epoch = forgotten_epoch(name); !epoch.empty()) {
+      const auto found = by_epoch.find(epoch);
+      return found == by_epoch.end() ? 0 : found->second;
+    }
+    const OriginLog* const origin_log = log.find(name);
+    return origin_log == nullptr ? 0 : origin_log->appended();
+  };
+  Seq ahead_max = 0;
+  for (const auto& [name, ranges] : removes.entries()) {
+    const Seq last = ranges.back().last;
+    const Seq appended = is_replacement_mark(name) ? last : appended_of(name);
+    const bool is_own = name == logs_.own() || forgotten_epoch(name) == epoch_of(logs_.own());
+    if (is_own && last > appended) {
+      return Refusal{ErrorCode::bad_message, "`removes` names strokes that nobody has drawn yet"};
+    }
+    ahead_max = std::max(ahead_max, last - std::min(last, appended));
+  }
+  if (ahead_max <= kNamedAheadMax) return std::nullopt;
+  return Refusal{ErrorCode::unavailable, "`removes` names strokes that this node does not have yet", kNamedAheadRetryMs,
+                 true};
+}
+
+StrokePtr Publisher::append(ChannelLog& log, Stroke stroke) {
+  ++accepted_;
+  StrokePtr numbered = logs_.number(log, std::move(stroke));
+  if (logs_.durability() == Durability::async) {
+    fan_out_.deliver(log, {numbered});
+    forwarding_.forward(log);
+  }
+  return numbered;
+}
+
+void Publisher::remove(ChannelLog& log, RangeSet strokes) {
+  if (log.deleted() || logs_.lacks_own(log)) return;
+  Stroke removal;
+  add_marked(strokes, kOutdated);
+  removal.removes = std::make_shared<const RangeSet>(std::move(strokes));
+  append(log, std::move(removal));
+}
+
+}  // namespace inkmesh::core

@@ -1,0 +1,161 @@
+#include "core/clients/repeated_publishes.h"
+
+#include <algorithm>
+#include <iterator>
+#include <limits>
+#include <utility>
+
+#include "core/cluster/timing.h"
+
+namespace inkmesh::core {
+
+std::vector<Publish> RepeatedPublishes::with_answer(std::vector<Publish> publishes,
+                                                    const std::optional<KnownOp>& known) {
+  for (Publish& publish : publishes) {
+    publish.retry = false;
+    publish.known = known;
+    channels_.erase(channels_.find(&logs_.at(publish.channel)));
+  }
+  return publishes;
+}
+
+/// A home is waited for while its link may only have been reset, another peer while its link stands.
+bool RepeatedPublishes::may_answer(NodeIx peer, const ChannelLog& log) const {
+  return log.is_home(peer) ? membership_.lately_reachable(peer) : membership_.reachable(peer);
+}
+
+std::vector<NodeIx> RepeatedPublishes::peers_to_ask(const ChannelLog& log) const {
+  std::vector<NodeIx> peers = cluster_.likely_holders(log.hash);
+  const auto silent = [&](NodeIx peer) { return !may_answer(peer, log); };
+  peers.erase(std::remove_if(peers.begin(), peers.end(), silent), peers.end());
+  return peers;
+}
+
+// ---- waiting ----------------------------------------------------------------------------------------------------------
+
+bool RepeatedPublishes::has_room(ConnId conn) const {
+  const auto of_share = waiting_of_share_.find(connections_.share(conn));
+  return (of_share == waiting_of_share_.end() ? 0 : of_share->second) < max_ - std::min(max_, waiting_count_);
+}
+
+void RepeatedPublishes::add(Publish publish) {
+  const auto [it, added] = by_connection_.try_emplace(publish.conn);
+  ConnectionPublishes& waiting = it->second;
+  if (added) {
+    waiting.share = connections_.share(publish.conn);
+    waiting_.enter(waiting, waiting.share);
+  }
+  ++waiting_of_share_[waiting.share];
+  ++waiting_count_;
+  channels_.emplace(&logs_.at(publish.channel));
+  waiting.publishes.push_back(std::move(publish));
+  waiting_.add(waiting);
+  flush();
+}
+
+void RepeatedPublishes::flush() {
+  if (waiting_count_ == 0) return;
+  budget_.advance(turn_.ms());
+  for (; waiting_count_ > 0 && budget_.has_some(); budget_.spend(1))
+    ask(take_next());
+}
+
+Publish RepeatedPublishes::take_next() {
+  auto& waiting = static_cast<ConnectionPublishes&>(waiting_.take());
+  Publish publish = std::move(waiting.publishes.front());
+  waiting.publishes.pop_front();
+  waiting_.charge(waiting, 1);
+  --waiting_count_;
+  if (--waiting_of_share_[waiting.share] == 0) waiting_of_share_.erase(waiting.share);
+  if (waiting.publishes.empty()) {
+    waiting_.leave(waiting);
+    by_connection_.erase(publish.conn);
+  } else {
+    waiting_.add(waiting);
+  }
+  return publish;
+}
+
+MonotonicMs RepeatedPublishes::next_ms() const {
+  return waiting_count_ == 0 ? std::numeric_limits<MonotonicMs>::max() : budget_.next_ms();
+}
+
+// ---- peers are asked ------------------------------------------------------------------------------------------------
+
+void RepeatedPublishes::ask(Publish publish) {
+  ChannelLog& log = logs_.at(publish.channel);
+  catch_up_.request_round(log);
+  if (const auto same = by_op_.find(key_of(publish)); same != by_op_.end()) {
+    questions_.at(same->second).publishes.push_back(std::move(publish));
+    return;
+  }
+  const std::vector<NodeIx> peers = peers_to_ask(log);
+  if (peers.empty() || questions_.size() >= max_) return look_up({std::move(publish)});
+  const std::uint64_t request = ++last_request_;
+  for (const NodeIx peer : peers)
+    send(peer, request, publish);
+  by_op_.emplace(key_of(publish), request);
+  Question& question = questions_[request];
+  question.publishes.push_back(std::move(publish));
+  question.asked.insert(peers.begin(), peers.end());
+  question.until_ms = turn_.ms() + kHoldRetryMs;
+}
+
+void RepeatedPublishes::send(NodeIx peer, std::uint64_t request, const Publish& publish) {
+  links_.send(peer, OpQuery{request, publish.channel, publish.client, publish.op}, 96 + publish.channel.size());
+}
+
+void RepeatedPublishes::on_session(NodeIx peer) {
+  for (const auto& [request, question] : questions_) {
+    if (question.asked.count(peer) != 0) send(peer, request, question.publishes.front());
+  }
+}
+
+std::vector<Publish> RepeatedPublishes::on_answer(NodeIx peer, const OpAnswer& answer) {
+  doubts_.answered(peer);
+  const auto question = questions_.find(answer.request);
+  if (question == questions_.end() || question->second.asked.erase(peer) == 0) return {};
+  if (answer.found) {
+    return with_answer(take(question), KnownOp{answer.origin, answer.seq, answer.ts, answer.data_hash, answer.removed});
+  }
+  if (question->second.asked.empty()) look_up(take(question));
+  return {};
+}
+
+void RepeatedPublishes::tick() {
+  for (auto next = questions_.begin(); next != questions_.end();) {
+    const auto question = next++;
+    std::set<NodeIx>& asked = question->second.asked;
+    const ChannelLog& log = logs_.at(question->second.publishes.front().channel);
+    for (auto peer = asked.begin(); peer != asked.end();) {
+      const bool late = turn_.ms() >= question->second.until_ms + membership_.delay_ms(*peer);
+      if (late) doubts_.doubt(*peer);
+      peer = late || !may_answer(*peer, log) ? asked.erase(peer) : std::next(peer);
+    }
+    if (asked.empty()) look_up(take(question));
+  }
+}
+
+std::vector<Publish> RepeatedPublishes::take(Questions::iterator question) {
+  std::vector<Publish> publishes = std::move(question->second.publishes);
+  by_op_.erase(key_of(publishes.front()));
+  questions_.erase(question);
+  return publishes;
+}
+
+// ---- the store is asked ---------------------------------------------------------------------------------------------
+
+void RepeatedPublishes::look_up(std::vector<Publish> publishes) {
+  const Publish& first = publishes.front();
+  const Ticket ticket = turn_.next_ticket();
+  turn_.emit(FindOp{ticket, first.channel, first.client, first.op});
+  looked_up_.emplace(ticket, std::move(publishes));
+}
+
+std::vector<Publish> RepeatedPublishes::on_found(const OpFound& found) {
+  auto asked = looked_up_.extract(found.ticket);
+  if (asked.empty()) return {};
+  return with_answer(std::move(asked.mapped()), found.known);
+}
+
+}  // namespace inkmesh::core

@@ -1,0 +1,502 @@
+#include "core/clients/subscriptions.h"
+
+#include <algorithm>
+
+#include "base/sorted.h"
+#include "core/cluster/timing.h"
+#include "inkmesh/core_status.h"
+
+namespace inkmesh::core {
+namespace {
+
+/// What a turn sends to subscribers one by one, and what each of them counts beside its strokes.
+constexpr std::size_t kTurnBytes = std::size_t{1} << 20;
+constexpr std::size_t kServeBytes = std::size_t{4} << 10;
+/// One read of a subscriber, and how many of those may be under way: their answers may come in one turn.
+constexpr std::size_t kReadBytes = std::size_t{256} << 10;
+constexpr std::size_t kReadStrokes = 2048;
+/// The first read is small, so that many newcomers soon see something.
+constexpr std::size_t kFirstReadBytes = std::size_t{32} << 10;
+constexpr std::size_t kReadsMax = 3;
+/// About the memory of a cursor's entry.
+constexpr std::size_t kCursorEntryBytes = 72;
+/// The cost of a cursor's entry in a turn: the client is told the whole cursor.
+constexpr std::size_t kCursorEntryServeBytes = 100;
+constexpr std::uint32_t kMemoryRetryMs = 1000;
+
+Mode mode_of(StartAt::Kind kind) {
+  switch (kind) {
+    case StartAt::Kind::cursor:
+      return Mode::delta;
+    case StartAt::Kind::since:
+      return Mode::since;
+    case StartAt::Kind::live:
+      return Mode::live;
+    case StartAt::Kind::full:
+      break;
+  }
+  return Mode::full;
+}
+
+Recipients only(ConnId conn) {
+  return std::make_shared<const std::vector<ConnId>>(1, conn);
+}
+
+}  // namespace
+
+// ---- connections ----------------------------------------------------------------------------------------------------
+
+Subscriptions::Client* Subscriptions::find(ConnId conn) {
+  const auto it = clients_.find(conn);
+  return it == clients_.end() ? nullptr : &it->second;
+}
+
+Subscriptions::Subscriber* Subscriptions::find(Client& client, const ChannelLog& log) {
+  const auto it = client.subscribers.find(log);
+  return it == client.subscribers.end() ? nullptr : &it->second;
+}
+
+Subscriptions::Subscriber* Subscriptions::find(Client& client, const Asked& asked) {
+  Subscriber* const subscriber = find(client, *asked.log);
+  return subscriber != nullptr && subscriber->generation == asked.generation ? subscriber : nullptr;
+}
+
+Subscriptions::Client& Subscriptions::client_of(ConnId conn, Connection& connection) {
+  const auto [it, is_new] = clients_.try_emplace(conn, conn, connection);
+  Client& client = it->second;
+  if (is_new) {
+    ready_.enter(client.ready, connection.share);
+    reads_waiting_.enter(client.reads, connection.share);
+  }
+  return client;
+}
+
+std::vector<ChannelLog*> Subscriptions::forbidden(ConnId conn, const Rights& rights) const {
+  std::vector<ChannelLog*> forbidden;
+  const auto it = clients_.find(conn);
+  if (it == clients_.end()) return forbidden;
+  for (const auto& [log, subscriber] : it->second.subscribers) {
+    if (rights.on(log->name) < Right::read) forbidden.push_back(log);
+  }
+  return forbidden;
+}
+
+std::optional<std::pair<ConnId, ChannelLog*>> Subscriptions::close_next() {
+  for (; !closed_.empty(); closed_.pop_front()) {
+    const ConnId conn = closed_.front();
+    if (Client* const client = find(conn)) {
+      if (!client->subscribers.empty()) {
+        ChannelLog* const log = client->subscribers.begin()->first;
+        remove(*client, *log);
+        return std::pair(conn, log);
+      }
+      ready_count_ -= client->ready.items.size();
+      ready_.leave(client->ready);
+      reads_waiting_.leave(client->reads);
+      clients_.erase(conn);
+    }
+    connections_.close(conn);
+  }
+  return std::nullopt;
+}
+
+void Subscriptions::on_credit(const SendCredit& event) {
+  const Connection* const connection = connections_.on_credit(event);
+  if (connection != nullptr && connection->paused != 0) resume(clients_.at(event.conn));
+}
+
+void Subscriptions::resume(Client& client) {
+  if (client.connection.paused == 0 || !connections_.has_room(client.connection)) return;
+  for (auto& [log, subscriber] : client.subscribers) {
+    if (subscriber.state == State::paused) queue(client, *log, subscriber);
+  }
+}
+
+void Subscriptions::set_paused(Client& client, Subscriber& subscriber, bool paused) {
+  if ((subscriber.state == State::paused) == paused) return;
+  subscriber.state = paused ? State::paused : State::replaying;
+  if (paused) {
+    ++client.connection.paused;
+    ++figures_.paused;
+  } else {
+    --client.connection.paused;
+    --figures_.paused;
+  }
+}
+
+// ---- subscribe, unsubscribe -----------------------------------------------------------------------------------------
+
+bool Subscriptions::subscribe(const Subscribe& event, ChannelLog& log) {
+  Connection* const connection = connections_.find(event.conn);
+  if (connection == nullptr) return false;
+  Client& client = client_of(event.conn, *connection);
+  const bool again = client.subscribers.count(log) != 0;
+  if (!again && client.subscribers.size() >= channels_max_) {
+    turn_.emit(SendError{event.conn, event.id, ErrorCode::too_many_channels,
+                         "at most " + std::to_string(channels_max_) + " channels on one connection", 0});
+    return false;
+  }
+  const std::size_t cursor_bytes = event.start.cursor.size() * kCursorEntryBytes;
+  if (const char* error = connections_.lacks_memory(*connection, cursor_bytes)) {
+    turn_.emit(SendError{event.conn, event.id, ErrorCode::rate_limited, error, kMemoryRetryMs});
+    return false;
+  }
+  if (again) remove(client, log);
+  Subscriber& subscriber = client.subscribers[&log];
+  subscriber.cursor_bytes = cursor_bytes;
+  connections_.add_subscription(*connection, cursor_bytes);
+  subscriber.id = event.id;
+  subscriber.mode = mode_of(event.start.kind);
+  subscriber.generation = ++last_generation_;
+  subscriber.since_ms = turn_.ms();
+  fan_out_.add(event.conn, log);
+  ++figures_.subscriptions;
+  answer_by_.push_back({turn_.ms() + kAnswerMs, {event.conn, &log}});
+  subscriber.round = catch_up_.request_round(log);
+  if (event.start.kind == StartAt::Kind::since) {
+    subscriber.since = event.start.since;
+  } else if (event.start.kind != StartAt::Kind::live) {
+    begin_at(client, log, subscriber, event.start.cursor);
+  }
+  queue(client, log, subscriber);
+  return !again;
+}
+
+void Subscriptions::begin_at(const Client& client, const ChannelLog& log, Subscriber& subscriber, Cursor cursor) {
+  turn_.emit(SendSubscribed{client.conn, subscriber.id, log.name, subscriber.mode, cursor});
+  subscriber.cursor = std::move(cursor);
+}
+
+bool Subscriptions::unsubscribe(ConnId conn, ChannelLog& log) {
+  Client* const client = find(conn);
+  if (client == nullptr || client->subscribers.count(log) == 0) return false;
+  remove(*client, log);
+  return true;
+}
+
+bool Subscriptions::subscribed(ConnId conn, const ChannelLog& log) const {
+  const auto it = clients_.find(conn);
+  return it != clients_.end() && it->second.subscribers.count(log) != 0;
+}
+
+void Subscriptions::remove(Client& client, ChannelLog& log) {
+  Subscriber& subscriber = client.subscribers.at(&log);
+  set_paused(client, subscriber, false);
+  forget_cursor(client, subscriber);
+  connections_.remove_subscription(client.connection);
+  if (subscriber.awaiting) {
+    const auto awaiting = awaiting_.find(log);
+    erase_sorted(awaiting->second, client.conn);
+    if (awaiting->second.empty()) awaiting_.erase(awaiting);
+  }
+  client.subscribers.erase(&log);
+  --figures_.subscriptions;
+  fan_out_.remove(client.conn, log);
+}
+
+void Subscriptions::forget_cursor(const Client& client, Subscriber& subscriber) {
+  connections_.drop_cursor(client.connection, std::exchange(subscriber.cursor_bytes, 0));
+}
+
+// ---- following subscribers ------------------------------------------------------------------------------------------
+
+void Subscriptions::on_sent(ChannelLog& log, const std::vector<FanOut::Stopped>& stopped) {
+  give_cursors(log, stopped);
+  for (const ConnId conn : fan_out_.others(log)) {
+    Client& client = clients_.at(conn);
+    Subscriber& subscriber = client.subscribers.at(&log);
+    if (subscriber.state == State::replaying && !subscriber.reading) queue(client, log, subscriber);
+  }
+}
+
+void Subscriptions::give_cursors(ChannelLog& log, const std::vector<FanOut::Stopped>& stopped) {
+  for (const auto& [conns, missed] : stopped) {
+    Cursor before = log.visible();
+    for (auto stroke = missed.rbegin(); stroke != missed.rend(); ++stroke)
+      before.set((*stroke)->origin, first_seq(**stroke) - 1);
+    for (const ConnId conn : conns) {
+      Client& client = clients_.at(conn);
+      Subscriber& subscriber = client.subscribers.at(&log);
+      begin_replay(subscriber, before);
+      if (connections_.has_room(client.connection)) {
+        queue(client, log, subscriber);
+      } else {
+        set_paused(client, subscriber, true);
+      }
+    }
+  }
+}
+
+void Subscriptions::follow(const Client& client, ChannelLog& log, Subscriber& subscriber) {
+  subscriber.state = State::following;
+  subscriber.cursor = Cursor{};
+  forget_cursor(client, subscriber);
+  fan_out_.follow(client.conn, log);
+}
+
+void Subscriptions::begin_replay(Subscriber& subscriber, Cursor cursor) {
+  subscriber.state = State::replaying;
+  subscriber.cursor = std::move(cursor);
+}
+
+void Subscriptions::rewind(ChannelLog& log) {
+  give_cursors(log, fan_out_.send(log));
+  const std::vector<ConnId> following = fan_out_.following(log);
+  for (const ConnId conn : following) {
+    Client& client = clients_.at(conn);
+    Subscriber& subscriber = client.subscribers.at(&log);
+    fan_out_.stop_following(conn, log);
+    begin_replay(subscriber, log.visible());
+    queue(client, log, subscriber);
+  }
+}
+
+// ---- replaying subscribers ------------------------------------------------------------------------------------------
+
+void Subscriptions::queue(Client& client, ChannelLog& log, Subscriber& subscriber) {
+  if (std::exchange(subscriber.queued, true)) return;
+  client.ready.items.emplace_back(&log);
+  ready_.add(client.ready);
+  ++ready_count_;
+}
+
+void Subscriptions::serve(Client& client, ChannelLog& log, Subscriber& subscriber) {
+  const std::size_t before = turn_bytes_;
+  const std::size_t origins = subscriber.cursor ? subscriber.cursor->size() : 0;
+  turn_bytes_ += kServeBytes + origins * kCursorEntryServeBytes;
+  if (subscriber.state == State::following) {
+    tell_live(client, log, subscriber);
+  } else if (!subscriber.reading) {
+    replay(client, log, subscriber);
+  }
+  ready_.charge(client.ready, turn_bytes_ - before);
+}
+
+/// Sends the next strokes past the subscriber's cursor, or reads them from the store first.
+void Subscriptions::replay(Client& client, ChannelLog& log, Subscriber& subscriber) {
+  const bool has_room = connections_.has_room(client.connection);
+  if (!subscriber.cursor && subscriber.since) {
+    // The store finds the cursor.
+    set_paused(client, subscriber, !has_room);
+    if (has_room) request_read(client, log, subscriber);
+    return;
+  }
+  if (!subscriber.cursor) {
+    // It begins with the strokes that come next: behind the whole history, where that can be had soon.
+    if (awaits_complete(log, subscriber)) return await_complete(client, log, subscriber);
+    begin_at(client, log, subscriber, log.visible());
+  }
+  set_paused(client, subscriber, !has_room);
+  if (!has_room) return;
+  // This fits, but for a single larger stroke.
+  const std::size_t sent_bytes = std::min(kSentTogetherBytes, connections_.part_bytes());
+  Strokes strokes;
+  std::size_t bytes = 0;
+  for (const auto& [origin, origin_log] : log.origins) {
+    for (Seq seq = subscriber.cursor->at(origin) + 1; seq <= origin_log.visible(); ++seq) {
+      StrokePtr stroke = origin_log.recent(seq);
+      if (stroke == nullptr) return request_read(client, log, subscriber);
+      seq = stroke->seq;
+      if (bytes > sent_bytes) {
+        send(client, subscriber, std::move(strokes), bytes);
+        return queue(client, log, subscriber);
+      }
+      bytes += stroke_bytes(*stroke);
+      strokes.push_back(std::move(stroke));
+    }
+  }
+  if (!strokes.empty()) send(client, subscriber, std::move(strokes), bytes);
+  // A subscriber that has seen strokes which are missing here must not get them twice: it stays out of the common frame.
+  if (log.visible().covers(*subscriber.cursor)) follow(client, log, subscriber);
+  tell_live(client, log, subscriber);
+}
+
+void Subscriptions::send(const Client& client, Subscriber& subscriber, Strokes strokes, std::size_t bytes) {
+  for (const StrokePtr& stroke : strokes)
+    subscriber.cursor->raise(stroke->origin, stroke->seq);
+  client.connection.unsent_bytes += bytes;
+  turn_bytes_ += bytes;
+  subscriber.served = true;
+  figures_.strokes_replayed += strokes.size();
+  turn_.emit(DeliverStrokes{only(client.conn), std::move(strokes), bytes});
+}
+
+void Subscriptions::request_read(Client& client, ChannelLog& log, Subscriber& subscriber) {
+  subscriber.reading = true;
+  client.reads.items.push_back({client.conn, &log, subscriber.generation, 0});
+  reads_waiting_.add(client.reads);
+}
+
+void Subscriptions::start_read(Client& client, ChannelLog& log, Subscriber& subscriber) {
+  Read read;
+  read.ticket = turn_.next_ticket();
+  read.channel = log.name;
+  if (subscriber.cursor) {
+    read.after = *subscriber.cursor;
+  } else {
+    read.since = subscriber.since;
+  }
+  read.limit_bytes = std::min(subscriber.served ? kReadBytes : kFirstReadBytes, connections_.part_bytes());
+  read.limit_strokes = kReadStrokes;
+  client.connection.reserved_bytes += read.limit_bytes;
+  reads_waiting_.charge(client.reads, read.limit_bytes);
+  reads_.emplace(read.ticket, Asked{client.conn, &log, subscriber.generation, read.limit_bytes});
+  turn_.emit(std::move(read));
+}
+
+void Subscriptions::start_waiting_reads() {
+  while (reads_.size() < kReadsMax && !reads_waiting_.empty()) {
+    auto& waiting = static_cast<ClientQueue<Asked>&>(reads_waiting_.take());
+    const Asked asked = std::move(waiting.items.front());
+    waiting.items.pop_front();
+    if (!waiting.items.empty()) reads_waiting_.add(waiting);
+    Client& client = waiting.client;
+    Subscriber* const subscriber = find(client, asked);
+    if (subscriber == nullptr) continue;
+    if (connections_.has_room(client.connection)) {
+      start_read(client, *asked.log, *subscriber);
+    } else {
+      subscriber->reading = false;
+      set_paused(client, *subscriber, true);
+    }
+  }
+}
+
+std::optional<Channel> Subscriptions::on_read(const ReadDone& done) {
+  const auto read = reads_.extract(done.ticket);
+  if (read.empty()) return std::nullopt;
+  const Asked& asked = read.mapped();
+  ChannelLog& log = *asked.log;
+  Client* const client = find(asked.conn);
+  if (client == nullptr) return log.name;
+  std::size_t& reserved_bytes = client->connection.reserved_bytes;
+  reserved_bytes -= std::min(reserved_bytes, asked.reserved_bytes);
+  resume(*client);
+  Subscriber* const subscriber = find(*client, asked);
+  if (subscriber == nullptr) return log.name;
+  subscriber->reading = false;
+  const bool begins = !subscriber->cursor;
+  if (begins) begin_at(*client, log, *subscriber, done.after);
+  Strokes strokes;
+  std::size_t bytes = 0;
+  for (const StrokePtr& stroke : done.strokes) {
+    // The store may be ahead of its reports.
+    const OriginLog* origin_log = log.find(stroke->origin);
+    if (origin_log == nullptr || stroke->seq > origin_log->visible()) continue;
+    bytes += stroke_bytes(*stroke);
+    strokes.push_back(stroke);
+  }
+  if (strokes.empty() && !begins) {
+    if (done.damaged.empty()) {
+      read_again_.push_back({turn_.ms(), {asked.conn, &log}});
+    } else {
+      wait_for_repair(*client, log, *subscriber);
+    }
+    return log.name;
+  }
+  if (!strokes.empty()) send(*client, *subscriber, std::move(strokes), bytes);
+  queue(*client, log, *subscriber);
+  return log.name;
+}
+
+// ---- `live` and `complete` ------------------------------------------------------------------------------------------
+
+bool Subscriptions::awaits_complete(const ChannelLog& log, const Subscriber& subscriber) const {
+  return turn_.ms() < subscriber.since_ms + kAnswerMs && catch_up_.can_complete(log) &&
+         !catch_up_.complete(log, subscriber.round) && !catch_up_.waits_for_distant(log);
+}
+
+void Subscriptions::await_complete(const Client& client, ChannelLog& log, Subscriber& subscriber) {
+  if (!std::exchange(subscriber.awaiting, true)) insert_sorted(awaiting_[&log], client.conn);
+}
+
+void Subscriptions::serve_awaiting(ChannelLog& log) {
+  const auto awaiting = awaiting_.extract(&log);
+  if (awaiting.empty()) return;
+  for (const ConnId conn : awaiting.mapped()) {
+    Client& client = clients_.at(conn);
+    Subscriber& subscriber = client.subscribers.at(&log);
+    subscriber.awaiting = false;
+    queue(client, log, subscriber);
+  }
+}
+
+/// One `live` with complete: true as soon as the history is complete; before that, one with false, if it takes too
+/// long or needs another zone.
+void Subscriptions::tell_live(const Client& client, ChannelLog& log, Subscriber& subscriber) {
+  if (subscriber.told_complete) return;
+  const bool complete = catch_up_.complete(log, subscriber.round);
+  if (complete || (!subscriber.told_live && !awaits_complete(log, subscriber))) {
+    const Cursor cursor = subscriber.state == State::following ? log.visible() : *subscriber.cursor;
+    turn_.emit(SendLive{client.conn, log.name, cursor, complete});
+    subscriber.told_live = true;
+    subscriber.told_complete = complete;
+  }
+  if (!complete) await_complete(client, log, subscriber);
+}
+
+/// It has everything else. Until the repair, which may have to wait for a node that is down, it is told so like a subscriber of
+/// an incomplete history.
+void Subscriptions::wait_for_repair(const Client& client, ChannelLog& log, Subscriber& subscriber) {
+  read_again_.push_back({turn_.ms() + kReadDamagedMs, {client.conn, &log}});
+  if (subscriber.told_live || turn_.ms() < subscriber.since_ms + kAnswerMs) return;
+  subscriber.told_live = true;
+  turn_.emit(SendLive{client.conn, log.name, *subscriber.cursor, false});
+}
+
+// ---- the turn -------------------------------------------------------------------------------------------------------
+
+void Subscriptions::flush() {
+  for (ChannelLog* log : catch_up_.take_finished())
+    serve_awaiting(*log);
+  // Subscribers that are queued again wait for the next turn.
+  for (std::size_t left = ready_count_; left > 0 && turn_bytes_ < kTurnBytes; --left) {
+    auto& waiting = static_cast<ClientQueue<ChannelRef>&>(ready_.take());
+    const ChannelRef log = waiting.items.front();
+    waiting.items.pop_front();
+    --ready_count_;
+    if (!waiting.items.empty()) ready_.add(waiting);
+    Subscriber* const subscriber = find(waiting.client, *log);
+    if (subscriber == nullptr || !std::exchange(subscriber->queued, false)) continue;
+    serve(waiting.client, *log, *subscriber);
+  }
+  start_waiting_reads();
+  turn_bytes_ = 0;
+}
+
+void Subscriptions::tick() {
+  const auto look_again = [this](const Key& key, bool only_awaiting) {
+    Client* const client = find(key.first);
+    Subscriber* const subscriber = client == nullptr ? nullptr : find(*client, *key.second);
+    if (subscriber != nullptr && (subscriber->awaiting || !only_awaiting)) queue(*client, *key.second, *subscriber);
+  };
+  for (; !answer_by_.empty() && answer_by_.front().ms <= turn_.ms(); answer_by_.pop_front())
+    look_again(answer_by_.front().subscriber, true);
+  const auto later = std::stable_partition(read_again_.begin(), read_again_.end(),
+                                           [this](const Deadline& again) { return again.ms <= turn_.ms(); });
+  const std::vector<Deadline> due(read_again_.begin(), later);
+  read_again_.erase(read_again_.begin(), later);
+  for (const Deadline& again : due)
+    look_again(again.subscriber, false);
+}
+
+void Subscriptions::report(CoreStatus& status) const {
+  status.subscriptions = figures_.subscriptions;
+  status.paused_subscriptions = figures_.paused;
+  status.strokes_delivered = fan_out_.sent() + figures_.strokes_replayed;
+}
+
+std::vector<std::pair<ClientName, const ChannelLog*>> Subscriptions::paused() const {
+  std::vector<std::pair<ClientName, const ChannelLog*>> paused;
+  for (const auto& [conn, client] : clients_) {
+    for (const auto& [log, subscriber] : client.subscribers) {
+      if (subscriber.state == State::paused) paused.emplace_back(client.connection.client, log);
+    }
+  }
+  std::sort(paused.begin(), paused.end(), [](const auto& a, const auto& b) {
+    return a.first != b.first ? a.first < b.first : a.second->name < b.second->name;
+  });
+  return paused;
+}
+
+}  // namespace inkmesh::core

@@ -1,0 +1,49 @@
+#include "core/cluster/links.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace inkmesh::core {
+
+void Links::send(NodeIx peer, LinkMessage message, std::size_t bytes) {
+  Peer& link = peers_[peer];
+  if (link.next_bytes + bytes > kFrameBytes) flush(peer);
+  if (!std::exchange(link.listed, true)) receivers_.push_back(peer);
+  link.next.messages.push_back(std::move(message));
+  link.next_bytes += bytes;
+}
+
+void Links::send_strokes(NodeIx peer, const Strokes& strokes, std::size_t run_bytes, bool repair) {
+  StrokeRun run;
+  std::size_t bytes = 0;
+  for (std::size_t i = 0; i < strokes.size(); ++i) {
+    run.strokes.push_back(strokes[i]);
+    bytes += stroke_bytes(*strokes[i]);
+    const bool last = i + 1 == strokes.size() || strokes[i + 1]->origin != strokes[i]->origin ||
+                      first_seq(*strokes[i + 1]) != strokes[i]->seq + 1;
+    if (!last && bytes < run_bytes) continue;
+    run.repair = repair;
+    send(peer, std::exchange(run, {}), std::exchange(bytes, 0));
+  }
+}
+
+void Links::flush(NodeIx peer) {
+  Peer& link = peers_[peer];
+  if (link.next.messages.empty()) return;
+  link.next_bytes = 0;
+  Frame frame = std::exchange(link.next, Frame{});
+  if (!cluster_.is_contact(peer)) return;
+  ++link.frames_sent;
+  turn_.emit(SendFrame{cluster_.id(peer), std::move(frame)});
+}
+
+void Links::flush() {
+  std::sort(receivers_.begin(), receivers_.end());
+  for (const NodeIx peer : receivers_) {
+    peers_[peer].listed = false;
+    flush(peer);
+  }
+  receivers_.clear();
+}
+
+}  // namespace inkmesh::core

@@ -1,0 +1,55 @@
+// Gathers the messages of a turn into one frame for each peer.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "core/cluster/cluster_map.h"
+#include "core/cluster/turn.h"
+#include "inkmesh/mesh_message.h"
+
+namespace inkmesh::core {
+
+class Links {
+ public:
+  Links(Turn& turn, const ClusterMap& cluster) : turn_(turn), cluster_(cluster) {}
+
+  /// Leaves at the end of the turn, if the node is a contact then. `bytes`: about the message's encoded size; frames are bounded by it.
+  void send(NodeIx peer, LinkMessage message, std::size_t bytes = 64);
+  /// The strokes in runs of about `run_bytes`.
+  void send_strokes(NodeIx peer, const Strokes& strokes, std::size_t run_bytes, bool repair = false);
+  /// Emits the turn's frames.
+  void flush();
+
+  void received(NodeIx peer) {
+    ++peers_[peer].frames_received;
+  }
+  std::uint64_t frames_sent(NodeIx peer) const {
+    return peers_[peer].frames_sent;
+  }
+  std::uint64_t frames_received(NodeIx peer) const {
+    return peers_[peer].frames_received;
+  }
+
+ private:
+  /// A peer handles a frame as a whole, which takes it some milliseconds.
+  static constexpr std::size_t kFrameBytes = std::size_t{256} << 10;
+
+  struct Peer {
+    Frame next;
+    std::size_t next_bytes = 0;
+    bool listed = false;  ///< in `receivers_`
+    std::uint64_t frames_sent = 0;
+    std::uint64_t frames_received = 0;
+  };
+
+  void flush(NodeIx peer);
+
+  Turn& turn_;
+  const ClusterMap& cluster_;
+  ByPeer<Peer> peers_;
+  std::vector<NodeIx> receivers_;  ///< of this turn
+};
+
+}  // namespace inkmesh::core

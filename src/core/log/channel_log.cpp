@@ -1,0 +1,379 @@
+#include "core/log/channel_log.h"
+
+#include <string>
+
+#include "base/invariant.h"
+#include "core/cluster/timing.h"
+#include "model/gaps.h"
+
+namespace inkmesh::core {
+namespace {
+
+constexpr std::size_t kRecentStrokes = 64;
+/// Channels that trim_quiet() looks at.
+constexpr std::size_t kTrimAtOnce = 3000;
+
+constexpr const char* kLongCursor =
+    "each restart of a node that draws in the channel adds an origin. A cursor of over 400 origins does not fit into "
+    "an HTTP request, one of over 3000 does not fit into a subscription: such clients load the channel from the start. "
+    "Restart nodes less often, or continue in a new channel";
+
+template <typename Head>
+Cursor cursor_of(const ChannelLog& log, Head head) {
+  Cursor::Map seqs;
+  seqs.reserve(log.origins.size());
+  for (const auto& [origin, origin_log] : log.origins) {
+    if (head(origin_log) != 0) seqs.emplace_back(origin, head(origin_log));
+  }
+  return Cursor(std::move(seqs));
+}
+
+template <typename Peers>
+auto place_of_peer(Peers& peers, NodeIx node) {
+  // By peer, and with an entry for nearly every peer: the entry is at the node's own number or just before it. In
+  // clusters of hundreds of nodes a binary search misses the cache at each step.
+  const auto begin = peers.begin();
+  const auto end = begin + static_cast<std::ptrdiff_t>(std::min<std::size_t>(peers.size(), std::size_t{node} + 1));
+  for (std::ptrdiff_t back = 1; back <= std::min<std::ptrdiff_t>(end - begin, 2); ++back) {
+    if ((end - back)->peer == node) return end - back;
+  }
+  return std::lower_bound(begin, end, node, [](const PeerProgress& progress, NodeIx of) { return progress.peer < of; });
+}
+
+}  // namespace
+
+// ---- one origin, one channel ----------------------------------------------------------------------------------------
+
+StrokePtr OriginLog::recent(Seq seq) const {
+  if (seq < first_recent() || seq > appended_) return nullptr;
+  // Without gaps a stroke is as far from the end as its number.
+  const std::uint64_t after = appended_ - seq;
+  std::size_t end = recent_.size();
+  if (after < end && recent_.at(end - 1 - static_cast<std::size_t>(after))->seq == seq) {
+    return recent_.at(end - 1 - static_cast<std::size_t>(after));
+  }
+  std::size_t begin = 0;
+  while (begin < end) {
+    const std::size_t middle = (begin + end) / 2;
+    if (recent_.at(middle)->seq < seq) {
+      begin = middle + 1;
+    } else {
+      end = middle;
+    }
+  }
+  return recent_.at(begin);
+}
+
+PeerProgress& OriginLog::progress(NodeIx peer) {
+  const auto it = place_of_peer(peers, peer);
+  if (it != peers.end() && it->peer == peer) return *it;
+  PeerProgress fresh;
+  fresh.peer = peer;
+  return *peers.insert(it, fresh);
+}
+
+const PeerProgress* OriginLog::find_progress(NodeIx peer) const {
+  const auto it = place_of_peer(peers, peer);
+  return it == peers.end() || it->peer != peer ? nullptr : &*it;
+}
+
+OriginLog& ChannelLog::of(const Origin& origin) {
+  const auto [it, made] = origins.try_emplace(origin);
+  if (made) it->second.origin_ = &it->first;
+  return it->second;
+}
+
+OriginLog* ChannelLog::find(std::string_view origin) {
+  const auto it = origins.find(origin);
+  return it == origins.end() ? nullptr : &it->second;
+}
+
+const OriginLog* ChannelLog::find(std::string_view origin) const {
+  const auto it = origins.find(origin);
+  return it == origins.end() ? nullptr : &it->second;
+}
+
+Seq ChannelLog::last_had(const Origin& origin) const {
+  const OriginLog* const origin_log = find(origin);
+  return std::max(origin_log == nullptr ? 0 : origin_log->appended(), given_ ? given_->at(origin) : 0);
+}
+
+Cursor ChannelLog::visible() const {
+  return cursor_of(*this, [](const OriginLog& log) { return log.visible(); });
+}
+
+Cursor ChannelLog::committed() const {
+  return cursor_of(*this, [](const OriginLog& log) { return log.committed(); });
+}
+
+Cursor ChannelLog::appended() const {
+  return cursor_of(*this, [](const OriginLog& log) { return log.appended(); });
+}
+
+// ---- all channels ---------------------------------------------------------------------------------------------------
+
+ChannelLogs::ChannelLogs(Turn& turn, const ClusterMap& cluster, const DeletedChannels& deleted,
+                         WitnessedTime& witnessed, Origin own, Durability durability, const CoreLimits& limits)
+    : turn_(turn),
+      cluster_(cluster),
+      deleted_(deleted),
+      witnessed_(witnessed),
+      own_(std::move(own)),
+      durability_(durability),
+      publish_bytes_max_(limits.publish_bytes),
+      run_bytes_max_(limits.run_bytes),
+      rest_ms_(turn.scaled(limits.rest_ms)),
+      index_(turn),
+      uses_filter_(limits.filter_words != 0),
+      filter_(std::max<std::size_t>(limits.filter_words, 1)) {}
+
+std::size_t ChannelLogs::new_state_place() {
+  require(state_places_ < ChannelLog::kStates, "each part that keeps a state of channels has a place for it");
+  return state_places_++;
+}
+
+void ChannelLogs::mark_deleted(ChannelLog& log, DeletionPlace deletion) {
+  log.deletion_ = std::move(deletion);
+  log.last_removal_ts_ = 0;
+  for (auto& [origin, origin_log] : log.origins) {
+    set_head(log, origin_log, 0, 0);
+    for (; !origin_log.recent_.empty(); origin_log.recent_.pop_back())
+      recent_bytes_ -= stroke_bytes(*origin_log.recent_.back());
+    origin_log.appended_ = origin_log.visible_ = 0;
+    origin_log.hash_appended_ = 0;
+  }
+}
+
+void ChannelLogs::count_origin(ChannelLog& log) {
+  channel_origins_max_ = std::max(channel_origins_max_, ++log.held_origins_);
+  if (log.held_origins_ == kOriginsMany + 1) warn_of_origins(log);
+}
+
+void ChannelLogs::warn_of_origins(const ChannelLog& log) {
+  turn_.log(Severity::warning,
+            "channel " + log.name + " has " + std::to_string(log.held_origins_) + " origins: " + kLongCursor);
+}
+
+void ChannelLogs::set_head(ChannelLog& log, OriginLog& origin_log, Seq seq, std::uint64_t running_hash) {
+  const bool held = log.held();
+  log.stored_upkeep_.reset();
+  if (origin_log.committed_ == 0 && seq != 0) count_origin(log);
+  if (running_hash == kUnknownHash && origin_log.hash_committed_ != kUnknownHash)
+    unknown_hashes_.push_back({&log, &origin_log});
+  log.state_hash_ ^= head_hash(origin_log.origin(), origin_log.committed_, origin_log.hash_committed_);
+  origin_log.committed_ = seq;
+  origin_log.hash_committed_ = running_hash;
+  log.state_hash_ ^= head_hash(origin_log.origin(), seq, running_hash);
+  held_channels_ += std::uint64_t{log.held()} - std::uint64_t{held};  // also one less
+}
+
+void ChannelLogs::learn_hash(ChannelLog& log, OriginLog& origin_log, std::uint64_t running_hash) {
+  if (origin_log.hash_committed_ != kUnknownHash || origin_log.appended_ != origin_log.committed_) return;
+  set_head(log, origin_log, origin_log.committed_, running_hash);
+  origin_log.hash_appended_ = running_hash;
+  log.has_learned_hash_ = true;
+}
+
+// ---- homes ----------------------------------------------------------------------------------------------------------
+
+void ChannelLogs::set_homes(ChannelLog& log) const {
+  log.homes = cluster_.homes(log.hash);
+  log.self_home = log.is_home(cluster_.self());
+  log.joint_homes.clear();
+  if (cluster_.moving_to() == nullptr) return;
+  log.joint_homes = log.homes;
+  for (const NodeIx home : cluster_.next()->homes(log.hash)) {
+    if (!log.is_home(home)) log.joint_homes.push_back(home);
+  }
+}
+
+void ChannelLogs::follow_lists() {
+  for (const auto& [key, log] : channels_)
+    set_homes(*log);
+}
+
+// ---- appending ------------------------------------------------------------------------------------------------------
+
+void ChannelLogs::append(ChannelLog& log, OriginLog& origin_log, StrokePtr stroke, NodeIx from, bool spare) {
+  require(first_seq(*stroke) == origin_log.appended_ + 1, "appends follow each other");
+  witnessed_.came(stroke->ts);
+  origin_log.appended_ = stroke->seq;
+  origin_log.hash_appended_ = next_running_hash(origin_log.hash_appended_, *stroke);
+  origin_log.ts_ = stroke->ts;
+  origin_log.recent_.push_back(stroke);
+  log.last_ts_ = std::max(log.last_ts_, stroke->ts);
+  if (stroke->removes != nullptr) log.last_removal_ts_ = std::max(log.last_removal_ts_, stroke->ts);
+  log.appended_ms_ = turn_.ms();
+  const std::uint64_t bytes = stroke_bytes(*stroke);
+  recent_bytes_ += bytes;
+  waiting_bytes_ += bytes;
+  if (!log.in_recent_) {
+    log.in_recent_ = true;
+    recent_.push_back({turn_.ms(), &log});
+  }
+  pending_ops_.insert(stroke);
+  next_.spare = spare && (next_.spare || next_.items.empty());
+  next_.items.push_back(Append::Item{stroke, origin_log.hash_appended_});
+  appended_.push_back(Appended{&log, &origin_log, std::move(stroke), from, origin_log.hash_appended_, false});
+}
+
+StrokePtr ChannelLogs::number(ChannelLog& log, Stroke given) {
+  require(log.is_known() && !lacks_own(log), "a node numbers a stroke only when it has all that it numbered before");
+  OriginLog& origin_log = log.of(own_);
+  auto stroke = std::make_shared<Stroke>(std::move(given));
+  stroke->channel = log.name;
+  stroke->origin = own_;
+  stroke->seq = origin_log.appended_ + 1;
+  const TimeUs wall_us = turn_.now().wall_us;
+  const TimeUs last_ts = log.last_ts_ <= wall_us + kTsLeadMaxUs ? log.last_ts_ : origin_log.ts_;
+  stroke->ts = std::max(wall_us, last_ts + 1);
+  if (stroke->client.empty()) {
+    stroke->client = own_;
+    stroke->op = stroke->seq;
+  }
+  append(log, origin_log, stroke, kFromClient, false);
+  if (durability_ == Durability::async) origin_log.visible_ = stroke->seq;
+  return stroke;
+}
+
+ChannelLogs::Accepted ChannelLogs::accept(ChannelLog& log, const StrokeRun& run, NodeIx from, bool spare) {
+  OriginLog& origin_log = log.of(run.origin());
+  if (run.strokes.back()->seq <= origin_log.appended_) return {{}, Accepted::Result::known};
+  if (first_seq(*run.strokes.front()) > origin_log.appended_ + 1) return {{}, Accepted::Result::ahead};
+  if (!takes_runs()) return {{}, Accepted::Result::busy};
+  Accepted accepted;
+  for (StrokePtr stroke : run.strokes) {
+    if (stroke->seq <= origin_log.appended_) continue;
+    if (first_seq(*stroke) <= origin_log.appended_) stroke = rest_of_gap(*stroke, origin_log.appended_);
+    append(log, origin_log, stroke, from, spare);
+    origin_log.visible_ = stroke->seq;
+    accepted.visible.push_back(stroke);
+  }
+  return accepted;
+}
+
+void ChannelLogs::flush() {
+  if (next_.items.empty()) return;
+  next_.ticket = last_append_ = turn_.next_ticket();
+  next_.generation = generation_;
+  waiting_.push_back(AppendUnderWay{next_.ticket, std::move(appended_)});
+  turn_.emit(std::move(next_));
+  next_ = Append{};
+  appended_.clear();
+}
+
+Strokes ChannelLogs::take_own(ChannelLog& log) {
+  const OriginLog& own = log.of(own_);
+  // Strokes that the store has refused are visible until the node halts.
+  const Seq end = std::min(own.visible_, own.appended_);
+  Strokes strokes;
+  for (; log.taken_ < end; ++log.taken_) {
+    strokes.push_back(own.recent(log.taken_ + 1));  // never a gap: it is this process's own
+    require(strokes.back() != nullptr, "strokes stay in memory until they are taken");
+  }
+  return strokes;
+}
+
+// ---- the store's answers --------------------------------------------------------------------------------------------
+
+std::vector<ChannelLogs::Appended> ChannelLogs::committed(Ticket ticket) {
+  if (waiting_.empty() || waiting_.front().ticket != ticket) return {};
+  std::vector<Appended> strokes = std::move(waiting_.front().strokes);
+  waiting_.pop_front();
+  for (Appended& appended : strokes) {
+    const Seq seq = appended.stroke->seq;
+    OriginLog& origin_log = *appended.origin_log;
+    waiting_bytes_ -= stroke_bytes(*appended.stroke);
+    pending_ops_.erase(appended.stroke);
+    if (appended.log->deleted()) continue;
+    set_head(*appended.log, origin_log, seq, appended.running_hash);
+    if (origin_log.visible_ < seq) {
+      origin_log.visible_ = seq;
+      appended.became_visible = true;
+    }
+    if (!appended.log->in_trim_) {
+      appended.log->in_trim_ = true;
+      to_trim_.push_back(appended.log);
+    }
+  }
+  return strokes;
+}
+
+std::vector<ChannelLogs::Appended> ChannelLogs::take_back(Ticket ticket) {
+  if (waiting_.empty() || ticket < waiting_.front().ticket || ticket > waiting_.back().ticket) return {};
+  std::vector<Appended> strokes;
+  const auto take = [&strokes](std::vector<Appended>& from) {
+    std::move(from.begin(), from.end(), std::back_inserter(strokes));
+    from.clear();
+  };
+  for (AppendUnderWay& waiting : waiting_)
+    take(waiting.strokes);
+  waiting_.clear();
+  take(appended_);  // the running turn's strokes follow what has failed
+  next_ = Append{};
+  ++generation_;
+  pending_ops_.clear();
+  waiting_bytes_ = 0;
+  for (const Appended& appended : strokes) {
+    OriginLog& origin_log = *appended.origin_log;
+    while (origin_log.appended_ > origin_log.committed_) {
+      recent_bytes_ -= stroke_bytes(*origin_log.recent_.back());
+      origin_log.appended_ = first_seq(*origin_log.recent_.back()) - 1;
+      origin_log.recent_.pop_back();
+    }
+    origin_log.hash_appended_ = origin_log.hash_committed_;
+  }
+  return strokes;
+}
+
+void ChannelLogs::hide_uncommitted(OriginLog& origin_log) {
+  origin_log.visible_ = std::min(origin_log.visible_, origin_log.committed_);
+}
+
+std::optional<KnownOp> ChannelLogs::pending_op(const Channel& channel, const ClientName& client, Op op) const {
+  const StrokePtr stroke = pending_ops_.find(OpName(channel, client, op));
+  if (stroke == nullptr) return std::nullopt;
+  return KnownOp{stroke->origin, stroke->seq, stroke->ts, data_hash(stroke->data, stroke->removes.get())};
+}
+
+// ---- memory ---------------------------------------------------------------------------------------------------------
+
+void ChannelLogs::trim(ChannelLog& log, OriginLog& origin_log, std::size_t keep) {
+  Seq done = std::min(origin_log.committed_, origin_log.visible_);
+  if (origin_log.origin() == own_) done = std::min(done, log.taken_);
+  while (origin_log.recent_.size() > keep && origin_log.recent_.front()->seq <= done) {
+    recent_bytes_ -= stroke_bytes(*origin_log.recent_.front());
+    origin_log.recent_.pop_front();
+  }
+}
+
+void ChannelLogs::trim_turn() {
+  const std::size_t keep = recent_bytes_ > recent_bytes_max_ ? 0 : kRecentStrokes;
+  for (ChannelLog* log : to_trim_) {
+    log->in_trim_ = false;
+    for (auto& [origin, origin_log] : log->origins)
+      trim(*log, origin_log, keep);
+  }
+  to_trim_.clear();
+}
+
+void ChannelLogs::trim_quiet() {
+  for (std::size_t left = kTrimAtOnce; left > 0 && !recent_.empty(); --left) {
+    const auto [appended_ms, log] = recent_.front();
+    if (turn_.ms() < appended_ms + kQuietMs) return;
+    recent_.pop_front();
+    if (turn_.ms() < log->appended_ms_ + kQuietMs) {
+      recent_.push_back({turn_.ms(), log});
+      continue;
+    }
+    log->in_recent_ = false;
+    for (auto& [origin, origin_log] : log->origins) {
+      trim(*log, origin_log, 0);
+      if (origin_log.pending_acks.empty()) origin_log.pending_acks.shrink_to_fit();
+      log->in_recent_ = log->in_recent_ || !origin_log.recent_.empty();
+    }
+    if (log->in_recent_) recent_.push_back({turn_.ms(), log});
+  }
+}
+
+}  // namespace inkmesh::core

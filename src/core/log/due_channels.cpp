@@ -1,0 +1,49 @@
+#include "core/log/due_channels.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace inkmesh::core {
+namespace {
+
+constexpr std::size_t kChangedPerPage = 1000;
+constexpr std::size_t kDuePerPage = 64;
+
+}  // namespace
+
+void DueChannels::advance(Room room, bool drop_history) {
+  has_woken_changed_ =
+      has_woken_changed_ || (room.for_changed && advance(by_time_, kChangedDueMs, kChangedPerPage, false));
+  if (!has_woken_changed_) return;
+  // Channels that change from now on are in memory, or wait for wake_changed_again().
+  if (by_time_.after.due_ms == kChangedDueMs) by_time_.after = {kDeletedDueMs};
+  if (room.for_looks && turn_.ms() >= by_time_.next_ms &&
+      advance(by_time_, witnessed_.ms() + kWakeEarlyMs, kDuePerPage, false)) {
+    by_time_.next_ms = turn_.ms() + kWakeEarlyMs / 2;
+  }
+  if (room.for_looks && drop_history && turn_.ms() >= for_room_.next_ms &&
+      advance(for_room_, UINT64_MAX, kDuePerPage, true)) {
+    for_room_ = {};
+    for_room_.next_ms = turn_.ms() + kMinuteMs;
+  }
+}
+
+/// Returns true once when the walk is at its end.
+bool DueChannels::advance(Walk& walk, std::uint64_t until_ms, std::size_t limit, bool only_history) {
+  if (const std::optional<DueListed> page = walk.page.take()) {
+    for (const DueChannel& channel : page->channels) {
+      if (channel.has_history || !only_history)
+        walk.waking.emplace_back(&logs_.wake(channel.name, Urgency::background));
+      walk.after = channel;
+    }
+    walk.is_at_end = page->channels.size() < limit;
+  }
+  const auto is_known = [](const ChannelRef& log) { return log->is_known(); };
+  if (walk.page.is_open() || !std::all_of(walk.waking.begin(), walk.waking.end(), is_known)) return false;
+  walk.waking.clear();
+  if (std::exchange(walk.is_at_end, false)) return true;
+  walk.page = logs_.index().ask<DueListed>(ListDue{walk.after, until_ms, limit});
+  return false;
+}
+
+}  // namespace inkmesh::core

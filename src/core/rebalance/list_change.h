@@ -1,0 +1,112 @@
+// A change of the node list while the nodes run. The operator gives the next list to one node after the other. The old list stays in force
+// until the homes of the next one have all strokes: so `complete` and anti-entropy hold throughout, and no node needs a resync.
+//
+//              all nodes have the next list             the move is done            all nodes have moved
+//   waiting -------------------------------> moving ---------------------> moved ------------------------> the next list is in force
+//      |                                        ^                            |                                        ^
+//      |                                        +----------------------------+ a node has restarted                   |
+//      +--- a peer has started with only the next list, which it has in force at once: this node resyncs -------------+
+//
+// From `moving` on, new strokes go to the homes of both lists, and an acknowledgement needs a quorum of each (joint consensus: Ongaro and
+// Ousterhout, 2014).
+//
+// A node that joins knows only the next list. The others do not count it, and tell it so: it takes no clients and acknowledges nothing until
+// the list is in force. A node that leaves sends its clients away from `moving` on. The others do not wait for leaving nodes that are
+// down, unless these could have acknowledged a stroke by themselves. Only nodes that are down can leave while others join.
+//
+// Nodes tell each other their stage in notes (node_notes.h), which release 0.1.0 ignores. So a change waits until the last node is upgraded.
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/cluster/node_notes.h"
+#include "core/log/basics.h"
+#include "core/rebalance/move.h"
+#include "inkmesh/node_list.h"
+
+namespace inkmesh::core {
+
+class ListChange : Basics {
+ public:
+  ListChange(const Basics& basics, NodeNotes& notes, Replication& replication, AntiEntropy& anti_entropy)
+      : Basics(basics), notes_(notes), move_(basics, replication, anti_entropy) {}
+
+  /// The next task of the caller.
+  enum class Step {
+    none,
+    begin_move,
+    take,             ///< the next list: all nodes have moved
+    take_and_resync,  ///< the next list: a peer has it in force, and strokes may not have moved
+  };
+  /// `has_clients`: that this node has not sent away yet.
+  Step tick(bool has_clients);
+  /// With each tick and each answer of the index.
+  void advance() {
+    if (cluster_.moving_to() != nullptr && !is_dropped_) move_.advance();
+  }
+
+  /// The next list is another one, or there is none any more.
+  void on_next_list();
+  /// The caller has taken a step, with ClusterMap.
+  void on_step(Step step);
+  /// In place of on_step(), at a node that has left.
+  void end();
+  void on_note(NodeIx peer, const std::string& text);
+  void on_new_process(NodeIx peer);
+  /// The node is no contact any more.
+  void forget(NodeIx peer);
+  /// Tells the peer this node's stage, if there is anything to tell.
+  void tell(NodeIx peer);
+
+  /// This node has given its strokes to the homes of the next list.
+  bool has_moved() const {
+    return cluster_.moving_to() != nullptr && move_.is_done();
+  }
+  /// The peers have this node only on their next list.
+  bool joins() const;
+  /// Why this node takes no clients, for people; empty: the list does not keep it from that.
+  std::string refusal() const;
+  /// That process has handed over its strokes, and is about to learn that it has left.
+  bool has_left(const Hello& hello) const {
+    return left_.count(make_origin(hello.node, hello.epoch)) != 0;
+  }
+  ListChangeStatus status() const;
+
+ private:
+  /// As in notes.
+  enum class Stage { waiting = 0, moved = 1, taken = 2 };
+  /// The last note of the peer's process.
+  struct Peer {
+    std::uint64_t hash = 0;  ///< of its next list; 0: it has none
+    Stage stage = Stage::waiting;
+    bool expects_us = false;  ///< this node is only on that list
+  };
+
+  bool stays(NodeIx node) const {
+    return cluster_.layout().has(node) && cluster_.next()->has(node);
+  }
+  bool has_reached(NodeIx peer, Stage stage) const {
+    return peers_[peer].hash == cluster_.next()->hash() && peers_[peer].stage >= stage;
+  }
+  Step follow();
+  bool prepare_sums();
+  std::vector<NodeIx> behind(Stage stage) const;
+  void tell_all();
+
+  NodeNotes& notes_;
+  Move move_;
+  Awaited<RangesSummed> sums_;  ///< of the next list
+  bool has_sums_ = false;
+  ByPeer<Peer> peers_;
+  Stage stage_ = Stage::waiting;
+  bool has_told_ = false;            ///< of a next list: peers must learn that there is none any more
+  bool is_dropped_ = false;          ///< a peer has the next list in force, before this leaving node has moved
+  MonotonicMs told_ms_ = 0;          ///< all peers
+  MonotonicMs follow_since_ms_ = 0;  ///< since when a peer has the next list in force; 0: none has
+  std::set<Origin> left_;            ///< see has_left()
+};
+
+}  // namespace inkmesh::core

@@ -1,0 +1,49 @@
+#include "core/rebalance/move.h"
+
+#include <algorithm>
+
+#include "base/sorted.h"
+#include "core/cluster/timing.h"
+
+namespace inkmesh::core {
+namespace {
+
+/// About so many channels are offered and not confirmed.
+constexpr std::size_t kMovedAtOnce = 128;
+
+}  // namespace
+
+void Move::begin() {
+  offering_ = {};
+  offering_.add({});
+  comparison_ = anti_entropy_.compare_with_all();
+}
+
+void Move::advance() {
+  offering_.advance(logs_, replication_, kMovedAtOnce, [this](std::uint64_t hash) { return takers(hash); });
+  if (turn_.ms() < offered_ms_ + kOfferAgainMs) return;
+  offered_ms_ = turn_.ms();
+  offering_.offer_again(replication_);
+}
+
+std::vector<NodeIx> Move::waits_for() const {
+  std::vector<NodeIx> peers = offering_.waits_for();
+  for (const NodeIx peer : cluster_.peers()) {
+    if (cluster_.next()->has(peer) && !anti_entropy_.has_confirmed(peer, comparison_)) insert_sorted(peers, peer);
+  }
+  return peers;
+}
+
+std::vector<NodeIx> Move::takers(std::uint64_t hash) const {
+  const Layout& next = *cluster_.next();
+  std::vector<NodeIx> homes = next.homes(hash);
+  // Without homes, a node that leaves may have the only copy.
+  if (homes.empty() && !next.has(cluster_.self())) homes.push_back(next.order(hash).front());
+  const std::vector<NodeIx> before = cluster_.homes(hash);
+  const bool is_home = contains(before, cluster_.self());
+  const auto needs_none = [&](NodeIx home) { return home == cluster_.self() || (is_home && contains(before, home)); };
+  homes.erase(std::remove_if(homes.begin(), homes.end(), needs_none), homes.end());
+  return homes;
+}
+
+}  // namespace inkmesh::core

@@ -1,0 +1,52 @@
+// The move: while the node list changes, a node offers each channel that it holds to the homes of the next list, until they have confirmed
+// it. Only a few channels are on their way at once, so that clients do not notice. Newer strokes go to these homes by themselves
+// (ChannelLog::all_homes()).
+//
+// Where both nodes are homes already, one comparison of anti-entropy takes the place of the offers. So channels that keep their homes stay at rest.
+#pragma once
+
+#include <vector>
+
+#include "core/log/basics.h"
+#include "core/replication/offering.h"
+#include "core/replication/replication.h"
+#include "core/sync/anti_entropy.h"
+
+namespace inkmesh::core {
+
+/// All functions but begin() and end(): while ClusterMap::moving_to() is not null.
+class Move : Basics {
+ public:
+  Move(const Basics& basics, Replication& replication, AntiEntropy& anti_entropy)
+      : Basics(basics), replication_(replication), anti_entropy_(anti_entropy) {}
+
+  /// Also anew, when another process is a home: its disk may be another one.
+  void begin();
+  void end() {
+    offering_ = {};
+  }
+  /// With each tick and each answer of the index.
+  void advance();
+
+  /// The homes of the next list have all that was here at begin().
+  bool is_done() const {
+    return offering_.is_done() && waits_for().empty();
+  }
+  /// Of all channels, 0 to 100.
+  unsigned percent() const {
+    return offering_.percent();
+  }
+  /// The peers that have yet to confirm strokes, ascending.
+  std::vector<NodeIx> waits_for() const;
+
+ private:
+  std::vector<NodeIx> takers(std::uint64_t hash) const;
+
+  Replication& replication_;
+  AntiEntropy& anti_entropy_;
+  Offering offering_;
+  MonotonicMs offered_ms_ = 0;  ///< all of them again
+  AntiEntropy::QueryNumber comparison_ = 0;
+};
+
+}  // namespace inkmesh::core

@@ -1,0 +1,432 @@
+#include "core/replication/replication.h"
+
+#include <algorithm>
+
+#include "base/sorted.h"
+#include "core/cluster/timing.h"
+#include "inkmesh/core_status.h"
+#include "model/gaps.h"
+
+namespace inkmesh::core {
+namespace {
+
+constexpr std::size_t kOffersPerTick = 1000;
+/// Changed channels are woken until so many wait for one peer.
+constexpr std::size_t kWokenOffersMax = 30'000;
+/// Channels that one turn looks at for a peer that has restarted.
+constexpr std::size_t kSearchedAtOnce = 5000;
+/// Channels whose missing strokes a report counts one by one.
+constexpr std::size_t kCountedExactly = 1000;
+/// Of one message.
+constexpr std::size_t kHeadsBytes = std::size_t{256} << 10;
+
+/// Anti-entropy compares the channels of which both nodes are homes.
+bool is_compared(const ChannelLog& log, NodeIx peer) {
+  return log.self_home && log.is_home(peer);
+}
+
+bool has_pending_acks(const ChannelLog& log) {
+  return std::any_of(log.origins.begin(), log.origins.end(),
+                     [](const auto& origin) { return !origin.second.pending_acks.empty(); });
+}
+
+}  // namespace
+
+/// Heads of any number of channels for one peer, in messages of a bounded size.
+class HeadsList {
+ public:
+  HeadsList(Links& links, NodeIx peer) : links_(links), peer_(peer) {}
+
+  /// A Confirm or an Offer.
+  template <typename Entry>
+  void add(Entry entry) {
+    std::size_t bytes = entry.channel.size() + 12;
+    for (const auto& [origin, seq] : entry.heads.seqs())
+      bytes += origin.size() + 10;
+    message_.entries.emplace_back(std::move(entry));
+    bytes_ += bytes;
+    total_bytes_ += bytes;
+    if (bytes_ >= kHeadsBytes) send();
+  }
+  /// Sends what is left. About the bytes of all messages.
+  std::size_t finish() {
+    if (!message_.entries.empty()) send();
+    return total_bytes_;
+  }
+
+ private:
+  void send() {
+    links_.send(peer_, std::exchange(message_, {}), std::exchange(bytes_, 0));
+  }
+
+  Links& links_;
+  const NodeIx peer_;
+  Heads message_;
+  std::size_t bytes_ = 0;
+  std::size_t total_bytes_ = 0;
+};
+
+// ---- a channel's state ----------------------------------------------------------------------------------------------
+
+Replication::OpenOffer* Replication::find_offer(const ChannelLog& log, NodeIx peer) const {
+  State* const state = states_.find(log);
+  if (state == nullptr) return nullptr;
+  const auto it = std::find_if(state->offers.begin(), state->offers.end(),
+                               [peer](const OpenOffer& offer) { return offer.peer == peer; });
+  return it == state->offers.end() ? nullptr : &*it;
+}
+
+void Replication::tidy(ChannelLog& log) {
+  const State* const state = states_.find(log);
+  if (state != nullptr && !state->head_update_queued && state->offers.empty()) states_.erase(log);
+}
+
+/// It is not planned.
+void Replication::erase_offer(ChannelLog& log, const OpenOffer& offer) {
+  std::vector<OpenOffer>& offers = states_.of(log).offers;
+  offers.erase(offers.begin() + (&offer - offers.data()));
+  tidy(log);
+}
+
+// ---- what is committed here -----------------------------------------------------------------------------------------
+
+void Replication::on_committed(const std::vector<ChannelLogs::Appended>& strokes) {
+  for (const ChannelLogs::Appended& stroke : strokes) {
+    ChannelLog& log = *stroke.log;
+    OriginLog& origin_log = *stroke.origin_log;
+    if (stroke.from != kFromClient) tell_head(stroke.from, log, origin_log);
+    queue_head_update(log, origin_log, stroke.from);
+    for (const NodeIx home : log.all_homes())
+      track(home, log, origin_log);
+    for (const NodeIx standin : standins_.of(log))
+      track(standin, log, origin_log);
+    if (!origin_log.pending_acks.empty()) progress_.emplace_back(&log, &origin_log);
+  }
+}
+
+void Replication::tell_head(NodeIx peer, ChannelLog& log, OriginLog& origin_log) {
+  std::vector<ChannelLogs::Head>& confirms = peers_[peer].confirms;
+  if (confirms.empty()) confirms_to_.push_back(peer);
+  if (!std::exchange(copies_.of(peer, origin_log).confirm, true)) confirms.push_back({&log, &origin_log});
+}
+
+void Replication::queue_head_update(ChannelLog& log, OriginLog& origin_log, NodeIx from) {
+  if (origin_log.head_update_queued) return;
+  const Origin& origin = origin_log.origin();
+  // Homes tell every head, other nodes those of their own strokes. Without homes (`replicas: 0`) a node also tells the
+  // head of an origin that has ended since it sent the strokes: no other node may know of them.
+  const auto has_ended = [&] {
+    if (from == kFromClient || node_of(origin) != cluster_.id(from)) return false;
+    return !membership_.up(from) || origin != make_origin(cluster_.id(from), membership_.peer(from).epoch);
+  };
+  if (!log.self_home && origin != logs_.own() && !(log.homes.empty() && has_ended())) return;
+  origin_log.head_update_queued = true;
+  if (!std::exchange(states_.of(log).head_update_queued, true)) head_updates_.push_back({turn_.ms(), &log});
+}
+
+// ---- what peers have committed --------------------------------------------------------------------------------------
+
+MonotonicMs Replication::offer_after_ms(NodeIx peer, const OriginLog& origin_log) const {
+  return (origin_log.origin() == logs_.own() ? kOfferOwnMs : kOfferOthersMs) + membership_.delay_ms(peer);
+}
+
+/// From now on the peer has to confirm what is committed here of the origin.
+void Replication::track(NodeIx peer, ChannelLog& log, OriginLog& origin_log) {
+  if (!cluster_.is_contact(peer) || copies_.has_all(peer, origin_log)) return;
+  PeerProgress& progress = copies_.of(peer, origin_log);
+  if (progress.due != 0) return;
+  progress.due = origin_log.committed();
+  progress.due_since_ms = turn_.ms();
+  const bool own = origin_log.origin() == logs_.own();
+  const MonotonicMs offer_ms = turn_.ms() + offer_after_ms(peer, origin_log);
+  OpenOffer* offer = find_offer(log, peer);
+  if (offer == nullptr) {
+    offer = &states_.of(log).offers.emplace_back();
+    offer->peer = peer;
+  }
+  plan_offer(log, *offer, log.retried_acks != 0 ? turn_.ms() : offer_ms);
+  offer->urgent = offer->urgent || log.retried_acks != 0;
+  if (own || log.retried_acks != 0) standins_.watch(log);
+}
+
+void Replication::on_confirmed(NodeIx peer, ChannelLog& log, OriginLog& origin_log, Seq seq) {
+  PeerProgress& progress = copies_.of(peer, origin_log);
+  if (seq <= progress.match) return;
+  in_flight_.on_confirmed(progress, seq);
+  progress.match = seq;
+  if (!origin_log.pending_acks.empty()) progress_.emplace_back(&log, &origin_log);
+  if (progress.due == 0 || seq < progress.due) return;
+  progress.due = seq < origin_log.committed() ? origin_log.committed() : 0;
+  progress.due_since_ms = turn_.ms();
+  if (progress.due == 0) {
+    standins_.release(log);
+  } else if (OpenOffer* offer = find_offer(log, peer)) {
+    plan_offer(log, *offer, turn_.ms() + kOfferOwnMs);
+  }
+}
+
+void Replication::offer_all(NodeIx peer, ChannelLog& log) {
+  for (auto& [origin, origin_log] : log.origins)
+    track(peer, log, origin_log);
+  if (OpenOffer* offer = find_offer(log, peer)) {
+    offer->urgent = true;
+    plan_offer(log, *offer, turn_.ms());
+  }
+}
+
+void Replication::on_changed(ChannelLog& log) {
+  for (const NodeIx home : log.all_homes()) {
+    if (!is_compared(log, home)) offer_all(home, log);
+  }
+}
+
+/// At `ms` at the latest.
+void Replication::plan_offer(ChannelLog& log, OpenOffer& offer, MonotonicMs ms) {
+  peers_[offer.peer].offers.plan(log, offer.next_ms, ms);
+}
+
+void Replication::offer_now(ChannelLog& log) {
+  for (const NodeIx home : log.all_homes())
+    offer_all(home, log);
+  for (const NodeIx standin : standins_.of(log))
+    offer_all(standin, log);
+  standins_.watch(log);
+  standins_.choose(log);
+  offer_to_new_standins();
+}
+
+void Replication::offer_to_new_standins() {
+  for (const auto& [log, standin] : standins_.take_new())
+    offer_all(standin, *log);
+}
+
+std::vector<Replication::Due> Replication::due_of_home(NodeIx peer) const {
+  std::vector<Due> all;
+  for (ChannelLog* log : peers_[peer].offers.all()) {
+    // A stand-in may never confirm: its home may be back first.
+    if (!log->is_home(peer)) continue;
+    for (const auto& [origin, origin_log] : log->origins) {
+      const PeerProgress* progress = copies_.find(peer, origin_log);
+      if (progress != nullptr && progress->due != 0) all.push_back({log, &origin_log, origin_log.committed()});
+    }
+  }
+  return all;
+}
+
+bool Replication::confirmed(NodeIx peer, const Due& due) const {
+  if (due.log->deleted()) return true;
+  const PeerProgress* progress = copies_.find(peer, *due.origin_log);
+  return progress != nullptr && progress->match >= due.seq;
+}
+
+void Replication::continue_search(NodeIx peer) {
+  const auto search = [this, peer](ChannelLog& log) {
+    if (!log.held() || !standins_.stores(peer, log)) return;
+    // A pending ack does not wait for anti-entropy.
+    if (!is_compared(log, peer) || has_pending_acks(log)) offer_all(peer, log);
+  };
+  peers_[peer].after_restart.advance(Sweep::part_of(kSearchedAtOnce, logs_.channels().size()),
+                                     [&](HashRange range) { logs_.for_each(range, search); });
+}
+
+bool Replication::pending() const {
+  return std::any_of(cluster_.contacts().begin(), cluster_.contacts().end(),
+                     [this](NodeIx peer) { return searches(peer); });
+}
+
+void Replication::on_session(NodeIx peer) {
+  // Offers would be lost. The session that begins with the next link comes here again.
+  if (!membership_.reachable(peer)) return;
+  for (ChannelLog* log : peers_[peer].offers.all()) {
+    OpenOffer& offer = *find_offer(*log, peer);
+    offer.urgent = true;
+    plan_offer(*log, offer, turn_.ms() + kTickMs);
+  }
+}
+
+// ---- a home that is down for long -----------------------------------------------------------------------------------
+
+void Replication::drop_offers(NodeIx peer) {
+  Looks& offers = peers_[peer].offers;
+  for (std::size_t left = kOffersPerTick; left > 0 && offers.size() > owed_max_; --left) {
+    ChannelLog* const log = offers.take_due(turn_.ms());
+    if (log == nullptr) return;
+    OpenOffer& offer = *find_offer(*log, peer);
+    offer.next_ms = 0;
+    if (has_pending_acks(*log) || !standins_.have_confirmed(*log)) {
+      plan_offer(*log, offer, turn_.ms() + kOfferAgainMs);
+      continue;
+    }
+    insert_sorted(dropped_for_, peer);
+    erase_offer(*log, offer);
+    for (auto& [origin, origin_log] : log->origins)
+      copies_.of(peer, origin_log).due = 0;
+    standins_.release(*log);
+  }
+}
+
+bool Replication::is_owed(const ChannelLog& log) const {
+  return std::any_of(dropped_for_.begin(), dropped_for_.end(), [&log](NodeIx peer) {
+    return log.is_changed() && contains(log.all_homes(), peer) && !is_compared(log, peer);
+  });
+}
+
+bool Replication::resume_offers() {
+  bool has_ended = false;
+  for (const NodeIx peer : std::exchange(dropped_for_, {})) {
+    if (membership_.up(peer)) begin_search(peer);
+    if (membership_.up(peer) || !cluster_.is_contact(peer)) {
+      has_ended = true;
+    } else {
+      dropped_for_.push_back(peer);
+    }
+  }
+  return has_ended;
+}
+
+bool Replication::has_room() const {
+  return std::none_of(cluster_.contacts().begin(), cluster_.contacts().end(), [this](NodeIx peer) {
+    return peers_[peer].offers.size() > kWokenOffersMax && membership_.reachable(peer) && !membership_.peer(peer).full;
+  });
+}
+
+// ---- the turn's end -------------------------------------------------------------------------------------------------
+
+void Replication::flush() {
+  for (const NodeIx peer : cluster_.contacts())
+    continue_search(peer);
+  offer_to_new_standins();
+  for (const NodeIx peer : confirms_to_)
+    send_confirms(peer);
+  confirms_to_.clear();
+}
+
+void Replication::send_confirms(NodeIx peer) {
+  HeadsList heads(links_, peer);
+  for (const auto& [log, origin_log] : std::exchange(peers_[peer].confirms, {})) {
+    copies_.of(peer, *origin_log).confirm = false;
+    Confirm confirm{log->name, {}};
+    confirm.heads.set(origin_log->origin(), origin_log->committed());
+    heads.add(std::move(confirm));
+  }
+  heads.finish();
+}
+
+// ---- by the clock ---------------------------------------------------------------------------------------------------
+
+void Replication::tick() {
+  standins_.tick();
+  offer_to_new_standins();
+  for (const NodeIx peer : cluster_.contacts())
+    membership_.up(peer) ? send_offers(peer) : drop_offers(peer);
+  send_head_updates();
+}
+
+void Replication::send_offers(NodeIx peer) {
+  Peer& to = peers_[peer];
+  HeadsList heads(links_, peer);
+  for (std::size_t left = kOffersPerTick; left > 0; --left) {
+    ChannelLog* const log = to.offers.take_due(turn_.ms());
+    if (log == nullptr) break;
+    OpenOffer& offer = *find_offer(*log, peer);
+    offer.next_ms = 0;
+    if (const std::optional<MonotonicMs> next_ms = add_offer(*log, offer, heads)) {
+      plan_offer(*log, offer, *next_ms);
+    } else {
+      erase_offer(*log, offer);
+    }
+  }
+  to.offer_bytes += heads.finish();
+}
+
+std::optional<MonotonicMs> Replication::add_offer(const ChannelLog& log, OpenOffer& open, HeadsList& heads) const {
+  Offer offer{log.name, {}, 0};
+  // Heads whose running hash is unknown cannot be compared. They are told without it, and the peer is asked for its own.
+  Confirm unknown{log.name, {}};
+  bool now = open.urgent;
+  MonotonicMs next_ms = turn_.ms() + kOfferOthersMs;
+  for (const auto& [origin, origin_log] : log.origins) {
+    const PeerProgress* progress = copies_.find(open.peer, origin_log);
+    if (progress == nullptr || progress->due == 0) continue;
+    const MonotonicMs offer_ms = progress->due_since_ms + offer_after_ms(open.peer, origin_log);
+    now = now || turn_.ms() >= offer_ms;
+    next_ms = std::min(next_ms, offer_ms);
+    if (origin_log.running_hash() == kUnknownHash) {
+      unknown.heads.set(origin, origin_log.committed());
+      continue;
+    }
+    offer.heads.set(origin, origin_log.committed());
+    offer.hash ^= head_hash(origin, origin_log.committed(), origin_log.running_hash());
+  }
+  if (offer.heads.empty() && unknown.heads.empty()) return std::nullopt;
+  open.urgent = false;
+  if (!now) return next_ms;
+  if (!unknown.heads.empty()) {
+    heads.add(std::move(unknown));
+    copies_.ask(open.peer, log);
+  }
+  if (!offer.heads.empty()) heads.add(std::move(offer));
+  return turn_.ms() + kOfferAgainMs;
+}
+
+void Replication::send_head_updates() {
+  std::deque<Confirm> confirms;
+  std::vector<std::pair<NodeIx, const Confirm*>> to;
+  for (; !head_updates_.empty() && turn_.ms() >= head_updates_.front().since_ms + kHeadsMs; head_updates_.pop_front()) {
+    const ChannelRef log = head_updates_.front().log;
+    states_.of(*log).head_update_queued = false;
+    tidy(*log);
+    Confirm& confirm = confirms.emplace_back(Confirm{log->name, {}});
+    for (auto& [origin, origin_log] : log->origins) {
+      if (std::exchange(origin_log.head_update_queued, false)) confirm.heads.set(origin, origin_log.committed());
+    }
+    const std::vector<NodeIx>& interested = interest_.interested(log->hash);
+    for (const NodeIx peer : interested)
+      to.emplace_back(peer, &confirm);
+    for (const NodeIx home : log->homes) {
+      if (!std::binary_search(interested.begin(), interested.end(), home)) to.emplace_back(home, &confirm);
+    }
+  }
+  const auto by_peer = [](const auto& a, const auto& b) { return a.first < b.first; };
+  std::stable_sort(to.begin(), to.end(), by_peer);
+  for (auto it = to.begin(); it != to.end();) {
+    const NodeIx peer = it->first;
+    const auto end = std::upper_bound(it, to.end(), *it, by_peer);
+    HeadsList heads(links_, peer);
+    for (; it != end; ++it) {
+      if (membership_.up(peer)) heads.add(*it->second);
+    }
+    heads.finish();
+  }
+}
+
+void Replication::forget(ChannelLog& log) {
+  for (auto& [origin, origin_log] : log.origins) {
+    for (const PeerProgress& progress : origin_log.peers)
+      in_flight_.forget(progress);
+    origin_log.peers.clear();
+  }
+  standins_.release(log);
+}
+
+void Replication::forget(NodeIx peer) {
+  peers_[peer].after_restart = {};
+  while (ChannelLog* const log = peers_[peer].offers.take_due(UINT64_MAX))
+    erase_offer(*log, *find_offer(*log, peer));
+}
+
+void Replication::report(NodeIx peer, PeerStatus& status) const {
+  const Peer& of = peers_[peer];
+  status.antientropy_bytes += of.offer_bytes;
+  of.offers.visit_first(kCountedExactly, [&](const ChannelLog& log) {
+    for (const auto& [origin, origin_log] : log.origins) {
+      const PeerProgress* progress = copies_.find(peer, origin_log);
+      if (progress == nullptr || progress->due == 0) continue;
+      status.lag_strokes += origin_log.committed() - std::min(origin_log.committed(), progress->match);
+    }
+  });
+  // Each further channel lacks one stroke at least.
+  status.lag_strokes += of.offers.size() - std::min(of.offers.size(), kCountedExactly);
+}
+
+}  // namespace inkmesh::core

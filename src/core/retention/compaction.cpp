@@ -1,0 +1,387 @@
+#include "core/retention/compaction.h"
+
+#include <algorithm>
+#include <iterator>
+#include <sstream>
+
+#include "core/cluster/timing.h"
+#include "core/log/due_channels.h"
+#include "model/mix.h"
+#include "model/removal_marks.h"
+
+namespace inkmesh::core {
+namespace {
+
+/// Channels that are compacted at once.
+constexpr std::size_t kJobsMax = 16;
+/// The sooner time is for channels with at least so many removed strokes, and for one in so many.
+constexpr std::uint64_t kManyRemoved = 1000;
+constexpr std::uint64_t kLargePart = 4;
+/// A channel without plans is looked at for its KeepRule in the course of a day.
+constexpr MonotonicMs kFirstLooksMs = 86'400'000;
+/// The same for channels that may have a history, in the course of an hour.
+constexpr MonotonicMs kFirstHistoryLooksMs = 3'600'000;
+/// A channel with a limit of 1000 strokes is looked at after each 100.
+constexpr std::uint64_t kLooksPerLimit = 10;
+/// A look reads the channel's whole history. So strokes stay there for up to this part longer than they have to.
+constexpr std::uint64_t kHistoryLatePart = 8;
+/// While the history has to make room, so many channels with one are in memory.
+constexpr std::size_t kLookedAtForRoom = 1000;
+/// A look is never planned later. The wall clock that a plan follows may have been wrong.
+constexpr MonotonicMs kPlanAheadMaxMs = MonotonicMs{100} * 86'400'000;
+constexpr MonotonicMs kNoteFirstPassMs = 10 * kMinuteMs;
+constexpr std::uint64_t kDayMinutes = 1440;
+
+std::uint64_t strokes_named(const ChannelLog& log, const RangeSet& removes) {
+  std::uint64_t named = 0;
+  for (const auto& [origin, ranges] : removes.entries()) {
+    const OriginLog* origin_log = log.find(origin);
+    const Seq head = origin_log == nullptr ? 0 : origin_log->committed();
+    for (const NumberRange& range : ranges)
+      named += std::min(range.last, head) + 1 - std::min(range.first, head + 1);
+  }
+  return named;
+}
+
+std::uint64_t strokes_in(const ChannelLog& log) {
+  std::uint64_t strokes = 0;
+  for (const auto& [origin, origin_log] : log.origins)
+    strokes += origin_log.committed();
+  return strokes;
+}
+
+/// The document of a drawing, or the drawing of a document.
+Channel partner_of(const Channel& channel) {
+  return is_document(channel) ? Channel(drawing_of(channel)) : document_channel(channel);
+}
+
+std::uint64_t hash_of_rules(const std::vector<KeepRule>& keep) {
+  std::uint64_t hash = 0;
+  for (const KeepRule& rule : keep) {
+    for (const std::uint64_t number :
+         {channel_hash(rule.channels), std::uint64_t{rule.days}, std::uint64_t{rule.strokes},
+          std::uint64_t{rule.idle_days}, std::uint64_t{rule.history_days}})
+      hash = mix(hash ^ number);
+  }
+  return hash;
+}
+
+}  // namespace
+
+// ---- channels without plans -----------------------------------------------------------------------------------------
+
+void Compaction::start(const std::map<std::string, std::string>& meta) {
+  const auto mark = meta.find(kPlannedMark);
+  std::istringstream words(mark == meta.end() ? std::string() : mark->second);
+  std::uint64_t rules = 0;
+  if (!(words >> rules >> first_pass_upto_) || rules != hash_of_rules(keep_)) {
+    first_pass_upto_ = 0;
+    // The plans that are made from now on do not hold for the earlier rules.
+    if (mark != meta.end()) note_first_pass(0);
+  }
+  if (first_pass_upto_ == UINT64_MAX) return;
+  first_pass_.add({first_pass_upto_, UINT64_MAX});
+  note_ms_ = turn_.ms() + kNoteFirstPassMs;
+}
+
+/// In the course of `after_ms_`, if the store is that quick.
+void Compaction::continue_first_pass() {
+  if (note_ms_ == UINT64_MAX || !has_room()) return;
+  const std::uint64_t step = drop_history_ ? UINT64_MAX : UINT64_MAX / (after_ms_ / kTickMs + 1);
+  first_pass_upto_ += std::min(step, UINT64_MAX - first_pass_upto_);
+  const auto is_wanted = [this](std::uint64_t, const ListedChannel& channel) {
+    return needs_looks(channel.name, channel.has_removals);
+  };
+  for (const ChannelRef& log : first_pass_.advance(logs_, kJobsMax, is_wanted, first_pass_upto_)) {
+    plan_first_looks(*log, 0);
+    unstored_.push_back(log->name);
+  }
+  // The next process looks at a changed channel anyway.
+  const auto is_stored = [this](const Channel& channel) {
+    const ChannelLog* const log = logs_.find(channel);
+    return log == nullptr || log->is_changed();
+  };
+  unstored_.erase(std::remove_if(unstored_.begin(), unstored_.end(), is_stored), unstored_.end());
+  if (unstored_.empty() && !first_pass_.running()) {
+    note_first_pass(UINT64_MAX);
+    note_ms_ = UINT64_MAX;
+  } else if (turn_.ms() >= note_ms_ && !unstored_.empty()) {
+    note_first_pass(channel_hash(unstored_.front()));
+    note_ms_ = turn_.ms() + kNoteFirstPassMs;
+  }
+}
+
+/// `place`: the hash with which the next process goes on; UINT64_MAX: the pass has ended.
+void Compaction::note_first_pass(std::uint64_t place) {
+  turn_.emit(MetaEntry{kPlannedMark, std::to_string(hash_of_rules(keep_)) + ' ' + std::to_string(place)});
+}
+
+bool Compaction::needs_looks(const Channel& channel, bool has_removals) const {
+  return has_removals || rule_of(channel) != nullptr || idle_days(channel) != 0;
+}
+
+void Compaction::on_woken(ChannelLog& log, bool is_changed) {
+  if (is_changed) plan_first_looks(log, mix(log.hash) % (after_ms_ + 1));
+  review(log);
+}
+
+void Compaction::plan_first_looks(ChannelLog& log, MonotonicMs delay_ms) {
+  if (log.deleted()) return;
+  if (log.last_removal_ts() != 0) {
+    if (log.compact_ms == 0) plan(log, delay_ms);
+    plan_history(log, drop_history_ ? 0 : mix(log.hash) % kFirstHistoryLooksMs);
+  }
+  if (needs_looks(log.name, false)) plan(expiry_, log, mix(~log.hash) % kFirstLooksMs);
+}
+
+// ---- plans ----------------------------------------------------------------------------------------------------------
+
+std::uint64_t Compaction::near_ms(const DistantLooks& looks) const {
+  return &looks == &history_ && drop_history_ ? UINT64_MAX : witnessed_.ms() + kNearLookMs;
+}
+
+void Compaction::plan(DistantLooks& looks, ChannelLog& log, MonotonicMs delay_ms) {
+  looks.plan(log, witnessed_.ms() + std::min(delay_ms, kPlanAheadMaxMs), near_ms(looks));
+}
+
+void Compaction::review(ChannelLog& log) {
+  for (DistantLooks* const looks : {&expiry_, &history_})
+    looks->review(log, near_ms(*looks));
+}
+
+void Compaction::forget(ChannelLog& log) {
+  due_.cancel(log, log.compact_ms);
+  expiry_.cancel(log);
+  history_.cancel(log);
+}
+
+bool Compaction::has_room() const {
+  const bool history_is_late = drop_history_ ? history_.size() >= kLookedAtForRoom : history_.due(witnessed_.ms());
+  return !due_.due(turn_.ms()) && !expiry_.due(witnessed_.ms()) && !history_is_late;
+}
+
+const KeepRule* Compaction::rule_for(std::string_view drawing) const {
+  const auto rule =
+      std::find_if(keep_.begin(), keep_.end(), [&](const KeepRule& each) { return matches(each.channels, drawing); });
+  return rule == keep_.end() || drawing == kDeletionsChannel ? nullptr : &*rule;
+}
+
+const KeepRule* Compaction::rule_of(const Channel& channel) const {
+  // An old file may belong to a new stroke, and a document needs its old strokes as much as the new ones.
+  return drawing_of(channel) == channel ? rule_for(channel) : nullptr;
+}
+
+std::uint32_t Compaction::idle_days(const Channel& channel) const {
+  const KeepRule* const rule = is_document(channel) ? rule_for(drawing_of(channel)) : rule_of(channel);
+  return rule == nullptr ? 0 : rule->idle_days;
+}
+
+TimeUs Compaction::last_use(const ChannelLog& log) const {
+  const ChannelLog* const other = logs_.find(partner_of(log.name));
+  return std::max(log.last_ts(), other == nullptr ? 0 : other->last_ts());
+}
+
+void Compaction::plan_expiry(ChannelLog& log, TimeUs oldest_ts) {
+  const KeepRule* const rule = rule_of(log.name);
+  const auto plan_for = [&](TimeUs ts, std::uint32_t days) {
+    plan(expiry_, log, witnessed_.ms_until_older(ts, days) + after_ms_ + 1);
+  };
+  if (rule != nullptr && rule->days != 0 && oldest_ts != 0) plan_for(oldest_ts, rule->days);
+  if (const std::uint32_t days = idle_days(log.name); days != 0) plan_for(last_use(log), days);
+}
+
+void Compaction::check_idle(ChannelLog& log) {
+  const std::uint32_t days = idle_days(log.name);
+  const bool idle = days != 0 && log.held() && last_use(log) < witnessed_.older_than(days);
+  if (idle && leads(log)) idle_.emplace_back(&log);
+}
+
+void Compaction::plan(ChannelLog& log, MonotonicMs delay_ms) {
+  const MonotonicMs wait_ms = std::min(delay_ms, after_ms_) + 1;
+  if (log.last_removal_ts() == 0) return plan(expiry_, log, wait_ms);
+  due_.plan(log, log.compact_ms, turn_.ms() + wait_ms);
+}
+
+void Compaction::plan_history(ChannelLog& log, MonotonicMs delay_ms) {
+  plan(history_, log, delay_ms);
+}
+
+void Compaction::on_committed(const std::vector<ChannelLogs::Appended>& strokes,
+                              const std::vector<Channel>& duplicates) {
+  for (const Channel& channel : duplicates) {
+    ChannelLog& log = logs_.at(channel);
+    log.upkeep.has_duplicates = true;
+    if (log.last_removal_ts() != 0) plan(log, turn_.scaled(kCompactSoonMs));
+  }
+  for (const ChannelLogs::Appended& appended : strokes) {
+    ChannelLog& log = *appended.log;
+    if (log.deleted()) continue;
+    if (!keep_.empty()) {
+      if (log.upkeep.expiry_ms == 0) plan_expiry(log, appended.stroke->ts);
+      const KeepRule* const rule = ++log.upkeep.added_recently % kLooksPerLimit == 0 ? rule_of(log.name) : nullptr;
+      if (rule != nullptr && rule->strokes != 0 && log.upkeep.added_recently >= rule->strokes / kLooksPerLimit)
+        plan(log, turn_.scaled(kCompactSoonMs));
+    }
+    if (log.last_removal_ts() == 0) continue;
+    const Stroke& stroke = *appended.stroke;
+    if (stroke.removes != nullptr) {
+      log.removed_recently += strokes_named(log, *stroke.removes);
+      const bool many = log.removed_recently >= std::max(kManyRemoved, strokes_in(log) / kLargePart);
+      const bool for_good = removes_for_good(*stroke.removes);
+      // Nodes merge the strokes of a document, and nobody looks for the old ones.
+      const bool soon = many || log.upkeep.has_duplicates || for_good || is_document(log.name);
+      plan(log, soon ? turn_.scaled(kCompactSoonMs) : after_ms_);
+      if (for_good) plan_history(log, turn_.scaled(kCompactSoonMs));
+    } else if (stroke.ts < log.last_removal_ts() + kClockErrorUs) {
+      // A removal that was stored before may name it.
+      plan(log, after_ms_);
+    }
+  }
+}
+
+std::vector<NodeIx> Compaction::other_homes(const ChannelLog& log) const {
+  std::vector<NodeIx> others = log.homes;
+  others.erase(std::remove(others.begin(), others.end(), cluster_.self()), others.end());
+  // Homes on this machine count only if no other machine has one.
+  const auto is_here = [this](NodeIx home) { return cluster_.layout().same_machine(home, cluster_.self()); };
+  if (!std::all_of(others.begin(), others.end(), is_here))
+    others.erase(std::remove_if(others.begin(), others.end(), is_here), others.end());
+  return others;
+}
+
+/// A channel with a single home, or none, has no other node that keeps it for certain.
+bool Compaction::has_copy_elsewhere(const ChannelLog& log, const Cursor& upto) const {
+  const std::vector<NodeIx> others = other_homes(log);
+  return others.empty() ||
+         std::any_of(others.begin(), others.end(), [&](NodeIx home) { return copies_.has(home, log, upto); });
+}
+
+void Compaction::begin(ChannelLog& log) {
+  Job& job = jobs_.emplace(&log, Job{log.committed(), turn_.ms(), 0}).first->second;
+  if (idle_days(log.name) != 0) job.partner = &logs_.wake(partner_of(log.name), Urgency::background);
+  for (const NodeIx home : other_homes(log)) {
+    if (membership_.up(home)) copies_.ask(home, log);
+  }
+}
+
+void Compaction::tick() {
+  continue_first_pass();
+  forget_next();
+  while (jobs_.size() < kJobsMax) {
+    ChannelLog* log = due_.take_due(turn_.ms());
+    if (log != nullptr) log->compact_ms = 0;
+    if (log == nullptr) log = expiry_.take_due(witnessed_.ms());
+    if (log == nullptr) break;
+    if (jobs_.count(log) == 0) {
+      begin(*log);
+    } else {
+      plan(*log, turn_.scaled(kCompactAgainMs));
+    }
+  }
+  for (auto it = jobs_.begin(); it != jobs_.end();)
+    it = it->second.ticket != 0 || continue_job(*it->first, it->second) ? std::next(it) : jobs_.erase(it);
+}
+
+bool Compaction::continue_job(ChannelLog& log, Job& job) {
+  if (log.deleted()) return false;
+  const bool knows_use = !job.partner || (*job.partner)->is_known();
+  if (knows_use && !std::exchange(job.is_idle_checked, true)) check_idle(log);
+  if (!knows_use || !has_copy_elsewhere(log, job.upto)) {
+    const bool is_late = turn_.ms() >= job.began_ms + kAnswerMs;
+    if (is_late) plan(log, turn_.scaled(kCompactAgainMs));
+    return !is_late;
+  }
+  job.ticket = turn_.next_ticket();
+  log.removed_recently = log.upkeep.added_recently = 0;
+  Compact compact{job.ticket, log.name, job.upto};
+  if (const KeepRule* const rule = rule_of(log.name)) {
+    compact.keep_strokes = rule->strokes;
+    if (rule->days != 0) compact.keep_since = witnessed_.older_than(rule->days);
+  }
+  if (history_days(log.name) != 0 && !drop_history_) compact.removed_at = witnessed_.minutes();
+  turn_.emit(std::move(compact));
+  return true;
+}
+
+/// The first home that is up writes removals on behalf of all. Without homes it is the first node.
+bool Compaction::leads(const ChannelLog& log) const {
+  const std::vector<NodeIx> order = log.homes.empty() ? cluster_.order(log.hash) : log.homes;
+  const auto first = std::find_if(order.begin(), order.end(),
+                                  [this](NodeIx node) { return node == cluster_.self() || membership_.up(node); });
+  return first != order.end() && *first == cluster_.self();
+}
+
+// ---- the history ----------------------------------------------------------------------------------------------------
+
+std::uint64_t Compaction::history_days(const Channel& channel) const {
+  if (drawing_of(channel) != channel || channel == kDeletionsChannel) return 0;
+  const KeepRule* const rule = rule_of(channel);
+  return rule == nullptr ? kHistoryDays : rule->history_days;
+}
+
+void Compaction::forget_next() {
+  ChannelLog* const next = forgetting_ ? nullptr : history_.take_due(drop_history_ ? UINT64_MAX : witnessed_.ms());
+  if (next == nullptr || next->deleted()) return;
+  ChannelLog& log = *next;
+  const std::uint64_t now = witnessed_.minutes();
+  const std::uint64_t days = history_days(log.name);
+  Compact compact{turn_.next_ticket(), log.name, {}};
+  compact.forget_before = days == 0 ? UINT64_MAX : now - std::min(now, days * kDayMinutes);
+  // Without room the oldest day goes. If that is not known, the store's answer tells it for the next time.
+  if (drop_history_ && log.upkeep.history_from != 0) {
+    compact.forget_before = std::max(*compact.forget_before, log.upkeep.history_from + kDayMinutes);
+  }
+  if (const KeepRule* const rule = rule_of(log.name); rule != nullptr && rule->days != 0) {
+    compact.keep_since = witnessed_.older_than(rule->days);
+  }
+  forgetting_ = Forgetting{compact.ticket, &log};
+  turn_.emit(std::move(compact));
+}
+
+void Compaction::on_forgotten(ChannelLog& log, const Compacted& event) {
+  if (log.deleted()) return;
+  if (!event.done) return plan_history(log, turn_.scaled(kCompactAgainMs));
+  log.upkeep.history_from = event.oldest_removed;
+  if (event.oldest_removed == 0) return;
+  const std::uint64_t lasts = history_days(log.name) * kDayMinutes;
+  const std::uint64_t due = event.oldest_removed + lasts;
+  const std::uint64_t now = witnessed_.minutes();
+  MonotonicMs wait_ms = (due - std::min(due, now) + 1) * kMinuteMs;
+  if (const KeepRule* const rule = rule_of(log.name); rule != nullptr && rule->days != 0) {
+    wait_ms = std::min(wait_ms, witnessed_.ms_until_older(event.oldest_removed_ts, rule->days) + after_ms_);
+  }
+  plan_history(log, std::max(wait_ms, lasts * kMinuteMs / kHistoryLatePart));
+}
+
+// ---- the store's answers --------------------------------------------------------------------------------------------
+
+std::pair<ChannelLog*, RangeSet> Compaction::on_compacted(const Compacted& event) {
+  if (forgetting_ && event.ticket == forgetting_->ticket) {
+    on_forgotten(*std::exchange(forgetting_, std::nullopt)->log, event);
+    if (event.done) forget_next();
+    return {};
+  }
+  const auto it =
+      std::find_if(jobs_.begin(), jobs_.end(), [&](const auto& job) { return job.second.ticket == event.ticket; });
+  if (it == jobs_.end()) return {};
+  ChannelLog& log = *it->first;
+  jobs_.erase(it);
+  removed_ += event.removed;
+  if (log.deleted()) return {};
+  if (event.removed != 0 && history_days(log.name) != 0) {
+    // Some of them may soon be older than the channel's KeepRule allows.
+    const KeepRule* const rule = rule_of(log.name);
+    const std::uint64_t days = rule != nullptr && rule->days != 0 ? 1 : history_days(log.name);
+    plan_history(log, (days * kDayMinutes + 1) * kMinuteMs);
+  }
+  if (!event.done) plan(log, turn_.scaled(kCompactAgainMs));
+  plan_expiry(log, event.oldest_ts);
+  RangeSet removes = event.duplicates;
+  // While most nodes are away, or this node's clock is wrong, nothing is too old.
+  if (membership_.missing() * 2 < cluster_.size() && !membership_.clock_wrong()) removes.add(event.expired);
+  // Without homes nobody knows which nodes have the strokes. Each removes what it finds: twice does no harm.
+  if (removes.empty() || !(log.homes.empty() || leads(log))) return {};
+  return {&log, std::move(removes)};
+}
+
+}  // namespace inkmesh::core

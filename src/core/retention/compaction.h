@@ -1,0 +1,139 @@
+// Compaction: decides when the store deletes the strokes that were removed, and removes those that are too old for the
+// channel's KeepRule. Deleted strokes go to the history, which only readers of the history see. This part also decides when they
+// leave it.
+//
+//   a removal was committed                                another home has all
+//   -----------------------> due, after some time --> asked --------------------> Compact --> Compacted
+//                             ^                         |
+//                             +-------------------------+ none has it, or a record is damaged: again later
+//
+// The removals must be on the disk of another home first. Otherwise a node could pass on a gap and then fail with the only
+// removal that explains it: other nodes would show the stroke for ever. For the history a node needs no other one.
+//
+// Plans stay with a channel at rest, in the store. If the store has none yet, or has them for other KeepRules, a first pass looks at
+// all channels that may need some. The meta entry kPlannedMark has a hash of the rules, and how far that pass has come.
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "core/log/basics.h"
+#include "core/log/channel_pass.h"
+#include "core/log/looks.h"
+#include "core/log/witnessed_time.h"
+#include "core/replication/peer_copies.h"
+#include "inkmesh/config.h"
+#include "inkmesh/event.h"
+
+namespace inkmesh::core {
+
+class Compaction : Basics {
+ public:
+  /// `after_ms`: how long after a removal a channel is due. Sooner if much was removed. `keep`: must outlive it.
+  Compaction(const Basics& basics, const PeerCopies& copies, const WitnessedTime& witnessed,
+             const std::vector<KeepRule>& keep, MonotonicMs after_ms)
+      : Basics(basics), copies_(copies), witnessed_(witnessed), keep_(keep), after_ms_(after_ms) {}
+
+  /// In the first turn. `meta`: see CoreSettings.
+  void start(const std::map<std::string, std::string>& meta);
+  /// The channel is known now. `is_changed`: see StoredChannel. Then an earlier process may have left removed strokes.
+  void on_woken(ChannelLog& log, bool is_changed);
+  /// To be called for each channel in memory every few seconds, and before it goes to rest.
+  void review(ChannelLog& log);
+  /// The channel was deleted.
+  void forget(ChannelLog& log);
+  /// No look is late, so further channels may be woken for theirs.
+  bool has_room() const;
+  bool drops_history() const {
+    return drop_history_;
+  }
+  /// `duplicates`: see Committed.
+  void on_committed(const std::vector<ChannelLogs::Appended>& strokes, const std::vector<Channel>& duplicates);
+  /// The strokes that this node has to remove: strokes with the same op were removed, or they are too old. Null: none.
+  std::pair<ChannelLog*, RangeSet> on_compacted(const Compacted& event);
+  void tick();
+  /// The history makes room for strokes: its oldest part goes early, and nothing goes there.
+  void drop_history(bool drop) {
+    drop_history_ = drop;
+  }
+  /// The channels that nobody has used for so long that their drawings are to be deleted. Each is named once.
+  std::vector<ChannelRef> take_idle() {
+    return std::exchange(idle_, {});
+  }
+
+  // Since the start, or now.
+  std::uint64_t removed() const {
+    return removed_;
+  }
+  std::size_t due() const {
+    return due_.size() + jobs_.size();
+  }
+
+ private:
+  struct Job {
+    Cursor upto;  ///< what was committed when the job began
+    MonotonicMs began_ms = 0;
+    Ticket ticket = 0;                       ///< 0: waits until another home has confirmed `upto`
+    std::optional<ChannelRef> partner = {};  ///< see partner_of(), if the drawing may be deleted for lack of use
+    bool is_idle_checked = false;
+  };
+
+  void continue_first_pass();
+  void note_first_pass(std::uint64_t place);
+  bool needs_looks(const Channel& channel, bool has_removals) const;
+  void plan_first_looks(ChannelLog& log, MonotonicMs delay_ms);
+  void plan(DistantLooks& looks, ChannelLog& log, MonotonicMs delay_ms);
+  std::uint64_t near_ms(const DistantLooks& looks) const;
+  /// False: the job is given up for now.
+  bool continue_job(ChannelLog& log, Job& job);
+  void plan(ChannelLog& log, MonotonicMs delay_ms);
+  void begin(ChannelLog& log);
+  const KeepRule* rule_for(std::string_view drawing) const;
+  /// What the rule says of strokes. Null: they are kept.
+  const KeepRule* rule_of(const Channel& channel) const;
+  /// After so many days without a stroke, the drawing is deleted, with its document. 0: never.
+  std::uint32_t idle_days(const Channel& channel) const;
+  /// When somebody has used the drawing or its document last, as far as these are known.
+  TimeUs last_use(const ChannelLog& log) const;
+  /// Plans the time at which strokes of that age, or the whole channel, are too old.
+  void plan_expiry(ChannelLog& log, TimeUs oldest_ts);
+  void check_idle(ChannelLog& log);
+  /// Plans when the store looks for strokes that have been in the channel's history for too long.
+  void plan_history(ChannelLog& log, MonotonicMs delay_ms);
+  /// For how many days removed strokes of the channel can be read.
+  std::uint64_t history_days(const Channel& channel) const;
+  /// Has the store delete what has been in the history for too long, of the next channel.
+  void forget_next();
+  void on_forgotten(ChannelLog& log, const Compacted& event);
+  bool has_copy_elsewhere(const ChannelLog& log, const Cursor& upto) const;
+  std::vector<NodeIx> other_homes(const ChannelLog& log) const;
+  bool leads(const ChannelLog& log) const;
+
+  const PeerCopies& copies_;
+  const WitnessedTime& witnessed_;
+  const std::vector<KeepRule>& keep_;
+  const MonotonicMs after_ms_;
+  ChannelPass first_pass_;
+  std::uint64_t first_pass_upto_ = 0;          ///< the hash that the pass may come to by now
+  std::vector<Channel> unstored_;              ///< that the pass has given plans, which the store may not have yet
+  MonotonicMs note_ms_ = UINT64_MAX;           ///< when kPlannedMark is written next
+  Looks due_;                                  ///< channels with removals
+  DistantLooks expiry_{&Upkeep::expiry_ms};    ///< channels with a KeepRule: whether it is time to remove something
+  DistantLooks history_{&Upkeep::history_ms};  ///< channels with a history: whether it is time to delete some of it
+  std::map<ChannelRef, Job> jobs_;
+  struct Forgetting {
+    Ticket ticket = 0;
+    ChannelRef log;
+  };
+  std::optional<Forgetting> forgetting_;  ///< the channel whose history the store is shortening
+  bool drop_history_ = false;
+  std::vector<ChannelRef> idle_;
+  std::uint64_t removed_ = 0;
+};
+
+}  // namespace inkmesh::core

@@ -1,0 +1,174 @@
+#include "core/retention/deletions.h"
+
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "base/sorted.h"
+#include "core/cluster/timing.h"
+
+namespace inkmesh::core {
+namespace {
+
+constexpr std::size_t kDeletionsPerRead = 4096;
+constexpr std::size_t kDeletionsReadBytes = std::size_t{1} << 20;
+constexpr std::size_t kErasuresMax = 256;
+
+}  // namespace
+
+void Deletions::start(const StoreAtStart& stored, bool is_doubted) {
+  stored_ = stored.deletions;
+  if (is_doubted) doubted_ = logs_.at(kDeletionsChannel).committed();
+  known_ = cluster_.size() == 1 && doubted_.empty();
+}
+
+void Deletions::request(const DeleteChannel& request) {
+  const Asker asker{request.conn, request.id};
+  ChannelLog& log = logs_.at(kDeletionsChannel);
+  const auto deletes = std::make_shared<const Channel>(request.channel);
+  const std::optional<DeletionPlace>& known = logs_.at(request.channel).deletion();
+  // One that this node could not store may have been lost with another node's disk.
+  if (known && log.of(known->origin).committed() >= known->seq) {
+    acks_.add(log, known->origin, {known->seq, asker, 0, true, deletes});
+  } else if (std::optional<Refusal> refused = refusal()) {
+    turn_.emit(error_for(asker, std::move(*refused)));
+  } else {
+    const StrokePtr stroke = append(DeletedChannels::deletion_of(request.channel));
+    acks_.add(log, stroke->origin, {stroke->seq, asker, 0, false, deletes});
+  }
+}
+
+void Deletions::delete_channel(const Channel& channel) {
+  if (!refusal()) append(DeletedChannels::deletion_of(channel));
+}
+
+std::optional<Refusal> Deletions::refusal() const {
+  // A deletion makes room. With durability async it would have to be stored for certain.
+  const bool no_room = logs_.durability() == Durability::async && publisher_.out_of_space();
+  if (auto refused = publisher_.refusal(no_room)) return refused;
+  if (membership_.has_quorum()) return std::nullopt;
+  // Otherwise a deletion that its client has given up could still happen much later.
+  return Refusal{ErrorCode::unavailable, "a deletion needs " + cluster_.layout().quorum_text() + ", and fewer are up",
+                 1000};
+}
+
+StrokePtr Deletions::append(std::string deletion) {
+  Stroke stroke;
+  stroke.data = std::move(deletion);
+  return publisher_.append(logs_.at(kDeletionsChannel), std::move(stroke));
+}
+
+// ---- what was deleted -----------------------------------------------------------------------------------------------
+
+std::vector<ChannelLog*> Deletions::learn(const Stroke& deletion, bool is_stored) {
+  std::vector<ChannelLog*> deleted;
+  const std::optional<DeletedName> name = DeletedChannels::name_in(deletion);
+  if (!name) return deleted;
+  is_stored ? names_.erase(*name) : names_.add(*name, {deletion.origin, deletion.seq});
+  const std::uint64_t hash = DeletedChannels::hash_in(*name);
+  logs_.note_deletion(hash);
+  logs_.for_each({hash, hash}, [&](ChannelLog& log) {
+    if (DeletedChannels::name_of(log.name) == *name) deleted.push_back(&log);
+  });
+  at_rest_.add({hash, hash});
+  return deleted;
+}
+
+void Deletions::erase_later(ChannelLog& log) {
+  if (erasures_.emplace(&log, Erasure{}).second) turn_.log(Severity::info, "channel " + log.name + " was deleted");
+}
+
+bool Deletions::has_room() const {
+  return erasures_.size() < kErasuresMax;
+}
+
+/// A channel that is woken turns out to be deleted, and is erased then.
+void Deletions::advance() {
+  if (!at_rest_.running()) return;
+  at_rest_.advance(logs_, kErasuresMax - std::min(kErasuresMax, erasures_.size()),
+                   [](std::uint64_t, const ListedChannel&) { return true; });
+}
+
+void Deletions::tick(MonotonicMs up_ms) {
+  read();
+  advance();
+  if (!known_) ask_for_earlier_ones(up_ms);
+  ask_for_confirmations();
+  erase();
+}
+
+void Deletions::read() {
+  if (reading_ != 0 || turn_.ms() < read_again_ms_ || seen_.covers(doubted_)) return;
+  reading_ = turn_.next_ticket();
+  turn_.emit(Read{reading_, kDeletionsChannel, seen_, kDeletionsReadBytes, kDeletionsPerRead, {}});
+}
+
+bool Deletions::on_read(const ReadDone& event) {
+  if (event.ticket != reading_) return false;
+  reading_ = 0;
+  for (const StrokePtr& stroke : event.strokes)
+    seen_.raise(stroke->origin, stroke->seq);
+  // A damaged record is read again once it is repaired.
+  if (!event.damaged.empty()) read_again_ms_ = turn_.ms() + kRepairAgainMs;
+  return true;
+}
+
+void Deletions::on_heads(NodeIx peer, const Cursor& heads) {
+  if (known_) return;
+  insert_sorted(heard_, peer);
+  heard_heads_.merge(heads);
+}
+
+/// Those of the time when this node was away.
+void Deletions::ask_for_earlier_ones(MonotonicMs up_ms) {
+  ChannelLog& log = logs_.at(kDeletionsChannel);
+  const bool alone = membership_.missing() + 1 == cluster_.size();
+  if (round_ == 0 && !alone) round_ = catch_up_.request_round(log);
+  // No round is complete while all nodes resync.
+  const bool has_all =
+      log.committed().covers(heard_heads_) && std::all_of(cluster_.peers().begin(), cluster_.peers().end(),
+                                                          [this](NodeIx peer) { return contains(heard_, peer); });
+  const bool asked = alone ? cluster_.size() == 1 || up_ms >= kMeetPeersMs
+                           : has_all || catch_up_.complete(log, round_) || up_ms >= kStartHandoverMs;
+  // No node may have a copy of a damaged record.
+  const bool is_read = seen_.covers(doubted_) || up_ms >= kStartHandoverMs;
+  known_ = asked && is_read && log.committed().covers(log.appended());
+}
+
+/// A restarted node does not know which deletions its peers have confirmed to the process before it.
+void Deletions::ask_for_confirmations() {
+  const ChannelLog& log = logs_.at(kDeletionsChannel);
+  if (!log.held() || turn_.ms() < ask_ms_) return;
+  ask_ms_ = turn_.ms() + turn_.scaled(kCompareMs);
+  for (const NodeIx peer : cluster_.peers()) {
+    if (membership_.up(peer) && copies_.missing_at(peer, log) != 0) copies_.ask(peer, log);
+  }
+}
+
+// ---- the store ------------------------------------------------------------------------------------------------------
+
+void Deletions::flush() {
+  advance();
+  for (auto& [log, erasure] : erasures_) {
+    if (!erasure.after) erasure.after = logs_.last_append();
+  }
+}
+
+void Deletions::erase() {
+  for (auto& [log, erasure] : erasures_) {
+    if (erasure.asked || turn_.ms() < erasure.next_ms || !erasure.after || !logs_.answered(*erasure.after)) continue;
+    erasure.asked = true;
+    turn_.emit(Erase{log->name});
+  }
+}
+
+void Deletions::on_erased(const Erased& event) {
+  ChannelLog* const log = &logs_.at(event.channel);
+  if (event.done) {
+    erasures_.erase(log);
+  } else {
+    erasures_[log] = Erasure{logs_.last_append(), turn_.ms() + turn_.scaled(kCompactAgainMs), false};
+  }
+}
+
+}  // namespace inkmesh::core

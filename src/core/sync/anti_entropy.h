@@ -1,0 +1,160 @@
+// Anti-entropy: nodes compare what they hold, and send what differs. By that a home also learns when it has everything.
+//
+// Two homes of the same channels can hash the same set. The first one sends the hash of all these channels. The second
+// one answers with the hashes of the 16 parts of each range that differs, and so on, down to ranges of few channels,
+// which the first one then offers one by one. The bytes on the wire grow with the difference. What else a node holds
+// for a home (channels of which it is no home itself) it offers until the home has confirmed it (home_search.h). The
+// hashes come from the store's index, so each step waits for an answer of the store.
+//
+// A home asks every peer after its own start, after the peer's, and after a broken link whether it has everything that
+// the peer holds for it (HandoverQuery). The peer answers once that is so (HandoverDone). When all reachable peers have
+// answered, no acknowledged stroke can be missing here: the home counts as complete.
+//
+// A store that is new, restored or damaged needs a resync: it may lack strokes that this node has acknowledged, and a
+// stroke may be left in a single copy elsewhere. Until every node of the cluster has confirmed that all homes have
+// everything that it holds, this node does not count as complete.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "core/cluster/epoch_history.h"
+#include "core/log/basics.h"
+#include "core/replication/offering.h"
+#include "core/replication/replication.h"
+#include "core/sync/home_search.h"
+#include "model/mix.h"
+
+namespace inkmesh::core {
+
+class AntiEntropy : Basics {
+ public:
+  /// Counts the queries of all peers. A comparison that began after a query covers what was here then.
+  using QueryNumber = std::uint64_t;
+
+  /// `seed`: never the same for two processes of a node, so that an answer to an earlier one does not count.
+  AntiEntropy(const Basics& basics, EpochHistory& history, Replication& replication, HomeSearch& search,
+              std::uint64_t seed)
+      : Basics(basics), history_(history), replication_(replication), search_(search), tokens_(seed) {}
+
+  /// The store needed a resync when this process started.
+  void start_resync() {
+    needs_resync_ = true;
+  }
+  /// The store turns out to need a resync.
+  void require_resync(ResyncReason reason);
+  bool needs_resync() const {
+    return needs_resync_;
+  }
+  /// The resync waits for that peer.
+  bool resync_waits_for(NodeIx peer) const {
+    return needs_resync_ && !peers_[peer].handed_over_once;
+  }
+
+  /// This node knows every acknowledged stroke of the channels of which it is a home. The peers that cannot be reached
+  /// or need a resync themselves are no quorum, so none was acknowledged by them alone.
+  bool compared() const;
+  /// This node has everything that the peer holds for it.
+  bool handed_over(NodeIx peer) const {
+    return peers_[peer].handed_over && membership_.same_list(peer);
+  }
+  /// Some peer that answers has yet to hand over what it holds for this node.
+  bool handover_pending() const;
+
+  /// Compares with all peers anew, as for the query of a peer that resyncs.
+  QueryNumber compare_with_all() {
+    return last_query_of_all_ = ++last_query_;
+  }
+  /// The peer has everything that this node held for it at that query.
+  bool has_confirmed(NodeIx peer, QueryNumber query) const {
+    return peers_[peer].confirmed_for >= query;
+  }
+
+  /// The peer is new or returned, or its link was broken: compares with it, and asks it to say when this node has
+  /// everything.
+  void begin(NodeIx peer);
+  void on_digest(NodeIx peer, const Digest& digest);
+  /// Returns the time since its question. Nothing: it answers an earlier one.
+  std::optional<MonotonicMs> on_reply(NodeIx peer, const DigestReply& reply);
+  void on_handover_query(NodeIx peer, const HandoverQuery& query);
+  void on_handover_done(NodeIx peer, const HandoverDone& done);
+  /// The node is no contact any more.
+  void forget(NodeIx peer);
+  /// With each answer of the index.
+  void advance();
+  void tick();
+
+  /// About what digests took, since the start.
+  std::uint64_t bytes(NodeIx peer) const {
+    return peers_[peer].bytes;
+  }
+
+ private:
+  /// Ranges with the peer's hashes, and the query for this node's.
+  struct Question {
+    std::vector<DigestNode> theirs;
+    std::vector<HashPrefix> ranges;
+    Awaited<RangesSummed> ours;
+  };
+
+  struct Peer {
+    // This node's comparison with the peer.
+    bool running = false;
+    std::uint64_t comparison = 0;
+    MonotonicMs began_ms = 0;
+    std::optional<MonotonicMs> sent_ms;  ///< of the Digest that has no reply yet
+    Question reply;                      ///< the last one
+    Offering offering;                   ///< small ranges that differ
+    std::vector<DigestNode> ranges;      ///< larger ones, with this node's hashes. They are compared next
+    // The peer's comparison with this node.
+    std::uint64_t digest_comparison = 0;
+    Question digest;
+    // Queries are answered together. Each number means: all queries up to this one.
+    QueryNumber began_after = 0;        ///< the latest comparison began after them
+    QueryNumber ended_after = 0;        ///< the latest finished comparison began after them
+    QueryNumber due_for = 0;            ///< `due` was collected for them
+    QueryNumber confirmed_for = 0;      ///< the peer has everything that was here then
+    std::vector<Replication::Due> due;  ///< strokes that the peer has yet to confirm
+    // The peer's query.
+    std::uint64_t query_token = 0;  ///< 0: none is open
+    QueryNumber query = 0;
+    bool of_all = false;  ///< it asks whether all homes have everything, not only itself
+    std::uint64_t answered_token = 0;
+    // This node's query.
+    std::uint64_t own_token = 0;
+    MonotonicMs asked_ms = 0;
+    bool handed_over = false;
+    bool handed_over_once = false;  ///< since this process needs a resync
+    std::uint64_t bytes = 0;
+  };
+
+  /// The peers that cannot be reached, or whose stores may lack strokes that they acknowledged, are no quorum.
+  bool enough_vouch() const;
+  void ask_store(NodeIx peer, Question& question);
+  std::optional<std::vector<RangeSum>> take_sums(NodeIx peer, Question& question);
+
+  void start_comparison(NodeIx peer);
+  void continue_comparison(NodeIx peer);
+  void send_ranges(NodeIx peer);
+  void answer_digest(NodeIx peer);
+  void end_comparison(NodeIx peer);
+  void check_confirmed(NodeIx peer);
+  void check_query(NodeIx peer, QueryNumber confirmed_by_all);
+  QueryNumber confirmed_by_all() const;
+  void new_query(NodeIx peer);
+  void send_query(NodeIx peer);
+  void check_resync();
+
+  EpochHistory& history_;
+  Replication& replication_;
+  HomeSearch& search_;
+  Random tokens_;
+  ByPeer<Peer> peers_;
+  QueryNumber last_query_ = 0;
+  QueryNumber last_query_of_all_ = 0;
+  bool needs_resync_ = false;
+};
+
+}  // namespace inkmesh::core

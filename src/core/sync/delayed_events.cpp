@@ -1,0 +1,179 @@
+#include "core/sync/delayed_events.h"
+
+#include <algorithm>
+#include <iterator>
+#include <type_traits>
+#include <variant>
+
+#include "core/cluster/timing.h"
+
+namespace inkmesh::core {
+namespace {
+
+/// The rough size of an event or a message without its strokes.
+constexpr std::uint64_t kDelayedBytes = 512;
+constexpr std::uint64_t kDelayedBehindBytes = std::uint64_t{1} << 20;
+/// A publish waits so long for strokes that this node has given away. Then it is refused.
+constexpr MonotonicMs kOwnBackMs = kPullSilentMs + kReplyMs;
+
+template <typename One, typename... Kinds>
+constexpr bool kIsAmong = (std::is_same_v<One, Kinds> || ...);
+
+struct Sender {
+  std::optional<ConnId> conn = {};   ///< nothing: the event never waits
+  const Channel* channel = nullptr;  ///< that must be known
+};
+
+Sender sender_of(const Event& event) {
+  return std::visit(
+      [](const auto& one) -> Sender {
+        using One = std::decay_t<decltype(one)>;
+        if constexpr (kIsAmong<One, Subscribe, Publish, DeleteChannel, HistoryRequest>) {
+          return {one.conn, &one.channel};
+        } else if constexpr (kIsAmong<One, AccessChanged, ConnClosed, Unsubscribe, SignalSent, PresenceRequest>) {
+          return {one.conn};
+        } else if constexpr (std::is_same_v<One, DamageFound>) {
+          return {ConnId{0}, &one.channel};
+        } else {
+          return {};
+        }
+      },
+      event);
+}
+
+std::uint64_t delayed_bytes(const Event& event) {
+  if (const auto* const publish = std::get_if<Publish>(&event)) return kDelayedBytes + publish->data.size();
+  const auto* const sent = std::get_if<SignalSent>(&event);
+  return kDelayedBytes + (sent == nullptr ? 0 : sent->signal.data.size());
+}
+
+std::uint64_t delayed_bytes(const LinkMessage& message) {
+  std::uint64_t bytes = kDelayedBytes;
+  if (const auto* const run = std::get_if<StrokeRun>(&message)) {
+    for (const StrokePtr& stroke : run->strokes)
+      bytes += stroke_bytes(*stroke);
+  }
+  return bytes;
+}
+
+}  // namespace
+
+// ---- clients --------------------------------------------------------------------------------------------------------
+
+bool DelayedEvents::delays(Event& event) {
+  const Sender sender = sender_of(event);
+  if (!sender.conn) return false;
+  ChannelLog* const log = sender.channel == nullptr ? nullptr : &logs_.wake(*sender.channel, Urgency::urgent);
+  const auto* const arrived = std::get_if<Publish>(&event);
+  if (arrived != nullptr) fetch_own(*log);
+  // A channel without committed strokes has no ops in the store.
+  const bool awaits_op = arrived != nullptr && arrived->is_op_unread && (!log->is_known() || log->held());
+  if (!awaits_op && clients_.count(*sender.conn) == 0 && is_ready(log, event)) return false;
+
+  client_bytes_ += delayed_bytes(event);
+  OfClient& delayed = clients_[*sender.conn].emplace_back(OfClient{std::move(event), {}, awaits_op});
+  if (log != nullptr) delayed.log = log;
+  auto* const publish = std::get_if<Publish>(&delayed.event);
+  if (publish == nullptr) return true;
+  publishes_.emplace(OpOfPublish(publish->channel, publish->client, publish->op), publish);
+  if (!awaits_op) return true;
+  const Ticket ticket = turn_.next_ticket();
+  op_queries_.emplace(ticket, &delayed);
+  turn_.emit(FindOp{ticket, publish->channel, publish->client, publish->op});
+  return true;
+}
+
+/// Asks the homes for the strokes that a publish needs, if this node has given them away.
+void DelayedEvents::fetch_own(ChannelLog& log) {
+  if (!log.is_known() || !logs_.lacks_own(log) || log.deleted() || log.own_back_by_ms != 0) return;
+  log.own_back_by_ms = turn_.ms() + kOwnBackMs;
+  catch_up_.request_round(log);
+}
+
+/// `log`: null if the event needs no channel.
+bool DelayedEvents::is_ready(const ChannelLog* log, const Event& event) const {
+  if (log == nullptr || !log->is_known()) return log == nullptr;
+  return !std::holds_alternative<Publish>(event) || !logs_.lacks_own(*log) || turn_.ms() >= log->own_back_by_ms;
+}
+
+void DelayedEvents::resume(const TakeEvent& take) {
+  for (auto client = clients_.begin(); client != clients_.end();)
+    client = resume(client, take);
+}
+
+/// Returns the next client.
+DelayedEvents::Clients::iterator DelayedEvents::resume(Clients::iterator client, const TakeEvent& take) {
+  for (std::deque<OfClient>& events = client->second; !events.empty(); events.pop_front()) {
+    OfClient& next = events.front();
+    ChannelLog* const log = next.log ? static_cast<ChannelLog*>(*next.log) : nullptr;
+    if (!is_ready(log, next.event) || next.awaits_op) return std::next(client);
+    if (const auto* const publish = std::get_if<Publish>(&next.event)) {
+      // Equal keys are in the order of their arrival, which is mostly that of their end.
+      const auto [first, end] = publishes_.equal_range(OpOfPublish(publish->channel, publish->client, publish->op));
+      publishes_.erase(std::find_if(first, end, [publish](const auto& entry) { return entry.second == publish; }));
+    }
+    client_bytes_ -= delayed_bytes(next.event);
+    take(next.event);
+  }
+  return clients_.erase(client);
+}
+
+bool DelayedEvents::on_op_found(const OpFound& found, const TakeEvent& take) {
+  const auto query = op_queries_.extract(found.ticket);
+  if (query.empty()) return false;
+  query.mapped()->awaits_op = false;
+  auto& publish = std::get<Publish>(query.mapped()->event);
+  if (found.known) publish.known = found.known;
+  resume(clients_.find(publish.conn), take);
+  return true;
+}
+
+void DelayedEvents::on_committed(const std::vector<ChannelLogs::Appended>& strokes) {
+  if (publishes_.empty()) return;
+  for (const ChannelLogs::Appended& appended : strokes) {
+    const Stroke& stroke = *appended.stroke;
+    const auto [first, end] = publishes_.equal_range(OpOfPublish(stroke.channel, stroke.client, stroke.op));
+    for (auto same = first; same != end; ++same) {
+      std::optional<KnownOp>& known = same->second->known;
+      if (!known) known = KnownOp{stroke.origin, stroke.seq, stroke.ts, data_hash(stroke.data, stroke.removes.get())};
+    }
+  }
+}
+
+bool DelayedEvents::behind() const {
+  return client_bytes_ > kDelayedBehindBytes;
+}
+
+// ---- peers ----------------------------------------------------------------------------------------------------------
+
+void DelayedEvents::delay(NodeIx peer, ChannelLog& log, LinkMessage message) {
+  if (peer_bytes_ > peer_bytes_max_) return;
+  peer_bytes_ += delayed_bytes(message);
+  messages_[log.name].push_back({peer, membership_.session(peer), std::move(message)});
+}
+
+void DelayedEvents::resume(ChannelLog& log, const std::function<void(NodeIx, LinkMessage&)>& take) {
+  const auto publish = publishes_.lower_bound(OpOfPublish(log.name, {}, 0));
+  if (publish != publishes_.end() && publish->second->channel == log.name) fetch_own(log);
+  const auto delayed = messages_.extract(log.name);
+  if (delayed.empty()) return;
+  for (OfPeer& next : delayed.mapped()) {
+    peer_bytes_ -= delayed_bytes(next.message);
+    if (cluster_.is_contact(next.peer) && next.session >= membership_.process_began(next.peer))
+      take(next.peer, next.message);
+  }
+}
+
+void DelayedEvents::forget(NodeIx peer, const Channel& channel) {
+  const auto delayed = messages_.find(channel);
+  if (delayed == messages_.end()) return;
+  for (OfPeer& next : std::exchange(delayed->second, {})) {
+    if (next.peer == peer) {
+      peer_bytes_ -= delayed_bytes(next.message);
+    } else {
+      delayed->second.push_back(std::move(next));
+    }
+  }
+}
+
+}  // namespace inkmesh::core

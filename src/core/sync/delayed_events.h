@@ -1,0 +1,92 @@
+// Events that wait for the store, so that the loop never does: their channel is not known yet, or the op of a publish is not.
+//
+// The events of a client keep their order: all wait behind the first one that has to. The messages of a peer keep their order within
+// each channel.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string_view>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "core/log/basics.h"
+#include "core/sync/catch_up.h"
+#include "inkmesh/event.h"
+
+namespace inkmesh::core {
+
+class DelayedEvents : Basics {
+ public:
+  /// `peer_bytes_max`: of messages of peers. Further ones are dropped: peers offer, ask and pull again.
+  DelayedEvents(const Basics& basics, CatchUp& catch_up, std::uint64_t peer_bytes_max)
+      : Basics(basics), catch_up_(catch_up), peer_bytes_max_(peer_bytes_max) {}
+
+  // ---- clients ------------------------------------------------------------------------------------------------------
+
+  /// True: the event waits, and was moved from. Otherwise the channel that it needs is known.
+  bool delays(Event& event);
+  using TakeEvent = std::function<void(Event&)>;
+  /// Passes on the events that need not wait any more. After channels have become known, and with each tick.
+  void resume(const TakeEvent& take);
+  /// False when the ticket is not one of these.
+  bool on_op_found(const OpFound& found, const TakeEvent& take);
+  /// A publish that waits may have the op of one of these.
+  void on_committed(const std::vector<ChannelLogs::Appended>& strokes);
+  bool clients_wait() const {
+    return !clients_.empty();
+  }
+  /// So many wait that no further requests of clients should be taken.
+  bool behind() const;
+
+  // ---- peers --------------------------------------------------------------------------------------------------------
+
+  /// The channel if it is known. Null: `take_message()`, which returns a LinkMessage, was called, and the message waits.
+  template <typename TakeMessage>
+  ChannelLog* known(NodeIx peer, const Channel& channel, Urgency urgency, TakeMessage&& take_message) {
+    ChannelLog& log = logs_.wake(channel, urgency);
+    if (log.is_known()) return &log;
+    delay(peer, log, take_message());
+    return nullptr;
+  }
+  /// The channel is known now: fetches what its publishes need, and passes on its messages, unless another process is their sender by now.
+  void resume(ChannelLog& log, const std::function<void(NodeIx, LinkMessage&)>& take);
+  /// Drops the peer's messages about the channel.
+  void forget(NodeIx peer, const Channel& channel);
+
+ private:
+  struct OfClient {
+    Event event;
+    std::optional<ChannelRef> log;
+    bool awaits_op = false;
+  };
+  using Clients = std::map<ConnId, std::deque<OfClient>>;
+  /// Refers to the names in a publish that waits.
+  using OpOfPublish = std::tuple<std::string_view, std::string_view, Op>;
+  struct OfPeer {
+    NodeIx peer = 0;
+    std::uint32_t session = 0;
+    LinkMessage message;
+  };
+
+  bool is_ready(const ChannelLog* log, const Event& event) const;
+  void fetch_own(ChannelLog& log);
+  Clients::iterator resume(Clients::iterator client, const TakeEvent& take);
+  void delay(NodeIx peer, ChannelLog& log, LinkMessage message);
+
+  CatchUp& catch_up_;
+  const std::uint64_t peer_bytes_max_;
+  Clients clients_;
+  std::uint64_t client_bytes_ = 0;
+  std::multimap<OpOfPublish, Publish*> publishes_;
+  std::map<Ticket, OfClient*> op_queries_;
+  std::map<Channel, std::vector<OfPeer>> messages_;
+  std::uint64_t peer_bytes_ = 0;
+};
+
+}  // namespace inkmesh::core

@@ -1,0 +1,77 @@
+// Answers peers from the store: pulls of strokes, damaged records that they need again, queries for ops.
+//
+// A peer pulls again when an answer takes too long. A channel is read once for all of its pulls, and the answer goes to
+// the latest: otherwise a slow disk would have more to read the later it answers.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "core/cluster/node_notes.h"
+#include "core/log/basics.h"
+#include "core/sync/anti_entropy.h"
+
+namespace inkmesh::core {
+
+class PullServer : Basics {
+ public:
+  /// `waiting_max`: pulls of one peer that wait for its reads; later ones are dropped, and the peer asks again.
+  PullServer(const Basics& basics, const AntiEntropy& anti_entropy, NodeNotes& notes, std::size_t waiting_max)
+      : Basics(basics), anti_entropy_(anti_entropy), notes_(notes), waiting_max_(waiting_max) {}
+
+  /// `log`: the channel whose strokes it asks for.
+  void on_pull(NodeIx peer, ChannelLog& log, Pull pull);
+  /// This node has nothing of the channel.
+  void on_pull_of_new(NodeIx peer, const Pull& pull);
+  void on_fetch(NodeIx peer, const Fetch& fetch);
+  void on_op_query(NodeIx peer, const OpQuery& query);
+
+  /// The channel that was read; nothing when the ticket is not one of these.
+  std::optional<Channel> on_read(const ReadDone& done);
+  /// False when the ticket is not one of these.
+  bool on_op_found(const OpFound& found);
+  /// Numbered strokes were committed or refused: the queries for them can be answered.
+  void on_store_answered();
+  /// Answers cannot reach the peer. It pulls again when a new connection of this node reaches it.
+  void forget(NodeIx peer);
+
+  bool reading() const {
+    return !reads_.empty();
+  }
+
+ private:
+  struct Reading {
+    NodeIx peer = 0;
+    Channel channel;
+    std::optional<Fetch> fetch = {};  ///< nothing: for a Pull
+  };
+  struct OpenPull {
+    ChannelRef log;
+    Pull pull;
+  };
+  struct Peer {
+    std::size_t reads = 0;
+    std::map<Channel, OpenPull> pulls;  ///< the latest of each channel that is being read or waits
+    std::deque<Channel> waiting;
+  };
+
+  void read(NodeIx peer, const Channel& channel);
+  void start_read(Reading reading, Read read);
+  void answer(const Reading& reading, const ReadDone& done);
+  void finish(NodeIx peer, const Channel& channel, bool more, bool complete);
+  void send_done(NodeIx peer, const Pull& pull, Cursor heads, bool more, bool complete);
+
+  const AntiEntropy& anti_entropy_;
+  NodeNotes& notes_;
+  const std::size_t waiting_max_;
+  ByPeer<Peer> peers_;
+  std::map<Ticket, Reading> reads_;
+  std::map<Ticket, std::pair<NodeIx, std::uint64_t>> op_queries_;  ///< peer and request
+  std::vector<std::pair<NodeIx, OpQuery>> uncommitted_;            ///< for strokes that the store may still refuse
+};
+
+}  // namespace inkmesh::core

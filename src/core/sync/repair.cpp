@@ -1,0 +1,377 @@
+#include "core/sync/repair.h"
+
+#include <algorithm>
+#include <iterator>
+#include <sstream>
+#include <string>
+#include <utility>
+
+#include "core/cluster/timing.h"
+#include "model/gaps.h"
+
+namespace inkmesh::core {
+namespace {
+
+/// A peer reads a few records at a time and drops further requests.
+constexpr std::size_t kAskedPerTick = 64;
+/// Of lost strokes, for each peer. The peer drops none of so many.
+constexpr std::size_t kLostAskedPerTick = 8;
+/// Peers that are asked for one record at once, after the first one had no copy.
+constexpr std::size_t kPeersAtOnce = 8;
+/// For the answers of peers of all records.
+constexpr std::size_t kAnswersMax = 2'000'000;
+
+std::string place_text(const Channel& channel, const Origin& origin, Seq seq) {
+  return "stroke " + std::to_string(seq) + " of " + origin + " in channel " + channel;
+}
+
+}  // namespace
+
+Repairs::Repairs(const Basics& basics, NodeNotes& notes, const PeerCopies& copies, LostStrokes& lost,
+                 std::size_t wanted_max)
+    : Basics(basics),
+      notes_(notes),
+      copies_(copies),
+      lost_(lost),
+      wanted_max_(std::min(wanted_max, std::max<std::size_t>(kAnswersMax / cluster_.size(), 1))) {}
+
+void Repairs::on_damaged(const Channel& channel, const ReadDone::Damaged& record) {
+  const Record key{channel, record.origin, record.seq};
+  if (wanted_.count(key) != 0 || wanted_.size() >= wanted_max_) return;
+  ChannelLog* const channel_log = logs_.find(channel);
+  const OriginLog* const log = channel_log->find(record.origin);
+  // The store may be ahead of its reports.
+  if (log == nullptr || log->committed() < record.seq) return;
+  turn_.log_repeated(Severity::error, "damaged record",
+                     "damaged record: " + place_text(channel, record.origin, record.seq) +
+                         " fails its checksum. It is fetched from another node");
+  const auto added = wanted_.emplace(key, Wanted{channel_log}).first;
+  Wanted& wanted = added->second;
+  wanted.head = log->committed();
+  // The strokes behind a lost one have been there for as long.
+  const bool is_settled =
+      last_lost_.channel == channel && last_lost_.origin == record.origin && record.seq <= last_lost_.seq;
+  wanted.settled_ms = turn_.ms() + (is_settled ? 0 : kSettleMs);
+  const StrokePtr recent = log->recent(record.seq);
+  if (recent != nullptr && !is_lost(*recent)) {
+    write({recent}, false);
+  } else if (asked_in_tick_ < kAskedPerTick) {
+    look(added);
+  }
+}
+
+/// The first wanted record among these numbers.
+Repairs::Records::iterator Repairs::find(const Channel& channel, const Origin& origin, Seq first, Seq last) {
+  const auto it = wanted_.lower_bound({channel, origin, first});
+  return it == wanted_.end() || Record{channel, origin, last} < it->first ? wanted_.end() : it;
+}
+
+// ---- asking ---------------------------------------------------------------------------------------------------------
+
+void Repairs::tick() {
+  asked_in_tick_ = 0;
+  for (auto it = wanted_.begin(); it != wanted_.end() && asked_in_tick_ < kAskedPerTick; ++it) {
+    if (it->second.busy == 0 && turn_.ms() >= it->second.next_ms) look(it);
+  }
+  ask_for_lost();
+}
+
+void Repairs::look(Records::iterator at) {
+  const auto& [record, wanted] = *at;
+  // The gap needs the time of the stroke before it.
+  const bool is_first = at == wanted_.begin() || std::prev(at)->first.channel != record.channel ||
+                        std::prev(at)->first.origin != record.origin;
+  if (is_first && nobody_has(record, wanted) && !membership_.has_other_lists()) {
+    // The disk may have returned the record wrongly only once. The stroke before it gives the gap its time.
+    at->second.busy = read(record, 1);
+  } else {
+    ask(record, at->second);
+  }
+}
+
+void Repairs::ask(const Record& record, Wanted& wanted) {
+  // In the channel's order, homes first. The first one alone, because it has a copy most likely.
+  const std::size_t most = wanted.tries == 0 ? 1 : std::max(kPeersAtOnce, cluster_.size() / 4);
+  std::vector<NodeIx> order = cluster_.order(channel_hash(record.channel));
+  std::copy_if(membership_.holders().begin(), membership_.holders().end(), std::back_inserter(order),
+               [this](NodeIx node) { return !cluster_.layout().has(node); });
+  // While a node is away that may have a copy, the word of the others that they have none need not be fresh.
+  const bool waits = std::any_of(order.begin(), order.end(), [&](NodeIx peer) {
+    return peer != cluster_.self() && !membership_.up(peer) && wanted.answers[peer].lacks_ms == 0;
+  });
+  std::size_t asked = 0;
+  for (const NodeIx peer : order) {
+    Answer& answer = wanted.answers[peer];
+    const bool is_early = answer.lacks_ms < wanted.settled_ms && turn_.ms() >= wanted.settled_ms;
+    const bool answered = answer.lacks_ms != 0 && !is_early && (waits || turn_.ms() < answer.lacks_ms + kLacksMs / 2);
+    const bool is_due =
+        !answered && (answer.asked_ms <= answer.lacks_ms || turn_.ms() >= answer.asked_ms + kRepairAgainMs);
+    if (asked == most || !is_due || !membership_.up(peer)) continue;
+    ask(peer, record);
+    answer.asked_ms = turn_.ms();
+    ++asked;
+  }
+  const bool is_first = ++wanted.tries == 1;
+  wanted.next_ms = turn_.ms() + (is_first ? kReplyMs : waits && asked == 0 ? kRepairRestMs : kRepairAgainMs);
+  if (turn_.ms() < wanted.settled_ms) wanted.next_ms = std::min(wanted.next_ms, wanted.settled_ms);
+}
+
+void Repairs::ask(NodeIx peer, const Record& record) {
+  const auto& [channel, origin, seq] = record;
+  ++asked_in_tick_;
+  links_.send(peer, Fetch{channel, origin, seq, seq}, 64 + channel.size());
+  const ChannelLog& log = *logs_.find(channel);
+  const PeerProgress* const progress = copies_.find(peer, *log.find(origin));
+  if (progress != nullptr && progress->match >= seq) return;
+  // The peer answers with its heads. It need not send any strokes.
+  Cursor heads = log.committed();
+  const std::size_t bytes = 64 + channel.size() + heads.size() * 40;
+  links_.send(peer, Pull{0, channel, std::move(heads), false}, bytes);
+}
+
+// ---- who has no copy ------------------------------------------------------------------------------------------------
+
+void Repairs::note_lacks(NodeIx peer, Records::iterator record, bool by_head) {
+  Wanted& wanted = record->second;
+  wanted.answers[peer].lacks_ms = turn_.ms();
+  wanted.answers[peer].by_head = by_head;
+  wanted.next_ms = std::min(wanted.next_ms, turn_.ms());
+}
+
+bool Repairs::lacks(NodeIx peer, const Record& record, const Wanted& wanted) const {
+  const Answer& answer = wanted.answers[peer];
+  if (answer.lacks_ms == 0 || turn_.ms() >= answer.lacks_ms + kLacksMs) return false;
+  if (!answer.by_head) return true;
+  // The stroke may have been on its way to the peer.
+  const auto& [channel, origin, seq] = record;
+  const PeerProgress* const progress = copies_.find(peer, *logs_.find(channel)->find(origin));
+  return progress == nullptr || progress->match < seq;
+}
+
+bool Repairs::nobody_has(const Record& record, const Wanted& wanted) const {
+  for (const NodeIx peer : membership_.holders()) {
+    if (wanted.answers[peer].lacks_ms < wanted.settled_ms || !lacks(peer, record, wanted)) return false;
+  }
+  return true;
+}
+
+void Repairs::on_heads(NodeIx peer, const Channel& channel, const Cursor& heads) {
+  for (auto it = wanted_.lower_bound({channel, Origin(), 0}); it != wanted_.end(); ++it) {
+    const auto& [of, origin, seq] = it->first;
+    if (of != channel) return;
+    if (heads.at(origin) < seq) note_lacks(peer, it, true);
+  }
+}
+
+void Repairs::on_lacks(NodeIx peer, const std::string& text) {
+  std::istringstream words(text);
+  Record record;
+  if (!(words >> record.channel >> record.origin >> record.seq)) return;
+  const auto it = wanted_.find(record);
+  if (it != wanted_.end()) note_lacks(peer, it, false);
+}
+
+bool Repairs::on_fetch(NodeIx peer, const Fetch& fetch) {
+  const auto it = wanted_.find({fetch.channel, fetch.origin, fetch.first});
+  if (it == wanted_.end()) return false;
+  note_lacks(peer, it, false);
+  notes_.send_lacks(peer, fetch);
+  return true;
+}
+
+void Repairs::on_session(NodeIx peer) {
+  asking_for_lost_[peer] = {turn_.ms() + kAskForLostSoonMs};
+  for (auto& [record, wanted] : wanted_) {
+    wanted.answers[peer] = {};
+    wanted.next_ms = std::min(wanted.next_ms, turn_.ms());
+  }
+}
+
+// ---- a copy ---------------------------------------------------------------------------------------------------------
+
+void Repairs::on_run(NodeIx peer, const StrokeRun& run) {
+  Strokes strokes;
+  for (const StrokePtr& stroke : run.strokes) {
+    const Seq first = first_seq(*stroke);
+    // Of a gap all numbers may be wanted, or one: what is before that is intact.
+    const auto it = find(stroke->channel, stroke->origin, first, stroke->seq);
+    if (it == wanted_.end()) {
+      if (lost_.has(stroke->channel, stroke->origin, stroke->seq) && !is_lost(*stroke)) strokes.push_back(stroke);
+    } else if (is_lost(*stroke)) {
+      note_lacks(peer, it, false);
+    } else if (it->second.busy == 0 || reading_.count(it->second.busy) != 0) {
+      const Seq seq = it->first.seq;
+      strokes.push_back(first < seq ? rest_of_gap(*stroke, seq - 1) : stroke);
+    }
+  }
+  if (!strokes.empty()) write(std::move(strokes), false);
+}
+
+void Repairs::write(Strokes strokes, bool lost) {
+  Repair repair;
+  repair.ticket = turn_.next_ticket();
+  for (const StrokePtr& stroke : strokes) {
+    const auto it = find(stroke->channel, stroke->origin, first_seq(*stroke), stroke->seq);
+    if (it != wanted_.end()) it->second.busy = repair.ticket;
+  }
+  repair.strokes = strokes;
+  ChannelLog& log = logs_.at(strokes.front()->channel);
+  writing_.emplace(repair.ticket, Writing{&log, std::move(strokes), lost});
+  turn_.emit(std::move(repair));
+}
+
+Strokes Repairs::on_committed(Ticket ticket) {
+  const auto written = writing_.find(ticket);
+  if (written == writing_.end()) return {};
+  const auto [log, strokes, lost] = std::move(written->second);
+  writing_.erase(written);
+  std::size_t repaired = 0;
+  for (const StrokePtr& stroke : strokes) {
+    if (log->deleted()) continue;
+    const Seq first = first_seq(*stroke);
+    Seq head = 0;
+    for (auto it = find(stroke->channel, stroke->origin, first, stroke->seq); it != wanted_.end();
+         it = find(stroke->channel, stroke->origin, first, stroke->seq)) {
+      head = it->second.head;
+      wanted_.erase(it);
+    }
+    if (lost) {
+      last_lost_ = {stroke->channel, stroke->origin, head};
+      // Of a damaged gap, one number after the other is lost.
+      read({stroke->channel, stroke->origin, stroke->seq + 1}, 0);
+      lost_.add(stroke->channel, stroke->origin, stroke->seq);
+      turn_.log_repeated(
+          Severity::error, "lost stroke",
+          place_text(stroke->channel, stroke->origin, stroke->seq) +
+              " is lost: it is damaged on this node's disk, and no node has a copy. The rest of the "
+              "drawing is served. Before you restore a backup, read 'Damaged disks' in docs/monitoring.md");
+    } else if (lost_.has(stroke->channel, stroke->origin, stroke->seq)) {
+      lost_.remove(stroke->channel, stroke->origin, stroke->seq);
+      turn_.log_repeated(Severity::info, "stroke is back",
+                         place_text(stroke->channel, stroke->origin, stroke->seq) +
+                             " was lost, and is back: another node has a copy again");
+    } else {
+      ++repaired;
+    }
+  }
+  repaired_ += repaired;
+  if (repaired != 0) {
+    turn_.log_repeated(Severity::info, "repaired",
+                       std::to_string(repaired) + " damaged records were repaired: " + std::to_string(repaired_) +
+                           " since the start, " + std::to_string(wanted_.size()) + " are left");
+  }
+  return strokes;
+}
+
+bool Repairs::on_failed(Ticket ticket) {
+  const auto written = writing_.find(ticket);
+  if (written == writing_.end()) return false;
+  for (const StrokePtr& stroke : written->second.strokes) {
+    const auto it = find(stroke->channel, stroke->origin, first_seq(*stroke), stroke->seq);
+    if (it == wanted_.end() || it->second.busy != ticket) continue;
+    it->second.busy = 0;
+    it->second.next_ms = turn_.ms() + kRepairAgainMs;
+  }
+  writing_.erase(written);
+  return true;
+}
+
+// ---- no copy --------------------------------------------------------------------------------------------------------
+
+/// Reads the record and so many strokes before it.
+Ticket Repairs::read(const Record& record, Seq before) {
+  Read read;
+  read.ticket = turn_.next_ticket();
+  read.channel = record.channel;
+  read.only = record.origin;
+  read.after.set(record.origin, record.seq - 1 - std::min(before, record.seq - 1));
+  read.limit_bytes = kPullBytesMax;
+  read.limit_strokes = static_cast<std::size_t>(before + 1);
+  const Ticket ticket = read.ticket;
+  reading_.emplace(ticket, record);
+  turn_.emit(std::move(read));
+  return ticket;
+}
+
+std::optional<Channel> Repairs::on_read(const ReadDone& done) {
+  const auto ended = reading_.extract(done.ticket);
+  if (ended.empty()) return std::nullopt;
+  const Record& record = ended.mapped();
+  const auto& [channel, origin, seq] = record;
+  const auto found = wanted_.find(record);
+  if (found == wanted_.end() || found->second.busy != done.ticket) return channel;
+  found->second.busy = 0;
+  if (!done.strokes.empty() && done.strokes.back()->seq >= seq) {
+    turn_.log_repeated(Severity::warning, "readable again",
+                       place_text(channel, origin, seq) + " is readable again: the disk had returned it wrongly");
+    wanted_.erase(found);
+    return channel;
+  }
+  if (seq != 1 && (done.strokes.empty() || done.strokes.back()->seq + 1 != seq)) {
+    // The record before it is damaged as well. That one comes first.
+    wanted_.erase(found);
+  } else if (nobody_has(record, found->second)) {
+    write({lost_gap(channel, origin, seq, seq == 1 ? 0 : done.strokes.back()->ts)}, true);
+  } else {
+    found->second.next_ms = turn_.ms() + kRepairAgainMs;
+  }
+  return channel;
+}
+
+void Repairs::on_accepted(const Strokes& strokes) {
+  for (const StrokePtr& stroke : strokes) {
+    if (!is_lost(*stroke)) continue;
+    lost_.add(stroke->channel, stroke->origin, stroke->seq);
+    // Another node than the sender may have the stroke.
+    for (const NodeIx peer : cluster_.peers())
+      asking_for_lost_[peer] = {turn_.ms() + kAskForLostSoonMs};
+  }
+}
+
+/// A node that returns with a backup may have copies.
+void Repairs::ask_for_lost() {
+  for (const NodeIx peer : cluster_.peers()) {
+    AskingForLost& asking = asking_for_lost_[peer];
+    if (!membership_.reachable(peer) || turn_.ms() < asking.next_ms) continue;
+    const std::vector<LostStrokes::Place> places = lost_.places_after(asking.last, kLostAskedPerTick);
+    for (const LostStrokes::Place& place : places)
+      links_.send(peer, Fetch{place.channel, place.origin, place.seq, place.seq}, 64 + place.channel.size());
+    if (places.size() == kLostAskedPerTick) {
+      asking.last = places.back();
+    } else {
+      asking = {turn_.ms() + kAskForLostMs};
+    }
+  }
+}
+
+void Repairs::forget(const Channel& channel) {
+  auto it = wanted_.lower_bound({channel, Origin(), 0});
+  while (it != wanted_.end() && it->first.channel == channel)
+    it = wanted_.erase(it);
+  lost_.forget(channel);
+}
+
+std::vector<DamagedChannel> Repairs::report(std::size_t max) const {
+  std::vector<DamagedChannel> report;
+  std::vector<ByPeer<bool>> waits;
+  for (const auto& [record, wanted] : wanted_) {
+    const std::string_view drawing = drawing_of(record.channel);
+    // The files of a drawing follow it.
+    if (report.empty() || report.back().name != drawing) {
+      if (report.size() == max) break;
+      report.push_back({Channel(drawing), 0, {}});
+      waits.emplace_back();
+    }
+    ++report.back().strokes;
+    for (const NodeIx peer : cluster_.peers())
+      waits.back()[peer] = waits.back()[peer] || wanted.answers[peer].lacks_ms == 0;
+  }
+  for (std::size_t i = 0; i < report.size(); ++i) {
+    for (const NodeIx peer : cluster_.peers()) {
+      if (waits[i][peer]) report[i].waits_for.push_back(cluster_.id(peer));
+    }
+  }
+  return report;
+}
+
+}  // namespace inkmesh::core

@@ -1,0 +1,151 @@
+#include "documents/document_content.h"
+
+#include <algorithm>
+#include <memory>
+#include <variant>
+
+namespace inkmesh::node {
+namespace {
+
+/// About the memory of a stored update beside its bytes.
+constexpr std::size_t kStoredBytes = 160;
+/// The bits of a seq in the number of a stroke.
+constexpr unsigned kSeqBits = 40;
+constexpr std::uint64_t kSeqMax = (std::uint64_t{1} << kSeqBits) - 1;
+/// See has_grown(): so many bytes at least, and this part of the document.
+constexpr std::size_t kGrownBytes = std::size_t{4} << 20;
+constexpr std::size_t kGrownPart = 4;
+/// A node that publishes an update in parts has stopped if no further part came for so long, while all nodes were there.
+constexpr MonotonicMs kUnfinishedMs = 3'600'000;
+/// For so long after a part of a merge, other nodes leave the merging to its node.
+constexpr MonotonicMs kNextPartMs = 3'000;
+
+}  // namespace
+
+// ---- strokes --------------------------------------------------------------------------------------------------------
+
+std::uint64_t DocumentContent::number_of(const Stroke& stroke) {
+  const auto [place, added] = places_.try_emplace(stroke.origin, origins_.size());
+  if (added) origins_.push_back(stroke.origin);
+  return place->second << kSeqBits | stroke.seq;
+}
+
+bool DocumentContent::names(const RangeSet& strokes, std::uint64_t number) const {
+  return strokes.has(origins_[number >> kSeqBits], number & kSeqMax);
+}
+
+std::optional<DocumentContent::Arrived> DocumentContent::take(const Stroke& stroke, MonotonicMs now_ms) {
+  const std::size_t bytes_before = stored_bytes_;
+  if (yjs::is_part_named(stroke.data, kMergePrefix))
+    merge_awaited_ms_ = stroke.removes == nullptr ? now_ms + kNextPartMs : 0;
+  if (stroke.removes != nullptr) remove(*stroke.removes);
+  if (stroke.data.empty() || removed_.has(stroke.origin, stroke.seq)) return std::nullopt;
+  using Outcome = yjs::UpdateCollector::Outcome;
+  yjs::UpdateCollector::Result result = collector_.take(stroke.data, stroke.origin, number_of(stroke), now_ms);
+  if (result.outcome == Outcome::part) return std::nullopt;
+  if (result.outcome == Outcome::update) {
+    Arrived arrived;
+    arrived.bytes = std::make_shared<const std::string>(std::move(result.update));
+    auto read = yjs::read(*arrived.bytes);
+    if (auto* const update = std::get_if<yjs::Update>(&read)) {
+      arrived.update = std::move(*update);
+      arrived.strokes = std::move(result.strokes);
+      arrived.is_merge = stroke.removes != nullptr;
+      const bool replaces_little = bytes_before - stored_bytes_ < arrived.bytes->size() / 2;
+      arrived.is_copy =
+          arrived.is_merge && arrived.strokes.size() > 1 && replaces_little && summary_.has(arrived.update);
+      arrived.recent = arrived.strokes.size() == 1 && !arrived.is_merge;
+      return arrived;
+    }
+  }
+  ++useless_;
+  return std::nullopt;
+}
+
+void DocumentContent::add(Arrived&& arrived) {
+  summary_.add(arrived.update);
+  ++last_arrived_;
+  if (arrived.is_merge) ++merges_;
+  if (dropped_) return;
+  stored_bytes_ += arrived.bytes->size();
+  grown_bytes_ = arrived.is_merge ? 0 : grown_bytes_ + arrived.bytes->size();
+  if (arrived.is_merge) has_copy_ = arrived.is_copy;
+  parts_ += arrived.update.parts();
+  recent_ += arrived.recent ? 1 : 0;
+  stored_.push_back(
+      {std::move(arrived.bytes), std::move(arrived.strokes), last_arrived_, arrived.update.parts(), arrived.recent});
+}
+
+/// The stroke that removes others has all that they say.
+void DocumentContent::remove(const RangeSet& strokes) {
+  removed_.add(strokes);
+  const auto is_gone = [&](const Stored& stored) {
+    if (!names(strokes, stored.strokes.back())) return false;
+    stored_bytes_ -= stored.bytes->size();
+    parts_ -= stored.parts;
+    recent_ -= stored.recent ? 1 : 0;
+    return true;
+  };
+  stored_.erase(std::remove_if(stored_.begin(), stored_.end(), is_gone), stored_.end());
+  collector_.drop_if([&](std::uint64_t first_stroke) { return names(strokes, first_stroke); });
+}
+
+// ---- for people -----------------------------------------------------------------------------------------------------
+
+std::vector<SharedBytes> DocumentContent::after(const Position& position) const {
+  const auto first = std::partition_point(stored_.begin(), stored_.end(),
+                                          [&](const Stored& stored) { return stored.arrived <= position.arrived; });
+  std::vector<SharedBytes> updates;
+  for (auto next = first; next != stored_.end(); ++next)
+    updates.push_back(next->bytes);
+  return updates;
+}
+
+// ---- merging --------------------------------------------------------------------------------------------------------
+
+bool DocumentContent::has_grown() const {
+  return has_copy_ || grown_bytes_ >= std::max(kGrownBytes, stored_bytes_ / kGrownPart);
+}
+
+DocumentContent::Mergeable DocumentContent::mergeable() const {
+  Mergeable all;
+  for (const Stored& stored : stored_) {
+    (stored.recent ? all.input.recent : all.input.earlier).push_back(stored.bytes);
+    (stored.recent ? all.recent : all.earlier).push_back(stored.strokes);
+  }
+  return all;
+}
+
+RangeSet DocumentContent::removal_of(const Mergeable& merged, const std::vector<std::size_t>& also, MonotonicMs now_ms,
+                                     MonotonicMs away_ms) const {
+  RangeSet::Entries entries;
+  for (const Origin& origin : origins_)
+    entries.emplace_back(origin, RangeSet::Ranges());
+  const auto add = [&](const std::vector<std::uint64_t>& strokes) {
+    for (const std::uint64_t number : strokes)
+      entries[number >> kSeqBits].second.push_back({number & kSeqMax, number & kSeqMax});
+  };
+  for (const auto& strokes : merged.recent)
+    add(strokes);
+  for (const std::size_t position : also)
+    add(merged.earlier[position]);
+  for (const yjs::UpdateCollector::Unfinished& update : collector_.unfinished()) {
+    if (now_ms >= std::max(update.since_ms, away_ms) + kUnfinishedMs) add(update.strokes);
+  }
+  return RangeSet(std::move(entries));
+}
+
+// ---- memory ---------------------------------------------------------------------------------------------------------
+
+std::size_t DocumentContent::kept_bytes() const {
+  return stored_bytes_ + stored_.size() * kStoredBytes + summary_.memory_bytes() + removed_.memory_bytes();
+}
+
+void DocumentContent::drop_updates() {
+  dropped_ = true;
+  has_copy_ = false;
+  std::vector<Stored>().swap(stored_);
+  stored_bytes_ = grown_bytes_ = parts_ = recent_ = 0;
+}
+
+}  // namespace inkmesh::node

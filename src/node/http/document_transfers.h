@@ -1,0 +1,95 @@
+// Whole documents over HTTP: GET /documents/ROOM answers with one update of Yjs, POST merges one in. Each request is a
+// client of the node's open documents for a short time (documents.h). So it has their memory, their limits and their
+// answers.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "documents/document_output.h"
+#include "documents/documents.h"
+#include "inkmesh/cursor.h"
+#include "inkmesh/event.h"
+#include "inkmesh/types.h"
+#include "node/http/http_routes.h"
+#include "server/server.h"
+
+namespace inkmesh::node {
+
+class DocumentTransfers {
+ public:
+  using Answer = std::function<void(ConnId, server::HttpResponse&&)>;
+  using Step = std::function<void(Event&&)>;
+
+  /// `name`: of this process among the authors of strokes. No other process has ever had it. `answer` answers an HTTP
+  /// request, once for each transfer. `step` passes events to the core, from within begin() and run(). `documents` must outlive
+  /// the transfers.
+  DocumentTransfers(Documents& documents, ClientName name, Answer answer, Step step)
+      : documents_(documents), name_(std::move(name)), answer_(std::move(answer)), step_(std::move(step)) {}
+
+  void begin(server::Allowed<StoreDocument>&& request, MonotonicMs now_ms);
+  void begin(server::Allowed<LoadDocument>&& request, MonotonicMs now_ms);
+
+  /// Takes what the documents have for these requests, and leaves the rest. May add jobs.
+  void take(DocumentOutput& output, MonotonicMs now_ms);
+  /// Takes an answer of the core. False: it does not belong to a transfer.
+  bool take(HttpAnswer& answer);
+  /// Does what is due.
+  void run(MonotonicMs now_ms);
+  /// When run() has something to do next.
+  MonotonicMs next_ms() const;
+
+ private:
+  struct Transfer {
+    ConnId http = 0;
+    Channel drawing;
+    std::uint64_t share = 0;                    ///< see ConnOpened
+    server::CheckedUpdatePtr update = nullptr;  ///< to be stored. Null: the document is read
+    MonotonicMs begin_ms = 0;
+    // To read a document, the core first gets what other nodes have. Then the document gets these strokes, and then the transfer.
+    enum class Phase { ask, asked, known, read } phase = Phase::ask;
+    MonotonicMs ask_ms = 0;                 ///< when to ask the core
+    Cursor strokes = {};                    ///< of the document
+    bool complete = false;                  ///< other nodes cannot have more
+    std::string message = {};               ///< the begin of the next one
+    std::vector<SharedBytes> updates = {};  ///< of the document, so far
+    std::size_t unread_bytes = 0;           ///< for SendCredit
+    std::size_t bytes = 0;                  ///< of memory
+  };
+
+  void begin(Transfer&& transfer, const std::string& user, std::uint64_t share);
+  template <typename Request>
+  void ask(ConnId conn, Request request);
+  // Each of these may end the transfer.
+  void on_frames(ConnId conn, const server::Outgoing& frames);
+  void on_message(ConnId conn, std::string_view message);
+  void on_greeting(ConnId conn);
+  void on_whole(ConnId conn);
+  void read_on(ConnId conn);
+  void on_closed(const DocumentOutput::Close& close);
+  void look(ConnId conn);
+  void finish(ConnId conn, server::HttpResponse&& response);
+  /// Without an answer.
+  void end(ConnId conn);
+  std::map<ConnId, Transfer>::iterator find(ConnId http);
+  bool is_full() const;
+  /// While there are too many, refuses the largest one of the address whose transfers take the most memory.
+  void make_room();
+
+  Documents& documents_;
+  const ClientName name_;
+  const Answer answer_;
+  const Step step_;
+  MonotonicMs now_ms_ = 0;
+  ConnId last_conn_ = 0;
+  std::map<ConnId, Transfer> transfers_;  ///< by their connections to the documents, which are within the process
+  std::vector<DocumentJob> jobs_;
+};
+
+}  // namespace inkmesh::node

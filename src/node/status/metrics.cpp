@@ -1,0 +1,312 @@
+#include "node/status/metrics.h"
+
+#include <array>
+#include <charconv>
+#include <functional>
+#include <string_view>
+#include <utility>
+
+#include "node/process/version.h"
+#include "wire/mesh_codec.h"
+
+namespace inkmesh::node {
+namespace {
+
+/// Writes families of samples. Names get the prefix `inkmesh_`.
+class Text {
+ public:
+  template <typename Number>
+  void counter(std::string_view name, std::string_view help, Number value) {
+    family(name, "counter", help);
+    sample(name, "", value);
+  }
+
+  template <typename Number>
+  void gauge(std::string_view name, std::string_view help, Number value) {
+    family(name, "gauge", help);
+    sample(name, "", value);
+  }
+
+  void family(std::string_view name, std::string_view type, std::string_view help) {
+    add("# HELP inkmesh_", name, " ", help, "\n# TYPE inkmesh_", name, " ", type, "\n");
+  }
+
+  /// `labels`: `peer="ws2"`, or empty. Node ids and epochs have no character that a label would have to escape.
+  template <typename Number>
+  void sample(std::string_view name, std::string_view labels, Number value) {
+    add("inkmesh_", name, labels.empty() ? "" : "{", labels, labels.empty() ? " " : "} ");
+    std::array<char, 32> digits{};
+    const auto written = std::to_chars(digits.data(), digits.data() + digits.size(), +value);  // a bool as 0 or 1
+    add(std::string_view(digits.data(), static_cast<std::size_t>(written.ptr - digits.data())), "\n");
+  }
+
+  /// A family with a sample for each peer; nothing where there are none.
+  template <typename Peers, typename ValueOf>
+  void each_peer(std::string_view name, std::string_view type, std::string_view help, const Peers& peers,
+                 ValueOf value_of) {
+    if (peers.empty()) return;
+    family(name, type, help);
+    for (const auto& peer : peers)
+      sample(name, "peer=\"" + peer.id + "\"", std::invoke(value_of, peer));
+  }
+
+  std::string take() {
+    return std::move(text_);
+  }
+
+ private:
+  template <typename... Pieces>
+  void add(const Pieces&... pieces) {
+    (text_.append(pieces), ...);
+  }
+
+  std::string text_;
+};
+
+double seconds(std::uint64_t us) {
+  return static_cast<double>(us) / 1e6;
+}
+
+void add_node(Text& text, const CoreStatus& core) {
+  text.family("build_info", "gauge", "Release, node id and epoch of this process; always 1.");
+  text.sample("build_info",
+              std::string("version=\"") + version() + "\",node=\"" + core.self + "\",epoch=\"" + core.epoch + "\"", 1);
+  text.gauge("mesh_version", "Version of the mesh protocol that this node uses.", unsigned{wire::kMeshVersion});
+  text.gauge("ready", "1 while the node takes clients.", core.ready);
+  text.gauge("superseded", "1 while another process runs under this node's id and the peers use that one.",
+             !core.superseded_by.empty());
+  text.gauge("cluster_files_differ", "1 while a reachable node runs with other nodes, replicas or ack.",
+             core.lists_differ);
+  text.gauge("list_changes", "1 while the node list changes, and at a node that has left it.",
+             core.list_change.stage != ListChangeStatus::Stage::none);
+  text.gauge("needs_resync", "1 while the node collects strokes that its store may have lost.", core.needs_resync);
+  if (core.needs_resync) {
+    text.family("resync_reason", "gauge", "Why the node resyncs its store; always 1, absent if it does not.");
+    text.sample("resync_reason", "reason=\"" + std::string(name_of(core.resync_reason)) + "\"", 1);
+  }
+}
+
+void add_channels(Text& text, const CoreStatus& core) {
+  text.gauge("channels", "Channels in this node's store.", core.channels);
+  text.gauge("interest_channels", "Channels that clients of this node have open.", core.interest_channels);
+  text.gauge("subscriptions", "Open subscriptions of this node's clients.", core.subscriptions);
+  text.gauge("paused_subscriptions", "Subscriptions that get no strokes until their client reads what was sent.",
+             core.paused_subscriptions);
+  text.gauge("channel_origins_max",
+             "Node processes that wrote to one channel, for the channel with the most: the length of its cursor.",
+             core.channel_origins_max);
+  text.counter("strokes_accepted_total", "New strokes from this node's clients.", core.strokes_accepted);
+  text.counter("strokes_delivered_total", "Strokes sent to clients, counted for each recipient.",
+               core.strokes_delivered);
+  text.counter("signals_delivered_total", "Signals sent to clients, counted for each recipient.",
+               core.signals_delivered);
+  text.counter("duplicates_total", "Publishes that were known already and not stored again.", core.duplicates);
+  text.gauge("acks_waiting", "Strokes that are not yet on enough disks to be acknowledged.", core.pending_acks);
+  text.gauge("standins", "Channels that another node stores in place of a home that is down or slow.", core.standins);
+  text.counter("pulls_total", "Ranges of strokes that this node asked its peers for.", core.pulls);
+  text.counter("forks_total", "Times that a peer had different data for the same stroke. Alert on any increase.",
+               core.forks);
+  text.gauge("damaged_records", "Records that failed their checksum and that no peer has replaced yet.",
+             core.damaged_records);
+  text.counter("repairs_total", "Damaged records replaced with copies from peers.", core.repairs);
+  text.gauge("compactions_due", "Channels with removed strokes that are still to be deleted from the disk.",
+             core.compactions_due);
+  text.counter("strokes_deleted_total", "Removed strokes that were deleted from the disk.", core.strokes_compacted);
+  text.gauge("deleted_channels", "Channels that were deleted for good.", core.deleted_channels);
+  text.gauge("deleted_channels_unfinished", "Deleted channels of which the store still has strokes.",
+             core.erasing_channels);
+  text.gauge("recent_strokes_bytes", "Memory for recent strokes and for strokes that are not on the disk yet.",
+             core.recent_bytes);
+  if (core.strokes_ahead.empty()) return;
+  text.family("strokes_ahead_seconds", "gauge",
+              "How far the newest stroke of a node lies in the future. Only for nodes with more than a day.");
+  for (const StrokesAhead& ahead : core.strokes_ahead)
+    text.sample("strokes_ahead_seconds", "node=\"" + ahead.node + "\"", static_cast<double>(ahead.ahead_ms) / 1e3);
+}
+
+void add_peers(Text& text, const std::vector<PeerStatus>& peers) {
+  const auto gauge = [&](std::string_view name, std::string_view help, auto value_of) {
+    text.each_peer(name, "gauge", help, peers, value_of);
+  };
+  const auto counter = [&](std::string_view name, std::string_view help, auto value_of) {
+    text.each_peer(name, "counter", help, peers, value_of);
+  };
+  gauge("peer_up", "1 while the peer's heartbeats arrive.", [](const PeerStatus& peer) { return peer.state == "up"; });
+  gauge("peer_full", "1 while the peer's store is full.", &PeerStatus::full);
+  gauge("peer_needs_resync", "1 while the peer collects strokes that its store may have lost.",
+        &PeerStatus::needs_resync);
+  gauge("peer_resync_pending", "1 while this node's resync still has to reach the peer.", &PeerStatus::resync_waits);
+  gauge("peer_handed_over", "1 once the peer has sent everything that this node has to store.",
+        &PeerStatus::handed_over);
+  gauge("peer_same_cluster_file", "1 while the peer is known to run with this node's list, replicas and ack.",
+        &PeerStatus::same_list);
+  gauge("peer_duplicate", "1 while two processes run under the peer's id. The nodes use one of them.",
+        [](const PeerStatus& peer) { return peer.duplicate.has_value(); });
+  gauge("peer_other_mesh_version", "The peer's mesh protocol, if it differs from this node's; else 0.",
+        [](const PeerStatus& peer) { return peer.other_version; });
+  gauge("peer_lag_strokes", "Strokes that the peer has to store and has not confirmed.", &PeerStatus::lag_strokes);
+  gauge("peer_deletions_missing", "Deletions of channels that the peer has not confirmed.",
+        &PeerStatus::deletions_missing);
+  gauge("peer_window_bytes", "Strokes sent to the peer and not confirmed.", &PeerStatus::inflight_bytes);
+  gauge("peer_clock_offset_seconds", "The peer's clock minus this node's clock.",
+        [](const PeerStatus& peer) { return static_cast<double>(peer.clock_offset_ms) / 1e3; });
+  gauge("peer_interest_channels", "Channels that the peer's clients have open.", &PeerStatus::interest_channels);
+  if (!peers.empty()) {
+    constexpr std::string_view kForwarded = "forwarded_strokes_total";
+    text.family(
+        kForwarded, "counter",
+        "Strokes sent to the peer: because its clients have the channel open (interest), or only to store them as "
+        "a home of the channel (home) or in place of one (standin).");
+    for (const PeerStatus& peer : peers) {
+      const std::string label = "peer=\"" + peer.id + "\",reason=";
+      text.sample(kForwarded, label + "\"interest\"", peer.forwarded_interest.strokes);
+      text.sample(kForwarded, label + "\"home\"", peer.forwarded_home.strokes);
+      text.sample(kForwarded, label + "\"standin\"", peer.forwarded_standin.strokes);
+    }
+  }
+  counter("peer_received_strokes_total", "Strokes received from the peer.", &PeerStatus::received_strokes);
+  counter("peer_frames_sent_total", "Mesh messages sent to the peer.", &PeerStatus::frames_sent);
+  counter("peer_frames_received_total", "Mesh messages received from the peer.", &PeerStatus::frames_received);
+  counter("peer_antientropy_bytes_total", "Traffic to compare stores with the peer, estimated.",
+          &PeerStatus::antientropy_bytes);
+}
+
+void add_mesh(Text& text, const mesh::MeshStats& mesh) {
+  using Peer = mesh::MeshStats::Peer;
+  text.each_peer("mesh_sent_bytes_total", "counter", "Bytes sent to the peer.", mesh.peers, &Peer::bytes_sent);
+  text.each_peer("mesh_received_bytes_total", "counter", "Bytes received from the peer.", mesh.peers,
+                 &Peer::bytes_received);
+  text.each_peer("mesh_send_failed_total", "counter", "Messages not sent because the peer's queue was full.",
+                 mesh.peers, &Peer::send_failed);
+  text.each_peer("mesh_round_trip_seconds", "gauge", "Smoothed TCP round trip to the peer; 0 if unknown.", mesh.peers,
+                 [](const Peer& peer) { return seconds(peer.rtt_us); });
+  text.counter("gossip_sent_bytes_total", "Gossip sent.", mesh.gossip_bytes_sent);
+  text.counter("gossip_received_bytes_total", "Gossip received.", mesh.gossip_bytes_received);
+  text.counter("mesh_other_version_total", "Messages from nodes with another mesh protocol.", mesh.other_version);
+  text.counter("mesh_refused_total", "Connections to the mesh address that did not prove a node's key.",
+               mesh.strangers_refused);
+  text.counter("mesh_malformed_total",
+               "Messages at the gossip and mesh ports that did not come from a node of this cluster.", mesh.malformed);
+}
+
+void add_clients(Text& text, const server::ServerStats& server) {
+  text.gauge("connections", "Open client connections.", server.connections);
+  text.gauge("handshakes", "Client connections whose handshake is not finished.", server.handshakes);
+  text.counter("connections_accepted_total", "Client connections accepted.", server.accepted);
+  text.counter("connections_refused_total", "Client connections refused because of a limit.", server.refused);
+  text.counter("connections_abuse_total", "Client connections closed because of abuse.", server.closed_for_abuse);
+  text.counter("client_messages_received_total", "Messages from clients.", server.messages_in);
+  text.counter("client_frames_sent_total", "WebSocket frames sent to clients.", server.frames_out);
+  text.counter("client_sent_bytes_total", "Bytes sent to clients.", server.bytes_out);
+  text.counter("client_saved_bytes_total", "Bytes that compressed messages to clients were shorter.",
+               server.bytes_saved);
+  text.gauge("outbox_bytes", "Unsent data of all client connections.", server.outbox_bytes);
+  text.gauge("outbox_max_bytes", "The most unsent data that one client connection has had.", server.outbox_bytes_max);
+}
+
+void add_documents(Text& text, const DocumentStats& documents) {
+  text.gauge("documents", "Documents of Yjs that clients of this node have open.", documents.open);
+  text.gauge("document_people", "Clients at these documents, counted for each document.", documents.people);
+  text.gauge("document_bytes", "Memory of these documents.", documents.bytes);
+  text.counter("document_merges_total", "Times that the node has put one stroke in place of many of a document.",
+               documents.merges);
+  text.gauge("documents_too_large", "Documents that were too large for this node in the last 10 minutes.",
+             documents.too_large.size());
+}
+
+void add_store(Text& text, const store::StoreThreadStats& threads, const store::StoreUsage& usage) {
+  text.counter("commits_total", "Commits to the disk. One commit can hold many strokes.", threads.commits);
+  text.counter("committed_strokes_total", "Strokes committed to the disk.", threads.strokes);
+  text.counter("commit_seconds_total", "Time spent in commits.", seconds(threads.commit_us_total));
+  text.gauge("commit_max_seconds", "The longest commit since the start.", seconds(threads.commit_us_max));
+  text.counter("store_reads_total", "Reads from the store.", threads.reads);
+  text.gauge("store_waiting_requests", "Requests that wait for the store.", threads.queue_now);
+  text.gauge("store_strokes", "Strokes in the store.", usage.strokes);
+  text.gauge("store_used_bytes", "Space that the store uses.", usage.used_bytes);
+  text.gauge("store_history_strokes", "Removed strokes that the history still has.", usage.history_strokes);
+  text.gauge("store_history_bytes", "Space that they use.", usage.history_bytes);
+  text.gauge("store_capacity_bytes", "Space that the store can use. At 90 % the node refuses new strokes.",
+             capacity_of(usage));
+  text.gauge("store_map_bytes", "storage.map_size of the cluster file.", usage.map_bytes);
+  text.gauge("store_file_bytes", "Size of the store's file. It never shrinks.", usage.file_bytes);
+}
+
+/// What fails if nobody acts: a rule for alerts needs no more than these.
+void add_warnings(Text& text, const Snapshot& now) {
+  if (now.server.certificate_end_s != 0) {
+    text.gauge("certificate_begin_time_seconds",
+               "When the certificate for clients becomes valid, in seconds since 1970.",
+               now.server.certificate_begin_s);
+    text.gauge("certificate_end_time_seconds",
+               "When the certificate for clients expires, in seconds since 1970. From then on browsers do not connect.",
+               now.server.certificate_end_s);
+  }
+  text.gauge("clock_lead_seconds", "This node's clock minus the median of all nodes. At 60 the node refuses publishes.",
+             static_cast<double>(now.core.clock_lead_ms) / 1e3);
+  text.gauge("reload_failed", "1 while changed settings or a changed certificate are not in use because of a mistake.",
+             !now.reload.failure.empty() || !now.reload.renewal_failure.empty());
+  if (now.store_full_in_s) {
+    text.gauge("store_full_in_seconds",
+               "Time until the store refuses strokes, at the rate of the last days. Absent if it does not fill.",
+               *now.store_full_in_s);
+  }
+  text.gauge("verify_running", "1 while the node checks all strokes on its disk.", now.verify.began_us != 0);
+  text.gauge("verify_begin_time_seconds",
+             "When the present check of the disk began, in seconds since 1970; 0: none runs.",
+             seconds(now.verify.began_us));
+  text.gauge("verify_end_time_seconds", "When the last whole check of the disk ended, in seconds since 1970; 0: never.",
+             seconds(now.verify.whole_us));
+  text.gauge("verify_checked_bytes", "What the present check has read.", now.verify.checked_bytes);
+  text.gauge("verify_all_bytes", "What the present check has to read, about.", now.verify.all_bytes);
+  text.gauge("verify_damaged_records", "Damaged records that the present check, or else the last one, has found.",
+             now.verify.damaged);
+  text.gauge("damaged_channels", "Channels with damaged strokes that no peer has replaced yet; at most 24.",
+             now.core.damaged_channels.size());
+  text.gauge(
+      "lost_strokes",
+      "Strokes that were damaged here in the last 30 days, and of which no node has a copy. GET /status names the "
+      "channels.",
+      lost_strokes(now));
+}
+
+void add_process(Text& text, const LoopStats& loop, const ProcessUsage& process) {
+  text.counter("loop_turns_total", "Turns of the node's main loop.", loop.turns);
+  text.counter("loop_events_total", "Events that the main loop has handled.", loop.events);
+  text.counter("loop_busy_seconds_total", "Time in which the main loop worked. A rate near 1 means overload.",
+               seconds(loop.busy_us_total));
+  text.gauge(
+      "load_ratio",
+      "The part of the node's capacity that is in use. At 0.5 it can take about twice the load; from 1 on, latency "
+      "grows.",
+      loop.load);
+  text.gauge("loop_turn_max_seconds", "The longest turn of the main loop since the start.", seconds(loop.turn_us_max));
+  text.counter("requests_refused_total", "Requests refused because the node was overloaded.", loop.refused);
+  text.gauge("loop_waiting_events", "Events that wait for the main loop.", loop.waiting);
+  text.gauge("memory_bytes", "Memory of the process without mapped files, which limits.memory bounds.",
+             loop.memory_bytes);
+  text.gauge("memory_limit_bytes", "What memory_bytes may be: limits.memory, or more if the drawings alone need it.",
+             loop.memory_max_bytes);
+  text.gauge("process_resident_memory_bytes", "Memory of the process.", process.resident_bytes);
+  text.counter("process_cpu_seconds_total", "CPU time of the process.", process.cpu_seconds);
+  text.gauge("process_open_fds", "Open file descriptors.", process.descriptors);
+  text.gauge("process_max_fds", "File descriptors that the system allows.", process.descriptors_max);
+  text.gauge("process_start_time_seconds", "Start of the process, in seconds since 1970.", process.start_time_s);
+}
+
+}  // namespace
+
+std::string metrics_text(const Snapshot& now) {
+  Text text;
+  add_node(text, now.core);
+  add_channels(text, now.core);
+  add_peers(text, now.core.peers);
+  add_mesh(text, now.mesh);
+  add_clients(text, now.server);
+  add_documents(text, now.documents);
+  add_store(text, now.store_threads, now.store);
+  add_warnings(text, now);
+  add_process(text, now.loop, now.process);
+  return text.take();
+}
+
+}  // namespace inkmesh::node

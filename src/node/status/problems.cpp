@@ -1,0 +1,310 @@
+#include "node/status/problems.h"
+
+#include <algorithm>
+#include <string_view>
+#include <utility>
+
+#include "base/cluster_config.h"
+#include "base/text.h"
+#include "config/unfinished_change.h"
+#include "inkmesh/cursor.h"
+#include "node/status/warnings.h"
+#include "wire/mesh_codec.h"
+
+namespace inkmesh::node {
+namespace {
+
+using Problems = std::vector<std::string>;
+
+bool is_reachable(const PeerStatus& peer) {
+  return peer.state == "up" || peer.state == "suspect";
+}
+
+/// A node may have the only copy of some strokes.
+constexpr std::string_view kRemoveLostNodes =
+    " Remove a node from the cluster file only if it never had strokes, or if its disk is lost for good.";
+
+std::string full_store(const NodeId& node) {
+  return "The store of " + node + " is full: " + node +
+         " refuses new strokes, reading still works. No stroke that was acknowledged is lost. " + advice_for_room(node);
+}
+
+void add_resync(const CoreStatus& core, Problems& out) {
+  if (!core.needs_resync || core.list_change.stage == ListChangeStatus::Stage::joining) return;
+  std::vector<std::string> missing;
+  bool one_is_away = false;
+  for (const PeerStatus& peer : core.peers) {
+    if (!peer.resync_waits) continue;
+    missing.push_back(is_reachable(peer) ? peer.id : peer.id + " (" + peer.state + ")");
+    one_is_away = one_is_away || !is_reachable(peer);
+  }
+  std::string reason(name_of(core.resync_reason));
+  std::replace(reason.begin(), reason.end(), '_', ' ');
+  std::string text =
+      core.self + " is resyncing its store (" + reason + "). Until this ends, it reports no history as complete.";
+  if (!missing.empty()) text += " It still has to compare its store with " + joined(missing) + ".";
+  if (one_is_away) text += " Start the missing nodes." + std::string(kRemoveLostNodes);
+  out.push_back(std::move(text));
+}
+
+/// Empty: the change waits for no removed node that is down.
+std::string removed_nodes_text(const ClusterConfig& config, const CoreStatus& core) {
+  const std::vector<NodeId>& awaited = core.list_change.waits_for;
+  std::vector<std::string> down;
+  for (const PeerStatus& peer : core.peers) {
+    const bool is_awaited = std::find(awaited.begin(), awaited.end(), peer.id) != awaited.end();
+    if (is_awaited && !is_reachable(peer) && find_node(config.nodes, peer.id) == nullptr) down.push_back(peer.id);
+  }
+  if (down.empty()) return {};
+  return "The change of the node list waits for removed nodes that are down: " + joined(down) +
+         ". They may have the only copies of strokes. Start them, if need be with the old cluster file and a reload "
+         "of the new one. If their disks are lost for good, delete " +
+         config::UnfinishedChange::kFileName + " in the store's folder of a node that stays, and restart that node.";
+}
+
+/// Empty: the list does not change.
+std::string list_change_text(const ClusterConfig& config, const CoreStatus& core) {
+  if (std::string text = removed_nodes_text(config, core); !text.empty()) return text;
+  using Stage = ListChangeStatus::Stage;
+  const ListChangeStatus& change = core.list_change;
+  const std::string& self = core.self;
+  const std::string others = joined(change.waits_for);
+  const std::string keep = change.leaves ? " Keep " + self + " running." : "";
+  const auto is_here_or_new = [](const PeerStatus& peer) { return peer.state != "down"; };
+  switch (change.stage) {
+    case Stage::waiting:
+      return "The node list changes once " + others + " can take part. Until then the old list is in force" +
+             (std::all_of(core.peers.begin(), core.peers.end(), is_here_or_new) ? ", and nothing changes for users."
+                                                                                : ".") +
+             " Put the cluster file on each server and reload its node, start new nodes, and upgrade those of an older "
+             "release. If a node is lost for good, remove its line in the same file.";
+    case Stage::moving:
+      return "The node list changes: " + self + " has given " + std::to_string(change.percent) +
+             " % of its drawings to their new homes" + (others.empty() ? "." : ", and is sending to " + others + ".") +
+             keep;
+    case Stage::moved:
+      return "The node list changes: " + self + " has given all drawings to their new homes" +
+             (others.empty() ? "." : ", and waits for " + others + ".") + keep;
+    case Stage::joining:
+      return self + " joins the cluster. It takes clients once the other nodes have given it its drawings.";
+    case Stage::left:
+      if (find_node(config.nodes, self) != nullptr)
+        return self + " has left the cluster, and is in the cluster file again. Restart it.";
+      return self + " has handed over its drawings and left the cluster. Its server may be switched off.";
+    case Stage::dropped:
+      return "The other nodes go on without " + self +
+             ", which has not handed over its drawings. It may have the only copies of strokes: keep its disk. Put its "
+             "line into the cluster file, reload all nodes, and remove it when that change is finished. If it is new "
+             "and has never had clients, stop it.";
+    case Stage::none:
+      break;
+  }
+  return {};
+}
+
+/// The lists differ although no listed peer has another one.
+void add_stranger(const CoreStatus& core, Problems& out) {
+  const auto differs = [](const PeerStatus& peer) { return is_reachable(peer) && !peer.same_list; };
+  const bool is_changing = core.list_change.stage != ListChangeStatus::Stage::none;
+  if (!core.lists_differ || is_changing || std::any_of(core.peers.begin(), core.peers.end(), differs)) return;
+  out.push_back("A node that is not in the cluster file connects to " + core.self +
+                ", whose log names it. Until this ends, no history is reported as complete. Ask that node with inkmesh "
+                "status before you stop it: it may have the only copies of strokes.");
+}
+
+void add_acknowledgements(const ClusterConfig& config, const CoreStatus& core, Problems& out) {
+  if (core.lacks_quorum.empty()) return;
+  const auto reachable = 1 + std::count_if(core.peers.begin(), core.peers.end(), is_reachable);
+  out.push_back(core.self + " acknowledges no strokes: each must be on the disks of " + core.lacks_quorum +
+                " (ack), but " + core.self + " reaches " + counted(static_cast<std::uint64_t>(reachable), "node") +
+                ", itself included" + (reachable < config.ack ? "" : ", and these are too few machines or zones") +
+                ". People can draw, and their strokes are acknowledged later (" + std::to_string(core.pending_acks) +
+                " waiting). Start the missing nodes, or repair the network." +
+                (config.ack_zones > 1 ? " If a zone is lost, see 'Change the cluster' in docs/operations.md." : ""));
+}
+
+void add_store(const Snapshot& now, Problems& out) {
+  const CoreStatus& core = now.core;
+  if (refuses_strokes(now)) out.push_back(full_store(core.self));
+  if (core.forks != 0) {
+    out.push_back(core.self + " and another node store different data for the same strokes (seen " +
+                  counted(core.forks, "time") +
+                  "), so clients see different drawings. The log names them after the word fork; docs/monitoring.md "
+                  "explains the repair.");
+  }
+  if (core.channel_origins_max > kOriginsMany) {
+    out.push_back("A channel on " + core.self + " has strokes of " + std::to_string(core.channel_origins_max) +
+                  " node processes. Its cursor is long, which slows down returning clients. Restart nodes less often, "
+                  "or continue in a new channel.");
+  }
+  if (core.standins != 0) {
+    out.push_back(
+        "For " + counted(core.standins, "channel") + ", " + core.self +
+        " uses another node in place of a home that is down or slow. No stroke is lost. Check the peers with a "
+        "high LAG.");
+  }
+}
+
+void add_memory(const Snapshot& now, Problems& out) {
+  const LoopStats& loop = now.loop;
+  constexpr std::uint64_t nearly = 90;
+  if (loop.memory_max_bytes == 0 || loop.memory_bytes < loop.memory_max_bytes / 100 * nearly) return;
+  out.push_back(now.core.self + " uses " + std::to_string(loop.memory_bytes >> 20U) + " MiB of " +
+                std::to_string(loop.memory_max_bytes >> 20U) +
+                " MiB (limits.memory). From 90 % on it refuses new clients of addresses that have many, at 100 % also "
+                "strokes. Raise limits.memory, or "
+                "add a node.");
+}
+
+void add_documents(const Snapshot& now, Problems& out) {
+  for (const Channel& drawing : now.documents.too_large) {
+    out.push_back("The Yjs document of " + drawing + " needs more than 64 MiB of memory on " + now.core.self +
+                  ", so it takes no more edits. Delete parts of it, or export it. Keep images and old versions outside "
+                  "of the document.");
+  }
+}
+
+void add_future_strokes(const CoreStatus& core, Problems& out) {
+  for (const StrokesAhead& ahead : core.strokes_ahead) {
+    const std::uint64_t days = ahead.ahead_ms / 86'400'000;
+    out.push_back("Strokes of " + ahead.node + " have times more than " + counted(days, "day") +
+                  " in the future, because its clock was or is wrong. They are painted over newer ones. Repair the "
+                  "clock of " +
+                  ahead.node + " (NTP).");
+  }
+}
+
+/// The mistakes in a file have a line each.
+std::string first_line(const std::string& reason) {
+  const std::size_t end = reason.find('\n');
+  if (end == std::string::npos) return reason;
+  const auto more = static_cast<std::uint64_t>(std::count(reason.begin(), reason.end(), '\n'));
+  return reason.substr(0, end) + " (and " + counted(more, "more mistake") + ")";
+}
+
+void add_reload(const Snapshot& now, Problems& out) {
+  const std::vector<std::string>& waiting = now.reload.needs_restart;
+  if (std::find(waiting.begin(), waiting.end(), "nodes") != waiting.end())
+    out.push_back(now.core.self + " listens at other addresses than its cluster file has. Restart it.");
+  const std::string& self = now.core.self;
+  if (!now.reload.failure.empty()) {
+    out.push_back(self + " could not take the changed settings when it was reloaded, and goes on with the old ones: " +
+                  first_line(now.reload.failure) + ". Correct this and reload " + self +
+                  " again. Until then it may not start again after a stop.");
+  }
+  if (!now.reload.renewal_failure.empty() && now.reload.renewal_failure != now.reload.failure) {
+    out.push_back(self + " could not take the changed certificate, and goes on with the old one: " +
+                  first_line(now.reload.renewal_failure) + ". Correct the files: " + self + " tries again by itself.");
+  }
+}
+
+/// Null: unknown.
+const mesh::MeshStats::Peer* link_to(const Snapshot& now, const PeerStatus& peer) {
+  const auto link = std::find_if(now.mesh.peers.begin(), now.mesh.peers.end(),
+                                 [&](const mesh::MeshStats::Peer& each) { return each.id == peer.id; });
+  return link == now.mesh.peers.end() ? nullptr : &*link;
+}
+
+void add_peer(const ClusterConfig& config, const Snapshot& now, const PeerStatus& peer, Problems& out) {
+  const CoreStatus& core = now.core;
+  const std::string keys =
+      is_encrypted(config) ? " If it runs, compare its key with the other nodes' cluster files." : "";
+  const std::string files =
+      std::string(" If it runs, compare ") +
+      (is_encrypted(config) ? "its key with the other nodes' cluster files" : "its cluster file with this node's") +
+      ": all nodes have keys, or none.";
+  const mesh::MeshStats::Peer* const link = link_to(now, peer);
+  const bool is_linked = link != nullptr && link->is_linked;
+  if (is_linked && !link->is_heard) {
+    out.push_back(core.self + " gets no heartbeats from " + peer.id +
+                  ", whose mesh address answers: other nodes store its "
+                  "channels meanwhile. Open the gossip address of " +
+                  peer.id + " to all nodes." + keys);
+  } else if (peer.state == "down") {
+    out.push_back(peer.id + " does not answer other nodes. They store its channels meanwhile. Start " + peer.id +
+                  " again if it has stopped, or repair the network." + files);
+  }
+  if (peer.state == "unknown") {
+    out.push_back(peer.id + " has not been reached by other nodes since they started. Start " + peer.id +
+                  " if it does not run." + files + std::string(kRemoveLostNodes));
+  }
+  if (!is_reachable(peer) && peer.deletions_missing != 0) {
+    out.push_back(
+        peer.id + " has not confirmed the deletion of " + counted(peer.deletions_missing, "channel") +
+        ". Its disk may still have their strokes. It deletes them when it starts. If its machine is broken for "
+        "good, nobody else may get its disk.");
+  }
+  if (is_reachable(peer) && link != nullptr && !is_linked && peer.other_version == 0) {
+    out.push_back(core.self + " cannot send strokes to " + peer.id + ", whose mesh address does not answer." + keys);
+  }
+  if (peer.full) out.push_back(full_store(peer.id));
+  // Nothing is known about the file of a peer that is not reachable or has only just started.
+  const bool joins = core.list_change.stage == ListChangeStatus::Stage::joining;
+  if (core.lists_differ && is_reachable(peer) && !peer.same_list && !joins) {
+    const auto [first, second] = std::minmax({core.self, peer.id});
+    out.push_back(first + " and " + second +
+                  " run with different cluster files (nodes, replicas or ack). Until this ends, no history is reported "
+                  "as complete. Put the same file on every server, and reload each node.");
+  }
+  if (peer.other_version != 0) {
+    const auto [older, newer] = std::minmax({unsigned{wire::kMeshVersion}, unsigned{peer.other_version}});
+    out.push_back("Some nodes use mesh protocol " + std::to_string(older) + ", others " + std::to_string(newer) +
+                  ". The two groups exchange no strokes until all nodes run the same release. Finish the upgrade.");
+  }
+  if (const auto& duplicate = peer.duplicate) {
+    out.push_back("Two processes run as " + peer.id + ". The other nodes ignore the one with epoch " +
+                  duplicate->epoch + (duplicate->address.empty() ? "" : " at " + duplicate->address) +
+                  ", which takes no clients. Stop the process that should not run.");
+  }
+}
+
+}  // namespace
+
+std::vector<std::string> access_problems(const ClusterConfig& config) {
+  Problems out;
+  if (config.open_to_all) {
+    out.push_back(
+        "Everybody who reaches a client port can read and write all drawings (auth: none). See docs/access.md.");
+  }
+  if (config.insecure && !is_encrypted(config)) {
+    out.push_back(
+        "Links between nodes are not encrypted (insecure: true): everybody who reaches the gossip and mesh ports can "
+        "read and write all drawings. See docs/access.md.");
+  }
+  return out;
+}
+
+std::vector<std::string> problems(const ClusterConfig& config, const Snapshot& now) {
+  const CoreStatus& core = now.core;
+  Problems out;
+  if (std::string text = list_change_text(config, core); !text.empty()) out.push_back(std::move(text));
+  // It knows nothing of the cluster any more.
+  if (core.list_change.has_left()) return out;
+  const std::string impairment = certificate_impairment(now.server, now.time_us);
+  for (const std::string& reason : core.not_ready_reasons) {
+    // The warning about the certificate says more.
+    if (reason != impairment) out.push_back(core.self + " takes no clients: " + reason);
+  }
+  add_reload(now, out);
+  add_resync(core, out);
+  add_stranger(core, out);
+  add_acknowledgements(config, core, out);
+  add_store(now, out);
+  for (Warning& warning : warnings(config, now))
+    out.push_back(std::move(warning.text));
+  add_memory(now, out);
+  add_documents(now, out);
+  for (const PeerStatus& peer : core.peers)
+    add_peer(config, now, peer, out);
+  add_future_strokes(core, out);
+  for (std::string& text : access_problems(config))
+    out.push_back(std::move(text));
+  // Several peers can show one and the same problem.
+  Problems distinct;
+  for (std::string& text : out) {
+    if (std::find(distinct.begin(), distinct.end(), text) == distinct.end()) distinct.push_back(std::move(text));
+  }
+  return distinct;
+}
+
+}  // namespace inkmesh::node

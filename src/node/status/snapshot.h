@@ -1,0 +1,95 @@
+// The state of a node at one moment, from which /metrics and /status are written.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <numeric>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "documents/document_output.h"
+#include "inkmesh/config.h"
+#include "inkmesh/core_status.h"
+#include "mesh/mesh.h"
+#include "node/process/process.h"
+#include "server/server.h"
+#include "store/common/store.h"
+#include "store/store_threads.h"
+
+namespace inkmesh::node {
+
+/// Work of the loop's thread.
+struct LoopStats {
+  std::uint64_t turns = 0;
+  std::uint64_t events = 0;
+  std::uint64_t busy_us_total = 0;  ///< from the end of a wait to the start of the next
+  std::uint64_t turn_us_max = 0;
+  double load = 0;                     ///< 0: idle; 1: the loop or the processors are always busy
+  std::uint64_t refused = 0;           ///< requests while the mailbox was full
+  std::uint64_t waiting = 0;           ///< in the mailboxes now
+  std::uint64_t memory_bytes = 0;      ///< see anonymous_bytes()
+  std::uint64_t memory_max_bytes = 0;  ///< what it may be
+};
+
+/// The result of reading changed files again.
+struct ReloadState {
+  std::string failure;                     ///< of the last reload; empty: it succeeded, or there was none
+  std::string renewal_failure;             ///< the same, of a changed certificate
+  std::vector<std::string> needs_restart;  ///< changed keys of the cluster file that a reload does not apply
+};
+
+struct Snapshot {
+  CoreStatus core;
+  server::ServerStats server;
+  mesh::MeshStats mesh;
+  store::StoreThreadStats store_threads;
+  store::StoreUsage store;
+  store::VerifyProgress verify;
+  LoopStats loop;
+  DocumentStats documents;
+  ProcessUsage process;
+  ReloadState reload;
+  std::optional<std::uint64_t> store_full_in_s;  ///< see Trends
+  std::uint64_t repairs_in_week = 0;             ///< of damaged strokes
+  TimeUs time_us = 0;                            ///< of the snapshot
+  std::string rewrite_failure;                   ///< see Rewriter
+  std::string dev_controls;                      ///< see RunOptions
+};
+
+/// The most that the store can use.
+inline std::uint64_t capacity_of(const store::StoreUsage& store) {
+  return store.capacity_bytes != 0 ? store.capacity_bytes : store.map_bytes;
+}
+
+/// What the store uses without its history, which makes room when strokes need it.
+inline std::uint64_t drawn_bytes(const store::StoreUsage& store) {
+  return store.used_bytes - std::min(store.used_bytes, store.history_bytes);
+}
+
+/// Room in the store before it refuses strokes.
+inline std::uint64_t room_of(const store::StoreUsage& store) {
+  const std::uint64_t usable = capacity_of(store) / 10 * 9;
+  return usable - std::min(usable, drawn_bytes(store));
+}
+
+inline bool refuses_strokes(const Snapshot& now) {
+  return now.core.full || (capacity_of(now.store) != 0 && room_of(now.store) == 0);
+}
+
+/// After this time, an operator has long known of lost strokes, and nothing reports them any more.
+constexpr TimeUs kLostShownUs = TimeUs{30} * 86'400 * 1'000'000;
+
+inline bool is_shown(const LostStrokes& lost, TimeUs time_us) {
+  return time_us < lost.since_us + kLostShownUs;
+}
+
+/// In all channels, as far as they are shown.
+inline std::uint64_t lost_strokes(const Snapshot& now) {
+  return std::accumulate(now.core.lost_strokes.begin(), now.core.lost_strokes.end(), std::uint64_t{0},
+                         [&now](std::uint64_t sum, const LostStrokes& lost) {
+                           return is_shown(lost, now.time_us) ? sum + lost.strokes : sum;
+                         });
+}
+
+}  // namespace inkmesh::node

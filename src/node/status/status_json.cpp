@@ -1,0 +1,303 @@
+#include "node/status/status_json.h"
+
+#include <unistd.h>
+#include <array>
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "base/cluster_config.h"
+#include "base/json_writer.h"
+#include "node/process/version.h"
+#include "node/status/problems.h"
+#include "wire/mesh_codec.h"
+
+namespace inkmesh::node {
+namespace {
+
+void add_list(JsonWriter& json, std::string_view name, const std::vector<std::string>& texts) {
+  json.key(name).begin_array();
+  for (const std::string& text : texts)
+    json.value(text);
+  json.end_array();
+}
+
+void add_nodes(JsonWriter& json, const ClusterConfig& config) {
+  json.key("nodes").begin_array();
+  for (const NodeSettings& node : config.nodes) {
+    json.begin_object();
+    json.member("id", node.id);
+    json.member("client", client_address(node));
+    json.end_object();
+  }
+  json.end_array();
+}
+
+void add_resync(JsonWriter& json, const CoreStatus& core) {
+  json.member("needs_resync", core.needs_resync);
+  if (core.needs_resync) json.member("resync_reason", name_of(core.resync_reason));
+  std::vector<std::string> missing;
+  for (const PeerStatus& peer : core.peers) {
+    if (peer.resync_waits) missing.push_back(peer.id);
+  }
+  add_list(json, "resync_waits_for", missing);
+}
+
+void add_list_change(JsonWriter& json, const ListChangeStatus& change) {
+  constexpr std::array<const char*, 7> stages = {"none", "waiting", "moving", "moved", "joining", "left", "dropped"};
+  json.key("list_change").begin_object();
+  json.member("stage", stages.at(static_cast<std::size_t>(change.stage)));
+  json.member("leaves", change.leaves);
+  json.member("percent", change.percent);
+  add_list(json, "waits_for", change.waits_for);
+  json.end_object();
+}
+
+void add_forwarded(JsonWriter& json, const PeerStatus& peer) {
+  json.key("forwarded").begin_object();
+  for (const auto& [reason, forwarded] :
+       {std::pair("interest", &peer.forwarded_interest), std::pair("home", &peer.forwarded_home),
+        std::pair("standin", &peer.forwarded_standin)}) {
+    json.key(reason).begin_object();
+    json.member("strokes", forwarded->strokes).member("bytes", forwarded->bytes).end_object();
+  }
+  json.member("signals", peer.forwarded_signals).end_object();
+}
+
+void add_channel(JsonWriter& json, const ChannelStatus& channel) {
+  json.begin_object();
+  json.member("channel", channel.name);
+  json.member("subscribers", channel.subscribers);
+  json.member("strokes", channel.strokes);
+  json.member("signals", channel.signals);
+  add_list(json, "homes", channel.homes);
+  add_list(json, "standins", channel.standins);
+  add_list(json, "interested", channel.interested);
+  json.end_object();
+}
+
+/// Where there are no tokens, a person who knows a channel's name can open it. So the names are only for administrators, and
+/// for the one person at `inkmesh dev`. Others learn of a channel that they name.
+void add_busy_channels(JsonWriter& json, const ClusterConfig& config, const Snapshot& now, std::string_view named) {
+  for (const ChannelStatus& channel : now.core.busy_channels) {
+    if (channel.name == named) add_channel(json.key("channel"), channel);
+  }
+  if (!config.auth && now.dev_controls.empty()) return;
+  json.key("busy_channels").begin_array();
+  for (const ChannelStatus& channel : now.core.busy_channels)
+    add_channel(json, channel);
+  json.end_array();
+}
+
+void add_peer(JsonWriter& json, const PeerStatus& peer, const mesh::MeshStats& mesh) {
+  json.begin_object();
+  json.member("id", peer.id);
+  json.member("state", peer.state);
+  json.member("epoch", peer.epoch);
+  json.member("lag_strokes", peer.lag_strokes);
+  json.member("window_bytes", peer.inflight_bytes);
+  json.member("zone_round_trip_ms", peer.round_trip_ms);
+  json.member("clock_offset_ms", peer.clock_offset_ms);
+  json.member("full", peer.full);
+  json.member("needs_resync", peer.needs_resync);
+  json.member("handed_over", peer.handed_over);
+  json.member("same_cluster_file", peer.same_list);
+  json.member("other_mesh_version", peer.other_version);
+  if (const auto& duplicate = peer.duplicate) {
+    json.member("duplicate_epoch", duplicate->epoch);
+    json.member("duplicate_address", duplicate->address);
+  }
+  json.member("deletions_missing", peer.deletions_missing);
+  json.member("interest_channels", peer.interest_channels);
+  add_forwarded(json, peer);
+  json.member("received_strokes", peer.received_strokes);
+  json.member("frames_sent", peer.frames_sent);
+  json.member("frames_received", peer.frames_received);
+  json.member("antientropy_bytes", peer.antientropy_bytes);
+  const auto link = std::find_if(mesh.peers.begin(), mesh.peers.end(),
+                                 [&](const mesh::MeshStats::Peer& each) { return each.id == peer.id; });
+  if (link != mesh.peers.end()) {
+    if (link->rtt_us > 0) json.member("rtt_us", link->rtt_us);
+    json.member("bytes_sent", link->bytes_sent);
+    json.member("bytes_received", link->bytes_received);
+    json.member("send_failed", link->send_failed);
+  }
+  json.end_object();
+}
+
+void add_store(JsonWriter& json, const Snapshot& now) {
+  const store::StoreUsage& usage = now.store;
+  const store::StoreThreadStats& threads = now.store_threads;
+  json.key("store").begin_object();
+  json.member("strokes", usage.strokes);
+  json.member("used_bytes", usage.used_bytes);
+  json.member("history_strokes", usage.history_strokes);
+  json.member("history_bytes", usage.history_bytes);
+  json.member("capacity_bytes", capacity_of(usage));
+  json.member("map_bytes", usage.map_bytes);
+  json.member("file_bytes", usage.file_bytes);
+  json.member("deleted_since", usage.deleted_since_us);
+  json.member("commits", threads.commits);
+  json.member("commit_us_max", threads.commit_us_max);
+  json.member("queue", threads.queue_now);
+  if (now.store_full_in_s) json.member("full_in_s", *now.store_full_in_s);
+  json.end_object();
+}
+
+void add_verify(JsonWriter& json, const Snapshot& now) {
+  const store::VerifyProgress& verify = now.verify;
+  json.begin_object();
+  json.member("running", verify.began_us != 0);
+  json.member("asked", verify.asked);
+  json.member("began", verify.began_us);
+  json.member("checked_bytes", verify.checked_bytes);
+  json.member("all_bytes", verify.all_bytes);
+  json.member("whole", verify.whole_us);
+  json.member("damaged", verify.damaged);
+  json.member("repaired", now.core.repairs);
+  json.member("waiting", now.core.damaged_records);
+  json.member("lost", lost_strokes(now));
+  json.end_object();
+}
+
+/// Drawings with strokes that the disk returned wrongly.
+void add_damage(JsonWriter& json, const Snapshot& now) {
+  json.key("damaged_channels").begin_array();
+  for (const DamagedChannel& damaged : now.core.damaged_channels) {
+    json.begin_object().member("channel", damaged.name).member("strokes", damaged.strokes);
+    add_list(json, "waits_for", damaged.waits_for);
+    json.end_object();
+  }
+  json.end_array();
+  json.key("lost_strokes").begin_array();
+  for (const LostStrokes& lost : now.core.lost_strokes) {
+    if (!is_shown(lost, now.time_us)) continue;
+    json.begin_object().member("channel", lost.channel).member("strokes", lost.strokes);
+    json.member("since", lost.since_us).end_object();
+  }
+  json.end_array();
+}
+
+void add_files(JsonWriter& json, const Snapshot& now) {
+  if (now.server.certificate_end_s != 0) {
+    constexpr std::int64_t second_us = 1'000'000;
+    json.key("certificate").begin_object();
+    json.member("begin", now.server.certificate_begin_s * second_us);
+    json.member("end", now.server.certificate_end_s * second_us).end_object();
+  }
+  json.member("reload_failure", now.reload.failure.empty() ? now.reload.renewal_failure : now.reload.failure);
+  add_list(json, "needs_restart", now.reload.needs_restart);
+}
+
+void add_strokes(JsonWriter& json, const CoreStatus& core) {
+  json.key("strokes").begin_object();
+  json.member("accepted", core.strokes_accepted);
+  json.member("delivered", core.strokes_delivered);
+  json.member("duplicates", core.duplicates);
+  json.member("acks_waiting", core.pending_acks);
+  json.end_object();
+  json.key("strokes_ahead").begin_array();
+  for (const StrokesAhead& ahead : core.strokes_ahead) {
+    json.begin_object().member("node", ahead.node).member("ahead_ms", ahead.ahead_ms).end_object();
+  }
+  json.end_array();
+}
+
+void add_documents(JsonWriter& json, const DocumentStats& documents) {
+  json.key("documents").begin_object();
+  json.member("open", documents.open);
+  json.member("people", documents.people);
+  json.member("bytes", documents.bytes);
+  json.member("merges", documents.merges);
+  add_list(json, "too_large", documents.too_large);
+  json.end_object();
+}
+
+void add_deletions(JsonWriter& json, const CoreStatus& core) {
+  json.key("deletions").begin_object();
+  json.member("channels", core.deleted_channels);
+  json.member("channels_unfinished", core.erasing_channels);
+  json.member("strokes", core.strokes_compacted);
+  json.member("compactions_due", core.compactions_due);
+  json.end_object();
+}
+
+}  // namespace
+
+std::string status_json(const ClusterConfig& config, const Snapshot& now, std::string_view channel) {
+  const CoreStatus& core = now.core;
+  JsonWriter json;
+  json.begin_object();
+  json.member("node", core.self);
+  json.member("pid", getpid());
+  json.member("epoch", core.epoch);
+  json.member("version", version());
+  json.member("mesh_version", wire::kMeshVersion);
+  json.member("ready", core.ready);
+  add_list(json, "reasons", core.not_ready_reasons);
+  add_list(json, "problems", problems(config, now));
+  add_nodes(json, config);
+  json.member("replicas", config.replicas);
+  json.member("ack", config.ack);
+  json.member("ack_zones", config.ack_zones);
+  json.member("cluster_files_differ", core.lists_differ);
+  add_list_change(json, core.list_change);
+  json.member("superseded_by", core.superseded_by);
+  json.member("full", core.full);
+  add_resync(json, core);
+  json.key("peers").begin_array();
+  for (const PeerStatus& peer : core.peers)
+    add_peer(json, peer, now.mesh);
+  json.end_array();
+  add_busy_channels(json, config, now, channel);
+  if (!now.dev_controls.empty()) json.member("dev_controls", now.dev_controls);
+  json.member("connections", now.server.connections);
+  json.member("subscriptions", core.subscriptions);
+  json.member("paused_subscriptions", core.paused_subscriptions);
+  json.member("interest_channels", core.interest_channels);
+  json.member("channels", core.channels);
+  json.member("channels_in_memory", core.channels_in_memory);
+  json.member("copies_given_away", core.copies_given_away);
+  json.member("channel_origins_max", core.channel_origins_max);
+  add_strokes(json, core);
+  add_documents(json, now.documents);
+  add_store(json, now);
+  add_deletions(json, core);
+  json.member("standins", core.standins);
+  json.member("forks", core.forks);
+  json.member("damaged_records", core.damaged_records);
+  json.member("repairs", core.repairs);
+  json.member("repairs_in_week", now.repairs_in_week);
+  add_damage(json, now);
+  add_verify(json.key("verify"), now);
+  add_files(json, now);
+  json.member("clock_lead_ms", core.clock_lead_ms);
+  json.member("resident_bytes", now.process.resident_bytes);
+  json.member("memory_bytes", now.loop.memory_bytes);
+  json.member("memory_limit_bytes", now.loop.memory_max_bytes);
+  json.end_object();
+  return json.take();
+}
+
+std::string verify_json(const Snapshot& now) {
+  JsonWriter json;
+  add_verify(json, now);
+  return json.take();
+}
+
+std::string nodes_json(const ClusterConfig& config, const CoreStatus& core) {
+  JsonWriter json;
+  json.begin_object().member("node", core.self).member("epoch", core.epoch);
+  add_nodes(json, config);
+  return json.end_object().take();
+}
+
+std::string ready_json(const CoreStatus& core) {
+  JsonWriter json;
+  json.begin_object().member("ready", core.ready);
+  add_list(json, "reasons", core.not_ready_reasons);
+  return json.end_object().take();
+}
+
+}  // namespace inkmesh::node

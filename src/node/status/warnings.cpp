@@ -1,0 +1,221 @@
+#include "node/status/warnings.h"
+
+#include <algorithm>
+#include <cstdlib>
+
+#include "base/text.h"
+#include "config/config_values.h"
+
+namespace inkmesh::node {
+namespace {
+
+constexpr std::int64_t kDayS = 86'400;
+constexpr TimeUs kSecondUs = 1'000'000;
+constexpr TimeUs kDayUs = 86'400 * kSecondUs;
+
+/// The store refuses publishes from 90 % on. The warning comes early enough to act.
+constexpr std::uint64_t kNearlyFullPercent = 80;
+constexpr std::int64_t kCertificateWarningS = 14 * kDayS;
+/// Publishes are refused from 60 s on.
+constexpr std::int64_t kClockWarningMs = 30'000;
+constexpr std::uint64_t kFillingWarningS = 604'800;
+constexpr std::uint64_t kVerifyMaxS = 7 * 86'400;
+/// One failed page of a disk has about ten strokes. A disk that fails has more of them.
+constexpr std::uint64_t kRepairsInWeekMany = 10;
+
+using Warnings = std::vector<Warning>;
+
+/// "2026-12-31 at 18:30 UTC".
+std::string moment(std::int64_t seconds) {
+  const std::string text = config::format_time(seconds);  // 2026-12-31T18:30:00Z
+  return text.substr(0, 10) + " at " + text.substr(11, 5) + " UTC";
+}
+
+/// "3 days", "47 hours", "119 minutes" or "119 seconds": the largest unit of which there are at least two.
+std::string span(std::uint64_t seconds) {
+  constexpr std::uint64_t minute = 60;
+  constexpr std::uint64_t hour = 60 * minute;
+  constexpr std::uint64_t day = 24 * hour;
+  if (seconds < 2 * minute) return counted(seconds, "second");
+  if (seconds < 2 * hour) return counted(seconds / minute, "minute");
+  return seconds < 2 * day ? counted(seconds / hour, "hour") : counted(seconds / day, "day");
+}
+
+void add_certificate(const ClusterConfig& config, const Snapshot& now, Warnings& out) {
+  const std::int64_t begin_s = now.server.certificate_begin_s;
+  const std::int64_t end_s = now.server.certificate_end_s;
+  if (end_s == 0) return;
+  const std::string& self = now.core.self;
+  const auto now_s = static_cast<std::int64_t>(now.time_us / kSecondUs);
+  const std::string file = config.tls ? " (" + config.tls->certificate + ")" : "";
+  const std::string renew = " Put a renewed certificate and its key in place of the old files: " + self +
+                            " takes them within 10 s, without a restart.";
+  const std::int64_t left_s = end_s - now_s;
+  if (now_s < begin_s) {
+    out.push_back({"certificate", "The certificate of " + self + file + " is valid only from " + moment(begin_s) +
+                                      " on: browsers do not connect to " + self + " before. Check the clock of " +
+                                      self + ". If it is right, use another certificate."});
+  } else if (left_s <= 0) {
+    out.push_back({"expired certificate", "The certificate of " + self + file + " expired on " + moment(end_s) +
+                                              ": browsers do not connect to " + self + "." + renew});
+  } else if (left_s < std::min(kCertificateWarningS, (end_s - begin_s) / 3)) {
+    out.push_back({"certificate", "The certificate of " + self + file + " expires on " + moment(end_s) + ", in " +
+                                      span(static_cast<std::uint64_t>(left_s)) +
+                                      ". From then on browsers do not connect to " + self + "." + renew});
+  }
+}
+
+void add_clock(const CoreStatus& core, Warnings& out) {
+  const std::string meaning =
+      " Strokes may be painted in a wrong order, and valid tokens and certificates be refused. At 60 s a node takes no "
+      "strokes.";
+  const std::int64_t lead_ms = core.clock_lead_ms;
+  if (std::abs(lead_ms) >= kClockWarningMs) {
+    out.push_back({"clock", "The clock of " + core.self + " is " + std::to_string(std::abs(lead_ms) / 1000) + " s " +
+                                (lead_ms > 0 ? "ahead of" : "behind") + " those of the other nodes." + meaning +
+                                " Repair its time synchronization (NTP)."});
+    return;
+  }
+  // The majority decides which clock is wrong. Of two nodes, neither is one.
+  if (core.peers.size() != 1 || core.peers[0].state != "up") return;
+  if (std::abs(core.peers[0].clock_offset_ms) < kClockWarningMs) return;
+  const auto [first, second] = std::minmax(core.self, core.peers[0].id);
+  out.push_back({"clock", "The clocks of " + first + " and " + second + " differ by more than 30 s." + meaning +
+                              " Repair the time synchronization (NTP) of both."});
+}
+
+void add_room(const Snapshot& now, Warnings& out) {
+  const std::uint64_t capacity = capacity_of(now.store);
+  if (capacity == 0 || refuses_strokes(now)) return;
+  const std::string& self = now.core.self;
+  const auto percent =
+      static_cast<std::uint64_t>(100 * static_cast<double>(drawn_bytes(now.store)) / static_cast<double>(capacity));
+  const bool fills = now.store_full_in_s && *now.store_full_in_s < kFillingWarningS;
+  if (percent < kNearlyFullPercent && !fills) return;
+  std::string text = "The store of " + self + " is " + std::to_string(percent) + " % full.";
+  if (fills) text += " If it goes on as in the last days, it has no room in " + span(*now.store_full_in_s) + ".";
+  out.push_back({"room", text + " At 90 % it refuses new strokes. " + advice_for_room(self)});
+}
+
+void add_verify(const Snapshot& now, Warnings& out) {
+  // A new store has not been checked yet.
+  const TimeUs since = now.verify.whole_us != 0 ? now.verify.whole_us : now.verify.began_us;
+  if (since == 0 || now.time_us < since) return;
+  // The times come from the clock, which may have been corrected since.
+  const std::uint64_t passed_s = std::min((now.time_us - since) / kSecondUs, now.process.uptime_s);
+  if (passed_s < kVerifyMaxS) return;
+  out.push_back(
+      {"verify", "The check of all strokes on the disk of " + now.core.self + " has not ended for " + span(passed_s) +
+                     ". Damaged strokes are found later, when fewer copies may be left. Run inkmesh verify for " +
+                     now.core.self + " at a quiet time: it checks faster."});
+}
+
+void add_damage(const CoreStatus& core, Warnings& out) {
+  if (core.damaged_channels.empty()) return;
+  std::vector<std::string> drawings;
+  std::vector<NodeId> waits_for;
+  for (const DamagedChannel& damaged : core.damaged_channels) {
+    drawings.push_back(damaged.name + " (" + counted(damaged.strokes, "stroke") + ")");
+    for (const NodeId& node : damaged.waits_for) {
+      if (std::find(waits_for.begin(), waits_for.end(), node) == waits_for.end()) waits_for.push_back(node);
+    }
+  }
+  std::sort(drawings.begin(), drawings.end());
+  std::sort(waits_for.begin(), waits_for.end());
+  std::string text = "The disk of " + core.self + " has damaged strokes of these drawings: " + joined(drawings) +
+                     ". They are at risk until another node sends a copy.";
+  if (!waits_for.empty()) {
+    text += " " + core.self + " waits for " + joined(waits_for) + ". Start the nodes of these that are down.";
+  }
+  out.push_back({"damage", text + " Keep the folders of all nodes, also that of " + core.self + "."});
+}
+
+void add_lost(const Snapshot& now, Warnings& out) {
+  std::vector<std::string> drawings;
+  for (const LostStrokes& lost : now.core.lost_strokes) {
+    if (!is_shown(lost, now.time_us)) continue;
+    drawings.push_back(lost.channel + " (" + counted(lost.strokes, "stroke") + ")");
+  }
+  if (drawings.empty()) return;
+  constexpr std::size_t kNamedMax = 24;
+  const std::size_t others = drawings.size() - std::min(drawings.size(), kNamedMax);
+  drawings.resize(drawings.size() - others);
+  std::sort(drawings.begin(), drawings.end());
+  if (others != 0) drawings.push_back("and " + std::to_string(others) + " more in lost_strokes of /status");
+  out.push_back(
+      {"loss",
+       "Strokes of these drawings are lost: " + joined(drawings) +
+           ". They were damaged on the disk, and no node has a copy. All other strokes are there. A document of Yjs "
+           "also lacks the text that builds on a lost edit. If you "
+           "have an exported copy, inkmesh import puts it into a drawing with another name. Before you restore a "
+           "backup, read 'Damaged disks' in docs/monitoring.md. This problem ends when a "
+           "backup brings the strokes back, when they are erased, or after 30 days. If an image is missing, add it "
+           "again: its loss is reported for the 30 days."});
+}
+
+void add_disk(const Snapshot& now, Warnings& out) {
+  if (now.repairs_in_week < kRepairsInWeekMany) return;
+  const std::string& self = now.core.self;
+  const bool is_whole = now.core.damaged_channels.empty() && now.core.damaged_records == 0;
+  out.push_back({"disk", "The disk of " + self + " damages strokes: " + std::to_string(now.repairs_in_week) +
+                             " in the last 7 days were replaced by copies of other nodes." +
+                             (is_whole ? " These are whole again." : "") + " The disk may fail soon. Stop " + self +
+                             ", copy its folder to another disk, and start it there. Keep the old disk until inkmesh "
+                             "status reports no problem."});
+}
+
+void add_index(const Snapshot& now, Warnings& out) {
+  if (now.store.has_index) return;
+  out.push_back({"index", now.core.self +
+                              " had no room for the index of its store when it started. It serves all drawings, "
+                              "but slowly, and needs more memory. Make room on its disk, or raise "
+                              "storage.map_size, and restart it."});
+}
+
+void add_deleted_bytes(const ClusterConfig& config, const Snapshot& now, Warnings& out) {
+  const TimeUs since = now.store.deleted_since_us;
+  if (since == 0) return;
+  const std::string& self = now.core.self;
+  const std::string meaning = " No client can read them, but a person with the disk can.";
+  if (!now.rewrite_failure.empty()) {
+    out.push_back({"deleted bytes", self + " could not remove the bytes of deleted strokes from its disk." + meaning +
+                                        " The reason: " + now.rewrite_failure});
+    return;
+  }
+  const std::uint64_t days = now.time_us > since ? (now.time_us - since) / kDayUs : 0;
+  if (days < config.storage.rewrite_within_days) return;
+  out.push_back({"deleted bytes",
+                 "The disk of " + self + " still has the bytes of strokes that were deleted " + counted(days, "day") +
+                     " ago (storage.rewrite_within_days: " + std::to_string(config.storage.rewrite_within_days) + ")." +
+                     meaning + " Restart " + self + " if its log does not show that it is removing them."});
+}
+
+}  // namespace
+
+std::vector<Warning> warnings(const ClusterConfig& config, const Snapshot& now) {
+  Warnings out;
+  add_certificate(config, now, out);
+  add_clock(now.core, out);
+  add_room(now, out);
+  add_lost(now, out);
+  add_damage(now.core, out);
+  add_disk(now, out);
+  add_verify(now, out);
+  add_deleted_bytes(config, now, out);
+  add_index(now, out);
+  return out;
+}
+
+std::string certificate_impairment(const server::ServerStats& server, TimeUs time_us) {
+  const auto now_s = static_cast<std::int64_t>(time_us / kSecondUs);
+  if (server.certificate_end_s == 0) return {};
+  if (now_s >= server.certificate_end_s) return "certificate: it has expired";
+  return now_s < server.certificate_begin_s ? "certificate: it is not valid yet" : std::string();
+}
+
+std::string advice_for_room(const NodeId& node) {
+  return "If the disk of " + node + " is full, free space on it, but not in the folder of a node: " + node +
+         " then goes on by itself. If storage.map_size is reached, raise it and restart " + node + ".";
+}
+
+}  // namespace inkmesh::node

@@ -1,0 +1,28 @@
+// What will go wrong for users if nobody acts within days, or has gone wrong for good: certificates, clocks, disks. Each text
+// says what happened, what it means for users, and what to do.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "inkmesh/config.h"
+#include "node/status/snapshot.h"
+
+namespace inkmesh::node {
+
+struct Warning {
+  std::string_view subject;  ///< stays while the text's numbers change
+  std::string text;
+};
+
+/// They are part of problems(), and the node logs each of them once a day.
+std::vector<Warning> warnings(const ClusterConfig& config, const Snapshot& now);
+
+/// Why browsers refuse the certificate at this time, for Impaired: "certificate: it has expired". Empty: they do not.
+std::string certificate_impairment(const server::ServerStats& server, TimeUs time_us);
+
+/// What an operator can do for a store without room. Text for a node that may be another one than this.
+std::string advice_for_room(const NodeId& node);
+
+}  // namespace inkmesh::node

@@ -1,0 +1,211 @@
+#include "store/common/disk_file.h"
+
+#include <fcntl.h>
+#include <pwd.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <sys/vfs.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <filesystem>
+#include <new>
+#include <system_error>
+#include <vector>
+
+#include "base/flush_folder.h"
+#include "store/common/store.h"
+
+namespace inkmesh::store {
+namespace {
+
+std::size_t whole_blocks(std::size_t size) {
+  return (size + kDiskBlockBytes - 1) / kDiskBlockBytes * kDiskBlockBytes;
+}
+
+/// File systems without a disk below the page cache.
+bool is_in_memory(int fd) {
+  constexpr unsigned long tmpfs = 0x01021994;
+  constexpr unsigned long ramfs = 0x858458f6;
+  struct statfs info {};
+  if (fstatfs(fd, &info) != 0) return false;
+  const auto type = static_cast<unsigned long>(info.f_type) & 0xffffffffUL;
+  return type == tmpfs || type == ramfs;
+}
+
+/// Blocks that another program has mapped stay in the cache. They are harmless if the disk has the same.
+void check_cached_blocks(const std::string& path, std::uint64_t size) {
+  constexpr std::size_t at_once = std::size_t{1} << 18;
+  DiskFile file(path);
+  std::vector<unsigned char> cached(at_once);
+  for (std::uint64_t begin = 0; begin < size; begin += at_once * kDiskBlockBytes) {
+    file.find_cached(begin, cached);
+    for (std::size_t block = 0; block < at_once; ++block) {
+      const std::uint64_t at = begin + block * kDiskBlockBytes;
+      if (cached[block] == 0 || at >= size) continue;
+      const std::size_t block_bytes = std::min<std::uint64_t>(kDiskBlockBytes, size - at);
+      const std::string_view in_memory = file.read_cached(at, block_bytes);
+      if (in_memory.empty() || file.read(at, block_bytes) == in_memory) continue;
+      throw StoreError("store " + path +
+                       ": the kernel's copy in memory differs from the disk, as after a failed flush, and another "
+                       "program has the file open. Nothing that was acknowledged is lost. End that program (`fuser " +
+                       path + "` finds it), and start the node again.");
+    }
+  }
+}
+
+}  // namespace
+
+void flush_names(const std::string& folder) {
+  if (const int code = flush_folder(folder)) throw_file_error(folder, "cannot be flushed to disk", code);
+}
+
+void throw_file_error(const std::string& path, const std::string& problem, int error) {
+  throw StoreError("store " + path + ": " + problem + ": " + std::generic_category().message(error) +
+                   advice(error, path));
+}
+
+bool means_full(int error) {
+  return error == ENOSPC || error == EDQUOT || error == EFBIG;
+}
+
+std::string own_user() {
+  const struct passwd* user = getpwuid(geteuid());
+  return user != nullptr ? user->pw_name : std::to_string(geteuid());
+}
+
+std::string advice(int error, const std::string& path) {
+  if (means_full(error)) return ". Make room on its disk.";
+  switch (error) {
+    case EACCES:
+    case EPERM: {
+      const std::string folder = std::filesystem::absolute(path).parent_path().string();
+      return ". This node runs as the user " + own_user() + ", and " + path +
+             " belongs to another one, as after a restore by root. Run `chown -R " + own_user() + ": " + folder +
+             "`, and start the node again.";
+    }
+    case EROFS:
+      return ". Its file system is read-only, as the kernel makes it after a disk error. Nothing that was "
+             "acknowledged " +
+             std::string(
+                 "is lost. Keep the folder, look for the reason in `dmesg`, and mount the disk for writing again.");
+    case EIO:
+      return ". The disk fails: look for the reason in `dmesg`. Keep the folder: it may have the only copy of some "
+             "strokes.";
+    default:
+      return {};
+  }
+}
+
+int flush(int fd) {
+  int code = 0;
+  do {
+    code = fdatasync(fd) == 0 ? 0 : errno;
+  } while (code == EINTR);
+  return code;
+}
+
+int write_all(int fd, std::string_view bytes, std::uint64_t offset) {
+  while (!bytes.empty()) {
+    const ssize_t written = pwrite(fd, bytes.data(), bytes.size(), static_cast<off_t>(offset));
+    if (written < 0 && errno == EINTR) continue;
+    if (written < 0) return errno;
+    if (written == 0) return EIO;
+    bytes.remove_prefix(static_cast<std::size_t>(written));
+    offset += static_cast<std::size_t>(written);
+  }
+  return 0;
+}
+
+DiskFile::DiskFile(const std::string& path)
+    : direct_(open(path.c_str(), O_RDONLY | O_DIRECT | O_CLOEXEC)),
+      cached_(open(path.c_str(), O_RDONLY | O_CLOEXEC)),
+      has_direct_(direct_) {
+  if (!cached_) throw_file_error(path, "cannot be opened", errno);
+  // On tmpfs such reads are the same as others, or are refused.
+  if (is_in_memory(cached_.get())) has_direct_ = false;
+}
+
+DiskFile::~DiskFile() {
+  if (map_ != nullptr) munmap(map_, map_bytes_);
+}
+
+char* DiskFile::Buffer::with_room(std::size_t needed) {
+  if (needed <= size) return memory.get();
+  void* fresh = nullptr;
+  if (posix_memalign(&fresh, kDiskBlockBytes, needed) != 0) throw std::bad_alloc();
+  memory.reset(static_cast<char*>(fresh));
+  size = needed;
+  return memory.get();
+}
+
+std::optional<std::string_view> DiskFile::read(std::uint64_t offset, std::size_t size) {
+  const std::size_t whole = whole_blocks(size);
+  char* const buffer = of_disk_.with_room(whole);
+  std::size_t done = 0;
+  while (done < whole) {
+    const auto at = static_cast<off_t>(offset + done);
+    if (!has_direct_) posix_fadvise(cached_.get(), at, static_cast<off_t>(whole - done), POSIX_FADV_DONTNEED);
+    const ssize_t got = pread((has_direct_ ? direct_ : cached_).get(), buffer + done, whole - done, at);
+    if (got < 0 && errno == EINTR) continue;
+    if (got < 0 && errno == EINVAL && has_direct_) {
+      has_direct_ = false;  // the file system wants larger blocks
+      continue;
+    }
+    if (got < 0) return std::nullopt;
+    done += static_cast<std::size_t>(got);
+    if (got == 0 || done % kDiskBlockBytes != 0) break;  // the end of the file
+  }
+  return std::string_view(buffer, std::min(done, size));
+}
+
+std::string_view DiskFile::read_cached(std::uint64_t offset, std::size_t size) {
+  cached_blocks_.resize(whole_blocks(size) / kDiskBlockBytes);
+  find_cached(offset, cached_blocks_);
+  if (std::find(cached_blocks_.begin(), cached_blocks_.end(), 0) != cached_blocks_.end()) return {};
+  char* const buffer = of_cache_.with_room(size);
+  const ssize_t got = pread(cached_.get(), buffer, size, static_cast<off_t>(offset));
+  return got == static_cast<ssize_t>(size) ? std::string_view(buffer, size) : std::string_view();
+}
+
+void DiskFile::find_cached(std::uint64_t offset, std::vector<unsigned char>& blocks) {
+  std::fill(blocks.begin(), blocks.end(), 0);
+  const std::uint64_t end = offset + blocks.size() * kDiskBlockBytes;
+  if (!map(end) || offset >= map_bytes_) return;
+  const std::size_t size = std::min(end, map_bytes_) - offset;
+  if (mincore(static_cast<char*>(map_) + offset, size, blocks.data()) != 0) {
+    std::fill(blocks.begin(), blocks.end(), 0);
+    return;
+  }
+  for (unsigned char& block : blocks)
+    block &= 1U;
+}
+
+/// Returns false when the file cannot be mapped. The map may end before `end`, with the file.
+bool DiskFile::map(std::uint64_t end) {
+  if (end <= map_bytes_) return true;
+  struct stat file {};
+  if (fstat(cached_.get(), &file) != 0) return false;
+  const std::uint64_t size = whole_blocks(static_cast<std::uint64_t>(file.st_size));
+  if (size == map_bytes_) return size != 0;
+  if (map_ != nullptr) munmap(map_, map_bytes_);
+  void* const fresh = mmap(nullptr, size, PROT_READ, MAP_SHARED, cached_.get(), 0);
+  map_ = fresh == MAP_FAILED ? nullptr : fresh;
+  map_bytes_ = fresh == MAP_FAILED ? 0 : size;
+  return map_ != nullptr;
+}
+
+void see_disk(int fd, const std::string& path) {
+  if (const int code = flush(fd); code != 0) throw_file_error(path, "cannot be flushed to disk", code);
+  if (is_in_memory(fd)) return;
+  struct stat file {};
+  if (fstat(fd, &file) != 0) throw_file_error(path, "cannot be read", errno);
+  if (file.st_size == 0) return;
+  if (const int code = posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED); code != 0) {
+    throw_file_error(path, "its cached pages cannot be dropped", code);
+  }
+  check_cached_blocks(path, static_cast<std::uint64_t>(file.st_size));
+}
+
+}  // namespace inkmesh::store

@@ -1,0 +1,550 @@
+#define XXH_INLINE_ALL
+#include "store/common/record.h"
+
+#include <xxhash.h>
+
+#include <cstring>
+#include <memory>
+#include <utility>
+
+#include "base/invariant.h"
+
+namespace inkmesh::store {
+namespace {
+
+static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "numbers are copied as they are in memory");
+
+constexpr std::size_t kChecksumBytes = 8;
+constexpr std::size_t kStrokeHeaderBytes = kChecksumBytes + 8 + 8 + 1 + 1;
+constexpr std::size_t kOpHeaderBytes = kChecksumBytes + 8 + 8 + 8;
+/// Of the ranges in a record.
+constexpr std::size_t kRangesBytesMax = std::size_t{128} << 10;
+constexpr std::size_t kStrokeValueBytesMax =
+    kStrokeHeaderBytes + kClientBytesMax + 1 + kUserBytesMax + 2 * kRangesBytesMax + kDataBytesMax;
+constexpr unsigned char kDuplicateFlag = 1;
+constexpr unsigned char kUserFlag = 2;     ///< the user follows the client
+constexpr unsigned char kRemovesFlag = 4;  ///< the ranges that it removes follow
+constexpr unsigned char kGapFlag = 8;
+constexpr unsigned char kFlagsMax = 15;
+/// In the size of a stroke's data in the WAL: ranges follow the data.
+constexpr std::uint32_t kRemovesBit = std::uint32_t{1} << 31U;
+/// In the number of a head.
+constexpr std::uint64_t kHasRemovalsBit = std::uint64_t{1} << 63U;
+constexpr std::uint32_t kWalMagic = 0x324a4b49;              // "IKJ2"
+constexpr std::uint32_t kWalMagicWithoutUsers = 0x314a4b49;  // "IKJ1"
+
+template <typename Number>
+void put(char* out, Number number) {
+  std::memcpy(out, &number, sizeof number);
+}
+
+template <typename Number = std::uint64_t>
+Number get(std::string_view bytes, std::size_t offset) {
+  Number number = 0;
+  std::memcpy(&number, bytes.data() + offset, sizeof number);
+  return number;
+}
+
+std::uint64_t checksum(std::string_view key, std::string_view body) {
+  return XXH3_64bits_withSeed(key.data(), key.size(), XXH3_64bits(body.data(), body.size()));
+}
+
+void seal(std::string_view key, char* value, std::size_t size) {
+  put(value, checksum(key, {value + kChecksumBytes, size - kChecksumBytes}));
+}
+
+bool intact(std::string_view key, std::string_view value) {
+  return get(value, 0) == checksum(key, value.substr(kChecksumBytes));
+}
+
+bool in_range(std::uint64_t number, std::uint64_t min) {
+  return number >= min && number <= kNumberMax;
+}
+
+void check_name(std::string_view name, std::size_t bytes_max) {
+  if (!name.empty() && name.size() <= bytes_max) return;
+  require(false, ("a name of " + std::to_string(name.size()) + " bytes in the store").c_str());
+}
+
+std::size_t whole_wal_blocks(std::size_t bytes) {
+  return (bytes + kWalBlockBytes - 1) / kWalBlockBytes * kWalBlockBytes;
+}
+
+template <typename Number>
+void append_number(std::string& out, Number number) {
+  out.resize(out.size() + sizeof number);
+  put(out.data() + out.size() - sizeof number, number);
+}
+
+void append_name(std::string& out, std::string_view name) {
+  check_name(name, kFileChannelBytesMax);
+  out.push_back(static_cast<char>(name.size()));
+  out.append(name);
+}
+
+/// Reads a payload. After a read past its end good() is false, and all that follows is empty or 0.
+class PayloadReader {
+ public:
+  explicit PayloadReader(std::string_view bytes) : bytes_(bytes) {}
+
+  bool good() const {
+    return good_;
+  }
+  bool at_end() const {
+    return bytes_.empty();
+  }
+  std::string_view bytes(std::size_t size) {
+    if (!good_ || size > bytes_.size()) {
+      good_ = false;
+      return {};
+    }
+    const std::string_view taken = bytes_.substr(0, size);
+    bytes_.remove_prefix(size);
+    return taken;
+  }
+  std::string_view name() {
+    return bytes(number<std::uint8_t>());
+  }
+  /// All that is left.
+  std::string_view rest() {
+    return bytes(bytes_.size());
+  }
+  template <typename Number = std::uint64_t>
+  Number number() {
+    const std::string_view taken = bytes(sizeof(Number));
+    return good_ ? get<Number>(taken, 0) : Number{0};
+  }
+
+ private:
+  std::string_view bytes_;
+  bool good_ = true;
+};
+
+/// The parts of a stroke's value after its numbers.
+struct StrokeParts {
+  unsigned char flags = 0;
+  std::string_view client;
+  std::string_view user;
+  std::optional<RangeSet> removes;
+  std::string_view data;
+  std::uint64_t running_hash = 0;  ///< of a gap
+  RangeSet ops;                    ///< of a gap
+};
+
+bool read_gap(std::string_view key, std::string_view value, PayloadReader& reader, StrokeParts& parts) {
+  parts.running_hash = reader.number();
+  std::optional<RangeSet> ops = RangeSet::from_bytes(reader.rest());
+  if (!ops) return false;
+  parts.ops = std::move(*ops);
+  const bool has_author = !parts.client.empty() || (parts.flags & (kDuplicateFlag | kUserFlag)) != 0;
+  return !has_author && get(value, 16) <= seq_in_key(key);
+}
+
+/// A stroke that the core cannot have written counts as damaged too: peers would refuse it.
+std::optional<StrokeParts> parts_of(std::string_view key, std::string_view value) {
+  // A damaged page can name a value that ends past the end of the file: its size is checked first.
+  if (value.size() < kStrokeHeaderBytes || value.size() > kStrokeValueBytesMax || !intact(key, value))
+    return std::nullopt;
+  StrokeParts parts;
+  parts.flags = static_cast<unsigned char>(value[kStrokeHeaderBytes - 2]);
+  PayloadReader reader(value.substr(kStrokeHeaderBytes - 1));
+  parts.client = reader.name();
+  if ((parts.flags & kUserFlag) != 0) {
+    parts.user = reader.name();
+    if (!valid_user(parts.user)) return std::nullopt;
+  }
+  if ((parts.flags & kRemovesFlag) != 0) {
+    parts.removes = RangeSet::from_bytes(reader.bytes(reader.number<std::uint32_t>()));
+    if (!parts.removes || parts.removes->empty()) return std::nullopt;
+  }
+  if ((parts.flags & kGapFlag) != 0) {
+    if (!read_gap(key, value, reader, parts)) return std::nullopt;
+  } else {
+    parts.data = reader.rest();
+    const bool has_content = !parts.data.empty() || parts.removes;
+    if (!valid_author(parts.client) || !has_content || parts.data.size() > kDataBytesMax) return std::nullopt;
+  }
+  const bool valid =
+      reader.good() && parts.flags <= kFlagsMax && in_range(get(value, 8), 0) && in_range(get(value, 16), 1);
+  return valid ? std::optional(std::move(parts)) : std::nullopt;
+}
+
+void append_ranges(std::string& out, const RangeSet& ranges) {
+  const std::string bytes = ranges.to_bytes();
+  append_number(out, static_cast<std::uint32_t>(bytes.size()));
+  out.append(bytes);
+}
+
+}  // namespace
+
+void Key::add(std::string_view bytes) {
+  std::memcpy(bytes_.data() + size_, bytes.data(), bytes.size());
+  size_ += bytes.size();
+  bytes_[size_++] = '\0';
+}
+
+void Key::add_number(std::uint64_t number) {
+  const std::uint64_t big_endian = __builtin_bswap64(number);
+  std::memcpy(bytes_.data() + size_, &big_endian, sizeof big_endian);
+  size_ += sizeof big_endian;
+}
+
+Key Key::of_stroke(std::string_view channel, std::string_view origin, Seq seq) {
+  check_name(channel, kFileChannelBytesMax);
+  check_name(origin, kOriginBytesMax);
+  Key key;
+  key.add(channel);
+  key.add(origin);
+  key.add_number(seq);
+  return key;
+}
+
+Key Key::of_head(std::string_view channel, std::string_view origin) {
+  check_name(channel, kFileChannelBytesMax);
+  check_name(origin, kOriginBytesMax);
+  Key key;
+  key.add(channel);
+  key.add(origin);
+  --key.size_;
+  return key;
+}
+
+Key Key::of_heads(std::string_view channel) {
+  check_name(channel, kFileChannelBytesMax);
+  Key key;
+  key.add(channel);
+  return key;
+}
+
+Key Key::of_op(std::string_view channel, std::string_view client, Op op) {
+  check_name(channel, kFileChannelBytesMax);
+  check_name(client, kClientBytesMax);
+  Key key;
+  key.add(channel);
+  key.add(client);
+  key.add_number(op);
+  return key;
+}
+
+void Key::set_seq(Seq seq) {
+  size_ -= sizeof seq;
+  add_number(seq);
+}
+
+Seq seq_in_key(std::string_view stroke_key) {
+  return __builtin_bswap64(get(stroke_key, stroke_key.size() - sizeof(Seq)));
+}
+
+Seq seq_in_key(std::string_view key, const Key& like) {
+  const std::size_t prefix_bytes = like.bytes().size() - sizeof(Seq);
+  const bool is_alike =
+      key.size() == like.bytes().size() && key.substr(0, prefix_bytes) == like.bytes().substr(0, prefix_bytes);
+  return is_alike ? seq_in_key(key) : 0;
+}
+
+bool is_intact(std::string_view key, std::string_view value) {
+  return value.size() >= kChecksumBytes && intact(key, value);
+}
+
+std::string with_checksum(std::string_view key, std::string_view body) {
+  std::string value;
+  append_number(value, checksum(key, body));
+  return value.append(body);
+}
+
+void encode_stroke(std::string_view key, const Stroke& stroke, bool is_duplicate, std::string& out) {
+  // All fields are named, here and below, so that a new one does not compile until it is stored.
+  const auto& [channel, origin, seq, ts, client, op, data, duplicate, user, removes, gap] = stroke;
+  out.clear();
+  append_number(out, std::uint64_t{0});
+  append_number(out, ts);
+  append_number(out, gap == nullptr ? op : gap->first);
+  out.push_back(static_cast<char>((is_duplicate ? kDuplicateFlag : 0) | (user.empty() ? 0 : kUserFlag) |
+                                  (removes == nullptr ? 0 : kRemovesFlag) | (gap == nullptr ? 0 : kGapFlag)));
+  out.push_back(static_cast<char>(client.size()));
+  out.append(client);
+  if (!user.empty()) append_name(out, user);
+  if (removes != nullptr) append_ranges(out, *removes);
+  if (gap == nullptr) {
+    out.append(data);
+  } else {
+    append_number(out, gap->running_hash);
+    out.append(gap->ops.to_bytes());
+  }
+  seal(key, out.data(), out.size());
+}
+
+StrokePtr decode_stroke(std::string_view key, std::string_view value, const Channel& channel, const Origin& origin,
+                        Seq seq) {
+  std::optional<StrokeParts> parts = parts_of(key, value);
+  if (!parts) return nullptr;
+  auto stroke = std::make_shared<Stroke>();
+  stroke->channel = channel;
+  stroke->origin = origin;
+  stroke->seq = seq;
+  stroke->ts = get(value, 8);
+  if (parts->removes) stroke->removes = std::make_shared<const RangeSet>(std::move(*parts->removes));
+  if ((parts->flags & kGapFlag) != 0) {
+    stroke->gap = std::make_shared<const Gap>(Gap{get(value, 16), parts->running_hash, std::move(parts->ops)});
+    return stroke;
+  }
+  stroke->op = get(value, 16);
+  stroke->duplicate = (parts->flags & kDuplicateFlag) != 0;
+  stroke->client = parts->client;
+  stroke->user = parts->user;
+  stroke->data = parts->data;
+  return stroke;
+}
+
+// ---- the history of removed strokes ---------------------------------------------------------------------------------
+// A value is `removed_at`, then the value of the stroke under a key that ends with `removed_at`. So the stroke's checksum covers both.
+
+namespace {
+
+std::string with_time(std::string_view key, std::uint64_t removed_at) {
+  std::string longer(key);
+  append_number(longer, removed_at);
+  return longer;
+}
+
+}  // namespace
+
+void encode_removed(std::string_view key, const Stroke& stroke, std::uint64_t removed_at, std::string& out) {
+  encode_stroke(with_time(key, removed_at), stroke, stroke.duplicate, out);
+  std::string time;
+  append_number(time, removed_at);
+  out.insert(0, time);
+}
+
+StrokePtr decode_removed(std::string_view key, std::string_view value, const Channel& channel, const Origin& origin,
+                         Seq seq) {
+  if (value.size() < sizeof(std::uint64_t)) return nullptr;
+  return decode_stroke(with_time(key, get(value, 0)), value.substr(sizeof(std::uint64_t)), channel, origin, seq);
+}
+
+std::optional<RemovedTimes> decode_removed_times(std::string_view key, std::string_view value) {
+  if (value.size() < sizeof(std::uint64_t)) return std::nullopt;
+  const std::uint64_t removed_at = get(value, 0);
+  const auto ts = decode_stroke_ts(with_time(key, removed_at), value.substr(sizeof(std::uint64_t)));
+  return ts ? std::optional(RemovedTimes{removed_at, *ts}) : std::nullopt;
+}
+
+std::string encode_forgotten(std::string_view key, const RangeSet& forgotten) {
+  std::string out(kChecksumBytes, '\0');
+  out.append(forgotten.to_bytes());
+  seal(key, out.data(), out.size());
+  return out;
+}
+
+std::optional<RangeSet> decode_forgotten(std::string_view key, std::string_view value) {
+  if (!is_intact(key, value)) return std::nullopt;
+  return RangeSet::from_bytes(value.substr(kChecksumBytes));
+}
+
+bool is_removed_intact(std::string_view key, std::string_view value) {
+  return names_in_key(key, sizeof(Seq)) ? decode_removed_times(key, value).has_value() : is_intact(key, value);
+}
+
+std::optional<TimeUs> decode_stroke_ts(std::string_view key, std::string_view value) {
+  if (!parts_of(key, value)) return std::nullopt;
+  return get(value, 8);
+}
+
+std::optional<Seq> decode_first_seq(std::string_view key, std::string_view value) {
+  const std::optional<StrokeParts> parts = parts_of(key, value);
+  if (!parts) return std::nullopt;
+  return (parts->flags & kGapFlag) != 0 ? get(value, 16) : seq_in_key(key);
+}
+
+void encode_head(std::string_view key, const Head& head, char* out) {
+  put(out + 8, head.seq | (head.has_removals ? kHasRemovalsBit : 0));
+  put(out + 16, head.running_hash);
+  put(out + 24, head.ts);
+  seal(key, out, kHeadValueBytes);
+}
+
+Head decode_damaged_head(std::string_view value) {
+  if (value.size() != kHeadValueBytes) return {};
+  const std::uint64_t seq = get(value, 8);
+  return {seq & ~kHasRemovalsBit, get(value, 16), get(value, 24), (seq & kHasRemovalsBit) != 0};
+}
+
+std::optional<Head> decode_head(std::string_view key, std::string_view value) {
+  if (value.size() != kHeadValueBytes || !intact(key, value)) return std::nullopt;
+  const Head head = decode_damaged_head(value);
+  return in_range(head.seq, 1) ? std::optional(head) : std::nullopt;
+}
+
+std::string_view origin_in_head_key(std::string_view key, std::string_view prefix) {
+  return key.substr(prefix.size());
+}
+
+std::string_view channel_in_head_key(std::string_view key) {
+  const std::size_t end = key.find('\0');
+  return end == std::string_view::npos ? std::string_view() : key.substr(0, end);
+}
+
+std::size_t encode_op(std::string_view key, const KnownOp& known, char* out) {
+  put(out + 8, known.seq);
+  put(out + 16, known.ts);
+  put(out + 24, known.data_hash);
+  known.origin.copy(out + kOpHeaderBytes, known.origin.size());
+  const std::size_t size = kOpHeaderBytes + known.origin.size();
+  seal(key, out, size);
+  return size;
+}
+
+std::optional<KnownOp> decode_op(std::string_view key, std::string_view value) {
+  if (value.size() <= kOpHeaderBytes || value.size() > kOpValueBytesMax || !intact(key, value)) return std::nullopt;
+  if (!valid_origin(value.substr(kOpHeaderBytes)) || !in_range(get(value, 8), 1) || !in_range(get(value, 16), 0)) {
+    return std::nullopt;
+  }
+  return KnownOp{Origin(value.substr(kOpHeaderBytes)), get(value, 8), get(value, 16), get(value, 24)};
+}
+
+void encode_removed_ops(std::string_view key, Op first, char* out) {
+  put(out + 8, first);
+  seal(key, out, kRemovedOpsBytes);
+}
+
+std::optional<Op> decode_removed_ops(std::string_view key, std::string_view value) {
+  if (value.size() != kRemovedOpsBytes || !intact(key, value)) return std::nullopt;
+  const Op first = get(value, 8);
+  return first >= 1 && first <= op_in_key(key) ? std::optional(first) : std::nullopt;
+}
+
+Op op_in_key(std::string_view op_key) {
+  return __builtin_bswap64(get(op_key, op_key.size() - sizeof(Op)));
+}
+
+std::optional<KeyNames> names_in_key(std::string_view key, std::size_t number_bytes) {
+  const std::size_t end = key.find('\0');
+  // A 0x00 follows each name, but not the last one of a head's key.
+  const std::size_t rest = number_bytes == 0 ? 0 : number_bytes + 1;
+  if (end == std::string_view::npos || key.size() <= end + 1 + rest) return std::nullopt;
+  const std::string_view other = key.substr(end + 1, key.size() - end - 1 - rest);
+  const bool has_end = rest == 0 || key[key.size() - rest] == '\0';
+  if (!has_end || !valid_channel(key.substr(0, end)) || other.find('\0') != std::string_view::npos) return std::nullopt;
+  return KeyNames{key.substr(0, end), other};
+}
+
+bool same_author(std::string_view op_key, std::string_view other) {
+  return op_key.size() == other.size() &&
+         op_key.substr(0, op_key.size() - sizeof(Op)) == other.substr(0, other.size() - sizeof(Op));
+}
+
+// ---- entries of the write-ahead log ---------------------------------------------------------------------------------
+
+void WalEntryWriter::begin() {
+  bytes_.assign(kWalHeaderBytes, '\0');
+  channel_ = {};
+  origin_ = {};
+}
+
+void WalEntryWriter::add(const Append::Item& item) {
+  const auto& [channel, origin, seq, ts, client, op, data, duplicate, user, removes, gap] = *item.stroke;
+  if (channel == channel_ && origin == origin_) {
+    bytes_.push_back('\0');
+  } else {
+    append_name(bytes_, channel);
+    append_name(bytes_, origin);
+    channel_ = channel;
+    origin_ = origin;
+  }
+  append_name(bytes_, client);
+  bytes_.push_back(static_cast<char>(user.size()));
+  bytes_.append(user);
+  for (const std::uint64_t number : {seq, ts, op, item.running_hash})
+    append_number(bytes_, number);
+  append_number(bytes_, static_cast<std::uint32_t>(data.size()) | (removes == nullptr ? 0 : kRemovesBit));
+  bytes_.append(data);
+  if (removes != nullptr) append_ranges(bytes_, *removes);
+}
+
+std::size_t WalEntryWriter::bytes() const {
+  return whole_wal_blocks(bytes_.size());
+}
+
+std::string_view WalEntryWriter::finish(std::uint64_t generation, std::uint64_t previous, std::uint64_t& checksum) {
+  const auto payload_bytes = static_cast<std::uint32_t>(bytes_.size() - kWalHeaderBytes);
+  put(bytes_.data() + 8, previous);
+  put(bytes_.data() + 16, generation);
+  put(bytes_.data() + 24, payload_bytes);
+  put(bytes_.data() + 28, kWalMagic);
+  checksum = XXH3_64bits(bytes_.data() + 8, bytes_.size() - 8);
+  put(bytes_.data(), checksum);
+  bytes_.resize(whole_wal_blocks(bytes_.size()), '\0');
+  return bytes_;
+}
+
+std::size_t WalEntry::bytes() const {
+  return whole_wal_blocks(kWalHeaderBytes + payload.size());
+}
+
+std::optional<WalEntry> decode_wal_entry(std::string_view bytes) {
+  if (bytes.size() < kWalHeaderBytes) return std::nullopt;
+  const auto magic = get<std::uint32_t>(bytes, 28);
+  if (magic != kWalMagic && magic != kWalMagicWithoutUsers) return std::nullopt;
+  const std::size_t size = kWalHeaderBytes + get<std::uint32_t>(bytes, 24);
+  if (size > bytes.size()) return std::nullopt;
+  if (get(bytes, 0) != XXH3_64bits(bytes.data() + 8, size - 8)) return std::nullopt;
+  return WalEntry{get(bytes, 0), get(bytes, 8), get(bytes, 16), bytes.substr(kWalHeaderBytes, size - kWalHeaderBytes),
+                  magic == kWalMagic};
+}
+
+namespace {
+
+/// Reads the strokes up to the first invalid one. Returns false if there is one.
+bool read_strokes(std::string_view payload, bool has_users, std::vector<Append::Item>& items) {
+  PayloadReader reader(payload);
+  std::string_view channel;
+  std::string_view origin;
+  while (!reader.at_end()) {
+    if (const std::string_view name = reader.name(); !name.empty()) {
+      channel = name;
+      origin = reader.name();
+      if (!valid_channel(channel) || !valid_origin(origin)) return false;
+    }
+    const std::string_view client = reader.name();
+    const std::string_view user = has_users ? reader.name() : std::string_view();
+    const auto seq = reader.number();
+    const auto ts = reader.number();
+    const auto op = reader.number();
+    const auto running_hash = reader.number();
+    const auto data_bytes = reader.number<std::uint32_t>();
+    const std::string_view data = reader.bytes(data_bytes & ~kRemovesBit);
+    std::shared_ptr<const RangeSet> removes;
+    if ((data_bytes & kRemovesBit) != 0) {
+      std::optional<RangeSet> ranges = RangeSet::from_bytes(reader.bytes(reader.number<std::uint32_t>()));
+      if (!ranges || ranges->empty()) return false;
+      removes = std::make_shared<const RangeSet>(std::move(*ranges));
+    }
+    const bool valid = reader.good() && !channel.empty() && valid_author(client) && in_range(seq, 1) &&
+                       (user.empty() || valid_user(user)) && in_range(ts, 0) && in_range(op, 1) &&
+                       (!data.empty() || removes != nullptr) && data.size() <= kDataBytesMax;
+    if (!valid) return false;
+    items.push_back({std::make_shared<Stroke>(Stroke{Channel(channel), Origin(origin), seq, ts, ClientName(client), op,
+                                                     std::string(data), false, std::string(user), std::move(removes)}),
+                     running_hash});
+  }
+  return true;
+}
+
+}  // namespace
+
+std::optional<std::vector<Append::Item>> strokes_of(const WalEntry& entry) {
+  std::vector<Append::Item> items;
+  if (!read_strokes(entry.payload, entry.has_users, items)) return std::nullopt;
+  return items;
+}
+
+std::optional<DamagedWalEntry> decode_damaged_wal_entry(std::string_view bytes) {
+  if (bytes.size() < kWalHeaderBytes) return std::nullopt;
+  const auto magic = get<std::uint32_t>(bytes, 28);
+  if (magic != kWalMagic && magic != kWalMagicWithoutUsers) return std::nullopt;
+  DamagedWalEntry entry{get(bytes, 16), {}};
+  read_strokes(bytes.substr(kWalHeaderBytes, get<std::uint32_t>(bytes, 24)), magic == kWalMagic, entry.items);
+  return entry;
+}
+
+}  // namespace inkmesh::store

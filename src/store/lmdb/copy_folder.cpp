@@ -1,0 +1,39 @@
+#include "store/lmdb/copy_folder.h"
+
+#include <filesystem>
+#include <system_error>
+
+#include "store/common/disk_file.h"
+#include "store/common/store.h"
+
+namespace inkmesh::store {
+
+std::string folder_of_copy(const std::string& folder) {
+  return folder + "/data.new";
+}
+
+std::string no_room_for_rewrite(std::uint64_t needed_bytes) {
+  return "the disk has no room for the new file. Free " + std::to_string((needed_bytes >> 20U) + 1) +
+         " MiB on it, and wait an hour or restart the node.";
+}
+
+void remove_copy(const std::string& folder) {
+  std::error_code error;
+  std::filesystem::remove_all(folder_of_copy(folder), error);
+  if (error) {
+    throw StoreError("store folder " + folder_of_copy(folder) + ": cannot be removed: " + error.message() +
+                     ". Remove it, and start the node again.");
+  }
+}
+
+std::string replace_file(const std::string& folder) {
+  std::error_code error;
+  // LMDB's table of readers has the number of the old file's last commit. LMDB creates it anew.
+  std::filesystem::remove(folder + "/lock.mdb", error);
+  if (!error) std::filesystem::rename(folder_of_copy(folder) + "/data.mdb", folder + "/data.mdb", error);
+  if (error) return "the new file cannot replace data.mdb: " + error.message() + ".";
+  flush_names(folder);
+  return {};
+}
+
+}  // namespace inkmesh::store

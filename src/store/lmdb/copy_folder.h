@@ -1,0 +1,17 @@
+// The folder in which a rewrite makes the new data.mdb (store/rewrite.h). `folder` is always that of the store.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+namespace inkmesh::store {
+
+std::string folder_of_copy(const std::string& folder);
+/// Removes what a rewrite has left. Throws StoreError.
+void remove_copy(const std::string& folder);
+/// Puts the copy in place of data.mdb: a crash leaves one or the other. Returns why it failed; empty: it did not.
+std::string replace_file(const std::string& folder);
+/// The reason, for an operator.
+std::string no_room_for_rewrite(std::uint64_t needed_bytes);
+
+}  // namespace inkmesh::store

@@ -1,0 +1,17 @@
+// The mark that tells since when the files of a store have bytes of deleted strokes. A rewrite removes these bytes (store/rewrite.h).
+#pragma once
+
+#include "inkmesh/types.h"
+
+struct MDB_txn;
+
+namespace inkmesh::store {
+
+/// Every transaction that deletes records calls this, which sets kDeletedEntry. An earlier time stays.
+/// `meta`: the handle of that table.
+void mark_deleted(MDB_txn* txn, unsigned meta, TimeUs now_us);
+/// 0: the store's files have no bytes of deleted strokes.
+TimeUs deleted_since(MDB_txn* txn, unsigned meta);
+void set_deleted_since(MDB_txn* txn, unsigned meta, TimeUs since_us);
+
+}  // namespace inkmesh::store

@@ -1,0 +1,52 @@
+// The table `removed`: what it takes and loses apart from the strokes that compaction moves there.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "inkmesh/effect.h"
+#include "inkmesh/event.h"
+#include "inkmesh/range_set.h"
+#include "store/common/store.h"
+#include "store/lmdb/lmdb_env.h"
+#include "store/lmdb/write_batch.h"
+
+namespace inkmesh::store {
+
+/// Opens the table with these flags. A release without a history may have run since, and have deleted channels, and strokes for good:
+/// then the table is emptied.
+void open_history(MDB_txn* txn, unsigned flags, Tables& tables);
+/// Adds its size to `usage`.
+void add_history(MDB_txn* txn, const Tables& tables, std::uint64_t page_bytes, StoreUsage& usage);
+
+class HistoryTable {
+ public:
+  /// Runs the function in a write transaction of the store.
+  using Write = std::function<WriteOutcome(const std::function<void(WriteBatch&)>&)>;
+
+  /// All must outlive the object.
+  HistoryTable(SnapshotPool& snapshots, const Tables& tables, Write write)
+      : snapshots_(snapshots), tables_(tables), write_(std::move(write)) {}
+
+  /// `forgotten`: the strokes that the channel's log removes for good. Adds those that are known already, and stores those that are
+  /// not: an earlier release has stored such removals. Returns false when the store does not take the write.
+  bool add_forgotten(const Channel& channel, RangeSet& forgotten);
+  /// With Compact::forget_before: deletes what has to leave the history, and sets the fields of the answer that concern it. Returns
+  /// false when the store does not take the writes.
+  bool shorten(const Compact& compact, const RangeSet& forgotten, Compacted& answer);
+
+  /// See Store::shrink_history().
+  bool shrink();
+
+ private:
+  bool shorten_some(const Compact& compact, const RangeSet& forgotten, std::string& from, Compacted& answer);
+  /// The keys of some thousand removed strokes.
+  std::vector<std::string> first_strokes();
+
+  SnapshotPool& snapshots_;
+  const Tables& tables_;
+  const Write write_;
+};
+
+}  // namespace inkmesh::store

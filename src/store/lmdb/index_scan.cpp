@@ -1,0 +1,95 @@
+#include "store/lmdb/index_scan.h"
+
+#include <algorithm>
+
+#include "model/deleted_channels.h"
+#include "model/gaps.h"
+#include "model/state_hash.h"
+#include "store/common/record.h"
+#include "store/lmdb/index_records.h"
+
+namespace inkmesh::store {
+namespace {
+
+bool is_in(HashRange range, std::uint64_t hash) {
+  return hash >= range.first && hash <= range.last;
+}
+
+StoredHead head_in(const TablesView& view, const Record& record) {
+  const std::string_view channel = channel_in_head_key(record.key);
+  const auto head = decode_head(record.key, record.value);
+  if (!head || channel.empty()) throw DamagedHead(view.folder, record.key);
+  return {Channel(channel),  Origin(record.key.substr(channel.size() + 1)), head->seq, head->running_hash, head->ts,
+          head->has_removals};
+}
+
+/// Adds the entry of a channel with these heads, and empties them.
+void add_entry(std::vector<StoredHead>& heads, IndexRecords& records) {
+  if (heads.empty()) return;
+  IndexEntry entry{core::state_hash_of(heads)};
+  for (const StoredHead& head : heads) {
+    entry.has_removals = entry.has_removals || head.has_removals;
+    // The core asks its peers for such a hash when it wakes the channel.
+    entry.is_changed = entry.is_changed || head.running_hash == core::kUnknownHash;
+  }
+  std::string key = entry_key(heads.front().channel);
+  std::string value = encode_entry(key, entry);
+  records.emplace_back(std::move(key), std::move(value));
+  heads.clear();
+}
+
+}  // namespace
+
+std::vector<StoredHead> stored_heads(const TablesView& view, const Channel& channel) {
+  std::vector<StoredHead> heads;
+  const Key key = Key::of_heads(channel);
+  const std::string_view prefix = key.bytes();
+  TableCursor cursor(view.txn, view.tables.heads);
+  for (auto record = cursor.find(MDB_SET_RANGE, prefix); record && record->key.substr(0, prefix.size()) == prefix;
+       record = cursor.find(MDB_NEXT))
+    heads.push_back(head_in(view, *record));
+  return heads;
+}
+
+IndexRecords scan_channels(const TablesView& view, HashRange range) {
+  IndexRecords records;
+  std::vector<StoredHead> heads;
+  std::uint64_t left = entry_count(view.txn, view.tables.heads);
+  std::string_view last;
+  TableCursor cursor(view.txn, view.tables.heads);
+  for (auto record = cursor.find(MDB_FIRST); record; record = cursor.find(MDB_NEXT), --left) {
+    // With a damaged branch page LMDB skips heads or returns some twice. The strokes of a skipped head would be lost.
+    if (std::exchange(last, record->key) >= record->key || left == 0) throw_damaged(view.folder, "the table heads");
+    const std::string_view channel = channel_in_head_key(record->key);
+    if (!heads.empty() && heads.front().channel != channel) add_entry(heads, records);
+    if (is_in(range, channel_hash(channel))) heads.push_back(head_in(view, *record));
+  }
+  if (left != 0) throw_damaged(view.folder, "the table heads");
+  add_entry(heads, records);
+  std::sort(records.begin(), records.end());
+  return records;
+}
+
+IndexRecords scan_deletions(const TablesView& view, HashRange range) {
+  IndexRecords records;
+  const Key first = Key::of_heads(kDeletionsChannel);
+  const std::string_view prefix = first.bytes();
+  TableCursor cursor(view.txn, view.tables.strokes);
+  for (auto record = cursor.find(MDB_SET_RANGE, prefix); record && record->key.substr(0, prefix.size()) == prefix;
+       record = cursor.find(MDB_NEXT)) {
+    const auto names = names_in_key(record->key, sizeof(Seq));
+    const StrokePtr stroke = names ? decode_stroke(record->key, record->value, kDeletionsChannel, Origin(names->other),
+                                                   seq_in_key(record->key))
+                                   : nullptr;
+    const auto name = stroke == nullptr ? std::nullopt : core::DeletedChannels::name_in(*stroke);
+    if (!name || !is_in(range, core::DeletedChannels::hash_in(*name))) continue;
+    const std::string key = index_key(IndexKind::deletion, *name);
+    records.emplace_back(key, encode_deletion(key, {stroke->origin, stroke->seq}));
+  }
+  std::sort(records.begin(), records.end());
+  const auto is_same = [](const auto& a, const auto& b) { return a.first == b.first; };
+  records.erase(std::unique(records.begin(), records.end(), is_same), records.end());
+  return records;
+}
+
+}  // namespace inkmesh::store

@@ -1,0 +1,235 @@
+#include "store/lmdb/index_writer.h"
+
+#include <algorithm>
+
+#include "base/clock.h"
+#include "model/deleted_channels.h"
+#include "model/state_hash.h"
+#include "store/lmdb/deleted_mark.h"
+
+namespace inkmesh::store {
+namespace {
+
+// Of one transaction. Other writers wait for it.
+constexpr std::size_t kSummedAtOnce = 50'000;
+constexpr std::size_t kSumsDeletedAtOnce = 4096;
+
+}  // namespace
+
+void IndexWriter::write(MDB_dbi table, const std::string& key, const std::string& value) {
+  put(txn_, table, key, value);
+  ++writes_;
+  bytes_ += key.size() + value.size();
+}
+
+void IndexWriter::remove(MDB_dbi table, std::string_view key) {
+  erase(txn_, table, key);
+  ++writes_;
+}
+
+std::vector<std::string> IndexWriter::keys_with(MDB_dbi table, const std::string& prefix, std::size_t max) const {
+  std::vector<std::string> keys;
+  TableCursor cursor(txn_, table);
+  for (auto record = cursor.find(MDB_SET_RANGE, prefix);
+       record && record->key.substr(0, prefix.size()) == prefix && keys.size() < max; record = cursor.find(MDB_NEXT))
+    keys.emplace_back(record->key);
+  return keys;
+}
+
+void IndexWriter::finish() {
+  for (const auto& [key, change] : sum_changes_) {
+    std::string_view value;
+    RangeSum sum = get(txn_, tables_.index, key, value) ? decode_sum({key, value}) : RangeSum();
+    add_to(sum, change);
+    sum.channels == 0 ? remove(tables_.index, key) : write(tables_.index, key, encode_sum(key, sum));
+  }
+  const IndexStamp before = read_stamp(txn_, tables_.meta);
+  write_stamp(txn_, tables_.meta,
+              {tables_.has_index(), before.channels + more_channels_, before.deletions + more_deletions_});
+}
+
+// ---- entries --------------------------------------------------------------------------------------------------------
+
+std::optional<IndexEntry> IndexWriter::entry(const Channel& channel) const {
+  const std::string key = entry_key(channel);
+  std::string_view value;
+  return get(txn_, tables_.index, key, value) ? std::optional(decode_entry({key, value})) : std::nullopt;
+}
+
+/// Nothing: the channel has no entry.
+void IndexWriter::replace(const Channel& channel, const std::optional<IndexEntry>& before,
+                          const std::optional<IndexEntry>& after) {
+  const std::string key = entry_key(channel);
+  after ? write(tables_.index, key, encode_entry(key, *after)) : remove(tables_.index, key);
+  more_channels_ += std::uint64_t{after.has_value()} - std::uint64_t{before.has_value()};
+
+  const IndexEntry was = before.value_or(IndexEntry());
+  const IndexEntry is = after.value_or(IndexEntry());
+  if (was.due_ms() != is.due_ms() || was.upkeep.history_ms != is.upkeep.history_ms) {
+    if (const auto due_ms = was.due_ms()) remove(tables_.index, index_key(IndexKind::due, *due_ms, channel));
+    if (const auto due_ms = is.due_ms()) {
+      const std::string due = index_key(IndexKind::due, *due_ms, channel);
+      write(tables_.index, due, encode_due(due, is.upkeep.history_ms != 0));
+    }
+  }
+
+  if (was.state_hash == is.state_hash) return;
+  if (!kept_) {
+    kept_.emplace();
+    for (const SummedList& summed : summed_lists(txn_, tables_))
+      kept_->push_back({summed, Sharing(summed.list, summed.self)});
+  }
+  const std::uint64_t hash = number_in_index_key(key);
+  for (const KeptSums& kept : *kept_) {
+    if (part_of_hash(hash, kFineDepth) < kept.summed.summed_parts)
+      add_to_sums(kept, hash, change_of_sum(hash, was.state_hash, is.state_hash));
+  }
+}
+
+void IndexWriter::set_heads(const Channel& channel, const std::vector<StoredHead>& heads) {
+  const std::optional<IndexEntry> before = entry(channel);
+  if (heads.empty() && before && before->is_leaving) {
+    const std::string key = given_key(core::DeletedChannels::name_of(channel), channel);
+    std::string_view value;
+    if (get(txn_, tables_.given, key, value))
+      write(tables_.given, key, encode_given(key, {decode_given({key, value}).own, 0}));
+  }
+  if (heads.empty()) return replace(channel, before, std::nullopt);
+  IndexEntry after = before.value_or(IndexEntry());
+  after.state_hash = core::state_hash_of(heads);
+  after.has_removals =
+      std::any_of(heads.begin(), heads.end(), [](const StoredHead& head) { return head.has_removals; });
+  after.is_changed = true;
+  if (!before) {
+    std::string_view place;
+    const std::string deletion = index_key(IndexKind::deletion, core::DeletedChannels::name_of(channel));
+    after.is_deleted = get(txn_, tables_.index, deletion, place);
+  }
+  replace(channel, before, after);
+}
+
+void IndexWriter::add_deletion(std::string_view name, const DeletionPlace& place) {
+  const std::string key = index_key(IndexKind::deletion, name);
+  std::string_view known;
+  if (!get(txn_, tables_.index, key, known)) ++more_deletions_;
+  write(tables_.index, key, encode_deletion(key, place));
+  const std::string same_hash = index_key(IndexKind::channel, core::DeletedChannels::hash_in(name));
+  for (const std::string& found : keys_with(tables_.index, same_hash, SIZE_MAX)) {
+    const Channel channel(name_in_index_key(found));
+    const std::optional<IndexEntry> before = entry(channel);
+    if (!before || core::DeletedChannels::name_of(channel) != name) continue;
+    IndexEntry after = *before;
+    after.is_deleted = true;
+    replace(channel, before, after);
+  }
+  // Free pages may have the strokes of a copy that was given away.
+  for (const std::string& given : keys_with(tables_.given, std::string(name), SIZE_MAX)) {
+    remove(tables_.given, given);
+    mark_deleted(txn_, tables_.meta, wall_us());
+  }
+}
+
+void IndexWriter::put_to_rest(const PutToRest::Item& item) {
+  const std::optional<IndexEntry> before = entry(item.channel);
+  if (!before || before->state_hash != item.state_hash) return;
+  IndexEntry after = *before;
+  after.is_changed = false;
+  after.upkeep = item.upkeep;
+  replace(item.channel, before, after);
+}
+
+bool IndexWriter::begin_to_give(const GiveAway::Item& item) {
+  const std::optional<IndexEntry> before = entry(item.channel);
+  if (!before) return false;
+  IndexEntry after = *before;
+  after.is_leaving = true;
+  replace(item.channel, before, after);
+  const std::string key = given_key(core::DeletedChannels::name_of(item.channel), item.channel);
+  write(tables_.given, key, encode_given(key, {item.own, before->state_hash}));
+  if (before->is_deleted) mark_deleted(txn_, tables_.meta, wall_us());
+  return true;
+}
+
+// ---- sums -----------------------------------------------------------------------------------------------------------
+
+void IndexWriter::add_to_sums(const KeptSums& kept, std::uint64_t hash, const RangeSum& change) {
+  for (const core::NodeIx peer : kept.sharing.peers_of(hash)) {
+    for (const unsigned depth : {kCoarseDepth, kFineDepth})
+      add_to(sum_changes_[sum_key(kept.summed.hash, peer, depth, part_of_hash(hash, depth))], change);
+  }
+}
+
+void IndexWriter::write_list(const SummedList& summed) {
+  const std::string key = index_key(IndexKind::list, summed.hash);
+  write(tables_.index, key, encode_list(key, summed));
+}
+
+void IndexWriter::continue_sums(const SumRanges& query) {
+  std::optional<SummedList> wanted = SummedList{query.list_hash, *query.list, query.self};
+  for (const SummedList& summed : summed_lists(txn_, tables_)) {
+    const bool is_wanted = summed.hash == query.list_hash;
+    if (summed.is_stale || (!is_wanted && summed.hash != query.other_list_hash)) {
+      if (!delete_some_sums(summed) && is_wanted) wanted.reset();
+    } else if (is_wanted) {
+      wanted = summed;
+    }
+  }
+  if (wanted && wanted->summed_parts < kFineParts) compute_some_sums(*wanted);
+}
+
+/// Returns true when the list is gone.
+bool IndexWriter::delete_some_sums(SummedList stale) {
+  const auto keys = keys_with(tables_.index, index_key(IndexKind::sum, stale.hash), kSumsDeletedAtOnce);
+  for (const std::string& key : keys)
+    remove(tables_.index, key);
+  stale.is_stale = true;
+  stale.summed_parts = 0;
+  const bool is_gone = keys.size() < kSumsDeletedAtOnce;
+  is_gone ? remove(tables_.index, index_key(IndexKind::list, stale.hash)) : write_list(stale);
+  return is_gone;
+}
+
+void IndexWriter::compute_some_sums(SummedList summed) {
+  const KeptSums kept{summed, Sharing(summed.list, summed.self)};
+  const std::string first = index_key(IndexKind::channel, std::uint64_t{summed.summed_parts} << (64 - 4 * kFineDepth));
+  summed.summed_parts = kFineParts;
+  {
+    TableCursor index(txn_, tables_.index);
+    std::size_t entries = 0;
+    std::uint32_t last_part = 0;
+    for (auto record = index.find(MDB_SET_RANGE, first); record && record->key.front() == first.front();
+         record = index.find(MDB_NEXT), ++entries) {
+      const std::uint64_t hash = number_in_index_key(record->key);
+      const std::uint32_t part = part_of_hash(hash, kFineDepth);
+      if (std::exchange(last_part, part) != part && entries >= kSummedAtOnce) {
+        summed.summed_parts = part;
+        break;
+      }
+      add_to_sums(kept, hash, change_of_sum(hash, 0, decode_entry(*record).state_hash));
+    }
+  }
+  write_list(summed);
+}
+
+// ---- a new index ----------------------------------------------------------------------------------------------------
+
+void IndexWriter::clear() {
+  // It may have the names of channels that an older release has deleted since.
+  if (!keys_with(tables_.index, index_key(IndexKind::channel), 1).empty()) mark_deleted(txn_, tables_.meta, wall_us());
+  check(mdb_drop(txn_, tables_.index, 0), "cannot empty the index");
+  write_stamp(txn_, tables_.meta, {});
+}
+
+void IndexWriter::append_entry(const Record& record) {
+  MDB_val value = to_val(record.value);
+  check(TableCursor(txn_, tables_.index).put(record.key, value, MDB_APPEND), "cannot write the index");
+  ++more_channels_;
+  bytes_ += record.key.size() + record.value.size();
+}
+
+void IndexWriter::list_as_changed(const Channel& channel) {
+  const std::string due = index_key(IndexKind::due, kChangedDueMs, channel);
+  write(tables_.index, due, encode_due(due, false));
+}
+
+}  // namespace inkmesh::store

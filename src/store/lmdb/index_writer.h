@@ -1,0 +1,77 @@
+// The writes to the index in one transaction: keeps its entries, times, sums and stamp in step with each other.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "store/lmdb/index_records.h"
+#include "store/lmdb/index_scan.h"
+
+namespace inkmesh::store {
+
+/// Only for tables with an index, which may be being made. All functions throw LmdbError.
+class IndexWriter {
+ public:
+  IndexWriter(MDB_txn* txn, const Tables& tables) : txn_(txn), tables_(tables) {}
+
+  /// The channel has these heads now; none: it is erased.
+  void set_heads(const Channel& channel, const std::vector<StoredHead>& heads);
+  /// `name`: a core::DeletedName.
+  void add_deletion(std::string_view name, const DeletionPlace& place);
+  void put_to_rest(const PutToRest::Item& item);
+  /// Notes that the channel's strokes are about to be erased. False: it has none.
+  bool begin_to_give(const GiveAway::Item& item);
+  /// Deletes some sums of other lists than the query's, and computes some of its own.
+  void continue_sums(const SumRanges& query);
+
+  // A new index.
+
+  /// Empties the table.
+  void clear();
+  /// A record of scan_channels(). It follows all records so far, so the pages get full.
+  void append_entry(const Record& record);
+  /// After all of these: for each one that is changed.
+  void list_as_changed(const Channel& channel);
+
+  /// At the end of each transaction.
+  void finish();
+  /// Records and their bytes, so far.
+  std::uint64_t writes() const {
+    return writes_;
+  }
+  std::uint64_t bytes() const {
+    return bytes_;
+  }
+
+ private:
+  struct KeptSums {
+    SummedList summed;
+    Sharing sharing;
+  };
+
+  void write(MDB_dbi table, const std::string& key, const std::string& value);
+  void remove(MDB_dbi table, std::string_view key);
+  std::vector<std::string> keys_with(MDB_dbi table, const std::string& prefix, std::size_t max) const;
+  std::optional<IndexEntry> entry(const Channel& channel) const;
+  void replace(const Channel& channel, const std::optional<IndexEntry>& before, const std::optional<IndexEntry>& after);
+  void add_to_sums(const KeptSums& kept, std::uint64_t hash, const RangeSum& change);
+  bool delete_some_sums(SummedList stale);
+  void compute_some_sums(SummedList summed);
+  void write_list(const SummedList& summed);
+
+  MDB_txn* const txn_;
+  const Tables& tables_;
+  std::optional<std::vector<KeptSums>> kept_;  ///< read when a channel changes
+  std::map<std::string, RangeSum> sum_changes_;
+  std::uint64_t more_channels_ = 0;  ///< also less
+  std::uint64_t more_deletions_ = 0;
+  std::uint64_t writes_ = 0;
+  std::uint64_t bytes_ = 0;
+};
+
+}  // namespace inkmesh::store

@@ -1,0 +1,392 @@
+#include "store/lmdb/lmdb_env.h"
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <sys/vfs.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <filesystem>
+#include <system_error>
+#include <utility>
+
+#include "base/network_file_system.h"
+#include "store/common/disk_file.h"
+
+namespace inkmesh::store {
+
+// ---- the folder -----------------------------------------------------------------------------------------------------
+
+namespace {
+
+[[noreturn]] void refuse(const std::string& folder, const std::string& problem) {
+  throw StoreError("store folder " + folder + ": " + problem);
+}
+
+std::string error_text(int error) {
+  return std::generic_category().message(error);
+}
+
+/// The process id in the lock file, for the message only.
+std::string lock_holder(int fd) {
+  std::string holder(32, '\0');
+  const ssize_t size = pread(fd, holder.data(), holder.size(), 0);
+  holder.resize(size > 0 ? static_cast<std::size_t>(size) : 0);
+  while (!holder.empty() && holder.back() == '\n')
+    holder.pop_back();
+  return holder.empty() ? "another process" : "process " + holder;
+}
+
+void create_folder(const std::string& folder) {
+  std::error_code error;
+  std::filesystem::create_directories(folder, error);
+  if (error) {
+    const bool is_denied = error.value() == EACCES || error.value() == EPERM;
+    refuse(folder, "cannot be made: " + error.message() +
+                       (is_denied ? ". Make it as root: `install -d -m 750 -o " + own_user() + " " + folder + "`."
+                                  : ". Check storage.path."));
+  }
+  struct statfs info {};
+  if (statfs(folder.c_str(), &info) != 0) refuse(folder, "cannot be read: " + error_text(errno));
+  if (const char* name = network_file_system(static_cast<unsigned long>(info.f_type))) {
+    refuse(folder, std::string("is on a network file system (") + name +
+                       "), where memory-mapped files lose data. Point storage.path at a local disk.");
+  }
+}
+
+}  // namespace
+
+std::uint64_t entry_count(MDB_txn* txn, MDB_dbi table) {
+  MDB_stat stat{};
+  check(mdb_stat(txn, table, &stat), "cannot count a table");
+  return stat.ms_entries;
+}
+
+std::uint64_t page_count(MDB_txn* txn, MDB_dbi table) {
+  MDB_stat stat{};
+  check(mdb_stat(txn, table, &stat), "cannot get the size of a table");
+  return stat.ms_branch_pages + stat.ms_leaf_pages + stat.ms_overflow_pages;
+}
+
+bool get(MDB_txn* txn, MDB_dbi table, std::string_view key, std::string_view& value) {
+  MDB_val at = to_val(key);
+  MDB_val found{};
+  const int code = mdb_get(txn, table, &at, &found);
+  if (code == MDB_NOTFOUND) return false;
+  check(code, "cannot read a table");
+  value = to_view(found);
+  return true;
+}
+
+Changes* changes_of(MDB_txn* txn) {
+  return static_cast<Changes*>(mdb_env_get_userctx(mdb_txn_env(txn)));
+}
+
+namespace {
+
+void note_change(MDB_txn* txn, MDB_dbi table, std::string_view key) {
+  if (Changes* const changes = changes_of(txn)) changes->keys.emplace(table, key);
+}
+
+}  // namespace
+
+bool erase(MDB_txn* txn, MDB_dbi table, std::string_view key) {
+  note_change(txn, table, key);
+  MDB_val at = to_val(key);
+  const int code = mdb_del(txn, table, &at, nullptr);
+  if (code != MDB_NOTFOUND) check(code, "cannot delete from a table");
+  return code != MDB_NOTFOUND;
+}
+
+void put(MDB_txn* txn, MDB_dbi table, std::string_view key, std::string_view value) {
+  note_change(txn, table, key);
+  MDB_val at = to_val(key);
+  MDB_val bytes = to_val(value);
+  check(mdb_put(txn, table, &at, &bytes, 0), "cannot write to a table");
+}
+
+Descriptor lock_folder(const std::string& folder) {
+  create_folder(folder);
+  Descriptor lock(open((folder + "/inkmesh.lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0640));
+  if (!lock) refuse(folder, "cannot open inkmesh.lock: " + error_text(errno) + advice(errno, folder + "/inkmesh.lock"));
+  if (flock(lock.get(), LOCK_EX | LOCK_NB) != 0) {
+    if (errno != EWOULDBLOCK) refuse(folder, "cannot lock inkmesh.lock: " + error_text(errno));
+    refuse(folder,
+           "is in use by " + lock_holder(lock.get()) + ". Stop that one, or give this node a storage.path of its own.");
+  }
+  const std::string pid = std::to_string(getpid()) + "\n";
+  // The lock works without its text: a node must be able to start and read on a full disk.
+  const bool has_text = ftruncate(lock.get(), 0) == 0 && pwrite(lock.get(), pid.data(), pid.size(), 0) > 0;
+  static_cast<void>(has_text);
+  return lock;
+}
+
+namespace {
+
+// ---- errors ---------------------------------------------------------------------------------------------------------
+
+bool means_damage(int code) {
+  // MDB_BAD_TXN: an earlier operation of the same transaction has failed on a damaged page.
+  return code == MDB_BAD_TXN || code == MDB_CORRUPTED || code == MDB_PAGE_NOTFOUND || code == MDB_INVALID ||
+         code == MDB_CURSOR_FULL || code == MDB_BAD_VALSIZE;
+}
+
+std::string text_of(int code, const std::string& problem) {
+  if (!means_damage(code)) return problem + ": " + mdb_strerror(code);
+  mark_damaged();
+  return problem + ": " + mdb_strerror(code) + ". data.mdb is damaged. " + kRemedy;
+}
+
+void on_failed_assertion(MDB_env* /*env*/, const char* assertion) {
+  end_on_damage(assertion);
+}
+
+}  // namespace
+
+LmdbError::LmdbError(int code_, const std::string& problem) : StoreError(text_of(code_, problem)), code(code_) {}
+
+namespace {
+
+std::string head_is_damaged(const std::string& folder, std::string name) {
+  std::replace(name.begin(), name.end(), '\0', ' ');
+  return "store folder " + folder + ": the head of " + name + " is damaged on disk. " + kRemedy;
+}
+
+}  // namespace
+
+DamagedHead::DamagedHead(const std::string& folder, std::string_view key_)
+    : StoreError(head_is_damaged(folder, std::string(key_))), key(key_) {}
+
+void throw_damaged(const std::string& folder, const std::string& part) {
+  mark_damaged(folder.c_str());
+  refuse(folder, part + " is damaged on disk. " + kRemedy);
+}
+
+// ---- the environment ------------------------------------------------------------------------------------------------
+
+Env::Env(const std::string& folder, std::uint64_t map_size_bytes, Descriptor lock)
+    : folder_(folder), map_size_bytes_(map_size_bytes), lock_(std::move(lock)), readers_(std::in_place, folder_) {
+  if (lock_) see_file();
+  open();
+}
+
+Env::~Env() {
+  mdb_env_close(env_);
+}
+
+void Env::see_file() const {
+  const std::string path = folder_ + "/data.mdb";
+  const Descriptor file(::open(path.c_str(), O_RDWR | O_CLOEXEC));
+  if (file) return see_disk(file.get(), path);
+  if (errno != ENOENT) refuse(folder_, "data.mdb cannot be opened: " + error_text(errno) + advice(errno, path));
+}
+
+void Env::open() {
+  const MapAccess access(folder_);
+  check(mdb_env_create(&env_), "cannot set up LMDB");
+  try {
+    open_file();
+    check_length();
+    check_commits();
+  } catch (...) {
+    mdb_env_close(std::exchange(env_, nullptr));
+    throw;
+  }
+}
+
+bool Env::has_given_up() const {
+  MDB_txn* txn = nullptr;
+  const int code = mdb_txn_begin(env_, nullptr, MDB_RDONLY, &txn);
+  if (code == MDB_SUCCESS) mdb_txn_abort(txn);
+  return code == MDB_PANIC;
+}
+
+void Env::reopen() {
+  mdb_env_close(std::exchange(env_, nullptr));
+  open();
+}
+
+void Env::reopen(const std::function<void()>& replace) {
+  mdb_env_close(std::exchange(env_, nullptr));
+  readers_.reset();
+  replace();
+  readers_.emplace(folder_);
+  open();
+}
+
+void Env::note_changes(Changes* changes) {
+  changes_ = changes;
+  if (env_ != nullptr) mdb_env_set_userctx(env_, changes);
+}
+
+void Env::set_map_bytes(std::uint64_t bytes) {
+  check(mdb_env_set_mapsize(env_, bytes), "cannot set the map's size");
+}
+
+void Env::open_file() {
+  constexpr MDB_dbi tables_max = 8;  // also of release 0.1.0, which opens all tables for its rewrite
+  constexpr unsigned readers_max = 256;
+  check(mdb_env_set_mapsize(env_, map_size_bytes_), "cannot set the map's size");
+  check(mdb_env_set_maxdbs(env_, tables_max), "cannot set the number of tables");
+  check(mdb_env_set_maxreaders(env_, readers_max), "cannot set the number of readers");
+  // LMDB's faster sync modes lose commits or the whole file in a power cut. MDB_NOTLS: threads share snapshots.
+  check(mdb_env_open(env_, readers_->folder().c_str(), MDB_NOTLS, 0640), "cannot open data.mdb");
+  check(mdb_env_set_assert(env_, on_failed_assertion), "cannot set up LMDB");
+  note_changes(changes_);
+  check(mdb_env_get_fd(env_, &fd_), "cannot get the file's descriptor");
+  // LMDB sets close-on-exec for some of its descriptors only.
+  if (const int flags = fcntl(fd_, F_GETFD); flags >= 0) fcntl(fd_, F_SETFD, flags | FD_CLOEXEC);
+  MDB_stat stat{};
+  check(mdb_env_stat(env_, &stat), "cannot get the page's size");
+  page_bytes_ = stat.ms_psize;
+}
+
+void Env::clear_dead_readers() const {
+  int cleared = 0;
+  check(mdb_reader_check(env_, &cleared), "cannot check the table of readers");
+  readers_->link();
+}
+
+MDB_envinfo Env::info() const {
+  MDB_envinfo info{};
+  check(mdb_env_info(env_, &info), "cannot get the state of data.mdb");
+  return info;
+}
+
+/// LMDB maps the file without checking its length. Reading a missing page would end the process with SIGBUS.
+void Env::check_length() const {
+  struct stat file {};
+  if (fstat(fd_, &file) != 0) throw LmdbError(errno, "cannot read data.mdb");
+  const auto found = static_cast<std::uint64_t>(file.st_size);
+  const std::uint64_t pages = info().me_last_pgno + 1;
+  if (found / page_bytes_ >= pages) return;
+  mark_damaged();
+  refuse(folder_, "data.mdb is cut short: it has " + std::to_string(found) + " bytes where its last commit has " +
+                      std::to_string(pages) + " pages of " + std::to_string(page_bytes_) + " bytes. " + kRemedy);
+}
+
+/// The first two pages describe the last two commits, and LMDB uses the one with the higher number. With a damaged
+/// number it would silently return to the older commit, whose pages are partly overwritten.
+void Env::check_commits() const {
+  constexpr std::uint64_t commit_offset = 144;  // in LMDB's data format 1. LMDB has checked the format.
+  std::array<std::uint64_t, 2> commits{};
+  for (std::uint64_t page = 0; page < 2; ++page) {
+    const auto at = static_cast<off_t>(page * page_bytes_ + commit_offset);
+    if (pread(fd_, &commits[page], sizeof commits[page], at) != sizeof commits[page]) {
+      throw LmdbError(errno, "cannot read data.mdb");
+    }
+  }
+  const bool is_new = commits[0] == 0 && commits[1] == 0;
+  const bool alternate = commits[0] % 2 == 0 && commits[1] % 2 == 1;
+  const bool in_a_row = commits[0] + 1 == commits[1] || commits[1] + 1 == commits[0];
+  if (is_new || (alternate && in_a_row)) return;
+  mark_damaged();
+  refuse(folder_, "data.mdb is damaged: its last commits are numbered " + std::to_string(commits[0]) + " and " +
+                      std::to_string(commits[1]) + ". " + kRemedy);
+}
+
+// ---- transactions and cursors ---------------------------------------------------------------------------------------
+
+WriteTxn::WriteTxn(const Env& env) : access_(env.folder()) {
+  check(mdb_txn_begin(env.get(), nullptr, 0, &txn_), "cannot begin to write");
+}
+
+WriteTxn::~WriteTxn() {
+  if (txn_ != nullptr) mdb_txn_abort(txn_);
+}
+
+void WriteTxn::commit() {
+  check(mdb_txn_commit(std::exchange(txn_, nullptr)), "cannot commit");
+}
+
+TableCursor::TableCursor(MDB_txn* txn, MDB_dbi table) {
+  check(mdb_cursor_open(txn, table, &cursor_), "cannot open a cursor");
+}
+
+TableCursor::~TableCursor() {
+  mdb_cursor_close(cursor_);
+}
+
+std::optional<Record> TableCursor::find(MDB_cursor_op op, std::string_view key) {
+  MDB_val at = to_val(key);
+  MDB_val value{};
+  const int code = mdb_cursor_get(cursor_, &at, &value, op);
+  if (code == MDB_NOTFOUND) return std::nullopt;
+  check(code, "cannot read a table");
+  return Record{to_view(at), to_view(value)};
+}
+
+bool TableCursor::has_prefix(std::string_view prefix) {
+  const auto record = find(MDB_SET_RANGE, prefix);
+  return record && record->key.substr(0, prefix.size()) == prefix;
+}
+
+int TableCursor::put(std::string_view key, MDB_val& value, unsigned flags) {
+  note_change(mdb_cursor_txn(cursor_), mdb_cursor_dbi(cursor_), key);
+  MDB_val at = to_val(key);
+  return mdb_cursor_put(cursor_, &at, &value, flags);
+}
+
+void TableCursor::erase(std::string_view key) {
+  note_change(mdb_cursor_txn(cursor_), mdb_cursor_dbi(cursor_), key);
+  check(mdb_cursor_del(cursor_, 0), "cannot delete from a table");
+}
+
+Snapshot::Snapshot(const Env& env, const Tables& tables) {
+  check(mdb_txn_begin(env.get(), nullptr, MDB_RDONLY, &txn), "cannot begin to read");
+  try {
+    heads = std::make_unique<TableCursor>(txn, tables.heads);
+    strokes = std::make_unique<TableCursor>(txn, tables.strokes);
+  } catch (...) {
+    heads.reset();
+    mdb_txn_abort(txn);
+    throw;
+  }
+}
+
+Snapshot::~Snapshot() {
+  strokes.reset();
+  heads.reset();
+  mdb_txn_abort(txn);
+}
+
+void Snapshot::renew() {
+  check(mdb_txn_renew(txn), "cannot begin to read");
+  check(mdb_cursor_renew(txn, heads->get()), "cannot renew a cursor");
+  check(mdb_cursor_renew(txn, strokes->get()), "cannot renew a cursor");
+}
+
+void SnapshotPool::change_env(const std::function<void()>& change) {
+  const std::unique_lock env_lock(env_mutex_);
+  {
+    const MutexLock lock(mutex_);
+    idle_.clear();
+  }
+  change();
+}
+
+SnapshotPool::Lease::Lease(SnapshotPool& pool) : access_(pool.env_.folder()), pool_(pool), lock_(pool.env_mutex_) {
+  {
+    const MutexLock lock(pool.mutex_);
+    if (!pool.idle_.empty()) {
+      snapshot_ = std::move(pool.idle_.back());
+      pool.idle_.pop_back();
+    }
+  }
+  if (snapshot_) {
+    snapshot_->renew();
+  } else {
+    snapshot_ = std::make_unique<Snapshot>(pool.env_, pool.tables_);
+  }
+}
+
+SnapshotPool::Lease::~Lease() {
+  mdb_txn_reset(snapshot_->txn);
+  const MutexLock lock(pool_.mutex_);
+  pool_.idle_.push_back(std::move(snapshot_));
+}
+
+}  // namespace inkmesh::store

@@ -1,0 +1,258 @@
+// LMDB for LmdbStore: an environment in a locked folder, its transactions and cursors as objects, errors as exceptions.
+#pragma once
+
+#include <lmdb.h>
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <set>
+#include <shared_mutex>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/descriptor.h"
+#include "base/mutex.h"
+#include "store/common/store.h"
+#include "store/lmdb/deleted_mark.h"
+#include "store/lmdb/map_access.h"
+#include "store/lmdb/reader_table.h"
+
+namespace inkmesh::store {
+
+/// Begins the keys of MetaEntries in the table meta.
+constexpr std::string_view kEntryPrefix = "note:";
+
+/// Marks the store as damaged, and throws a StoreError with the remedy.
+[[noreturn]] void throw_damaged(const std::string& folder, const std::string& part);
+
+struct LmdbError : StoreError {
+  LmdbError(int code_, const std::string& problem);
+  int code;  ///< LMDB's, or an errno
+};
+
+/// Throws LmdbError unless `code` is 0.
+inline void check(int code, const char* problem) {
+  if (code != MDB_SUCCESS) throw LmdbError(code, problem);
+}
+
+inline MDB_val to_val(std::string_view bytes) {
+  return {bytes.size(), const_cast<char*>(bytes.data())};
+}
+inline std::string_view to_view(const MDB_val& val) {
+  return {static_cast<const char*>(val.mv_data), val.mv_size};
+}
+
+struct Tables {
+  MDB_dbi meta = 0;
+  MDB_dbi heads = 0;
+  MDB_dbi strokes = 0;
+  MDB_dbi ops = 0;
+  MDB_dbi removed = 0;  ///< 0: the disk had no room to make it. Then there is no history until the next start
+  MDB_dbi index = 0;    ///< see index_records.h. For this and the next one, 0: the same
+  MDB_dbi given = 0;
+  enum class Index { missing, building, complete } index_state = Index::missing;
+
+  bool has_index() const {
+    return index_state == Index::complete;
+  }
+};
+
+/// A head that must be made again before the channel can be read.
+struct DamagedHead : StoreError {
+  DamagedHead(const std::string& folder, std::string_view key_);
+  std::string key;
+};
+
+/// The changes of write transactions, for a copy that is made meanwhile (live_copy.h). Also of transactions that were aborted.
+struct Changes {
+  using Keys = std::set<std::pair<MDB_dbi, std::string>>;
+  Keys keys;
+  bool has_deleted = false;  ///< see mark_deleted()
+};
+/// Null: they are not noted.
+Changes* changes_of(MDB_txn* txn);
+
+std::uint64_t entry_count(MDB_txn* txn, MDB_dbi table);
+/// The pages that the table takes.
+std::uint64_t page_count(MDB_txn* txn, MDB_dbi table);
+/// Returns false when there is no such key. `value`: valid until the next write of the transaction.
+bool get(MDB_txn* txn, MDB_dbi table, std::string_view key, std::string_view& value);
+void put(MDB_txn* txn, MDB_dbi table, std::string_view key, std::string_view value);
+/// Returns false when there is no such key. All writes go through put(), erase() or a TableCursor, which note Changes.
+bool erase(MDB_txn* txn, MDB_dbi table, std::string_view key);
+
+/// Creates the folder if it is missing, and locks it while the descriptor is open. Throws StoreError if the folder is in
+/// use or on a network file system.
+Descriptor lock_folder(const std::string& folder);
+
+/// An open environment. It holds the lock of its folder: LMDB must not open a file twice, not even in one process.
+class Env {
+ public:
+  /// Reads data.mdb as the disk has it, not as the page cache has. Throws StoreError if the folder cannot be locked, and if
+  /// data.mdb is visibly damaged.
+  Env(const std::string& folder, std::uint64_t map_size_bytes) : Env(folder, map_size_bytes, lock_folder(folder)) {}
+  /// `lock`: of the folder. A child process whose parent has the lock gives none.
+  Env(const std::string& folder, std::uint64_t map_size_bytes, Descriptor lock);
+  ~Env();
+  Env(const Env&) = delete;
+  Env& operator=(const Env&) = delete;
+
+  MDB_env* get() const {
+    return env_;
+  }
+  const std::string& folder() const {
+    return folder_;
+  }
+  /// The descriptor of data.mdb.
+  int fd() const {
+    return fd_;
+  }
+  std::uint64_t page_bytes() const {
+    return page_bytes_;
+  }
+  /// The map's size, the last page in use and the number of the last commit.
+  MDB_envinfo info() const;
+
+  /// The snapshots of a killed process keep LMDB from reusing pages. Call it every minute.
+  void clear_dead_readers() const;
+
+  /// True after a commit that LMDB could not finish, as on a full disk with copy-on-write: it refuses all transactions until
+  /// the environment is opened again. The file has the commit before.
+  bool has_given_up() const;
+  /// Writers note their changes there from now on; null: nowhere. No write transaction may exist.
+  void note_changes(Changes* changes);
+  // No transaction may exist.
+  void reopen();
+  /// `replace()` may put another data.mdb in the folder, and must remove lock.mdb then.
+  void reopen(const std::function<void()>& replace);
+  /// LMDB does not use pages past the map.
+  void set_map_bytes(std::uint64_t bytes);
+
+ private:
+  void see_file() const;
+  void open();
+  void open_file();
+  void check_length() const;
+  void check_commits() const;
+
+  const std::string folder_;
+  const std::uint64_t map_size_bytes_;
+  const Descriptor lock_;
+  std::optional<ReaderTable> readers_;
+  Changes* changes_ = nullptr;
+  MDB_env* env_ = nullptr;
+  int fd_ = -1;
+  std::uint64_t page_bytes_ = 0;
+};
+
+/// A write transaction. Aborts at the end of its scope unless it was committed.
+class WriteTxn {
+ public:
+  explicit WriteTxn(const Env& env);
+  ~WriteTxn();
+  WriteTxn(const WriteTxn&) = delete;
+  WriteTxn& operator=(const WriteTxn&) = delete;
+
+  MDB_txn* get() const {
+    return txn_;
+  }
+  /// Commits and flushes. All cursors must be closed. Throws LmdbError.
+  void commit();
+
+ private:
+  const MapAccess access_;
+  MDB_txn* txn_ = nullptr;
+};
+
+/// Of a table. Valid until the next write of its transaction.
+struct Record {
+  std::string_view key;
+  std::string_view value;
+};
+
+class TableCursor {
+ public:
+  TableCursor(MDB_txn* txn, MDB_dbi table);
+  ~TableCursor();
+  TableCursor(const TableCursor&) = delete;
+  TableCursor& operator=(const TableCursor&) = delete;
+
+  MDB_cursor* get() const {
+    return cursor_;
+  }
+  /// `key`: for MDB_SET_KEY and MDB_SET_RANGE. Nothing: there is no such record.
+  std::optional<Record> find(MDB_cursor_op op, std::string_view key = {});
+  /// True when the table has a key with this prefix.
+  bool has_prefix(std::string_view prefix);
+  /// As mdb_cursor_put(), which may set `value`. Returns its code.
+  int put(std::string_view key, MDB_val& value, unsigned flags);
+  /// Deletes the record that was found last. `key`: its key.
+  void erase(std::string_view key);
+
+ private:
+  MDB_cursor* cursor_ = nullptr;
+};
+
+/// A read transaction and its cursors. It is reused: a new one takes memory and a slot in LMDB's table of readers.
+struct Snapshot {
+  Snapshot(const Env& env, const Tables& tables);
+  ~Snapshot();
+  Snapshot(const Snapshot&) = delete;
+  Snapshot& operator=(const Snapshot&) = delete;
+
+  /// Begins again at the last commit, after mdb_txn_reset().
+  void renew();
+
+  MDB_txn* txn = nullptr;
+  std::unique_ptr<TableCursor> heads;
+  std::unique_ptr<TableCursor> strokes;
+};
+
+/// Thread-safe. LMDB cannot reuse pages while a snapshot is leased, so the file grows: return it within milliseconds.
+class SnapshotPool {
+ public:
+  /// Both must outlive the pool.
+  SnapshotPool(const Env& env, const Tables& tables) : env_(env), tables_(tables) {}
+
+  /// A snapshot of the last commit. Its destructor returns it.
+  class Lease {
+   public:
+    explicit Lease(SnapshotPool& pool);
+    ~Lease();
+    Lease(const Lease&) = delete;
+    Lease& operator=(const Lease&) = delete;
+
+    Snapshot* operator->() const {
+      return snapshot_.get();
+    }
+    Snapshot& operator*() const {
+      return *snapshot_;
+    }
+
+   private:
+    const MapAccess access_;
+    SnapshotPool& pool_;
+    const std::shared_lock<std::shared_mutex> lock_;
+    std::unique_ptr<Snapshot> snapshot_;
+  };
+
+  Lease take() {
+    return Lease(*this);
+  }
+
+  /// Waits until no snapshot is leased, and runs `change` on the environment meanwhile.
+  void change_env(const std::function<void()>& change);
+
+ private:
+  const Env& env_;
+  const Tables& tables_;
+  std::shared_mutex env_mutex_;  ///< shared by all leases
+  Mutex mutex_;
+  std::vector<std::unique_ptr<Snapshot>> idle_ GUARDED_BY(mutex_);
+};
+
+}  // namespace inkmesh::store

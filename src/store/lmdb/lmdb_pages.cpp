@@ -1,0 +1,264 @@
+#include "store/lmdb/lmdb_pages.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <utility>
+
+namespace inkmesh::store {
+namespace {
+
+// A page begins with: number:u64 0:u16 flags:u16 lower:u16 upper:u16, then the offsets of its nodes, each a u16.
+constexpr std::size_t kPageHeaderBytes = 16;
+constexpr unsigned kBranch = 1;
+constexpr unsigned kLeaf = 2;
+constexpr unsigned kCommit = 8;
+// A node begins with: low:u16 high:u16 flags:u16 key_bytes:u16.
+constexpr std::size_t kNodeHeaderBytes = 8;
+constexpr unsigned kLongValue = 1;
+constexpr unsigned kTreeValue = 2;
+// A tree is described by: 0:u32 flags:u16 depth:u16 branch_pages:u64 leaf_pages:u64 long_pages:u64 records:u64 root:u64.
+constexpr std::size_t kTreeBytes = 48;
+constexpr std::uint32_t kMagic = 0xBEEFC0DE;
+constexpr unsigned kDepthMax = 32;
+
+template <typename Number>
+Number number_at(std::string_view bytes, std::size_t offset) {
+  Number number = 0;
+  std::memcpy(&number, bytes.data() + offset, sizeof number);
+  return number;
+}
+
+}  // namespace
+
+Tree decode_tree(std::string_view bytes) {
+  if (bytes.size() < kTreeBytes) return {};
+  return {number_at<std::uint64_t>(bytes, 40), number_at<std::uint16_t>(bytes, 6), number_at<std::uint64_t>(bytes, 32)};
+}
+
+std::optional<CommitPage> decode_commit_page(std::string_view bytes) {
+  constexpr std::size_t size = 152;
+  constexpr std::size_t trees = kPageHeaderBytes + 24;
+  if (bytes.size() < size || (number_at<std::uint16_t>(bytes, 10) & kCommit) == 0) return std::nullopt;
+  if (number_at<std::uint32_t>(bytes, 16) != kMagic || number_at<std::uint32_t>(bytes, 20) != 1) return std::nullopt;
+  CommitPage commit;
+  commit.page_bytes = number_at<std::uint32_t>(bytes, trees);
+  commit.free_pages = decode_tree(bytes.substr(trees));
+  commit.tables = decode_tree(bytes.substr(trees + kTreeBytes));
+  commit.last_page = number_at<std::uint64_t>(bytes, trees + 2 * kTreeBytes);
+  commit.number = number_at<std::uint64_t>(bytes, trees + 2 * kTreeBytes + 8);
+  const bool is_power_of_two = (commit.page_bytes & (commit.page_bytes - 1)) == 0;
+  if (commit.page_bytes < 256 || commit.page_bytes > 65'536 || !is_power_of_two) return std::nullopt;
+  return commit;
+}
+
+// ---- PageFile -------------------------------------------------------------------------------------------------------
+
+PageFile::PageFile(const std::string& path, std::uint64_t page_bytes, Access access)
+    : path_(path), page_bytes_(page_bytes), fd_(open(path.c_str(), O_RDWR | O_CLOEXEC)) {
+  if (!fd_) throw_file_error(path, "cannot be opened", errno);
+  if (access == Access::mend) disk_.emplace(path);
+}
+
+std::string PageFile::read_fast(std::uint64_t offset, std::size_t size) const {
+  std::string bytes(size, '\0');
+  ssize_t got = 0;
+  do {
+    got = pread(fd_.get(), bytes.data(), size, static_cast<off_t>(offset));
+  } while (got < 0 && errno == EINTR);
+  return got == static_cast<ssize_t>(size) ? bytes : std::string();
+}
+
+std::string PageFile::read(PageNumber first, std::uint64_t pages, const Judge& is_right) {
+  const std::uint64_t offset = first * page_bytes_;
+  const std::size_t size = pages * page_bytes_;
+  if (!disk_) return read_fast(offset, size);
+  // With pages of less than a block the disk returns more than is wanted.
+  const std::uint64_t begin = offset / kDiskBlockBytes * kDiskBlockBytes;
+  const std::size_t skipped = offset - begin;
+  bytes_ += size;
+  const auto part = [&](std::string_view block) {
+    return block.size() == skipped + size ? block.substr(skipped) : std::string_view();
+  };
+  const std::string_view cached = part(disk_->read_cached(begin, skipped + size));
+  const std::string_view on_disk = part(disk_->read(begin, skipped + size).value_or(std::string_view()));
+  if (cached.empty()) return std::string(on_disk);
+  if (on_disk == cached) return std::string(cached);
+  ++differences_;
+  const bool is_cached_right = is_right(cached);
+  if (!is_cached_right && (on_disk.empty() || !is_right(on_disk))) return std::string(cached);
+  std::string right(is_cached_right ? cached : on_disk);
+  write(offset, right);
+  return right;
+}
+
+/// The kernel then writes the whole page to the disk.
+void PageFile::write(std::uint64_t offset, std::string_view bytes) {
+  int code = write_all(fd_.get(), bytes, offset);
+  if (means_full(code)) return;  // a file system with copy-on-write. The next pass tries again
+  if (code == 0) code = flush(fd_.get());
+  if (code != 0) throw_file_error(path_, "a damaged page cannot be written again", code);
+}
+
+std::uint64_t PageFile::take_bytes() {
+  return std::exchange(bytes_, 0);
+}
+
+std::uint64_t PageFile::take_differences() {
+  return std::exchange(differences_, 0);
+}
+
+// ---- TreePage -------------------------------------------------------------------------------------------------------
+
+std::optional<TreePage> TreePage::decode(std::string_view bytes, PageNumber number) {
+  if (bytes.size() < kPageHeaderBytes || number_at<std::uint64_t>(bytes, 0) != number) return std::nullopt;
+  const unsigned flags = number_at<std::uint16_t>(bytes, 10);
+  const std::size_t lower = number_at<std::uint16_t>(bytes, 12);
+  if (flags != kBranch && flags != kLeaf) return std::nullopt;
+  if (lower < kPageHeaderBytes || lower > bytes.size() || lower % 2 != 0) return std::nullopt;
+  return TreePage(bytes, flags == kLeaf, (lower - kPageHeaderBytes) / 2);
+}
+
+std::size_t TreePage::node(std::size_t index) const {
+  return number_at<std::uint16_t>(bytes_, kPageHeaderBytes + 2 * index);
+}
+
+bool TreePage::is_whole(std::size_t index) const {
+  const std::size_t at = node(index);
+  if (at < kPageHeaderBytes + 2 * size_ || at + kNodeHeaderBytes > bytes_.size()) return false;
+  std::size_t end = at + kNodeHeaderBytes + number_at<std::uint16_t>(bytes_, at + 6);
+  if (end > bytes_.size()) return false;
+  if (!is_leaf_) return true;
+  const Value value = this->value(index);
+  end += value.page != 0 ? sizeof(PageNumber) : value.size;
+  return end <= bytes_.size() && (!value.is_tree || value.size == kTreeBytes);
+}
+
+std::string_view TreePage::key(std::size_t index) const {
+  const std::size_t at = node(index);
+  return bytes_.substr(at + kNodeHeaderBytes, number_at<std::uint16_t>(bytes_, at + 6));
+}
+
+PageNumber TreePage::child(std::size_t index) const {
+  const std::size_t at = node(index);
+  return number_at<std::uint16_t>(bytes_, at) | PageNumber{number_at<std::uint16_t>(bytes_, at + 2)} << 16U |
+         PageNumber{number_at<std::uint16_t>(bytes_, at + 4)} << 32U;
+}
+
+TreePage::Value TreePage::value(std::size_t index) const {
+  const std::size_t at = node(index);
+  const unsigned flags = number_at<std::uint16_t>(bytes_, at + 4);
+  const std::size_t begin = at + kNodeHeaderBytes + number_at<std::uint16_t>(bytes_, at + 6);
+  Value value;
+  value.size = number_at<std::uint32_t>(bytes_, at);
+  value.is_tree = (flags & kTreeValue) != 0;
+  if ((flags & kLongValue) == 0) {
+    value.bytes = bytes_.substr(std::min(begin, bytes_.size()), value.size);
+  } else if (begin + sizeof(PageNumber) <= bytes_.size()) {
+    value.page = number_at<std::uint64_t>(bytes_, begin);
+  } else {
+    value.page = UINT64_MAX;
+  }
+  return value;
+}
+
+// ---- TreeWalk -------------------------------------------------------------------------------------------------------
+
+bool TreeVisitor::is_intact(std::string_view /*key*/, std::string_view /*value*/) const {
+  return true;
+}
+void TreeVisitor::on_table(std::string_view /*name*/, const Tree& /*tree*/) {}
+void TreeVisitor::on_record(std::string_view /*key*/, std::string_view /*value*/) {}
+bool TreeVisitor::on_leaf() {
+  return true;
+}
+
+void TreeWalk::run(const Tree& tree, std::string_view from) {
+  if (tree.depth == 0) return;
+  if (tree.depth > kDepthMax) {
+    visitor_.has_lost = true;
+  } else {
+    visit(tree.root, tree.depth, from);
+  }
+}
+
+/// Returns false to end the walk.
+bool TreeWalk::visit(PageNumber number, unsigned levels, std::string_view from) {
+  const std::string bytes = file_.read(number, 1, [&](std::string_view copy) { return is_right(copy, number); });
+  const auto page = TreePage::decode(bytes, number);
+  if (!page || page->is_leaf() != (levels == 1)) {
+    visitor_.has_lost = true;
+    return true;
+  }
+  note_seen(number, 1);
+  if (page->is_leaf()) return visit_leaf(*page, from);
+  // The first key of such a page is empty. A child has the keys from its own one up to the next.
+  for (std::size_t child = 0; child < page->size(); ++child) {
+    const std::size_t next = child + 1;
+    if (next < page->size() && page->is_whole(next) && page->key(next) <= from) continue;
+    if (!page->is_whole(child)) {
+      visitor_.has_lost = true;
+    } else if (!visit(page->child(child), levels - 1, from)) {
+      return false;
+    }
+  }
+  return true;
+}
+
+bool TreeWalk::visit_leaf(const TreePage& page, std::string_view from) {
+  for (std::size_t index = 0; index < page.size(); ++index) {
+    if (!page.is_whole(index)) {
+      visitor_.has_lost = true;
+      continue;
+    }
+    const std::string_view key = page.key(index);
+    if (key < from) continue;
+    const TreePage::Value value = page.value(index);
+    if (value.is_tree) {
+      visitor_.on_table(key, decode_tree(value.bytes));
+    } else if (value.page != 0) {
+      visitor_.on_record(key, long_value(key, value.page, value.size));
+    } else {
+      visitor_.on_record(key, value.bytes);
+    }
+  }
+  return visitor_.on_leaf();
+}
+
+bool TreeWalk::is_right(std::string_view bytes, PageNumber number) const {
+  const auto page = TreePage::decode(bytes, number);
+  if (!page) return false;
+  for (std::size_t index = 0; index < page->size(); ++index) {
+    if (!page->is_whole(index)) return false;
+    if (!page->is_leaf()) continue;
+    const TreePage::Value value = page->value(index);
+    const bool has_bytes = !value.is_tree && value.page == 0;
+    if (has_bytes && !visitor_.is_intact(page->key(index), value.bytes)) return false;
+  }
+  return true;
+}
+
+std::string TreeWalk::long_value(std::string_view key, PageNumber first, std::size_t size) {
+  constexpr std::size_t size_max = std::size_t{64} << 20;
+  if (size > size_max) return {};
+  const std::uint64_t pages = (kPageHeaderBytes - 1 + size) / file_.page_bytes() + 1;
+  const auto value_in = [&](std::string_view bytes) {
+    const bool is_first = bytes.size() >= kPageHeaderBytes + size && number_at<std::uint64_t>(bytes, 0) == first;
+    return is_first ? bytes.substr(kPageHeaderBytes, size) : std::string_view();
+  };
+  const std::string bytes = file_.read(first, pages, [&](std::string_view copy) {
+    return !value_in(copy).empty() && visitor_.is_intact(key, value_in(copy));
+  });
+  note_seen(first, pages);
+  return std::string(value_in(bytes));
+}
+
+void TreeWalk::note_seen(PageNumber first, std::uint64_t pages) {
+  for (PageNumber page = first; page < first + pages && page < seen_.size(); ++page)
+    seen_[page] = true;
+}
+
+}  // namespace inkmesh::store

@@ -1,0 +1,649 @@
+#include "store/lmdb/lmdb_store.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <atomic>
+#include <cerrno>
+#include <chrono>
+#include <cstring>
+#include <functional>
+#include <map>
+#include <string_view>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "base/clock.h"
+#include "base/invariant.h"
+#include "base/mutex.h"
+#include "model/gaps.h"
+#include "model/removal_marks.h"
+#include "store/common/disk_file.h"
+#include "store/lmdb/deleted_mark.h"
+#include "store/lmdb/index_records.h"
+#include "store/lmdb/lmdb_store_class.h"
+
+namespace inkmesh::store {
+namespace {
+
+constexpr std::uint64_t kMapBytesMin = std::uint64_t{256} << 10;
+
+/// The disk has no room for a larger data.mdb.
+struct FileCannotGrow : LmdbError {
+  using LmdbError::LmdbError;
+};
+
+}  // namespace
+
+LmdbStore::LmdbStore(const LmdbSettings& settings)
+    : env_(settings.path, settings.map_size_bytes),
+      snapshots_(env_, tables_),
+      history_(snapshots_, tables_, [this](const auto& fill) { return write(fill); }),
+      identity_(settings.path, settings.node) {
+  open_tables();
+  clear_dead_readers();
+  open_check();
+  open_index(settings);
+  const MutexLock lock(write_mutex_);
+  reserves_ahead_ = true;
+  reserved_bytes_ = 0;
+}
+
+void LmdbStore::open_check() {
+  check_.emplace(env_, snapshots_, tables_, *this, erasing_, [this](const auto& fill) { return write(fill); });
+}
+
+/// A node must be able to start and read on a full disk.
+void LmdbStore::open_tables() {
+  try {
+    open_tables(true);
+  } catch (const LmdbError& error) {
+    if (error.code != MDB_MAP_FULL && !means_full(error.code)) throw;
+    if (env_.has_given_up()) env_.reopen();
+    open_tables(false);
+  }
+}
+
+/// Also when the environment was opened again. The handles are the same then, and other threads may be reading them.
+void LmdbStore::open_tables(bool has_room) {
+  const std::uint64_t last_commit = env_.info().me_last_txnid;
+  Tables tables;
+  WriteTxn txn(env_);
+  MDB_dbi root = 0;
+  check(mdb_dbi_open(txn.get(), nullptr, 0, &root), "cannot open the root table");
+  const bool is_new = entry_count(txn.get(), root) == 0;
+  const unsigned flags = has_room ? MDB_CREATE : 0;
+  const int code = mdb_dbi_open(txn.get(), "meta", is_new ? flags : 0, &tables.meta);
+  if (code == MDB_NOTFOUND && is_new) throw LmdbError(ENOSPC, "cannot make the tables");
+  if (code == MDB_NOTFOUND) {
+    throw StoreError("store folder " + env_.folder() + ": data.mdb is not an inkmesh store. Give this node another " +
+                     "storage.path.");
+  }
+  check(code, "cannot open the table meta");
+  const bool is_stamped = is_stamp_valid(txn.get(), tables.meta, last_commit);
+  identity_.check(txn.get(), tables.meta, env_.fd(), is_new, has_room);
+  check(mdb_dbi_open(txn.get(), "heads", flags, &tables.heads), "cannot open the table heads");
+  check(mdb_dbi_open(txn.get(), "strokes", flags, &tables.strokes), "cannot open the table strokes");
+  check(mdb_dbi_open(txn.get(), "ops", flags, &tables.ops), "cannot open the table ops");
+  open_history(txn.get(), flags, tables);
+  for (const auto& [name, table] : {std::pair("given", &tables.given), std::pair("index", &tables.index)}) {
+    if (const int found = mdb_dbi_open(txn.get(), name, flags, table); found != MDB_NOTFOUND)
+      check(found, "cannot open the index");
+  }
+  if (is_stamped && tables.index != 0 && tables.given != 0) tables.index_state = Tables::Index::complete;
+  txn.commit();
+  const auto handles = [](const Tables& of) {
+    return std::tie(of.meta, of.heads, of.strokes, of.ops, of.removed, of.given, of.index);
+  };
+  if (handles(tables) != handles(tables_)) tables_ = tables;
+}
+
+void LmdbStore::mend_head(const std::string& key) {
+  const WriteOutcome outcome = write([&](WriteBatch& batch) {
+    const auto names = names_in_key(key, 0);
+    if (names && valid_origin(names->other) && batch.make_head(names->channel, names->other)) return;
+    mark_damaged();
+    throw DamagedHead(env_.folder(), key);
+  });
+  if (outcome.result != WriteResult::ok) throw StoreError(outcome.detail);
+}
+
+std::map<std::string, std::string> LmdbStore::meta() {
+  const MutexLock lock(write_mutex_);
+  const auto snapshot = snapshots_.take();
+  std::map<std::string, std::string> entries;
+  const auto add = [&](std::string_view name, std::string_view value) {
+    if (name.substr(0, kEntryPrefix.size()) != kEntryPrefix) return;
+    entries.insert_or_assign(std::string(name.substr(kEntryPrefix.size())), std::string(value));
+  };
+  TableCursor meta(snapshot->txn, tables_.meta);
+  for (auto record = meta.find(MDB_FIRST); record; record = meta.find(MDB_NEXT))
+    add(record->key, record->value);
+  for (const auto& [name, waiting] : identity_.waiting())
+    add(name, waiting);
+  return entries;
+}
+
+StoreUsage LmdbStore::usage() {
+  const auto snapshot = snapshots_.take();
+  const MDB_envinfo info = env_.info();
+  // LMDB's free list: each entry begins with its number of pages. There are few entries, however large the file is.
+  constexpr MDB_dbi free_list = 0;
+  // Its own pages become free with those that it lists: after many deletions it takes half a megabyte.
+  std::uint64_t free_pages = page_count(snapshot->txn, free_list);
+  TableCursor cursor(snapshot->txn, free_list);
+  for (auto record = cursor.find(MDB_FIRST); record; record = cursor.find(MDB_NEXT)) {
+    std::size_t pages = 0;
+    std::memcpy(&pages, record->value.data(), sizeof pages);
+    free_pages += pages;
+  }
+  struct stat file {};
+  struct statvfs disk {};
+  if (fstat(env_.fd(), &file) != 0) throw LmdbError(errno, "cannot read data.mdb");
+  if (fstatvfs(env_.fd(), &disk) != 0) throw LmdbError(errno, "cannot get the disk's free space");
+  const std::uint64_t disk_free_bytes = static_cast<std::uint64_t>(disk.f_bavail) * disk.f_frsize;
+  const std::uint64_t pages = info.me_last_pgno + 1;
+
+  StoreUsage usage;
+  usage.map_bytes = info.me_mapsize;
+  usage.used_bytes = (pages - std::min(pages, free_pages)) * env_.page_bytes();
+  usage.file_bytes = static_cast<std::uint64_t>(file.st_size);
+  usage.capacity_bytes = std::min(usage.map_bytes, usage.file_bytes + disk_free_bytes);
+  usage.strokes = entry_count(snapshot->txn, tables_.strokes);
+  usage.channels = channels_;
+  usage.has_index = tables_.has_index();
+  usage.deleted_since_us = deleted_since(snapshot->txn, tables_.meta);
+  add_history(snapshot->txn, tables_, env_.page_bytes(), usage);
+  return usage;
+}
+
+// ---- LmdbStore: writes ----------------------------------------------------------------------------------------------
+
+WriteOutcome LmdbStore::write(const Fill& fill) {
+  const MutexLock lock(write_mutex_);
+  if (!fatal_error_.empty()) return {WriteResult::fatal, fatal_error_};
+  try {
+    clear_dead_readers();
+    try {
+      return commit(fill, true);
+    } catch (const FileCannotGrow& error) {
+      return commit_within_file(fill, error);
+    }
+  } catch (const LmdbError& error) {
+    return outcome_of(error);
+  }
+}
+
+WriteOutcome LmdbStore::commit(const Fill& fill, bool may_grow) {
+  WriteTxn txn(env_);
+  std::uint64_t new_channels = 0;
+  std::vector<Channel> duplicates;
+  {
+    WriteBatch batch(txn, tables_, env_.page_bytes());
+    for (const auto& [name, waiting] : identity_.waiting())
+      put(txn.get(), tables_.meta, name, waiting);
+    fill(batch);
+    batch.finish();
+    if (may_grow) reserve_disk(batch.pages_max());
+    new_channels = batch.new_channels();
+    duplicates = batch.take_duplicates();
+  }
+  txn.commit();
+  identity_.on_written();
+  channels_ += new_channels;
+  return {WriteResult::ok, {}, std::move(duplicates)};
+}
+
+/// On a full disk LMDB can still use the free pages of its file. With a map of the file's size it uses no others.
+WriteOutcome LmdbStore::commit_within_file(const Fill& fill, const LmdbError& no_room) {
+  struct stat file {};
+  if (fstat(env_.fd(), &file) != 0) throw LmdbError(errno, "cannot read data.mdb");
+  const std::uint64_t map_bytes = env_.info().me_mapsize;
+  const std::uint64_t bytes =
+      std::min(map_bytes, static_cast<std::uint64_t>(file.st_size) / env_.page_bytes() * env_.page_bytes());
+  // A file that was copied may have holes.
+  if (bytes > reserved_bytes_ && grow_file(bytes) != 0) throw LmdbError(no_room);
+  WriteOutcome outcome;
+  snapshots_.change_env([&]() REQUIRES(write_mutex_) {
+    env_.set_map_bytes(bytes);
+    try {
+      outcome = commit(fill, false);
+    } catch (const LmdbError& error) {
+      env_.set_map_bytes(map_bytes);
+      if (error.code == MDB_MAP_FULL) throw LmdbError(no_room);
+      throw;
+    }
+    env_.set_map_bytes(map_bytes);
+  });
+  return outcome;
+}
+
+WriteOutcome LmdbStore::append(const std::vector<const Append*>& groups) {
+  return write([&](WriteBatch& batch) {
+    for (const Append* group : groups) {
+      for (const Append::Item& item : group->items)
+        batch.append(item);
+    }
+    batch.put_heads();
+  });
+}
+
+WriteOutcome LmdbStore::append_after_loss(const Append& strokes) {
+  return write([&](WriteBatch& batch) {
+    for (const Append::Item& item : strokes.items)
+      batch.append_after_loss(item);
+    batch.put_heads();
+  });
+}
+
+std::optional<Checked> LmdbStore::check_part(const std::string& from) {
+  const MutexLock lock(check_mutex_);
+  return check_->run(from);
+}
+
+WriteOutcome LmdbStore::repair(const Repair& repair) {
+  const MutexLock replace_lock(replace_mutex_);
+  WriteOutcome outcome = write([&](WriteBatch& batch) {
+    for (const StrokePtr& stroke : repair.strokes)
+      batch.repair(*stroke);
+  });
+  if (outcome.result != WriteResult::ok) return outcome;
+  outcome.lost_deletions = lost_deletions(repair);
+  constexpr std::size_t repaired_max = 100'000;
+  // While a snapshot is leased, the map stays where it is.
+  const std::uint64_t commit = [this] {
+    const auto snapshot = snapshots_.take();
+    return env_.info().me_last_txnid;
+  }();
+  const MutexLock lock(repaired_mutex_);
+  for (const StrokePtr& stroke : repair.strokes) {
+    if (repaired_.size() < repaired_max) repaired_[{stroke->channel, stroke->origin, stroke->seq}] = commit;
+  }
+  return outcome;
+}
+
+WriteOutcome LmdbStore::put_meta(const std::vector<MetaEntry>& entries) {
+  return write([&](WriteBatch& batch) {
+    for (const MetaEntry& entry : entries)
+      batch.put_meta(entry);
+  });
+}
+
+WriteOutcome LmdbStore::outcome_of(const LmdbError& error) {
+  const std::string detail = "store folder " + env_.folder() + ": " + error.what();
+  if (error.code == MDB_MAP_FULL) {
+    return {WriteResult::full, detail + ". storage.map_size is used up: raise it, and restart the node."};
+  }
+  if (!means_full(error.code)) {
+    // After a failed flush a later one can succeed without the lost data. So nothing is written any more.
+    fatal_error_ = detail + advice(error.code, env_.folder() + "/data.mdb");
+    return {WriteResult::fatal, fatal_error_};
+  }
+  if (env_.has_given_up()) {
+    snapshots_.change_env([this]() REQUIRES(write_mutex_) {
+      env_.reopen();
+      open_tables(false);
+    });
+  }
+  return {WriteResult::full, detail + ". Make room on its disk: the node then takes strokes again, without a restart."};
+}
+
+/// To LMDB a disk that fills up during a commit looks like a broken one. So the room for a commit is reserved before
+/// it, and beside it room for the strokes in both segments of the WAL: a channel can be erased only when LMDB has them. LMDB may
+/// leave out the last page of a commit. The file gets its full length here, because Env::check_length()
+/// expects it at the next start.
+void LmdbStore::reserve_disk(std::uint64_t pages) {
+  constexpr std::uint64_t step_bytes_max = std::uint64_t{8} << 20;
+  const MDB_envinfo info = env_.info();
+  const std::uint64_t map = info.me_mapsize;
+  const std::uint64_t needed = std::min(map, (info.me_last_pgno + 1 + pages) * env_.page_bytes());
+  if (needed <= reserved_bytes_) return;
+  const std::uint64_t step = std::min(step_bytes_max, std::max(env_.page_bytes(), map / 64));
+  const std::uint64_t ahead = std::min(map, (needed + step - 1) / step * step + 2 * step);
+  if (reserves_ahead_ && grow_file(ahead) == 0) return;
+  const int code = grow_file(needed);
+  if (means_full(code)) throw FileCannotGrow(code, "cannot reserve room on the disk");
+  if (code != 0) throw LmdbError(code, "cannot reserve room on the disk");
+}
+
+/// Returns 0 or an errno.
+int LmdbStore::grow_file(std::uint64_t size_bytes) {
+  int code = 0;
+  if (can_reserve_) {
+    const auto begin = static_cast<off_t>(reserved_bytes_);
+    do {
+      code = fallocate(env_.fd(), 0, begin, static_cast<off_t>(size_bytes) - begin) == 0 ? 0 : errno;
+    } while (code == EINTR);
+    can_reserve_ = code != EOPNOTSUPP && code != ENOSYS;
+  }
+  if (!can_reserve_) {
+    struct stat file {};
+    code = fstat(env_.fd(), &file) == 0 ? 0 : errno;
+    const bool is_short = code == 0 && static_cast<std::uint64_t>(file.st_size) < size_bytes;
+    if (is_short && ftruncate(env_.fd(), static_cast<off_t>(size_bytes)) != 0) code = errno;
+  }
+  if (code == 0) reserved_bytes_ = size_bytes;
+  return code;
+}
+
+void LmdbStore::clear_dead_readers() {
+  constexpr std::chrono::seconds interval{60};
+  const auto now = std::chrono::steady_clock::now();
+  if (now - readers_cleared_ < interval) return;
+  readers_cleared_ = now;
+  env_.clear_dead_readers();
+}
+
+// ---- LmdbStore: reads -----------------------------------------------------------------------------------------------
+
+/// Calls `visit` with the channel's logs in order of their origins, or with the log of `only`, until it returns false.
+template <typename Visit>
+void LmdbStore::for_each_log(Snapshot& snapshot, const Channel& channel, const Origin& only, const Visit& visit) {
+  const Key prefix = Key::of_heads(channel);
+  const Key first = only.empty() ? prefix : Key::of_head(channel, only);
+  auto record = snapshot.heads->find(only.empty() ? MDB_SET_RANGE : MDB_SET_KEY, first.bytes());
+  while (record && record->key.substr(0, prefix.bytes().size()) == prefix.bytes()) {
+    const auto head = decode_head(record->key, record->value);
+    if (!head) throw DamagedHead(env_.folder(), record->key);
+    if (!visit(Log{Origin(origin_in_head_key(record->key, prefix.bytes())), *head}) || !only.empty()) return;
+    record = snapshot.heads->find(MDB_NEXT);
+  }
+}
+
+ReadDone LmdbStore::read(const Read& read) {
+  return with_heads_mended([&] { return read_once(read); });
+}
+
+ReadDone LmdbStore::read_once(const Read& read) {
+  const auto snapshot = snapshots_.take();
+  ReadDone done;
+  done.ticket = read.ticket;
+  if (read.since) {
+    for_each_log(*snapshot, read.channel, read.only, [&](const Log& log) {
+      done.after.set(log.origin, seq_before(snapshot->txn, read.channel, log, *read.since));
+      return true;
+    });
+  } else {
+    done.after = read.after;
+  }
+  Page page(read, done);
+  std::optional<RemovedStrokes> removed;
+  if (read.removed != Read::Removed::none) {
+    removed.emplace(snapshot->txn, tables_, read);
+    done.forgotten = removed->forgotten();
+  }
+  for_each_log(*snapshot, read.channel, read.only, [&](const Log& log) {
+    done.more = read.removed == Read::Removed::alone
+                    ? !removed->add_alone(log.origin, done.after.at(log.origin), log.head.seq, page)
+                    : !read_log(*snapshot, read.channel, log, removed ? &*removed : nullptr, page, done);
+    return !done.more;
+  });
+  for (const ReadDone::Damaged& record : done.damaged)
+    check_repaired(read.channel, record, mdb_txn_id(snapshot->txn));
+  return done;
+}
+
+/// Adds the log's strokes past done.after to the page. Returns false when the page is full before the log's head. `removed`: fills
+/// gaps; may be null.
+bool LmdbStore::read_log(Snapshot& snapshot, const Channel& channel, const Log& log, RemovedStrokes* removed,
+                         Page& page, ReadDone& done) {
+  const Seq after = done.after.at(log.origin);
+  if (after >= log.head.seq) return true;
+  Key expected = Key::of_stroke(channel, log.origin, after + 1);
+  page.expect(log.head.seq - after);
+  MDB_cursor_op op = MDB_SET_RANGE;
+  for (Seq next = after + 1; next <= log.head.seq; op = MDB_NEXT) {
+    if (page.full()) return false;
+    // The record of this number, or of the gap that contains it.
+    const auto record = snapshot.strokes->find(op, expected.bytes());
+    const Seq seq = record ? seq_in_key(record->key, expected) : 0;
+    if (seq != 0) expected.set_seq(seq);
+    StrokePtr stroke = seq == 0 ? nullptr : decode_stroke(expected.bytes(), record->value, channel, log.origin, seq);
+    // On a damaged branch page LMDB can also go back.
+    if (!stroke || first_seq(*stroke) > next || seq < next) {
+      list_damaged(snapshot, channel, log, next, done);
+      return true;
+    }
+    const bool fits = removed == nullptr ? page.add(std::move(stroke)) : removed->add(stroke, next - 1, page);
+    if (!fits) return false;
+    next = seq + 1;
+  }
+  return true;
+}
+
+/// Lists damaged and missing strokes from this one on. The strokes behind it can be served only when all are repaired: so
+/// they are repaired at the same time.
+void LmdbStore::list_damaged(Snapshot& snapshot, const Channel& channel, const Log& log, Seq first, ReadDone& done) {
+  constexpr std::size_t listed_max = 256;
+  constexpr unsigned records_max = 4096;
+  const Key expected = Key::of_stroke(channel, log.origin, first);
+  MDB_cursor_op op = MDB_SET_RANGE;
+  std::size_t listed = 0;
+  Seq next = first;
+  for (unsigned records = 0; records < records_max && next <= log.head.seq; ++records, op = MDB_NEXT) {
+    const auto record = snapshot.strokes->find(op, expected.bytes());
+    const Seq seq = record ? seq_in_key(record->key, expected) : 0;
+    if (seq != 0 && seq < next) {
+      if (listed == 0) done.damaged.push_back({log.origin, next});
+      return;
+    }
+    const auto intact = seq == 0 ? std::nullopt : decode_first_seq(record->key, record->value);
+    // A damaged record can be that of a gap: only its first number is known to be wanted.
+    const Seq missing_end = seq == 0 ? log.head.seq + 1 : (intact ? *intact : next + 1);
+    for (; next < missing_end && listed < listed_max; ++listed)
+      done.damaged.push_back({log.origin, next++});
+    if (seq == 0 || listed == listed_max) return;
+    next = std::max(next, seq + 1);
+  }
+}
+
+/// The seq before the log's first stroke with a ts at or past `since`: a binary search, because ts rises with seq. A
+/// damaged stroke counts as past it, so that the answer may repeat strokes but misses none.
+Seq LmdbStore::seq_before(MDB_txn* txn, const Channel& channel, const Log& log, TimeUs since) {
+  if (log.head.ts < since) return log.head.seq;
+  TableCursor strokes(txn, tables_.strokes);
+  Key key = Key::of_stroke(channel, log.origin, 0);
+  Seq before = 0;
+  Seq past = log.head.seq;
+  while (past - before > 1) {
+    const Seq middle = before + (past - before) / 2;
+    key.set_seq(middle);
+    const auto record = strokes.find(MDB_SET_RANGE, key.bytes());
+    const Seq seq = record ? seq_in_key(record->key, key) : 0;
+    const auto ts = seq == 0 ? std::nullopt : decode_stroke_ts(record->key, record->value);
+    if (ts && *ts < since) {
+      before = seq;  // of a gap: its last number
+    } else {
+      past = middle;
+    }
+  }
+  return std::min(before, log.head.seq);
+}
+
+/// A stroke that was repaired and is still damaged is behind a damaged branch page. No repair can reach it.
+void LmdbStore::check_repaired(const Channel& channel, const ReadDone::Damaged& record, std::uint64_t commit) {
+  const MutexLock lock(repaired_mutex_);
+  const auto repaired = repaired_.find({channel, record.origin, record.seq});
+  if (repaired != repaired_.end() && commit >= repaired->second) throw_damaged("the table strokes");
+}
+
+Seq LmdbStore::head(const Channel& channel, std::string_view origin) const {
+  const Key key = Key::of_head(channel, origin);
+  const auto snapshot = snapshots_.take();
+  std::string_view value;
+  if (!get(snapshot->txn, tables_.heads, key.bytes(), value)) return 0;
+  const auto head = decode_head(key.bytes(), value);
+  if (!head) throw DamagedHead(env_.folder(), key.bytes());
+  return head->seq;
+}
+
+bool LmdbStore::has_channel(const Channel& channel) const {
+  const auto snapshot = snapshots_.take();
+  return snapshot->heads->has_prefix(Key::of_heads(channel).bytes());
+}
+
+std::optional<KnownOp> LmdbStore::find_op(const Channel& channel, const ClientName& client, Op op) {
+  const auto snapshot = snapshots_.take();
+  TableCursor ops(snapshot->txn, tables_.ops);
+  return find_op(ops, channel, client, op);
+}
+
+std::optional<KnownOp> LmdbStore::find_op(TableCursor& ops, const Channel& channel, const ClientName& client, Op op) {
+  const Key wanted = Key::of_op(channel, client, op);
+  const auto record = ops.find(MDB_SET_RANGE, wanted.bytes());
+  if (!record || !same_author(record->key, wanted.bytes())) return std::nullopt;
+  if (const auto first = decode_removed_ops(record->key, record->value)) {
+    return *first <= op ? std::optional(KnownOp{{}, 0, 0, 0, true}) : std::nullopt;
+  }
+  // A damaged entry counts as an unknown op. A retry is then stored a second time, and clients draw it once.
+  return record->key == wanted.bytes() ? decode_op(wanted.bytes(), record->value) : std::nullopt;
+}
+
+Op LmdbStore::highest_op(const Channel& channel, const ClientName& client) {
+  const Key past_all = Key::of_op(channel, client, UINT64_MAX);
+  const auto snapshot = snapshots_.take();
+  TableCursor ops(snapshot->txn, tables_.ops);
+  const bool has_later = ops.find(MDB_SET_RANGE, past_all.bytes()).has_value();
+  const auto last = ops.find(has_later ? MDB_PREV : MDB_LAST);
+  return last && same_author(last->key, past_all.bytes()) ? op_in_key(last->key) : 0;
+}
+
+// ---- LmdbStore: compaction ------------------------------------------------------------------------------------------
+
+/// Calls `visit` with the strokes of an origin up to `compact.upto`, some thousand at a time, until it returns false. Returns
+/// false then, and when a record is damaged.
+template <typename Visit>
+bool LmdbStore::for_each_page(const Compact& compact, const Origin& origin, Compacted& answer, const Visit& visit) {
+  constexpr std::size_t bytes_max = std::size_t{4} << 20;
+  constexpr std::size_t strokes_max = 4096;
+  const Seq upto = compact.upto.at(origin);
+  Read read{0, compact.channel, {}, bytes_max, strokes_max, origin};
+  while (read.after.at(origin) < upto) {
+    const MutexLock lock(replace_mutex_);
+    ReadDone page = this->read(read);
+    answer.damaged.insert(answer.damaged.end(), page.damaged.begin(), page.damaged.end());
+    while (!page.strokes.empty() && page.strokes.back()->seq > upto)
+      page.strokes.pop_back();
+    if (page.strokes.empty()) break;
+    read.after.set(origin, page.strokes.back()->seq);
+    if (!visit(page.strokes)) return false;
+  }
+  return answer.damaged.empty();
+}
+
+Compacted LmdbStore::compact(const Compact& compact) {
+  Compacted answer;
+  answer.ticket = compact.ticket;
+  answer.channel = compact.channel;
+  core::NamedStrokes named(compact.upto);
+  RangeSet forgotten;
+  for (const auto& [origin, upto] : compact.upto.seqs()) {
+    const bool read = for_each_page(compact, origin, answer, [&](const Strokes& strokes) {
+      named.add(strokes);
+      for (const StrokePtr& stroke : strokes) {
+        if (stroke->removes != nullptr) core::add_forgotten(*stroke->removes, forgotten);
+      }
+      return true;
+    });
+    if (!read) return answer;
+  }
+  if (!history_.add_forgotten(compact.channel, forgotten)) return answer;
+  const RangeSet removed = named.take();
+  core::Expiry expiry(compact);
+  answer.done = std::all_of(compact.upto.seqs().begin(), compact.upto.seqs().end(), [&](const auto& entry) {
+    return compact_origin(compact, entry.first, removed, forgotten, expiry, answer);
+  });
+  if (answer.done) expiry.finish(answer);
+  answer.done = answer.done && history_.shorten(compact, forgotten, answer);
+  return answer;
+}
+
+bool LmdbStore::compact_origin(const Compact& compact, const Origin& origin, const RangeSet& removed,
+                               const RangeSet& forgotten, core::Expiry& expiry, Compacted& answer) {
+  std::uint64_t running_hash = 0;
+  StrokePtr last_gap;  // the next page may add to it
+  return for_each_page(compact, origin, answer, [&](Strokes strokes) {
+    if (last_gap != nullptr) strokes.insert(strokes.begin(), last_gap);
+    const Strokes now = core::compacted(strokes, removed, running_hash);
+    find_duplicates(strokes, removed, answer.duplicates);
+    expiry.add(now);
+    last_gap = now.back()->gap == nullptr ? nullptr : now.back();
+    if (now == strokes) return true;
+    const WriteOutcome outcome = write([&](WriteBatch& batch) { batch.replace(strokes, now, compact, forgotten); });
+    const auto is_stroke = [](const StrokePtr& stroke) { return stroke->gap == nullptr; };
+    answer.removed += static_cast<std::uint64_t>(std::count_if(strokes.begin(), strokes.end(), is_stroke) -
+                                                 std::count_if(now.begin(), now.end(), is_stroke));
+    return outcome.result == WriteResult::ok;
+  });
+}
+
+Erased LmdbStore::erase(const Channel& channel) {
+  GivenAway gone;
+  const bool done = erase_channels({channel}, true, gone);
+  return {channel, done, gone.strokes};
+}
+
+/// Returns false when the store does not take the writes. Adds what it has erased to `gone`.
+bool LmdbStore::erase_channels(const std::vector<Channel>& channels, bool for_good, GivenAway& gone) {
+  constexpr std::size_t records_max = 4096;
+  constexpr std::size_t channels_max = 32;  // their pages may have to be read from the disk, while other writers wait
+  const MutexLock erasing(erasing_);
+  // A full store has room for few changes at once. The first ones make room for more.
+  for (std::size_t next = 0, at_once = records_max; next < channels.size();) {
+    WriteBatch::Erasure erasure;
+    std::size_t end = 0;
+    const MutexLock lock(replace_mutex_);
+    const WriteOutcome outcome = write([&](WriteBatch& batch) {
+      erasure = {at_once, for_good};
+      end = next;
+      while (end < std::min(channels.size(), next + channels_max) && batch.erase_channel(channels[end], erasure))
+        ++end;
+    });
+    at_once = outcome.result == WriteResult::ok ? std::min(records_max, 2 * at_once) : at_once / 2;
+    if (outcome.result == WriteResult::fatal || at_once == 0) return false;
+    if (outcome.result == WriteResult::full) continue;
+    next = end;
+    channels_ -= erasure.gone.channels;
+    gone.channels += erasure.gone.channels;
+    gone.strokes += erasure.gone.strokes;
+  }
+  return true;
+}
+
+/// Adds those strokes that are not removed while another one with the same (client, op) is.
+void LmdbStore::find_duplicates(const Strokes& strokes, const RangeSet& removed, RangeSet& duplicates) {
+  const auto snapshot = snapshots_.take();
+  TableCursor ops(snapshot->txn, tables_.ops);
+  for (const StrokePtr& stroke : strokes) {
+    if (stroke->gap != nullptr || stroke->data.empty()) continue;
+    const auto first = find_op(ops, stroke->channel, stroke->client, stroke->op);
+    if (!first) continue;
+    const bool is_first = first->origin == stroke->origin && first->seq == stroke->seq;
+    const bool is_removed = removed.has(stroke->origin, stroke->seq);
+    const bool first_is_removed = first->removed || removed.has(first->origin, first->seq);
+    if (is_first || is_removed == first_is_removed) continue;
+    if (is_removed) {
+      duplicates.add(first->origin, {first->seq, first->seq});
+    } else {
+      duplicates.add(stroke->origin, {stroke->seq, stroke->seq});
+    }
+  }
+}
+
+std::unique_ptr<Store> open_lmdb_store(const LmdbSettings& settings) {
+  if (settings.map_size_bytes < kMapBytesMin) {
+    throw StoreError("store folder " + settings.path + ": a map of " + std::to_string(settings.map_size_bytes) +
+                     " bytes is too small; storage.map_size must be at least " + std::to_string(kMapBytesMin));
+  }
+  try {
+    return std::make_unique<LmdbStore>(settings);
+  } catch (const LmdbError& error) {
+    throw StoreError("store folder " + settings.path + ": " + error.what());
+  }
+}
+
+}  // namespace inkmesh::store

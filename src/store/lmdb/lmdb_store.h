@@ -1,0 +1,27 @@
+// All strokes of a node in LMDB tables. docs/storage_format.md describes them.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "inkmesh/types.h"
+#include "store/common/store.h"
+
+namespace inkmesh::store {
+
+struct LmdbSettings {
+  std::string path;  ///< a folder; created if it is missing
+  std::uint64_t map_size_bytes = 0;
+  /// The node whose store this is: written into a new store, compared with an existing one. Empty: not checked.
+  NodeId node = {};
+  /// Called again and again while the index is made, with the part that is done: 0 to 100. May be empty, and may throw.
+  std::function<void(unsigned percent)> on_indexing = {};
+};
+
+/// Opens or creates the store, and makes its index if that is missing or outdated. Throws StoreError if the folder is in use, on a network file system, another node's,
+/// written in a newer format or visibly damaged.
+std::unique_ptr<Store> open_lmdb_store(const LmdbSettings& settings);
+
+}  // namespace inkmesh::store

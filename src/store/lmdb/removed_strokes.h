@@ -1,0 +1,44 @@
+// Reads the history of a channel: its removed strokes, in the table `removed`. A damaged record is left out.
+#pragma once
+
+#include <optional>
+
+#include "inkmesh/effect.h"
+#include "inkmesh/range_set.h"
+#include "inkmesh/stroke.h"
+#include "store/common/store.h"
+#include "store/lmdb/lmdb_env.h"
+
+namespace inkmesh::store {
+
+/// The strokes of the channel that no history may show. Nothing: that is not known, because the record is damaged or they are too
+/// many. Then the channel has no history.
+std::optional<RangeSet> forgotten_in(MDB_txn* txn, const Tables& tables, const Channel& channel);
+/// Stands for too many strokes.
+RangeSet everything();
+
+class RemovedStrokes {
+ public:
+  /// `read`: what is read. It must outlive the object, as the transaction must.
+  RemovedStrokes(MDB_txn* txn, const Tables& tables, const Read& read);
+
+  /// Adds an entry of the log, or what the history has in its place. `after`: the last number that the reader has. Returns false when
+  /// the page is full.
+  bool add(const StrokePtr& entry, Seq after, Page& page);
+  /// Adds the history's strokes of an origin with numbers past `after`, up to `last`. Returns false when the page is full.
+  bool add_alone(const Origin& origin, Seq after, Seq last, Page& page);
+
+  const RangeSet& forgotten() const {
+    return *forgotten_;
+  }
+
+ private:
+  StrokePtr next(const Origin& origin, Seq first, Seq last);
+  Seq past_early(const Origin& origin, Seq early, Seq last);
+
+  const Read& read_;
+  std::optional<TableCursor> cursor_;  ///< nothing: the channel has no history
+  std::optional<RangeSet> forgotten_;
+};
+
+}  // namespace inkmesh::store

@@ -1,0 +1,292 @@
+#include "store/lmdb/store_copy.h"
+
+#include <fcntl.h>
+#include <lmdb.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <cstring>
+#include <memory>
+#include <optional>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "inkmesh/resync_reason.h"
+#include "store/common/record.h"
+#include "store/lmdb/index_records.h"
+#include "store/lmdb/lmdb_pages.h"
+#include "store/lmdb/store_identity.h"
+#include "store/lmdb/write_batch.h"
+
+namespace inkmesh::store {
+namespace {
+
+// ---- the new file ---------------------------------------------------------------------------------------------------
+
+/// Writes a table in transactions of some MiB. Their records take at most twice their bytes: LMDB fills each page at least
+/// by half.
+class TableWriter {
+ public:
+  TableWriter(const Env& env, std::string table) : env_(env), table_(std::move(table)) {
+    begin();
+  }
+
+  void put(std::string_view key, std::string_view value) {
+    constexpr std::uint64_t transaction_bytes = std::uint64_t{16} << 20;
+    constexpr std::uint64_t header_bytes = 16;
+    MDB_val at = to_val(key);
+    MDB_val bytes = to_val(value);
+    int code = mdb_cursor_put(cursor_->get(), &at, &bytes, MDB_APPEND);
+    // Records of a damaged page do not come in order.
+    if (code == MDB_KEYEXIST) code = mdb_cursor_put(cursor_->get(), &at, &bytes, MDB_NOOVERWRITE);
+    if (code == MDB_KEYEXIST) return;
+    check(code, "cannot copy a record");
+    bytes_ += key.size() + value.size() + header_bytes;
+    if (bytes_ < transaction_bytes) return;
+    commit();
+    begin();
+  }
+
+  void commit() {
+    cursor_.reset();
+    reserve_for_commit(env_, 2 * bytes_);
+    txn_->commit();
+    txn_.reset();
+  }
+
+ private:
+  void begin() {
+    bytes_ = 0;
+    txn_ = std::make_unique<WriteTxn>(env_);
+    MDB_dbi table = 0;
+    check(mdb_dbi_open(txn_->get(), table_.c_str(), MDB_CREATE, &table), "cannot create a table");
+    cursor_ = std::make_unique<TableCursor>(txn_->get(), table);
+  }
+
+  const Env& env_;
+  const std::string table_;
+  std::uint64_t bytes_ = 0;
+  std::unique_ptr<WriteTxn> txn_;
+  std::unique_ptr<TableCursor> cursor_;
+};
+
+constexpr std::string_view kHistoryTable = "removed";
+
+// ---- the old file ---------------------------------------------------------------------------------------------------
+
+bool is_stroke(std::string_view key, std::string_view value) {
+  return names_in_key(key, sizeof(Seq)) && decode_first_seq(key, value);
+}
+bool is_head(std::string_view key, std::string_view value) {
+  return names_in_key(key, 0) && decode_head(key, value);
+}
+bool is_op(std::string_view key, std::string_view value) {
+  return names_in_key(key, sizeof(Op)) && (decode_op(key, value) || decode_removed_ops(key, value));
+}
+
+/// The last commit of the file. Its page may be damaged: then it is the one before.
+std::optional<CommitPage> last_commit(const std::string& path) {
+  constexpr std::uint64_t usual_page_bytes = 4096;
+  const auto read = [&](std::uint64_t page_bytes, PageNumber page) {
+    return decode_commit_page(PageFile(path, page_bytes, PageFile::Access::fast).read(page, 1, {}));
+  };
+  const auto first = read(usual_page_bytes, 0);
+  const auto second = read(first ? first->page_bytes : usual_page_bytes, 1);
+  if (!first || !second) return first ? first : second;
+  return first->number > second->number ? first : second;
+}
+
+class RootTable final : public TreeVisitor {
+ public:
+  void on_table(std::string_view name, const Tree& tree) override {
+    found.emplace_back(name, tree);
+  }
+  std::vector<std::pair<std::string, Tree>> found;
+};
+
+class TableCopy final : public TreeVisitor {
+ public:
+  TableCopy(const std::string& table, TableWriter& target, CopyProgress& progress)
+      : table_(table), target_(target), progress_(progress) {}
+
+  void on_record(std::string_view key, std::string_view value) override {
+    ++records;
+    if (table_ == "meta" && (key == kFileKey || key == kStampKey)) return;  // the new file gets its own
+    if (table_ == "index" || (table_ == "given" && !is_index_intact(key, value))) return;
+    if (table_ == kHistoryTable) {
+      // Without an intact record of what it must not show, a channel has no history. So that one stays, also damaged.
+      if (names_in_key(key, sizeof(Seq)) && !is_removed_intact(key, value)) return;
+    } else if (table_ == "strokes") {
+      // A damaged one is left out: it counts as damaged also when it is missing.
+      if (!is_stroke(key, value)) return;
+    } else if ((table_ == "heads" && !is_head(key, value)) || (table_ == "ops" && !is_op(key, value))) {
+      has_lost = true;
+      return;
+    }
+    target_.put(key, value);
+    ++progress_.records;
+  }
+  std::uint64_t records = 0;
+
+ private:
+  const std::string& table_;
+  TableWriter& target_;
+  CopyProgress& progress_;
+};
+
+/// Notes the free pages: they have old records.
+class FreePages final : public TreeVisitor {
+ public:
+  explicit FreePages(std::uint64_t pages) : free(pages) {}
+
+  /// The value: the number of pages, then the pages.
+  void on_record(std::string_view /*key*/, std::string_view value) override {
+    for (std::size_t at = sizeof(PageNumber); at + sizeof(PageNumber) <= value.size(); at += sizeof(PageNumber)) {
+      PageNumber page = 0;
+      std::memcpy(&page, value.data() + at, sizeof page);
+      if (page < free.size()) free[page] = true;
+    }
+  }
+  std::vector<bool> free;
+};
+
+/// Collects the records of pages that no tree has: a page above them is damaged.
+class StrandedRecords final : public TreeVisitor {
+ public:
+  void on_record(std::string_view key, std::string_view value) override {
+    const auto table = is_op(key, value) ? 0U : (is_head(key, value) ? 1U : 2U);
+    if (table == 2U && !is_stroke(key, value)) return;
+    found.at(table).emplace_back(key, value);
+  }
+
+  static constexpr std::array<const char*, 3> kTables = {"ops", "heads", "strokes"};
+  std::array<std::vector<std::pair<std::string, std::string>>, 3> found;
+};
+
+void copy_stranded(PageFile& file, const CommitPage& commit, const std::vector<bool>& seen, const Env& to) {
+  constexpr std::size_t pages_at_once = 1024;
+  FreePages free_pages(commit.last_page + 1);
+  TreeWalk free_list(file, free_pages);
+  free_list.note_pages(commit.last_page + 1);
+  free_list.run(commit.free_pages);
+  if (free_pages.has_lost) return;  // deleted strokes could come back
+  PageNumber page = 2;
+  while (page <= commit.last_page) {
+    StrandedRecords records;
+    TreeWalk walk(file, records);
+    for (std::size_t read = 0; read < pages_at_once && page <= commit.last_page; ++page) {
+      if (seen[page] || free_pages.free[page] || free_list.seen()[page]) continue;
+      walk.run({page, 1, 0});
+      ++read;
+    }
+    for (std::size_t table = 0; table < records.found.size(); ++table) {
+      if (records.found[table].empty()) continue;
+      TableWriter writer(to, StrandedRecords::kTables[table]);
+      for (const auto& [key, value] : records.found[table])
+        writer.put(key, value);
+      writer.commit();
+    }
+  }
+}
+
+// ---- heads and ops from the strokes ---------------------------------------------------------------------------------
+
+/// Adds the heads and ops that are missing, for some thousand strokes from a key on. Returns the key of the next ones; empty
+/// at the end.
+std::string index_some(const Env& env, const std::string& from) {
+  constexpr unsigned strokes_max = 4096;
+  WriteTxn txn(env);
+  Tables tables;
+  check(mdb_dbi_open(txn.get(), "meta", MDB_CREATE, &tables.meta), "cannot open the table meta");
+  check(mdb_dbi_open(txn.get(), "heads", MDB_CREATE, &tables.heads), "cannot open the table heads");
+  check(mdb_dbi_open(txn.get(), "strokes", MDB_CREATE, &tables.strokes), "cannot open the table strokes");
+  check(mdb_dbi_open(txn.get(), "ops", MDB_CREATE, &tables.ops), "cannot open the table ops");
+  std::string next;
+  {
+    WriteBatch batch(txn, tables, env.page_bytes());
+    TableCursor strokes(txn.get(), tables.strokes);
+    std::string log;
+    unsigned count = 0;
+    for (auto record = strokes.find(from.empty() ? MDB_FIRST : MDB_SET_RANGE, from); record;
+         record = strokes.find(MDB_NEXT)) {
+      if (++count > strokes_max) {
+        next = record->key;
+        break;
+      }
+      const std::string at(record->key);
+      const auto names = names_in_key(at, sizeof(Seq));
+      if (!names) continue;
+      const StrokePtr stroke =
+          decode_stroke(at, record->value, Channel(names->channel), Origin(names->other), seq_in_key(at));
+      if (stroke == nullptr) continue;
+      batch.restore_ops(*stroke);
+      const std::string_view stroke_log = std::string_view(at).substr(0, at.size() - sizeof(Seq));
+      if (stroke_log == log) continue;
+      log = stroke_log;
+      batch.make_head(names->channel, names->other);
+    }
+    note_format(txn.get(), tables.meta);
+    if (next.empty()) batch.put_meta({kCompleteMark, std::string(name_of(ResyncReason::lost_records))});
+  }
+  txn.commit();
+  return next;
+}
+
+void make_indexes(const Env& env) {
+  std::string next;
+  do {
+    next = index_some(env, next);
+  } while (!next.empty());
+}
+
+}  // namespace
+
+void reserve_for_commit(const Env& env, std::uint64_t bytes) {
+  constexpr std::uint64_t slack_pages = 64;
+  const auto used = static_cast<off_t>(env.info().me_last_pgno * env.page_bytes());
+  int code = 0;
+  do {
+    code = fallocate(env.fd(), 0, used, static_cast<off_t>(slack_pages * env.page_bytes() + bytes)) == 0 ? 0 : errno;
+  } while (code == EINTR);
+  if (code != EOPNOTSUPP && code != ENOSYS) check(code, "cannot reserve room on the disk");
+}
+
+void trim_file(const Env& env) {
+  const std::uint64_t size = (env.info().me_last_pgno + 1) * env.page_bytes();
+  if (ftruncate(env.fd(), static_cast<off_t>(size)) != 0) throw LmdbError(errno, "cannot set the size of the new file");
+  if (fsync(env.fd()) != 0) throw LmdbError(errno, "cannot flush the new file");
+}
+
+void copy_records(const std::string& from, const Env& to, CopyProgress& progress) {
+  const auto commit = last_commit(from);
+  if (!commit) throw StoreError(from + " has no readable commit: it is not an inkmesh store, or its begin is damaged.");
+  PageFile file(from, commit->page_bytes, PageFile::Access::fast);
+  RootTable root;
+  TreeWalk walk(file, root);
+  walk.note_pages(commit->last_page + 1);
+  walk.run(commit->tables);
+  for (const auto& [name, tree] : root.found)
+    progress.records_total += tree.records;
+  bool has_lost = root.has_lost;
+  std::vector<bool> seen = walk.seen();
+  for (const auto& [name, tree] : root.found) {
+    TableWriter writer(to, name);
+    TableCopy copy(name, writer, progress);
+    TreeWalk records(file, copy);
+    records.note_pages(commit->last_page + 1);
+    records.run(tree);
+    writer.commit();
+    // Lost records of the history are not made again. Only processes that have ended need the table given.
+    const bool is_needed = name != kHistoryTable && name != "index" && name != "given";
+    has_lost = has_lost || (is_needed && (copy.has_lost || copy.records != tree.records));
+    for (PageNumber page = 0; page < seen.size(); ++page)
+      seen[page] = seen[page] || records.seen()[page];
+  }
+  if (!has_lost) return;
+  copy_stranded(file, *commit, seen, to);
+  make_indexes(to);
+}
+
+}  // namespace inkmesh::store

@@ -1,0 +1,241 @@
+#include "store/wal/wal.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <filesystem>
+#include <iterator>
+#include <string_view>
+#include <utility>
+
+#include "store/common/disk_file.h"
+#include "store/common/store.h"
+
+namespace inkmesh::store {
+namespace {
+
+/// Blocks that the disk cannot read are zeros in the answer.
+std::string read_all(const std::string& path, int fd) {
+  struct stat info {};
+  if (fstat(fd, &info) != 0) throw_file_error(path, "cannot be read", errno);
+  std::string bytes(static_cast<std::size_t>(info.st_size), '\0');
+  std::size_t size = 0;
+  while (size < bytes.size()) {
+    const ssize_t got = pread(fd, bytes.data() + size, bytes.size() - size, static_cast<off_t>(size));
+    if (got < 0 && errno == EINTR) continue;
+    if (got < 0 && errno != EIO) throw_file_error(path, "cannot be read", errno);
+    if (got == 0) break;
+    size += got > 0 ? static_cast<std::size_t>(got) : kWalBlockBytes - size % kWalBlockBytes;
+  }
+  bytes.resize(std::min(size, bytes.size()));
+  return bytes;
+}
+
+/// A segment's entries from its begin, up to the first one that does not follow the one before.
+struct EntryChain {
+  std::uint64_t generation = 0;
+  std::uint64_t last = 0;  ///< the last entry's checksum
+  std::size_t end = 0;     ///< where the next entry begins
+  std::vector<WalEntry> entries;
+};
+
+EntryChain entries_in(std::string_view bytes) {
+  EntryChain chain;
+  while (const auto entry = decode_wal_entry(bytes.substr(std::min(chain.end, bytes.size())))) {
+    const bool first = chain.entries.empty();
+    if (first) chain.generation = entry->generation;
+    if (entry->generation != chain.generation) break;
+    if (entry->previous != (first ? entry->generation : chain.last)) break;
+    chain.last = entry->checksum;
+    chain.end += entry->bytes();
+    chain.entries.push_back(*entry);
+  }
+  return chain;
+}
+
+/// Returns false when a payload is invalid. The strokes before it are kept.
+bool decode_entries(const std::vector<WalEntry>& entries, std::vector<Append::Item>& items) {
+  for (const WalEntry& entry : entries) {
+    auto decoded = strokes_of(entry);
+    if (!decoded) return false;
+    std::move(decoded->begin(), decoded->end(), std::back_inserter(items));
+  }
+  return true;
+}
+
+}  // namespace
+
+Wal::Wal(const std::string& folder, std::size_t segment_bytes, std::uint64_t applied) : segment_bytes_(segment_bytes) {
+  // Stores of earlier releases have these names.
+  files_[0].path = folder + "/journal.0";
+  files_[1].path = folder + "/journal.1";
+  for (File& file : files_) {
+    const int code = open_file(file);
+    if (code != 0 && !means_full(code)) throw_file_error(file.path, "cannot be opened", code);
+    // After a kill an entry may be in the kernel's memory and not on the disk; after a failed flush, too.
+    if (file.fd) see_disk(file.fd.get(), file.path);
+  }
+  // If a power cut takes a file's name away, it takes the flushed contents with it. This covers data.mdb too.
+  flush_names(folder);
+  flush_names(folder + "/..");
+  recover(applied);
+}
+
+int Wal::open_file(File& file) const {
+  file.fd = Descriptor(open(file.path.c_str(), O_RDWR | O_CLOEXEC));
+  if (!file.fd && errno == ENOENT) {
+    if (const int code = create_file(file.path); code != 0) return code;
+    file.fd = Descriptor(open(file.path.c_str(), O_RDWR | O_CLOEXEC));
+  }
+  return file.fd ? lengthen(file.fd.get()) : errno;
+}
+
+/// Earlier releases have shorter segments. On a full disk they stay so, and entries past their end need new blocks.
+int Wal::lengthen(int fd) const {
+  struct stat info {};
+  if (fstat(fd, &info) != 0) return errno;
+  const auto bytes = static_cast<std::size_t>(info.st_size);
+  if (bytes >= segment_bytes_) return 0;
+  int code = write_all(fd, std::string(segment_bytes_ - bytes, '\0'), bytes);
+  if (code == 0) code = flush(fd);
+  return means_full(code) ? 0 : code;
+}
+
+/// The file appears under its name with all its blocks on the disk, or not at all. So a later flush allocates nothing.
+int Wal::create_file(const std::string& path) const {
+  const std::string unfinished = path + ".new";
+  const Descriptor fd(open(unfinished.c_str(), O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0640));
+  if (!fd) return errno;
+  int code = write_all(fd.get(), std::string(segment_bytes_, '\0'), 0);
+  if (code == 0) code = flush(fd.get());
+  if (code == 0 && rename(unfinished.c_str(), path.c_str()) != 0) code = errno;
+  if (code != 0) unlink(unfinished.c_str());
+  return code;
+}
+
+void Wal::recover(std::uint64_t applied) {
+  for (File& file : files_) {
+    if (file.fd) recover(file, applied);
+  }
+  auto& segments = recovered_.segments;
+  std::sort(segments.begin(), segments.end(), [](const auto& a, const auto& b) { return a.generation < b.generation; });
+  // Generations follow each other without a gap, and none is empty.
+  std::uint64_t expected = applied;
+  for (const std::uint64_t generation : generations_) {
+    if (generation != ++expected) recovered_.is_newer = recovered_.damaged = true;
+  }
+  if (!segments.empty()) {
+    current_ = files_[0].generation > files_[1].generation ? 0 : 1;
+    return;
+  }
+  // The older segment is overwritten first: the other one still shows when an older data.mdb is put back.
+  current_ = files_[0].generation > files_[1].generation ? 1 : 0;
+  files_[current_].generation = previous_ = std::max(applied, generations_.empty() ? 0 : *generations_.rbegin()) + 1;
+  files_[current_].end = 0;
+}
+
+void Wal::recover(File& file, std::uint64_t applied) {
+  const std::string all = read_all(file.path, file.fd.get());
+  const std::string_view bytes = all;
+  const EntryChain chain = entries_in(bytes);
+  file.generation = chain.generation;
+  const bool is_applied = chain.generation <= applied;
+  if (!is_applied) {
+    generations_.insert(chain.generation);
+    RecoveredWal::Segment segment{chain.generation, {}};
+    if (!decode_entries(chain.entries, segment.items)) recovered_.damaged = true;
+    recovered_.segments.push_back(std::move(segment));
+    file.end = chain.end;
+    if (chain.generation >= std::max(files_[0].generation, files_[1].generation)) previous_ = chain.last;
+  }
+  // Behind a damaged entry there can be others. Entries up to `applied` are old.
+  for (std::size_t at = is_applied ? 0 : chain.end; at < bytes.size();) {
+    if (const auto entry = decode_wal_entry(bytes.substr(at))) {
+      at += entry->bytes();
+      if (entry->generation <= applied) continue;
+      generations_.insert(entry->generation);
+      recovered_.damaged = true;
+      decode_entries({*entry}, recovered_.behind_damage);
+      continue;
+    }
+    auto damaged = decode_damaged_wal_entry(bytes.substr(at));
+    at += kWalBlockBytes;
+    const bool is_recent = damaged && damaged->generation > applied && damaged->generation <= applied + files_.size();
+    if (!is_recent || damaged->items.empty()) continue;
+    generations_.insert(damaged->generation);
+    std::move(damaged->items.begin(), damaged->items.end(), std::back_inserter(recovered_.doubtful));
+  }
+}
+
+RecoveredWal Wal::take_recovered() {
+  return std::exchange(recovered_, {});
+}
+
+int Wal::append(WalEntryWriter& entry, bool& flush_failed) {
+  File& file = files_[current_];
+  if (!file.fd) {
+    if (const int code = open_file(file); code != 0) return code;
+    flush_names(std::filesystem::path(file.path).parent_path());
+  }
+  std::uint64_t checksum = 0;
+  const std::string_view bytes = entry.finish(file.generation, previous_, checksum);
+  if (const int code = write_all(file.fd.get(), bytes, file.end); code != 0) return code;
+  if (const int code = flush(file.fd.get()); code != 0) {
+    flush_failed = true;
+    return code;
+  }
+  file.end += bytes.size();
+  previous_ = checksum;
+  return 0;
+}
+
+void Wal::next_segment() {
+  const std::uint64_t next = generation() + 1;
+  current_ = 1 - current_;
+  files_[current_].generation = previous_ = next;
+  files_[current_].end = 0;
+}
+
+/// Recovery ignores the entries of these generations, so it does not matter how many of them a crash leaves.
+int Wal::clear() {
+  for (const File& file : files_) {
+    if (!file.fd) continue;
+    struct stat info {};
+    if (fstat(file.fd.get(), &info) != 0) return errno;
+    const std::string zeros(static_cast<std::size_t>(info.st_size), '\0');
+    if (const int code = write_all(file.fd.get(), zeros, 0); code != 0) return code;
+    if (const int code = flush(file.fd.get()); code != 0) return code;
+  }
+  return 0;
+}
+
+int Wal::test_disk(bool& flush_failed) {
+  const File& file = files_[current_];
+  if (!file.fd) return ENOSPC;
+  if (file.end >= segment_bytes_) return 0;
+  const std::string zeros(segment_bytes_ - file.end, '\0');
+  if (const int code = write_all(file.fd.get(), zeros, file.end); code != 0) return code;
+  const int code = flush(file.fd.get());
+  flush_failed = code != 0;
+  if (flush_failed) return code;
+  return DiskFile(file.path).read(file.end, zeros.size()) == zeros ? 0 : EIO;
+}
+
+std::array<Wal::Written, 2> Wal::written() const {
+  return {
+      {{files_[0].path, files_[0].generation, files_[0].end}, {files_[1].path, files_[1].generation, files_[1].end}}};
+}
+
+bool is_intact(const Wal::Written& written) {
+  if (written.bytes == 0) return true;
+  DiskFile file(written.path);  // owns the bytes that it reads
+  const auto bytes = file.read(0, written.bytes);
+  if (!bytes) return false;
+  const EntryChain chain = entries_in(*bytes);
+  return chain.generation == written.generation && chain.end == written.bytes;
+}
+
+}  // namespace inkmesh::store

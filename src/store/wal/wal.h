@@ -1,0 +1,109 @@
+// The write-ahead log (WAL): two files of fixed size beside data.mdb, the segments, written in turns. A group of
+// strokes is one entry: one write and one flush of blocks that the file already has. LMDB alone would write about three
+// pages for each stroke. docs/storage_format.md says what survives which failure.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "base/descriptor.h"
+#include "inkmesh/effect.h"
+#include "store/common/record.h"
+
+namespace inkmesh::store {
+
+/// The contents of the segments when the log was opened.
+struct RecoveredWal {
+  struct Segment {
+    std::uint64_t generation = 0;
+    std::vector<Append::Item> items;
+  };
+  /// Those that LMDB does not have yet, oldest first; at most two.
+  std::vector<Segment> segments;
+  /// Entries are missing that may have been acknowledged.
+  bool damaged = false;
+  /// Whole generations are missing: a file was lost, or an older data.mdb was put back.
+  bool is_newer = false;
+  /// Strokes of intact entries behind a damaged one.
+  std::vector<Append::Item> behind_damage;
+  /// Strokes of damaged entries. Those are right whose running hash follows from the one before.
+  std::vector<Append::Item> doubtful;
+};
+
+/// Not thread-safe.
+class Wal {
+ public:
+  /// Opens or creates the segments in `folder` and reads from the disk those of a generation past `applied`, the last one
+  /// that LMDB has completely. On a full disk the segments are created later. Throws StoreError.
+  Wal(const std::string& folder, std::size_t segment_bytes, std::uint64_t applied);
+
+  /// The strokes that were read at the start. Call it once.
+  RecoveredWal take_recovered();
+
+  /// The path of the current segment.
+  const std::string& path() const {
+    return files_[current_].path;
+  }
+  /// The generation of the current segment: 1, 2, 3, ...
+  std::uint64_t generation() const {
+    return files_[current_].generation;
+  }
+  bool has_entries() const {
+    return files_[current_].end != 0;
+  }
+  /// True when the current segment has room for the entry.
+  bool fits(const WalEntryWriter& entry) const {
+    return files_[current_].end + entry.bytes() <= segment_bytes_;
+  }
+  /// Writes and flushes an entry. Returns 0, or an errno: then the entry does not count as written. `flush_failed` is
+  /// set when the flush failed: nothing may be written after that.
+  int append(WalEntryWriter& entry, bool& flush_failed);
+  /// Begins the next generation in the other file. LMDB must have all strokes of that file.
+  void next_segment();
+  /// Overwrites both segments with zeros. LMDB must have all their strokes, and the current segment no entry. Returns 0 or
+  /// an errno.
+  int clear();
+  /// Overwrites the free part of the current segment with zeros, and compares what the disk then returns. Returns 0 or an
+  /// errno, see append().
+  int test_disk(bool& flush_failed);
+
+  /// The entries that were written to a segment.
+  struct Written {
+    std::string path;
+    std::uint64_t generation = 0;
+    std::size_t bytes = 0;
+  };
+  /// Of both segments.
+  std::array<Written, 2> written() const;
+
+ private:
+  struct File {
+    std::string path;
+    Descriptor fd;                 ///< none: there was no room for the file
+    std::uint64_t generation = 0;  ///< of its entries
+    std::size_t end = 0;           ///< of its last entry
+  };
+
+  /// Returns 0 or an errno.
+  int open_file(File& file) const;
+  int create_file(const std::string& path) const;
+  int lengthen(int fd) const;
+  void recover(std::uint64_t applied);
+  void recover(File& file, std::uint64_t applied);
+
+  const std::size_t segment_bytes_;
+  std::array<File, 2> files_;
+  std::size_t current_ = 0;
+  std::uint64_t previous_ = 0;           ///< the last entry's checksum; the generation before the first entry
+  std::set<std::uint64_t> generations_;  ///< those that were found past the last checkpoint
+  RecoveredWal recovered_;
+};
+
+/// True if the disk returns these entries as they were written. Any thread.
+bool is_intact(const Wal::Written& written);
+
+}  // namespace inkmesh::store

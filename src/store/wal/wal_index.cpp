@@ -1,0 +1,117 @@
+// The operations of a WalStore on whole channels: queries to the index, erasures, the rewrite.
+#include <algorithm>
+#include <set>
+#include <utility>
+#include <variant>
+
+#include "store/wal/wal_store.h"
+
+namespace inkmesh::store {
+namespace {
+
+template <typename Query>
+std::vector<Channel> channels_in(const Query& query) {
+  std::vector<Channel> channels;
+  channels.reserve(query.items.size());
+  for (const auto& item : query.items)
+    channels.push_back(item.channel);
+  return channels;
+}
+
+}  // namespace
+
+/// The heads that LMDB has of the channels in the log. Damaged ones are made again by that.
+std::vector<StoredHead> WalStore::heads_before(const RecoveredWal& recovered) {
+  std::set<Channel> channels;
+  const auto add_channels = [&channels](const std::vector<Append::Item>& items) {
+    for (const Append::Item& item : items) {
+      if (valid_channel(item.stroke->channel)) channels.insert(item.stroke->channel);
+    }
+  };
+  add_channels(recovered.doubtful);
+  add_channels(recovered.behind_damage);
+  for (const RecoveredWal::Segment& segment : recovered.segments)
+    add_channels(segment.items);
+  std::vector<StoredHead> stored;
+  const auto found = std::get<LookedUp>(lmdb_->ask(LookUp{{channels.begin(), channels.end()}}));
+  for (const StoredChannel& channel : found.channels)
+    stored.insert(stored.end(), channel.heads.begin(), channel.heads.end());
+  return stored;
+}
+
+/// No store is before this one, so there are no newer strokes.
+IndexAnswer WalStore::ask(const IndexQuery& query, const NewerStrokes& /*newer*/) {
+  if (const auto* const rest = std::get_if<PutToRest>(&query))
+    return checkpoint_channels(channels_in(*rest)) ? lmdb_->ask(query) : PutToRestDone{};
+  if (const auto* const give = std::get_if<GiveAway>(&query)) {
+    if (!checkpoint_channels(channels_in(*give))) return GivenAway{};
+    const auto gone = std::get<GivenAway>(lmdb_->ask(query));
+    count_erased(gone);
+    return gone;
+  }
+  // The memtables first: so the answer has a stroke that moves to LMDB meanwhile.
+  return lmdb_->ask(query, in_memtables(query));
+}
+
+/// The strokes that may matter for a query that reads.
+NewerStrokes WalStore::in_memtables(const IndexQuery& query) const {
+  NewerStrokes newer;
+  const auto* const look_up = std::get_if<LookUp>(&query);
+  const auto* const due = std::get_if<ListDue>(&query);
+  const MutexLock lock(mutex_);
+  check_alive();
+  if (due != nullptr && due->after.due_ms != kChangedDueMs) return newer;
+  for (const Memtable* const memtable : {&sealed_, &active_}) {
+    memtable->read(kDeletionsChannel, {}, {}, SIZE_MAX, newer.deletions);
+    if (look_up == nullptr) {
+      memtable->add_heads(newer.heads);
+      continue;
+    }
+    for (const Channel& channel : look_up->channels)
+      memtable->add_heads(channel, newer.heads);
+  }
+  return newer;
+}
+
+/// Waits until LMDB has all strokes of these channels. Returns false when it takes none.
+bool WalStore::checkpoint_channels(const std::vector<Channel>& channels) {
+  bool is_needed = false;
+  {
+    const MutexLock lock(mutex_);
+    for (const Channel& channel : channels)
+      is_needed = is_needed || active_.has_channel(channel) || sealed_.has_channel(channel);
+  }
+  return !is_needed || checkpoint_stored();
+}
+
+Erased WalStore::erase(const Channel& channel) {
+  // Strokes in the WAL would reach LMDB later.
+  if (!checkpoint_channels({channel})) return {channel, false};
+  const bool was_there = lmdb_->has_channel(channel);
+  Erased erased = lmdb_->erase(channel);
+  count_erased({was_there && erased.done ? 1U : 0U, erased.strokes});
+  return erased;
+}
+
+void WalStore::count_erased(const GivenAway& gone) {
+  {
+    const MutexLock lock(usage_mutex_);
+    lmdb_usage_.reset();
+  }
+  const MutexLock lock(mutex_);
+  channels_ -= std::min(channels_, gone.channels);
+  strokes_ -= std::min(strokes_, gone.strokes);
+}
+
+/// The log is cleared once LMDB notes deletions. So it keeps only bytes of strokes whose deletion asks for the next rewrite.
+std::string WalStore::rewrite(const ContinueRewrite& go_on) {
+  std::optional<WriteOutcome> cleared;
+  std::string failure = lmdb_->rewrite([&](const RewriteProgress& progress) {
+    if (!cleared) cleared = clear_wal();
+    return cleared->result == WriteResult::ok && go_on(progress);
+  });
+  count_erased({});
+  return cleared && cleared->result != WriteResult::ok ? cleared->detail : failure;
+}
+
+}  // namespace inkmesh::store

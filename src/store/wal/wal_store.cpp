@@ -1,0 +1,781 @@
+#include "store/wal/wal_store.h"
+
+#include <pthread.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <charconv>
+#include <exception>
+#include <system_error>
+#include <utility>
+
+#include "base/invariant.h"
+#include "base/timer_scale.h"
+#include "inkmesh/resync_reason.h"
+#include "model/gaps.h"
+#include "model/removal_marks.h"
+#include "store/common/disk_file.h"
+#include "store/wal/damaged_log.h"
+
+namespace inkmesh::store {
+namespace {
+
+/// The index takes about 13 us for each channel of a checkpoint, and writers wait for all of it when the WAL is full.
+constexpr std::size_t kChannelsPerCheckpoint = 8192;
+
+/// The meta entry with the last generation of the WAL that LMDB has completely, in decimal. Only WalStore sees it.
+constexpr const char* kCheckpointEntry = "journal";
+
+constexpr std::size_t kHighestOpsMax = 32'768;
+/// LMDB's pages take about twice the bytes of the strokes in them.
+constexpr std::uint64_t kPagesFactor = 2;
+
+/// False for what makes room, or will: removals, gaps and deletions of channels.
+bool needs_room(const Stroke& stroke) {
+  return !stroke.data.empty() && stroke.channel != kDeletionsChannel;
+}
+
+/// Up to so many used bytes the store takes strokes. The last part of the room, 3 % or a MiB, belongs to what makes room:
+/// deletions, removals and compaction.
+std::uint64_t bytes_for_strokes(const StoreUsage& usage) {
+  const std::uint64_t capacity = usage.capacity_bytes != 0 ? usage.capacity_bytes : usage.map_bytes;
+  if (capacity == 0) return UINT64_MAX;
+  return capacity - std::clamp(std::uint64_t{1} << 20, capacity / 100 * 3, capacity / 100 * 4);
+}
+
+bool has_room_for(const std::vector<const Append*>& groups, const StoreUsage& usage) {
+  std::uint64_t bytes = 0;
+  for (const Append* group : groups) {
+    for (const Append::Item& item : group->items)
+      bytes += needs_room(*item.stroke) ? stroke_bytes(*item.stroke) : 0;
+  }
+  return bytes == 0 || usage.used_bytes + kPagesFactor * bytes <= bytes_for_strokes(usage);
+}
+
+bool has_gap(const std::vector<const Append*>& groups) {
+  return std::any_of(groups.begin(), groups.end(), [](const Append* group) {
+    return std::any_of(group->items.begin(), group->items.end(),
+                       [](const Append::Item& item) { return item.stroke->gap != nullptr; });
+  });
+}
+
+std::uint64_t last_checkpoint(const std::map<std::string, std::string>& meta) {
+  std::uint64_t generation = 0;
+  if (const auto entry = meta.find(kCheckpointEntry); entry != meta.end()) {
+    const std::string& text = entry->second;
+    std::from_chars(text.data(), text.data() + text.size(), generation);
+  }
+  return generation;
+}
+
+}  // namespace
+
+// ---- the highest ops ------------------------------------------------------------------------------------------------
+
+Op* HighestOps::find(std::string_view channel, std::string_view client) {
+  key_.assign(channel).append(1, '\0').append(client);
+  if (const auto recent = recent_.find(key_); recent != recent_.end()) return &recent->second;
+  if (older_.empty()) return nullptr;
+  Ops::node_type older = older_.extract(key_);
+  if (older.empty()) return nullptr;
+  make_room();
+  return &recent_.insert(std::move(older)).position->second;
+}
+
+Op& HighestOps::insert(std::string_view channel, std::string_view client, Op highest) {
+  key_.assign(channel).append(1, '\0').append(client);
+  make_room();
+  return recent_.emplace(key_, highest).first->second;
+}
+
+void HighestOps::make_room() {
+  if (recent_.size() >= half_) older_ = std::exchange(recent_, {});
+}
+
+// ---- start and end --------------------------------------------------------------------------------------------------
+
+std::unique_ptr<WalStore> open_store(const LmdbSettings& settings) {
+  return open_store(open_lmdb_store(settings), settings);
+}
+
+std::unique_ptr<WalStore> open_store(std::unique_ptr<Store> lmdb, const LmdbSettings& settings) {
+  WalSettings wal;
+  wal.checkpoint_after = scaled(wal.checkpoint_after);
+  wal.folder = settings.path;
+  // With a small map the WAL must not hold more than the map has room for.
+  constexpr std::uint64_t segment_bytes_min = std::uint64_t{64} << 10;
+  wal.segment_bytes = std::clamp(settings.map_size_bytes / 64 / kWalBlockBytes * kWalBlockBytes, segment_bytes_min,
+                                 std::uint64_t{wal.segment_bytes});
+  return std::make_unique<WalStore>(std::move(lmdb), wal);
+}
+
+WalStore::WalStore(std::unique_ptr<Store> lmdb, const WalSettings& settings)
+    : lmdb_(std::move(lmdb)),
+      checkpoint_after_(settings.checkpoint_after),
+      wal_entry_bytes_max_(settings.segment_bytes / 2),
+      wal_(settings.folder, settings.segment_bytes, last_checkpoint(lmdb_->meta())),
+      highest_ops_(kHighestOpsMax) {
+  recover();
+  checkpoint_thread_ = std::thread([this] { checkpoint_loop(); });
+}
+
+WalStore::~WalStore() {
+  {
+    const MutexLock lock(mutex_);
+    stopping_ = true;
+  }
+  checkpoint_wake_.notify_all();
+  checkpoint_thread_.join();
+}
+
+/// All strokes of the WAL go to LMDB at once. If the last process has ended because the disk took no writes, they fail again
+/// here, before clients come.
+void WalStore::recover() {
+  count_stored();
+  RecoveredWal recovered = wal_.take_recovered();
+  const std::vector<StoredHead> stored = heads_before(recovered);
+  wal_damaged_ = recovered.damaged || !follows_lmdb(recovered);
+  if (wal_damaged_) waiting_meta_ = {{kCompleteMark, std::string(name_of(ResyncReason::lost_records))}};
+  // After the restore of an older data.mdb so much is missing that peers must send all of it.
+  if ((wal_damaged_ || !recovered.doubtful.empty()) && !recovered.is_newer) {
+    recover_damaged(std::move(recovered), stored);
+  } else {
+    recover(std::move(recovered.segments));
+  }
+  test_disk();
+}
+
+/// False when strokes are missing between those of LMDB and those of the WAL.
+bool WalStore::follows_lmdb(const RecoveredWal& recovered) const {
+  std::unordered_map<NameInChannel, Seq, HashNameInChannel> heads;
+  for (const RecoveredWal::Segment& segment : recovered.segments) {
+    for (const Append::Item& item : segment.items) {
+      const Stroke& stroke = *item.stroke;
+      const auto [known, is_new] = heads.try_emplace({stroke.channel, stroke.origin}, 0);
+      if (is_new) known->second = lmdb_->head(stroke.channel, stroke.origin);
+      if (stroke.seq > known->second + 1) return false;
+      known->second = std::max(known->second, stroke.seq);
+    }
+  }
+  return true;
+}
+
+/// Skips strokes that LMDB has, and those behind missing ones.
+void WalStore::recover(std::vector<RecoveredWal::Segment>&& segments) {
+  for (const RecoveredWal::Segment& segment : segments) {
+    const bool is_last = &segment == &segments.back();
+    if (!is_last) sealed_generation_ = segment.generation;
+    for (const Append::Item& item : segment.items) {
+      const bool is_next = item.stroke->seq == head(item.stroke->channel, item.stroke->origin) + 1;
+      if (is_next) add(is_last ? active_ : sealed_, item);
+    }
+  }
+  checkpoint_recovered();
+}
+
+/// Without room in LMDB the WAL keeps the strokes.
+void WalStore::checkpoint_recovered() {
+  while (failure_.result == WriteResult::ok && (sealed_generation_ != 0 || !active_.empty())) {
+    if (sealed_generation_ == 0) seal();
+    failure_ = checkpoint();
+  }
+  if (failure_.result == WriteResult::fatal) throw StoreError(failure_.detail);
+}
+
+/// The strokes behind lost ones are stored, too: perhaps no other node has them. The lost ones count as damaged.
+void WalStore::recover_damaged(RecoveredWal&& recovered, const std::vector<StoredHead>& stored) {
+  Append found;
+  found.items = strokes_of_damaged_log(std::move(recovered), stored);
+  if (found.items.empty()) return;
+  const WriteOutcome outcome = write_lmdb([&](Store& lmdb) { return lmdb.append_after_loss(found); });
+  // Without room the next entries would overwrite these strokes.
+  if (outcome.result != WriteResult::ok) throw StoreError(outcome.detail);
+  count_stored();
+}
+
+/// A node whose disk takes no writes must not take clients.
+void WalStore::test_disk() {
+  // A full device below the file system looks like a full disk to LMDB. Only the WAL's flush shows the difference.
+  const bool has_lmdb_all = failure_.result == WriteResult::ok;
+  if (has_lmdb_all && wal_.has_entries()) wal_.next_segment();
+  bool flush_failed = false;
+  const int code = wal_.test_disk(flush_failed);
+  WriteOutcome outcome = code == 0 ? WriteOutcome() : wal_failure(code, flush_failed);
+  if (has_lmdb_all && outcome.result == WriteResult::ok) {
+    outcome = put_meta({{kCheckpointEntry, std::to_string(wal_.generation() - 1)}});
+  }
+  if (outcome.result != WriteResult::fatal) return;
+  throw StoreError(outcome.detail + " The node starts only when the disk takes a test write.");
+}
+
+/// While the memtables are empty.
+void WalStore::count_stored() {
+  const StoreUsage usage = lmdb_->usage();
+  strokes_ = usage.strokes;
+  channels_ = usage.channels;
+}
+
+// ---- writes ---------------------------------------------------------------------------------------------------------
+
+WriteOutcome WalStore::append(const std::vector<const Append*>& groups) {
+  if (WriteOutcome outcome = failure(); outcome.result != WriteResult::ok) return outcome;
+  check_seqs(groups);
+  while (!has_room_for(groups, usage())) {
+    if (shrink_history()) continue;
+    return {WriteResult::full, "the store is full: the rest of its room is for deletions, removals and compaction."};
+  }
+  // The memtable numbers strokes by their position, so gaps cannot be there. They only come with catch-up.
+  if (has_gap(groups)) return append_to_lmdb(groups);
+  entry_.begin();
+  for (const Append* group : groups) {
+    for (const Append::Item& item : group->items)
+      entry_.add(item);
+  }
+  return entry_.bytes() > wal_entry_bytes_max_ ? append_to_lmdb(groups) : append_to_wal(groups);
+}
+
+/// After a wrong seq the core's numbering cannot be trusted: one seq could get two contents.
+void WalStore::check_seqs(const std::vector<const Append*>& groups) const {
+  std::unordered_map<NameInChannel, Seq, HashNameInChannel> heads;
+  for (const Append* group : groups) {
+    for (const Append::Item& item : group->items) {
+      const Stroke& stroke = *item.stroke;
+      const auto [known, is_new] = heads.try_emplace({stroke.channel, stroke.origin}, 0);
+      if (is_new) known->second = head(stroke.channel, stroke.origin);
+      if (first_seq(stroke) != known->second + 1) {
+        const std::string place = stroke.channel + " " + stroke.origin + " " + std::to_string(stroke.seq);
+        require(false, ("append of " + place + " where the head is " + std::to_string(known->second)).c_str());
+      }
+      known->second = stroke.seq;
+    }
+  }
+}
+
+WriteOutcome WalStore::append_to_wal(const std::vector<const Append*>& groups) {
+  for (const Append* group : groups) {
+    const Stroke* last = nullptr;
+    for (const Append::Item& item : group->items) {
+      const Stroke& stroke = *item.stroke;
+      if (last == nullptr || last->client != stroke.client || last->channel != stroke.channel)
+        page_in_ops(stroke.channel, stroke.client);
+      last = &stroke;
+    }
+  }
+  const MutexLock wal_lock(wal_mutex_);
+  while (!wal_.fits(entry_)) {
+    if (!wait_for_checkpoint()) return failure();
+    const MutexLock lock(mutex_);
+    if (sealed_generation_ == 0) seal();
+  }
+  bool flush_failed = false;
+  if (const int code = wal_.append(entry_, flush_failed); code != 0) return wal_failure(code, flush_failed);
+  WriteOutcome outcome;
+  const MutexLock lock(mutex_);
+  if (active_.empty()) checkpoint_wake_.notify_one();
+  for (const Append* group : groups) {
+    for (const Append::Item& item : group->items) {
+      if (add(active_, item)) outcome.duplicates.push_back(item.stroke->channel);
+    }
+  }
+  if (active_.channels() >= kChannelsPerCheckpoint) checkpoint_wake_.notify_one();
+  return outcome;
+}
+
+WriteOutcome WalStore::append_to_lmdb(const std::vector<const Append*>& groups) {
+  const MutexLock wal_lock(wal_mutex_);
+  if (!checkpoint_all()) return failure();
+  WriteOutcome outcome = write_lmdb([&](Store& lmdb) { return lmdb.append(groups); });
+  if (outcome.result == WriteResult::fatal) set_failure(outcome);
+  if (outcome.result != WriteResult::ok) return outcome;
+  const MutexLock lock(mutex_);
+  count_stored();
+  for (const Append* group : groups) {
+    for (const Append::Item& item : group->items)
+      raise_highest_op(*item.stroke);
+  }
+  return outcome;
+}
+
+WriteOutcome WalStore::repair(const Repair& repair) {
+  const MutexLock wal_lock(wal_mutex_);
+  // LMDB can overwrite a stroke only after it has it.
+  if (!checkpoint_all()) return failure();
+  WriteOutcome outcome = write_lmdb([&](Store& lmdb) { return lmdb.repair(repair); });
+  const MutexLock lock(mutex_);
+  for (const StrokePtr& stroke : repair.strokes)
+    raise_highest_op(*stroke);
+  return outcome;
+}
+
+WriteOutcome WalStore::put_meta(const std::vector<MetaEntry>& entries) {
+  return write_lmdb([&](Store& lmdb) { return lmdb.put_meta(entries); });
+}
+
+/// Returns true if the store has another stroke with this op.
+bool WalStore::add(Memtable& memtable, const Append::Item& item) {
+  const Stroke& stroke = *item.stroke;
+  if (active_.empty()) active_since_ = Clock::now();
+  const bool is_first = stroke.seq == 1 && !active_.has_channel(stroke.channel) &&
+                        !sealed_.has_channel(stroke.channel) && !lmdb_->has_channel(stroke.channel);
+  if (is_first) ++channels_;
+  ++strokes_;
+  Op& highest = cached_highest_op(stroke.channel, stroke.client);
+  const bool duplicate = stroke.op <= highest && knows_op(stroke);
+  highest = std::max(highest, stroke.op);
+  if (duplicate == stroke.duplicate) {
+    memtable.add(item);
+  } else {
+    auto marked = std::make_shared<Stroke>(stroke);
+    marked->duplicate = duplicate;
+    memtable.add({std::move(marked), item.running_hash});
+  }
+  return duplicate;
+}
+
+bool WalStore::knows_op(const Stroke& stroke) const {
+  return sealed_.find_op(stroke.channel, stroke.client, stroke.op) ||
+         active_.find_op(stroke.channel, stroke.client, stroke.op) ||
+         lmdb_->find_op(stroke.channel, stroke.client, stroke.op);
+}
+
+/// Lets the disk work before cached_highest_op() holds the mutex, for which the node's loop may wait.
+void WalStore::page_in_ops(const Channel& channel, const ClientName& client) {
+  {
+    const MutexLock lock(mutex_);
+    if (highest_ops_.find(channel, client) != nullptr) return;
+  }
+  lmdb_->highest_op(channel, client);
+}
+
+/// The mutex keeps strokes from moving to LMDB meanwhile. The reference is valid until the next call.
+Op& WalStore::cached_highest_op(const Channel& channel, const ClientName& client) {
+  if (Op* highest = highest_ops_.find(channel, client)) return *highest;
+  const Op highest = std::max(
+      {lmdb_->highest_op(channel, client), sealed_.highest_op(channel, client), active_.highest_op(channel, client)});
+  return highest_ops_.insert(channel, client, highest);
+}
+
+/// For a stroke that LMDB has.
+void WalStore::raise_highest_op(const Stroke& stroke) {
+  if (stroke.gap != nullptr) {
+    for (const auto& [client, ops] : stroke.gap->ops.entries()) {
+      if (Op* highest = highest_ops_.find(stroke.channel, client)) *highest = std::max(*highest, ops.back().last);
+    }
+    return;
+  }
+  if (Op* highest = highest_ops_.find(stroke.channel, stroke.client)) *highest = std::max(*highest, stroke.op);
+}
+
+/// While the other segment is free.
+void WalStore::seal() {
+  std::swap(sealed_, active_);
+  sealed_generation_ = wal_.generation();
+  wal_.next_segment();
+  checkpoint_wake_.notify_one();
+}
+
+/// Waits until the other segment is free. Returns false when LMDB takes no strokes. Unlocks the WAL meanwhile, because
+/// the checkpoint thread may need it.
+bool WalStore::wait_for_checkpoint() {
+  wal_mutex_.unlock();
+  bool is_free = false;
+  {
+    MutexLock lock(mutex_);
+    checkpoint_done_.wait(
+        lock, [this]() REQUIRES(mutex_) { return sealed_generation_ == 0 || failure_.result != WriteResult::ok; });
+    is_free = failure_.result == WriteResult::ok;
+  }
+  wal_mutex_.lock();
+  return is_free;
+}
+
+/// Waits until LMDB has all strokes. Returns false when it takes none.
+bool WalStore::checkpoint_all() {
+  while (true) {
+    if (!wait_for_checkpoint()) return false;
+    const MutexLock lock(mutex_);
+    if (sealed_generation_ != 0) continue;
+    if (active_.empty()) return true;
+    seal();
+  }
+}
+
+WriteOutcome WalStore::clear_wal() {
+  const MutexLock wal_lock(wal_mutex_);
+  if (!checkpoint_all()) return failure();
+  // From here on recovery ignores all entries: a crash between the zeros is no damage.
+  WriteOutcome outcome = put_meta({{kCheckpointEntry, std::to_string(wal_.generation())}});
+  if (outcome.result != WriteResult::ok) return outcome;
+  wal_.next_segment();
+  const int code = wal_.clear();
+  return code == 0 ? WriteOutcome{} : wal_failure(code, true);
+}
+
+/// Waits until LMDB has the strokes that are stored now. Others may be written meanwhile. Returns false when LMDB takes none.
+bool WalStore::checkpoint_stored() {
+  const MutexLock wal_lock(wal_mutex_);
+  if (!wait_for_checkpoint()) return false;
+  {
+    const MutexLock lock(mutex_);
+    if (sealed_generation_ == 0 && !active_.empty()) seal();
+  }
+  return wait_for_checkpoint();
+}
+
+WriteOutcome WalStore::wal_failure(int code, bool flush_failed) {
+  const std::string detail = wal_.path() + ": " + std::generic_category().message(code);
+  if (!flush_failed && means_full(code)) {
+    return {WriteResult::full,
+            detail + ". Make room on its disk: the node then takes strokes again, without a restart."};
+  }
+  // Without room a file system refuses a write. If a flush lacks it, the device below has none, like a thin volume.
+  WriteOutcome outcome{
+      WriteResult::fatal,
+      detail + (means_full(code) ? ". The device below its file system has no room." : advice(code, wal_.path()))};
+  set_failure(outcome);
+  return outcome;
+}
+
+WriteOutcome WalStore::failure() const {
+  const MutexLock lock(mutex_);
+  return failure_;
+}
+
+void WalStore::set_failure(const WriteOutcome& outcome) {
+  const MutexLock lock(mutex_);
+  if (failure_.result != WriteResult::fatal) failure_ = outcome;
+  checkpoint_done_.notify_all();
+}
+
+WriteOutcome WalStore::write_lmdb(const std::function<WriteOutcome(Store&)>& write) {
+  if (WriteOutcome outcome = write_waiting_meta(); outcome.result != WriteResult::ok) return outcome;
+  WriteOutcome outcome = write(*lmdb_);
+  const MutexLock lock(usage_mutex_);
+  lmdb_usage_.reset();
+  return outcome;
+}
+
+/// Otherwise a checkpoint could hide that strokes were lost.
+WriteOutcome WalStore::write_waiting_meta() {
+  const MutexLock lock(waiting_mutex_);
+  if (waiting_meta_.empty()) return {};
+  WriteOutcome outcome = lmdb_->put_meta(waiting_meta_);
+  if (outcome.result == WriteResult::ok) waiting_meta_.clear();
+  return outcome;
+}
+
+// ---- checkpoints ----------------------------------------------------------------------------------------------------
+
+void WalStore::checkpoint_loop() {
+  pthread_setname_np(pthread_self(), "store-lmdb");
+  try {
+    while (wait_for_sealed()) {
+      if (WriteOutcome outcome = checkpoint(); outcome.result != WriteResult::ok) set_failure(outcome);
+    }
+  } catch (const std::exception& error) {
+    set_failure({WriteResult::fatal, error.what()});
+  }
+}
+
+/// Waits for a sealed memtable and seals the active one when it is due. Returns false at the end of the store and after
+/// a fatal failure.
+bool WalStore::wait_for_sealed() {
+  constexpr std::chrono::seconds retry_after{1};
+  while (true) {
+    {
+      MutexLock lock(mutex_);
+      if (failure_.result == WriteResult::fatal) return false;
+      // At the end of the store the WAL keeps the strokes for which LMDB has no room.
+      if (failure_.result == WriteResult::full) {
+        return !checkpoint_wake_.wait_for(lock, retry_after, [this]() REQUIRES(mutex_) { return stopping_; });
+      }
+      if (sealed_generation_ != 0) return true;
+      if (active_.empty()) {
+        if (stopping_) return false;
+        checkpoint_wake_.wait(lock);
+        continue;
+      }
+      const auto due = active_since_ + checkpoint_after_;
+      if (!stopping_ && Clock::now() < due && active_.channels() < kChannelsPerCheckpoint) {
+        checkpoint_wake_.wait_until(lock, due);
+        continue;
+      }
+    }
+    const MutexLock wal_lock(wal_mutex_);
+    const MutexLock lock(mutex_);
+    if (sealed_generation_ == 0 && !active_.empty()) seal();
+  }
+}
+
+/// For checkpoint(). Nothing else changes a sealed memtable, so it is read without the mutex: publishes and reads do not wait.
+std::vector<Append::Item> WalStore::sealed_items() const {
+  return sealed_.by_channel();
+}
+
+/// The size of the next transaction of a checkpoint. Readers, meta entries and the flushes of the WAL wait for its flush, so it is
+/// short. Larger ones write fewer pages for each stroke: they are for times in which strokes arrive nearly as quickly as LMDB
+/// takes them, and for so many channels that each transaction would write much of the index again.
+std::size_t WalStore::transaction_strokes() const {
+  constexpr std::size_t usual = 512;
+  constexpr std::size_t hurried = 4096;
+  const MutexLock lock(mutex_);
+  const bool changes_much_of_index = sealed_.channels() > std::max<std::uint64_t>(hurried, channels_ / 16);
+  return changes_much_of_index || active_.bytes() > sealed_.bytes() / 2 ? hurried : usual;
+}
+
+/// Writes the sealed memtable to LMDB and frees its segment. After a failure the next call goes on where this one
+/// ended.
+WriteOutcome WalStore::checkpoint() {
+  const std::vector<Append::Item> items = sealed_items();
+  std::size_t size = transaction_strokes();
+  while (checkpointed_ < items.size()) {
+    size = std::min(size, items.size() - checkpointed_);
+    const auto begin = items.begin() + static_cast<std::ptrdiff_t>(checkpointed_);
+    Append chunk;
+    chunk.items.assign(begin, begin + static_cast<std::ptrdiff_t>(size));
+    WriteOutcome outcome = write_lmdb([&](Store& lmdb) { return lmdb.append({&chunk}); });
+    if (outcome.result == WriteResult::full && shrink_history()) continue;
+    if (outcome.result == WriteResult::full && size > 1) {
+      size /= 2;
+      continue;
+    }
+    if (outcome.result != WriteResult::ok) return outcome;
+    checkpointed_ += size;
+    size = transaction_strokes();
+  }
+  std::uint64_t generation = 0;
+  {
+    const MutexLock lock(mutex_);
+    generation = sealed_generation_;
+  }
+  const MetaEntry entry{kCheckpointEntry, std::to_string(generation)};
+  WriteOutcome outcome = put_meta({entry});
+  if (outcome.result != WriteResult::ok) return outcome;
+
+  Memtable freed;  // thousands of strokes: destroyed after the mutex is unlocked
+  {
+    const MutexLock lock(mutex_);
+    std::swap(freed, sealed_);
+    sealed_generation_ = 0;
+    checkpointed_ = 0;
+    if (failure_.result == WriteResult::full) failure_ = {};
+  }
+  checkpoint_done_.notify_all();
+  return {};
+}
+
+// ---- reads ----------------------------------------------------------------------------------------------------------
+// Each looks into the memtables first and into LMDB second. So it finds a stroke that moves from one to the other at
+// least once.
+
+/// After a fatal failure readers must notice it too: the process has to end.
+void WalStore::check_alive() const {
+  if (failure_.result == WriteResult::fatal) throw StoreError(failure_.detail);
+}
+
+ReadDone WalStore::read(const Read& read) {
+  // Before LMDB: a removal may move there.
+  const RangeSet forgotten = read.removed == Read::Removed::none ? RangeSet() : forgotten_in_memtables(read.channel);
+  const Strokes strokes = read.removed == Read::Removed::alone ? Strokes() : read_memtables(read);
+  ReadDone done = lmdb_->read(read);
+  done.forgotten.add(forgotten);
+  if (read.since) {
+    for (const StrokePtr& stroke : strokes) {
+      const bool follows = stroke->seq == done.after.at(stroke->origin) + 1;
+      if (follows && stroke->ts < *read.since) done.after.set(stroke->origin, stroke->seq);
+    }
+  }
+  if (!strokes.empty()) add_memtable_strokes(read, strokes, done);
+  // LMDB knows neither the latest removals nor the latest strokes.
+  for (StrokePtr& stroke : done.strokes) {
+    if (stroke->gap == nullptr && core::is_forgotten(done.forgotten, stroke->origin, stroke->seq))
+      stroke = core::part_of_gap(*stroke, stroke->seq, stroke->seq, stroke->removes);
+  }
+  return done;
+}
+
+/// The strokes that removals on their way to LMDB remove for good.
+RangeSet WalStore::forgotten_in_memtables(const Channel& channel) const {
+  Strokes strokes;
+  {
+    const MutexLock lock(mutex_);
+    sealed_.read(channel, {}, {}, SIZE_MAX, strokes);
+    active_.read(channel, {}, {}, SIZE_MAX, strokes);
+  }
+  RangeSet forgotten;
+  for (const StrokePtr& stroke : strokes) {
+    if (stroke->removes != nullptr) core::add_forgotten(*stroke->removes, forgotten);
+  }
+  return forgotten;
+}
+
+Strokes WalStore::read_memtables(const Read& read) const {
+  // One stroke more than fits shows that there is more. Where `since` lies is not known yet.
+  const bool all = read.since || read.limit_strokes == SIZE_MAX;
+  const std::size_t max = all ? SIZE_MAX : std::max<std::size_t>(read.limit_strokes, 1) + 1;
+  const Cursor start;
+  const Cursor& after = read.since ? start : read.after;
+  Strokes strokes;
+  const MutexLock lock(mutex_);
+  check_alive();
+  sealed_.read(read.channel, after, read.only, max, strokes);
+  active_.read(read.channel, after, read.only, max, strokes);
+  return strokes;
+}
+
+/// Adds what follows the strokes of LMDB, origin by origin, and applies the limits of the read again.
+void WalStore::add_memtable_strokes(const Read& read, const Strokes& strokes, ReadDone& done) const {
+  std::unordered_map<std::string_view, Seq> heads;
+  for (const StrokePtr& stroke : done.strokes)
+    heads[stroke->origin] = stroke->seq;
+  // An origin's strokes end before its damaged one.
+  for (const ReadDone::Damaged& record : done.damaged)
+    heads[record.origin] = kNumberMax;
+  Strokes all = std::move(done.strokes);
+  const std::size_t of_lmdb = all.size();
+  // With `more`, LMDB's answer ends within this origin or just before the next.
+  const Origin last_origin = done.more ? all.back()->origin : Origin();
+  for (const StrokePtr& stroke : strokes) {
+    if (done.more && stroke->origin >= last_origin) continue;
+    const auto [head, is_new] = heads.try_emplace(stroke->origin, 0);
+    if (is_new) head->second = done.after.at(stroke->origin);
+    if (stroke->seq != head->second + 1) continue;
+    head->second = stroke->seq;
+    all.push_back(stroke);
+  }
+  if (all.size() > of_lmdb) {
+    std::stable_sort(all.begin(), all.end(),
+                     [](const StrokePtr& a, const StrokePtr& b) { return a->origin < b->origin; });
+  }
+  done.strokes.clear();
+  Page page(read, done);
+  for (StrokePtr& stroke : all) {
+    if (page.add(std::move(stroke))) continue;
+    done.more = true;
+    return;
+  }
+}
+
+std::optional<KnownOp> WalStore::find_op(const Channel& channel, const ClientName& client, Op op) {
+  StrokePtr pending;
+  page_in_ops(channel, client);
+  {
+    const MutexLock lock(mutex_);
+    check_alive();
+    if (op > cached_highest_op(channel, client)) return std::nullopt;
+    pending = sealed_.find_op(channel, client, op);
+    if (!pending) pending = active_.find_op(channel, client, op);
+  }
+  if (auto stored = lmdb_->find_op(channel, client, op)) return stored;
+  if (!pending) return std::nullopt;
+  return KnownOp{pending->origin, pending->seq, pending->ts, data_hash(pending->data, pending->removes.get())};
+}
+
+bool WalStore::is_new_op(const Channel& channel, const ClientName& client, Op op) {
+  const MutexLock lock(mutex_);
+  const Op* const highest = highest_ops_.find(channel, client);
+  return highest != nullptr && op > *highest;
+}
+
+Op WalStore::highest_op(const Channel& channel, const ClientName& client) {
+  const MutexLock lock(mutex_);
+  check_alive();
+  return cached_highest_op(channel, client);
+}
+
+Seq WalStore::head(const Channel& channel, std::string_view origin) const {
+  {
+    const MutexLock lock(mutex_);
+    if (const Seq seq = active_.head(channel, origin); seq != 0) return seq;
+    if (const Seq seq = sealed_.head(channel, origin); seq != 0) return seq;
+  }
+  return lmdb_->head(channel, origin);
+}
+
+bool WalStore::has_channel(const Channel& channel) const {
+  {
+    const MutexLock lock(mutex_);
+    if (active_.has_channel(channel) || sealed_.has_channel(channel)) return true;
+  }
+  return lmdb_->has_channel(channel);
+}
+
+Compacted WalStore::compact(const Compact& compact) {
+  // Strokes that LMDB lacks could neither remove others nor be removed.
+  const bool all = checkpoint_stored();
+  {
+    const MutexLock lock(mutex_);
+    check_alive();
+  }
+  Compacted answer = lmdb_->compact(compact);
+  answer.done = answer.done && all;
+  const MutexLock lock(mutex_);
+  strokes_ -= std::min(strokes_, answer.removed);
+  return answer;
+}
+
+bool WalStore::shrink_history() {
+  const bool has_shrunk = lmdb_->shrink_history();
+  const MutexLock lock(usage_mutex_);
+  lmdb_usage_.reset();
+  return has_shrunk;
+}
+
+/// The strokes of a damaged log go to LMDB, from memory.
+std::optional<Checked> WalStore::check_part(const std::string& from) {
+  std::optional<Checked> part = lmdb_->check_part(from);
+  if (!part || !from.empty() || is_log_intact()) return part;
+  ++part->damaged;
+  checkpoint_stored();
+  return part;
+}
+
+bool WalStore::is_log_intact() {
+  std::array<Wal::Written, 2> written;
+  const auto is_needed = [this](const Wal::Written& segment) {
+    const MutexLock wal_lock(wal_mutex_);
+    const MutexLock lock(mutex_);
+    return segment.generation == wal_.generation() || segment.generation == sealed_generation_;
+  };
+  {
+    const MutexLock wal_lock(wal_mutex_);
+    written = wal_.written();
+  }
+  // A segment may be used anew while it is read.
+  return std::all_of(written.begin(), written.end(), [&](const auto& segment) {
+    return !is_needed(segment) || is_intact(segment) || !is_needed(segment);
+  });
+}
+
+std::map<std::string, std::string> WalStore::meta() {
+  auto entries = lmdb_->meta();
+  {
+    const MutexLock lock(waiting_mutex_);
+    for (const MetaEntry& entry : waiting_meta_)
+      entries[entry.name] = entry.value;
+  }
+  entries.erase(kCheckpointEntry);
+  entries.erase(kDeletedEntry);
+  return entries;
+}
+
+StoreUsage WalStore::usage() {
+  constexpr std::chrono::milliseconds copy_lasts{200};
+  StoreUsage usage;
+  {
+    const MutexLock lock(usage_mutex_);
+    const auto now = Clock::now();
+    if (!lmdb_usage_ || now - usage_at_ > copy_lasts) {
+      lmdb_usage_ = lmdb_->usage();
+      usage_at_ = now;
+    }
+    usage = *lmdb_usage_;
+  }
+  const MutexLock lock(mutex_);
+  usage.strokes = strokes_;
+  usage.channels = channels_;
+  usage.used_bytes += kPagesFactor * (active_.bytes() + sealed_.bytes());
+  return usage;
+}
+
+}  // namespace inkmesh::store

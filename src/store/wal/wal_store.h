@@ -1,0 +1,187 @@
+// A node's store: a write-ahead log (WAL) before an LmdbStore.
+//
+//   append() --> WAL, one write and one flush --> active memtable --> Committed
+//                                                       |
+//                                  a segment is full, or its first stroke is 5 s old
+//                                                       v
+//                                                sealed memtable --> LMDB, by a thread of its own (a checkpoint)
+//
+// Readers see the memtables and LMDB as one. When LMDB is full, strokes stay in the WAL and appends are refused.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <thread>
+#include <unordered_map>
+#include <vector>
+
+#include "base/mutex.h"
+#include "store/common/store.h"
+#include "store/lmdb/lmdb_store.h"
+#include "store/wal/memtable.h"
+#include "store/wal/wal.h"
+
+namespace inkmesh::store {
+
+/// A cache of the highest op of each client in a channel, for the clients that published last. Not thread-safe.
+class HighestOps {
+ public:
+  /// A full cache forgets the less recently used half.
+  explicit HighestOps(std::size_t entries_max) : half_(entries_max / 2) {}
+
+  /// Null when the cache does not know it. Valid until the next call.
+  Op* find(std::string_view channel, std::string_view client);
+  /// Adds one that find() has not found.
+  Op& insert(std::string_view channel, std::string_view client, Op highest);
+
+ private:
+  using Ops = std::unordered_map<std::string, Op>;
+
+  void make_room();
+
+  const std::size_t half_;
+  std::string key_;  ///< a buffer: a look-up allocates nothing
+  Ops recent_;
+  Ops older_;
+};
+
+struct WalSettings {
+  std::string folder;
+  std::size_t segment_bytes = std::size_t{8} << 20;
+  /// How long a stroke waits for others before a checkpoint.
+  std::chrono::milliseconds checkpoint_after{5'000};
+};
+
+class WalStore final : public Store {
+ public:
+  /// `lmdb`: an LmdbStore, or a substitute in tests. Throws StoreError.
+  WalStore(std::unique_ptr<Store> lmdb, const WalSettings& settings);
+  /// Checkpoints everything, unless LMDB is full.
+  ~WalStore() override;
+
+  WriteOutcome append(const std::vector<const Append*>& groups) override;
+  WriteOutcome repair(const Repair& repair) override;
+  WriteOutcome put_meta(const std::vector<MetaEntry>& entries) override;
+  std::map<std::string, std::string> meta() override;
+  using Store::ask;
+  IndexAnswer ask(const IndexQuery& query, const NewerStrokes& newer) override;
+  Seq head(const Channel& channel, std::string_view origin) const override;
+  bool has_channel(const Channel& channel) const override;
+  ReadDone read(const Read& read) override;
+  std::optional<KnownOp> find_op(const Channel& channel, const ClientName& client, Op op) override;
+  bool is_new_op(const Channel& channel, const ClientName& client, Op op) override;
+  Op highest_op(const Channel& channel, const ClientName& client) override;
+  StoreUsage usage() override;
+  Compacted compact(const Compact& compact) override;
+  Erased erase(const Channel& channel) override;
+  bool shrink_history() override;
+  std::optional<Checked> check_part(const std::string& from) override;
+  std::string rewrite(const ContinueRewrite& go_on) override;
+
+  /// Moves all strokes to LMDB and overwrites the WAL with zeros: nothing is left in it of deleted strokes.
+  WriteOutcome clear_wal();
+
+  /// True when entries of the WAL were missing at the start. The store's complete mark is then replaced.
+  bool wal_damaged() const {
+    return wal_damaged_;
+  }
+
+ private:
+  using Clock = std::chrono::steady_clock;
+
+  // The start: no other thread uses the object yet.
+  void recover() NO_THREAD_SAFETY_ANALYSIS;
+  bool follows_lmdb(const RecoveredWal& recovered) const;
+  void recover(std::vector<RecoveredWal::Segment>&& segments) NO_THREAD_SAFETY_ANALYSIS;
+  void checkpoint_recovered() NO_THREAD_SAFETY_ANALYSIS;
+  std::vector<StoredHead> heads_before(const RecoveredWal& recovered);
+  void recover_damaged(RecoveredWal&& recovered, const std::vector<StoredHead>& stored) NO_THREAD_SAFETY_ANALYSIS;
+  void test_disk() NO_THREAD_SAFETY_ANALYSIS;
+
+  // The writer's thread.
+  void check_seqs(const std::vector<const Append*>& groups) const;
+  WriteOutcome append_to_wal(const std::vector<const Append*>& groups);
+  WriteOutcome append_to_lmdb(const std::vector<const Append*>& groups);
+  bool add(Memtable& memtable, const Append::Item& item) REQUIRES(mutex_);
+  bool knows_op(const Stroke& stroke) const REQUIRES(mutex_);
+  void raise_highest_op(const Stroke& stroke) REQUIRES(mutex_);
+  void seal() REQUIRES(wal_mutex_, mutex_);
+  bool checkpoint_all() REQUIRES(wal_mutex_);
+  WriteOutcome wal_failure(int code, bool flush_failed) REQUIRES(wal_mutex_);
+  void count_stored() REQUIRES(mutex_);
+
+  // The checkpoint thread.
+  void checkpoint_loop();
+  bool wait_for_sealed();
+  WriteOutcome checkpoint();
+  std::size_t transaction_strokes() const;
+  std::vector<Append::Item> sealed_items() const NO_THREAD_SAFETY_ANALYSIS;
+
+  // Any thread.
+  WriteOutcome write_lmdb(const std::function<WriteOutcome(Store&)>& write);
+  WriteOutcome write_waiting_meta();
+  WriteOutcome failure() const;
+  void set_failure(const WriteOutcome& outcome);
+  bool wait_for_checkpoint() REQUIRES(wal_mutex_);
+  bool checkpoint_stored();
+  bool checkpoint_channels(const std::vector<Channel>& channels);
+  NewerStrokes in_memtables(const IndexQuery& query) const;
+  void count_erased(const GivenAway& gone);
+  void page_in_ops(const Channel& channel, const ClientName& client);
+  bool is_log_intact();
+  void check_alive() const REQUIRES(mutex_);
+  Op& cached_highest_op(const Channel& channel, const ClientName& client) REQUIRES(mutex_);
+  Strokes read_memtables(const Read& read) const;
+  RangeSet forgotten_in_memtables(const Channel& channel) const;
+  void add_memtable_strokes(const Read& read, const Strokes& strokes, ReadDone& done) const;
+
+  const std::unique_ptr<Store> lmdb_;
+  const std::chrono::milliseconds checkpoint_after_;
+  const std::size_t wal_entry_bytes_max_;  ///< larger ones go to LMDB at once
+  bool wal_damaged_ = false;
+  WalEntryWriter entry_;  ///< the writer's thread only
+
+  /// Held while the WAL is written. Locked before mutex_.
+  Mutex wal_mutex_;
+  Wal wal_ GUARDED_BY(wal_mutex_);
+
+  mutable Mutex mutex_;
+  ConditionVariable checkpoint_wake_;
+  ConditionVariable checkpoint_done_;
+  Memtable active_ GUARDED_BY(mutex_);                      ///< the strokes of the WAL's current segment
+  Memtable sealed_ GUARDED_BY(mutex_);                      ///< the strokes of the other segment, until LMDB has them
+  std::uint64_t sealed_generation_ GUARDED_BY(mutex_) = 0;  ///< of that segment; 0: it is free
+  Clock::time_point active_since_ GUARDED_BY(mutex_);       ///< when active_ got its first stroke
+  std::uint64_t strokes_ GUARDED_BY(mutex_) = 0;            ///< stored, in all places
+  std::uint64_t channels_ GUARDED_BY(mutex_) = 0;
+  HighestOps highest_ops_ GUARDED_BY(mutex_);
+  /// Why LMDB takes no strokes: full (tried again each second) or fatal (for good).
+  WriteOutcome failure_ GUARDED_BY(mutex_);
+  bool stopping_ GUARDED_BY(mutex_) = false;
+
+  Mutex waiting_mutex_;
+  /// Entries for which LMDB has had no room since the start. They come before all later writes.
+  std::vector<MetaEntry> waiting_meta_ GUARDED_BY(waiting_mutex_);
+
+  std::size_t checkpointed_ = 0;  ///< strokes of sealed_ that LMDB has; the checkpoint thread only
+
+  Mutex usage_mutex_;
+  std::optional<StoreUsage> lmdb_usage_ GUARDED_BY(usage_mutex_);  ///< a copy, as of usage_at_
+  Clock::time_point usage_at_ GUARDED_BY(usage_mutex_);
+
+  std::thread checkpoint_thread_;
+};
+
+/// Opens or creates the store of a node. Throws StoreError.
+std::unique_ptr<WalStore> open_store(const LmdbSettings& settings);
+/// `lmdb`: opened with these settings.
+std::unique_ptr<WalStore> open_store(std::unique_ptr<Store> lmdb, const LmdbSettings& settings);
+
+}  // namespace inkmesh::store

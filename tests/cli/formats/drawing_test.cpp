@@ -1,0 +1,242 @@
+#include "cli/formats/drawing.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+#include <unistd.h>
+
+#include <fstream>
+#include <iterator>
+#include <stdexcept>
+#include <string>
+#include <vector>
+
+#include "cli/common/usage_error.h"
+
+namespace inkmesh::cli::drawing_test {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+
+constexpr const char* kRemovalOf2And3 =
+    R"({"origin":"b~1","seq":1,"ts":9,"client":"bob","op":1,"removes":{"a~1":[[2,3]]}})";
+
+std::string stroke(Seq seq, const std::string& more = "") {
+  const std::string number = std::to_string(seq);
+  return R"({"origin":"a~1","seq":)" + number + R"(,"ts":)" + number + R"(,"client":"ann","op":)" + number +
+         R"(,"data":)" + number + more + "}";
+}
+
+Drawing drawing_of(const std::vector<std::string>& entries) {
+  Drawing drawing;
+  for (const std::string& entry : entries) {
+    const auto object = slice_object(entry);
+    EXPECT_TRUE(object) << entry;
+    if (object) drawing.take(*object);
+  }
+  return drawing;
+}
+
+/// The places of the strokes, such as "a~1:2".
+std::vector<std::string> painted(const std::vector<std::string>& entries) {
+  std::vector<std::string> places;
+  for (const DrawnStroke& drawn : drawing_of(entries).take_painted())
+    places.push_back(drawn.origin + ":" + std::to_string(drawn.seq));
+  return places;
+}
+
+TEST(Drawing, ARemovalNamesStrokesBeforeAndAfterIt) {
+  EXPECT_THAT(painted({stroke(1), stroke(2), stroke(3), stroke(4), kRemovalOf2And3}), ElementsAre("a~1:1", "a~1:4"));
+  EXPECT_THAT(painted({kRemovalOf2And3, stroke(1), stroke(2), stroke(3), stroke(4)}), ElementsAre("a~1:1", "a~1:4"));
+  EXPECT_THAT(painted({stroke(1), stroke(2), kRemovalOf2And3, stroke(3), kRemovalOf2And3}), ElementsAre("a~1:1"));
+}
+
+TEST(Drawing, OnlyTheNamedOriginLosesStrokes) {
+  const std::string other = R"({"origin":"b~1","seq":2,"ts":8,"client":"bob","op":2,"data":1})";
+  EXPECT_THAT(painted({stroke(2), other, kRemovalOf2And3}), ElementsAre("b~1:2"));
+}
+
+TEST(Drawing, AGapHasNoStrokeAndMayRemoveOthers) {
+  EXPECT_THAT(painted({stroke(1), R"({"origin":"a~1","first":2,"seq":8})"}), ElementsAre("a~1:1"));
+  EXPECT_THAT(painted({R"({"origin":"b~1","first":3,"seq":80,"removes":{"a~1":[[1,1],[3,9]]}})", stroke(1), stroke(2),
+                       stroke(3)}),
+              ElementsAre("a~1:2"));
+}
+
+TEST(Drawing, AStrokeAfterAGapOrWithARemovalIsPainted) {
+  EXPECT_THAT(painted({stroke(1), stroke(4, R"(,"first":2)")}), ElementsAre("a~1:1", "a~1:4"));
+  EXPECT_THAT(painted({stroke(1), stroke(2, R"(,"removes":{"a~1":[[1,1]]})")}), ElementsAre("a~1:2"));
+}
+
+TEST(Drawing, StrokesArePaintedByTimeThenOriginThenSeq) {
+  const auto at = [](const std::string& origin, int seq, int ts) {
+    return R"({"origin":")" + origin + R"(","seq":)" + std::to_string(seq) + R"(,"ts":)" + std::to_string(ts) +
+           R"(,"client":")" + origin + R"(","op":)" + std::to_string(seq) + R"(,"data":0})";
+  };
+  EXPECT_THAT(painted({at("b~1", 1, 10), at("b~1", 2, 100), at("a~1", 9, 100), at("a~1", 10, 100), at("c~1", 1, 9)}),
+              ElementsAre("c~1:1", "b~1:1", "a~1:9", "a~1:10", "b~1:2"));
+}
+
+TEST(Drawing, OfDuplicatesTheFirstIsPainted) {
+  const std::string copy = R"({"origin":"b~1","seq":5,"ts":3,"client":"ann","op":4,"data":4,"duplicate":true})";
+  EXPECT_THAT(painted({stroke(4), copy, stroke(5)}), ElementsAre("b~1:5", "a~1:5"));
+  EXPECT_THAT(painted({stroke(4), copy, R"({"origin":"c~1","seq":1,"removes":{"b~1":[[5,5]]}})"}),
+              ElementsAre("a~1:4"));
+}
+
+TEST(Drawing, OfTheVersionsOfAShapeTheLastIsPainted) {
+  const std::string version = R"(,"removes":{"a~1":[[1,1]],"1-7~replaced":[[1,1]]})";
+  EXPECT_THAT(painted({stroke(1), stroke(4, version), stroke(2, version), stroke(3), stroke(5)}),
+              ElementsAre("a~1:3", "a~1:4", "a~1:5"));
+}
+
+TEST(Drawing, AnEntryKeepsItsBytesOnOneLine) {
+  auto strokes =
+      drawing_of(
+          {"{\"type\":\"stroke\",\"channel\":\"c\",\"origin\":\"a~1\",\"seq\":1,\"ts\":1,\"client\":\"ann\",\"op\":1,"
+           "\"data\":[1.50,\n2],\"user\":\"u\"}"})
+          .take_painted();
+  ASSERT_EQ(strokes.size(), 1U);
+  EXPECT_EQ(strokes[0].json, R"({"origin":"a~1","seq":1,"ts":1,"client":"ann","op":1,"data":[1.50, 2],"user":"u"})");
+}
+
+TEST(Drawing, RefusesRemovalsThatItCannotRead) {
+  for (const char* removes : {"7", R"({"a~1":1})", R"({"a~1":[[1]]})", R"({"a~1":[[3,2]]})", R"({"a~1":[["1",2]]})"}) {
+    const std::string entry = R"({"origin":"b~1","seq":1,"removes":)" + std::string(removes) + "}";
+    Drawing drawing;
+    EXPECT_THROW(drawing.take(*slice_object(entry)), std::runtime_error) << removes;
+  }
+}
+
+TEST(Removals, NameEverythingUpToACursorInParts) {
+  EXPECT_TRUE(removals_up_to({}).empty());
+  EXPECT_THAT(removals_up_to(Cursor({{"b~1", 7}, {"a~1", 42}})), ElementsAre(R"({"a~1":[[1,42]],"b~1":[[1,7]]})"));
+  Cursor::Map many;
+  for (int epoch = 0; epoch < 3'000; ++epoch)
+    many.emplace_back("ws1~" + std::to_string(10'000'000 + epoch), kNumberMax);
+  std::size_t named = 0;
+  const auto removals = removals_up_to(Cursor(many));
+  for (const std::string& removes : removals) {
+    EXPECT_LE(removes.size(), 48U * 1024);
+    const auto origins = slice_object(removes);
+    ASSERT_TRUE(origins);
+    named += origins->members().size();
+  }
+  EXPECT_EQ(named, many.size());
+  EXPECT_EQ(removals.size(), 3U);
+}
+
+const std::string kNameOfTest = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08";
+const std::string kLineOfTest = R"({"file":")" + kNameOfTest + R"(","type":"text/plain","base64":"dGVzdA=="})";
+
+class DrawingFileTest : public ::testing::Test {
+ protected:
+  DrawingFileTest() : folder_(::testing::TempDir() + "/inkmesh_drawing_XXXXXX") {
+    EXPECT_NE(::mkdtemp(folder_.data()), nullptr);
+    path_ = folder_ + "/drawing.jsonl";
+  }
+  ~DrawingFileTest() override {
+    ::unlink(path_.c_str());
+    ::rmdir(folder_.c_str());
+  }
+
+  std::string text() const {
+    std::ifstream in(path_, std::ios::binary);
+    return {std::istreambuf_iterator<char>(in), {}};
+  }
+
+  std::string folder_;
+  std::string path_;
+};
+
+TEST_F(DrawingFileTest, ASavedDrawingCanBeRead) {
+  WholeDrawing drawing;
+  drawing.strokes = drawing_of({stroke(1), stroke(2)}).take_painted();
+  drawing.files = {{kNameOfTest, "text/plain", "test"}};
+  drawing.complete = true;
+  DrawingFile(path_).save("drawing_demo", drawing);
+  const std::string written = text();
+  EXPECT_THAT(written, HasSubstr(R"({"format":"inkmesh drawing","version":1,"channel":"drawing_demo","time":"20)"));
+  EXPECT_THAT(written, HasSubstr("Z\",\"strokes\":2,\"files\":1,\"complete\":true}\n" + kLineOfTest + "\n" + stroke(1) +
+                                 "\n" + stroke(2) + "\n"));
+  const DrawingContent content = read_drawing_file(written, "f");
+  EXPECT_THAT(content.strokes, ElementsAre("1", "2"));
+  ASSERT_EQ(content.files.size(), 1U);
+  EXPECT_EQ(content.files[0].type, "text/plain");
+  EXPECT_EQ(content.files[0].bytes, "test");
+}
+
+TEST_F(DrawingFileTest, AFileThatExistsIsKept) {
+  std::ofstream(path_) << "copy";
+  EXPECT_THROW(DrawingFile{path_}, UsageError);
+  EXPECT_EQ(text(), "copy");
+}
+
+TEST_F(DrawingFileTest, WithoutADrawingThereIsNoFile) {
+  { const DrawingFile file(path_); }
+  EXPECT_NE(::access(path_.c_str(), F_OK), 0);
+}
+
+std::string refusal_of(const std::string& text) {
+  try {
+    read_drawing_file(text, "f");
+  } catch (const UsageError& error) {
+    return error.what();
+  }
+  return "accepted";
+}
+
+const std::string kFirstLine = "{\"format\":\"inkmesh drawing\",\"version\":1}\n";
+
+TEST(ReadDrawingFile, AcceptsBlankLinesAndAMissingLineEnd) {
+  EXPECT_THAT(read_drawing_file(kFirstLine + "{\"data\":[1.50]}\r\n\n{\"seq\":7,\"data\":null}", "f").strokes,
+              ElementsAre("[1.50]", "null"));
+  EXPECT_TRUE(read_drawing_file(kFirstLine, "f").strokes.empty());
+}
+
+TEST(ReadDrawingFile, NamesLineFieldAndWhatWasExpected) {
+  EXPECT_EQ(refusal_of(kFirstLine + "{\"data\":1}\n{\"dota\":1}\n7\n{\"data\":}\n"),
+            "f:3: data: expected the data of a stroke, found nothing\n"
+            "f:4: expected a JSON object, found 7\n"
+            "f:5: expected a JSON object, found no JSON: expected a value (byte 9)");
+  EXPECT_EQ(refusal_of(kFirstLine + "{\"data\":\"" + std::string(70'000, 'x') + "\"}"),
+            "f:2: data: expected at most 65536 bytes, found 70002");
+  EXPECT_EQ(refusal_of(kFirstLine + "{\"data\":" + std::string(65, '[') + std::string(65, ']') + "}"),
+            "f:2: data: expected at most 64 levels of nesting, found more");
+  EXPECT_EQ(refusal_of(kFirstLine + "{\"data\":" + std::string(64, '[') + std::string(64, ']') + "}"), "accepted");
+}
+
+TEST(ReadDrawingFile, ChecksTheBytesOfFiles) {
+  EXPECT_EQ(refusal_of(kFirstLine + kLineOfTest), "accepted");
+  EXPECT_EQ(refusal_of(kFirstLine + R"({"file":"x","type":"text/plain","base64":"dGVzdA=="})"),
+            "f:2: file: expected " + kNameOfTest + ", the SHA-256 of the bytes, found x");
+  EXPECT_EQ(refusal_of(kFirstLine + R"({"file":"x","type":"text/plain","base64":"dGVz?A=="})"),
+            R"(f:2: base64: expected the bytes of a file, found "dGVz?A==")");
+  EXPECT_EQ(refusal_of(kFirstLine + R"({"file":")" + kNameOfTest + R"(","type":"a\r\nb: c","base64":"dGVzdA=="})"),
+            R"(f:2: type: expected up to 100 characters such as image/png, found "a\r\nb: c")");
+}
+
+TEST(ReadDrawingFile, ShowsTheFirstMistakesOfMany) {
+  std::string text = kFirstLine;
+  for (int i = 0; i < 25; ++i)
+    text += "{}\n";
+  const std::string refusal = refusal_of(text);
+  EXPECT_THAT(refusal, HasSubstr("f:11: data"));
+  EXPECT_THAT(refusal, ::testing::Not(HasSubstr("f:12")));
+  EXPECT_THAT(refusal, HasSubstr("and 15 more mistakes"));
+}
+
+TEST(ReadDrawingFile, RefusesOtherFilesAndCutOnes) {
+  for (const char* other : {"", "\n", "{\"t\":\"pen\"}\n", "[1,2]", "{\"format\":\"png\"}"}) {
+    EXPECT_THAT(refusal_of(other), HasSubstr("f:1: format: expected \"inkmesh drawing\"")) << other;
+  }
+  EXPECT_THAT(refusal_of("{\"format\":\"inkmesh drawing\",\"version\":2}\n"),
+              HasSubstr("f:1: version: expected 1, found 2"));
+  const std::string three =
+      "{\"format\":\"inkmesh drawing\",\"version\":1,\"strokes\":3}\n{\"data\":1}\n{\"data\":2}\n";
+  EXPECT_THAT(refusal_of(three), HasSubstr("f:1: strokes: expected 3 strokes, found 2: a part of the file is missing"));
+  EXPECT_EQ(refusal_of(three + "{\"data\":3}\n"), "accepted");
+}
+
+}  // namespace
+}  // namespace inkmesh::cli::drawing_test

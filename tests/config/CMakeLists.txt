@@ -1,0 +1,2 @@
+inkmesh_test(test_config LABELS config LINKS inkmesh_config)
+target_compile_definitions(test_config PRIVATE INKMESH_CLUSTER_YAML="${CMAKE_SOURCE_DIR}/cluster.yaml")

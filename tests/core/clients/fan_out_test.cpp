@@ -1,0 +1,93 @@
+#include "core/clients/fan_out.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <memory>
+#include <utility>
+#include <variant>
+#include <vector>
+
+namespace inkmesh::core::fan_out_test {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::IsEmpty;
+
+class FanOutTest : public ::testing::Test {
+ protected:
+  static constexpr std::size_t kUnsentBytesMax = 4 * kSentTogetherBytes;
+
+  FanOutTest() {
+    turn_.begin({}, effects_);
+    for (const ConnId conn : {1U, 2U, 3U}) {
+      connections_.open({conn, "c"});
+      fan_out_.add(conn, log_);
+    }
+  }
+
+  static StrokePtr stroke(std::size_t bytes = 1) {
+    Stroke made;
+    made.data.resize(bytes);
+    return std::make_shared<const Stroke>(std::move(made));
+  }
+  const DeliverStrokes& frame(std::size_t at) const {
+    return std::get<DeliverStrokes>(effects_.at(at));
+  }
+
+  Effects effects_;
+  Turn turn_;
+  const ClusterMap cluster_{{{"ws1"}, 1, 1}, "ws1"};
+  const DeletedChannels deleted_{};
+  WitnessedTime witnessed_{turn_, {}};
+  ChannelLogs logs_{turn_, cluster_, deleted_, witnessed_, "ws1~aaaaaaaa", Durability::sync, CoreLimits()};
+  ChannelLog& log_ = logs_.wake("drawing_1", Urgency::urgent);
+  Connections connections_{kUnsentBytesMax};
+  FanOut fan_out_{turn_, logs_, connections_};
+};
+
+TEST_F(FanOutTest, TheStrokesOfATurnAreOneFrameForAllThatFollow) {
+  fan_out_.follow(3, log_);
+  fan_out_.follow(1, log_);
+  const Strokes strokes{stroke(), stroke()};
+  fan_out_.deliver(log_, {strokes[0]});
+  fan_out_.deliver(log_, {strokes[1]});
+  EXPECT_THAT(fan_out_.take_channels(), ElementsAre(&log_));
+  EXPECT_THAT(fan_out_.send(log_), IsEmpty());
+  ASSERT_EQ(effects_.size(), 1U);
+  EXPECT_THAT(*frame(0).to, ElementsAre(1, 3));
+  EXPECT_EQ(frame(0).strokes, strokes);
+  EXPECT_THAT(fan_out_.others(log_), ElementsAre(2));
+  EXPECT_THAT(fan_out_.next_subscribers(log_, 1, 5), ElementsAre(2, 3));
+  EXPECT_EQ(fan_out_.sent(), 4U);
+}
+
+TEST_F(FanOutTest, ASubscriberWithoutRoomStopsFollowingAtTheFirstStrokeThatItMisses) {
+  fan_out_.follow(1, log_);
+  fan_out_.follow(2, log_);
+  ASSERT_TRUE(connections_.take_strokes(2, kUnsentBytesMax - kSentTogetherBytes * 3 / 2));
+  const Strokes strokes{stroke(kSentTogetherBytes), stroke(kSentTogetherBytes), stroke()};
+  fan_out_.deliver(log_, strokes);
+  const std::vector<FanOut::Stopped> stopped = fan_out_.send(log_);
+  ASSERT_EQ(stopped.size(), 1U);
+  EXPECT_THAT(stopped[0].conns, ElementsAre(2));
+  EXPECT_THAT(stopped[0].missed, ElementsAre(strokes[1], strokes[2]));
+  ASSERT_EQ(effects_.size(), 3U);
+  EXPECT_THAT(*frame(0).to, ElementsAre(1, 2));
+  EXPECT_THAT(*frame(1).to, ElementsAre(1));
+  EXPECT_THAT(*frame(2).to, ElementsAre(1)) << "the small stroke would fit, but not in order";
+}
+
+TEST_F(FanOutTest, ALaterSubscriberIsNotSentStrokesThatNobodyTook) {
+  fan_out_.deliver(log_, {stroke()});
+  for (const ConnId conn : {1U, 2U, 3U})
+    fan_out_.remove(conn, log_);
+  EXPECT_THAT(fan_out_.take_channels(), ElementsAre(&log_));
+  fan_out_.add(1, log_);
+  fan_out_.follow(1, log_);
+  EXPECT_THAT(fan_out_.send(log_), IsEmpty());
+  EXPECT_THAT(effects_, IsEmpty());
+}
+
+}  // namespace
+}  // namespace inkmesh::core::fan_out_test

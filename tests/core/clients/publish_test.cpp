@@ -1,0 +1,126 @@
+// The way of a publish: it is new, known, refused, or peers are asked about it.
+#include <gtest/gtest.h>
+
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "core/two_nodes.h"
+#include "inkmesh/core.h"
+#include "inkmesh/core_status.h"
+#include "inkmesh/stroke.h"
+
+namespace inkmesh::publish_test {
+namespace {
+
+const Origin kMe = "me~bbbbbbbb";
+const Origin kPeer = "ws1~aaaaaaaa";
+
+struct PublishTest : testing::Test {
+  PublishTest() {
+    turn({GossipReceived{GossipMessage{"ws1", "aaaaaaaa", Heartbeat{}}}, answer_of("ws1"), ConnOpened{1, "ann"}});
+    turn({frame_of("ws1", {InterestFull{}})});
+  }
+  void turn(std::vector<Event> events) {
+    effects.clear();
+    for (Event& event : events)
+      core.step(std::move(event), Now{ms, ms * 1000}, effects);
+    core.end_turn(Now{ms, ms * 1000}, effects);
+  }
+  static Publish publish(Op op, bool retry) {
+    return {1, op, "drawing", "ann", op, "{}", retry};
+  }
+  static Publish removal(Op op, std::optional<KnownOp> known) {
+    Publish removal{1, 9, "drawing", "ann", op, {}, true, std::move(known)};
+    removal.removes_op = true;
+    return removal;
+  }
+  /// The questions that the turn sent to the peer.
+  std::vector<OpQuery> questions() const {
+    std::vector<OpQuery> questions;
+    for (const SendFrame& sent : all<SendFrame>(effects)) {
+      for (const LinkMessage& message : sent.frame.messages) {
+        if (const auto* question = std::get_if<OpQuery>(&message)) questions.push_back(*question);
+      }
+    }
+    return questions;
+  }
+  ErrorCode error() const {
+    const auto error = first<SendError>(effects);
+    return error ? error->code : ErrorCode::bad_message;
+  }
+
+  IndexedCore core{two_nodes(), {}};
+  Effects effects;
+  MonotonicMs ms = 1000;
+};
+
+TEST_F(PublishTest, ARepeatedPublishOfAStrokeThatAPeerHasIsNotStoredAgain) {
+  turn({publish(5, true)});
+  EXPECT_FALSE(first<Append>(effects));
+  ASSERT_EQ(questions().size(), 1U);
+  EXPECT_EQ(questions()[0].op, 5U);
+  OpAnswer answer;
+  answer.request = questions()[0].request;
+  answer.found = true;
+  answer.origin = kPeer;
+  answer.seq = 7;
+  answer.data_hash = data_hash("{}");
+  turn({frame_of("ws1", {answer})});
+  EXPECT_FALSE(first<Append>(effects));
+  EXPECT_EQ(core.status().pending_acks, 1U) << "it waits for a second copy";
+  EXPECT_EQ(core.status().duplicates, 1U);
+}
+
+TEST_F(PublishTest, ARepeatedPublishThatNoNodeKnowsIsStoredOnce) {
+  turn({publish(5, true), publish(5, true)});
+  ASSERT_EQ(questions().size(), 1U) << "one question for one op";
+  OpAnswer answer;
+  answer.request = questions()[0].request;
+  turn({frame_of("ws1", {answer})});
+  // The stroke may have come from another node meanwhile.
+  const auto find = first<FindOp>(effects);
+  ASSERT_TRUE(find);
+  turn({OpFound{find->ticket, std::nullopt}});
+  const auto append = first<Append>(effects);
+  ASSERT_TRUE(append);
+  EXPECT_EQ(append->items.size(), 1U);
+}
+
+TEST_F(PublishTest, APeerThatDoesNotAnswerDelaysARepeatedPublishOnlyForAWhile) {
+  turn({publish(5, true)});
+  ASSERT_EQ(questions().size(), 1U);
+  ms += 300;
+  turn({Tick{}});
+  EXPECT_TRUE(first<FindOp>(effects));
+  EXPECT_EQ(core.status().held_publishes, 0U);
+}
+
+TEST_F(PublishTest, TheRemovalOfAKnownOpIsAStrokeOfTheNode) {
+  turn({removal(5, KnownOp{kPeer, 7, 5, data_hash("{}")})});
+  const auto append = first<Append>(effects);
+  ASSERT_TRUE(append);
+  const Stroke& stroke = *append->items.front().stroke;
+  EXPECT_EQ(stroke.client, kMe);
+  EXPECT_EQ(stroke.op, stroke.seq);
+  EXPECT_TRUE(stroke.removes->has(kPeer, 7));
+}
+
+TEST_F(PublishTest, ANodeThatStopsNumbersNoRemoval) {
+  turn({Drain{}});
+  turn({removal(5, KnownOp{kPeer, 7, 5, data_hash("{}")})});
+  EXPECT_FALSE(first<Append>(effects));
+  EXPECT_EQ(error(), ErrorCode::unavailable);
+}
+
+TEST_F(PublishTest, AnOpOfOtherDataIsRefused) {
+  turn({publish(5, false)});
+  Publish other = publish(5, false);
+  other.data = "1";
+  turn({other});
+  EXPECT_EQ(error(), ErrorCode::op_reused);
+}
+
+}  // namespace
+}  // namespace inkmesh::publish_test

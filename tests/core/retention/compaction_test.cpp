@@ -1,0 +1,556 @@
+// When a node lets its store delete removed strokes, and what it accepts as a removal.
+#include <gtest/gtest.h>
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "core/two_nodes.h"
+#include "inkmesh/core.h"
+#include "inkmesh/core_status.h"
+#include "model/removal_marks.h"
+
+namespace inkmesh::compaction_test {
+namespace {
+
+const Channel kDrawing = "drawing";
+const Origin kOwn = "me~bbbbbbbb";
+const Origin kOther = "ws9~cccccccc";
+
+class CompactionTest : public testing::Test {
+ protected:
+  /// The node "me" alone, or with the home "ws1".
+  void start(std::vector<NodeId> nodes, std::vector<StoredHead> heads = {}, MonotonicMs compact_after_ms = 3'600'000) {
+    CoreSettings settings = two_nodes();
+    settings.replicas = settings.ack = static_cast<std::uint32_t>(nodes.size());
+    settings.nodes = std::move(nodes);
+    settings.compact_after_ms = compact_after_ms;
+    settings.keep = keep_;
+    core_ = std::make_unique<IndexedCore>(settings, heads);
+    turn({ConnOpened{1, "ann"}, Tick{}});
+  }
+
+  Effects turn(std::vector<Event> events) {
+    Effects effects;
+    const Now now{ms_, ms_ * 1000};
+    for (Event& event : events)
+      core_->step(std::move(event), now, effects);
+    core_->end_turn(now, effects);
+    return effects;
+  }
+
+  /// Runs for that long, or until the store is told to compact. The peer is up. Asked for its heads, it answers with `head_of_ws1_`.
+  std::optional<Compact> run(MonotonicMs duration_ms) {
+    for (const MonotonicMs end = ms_ + duration_ms; ms_ < end;) {
+      ms_ += 50;
+      const Effects effects =
+          turn({GossipReceived{GossipMessage{"ws1", "aaaaaaaa", Heartbeat{}}}, answer_of("ws1"), Tick{}});
+      if (asks(effects)) {
+        ++asked_;
+        if (head_of_ws1_ != 0) turn({frame_of("ws1", {heads_of(kDrawing, kOwn, head_of_ws1_)})});
+      }
+      for (const Compact& compact : all<Compact>(effects)) {
+        if (!compact.forget_before) return compact;
+        forgets_.push_back(compact);
+      }
+    }
+    return std::nullopt;
+  }
+
+  /// The same, until the store is told to shorten a history.
+  std::optional<Compact> run_until_forgetting(MonotonicMs duration_ms) {
+    for (const MonotonicMs end = ms_ + duration_ms; ms_ < end && forgets_.empty();)
+      run(50);
+    if (forgets_.empty()) return std::nullopt;
+    const Compact compact = forgets_.front();
+    forgets_.clear();
+    return compact;
+  }
+
+  /// True if the node asks ws1 what it has of the drawing.
+  static bool asks(const Effects& effects) {
+    for (const Effect& effect : effects) {
+      const auto* sent = std::get_if<SendFrame>(&effect);
+      if (sent == nullptr) continue;
+      for (const LinkMessage& message : sent->frame.messages) {
+        if (asks_for_heads(message, kDrawing)) return true;
+      }
+    }
+    return false;
+  }
+
+  static Publish removal(Op op, RangeSet::Entries removes) {
+    Publish publish{1, op, kDrawing, "ann", op, {}, false, std::nullopt};
+    publish.removes = std::make_shared<const RangeSet>(std::move(removes));
+    return publish;
+  }
+
+  /// Publishes and commits. `duplicates`: see Committed.
+  void store(Publish publish, std::vector<Channel> duplicates = {}) {
+    const auto append = first<Append>(turn({std::move(publish)}));
+    ASSERT_TRUE(append);
+    turn({Committed{append->ticket, std::move(duplicates)}});
+  }
+  void draw_and_remove() {
+    store({1, 1, kDrawing, "ann", 1, "{}", false, std::nullopt});
+    store(removal(2, {{kOwn, {{1, 1}}}}));
+  }
+
+  std::unique_ptr<IndexedCore> core_;
+  std::vector<KeepRule> keep_;
+  MonotonicMs ms_ = 1000;
+  int asked_ = 0;
+  Seq head_of_ws1_ = 0;  ///< 0: it does not answer
+  std::vector<Compact> forgets_;
+};
+
+/// What a node removes by itself goes to no history.
+RangeSet outdated(RangeSet strokes) {
+  core::add_marked(strokes, core::kOutdated);
+  return strokes;
+}
+
+TEST_F(CompactionTest, ANodeAloneCompactsAnHourAfterTheRemoval) {
+  start({"me"});
+  draw_and_remove();
+  EXPECT_FALSE(run(3'599'000));
+  const auto compact = run(2000);
+  ASSERT_TRUE(compact);
+  EXPECT_EQ(compact->channel, kDrawing);
+  EXPECT_EQ(compact->upto, Cursor(Cursor::Map{{kOwn, 2}}));
+  turn({Compacted{compact->ticket, kDrawing, true, 1}});
+  EXPECT_FALSE(run(7'200'000)) << "nothing was removed since";
+}
+
+TEST_F(CompactionTest, AnotherHomeMustHaveTheRemovalFirst) {
+  start({"me", "ws1"}, {}, 10'000);
+  draw_and_remove();
+  EXPECT_FALSE(run(30'000)) << "ws1 has not confirmed anything";
+  EXPECT_GT(asked_, 0);
+  head_of_ws1_ = 1;
+  EXPECT_FALSE(run(130'000)) << "ws1 has the stroke but not the removal";
+  head_of_ws1_ = 2;
+  const auto compact = run(70'000);
+  ASSERT_TRUE(compact);
+  EXPECT_EQ(compact->upto, Cursor(Cursor::Map{{kOwn, 2}}));
+}
+
+TEST_F(CompactionTest, StrokesThatCameSinceTheQuestionWaitForTheNextTime) {
+  start({"me", "ws1"}, {}, 1000);
+  draw_and_remove();
+  while (asked_ == 0)
+    ASSERT_FALSE(run(50));
+  store({1, 3, kDrawing, "ann", 3, "{}", false, std::nullopt});
+  turn({frame_of("ws1", {heads_of(kDrawing, kOwn, 3)})});
+  const auto compact = run(100);
+  ASSERT_TRUE(compact);
+  EXPECT_EQ(compact->upto, Cursor(Cursor::Map{{kOwn, 2}}));
+}
+
+TEST_F(CompactionTest, WithoutARemovalNothingIsCompacted) {
+  start({"me"}, {{kDrawing, kOther, 5000, 7, 1}}, 1000);
+  store({1, 1, kDrawing, "ann", 1, "{}", false, std::nullopt});
+  EXPECT_FALSE(run(200'000));
+}
+
+TEST_F(CompactionTest, AFailedCompactionIsTriedAgain) {
+  start({"me"}, {}, 1000);
+  draw_and_remove();
+  const auto compact = run(2000);
+  ASSERT_TRUE(compact);
+  turn({Compacted{compact->ticket, kDrawing}});
+  EXPECT_TRUE(run(61'000));
+}
+
+TEST_F(CompactionTest, ALargePartIsCompactedWithinAMinute) {
+  start({"me"}, {{kDrawing, kOther, 5000, 7, 1}});
+  store(removal(1, {{kOther, {{1, 900}}}}));
+  EXPECT_FALSE(run(60'000));
+  store(removal(2, {{kOther, {{1000, 1400}}}}));
+  EXPECT_TRUE(run(60'000)) << "1301 of 5002 strokes";
+}
+
+TEST_F(CompactionTest, AStartedNodeCompactsWhatHasRemovals) {
+  start({"me"}, {{"old", kOther, 5, 7, 1, true}, {"other", kOther, 5, 7, 1, false}}, 10'000);
+  const auto compact = run(11'000);
+  ASSERT_TRUE(compact);
+  EXPECT_EQ(compact->channel, "old");
+  turn({Compacted{compact->ticket, "old", true}});
+  EXPECT_FALSE(run(30'000));
+}
+
+TEST_F(CompactionTest, TheFirstHomeRemovesTheOtherCopyOfARemovedStroke) {
+  start({"me"}, {}, 1000);
+  draw_and_remove();
+  const auto compact = run(2000);
+  ASSERT_TRUE(compact);
+  Compacted answer{compact->ticket, kDrawing, true};
+  answer.duplicates.add(kOther, {7, 7});
+  const auto append = first<Append>(turn({answer}));
+  ASSERT_TRUE(append);
+  const Stroke& stroke = *append->items.front().stroke;
+  ASSERT_NE(stroke.removes, nullptr);
+  EXPECT_EQ(*stroke.removes, outdated(answer.duplicates));
+  EXPECT_EQ(stroke.client, kOwn) << "no client can have published it";
+  EXPECT_FALSE(has_op(stroke));
+}
+
+TEST_F(CompactionTest, ACopyOfARemovedStrokeIsLookedForSoon) {
+  start({"me"});
+  draw_and_remove();
+  store({1, 3, kDrawing, "ann", 3, "{}", false, std::nullopt}, {kDrawing});
+  EXPECT_TRUE(run(31'000));
+}
+
+// ---- strokes that are kept for a time -------------------------------------------------------------------------------
+
+constexpr MonotonicMs kDayMs = 86'400'000;
+/// Strokes count as an hour younger: they may have come late.
+constexpr MonotonicMs kHourMs = 3'600'000;
+
+TEST_F(CompactionTest, StrokesThatAreTooOldAreRemovedForAllNodes) {
+  keep_ = {{"other*", 1, 0, 0}, {"draw*", 30, 0, 0}, {"*", 1, 0, 0}};
+  start({"me"}, {}, 1000);
+  store({1, 1, kDrawing, "ann", 1, "{}", false, std::nullopt});
+  const TimeUs drawn_us = ms_ * 1000;
+  ms_ += 30 * kDayMs;
+  EXPECT_FALSE(run(30'000));
+  ms_ += kHourMs;
+  const auto compact = run(180'000);
+  ASSERT_TRUE(compact);
+  EXPECT_GT(compact->keep_since, drawn_us);
+  EXPECT_LE(compact->keep_since, (ms_ - 30 * kDayMs) * 1000);
+  Compacted answer{compact->ticket, kDrawing, true};
+  answer.expired.add(kOwn, {1, 1});
+  const auto append = first<Append>(turn({answer}));
+  ASSERT_TRUE(append);
+  ASSERT_NE(append->items.front().stroke->removes, nullptr);
+  EXPECT_EQ(*append->items.front().stroke->removes, outdated(answer.expired));
+}
+
+TEST_F(CompactionTest, WhileHalfOfTheNodesAreAwayNothingIsTooOld) {
+  keep_ = {{"*", 1, 0, 0}};
+  start({"me", "ws1"}, {}, 1000);
+  store({1, 1, kDrawing, "ann", 1, "{}", false, std::nullopt});
+  ms_ += kDayMs + kHourMs;
+  head_of_ws1_ = 1;
+  const auto compact = run(300'000);
+  ASSERT_TRUE(compact);
+  ms_ += 60'000;
+  turn({Tick{}});
+  Compacted answer{compact->ticket, kDrawing, true};
+  answer.expired.add(kOwn, {1, 1});
+  EXPECT_FALSE(first<Append>(turn({answer}))) << "ws1 has been silent for a minute";
+}
+
+/// Time passes in which nobody does anything.
+class IdleChannelTest : public CompactionTest {
+ protected:
+  IdleChannelTest() {
+    keep_ = {{"*", 0, 0, 10}};
+  }
+  /// The channels that the node deletes within that time.
+  std::size_t deletions(MonotonicMs duration_ms) {
+    std::size_t deleted = 0;
+    for (const MonotonicMs end = ms_ + duration_ms; ms_ < end;) {
+      ms_ += 50;
+      const Effects effects = turn({Tick{}});
+      for (const Compact& compact : all<Compact>(effects))
+        turn({Compacted{compact.ticket, compact.channel, true}});
+      const auto append = first<Append>(effects);
+      if (!append || append->items.front().stroke->channel != kDeletionsChannel) continue;
+      ++deleted;
+      turn({Committed{append->ticket}});
+    }
+    return deleted;
+  }
+  void write(const Channel& channel, Op op) {
+    store({1, op, channel, "ann", op, "{}", false, std::nullopt});
+  }
+};
+
+TEST_F(IdleChannelTest, AnIdleChannelIsDeleted) {
+  start({"me"}, {}, 1000);
+  write(kDrawing, 1);
+  ms_ += 10 * kDayMs;
+  EXPECT_EQ(deletions(30'000), 0U);
+  ms_ += kHourMs;
+  EXPECT_EQ(deletions(180'000), 1U);
+}
+
+TEST_F(IdleChannelTest, AnIdleDocumentIsDeletedWithItsDrawing) {
+  start({"me"}, {}, 1000);
+  write(document_channel(kDrawing), 1);
+  ms_ += 10 * kDayMs + kHourMs;
+  EXPECT_EQ(deletions(180'000), 1U);
+  const auto refused = first<SendError>(turn({Publish{1, 2, kDrawing, "ann", 2, "{}", false, std::nullopt}}));
+  ASSERT_TRUE(refused);
+  EXPECT_EQ(refused->code, ErrorCode::deleted);
+}
+
+TEST_F(IdleChannelTest, ADocumentInUseKeepsItsDrawing) {
+  start({"me"}, {}, 1000);
+  write(kDrawing, 1);
+  write(document_channel(kDrawing), 1);
+  ms_ += 9 * kDayMs;
+  write(document_channel(kDrawing), 2);
+  ms_ += 2 * kDayMs;
+  EXPECT_EQ(deletions(180'000), 0U);
+  ms_ += 9 * kDayMs;
+  EXPECT_EQ(deletions(180'000), 1U);
+}
+
+TEST_F(CompactionTest, OtherRulesDoNotRemoveStrokesOfADocument) {
+  keep_ = {{"*", 1, 1, 0}};
+  start({"me"}, {}, 1000);
+  for (Op op = 1; op <= 20; ++op)
+    store({1, op, document_channel(kDrawing), "ann", op, "{}", false, std::nullopt});
+  ms_ += 3 * kDayMs;
+  EXPECT_FALSE(run(180'000));
+}
+
+TEST_F(CompactionTest, MergedStrokesOfADocumentAreDeletedSoonAndHaveNoHistory) {
+  start({"me"});
+  Publish merge = removal(2, {{kOwn, {{1, 1}}}});
+  merge.channel = document_channel(kDrawing);
+  store({1, 1, merge.channel, "ann", 1, "{}", false, std::nullopt});
+  store(merge);
+  const auto compact = run(31'000);
+  ASSERT_TRUE(compact);
+  EXPECT_EQ(compact->channel, merge.channel);
+  EXPECT_EQ(compact->removed_at, 0U);
+}
+
+TEST_F(CompactionTest, TheNextProcessKeepsThePlansAndCompactsNothingAgain) {
+  start({"me"}, {}, 1000);
+  draw_and_remove();
+  const auto compact = run(2000);
+  ASSERT_TRUE(compact);
+  turn({Compacted{compact->ticket, kDrawing, true, 2}});
+  run(30'000);
+  ASSERT_EQ(core_->status().channels_in_memory, 1U);
+  CoreSettings settings = two_nodes();
+  settings.nodes = {"me"};
+  settings.replicas = settings.ack = 1;
+  settings.compact_after_ms = 1000;
+  settings.meta[kPlannedMark] = "0 " + std::to_string(UINT64_MAX);
+  core_ = std::make_unique<IndexedCore>(core_->index, settings);
+  EXPECT_FALSE(run(10'000));
+  EXPECT_TRUE(forgets_.empty());
+  ms_ += 7 * kDayMs;
+  EXPECT_TRUE(run_until_forgetting(180'000));
+}
+
+// ---- the history ----------------------------------------------------------------------------------------------------
+
+TEST_F(CompactionTest, DeletedStrokesStayInTheHistoryForAWeek) {
+  start({"me"}, {}, 1000);
+  draw_and_remove();
+  const auto compact = run(2000);
+  ASSERT_TRUE(compact);
+  EXPECT_NE(compact->removed_at, 0U);
+  turn({Compacted{compact->ticket, kDrawing, true, 2}});
+  ms_ += 7 * kDayMs - 120'000;
+  EXPECT_FALSE(run_until_forgetting(60'000));
+  const auto forget = run_until_forgetting(180'000);
+  ASSERT_TRUE(forget);
+  EXPECT_EQ(forget->channel, kDrawing);
+  EXPECT_TRUE(forget->upto.empty()) << "it needs no other home";
+  // A minute later something else is due. The store looks for it with what is due in the next hours.
+  Compacted answer{forget->ticket, kDrawing, true};
+  answer.oldest_removed = *forget->forget_before + 1;
+  turn({answer});
+  EXPECT_FALSE(run_until_forgetting(240'000));
+  ms_ += 7 * kDayMs / 8;
+  const auto next = run_until_forgetting(60'000);
+  ASSERT_TRUE(next);
+  EXPECT_GT(*next->forget_before, answer.oldest_removed);
+  turn({Compacted{next->ticket, kDrawing, true}});
+  ms_ += 30 * kDayMs;
+  EXPECT_FALSE(run_until_forgetting(60'000)) << "the history is empty";
+}
+
+TEST_F(CompactionTest, AClockThatIsSetDoesNotShortenTheHistory) {
+  start({"me"}, {}, 1000);
+  draw_and_remove();
+  const auto compact = run(2000);
+  ASSERT_TRUE(compact);
+  turn({Compacted{compact->ticket, kDrawing, true, 2}});
+  Effects effects;
+  const Now in_a_year{ms_ + 50, (ms_ + 365 * kDayMs) * 1000};
+  core_->step(Tick{}, in_a_year, effects);
+  core_->end_turn(in_a_year, effects);
+  EXPECT_FALSE(first<Compact>(effects));
+}
+
+TEST_F(CompactionTest, ARuleSaysHowLongTheHistoryIs) {
+  keep_ = {{"none*", 0, 0, 0, 0}, {"*", 0, 0, 0, 2}};
+  start({"me"}, {{"none", kOther, 5, 7, 1, true}}, 1000);
+  const auto without = run(2000);
+  ASSERT_TRUE(without);
+  EXPECT_EQ(without->channel, "none");
+  EXPECT_EQ(without->removed_at, 0U);
+  const auto all = run_until_forgetting(3'600'000);
+  ASSERT_TRUE(all);
+  EXPECT_EQ(*all->forget_before, UINT64_MAX) << "from the time of another rule";
+  turn({Compacted{without->ticket, "none", true}, Compacted{all->ticket, "none", true}});
+  draw_and_remove();
+  const auto compact = run(2000);
+  ASSERT_TRUE(compact);
+  turn({Compacted{compact->ticket, kDrawing, true, 2}});
+  ms_ += 2 * kDayMs;
+  EXPECT_TRUE(run_until_forgetting(120'000));
+}
+
+TEST_F(CompactionTest, WhatIsRemovedForGoodLeavesTheHistorySoon) {
+  start({"me", "ws1"});
+  RangeSet named({{kOwn, {{1, 1}}}});
+  core::add_marked(named, core::kExpunged);
+  store({1, 1, kDrawing, "ann", 1, "{}", false, std::nullopt});
+  store(removal(2, named.entries()));
+  const auto forget = run_until_forgetting(31'000);
+  ASSERT_TRUE(forget) << "ws1 has not confirmed anything";
+  EXPECT_EQ(forget->channel, kDrawing);
+}
+
+TEST_F(CompactionTest, AFullStoreHasNoRoomForAHistory) {
+  start({"me"}, {}, 1000);
+  draw_and_remove();
+  const auto compact = run(2000);
+  ASSERT_TRUE(compact);
+  turn({Compacted{compact->ticket, kDrawing, true, 2}, StoreFill{false, false, true}});
+  const auto first_look = run_until_forgetting(200);
+  ASSERT_TRUE(first_look);
+  Compacted answer{first_look->ticket, kDrawing, true};
+  answer.oldest_removed = compact->removed_at;
+  const auto forget = first<Compact>(turn({answer}));
+  ASSERT_TRUE(forget);
+  EXPECT_GT(*forget->forget_before, compact->removed_at) << "the oldest day goes";
+  turn({Compacted{forget->ticket, kDrawing, true}});
+  store({1, 3, kDrawing, "ann", 3, "{}", false, std::nullopt});
+  store(removal(4, {{kOwn, {{3, 3}}}}));
+  const auto without = run(2000);
+  ASSERT_TRUE(without);
+  EXPECT_EQ(without->removed_at, 0U);
+}
+
+TEST_F(CompactionTest, AFullStoreForgetsADayAlsoWhereStrokesAreKeptForDays) {
+  keep_ = {{"*", 1, 0, 0, 7}};
+  start({"me"}, {}, 1000);
+  draw_and_remove();
+  const auto compact = run(2000);
+  ASSERT_TRUE(compact);
+  turn({Compacted{compact->ticket, kDrawing, true, 2}, StoreFill{false, false, true}});
+  int asked = 0;
+  for (; asked < 10; ++asked) {
+    const auto forget = run_until_forgetting(200);
+    if (!forget) break;
+    // The store still has what went there later.
+    Compacted answer{forget->ticket, kDrawing, true};
+    if (*forget->forget_before <= compact->removed_at) {
+      answer.oldest_removed = compact->removed_at;
+      answer.oldest_removed_ts = ms_ * 1000;
+    }
+    for (const Compact& next : all<Compact>(turn({answer}))) {
+      if (next.forget_before) forgets_.push_back(next);
+    }
+  }
+  EXPECT_LT(asked, 3) << "the store is asked again and again";
+}
+
+// ---- removals that a node accepts -----------------------------------------------------------------------------------
+
+TEST_F(CompactionTest, ARemovalOfStrokesFarAheadIsRefused) {
+  start({"me"}, {{kDrawing, kOther, 50, 7, 1}});
+  for (const RangeSet::Entries& far : {RangeSet::Entries{{kOther, {{1, 1051}}}},
+                                       {{kOther, {{1, kNumberMax}}}},
+                                       {{"ws8~cccccccc", {{1001, 1001}}}},
+                                       {{kOther, {{1, 1}}}, {"ws8~cccccccc", {{5, 1001}}}}}) {
+    const Effects effects = turn({removal(1, far)});
+    EXPECT_FALSE(first<Append>(effects));
+    const auto error = first<SendError>(effects);
+    ASSERT_TRUE(error);
+    EXPECT_EQ(error->code, ErrorCode::unavailable);
+    EXPECT_GT(error->retry_ms, 0U);
+  }
+  EXPECT_TRUE(first<Append>(turn({removal(1, {{kOther, {{1, 1050}}}, {"ws8~cccccccc", {{1000, 1000}}}})})));
+}
+
+TEST_F(CompactionTest, ARemovalOfStrokesThatNobodyHasDrawnIsRefused) {
+  start({"me"});
+  store({1, 1, kDrawing, "ann", 1, "{}", false, std::nullopt});
+  const auto error = first<SendError>(turn({removal(2, {{kOwn, {{1, 2}}}})}));
+  ASSERT_TRUE(error);
+  EXPECT_EQ(error->code, ErrorCode::bad_message);
+  EXPECT_TRUE(first<Append>(turn({removal(3, {{kOwn, {{1, 1}}}})})));
+}
+
+TEST_F(CompactionTest, StrokesThatAreRemovedForGoodAreNamedByTheirEpoch) {
+  start({"me"}, {{kDrawing, kOther, 5000, 7, 1}});
+  Op op = 0;
+  const auto first_error = [&](RangeSet::Entries removes) {
+    const auto error = first<SendError>(turn({removal(++op, std::move(removes))}));
+    return error ? std::optional(error->code) : std::nullopt;
+  };
+  EXPECT_EQ(first_error({{"cccccccc~expunged", {{1, 6001}}}}), ErrorCode::unavailable);
+  EXPECT_EQ(first_error({{"bbbbbbbb~expunged", {{1, 1}}}}), ErrorCode::bad_message) << "nobody has drawn it yet";
+  EXPECT_FALSE(first_error({{kOther, {{1, 5000}}}, {"cccccccc~expunged", {{1, 5000}}}}));
+  EXPECT_FALSE(first_error({{kOther, {{4000, 4000}}}, {"cccccccc-4000~replaced", {{1, 1}}}}));
+}
+
+TEST_F(CompactionTest, ARepeatedPublishOfARemovedStrokeIsAnsweredWithRemoved) {
+  start({"me"});
+  Publish again{1, 5, kDrawing, "ann", 1, "{}", true, std::nullopt};
+  again.known = KnownOp{{}, 0, 0, 0, true};
+  const Effects effects = turn({again});
+  EXPECT_FALSE(first<Append>(effects));
+  const auto ack = first<SendAck>(effects);
+  ASSERT_TRUE(ack);
+  EXPECT_TRUE(ack->removed);
+  EXPECT_EQ(ack->id, 5U);
+  EXPECT_EQ(ack->channel, kDrawing);
+}
+
+TEST_F(CompactionTest, AnOpIsReusedIfItRemovesOtherStrokes) {
+  start({"me"}, {{kDrawing, kOther, 50, 7, 1}});
+  store(removal(1, {{kOther, {{1, 1}}}}));
+  const auto known = [](RangeSet::Entries removes) {
+    Publish again = removal(1, std::move(removes));
+    again.known = KnownOp{kOwn, 1, 1, data_hash("", again.removes.get())};
+    return again;
+  };
+  Publish other = removal(1, {{kOther, {{2, 2}}}});
+  other.known = known({{kOther, {{1, 1}}}}).known;
+  const auto error = first<SendError>(turn({other}));
+  ASSERT_TRUE(error);
+  EXPECT_EQ(error->code, ErrorCode::op_reused);
+  const auto ack = first<SendAck>(turn({known({{kOther, {{1, 1}}}})}));
+  ASSERT_TRUE(ack);
+  EXPECT_TRUE(ack->duplicate);
+}
+
+TEST_F(CompactionTest, AFullStoreStillAcceptsWhatOnlyRemoves) {
+  start({"me"}, {{kDrawing, kOther, 50, 7, 1}});
+  turn({StoreFill{true}});
+  EXPECT_TRUE(first<Append>(turn({removal(1, {{kOther, {{1, 1}}}})})));
+  Publish moved = removal(2, {{kOther, {{2, 2}}}});
+  moved.data = "{}";
+  const auto error = first<SendError>(turn({moved}));
+  ASSERT_TRUE(error);
+  EXPECT_EQ(error->code, ErrorCode::storage_full);
+}
+
+TEST_F(CompactionTest, ANearlyFullStoreAcceptsOnlyDeletions) {
+  start({"me"}, {{kDrawing, kOther, 50, 7, 1}});
+  turn({StoreFill{true, true}});
+  const auto error = first<SendError>(turn({removal(1, {{kOther, {{1, 1}}}})}));
+  ASSERT_TRUE(error);
+  EXPECT_EQ(error->code, ErrorCode::storage_full);
+  EXPECT_TRUE(first<Append>(turn({DeleteChannel{1, 2, kDrawing}})));
+}
+
+}  // namespace
+}  // namespace inkmesh::compaction_test

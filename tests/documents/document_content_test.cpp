@@ -1,0 +1,37 @@
+#include "documents/document_content.h"
+
+#include <gtest/gtest.h>
+
+#include "documents_fixture.h"
+
+namespace inkmesh::node::document_content_test {
+namespace {
+
+const Origin kOrigin = "ws1~aaaaaaaa";
+constexpr MonotonicMs kHourMs = 3'600'000;
+
+/// The first of the parts of an update.
+Stroke first_part() {
+  return Stroke{"document", kOrigin, 1, 1, "ann", 1, yjs::to_stroke_data(text(9, 100'000), "image").front()};
+}
+
+TEST(DocumentContent, PartsOfAnUnfinishedUpdateStayWhileAnotherNodeMayHaveTheRest) {
+  DocumentContent content(1 << 20);
+  content.take(first_part(), 0);
+  EXPECT_TRUE(content.removal_of({}, {}, 2 * kHourMs, 2 * kHourMs).empty());
+  EXPECT_TRUE(content.removal_of({}, {}, 3 * kHourMs - 1, 2 * kHourMs).empty());
+  EXPECT_TRUE(content.removal_of({}, {}, 3 * kHourMs, 2 * kHourMs).has(kOrigin, 1));
+}
+
+TEST(DocumentContent, RemovedPartsLeaveTheMemory) {
+  DocumentContent content(1 << 20);
+  content.take(first_part(), 0);
+  EXPECT_GT(content.memory_bytes(), content.kept_bytes());
+  Stroke removal{"document", kOrigin, 2, 2, "ann", 2, ""};
+  removal.removes = std::make_shared<const RangeSet>(RangeSet({{kOrigin, {{1, 1}}}}));
+  content.take(removal, 0);
+  EXPECT_EQ(content.memory_bytes(), content.kept_bytes());
+}
+
+}  // namespace
+}  // namespace inkmesh::node::document_content_test

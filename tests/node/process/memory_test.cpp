@@ -1,0 +1,66 @@
+#include <gtest/gtest.h>
+
+#include <filesystem>
+#include <fstream>
+#include <string>
+
+#include "node/process/memory.h"
+
+namespace inkmesh::node::memory_test {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::uint64_t kMiB = std::uint64_t{1} << 20;
+
+class MemoryOfMachine : public testing::Test {
+ protected:
+  MemoryOfMachine() {
+    write("/proc/meminfo", "MemTotal:        1048576 kB\nMemFree:  1 kB\n");
+  }
+  ~MemoryOfMachine() override {
+    fs::remove_all(root_);
+  }
+  void write(const std::string& file, const std::string& text) const {
+    fs::create_directories(fs::path(root_ + file).parent_path());
+    std::ofstream(root_ + file) << text;
+  }
+
+  const std::string root_ = testing::TempDir() + "inkmesh_memory";
+};
+
+TEST_F(MemoryOfMachine, IsAllWithoutACgroup) {
+  EXPECT_EQ(memory_of_machine(root_), 1024 * kMiB);
+}
+
+TEST_F(MemoryOfMachine, IsTheLeastLimitOfTheCgroupsAbove) {
+  write("/proc/self/cgroup", "0::/system.slice/inkmesh.service\n");
+  write("/sys/fs/cgroup/system.slice/inkmesh.service/memory.max", "max\n");
+  EXPECT_EQ(memory_of_machine(root_), 1024 * kMiB);
+  write("/sys/fs/cgroup/system.slice/memory.max", "268435456\n");
+  EXPECT_EQ(memory_of_machine(root_), 256 * kMiB);
+  write("/sys/fs/cgroup/system.slice/inkmesh.service/memory.max", "134217728\n");
+  EXPECT_EQ(memory_of_machine(root_), 128 * kMiB);
+}
+
+TEST_F(MemoryOfMachine, IsTheLimitOfAContainerWhosePathIsOutside) {
+  write("/proc/self/cgroup", "0::/../../docker/0123\n");
+  write("/sys/fs/cgroup/memory.max", "134217728\n");
+  EXPECT_EQ(memory_of_machine(root_), 128 * kMiB);
+}
+
+TEST_F(MemoryOfMachine, IsTheLimitOfAnOldCgroup) {
+  write("/proc/self/cgroup", "5:cpu:/a\n4:memory:/docker/0123\n");
+  write("/sys/fs/cgroup/memory/docker/0123/memory.limit_in_bytes", "134217728\n");
+  EXPECT_EQ(memory_of_machine(root_), 128 * kMiB);
+}
+
+TEST(AnonymousBytes, GrowWithWhatIsAllocated) {
+  const std::uint64_t before = anonymous_bytes();
+  ASSERT_GT(before, 0U);
+  const std::string block(64 * kMiB, 'x');
+  EXPECT_GE(anonymous_bytes(), before + 60 * kMiB) << block.size();
+}
+
+}  // namespace
+}  // namespace inkmesh::node::memory_test

@@ -1,0 +1,380 @@
+// The problems that a node reports to its operators.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "node/status/problems.h"
+#include "node/status/warnings.h"
+
+namespace inkmesh::node::problems_test {
+namespace {
+
+using ::testing::AllOf;
+using ::testing::Contains;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+using ::testing::Not;
+using ::testing::StartsWith;
+
+constexpr std::int64_t kDayS = 86'400;
+constexpr TimeUs kDayUs = 86'400'000'000;
+
+PeerStatus peer(const char* id, const char* state) {
+  PeerStatus peer;
+  peer.id = id;
+  peer.state = state;
+  peer.same_list = true;
+  return peer;
+}
+
+/// ws1 and ws2, both up, without problems.
+Snapshot healthy() {
+  Snapshot now;
+  now.core.self = "ws1";
+  now.core.ready = true;
+  now.core.peers.push_back(peer("ws2", "up"));
+  return now;
+}
+
+std::vector<std::string> problems_of(const Snapshot& now) {
+  return problems(ClusterConfig(), now);
+}
+
+TEST(Problems, AHealthyNodeHasNone) {
+  Snapshot now = healthy();
+  now.core.channel_origins_max = 300;
+  EXPECT_THAT(problems_of(now), IsEmpty());
+}
+
+TEST(Problems, EachReasonOfNotBeingReady) {
+  Snapshot now = healthy();
+  now.core.not_ready_reasons = {"clock: 70 s off", "draining"};
+  EXPECT_THAT(problems_of(now), ElementsAre("ws1 takes no clients: clock: 70 s off", "ws1 takes no clients: draining"));
+}
+
+TEST(Problems, PeersThatCannotBeReached) {
+  Snapshot now = healthy();
+  now.core.peers.push_back(peer("ws3", "down"));
+  now.core.peers.push_back(peer("ws4", "unknown"));
+  EXPECT_THAT(
+      problems_of(now),
+      ElementsAre(
+          StartsWith("ws3 does not answer other nodes."),
+          AllOf(StartsWith("ws4 has not been reached by other nodes since they started. Start ws4 if it does not run."),
+                HasSubstr("all nodes have keys, or none"))));
+}
+
+TEST(Problems, APeerWithoutHeartbeatsWhoseMeshAddressAnswers) {
+  Snapshot now = healthy();
+  now.core.peers[0].state = "down";
+  now.mesh.peers.push_back({"ws2", 0, 0, 0, true, 0, false});
+  EXPECT_THAT(problems_of(now), ElementsAre(HasSubstr("Open the gossip address of ws2 to all nodes.")));
+  now.mesh.peers[0].is_linked = false;
+  EXPECT_THAT(problems_of(now), ElementsAre(StartsWith("ws2 does not answer other nodes.")));
+}
+
+TEST(Problems, ADeletionThatANodeHasNotConfirmed) {
+  Snapshot now = healthy();
+  now.core.peers[0].deletions_missing = 2;  // it is up, and will confirm them in a moment
+  EXPECT_THAT(problems_of(now), IsEmpty());
+  now.core.peers[0].state = "down";
+  EXPECT_THAT(problems_of(now), Contains(StartsWith("ws2 has not confirmed the deletion of 2 channels.")));
+}
+
+TEST(Problems, MemoryNearItsLimit) {
+  Snapshot now = healthy();
+  now.loop.memory_max_bytes = std::uint64_t{1000} << 20;
+  now.loop.memory_bytes = std::uint64_t{890} << 20;
+  EXPECT_THAT(problems_of(now), IsEmpty());
+  now.loop.memory_bytes = std::uint64_t{950} << 20;
+  EXPECT_THAT(problems_of(now), ElementsAre(StartsWith("ws1 uses 950 MiB of 1000 MiB (limits.memory).")));
+}
+
+TEST(Problems, AResyncNamesItsReasonAndTheMissingNodes) {
+  Snapshot now = healthy();
+  now.core.needs_resync = true;
+  now.core.resync_reason = ResyncReason::lost_records;
+  now.core.peers[0].resync_waits = true;
+  EXPECT_THAT(problems_of(now),
+              ElementsAre(AllOf(StartsWith("ws1 is resyncing its store (lost records)."),
+                                HasSubstr("compare its store with ws2."), Not(HasSubstr("Start the missing nodes")))));
+  now.core.peers[0].state = "down";
+  EXPECT_THAT(problems_of(now)[0], AllOf(HasSubstr("with ws2 (down). Start the missing nodes")));
+}
+
+TEST(Problems, TooFewNodesForAnAcknowledgement) {
+  Snapshot now = healthy();
+  now.core.pending_acks = 7;
+  now.core.peers[0].state = "suspect";
+  now.core.peers.push_back(peer("ws3", "down"));
+  EXPECT_THAT(problems_of(now), ElementsAre(StartsWith("ws3 does not answer other nodes."))) << "two nodes are enough";
+  now.core.lacks_quorum = "3 nodes";
+  EXPECT_THAT(problems_of(now)[0],
+              AllOf(HasSubstr("on the disks of 3 nodes (ack), but ws1 reaches 2"), HasSubstr("(7 waiting)")));
+}
+
+TEST(Problems, AChangeOfTheNodeListShowsItsProgress) {
+  using Stage = ListChangeStatus::Stage;
+  Snapshot now = healthy();
+  now.core.list_change = {Stage::waiting, false, 0, {"ws2", "ws4"}};
+  EXPECT_THAT(problems_of(now), ElementsAre(AllOf(StartsWith("The node list changes once"), HasSubstr("ws4"))));
+  now.core.list_change.waits_for = {"ws4"};
+  now.core.peers[0].state = "down";
+  EXPECT_THAT(problems_of(now)[0], AllOf(Not(HasSubstr("nothing changes")), HasSubstr("remove its line")));
+  now.core.peers[0].state = "up";
+  now.core.list_change = {Stage::moving, true, 40, {"ws2"}};
+  EXPECT_THAT(problems_of(now), ElementsAre(AllOf(HasSubstr("40 %"), HasSubstr("Keep ws1 running."))));
+  now.core.list_change = {Stage::left, true, 0, {}};
+  now.core.not_ready_reasons = {"leaving"};
+  EXPECT_THAT(problems_of(now), ElementsAre(HasSubstr("Its server may be switched off.")));
+  now.core.list_change.stage = Stage::dropped;
+  EXPECT_THAT(problems_of(now), ElementsAre(AllOf(HasSubstr("keep its disk"), Not(HasSubstr("switched off")))));
+}
+
+TEST(Problems, RemovedNodesThatAreDownOrStillCall) {
+  Snapshot now = healthy();
+  now.core.lists_differ = true;
+  EXPECT_THAT(problems_of(now), ElementsAre(StartsWith("A node that is not in the cluster file connects to ws1")));
+  now.core.lists_differ = false;
+  now.core.peers[0].state = "down";
+  now.core.list_change = {ListChangeStatus::Stage::waiting, false, 0, {"ws2"}};
+  EXPECT_THAT(problems_of(now)[0], AllOf(HasSubstr("removed nodes that are down: ws2"), HasSubstr("old_list.yaml")));
+}
+
+TEST(Problems, AStoreThatIsFullOrWillBe) {
+  Snapshot now = healthy();
+  now.store.capacity_bytes = 100;
+  now.store.used_bytes = 79;
+  EXPECT_THAT(problems_of(now), IsEmpty());
+  now.store.used_bytes = 80;
+  EXPECT_THAT(problems_of(now), ElementsAre(StartsWith("The store of ws1 is 80 % full. At 90 %")));
+  now.store_full_in_s = 5 * 3'600 + 1;
+  EXPECT_THAT(problems_of(now), ElementsAre(HasSubstr("has no room in 5 hours")));
+  now.store.used_bytes = 10;
+  now.store_full_in_s = 3 * kDayS;
+  EXPECT_THAT(problems_of(now), ElementsAre(AllOf(HasSubstr("10 % full"), HasSubstr("has no room in 3 days"))));
+  now.store_full_in_s = 7 * kDayS;
+  EXPECT_THAT(problems_of(now), IsEmpty());
+  now.core.full = true;
+  EXPECT_THAT(problems_of(now),
+              ElementsAre(AllOf(StartsWith("The store of ws1 is full"),
+                                HasSubstr("free space on it, but not in the folder of a node: ws1 then "
+                                          "goes on by itself"))));
+}
+
+TEST(Problems, AFullStoreIsDescribedAlikeByItsPeers) {
+  Snapshot own = healthy();
+  own.core.full = true;
+  Snapshot seen = healthy();
+  seen.core.self = "ws2";
+  seen.core.peers[0].id = "ws1";
+  seen.core.peers[0].full = true;
+  EXPECT_EQ(problems_of(own), problems_of(seen));
+}
+
+TEST(Problems, BytesOfDeletedStrokes) {
+  constexpr TimeUs day_us = 86'400'000'000;
+  Snapshot now = healthy();
+  now.time_us = 100 * day_us;
+  now.store.deleted_since_us = 93 * day_us + 1;
+  EXPECT_THAT(problems_of(now), IsEmpty());
+  now.store.deleted_since_us = 93 * day_us;
+  EXPECT_THAT(problems_of(now), ElementsAre(AllOf(HasSubstr("deleted 7 days ago (storage.rewrite_within_days: 7)"),
+                                                  HasSubstr("Restart ws1 if its log"))));
+  now.store.deleted_since_us = now.time_us;
+  now.rewrite_failure = "the disk has no room. Free 7 MiB.";
+  EXPECT_THAT(problems_of(now), ElementsAre(AllOf(StartsWith("ws1 could not remove"), HasSubstr("Free 7 MiB."))));
+  now.store.deleted_since_us = 0;
+  EXPECT_THAT(problems_of(now), IsEmpty());
+}
+
+TEST(Problems, ForksLongCursorsAndStandIns) {
+  Snapshot now = healthy();
+  now.core.forks = 2;
+  now.core.channel_origins_max = 301;
+  now.core.standins = 4;
+  EXPECT_THAT(problems_of(now),
+              ElementsAre(HasSubstr("2 times"), HasSubstr("301 node processes"), HasSubstr("4 channels")));
+}
+
+TEST(Problems, DamagedStrokesNameTheirDrawingsAndTheNodesThatMayHaveThem) {
+  Snapshot now = healthy();
+  now.core.damaged_records = 3;
+  now.core.damaged_channels = {{"drawing_b", 1, {"ws3"}}, {"drawing_a", 2, {"ws3", "ws2"}}};
+  EXPECT_THAT(problems_of(now),
+              ElementsAre(AllOf(HasSubstr("drawing_a (2 strokes), drawing_b (1 stroke)"), HasSubstr("at risk"),
+                                HasSubstr("ws1 waits for ws2, ws3"), HasSubstr("Keep the folders of all nodes"))));
+}
+
+TEST(Problems, LostStrokesNameTheirDrawingsForAMonth) {
+  Snapshot now = healthy();
+  now.time_us = 100 * kDayUs;
+  now.core.lost_strokes = {{"drawing_a", 1, 71 * kDayUs}, {"drawing_b", 2, 70 * kDayUs}};
+  EXPECT_THAT(problems_of(now),
+              ElementsAre(AllOf(
+                  HasSubstr("are lost: drawing_a (1 stroke)."), HasSubstr("All other strokes are there"),
+                  Not(HasSubstr("drawing_b")),
+                  HasSubstr("ends when a backup brings the strokes back, when they are erased, or after 30 days"))));
+  EXPECT_EQ(lost_strokes(now), 1U) << "metrics and inkmesh verify agree";
+}
+
+TEST(Problems, ADiskThatRepairsOften) {
+  Snapshot now = healthy();
+  now.core.repairs = 500;
+  now.repairs_in_week = 9;
+  EXPECT_THAT(problems_of(now), IsEmpty()) << "single wrong bytes are no reason to act";
+  now.repairs_in_week = 10;
+  EXPECT_THAT(problems_of(now),
+              ElementsAre(AllOf(HasSubstr("10 in the last 7 days"), HasSubstr("These are whole again"),
+                                HasSubstr("copy its folder"), HasSubstr("Keep the old disk until"))));
+  now.core.damaged_records = 1;
+  EXPECT_THAT(problems_of(now), ElementsAre(Not(HasSubstr("whole again"))));
+}
+
+/// A node may have the only copy of some strokes.
+TEST(Problems, NoAdviceDestroysAStoreThatMayBeNeeded) {
+  Snapshot now = healthy();
+  now.core.needs_resync = true;
+  now.core.full = true;
+  now.core.forks = now.core.damaged_records = now.core.repairs = now.repairs_in_week = 20;
+  now.core.damaged_channels = {{"drawing_a", 2, {"ws2"}}};
+  now.core.lost_strokes = {{"drawing_a", 1, 1}};
+  now.core.peers = {peer("ws2", "down"), peer("ws3", "unknown"), peer("ws4", "up")};
+  for (PeerStatus& each : now.core.peers) {
+    each.resync_waits = each.full = true;
+    each.deletions_missing = 1;
+  }
+  const std::vector<std::string> all = problems_of(now);
+  EXPECT_GE(all.size(), 10U);
+  for (const std::string& text : all) {
+    for (const char* dangerous :
+         {"ove the folder", "ove its folder", "elete the folder", "mpty folder", "destroy", "Replace the disk"}) {
+      EXPECT_THAT(text, Not(HasSubstr(dangerous)));
+    }
+    if (text.find("emove a node from the cluster file") != std::string::npos) {
+      EXPECT_THAT(text, HasSubstr("only if it never had strokes, or if its disk is lost for good"));
+    }
+  }
+}
+
+TEST(Problems, ACertificateTwoWeeksBeforeItsEnd) {
+  Snapshot now = healthy();
+  const std::int64_t end_s = 100 * kDayS;
+  now.server.certificate_end_s = end_s;
+  const auto at = [&](std::int64_t seconds) {
+    now.time_us = static_cast<TimeUs>(seconds) * 1'000'000;
+    return problems_of(now);
+  };
+  now.server.certificate_begin_s = end_s - 90 * kDayS;
+  EXPECT_THAT(at(end_s - 14 * kDayS), IsEmpty());
+  EXPECT_THAT(at(end_s - 14 * kDayS + 1), ElementsAre(AllOf(HasSubstr("expires on 1970-04-11 at 00:00 UTC, in 13 days"),
+                                                            HasSubstr("without a restart"))));
+  EXPECT_THAT(at(end_s - 40), ElementsAre(HasSubstr("in 40 seconds.")));
+  EXPECT_THAT(at(end_s - 7'199), ElementsAre(HasSubstr("in 119 minutes.")));
+  EXPECT_THAT(at(end_s), ElementsAre(HasSubstr("expired on 1970-04-11")));
+  // A certificate of six days is renewed after four.
+  now.server.certificate_begin_s = end_s - 6 * kDayS;
+  EXPECT_THAT(at(end_s - 2 * kDayS), IsEmpty());
+  EXPECT_THAT(at(end_s - 2 * kDayS + 1), ElementsAre(HasSubstr("in 47 hours")));
+  EXPECT_THAT(at(end_s - 6 * kDayS - 1), ElementsAre(HasSubstr("is valid only from 1970-04-05 at 00:00 UTC on")));
+}
+
+TEST(Problems, AnExpiredCertificateIsAReasonNotToTakeClients) {
+  Snapshot now = healthy();
+  now.server.certificate_begin_s = 100;
+  now.server.certificate_end_s = 200;
+  EXPECT_EQ(certificate_impairment(now.server, 99'000'000), "certificate: it is not valid yet");
+  EXPECT_EQ(certificate_impairment(now.server, 100'000'000), "");
+  EXPECT_EQ(certificate_impairment(now.server, 200'000'000), "certificate: it has expired");
+  EXPECT_EQ(certificate_impairment({}, 200'000'000), "") << "without TLS";
+  now.time_us = 200'000'000;
+  now.core.not_ready_reasons = {"certificate: it has expired"};
+  EXPECT_THAT(problems_of(now), ElementsAre(HasSubstr("browsers do not connect to ws1"))) << "one text is enough";
+}
+
+TEST(Problems, AClockThatIsHalfAMinuteOff) {
+  Snapshot now = healthy();
+  now.core.clock_lead_ms = -29'999;
+  EXPECT_THAT(problems_of(now), IsEmpty());
+  now.core.clock_lead_ms = -30'000;
+  EXPECT_THAT(problems_of(now), ElementsAre(StartsWith("The clock of ws1 is 30 s behind those of the other nodes.")));
+  now.core.clock_lead_ms = 41'000;
+  EXPECT_THAT(problems_of(now), ElementsAre(StartsWith("The clock of ws1 is 41 s ahead of ")));
+  // Two nodes cannot tell which clock is wrong, and both say the same.
+  now.core.clock_lead_ms = 0;
+  now.core.peers[0].clock_offset_ms = -35'000;
+  Snapshot other = healthy();
+  other.core.self = "ws2";
+  other.core.peers = {peer("ws1", "up")};
+  other.core.peers[0].clock_offset_ms = 35'012;
+  EXPECT_THAT(problems_of(now), ElementsAre(StartsWith("The clocks of ws1 and ws2 differ by more than 30 s.")));
+  EXPECT_EQ(problems_of(now), problems_of(other));
+}
+
+TEST(Problems, AFailedReload) {
+  Snapshot now = healthy();
+  now.reload.failure = "cluster.yaml:3: ack: expected 1\ncluster.yaml:4: keep: expected a list\ncluster.yaml:9: x";
+  EXPECT_THAT(
+      problems_of(now),
+      ElementsAre(AllOf(HasSubstr("goes on with the old ones: cluster.yaml:3: ack: expected 1 (and 2 more mistakes)"),
+                        HasSubstr("may not start again after a stop"))));
+  now.reload.failure.clear();
+  now.reload.renewal_failure = "the key does not fit";
+  EXPECT_THAT(problems_of(now), ElementsAre(AllOf(HasSubstr("certificate"), HasSubstr("the key does not fit"))));
+}
+
+TEST(Problems, ACheckOfTheStoreThatHasNotEndedInAWeek) {
+  Snapshot now = healthy();
+  now.time_us = 100 * kDayUs;
+  now.process.uptime_s = 50 * kDayS;
+  EXPECT_THAT(problems_of(now), IsEmpty()) << "nothing has been checked yet";
+  now.verify.began_us = 94 * kDayUs;
+  now.verify.whole_us = 93 * kDayUs + 1;
+  EXPECT_THAT(problems_of(now), IsEmpty());
+  now.verify.whole_us = 91 * kDayUs;
+  EXPECT_THAT(problems_of(now), ElementsAre(AllOf(HasSubstr("has not ended for 9 days"), HasSubstr("inkmesh verify"))));
+  now.verify.whole_us = 0;
+  EXPECT_THAT(problems_of(now), IsEmpty()) << "the first check is six days old";
+  now.verify.began_us = 93 * kDayUs;
+  EXPECT_THAT(problems_of(now), ElementsAre(HasSubstr("has not ended for 7 days")));
+  now.verify.began_us = 10 * kDayUs;
+  now.process.uptime_s = 3'600;
+  EXPECT_THAT(problems_of(now), IsEmpty()) << "the clock was 90 days behind when the check began";
+}
+
+TEST(Problems, StrokesInTheFuture) {
+  Snapshot now = healthy();
+  now.core.strokes_ahead = {{"ws9", 31'536'000'000}};
+  EXPECT_THAT(problems_of(now), ElementsAre(StartsWith("Strokes of ws9 have times more than 365 days in the future")));
+}
+
+TEST(Problems, DifferentClusterFilesAreDescribedAlikeByBothNodes) {
+  Snapshot first = healthy();
+  first.core.lists_differ = true;
+  first.core.peers[0].same_list = false;
+  Snapshot second = first;
+  second.core.self = "ws2";
+  second.core.peers[0].id = "ws1";
+  EXPECT_THAT(problems_of(first), ElementsAre(StartsWith("ws1 and ws2 run with different cluster files")));
+  EXPECT_EQ(problems_of(first), problems_of(second));
+  first.core.lists_differ = false;
+  EXPECT_THAT(problems_of(first), IsEmpty()) << "the peer has only just started";
+}
+
+TEST(Problems, TwoMeshProtocolsAreOneProblem) {
+  Snapshot now = healthy();
+  now.core.peers[0].other_version = 1;
+  now.core.peers.push_back(peer("ws3", "up"));
+  now.core.peers[1].other_version = 1;
+  EXPECT_THAT(problems_of(now), ElementsAre(StartsWith("Some nodes use mesh protocol 1, others ")));
+}
+
+TEST(Problems, TwoProcessesUnderOneId) {
+  Snapshot now = healthy();
+  now.core.peers[0].duplicate = DuplicateProcess{"aaaaaaaa", "10.0.0.9"};
+  EXPECT_THAT(problems_of(now), ElementsAre(AllOf(StartsWith("Two processes run as ws2."),
+                                                  HasSubstr("ignore the one with epoch aaaaaaaa at 10.0.0.9"))));
+}
+
+}  // namespace
+}  // namespace inkmesh::node::problems_test

@@ -1,0 +1,383 @@
+// The history: removed strokes stay readable, for readers that ask for them.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "model/removal_marks.h"
+#include "store/disk.h"
+#include "store/each_store.h"
+#include "store/lmdb/lmdb_env.h"
+#include "store/rewrite.h"
+
+namespace inkmesh::store::history_test {
+namespace {
+
+using testing::ElementsAre;
+using testing::IsEmpty;
+using Removed = Read::Removed;
+
+const Channel kDrawing = "drawing";
+const Origin kA = "ws1~00000000";
+const Origin kB = "ws2~11111111";
+
+/// As text: `3` a stroke, `4-6` a gap.
+std::vector<std::string> texts(const ReadDone& done) {
+  std::vector<std::string> texts;
+  for (const StrokePtr& stroke : done.strokes) {
+    const std::string seq = std::to_string(stroke->seq);
+    texts.push_back(stroke->gap == nullptr ? seq : std::to_string(stroke->gap->first) + "-" + seq);
+  }
+  return texts;
+}
+
+ReadDone read_removed(Store& store, Removed removed, const Origin& only = kA, const Cursor& after = {},
+                      std::size_t limit = 1000) {
+  Read read = read_of(kDrawing, after, limit);
+  read.only = only;
+  read.removed = removed;
+  return store.read(read);
+}
+
+StrokePtr removal(Seq seq, RangeSet::Ranges of_a, bool for_good = false) {
+  RangeSet removes({{kA, std::move(of_a)}});
+  if (for_good) core::add_marked(removes, core::kExpunged);
+  return removing(make_stroke(kDrawing, kB, seq), std::move(removes));
+}
+
+/// `upto`: of both origins.
+Compacted compact(Store& store, Seq of_a, Seq of_b, std::uint64_t removed_at) {
+  Compact compact{9, kDrawing, Cursor(Cursor::Map{{kA, of_a}, {kB, of_b}})};
+  compact.removed_at = removed_at;
+  return store.compact(compact);
+}
+
+Compacted forget(Store& store, std::uint64_t before, TimeUs keep_since = 0) {
+  Compact compact{9, kDrawing, {}};
+  compact.forget_before = before;
+  compact.keep_since = keep_since;
+  return store.compact(compact);
+}
+
+template <typename Kind>
+class HistoryContract : public EachStore<Kind> {
+ protected:
+  /// Strokes 1 to 9 of kA. Then 3 to 5 are removed, and go to the history at 100.
+  void SetUp() override {
+    ASSERT_EQ(write(this->store(), make_append(kDrawing, kA, 1, 9)).result, WriteResult::ok);
+    ASSERT_EQ(write(this->store(), append_of({removal(1, {{3, 5}})})).result, WriteResult::ok);
+    ASSERT_TRUE(compact(this->store(), 9, 1, 100).done);
+  }
+};
+TYPED_TEST_SUITE(HistoryContract, Kinds, KindNames);
+
+TYPED_TEST(HistoryContract, RemovedStrokesAreReadInTheirPlace) {
+  for (const bool after_restart : {false, true}) {
+    Store& store = after_restart ? this->restarted() : this->store();
+    EXPECT_THAT(texts(read_removed(store, Removed::none)), ElementsAre("1", "2", "3-5", "6", "7", "8", "9"));
+    const ReadDone done = read_removed(store, Removed::in_place);
+    ASSERT_THAT(texts(done), ElementsAre("1", "2", "3", "4", "5", "6", "7", "8", "9"));
+    for (const StrokePtr& stroke : done.strokes)
+      EXPECT_TRUE(same_content(*stroke, *make_stroke(kDrawing, kA, stroke->seq)));
+    const ReadDone removals = read_removed(store, Removed::in_place, kB);
+    ASSERT_THAT(texts(removals), ElementsAre("1"));
+    EXPECT_TRUE(same_content(*removals.strokes.front(), *removal(1, {{3, 5}})));
+    EXPECT_THAT(texts(read_removed(store, Removed::alone)), ElementsAre("3", "4", "5"));
+  }
+}
+
+TYPED_TEST(HistoryContract, PagesEndAndBeginWithinAGap) {
+  Store& store = this->store();
+  for (const Removed removed : {Removed::in_place, Removed::alone}) {
+    Cursor cursor;
+    std::vector<std::string> all;
+    bool more = true;
+    for (int pages = 0; more && pages < 9; ++pages) {
+      const ReadDone page = read_removed(store, removed, kA, cursor, 2);
+      for (const std::string& text : texts(page))
+        all.push_back(text);
+      if (!page.strokes.empty()) cursor.set(kA, page.strokes.back()->seq);
+      more = page.more;
+    }
+    EXPECT_FALSE(more);
+    if (removed == Removed::alone) {
+      EXPECT_THAT(all, ElementsAre("3", "4", "5"));
+    } else {
+      EXPECT_THAT(all, ElementsAre("1", "2", "3", "4", "5", "6", "7", "8", "9"));
+    }
+  }
+}
+
+TYPED_TEST(HistoryContract, AReadSinceATimeBeginsWithinAGap) {
+  Read read = read_since(kDrawing, make_stroke(kDrawing, kA, 4)->ts);
+  read.only = kA;
+  read.removed = Removed::in_place;
+  const ReadDone done = this->store().read(read);
+  EXPECT_THAT(texts(done), ElementsAre("3-3", "4", "5", "6", "7", "8", "9"));
+}
+
+TYPED_TEST(HistoryContract, WithoutATimeStrokesDoNotGoThere) {
+  Store& store = this->store();
+  ASSERT_EQ(write(store, append_of({removal(2, {{7, 7}})})).result, WriteResult::ok);
+  ASSERT_TRUE(compact(store, 9, 2, 0).done);
+  EXPECT_THAT(texts(read_removed(store, Removed::in_place)),
+              ElementsAre("1", "2", "3", "4", "5", "6", "7-7", "8", "9"));
+  EXPECT_THAT(texts(read_removed(store, Removed::in_place, kB)), ElementsAre("1", "2-2"));
+}
+
+TYPED_TEST(HistoryContract, WhatIsRemovedForGoodIsHiddenAtOnce) {
+  // 4 was removed before, 7 was not. 7 goes to no history later.
+  ASSERT_EQ(write(this->store(), append_of({removal(2, {{4, 4}, {7, 7}}, true)})).result, WriteResult::ok);
+  const auto expect_hidden = [](Store& store) {
+    const ReadDone done = read_removed(store, Removed::in_place);
+    EXPECT_THAT(texts(done), ElementsAre("1", "2", "3", "4-4", "5", "6", "7-7", "8", "9"));
+    EXPECT_TRUE(core::is_forgotten(done.forgotten, kA, 7));
+    EXPECT_FALSE(core::is_forgotten(done.forgotten, kA, 3));
+    for (const StrokePtr& stroke : read_removed(store, Removed::alone).strokes)
+      EXPECT_TRUE(stroke->seq != 4 || stroke->gap != nullptr);
+  };
+  expect_hidden(this->store());
+  expect_hidden(this->restarted());
+  ASSERT_TRUE(compact(this->store(), 9, 2, 200).done);
+  expect_hidden(this->store());
+  ASSERT_TRUE(forget(this->store(), 0).done);
+  expect_hidden(this->restarted());
+  EXPECT_THAT(texts(read_removed(this->store(), Removed::alone)), ElementsAre("3", "5"));
+}
+
+TYPED_TEST(HistoryContract, WhatWasJustDrawnCanBeRemovedForGood) {
+  ASSERT_EQ(write(this->store(), append_of({make_stroke(kDrawing, kA, 10), make_stroke(kDrawing, kA, 11)})).result,
+            WriteResult::ok);
+  ASSERT_EQ(write(this->store(), append_of({removal(2, {{10, 10}}, true)})).result, WriteResult::ok);
+  const Cursor before(Cursor::Map{{kA, 8}});
+  EXPECT_THAT(texts(read_removed(this->store(), Removed::in_place, kA, before)), ElementsAre("9", "10-10", "11"));
+  EXPECT_THAT(texts(read_removed(this->restarted(), Removed::in_place, kA, before)), ElementsAre("9", "10-10", "11"));
+}
+
+TYPED_TEST(HistoryContract, AGapTellsALateNodeWhatIsRemovedForGood) {
+  RangeSet removes({{kA, {{4, 4}}}});
+  core::add_marked(removes, core::kExpunged);
+  ASSERT_EQ(write(this->store(), append_of({make_gap(kDrawing, kB, 2, 7, std::move(removes))})).result,
+            WriteResult::ok);
+  EXPECT_THAT(texts(read_removed(this->store(), Removed::in_place)),
+              ElementsAre("1", "2", "3", "4-4", "5", "6", "7", "8", "9"));
+}
+
+TYPED_TEST(HistoryContract, OldEntriesAreForgotten) {
+  Store& store = this->store();
+  ASSERT_EQ(write(store, append_of({removal(2, {{7, 8}})})).result, WriteResult::ok);
+  ASSERT_TRUE(compact(store, 9, 2, 200).done);
+  Compacted answer = forget(store, 100);
+  EXPECT_TRUE(answer.done);
+  EXPECT_EQ(answer.oldest_removed, 100U);
+  EXPECT_EQ(answer.oldest_removed_ts, make_stroke(kDrawing, kA, 1)->ts) << "the first removal";
+  EXPECT_EQ(forget(store, 101).oldest_removed, 200U);
+  EXPECT_THAT(texts(read_removed(store, Removed::in_place)), ElementsAre("1", "2", "3-5", "6", "7", "8", "9"));
+  // What `keep` removes by age leaves the history, too.
+  EXPECT_EQ(forget(store, 0, make_stroke(kDrawing, kA, 8)->ts).oldest_removed, 200U);
+  EXPECT_THAT(texts(read_removed(store, Removed::in_place)), ElementsAre("1", "2", "3-5", "6", "7-7", "8", "9"));
+  answer = forget(store, UINT64_MAX);
+  EXPECT_TRUE(answer.done);
+  EXPECT_EQ(answer.oldest_removed, 0U);
+  EXPECT_THAT(texts(read_removed(store, Removed::alone)), IsEmpty());
+}
+
+TYPED_TEST(HistoryContract, ADeletedChannelHasNoHistory) {
+  Store& store = this->store();
+  ASSERT_TRUE(store.erase(kDrawing).done);
+  EXPECT_THAT(read_removed(store, Removed::alone).strokes, IsEmpty());
+  ASSERT_EQ(write(store, make_append(kDrawing, kA, 1, 9)).result, WriteResult::ok);
+  EXPECT_THAT(read_removed(store, Removed::alone).strokes, IsEmpty());
+}
+
+// ---- on a disk ------------------------------------------------------------------------------------------------------
+
+const std::string kSecret = "\"a-secret-of-ink\"";
+
+class HistoryOnDisk : public testing::Test {
+ protected:
+  void SetUp() override {
+    ASSERT_EQ(write(*store_, make_append(kDrawing, kA, 1, 9, kSecret)).result, WriteResult::ok);
+    ASSERT_EQ(write(*store_, append_of({removal(1, {{3, 5}})})).result, WriteResult::ok);
+    ASSERT_TRUE(compact(*store_, 9, 1, 100).done);
+  }
+  void reopen() {
+    store_.reset();
+    store_ = open_lmdb(folder_);
+  }
+  std::vector<std::string> removed() {
+    return texts(read_removed(*store_, Removed::alone));
+  }
+
+  const TemporaryFolder folder_;
+  std::unique_ptr<Store> store_ = open_lmdb(folder_);
+};
+
+TEST_F(HistoryOnDisk, ItsSizeIsReported) {
+  const StoreUsage usage = store_->usage();
+  EXPECT_EQ(usage.history_strokes, 4U);
+  EXPECT_GT(usage.history_bytes, 0U);
+  EXPECT_EQ(usage.strokes, 8U) << "without the history";
+  EXPECT_EQ(usage.deleted_since_us, 0U) << "an ordinary removal needs no rewrite";
+}
+
+TEST_F(HistoryOnDisk, AReadSinceATimeFindsItsFirstStrokeInALongGap) {
+  constexpr Seq last = 500;
+  ASSERT_EQ(write(*store_, make_append(kDrawing, kA, 10, last)).result, WriteResult::ok);
+  ASSERT_EQ(write(*store_, append_of({removal(2, {{1, last}})})).result, WriteResult::ok);
+  ASSERT_TRUE(compact(*store_, last, 2, 100).done);
+  for (const Seq first : {Seq{2}, Seq{3}, Seq{77}, Seq{256}, last}) {
+    Read read = read_since(kDrawing, make_stroke(kDrawing, kA, first)->ts);
+    read.only = kA;
+    read.removed = Removed::in_place;
+    const ReadDone done = store_->read(read);
+    ASSERT_EQ(done.strokes.size(), last - first + 2) << "a gap for those before " << first;
+    EXPECT_EQ(done.strokes.front()->seq, first - 1);
+    EXPECT_EQ(done.strokes[1]->seq, first);
+  }
+}
+
+TEST_F(HistoryOnDisk, ItMakesRoom) {
+  EXPECT_TRUE(store_->shrink_history());
+  EXPECT_FALSE(store_->shrink_history());
+  EXPECT_THAT(removed(), IsEmpty());
+}
+
+TEST_F(HistoryOnDisk, WhileItMakesRoomWhatWasRemovedForGoodStaysHidden) {
+  constexpr Seq last = 6000;
+  ASSERT_EQ(write(*store_, make_append(kDrawing, kA, 10, last)).result, WriteResult::ok);
+  ASSERT_EQ(write(*store_, append_of({removal(2, {{10, last}})})).result, WriteResult::ok);
+  ASSERT_TRUE(compact(*store_, last, 2, 100).done);
+  ASSERT_EQ(write(*store_, append_of({removal(3, {{last, last}}, true)})).result, WriteResult::ok);
+  const Cursor before(Cursor::Map{{kA, last - 2}});
+  ASSERT_THAT(texts(read_removed(*store_, Removed::alone, kA, before)), ElementsAre(std::to_string(last - 1)));
+  EXPECT_TRUE(store_->shrink_history());
+  EXPECT_THAT(texts(read_removed(*store_, Removed::alone, kA, before)), ElementsAre(std::to_string(last - 1)));
+  EXPECT_TRUE(store_->shrink_history());
+  EXPECT_FALSE(store_->shrink_history());
+  EXPECT_THAT(removed(), IsEmpty());
+  EXPECT_TRUE(core::is_forgotten(read_removed(*store_, Removed::alone).forgotten, kA, last)) << "for late nodes";
+}
+
+TEST(HistoryOfAFullStore, NeverKeepsStrokesOut) {
+  const TemporaryFolder folder;
+  const auto store = open_store({folder.path(), 4 * kMiB});
+  constexpr int rounds = 30;
+  std::uint64_t history_max = 0;
+  for (int round = 0; round < rounds; ++round) {
+    const Channel channel = "drawing_" + std::to_string(round);
+    ASSERT_EQ(write(*store, make_append(channel, kA, 1, 500, "\"" + std::string(500, 'x') + "\"")).result,
+              WriteResult::ok)
+        << round;
+    auto all = std::make_shared<Stroke>(*removal(1, {{1, 500}}));
+    all->channel = channel;
+    ASSERT_EQ(write(*store, append_of({all})).result, WriteResult::ok) << round;
+    Compact compact{9, channel, Cursor(Cursor::Map{{kA, 500}, {kB, 1}})};
+    // As the core does above 80 %.
+    const StoreUsage usage = store->usage();
+    if (usage.used_bytes < usage.capacity_bytes / 10 * 8) compact.removed_at = 100;
+    ASSERT_TRUE(store->compact(compact).done) << round;
+    history_max = std::max(history_max, store->usage().history_bytes);
+  }
+  EXPECT_GT(history_max, 2 * kMiB) << "half of the store was history";
+}
+
+TEST_F(HistoryOnDisk, ADamagedEntryIsLeftOutAndDeleted) {
+  store_.reset();
+  with_tables(folder_, [](MDB_txn* txn) {
+    MDB_dbi table = 0;
+    ASSERT_EQ(mdb_dbi_open(txn, "removed", 0, &table), 0);
+    const Key key = Key::of_stroke(kDrawing, kA, 4);
+    std::string_view value;
+    ASSERT_TRUE(get(txn, table, key.bytes(), value));
+    std::string damaged(value);
+    damaged.back() = 'x';
+    put(txn, table, key.bytes(), damaged);
+  });
+  store_ = open_lmdb(folder_);
+  EXPECT_THAT(removed(), ElementsAre("3", "5"));
+  EXPECT_THAT(texts(read_removed(*store_, Removed::in_place)),
+              ElementsAre("1", "2", "3", "4-4", "5", "6", "7", "8", "9"));
+  std::uint64_t damaged = 0;
+  std::string from;
+  do {
+    const auto part = store_->check_part(from);
+    ASSERT_TRUE(part);
+    EXPECT_THAT(part->missing, IsEmpty()) << "no node is asked for it";
+    damaged += part->damaged;
+    from = part->next;
+  } while (!from.empty());
+  EXPECT_EQ(damaged, 1U);
+  EXPECT_EQ(store_->usage().history_strokes, 3U);
+}
+
+TEST_F(HistoryOnDisk, AReleaseWithoutAHistoryEndsIt) {
+  ASSERT_EQ(store_->put_meta({{"lives", "aaaaaaaa"}}).result, WriteResult::ok);
+  reopen();
+  EXPECT_THAT(removed(), ElementsAre("3", "4", "5"));
+  store_.reset();
+  with_tables(folder_, [](MDB_txn* txn) {
+    MDB_dbi meta = 0;
+    ASSERT_EQ(mdb_dbi_open(txn, "meta", 0, &meta), 0);
+    put(txn, meta, "note:lives", "aaaaaaaabbbbbbbb");
+  });
+  store_ = open_lmdb(folder_);
+  EXPECT_THAT(removed(), IsEmpty());
+  EXPECT_NE(store_->usage().deleted_since_us, 0U);
+  EXPECT_THAT(texts(read_removed(*store_, Removed::none)), ElementsAre("1", "2", "3-5", "6", "7", "8", "9"));
+}
+
+TEST_F(HistoryOnDisk, ARewriteDoesNotShowTheHistoryOfADamagedEntry) {
+  ASSERT_EQ(write(*store_, append_of({removal(2, {{4, 4}}, true)})).result, WriteResult::ok);
+  EXPECT_THAT(removed(), ElementsAre("3", "5"));
+  store_.reset();
+  with_tables(folder_, [](MDB_txn* txn) {
+    MDB_dbi table = 0;
+    ASSERT_EQ(mdb_dbi_open(txn, "removed", 0, &table), 0);
+    const Key key = Key::of_heads(kDrawing);
+    std::string_view value;
+    ASSERT_TRUE(get(txn, table, key.bytes(), value));
+    std::string damaged(value);
+    damaged.back() = static_cast<char>(damaged.back() ^ 1);
+    put(txn, table, key.bytes(), damaged);
+    MDB_dbi meta = 0;
+    ASSERT_EQ(mdb_dbi_open(txn, "meta", 0, &meta), 0);
+    put(txn, meta, "note:deleted", "1");
+  });
+  const OpenedStore opened =
+      open_rewritten_store({folder_.path(), 64 * kMiB}, [](const RewriteProgress&) { return true; });
+  EXPECT_TRUE(opened.is_rewritten) << opened.rewrite_failure;
+  EXPECT_THAT(texts(read_removed(*opened.store, Removed::alone)), IsEmpty());
+}
+
+TEST_F(HistoryOnDisk, AfterAReleaseWithoutAHistoryWhatWasRemovedForGoodStaysHidden) {
+  ASSERT_EQ(write(*store_, append_of({removal(2, {{7, 7}}, true)})).result, WriteResult::ok);
+  store_.reset();
+  with_tables(folder_, [](MDB_txn* txn) {
+    MDB_dbi meta = 0;
+    ASSERT_EQ(mdb_dbi_open(txn, "meta", 0, &meta), 0);
+    put(txn, meta, "note:lives", "aaaaaaaabbbbbbbb");
+  });
+  store_ = open_lmdb(folder_);
+  EXPECT_THAT(texts(read_removed(*store_, Removed::in_place)), ElementsAre("1", "2", "3-5", "6", "7-7", "8", "9"));
+}
+
+TEST_F(HistoryOnDisk, ARewriteKeepsTheHistoryWithoutWhatWasRemovedForGood) {
+  ASSERT_EQ(write(*store_, append_of({removal(2, {{1, 9}}, true)})).result, WriteResult::ok);
+  ASSERT_TRUE(compact(*store_, 9, 2, 200).done);
+  ASSERT_TRUE(forget(*store_, 0).done);
+  EXPECT_NE(store_->usage().deleted_since_us, 0U) << "the bytes must leave the disk";
+  store_.reset();
+  const OpenedStore opened =
+      open_rewritten_store({folder_.path(), 64 * kMiB}, [](const RewriteProgress&) { return true; });
+  EXPECT_TRUE(opened.is_rewritten) << opened.rewrite_failure;
+  EXPECT_EQ(file_bytes(folder_.file()).find("a-secret-of-ink"), std::string::npos);
+  EXPECT_THAT(texts(read_removed(*opened.store, Removed::alone, kB)), ElementsAre("1", "2")) << "the removals";
+}
+
+}  // namespace
+}  // namespace inkmesh::store::history_test
