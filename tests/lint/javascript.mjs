@@ -1,5 +1,5 @@
 // node tests/lint/javascript.mjs FILE...: prints the faults that TypeScript and ESLint find in the files, one a line. The types
-// come from JSDoc comments. Exits with 1 after a finding.
+// come from JSDoc comments, and tests need none. Exits with 1 after a finding.
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -12,6 +12,7 @@ const here = path.dirname(fileURLToPath(import.meta.url));
 const root = path.resolve(here, '../..');
 const GLOBALS = path.join(here, 'globals.d.ts');
 const files = process.argv.slice(2).map((file) => path.resolve(file));
+const sources = files.filter((file) => !/^(tests|web\/test)\//.test(path.relative(root, file)));
 const exempt = new Set(
   readFileSync(path.join(here, 'exempt_files.txt'), 'utf8')
     .split('\n')
@@ -82,7 +83,7 @@ function programWithoutGuesses() {
       const found = ts.resolveModuleName(text, file, OPTIONS, host);
       return exempt.has(found.resolvedModule?.resolvedFileName ?? '') ? { resolvedModule: undefined } : found;
     });
-  return ts.createProgram([GLOBALS, ...files], OPTIONS, host);
+  return ts.createProgram([GLOBALS, ...sources], OPTIONS, host);
 }
 
 /** False for an import that is there, but has no types. @param {string} file @param {ts.Diagnostic} found */
@@ -100,8 +101,9 @@ function textOf(message) {
 }
 
 function* typeFaults() {
+  if (sources.length === 0) return;
   const program = programWithoutGuesses();
-  for (const file of files) {
+  for (const file of sources) {
     const source = program.getSourceFile(file);
     if (!source) throw new Error(`TypeScript does not read ${file}`);
     for (const found of [...program.getSyntacticDiagnostics(source), ...program.getSemanticDiagnostics(source)]) {

@@ -3,7 +3,7 @@ import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { Child, endAllOpen, freePorts, run, until } from './process.mjs';
+import { Child, PATIENCE_MS, endAllOpen, freePorts, run, until } from './process.mjs';
 import { Relay } from './relay.mjs';
 
 const here = path.dirname(fileURLToPath(import.meta.url));
@@ -11,8 +11,6 @@ export const projectRoot = path.resolve(here, '../../..');
 export const inkmesh = process.env.INKMESH_BIN ?? path.join(projectRoot, 'build/release/inkmesh');
 /** The same program with another version of the mesh protocol. */
 export const inkmeshOtherVersion = process.env.INKMESH_OTHER_VERSION_BIN ?? path.join(projectRoot, 'build/release/inkmesh_other_version');
-
-const READY_MS = 60_000;
 
 /** The folder for screenshots and logs of a test. */
 export async function artifactFolder(name) {
@@ -26,7 +24,7 @@ export async function temporaryFolder() {
 }
 
 /** A GET with a timeout. Closes the connection, because a pooled one would break when the node is killed. */
-export async function httpGet(url, timeoutMs = 10_000) {
+export async function httpGet(url, timeoutMs = PATIENCE_MS) {
   const response = await fetch(url, {
     headers: { connection: 'close' },
     signal: AbortSignal.timeout(timeoutMs),
@@ -107,7 +105,7 @@ export class Node {
     await rm(this.dataFolder, { recursive: true, force: true });
   }
 
-  async ready(timeoutMs = READY_MS) {
+  async ready(timeoutMs = PATIENCE_MS) {
     await until(`${this.id} ready`, async () => {
       if (!this.running) throw new Error(`the process ended: ${JSON.stringify(this.child.exit)} ${this.child.stderr.slice(-500)}`);
       return (await httpGet(`${this.http}/readyz`, 2_000)).status === 200;
