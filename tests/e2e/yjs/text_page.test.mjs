@@ -45,7 +45,7 @@ class TextWindow {
     await window.page.goto(`${cluster.urls[node]}/text?room=${encodeURIComponent(room)}`);
     await window.page.getByLabel('Your name').fill(name);
     await window.page.getByLabel('Your name').press('Enter');
-    await until('the text is there', () => window.page.evaluate(() => globalThis.inkmesh.provider.synced), 20_000);
+    await until('the text is there', () => window.page.evaluate(() => globalThis.inkmesh.provider.synced));
     return window;
   }
   get editor() {
@@ -55,7 +55,12 @@ class TextWindow {
     return this.page.evaluate(() => globalThis.inkmesh.editor.getHTML());
   }
   async connectedTo(node) {
-    await this.page.getByText(`Connected to ${node}`, { exact: true }).waitFor({ timeout: 20_000 });
+    await this.page.getByText(`Connected to ${node}`, { exact: true }).waitFor();
+  }
+  /** Presses a button of the editor, which takes the focus back in the next frame. @param {string} name */
+  async press(name) {
+    await this.page.getByRole('button', { name }).click();
+    await until('the editor has the focus', () => this.page.evaluate(() => globalThis.inkmesh.editor.view.hasFocus()));
   }
   async close() {
     assert.deepEqual(this.errors, []);
@@ -69,7 +74,7 @@ async function sameText(windows, expected) {
   await until(`all have ${expected}`, async () => {
     texts = await Promise.all(windows.map((window) => window.html()));
     return texts.every((text) => text === texts[0]) && expected.test(texts[0]);
-  }, 20_000).catch((error) => {
+  }).catch((error) => {
     throw new Error(`${error.message}: ${texts.join('\n')}`);
   });
 }
@@ -82,22 +87,27 @@ it('two people at two nodes write on while a node is killed', async () => {
   await ann.page.keyboard.type('Apples ');
   await sameText([ann, bob], /Apples/);
   await bob.page.locator('.collaboration-carets__label', { hasText: 'Ann' }).waitFor();
-  assert.equal(await ann.page.getByRole('list', { name: 'Other people' }).getByText('Bob').count(), 1);
+  await ann.page.getByRole('list', { name: 'Other people' }).getByText('Bob').waitFor();
 
   await bob.page.getByRole('button', { name: 'Kill ws1' }).click();
-  await bob.page.getByRole('button', { name: 'Start ws1' }).waitFor({ timeout: 20_000 });
+  await bob.page.getByRole('button', { name: 'Start ws1' }).waitFor();
   await ann.page.keyboard.type('and pears ');
+  // An edit that arrives just after a click puts the caret back where it was.
+  await sameText([ann, bob], /Apples and pears /);
   await bob.editor.click();
-  await bob.page.keyboard.press('Control+End');
+  await until('the caret is at the end', async () => {
+    await bob.page.keyboard.press('Control+End');
+    return bob.page.evaluate(() => globalThis.inkmesh.editor.state.selection.from === globalThis.inkmesh.editor.state.doc.content.size - 1);
+  });
   await bob.page.keyboard.press('Enter');
-  await bob.page.getByRole('button', { name: 'Bold' }).click();
+  await bob.press('Bold');
   await bob.page.keyboard.type('Roses');
   await sameText([ann, bob], /Apples and pears .*<strong>Roses<\/strong>/);
   await ann.page.getByText(/^Connected to ws[23]$/).waitFor();
 
   await bob.page.getByRole('button', { name: 'Start ws1' }).click();
-  await bob.page.getByRole('button', { name: 'Kill ws1' }).waitFor({ timeout: 20_000 });
-  await until('the node is back', async () => (await fetch(`${cluster.urls[0]}/readyz`).catch(() => ({ status: 0 }))).status === 200, 20_000);
+  await bob.page.getByRole('button', { name: 'Kill ws1' }).waitFor();
+  await until('the node is back', async () => (await fetch(`${cluster.urls[0]}/readyz`).catch(() => ({ status: 0 }))).status === 200);
   const late = await TextWindow.open(0, 'garden plan', 'Cem');
   await sameText([ann, bob, late], /Apples and pears .*<strong>Roses<\/strong>/);
   await Promise.all([ann, bob, late].map((window) => window.close()));
@@ -109,9 +119,9 @@ it('the page fits a phone, and leads to the board', async () => {
   assert.ok(width <= 360, `${width} px`);
   await phone.editor.click();
   await phone.page.keyboard.type('# Shopping');
-  await phone.page.getByRole('button', { name: 'Undo' }).click();
+  await phone.press('Undo');
   await phone.page.keyboard.type('milk');
-  assert.match(await phone.html(), /milk/);
+  await sameText([phone], /milk/);
   assert.match(await phone.page.getByRole('link', { name: 'Board' }).getAttribute('href'), /\?board=phone$/);
   await phone.close();
 });

@@ -1,5 +1,6 @@
 // Tokens for documents of Yjs: who may open a room, who may write, and how connections end.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { after, before, it } from 'node:test';
 import { HocuspocusProvider, HocuspocusProviderWebsocket } from '@hocuspocus/provider';
 import WebSocket from 'ws';
@@ -20,6 +21,12 @@ const closeCode = ({ provider }) => new Promise((resolve) => {
   provider.on('connection-close', (event) => resolve(event?.code));
 });
 
+/** Sends a ping, and waits for its answer. */
+function roundTrip(socket) {
+  socket.ping();
+  return once(socket, 'pong');
+}
+
 it('a token names rooms as the app does, and readers get everything but change nothing', async () => {
   const writer = await person('team 7/plan', withRooms({ 'team 7/*': 'write' }, { sub: 'ann' }), { name: 'Ann' }).synced();
   const reader = await person('team 7/plan', withRooms({ 'team 7/plan': 'read' }, { sub: 'bob' }), { name: 'Bob' }).synced();
@@ -27,11 +34,15 @@ it('a token names rooms as the app does, and readers get everything but change n
   await sameText([writer, reader], (text) => text === 'text');
   await until('the reader sees her', () => reader.others().join() === 'Ann');
   reader.write('!');
-  await sleep(500);
-  assert.equal(writer.text.toString(), 'text');
+  // The node has read the reader's edit when it answers the ping behind it.
+  await roundTrip(reader.provider.ws);
+  writer.write('.');
+  await until('her next letter', () => reader.text.toString().includes('.'));
+  const late = await person('team 7/plan', withRooms({ 'team 7/plan': 'read' })).synced();
+  for (const { text } of [writer, late]) assert.equal(text.toString(), 'text.');
   assert.deepEqual(writer.others(), []);
   const open = await person('public').synced();
-  [writer, reader, open].forEach((one) => one.leave());
+  [writer, reader, late, open].forEach((one) => one.leave());
 });
 
 it('strangers get a code that stops them for good, and an expired token one that does not', async () => {
@@ -88,17 +99,19 @@ async function provider(name, token) {
   const client = new HocuspocusProvider({ websocketProvider: socket, name, token, onAuthenticationFailed });
   client.attach();
   await until('synced and saved', () => client.isSynced && client.unsyncedChanges === 0);
-  return { client, refusals, end: () => [client, socket].forEach((one) => one.destroy()) };
+  return { client, socket, refusals, end: () => [client, socket].forEach((one) => one.destroy()) };
 }
 
 /** The owner writes, and the other client must not get it. */
-async function assertShutOut(room, { client, refusals, end }) {
+async function assertShutOut(room, { client, socket, refusals, end }) {
   try {
-    await until('it is refused', () => refusals.length > 0, 40_000);
-    const owner = await person(room, withRooms({ [room]: 'write' })).synced();
-    owner.write('secret');
-    await sleep(500);
-    owner.leave();
+    await until('it is refused', () => refusals.length > 0);
+    const owners = await Promise.all([0, 1].map(() => person(room, withRooms({ [room]: 'write' })).synced()));
+    owners[0].write('secret');
+    await sameText(owners, (text) => text === 'secret');
+    // All that the node has sent to the client arrives before this answer.
+    await roundTrip(socket.webSocket);
+    owners.forEach((owner) => owner.leave());
     assert.equal(client.document.getText('text').toString(), '');
   } finally {
     end();

@@ -6,19 +6,36 @@ import path from 'node:path';
 import { after, before, it } from 'node:test';
 import * as Y from 'yjs';
 import { Cluster, inkmesh } from '../support/cluster.mjs';
-import { run, sleep } from '../support/process.mjs';
+import { run, until } from '../support/process.mjs';
 import { Person, sameText } from '../support/yjs_people.mjs';
+import { isAlone } from '../support/yjs_scenes.mjs';
 
 let cluster;
+/** For the large documents, which need no copies. */
+let single;
 before(async () => {
-  cluster = await Cluster.start({ relayed: true });
+  cluster = await Cluster.start();
+  single = await Cluster.start({ nodes: 1 });
 });
-after(() => cluster?.stop());
+after(() => Promise.all([cluster?.stop(), single?.stop()]));
 
 const ROOM = 'team 7/план';
-const tool = (...args) => run(inkmesh, args, { cwd: cluster.folder, timeoutMs: 60_000 });
+const tool = (...args) => run(inkmesh, args, { cwd: cluster.folder });
+/** Runs a command until it ends as expected. A node that misses a peer for a moment calls its copies incomplete. */
+const ends = (code, text, ...args) => until(args.join(' '), async () => {
+  const answer = await tool(...args);
+  assert.equal(answer.code, code, answer.stderr);
+  assert.match(answer.stderr, text);
+  return true;
+}, undefined, 250);
+const succeeds = (...args) => ends(0, /^/, ...args);
 const address = (node, room) => `${cluster.nodes[node].http}/documents/${encodeURIComponent(room)}`;
-const send = (node, room, body) => fetch(address(node, room), { method: 'POST', body });
+/** The first answer that does not ask to try again. */
+const ask = (url, request) => until(url, async () => {
+  const answer = await fetch(url, request);
+  return answer.status !== 503 && answer;
+});
+const send = (node, room, body) => ask(address(node, room), { method: 'POST', body });
 
 /** The document that an update makes. */
 function docOf(update) {
@@ -26,12 +43,12 @@ function docOf(update) {
   Y.applyUpdate(doc, new Uint8Array(update));
   return doc;
 }
-async function load(node, room) {
+const load = (node, room) => until(`a complete copy of ${room}`, async () => {
   const answer = await fetch(address(node, room));
   assert.equal(answer.status, 200);
   assert.equal(answer.headers.get('inkmesh-complete'), 'true');
   return answer.arrayBuffer();
-}
+});
 /** What any server that runs Yjs has stored: formats, an emoji, deleted text, a map with bytes. */
 function storedState() {
   const doc = new Y.Doc();
@@ -62,61 +79,56 @@ it('an update reaches people who have the document open, and is stored once', as
   for (let i = 0; i < 3; ++i) assert.equal((await send(i, 'open', Y.encodeStateAsUpdate(doc))).status, 201);
   await sameText([ann], (text) => text === 'from a back end');
   const bob = await new Person(cluster, 2, 'open').synced();
-  const { channel, subscriptions } = await (await fetch(`${cluster.nodes[2].http}/status?channel=yjs:open`)).json();
-  assert.equal(channel.subscribers, 2, 'operators see people');
-  assert.equal(subscriptions, 2);
-  assert.ok(channel.interested.includes('ws3'));
+  await until('operators see people', async () => {
+    const { channel, subscriptions } = await (await fetch(`${cluster.nodes[2].http}/status?channel=yjs:open`)).json();
+    assert.deepEqual([channel.subscribers, subscriptions], [2, 2]);
+    return channel.interested.includes('ws3');
+  });
   ann.leave();
   bob.leave();
 });
 
 it('the commands copy a document from room to room', async () => {
-  const exported = await tool('export', cluster.nodes[1].http, `yjs/${ROOM}`, '--output', 'plan.yjs');
-  assert.equal(exported.code, 0, exported.stderr);
-  assert.match(exported.stderr, /wrote .* of the room team 7\/план to plan.yjs/);
+  await ends(0, /wrote .* of the room team 7\/план to plan.yjs/, 'export', cluster.nodes[1].http, `yjs/${ROOM}`, '--output', 'plan.yjs');
   const file = await readFile(path.join(cluster.folder, 'plan.yjs'));
   assert.match(docOf(file).getText('text').toString(), /^plan 🖊 for/);
-  for (let i = 0; i < 2; ++i) {
-    const imported = await tool('import', cluster.nodes[2].http, 'yjs/copy', 'plan.yjs');
-    assert.equal(imported.code, 0, imported.stderr);
-  }
+  for (let i = 0; i < 2; ++i) await succeeds('import', cluster.nodes[2].http, 'yjs/copy', 'plan.yjs');
   assert.deepEqual(docOf(await load(0, 'copy')).getText('text').toDelta(), docOf(file).getText('text').toDelta());
-  const piped = await tool('export', cluster.nodes[1].http, 'yjs/copy', '--quiet');
-  assert.equal(piped.code, 0, piped.stderr);
+  await succeeds('export', cluster.nodes[1].http, 'yjs/copy', '--quiet');
 });
 
-it('a document of 40 MB is imported in pieces, and exported as one', async () => {
+/** Imports an update into a room, and returns the export of that room. */
+async function importAndExport(room, update) {
+  await writeFile(path.join(cluster.folder, `${room}.yjs`), update);
+  await succeeds('import', single.nodes[0].http, `yjs/${room}`, `${room}.yjs`);
+  await succeeds('export', single.nodes[0].http, `yjs/${room}`, '--output', `${room}_again.yjs`);
+  return readFile(path.join(cluster.folder, `${room}_again.yjs`));
+}
+
+it('a document of more bytes than a message may have is imported in pieces, and exported as one', async () => {
   const doc = new Y.Doc();
-  for (let i = 0; i < 10; ++i) doc.getMap('files').set(`image ${i}`, new Uint8Array(randomBytes(4_000_000)));
-  await writeFile(path.join(cluster.folder, 'large.yjs'), Y.encodeStateAsUpdate(doc));
+  for (let i = 0; i < 5; ++i) doc.getMap('files').set(`image ${i}`, new Uint8Array(randomBytes(3_600_000)));
+  const body = Y.encodeStateAsUpdate(doc);
   // The node answers before it has read everything. A client that goes on to write may see only that the connection ends.
-  const refused = await send(0, 'large', Y.encodeStateAsUpdate(doc)).catch(() => ({ status: 413 }));
+  const refused = await fetch(`${single.nodes[0].http}/documents/large`, { method: 'POST', body: Buffer.from(body) }).catch(() => ({ status: 413 }));
   assert.equal(refused.status, 413);
-  const imported = await tool('import', cluster.nodes[0].http, 'yjs/large', 'large.yjs');
-  assert.equal(imported.code, 0, imported.stderr);
-  const exported = await tool('export', cluster.nodes[1].http, 'yjs/large', '--output', 'large_again.yjs');
-  assert.equal(exported.code, 0, exported.stderr);
-  const again = docOf(await readFile(path.join(cluster.folder, 'large_again.yjs')));
+  const again = docOf(await importAndExport('large', body));
   for (const [name, bytes] of doc.getMap('files')) {
     assert.ok(Buffer.from(bytes).equals(Buffer.from(again.getMap('files').get(name))), name);
   }
 });
 
+/** The update of client 1 that sets so many keys of the map `m` to true. Yjs itself needs seconds to make a large one. */
+function manyKeys(count) {
+  const varint = (number) => (number < 128 ? [number] : [(number % 128) + 128, ...varint(number >> 7)]);
+  const keys = Array.from({ length: count }, (_, i) => `\x28\x01\x01m${String.fromCharCode(`${i}`.length)}${i}\x01\x78`);
+  return Buffer.concat([Buffer.from([1, ...varint(count), 1, 0]), Buffer.from(keys.join('')), Buffer.from([0])]);
+}
+
 it('a document of more parts than a message may have is copied, too', async () => {
-  const doc = new Y.Doc();
-  const keys = doc.getMap('keys');
-  doc.transact(() => {
-    for (let i = 0; i < 450_000; ++i) keys.set(`${i}`, i);
-  });
-  await writeFile(path.join(cluster.folder, 'parts_0.yjs'), Y.encodeStateAsUpdate(doc));
-  for (const copied of [0, 1]) {
-    const imported = await tool('import', cluster.nodes[0].http, `yjs/parts ${copied}`, `parts_${copied}.yjs`);
-    assert.equal(imported.code, 0, imported.stderr);
-    const exported = await tool('export', cluster.nodes[1].http, `yjs/parts ${copied}`, '--output', `parts_${copied + 1}.yjs`);
-    assert.equal(exported.code, 0, exported.stderr);
-  }
-  const copy = docOf(await readFile(path.join(cluster.folder, 'parts_2.yjs')));
-  assert.equal(copy.getMap('keys').size, keys.size);
+  assert.deepEqual(docOf(manyKeys(2)).getMap('m').toJSON(), { 0: true, 1: true });
+  const update = manyKeys(410_000);
+  assert.ok(update.equals(await importAndExport('parts', update)));
 });
 
 it('mistakes get an answer that says what to do', async () => {
@@ -135,42 +147,35 @@ it('mistakes get an answer that says what to do', async () => {
     [['delete', url, 'yjs/nobody', '--yes'], 1, /nothing was deleted/],
     [['export', url, 'yjs/'], 2, /1 to 1000 bytes/],
   ];
-  const removal = await fetch(`${url}/channels/yjs:copy/strokes/ann/1`, { method: 'DELETE' });
+  const removal = await ask(`${url}/channels/yjs:copy/strokes/ann/1`, { method: 'DELETE' });
   assert.equal(removal.status, 404);
   assert.match(await removal.text(), /delete the text in an editor, or the whole document with DELETE \/documents\/ROOM/);
-  const inRoom = await fetch(`${url}/documents/copy/strokes/ann/1`, { method: 'DELETE' });
+  const inRoom = await ask(`${url}/documents/copy/strokes/ann/1`, { method: 'DELETE' });
   assert.equal(inRoom.status, 400);
   assert.match(await inRoom.text(), /delete the text in an editor/);
-  for (const [args, code, text] of mistakes) {
-    const answer = await tool(...args);
-    assert.equal(answer.code, code, `${args.join(' ')}: ${answer.stderr}`);
-    assert.match(answer.stderr, text);
-  }
+  for (const [args, code, text] of mistakes) await ends(code, text, ...args);
   // A drawing with the same name: its copy would lack the text.
-  await fetch(`${url}/channels/yjs:copy/strokes`, { method: 'POST', body: '{"client":"ann","op":2,"data":1}' });
-  const both = await tool('delete', url, 'yjs:copy', '--yes', '--export', 'both.jsonl');
-  assert.equal(both.code, 1);
-  assert.match(both.stderr, /nothing was deleted: .* yjs\/copy/);
+  await ask(`${url}/channels/yjs:copy/strokes`, { method: 'POST', body: '{"client":"ann","op":2,"data":1}' });
+  await ends(1, /nothing was deleted: .* yjs\/copy/, 'delete', url, 'yjs:copy', '--yes', '--export', 'both.jsonl');
   const refused = await send(0, 'copy', 'no update');
   assert.equal(refused.status, 400);
   assert.match((await refused.json()).message, /Y.encodeStateAsUpdate/);
 });
 
 it('a document that is deleted with a copy is gone for good', async () => {
-  const deleted = await tool('delete', cluster.nodes[0].http, `yjs/${ROOM}`, '--yes', '--export', 'last.yjs');
-  assert.equal(deleted.code, 0, deleted.stderr);
+  await succeeds('delete', cluster.nodes[0].http, `yjs/${ROOM}`, '--yes', '--export', 'last.yjs');
   assert.match(docOf(await readFile(path.join(cluster.folder, 'last.yjs'))).getText('text').toString(), /garden$/);
-  assert.equal((await fetch(address(1, ROOM))).status, 410);
+  for (const node of [1, 2]) await until('it is gone', async () => (await fetch(address(node, ROOM))).status === 410);
   assert.equal((await send(2, ROOM, Y.encodeStateAsUpdate(storedState()))).status, 410);
 });
 
-it('a node that is cut off says that a copy may lack edits', async () => {
-  const links = cluster.between([cluster.nodes[0]]);
-  for (const relay of links) relay.cut();
-  await sleep(2_500);
-  const part = await tool('export', cluster.nodes[0].http, 'yjs/copy', '--stay', '--output', 'part.yjs');
-  assert.equal(part.code, 1, part.stderr);
-  assert.match(part.stderr, /EDITS MAY BE MISSING/);
-  assert.equal((await fetch(address(0, 'empty here'))).status, 503);
-  for (const relay of links) relay.heal();
+it('a node that reaches no other one says that a copy may lack edits', async () => {
+  const [node, ...others] = cluster.nodes;
+  await Promise.all(others.map((other) => other.kill()));
+  await isAlone(node);
+  const [empty] = await Promise.all([
+    fetch(address(0, 'empty here')),
+    ends(1, /EDITS MAY BE MISSING/, 'export', node.http, 'yjs/copy', '--stay', '--output', 'part.yjs'),
+  ]);
+  assert.equal(empty.status, 503);
 });

@@ -16,7 +16,7 @@ const manual = await readFile(path.join(projectRoot, 'docs/yjs.md'), 'utf8');
 const packages = path.join(projectRoot, 'tests/e2e/node_modules');
 let cluster;
 before(async () => {
-  cluster = await Cluster.start();
+  cluster = await Cluster.start({ nodes: 1 });
 });
 after(() => cluster?.stop());
 
@@ -43,7 +43,10 @@ it('an editor in fifteen lines', async () => {
   assert.equal(page.trim().split('\n').length, 15);
   const folder = await projectFolder('editor', path.join(projectRoot, 'web/node_modules'));
   await writeFile(path.join(folder, 'index.html'), page);
-  const built = await run('node', ['node_modules/vite/bin/vite.js', 'build'], { cwd: folder, timeoutMs: 120_000 });
+  // Making the page small takes most of the time of a build.
+  const build = { minify: false, reportCompressedSize: false, rollupOptions: { treeshake: false } };
+  await writeFile(path.join(folder, 'vite.config.mjs'), `export default ${JSON.stringify({ build })};`);
+  const built = await run('node', ['node_modules/vite/bin/vite.js', 'build'], { cwd: folder, timeoutMs: 240_000 });
   assert.equal(built.code, 0, built.stderr);
   const server = createServer(async (request, response) => {
     const file = request.url === '/' ? 'index.html' : request.url;
@@ -53,14 +56,14 @@ it('an editor in fifteen lines', async () => {
   await new Promise((resolve) => server.listen(0, '127.0.0.1', () => resolve()));
   const browser = await launch();
   try {
-    const window = await browser.newPage();
+    const window = await (await browser.newContext()).newPage();
     const { errors } = watch(window);
-    const other = await new Person(cluster, 1, 'my-room').synced();
+    const other = await new Person(cluster, 0, 'my-room').synced();
     await window.goto(`http://127.0.0.1:${/** @type {import('node:net').AddressInfo} */ (server.address()).port}/`);
     await window.locator('[contenteditable]').click();
     await window.keyboard.type('fifteen lines');
     const content = other.doc.getXmlFragment('default');
-    await until('the other person sees it', () => content.toString().includes('fifteen lines'), 20_000);
+    await until('the other person sees it', () => content.toString().includes('fifteen lines'));
     assert.deepEqual(errors, []);
     other.leave();
   } finally {
@@ -75,14 +78,14 @@ it('a HocuspocusProvider says what is saved', async () => {
 provider.on('synced', () => provider.document.getText('text').insert(0, 'x'));`;
   await writeFile(path.join(folder, 'example.mjs'), text);
   const child = new Child('node', ['example.mjs'], { cwd: folder });
-  await until('saved', () => /saving\n(.*\n)*saved/.test(child.stdout), 20_000).catch((error) => {
+  await until('saved', () => /saving\n(.*\n)*saved/.test(child.stdout)).catch((error) => {
     throw new Error(`${error.message}: ${child.stdout} ${child.stderr}`);
   });
   await child.stop('SIGKILL');
 });
 
 it('a back end changes a document over HTTP', async () => {
-  const ann = await new Person(cluster, 2, 'my-room').synced();
+  const ann = await new Person(cluster, 0, 'my-room').synced();
   const folder = await projectFolder('back_end', packages);
   await writeFile(path.join(folder, 'example.mjs'), example('js', 'settings'));
   const done = await run('node', ['example.mjs'], { cwd: folder });
@@ -130,7 +133,7 @@ it('rooms move from a y-websocket server', async () => {
   old.destroy();
   doc.destroy();
   await server.stop();
-  const ann = await new Person(cluster, 1, 'old-room').synced();
+  const ann = await new Person(cluster, 0, 'old-room').synced();
   await sameText([ann], (text) => text === 'from the old server');
   ann.leave();
 });

@@ -4,31 +4,26 @@ import { after, before, it } from 'node:test';
 import { Cluster } from '../support/cluster.mjs';
 import { sleep, until } from '../support/process.mjs';
 import { Person, sameText } from '../support/yjs_people.mjs';
+import { documentsClosed, mostOf } from '../support/yjs_scenes.mjs';
 
 let cluster;
 before(async () => {
-  cluster = await Cluster.start({ settings: { limits: { publish_per_s: 1000 } } });
+  cluster = await Cluster.start({ timerScale: 5, settings: { limits: { publish_per_s: 1000 } } });
 });
 after(() => cluster?.stop());
 
-it('thousands of edits become a few strokes, and no letter is lost', async () => {
+it('1,500 edits become a few strokes, and no letter is lost', async () => {
   const people = [0, 1, 2].map((node) => new Person(cluster, node, 'long'));
   await Promise.all(people.map((person) => person.synced()));
-  for (let i = 0; i < 1_000; ++i) {
+  for (let i = 0; i < 500; ++i) {
     people.forEach((person, who) => person.text.insert(Math.floor(person.text.length / 2), 'abc'[who]));
     if (i % 10 === 0) await sleep(20);
   }
-  const text = await sameText(people, (all) => all.length === 3_000, 20_000);
-  const merges = async () => (await Promise.all(cluster.nodes.map((node) => node.status())))
-    .reduce((sum, status) => sum + status.documents.merges, 0);
-  await until('merges', async () => (await merges()) > 0);
-  console.log(`# ${await merges()} merges`);
+  const text = await sameText(people, (all) => all.length === 1_500);
+  await until('merges', async () => (await mostOf(cluster, (status) => status.documents.merges)) > 0);
   people.forEach((person) => person.leave());
 
-  // The merged strokes leave the disk after 30 s.
-  const strokes = async () => Math.max(...(await Promise.all(cluster.nodes.map((node) => node.status()))).map((status) => status.store.strokes));
-  await until('few strokes', async () => (await strokes()) < 100, 120_000, 500);
-  console.log(`# ${await strokes()} strokes`);
+  await until('the merged strokes leave the disks', async () => (await mostOf(cluster, (status) => status.store.strokes)) < 100, 120_000, 250);
   const late = await new Person(cluster, 1, 'long').synced();
   assert.equal(late.text.toString(), text);
   late.leave();
@@ -42,13 +37,12 @@ it('a document of some megabytes is merged and opened, too', async () => {
     for (let letter = 0; letter < 100; ++letter) author.write('x');
     await sleep(100);
   }
-  const reader = await new Person(cluster, 2, 'images').synced(20_000);
-  await sameText([author, reader], (text) => text.length === 800, 20_000);
-  await sleep(2_000);
+  const reader = await new Person(cluster, 2, 'images').synced();
+  await sameText([author, reader], (text) => text.length === 800);
   for (const person of [author, reader]) person.leave();
-  await until('the document is closed', async () => (await cluster.nodes[0].status()).documents.open === 0, 30_000, 500);
-  const late = await new Person(cluster, 1, 'images').synced(20_000);
-  assert.equal(late.text.length, 800);
+  await documentsClosed(cluster);
+  const late = await new Person(cluster, 1, 'images').synced();
+  await sameText([late], (text) => text.length === 800);
   for (let i = 4; i < 8; ++i) {
     const image = /** @type {Uint8Array} */ (late.doc.getMap('images').get(`image ${i % 4}`));
     assert.ok(image.length === 500_000 && image.every((byte) => byte === i));

@@ -8,6 +8,7 @@ import WebSocket from 'ws';
 import { Cluster } from '../support/cluster.mjs';
 import { sleep } from '../support/process.mjs';
 import { HocuspocusPerson, Person, sameText, yjsAddress } from '../support/yjs_people.mjs';
+import { isAlone } from '../support/yjs_scenes.mjs';
 
 // Release 2 needs this when it is loaded, and Node.js 18 does not have it.
 globalThis.crypto ??= /** @type {any} */ (webcrypto);
@@ -33,57 +34,6 @@ it('people with all releases of the client edit one document with those of y-web
   other.leave();
 });
 
-it('"saved" is true: what was saved is there after all nodes were killed', async () => {
-  const ann = await new HocuspocusPerson(cluster, 0, 'kept').synced();
-  ann.write('a sentence');
-  await ann.saved();
-  await Promise.all(cluster.nodes.map((node) => node.kill()));
-  ann.leave();
-  for (const node of cluster.nodes) node.start();
-  await cluster.ready();
-  const bob = await new HocuspocusPerson(cluster, 1, 'kept').synced();
-  assert.equal(bob.text.toString(), 'a sentence');
-  await bob.saved();
-  bob.leave();
-});
-
-it('at a node that is cut off nothing is saved, and people see each other', async () => {
-  const [ann, bob] = await Promise.all([0, 0].map((node) => new HocuspocusPerson(cluster, node, 'split').synced()));
-  await Promise.all([ann.saved(), bob.saved()]);
-  const links = cluster.between([cluster.nodes[0]]);
-  for (const relay of links) relay.cut();
-  await sleep(2_500);
-  ann.write('alone');
-  await sameText([ann, bob], (text) => text === 'alone');
-  await sleep(1_000);
-  assert.ok(ann.provider.unsyncedChanges > 0);
-  for (const relay of links) relay.heal();
-  await ann.saved(15_000);
-  leave(ann, bob);
-});
-
-it('"saved" is true for a client whose node lost its disk before', async () => {
-  const [first, second, third] = cluster.nodes;
-  const ann = await new HocuspocusPerson(cluster, 0, 'burnt').synced();
-  const links = cluster.between([first]);
-  for (const relay of links) relay.cut();
-  ann.write('a sentence');
-  await sleep(500);
-  assert.ok(ann.provider.unsyncedChanges > 0);
-  await first.kill();
-  await first.removeData();
-  ann.socket.configuration.url = yjsAddress(cluster, 1);
-  await ann.saved(20_000);
-  ann.leave();
-  await second.kill();
-  const bob = await new HocuspocusPerson(cluster, cluster.nodes.indexOf(third), 'burnt').synced();
-  assert.equal(bob.text.toString(), 'a sentence');
-  bob.leave();
-  for (const relay of links) relay.heal();
-  for (const node of [first, second]) node.start();
-  await cluster.ready();
-});
-
 it('a connection carries many documents, and closes each for itself', async () => {
   const socket = new HocuspocusProviderWebsocket({ url: yjsAddress(cluster, 1), WebSocketPolyfill: WebSocket });
   const rooms = Array.from({ length: 30 }, (_, i) => `room ${i}`);
@@ -97,4 +47,56 @@ it('a connection carries many documents, and closes each for itself', async () =
   await sameText([people[1], other], (text) => text === 'text 1!');
   other.leave();
   leave(...people);
+});
+
+it('"saved" is true: what was saved is there after all nodes were killed', async () => {
+  const ann = await new HocuspocusPerson(cluster, 0, 'kept').synced();
+  ann.write('a sentence');
+  await ann.saved();
+  await Promise.all(cluster.nodes.map((node) => node.kill()));
+  ann.leave();
+  for (const node of cluster.nodes) node.start();
+  await cluster.ready();
+  const bob = await new HocuspocusPerson(cluster, 1, 'kept').synced();
+  await sameText([bob], (text) => text === 'a sentence');
+  await bob.saved();
+  bob.leave();
+});
+
+it('at a node that is cut off nothing is saved, and people see each other', async () => {
+  const [ann, bob] = await Promise.all([0, 0].map((node) => new HocuspocusPerson(cluster, node, 'split').synced()));
+  await Promise.all([ann.saved(), bob.saved()]);
+  const links = cluster.between([cluster.nodes[0]]);
+  for (const relay of links) relay.cut();
+  await isAlone(cluster.nodes[0]);
+  ann.write('alone');
+  await sameText([ann, bob], (text) => text === 'alone');
+  await sleep(1_000);
+  assert.ok(ann.provider.unsyncedChanges > 0);
+  for (const relay of links) relay.heal();
+  await ann.saved();
+  leave(ann, bob);
+});
+
+it('"saved" is true for a client whose node lost its disk before', async () => {
+  const [first, second, third] = cluster.nodes;
+  const ann = await new HocuspocusPerson(cluster, 0, 'burnt').synced();
+  await ann.saved();
+  const links = cluster.between([first]);
+  for (const relay of links) relay.cut();
+  ann.write('a sentence');
+  await sleep(500);
+  assert.ok(ann.provider.unsyncedChanges > 0);
+  await first.kill();
+  await first.removeData();
+  ann.socket.configuration.url = yjsAddress(cluster, 1);
+  await ann.saved();
+  ann.leave();
+  await second.kill();
+  const bob = await new HocuspocusPerson(cluster, cluster.nodes.indexOf(third), 'burnt').synced();
+  await sameText([bob], (text) => text === 'a sentence');
+  bob.leave();
+  for (const relay of links) relay.heal();
+  for (const node of [first, second]) node.start();
+  await cluster.ready();
 });
