@@ -1,8 +1,10 @@
 inkmesh_test(test_server
   LABELS server threads
   SOURCES
+    ../support/test_clock.cpp
     server_fixture.cpp
     raw_client.cpp
+    timed_waits.cpp
     tls_client.cpp
     client_protocol_test.cpp
     compression_test.cpp
@@ -22,9 +24,11 @@ inkmesh_test(test_server
     tls_test.cpp
   LINKS inkmesh_server
 )
+target_link_options(test_server PRIVATE LINKER:--wrap=pthread_cond_clockwait)
+
 # The tests that depend on the threads once more, with the server on the caller's event loop.
-add_test(NAME server.without_threads COMMAND test_server --gtest_filter=ClientProtocolTest.*:Compression*:Endpoints.*:FramesOut.*:Hazards.*:Stop.*:Tls.*)
-set_tests_properties(server.without_threads PROPERTIES LABELS "server;threads" ENVIRONMENT INKMESH_TEST_SHARDS=0 TIMEOUT 300)
+add_test(NAME server.without_threads COMMAND test_server --gtest_filter=CompressionTest.*:Endpoints.*:FramesOut.*:Hazards.*:Stop.*:Tls.*)
+set_tests_properties(server.without_threads PROPERTIES LABELS "server;threads" ENVIRONMENT INKMESH_TEST_SHARDS=0 TIMEOUT ${INKMESH_TEST_TIMEOUT_S})
 
 # A request without a declaration of its needs does not compile. The same file with the declaration does.
 set(check_needs ${CMAKE_CXX_COMPILER} -std=c++17 -fsyntax-only -I${CMAKE_SOURCE_DIR}/include -I${CMAKE_SOURCE_DIR}/src
@@ -33,7 +37,8 @@ add_test(NAME server.request_with_needs COMMAND ${check_needs})
 add_test(NAME server.request_without_needs COMMAND ${check_needs} -DWITHOUT_NEEDS)
 set_tests_properties(server.request_without_needs PROPERTIES
   PASS_REGULAR_EXPRESSION "error: .*declare what this request needs")
-set_tests_properties(server.request_with_needs server.request_without_needs PROPERTIES LABELS server TIMEOUT 60)
+set_tests_properties(server.request_with_needs server.request_without_needs PROPERTIES LABELS server TIMEOUT ${INKMESH_TEST_TIMEOUT_S})
 
 add_executable(server_bench EXCLUDE_FROM_ALL server_bench.cpp raw_client.cpp)
+target_include_directories(server_bench PRIVATE ${CMAKE_SOURCE_DIR}/tests)
 target_link_libraries(server_bench PRIVATE inkmesh_server)

@@ -2,13 +2,11 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include <chrono>
 #include <filesystem>
 #include <fstream>
 #include <memory>
 #include <set>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "access/token.h"
@@ -229,8 +227,8 @@ class TokenProtocolTest : public ClientProtocolTest {
     std::filesystem::remove(file);
   }
 
-  static std::string token(const std::string& user, const std::string& channels, std::int64_t ttl_s = 60) {
-    return access::sign_token(R"({"aud":"inkmesh","sub":")" + user + R"(","exp":)" + std::to_string(wall_s() + ttl_s) +
+  static std::string token(const std::string& user, const std::string& channels) {
+    return access::sign_token(R"({"aud":"inkmesh","sub":")" + user + R"(","exp":)" + std::to_string(wall_s() + 3'600) +
                                   R"(,"channels":)" + channels + "}",
                               TokenAlgorithm::hs256, kSecret, "");
   }
@@ -277,9 +275,11 @@ TEST_F(TokenProtocolTest, ANewTokenChangesTheRights) {
 }
 
 TEST_F(TokenProtocolTest, AnExpiredTokenIsRefusedLater) {
-  hello(token("ann", R"({"d":"write"})", -access::kClockToleranceS + 1));
-  ASSERT_EQ(unauthorized, "");
-  std::this_thread::sleep_for(std::chrono::milliseconds(2'100));
+  hello(token("ann", R"({"d":"write"})"));
+  ASSERT_EQ(protocol().refresh(client, 0), nullptr);
+  access::Token aged = *client.access.token;
+  aged.expires_s = wall_s() - access::kClockToleranceS - 1;
+  client.access.token = std::make_shared<const access::Token>(aged);
   EXPECT_STREQ(protocol().refresh(client, 0), "the token has expired");
 }
 

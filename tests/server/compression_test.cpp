@@ -93,13 +93,16 @@ TEST_F(CompressionTest, ClientsGetLongFramesAsTheyHaveAskedFor) {
 }
 
 TEST_F(CompressionTest, AStoppingServerSendsWhatIsBeingCompressed) {
+  stop_clock();
   start();
   RawClient one = reader("one");
   const std::string text = history(2'000);
   send({node.conn_of("one")}, text);
-  server->stop(5'000, 1);
+  std::thread stopping([&] { server->stop(5'000, 1); });
   EXPECT_EQ(read(one, true), text);
   EXPECT_EQ(one.read_close(), 1012U);
+  one.close_now();
+  stopping.join();
 }
 
 TEST_F(CompressionTest, CompressedMessagesAreRead) {
@@ -128,6 +131,7 @@ TEST_F(CompressionTest, WrongMessagesCloseLikeThoseThatAreNotCompressed) {
 }
 
 TEST_F(CompressionTest, HistoriesOverHttpAreCompressedForClientsThatAskForIt) {
+  stop_clock();
   const std::string body = history(1'000);
   std::string type = "application/json";
   node.on_http = [&](HttpRequest&& request) {
@@ -157,16 +161,23 @@ TEST_F(CompressionTest, HistoriesOverHttpAreCompressedForClientsThatAskForIt) {
 }
 
 TEST(CompressionThread, NothingIsCompressedAfterAJobThatHadToWait) {
-  Compression compression(20);
+  stop_clock();
   std::promise<bool> first;
+  std::promise<void> first_may_end;
   std::promise<bool> second;
+  const std::future<void> gate = first_may_end.get_future();
+  std::future<bool> first_compresses = first.get_future();
+  std::future<bool> second_compresses = second.get_future();
+  Compression compression(20);
   ASSERT_TRUE(compression.run(1, [&](Deflater* deflater) {
-    std::this_thread::sleep_for(Millis(100));
     first.set_value(deflater != nullptr);
+    gate.wait();
   }));
-  ASSERT_TRUE(compression.run(1, [&](Deflater* deflater) { second.set_value(deflater != nullptr); }));
-  first.get_future().wait();
-  EXPECT_FALSE(second.get_future().get()) << "it had to wait";
+  EXPECT_TRUE(first_compresses.get());
+  EXPECT_TRUE(compression.run(1, [&](Deflater* deflater) { second.set_value(deflater != nullptr); }));
+  advance_clock(Millis(21));
+  first_may_end.set_value();
+  EXPECT_FALSE(second_compresses.get()) << "it had to wait";
   EXPECT_FALSE(compression.run(1, [](Deflater*) {}));
 }
 

@@ -79,6 +79,7 @@ TEST_F(Endpoints, EachTakesItsOwnKindOfFramesUpToItsLimit) {
 }
 
 TEST_F(Endpoints, RightsAndRatesCountForAll) {
+  stop_clock();
   AuthSettings auth;
   auth.anonymous.add("plan", Right::write);
   auth.anonymous.add("old", Right::read);
@@ -130,6 +131,7 @@ TEST_F(Endpoints, FramesForAMixedAudienceReachThoseThatReadThem) {
 }
 
 TEST_F(Endpoints, AStoppingNodeTellsEachClientInItsOwnForm) {
+  stop_clock();
   start();
   RawClient echo = echo_client();
   std::thread stopping([&] { server->stop(1'000, 300); });

@@ -80,6 +80,7 @@ TEST_F(FramesOut, BatchesOfOneCallerKeepTheirOrder) {
 }
 
 TEST_F(FramesOut, TooManyMistakesFoundByTheNodeCloseWith1013) {
+  stop_clock();
   start();
   RawClient one = named("one");
   const ConnId conn = node.conn_of("one");
@@ -99,6 +100,7 @@ TEST_F(FramesOut, TooManyMistakesFoundByTheNodeCloseWith1013) {
 }
 
 TEST_F(FramesOut, CreditForSmallFramesIsReturnedTogether) {
+  stop_clock();
   start();
   RawClient one = named("one");
   const ConnId conn = node.conn_of("one");
@@ -106,8 +108,9 @@ TEST_F(FramesOut, CreditForSmallFramesIsReturnedTogether) {
     send({conn}, "x", 10);
   for (int i = 0; i < 300; ++i)
     ASSERT_EQ(one.read_text(), "x");
+  run_clock_without_stalls();
   ASSERT_TRUE(node.wait([&] { return node.written[conn] == 3'000; }));
-  EXPECT_LT(node.look([&] { return node.reports; }), 150U);
+  EXPECT_EQ(node.look([&] { return node.reports; }), 1U);
 }
 
 TEST_F(FramesOut, FramesWithoutCreditReturnNone) {
@@ -143,6 +146,7 @@ TEST_F(FramesOut, FramesForAClosedConnectionAreDropped) {
 }
 
 TEST_F(FramesOut, ACloseFollowsTheFramesBeforeIt) {
+  stop_clock();
   start();
   RawClient one = named("one");
   const ConnId conn = node.conn_of("one");
@@ -159,7 +163,7 @@ TEST_F(FramesOut, ACloseFollowsTheFramesBeforeIt) {
   EXPECT_EQ(close->opcode(), kClose);
   EXPECT_EQ(close->payload, "\x11\x31the token has expired");
   one.send_raw(client_frame(kFin | kClose, close->payload));
-  EXPECT_TRUE(one.closed_within(Millis(3'000)));
+  EXPECT_TRUE(one.closed_within());
   EXPECT_TRUE(node.wait([&] { return node.closed.size() == 1; }));
 }
 
@@ -169,7 +173,7 @@ TEST_F(FramesOut, AClientThatIgnoresACloseIsCutOff) {
   const ConnId conn = node.conn_of("one");
   server->close(conn, 4401, "x");
   EXPECT_EQ(one.read_close(), 4401U);
-  EXPECT_TRUE(one.closed_within(Millis(6'000)));
+  EXPECT_TRUE(one.closed_within());
   EXPECT_TRUE(node.wait([&] { return node.closed.size() == 1; }));
 }
 

@@ -3,15 +3,11 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <iostream>
-#include <thread>
 
 #include "server_fixture.h"
 
 namespace inkmesh::server::test::handshake_test {
 namespace {
-
-using Clock = std::chrono::steady_clock;
 
 std::string status_line(const std::string& head) {
   return head.substr(0, head.find("\r\n"));
@@ -19,6 +15,10 @@ std::string status_line(const std::string& head) {
 
 class Handshake : public ServerTest {
  protected:
+  Handshake() {
+    stop_clock();
+  }
+
   std::string answer_to(const std::string& request) {
     RawClient one = client();
     one.send_raw(request);
@@ -85,21 +85,17 @@ TEST_F(Handshake, SlowHandshakesAreCutOffAfterThreeSeconds) {
   RawClient silent = client();
   RawClient half = client();
   RawClient dripping = client();
-  const auto begin = Clock::now();
+  ASSERT_TRUE(eventually([&] { return server->stats().handshakes == 3; }));
   half.send_raw(upgrade_request().substr(0, 60));
-  std::thread drip([&] {
-    for (const char c : upgrade_request("/ws", "X: " + std::string(2'000, 'x') + "\r\n")) {
-      if (!dripping.send_raw(std::string(1, c))) return;
-      std::this_thread::sleep_for(Millis(20));
-      if (Clock::now() - begin > Millis(8'000)) return;
-    }
-  });
-  EXPECT_TRUE(silent.closed_within(Millis(6'000)));
-  EXPECT_GE(Clock::now() - begin, Millis(2'900));
-  EXPECT_TRUE(half.closed_within(Millis(1'000)));
-  EXPECT_TRUE(dripping.closed_within(Millis(1'000)));
-  EXPECT_LE(Clock::now() - begin, Millis(kSanitized ? 8'000 : 4'500));
-  drip.join();
+  for (const char c : upgrade_request().substr(0, 4)) {
+    dripping.send_raw(std::string(1, c));
+    advance_clock(Millis(700));
+    EXPECT_FALSE(dripping.closed_within(kGlance));
+  }
+  EXPECT_EQ(server->stats().handshakes, 3U);
+  advance_clock(Millis(400));
+  for (RawClient* one : {&silent, &half, &dripping})
+    EXPECT_TRUE(one->closed_within());
   EXPECT_TRUE(eventually([&] { return server->stats().handshakes == 0; }));
   EXPECT_TRUE(node.look([&] { return node.closed.empty(); }));
 }
@@ -134,7 +130,7 @@ TEST_F(Handshake, ConnectionsAreLimitedForEachAddress) {
   std::vector<RawClient> open;
   for (int i = 0; i < 2; ++i)
     open.push_back(std::move(client("127.0.0.5").open()));
-  EXPECT_TRUE(client("127.0.0.5").closed_within(Millis(2'000)));
+  EXPECT_TRUE(client("127.0.0.5").closed_within());
   EXPECT_TRUE(client("127.0.0.6").open().round_trip());
   open.pop_back();
   EXPECT_TRUE(eventually([&] { return client("127.0.0.5").upgrade().find(" 101 ") != std::string::npos; }));
@@ -156,7 +152,7 @@ TEST_F(Handshake, ConnectionsOfATrustedProxyCountForTheForwardedAddress) {
   EXPECT_EQ(through("127.0.0.9", "203.0.113.1, 203.0.113.2"), good) << "the rightmost counts";
   for (int i = 0; i < 2; ++i)
     EXPECT_EQ(through("127.0.0.8", "203.0.113." + std::to_string(50 + i)), good);
-  EXPECT_TRUE(client("127.0.0.8").closed_within(Millis(2'000))) << "the header of an untrusted client is ignored";
+  EXPECT_TRUE(client("127.0.0.8").closed_within()) << "the header of an untrusted client is ignored";
 }
 
 TEST_F(Handshake, AcceptingResumesAfterFileDescriptorsRanOut) {
@@ -174,47 +170,43 @@ TEST_F(Handshake, AcceptingResumesAfterFileDescriptorsRanOut) {
   for (int fd = dup(0); fd >= 0; fd = dup(0))
     hoard.push_back(fd);
   waiting.connect_to(server->port());
-  const Millis cpu = cpu_used();
-  std::this_thread::sleep_for(Millis(600));
-  EXPECT_LT(cpu_used() - cpu, Millis(150));
-  EXPECT_TRUE(before.round_trip());
+  // The second answer comes from a later turn of the loop than the attempt to accept.
+  EXPECT_TRUE(before.round_trip() && before.round_trip());
   for (const int fd : hoard)
     close(fd);
   setrlimit(RLIMIT_NOFILE, &old);
+  EXPECT_TRUE(before.round_trip() && before.round_trip());
+  EXPECT_EQ(server->stats().accepted, 1U) << "it pauses before it tries again";
+  run_clock_without_stalls();
   EXPECT_TRUE(waiting.open().round_trip());
 }
 
-TEST_F(Handshake, ThousandsOfHandshakesDoNotDelayOthers) {
+TEST_F(Handshake, OthersAreServedDuringThousandsOfHandshakes) {
   rlimit files_limit{};
   getrlimit(RLIMIT_NOFILE, &files_limit);
   rlimit raised = files_limit;
   raised.rlim_cur = raised.rlim_max;
   setrlimit(RLIMIT_NOFILE, &raised);
   // This process has both ends of each connection.
-  const std::size_t wanted = kSanitized ? 2'000 : 8'000;
-  const std::size_t count = std::min<std::size_t>(wanted, (raised.rlim_max - 200) / 2);
-  if (count < wanted) std::cout << "only " << count << " half-open connections: the descriptor limit is low\n";
+  const std::size_t count = std::min<std::size_t>(2'000, (raised.rlim_max - 200) / 2);
 
   settings.limits.handshakes = 20'000;
+  settings.limits.connections_per_address = 20'000;
   start();
   RawClient other = named("other");
-  const std::size_t memory = resident_bytes();
   std::vector<RawClient> half;
   half.reserve(count);
-  std::vector<Millis> trips;
-  const auto begin = Clock::now();
   for (std::size_t i = 0; i < count; ++i) {
     half.push_back(client());
     half.back().send_raw("GET /ws HTTP/1.1\r\nHost: ");
-    if (i % 500 == 0) trips.push_back(other.round_trip().value_or(Millis(60'000)));
+    if (i % 100 == 0) {
+      ASSERT_TRUE(other.round_trip()) << i;
+    }
   }
-  const std::size_t grown = growth_since(memory);
-  std::cout << count << " half-open in " << std::chrono::duration_cast<Millis>(Clock::now() - begin).count() << " ms, "
-            << grown / count << " bytes each with the client's end\n";
-  std::sort(trips.begin(), trips.end());
-  EXPECT_LT(trips[trips.size() / 2], Millis(kSanitized ? 500 : 100));
-  EXPECT_LT(median_round_trip(other), Millis(kSanitized ? 500 : 100));
+  ASSERT_TRUE(eventually([&] { return server->stats().handshakes == count; }));
+  EXPECT_TRUE(other.round_trip());
   EXPECT_TRUE(client().open().round_trip()) << "a new connection meanwhile";
+  advance_clock(Millis(3'200));
   EXPECT_TRUE(eventually([&] { return server->stats().handshakes == 0; })) << "all cut off in the end";
   setrlimit(RLIMIT_NOFILE, &files_limit);
 }

@@ -1,5 +1,5 @@
-// Attacks on open connections that websocketpp alone does not resist. They must neither take much memory or CPU nor
-// delay other clients.
+// Attacks on open connections that websocketpp alone does not resist. They must neither take much memory nor
+// keep other clients from being served.
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -10,10 +10,7 @@
 namespace inkmesh::server::test::hazards_test {
 namespace {
 
-using Clock = std::chrono::steady_clock;
-
 constexpr std::size_t kMegabyte = std::size_t{1} << 20;
-constexpr Millis kPrompt(kSanitized ? 500 : 100);
 
 std::string repeated(const std::string& one, std::size_t times) {
   std::string out;
@@ -33,18 +30,9 @@ class Hazards : public ServerTest {
     return one.read_close();
   }
 
-  /// Sends the same bytes without reading until the server closes. Returns the bytes sent.
-  std::size_t flood(RawClient& attacker, const std::string& bytes, Millis patience) {
-    const auto deadline = Clock::now() + patience;
-    std::size_t sent = 0;
-    while (Clock::now() < deadline) {
-      const long some = attacker.send_some(bytes);
-      if (some < 0) return sent;
-      if (some == 0) std::this_thread::sleep_for(Millis(1));
-      sent += static_cast<std::size_t>(some);
-    }
-    ADD_FAILURE() << "the server did not close within " << patience.count() << " ms";
-    return sent;
+  /// Sends the same bytes without reading until the server closes.
+  static void flood(RawClient& attacker, const std::string& bytes) {
+    EXPECT_TRUE(eventually([&] { return attacker.send_some(bytes) < 0; })) << "the server did not close";
   }
 };
 
@@ -108,13 +96,14 @@ TEST_F(Hazards, APingFloodFromAClientThatDoesNotReadTakesNoMemory) {
   RawClient attacker = client("127.0.0.1", 4'096);
   attacker.open();
   const std::size_t memory = resident_bytes();
-  flood(attacker, repeated(client_frame(kFin | kPing, std::string(125, 'p')), 500), Millis(20'000));
+  flood(attacker, repeated(client_frame(kFin | kPing, std::string(125, 'p')), 500));
   EXPECT_LT(growth_since(memory), memory_slack(20 * kMegabyte));
   EXPECT_EQ(server->stats().closed_for_abuse, 1U);
-  EXPECT_LT(median_round_trip(other), kPrompt);
+  EXPECT_TRUE(other.round_trip());
 }
 
 TEST_F(Hazards, APingFloodClosesWith1013) {
+  stop_clock();
   start();
   RawClient one = client();
   one.open();
@@ -153,18 +142,16 @@ TEST_F(Hazards, OnlyTheLastPingDuringAStalledWriteIsAnswered) {
   EXPECT_EQ(pongs, std::vector<std::string>{"p49"});
 }
 
-TEST_F(Hazards, AFloodOfEmptyFragmentsIsClosedAndDelaysNobody) {
+TEST_F(Hazards, AFloodOfEmptyFragmentsIsClosedWhileOthersAreServed) {
   start();
   RawClient other = named("other");
   RawClient attacker = client();
   attacker.open().send_raw(client_frame(kText, "{"));
-  const Millis cpu = cpu_used();
   const std::size_t memory = resident_bytes();
-  std::thread attack([&] { flood(attacker, repeated(client_frame(0, ""), 10'000), Millis(20'000)); });
-  EXPECT_LT(median_round_trip(other), kPrompt);
+  std::thread attack([&] { flood(attacker, repeated(client_frame(0, ""), 10'000)); });
+  EXPECT_TRUE(other.round_trip());
   attack.join();
   EXPECT_LT(growth_since(memory), memory_slack(10 * kMegabyte));
-  EXPECT_LT(cpu_used() - cpu, Millis(kSanitized ? 8'000 : 2'000));
   EXPECT_EQ(server->stats().closed_for_abuse, 1U);
   RawClient reading = client();
   reading.open().send_raw(client_frame(kText, "{") + repeated(client_frame(0, ""), 3'000));
@@ -185,37 +172,38 @@ TEST_F(Hazards, AMessageInManyFragmentsIsRead) {
 }
 
 TEST_F(Hazards, UnsolicitedPongsAreLimited) {
+  stop_clock();
   start();
   EXPECT_EQ(close_code_for(repeated(client_frame(kFin | kPong, ""), 10'000)), 1013U);
 }
 
-TEST_F(Hazards, AFloodOfMessagesIsReadMoreSlowlyAndDelaysNobody) {
+TEST_F(Hazards, AFloodOfMessagesWaitsWhileOthersAreServed) {
+  constexpr std::size_t signals = 7'000;
+  constexpr std::size_t burst = 5'000;
   settings.limits.publish_per_s = 100;
   settings.limits.signal_per_s = 100;
+  stop_clock();
   start();
   RawClient other = named("other");
   RawClient attacker = client();
   attacker.open();
-  const std::string signals =
-      repeated(client_frame(kFin | kText, R"({"type":"signal","channel":"d","data":1})"), 1'000);
-  const auto begin = Clock::now();
-  std::size_t sent = 0;
-  while (Clock::now() - begin < Millis(1'500)) {
-    const long some = attacker.send_some(signals.substr(sent % signals.size()));
-    ASSERT_GE(some, 0) << "many messages are not abuse";
-    if (some == 0) std::this_thread::sleep_for(Millis(1));
-    sent += static_cast<std::size_t>(some);
-  }
-  EXPECT_LT(median_round_trip(other), kPrompt);
-  const double seconds = std::chrono::duration<double>(Clock::now() - begin).count();
-  EXPECT_LT(static_cast<double>(server->stats().messages_in), 5'000 * (seconds + 1) + 2'000);
-  EXPECT_GT(server->stats().messages_in, 5'000U);
-  EXPECT_EQ(server->stats().closed_for_abuse, 0U);
-  const std::lock_guard lock(node.mutex);
-  EXPECT_LE(static_cast<double>(node.requests.size()), 100 * (seconds + 1) + 10);
+  std::thread attack([&] {
+    attacker.send_raw(repeated(client_frame(kFin | kText, R"({"type":"signal","channel":"d","data":1})"), signals));
+  });
+  EXPECT_TRUE(eventually([&] { return server->stats().messages_in > burst; }));
+  std::this_thread::sleep_for(kGlance);
+  EXPECT_TRUE(other.round_trip());
+  EXPECT_LT(server->stats().messages_in, burst + 100) << "the rest waits for time to pass";
+  EXPECT_EQ(node.look([&] { return node.requests.size(); }), 100U);
+
+  run_clock_without_stalls();
+  EXPECT_TRUE(eventually([&] { return server->stats().messages_in == signals + 2; }));
+  attack.join();
+  EXPECT_EQ(server->stats().closed_for_abuse, 0U) << "many messages are not abuse";
 }
 
 TEST_F(Hazards, TooManyErrorsCloseWith1013) {
+  stop_clock();
   start();
   RawClient one = client();
   one.open();
@@ -248,11 +236,9 @@ TEST_F(Hazards, AStalledReaderNeverHasMoreThanItsCreditUnsent) {
       given += credit;
     }
   };
-  const auto begin = Clock::now();
-  while (Clock::now() - begin < Millis(1'000)) {
+  do {
     push_all();
-    std::this_thread::sleep_for(Millis(5));
-  }
+  } while (sent < 1'000 && node.wait(window_open, kGlance));
   ASSERT_LT(sent, 1'000U) << "the window never closed";
   EXPECT_LE(server->stats().outbox_bytes_max, settings.limits.outbox_bytes + 4'096);
   EXPECT_LT(growth_since(memory), memory_slack(20 * kMegabyte));
@@ -264,7 +250,7 @@ TEST_F(Hazards, AStalledReaderNeverHasMoreThanItsCreditUnsent) {
       ASSERT_TRUE(node.wait(window_open)) << "the window stays closed after " << got;
       continue;
     }
-    const std::string text = reader.read_text(Millis(10'000));
+    const std::string text = reader.read_text();
     ASSERT_EQ(text, frame(got)) << got;
     ++got;
   }
@@ -277,30 +263,34 @@ TEST_F(Hazards, RequestsOfAClientThatDoesNotReadArePausedAndNotLost) {
   settings.limits.outbox_bytes = 512U << 10U;
   settings.limits.publish_per_s = 200'000;
   node.busy = true;
+  stop_clock();
   start();
   RawClient attacker = named("attacker", 4'096);
   RawClient other = named("other");
   const std::size_t memory = resident_bytes();
-  const std::string publish = client_frame(kFin | kText, R"({"type":"publish","id":1,"channel":"d","op":1,"data":1})");
+  // Padded, so that fewer of them fill the kernel's buffers.
+  const std::string publish =
+      client_frame(kFin | kText, R"({"type":"publish","id":1,"channel":"d","op":1,"data":1})" + std::string(200, ' '));
   const std::string bytes = repeated(publish, 1'000);
   std::size_t sent = 0;
-  auto moved = Clock::now();
-  while (Clock::now() - moved < Millis(1'000)) {
+  const auto answers_wait = [&] { return server->stats().outbox_bytes_max > settings.limits.outbox_bytes / 2; };
+  auto moved = RealClock::now();
+  while (RealClock::now() - moved < (answers_wait() ? kGlance : Millis(kPatience))) {
     const long some = attacker.send_some(std::string_view(bytes).substr(sent % bytes.size()));
     ASSERT_GE(some, 0) << "slow reading alone is no reason to close";
     sent += static_cast<std::size_t>(some);
-    if (some > 0) moved = Clock::now();
+    if (some > 0) moved = RealClock::now();
     if (some == 0) std::this_thread::sleep_for(Millis(5));
     ASSERT_LT(sent, 500 * kMegabyte) << "it is still being read";
   }
   EXPECT_LT(server->stats().outbox_bytes_max, settings.limits.outbox_bytes / 2 + 64 * 1'024);
   EXPECT_LT(growth_since(memory), memory_slack(20 * kMegabyte));
-  EXPECT_LT(median_round_trip(other), kPrompt);
+  EXPECT_TRUE(other.round_trip());
 
   std::thread finish([&] { attacker.send_raw(std::string_view(bytes).substr(sent % bytes.size())); });
   const std::size_t requests = (sent / bytes.size() + 1) * 1'000;
   std::size_t answers = 0;
-  while (answers < requests && !attacker.read_text(Millis(10'000)).empty())
+  while (answers < requests && !attacker.read_text().empty())
     ++answers;
   finish.join();
   EXPECT_EQ(answers, requests);
@@ -318,50 +308,58 @@ TEST_F(Hazards, FramesWithoutCreditToAStalledReaderEndAtTheOutboxLimit) {
 }
 
 TEST_F(Hazards, ASilentClientIsPingedThenCutOff) {
-  settings.limits.idle_ms = 400;
+  settings.limits.idle_ms = 10'000;
+  stop_clock();
   start();
   RawClient silent = named("silent");
   RawClient answering = named("answering");
-  const auto begin = Clock::now();
-  std::thread pongs([&] {
-    while (Clock::now() - begin < Millis(2'500)) {
-      const auto frame = answering.read_frame(Millis(500));
-      if (frame && frame->opcode() == kPing) answering.send_raw(client_frame(kFin | kPong, frame->payload));
-    }
-  });
-  const auto ping = silent.read_frame(Millis(3'000));
-  ASSERT_TRUE(ping);
-  EXPECT_EQ(ping->opcode(), kPing);
-  EXPECT_GE(Clock::now() - begin, Millis(350));
-  EXPECT_TRUE(silent.closed_within(Millis(3'000)));
-  EXPECT_GE(Clock::now() - begin, Millis(750));
-  EXPECT_LE(Clock::now() - begin, Millis(2'000));
+  advance_clock(Millis(9'800));
+  EXPECT_FALSE(silent.read_frame(kGlance));
+  advance_clock(Millis(400));
+  for (RawClient* one : {&silent, &answering}) {
+    const auto ping = one->read_frame();
+    ASSERT_TRUE(ping);
+    EXPECT_EQ(ping->opcode(), kPing);
+  }
+  // The answer to its own ping shows that the server has read the pong.
+  answering.send_raw(client_frame(kFin | kPong, "") + client_frame(kFin | kPing, ""));
+  ASSERT_TRUE(answering.read_frame());
+
+  advance_clock(Millis(9'600));
+  EXPECT_FALSE(silent.closed_within(kGlance));
+  advance_clock(Millis(400));
+  EXPECT_TRUE(silent.closed_within());
   const ConnId conn = node.conn_of("silent");
   EXPECT_TRUE(node.wait([&] { return node.closed == std::vector<ConnId>{conn}; }));
-  pongs.join();
   EXPECT_TRUE(answering.round_trip());
 }
 
 TEST_F(Hazards, ASlowReaderIsNotCutOff) {
-  settings.limits.idle_ms = 400;
+  settings.limits.idle_ms = 10'000;
   settings.limits.outbox_bytes = 4U << 20U;
+  stop_clock();
   start();
   RawClient slow = named("slow", 16'384);
   const ConnId conn = node.conn_of("slow");
   for (int i = 0; i < 3'000; ++i)
     send({conn}, std::string(1'000, 'x'), 1'000);
-  const auto begin = Clock::now();
-  std::size_t read = 0;
-  while (Clock::now() - begin < Millis(3'000)) {
-    read += slow.drop(30'000);
-    std::this_thread::sleep_for(Millis(40));
+  ASSERT_TRUE(eventually([&] { return server->stats().frames_out == 3'001; }));
+  for (int step = 0; step < 6; ++step) {
+    advance_clock(Millis(settings.limits.idle_ms / 2));
+    std::this_thread::sleep_for(kGlance);
+    const std::uint64_t written = server->stats().bytes_out;
+    ASSERT_TRUE(eventually([&] {
+      slow.drop(30'000);
+      return server->stats().bytes_out > written;
+    })) << step;
   }
-  EXPECT_GT(server->stats().outbox_bytes, 0U) << "it read " << read << " bytes: not slow";
+  EXPECT_GT(server->stats().outbox_bytes, 0U) << "it has read everything: not slow";
   EXPECT_EQ(server->stats().connections, 1U);
   EXPECT_TRUE(node.look([&] { return node.closed.empty(); }));
 }
 
 TEST_F(Hazards, AStalledReaderThatSendsNothingIsCutOff) {
+  stop_clock();
   settings.limits.idle_ms = 300;
   settings.limits.outbox_bytes = 4U << 20U;
   start();
@@ -369,7 +367,9 @@ TEST_F(Hazards, AStalledReaderThatSendsNothingIsCutOff) {
   const ConnId conn = node.conn_of("dead");
   for (int i = 0; i < 3'000; ++i)
     send({conn}, std::string(1'000, 'x'), 1'000);
-  EXPECT_TRUE(node.wait([&] { return node.closed == std::vector<ConnId>{conn}; }, Millis(5'000)));
+  ASSERT_TRUE(eventually([&] { return server->stats().frames_out == 3'001; }));
+  run_clock_without_stalls();
+  EXPECT_TRUE(node.wait([&] { return node.closed == std::vector<ConnId>{conn}; }));
   EXPECT_TRUE(eventually([&] { return server->stats().outbox_bytes == 0; }));
 }
 

@@ -3,6 +3,7 @@
 #include <thread>
 
 #include "server/http.h"
+#include "server/limits.h"
 #include "server_fixture.h"
 
 namespace inkmesh::server::test::http_test {
@@ -112,10 +113,14 @@ TEST(HttpRoute, APageIsOneFileIfItsAddressSaysSo) {
 
 class Http : public ServerTest {
  protected:
+  Http() {
+    stop_clock();
+  }
+
   std::string answer_to(const std::string& request) {
     RawClient one = client();
     one.send_raw(request);
-    return one.read_all(Millis(15'000));
+    return one.read_all();
   }
   static std::string body_of(const std::string& answer) {
     const auto at = answer.find("\r\n\r\n");
@@ -153,18 +158,23 @@ TEST_F(Http, FilesHaveTheirHeadersAndHeadHasNoBody) {
 
 TEST_F(Http, ASlowDownloadIsNotCutOff) {
   HttpResponse page;
-  page.body = std::string(8'000'000, 'w');
+  page.body = std::string(5'000'000, 'w');
   files = [&](const std::string& /*path*/, bool /*gzip*/) { return &page; };
   start();
   RawClient slow = client("127.0.0.1", 4'096);
   slow.send_raw(get("/"));
-  const auto begin = std::chrono::steady_clock::now();
   std::size_t got = 0;
-  while (std::chrono::steady_clock::now() - begin < Millis(4'000)) {
-    got += slow.drop(4'096);
-    std::this_thread::sleep_for(Millis(20));
+  // Each step reads more than the kernel buffers, so the server has written meanwhile.
+  for (std::size_t step = 1; step <= 6; ++step) {
+    while (got < step * 500'000) {
+      const std::size_t more = slow.read_some().size();
+      ASSERT_GT(more, 0U) << "cut off in step " << step;
+      got += more;
+    }
+    advance_clock(Millis(kHttpWriteMs / 4));
+    std::this_thread::sleep_for(kGlance);
   }
-  got += slow.read_all(Millis(20'000)).size();
+  got += slow.read_all().size();
   EXPECT_GT(got, page.body.size());
 }
 
@@ -178,7 +188,7 @@ TEST_F(Http, TheNodeAnswersOtherRequests) {
       response.body = "{}";
       response.headers = {{"Retry-After", "1"}};
       server->answer(conn, std::move(response));
-    }).detach();
+    }).join();
     return true;
   };
   start();
@@ -196,14 +206,17 @@ TEST_F(Http, TheNodeAnswersOtherRequests) {
 }
 
 TEST_F(Http, ABusyOrSlowNodeIsA503) {
-  std::atomic<bool> taken{false};
-  node.on_http = [&](HttpRequest&&) { return taken.load(); };
+  std::atomic<int> asked{0};
+  node.on_http = [&](HttpRequest&&) { return ++asked > 1; };
   start();
   EXPECT_EQ(answer_to(get("/status")).rfind("HTTP/1.1 503 Service Unavailable\r\n", 0), 0U);
-  taken = true;
-  const auto begin = std::chrono::steady_clock::now();
-  EXPECT_EQ(answer_to(get("/status")).rfind("HTTP/1.1 503 Service Unavailable\r\n", 0), 0U);
-  EXPECT_GE(std::chrono::steady_clock::now() - begin, Millis(9'500));
+  RawClient waiting = client();
+  waiting.send_raw(get("/status"));
+  ASSERT_TRUE(eventually([&] { return asked == 2; }));
+  advance_clock(Millis(9'800));
+  EXPECT_EQ(waiting.read_some(kGlance), "");
+  advance_clock(Millis(400));
+  EXPECT_EQ(waiting.read_all().rfind("HTTP/1.1 503 Service Unavailable\r\n", 0), 0U);
 }
 
 TEST_F(Http, AnAnswerForAClosedConnectionIsDropped) {
@@ -250,9 +263,7 @@ TEST_F(Http, AConnectionServesManyRequests) {
   node.on_http = [&](HttpRequest&& request) {
     HttpResponse response;
     response.body = request.method + request.body;
-    std::thread([this, conn = request.conn, response]() mutable {
-      server->answer(conn, std::move(response));
-    }).detach();
+    std::thread([this, conn = request.conn, response]() mutable { server->answer(conn, std::move(response)); }).join();
     return true;
   };
   start();
@@ -322,7 +333,7 @@ TEST_F(Http, ALargeFileArrivesWhole) {
   std::string body;
   node.on_http = [&](HttpRequest&& request) {
     body = std::move(request.body);
-    std::thread([this, conn = request.conn] { server->answer(conn, HttpResponse{}); }).detach();
+    std::thread([this, conn = request.conn] { server->answer(conn, HttpResponse{}); }).join();
     return true;
   };
   start();
@@ -357,13 +368,14 @@ TEST_F(Http, PlainRequestsToTheWebSocketPathAreRefused) {
 
 TEST_F(Http, EveryAnswerHasADate) {
   start();
-  const std::string date = "\r\nDate: " + http_date(std::time(nullptr)).substr(0, 16);
+  const auto today = [] { return "\r\nDate: " + http_date(std::time(nullptr)).substr(0, 16); };
+  const std::string first_day = today();
   for (const std::string& request : {get("/healthz"), get("/ws"), get("/status"), get("/healthz", "", "POST"),
                                      upgrade_request("/other"), upgrade_request(), std::string("nonsense\r\n\r\n")}) {
     RawClient one = client();
     one.send_raw(request);
     const std::string head = one.read_head();
-    EXPECT_TRUE(has(head, date)) << head;
+    EXPECT_TRUE(has(head, first_day) || has(head, today())) << head;
   }
 }
 
@@ -378,7 +390,7 @@ TEST_F(Http, TheAnswerToHeadNeverHasABody) {
 
 TEST_F(Http, UnknownMethodsAre501AndOptionsNamesTheKnownOnes) {
   node.on_http = [&](HttpRequest&& request) {
-    std::thread([this, conn = request.conn] { server->answer(conn, HttpResponse{}); }).detach();
+    std::thread([this, conn = request.conn] { server->answer(conn, HttpResponse{}); }).join();
     return true;
   };
   start();
@@ -389,20 +401,23 @@ TEST_F(Http, UnknownMethodsAre501AndOptionsNamesTheKnownOnes) {
 
 TEST_F(Http, OnlyAClientThatWaitsGets100Continue) {
   node.on_http = [&](HttpRequest&& request) {
-    std::thread([this, conn = request.conn] { server->answer(conn, HttpResponse{}); }).detach();
+    std::thread([this, conn = request.conn] { server->answer(conn, HttpResponse{}); }).join();
     return true;
   };
   start();
-  const auto first_answer = [&](const std::string& version, const std::string& expect) {
-    RawClient one = client();
-    one.send_raw("POST /a HTTP/" + version + "\r\nHost: x\r\nExpect: " + expect + "\r\nContent-Length: 3\r\n\r\n");
-    std::this_thread::sleep_for(Millis(50));
-    one.send_raw("abc");
-    return one.read_head().substr(9, 3);
+  const auto head = [](const std::string& version, const std::string& expect) {
+    return "POST /a HTTP/" + version + "\r\nHost: x\r\nExpect: " + expect + "\r\nContent-Length: 3\r\n\r\n";
   };
-  EXPECT_EQ(first_answer("1.1", "100-Continue"), "100");
-  EXPECT_EQ(first_answer("1.0", "100-continue"), "200");
-  EXPECT_EQ(first_answer("1.1", "something"), "200");
+  RawClient waiting = client();
+  waiting.send_raw(head("1.1", "100-Continue"));
+  EXPECT_EQ(waiting.read_head().substr(9, 3), "100");
+  for (const std::string& request : {head("1.0", "100-continue"), head("1.1", "something")}) {
+    RawClient one = client();
+    one.send_raw(request);
+    EXPECT_EQ(one.read_some(kGlance), "") << request;
+    one.send_raw("abc");
+    EXPECT_EQ(one.read_head().substr(9, 3), "200") << request;
+  }
 }
 
 TEST_F(Http, PagesBehindAProxyAreOwnPages) {

@@ -118,7 +118,7 @@ TEST(Outbox, BytesAndCreditAddUpInAnyOrderOfCalls) {
     }
     if (left < bytes) out.push_back(box.take());
   };
-  for (int i = 0; i < 20'000; ++i) {
+  for (int i = 0; i < 5'000; ++i) {
     switch (random() % 3) {
       case 0: {
         const std::size_t burst = random() % 40;

@@ -18,8 +18,6 @@
 namespace inkmesh::server::test {
 namespace {
 
-using Clock = std::chrono::steady_clock;
-
 int new_socket() {
   const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
   if (fd < 0) throw std::system_error(errno, std::system_category(), "socket");
@@ -120,9 +118,9 @@ long RawClient::send_some(std::string_view bytes) {
   return sent;
 }
 
-bool RawClient::fill(Clock::time_point deadline) {
+bool RawClient::fill(RealClock::time_point deadline) {
   if (ended_) return false;
-  const auto left = std::chrono::duration_cast<Millis>(deadline - Clock::now());
+  const auto left = std::chrono::duration_cast<Millis>(deadline - RealClock::now());
   pollfd ready{fd_, POLLIN, 0};
   if (poll(&ready, 1, std::max(0, static_cast<int>(left.count()))) <= 0) return false;
   std::array<char, 65'536> buffer;
@@ -141,7 +139,7 @@ std::string RawClient::upgrade(std::string_view path, std::string_view more) {
 }
 
 std::string RawClient::read_head() {
-  const auto deadline = Clock::now() + Millis(10'000);
+  const auto deadline = RealClock::now() + kPatience;
   std::size_t end = std::string::npos;
   while ((end = in_.find("\r\n\r\n")) == std::string::npos && fill(deadline)) {
   }
@@ -158,7 +156,7 @@ RawClient& RawClient::open(std::string_view more) {
 }
 
 std::optional<Frame> RawClient::read_frame(Millis timeout) {
-  const auto deadline = Clock::now() + timeout;
+  const auto deadline = RealClock::now() + timeout;
   for (;;) {
     const auto byte = [&](std::size_t i) { return static_cast<std::uint64_t>(static_cast<unsigned char>(in_[i])); };
     std::size_t header = 2;
@@ -182,8 +180,8 @@ std::optional<Frame> RawClient::read_frame(Millis timeout) {
 }
 
 std::string RawClient::read_text(Millis timeout) {
-  const auto deadline = Clock::now() + timeout;
-  while (const auto frame = read_frame(std::chrono::duration_cast<Millis>(deadline - Clock::now()))) {
+  const auto deadline = RealClock::now() + timeout;
+  while (const auto frame = read_frame(std::chrono::duration_cast<Millis>(deadline - RealClock::now()))) {
     if (frame->opcode() == kText) return frame->payload;
     if (frame->opcode() == kClose) return {};
   }
@@ -191,8 +189,8 @@ std::string RawClient::read_text(Millis timeout) {
 }
 
 unsigned RawClient::read_close(Millis timeout) {
-  const auto deadline = Clock::now() + timeout;
-  while (const auto frame = read_frame(std::chrono::duration_cast<Millis>(deadline - Clock::now()))) {
+  const auto deadline = RealClock::now() + timeout;
+  while (const auto frame = read_frame(std::chrono::duration_cast<Millis>(deadline - RealClock::now()))) {
     if (frame->opcode() != kClose) continue;
     if (frame->payload.size() < 2) return 1005;
     return static_cast<unsigned>(static_cast<unsigned char>(frame->payload[0])) << 8U |
@@ -202,19 +200,19 @@ unsigned RawClient::read_close(Millis timeout) {
 }
 
 std::string RawClient::read_some(Millis timeout) {
-  if (in_.empty()) fill(Clock::now() + timeout);
+  if (in_.empty()) fill(RealClock::now() + timeout);
   return std::exchange(in_, {});
 }
 
 std::string RawClient::read_all(Millis timeout) {
-  const auto deadline = Clock::now() + timeout;
+  const auto deadline = RealClock::now() + timeout;
   while (fill(deadline)) {
   }
   return std::exchange(in_, {});
 }
 
 bool RawClient::closed_within(Millis timeout) {
-  const auto deadline = Clock::now() + timeout;
+  const auto deadline = RealClock::now() + timeout;
   while (fill(deadline))
     in_.clear();
   return ended_;
@@ -226,11 +224,8 @@ std::size_t RawClient::drop(std::size_t bytes) {
   return got > 0 ? static_cast<std::size_t>(got) : 0;
 }
 
-std::optional<Millis> RawClient::round_trip(Millis timeout) {
-  const auto begin = Clock::now();
-  if (!send_text(R"({"type":"ping"})")) return std::nullopt;
-  if (read_text(timeout) != R"({"type":"pong"})") return std::nullopt;
-  return std::chrono::duration_cast<Millis>(Clock::now() - begin);
+bool RawClient::round_trip() {
+  return send_text(R"({"type":"ping"})") && read_text() == R"({"type":"pong"})";
 }
 
 }  // namespace inkmesh::server::test

@@ -7,6 +7,8 @@
 #include <string>
 #include <string_view>
 
+#include "support/patience.h"
+
 namespace inkmesh::server::test {
 
 using Millis = std::chrono::milliseconds;
@@ -60,23 +62,23 @@ class RawClient {
   RawClient& open(std::string_view more = "");
 
   /// Nothing after `timeout`, or when the server has closed.
-  std::optional<Frame> read_frame(Millis timeout = Millis(5000));
+  std::optional<Frame> read_frame(Millis timeout = kPatience);
   /// The next text message, without the control frames before it; empty: none.
-  std::string read_text(Millis timeout = Millis(5000));
+  std::string read_text(Millis timeout = kPatience);
   /// Reads until a close frame and returns its code. 1005: it has none; 1006: the connection ended without a close
   /// frame; 0: timeout.
-  unsigned read_close(Millis timeout = Millis(5000));
+  unsigned read_close(Millis timeout = kPatience);
   /// The next bytes. Empty: the server has closed, or none came within `timeout`.
-  std::string read_some(Millis timeout = Millis(5000));
+  std::string read_some(Millis timeout = kPatience);
   /// Reads until the server closes, or for `timeout`.
-  std::string read_all(Millis timeout = Millis(5000));
+  std::string read_all(Millis timeout = kPatience);
   /// Reads and drops; true when the server closed or reset the connection within `timeout`.
-  bool closed_within(Millis timeout);
+  bool closed_within(Millis timeout = kPatience);
   /// Reads and drops at most `bytes`. Returns how many there were.
   std::size_t drop(std::size_t bytes);
 
-  /// Sends {"type":"ping"} and waits for the answer. Returns the time it took; nothing after `timeout`.
-  std::optional<Millis> round_trip(Millis timeout = Millis(5000));
+  /// Sends {"type":"ping"}; true when the answer has come.
+  bool round_trip();
 
   int fd() const {
     return fd_;
@@ -85,7 +87,7 @@ class RawClient {
 
  private:
   explicit RawClient(int fd) : fd_(fd) {}
-  bool fill(std::chrono::steady_clock::time_point deadline);
+  bool fill(RealClock::time_point deadline);
 
   int fd_ = -1;
   bool ended_ = false;

@@ -1,6 +1,5 @@
 #include "server_fixture.h"
 
-#include <sys/resource.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -64,7 +63,7 @@ ServerSink RecordingNode::sink() {
 
 bool RecordingNode::wait(const std::function<bool()>& done, Millis timeout) {
   std::unique_lock lock(mutex);
-  return changed_.wait_for(lock, timeout, done);
+  return changed_.wait_until(lock, RealClock::now() + timeout, done);
 }
 
 ConnId RecordingNode::conn_of(const std::string& name) {
@@ -100,6 +99,7 @@ TestServer::~TestServer() {
 
 void TestServer::run() {
   while (io_.run_one() > 0) {
+    turns_.fetch_add(1, std::memory_order_relaxed);
     while (server_.serve_next()) {
     }
   }
@@ -129,6 +129,7 @@ void TestServer::call(std::function<void()> function) {
 }
 
 ServerTest::ServerTest() {
+  run_clock_without_stalls();
   settings.node = "ws1";
   settings.listen = Address{"127.0.0.1", 0};
   use_shards(2);
@@ -139,7 +140,9 @@ void ServerTest::use_shards(unsigned count) {
   settings.shards = given != nullptr ? static_cast<unsigned>(std::stoul(given)) : count;
 }
 
-ServerTest::~ServerTest() = default;
+ServerTest::~ServerTest() {
+  run_clock_without_stalls();
+}
 
 void ServerTest::start() {
   server = std::make_unique<TestServer>(settings, node.sink(), files);
@@ -164,9 +167,9 @@ void ServerTest::send(std::vector<ConnId> to, std::string text, std::size_t cred
 }
 
 bool ServerTest::eventually(const std::function<bool()>& done, Millis timeout) {
-  const auto deadline = std::chrono::steady_clock::now() + timeout;
+  const auto deadline = RealClock::now() + timeout;
   while (!done()) {
-    if (std::chrono::steady_clock::now() > deadline) return false;
+    if (RealClock::now() > deadline) return false;
     std::this_thread::sleep_for(Millis(2));
   }
   return true;
@@ -183,21 +186,6 @@ std::size_t resident_bytes() {
 std::size_t growth_since(std::size_t resident_before) {
   const std::size_t now = resident_bytes();
   return now > resident_before ? now - resident_before : 0;
-}
-
-Millis cpu_used() {
-  rusage usage{};
-  getrusage(RUSAGE_SELF, &usage);
-  const auto ms = [](const timeval& t) { return t.tv_sec * 1000 + t.tv_usec / 1000; };
-  return Millis(ms(usage.ru_utime) + ms(usage.ru_stime));
-}
-
-Millis median_round_trip(RawClient& client, int count) {
-  std::vector<Millis> trips;
-  for (int i = 0; i < count; ++i)
-    trips.push_back(client.round_trip().value_or(Millis(60'000)));
-  std::sort(trips.begin(), trips.end());
-  return trips[trips.size() / 2];
 }
 
 }  // namespace inkmesh::server::test

@@ -18,14 +18,21 @@
 
 #include "raw_client.h"
 #include "server/server.h"
+#include "support/test_clock.h"
 
 namespace inkmesh::server::test {
 
+// GCC defines macros for its sanitizers, and Clang has features.
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
 constexpr bool kSanitized = true;
+#elif defined(__has_feature)
+constexpr bool kSanitized = __has_feature(address_sanitizer) || __has_feature(thread_sanitizer);
 #else
 constexpr bool kSanitized = false;
 #endif
+
+/// How long a test looks for something that must not happen, where no later event proves it. Some ticks of the server.
+constexpr Millis kGlance{150};
 
 /// Records what the server tells, in order. Thread-safe.
 class RecordingNode {
@@ -33,7 +40,7 @@ class RecordingNode {
   ServerSink sink();
 
   /// Waits until `done()`, which may read the record; false after `timeout`.
-  bool wait(const std::function<bool()>& done, Millis timeout = Millis(10'000));
+  bool wait(const std::function<bool()>& done, Millis timeout = kPatience);
 
   /// Calls `read()`, which may read the record.
   template <typename Read>
@@ -89,6 +96,10 @@ class TestServer {
   std::uint16_t port() const {
     return server_.port();
   }
+  /// With `shards` 0: how many handlers the event loop has run.
+  std::size_t turns() const {
+    return turns_;
+  }
 
  private:
   void run();
@@ -97,9 +108,11 @@ class TestServer {
   asio::io_context io_{1};
   asio::executor_work_guard<asio::io_context::executor_type> work_{io_.get_executor()};
   Server server_;
+  std::atomic<std::size_t> turns_{0};
   std::thread thread_;  // only with `shards` 0
 };
 
+/// The server's clock runs without stalls, until the test stops it.
 class ServerTest : public ::testing::Test {
  protected:
   ServerTest();
@@ -114,7 +127,7 @@ class ServerTest : public ::testing::Test {
   RawClient named(const std::string& name, int receive_buffer = 0);
   void send(std::vector<ConnId> to, std::string text, std::size_t credit_bytes = 0);
   /// Polls until `done()`; false after `timeout`.
-  static bool eventually(const std::function<bool()>& done, Millis timeout = Millis(10'000));
+  static bool eventually(const std::function<bool()>& done, Millis timeout = kPatience);
 
   /// Sets settings.shards, unless INKMESH_TEST_SHARDS sets it for all tests.
   void use_shards(unsigned count);
@@ -133,9 +146,5 @@ std::size_t growth_since(std::size_t resident_before);
 constexpr std::size_t memory_slack(std::size_t bytes) {
   return kSanitized ? bytes * 20 : bytes;
 }
-/// CPU time that this process has used.
-Millis cpu_used();
-/// The median of some round trips; a lost one counts as a minute.
-Millis median_round_trip(RawClient& client, int count = 9);
 
 }  // namespace inkmesh::server::test

@@ -7,10 +7,10 @@
 namespace inkmesh::server::test::stop_test {
 namespace {
 
-using Clock = std::chrono::steady_clock;
 using Stop = ServerTest;
 
 TEST_F(Stop, SendsGoawayThenClosesWith1012) {
+  stop_clock();
   start();
   RawClient one = named("one");
   RawClient nameless = client();
@@ -27,15 +27,15 @@ TEST_F(Stop, SendsGoawayThenClosesWith1012) {
     each->send_raw(client_frame(kFin | kClose, "\x03\xF4"));
     each->close_now();
   }
-  const auto begin = Clock::now();
-  stopping.join();
-  EXPECT_LT(Clock::now() - begin, Millis(2'000)) << "all clients have disconnected";
+  stopping.join();  // no time has passed: it ends because all clients have disconnected
   EXPECT_EQ(node.closed, std::vector<ConnId>{conn});
   EXPECT_EQ(server->stats().connections, 0U);
 }
 
-TEST_F(Stop, EndsInTimeDespiteStalledAndFloodingClients) {
+TEST_F(Stop, EndsDespiteStalledAndFloodingClients) {
   settings.limits.outbox_bytes = 4U << 20U;
+  settings.limits.idle_ms = 3'600'000;  // only the end of the grace time cuts the deaf client
+  stop_clock();
   node.on_http = [](HttpRequest&&) { return true; };
   start();
   std::vector<RawClient> half;
@@ -55,7 +55,7 @@ TEST_F(Stop, EndsInTimeDespiteStalledAndFloodingClients) {
   std::atomic<bool> over{false};
   std::thread flood([&] {
     while (!over && flooding.send_some(client_frame(kFin | kText, R"({"type":"ping"})")) >= 0)
-      std::this_thread::yield();
+      std::this_thread::sleep_for(Millis(1));
   });
   std::thread sender([&] {
     while (!over) {
@@ -63,29 +63,27 @@ TEST_F(Stop, EndsInTimeDespiteStalledAndFloodingClients) {
       std::this_thread::sleep_for(Millis(1));
     }
   });
-  ASSERT_TRUE(eventually([&] { return server->stats().connections == 3; }));
-  const auto begin = Clock::now();
+  EXPECT_TRUE(eventually([&] { return server->stats().connections == 3; }));
+  run_clock_without_stalls();
   server->stop(500, 100);
-  EXPECT_LT(Clock::now() - begin, Millis(kSanitized ? 4'000 : 2'000));
   over = true;
   flood.join();
   sender.join();
   EXPECT_EQ(node.closed.size(), node.opened.size());
   for (RawClient& one : half)
-    EXPECT_TRUE(one.closed_within(Millis(1'000)));
-  EXPECT_TRUE(asking.closed_within(Millis(1'000)));
-  EXPECT_TRUE(silent.closed_within(Millis(1'000)));
+    EXPECT_TRUE(one.closed_within());
+  EXPECT_TRUE(asking.closed_within());
+  EXPECT_TRUE(silent.closed_within());
   server->stop(500, 100);
   send({conn}, "after the end");
   EXPECT_THROW(client(), std::exception) << "the port is closed";
 }
 
 TEST_F(Stop, WithoutGraceClosesAtOnceAfterGoaway) {
+  stop_clock();
   start();
   RawClient one = named("one");
-  const auto begin = Clock::now();
   server->stop(0, 50);
-  EXPECT_LT(Clock::now() - begin, Millis(1'000));
   EXPECT_EQ(one.read_text(), R"({"type":"goaway","retry_ms":50})");
   EXPECT_EQ(one.read_close(), 1012U);
   EXPECT_EQ(node.closed.size(), 1U);
@@ -97,7 +95,7 @@ TEST_F(Stop, CanBeRepeated) {
     RawClient one = client();
     if (i % 2 == 0) one.open();
     server.reset();
-    EXPECT_TRUE(one.closed_within(Millis(2'000)));
+    EXPECT_TRUE(one.closed_within());
   }
 }
 

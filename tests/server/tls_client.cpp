@@ -72,7 +72,7 @@ TlsClient::TlsClient(std::uint16_t port, bool small_fragments, int receive_buffe
   SSL_set_connect_state(ssl_.get());
   while (SSL_do_handshake(ssl_.get()) != 1) {
     raw.send_raw(taken());
-    const std::string answer = raw.read_some(Millis(5'000));
+    const std::string answer = raw.read_some();
     if (answer.empty()) throw std::runtime_error("no TLS handshake");
     BIO_write(in_, answer.data(), static_cast<int>(answer.size()));
   }
@@ -91,12 +91,12 @@ std::string TlsClient::sealed(std::string_view text) {
 }
 
 std::string TlsClient::read_some(Millis timeout) {
-  const auto deadline = std::chrono::steady_clock::now() + timeout;
+  const auto deadline = RealClock::now() + timeout;
   std::string text;
   for (std::array<char, 65'536> part;;) {
     for (int got = 0; (got = SSL_read(ssl_.get(), part.data(), static_cast<int>(part.size()))) > 0;)
       text.append(part.data(), static_cast<std::size_t>(got));
-    const auto left = std::chrono::duration_cast<Millis>(deadline - std::chrono::steady_clock::now());
+    const auto left = std::chrono::duration_cast<Millis>(deadline - RealClock::now());
     if (!text.empty() || left.count() <= 0) return text;
     const std::string bytes = raw.read_some(left);
     if (bytes.empty()) return text;
@@ -105,10 +105,10 @@ std::string TlsClient::read_some(Millis timeout) {
 }
 
 std::string TlsClient::read_until(std::string_view end, Millis timeout) {
-  const auto deadline = std::chrono::steady_clock::now() + timeout;
+  const auto deadline = RealClock::now() + timeout;
   std::string text;
   while (text.find(end) == std::string::npos) {
-    const std::string more = read_some(std::chrono::duration_cast<Millis>(deadline - std::chrono::steady_clock::now()));
+    const std::string more = read_some(std::chrono::duration_cast<Millis>(deadline - RealClock::now()));
     if (more.empty()) break;
     text += more;
   }

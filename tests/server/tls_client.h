@@ -46,9 +46,9 @@ class TlsClient {
     return raw.send_raw(sealed(text));
   }
   /// What has arrived; waits for the first byte. Empty: the server has closed, or nothing came within `timeout`.
-  std::string read_some(Millis timeout = Millis(5'000));
+  std::string read_some(Millis timeout = kPatience);
   /// Reads until `end` has arrived. Returns all bytes up to the end of the last read.
-  std::string read_until(std::string_view end, Millis timeout = Millis(5'000));
+  std::string read_until(std::string_view end, Millis timeout = kPatience);
 
   RawClient raw;
 

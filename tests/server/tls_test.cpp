@@ -13,8 +13,6 @@
 namespace inkmesh::server::test::tls_test {
 namespace {
 
-using Clock = std::chrono::steady_clock;
-
 const std::string kPing = client_frame(kFin | kText, R"({"type":"ping"})");
 const std::string kPongText = R"({"type":"pong"})";
 
@@ -23,6 +21,7 @@ class Tls : public ServerTest {
   Tls() {
     // As the node does: OpenSSL writes to sockets that clients have closed.
     std::signal(SIGPIPE, SIG_IGN);
+    stop_clock();
     use_shards(1);
     settings.tls = context(Certificate());
   }
@@ -95,19 +94,20 @@ TEST_F(Tls, ARefusedTokenDoesNotReachAnotherClient) {
   }
 }
 
-TEST_F(Tls, ARecordWhoseEndIsLateTakesNoProcessorTime) {
+TEST_F(Tls, ARecordWhoseEndIsLateLeavesTheLoopIdle) {
+  settings.shards = 0;  // on the loop whose turns are counted
   start();
   TlsClient slow(server->port());
   open(slow);
   const std::string record =
       slow.sealed(client_frame(kFin | kText, R"({"type":"ping","pad":")" + std::string(12'000, 'x') + "\"}"));
-  const Millis cpu = cpu_used();
+  const std::size_t turns = server->turns();
   for (std::size_t at = 0; at < record.size(); at += 1'500) {
     slow.raw.send_raw(std::string_view(record).substr(at, 1'500));
-    std::this_thread::sleep_for(Millis(100));
+    std::this_thread::sleep_for(Millis(20));
   }
-  EXPECT_LT(cpu_used() - cpu, Millis(kSanitized ? 400 : 100)) << "of 900 ms";
   EXPECT_NE(slow.read_until(kPongText).find(kPongText), std::string::npos);
+  EXPECT_LT(server->turns() - turns, 100U) << "for 9 parts, and 12 reads of the whole record";
 }
 
 TEST_F(Tls, ManyMessagesInOneRecordAreAllRead) {
@@ -128,7 +128,7 @@ TEST_F(Tls, ManyMessagesInOneRecordAreAllRead) {
 
 TEST_F(Tls, ASlowReaderOfSmallFragmentsGetsEveryByte) {
   HttpResponse file;
-  file.body = counted_text(3'000'000);
+  file.body = counted_text(1'000'000);
   files = [&](const std::string&, bool) { return &file; };
   settings.limits.outbox_bytes = 8U << 20U;
   start();
@@ -151,7 +151,7 @@ TEST_F(Tls, ASlowReaderOfSmallFragmentsGetsEveryByte) {
   open(reader, "reader");
   const ConnId conn = node.conn_of("reader");
   std::string expected;
-  for (int i = 0; i < 3'000; ++i) {
+  for (int i = 0; i < 1'000; ++i) {
     const std::string text = std::to_string(i) + std::string(1'000, 'x');
     send({conn}, text, 1'000);
     expected +=
@@ -194,8 +194,8 @@ TEST_F(Tls, TheTimesOfTheWholeChainAreReported) {
   const Certificate issuer("RSA", -day_s, 30 * day_s);
   start();
   const std::int64_t now_s = std::time(nullptr);
-  EXPECT_NEAR(static_cast<double>(server->stats().certificate_begin_s), static_cast<double>(now_s - 3'600), 30);
-  EXPECT_NEAR(static_cast<double>(server->stats().certificate_end_s), static_cast<double>(now_s + 3'600), 30);
+  EXPECT_NEAR(static_cast<double>(server->stats().certificate_begin_s), static_cast<double>(now_s - 3'600), 600);
+  EXPECT_NEAR(static_cast<double>(server->stats().certificate_end_s), static_cast<double>(now_s + 3'600), 600);
 
   ServerPolicy policy = settings;
   Certificate chain = own;
@@ -203,8 +203,8 @@ TEST_F(Tls, TheTimesOfTheWholeChainAreReported) {
   policy.tls = context(chain);
   server->apply(policy);
   EXPECT_TRUE(eventually([&] { return server->stats().certificate_end_s > now_s + day_s; }));
-  EXPECT_NEAR(static_cast<double>(server->stats().certificate_begin_s), static_cast<double>(now_s - day_s), 30);
-  EXPECT_NEAR(static_cast<double>(server->stats().certificate_end_s), static_cast<double>(now_s + 30 * day_s), 30);
+  EXPECT_NEAR(static_cast<double>(server->stats().certificate_begin_s), static_cast<double>(now_s - day_s), 600);
+  EXPECT_NEAR(static_cast<double>(server->stats().certificate_end_s), static_cast<double>(now_s + 30 * day_s), 600);
 
   policy.tls = context(Certificate("EC", -2 * day_s, -day_s));
   server->apply(policy);

@@ -95,10 +95,11 @@ TEST_F(YjsProtocol, BrokenAndForbiddenMessagesEndTheConnectionForGood) {
 TEST_F(YjsProtocol, TheSecondMessageOverTheLimitEndsTheConnectionForGood) {
   use_shards(1);  // each one counts by itself
   start();
-  const std::string frame = client_frame(kFin | kBinary, std::string((std::size_t{10} << 20) + 1, 'a'));
+  // The beginning of a binary frame of 10 MiB and one byte.
+  const std::string frame = std::string("\x82\xFF\0\0\0\0\0\xA0\0\x01", 10) + "mask" + std::string(100'000, 'a');
   const auto close_code = [&](const char* room) {
     RawClient one = at(room);
-    one.send_raw(std::string_view(frame).substr(0, 100'000));
+    one.send_raw(frame);
     return one.read_close();
   };
   EXPECT_EQ(close_code("/yjs/plan"), kCloseTryAgainLater);
@@ -121,6 +122,7 @@ TEST_F(YjsProtocol, AReaderGetsTheDocumentAndMakesNoEdits) {
 }
 
 TEST_F(YjsProtocol, AClientWithTooManyEditsIsReadLater) {
+  stop_clock();
   settings.limits.publish_per_s = 10;
   start();
   RawClient one = at("/yjs/plan");
@@ -130,7 +132,7 @@ TEST_F(YjsProtocol, AClientWithTooManyEditsIsReadLater) {
     edits += edit;
   one.send_raw(edits);
   request<EditRequest>(101);
-  std::this_thread::sleep_for(Millis(500));
+  std::this_thread::sleep_for(kGlance);
   EXPECT_LT(node.look([&] { return node.document_requests.size(); }), 300U) << "10 a second, and 100 at once";
 }
 
