@@ -133,7 +133,11 @@ export class ExcalidrawBinding {
         this.#later('show', SHOW_MS);
       }),
       this.#drawing.on('deleted', report),
-      subscription.on('state', report),
+      subscription.on('state', () => {
+        // An empty board that opens after its editor has no other news. Without this, the view would jump to the first shape.
+        this.#later('show', SHOW_MS);
+        report();
+      }),
       subscription.on('refused', ({ message }) => (this.#refusal = message)),
       this.#client.on('state', report),
       this.#client.on('offline', (isOffline) => {
