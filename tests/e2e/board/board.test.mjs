@@ -15,7 +15,7 @@ let bob;
 before(async () => {
   cluster = await Cluster.start({ relayed: true });
   browser = await launch();
-  [ann, bob] = [await BoardWindow.create(browser), await BoardWindow.create(browser)];
+  [ann, bob] = [await BoardWindow.lean(browser), await BoardWindow.lean(browser)];
 });
 afterEach(async () => {
   for (const relay of cluster.links.flatMap(({ relays }) => relays)) relay.heal();

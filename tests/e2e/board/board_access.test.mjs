@@ -1,93 +1,107 @@
 // The Excalidraw board with tokens, and on a page that is not a secure context.
 import assert from 'node:assert/strict';
-import { after, before, it } from 'node:test';
-import { BoardWindow, sameScene } from '../support/board.mjs';
+import { after, afterEach, before, it } from 'node:test';
+import { BoardWindow, allHold, shape } from '../support/board.mjs';
 import { launch } from '../support/browser.mjs';
-import { sleep, until } from '../support/process.mjs';
+import { until } from '../support/process.mjs';
 import { startWithTokens } from '../support/tokens.mjs';
 
 let cluster;
+let http;
 let issuer;
 let browser;
+let ann;
+let bob;
 before(async () => {
-  ({ cluster, issuer } = await startWithTokens('{drawing_open: write, drawing_show: read}'));
+  ({ cluster, issuer } = await startWithTokens('{drawing_open: write, drawing_plain: write, drawing_show: read}'));
+  [{ http }] = cluster.nodes;
   browser = await launch();
+  ann = await BoardWindow.lean(browser, { permissions: ['clipboard-read', 'clipboard-write'] });
+  bob = await BoardWindow.lean(browser);
 });
+afterEach(() => Promise.all([ann.leave(), bob.leave()]));
 after(async () => {
   await browser?.close();
   await cluster?.stop();
 });
 
-const open = (board, options) => BoardWindow.open(browser, cluster.nodes[0].http, board, options);
+const copied = (window, part) => until('the link', async () => {
+  const text = await window.page.evaluate(() => navigator.clipboard.readText());
+  return text.includes(part) && text;
+});
+const names = async (window) => (await window.state()).people.map(({ name }) => name).sort();
 const mark = (window) => window.page.locator('.mark').textContent();
 const tools = (window) => window.page.locator('.App-toolbar').count();
 
 it('a token that allows only reading opens the board without tools', async () => {
-  const write = issuer.token({ drawing_team: 'write' }, { name: 'Ann' });
-  const ann = await open('team', { query: `#token=${write}` });
+  await ann.show(http, 'team', { query: `#token=${issuer.token({ drawing_team: 'write' }, { name: 'Ann' })}` });
   await ann.draw('r', [300, 300], [400, 400]);
-  await ann.saved();
-  const bob = await open('team', { query: `#token=${issuer.token({ drawing_team: 'read' }, { sub: 'bob' })}` });
-  await sameScene([ann, bob]);
-  assert.deepEqual([await tools(ann), await tools(bob), await mark(bob)], [1, 0, 'view only']);
-  const names = async () => (await ann.state()).people.map(({ name }) => name).sort();
-  await until('the name of the token is shown', async () => (await names()).includes('Ann'));
+  await bob.show(http, 'team', { query: `#token=${issuer.token({ drawing_team: 'read' }, { sub: 'bob' })}` });
+  await allHold([ann, bob], 1);
+  assert.deepEqual([await tools(ann), await tools(bob)], [1, 0]);
+  await until('the mark says so', async () => (await mark(bob)) === 'view only');
+  await until('the name of the token is shown', async () => (await names(ann)).includes('Ann'));
   assert.ok(!(await bob.page.title()).includes('token'));
-  assert.deepEqual([...ann.errors, ...bob.errors], []);
-  await ann.close();
-  await bob.close();
 });
 
-it('a link to an element leads there, without the token of the person who has copied it', async () => {
+it('a link to an element leads there, without the token of the person who has copied it', async (context) => {
   const token = issuer.token({ drawing_open: 'write' }, { sub: 'ann', name: 'Ann' });
-  const ann = await open('open', { query: `#token=${token}`, permissions: ['clipboard-read', 'clipboard-write'] });
-  await ann.draw('r', [700, 300], [800, 400]);
-  const [{ id }] = await sameScene([ann]);
+  await ann.show(http, 'open', { query: `&stay=1#token=${token}` });
+  await ann.add(shape('far', { x: 700 }));
+  await ann.saved();
   await ann.page.mouse.click(700, 350, { button: 'right' });
   await ann.page.getByText('Copy link to object').click();
-  const link = await until('the link', () => ann.page.evaluate(() => navigator.clipboard.readText()));
-  assert.equal(link, `${cluster.nodes[0].http}/?board=open&element=${id}`);
-  const bob = await open('open', { query: `&element=${id}`, viewport: { width: 500, height: 800 } });
+  const link = await copied(ann, 'element=');
+  assert.equal(link, `${http}/?board=open&stay=1&element=far`);
+  const size = bob.page.viewportSize();
+  await bob.page.setViewportSize({ width: 500, height: 800 });
+  context.after(() => bob.page.setViewportSize(size));
+  await bob.visit(link);
   await until('the element is in the window', async () => {
-    const [x, y] = (await bob.place(id)) ?? [-1, -1];
+    const [x, y] = (await bob.place('far')) ?? [-1, -1];
     return x > 0 && y > 0 && x < 500 && y < 800;
   });
   assert.equal(await bob.page.locator('.Toast').count(), 0);
   await ann.page.keyboard.press('Delete');
-  await ann.saved(); // also after a right click
-  for (const window of [ann, bob]) await window.close();
+  await allHold([ann, bob], 0); // also after a right click
+});
+
+it('a link with the key and a token for reading shows an encrypted board without tools; links never have the token of a person', async () => {
+  await ann.visit(`${http}/encrypted#new=empty&token=${issuer.token({ 'drawing_*': 'write' }, { sub: 'ann', name: 'Ann' })}`);
+  await ann.add(shape('box'));
+  await ann.saved();
+  await ann.page.click('[data-testid="collab-button"], .collab-button');
+  const link = await copied(ann, '/encrypted');
+  assert.match(link, /\/encrypted\?board=\w+#key=[\w-]{48}$/);
+  await bob.visit(`${link}&token=${issuer.token({ 'drawing_*': 'read' }, { sub: 'bob', name: 'Bob' })}`);
+  await allHold([ann, bob], 1);
+  assert.equal(await tools(bob), 0);
+  await until('names of tokens are shown', async () => (await names(ann)).join() === 'Ann,Bob');
 });
 
 it('without a token, the rights of anonymous people count', async () => {
-  const show = await open('show');
-  await until('no tools', async () => (await tools(show)) === 0);
-  const secret = await open('secret', { wait: false });
-  await until('no access', async () => (await mark(secret)) === 'no access');
-  for (const window of [show, secret]) await window.close();
+  await bob.show(http, 'show');
+  await until('no tools', async () => (await tools(bob)) === 0);
+  await bob.show(http, 'secret', { wait: false });
+  await until('no access', async () => (await mark(bob)) === 'no access');
 });
 
 it('a page over plain HTTP has neither hashes nor locks, and works', async () => {
-  const { port } = cluster.nodes[0];
-  const window = await BoardWindow.open(browser, `http://board.test:${port}`, 'open');
-  assert.equal(await window.page.evaluate(() => globalThis.isSecureContext), false);
-  await window.draw('r', [300, 300], [400, 400]);
-  await window.saved();
-  await window.page.reload();
-  await window.live();
-  assert.equal((await window.scene()).length, 1);
-  assert.deepEqual(window.errors, []);
-  await window.close();
+  await bob.show(`http://board.test:${cluster.nodes[0].port}`, 'plain');
+  assert.equal(await bob.page.evaluate(() => globalThis.isSecureContext), false);
+  await bob.draw('r', [300, 300], [400, 400]);
+  await bob.saved();
+  await bob.reload();
+  await bob.holds(1);
 });
 
 it("a person's library is on all boards", async () => {
-  const window = await open('open');
-  const shape = { id: 'a', type: 'rectangle', x: 0, y: 0, width: 10, height: 10, version: 1, versionNonce: 1 };
-  const item = { id: 'mine', status: 'unpublished', created: 1, elements: [shape] };
-  await window.page.evaluate((added) => globalThis.inkmesh.excalidraw.updateLibrary({ libraryItems: [added] }), item);
-  await sleep(500); // the browser stores it
-  await window.page.reload();
-  await window.live();
-  const library = () => window.page.evaluate(() => new Promise((resolve) => {
+  await ann.show(http, 'open');
+  const item = { id: 'mine', status: 'unpublished', created: 1, elements: [shape('a')] };
+  await ann.page.evaluate((added) => globalThis.inkmesh.excalidraw.updateLibrary({ libraryItems: [added] }), item);
+  await until('the browser has stored it', async () => (await ann.kept()).some(({ text }) => text.includes('"mine"')));
+  await ann.show(http, 'plain');
+  const library = () => ann.page.evaluate(() => new Promise((resolve) => {
     const read = (items) => {
       resolve(items.map(({ id }) => id));
       return items;
@@ -95,5 +109,4 @@ it("a person's library is on all boards", async () => {
     globalThis.inkmesh.excalidraw.updateLibrary({ libraryItems: read });
   }));
   await until('the shape is there', async () => (await library()).includes('mine'));
-  await window.close();
 });

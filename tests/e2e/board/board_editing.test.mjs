@@ -1,22 +1,25 @@
 // Two people edit one board at the same moment. Excalidraw changes elements by itself in some of these cases, or forgets them.
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, it } from 'node:test';
-import { BoardWindow, sameScene, storedNow } from '../support/board.mjs';
+import { BoardWindow, allHold, post, sameScene, shape, storedElements } from '../support/board.mjs';
 import { launch } from '../support/browser.mjs';
 import { Cluster } from '../support/cluster.mjs';
-import { sleep, until } from '../support/process.mjs';
+import { until } from '../support/process.mjs';
 
 const BOARD = 'editing';
+const STORE_TEXT_MS = 2_000; // of web/excalidraw/binding.js
 
 let cluster;
+let node;
 let browser;
 let ann;
 let bob;
+const open = async () => (await BoardWindow.lean(browser)).show(node.http, BOARD);
 before(async () => {
-  cluster = await Cluster.start();
+  cluster = await Cluster.start({ nodes: 1 });
+  [node] = cluster.nodes;
   browser = await launch();
-  ann = await BoardWindow.open(browser, cluster.nodes[0].http, BOARD);
-  bob = await BoardWindow.open(browser, cluster.nodes[1].http, BOARD);
+  [ann, bob] = await Promise.all([open(), open()]);
 });
 after(async () => {
   const errors = [ann, bob].flatMap((window) => window?.errors ?? []);
@@ -25,7 +28,7 @@ after(async () => {
   assert.deepEqual(errors, []);
 });
 
-const history = async () => (await cluster.nodes[2].history(`drawing_${BOARD}`)).strokes;
+const history = async () => (await node.history(`drawing_${BOARD}`)).strokes;
 
 beforeEach(async () => {
   await until('an empty board', async () => {
@@ -33,7 +36,7 @@ beforeEach(async () => {
     await ann.page.keyboard.press('Control+a');
     await ann.page.keyboard.press('Delete'); // of a frame, the shapes in it stay
     return (await sameScene([ann, bob])).length === 0;
-  }, 30_000);
+  });
 });
 
 it('receiving is not editing: shapes drawn at the same moment are stored once', async () => {
@@ -41,8 +44,8 @@ it('receiving is not editing: shapes drawn at the same moment are stored once', 
   await Promise.all([ann, bob].map(async (window, row) => {
     for (let i = 0; i < 3; ++i) await window.draw('r', [300 + i * 150, 250 + row * 200], [400 + i * 150, 350 + row * 200]);
   }));
-  assert.equal((await sameScene([ann, bob])).length, 6);
-  await sleep(1_000);
+  await allHold([ann, bob], 6);
+  await sameScene([ann, bob]); // what a page takes for an edit is stored now
   assert.equal((await history()).length, known + 6);
 });
 
@@ -68,8 +71,7 @@ it('the colour of the canvas is shared, undone, and there after a reload', async
   await ann.page.keyboard.press('Control+z');
   await sameScene([ann, bob]);
   assert.equal(await color(ann), second, "the undo leaves the other person's choice");
-  await bob.page.reload();
-  await bob.live();
+  await bob.reload();
   await shows(bob, second);
 });
 
@@ -80,7 +82,7 @@ it('a quick second shape does not cut off the first one', async () => {
   for (const x of [300, 500]) {
     await mouse.move(x, 300);
     await mouse.down();
-    await mouse.move(x + 100, 400, { steps: 3 });
+    await mouse.move(x + 100, 400);
     await mouse.up();
   }
   await ann.page.keyboard.press('q');
@@ -88,22 +90,24 @@ it('a quick second shape does not cut off the first one', async () => {
 });
 
 it('a shape does not move under the hand that drags it, and both changes are kept', async () => {
-  await ann.draw('r', [300, 300], [400, 400]);
+  await ann.add(shape('held'));
   const [{ id, x, y }] = await sameScene([ann, bob]);
+  const held = (elements) => elements.find((element) => element.id === id);
   const { mouse } = ann.page;
   await ann.select(id);
   await mouse.move(350, 350);
   await mouse.down();
-  await mouse.move(450, 350, { steps: 5 });
+  await mouse.move(450, 350);
+  await bob.when('bob sees it move', (elements) => held(elements).x === x + 100);
   await bob.change(id, { strokeColor: '#e03131', y: y + 200 });
   await bob.saved();
-  await sleep(500);
-  const held = JSON.parse((await ann.scene())[0]);
-  assert.deepEqual([held.x, held.y, held.strokeColor], [x + 100, y, '#1e1e1e'], 'while it is dragged');
-  await mouse.move(500, 350, { steps: 5 });
+  await post(node, `drawing_${BOARD}`, { data: { e: shape('later', { x: 800, index: 'b10' }) } });
+  const now = held(await ann.holds(2));
+  assert.deepEqual([now.x, now.y, now.strokeColor], [x + 100, y, '#1e1e1e'], 'while it is dragged');
+  await mouse.move(500, 350);
   await mouse.up();
-  const [shape] = await sameScene([ann, bob]);
-  assert.deepEqual([shape.x, shape.y, shape.strokeColor], [x + 150, y + 200, '#e03131'], 'ann has changed x only');
+  const both = held(await sameScene([ann, bob]));
+  assert.deepEqual([both.x, both.y, both.strokeColor], [x + 150, y + 200, '#e03131'], 'ann has changed x only');
 });
 
 it('a pen line that is too large for a stroke loses points, and others see it', async () => {
@@ -117,49 +121,45 @@ it('a pen line that is too large for a stroke loses points, and others see it', 
 });
 
 it('elements that an application takes out of the scene come back', async () => {
-  await ann.draw('r', [300, 300], [400, 400]);
-  await ann.draw('o', [500, 300], [600, 400]);
+  await ann.add(shape('first'), shape('second', { x: 500 }));
   const scene = await sameScene([ann, bob]);
   await ann.page.evaluate(() => globalThis.inkmesh.excalidraw.updateScene({ elements: [] }));
-  assert.deepEqual(await until('back', async () => {
-    const now = await sameScene([ann, bob]);
-    return now.length === 2 && now;
-  }), scene);
+  assert.deepEqual(await allHold([ann, bob], 2), scene);
 });
 
 it('an empty text is nothing to others, and a text is stored while it is typed', async () => {
   const { keyboard, mouse } = ann.page;
   await keyboard.press('t');
   await mouse.click(500, 300);
-  await sleep(2_500);
-  assert.deepEqual(await bob.scene(), []);
-  await keyboard.type('half a sen');
-  const texts = async () => storedNow(await history()).map(({ data }) => data.e?.text);
-  await until('stored while the text is open', async () => (await texts()).includes('half a sen'));
-  await keyboard.type('tence');
+  await ann.pass(STORE_TEXT_MS);
+  await post(node, `drawing_${BOARD}`, { data: { e: shape('behind', { x: 800, index: 'b11' }) } });
+  await bob.when('only the shape behind it', (elements) => elements.map(({ id }) => id).join() === 'behind');
+  await ann.type('half a sen');
+  await until('stored while the text is open', async () => (await storedElements(node, BOARD)).some(({ text }) => text === 'half a sen'));
+  await ann.type('tence');
   await keyboard.press('Escape');
-  assert.deepEqual((await sameScene([ann, bob])).map(({ text }) => text), ['half a sentence']);
+  assert.deepEqual((await sameScene([ann, bob])).flatMap(({ text }) => text ?? []), ['half a sentence']);
 });
 
 it('a shape goes back when the browser of the person who drags it ends', async () => {
-  await ann.draw('r', [300, 300], [400, 400]);
+  await ann.add(shape('dragged'));
   const [{ id, x }] = await sameScene([ann, bob]);
-  const cleo = await BoardWindow.open(browser, cluster.nodes[2].http, BOARD);
+  const cleo = await open();
+  await cleo.holds(1);
   await cleo.select(id);
   const [left, top] = await cleo.place(id);
   await cleo.page.mouse.move(left, top);
   await cleo.page.mouse.down();
-  await cleo.page.mouse.move(left + 100, top, { steps: 5 });
-  const place = async () => JSON.parse((await ann.scene())[0]).x;
-  await until('ann sees it move', async () => (await place()) > x);
+  await cleo.page.mouse.move(left + 100, top);
+  await ann.when('ann sees it move', ([box]) => box.x > x);
   const devtools = await cleo.context.newCDPSession(cleo.page);
   devtools.send('Page.crash').catch(() => {}); // it has no answer
-  await until('it is back', async () => (await place()) === x, 15_000);
+  await ann.when('it is back', ([box]) => box.x === x);
   await cleo.close();
 });
 
 it("others see a person's name, pointer, selection, and the part of the board that they look at", async () => {
-  await ann.draw('r', [300, 300], [400, 400]);
+  await ann.add(shape('chosen'));
   const [{ id }] = await sameScene([ann, bob]);
   await ann.select(id);
   await ann.page.mouse.move(700, 500);
@@ -167,16 +167,15 @@ it("others see a person's name, pointer, selection, and the part of the board th
     const { collaborators, scrollX } = globalThis.inkmesh.excalidraw.getAppState();
     return { scrollX, people: [...collaborators.values()].filter(({ isCurrentUser }) => !isCurrentUser) };
   });
-  const name = (await ann.state()).people.find(({ isSelf }) => isSelf).name;
-  const [person] = await until('the pointer', async () => {
-    const { people } = await seen();
-    return people[0]?.selectedElementIds[id] && people[0].pointer?.x > 0 && people;
-  });
+  const { name } = await until('the own name', async () => (await ann.state()).people.find(({ isSelf }) => isSelf));
+  const person = await until('the pointer', async () =>
+    (await seen()).people.find(({ selectedElementIds, pointer }) => selectedElementIds[id] && pointer?.x > 0));
   assert.match(name, /^[A-Z][a-z]+ [A-Z][a-z]+$/);
   assert.equal(person.username, name);
   await bob.page.evaluate(({ socketId, username }) => globalThis.inkmesh.excalidraw.updateScene({
     appState: { userToFollow: { socketId, username } },
   }), person);
+  await bob.pass();
   const before = (await seen()).scrollX;
   await ann.page.mouse.wheel(600, 0);
   await until('bob follows', async () => (await seen()).scrollX < before - 300);
@@ -186,7 +185,7 @@ it('arrows, labels and frames that belong to a shape move with it, and nothing i
   const { keyboard } = ann.page;
   await ann.draw('r', [300, 250], [420, 330]);
   await keyboard.press('Enter');
-  await keyboard.type('start');
+  await ann.type('start');
   await keyboard.press('Escape');
   await ann.draw('o', [650, 450], [770, 530]);
   await ann.draw('a', [425, 290], [645, 490]);
@@ -204,45 +203,29 @@ it('arrows, labels and frames that belong to a shape move with it, and nothing i
     assert.notEqual(find(moved, kind).y, find(scene, kind).y, `the ${kind} has moved`);
   }
   const known = (await history()).length;
-  await sleep(2_000);
+  await Promise.all([ann, bob].map((window) => window.pass(1_000))); // the binding looks for changes once a second
+  await sameScene([ann, bob]);
   assert.equal((await history()).length, known);
 });
 
 it('a program clears the drawing, and people go on', async () => {
-  await ann.draw('r', [300, 300], [400, 400]);
+  await ann.add(shape('cleared'));
   await sameScene([ann, bob]);
   const removes = {};
   for (const { origin, seq } of await history()) removes[origin] = [[1, seq]];
-  const post = (stroke) => fetch(`${cluster.nodes[2].http}/channels/drawing_${BOARD}/strokes`, {
-    method: 'POST', body: JSON.stringify({ client: 'backend', ...stroke }),
-  });
-  await post({ op: 1, removes });
   const broken = { type: 'freedraw', version: 1, versionNonce: 1 };
-  await post({ op: 2, data: { e: { ...broken, id: 'a' } } });
-  await post({ op: 3, data: { e: { ...broken, id: 'b', x: 1, y: 1, width: 1, height: 1, points: [[0, 0], [1, 1]] } } });
-  const ids = async (window) => (await window.scene()).map((element) => JSON.parse(element).id);
-  for (const window of [ann, bob]) await until('only the sound line', async () => (await ids(window)).join() === 'b');
+  const sound = { ...broken, id: 'b', x: 1, y: 1, width: 1, height: 1, points: [[0, 0], [1, 1]] };
+  for (const stroke of [{ removes }, { data: { e: { ...broken, id: 'a' } } }, { data: { e: sound } }]) {
+    await post(node, `drawing_${BOARD}`, stroke);
+  }
+  for (const window of [ann, bob]) await window.when('only the sound line', (elements) => elements.map(({ id }) => id).join() === 'b');
   await bob.draw('o', [300, 300], [400, 400]);
   assert.deepEqual((await sameScene([ann, bob])).map(({ type }) => type).sort(), ['ellipse', 'freedraw']);
 });
 
 it('a name that is too long is explained', async () => {
   const page = await ann.context.newPage();
-  await page.goto(`${cluster.nodes[0].http}/?board=${'x'.repeat(200)}`);
+  await page.goto(`${node.http}/?board=${'x'.repeat(200)}`);
   await page.getByText("The board's name is too long.").waitFor();
   await page.close();
-});
-
-it('the mark tells whether changes are safe', async () => {
-  const shows = (text) => until(text, async () => (await ann.page.locator('.mark').textContent()) === text);
-  await ann.draw('r', [300, 300], [400, 400]);
-  await shows('saved on 2 nodes');
-  await ann.disconnect();
-  await shows('offline');
-  for (const x of [450, 600]) await ann.draw('r', [x, 300], [x + 100, 400]);
-  for (let i = 0; i < 3; ++i) await ann.page.keyboard.press('ArrowUp'); // of an element, only the last version waits
-  await shows('offline: 2 changes waiting');
-  await ann.connect();
-  await shows('saved on 2 nodes');
-  assert.equal((await sameScene([ann, bob])).length, 3);
 });

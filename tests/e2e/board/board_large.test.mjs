@@ -1,89 +1,39 @@
-// A board with 5,000 elements. The limits are for the processor time of the page's main thread, so a busy machine does not matter.
+// What a board costs in bytes and in writes of the browser, also with many shapes. bench/goals/board.mjs measures its speed.
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
-import { BoardWindow } from '../support/board.mjs';
+import { BoardWindow, storedElements } from '../support/board.mjs';
 import { launch } from '../support/browser.mjs';
-import { Client } from '../support/client.mjs';
 import { Cluster } from '../support/cluster.mjs';
-import { patience, until } from '../support/process.mjs';
+import { bytesToOpen, circle, grab, manyShapes } from '../support/large_board.mjs';
+import { until } from '../support/process.mjs';
 
-const ELEMENTS = 5_000;
-const AUTHORS = 5; // a node takes about a thousand publishes of each at once
-const AT_ONCE = 2_000;
-const TASK_MS = 200; // the editor itself needs about half of it
-const OPEN_MS = 3_000;
-const FRAME_MS = 20; // 50 frames a second
-const FRAMES = 200;
-const BITS_PER_MS = 10_000; // 10 Mbit/s
-const ROUND_TRIP_MS = 40;
-const ROUND_TRIPS = 8; // for the page, its files, and the WebSocket
+const SHAPES = 600; // many times the publishes that a client has on their way
+const PAGE_BYTES_MAX = 1_250_000; // a second at 10 Mbit/s
+const SIGNALS = 5;
 
 let cluster;
+let node;
 let browser;
+let ann;
+let pageBytes;
 before(async () => {
-  cluster = await Cluster.start();
+  cluster = await Cluster.start({ nodes: 1 });
+  [node] = cluster.nodes;
   browser = await launch();
+  ann = await BoardWindow.lean(browser);
+  pageBytes = await bytesToOpen(ann, `${node.http}/?board=many`);
 });
 after(async () => {
   await browser?.close();
   await cluster?.stop();
 });
 
-const element = (i) => ({
-  id: `shape-${i}`, type: ['rectangle', 'ellipse', 'diamond'][i % 3], x: (i % 100) * 120, y: Math.floor(i / 100) * 90, width: 100,
-  height: 70, angle: 0, strokeColor: '#1e1e1e', backgroundColor: '#a5d8ff', fillStyle: 'solid', strokeWidth: 2,
-  strokeStyle: 'solid', roughness: 1, opacity: 100, groupIds: [], frameId: null, index: `b${String(i).padStart(4, '0')}V`,
-  roundness: null, seed: i + 1, version: 1, versionNonce: i + 1, isDeleted: false, boundElements: [], updated: 1, link: null,
-  locked: false,
+it('people can draw after few bytes', () => {
+  assert.ok(pageBytes > 100_000 && pageBytes < PAGE_BYTES_MAX, `${pageBytes} bytes`);
 });
 
-/** Moves the pointer in a circle, one step a frame. Returns the processor time of a frame in ms, and the bytes sent. */
-async function circle(window, devtools, [x, y]) {
-  let bytes = 0;
-  const count = ({ response }) => (bytes += response.payloadData.length);
-  devtools.on('Network.webSocketFrameSent', count);
-  const before = await time(devtools);
-  await window.page.evaluate(([left, top, frames]) => new Promise((resolve) => {
-    const canvas = document.querySelector('canvas.interactive');
-    let frame = 0;
-    const step = () => {
-      const place = { clientX: left + 150 * Math.sin(frame / 20), clientY: top + 100 * Math.cos(frame / 20) };
-      canvas.dispatchEvent(new PointerEvent('pointermove', { ...place, pointerId: 1, bubbles: true }));
-      if (++frame < frames) requestAnimationFrame(step);
-      else resolve();
-    };
-    step();
-  }), [x, y, FRAMES]);
-  const ms = ((await time(devtools)) - before) / FRAMES;
-  devtools.off('Network.webSocketFrameSent', count);
-  return { ms, bytes };
-}
-
-/** The processor time of the page's main thread, in ms. */
-async function time(devtools) {
-  const { metrics } = await devtools.send('Performance.getMetrics');
-  return metrics.find(({ name }) => name === 'TaskDuration').value * 1_000;
-}
-
-it('the first drawing is possible within 2 s at 10 Mbit/s', async () => {
-  const context = await browser.newContext();
-  const page = await context.newPage();
-  const devtools = await context.newCDPSession(page);
-  await devtools.send('Performance.enable', { timeDomain: 'threadTicks' });
-  await devtools.send('Network.enable');
-  let bytes = 0;
-  devtools.on('Network.loadingFinished', ({ encodedDataLength }) => (bytes += encodedDataLength));
-  await page.goto(`${cluster.nodes[0].http}/?board=first`);
-  await page.waitForFunction(() => globalThis.inkmesh?.excalidraw?.getAppState().isLoading === false, undefined, { timeout: 60_000 });
-  const [loadMs, workMs] = [(bytes * 8) / BITS_PER_MS, await time(devtools)];
-  console.log(`${Math.round(bytes / 1000)} KB in ${Math.round(loadMs)} ms, and ${Math.round(workMs)} ms of work`);
-  assert.ok(loadMs + workMs + ROUND_TRIPS * ROUND_TRIP_MS < 2_000 * patience);
-  await context.close();
-});
-
-it('2,000 new shapes at once: the page goes on answering, and the browser stores them together', async () => {
-  const window = await BoardWindow.open(browser, cluster.nodes[0].http, 'many');
-  await window.page.evaluate(() => {
+it('hundreds of new shapes at once: the browser stores them together, and one undo takes them back', async () => {
+  await ann.page.evaluate(() => {
     const { transaction } = IDBDatabase.prototype;
     globalThis.transactions = 0;
     IDBDatabase.prototype.transaction = function counted(...options) {
@@ -91,60 +41,36 @@ it('2,000 new shapes at once: the page goes on answering, and the browser stores
       return transaction.apply(this, options);
     };
   });
-  await browser.startTracing(window.page, { categories: ['disabled-by-default-devtools.timeline'] });
-  await window.page.evaluate(
-    (text) => globalThis.inkmesh.excalidraw.updateScene({ elements: JSON.parse(text), captureUpdate: 'IMMEDIATELY' }),
-    JSON.stringify(Array.from({ length: AT_ONCE }, (_, i) => element(i))));
-  await until('it is stored', async () => {
-    const { strokes } = await cluster.nodes[0].history('drawing_many');
-    return strokes.length === AT_ONCE;
-  }, 120_000, 500);
-  await window.saved(60_000);
-  const { traceEvents } = JSON.parse(await browser.stopTracing());
-  const threadOf = ({ pid, tid }) => `${pid} ${tid}`;
-  const main = new Set(traceEvents.filter(({ args }) => args?.name === 'CrRendererMain').map(threadOf));
-  const tasks = traceEvents.filter((event) => event.name === 'RunTask' && main.has(threadOf(event)));
-  const longest = Math.max(...tasks.map(({ tdur = 0 }) => tdur / 1_000));
-  const transactions = await window.page.evaluate(() => globalThis.transactions);
-  console.log(`longest task: ${Math.round(longest)} ms; ${transactions} transactions`);
-  assert.ok(longest > 0 && longest < TASK_MS * patience, `a task of ${longest} ms`);
-  assert.ok(transactions < AT_ONCE / 4, `${transactions} transactions`);
-  await window.page.keyboard.press('Control+z');
-  await until('one undo takes all back', async () => (await window.scene()).length === 0);
-  await window.close();
+  await ann.add(...manyShapes(SHAPES));
+  await ann.saved();
+  assert.equal((await storedElements(node, 'many')).length, SHAPES);
+  const transactions = await ann.page.evaluate(() => globalThis.transactions);
+  assert.ok(transactions < SHAPES / 4, `${transactions} transactions`);
+  await ann.page.keyboard.press('Control+z');
+  await ann.holds(0);
+  await ann.page.keyboard.press('Control+Shift+z');
+  await ann.saved();
 });
 
-it('opens quickly, and a shape is dragged smoothly and with few bytes', async () => {
-  const authors = Array.from({ length: AUTHORS }, (_, i) => new Client({ urls: [cluster.urls[i % 3]], name: `author-${i}` }));
-  await Promise.all(Array.from({ length: ELEMENTS }, (_, i) => authors[i % AUTHORS].publish('drawing_large', { e: element(i) })));
-  for (const author of authors) await author.close();
-
-  const other = await BoardWindow.open(browser, cluster.nodes[1].http, 'large', { viewport: { width: 400, height: 300 } });
-  const window = await BoardWindow.open(browser, cluster.nodes[0].http, 'large');
-  const devtools = await window.context.newCDPSession(window.page);
-  await devtools.send('Performance.enable', { timeDomain: 'threadTicks' });
-  await devtools.send('Network.enable');
-  await window.page.reload();
-  await until('all elements are shown', async () => (await window.scene()).length === ELEMENTS, 60_000, 500);
-  const openMs = await time(devtools);
-
-  const middle = [640, 400];
-  const looking = await circle(window, devtools, middle);
-  const id = await window.page.evaluate(([x, y]) => {
-    const { excalidraw } = globalThis.inkmesh;
-    const { scrollX, scrollY } = excalidraw.getAppState();
-    const distance = (shape) => Math.hypot(shape.x + 50 + scrollX - x, shape.y + 35 + scrollY - y);
-    return excalidraw.getSceneElements().reduce((a, b) => (distance(a) < distance(b) ? a : b)).id;
-  }, middle);
-  const place = await window.place(id);
-  await window.page.mouse.move(...place);
-  await window.page.mouse.down();
-  const dragging = await circle(window, devtools, place);
-  await window.page.mouse.up();
-  console.log(`open: ${Math.round(openMs)} ms; a frame: ${looking.ms.toFixed(1)} ms, while dragging ${dragging.ms.toFixed(1)} ms; `
-    + `bytes sent for ${FRAMES} frames: ${looking.bytes}, while dragging ${dragging.bytes}`);
-  assert.ok(openMs < OPEN_MS * patience, `open: ${openMs} ms`);
-  assert.ok(dragging.ms < FRAME_MS * patience, `a frame: ${dragging.ms} ms`);
-  assert.ok(looking.bytes > 0 && dragging.bytes < 3 * looking.bytes, `${dragging.bytes} bytes, without dragging ${looking.bytes}`);
-  assert.deepEqual([...window.errors, ...other.errors], []);
+it('a newcomer sees all of them, and a shape is dragged for few more bytes than the pointer costs', async () => {
+  const bob = await (await BoardWindow.lean(browser, { viewport: { width: 400, height: 300 } })).show(node.http, 'many');
+  await until('all are shown', () => bob.page.evaluate((count) => globalThis.inkmesh.excalidraw.getSceneElements().length === count, SHAPES));
+  /** The mean size of the signals that a moving pointer causes. */
+  const bytesOfSignal = async (centre, isWanted) => {
+    const signals = [];
+    await until(`${SIGNALS} signals`, async () => {
+      const sent = (await circle(ann, centre, 10)).map((text) => JSON.parse(text));
+      signals.push(...sent.filter(({ type, data }) => type === 'signal' && isWanted(data)));
+      return signals.length >= SIGNALS;
+    });
+    return JSON.stringify(signals).length / signals.length;
+  };
+  await ann.page.keyboard.press('Escape');
+  const looking = await bytesOfSignal([640, 300], ({ changes }) => changes.length === 0);
+  const known = (await node.history('drawing_many')).strokes.length;
+  const dragging = await bytesOfSignal(await grab(ann, [640, 300]), ({ changes }) => changes.length > 0);
+  assert.equal((await node.history('drawing_many')).strokes.length, known, 'nothing is stored during the drag');
+  await ann.page.mouse.up();
+  assert.ok(dragging < 3 * looking, `${dragging} bytes, without dragging ${looking}`);
+  assert.deepEqual([...ann.errors, ...bob.errors], []);
 });

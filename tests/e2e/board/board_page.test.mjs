@@ -1,16 +1,18 @@
 // The board's page adds to Excalidraw: room for everything in small windows, the keyboard, links, and a memory.
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
-import { BoardWindow, sameScene } from '../support/board.mjs';
+import { BoardWindow, allHold, sameScene, shape } from '../support/board.mjs';
 import { launch } from '../support/browser.mjs';
 import { Cluster } from '../support/cluster.mjs';
-import { sleep, until } from '../support/process.mjs';
+import { until } from '../support/process.mjs';
 
 let cluster;
+let http;
 let browser;
 let ann;
 before(async () => {
-  cluster = await Cluster.start();
+  cluster = await Cluster.start({ nodes: 1 });
+  [{ http }] = cluster.nodes;
   browser = await launch();
   ann = await open('page');
 });
@@ -19,7 +21,7 @@ after(async () => {
   await cluster?.stop();
 });
 
-const open = (board, options) => BoardWindow.open(browser, cluster.nodes[0].http, board, options);
+const open = async (board, options) => (await BoardWindow.lean(browser, options)).show(http, board);
 const stateOf = (window, ...names) => window.page.evaluate((wanted) => {
   const appState = globalThis.inkmesh.excalidraw.getAppState();
   return wanted.map((name) => appState[name]);
@@ -30,7 +32,7 @@ it('without a pointer: a shape, a text in it, and the next shape', async () => {
   await keyboard.press('d');
   await keyboard.press('Enter');
   await keyboard.press('Enter');
-  await keyboard.type('begin');
+  await ann.type('begin');
   await keyboard.press('Escape');
   await keyboard.press('Control+ArrowRight');
   await keyboard.up('Control');
@@ -38,16 +40,14 @@ it('without a pointer: a shape, a text in it, and the next shape', async () => {
   assert.deepEqual(scene.map(({ type }) => type).sort(), ['arrow', 'diamond', 'diamond', 'text']);
 });
 
-it('opens with nonsense in the memory', async () => {
-  const { http } = cluster.nodes[0];
-  const tools = { currentItemOpacity: {}, currentItemBackgroundColor: null };
-  const value = JSON.stringify({ tools, place: { board: 'page', at: { scrollX: 'a', scrollY: null, zoom: { value: 'b' } } } });
-  const storageState = { cookies: [], origins: [{ origin: http, localStorage: [{ name: 'inkmesh.view', value }] }] };
-  const window = await open('page', { storageState });
-  await window.draw('r', [900, 500], [1000, 600]);
-  await sameScene([window, ann]);
-  assert.deepEqual(window.errors, []);
-  await window.close();
+it('has no tools that cannot work', async () => {
+  const trigger = ann.page.locator('.App-toolbar__extra-tools-trigger');
+  await trigger.click();
+  const tools = ann.page.locator('.App-toolbar__extra-tools-dropdown .dropdown-menu-item:visible');
+  await tools.first().waitFor();
+  assert.deepEqual(await tools.locator('.dropdown-menu-item__text').allTextContents(), ['Frame tool', 'Laser pointer']);
+  await trigger.click();
+  assert.deepEqual(ann.errors, []);
 });
 
 it('a reload keeps the place and the tools, and another board only the tools', async () => {
@@ -55,68 +55,65 @@ it('a reload keeps the place and the tools, and another board only the tools', a
   await ann.page.evaluate(() => globalThis.inkmesh.excalidraw.updateScene({
     appState: { scrollX: 321, scrollY: 123, zoom: { value: 0.5 }, currentItemStrokeColor: '#e03131' },
   }));
-  await ann.page.reload();
-  await ann.live();
+  await ann.pass();
+  await ann.reload();
   assert.deepEqual(await stateOf(ann, ...names), [321, 123, { value: 0.5 }, '#e03131']);
-  await ann.page.goto(`${cluster.nodes[1].http}/?board=other`);
-  await ann.page.goto(`${cluster.nodes[0].http}/?board=other`);
-  await ann.live();
+  await ann.show(http, 'other');
   assert.deepEqual(await stateOf(ann, ...names), [0, 0, { value: 1 }, '#e03131']);
 });
 
 it('a name that is too long is cut, and does not keep its person away', async () => {
-  const window = await open('page');
-  window.page.once('dialog', (dialog) => dialog.accept('王'.repeat(60)));
-  await window.page.getByTestId('main-menu-trigger').click();
-  await window.page.getByText('Your name').click();
-  const names = async () => (await window.state()).people.map(({ name }) => name);
+  ann.page.once('dialog', (dialog) => dialog.accept('王'.repeat(60)));
+  await ann.page.getByTestId('main-menu-trigger').click();
+  await ann.page.getByText('Your name').click();
+  const names = async () => (await ann.state()).people.map(({ name }) => name);
   await until('the new name', async () => (await names()).includes('王'.repeat(33)));
-  await window.page.reload();
-  await window.live();
-  await window.close();
+  await ann.reload();
+});
+
+it('opens with nonsense in the memory', async () => {
+  const tools = { currentItemOpacity: {}, currentItemBackgroundColor: null };
+  const value = JSON.stringify({ tools, place: { board: 'other', at: { scrollX: 'a', scrollY: null, zoom: { value: 'b' } } } });
+  await ann.page.goto(`${http}/readyz`);
+  await ann.page.evaluate((text) => localStorage.setItem('inkmesh.view', text), value);
+  await ann.show(http, 'other');
+  await ann.draw('r', [900, 500], [1000, 600]);
+  await allHold([ann], 1);
+  await ann.reload();
+  await ann.holds(1);
+  await ann.leave();
 });
 
 it('everything has room from the width of a small tablet on, and nothing moves while people draw', async () => {
-  const bob = await open('room');
-  for (const width of [740, 801, 951, 1_280]) {
-    const window = await open('room', { viewport: { width, height: 800 } });
-    const boxes = () => window.page.evaluate(() => [
+  const [bob] = await Promise.all([open('room'), ann.show(http, 'room')]);
+  const boxes = async () => {
+    await until('both are shown', async () => (await bob.page.locator('.CollabButton-collaborators').textContent()) === '2');
+    await bob.painted(); // the editor measures how many faces have room
+    return bob.page.evaluate(() => [
       '.App-toolbar', '.collab-button', '.sidebar-trigger', '.mark',
     ].map((name) => document.querySelector(name).getBoundingClientRect()).map(({ left, right }) => [left, right]));
-    await until('both are shown', async () => (await window.page.locator('.CollabButton-collaborators').textContent()) === '2');
-    await sleep(200); // the editor measures how many faces have room
+  };
+  for (const width of [740, 801, 951, 1_280]) {
+    await bob.page.setViewportSize({ width, height: 800 });
+    await until('the editor has the size', async () => (await stateOf(bob, 'width'))[0] === width);
     const before = await boxes();
-    await window.draw('r', [width - 200, 300], [width - 100, 400]);
-    await window.saved();
+    await bob.draw('r', [width - 200, 300], [width - 100, 400]);
+    await bob.saved();
     const after = await boxes();
     assert.ok(after.every(([left, right]) => left >= 0 && right <= width), `${width}: ${after}`);
     assert.deepEqual(after.slice(0, 3), before.slice(0, 3));
-    await window.close();
   }
-  await bob.close();
+  await Promise.all([ann.leave(), bob.close()]);
 });
 
-it('on a phone, the mark can be read above a drawing', async () => {
-  const phone = await open('phone', { viewport: { width: 390, height: 800 }, hasTouch: true, isMobile: true });
+it('on a phone, the mark can be read above a drawing, and the page speaks the language of the browser', async () => {
+  const phone = await open('phone', { viewport: { width: 390, height: 800 }, hasTouch: true, isMobile: true, locale: 'de-AT' });
   const background = await phone.page.locator('.on-phone').evaluate((place) => getComputedStyle(place).backgroundColor);
   assert.equal(background, 'rgb(255, 255, 255)');
+  await phone.add(shape('box'));
+  await until('the mark', async () => (await phone.page.locator('.mark').textContent()) === 'auf 1 Knoten gespeichert');
+  await phone.page.getByTestId('main-menu-trigger').click();
+  await phone.page.getByText('Neue Tafel').waitFor();
+  assert.deepEqual(phone.errors, []);
   await phone.close();
-});
-
-it('speaks the language of the browser', async () => {
-  const window = await open('language', { locale: 'de-AT' });
-  await window.draw('r', [600, 300], [700, 400]);
-  const mark = () => window.page.locator('.mark').textContent();
-  await until('the mark', async () => /^auf [23] Knoten gespeichert$/.test(await mark()));
-  await window.page.getByTestId('main-menu-trigger').click();
-  assert.equal(await window.page.getByText('Neue Tafel').count(), 1);
-  assert.deepEqual(window.errors, []);
-  await window.close();
-});
-
-it('has no tools that cannot work', async () => {
-  await ann.page.locator('.App-toolbar__extra-tools-trigger').click();
-  const tools = ann.page.locator('.App-toolbar__extra-tools-dropdown .dropdown-menu-item:visible');
-  assert.deepEqual(await tools.locator('.dropdown-menu-item__text').allTextContents(), ['Frame tool', 'Laser pointer']);
-  assert.deepEqual(ann.errors, []);
 });

@@ -1,6 +1,6 @@
 // A client with the right to write can publish any JSON. No stroke and no signal stops the board for others.
 import assert from 'node:assert/strict';
-import { after, before, it } from 'node:test';
+import { after, afterEach, before, it } from 'node:test';
 import { BoardWindow } from '../support/board.mjs';
 import { launch } from '../support/browser.mjs';
 import { Cluster } from '../support/cluster.mjs';
@@ -10,11 +10,14 @@ import { Wire } from '../support/wire.mjs';
 let cluster;
 let node;
 let browser;
+let ann;
 before(async () => {
   cluster = await Cluster.start({ nodes: 1 });
   [node] = cluster.nodes;
   browser = await launch();
+  ann = await BoardWindow.lean(browser);
 });
+afterEach(() => ann.leave());
 after(async () => {
   await browser?.close();
   await cluster?.stop();
@@ -42,37 +45,38 @@ it('strokes that make no sense do not stop the board', async () => {
     assert.equal(answer.type, 'ack', answer.text);
   }
   await wire.close();
-  const ann = await BoardWindow.open(browser, node.http, 'strokes');
-  const before = await ann.scene();
-  assert.ok(before.some((element) => element.includes('"good"')));
+  await ann.show(node.http, 'strokes');
+  const before = await ann.when('the sound shape', (elements) => elements.some(({ id }) => id === 'good'));
   await ann.page.keyboard.press('Control+a');
   await ann.page.keyboard.press('ArrowRight');
   await ann.draw('r', [700, 500], [800, 600]);
   await ann.saved();
   assert.equal((await ann.scene()).length, before.length + 1);
-  assert.deepEqual(ann.errors, []);
-  await ann.close();
 });
 
-it('signals that make no sense spoil neither the list of people nor the changes of others', async () => {
+it('signals that make no sense spoil neither the list of people nor the changes of others', async (context) => {
   const channel = 'drawing_signals';
   const wire = await Wire.open(node.ws, { hello: 'mallory' });
   await wire.ask({ type: 'publish', id: 1, op: 1, channel, data: { e: box('good') } });
-  const ann = await BoardWindow.open(browser, node.http, 'signals');
+  await ann.show(node.http, 'signals');
+  await ann.holds(1);
   await wire.ask({ type: 'subscribe', id: 2, channel });
   await wire.ask({ type: 'presence', id: 3, channel });
+  await ann.page.evaluate((name) => {
+    globalThis.inkmesh.client.subscribe(name).on('signal', () => (globalThis.hasSignal = true));
+  }, channel);
   const changes = [box('good', { version: Number.MAX_SAFE_INTEGER }), box('endless', endless)];
   const data = { selected: [{ toString: 1 }], changes, ended: [] };
   const timer = setInterval(() => wire.send({ type: 'signal', channel, data }), 100);
+  context.after(() => clearInterval(timer));
   await until('two people', async () => (await ann.state()).people.length === 2);
+  await until('a signal has arrived', () => ann.page.evaluate(() => globalThis.hasSignal));
+  await ann.settled();
   await ann.change('good', { strokeColor: '#e03131' });
   await ann.saved();
   clearInterval(timer);
   await wire.close();
   await until('one person', async () => (await ann.state()).people.length === 1);
-  const bob = await BoardWindow.open(browser, node.http, 'signals');
-  assert.match((await bob.scene())[0], /#e03131/);
-  assert.deepEqual(ann.errors, []);
-  await ann.close();
-  await bob.close();
+  await ann.reload();
+  await ann.when('the change is stored', ([good]) => good?.strokeColor === '#e03131');
 });

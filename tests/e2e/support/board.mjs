@@ -28,6 +28,29 @@ export const textShape = (id, text, properties) => shape(id, {
 });
 
 /**
+ * Runs in a page. Excalidraw asks for every frame in case somebody points with a laser, which costs a tenth of a core for each open
+ * board. So a callback that has asked for the next frame several times in a row gets it only after a pause.
+ */
+function slowEndlessAnimations() {
+  const [FRAMES, PAUSE_MS] = [5, 1_000];
+  const { requestAnimationFrame: request, cancelAnimationFrame: cancel } = globalThis;
+  let inRow = 0;
+  globalThis.requestAnimationFrame = (callback) => {
+    const count = inRow + 1;
+    const run = (now) => {
+      inRow = count;
+      try {
+        callback(now);
+      } finally {
+        inRow = 0;
+      }
+    };
+    return count > FRAMES ? -setTimeout(() => run(performance.now()), PAUSE_MS) : request(run);
+  };
+  globalThis.cancelAnimationFrame = (id) => (id < 0 ? clearTimeout(-id) : cancel(id));
+}
+
+/**
  * A window with its own browser profile that shows one board at a time. The next board in the same window costs less than half as
  * much as a new window, because the scripts are compiled.
  */
@@ -35,7 +58,21 @@ export class BoardWindow {
   /** An empty window. `options`: of Playwright's newContext(). */
   static async create(browser, options) {
     const context = await browser.newContext({ viewport: { width: 1280, height: 800 }, deviceScaleFactor: PIXELS, ...options });
+    await context.addInitScript(slowEndlessAnimations);
     return BoardWindow.of(await context.newPage());
+  }
+
+  /**
+   * The same, but its pages load fonts and scripts only when they need them. Otherwise they load all of them after 3 s, in case their
+   * node dies, which costs more than to open the board.
+   */
+  static async lean(browser, options) {
+    const window = await BoardWindow.create(browser, options);
+    await window.context.addInitScript(() => {
+      document.fonts[Symbol.iterator] = () => [].values();
+      addEventListener('DOMContentLoaded', () => document.querySelectorAll('link[rel=later]').forEach((link) => link.remove()));
+    });
+    return window;
   }
 
   static of(page) {

@@ -30,7 +30,8 @@ export class App {
     await build({
       entryPoints: [path.join(projectRoot, 'tests/e2e/fixtures/board_app.jsx')],
       outdir: app.folder, bundle: true, format: 'esm', splitting: true, jsx: 'automatic', logLevel: 'error',
-      define: { 'process.env.NODE_ENV': '"development"' },
+      // With these two functions, React describes each rendering for the browser's developer tools.
+      define: { 'process.env.NODE_ENV': '"development"', 'console.timeStamp': 'undefined', 'console.createTask': 'undefined' },
       conditions: ['production'],
       loader: { '.woff2': 'file' },
       nodePaths: [path.join(web, 'node_modules')],
