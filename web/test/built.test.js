@@ -4,7 +4,10 @@ import { readFile, readdir } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { setFlagsFromString } from 'node:v8';
 import { builtFiles } from '../pack.mjs';
+
+setFlagsFromString('--no-opt'); // as in the build: it halves the processor time of TypeScript
 
 const BUILT = fileURLToPath(new URL('../client/built', import.meta.url));
 

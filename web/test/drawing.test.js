@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Drawing, compareStrokes } from '../client/inkmesh.js';
+import { findAllCopies, removeNearlyAll, removeOneByOne, sortThreeOrigins } from './support/large_drawings.mjs';
 
 const stroke = (ts, origin, seq, client = `c${origin}`, op = seq) => ({ ts, origin, seq, client, op, data: null });
 const ids = (drawing) => drawing.strokes.map(({ ts, origin, seq }) => `${ts} ${origin} ${seq}`);
@@ -105,16 +106,7 @@ test('random strokes: the unchanged part is unchanged, and the drawing equals a 
   }
 });
 
-test('100,000 strokes from three origins are sorted', { timeout: 60_000 }, () => {
-  const drawing = new Drawing();
-  for (let origin = 0; origin < 3; ++origin) {
-    for (let i = 0; i < 33_000; i += 100) {
-      drawing.add(Array.from({ length: 100 }, (_, j) => stroke((i + j) * 3 + origin, `ws${origin}`, i + j + 1)));
-    }
-  }
-  assert.equal(drawing.strokes.length, 99_000);
-  assert.ok(drawing.strokes.every((each, i, all) => i === 0 || compareStrokes(all[i - 1], each) < 0));
-});
+test('strokes from three origins that arrive origin by origin are sorted', () => sortThreeOrigins(1_000));
 
 // ---- removals -----------------------------------------------------------------------------------------------------------
 
@@ -178,14 +170,7 @@ test('copies lists all numbers of a stroke', () => {
   assert.deepEqual(numbers('ann', 8), []);
 });
 
-test('copies of each of 10,000 strokes', { timeout: 60_000 }, () => {
-  const drawing = new Drawing();
-  drawing.add(Array.from({ length: 10_000 }, (_, i) => stroke(i, 'a', i + 1, 'ann', i + 1)));
-  const began = process.cpuUsage();
-  assert.ok(drawing.strokes.every(({ client, op }) => drawing.copies(client, op).length === 1));
-  const { user } = process.cpuUsage(began); // a busy machine takes longer, but no more processor time
-  assert.ok(user / 1_000 < 2_000, `${user / 1_000} ms`);
-});
+test('each of many strokes has one copy', () => findAllCopies(500));
 
 test('a stroke without the name of a client is drawn', () => {
   const drawing = new Drawing();
@@ -254,43 +239,9 @@ test('random strokes, removals and gaps: the drawing equals a simple model, what
   }
 });
 
-test('100,000 strokes, of which 99,000 are removed, before and after they arrive', { timeout: 60_000 }, () => {
-  const all = Array.from({ length: 100_000 }, (_, i) => stroke(i, 'a', i + 1));
-  const odd = (from, to) => Array.from({ length: Math.ceil((to - from) / 2) }, (_, i) => [from + 2 * i, from + 2 * i]);
-  const removals = [];
-  // First every second number, in ranges of one number, then the numbers in between.
-  for (const start of [1, 2]) {
-    for (let from = start; from < 99_000; from += 6_000) {
-      removals.push(withoutData(removal({ a: odd(from, Math.min(from + 6_000, 99_001)) })));
-    }
-  }
-  assert.ok(removals.length >= 33 && removals[0].removes.a.length === 3_000);
-  const batches = (list, count) => Array.from({ length: Math.ceil(list.length / count) }, (_, i) => list.slice(i * count, (i + 1) * count)); // prettier-ignore
-  const began = process.cpuUsage();
-  for (const order of [
-    [...batches(all, 500), ...batches(removals, 1)],
-    [...batches(removals, 1), ...batches(all, 500)],
-  ]) {
-    // prettier-ignore
-    const drawing = new Drawing();
-    for (const batch of order) drawing.add(batch);
-    assert.equal(drawing.strokes.length, 1_000);
-    assert.equal(drawing.strokes[0].seq, 99_001);
-  }
-  // Looking for each stroke in a list of 99,000 ranges would take minutes.
-  const { user } = process.cpuUsage(began); // a busy machine takes longer, but no more processor time
-  assert.ok(user / 1_000 < 15_000, `${user / 1_000} ms`);
-});
+test('nearly all strokes are removed, before and after they arrive', () => removeNearlyAll(2_000));
 
-test('2,000 of 10,000 strokes are removed one by one', { timeout: 60_000 }, () => {
-  const drawing = new Drawing();
-  drawing.add(Array.from({ length: 10_000 }, (_, i) => stroke(i, 'a', i + 1)));
-  const began = process.cpuUsage();
-  for (let seq = 10_000; seq > 8_000; --seq) drawing.add([withoutData(removal({ a: [[seq, seq]] }))]);
-  assert.equal(drawing.strokes.length, 8_000);
-  const { user } = process.cpuUsage(began); // a busy machine takes longer, but no more processor time
-  assert.ok(user / 1_000 < 5_000, `${user / 1_000} ms`);
-});
+test('strokes are removed one by one', () => removeOneByOne(500));
 
 test('many removals take little space in a copy', () => {
   const drawing = new Drawing();

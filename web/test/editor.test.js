@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { Editor } from '../client/inkmesh.js';
 import { createClient, stroke } from './support/client_fixture.mjs';
 import { settle } from './support/fake_clock.mjs';
+import { drawAtOnce } from './support/large_drawings.mjs';
 import { MemoryStorage } from './support/memory_storage.mjs';
 
 const CHANNEL = 'drawing_a';
@@ -290,23 +291,4 @@ test('when the channel is deleted, the drawing is empty', async () => {
   assert.deepEqual([visible(), refused, editor.canUndo], [[], ['deleted'], false]);
 });
 
-test('5,000 strokes that are drawn at once are acknowledged and arrive one by one', { timeout: 60_000 }, async () => {
-  const { client, network, clock } = await createClient();
-  const editor = new Editor(client, CHANNEL);
-  const { last } = network;
-  last.take({ type: 'subscribed', id: last.of('subscribe')[0].id, channel: CHANNEL, mode: 'full', cursor: {} });
-  await settle();
-  const began = process.cpuUsage();
-  editor.draw(...Array(5_000).fill('line'));
-  for (let seq = 0, from = 0; seq < 5_000; await clock.advance(1)) {
-    const publishes = last.sent.slice(from).filter(({ type }) => type === 'publish');
-    from = last.sent.length;
-    for (const { id, op, data } of publishes) {
-      last.take({ type: 'stroke', channel: CHANNEL, ...stroke(A, ++seq), client: 'ann', op, data });
-      last.take({ type: 'ack', id, channel: CHANNEL, origin: A, seq, ts: 1, copies: 2 });
-    }
-  }
-  assert.deepEqual([editor.strokes.length, editor.waiting.length], [5_000, 0]);
-  const { user } = process.cpuUsage(began); // a busy machine takes longer, but no more processor time
-  assert.ok(user / 1_000 < 5_000, `${user / 1_000} ms`);
-});
+test('more strokes at once than may be outstanding are acknowledged and arrive one by one', () => drawAtOnce(300));

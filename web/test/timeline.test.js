@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Drawing, compareStrokes, shapeOf } from '../client/drawing.js';
 import { Timeline, readHistory } from '../history/index.js';
+import { stepThroughClearings } from './support/large_drawings.mjs';
 
 const WS1 = 'ws1~5k2m9x1q';
 const WS2 = 'ws2~h80c3jzt';
@@ -179,12 +180,4 @@ test('the history is read page by page, and says whether it is complete', async 
   await assert.rejects(readHistory(client, 'drawing_x', { signal }), { name: 'AbortError' });
 });
 
-test('after each of many clearings, only the stroke that cleared is left', () => {
-  const timeline = new Timeline();
-  const log = [];
-  for (let seq = 1; seq <= 2_000; ++seq) {
-    log.push(stroke(WS1, seq, seq, seq % 100 === 0 ? { removes: { [WS1]: [[1, seq - 1]] } } : {}));
-  }
-  timeline.add(log);
-  for (let ts = 100; ts <= 2_000; ts += 100) assert.deepEqual(names(timeline.at(ts)), [`${WS1} ${ts}`]);
-});
+test('after each of many clearings, only the stroke that cleared is left', () => stepThroughClearings(2_000, 20));
