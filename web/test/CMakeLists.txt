@@ -1,12 +1,18 @@
 file(GLOB unit_tests CONFIGURE_DEPENDS *.test.js)
 add_test(NAME web.unit COMMAND ${NODE_JS} --test ${unit_tests} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/..)
-set_tests_properties(web.unit PROPERTIES LABELS web PROCESSORS 3 TIMEOUT ${INKMESH_TEST_TIMEOUT_S})
+set_tests_properties(web.unit PROPERTIES LABELS web PROCESSORS 3 COST 60 TIMEOUT ${INKMESH_TEST_TIMEOUT_S})
 
 # With a browser, but without nodes.
-inkmesh_js_test(web.package package/package.test.js BROWSER LABELS web)
+inkmesh_js_test(web.package package/package.test.js BROWSER LONG LABELS web FIXTURES e2e_packages)
 
 file(GLOB browser_tests CONFIGURE_DEPENDS browser/*.test.js)
 foreach(file ${browser_tests})
   get_filename_component(name ${file} NAME_WE)
-  inkmesh_js_test(web.browser.${name} ${file} BROWSER LABELS web FIXTURES e2e_packages)
+  set(kind BROWSER)
+  if(name STREQUAL "removal")
+    set(kind LONG) # real nodes, but no browser
+  elseif(name MATCHES "^(nodes|storage)$")
+    set(kind BROWSER LONG)
+  endif()
+  inkmesh_js_test(web.browser.${name} ${file} ${kind} LABELS web FIXTURES e2e_packages)
 endforeach()

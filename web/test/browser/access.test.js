@@ -1,23 +1,21 @@
 // The library and the page with real nodes that check tokens. INKMESH_BIN is the program of the nodes.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
+import { after, before, describe, test } from 'node:test';
 import WebSocket from 'ws';
 import { startWithTokens } from '../../../tests/e2e/support/tokens.mjs';
+import { sleep, until } from '../../../tests/e2e/support/process.mjs';
 import { InkmeshClient } from '../../client/inkmesh.js';
-import { Fixture, draw, live, scribble, showsAll, state } from './fixture.mjs';
+import { Fixture, allKept, deadAddress, draw, live, scribble, showsAll, state, when } from './fixture.mjs';
 
 const LINE = [[300, 300], [400, 350], [500, 300]]; // prettier-ignore
 const fixture = new Fixture();
 let cluster;
 let issuer;
 
-before(
-  async () => {
-    await fixture.start();
-    ({ cluster, issuer } = await startWithTokens('{drawing_open: write, drawing_show: read}'));
-  },
-  { timeout: 120_000 },
-);
+before(async () => {
+  await fixture.start();
+  ({ cluster, issuer } = await startWithTokens('{drawing_open: write, drawing_show: read}'));
+});
 after(async () => {
   await cluster?.stop();
   await fixture.stop();
@@ -37,97 +35,121 @@ const untilPhase = async (client, phase) => {
   while (client.state.phase !== phase) await client.once('state');
 };
 
-test('strokes, signals and presence name the user', async () => {
-  const ann = connect(issuer.token({ 'drawing_*': 'write' }, { name: 'Ann', color: '#e5383b' }), { client: 'tab1' });
-  const bob = connect(async () => issuer.token({ 'drawing_*': 'write' }, { sub: 'bob' }));
-  await Promise.all([ann.ready, bob.ready]);
-  const seen = bob.subscribe('drawing_users', { presence: true });
-  const [strokes, signal, present] = [seen.once('strokes'), seen.once('signal'), []];
-  seen.on('presence', (people) => present.push(...people));
-  await seen.once('live');
-  await ann.subscribe('drawing_users').once('live');
-  await ann.publish('drawing_users', 1).acked;
-  const [{ user, client }] = await strokes;
-  assert.deepEqual([user, client], ['ann', ann.client]);
-  assert.match(ann.client, /^tab1.{12}$/);
-  while (!ann.signal('drawing_users', 'here'));
-  assert.equal((await signal).user, 'ann');
-  while (!present.some(({ name }) => name)) await seen.once('presence');
-  const { name, color } = present.find((person) => person.name);
-  assert.deepEqual([name, color], ['Ann', '#e5383b']);
-  assert.equal(ann.nodes.length, 2, 'the other node is known');
-  ann.close();
-  bob.close();
-});
+describe('the library', { concurrency: true }, () => {
+  test('strokes, signals and presence name the user', async () => {
+    const ann = connect(issuer.token({ 'drawing_*': 'write' }, { name: 'Ann', color: '#e5383b' }), { client: 'tab1' });
+    const bob = connect(async () => issuer.token({ 'drawing_*': 'write' }, { sub: 'bob' }));
+    await Promise.all([ann.ready, bob.ready]);
+    const seen = bob.subscribe('drawing_users', { presence: true });
+    const [strokes, signals, present] = [seen.once('strokes'), [], []];
+    seen.on('signal', (signal) => signals.push(signal));
+    seen.on('presence', (people) => present.push(...people));
+    await seen.once('live');
+    await ann.subscribe('drawing_users').once('live');
+    await ann.publish('drawing_users', 1).acked;
+    const [{ user, client }] = await strokes;
+    assert.deepEqual([user, client], ['ann', ann.client]);
+    assert.match(ann.client, /^tab1.{12}$/);
+    await until('a signal arrives', () => ann.signal('drawing_users', 'here') && signals.length > 0);
+    assert.equal(signals[0].user, 'ann');
+    while (!present.some(({ name }) => name)) await seen.once('presence');
+    const { name, color } = present.find((person) => person.name);
+    assert.deepEqual([name, color], ['Ann', '#e5383b']);
+    await until('the other node is known', () => ann.nodes.length === 2);
+    ann.close();
+    bob.close();
+  });
 
-test('a short token is renewed on the open connection; what it does not allow is refused', async () => {
-  let calls = 0;
-  const client = connect(() => issuer.token({ drawing_a: ++calls > 1 ? 'write' : 'read' }, { ttl: 5 }));
-  await client.ready;
-  await untilPhase(client, 'connected');
-  const { url } = client.state;
-  const phases = [];
-  client.on('state', ({ phase }) => phases.push(phase));
-  await assert.rejects(client.publish('drawing_a', 1).acked, { code: 'forbidden', message: /may not write drawing_a/ });
-  assert.equal(client.state.waiting, 0);
-  await new Promise((resolve) => setTimeout(resolve, 6_000));
-  assert.equal(calls, 2);
-  await client.publish('drawing_a', 2).acked;
-  assert.ok(phases.every((phase) => phase === 'connected') && client.state.url === url);
-  assert.deepEqual(client.events, []);
-  client.close();
-});
+  test('a short token is renewed on the open connection; what it does not allow is refused', async () => {
+    let right = 'read';
+    let renewed; // the socket on which a node has accepted a token to write
+    class Watched extends WebSocket {
+      send(text) {
+        const { type, id } = JSON.parse(text);
+        if (type === 'token' && right === 'write') {
+          this.on('message', (bytes) => {
+            const answer = JSON.parse(bytes);
+            if (answer.id === id && answer.type !== 'error') renewed = this;
+          });
+        }
+        super.send(text);
+      }
+    }
+    const client = connect(() => issuer.token({ drawing_a: right }, { ttl: 5 }), { WebSocket: Watched });
+    await assert.rejects(client.publish('drawing_a', 1).acked, {
+      code: 'forbidden',
+      message: /may not write drawing_a/,
+    });
+    assert.equal(client.state.waiting, 0);
+    right = 'write';
+    // A client that gives up on a slow node renews its token again at the next one.
+    const isOpen = () => renewed?.readyState === WebSocket.OPEN;
+    await until(
+      'a stroke is stored after a renewal',
+      async () => isOpen() && (await client.publish('drawing_a', 2).acked) && isOpen(),
+    );
+    assert.deepEqual(client.events, []);
+    client.close();
+  });
 
-test('a new token without the right to a channel ends its subscription', async () => {
-  let calls = 0;
-  const client = connect(() => issuer.token({ [++calls > 1 ? 'other' : 'drawing_a']: 'read' }, { ttl: 5 }));
-  await client.ready;
-  const subscription = client.subscribe('drawing_a');
-  const { code, message } = await subscription.once('refused');
-  assert.equal(code, 'forbidden');
-  assert.match(message, /drawing_a/);
-  assert.equal(subscription.state, 'refused');
-  client.close();
-});
+  test('a new token without the right to a channel ends its subscription', async () => {
+    let calls = 0;
+    const client = connect(() => issuer.token({ [++calls > 1 ? 'other' : 'drawing_a']: 'read' }, { ttl: 5 }));
+    await client.ready;
+    const subscription = client.subscribe('drawing_a');
+    const { code, message } = await subscription.once('refused');
+    assert.equal(code, 'forbidden');
+    assert.match(message, /drawing_a/);
+    assert.equal(subscription.state, 'refused');
+    client.close();
+  });
 
-test('a bad token is tried once, and a function is asked for one more', async () => {
-  const expired = () => issuer.token({ drawing_a: 'write' }, { ttl: -61 });
-  let calls = 0;
-  const asked = connect(() => (++calls, expired()));
-  const given = connect(expired());
-  await Promise.all([asked, given].map((client) => untilPhase(client, 'refused')));
-  await given.ready;
-  await assert.rejects(given.publish('drawing_a', 1).acked, { code: 'unauthorized', message: /the token has expired/ });
-  await new Promise((resolve) => setTimeout(resolve, 2_000));
-  assert.equal(calls, 2);
-  for (const client of [asked, given]) assert.deepEqual(client.events, ['unauthorized: the token has expired']);
-  given.setToken(issuer.token({ drawing_a: 'write' }));
-  await given.once('ack');
-  asked.close();
-  given.close();
+  test('a bad token is tried once, and a function is asked for one more', async () => {
+    const expired = () => issuer.token({ drawing_a: 'write' }, { ttl: -61 });
+    let calls = 0;
+    const asked = connect(() => (++calls, expired()));
+    const given = connect(expired());
+    await Promise.all([asked, given].map((client) => untilPhase(client, 'refused')));
+    await given.ready;
+    await assert.rejects(given.publish('drawing_a', 1).acked, {
+      code: 'unauthorized',
+      message: /the token has expired/,
+    });
+    await sleep(2_000); // nobody asks again
+    assert.equal(calls, 2);
+    for (const client of [asked, given]) assert.deepEqual(client.events, ['unauthorized: the token has expired']);
+    given.setToken(issuer.token({ drawing_a: 'write' }));
+    await given.once('ack');
+    asked.close();
+    given.close();
+  });
 });
 
 // ---- the page ---------------------------------------------------------------------------------------------------------
 
-/** Opens a board of the cluster with the page as it is now, not as it was when the program was built. */
-async function open(board, token, { context, ready = live } = {}) {
-  const page = await (
-    context ?? (await fixture.browser.newContext({ viewport: { width: 1280, height: 800 } }))
-  ).newPage();
-  page.faults = [];
-  page.sent = [];
-  page.on('pageerror', (error) => page.faults.push(String(error.stack ?? error)));
-  page.on('request', (request) => page.sent.push(`${request.method()} ${request.url()}`));
-  await page.route(
-    ({ pathname }) => pathname === '/pad' || pathname.startsWith('/assets/'),
-    (route) => {
-      const { pathname } = new URL(route.request().url());
-      return route.fulfill({ path: `${fixture.folder}${pathname === '/pad' ? '/pad.html' : pathname}` });
-    },
-  );
+/** Two browser profiles for all tests. */
+const windows = [];
+
+/** Opens a board of the cluster in one of the windows. */
+async function open(i, board, token, { ready = live } = {}) {
+  if (!windows[i]) {
+    const fresh = await (await fixture.newContext()).newPage();
+    fresh.on('pageerror', (error) => fresh.faults.push(String(error.stack ?? error)));
+    fresh.on('request', (request) => fresh.sent.push(`${request.method()} ${request.url()}`));
+    windows[i] = fresh;
+  }
+  const page = Object.assign(windows[i], { faults: [], sent: [] });
   await page.goto(`${cluster.nodes[0].http}/pad?board=${board}${token ? `#token=${token}` : ''}`);
   await ready(page);
   return page;
+}
+
+/** Follows a link to the same board, with which the page loads itself again. */
+async function openLink(page, token) {
+  const loaded = page.waitForEvent('load');
+  await page.evaluate((hash) => void setTimeout(() => (location.hash = hash)), `token=${token}`);
+  await loaded;
+  await live(page);
 }
 
 const isReadOnly = (page) => page.locator('#chip', { hasText: 'Read only' }).waitFor();
@@ -139,31 +161,32 @@ const canDraw = async (page) => {
 };
 
 test('a token behind the # opens a board, and stays there after a reload', async () => {
-  const page = await open('a1', issuer.token({ drawing_a1: 'write' }, { name: 'Ann Lee', color: '#00aa55' }));
-  const other = await open('a1', issuer.token({ drawing_a1: 'write' }, { sub: 'bob', name: 'Bob' }));
+  const page = await open(0, 'a1', issuer.token({ drawing_a1: 'write' }, { name: 'Ann Lee', color: '#00aa55' }));
+  const other = await open(1, 'a1', issuer.token({ drawing_a1: 'write' }, { sub: 'bob', name: 'Bob' }));
   assert.equal(await canDraw(page), true);
   await showsAll(page, 1);
   await showsAll(other, 1);
   await page.reload();
   await live(page);
   assert.match(page.url(), /#token=ey/);
-  assert.equal((await state(page)).strokes, 1);
-  await other.waitForFunction(() => document.querySelector('#list').textContent.includes('Ann Lee'));
-  const avatar = other.locator('#avatars [title="Ann Lee"]');
-  assert.equal(await avatar.evaluate((element) => getComputedStyle(element).backgroundColor), 'rgb(0, 170, 85)');
-  assert.equal(await other.locator('#avatars .avatar').count(), 2, 'nobody is listed twice');
+  await showsAll(page, 1);
+  await when(other, () => document.querySelector('#list').textContent.includes('Ann Lee'));
+  const color = await when(other, () => {
+    const avatar = document.querySelector('#avatars [title="Ann Lee"]');
+    const { length } = document.querySelectorAll('#avatars .avatar');
+    return avatar && length === 2 && getComputedStyle(avatar).backgroundColor; // nobody is listed twice
+  });
+  assert.equal(color, 'rgb(0, 170, 85)');
   assert.ok(
     page.sent.every((request) => !request.includes('token')),
     'no request has the token in its address',
   );
   assert.deepEqual([...page.faults, ...other.faults], []);
-  await page.context().close();
-  await other.context().close();
 });
 
 test('with a token that allows no drawing, the board is read-only', async () => {
-  const author = await open('a2', issuer.token({ 'drawing_*': 'write' }));
-  const page = await open('a2', issuer.token({ 'drawing_*': 'read' }, { sub: undefined }));
+  const author = await open(1, 'a2', issuer.token({ 'drawing_*': 'write' }));
+  const page = await open(0, 'a2', issuer.token({ 'drawing_*': 'read' }, { sub: undefined }));
   await isReadOnly(page);
   assert.equal(await canDraw(page), false);
   assert.equal(await page.locator('#pens').isVisible(), false);
@@ -177,69 +200,57 @@ test('with a token that allows no drawing, the board is read-only', async () => 
   await page.locator('#toast').filter({ hasText: 'may not write drawing_a2' }).waitFor();
   assert.equal((await state(page)).waiting, 0);
   assert.deepEqual(page.faults, []);
-  await page.context().close();
-  await author.context().close();
 });
 
 test('a shared address contains a token only if that names nobody', async () => {
-  for (const [claims, contains] of [
-    [{ sub: 'ann' }, false],
-    [{ sub: '' }, true],
+  for (const [board, claims, contains] of [
+    ['a6', { sub: 'ann' }, false],
+    ['a7', { sub: '' }, true],
   ]) {
-    // prettier-ignore
-    const page = await open('a7', issuer.token({ drawing_a7: 'read' }, claims));
+    const page = await open(0, board, issuer.token({ [`drawing_${board}`]: 'read' }, claims));
     await page.context().grantPermissions(['clipboard-read', 'clipboard-write']);
     await page.locator('#share').click();
     await page.locator('#toast', { hasText: 'Address copied' }).waitFor();
     const address = await page.evaluate(() => navigator.clipboard.readText());
-    assert.equal(address.includes('?board=a7#token=ey'), contains, address);
-    await page.context().close();
+    assert.equal(address.includes(`?board=${board}#token=ey`), contains, address);
   }
 });
 
 test('without a token, the board follows the rights of anonymous clients', async () => {
-  const writer = await open('open');
+  const writer = await open(0, 'open');
   assert.equal(await canDraw(writer), true);
   await showsAll(writer, 1);
-  const reader = await open('show');
+  const reader = await open(1, 'show');
   await scribble(reader, LINE);
   await isReadOnly(reader);
   assert.equal((await state(reader)).notInDrawing, 0);
   assert.equal(await canDraw(reader), false);
   assert.deepEqual([...writer.faults, ...reader.faults], []);
-  await writer.context().close();
-  await reader.context().close();
 });
 
 test('strokes that wait while access is refused are sent with the next token of the same user', async () => {
-  const page = await open('a5', issuer.token({ drawing_a5: 'write' }, { sub: 'dan' }));
+  const page = await open(0, 'a5', issuer.token({ drawing_a5: 'write' }, { sub: 'dan' }));
   cluster.settings.auth.revoked = `[{sub: dan, before: "${new Date(Date.now() + 1_000).toISOString().slice(0, 19)}Z"}]`;
   await cluster.writeConfig();
   for (const { pid } of cluster.nodes) process.kill(pid, 'SIGHUP');
   await page.locator('#notice', { hasText: 'revoked' }).waitFor();
   await draw(page, LINE);
   assert.equal((await state(page)).waiting, 1);
-  const link = (claims) => `token=${issuer.token({ drawing_a5: 'write' }, claims)}`;
-  const openLink = async (hash) => {
-    await page.evaluate((next) => (location.hash = next), hash);
-    await page.waitForFunction(() => window.inkmesh?.board.state().subscription === 'live');
-  };
-  await openLink(link({ sub: 'eve' }));
+  await allKept(page);
+  await openLink(page, issuer.token({ drawing_a5: 'write' }, { sub: 'eve' }));
   assert.deepEqual(
     [(await state(page)).waiting, (await state(page)).strokes],
     [0, 0],
     'they are not sent as another user',
   );
-  await new Promise((resolve) => setTimeout(resolve, 1_000));
-  await openLink(link({ sub: 'dan' }));
+  await sleep(1_000); // the next token is issued after the time of the revocation
+  await openLink(page, issuer.token({ drawing_a5: 'write' }, { sub: 'dan' }));
   await showsAll(page, 1);
   assert.deepEqual(page.faults, []);
-  await page.context().close();
 });
 
 test('an app at another address finds all nodes with its token', async () => {
-  const page = await (await fixture.browser.newContext()).newPage();
-  await page.goto(`http://${fixture.cluster.nodes[0].address}/inkmesh.js`);
+  const page = await fixture.openEmpty();
   const found = await page.evaluate(
     async ([discover, token]) => {
       const { InkmeshClient } = await import('/inkmesh.js');
@@ -257,11 +268,10 @@ test('an app at another address finds all nodes with its token', async () => {
 });
 
 test('the copy of a drawing goes when the person may not read it any more', async () => {
-  const page = await (await fixture.browser.newContext()).newPage();
-  await page.goto(`http://${fixture.cluster.nodes[0].address}/inkmesh.js`);
+  const page = await fixture.openEmpty();
   const tokens = ['drawing_copy', 'drawing_other'].map((channel) => issuer.token({ [channel]: 'write' }));
   const shown = await page.evaluate(
-    async ([discover, [allowed, other]]) => {
+    async ([discover, offline, [allowed, other]]) => {
       const { open: openDrawing } = await import('/inkmesh.js');
       /** Returns how many strokes are there at once. */
       const visit = async (address, token, event) => {
@@ -276,13 +286,12 @@ test('the copy of a drawing goes when the person may not read it any more', asyn
         drawing.client.close();
         return length;
       };
-      const offline = 'http://127.0.0.1:9';
       await visit(discover, allowed, 'strokes');
       const before = await visit(offline, allowed);
       await visit(discover, other, 'refused');
       return [before, await visit(offline, allowed)];
     },
-    [cluster.nodes[0].http, tokens],
+    [cluster.nodes[0].http, `http://${await deadAddress()}`, tokens],
   );
   assert.deepEqual(shown, [1, 0]);
   await page.context().close();
@@ -290,16 +299,15 @@ test('the copy of a drawing goes when the person may not read it any more', asyn
 
 test('refused access is shown with its reason, and a new link opens the board', async () => {
   const shown = (text) => (page) => page.locator('#notice', { hasText: text }).waitFor();
-  const page = await open('a3', issuer.token({ drawing_a3: 'write' }, { ttl: -61 }), { ready: shown('has expired') });
+  const page = await open(0, 'a3', issuer.token({ drawing_a3: 'write' }, { ttl: -61 }), {
+    ready: shown('has expired'),
+  });
   await page.locator('#chip', { hasText: 'No access' }).waitFor();
   assert.equal(await page.locator('#pens').isVisible(), false);
   const fresh = issuer.token({ drawing_a3: 'write' });
-  await page.evaluate((token) => (location.hash = `token=${token}`), fresh);
-  await page.waitForFunction(() => window.inkmesh?.board.state().subscription === 'live');
+  await openLink(page, fresh);
   assert.equal(await canDraw(page), true);
-  const other = await open('a4', fresh, { ready: shown('may not read drawing_a4') });
+  const other = await open(1, 'a4', fresh, { ready: shown('may not read drawing_a4') });
   await other.locator('#chip', { hasText: 'No access' }).waitFor();
   assert.deepEqual([...page.faults, ...other.faults], []);
-  await page.context().close();
-  await other.context().close();
 });

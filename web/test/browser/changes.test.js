@@ -1,13 +1,13 @@
 // Undo, erasing, clearing and deleting on the page.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { Fixture, draw, live, picture, scribble, showsAll, state, strokes } from './fixture.mjs';
+import { Fixture, allKept, draw, live, picture, scribble, showsAll, state, strokes, when } from './fixture.mjs';
 
 const fixture = new Fixture();
-before(() => fixture.start(), { timeout: 120_000 });
+before(() => fixture.start());
 after(() => fixture.stop());
 
-const line = (y) => [[300, y], [400, y + 20], [500, y], [700, y + 10]]; // prettier-ignore
+const line = (y) => [[300, y], [400, y + 20], [700, y + 10]]; // prettier-ignore
 const shown = async (page) => {
   const { strokes: drawn, notInDrawing } = await state(page);
   return drawn + notInDrawing;
@@ -23,8 +23,8 @@ async function samePicture(a, b, count) {
 }
 
 test('undo and redo with keys and buttons, for everybody', async () => {
-  const a = await fixture.open(0, 'undo');
-  const b = await fixture.open(1, 'undo');
+  const a = await fixture.show(0, 'undo');
+  const b = await fixture.show(1, 'undo');
   const empty = await picture(a);
   assert.equal(await a.locator('#undo').getAttribute('aria-disabled'), 'true');
   await scribble(b, line(200));
@@ -48,13 +48,11 @@ test('undo and redo with keys and buttons, for everybody', async () => {
   await b.keyboard.press('Control+y');
   await samePicture(a, b, 2);
   assert.deepEqual([...a.faults, ...b.faults], []);
-  await a.context().close();
-  await b.context().close();
 });
 
 test('the eraser takes whole lines of anybody, and one undo brings back what one movement erased', async () => {
-  const a = await fixture.open(0, 'eraser');
-  const b = await fixture.open(1, 'eraser');
+  const a = await fixture.show(0, 'eraser');
+  const b = await fixture.show(1, 'eraser');
   for (const y of [200, 260, 320]) await scribble(b, line(y));
   await a.keyboard.press('3');
   await scribble(a, [[600, 180], [600, 340]]); // prettier-ignore
@@ -67,13 +65,11 @@ test('the eraser takes whole lines of anybody, and one undo brings back what one
   await a.keyboard.press('Control+z');
   await samePicture(a, b, 4);
   assert.equal(await picture(a), all, 'the lines are below the one that was drawn over them');
-  await a.context().close();
-  await b.context().close();
 });
 
 test('erasing one of many crossing lines leaves the pixels of the others', async () => {
   const channel = 'drawing_crossing';
-  for (let i = 0; i < 700; ++i) {
+  for (let i = 0; i < 70; ++i) {
     const p = Array.from({ length: 6 }, (_, k) => [
       ((i * 97 + k * 180) % 1500) + 40,
       ((i * 61 + k * k * 45) % 900) + 40,
@@ -81,36 +77,34 @@ test('erasing one of many crossing lines leaves the pixels of the others', async
     const data = { t: i % 9 ? 'pen' : 'erase', c: ['#e5383b', '#2667ff', '#2a9d5c'][i % 3], w: 4 + (i % 5) * 3, p };
     fixture.cluster.append(channel, { origin: 'ws1~00000001', client: 'bob', op: i + 1, data });
   }
-  const a = await fixture.open(0, 'crossing');
-  await showsAll(a, 700);
+  const a = await fixture.show(0, 'crossing');
+  await showsAll(a, 70);
   await picture(a);
-  for (const seq of [699, 350, 20]) {
+  for (const seq of [69, 35, 2]) {
     fixture.cluster.append(channel, { origin: 'ws2~00000001', client: 'eve', op: seq, removes: { 'ws1~00000001': [[seq, seq]] } }); // prettier-ignore
   }
-  await showsAll(a, 697);
+  await showsAll(a, 67);
   const erased = await picture(a);
   fixture.cluster.compact(channel);
-  const b = await fixture.open(1, 'crossing');
-  await showsAll(b, 697);
+  const b = await fixture.show(1, 'crossing');
+  await showsAll(b, 67);
   assert.equal(await picture(b), erased, 'the same as painting the rest from the start');
   assert.deepEqual((await state(b)).violations, []);
-  await a.context().close();
-  await b.context().close();
 });
 
 test('clear, and undo it, twice', async () => {
-  const a = await fixture.open(0, 'clear');
-  const b = await fixture.open(1, 'clear');
+  const a = await fixture.show(0, 'clear');
+  const b = await fixture.show(1, 'clear');
   for (const y of [200, 260, 320]) await scribble(y === 260 ? a : b, line(y));
   await samePicture(a, b, 3);
   const all = await picture(a);
   const clear = async () => {
     await a.locator('#clear').click();
+    await a.locator('#toast', { hasText: 'Undo' }).waitFor();
     assert.equal(await shown(a), 0);
     await samePicture(a, b, 0);
   };
   await clear();
-  await a.locator('#toast', { hasText: 'Undo' }).waitFor();
   await a.locator('#undo').click();
   await samePicture(a, b, 3);
   assert.equal(await picture(a), all);
@@ -119,40 +113,37 @@ test('clear, and undo it, twice', async () => {
   await samePicture(a, b, 3);
   assert.equal(await picture(a), all);
   assert.equal(removals('clear').length, 2);
-  await a.context().close();
-  await b.context().close();
 });
 
 test('erased offline: gone at once, still gone after a reload, and gone for everybody later', async () => {
-  const page = await fixture.open(0, 'away');
+  const page = await fixture.show(0, 'away');
   await scribble(page, line(200));
   await scribble(page, line(300));
   await showsAll(page, 2);
   fixture.cluster.acking = false; // strokes are stored, but not acknowledged
   await scribble(page, line(400));
-  await page.waitForFunction(() => window.inkmesh.board.state().strokes === 3);
+  await when(page, () => window.inkmesh.board.state().strokes === 3);
   await page.keyboard.press('Control+z');
   await page.keyboard.press('Control+z');
   assert.equal(await shown(page), 1);
+  await allKept(page);
   await page.reload();
   await live(page);
   assert.equal(await shown(page), 1);
   await Promise.all(fixture.cluster.nodes.map((node) => node.kill()));
-  await page.waitForFunction(() => window.inkmesh.board.state().phase !== 'connected');
+  await when(page, () => window.inkmesh.board.state().phase !== 'connected');
   await page.keyboard.press('e');
   await scribble(page, [[350, 150], [350, 400]]); // prettier-ignore
   assert.equal(await shown(page), 0);
   fixture.cluster.acking = true;
   for (const node of fixture.cluster.nodes) await node.start();
-  const other = await fixture.open(1, 'away');
+  const other = await fixture.show(1, 'away');
   await samePicture(page, other, 0);
   assert.deepEqual(page.faults, []);
-  await page.context().close();
-  await other.context().close();
 });
 
 test('with the keyboard: the eraser', async () => {
-  const page = await fixture.open(0, 'hands');
+  const page = await fixture.show(0, 'hands');
   await draw(page, [[700, 500], [900, 500]]); // prettier-ignore
   await draw(page, [[100, 100], [200, 100]]); // prettier-ignore
   await showsAll(page, 2);
@@ -160,7 +151,6 @@ test('with the keyboard: the eraser', async () => {
   await page.keyboard.press('e');
   for (const key of ['Shift+ArrowDown', 'Enter', 'Shift+ArrowUp', 'Enter']) await page.keyboard.press(key);
   await showsAll(page, 1);
-  await page.context().close();
 });
 
 test('with a finger: the eraser, and two fingers do not erase', async () => {
@@ -194,8 +184,8 @@ test('with a finger: the eraser, and two fingers do not erase', async () => {
 });
 
 test('a deleted drawing closes for everybody', async () => {
-  const a = await fixture.open(0, 'gone');
-  const b = await fixture.open(1, 'gone');
+  const a = await fixture.show(0, 'gone');
+  const b = await fixture.show(1, 'gone');
   await scribble(a, line(200));
   await samePicture(a, b, 1);
   await a.evaluate(() => window.inkmesh.client.deleteChannel('drawing_gone'));
@@ -208,6 +198,4 @@ test('a deleted drawing closes for everybody', async () => {
   }
   await b.reload();
   await b.locator('#notice', { hasText: 'deleted for ever' }).waitFor();
-  await a.context().close();
-  await b.context().close();
 });

@@ -8,9 +8,11 @@ import path from 'node:path';
 import { after, before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
+import { launch } from '../../../tests/e2e/support/browser.mjs';
+import { drawn as withoutCopies } from '../../../tests/e2e/support/checker.mjs';
 import { Cluster } from '../../../tests/e2e/support/cluster.mjs';
 import { until } from '../../../tests/e2e/support/process.mjs';
-import { launch } from './fixture.mjs';
+import { ALLOW_LOCAL_NETWORK } from './fixture.mjs';
 
 const web = fileURLToPath(new URL('../..', import.meta.url));
 const docs = path.join(web, '../docs');
@@ -18,14 +20,11 @@ let cluster;
 let browser;
 let folder;
 
-before(
-  async () => {
-    folder = await mkdtemp(path.join(os.tmpdir(), 'inkmesh-examples-'));
-    cluster = await Cluster.start({ nodes: 2 });
-    browser = await launch();
-  },
-  { timeout: 120_000 },
-);
+before(async () => {
+  folder = await mkdtemp(path.join(os.tmpdir(), 'inkmesh-examples-'));
+  cluster = await Cluster.start({ nodes: 2 });
+  browser = await launch(ALLOW_LOCAL_NETWORK);
+});
 after(async () => {
   await browser?.close();
   await cluster?.stop();
@@ -61,9 +60,12 @@ async function open(html, script = '') {
   return page;
 }
 
-const strokes = async (channel) => (await cluster.nodes[0].history(channel)).strokes.filter(({ data }) => data);
+/** Waits until ws1 has so many strokes, and returns them. Those that a client has sent to both nodes count once. */
 const drawn = (channel, count) =>
-  until(`${count} strokes in ${channel}`, async () => (await strokes(channel)).length === count);
+  until(`${count} strokes in ${channel}`, async () => {
+    const strokes = withoutCopies((await cluster.nodes[0].history(channel)).strokes).filter(({ data }) => data);
+    return strokes.length === count && strokes;
+  });
 
 /** The code blocks of a page of the documentation. */
 async function blocks(file, language) {
@@ -119,8 +121,12 @@ test('a React application', async () => {
     await pages[i].locator('svg').waitFor();
   }
   const [one, two] = pages;
-  await one.waitForTimeout(500);
-  await one.locator('svg').click({ position: { x: 50, y: 50 } });
+  // Clicks before the drawing is open do nothing. The first one after that shows its dot at once.
+  await until('the first dot', async () => {
+    await one.locator('svg').click({ position: { x: 50, y: 50 } });
+    await one.evaluate(() => new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve))));
+    return one.locator('circle').count();
+  });
   await one.locator('svg').click({ position: { x: 200, y: 90 } });
   await two.locator('circle').nth(1).waitFor();
   await two.locator('circle').first().click();
@@ -146,18 +152,17 @@ test('the program for Node in docs/javascript.md', async () => {
   const code = (await blocks(`${docs}/javascript.md`, 'js')).find((text) => text.includes("'ws'"));
   const [status] = await once(await run({ contents: withNodes(code) }, 'drawing_demo'), 'close');
   assert.equal(status, 0);
-  assert.deepEqual((await strokes('drawing_demo')).map(({ data }) => data), [{ from: 'node' }]); // prettier-ignore
+  assert.deepEqual((await drawn('drawing_demo', 1)).map(({ data }) => data), [{ from: 'node' }]); // prettier-ignore
 });
 
-test('a bot in Node answers lines', async () => {
+test('a bot in Node answers lines', async (t) => {
   const bot = await run('mirror_bot.mjs', 'drawing_bot');
+  t.after(() => bot.kill());
   await once(bot.stdout, 'data');
   const body = JSON.stringify({ client: 'ann', op: 1, data: { t: 'pen', c: '#000000', w: 6, p: [[100, 50], [200, 60, 0.5]] } }); // prettier-ignore
   await fetch(`${cluster.nodes[0].http}/channels/drawing_bot/strokes`, { method: 'POST', body });
-  await drawn('drawing_bot', 2);
-  const answer = (await strokes('drawing_bot')).find(({ client }) => client !== 'ann');
+  const answer = (await drawn('drawing_bot', 2)).find(({ client }) => client !== 'ann');
   assert.deepEqual(answer.data.p, [[1500, 50], [1400, 60, 0.5]]); // prettier-ignore
-  bot.kill();
 });
 
 test('a back end draws over HTTP', async () => {
@@ -165,7 +170,7 @@ test('a back end draws over HTTP', async () => {
   program.stdin.end('10\n20\n30\n');
   const [code] = await once(program, 'close');
   assert.equal(code, 0);
-  const bars = (await strokes('drawing_bars')).map(({ data }) => data.p[1]);
+  const bars = (await drawn('drawing_bars', 3)).map(({ data }) => data.p[1]);
   assert.deepEqual(bars, [[100, 800], [140, 700], [180, 600]]); // prettier-ignore
 });
 

@@ -1,34 +1,26 @@
-import { execFileSync } from 'node:child_process';
-import { mkdtemp, rm } from 'node:fs/promises';
-import os from 'node:os';
-import path from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { chromium } from 'playwright-core';
+import { launch } from '../../../tests/e2e/support/browser.mjs';
+import { freePort, freePorts, until } from '../../../tests/e2e/support/process.mjs';
+import { builtFolder } from '../support/built_files.mjs';
 import { FakeCluster } from '../support/fake_cluster.mjs';
 
-const web = fileURLToPath(new URL('../..', import.meta.url));
-const TIMEOUT_MS = 120_000; // busy machines need long
-const ARGS = [
-  '--no-sandbox',
-  '--disable-gpu',
-  '--disable-quic',
-  '--no-first-run',
-  '--disable-background-networking',
-  '--disable-component-update',
-  '--disable-sync',
-  // A page whose files come from a test, and not from a server, may open WebSockets to this machine.
-  '--disable-features=LocalNetworkAccessChecks',
-];
+/** With this flag, a page whose files come from a test, and not from a server, may open connections to this machine. */
+export const ALLOW_LOCAL_NETWORK = '--disable-features=LocalNetworkAccessChecks';
 
-export const launch = () =>
-  chromium.launch({ executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium', args: ARGS });
+/** What the browser logs when a node dies, or when the page gives up on a slow one. */
+const NETWORK_ERROR = /net::ERR_(CONNECTION_|EMPTY_RESPONSE|SOCKET_)|closed before the connection|Connection reset/;
 
-/** The bundled page on three simulated nodes, and a browser. */
+/** An address of this machine at which nothing listens. */
+export const deadAddress = async () => `127.0.0.1:${await freePort()}`;
+
+/** The bundled pages on three simulated nodes, and a browser. */
 export class Fixture {
+  /** The windows of show(), by node. */
+  #windows = new Map();
+
   async start() {
-    this.folder = await mkdtemp(path.join(os.tmpdir(), 'inkmesh-web-'));
-    execFileSync(process.execPath, [path.join(web, 'build.mjs'), this.folder], { stdio: 'inherit' });
-    this.cluster = await new FakeCluster(this.folder).start([0, 0, 0]);
+    // Reserved ports: no other process takes them while a node is killed.
+    this.cluster = await new FakeCluster(builtFolder()).start(await freePorts(3));
+    this.cluster.pages.set('/empty', '<!doctype html><link rel="icon" href="data:,">');
     this.browser = await launch();
     return this;
   }
@@ -36,30 +28,80 @@ export class Fixture {
   async stop() {
     await this.browser?.close();
     await this.cluster?.stop();
-    await rm(this.folder, { recursive: true, force: true });
   }
 
-  /** Opens a board from node `i`, in a new browser profile unless `context` is given. */
-  async open(i, board, { context, query = '', ...options } = {}) {
-    const page = await (
-      context ?? (await this.browser.newContext({ viewport: { width: 1280, height: 800 }, ...options }))
-    ).newPage();
-    page.setDefaultTimeout(TIMEOUT_MS);
+  newContext(options = {}) {
+    return this.browser.newContext({ viewport: { width: 1280, height: 800 }, ...options });
+  }
+
+  /** A tab that lists its errors and requests, in a new browser profile unless `context` is given. */
+  async newPage({ context, ...options } = {}) {
+    const page = await (context ?? (await this.newContext(options))).newPage();
     page.faults = [];
-    page.requested = new Set();
+    page.requested = [];
     page.on('pageerror', (error) => page.faults.push(String(error.stack ?? error)));
     page.on('console', (message) => {
-      const network = /ERR_CONNECTION_REFUSED|closed before the connection|Connection reset/.test(message.text());
-      if (message.type() === 'error' && !network) page.faults.push(message.text());
+      if (message.type() === 'error' && !NETWORK_ERROR.test(message.text())) page.faults.push(message.text());
     });
-    page.on('request', (request) => page.requested.add(new URL(request.url()).host));
-    await page.goto(`http://${this.cluster.nodes[i].address}/pad?board=${board}${query}`);
-    await live(page);
+    page.on('request', (request) => page.requested.push(new URL(request.url())));
     return page;
+  }
+
+  /** An empty page of node 0. Its scripts can import `/inkmesh.js`. */
+  async openEmpty(options) {
+    const page = await this.newPage(options);
+    await page.goto(`http://${this.cluster.nodes[0].address}/empty`);
+    return page;
+  }
+
+  /** Opens a board from node `i`, in a new tab unless `page` is given. The other options are those of newPage(). */
+  async open(i, board, { page, query = '', ...options } = {}) {
+    const tab = page ?? (await this.newPage(options));
+    await tab.goto(`http://${this.cluster.nodes[i].address}/pad?board=${board}${query}`);
+    await live(tab);
+    return tab;
+  }
+
+  /** Opens a board in the window of node `i` that the tests of a file share. It stays open. A new profile would cost twice as much. */
+  async show(i, board, { query } = {}) {
+    if (!this.#windows.has(i)) this.#windows.set(i, await this.newPage());
+    const page = this.#windows.get(i);
+    page.faults.length = page.requested.length = 0;
+    return this.open(i, board, { page, query });
   }
 }
 
-export const live = (page) => page.waitForFunction(() => window.inkmesh?.board.state().subscription === 'live');
+/** Waits until a function in the page returns something, and returns that. Unlike Playwright's default, it makes no frames. */
+export async function when(page, wanted, argument) {
+  const found = await page.waitForFunction(wanted, argument, { polling: 50 });
+  return found.jsonValue();
+}
+
+export const live = (page) => when(page, () => window.inkmesh?.board.state().subscription === 'live');
+
+/** Waits until the page is connected, and returns the id of its node. On a busy machine, a page may change its node at any time. */
+export const nodeOf = (page) => when(page, () => window.inkmesh.board.state().node);
+
+/** Waits until all publishes without an acknowledgement are in the browser's storage. */
+export const allKept = (page) => when(page, () => window.inkmesh.board.state().unkept === 0);
+
+/** Waits until the browser's storage has `count` publishes. It forgets acknowledged ones only after a second. */
+export const keeps = (page, count) =>
+  until(`${count} publishes in the storage`, async () => (await storedPublishes(page)) === count);
+
+/** The number of publishes in the browser's storage, after all writes that have begun, also those of copies. */
+export const storedPublishes = (page) =>
+  page.evaluate(async () => {
+    const resultOf = (request) =>
+      new Promise((resolve, reject) =>
+        Object.assign(request, { onsuccess: () => resolve(request.result), onerror: reject }),
+      );
+    const database = await resultOf(indexedDB.open('inkmesh'));
+    const count = await resultOf(database.transaction(['outbox', 'copies']).objectStore('outbox').count());
+    database.close();
+    return count;
+  });
+
 export const state = (page) => page.evaluate(() => window.inkmesh.board.state());
 
 /** A hash of the drawing's pixels. */
@@ -71,7 +113,7 @@ export const picture = (page) =>
 
 /** Waits until everything is painted, and returns a hash of the pixels in the window. */
 export async function shown(page) {
-  await page.waitForFunction(() => window.inkmesh.board.state().painted);
+  await when(page, () => window.inkmesh.board.state().painted);
   return page.evaluate(async () => {
     const canvas = document.getElementById('picture');
     const { data } = canvas.getContext('2d').getImageData(0, 0, canvas.width, canvas.height);
@@ -85,10 +127,17 @@ export const draw = (page, points, style = {}) =>
 
 /** Waits until the page shows `count` strokes and all its own are acknowledged. */
 export const showsAll = (page, count) =>
-  page.waitForFunction((n) => {
-    const { strokes: drawn, notInDrawing, waiting } = window.inkmesh.board.state();
-    return drawn === n && notInDrawing === 0 && waiting === 0;
-  }, count);
+  when(
+    page,
+    (n) => {
+      const { strokes: drawn, notInDrawing, waiting } = window.inkmesh?.board.state() ?? {};
+      return drawn === n && notInDrawing === 0 && waiting === 0;
+    },
+    count,
+  );
+
+/** The points of a wavy line. Each costs a frame when it is drawn with the mouse. */
+export const wave = (x, y) => Array.from({ length: 4 }, (_, i) => [x + i * 70, y + (i % 2) * 40]);
 
 /** Draws with the mouse. `places` are pixels of the window. */
 export async function scribble(page, places, { lift = true } = {}) {

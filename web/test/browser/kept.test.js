@@ -1,28 +1,17 @@
 // What the browser keeps of a drawing when it closes the database in the middle of a session. No node answers.
 import assert from 'node:assert/strict';
 import { after, afterEach, before, beforeEach, test } from 'node:test';
-import { build } from 'esbuild';
-import { launch } from './fixture.mjs';
+import { Fixture, deadAddress, when } from './fixture.mjs';
 
-const PAGE = 'http://localhost/'; // no server is behind it
-let browser;
-let library;
+const fixture = new Fixture();
+const urls = [`ws://${await deadAddress()}/ws`];
 let page;
 
-before(async () => {
-  const options = { entryPoints: [new URL('../../client/inkmesh.js', import.meta.url).pathname], format: 'esm' };
-  library = (await build({ ...options, bundle: true, write: false })).outputFiles[0].text;
-  browser = await launch();
-});
-after(() => browser?.close());
+before(() => fixture.start());
+after(() => fixture.stop());
 afterEach(() => page.context().close());
 beforeEach(async () => {
-  const context = await browser.newContext();
-  await context.route(`${PAGE}**`, (route) =>
-    route.request().url() === PAGE
-      ? route.fulfill({ contentType: 'text/html', body: '<!doctype html>' })
-      : route.fulfill({ contentType: 'text/javascript', body: library }),
-  );
+  const context = await fixture.newContext();
   await context.addInitScript(() => {
     window.databases = [];
     const { open } = IDBFactory.prototype;
@@ -32,22 +21,24 @@ beforeEach(async () => {
       return request;
     };
   });
-  page = await context.newPage();
-  await page.goto(PAGE);
+  page = await fixture.openEmpty({ context });
   await openDrawing();
 });
 
 async function openDrawing() {
-  await page.evaluate(async () => {
-    const { open } = await import('/inkmesh.js');
-    window.drawing = await open('drawing_a', { urls: ['ws://127.0.0.1:9/ws'] });
-    window.failures = [];
-    window.drawing.client.on('storage_failed', ({ name }) => window.failures.push(name));
-  });
+  await page.evaluate(
+    async (options) => {
+      const { open } = await import('/inkmesh.js');
+      window.drawing = await open('drawing_a', options);
+      window.failures = [];
+      window.drawing.client.on('storage_failed', ({ name }) => window.failures.push(name));
+    },
+    { urls },
+  );
 }
 
 const draw = (data) => page.evaluate((stroke) => void drawing.draw(stroke), data);
-const keeps = (count) => page.waitForFunction((most) => drawing.client.state.unkept === most, count);
+const keeps = (count) => when(page, (most) => drawing.client.state.unkept === most, count);
 
 async function afterReload() {
   await page.reload();
@@ -69,11 +60,10 @@ test("the site's data is cleared: what waits is written again", async () => {
   await draw('before');
   await keeps(0);
   const session = await page.context().newCDPSession(page);
-  const closed = page.evaluate(
-    () => new Promise((resolve) => databases.at(-1).addEventListener('close', () => setTimeout(resolve, 500))),
-  );
-  await session.send('Storage.clearDataForOrigin', { origin: 'http://localhost', storageTypes: 'indexeddb' });
-  await closed;
+  // The library hears of it first, and counts the stroke as not kept from then on.
+  await page.evaluate(() => databases.at(-1).addEventListener('close', () => (window.isClosed = true)));
+  await session.send('Storage.clearDataForOrigin', { origin: new URL(page.url()).origin, storageTypes: 'indexeddb' });
+  await when(page, () => window.isClosed);
   await keeps(0);
   assert.deepEqual(await afterReload(), ['before']);
 });
@@ -82,7 +72,7 @@ test('another page deletes the database, and is not blocked', async () => {
   await draw('before');
   await keeps(0);
   await page.evaluate(
-    () => new Promise((resolve) => (indexedDB.deleteDatabase('inkmesh').onsuccess = () => setTimeout(resolve, 500))),
+    () => new Promise((resolve) => (indexedDB.deleteDatabase('inkmesh').onsuccess = () => resolve())),
   );
   await keeps(0);
   assert.deepEqual(await afterReload(), ['before']);
@@ -97,7 +87,7 @@ test('the database cannot be opened again: an event and the state say so', async
   });
   await draw('one');
   await draw('two');
-  await page.waitForFunction(() => failures.length > 0);
+  await when(page, () => failures.length > 0);
   assert.deepEqual(await page.evaluate(() => [failures[0], drawing.client.state.unkept]), ['UnknownError', 2]);
 });
 
@@ -111,7 +101,7 @@ test('the space is used up: the state says so, until there is space again', asyn
     };
   });
   await draw('large');
-  await page.waitForFunction(() => failures.includes('QuotaExceededError'));
+  await when(page, () => failures.includes('QuotaExceededError'));
   assert.equal(await page.evaluate(() => drawing.client.state.unkept), 1);
   await page.evaluate(() => (window.isFull = false));
   await keeps(0);

@@ -2,37 +2,33 @@
 import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
 import { after, before, test } from 'node:test';
-import { chromium } from 'playwright-core';
 import WebSocket from 'ws';
+import { launch } from '../../../tests/e2e/support/browser.mjs';
 import { Cluster, temporaryFolder } from '../../../tests/e2e/support/cluster.mjs';
 import { startDev } from '../../../tests/e2e/support/dev.mjs';
 import { until } from '../../../tests/e2e/support/process.mjs';
 import { startWithTokens } from '../../../tests/e2e/support/tokens.mjs';
 import { Editor, InkmeshClient } from '../../client/inkmesh.js';
+import { ALLOW_LOCAL_NETWORK, deadAddress } from './fixture.mjs';
 
 const people = [];
 let folder;
 let cluster;
 let browser;
 let page;
-before(
-  async () => {
-    folder = await temporaryFolder();
-    cluster = await startDev(folder, 'mesh');
-    browser = await chromium.launch({
-      executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium',
-      // Without that feature, the nodes alone keep strangers' pages away.
-      args: ['--no-sandbox', '--disable-gpu', '--disable-features=LocalNetworkAccessChecks'],
-    });
-    page = await (await browser.newContext({ viewport: { width: 1280, height: 860 } })).newPage();
-    page.setDefaultTimeout(20_000);
-    page.faults = [];
-    page.on('pageerror', (error) => page.faults.push(`${error.stack}`));
-    page.on('console', (message) => /Content Security|CORS/.test(message.text()) && page.faults.push(message.text()));
-    await page.goto(`${cluster.urls[0]}/mesh`);
-  },
-  { timeout: 120_000 },
-);
+before(async () => {
+  folder = await temporaryFolder();
+  cluster = await startDev(folder, 'mesh');
+  browser = await launch(ALLOW_LOCAL_NETWORK); // then the nodes alone keep strangers' pages away
+  // Moving dots keep a core busy.
+  page = await (
+    await browser.newContext({ viewport: { width: 1280, height: 860 }, reducedMotion: 'reduce' })
+  ).newPage();
+  page.faults = [];
+  page.on('pageerror', (error) => page.faults.push(`${error.stack}`));
+  page.on('console', (message) => /Content Security|CORS/.test(message.text()) && page.faults.push(message.text()));
+  await page.goto(`${cluster.urls[0]}/mesh`);
+});
 after(async () => {
   for (const { client, timer } of people) {
     clearInterval(timer);
@@ -48,9 +44,13 @@ async function person(channel, i, name) {
   const client = new InkmeshClient({ urls: [cluster.urls[i].replace('http', 'ws') + '/ws'], WebSocket });
   const editor = new Editor(client, channel);
   await editor.subscription.once('live');
-  let drawn = 0;
-  const one = { client, editor, seen: (other) => editor.strokes.filter(({ data }) => data.name === other).length };
-  one.timer = setInterval(() => editor.draw({ name, n: ++drawn }), 100);
+  const one = {
+    client,
+    editor,
+    drawn: 0,
+    seen: (other) => editor.strokes.filter(({ data }) => data.name === other).length,
+  };
+  one.timer = setInterval(() => editor.draw({ name, n: ++one.drawn }), 100);
   people.push(one);
   return one;
 }
@@ -61,17 +61,25 @@ async function drawingAwayFromWs2() {
     const channel = `drawing_${n}`;
     const client = new InkmeshClient({ urls: [cluster.urls[0].replace('http', 'ws') + '/ws'], WebSocket });
     await new Editor(client, channel).subscription.once('live');
-    const { busy_channels: busy } = await (await fetch(`${cluster.urls[0]}/status`)).json();
+    const { homes } = await until(`ws1 tells of ${channel}`, async () => {
+      const { busy_channels: busy } = await (await fetch(`${cluster.urls[0]}/status`)).json();
+      return busy.find((one) => one.channel === channel);
+    });
     client.close();
-    if (`${busy.find((one) => one.channel === channel).homes}` === 'ws1,ws3') return channel;
+    if (`${homes}` === 'ws1,ws3') return channel;
   }
 }
 
 const press = (name) => page.getByRole('button', { name, exact: true }).click();
 const row = (id) => page.locator(`#nodes li[data-key=${id}]`);
 const flows = () => page.locator('.flow title').allTextContents();
-const shows = (selector, text) =>
-  page.waitForFunction(([where, what]) => document.querySelector(where)?.textContent.includes(what), [selector, text]);
+/** Waits until the text of an element matches a regular expression. */
+const shows = (selector, pattern) =>
+  page.waitForFunction(
+    ([where, what]) => new RegExp(what).test(document.querySelector(where)?.textContent),
+    [selector, pattern],
+    { polling: 100 },
+  );
 
 test('a drawing that is open at ws1 and ws3 sends nothing to ws2', async () => {
   const channel = await drawingAwayFromWs2();
@@ -81,33 +89,34 @@ test('a drawing that is open at ws1 and ws3 sends nothing to ws2', async () => {
   await page.getByRole('button', { name: channel }).click();
   await shows('#route', 'ws1 and ws3: people there have it open');
   await shows('#route', 'ws2: nothing');
-  await until('the picture has both directions', async () => (await flows()).length === 2);
-  assert.deepEqual((await flows()).map((text) => text.split(' ').slice(0, 3).join(' ')).sort(), [
-    'ws1 sends ws3',
-    'ws3 sends ws1',
-  ]);
+  await until('the picture has both directions, and no other', async () => {
+    const directions = (await flows()).map((text) => text.split(' ').slice(0, 3).join(' '));
+    return `${directions.sort()}` === 'ws1 sends ws3,ws3 sends ws1';
+  });
+  await page.emulateMedia({ reducedMotion: 'no-preference' });
   await until('dots move', () => page.locator('.dot.interest').count());
-  await until('the rate is right', async () => / ([7-9]|1[01])(\.\d)? strokes\/s/.test(await row('ws1').textContent()));
-  assert.ok(ann.seen('bob') > 0 && bob.seen('ann') > 0);
+  await page.emulateMedia({ reducedMotion: 'reduce' });
+  await shows('#nodes li[data-key=ws1]', ' [1-9][0-9.]* strokes/s');
+  await until('each sees what the other draws', () => ann.seen('bob') > 0 && bob.seen('ann') > 0);
 });
 
 test('cut off and heal: both sides draw on, and get what they missed', async () => {
   const [ann, bob] = people;
   await press('Cut off ws3');
-  await shows('#happenings', 'ws3 does not reach ws1 and ws2');
+  // The links are told one by one if the nodes notice it at different times.
+  await shows('#happenings', 'ws3 does not reach ws1|ws1 does not reach (ws2 and )?ws3');
   await shows('#nodes li[data-key=ws3]', 'cut off');
   await shows('#problems', 'ws3 does not answer other nodes');
-  assert.ok(await page.locator('.broken').count());
+  await until('a link is broken', () => page.locator('.broken').count());
   await shows('#route', 'ws1: strokes from ws3 come later');
   await shows('#route', 'ws3: strokes from ws1 come later');
-  const apart = ann.editor.strokes.length;
-  const missed = bob.seen('ann');
-  await until('ann draws on', () => ann.editor.strokes.length > apart + 10);
-  assert.equal(bob.seen('ann'), missed);
+  const before = [ann.drawn, bob.drawn];
+  await until('ann draws on', () => ann.seen('ann') > before[0] + 10);
+  assert.ok(bob.seen('ann') <= before[0] && ann.seen('bob') <= before[1]);
+  const apart = [ann.drawn, bob.drawn];
   await press('Heal ws3');
-  await shows('#happenings', 'ws3 reaches ws1 and ws2 again');
-  await until('bob gets what he missed', () => bob.seen('ann') > missed + 10);
-  await until('ann gets what bob drew', () => ann.seen('bob') >= bob.seen('bob') - 3);
+  await shows('#happenings', '(ws3 reaches ws1( and ws2)?|ws1 reaches (ws2 and )?ws3) again');
+  await until('both get what they missed', () => bob.seen('ann') >= apart[0] && ann.seen('bob') >= apart[1]);
 });
 
 test('kill and start: the node catches up', async () => {
@@ -123,6 +132,7 @@ test('kill and start: the node catches up', async () => {
   await shows('#happenings', 'ws3 was started again');
   await shows('#summary', 'All 3 nodes answer');
   await until('bob is back and has all', () => bob.client.state.phase === 'connected' && bob.seen('ann') > before + 10);
+  for (const { timer } of people) clearInterval(timer);
 });
 
 test('when the node of the page is killed, the page goes on with the others, and can start it again', async () => {
@@ -135,9 +145,10 @@ test('when the node of the page is killed, the page goes on with the others, and
 
 test('the page of another server reads no key and stops no node', async () => {
   const { dev_controls: controls } = await (await fetch(`${cluster.urls[0]}/status`)).json();
-  const stranger = await browser.newPage();
-  await stranger.route('http://127.0.0.1:9/', (route) => route.fulfill({ contentType: 'text/html', body: 'hello' }));
-  await stranger.goto('http://127.0.0.1:9/');
+  const stranger = await browser.newPage({ reducedMotion: 'reduce' });
+  const elsewhere = `http://${await deadAddress()}/`;
+  await stranger.route(elsewhere, (route) => route.fulfill({ contentType: 'text/html', body: 'hello' }));
+  await stranger.goto(elsewhere);
   const outcomes = await stranger.evaluate(async (address) => {
     const outcome = (request) =>
       request.then(

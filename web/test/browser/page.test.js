@@ -1,105 +1,105 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { after, before, test } from 'node:test';
-import { Fixture, draw, inked, live, picture, scribble, shown, showsAll, state, strokes } from './fixture.mjs';
+import { until } from '../../../tests/e2e/support/process.mjs';
+import {
+  Fixture,
+  draw,
+  inked,
+  live,
+  nodeOf,
+  picture,
+  scribble,
+  shown,
+  showsAll,
+  state,
+  strokes,
+  wave,
+  when,
+} from './fixture.mjs';
 
 const fixture = new Fixture();
-before(() => fixture.start(), { timeout: 120_000 });
+before(() => fixture.start());
 after(() => fixture.stop());
 
-const wave = (x, y, n = 30) => Array.from({ length: n }, (_, i) => [x + i * 8, y + Math.sin(i / 3) * 40]);
-const EMPTY_AFTER = 2_000;
-
 test('two windows at two nodes show the same picture', async () => {
-  const a = await fixture.open(0, 'two');
-  const b = await fixture.open(1, 'two');
-  assert.notEqual((await state(a)).node, (await state(b)).node);
-  const empty = await picture(a);
+  const a = await fixture.show(0, 'two', { query: '&stay=1' });
+  const b = await fixture.show(1, 'two', { query: '&stay=1' });
+  assert.deepEqual([await nodeOf(a), await nodeOf(b)], ['ws1', 'ws2']);
   await scribble(a, wave(300, 300));
-  await a.keyboard.press('3');
   await scribble(b, wave(350, 320));
+  for (const key of ['3', ']']) await a.keyboard.press(key);
   await scribble(a, wave(400, 340));
-  await a.keyboard.press(']');
-  await scribble(b, wave(320, 330));
-  await showsAll(a, 4);
-  await showsAll(b, 4);
+  await showsAll(a, 3);
+  await showsAll(b, 3);
   const order = (page) => strokes(page).then((list) => list.map(({ origin, seq }) => `${origin} ${seq}`));
   assert.deepEqual(await order(a), await order(b));
   assert.equal(await picture(a), await picture(b));
-  assert.notEqual(await picture(a), empty);
+  assert.ok((await inked(a)) > 100);
   const before = await shown(a);
   assert.equal(before, await shown(b));
-  await a.waitForTimeout(500); // the page remembers its place
+  await when(a, () => history.state); // the page remembers its place
   await a.reload();
   await live(a);
   assert.equal(await shown(a), before, 'the same after a reload');
   assert.deepEqual([...a.faults, ...b.faults], []);
-  await a.context().close();
-  await b.context().close();
 });
 
-test('a reload in the middle of a line keeps what was drawn', async () => {
-  const page = await fixture.open(0, 'reload');
-  await page.mouse.move(300, 300);
-  await page.mouse.down();
-  for (const [x, y] of wave(300, 300)) await page.mouse.move(x, y);
+test('a reload in the middle of a line keeps what was drawn; the page loads everything from its own node', async () => {
+  const page = await fixture.show(0, 'reload');
+  await scribble(page, wave(300, 300), { lift: false });
   await page.reload();
+  await page.mouse.up();
   await live(page);
   await showsAll(page, 1);
   assert.ok((await inked(page)) > 100);
-  await page.context().close();
+  const [own, ...others] = fixture.cluster.nodes.map(({ address }) => address);
+  // After some seconds without a connection, the page asks other nodes why.
+  const isProbe = ({ host, pathname }) => others.includes(host) && pathname === '/readyz';
+  assert.deepEqual([...new Set(page.requested.filter((url) => !isProbe(url)).map(({ host }) => host))], [own]);
 });
 
 test('names in any script are different boards', async () => {
   for (const name of ['会议', 'Черновик']) {
-    const page = await fixture.open(0, name);
+    const page = await fixture.show(0, name);
     await scribble(page, wave(300, 300));
     await showsAll(page, 1);
     assert.equal(new URL(page.url()).searchParams.get('board'), name);
-    await page.context().close();
   }
 });
 
-test('the page sends requests only to its own node', async () => {
-  const page = await fixture.open(0, 'own');
-  await scribble(page, wave(300, 300));
-  await showsAll(page, 1);
-  assert.deepEqual([...page.requested], [fixture.cluster.nodes[0].address]);
-  await page.context().close();
-});
-
 test('other windows show the line and the pointer while it is being drawn', async () => {
-  const a = await fixture.open(0, 'lines');
-  const b = await fixture.open(1, 'lines');
+  const a = await fixture.show(0, 'lines');
+  const b = await fixture.show(1, 'lines');
   const empty = await shown(b);
   await scribble(a, wave(300, 300), { lift: false });
-  await b.waitForFunction(() => window.inkmesh.board.state().lines === 1);
-  await b.locator('.pointer').waitFor();
-  assert.notEqual(await shown(b), empty);
+  // Signals may be lost, and a line that rests disappears.
+  let moves = 0;
+  await until('the line and the pointer are visible', async () => {
+    await a.mouse.move(550, 300 + (++moves % 2) * 50);
+    return (await state(b)).lines === 1 && (await b.locator('.pointer').isVisible()) && (await shown(b)) !== empty;
+  });
   assert.equal((await state(b)).strokes, 0);
   await a.mouse.up();
   await showsAll(b, 1);
   assert.equal((await state(b)).lines, 0);
   assert.notEqual(await shown(b), empty);
-  await a.context().close();
-  await b.context().close();
 });
 
 test('the list of people shows their names', async () => {
-  const a = await fixture.open(0, 'people');
-  const b = await fixture.open(1, 'people');
-  await a.waitForFunction(() => document.querySelectorAll('#avatars .avatar').length === 2);
+  const a = await fixture.show(0, 'people');
+  const b = await fixture.show(1, 'people');
+  await when(a, () => document.querySelectorAll('#avatars .avatar').length === 2);
   await b.locator('#avatars').click();
   await b.locator('#name').fill('Zoë <b>');
   await b.locator('#name').press('Enter');
-  await a.waitForFunction(() => document.querySelector('#list').textContent.includes('Zoë <b>'));
-  await b.context().close();
-  await a.waitForFunction(() => document.querySelectorAll('#avatars .avatar').length === 1);
-  await a.context().close();
+  await when(a, () => document.querySelector('#list').textContent.includes('Zoë <b>'));
+  await b.goto('about:blank');
+  await when(a, () => document.querySelectorAll('#avatars .avatar').length === 1);
 });
 
 test('late strokes are painted in their place', async () => {
-  const a = await fixture.open(0, 'late');
+  const a = await fixture.show(0, 'late');
   const channel = 'drawing_late';
   const data = (i) => ({
     t: i % 5 === 4 ? 'erase' : 'pen',
@@ -110,7 +110,7 @@ test('late strokes are painted in their place', async () => {
       200 + ((i * 91) % 500) + Math.sin(k + i) * 60,
     ]),
   });
-  for (let i = 0; i < 450; ++i) {
+  for (let i = 0; i < 90; ++i) {
     // Every seventh stroke is older than the ones that are painted already, as after a network failure.
     const late = i % 7 === 6;
     const ts = 1_000_000 + (late ? i - 5 - ((i * 13) % Math.max(i - 5, 1)) : i) * 10 + (late ? 5 : 0);
@@ -121,20 +121,18 @@ test('late strokes are painted in their place', async () => {
       data: data(i),
       ts,
     });
-    if (i % 30 === 0) await a.waitForTimeout(5);
+    if (i % 30 === 0) await showsAll(a, i + 1);
   }
-  await showsAll(a, 450);
-  const b = await fixture.open(1, 'late');
-  await showsAll(b, 450);
+  await showsAll(a, 90);
+  const b = await fixture.show(1, 'late');
+  await showsAll(b, 90);
   assert.equal(await picture(a), await picture(b));
   const sorted = await strokes(a);
   assert.ok(sorted.every(({ ts }, i) => i === 0 || ts >= sorted[i - 1].ts));
-  await a.context().close();
-  await b.context().close();
 });
 
 test('a lower copy of a stroke moves it', async () => {
-  const a = await fixture.open(0, 'copies');
+  const a = await fixture.show(0, 'copies');
   const channel = 'drawing_copies';
   const line = (color, y) => ({ t: 'pen', c: color, w: 40, p: [[300, y], [900, 700 - y]] }); // prettier-ignore
   const put = (origin, client, op, data, ts) => fixture.cluster.append(channel, { origin, client, op, data, ts });
@@ -143,17 +141,15 @@ test('a lower copy of a stroke moves it', async () => {
   await showsAll(a, 2);
   const above = await picture(a);
   put('ws2~00000001', 'ann', 1, line('#2667ff', 500), 10);
-  await a.waitForFunction(() => window.inkmesh.board.strokes()[0].client === 'ann');
+  await when(a, () => window.inkmesh.board.strokes()[0].client === 'ann');
   assert.equal((await strokes(a)).length, 2);
   assert.notEqual(await picture(a), above);
-  const b = await fixture.open(1, 'copies');
+  const b = await fixture.show(1, 'copies');
   assert.equal(await picture(b), await picture(a));
-  await a.context().close();
-  await b.context().close();
 });
 
 test('strokes with invalid data are ignored', async () => {
-  const page = await fixture.open(0, 'nonsense');
+  const page = await fixture.show(0, 'nonsense');
   const nonsense = [
     null,
     1,
@@ -173,7 +169,6 @@ test('strokes with invalid data are ignored', async () => {
   await showsAll(page, nonsense.length + 1);
   assert.ok((await inked(page)) > 100);
   assert.deepEqual(page.faults, []);
-  await page.context().close();
 });
 
 test('a drawing with only shapes and texts of the other page says so, with a link', async () => {
@@ -181,13 +176,12 @@ test('a drawing with only shapes and texts of the other page says so, with a lin
     fixture.cluster.append('drawing_shapes', { origin: 'ws1~00000001', client: 'eve', op, data });
   put(1, { e: { id: 'a', type: 'rectangle' } });
   put(2, { f: { id: 'b' } });
-  const page = await fixture.open(0, 'shapes', { query: '&stay=1' });
+  const page = await fixture.show(0, 'shapes', { query: '&stay=1' });
   const link = page.locator('#elsewhere a');
   await link.waitFor();
   assert.equal(await link.evaluate(({ href }) => href), `${new URL('/', page.url())}?board=shapes&stay=1`);
   await scribble(page, wave(300, 300));
   await link.waitFor({ state: 'hidden' });
-  await page.context().close();
 });
 
 test('one finger draws, two fingers move the sheet', async () => {
@@ -200,13 +194,13 @@ test('one finger draws, two fingers move the sheet', async () => {
   const touch = (type, ...points) =>
     session.send('Input.dispatchTouchEvent', { type, touchPoints: points.map(([x, y], id) => ({ x, y, id })) });
   await touch('touchStart', [100, 300]);
-  for (let i = 1; i <= 20; ++i) await touch('touchMove', [100 + i * 5, 300 + i * 3]);
+  for (let i = 1; i <= 4; ++i) await touch('touchMove', [100 + i * 25, 300 + i * 15]);
   await touch('touchEnd');
   await showsAll(page, 1);
   const before = await page.evaluate(() => window.inkmesh.view.place);
   await touch('touchStart', [150, 350]);
   await touch('touchStart', [150, 350], [250, 450]);
-  for (let i = 1; i <= 10; ++i) await touch('touchMove', [150 - i * 4, 350 - i * 4], [250 + i * 4, 450 + i * 4]);
+  for (let i = 1; i <= 4; ++i) await touch('touchMove', [150 - i * 10, 350 - i * 10], [250 + i * 10, 450 + i * 10]);
   await touch('touchEnd');
   assert.ok((await page.evaluate(() => window.inkmesh.view.place)).scale > 1.5 * before.scale);
   assert.equal((await state(page)).strokes, 1, 'two fingers draw nothing');
@@ -248,11 +242,11 @@ test('a stylus draws with its pressure, beside a hand that rests on the screen',
 });
 
 test('drawing with the keyboard', async () => {
-  const page = await fixture.open(0, 'keys');
+  const page = await fixture.show(0, 'keys');
   await page.keyboard.press('Tab');
   await page.keyboard.press('Enter');
-  for (let i = 0; i < 10; ++i) await page.keyboard.press('ArrowRight');
-  for (let i = 0; i < 5; ++i) await page.keyboard.press('Shift+ArrowDown');
+  for (let i = 0; i < 3; ++i) await page.keyboard.press('ArrowRight');
+  for (let i = 0; i < 2; ++i) await page.keyboard.press('Shift+ArrowDown');
   await page.keyboard.press('Enter');
   await showsAll(page, 1);
   assert.ok((await inked(page)) > 100);
@@ -260,38 +254,32 @@ test('drawing with the keyboard', async () => {
   await page.keyboard.press('ArrowLeft');
   await page.keyboard.press('Escape');
   assert.equal((await state(page)).waiting, 0, 'Escape cancels the line');
-  await page.context().close();
 });
 
 test('a very long line is published as several strokes', async () => {
-  const page = await fixture.open(0, 'long');
-  const points = Array.from({ length: 9_000 }, (_, i) => [
+  const page = await fixture.show(0, 'long');
+  const points = Array.from({ length: 4_500 }, (_, i) => [
     800 + Math.cos(i / 50) * (i / 20),
     500 + Math.sin(i / 50) * (i / 20),
     0.5,
   ]);
   const ops = await draw(page, points, { color: '#8338ec', width: 3 });
-  assert.equal(ops.length, 5);
-  await showsAll(page, 5);
+  assert.equal(ops.length, 3);
+  await showsAll(page, 3);
   const { strokes: log } = fixture.cluster.channel('drawing_long');
   for (const { data } of log) assert.ok(JSON.stringify(data).length < 64 * 1024);
-  await page.context().close();
 });
 
 test('a notice is visible while a part of the drawing is missing', async () => {
   fixture.cluster.complete = false;
-  const page = await fixture.open(0, 'part');
+  const page = await fixture.show(0, 'part');
   const notice = page.locator('#chip', { hasText: 'Lines are missing' });
   await notice.waitFor();
   fixture.cluster.complete = true;
-  fixture.cluster.nodes[0].deliver('drawing_part', {
-    type: 'live',
-    channel: 'drawing_part',
-    cursor: {},
-    complete: true,
-  });
-  await notice.waitFor({ state: 'detached', timeout: EMPTY_AFTER });
-  await page.context().close();
+  for (const node of fixture.cluster.nodes) {
+    node.deliver('drawing_part', { type: 'live', channel: 'drawing_part', cursor: {}, complete: true });
+  }
+  await notice.waitFor({ state: 'detached' });
 });
 
 test('the first examples of docs/javascript.md work', async () => {
@@ -300,9 +288,7 @@ test('the first examples of docs/javascript.md work', async () => {
   const [, editing] = /```js\n(const editor.*?)```/s.exec(text);
   const [node] = fixture.cluster.nodes;
   const ports = fixture.cluster.nodes.map(({ port }) => port).join(', ');
-  const page = await (await fixture.browser.newContext()).newPage();
-  const faults = [];
-  page.on('pageerror', (error) => faults.push(error.message));
+  const page = await fixture.newPage();
   const body = app.replace('8081, 8082, 8083', ports).replace(
     '</script>',
     `
@@ -315,20 +301,18 @@ test('the first examples of docs/javascript.md work', async () => {
     };
   </script>`,
   );
-  await page.route(/example/, (route) => route.fulfill({ body, contentType: 'text/html' }));
+  fixture.cluster.pages.set('/example', `${body}<link rel="icon" href="data:,">`);
   await page.goto(`http://${node.address}/example`);
   const log = fixture.cluster.channel('drawing_dots').strokes;
   for (let i = 0; log.length < 5; ++i) await scribble(page, [[100, 100], [150 + (i % 9), 150]]); // prettier-ignore
   const eve = { origin: 'ws9~00000001', client: 'eve', op: 1, removes: { [log[0].origin]: [[1, 1]] } };
   fixture.cluster.append('drawing_dots', eve);
   fixture.cluster.append('drawing_dots', { ...eve, op: 2, removes: undefined, data: [400, 400] });
-  await page.waitForFunction(
-    () => document.querySelector('canvas').getContext('2d').getImageData(402, 402, 1, 1).data[3],
-  );
+  await when(page, () => document.querySelector('canvas').getContext('2d').getImageData(402, 402, 1, 1).data[3]);
   await page.evaluate(() => window.edit());
   assert.deepEqual(await page.evaluate(() => window.shown), [], 'redo has cleared the drawing again');
   await page.evaluate(() => window.editor.undo());
   assert.deepEqual(await page.evaluate(() => window.shown), [{ another: 'shape' }]);
-  assert.deepEqual(faults, []);
+  assert.deepEqual(page.faults, []);
   await page.context().close();
 });

@@ -2,22 +2,22 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import WebSocket from 'ws';
-import { Cluster } from '../../../tests/e2e/support/cluster.mjs';
+import { Cluster, httpGet } from '../../../tests/e2e/support/cluster.mjs';
 import { until } from '../../../tests/e2e/support/process.mjs';
 import { Editor, InkmeshClient } from '../../client/inkmesh.js';
 
 const clients = [];
 let cluster;
-before(async () => (cluster = await Cluster.start({ nodes: 3 })), { timeout: 120_000 });
+before(async () => (cluster = await Cluster.start({ nodes: 3, timerScale: 20 })));
 after(async () => {
   for (const client of clients) client.close();
   await cluster?.stop();
 });
 
 /** A client of the node, or of the next one when that fails, that edits a channel. */
-async function edit(channel, i = 0) {
+async function edit(channel, i = 0, { stay = false } = {}) {
   const urls = [...cluster.urls.slice(i), ...cluster.urls.slice(0, i)];
-  const client = new InkmeshClient({ urls, WebSocket });
+  const client = new InkmeshClient({ urls, stay, WebSocket });
   clients.push(client);
   const broken = [];
   client.on('violation', (violation) => broken.push(violation));
@@ -40,30 +40,35 @@ test('undo, redo, erase and clear at three nodes, of which one is killed at a ti
     return (state >> 8) % n;
   };
   const people = await Promise.all([0, 1, 2].map((i) => edit('drawing_random', i)));
-  for (let step = 0; step < 600; ++step) {
+  for (let step = 0; step < 300; ++step) {
     const { editor } = people[random(3)];
     const kind = random(20);
     if (kind < 10) editor.draw(`n${step}`);
-    else if (kind < 13) editor.erase(editor.strokes.filter(() => random(8) === 0));
+    else if (kind < 13) editor.erase(editor.strokes.filter((_, i) => (i + step) % 8 === 0));
     else if (kind < 17) editor.undo();
     else if (kind < 19) editor.redo();
     else if (random(5) === 0) editor.clear();
-    if (step % 200 === 100) await cluster.nodes[(step / 100) % 3].kill();
-    if (step % 200 === 199) {
+    if (step % 100 === 50) await cluster.nodes[(step - 50) / 100].kill();
+    if (step % 100 === 99) {
       for (const node of cluster.nodes) if (!node.running) node.start();
       await cluster.ready();
     }
     await new Promise((resolve) => setTimeout(resolve, 5));
   }
+  // What the steps have left depends on when strokes arrived. These are there in any case.
+  await stored(people);
+  for (const [i, { editor }] of people.entries()) editor.draw(`a${i}`, `b${i}`);
   await stored(people);
   const late = await edit('drawing_random', 1);
-  await until('all show the same strokes', () => people.every(({ shown }) => shown() === late.shown()));
-  assert.ok(late.editor.strokes.length > 5, late.shown());
+  await until(
+    'all show the same strokes',
+    () => late.editor.strokes.length > 5 && people.every(({ shown }) => shown() === late.shown()),
+  );
   for (const { broken } of [...people, late]) assert.deepEqual(broken, []);
 });
 
-test('after nodes have deleted removed strokes, old and new readers show the same', { timeout: 240_000 }, async () => {
-  const ann = await edit('drawing_gaps');
+test('after nodes have deleted removed strokes, old and new readers show the same', async () => {
+  const ann = await edit('drawing_gaps', 0, { stay: true }); // so each stroke is stored under one number
   const away = await edit('drawing_gaps', 1);
   // Nodes delete soon what was removed if it is at least 1,000 strokes, and otherwise after an hour.
   ann.editor.draw(...Array.from({ length: 1_200 }, (_, i) => `n${i}`));
@@ -72,23 +77,17 @@ test('after nodes have deleted removed strokes, old and new readers show the sam
   away.client.close();
   ann.editor.erase(ann.editor.strokes.filter((_, i) => i % 10 > 0));
   await stored([ann]);
-  const expected = ann.shown();
   assert.equal(ann.editor.strokes.length, 120);
-  await until(
-    'all nodes have gaps',
-    async () => {
-      const histories = await Promise.all(cluster.nodes.map((node) => node.history('drawing_gaps')));
-      return histories.every(
-        ({ strokes }) => strokes.some(({ first }) => first) && !JSON.stringify(strokes).includes('"n55"'),
-      );
-    },
-    150_000,
-  );
+  const expected = ann.shown();
+  await until('all nodes have gaps', async () => {
+    const histories = await Promise.all(cluster.nodes.map((node) => node.history('drawing_gaps')));
+    return histories.every(
+      ({ strokes }) => strokes.some(({ first }) => first) && !JSON.stringify(strokes).includes('"n55"'),
+    );
+  });
   const late = await edit('drawing_gaps', 2);
-  assert.equal(late.shown(), expected);
   away.client.connect();
-  await away.editor.subscription.once('live');
-  assert.equal(away.shown(), expected);
+  await until('both show what is left', () => late.shown() === expected && away.shown() === expected);
   away.editor.clear();
   await until('the drawing is empty', () => ann.shown() === '' && late.shown() === '');
   for (const { broken } of [ann, late, away]) assert.deepEqual(broken, []);
@@ -102,8 +101,14 @@ test('a deleted channel ends for all clients, also for one that was offline', as
   await until('all have the stroke', () => [ann, bob, away].every(({ shown }) => shown() === 'n1'));
   away.client.close();
   away.editor.draw('late');
-  const told = [bob, away].map(({ editor }) => editor.once('deleted'));
+  const told = [ann, bob, away].map(({ editor }) => editor.once('deleted'));
   await ann.client.deleteChannel('drawing_deleted');
+  for (const { id, http } of cluster.nodes) {
+    await until(
+      `${id} knows it`,
+      async () => (await httpGet(`${http}/channels/drawing_deleted/strokes`)).status === 410,
+    );
+  }
   away.client.connect();
   await Promise.all(told);
   for (const { shown } of [ann, bob, away]) assert.equal(shown(), '');

@@ -1,10 +1,10 @@
 // Browsers whose storage is missing, slow, full or dies: people draw, and everything is saved in the cluster.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
-import { Fixture, draw, scribble, showsAll, state } from './fixture.mjs';
+import { after, before, describe, test } from 'node:test';
+import { Fixture, draw, scribble, showsAll, state, when } from './fixture.mjs';
 
 const fixture = new Fixture();
-before(() => fixture.start(), { timeout: 120_000 });
+before(() => fixture.start());
 after(() => fixture.stop());
 
 const LINE = [[300, 300], [400, 350], [500, 300]]; // prettier-ignore
@@ -47,22 +47,42 @@ const LATER = {
   },
 };
 
-for (const [fault, install] of Object.entries(FAULTS)) {
-  test(`the storage is ${fault}`, async () => {
-    const context = await fixture.browser.newContext({ viewport: { width: 1280, height: 800 } });
-    await context.addInitScript(install);
-    const board = fault.replaceAll(' ', '_');
-    const page = await fixture.open(0, board, { context });
-    await scribble(page, LINE);
-    await showsAll(page, 1);
-    await page.reload();
-    await page.waitForFunction(() => window.inkmesh?.board.state().strokes === 1);
-    await scribble(page, LINE);
-    await showsAll(page, 2);
-    assert.deepEqual(page.faults, []);
-    await context.close();
-  });
-}
+// These mostly wait for the library to give up on the storage.
+describe('with a faulty storage', { concurrency: true }, () => {
+  for (const [fault, install] of Object.entries(FAULTS)) {
+    test(`the storage is ${fault}`, async () => {
+      const context = await fixture.newContext();
+      await context.addInitScript(install);
+      const board = fault.replaceAll(' ', '_');
+      const page = await fixture.open(0, board, { context });
+      await scribble(page, LINE);
+      await showsAll(page, 1);
+      await page.reload();
+      await when(page, () => window.inkmesh?.board.state().strokes === 1);
+      await scribble(page, LINE);
+      await showsAll(page, 2);
+      assert.deepEqual(page.faults, []);
+      await context.close();
+    });
+  }
+
+  for (const [fault, install] of Object.entries(LATER)) {
+    test(`the storage is ${fault}: all strokes are sent`, async () => {
+      const page = await fixture.open(0, fault.replaceAll(' ', '_'));
+      await draw(page, LINE);
+      await showsAll(page, 1);
+      await page.evaluate(install);
+      await page.evaluate((line) => {
+        // More than the 64 publishes that may be outstanding.
+        for (let i = 0; i < 100; ++i) window.inkmesh.board.draw({}, line);
+      }, LINE);
+      await page.locator('#toast', { hasText: 'cannot store' }).waitFor();
+      await showsAll(page, 101);
+      assert.deepEqual((await state(page)).violations, []);
+      await page.context().close();
+    });
+  }
+});
 
 test('the page asks before it loses what only it has', async () => {
   const page = await fixture.open(0, 'asks');
@@ -83,27 +103,9 @@ test('the page asks before it loses what only it has', async () => {
   await page.context().close();
 });
 
-for (const [fault, install] of Object.entries(LATER)) {
-  test(`the storage is ${fault}: all strokes are sent`, async () => {
-    const page = await fixture.open(0, fault.replaceAll(' ', '_'));
-    await draw(page, LINE);
-    await showsAll(page, 1);
-    await page.evaluate(install);
-    await page.evaluate((line) => {
-      for (let i = 0; i < 1_200; ++i) window.inkmesh.board.draw({}, line);
-    }, LINE);
-    await page.locator('#toast', { hasText: 'cannot store' }).waitFor();
-    await showsAll(page, 1_201);
-    assert.deepEqual((await state(page)).violations, []);
-    await page.context().close();
-  });
-}
-
 test('the storage of an earlier release is replaced', async () => {
-  const context = await fixture.browser.newContext({ viewport: { width: 1280, height: 800 } });
-  const empty = await context.newPage();
-  await empty.goto(`http://${fixture.cluster.nodes[0].address}/readyz`);
-  await empty.evaluate(
+  const page = await fixture.openEmpty();
+  await page.evaluate(
     () =>
       new Promise((resolve, reject) => {
         const request = indexedDB.open('inkmesh', 1);
@@ -112,16 +114,16 @@ test('the storage of an earlier release is replaced', async () => {
         request.onerror = () => reject(request.error);
       }),
   );
-  const page = await fixture.open(0, 'earlier', { context });
+  await fixture.open(0, 'earlier', { page });
   fixture.cluster.acking = false;
   await scribble(page, LINE);
-  await page.waitForFunction(() => {
+  await when(page, () => {
     const { waiting, unkept } = window.inkmesh.board.state();
     return waiting === 1 && !unkept;
   });
   await page.reload();
-  await page.waitForFunction(() => window.inkmesh?.board.state().waiting === 1);
+  await when(page, () => window.inkmesh?.board.state().waiting === 1);
   fixture.cluster.acking = true;
   await showsAll(page, 1);
-  await context.close();
+  await page.context().close();
 });

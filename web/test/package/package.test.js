@@ -1,4 +1,4 @@
-// The npm package of the client library, installed into fresh projects as its users have them.
+// The npm packages that nodes serve, installed into fresh projects as its users have them.
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -8,39 +8,41 @@ import path from 'node:path';
 import { after, before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
-import { chromium } from 'playwright-core';
+import { launch } from '../../../tests/e2e/support/browser.mjs';
+import { PATIENCE_MS, until } from '../../../tests/e2e/support/process.mjs';
+import { builtFolder } from '../support/built_files.mjs';
 import { FakeCluster } from '../support/fake_cluster.mjs';
 
 const web = fileURLToPath(new URL('../..', import.meta.url));
 const tool = (name) => path.join(web, 'node_modules', name);
+const archive = (name) => path.join(builtFolder(), `inkmesh-${name}.tgz`);
 
 let folder;
-let archive; // of inkmesh-client
 let cluster;
+let browser;
 before(async () => {
   folder = await mkdtemp(path.join(os.tmpdir(), 'inkmesh-package-'));
-  archive = pack('client');
+  install(await project('client', {}), [archive('client')]);
   cluster = await new FakeCluster().start([0, 0]);
+  browser = await launch('--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1');
 });
 after(async () => {
+  await browser?.close();
   await cluster?.stop();
   await rm(folder, { recursive: true, force: true });
 });
 
-const pack = (name) =>
-  execFileSync(process.execPath, [path.join(web, 'pack.mjs'), name, folder])
-    .toString()
-    .trim();
-
-/** A project with these files, into which packages are installed. Returns its folder. */
-async function project(name, files, { type = 'module', packages = [archive] } = {}) {
+/** A project with these files. Those below `client` find inkmesh-client there, and nothing else. Returns its folder. */
+async function project(name, files, type = 'module') {
   const home = path.join(folder, name);
   await mkdir(home);
-  await writeFile(path.join(home, 'package.json'), JSON.stringify({ name, private: true, type }));
+  await writeFile(path.join(home, 'package.json'), JSON.stringify({ name: path.basename(name), private: true, type }));
   for (const [file, text] of Object.entries(files)) await writeFile(path.join(home, file), text);
-  execFileSync('npm', ['install', '--offline', '--no-audit', '--no-fund', ...packages], { cwd: home, stdio: 'pipe' });
   return home;
 }
+
+const install = (cwd, packages) =>
+  execFileSync('npm', ['install', '--offline', '--no-audit', '--no-fund', ...packages], { cwd, stdio: 'pipe' });
 
 /** Runs a program, while this process serves it. */
 function run(program, args, cwd) {
@@ -51,6 +53,9 @@ function run(program, args, cwd) {
     child.on('close', (code) => resolve({ code, output }));
   });
 }
+
+/** Runs a tool of web/node_modules for a small job, which is done before V8 would gain from optimizing it. */
+const runTool = (name, args, cwd) => run(process.execPath, ['--no-opt', tool(name), ...args], cwd);
 
 const bot = (begin, channel) => `${begin}
 async function main() {
@@ -73,7 +78,7 @@ for (const [kind, begin, type] of [
   ['CommonJS', `const WebSocket = require('${tool('ws')}');\nconst { open } = require('inkmesh-client');`, 'commonjs'],
 ]) {
   test(`a program in Node uses it as ${kind}`, async () => {
-    const home = await project(type, { 'bot.js': bot(begin, `drawing_${type}`) }, { type });
+    const home = await project(`client/${type}`, { 'bot.js': bot(begin, `drawing_${type}`) }, type);
     const { code, output } = await run(process.execPath, ['bot.js'], home);
     assert.deepEqual([code, output.trim()], [0, '[{"from":"a bot"}]']);
   });
@@ -130,15 +135,23 @@ export async function main(names: string[]): Promise<unknown[]> {
   const bad = `import { open } from 'inkmesh-client';
 open('drawing_x', { discover: 8081 });
 `;
-  for (const type of ['module', 'commonjs']) {
-    const home = await project(`typed-${type}`, { 'good.ts': good, 'released.ts': released, 'bad.ts': bad }, { type });
-    const options = '--noEmit --strict --module node16 --target es2022 --lib es2022,dom'.split(' ');
-    const check = (file) => run(process.execPath, [tool('typescript/bin/tsc'), ...options, file], home);
-    for (const file of ['good.ts', 'released.ts']) {
-      assert.deepEqual(await check(file), { code: 0, output: '' }, `${file} as ${type}`);
-    }
-    assert.match((await check('bad.ts')).output, /bad\.ts\(2,21\): error TS2322/, type);
+  const sources = { 'good.ts': good, 'released.ts': released, 'bad.ts': bad };
+  const files = [];
+  for (const type of ['commonjs', 'module']) {
+    await project(`client/typed-${type}`, sources, type);
+    files.push(...Object.keys(sources).map((file) => `typed-${type}/${file}`));
   }
+  const options = '--noEmit --strict --skipDefaultLibCheck --module node16 --target es2022 --lib es2022,dom'.split(' ');
+  const { output } = await runTool('typescript/bin/tsc', [...options, ...files], path.join(folder, 'client'));
+  const errors = output
+    .trim()
+    .split('\n')
+    .map((line) => line.replace(/(error TS\d+).*/, '$1'));
+  assert.deepEqual(
+    errors,
+    ['typed-commonjs/bad.ts(2,21): error TS2322', 'typed-module/bad.ts(2,21): error TS2322'],
+    output,
+  );
 });
 
 /** Serves a folder, opens its index.html in a browser, and returns what `use(page)` returns. */
@@ -151,12 +164,8 @@ async function openPage(home, use = shownStrokes) {
     response.writeHead(text ? 200 : 404, { 'content-type': type }).end(text);
   });
   await new Promise((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const browser = await chromium.launch({
-    executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium',
-    args: ['--no-sandbox', '--disable-gpu', '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1'],
-  });
+  const page = await browser.newPage();
   try {
-    const page = await browser.newPage();
     const faults = [];
     page.on('pageerror', (error) => faults.push(String(error)));
     await page.goto(`http://127.0.0.1:${server.address().port}/`);
@@ -164,14 +173,14 @@ async function openPage(home, use = shownStrokes) {
     assert.deepEqual(faults, []);
     return result;
   } finally {
-    await browser.close();
+    await page.close();
     server.close();
   }
 }
 
 /** The text of the element "strokes", when it has one. */
 async function shownStrokes(page) {
-  await page.waitForFunction(() => document.getElementById('strokes').textContent, undefined, { timeout: 60_000 });
+  await page.waitForFunction(() => document.getElementById('strokes').textContent);
   return page.textContent('#strokes');
 }
 
@@ -184,10 +193,10 @@ open('${channel}', { urls }).then((drawing) => {
 `;
 
 test('a page without a bundler loads it with a script tag', async () => {
-  const home = await project('plain', {
-    'index.html': `<p id="strokes"></p><script src="/node_modules/inkmesh-client/inkmesh.min.js"></script>
-<script>const { open } = inkmesh;${app('drawing_plain')}</script>`,
-  });
+  const home = path.join(folder, 'client');
+  const html = `<p id="strokes"></p><script src="/node_modules/inkmesh-client/inkmesh.min.js"></script>
+<script>const { open } = inkmesh;${app('drawing_plain')}</script>`;
+  await writeFile(path.join(home, 'index.html'), html);
   assert.match(await openPage(home), /^[12]$/);
   const script = await readFile(path.join(home, 'node_modules/inkmesh-client/inkmesh.min.js'));
   const bytes = gzipSync(script).length;
@@ -195,15 +204,11 @@ test('a page without a bundler loads it with a script tag', async () => {
 });
 
 test('Vite bundles it', async () => {
-  const home = await project('vite', {
+  const home = await project('client/vite', {
     'index.html': '<p id="strokes"></p><script type="module" src="/main.js"></script>',
     'main.js': `import { open } from 'inkmesh-client';${app('drawing_vite')}`,
   });
-  const { code, output } = await run(
-    process.execPath,
-    [tool('vite/bin/vite.js'), 'build', '--logLevel', 'error'],
-    home,
-  );
+  const { code, output } = await runTool('vite/bin/vite.js', ['build', '--logLevel', 'error'], home);
   assert.deepEqual({ code, output }, { code: 0, output: '' });
   assert.match(await openPage(path.join(home, 'dist')), /^[12]$/);
 });
@@ -214,39 +219,40 @@ test('the app in ten lines of inkmesh-excalidraw runs in a new Vite project', as
   const main = example.replace('http://127.0.0.1:8081', `http://${cluster.nodes[0].address}`);
   assert.notEqual(main, example);
   const others = ['@excalidraw/excalidraw', 'react', 'react-dom', 'idb-keyval', 'simplify-js'];
-  const home = await project(
-    'excalidraw',
-    {
-      'index.html': `<!doctype html><div id="root"></div><script type="module" src="/main.jsx"></script>`,
-      'main.jsx': main,
-      'vite.config.js': "export default { esbuild: { jsx: 'automatic' } };",
-      'typed.ts': `import { useInkmesh } from 'inkmesh-excalidraw';
+  const home = await project('excalidraw', {
+    'index.html': `<!doctype html><div id="root"></div><script type="module" src="/main.jsx"></script>`,
+    'main.jsx': main,
+    'vite.config.js': "export default { esbuild: { jsx: 'automatic' } };",
+    'typed.ts': `import { useInkmesh } from 'inkmesh-excalidraw';
 export const waiting = (id: string): number => useInkmesh(id, { nodes: ['ws://a/ws'], readOnly: true }).state.waiting;
 useInkmesh('drawing_x', { nodes: 8081 });
 `,
-    },
-    { packages: [archive, pack('excalidraw'), ...others.map((name) => `file:${tool(name)}`)] },
-  );
+  });
+  install(home, [archive('client'), archive('excalidraw'), ...others.map((name) => `file:${tool(name)}`)]);
   const options = '--noEmit --strict --skipLibCheck --module esnext --moduleResolution bundler --lib es2022,dom'.split(
     ' ',
   );
-  const types = await run(process.execPath, [tool('typescript/bin/tsc'), ...options, 'typed.ts'], home);
+  const types = await runTool('typescript/bin/tsc', [...options, 'typed.ts'], home);
   assert.match(types.output, /^typed\.ts\(3,27\): error TS2322[^\n]*\n$/);
-  const { code, output } = await run(process.execPath, [tool('vite/bin/vite.js'), 'build'], home);
+  const { code, output } = await run(
+    process.execPath,
+    [tool('vite/bin/vite.js'), 'build', '--logLevel', 'error'],
+    home,
+  );
   assert.equal(code, 0, output);
   await openPage(path.join(home, 'dist'), async (page) => {
-    await page.locator('.App-toolbar').waitFor({ timeout: 60_000 });
+    await page.locator('.App-toolbar').waitFor();
     const { strokes } = cluster.channel('drawing_abc123');
     // While the board is opening, the editor forgets the tool.
-    for (let i = 0; i < 20 && strokes.length === 0; ++i) {
-      await page.mouse.click(600, 400);
+    const isDrawn = () => strokes.some(({ data }) => data?.e?.type === 'rectangle' && data.e.width === 100);
+    const drawAgain = async () => {
+      await page.mouse.click(600, 500);
       await page.keyboard.press('r');
       await page.mouse.move(400, 300);
       await page.mouse.down();
-      await page.mouse.move(500, 400, { steps: 5 });
+      await page.mouse.move(500, 400, { steps: 2 });
       await page.mouse.up();
-      await page.waitForTimeout(1_000);
-    }
-    assert.deepEqual([strokes[0].data.e.type, strokes[0].data.e.width], ['rectangle', 100]);
+    };
+    await until('the node has a rectangle', () => isDrawn() || drawAgain(), PATIENCE_MS, 1_000);
   });
 });
