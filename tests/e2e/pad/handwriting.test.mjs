@@ -7,7 +7,7 @@ import { Checker, drawn } from '../support/checker.mjs';
 import { Client } from '../support/client.mjs';
 import { Cluster } from '../support/cluster.mjs';
 import { CLASSIC, page } from '../support/handwriting.mjs';
-import { sleep, until } from '../support/process.mjs';
+import { sleep } from '../support/process.mjs';
 
 const BOARDS = ['classic_left', 'classic_right'];
 const channelOf = (board) => `drawing_${board}`;
@@ -38,7 +38,8 @@ function pages() {
   })));
 }
 
-async function write(client, { board, strokes }) {
+/** Publishes strokes one after the other, and returns when all are acknowledged. */
+async function write(client, board, strokes) {
   const acks = [];
   for (const stroke of strokes) {
     acks.push(client.publish(channelOf(board), stroke));
@@ -60,17 +61,22 @@ it('every window shows the same page although each node was killed', async () =>
   const following = await Window.open(browser, cluster.nodes[0].http, BOARDS[0]);
 
   const total = work.reduce((sum, { strokes }) => sum + strokes.length, 0);
-  const writing = Promise.all(work.map((one, i) => write(writers[i], one)));
-  for (const [i, node] of cluster.nodes.entries()) {
-    await sleep(350);
-    returners[i].leave();
+  for (const [round, node] of cluster.nodes.entries()) {
+    // Each round has two sixths of the strokes. The node is killed during the second.
+    const sixth = (part) => work.map(({ board, strokes }, i) => {
+      const [from, to] = [part, part + 1].map((end) => Math.round((end * strokes.length) / 6));
+      return write(writers[i], board, strokes.slice(from, to));
+    });
+    await Promise.all(sixth(2 * round));
+    returners[round].leave();
+    const writing = Promise.all(sixth(2 * round + 1));
+    await sleep(5 * EVERY_MS);
     await node.kill();
-    await sleep(500);
+    await writing;
     node.start();
-    await node.ready();
-    returners[i].back();
+    await cluster.ready();
+    returners[round].back();
   }
-  await writing;
   const { strokes, copies, acks, histories } = await checker.finish(cluster.nodes);
   console.log(`${total} pen strokes of ${CLASSIC.length * BOARDS.length} characters, ${copies} second copies`);
   assert.equal(acks, total);
@@ -82,25 +88,25 @@ it('every window shows the same page although each node was killed', async () =>
       const held = drawn(client.subscriptions.get(channelOf(board)).strokes).map((s) => `${s.client} ${s.op}`);
       assert.deepEqual(held, expected, client.name);
     }
-    const pictures = [];
-    for (const node of cluster.nodes) {
-      const window = await Window.open(browser, node.http, board);
-      await window.holds(expected.length);
-      pictures.push({ where: node.id, picture: await window.picture() });
-      await window.screenshot('handwriting', `${board}-${node.id}`);
-      assert.deepEqual(window.errors, []);
-      assert.deepEqual(window.elsewhere, [], 'the page sends requests only to its node');
-      await window.close();
-    }
-    if (board === BOARDS[0]) {
-      await following.holds(expected.length);
-      pictures.push({ where: 'the window that stayed open', picture: await following.picture() });
-    }
-    assert.ok(pictures[0].picture.painted > 10_000, `only ${pictures[0].picture.painted} pixels are painted`);
-    for (const { where, picture } of pictures) {
-      assert.deepEqual(picture, pictures[0].picture, `${board}: ${where} shows another picture than ${pictures[0].where}`);
-    }
   }
+
+  const [board] = BOARDS;
+  const { length } = drawn(histories.get(channelOf(board))[0].strokes);
+  await following.holds(length);
+  const picture = await following.picture();
+  assert.ok(picture.painted > 10_000, `only ${picture.painted} pixels are painted`);
+  await following.screenshot('handwriting', board);
+  // Browsers have a storage for each port, so this window gets the whole drawing from each node.
+  const fresh = await Window.open(browser, cluster.nodes[0].http, board, { query: '&stay=1' });
+  for (const [i, node] of cluster.nodes.entries()) {
+    if (i > 0) await fresh.page.goto(`${node.http}/pad?board=${board}&stay=1`);
+    await fresh.live();
+    await fresh.holds(length);
+    assert.deepEqual(await fresh.picture(), picture, `${node.id} shows another picture than the window that stayed open`);
+  }
+  assert.deepEqual([...following.errors, ...fresh.errors], []);
+  assert.deepEqual([...following.elsewhere, ...fresh.elsewhere], [], 'the page sends requests only to the nodes');
+  await fresh.close();
   await following.close();
   for (const client of [...writers, ...followers, ...returners]) await client.close();
 });

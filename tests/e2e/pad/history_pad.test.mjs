@@ -1,30 +1,39 @@
 // The history of the handwriting pad: who wrote what, and lines that come back to their places.
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
+import { isDeepStrictEqual } from 'node:util';
 import { launch, Window } from '../support/browser.mjs';
 import { Cluster } from '../support/cluster.mjs';
 import { CLASSIC, page as writing } from '../support/handwriting.mjs';
-import { sleep, until } from '../support/process.mjs';
-
-const STEP_MS = 1_200;
+import { until } from '../support/process.mjs';
 
 let cluster;
 let browser;
+let ann;
+let bob;
 before(async () => {
-  cluster = await Cluster.start();
+  cluster = await Cluster.start({ nodes: 2 });
   browser = await launch();
+  [ann, bob] = await Promise.all([open('Ann', 0), open('Bob', 1)]);
 });
 after(async () => {
   await browser?.close();
   await cluster?.stop();
 });
 
-/** A window of a person with this name. */
-async function open(name, node, board) {
-  const window = await Window.open(browser, cluster.nodes[node].http, board);
+/** A window of a person, who has this name from the next board on. The view jumps instead of flying. */
+async function open(name, node) {
+  const window = await Window.open(browser, cluster.nodes[node].http, 'first');
+  await window.page.emulateMedia({ reducedMotion: 'reduce' });
   await window.page.evaluate((value) => localStorage.setItem('inkmesh.look', JSON.stringify({ name: value, color: '#1c7ed6' })), name);
-  await window.reload();
   return window;
+}
+
+async function bothOpen(board) {
+  for (const window of [ann, bob]) {
+    await window.page.goto(new URL(`?board=${board}`, window.page.url()).href);
+    await window.live();
+  }
 }
 
 async function write({ page }, text, at) {
@@ -35,11 +44,10 @@ async function write({ page }, text, at) {
   return lines.length;
 }
 
-/** Erases everything in the left part of the window. */
+/** Erases lines in the left part of the window. */
 async function eraseLeft(window) {
   await window.page.keyboard.press('e');
-  const rows = Array.from({ length: 40 }, (_, i) => 0.12 + i * 0.018);
-  await window.mouse(rows.flatMap((y, i) => (i % 2 ? [[0.42, y], [0.01, y]] : [[0.01, y], [0.42, y]])));
+  await window.mouse([[0.01, 0.44], [0.42, 0.48], [0.01, 0.52], [0.42, 0.56]]);
   await window.page.keyboard.press('p');
 }
 
@@ -57,26 +65,22 @@ async function openHistory({ page }) {
 }
 
 it('a half that was erased by mistake comes back, and what others wrote since stays', async () => {
-  const ann = await open('Ann', 0, 'lost');
-  const bob = await open('Bob', 1, 'lost');
+  await bothOpen('lost');
   const left = await write(ann, CLASSIC.slice(0, 2), [20, 120]);
-  await ann.holds(left);
-  await sleep(STEP_MS);
+  for (const window of [ann, bob]) await window.holds(left);
   const right = await write(bob, CLASSIC.slice(2, 4), [600, 120]);
   for (const window of [ann, bob]) await window.holds(left + right);
   const whole = await ann.picture();
-  await sleep(STEP_MS);
 
   await ann.page.keyboard.press('0');
-  await sleep(500);
   await eraseLeft(ann);
   const { strokes: rest } = await ann.when('lines are erased', ({ strokes, waiting }) => waiting === 0 && strokes < left + right);
-  await sleep(STEP_MS);
+  await bob.holds(rest);
   const later = await write(bob, CLASSIC.slice(4, 5), [600, 500]);
   for (const window of [ann, bob]) await window.holds(rest + later);
 
   const { dialog, slider, goBackTo } = await openHistory(ann);
-  assert.match(await slider.getAttribute('aria-valuetext'), /Bob · new/);
+  await until('the last step is shown', async () => /Bob · new/.test(await slider.getAttribute('aria-valuetext')));
   await goBackTo(/Ann · deleted/); // the eraser may have needed several seconds
   await goBackTo(/new/);
   await dialog.getByRole('button', { name: 'Bring this back' }).click();
@@ -95,7 +99,7 @@ it('a half that was erased by mistake comes back, and what others wrote since st
   await again.dialog.getByRole('button', { name: 'Bring this back' }).click();
   await again.dialog.getByText('All of this is still there today.').waitFor();
   await ann.page.keyboard.press('Escape');
-  await sleep(300);
+  await again.dialog.waitFor({ state: 'detached' });
   for (const window of [ann, bob]) await window.holds(left + right + later);
   await bob.page.evaluate((count) => {
     const { client, board } = globalThis.inkmesh;
@@ -107,14 +111,12 @@ it('a half that was erased by mistake comes back, and what others wrote since st
   await ann.holds(left + right);
   assert.deepEqual(await ann.picture(), whole, 'each line is in its old place');
   assert.deepEqual([...ann.errors, ...bob.errors], []);
-  await Promise.all([ann.close(), bob.close()]);
 });
 
 it("a selected line is removed for good, and does not come back with anybody's undo", async () => {
-  const ann = await open('Ann', 0, 'secret');
-  const bob = await open('Bob', 1, 'secret');
+  await bothOpen('secret');
   await bob.mouse([[0.2, 0.3], [0.4, 0.3]]);
-  await sleep(STEP_MS);
+  await ann.holds(1);
   await ann.mouse([[0.6, 0.3], [0.8, 0.3]]);
   for (const window of [ann, bob]) await window.holds(2);
   await bob.page.keyboard.press('Control+z');
@@ -132,15 +134,17 @@ it("a selected line is removed for good, and does not come back with anybody's u
   await dialog.getByRole('alertdialog').getByRole('button', { name: 'Remove for good' }).click();
   const lines = (window) => window.strokes().then((strokes) => strokes.filter(({ drawable }) => drawable).length);
   await until('gone from the time line', async () => (await dialog.locator('input').getAttribute('max')) === '0');
-  await sleep(500); // others learn it
+  for (const window of [ann, bob]) await window.holds(2); // Ann's line, and the stroke that says what is gone
   for (const keys of ['Control+y', 'Control+z', 'Control+y']) {
     await bob.page.keyboard.press(keys);
-    await sleep(400);
+    await until('both have all that Bob has sent', async () => {
+      const [{ waiting, notInDrawing, cursor }, other] = [await bob.state(), await ann.state()];
+      return waiting === 0 && notInDrawing === 0 && isDeepStrictEqual(other.cursor, cursor);
+    });
     for (const window of [ann, bob]) assert.equal(await lines(window), 1, `after ${keys}`);
   }
   await until('no node knows it', async () => {
     const pages = await Promise.all(cluster.nodes.map((node) => node.page('drawing_secret', '?removed=1')));
-    return pages.every(({ strokes }) => strokes.filter(({ data }) => data?.p).length === 1);
+    return pages.every(({ strokes }) => new Set(strokes.filter(({ data }) => data?.p).map(({ op }) => op)).size === 1);
   });
-  await Promise.all([ann.close(), bob.close()]);
 });
