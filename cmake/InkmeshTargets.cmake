@@ -24,6 +24,15 @@ if(INKMESH_SANITIZE)
   target_link_options(inkmesh_common INTERFACE -fsanitize=${INKMESH_SANITIZE})
 endif()
 
+# jemalloc takes less CPU and memory than glibc's malloc (docs/performance.md). Sanitizers bring their own. No symbol of
+# it is used by name, so the linker must be told to keep it.
+add_library(inkmesh_jemalloc INTERFACE)
+if(NOT INKMESH_SANITIZE)
+  find_library(JEMALLOC jemalloc REQUIRED)
+  target_link_options(inkmesh_jemalloc INTERFACE LINKER:--no-as-needed)
+  target_link_libraries(inkmesh_jemalloc INTERFACE ${JEMALLOC})
+endif()
+
 # For code whose speed nobody notices: optimizing it would take most of its time to compile.
 set(INKMESH_NOT_OPTIMIZED $<$<CONFIG:RelWithDebInfo>:-O0>)
 # For code that no stroke passes through in a node: -O1 compiles a third faster. At that level GCC warns of variables that are

@@ -8,11 +8,4 @@ set_source_files_properties(program.cpp PROPERTIES COMPILE_OPTIONS -O0)
 target_link_libraries(inkmesh_cli PUBLIC inkmesh_node PRIVATE inkmesh_access inkmesh_config inkmesh_wire inkmesh_yjs CLI11::CLI11 ZLIB::ZLIB)
 
 add_executable(inkmesh ../main.cpp)
-target_link_libraries(inkmesh PRIVATE inkmesh_common inkmesh_cli)
-# jemalloc takes less CPU and memory than glibc's malloc (docs/performance.md). Sanitizers bring their own. No symbol of
-# it is used by name, so the linker must be told to keep it.
-if(NOT INKMESH_SANITIZE)
-  find_library(JEMALLOC jemalloc REQUIRED)
-  target_link_options(inkmesh PRIVATE LINKER:--no-as-needed)
-  target_link_libraries(inkmesh PRIVATE ${JEMALLOC})
-endif()
+target_link_libraries(inkmesh PRIVATE inkmesh_common inkmesh_cli inkmesh_jemalloc)

@@ -20,7 +20,7 @@ if(NOT INKMESH_SANITIZE)
   foreach(name ${targets})
     add_executable(replay_${name} fuzz_${name}.cpp)
     target_link_libraries(replay_${name} PRIVATE inkmesh_replay inkmesh_fuzzed)
-    add_dependencies(tests_fuzz replay_${name})
+    inkmesh_labels_need(fuzz replay_${name})
     add_test(NAME fuzz.${name}
       COMMAND replay_${name} ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name} ${CMAKE_CURRENT_SOURCE_DIR}/regressions/${name})
     set_tests_properties(fuzz.${name} PROPERTIES LABELS fuzz TIMEOUT ${INKMESH_TEST_TIMEOUT_S})

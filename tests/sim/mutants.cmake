@@ -55,7 +55,7 @@ target_compile_options(inkmesh_mutated PRIVATE ${INKMESH_LESS_OPTIMIZED})
 target_link_libraries(inkmesh_mutated PRIVATE inkmesh_simulation)
 target_link_libraries(inkmesh_mutants PRIVATE inkmesh_mutated)
 target_link_libraries(inkmesh_mutant_tests PRIVATE inkmesh_mutated)
-add_dependencies(tests_sim inkmesh_mutants inkmesh_mutant_tests)
+inkmesh_labels_need(sim inkmesh_mutants inkmesh_mutant_tests)
 
 # Random seeds seldom meet these bugs. Each must fail the test that stands beside it.
 file(STRINGS mutants.txt bugs REGEX "^[a-z_]+$")
@@ -82,7 +82,7 @@ foreach(pair
   list(POP_FRONT pair bug test)
   list(REMOVE_ITEM bugs ${bug})
   add_test(NAME sim.mutant_${bug} COMMAND inkmesh_mutant_tests --gtest_filter=${test})
-  set_tests_properties(sim.mutant_${bug} PROPERTIES LABELS sim TIMEOUT 120
+  set_tests_properties(sim.mutant_${bug} PROPERTIES LABELS sim TIMEOUT ${INKMESH_TEST_TIMEOUT_S}
     ENVIRONMENT INKMESH_MUTANT=${bug} PASS_REGULAR_EXPRESSION "1 FAILED TEST")
 endforeach()
 
@@ -92,13 +92,13 @@ foreach(rare keep_mark_of_old_list=970 resync_own_channels_only=4470 keep_inflig
   list(POP_FRONT rare bug seed)
   list(REMOVE_ITEM bugs ${bug})
   add_test(NAME sim.mutant_${bug} COMMAND inkmesh_mutants --seed ${seed} ${bug})
-  set_tests_properties(sim.mutant_${bug} PROPERTIES LABELS sim TIMEOUT 900)
+  set_tests_properties(sim.mutant_${bug} PROPERTIES LABELS sim TIMEOUT ${INKMESH_TEST_TIMEOUT_S})
 endforeach()
 add_test(NAME sim.mutants COMMAND inkmesh_mutants ${bugs})
-set_tests_properties(sim.mutants PROPERTIES LABELS sim TIMEOUT 900)
+set_tests_properties(sim.mutants PROPERTIES LABELS sim TIMEOUT ${INKMESH_TEST_TIMEOUT_S})
 add_test(NAME sim.mutants_list COMMAND inkmesh_mutants --list)
-set_tests_properties(sim.mutants_list PROPERTIES LABELS sim TIMEOUT 30
+set_tests_properties(sim.mutants_list PROPERTIES LABELS sim TIMEOUT ${INKMESH_TEST_TIMEOUT_S}
   PASS_REGULAR_EXPRESSION "show_past_gap +shows strokes although")
 add_test(NAME sim.mutants_show COMMAND inkmesh_mutants --seed 8 --seeds 1 --show show_past_gap)
-set_tests_properties(sim.mutants_show PROPERTIES LABELS sim TIMEOUT 60
+set_tests_properties(sim.mutants_show PROPERTIES LABELS sim TIMEOUT ${INKMESH_TEST_TIMEOUT_S}
   PASS_REGULAR_EXPRESSION "BROKEN: .*again: inkmesh_mutants --seed 8 --seeds 1 --show show_past_gap\n.*BUG")

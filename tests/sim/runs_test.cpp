@@ -1,12 +1,8 @@
-// Runs with random faults: they repeat exactly, and many seeds break no promise.
+// Runs with random faults: they repeat exactly, and the checker finds violations. CMakeLists.txt has the runs of many seeds.
 #include <gtest/gtest.h>
 
-#include <cstdio>
-
-#include "history.h"
 #include "options.h"
 #include "run.h"
-#include "shrink.h"
 
 namespace inkmesh::sim::runs_test {
 namespace {
@@ -31,26 +27,6 @@ TEST(Runs, RecordingDoesNotChangeARun) {
 TEST(Runs, OtherSeedsGiveOtherTraces) {
   EXPECT_NE(run(draw_options(1)).trace_hash, run(draw_options(2)).trace_hash);
 }
-
-/// Each case runs a hundred seeds.
-class Seeds : public testing::TestWithParam<int> {};
-
-TEST_P(Seeds, BreakNoPromise) {
-  const auto first = static_cast<std::uint64_t>(GetParam());
-  for (std::uint64_t seed = first; seed < first + 100; ++seed) {
-    const Options options = draw_options(seed);
-    const Result result = run(options);
-    if (!result.violation) continue;
-    const Shrunk shrunk = shrink(options, 100);
-    ADD_FAILURE() << "inkmesh_sim --seed " << seed << ": " << result.violation->text << "\n"
-                  << describe(shrunk) << "\n"
-                  << describe(shrunk.options) << "\n"
-                  << history(run(shrunk.options, true), {60, false});
-    return;
-  }
-}
-
-INSTANTIATE_TEST_SUITE_P(Swarm, Seeds, testing::Range(1, 600, 100));
 
 TEST(Checker, FindsViolations) {
   Agenda agenda;
