@@ -60,7 +60,7 @@ it('a partition in which both sides move the same shape', async () => {
   }
   await bob.change('box', { strokeColor: RED });
   await bob.add(shape('other', { x: 600 }));
-  await Promise.all([ann.saved(), bob.settled()]);
+  await Promise.all([ann.saved(), bob.handedOver()]);
   for (const relay of relays) relay.heal();
   const box = (await allHold([ann, bob], 2)).find(({ id }) => id === 'box');
   assert.equal(box.strokeColor, RED, 'only one of them has changed the colour');
@@ -72,14 +72,14 @@ it('a new shape that is moved offline keeps the colour that somebody else gives 
   const relays = cluster.between([cluster.nodes[0]]);
   for (const relay of relays) relay.cut();
   await ann.add(shape('box'));
-  await ann.settled();
+  await ann.handedOver();
   const [{ x }] = await bob.holds(1);
   await ann.context.setOffline(true);
   try {
     await ann.select('box');
     for (let i = 0; i < 2; ++i) await ann.page.keyboard.press('ArrowRight');
     await bob.change('box', { strokeColor: RED });
-    await Promise.all([ann.settled(), bob.settled()]);
+    await Promise.all([ann.handedOver(), bob.handedOver()]);
   } finally {
     await ann.context.setOffline(false);
   }

@@ -180,13 +180,13 @@ it('the view does not jump to the first shape if the node has answered late', as
     await open('plain', { board: 'slow', wait: false });
     await until('the editor begins without the node', () =>
       window.page.evaluate(() => globalThis.inkmesh.excalidraw.getAppState().isLoading === false));
-    await window.settled();
+    await window.handedOver();
   } finally {
     node.resume();
   }
   await window.live();
   await added(300, 1);
-  await window.settled();
+  await window.handedOver();
   const { scrollX, scrollY } = await window.page.evaluate(() => globalThis.inkmesh.excalidraw.getAppState());
   assert.deepEqual([scrollX, scrollY], [0, 0]);
 });

@@ -39,7 +39,7 @@ it('an image of 5 MB that was inserted offline is sent after a reload', async ()
   await ann.page.route(/\/files$/, (route) => route.abort());
   await drop(ann, 'photo.png', png(1700, 1000)); // the editor scales it to 1440 pixels
   const hash = await inserted(ann);
-  await ann.settled();
+  await ann.handedOver();
   await until('the mark tells the truth', async () => (await ann.state()).waiting === 2); // the element and its image
   await until('the browser has both', async () => {
     const kept = await ann.kept();

@@ -71,7 +71,7 @@ it('signals that make no sense spoil neither the list of people nor the changes 
   context.after(() => clearInterval(timer));
   await until('two people', async () => (await ann.state()).people.length === 2);
   await until('a signal has arrived', () => ann.page.evaluate(() => globalThis.hasSignal));
-  await ann.settled();
+  await ann.handedOver();
   await ann.change('good', { strokeColor: '#e03131' });
   await ann.saved();
   clearInterval(timer);

@@ -41,10 +41,10 @@ it('the mark tells whether changes are safe', async () => {
   await shows(/^offline$/);
   await ann.add(shape('second', { x: 450 }), shape('third', { x: 600 }));
   for (const y of [299, 298]) { // of an element, only the last version waits
-    await ann.settled();
+    await ann.handedOver();
     await ann.change('third', { y });
   }
-  await ann.settled();
+  await ann.handedOver();
   await shows(/^offline: 2 changes waiting$/);
   await ann.connect();
   await shows(/^saved on [23] nodes$/);
@@ -85,7 +85,7 @@ it('a shape in progress, an empty text and a refused one are not overdue', async
   await mouse.move(400, 400);
   await until('the text is refused', async () => (await window.state()).error);
   await window.pass(OVERDUE_MS);
-  await window.settled();
+  await window.handedOver();
   const { overdue, error } = await window.state();
   assert.deepEqual([overdue, /too large|65|64/.test(error)], [0, true], error);
   await mouse.up();
@@ -147,7 +147,7 @@ it('a change that waits is counted once, however often its element was changed',
   let x = 300;
   await until('several are sent', async () => {
     await ann.change('box', { x: ++x });
-    await ann.settled();
+    await ann.handedOver();
     return ann.page.evaluate(() => globalThis.inkmesh.client.waiting.length > 2);
   });
   assert.equal((await ann.state()).waiting, 1);

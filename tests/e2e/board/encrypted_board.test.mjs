@@ -132,7 +132,7 @@ it('what was drawn offline is stored after a reload, and the browser keeps nothi
   await ann.page.route(/\/files$/, (route) => route.abort());
   await ann.add(shape('round', { type: 'ellipse', x: 500 }), textShape('secret', SECRET, { y: 500 }));
   const image = await addImage();
-  await ann.settled();
+  await ann.handedOver();
   await until('all waits', async () => (await ann.state()).waiting === 4); // three shapes, and the image
   await until('the browser has the shapes', () => ann.page.evaluate(() => globalThis.inkmesh.client.state.unkept === 0));
   const kept = await until('the browser has the image', async () => {

@@ -204,7 +204,7 @@ it("what is removed for good does not come back with another person's undo, nor 
   await cleo.context.setOffline(true);
   context.after(() => cleo.context.setOffline(false));
   await cleo.change(id, { x: x + 50 });
-  await cleo.settled();
+  await cleo.handedOver();
   await bob.select(id);
   await bob.page.keyboard.press('Delete');
   await allHold([ann, bob], 1);

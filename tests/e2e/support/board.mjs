@@ -149,13 +149,13 @@ export class BoardWindow {
   }
 
   /** Waits until finished changes are handed to the client, and state() says so. */
-  settled() {
+  handedOver() {
     return this.pass(...BINDING_TIMERS_MS);
   }
 
   /** Waits until everything that was changed here is stored. */
   async saved(timeoutMs = PATIENCE_MS) {
-    await this.settled();
+    await this.handedOver();
     return until('saved', async () => {
       const { connection, waiting, error } = await this.state();
       if (error) throw new Error(error);
