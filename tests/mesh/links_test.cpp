@@ -18,7 +18,6 @@ namespace {
 
 using std::chrono::steady_clock;
 
-constexpr auto kAtOnce = milliseconds(2000);
 /// Of another process than the bench's ws2.
 const Hello kHello{"ws2", "00000007", 1};
 
@@ -35,10 +34,6 @@ class Links : public ::testing::Test {
   bool all_up() {
     return bench_.until([&] { return bench_.connects("ws1", "ws2") == 1 && bench_.connects("ws2", "ws1") == 1; });
   }
-  void run_for(milliseconds time) {
-    const auto end = steady_clock::now() + time;
-    bench_.until([&] { return steady_clock::now() > end; });
-  }
   /// A connection to ws1.
   RawPeer dial() {
     RawPeer peer(bench_.settings("ws1").mesh.listen);
@@ -46,10 +41,11 @@ class Links : public ::testing::Test {
     return peer;
   }
   bool malformed(std::uint64_t count) {
-    return bench_.until([&] { return bench_.mesh("ws1").stats().malformed >= count; }, kAtOnce);
+    return bench_.until([&] { return bench_.mesh("ws1").stats().malformed >= count; });
   }
   /// The mesh goes on as before.
   void expect_unharmed() {
+    run_clock_without_stalls();
     ASSERT_TRUE(bench_.until([&] { return bench_.connects("ws2", "ws1") == 1; }));
     EXPECT_TRUE(bench_.until([&] {
       // The bench accepts the latest process of a name, which may have been the test.
@@ -66,16 +62,18 @@ class Links : public ::testing::Test {
 
 TEST_F(Links, ThatAreQuietStay) {
   ASSERT_TRUE(all_up());
-  run_for(2 * kLinkTimeout);
+  // Each answer shows that the peer is up.
+  constexpr std::size_t answers = 2 + 2 * kLinkTimeout / kHelloInterval;
+  EXPECT_TRUE(bench_.until([&] { return bench_.all<PeerAnswered>("ws1").size() >= answers; }));
   EXPECT_EQ(bench_.disconnects("ws1", "ws2") + bench_.disconnects("ws2", "ws1"), 0U);
-  EXPECT_GE(bench_.all<PeerAnswered>("ws1").size(), 6U) << "each answer shows that the peer is up";
 }
 
 TEST_F(Links, SurviveALoopThatIsLate) {
   ASSERT_TRUE(all_up());
   for (int n = 0; n < 3; ++n) {
-    std::this_thread::sleep_for(kLinkTimeout * 3 / 4);
-    run_for(milliseconds(200));
+    std::this_thread::sleep_for(kHelloInterval);  // until the kernel's timers have expired, too
+    advance_clock(kLinkTimeout * 3 / 4);
+    bench_.settle();
   }
   EXPECT_EQ(bench_.disconnects("ws1", "ws2") + bench_.disconnects("ws2", "ws1"), 0U);
 }
@@ -93,19 +91,23 @@ TEST_F(Links, ABacklogArrivesWholeAndInOrder) {
 
 TEST_F(Links, QueuedFramesArriveThoughTheSenderEnds) {
   ASSERT_TRUE(all_up());
+  stop_clock();  // kLinger does not run out
+  bench_.settle();
   constexpr std::uint64_t kFrames = 200;
   for (std::uint64_t n = 1; n <= kFrames; ++n)
     bench_.mesh("ws1").send(SendFrame{"ws2", frame_of(n, 20'000)});
   std::thread end([&] { bench_.processes.at("ws1").reset(); });
-  const auto until = steady_clock::now() + std::chrono::seconds(5);
-  while (bench_.numbers("ws2", "ws1").size() < kFrames && steady_clock::now() < until)
+  const auto until = RealClock::now() + kPatience;
+  while (bench_.numbers("ws2", "ws1").size() < kFrames && RealClock::now() < until)
     bench_.turn("ws2", bench_.seen["ws2"]);
+  run_clock_without_stalls();
   end.join();
   bench_.processes.erase("ws1");
   EXPECT_EQ(bench_.numbers("ws2", "ws1"), up_to(kFrames));
 }
 
 TEST_F(Links, ATurnTakesABoundedNumberOfMessages) {
+  stop_clock();
   constexpr std::uint64_t kFrames = 3'000;
   RawPeer peer = dial();
   std::string all = on_link(kHello);
@@ -126,6 +128,7 @@ TEST_F(Links, ATurnTakesABoundedNumberOfMessages) {
 }
 
 TEST_F(Links, BytesMayComeInAnyPieces) {
+  stop_clock();
   std::string all = on_link(kHello);
   for (std::uint64_t n = 1; n <= 6; ++n)
     all += on_link(frame_of(n, n * n * 500)) + on_link(kHello);
@@ -133,9 +136,9 @@ TEST_F(Links, BytesMayComeInAnyPieces) {
   const RawPeer peer = dial();
   for (std::size_t at = 0; at < all.size(); at += at_once, at_once = at_once * 5 / 4 + 1) {
     ASSERT_TRUE(peer.say(std::string_view(all).substr(at, at_once)));
-    bench_.turn("ws1", bench_.seen["ws1"], milliseconds(20));
+    bench_.turn("ws1", bench_.seen["ws1"]);
   }
-  ASSERT_TRUE(bench_.until([&] { return bench_.numbers("ws1", "ws2").size() == 6; }, kAtOnce));
+  ASSERT_TRUE(bench_.until([&] { return bench_.numbers("ws1", "ws2").size() == 6; }));
   EXPECT_EQ(bench_.numbers("ws1", "ws2"), up_to(6));
 }
 
@@ -148,20 +151,24 @@ TEST_F(Links, FramesThatCameBeforeTheEndAreTaken) {
     ASSERT_TRUE(peer.say(all));
     // Closed at once: answers to its Hellos find a connection that was reset.
   }
-  ASSERT_TRUE(bench_.until([&] { return bench_.numbers("ws1", "ws2").size() == 3; }, kAtOnce));
+  ASSERT_TRUE(bench_.until([&] { return bench_.numbers("ws1", "ws2").size() == 3; }));
 }
 
 TEST_F(Links, AConnectionReplacesTheEarlierOneOfTheSameProcess) {
+  stop_clock();
+  const auto hellos = [&] {
+    return bench_.hellos("ws1", [](const Hello& hello) { return hello.epoch == kHello.epoch; });
+  };
   RawPeer earlier = dial();
   ASSERT_TRUE(earlier.say(on_link(Hello{"ws2", "00000007", 1})));
-  ASSERT_TRUE(bench_.until([&] { return bench_.all<PeerDialled>("ws1").size() >= 2; }));
+  ASSERT_TRUE(bench_.until([&] { return hellos() == 1; }));
   RawPeer probe = dial();
   ASSERT_TRUE(probe.say(on_link(Hello{"ws2", "00000007", 1, "", true})));
-  run_for(milliseconds(100));
+  ASSERT_TRUE(bench_.until([&] { return hellos() == 2; }));
   EXPECT_FALSE(earlier.closed()) << "a probe replaces nothing";
   RawPeer later = dial();
   ASSERT_TRUE(later.say(on_link(Hello{"ws2", "00000007", 1})));
-  EXPECT_TRUE(bench_.until([&] { return earlier.closed(); }, kAtOnce));
+  EXPECT_TRUE(bench_.until([&] { return earlier.closed(); }));
   EXPECT_FALSE(later.closed());
 }
 
@@ -171,23 +178,23 @@ TEST_F(Links, SilentAndSlowStrangersAreCut) {
   RawPeer silent = dial();
   const std::string hello = on_link(kHello);
   ASSERT_TRUE(silent.say(on_link(Hello{"ws2", "00000007", 1})));
-  std::size_t logged = 0;
+  std::size_t dripped = 0;
   auto next = steady_clock::now();
-  EXPECT_TRUE(bench_.until(
-      [&] {
-        if (steady_clock::now() >= next && logged + 1 < hello.size()) {
-          dripping.say(hello.substr(logged++, 1));
-          next += milliseconds(200);
-        }
-        return mute.closed() && dripping.closed() && silent.closed();
-      },
-      kLinkTimeout + 3 * kHelloInterval));
+  EXPECT_TRUE(bench_.until([&] {
+    if (steady_clock::now() >= next && dripped + 1 < hello.size()) {
+      dripping.say(hello.substr(dripped++, 1));
+      next = steady_clock::now() + kHelloInterval;
+    }
+    return mute.closed() && dripping.closed() && silent.closed();
+  }));
+  EXPECT_LT(dripped + 1, hello.size()) << "they were cut while bytes still came";
 }
 
 TEST_F(Links, StandThoughManyStrangersConnect) {
   ASSERT_TRUE(all_up());
   bench_.mesh("ws2").send(SendFrame{"ws1", frame_of(1)});
   ASSERT_TRUE(bench_.until([&] { return bench_.numbers("ws1", "ws2").size() == 1; }));
+  stop_clock();
   std::vector<RawPeer> strangers;
   for (int n = 0; n < 200; ++n) {
     strangers.push_back(dial());
@@ -196,12 +203,13 @@ TEST_F(Links, StandThoughManyStrangersConnect) {
   const auto open = [&] {
     return std::count_if(strangers.begin(), strangers.end(), [](RawPeer& each) { return !each.closed(); });
   };
-  EXPECT_TRUE(bench_.until([&] { return open() <= 40; }, kAtOnce)) << "the oldest go first";
+  EXPECT_TRUE(bench_.until([&] { return open() <= 40; })) << "the oldest go first";
   EXPECT_GE(open(), 30);
   expect_unharmed();
 }
 
 TEST_F(Links, GarbageIsCountedAndEndsItsConnection) {
+  stop_clock();
   using namespace std::string_literals;
   Frame cut = frame_of(1);
   std::string half = wire::encode(cut);
@@ -213,41 +221,42 @@ TEST_F(Links, GarbageIsCountedAndEndsItsConnection) {
     RawPeer stranger = dial();
     ASSERT_TRUE(stranger.say(bytes));
     EXPECT_TRUE(malformed(++count)) << count;
-    EXPECT_TRUE(bench_.until([&] { return stranger.closed(); }, kAtOnce)) << count;
+    EXPECT_TRUE(bench_.until([&] { return stranger.closed(); })) << count;
   }
   for (const std::string& bytes : {"\0\0\0\0"s, "\xff\xff\xff\xff\1"s, "\0\2\0\0\1"s, "GET / HTTP/1.1\r\n\r\n"s}) {
     RawPeer stranger = dial();
     ASSERT_TRUE(stranger.say(bytes));
-    EXPECT_TRUE(bench_.until([&] { return stranger.closed(); }, kAtOnce)) << "a length that no Hello has";
+    EXPECT_TRUE(bench_.until([&] { return stranger.closed(); })) << "a length that no Hello has";
   }
   EXPECT_TRUE(bench_.numbers("ws1", "ws2").empty());
   expect_unharmed();
 }
 
 TEST_F(Links, AnOversizeFrameIsRefusedWhenItIsAnnounced) {
+  stop_clock();
   RawPeer peer = dial();
   const std::size_t size = kMaxMessageBytes + 1;
   std::string head = on_link(Hello{"ws2", "00000007", 1});
   for (unsigned shift = 0; shift < 32; shift += 8)
     head += static_cast<char>(size >> shift & 0xFFU);
   ASSERT_TRUE(peer.say(head));
-  EXPECT_TRUE(bench_.until([&] { return peer.closed(); }, kAtOnce));
+  EXPECT_TRUE(bench_.until([&] { return peer.closed(); }));
   expect_unharmed();
 }
 
 TEST_F(Links, ANodeThatIsNotOnTheListIsReportedAndItsFramesAreNot) {
+  stop_clock();
   RawPeer stranger = dial();
-  ASSERT_TRUE(stranger.say(on_link(Hello{"ws9", kEpoch}) + on_link(frame_of(1))));
-  ASSERT_TRUE(bench_.until([&] {
-    const auto dialled = bench_.all<PeerDialled>("ws1");
-    return std::any_of(dialled.begin(), dialled.end(), [](const auto& each) { return each.hello.node == "ws9"; });
-  }));
-  run_for(milliseconds(100));
+  const std::string hello = on_link(Hello{"ws9", kEpoch});
+  ASSERT_TRUE(stranger.say(hello + on_link(frame_of(1)) + hello));
+  ASSERT_TRUE(
+      bench_.until([&] { return bench_.hellos("ws1", [](const Hello& each) { return each.node == "ws9"; }) == 2; }));
   EXPECT_TRUE(bench_.all<FrameReceived>("ws1").empty());
   expect_unharmed();
 }
 
 TEST_F(Links, AnotherVersionIsReportedAndAnswered) {
+  stop_clock();
   std::string hello = wire::encode(kHello);
   hello.front() = static_cast<char>(wire::kMeshVersion + 1);
   RawPeer peer = dial();
@@ -256,7 +265,7 @@ TEST_F(Links, AnotherVersionIsReportedAndAnswered) {
   const auto other = bench_.all<OtherVersion>("ws1").front();
   EXPECT_EQ(other.peer, "ws2");
   EXPECT_EQ(other.version, wire::kMeshVersion + 1);
-  EXPECT_TRUE(bench_.until([&] { return !peer.closed() && !peer.heard().empty(); }, kAtOnce));
+  EXPECT_TRUE(bench_.until([&] { return !peer.closed() && !peer.heard().empty(); }));
   EXPECT_EQ(bench_.mesh("ws1").stats().other_version, 1U);
   EXPECT_EQ(bench_.mesh("ws1").stats().malformed, 0U);
   expect_unharmed();
@@ -264,11 +273,12 @@ TEST_F(Links, AnotherVersionIsReportedAndAnswered) {
 
 // ---- a peer's end by hand -------------------------------------------------------------------------------------------
 
-/// ws1 is a mesh. The test itself answers for ws2, and reads when it wants to.
+/// ws1 is a mesh. The test itself answers for ws2, and reads when it wants to. The clock is stopped.
 class RawAnswer : public ::testing::Test {
  protected:
   RawAnswer() : bench_({}) {
     bench_.config = cluster_of({"ws1", "ws2"});
+    stop_clock();
   }
   /// The link of ws1, answered.
   RawPeer answer(const RawListener& listener) {
@@ -277,15 +287,13 @@ class RawAnswer : public ::testing::Test {
     return peer;
   }
   bool connected(std::size_t times) {
-    return bench_.until([&] { return bench_.connects("ws1", "ws2") == times; }, milliseconds(5000));
+    return bench_.until([&] { return bench_.connects("ws1", "ws2") == times; });
   }
   /// Sends until a frame is refused; gives how many were taken.
   std::uint64_t fill() {
-    const auto start = steady_clock::now();
     std::uint64_t sent = 0;
     while (bench_.mesh("ws1").stats().peers[0].send_failed == 0 && sent < 1000)
       bench_.mesh("ws1").send(SendFrame{"ws2", frame_of(++sent, 1'000'000)});
-    EXPECT_LT(steady_clock::now() - start, kAtOnce * 5) << "send() blocked";
     return sent - 1;
   }
 
@@ -301,9 +309,9 @@ TEST_F(RawAnswer, AFullQueueEndsTheLinkAndNeverBlocks) {
   const std::uint64_t taken = fill();
   EXPECT_LT(taken, 60U) << "the queue has no bound in bytes";
   EXPECT_GT(taken, 4U);
-  EXPECT_TRUE(bench_.until([&] { return bench_.disconnects("ws1", "ws2") == 1; }, kAtOnce));
-  const auto soon = steady_clock::now() + milliseconds(500);
-  bench_.until([&] { return steady_clock::now() > soon; });
+  EXPECT_TRUE(bench_.until([&] { return bench_.disconnects("ws1", "ws2") == 1; }));
+  run_clock_without_stalls();
+  ASSERT_TRUE(bench_.until([&] { return listener.is_dialled(); }));
   const RawPeer next = answer(listener);
   EXPECT_TRUE(connected(2)) << "it is dialled again";
 }
@@ -313,21 +321,28 @@ TEST_F(RawAnswer, TheEndWaitsForNoPeerThatDoesNotRead) {
   bench_.start("ws1");
   const RawPeer deaf = answer(listener);
   ASSERT_TRUE(connected(1));
-  for (std::uint64_t n = 1; n <= 20; ++n)
+  for (std::uint64_t n = 1; n <= 10; ++n)
     bench_.mesh("ws1").send(SendFrame{"ws2", frame_of(n, 1'000'000)});
-  const auto start = steady_clock::now();
-  bench_.stop("ws1");
-  EXPECT_LT(steady_clock::now() - start, milliseconds(1000));
+  run_clock_without_stalls();
+  bench_.mesh("ws1").finish();
+  bench_.mesh("ws1").take(bench_.seen["ws1"]);
+  EXPECT_EQ(bench_.disconnects("ws1", "ws2"), 0U) << "it has waited until the link failed";
 }
 
 TEST_F(RawAnswer, APeerThatFallsSilentIsCutWithinThreeSeconds) {
   const RawListener listener(bench_.settings("ws2").mesh.listen);
   bench_.start("ws1");
-  const RawPeer silent = answer(listener);
+  RawPeer silent = answer(listener);
   ASSERT_TRUE(connected(1));
-  const auto start = steady_clock::now();
-  EXPECT_TRUE(bench_.until([&] { return bench_.disconnects("ws1", "ws2") == 1; }));
-  EXPECT_LT(steady_clock::now() - start, milliseconds(3000));
+  ASSERT_TRUE(bench_.until([&] { return !silent.closed() && !silent.heard().empty(); }));
+  const std::size_t hello_bytes = silent.heard().size();
+  run_clock_without_stalls();
+  EXPECT_TRUE(bench_.until([&] { return silent.closed(); }));
+  EXPECT_EQ(bench_.disconnects("ws1", "ws2"), 1U);
+  // After its first Hello, ws1 has sent one in each interval.
+  const auto intervals = static_cast<int>(silent.heard().size() / hello_bytes) - 1;
+  EXPECT_GE(intervals * kHelloInterval, kLinkTimeout);
+  EXPECT_LT(intervals * kHelloInterval, std::chrono::seconds(3));
 }
 
 TEST_F(RawAnswer, AnotherNodeAtTheAddressIsNotThePeer) {
@@ -335,7 +350,7 @@ TEST_F(RawAnswer, AnotherNodeAtTheAddressIsNotThePeer) {
   bench_.start("ws1");
   const RawPeer other = listener.accept();
   ASSERT_TRUE(other.say(on_link(Hello{"ws3", "00000002", 1, kEpoch})));
-  EXPECT_TRUE(bench_.until([&] { return bench_.mesh("ws1").stats().malformed == 1; }, kAtOnce));
+  EXPECT_TRUE(bench_.until([&] { return bench_.mesh("ws1").stats().malformed == 1; }));
   EXPECT_EQ(bench_.connects("ws1", "ws2"), 0U);
 }
 

@@ -11,6 +11,7 @@
 #include <memory>
 #include <stdexcept>
 #include <string>
+#include <thread>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -18,6 +19,8 @@
 #include "inkmesh/config.h"
 #include "mesh/mesh.h"
 #include "support/held_port.h"
+#include "support/patience.h"
+#include "support/test_clock.h"
 
 namespace inkmesh::mesh {
 
@@ -47,12 +50,19 @@ inline Frame frame_of(std::uint64_t client, std::size_t data_bytes = 16) {
   return {{SignalMessage{"drawing_a", {std::to_string(client), {}, '"' + std::string(data_bytes, 'x') + '"'}}}};
 }
 
+/// The clock of its meshes runs without stalls, until the test stops it. Then no timeout can end a connection.
 class Bench {
  public:
   explicit Bench(const std::vector<NodeId>& ids) : config(cluster_of(ids)) {
+    run_clock_without_stalls();
     for (const NodeId& id : ids)
       start(id);
   }
+  ~Bench() {
+    run_clock_without_stalls();
+  }
+  Bench(const Bench&) = delete;
+  Bench& operator=(const Bench&) = delete;
 
   void start(const NodeId& id, const Epoch& epoch = kEpoch) {
     start_with(config, id, epoch, id);
@@ -76,10 +86,9 @@ class Bench {
   }
 
   /// One turn of that node's loop.
-  void turn(const NodeId& id, std::vector<Event>& events,
-            std::chrono::milliseconds wait = std::chrono::milliseconds(2)) {
+  void turn(const NodeId& id, std::vector<Event>& events) {
     Process& process = *processes.at(id);
-    if (!process.mesh->waits()) process.io.run_one_for(wait);
+    if (!process.mesh->waits() && process.io.poll_one() == 0) std::this_thread::sleep_for(std::chrono::milliseconds(2));
     for (int n = 0; n < 100 && process.io.poll_one() > 0; ++n) {
     }
     const std::size_t before = events.size();
@@ -89,15 +98,25 @@ class Bench {
       if (dialled != nullptr && answers) process.mesh->send(SendHello{dialled->hello.node, dialled->hello.epoch});
     }
   }
-  /// Runs every mesh until `done`; false when that takes longer than `within`.
-  bool until(const std::function<bool()>& done, std::chrono::milliseconds within = std::chrono::seconds(20)) {
-    const auto end = std::chrono::steady_clock::now() + within;
+  /// Runs every mesh until `done`; false when that does not come.
+  bool until(const std::function<bool()>& done) {
+    const auto end = RealClock::now() + kPatience;
     while (!done()) {
-      if (std::chrono::steady_clock::now() > end) return false;
+      if (RealClock::now() > end) return false;
       for (auto& [id, process] : processes)
         turn(id, seen[id]);
     }
     return true;
+  }
+
+  /// Runs every mesh often enough for the messages on their way to be answered.
+  void settle() {
+    int rounds = 0;
+    until([&] { return ++rounds > 10; });
+  }
+  void run_for(std::chrono::milliseconds time) {
+    const auto end = std::chrono::steady_clock::now() + time;
+    until([&] { return std::chrono::steady_clock::now() > end; });
   }
 
   template <typename What>
@@ -120,6 +139,13 @@ class Bench {
     }
     return count;
   }
+  /// How many Hellos `at` has got from processes that dialled it, and for which `counts` is true.
+  std::size_t hellos(const NodeId& at, const std::function<bool(const Hello&)>& counts) {
+    std::size_t count = 0;
+    for (const PeerDialled& event : all<PeerDialled>(at))
+      count += counts(event.hello) ? 1 : 0;
+    return count;
+  }
   std::size_t disconnects(const NodeId& at, const NodeId& peer) {
     std::size_t count = 0;
     for (const PeerDisconnected& event : all<PeerDisconnected>(at))
@@ -129,9 +155,10 @@ class Bench {
   /// Numbers of the frames (see frame_of()) that `at` got from `from`, as they came.
   std::vector<std::uint64_t> numbers(const NodeId& at, const NodeId& from) {
     std::vector<std::uint64_t> found;
-    for (const FrameReceived& event : all<FrameReceived>(at)) {
-      if (event.peer == from)
-        found.push_back(std::stoull(std::get<SignalMessage>(event.frame.messages[0]).signal.client));
+    for (const Event& event : seen[at]) {
+      const auto* received = std::get_if<FrameReceived>(&event);
+      if (received != nullptr && received->peer == from)
+        found.push_back(std::stoull(std::get<SignalMessage>(received->frame.messages[0]).signal.client));
     }
     return found;
   }

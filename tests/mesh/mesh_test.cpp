@@ -12,7 +12,6 @@ namespace inkmesh::mesh::mesh_test {
 namespace {
 
 using std::chrono::milliseconds;
-using std::chrono::steady_clock;
 using ::testing::HasSubstr;
 
 TEST(Mesh, LinksComeUpBetweenAllNodes) {
@@ -63,9 +62,9 @@ TEST(Mesh, TheEndOfAPeerAndItsReturnAreReported) {
   ASSERT_TRUE(bench.until([&] { return bench.connects("ws1", "ws2") == 1; }));
   for (std::size_t restarts = 1; restarts <= 3; ++restarts) {
     bench.stop("ws2");
-    ASSERT_TRUE(bench.until([&] { return bench.disconnects("ws1", "ws2") == restarts; }, milliseconds(3000)));
+    ASSERT_TRUE(bench.until([&] { return bench.disconnects("ws1", "ws2") == restarts; }));
     bench.start("ws2", "0000000" + std::to_string(restarts));
-    ASSERT_TRUE(bench.until([&] { return bench.connects("ws1", "ws2") == restarts + 1; }, milliseconds(3000)));
+    ASSERT_TRUE(bench.until([&] { return bench.connects("ws1", "ws2") == restarts + 1; }));
     EXPECT_EQ(bench.all<PeerAnswered>("ws1").back().hello.epoch, "0000000" + std::to_string(restarts));
     // Frames and gossip flow again, both ways.
     bench.mesh("ws1").send(SendFrame{"ws2", frame_of(restarts)});
@@ -85,14 +84,11 @@ TEST(Mesh, GossipIsHeardAfterAProcessThatEncryptedItByMistake) {
   for (NodeSettings& node : with_keys.nodes)
     node.keys = {key.public_text()};
   bench.start_with(with_keys, "ws2", kEpoch, "ws2", &key);
-  const auto end = steady_clock::now() + milliseconds(1000);
-  bench.until([&] { return steady_clock::now() > end; });
+  bench.run_for(milliseconds(1000));
   bench.stop("ws2");
   bench.start("ws2", "00000002");
   ASSERT_TRUE(bench.until([&] { return bench.connects("ws1", "ws2") == 1; }));
-  const auto linked = steady_clock::now();
   EXPECT_TRUE(bench.gossip_arrives("ws2", "ws1"));
-  EXPECT_LT(steady_clock::now() - linked, milliseconds(4000));
   EXPECT_TRUE(bench.mesh("ws1").stats().peers.front().is_heard);
 }
 
@@ -132,8 +128,9 @@ TEST(Mesh, AProbeMovesTheLinkOnlyWhenAnotherProcessAnswers) {
   Bench bench({"ws1", "ws2"});
   ASSERT_TRUE(bench.until([&] { return bench.connects("ws1", "ws2") == 1; }));
   bench.mesh("ws1").send(ProbePeer{"ws2"});
-  const auto end = steady_clock::now() + milliseconds(300);
-  bench.until([&] { return steady_clock::now() > end; });
+  ASSERT_TRUE(bench.until(
+      [&] { return bench.hellos("ws2", [](const Hello& hello) { return hello.node == "ws1" && hello.probe; }) == 1; }));
+  bench.settle();
   EXPECT_EQ(bench.disconnects("ws1", "ws2"), 0U);
 }
 

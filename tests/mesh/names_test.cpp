@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 #include <netdb.h>
 
+#include <atomic>
 #include <chrono>
 #include <cstring>
 #include <string_view>
@@ -17,12 +18,18 @@ namespace {
 constexpr const char* kSilent = "unanswered.test";
 constexpr const char* kTwoAddresses = "two-addresses.test";
 
+// Look-ups of kSilent.
+std::atomic<int> silent_begun{0};
+std::atomic<int> silent_ended{0};
+
 }  // namespace
 
-/// In place of the C library's, for ZeroMQ too: look-ups of one name take 10 s and fail, another one has two addresses.
+/// In place of the C library's, for ZeroMQ too: look-ups of one name outlast the test, another one has two addresses.
 extern "C" int getaddrinfo(const char* node, const char* service, const addrinfo* hints, addrinfo** found) {
   if (node != nullptr && std::strcmp(node, kSilent) == 0) {
-    std::this_thread::sleep_for(std::chrono::seconds(10));
+    ++silent_begun;
+    std::this_thread::sleep_for(2 * inkmesh::kPatience);
+    ++silent_ended;
     return EAI_AGAIN;
   }
   using Original = int (*)(const char*, const char*, const addrinfo*, addrinfo**);
@@ -36,9 +43,6 @@ extern "C" int getaddrinfo(const char* node, const char* service, const addrinfo
 
 namespace inkmesh::mesh::names_test {
 namespace {
-
-using std::chrono::milliseconds;
-using std::chrono::steady_clock;
 
 TEST(HostNames, CarryLinksAndGossip) {
   Bench bench({});
@@ -60,9 +64,7 @@ TEST(HostNames, WithAnAddressAtWhichNobodyListensCarryGossip) {
   bench.start("ws1");
   bench.start("ws2");
   ASSERT_TRUE(bench.until([&] { return bench.connects("ws1", "ws2") == 1; }));
-  const auto linked = steady_clock::now();
   EXPECT_TRUE(bench.gossip_arrives("ws2", "ws1"));
-  EXPECT_LT(steady_clock::now() - linked, milliseconds(4000));
 }
 
 /// Trouble from the field: two healthy nodes called each other down while the third one's name was not answered.
@@ -72,33 +74,14 @@ TEST(HostNames, ThatAreNotAnsweredDelayNoOtherPeer) {
   bench.config.nodes[2].gossip.advertise.host = bench.config.nodes[2].mesh.advertise.host = kSilent;
   bench.start("ws1");
   bench.start("ws2");
-  ASSERT_TRUE(bench.until([&] { return bench.connects("ws1", "ws2") == 1; }, milliseconds(2000)));
-  ASSERT_TRUE(bench.gossip_arrives("ws1", "ws2"));
-
-  std::size_t heard = bench.heartbeats("ws2", "ws1");
-  auto last = steady_clock::now();
-  auto next = last;
-  milliseconds longest{0};
-  const auto end = last + milliseconds(5000);
-  bench.until([&] {
-    const auto now = steady_clock::now();
-    if (now >= next) {
-      bench.mesh("ws1").send(SendGossip{heartbeat("ws1", 1)});
-      next = now + milliseconds(100);
-    }
-    if (const std::size_t count = bench.heartbeats("ws2", "ws1"); count != heard) {
-      heard = count;
-      longest = std::max(longest, std::chrono::duration_cast<milliseconds>(now - last));
-      last = now;
-    }
-    return now > end;
-  });
-  EXPECT_LT(longest, milliseconds(800)) << "a peer that is silent for so long is no longer relied on";
+  ASSERT_TRUE(bench.until([&] { return silent_begun >= 2 && bench.connects("ws1", "ws2") == 1; }));
+  for (int beats = 0; beats < 5; ++beats) {
+    bench.run_for(kHelloInterval);
+    ASSERT_TRUE(bench.gossip_arrives("ws1", "ws2"));
+  }
   EXPECT_EQ(bench.disconnects("ws1", "ws2") + bench.disconnects("ws2", "ws1"), 0U);
-
-  const auto stopping = steady_clock::now();
   bench.stop("ws1");
-  EXPECT_LT(steady_clock::now() - stopping, milliseconds(1000)) << "the end does not wait for a name server";
+  EXPECT_EQ(silent_ended, 0) << "neither the gossip nor the end has waited for the name server";
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
+#include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -12,6 +13,7 @@
 #include <utility>
 
 #include "inkmesh/config.h"
+#include "support/patience.h"
 #include "wire/mesh_codec.h"
 
 namespace inkmesh::mesh {
@@ -73,12 +75,12 @@ class RawPeer {
   std::string heard_;
 };
 
-/// A listening socket at an address of 127.0.0.1, whose calls wait for 10 s at most.
+/// A listening socket at an address of 127.0.0.1, whose calls wait for kPatience at most.
 class RawListener {
  public:
   explicit RawListener(const Address& address, int receive_bytes = 0)
       : fd_(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
-    const timeval patience{10, 0};
+    const timeval patience{kPatience.count(), 0};
     setsockopt(fd_, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
     const int on = 1;
     setsockopt(fd_, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
@@ -98,6 +100,10 @@ class RawListener {
 
   bool listening() const {
     return listening_;
+  }
+  bool is_dialled() const {
+    pollfd waiting{fd_, POLLIN, 0};
+    return poll(&waiting, 1, 0) == 1;
   }
   RawPeer accept() const {
     return RawPeer(::accept(fd_, nullptr, nullptr));
