@@ -36,7 +36,7 @@ inkmesh_library(inkmesh_bench_load
   load/timeline.cpp
   load/usage.cpp
 )
-target_link_libraries(inkmesh_bench_load PUBLIC inkmesh_bench_common PRIVATE inkmesh_model)
+target_link_libraries(inkmesh_bench_load PUBLIC inkmesh_bench_common PRIVATE inkmesh_core)
 
 add_executable(bench_load load/main.cpp)
 target_link_libraries(bench_load PRIVATE inkmesh_bench_load CLI11::CLI11)
