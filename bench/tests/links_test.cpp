@@ -55,7 +55,7 @@ TEST_F(LinksTest, CountsBothDirections) {
   pass(there, here, 3000);
   pass(here, there, 500);
   // TCP may delay an acknowledgement.
-  for (int i = 0; i < 200 && links.bytes() - before < 3500; ++i)
+  for (int i = 0; i < 12'000 && links.bytes() - before < 3500; ++i)
     usleep(5000);
   EXPECT_EQ(links.bytes() - before, 3500U);
 }

@@ -9,6 +9,7 @@
 #include <gtest/gtest.h>
 
 #include "base/clock.h"
+#include "support/patience.h"
 
 namespace inkmesh::pace_test {
 namespace {
@@ -16,16 +17,15 @@ namespace {
 constexpr std::uint64_t kShortest = 100;
 constexpr std::uint64_t kLongest = 9'000;
 
-/// Works and sleeps in turns for some time, as the node's threads do. Returns the last pause.
-std::uint64_t pause_after_work(Pace& pace, std::uint64_t us) {
-  std::uint64_t pause = 0;
-  for (const std::uint64_t end = monotonic_us() + us; monotonic_us() < end;) {
+/// Works and sleeps in turns, as the node's threads do, until the pause has grown. False if it does not.
+bool pause_grows_with_work(Pace& pace) {
+  for (const auto end = RealClock::now() + kPatience; RealClock::now() < end;) {
     std::this_thread::sleep_for(std::chrono::milliseconds(1));
     for (const std::uint64_t until = monotonic_us() + 200; monotonic_us() < until;) {
     }
-    pause = pace.pause_us(monotonic_us(), kShortest, kLongest);
+    if (pace.pause_us(monotonic_us(), kShortest, kLongest) > kShortest) return true;
   }
-  return pause;
+  return false;
 }
 
 /// How many of `tries` batches begin without a wait: one every `every_us`, each with a pause of `pause_us`. Those that must wait
@@ -63,7 +63,7 @@ TEST(Pace, PausesAreLongWhileOthersUseTheProcessor) {
         }
       });
     }
-    EXPECT_GT(pause_after_work(pace, 1'500'000), kShortest);
+    EXPECT_TRUE(pause_grows_with_work(pace));
     EXPECT_GT(pace.processors_busy(), 1);
     stopping = true;
     for (std::thread& other : others)

@@ -35,11 +35,14 @@ class Server {
     address_ = {"127.0.0.1", ntohs(place.sin_port)};
     thread_ = std::thread([this] { run(); });
   }
-  /// Answers each request with the same bytes, one by one.
+  /// Answers each request with the same bytes. The first ones go one by one.
   explicit Server(const std::string& answer)
       : Server([answer](int fd, const std::string& /*request*/) {
-          for (const char c : answer) {
-            if (::send(fd, &c, 1, MSG_NOSIGNAL) != 1) break;
+          constexpr std::size_t single_bytes = 256;
+          for (std::size_t at = 0; at < answer.size();) {
+            const ssize_t sent = ::send(fd, &answer[at], at < single_bytes ? 1 : answer.size() - at, MSG_NOSIGNAL);
+            if (sent <= 0) break;
+            at += static_cast<std::size_t>(sent);
           }
         }) {}
   ~Server() {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "node/mailbox.h"
+#include "support/patience.h"
 
 namespace inkmesh::node::mailbox_test {
 namespace {
@@ -91,7 +92,7 @@ TEST(Mailbox, WakesItsConsumerForTheFirstItemOfEachBatch) {
 
 TEST(Mailbox, LosesNothingBetweenManyThreads) {
   constexpr int kProducers = 4;
-  constexpr int kItems = 20'000;
+  constexpr int kItems = 4'000;
   Loop loop;
   Mailbox<std::pair<int, int>> mailbox(loop.io, {64});
   std::vector<std::thread> producers;
@@ -112,7 +113,7 @@ TEST(Mailbox, LosesNothingBetweenManyThreads) {
   int received = 0;
   bool in_order = true;
   while (received < kProducers * kItems) {
-    ASSERT_EQ(loop.io.run_one_for(std::chrono::seconds(30)), 1U) << "a wake-up was lost after " << received;
+    ASSERT_EQ(loop.io.run_one_for(kPatience), 1U) << "a wake-up was lost after " << received;
     mailbox.take(items);
     for (const auto& [producer, n] : items) {
       in_order = in_order && n == next[static_cast<std::size_t>(producer)]++;

@@ -127,7 +127,7 @@ class RunNode : public ::testing::Test {
 
   /// Asks until the node is ready.
   bool ready() const {
-    for (int attempt = 0; attempt < 600; ++attempt) {
+    for (int attempt = 0; attempt < kPatienceMs / 50; ++attempt) {
       if (ask("GET", "/readyz").rfind("HTTP/1.1 200", 0) == 0) return true;
       poll(nullptr, 0, 50);
     }

@@ -18,6 +18,7 @@ FaultsEnd::~FaultsEnd() {
   faults.fallocate_errno = 0;
   faults.write_errno = 0;
   faults.write_short = false;
+  faults.fdatasync_waits = false;
 }
 
 namespace {
@@ -47,6 +48,8 @@ extern "C" {
 
 int fdatasync(int fd) {
   ++faults.fdatasync_calls;
+  while (faults.fdatasync_waits)
+    usleep(1'000);
   return fails(faults.fdatasync_errno) ? -1 : static_cast<int>(syscall(SYS_fdatasync, fd));
 }
 

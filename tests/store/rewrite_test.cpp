@@ -3,6 +3,7 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <pthread.h>
 #include <sched.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
@@ -13,6 +14,7 @@
 #include <cerrno>
 #include <chrono>
 #include <csignal>
+#include <cstdlib>
 #include <cstring>
 #include <filesystem>
 #include <fstream>
@@ -25,6 +27,7 @@
 #include "faults.h"
 #include "store/lmdb/deleted_mark.h"
 #include "store/lmdb/lmdb_env.h"
+#include "support/patience.h"
 
 namespace inkmesh::store::rewrite_test {
 namespace {
@@ -94,6 +97,11 @@ std::vector<std::string> files_with(const TemporaryFolder& folder, const std::st
 std::string data_of(const std::string& text, Seq seq) {
   // One in fifty is so long that it gets pages of its own.
   return '"' + text + std::to_string(seq) + std::string(seq % 50 == 0 ? 9'000 : 200, 'x') + '"';
+}
+
+unsigned random_seed() {
+  const char* given = std::getenv("INKMESH_SEED");
+  return given != nullptr ? static_cast<unsigned>(std::stoul(given)) : 1;
 }
 
 OpenedStore open_rewritten(const TemporaryFolder& folder) {
@@ -272,7 +280,7 @@ TEST_F(Rewrite, StrokesInTheWalStay) {
 
 /// A process that is killed while it starts the rewrite leaves a child, which holds the lock for another moment.
 OpenedStore open_when_free(const TemporaryFolder& folder) {
-  for (int left = 100; left > 0; --left) {
+  for (const auto end = RealClock::now() + kPatience; RealClock::now() < end;) {
     try {
       return open_rewritten(folder);
     } catch (const StoreError& error) {
@@ -284,7 +292,7 @@ OpenedStore open_when_free(const TemporaryFolder& folder) {
 }
 
 TEST(RewriteKilled, NothingIsLostAndTheNextStartCompletesIt) {
-  std::mt19937 random(std::random_device{}());
+  std::mt19937 random(random_seed());
   std::chrono::microseconds whole{0};
   int unfinished = 0;
   constexpr int kills = 12;
@@ -306,6 +314,10 @@ TEST(RewriteKilled, NothingIsLostAndTheNextStartCompletesIt) {
     }
     const pid_t child = fork();
     if (child == 0) {
+      // One kill is early on any machine: right after the process that copies has started.
+      if (i == 1)
+        pthread_atfork(
+            nullptr, [] { raise(SIGKILL); }, nullptr);
       open_rewritten(folder);
       _exit(0);
     }
@@ -330,8 +342,15 @@ TEST(RewriteKilled, NothingIsLostAndTheNextStartCompletesIt) {
 }
 
 TEST_F(Rewrite, AStopRequestGivesItUp) {
+  // The process that copies must not be done before it is asked to stop.
+  static bool children_wait = false;
+  pthread_atfork(nullptr, nullptr, [] {
+    if (children_wait) std::this_thread::sleep_for(kPatience);
+  });
+  children_wait = true;
   const OpenedStore opened =
       open_rewritten_store({folder_.path(), 64 * kMiB}, [](const RewriteProgress&) { return false; });
+  children_wait = false;
   EXPECT_FALSE(opened.is_rewritten);
   EXPECT_THAT(opened.rewrite_failure, HasSubstr("asked to stop"));
   EXPECT_EQ(opened.store->read(read_of(kKept)).strokes.size(), 1'000U);
@@ -433,7 +452,7 @@ TEST_F(Rewrite, ADamagedBranchPageLosesNoStrokeAndBringsNoneBack) {
 TEST_F(Rewrite, ARandomDamagedByteNeverChangesARecord) {
   const auto truth = records_of(folder_);
   const std::string whole = file_bytes(folder_.file());
-  const unsigned seed = std::random_device{}();
+  const unsigned seed = random_seed();
   std::mt19937 random(seed);
   int given_up = 0;
   for (int trial = 0; trial < 30; ++trial) {
@@ -447,7 +466,7 @@ TEST_F(Rewrite, ARandomDamagedByteNeverChangesARecord) {
     std::ofstream(folder.file(), std::ios::binary) << bytes;
     const pid_t child = fork();
     if (child == 0) {
-      alarm(20);
+      alarm(kPatience.count());
       if (std::freopen("/dev/null", "w", stderr) == nullptr) _exit(3);
       try {
         _exit(open_rewritten(folder).is_rewritten ? 0 : 1);

@@ -15,6 +15,7 @@
 #include "fixture.h"
 #include "store/store_threads.h"
 #include "support/memory_store.h"
+#include "support/patience.h"
 
 namespace inkmesh::store::store_threads_test {
 namespace {
@@ -25,7 +26,6 @@ using testing::IsEmpty;
 using Clock = std::chrono::steady_clock;
 
 const Origin kA = "ws1~00000000";
-constexpr std::chrono::seconds kPatience{60};
 
 /// The answers of a StoreThreads in order, for one thread that waits for them.
 class Answers {
@@ -493,11 +493,13 @@ TEST(StoreThreadsOnDisk, WritesThatWaitDuringAFlushShareTheNext) {
   const auto store = open_lmdb(folder);
   Answers answers;
   StoreThreads threads(*store, Durability::sync, 100, answers.on_answer(), answers.on_fatal());
+  faults.fdatasync_waits = true;
   for (Seq seq = 1; seq <= 1'000; ++seq)
     threads.submit(numbered(seq, seq));
+  faults.fdatasync_waits = false;
   for (Seq seq = 1; seq <= 1'000; ++seq)
     ASSERT_EQ(answers.next<Committed>().ticket, seq);
-  EXPECT_LT(threads.stats().commits, 100U);
+  EXPECT_LE(threads.stats().commits, 2U);
   EXPECT_EQ(threads.stats().strokes, 1'000U);
 }
 

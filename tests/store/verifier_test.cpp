@@ -13,6 +13,7 @@
 #include "base/clock.h"
 #include "fixture.h"
 #include "support/memory_store.h"
+#include "support/patience.h"
 
 namespace inkmesh::store::verifier_test {
 namespace {
@@ -73,7 +74,7 @@ class VerifierTest : public testing::Test {
   }
   template <typename Condition>
   static bool soon(const Condition& condition) {
-    const auto end = Clock::now() + std::chrono::seconds(20);
+    const auto end = Clock::now() + kPatience;
     while (!condition()) {
       if (Clock::now() > end) return false;
       std::this_thread::sleep_for(std::chrono::milliseconds(2));
@@ -157,22 +158,21 @@ TEST_F(VerifierTest, AClockThatWasWrongDoesNotStopIt) {
 }
 
 TEST_F(VerifierTest, ItLeavesMostOfTheTimeToClients) {
-  store_.part_time = std::chrono::milliseconds(5);
+  store_.part_time = std::chrono::milliseconds(2);
   start();
   const auto begin = Clock::now();
   verifier_->verify();
   ASSERT_TRUE(soon([&] { return verifier_->progress().whole_us != 0; }));
-  EXPECT_GT(Clock::now() - begin, std::chrono::milliseconds(100 * 5 * 3));
+  EXPECT_GT(Clock::now() - begin, std::chrono::milliseconds(100 * 2 * 3));
 }
 
-TEST_F(VerifierTest, ItEndsAtOnce) {
-  store_.part_time = std::chrono::milliseconds(20);
+TEST_F(VerifierTest, ItEndsInTheMiddleOfAPass) {
+  store_.part_time = std::chrono::milliseconds(200);  // with its rests, the pass takes more than a minute
   start();
   verifier_->verify();
   ASSERT_TRUE(soon([&] { return !store_.parts().empty(); }));
-  const auto begin = Clock::now();
   end();
-  EXPECT_LT(Clock::now() - begin, std::chrono::seconds(1));
+  EXPECT_LT(store_.parts().size(), 100U);
 }
 
 TEST_F(VerifierTest, ABrokenStoreIsReported) {

@@ -7,6 +7,7 @@
 #include "base/cluster_config.h"
 #include "cli/common/commands.h"
 #include "cli/fake_node.h"
+#include "support/test_clock.h"
 
 namespace inkmesh::cli::status_test {
 namespace {
@@ -30,6 +31,7 @@ std::string printed(const std::string& answer) {
 }
 
 TEST(StatusCommand, SaysWhyTheProblemsOfANodeAreUnknown) {
+  stop_clock();  // the command gives other nodes only a second
   const std::string failed = printed("SSH-2.0-OpenSSH\r\n\r\n");
   EXPECT_THAT(failed, Not(HasSubstr("No problems")));
   EXPECT_THAT(failed, ::testing::ContainsRegex("\n- ws2, ws3: 127.0.0.1:[0-9]+: this is not an HTTP server\n"));
@@ -37,6 +39,7 @@ TEST(StatusCommand, SaysWhyTheProblemsOfANodeAreUnknown) {
   const std::string balanced = printed(kHead + R"({"node":"ws1","ready":true})");
   EXPECT_THAT(balanced, Not(HasSubstr("No problems")));
   EXPECT_THAT(balanced, HasSubstr("\n- ws2, ws3: another node answers at http://127.0.0.1:"));
+  run_clock_without_stalls();
 }
 
 }  // namespace

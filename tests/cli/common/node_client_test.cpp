@@ -14,6 +14,7 @@
 #include "base/websocket_frame.h"
 #include "cli/common/usage_error.h"
 #include "cli/fake_node.h"
+#include "support/patience.h"
 
 namespace inkmesh::cli::node_client_test {
 namespace {
@@ -24,7 +25,7 @@ using ::testing::HasSubstr;
 std::string failure_of(const std::string& text) {
   const Server server(text);
   try {
-    http_get(server.address(), "/status", milliseconds(2'000));
+    http_get(server.address(), "/status", kPatience);
   } catch (const std::runtime_error& error) {
     return error.what();
   }
@@ -33,11 +34,11 @@ std::string failure_of(const std::string& text) {
 
 TEST(HttpClient, ReadsAnswersWithAndWithoutALength) {
   const Server with_length("HTTP/1.1 503 Service Unavailable\r\ncontent-LENGTH: 2\r\n\r\n{}and more");
-  const HttpAnswer answer = http_get(with_length.address(), "/readyz", milliseconds(2'000));
+  const HttpAnswer answer = http_get(with_length.address(), "/readyz", kPatience);
   EXPECT_EQ(answer.status, 503);
   EXPECT_EQ(answer.body, "{}");
   const Server without("HTTP/1.0 200 OK\r\nA: b\r\n\r\nall of it");
-  EXPECT_EQ(http_get(without.address(), "/", milliseconds(2'000)).body, "all of it");
+  EXPECT_EQ(http_get(without.address(), "/", kPatience).body, "all of it");
 }
 
 TEST(HttpClient, SendsAGetRequest) {
@@ -48,7 +49,7 @@ TEST(HttpClient, SendsAGetRequest) {
       request = received;
       ::send(fd, "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n", 38, MSG_NOSIGNAL);
     });
-    http_get(server.address(), "/status", milliseconds(2'000));
+    http_get(server.address(), "/status", kPatience);
     port = std::to_string(server.address().port);
   }
   EXPECT_EQ(request, "GET /status HTTP/1.1\r\nHost: 127.0.0.1:" + port + "\r\nConnection: close\r\n\r\n");
@@ -69,7 +70,7 @@ TEST(HttpClient, NamesTheAddressThatRefusesConnections) {
     nobody = server.address();
   }
   try {
-    http_get(nobody, "/", milliseconds(2'000));
+    http_get(nobody, "/", kPatience);
     FAIL() << "there was an answer";
   } catch (const std::runtime_error& error) {
     EXPECT_THAT(error.what(), HasSubstr("127.0.0.1:" + std::to_string(nobody.port) + ": Connection refused"));
@@ -111,8 +112,8 @@ TEST(ClusterConnection, ReceivesWholeMessagesAndAnswersPings) {
     connection.connect();
     EXPECT_EQ(connection.publish_rate(0), 190);
     EXPECT_EQ(connection.publish_rate(50), 50);
-    EXPECT_EQ(connection.receive(milliseconds(2'000)), large);
-    EXPECT_EQ(connection.receive(milliseconds(2'000)), R"({"type":"stroke"})");
+    EXPECT_EQ(connection.receive(kPatience), large);
+    EXPECT_EQ(connection.receive(kPatience), R"({"type":"stroke"})");
     connection.send("last");
     connection.close();
     EXPECT_FALSE(connection.is_open());
@@ -126,7 +127,7 @@ TEST(ClusterConnection, ReconnectsWhenTheNodeEndsTheConnection) {
   Node node(frames);
   ClusterConnection connection = node.connection();
   connection.connect();
-  EXPECT_EQ(connection.receive(milliseconds(2'000)), std::nullopt);
+  EXPECT_EQ(connection.receive(kPatience), std::nullopt);
   EXPECT_FALSE(connection.is_open());
   EXPECT_EQ(node.notes, "lost the connection to ws1: closed by the node (restart)");
   connection.connect();

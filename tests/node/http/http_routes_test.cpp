@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 
+#include "inkmesh/core_status.h"
 #include "node/http/http_routes.h"
 
 namespace inkmesh::node::http_routes_test {

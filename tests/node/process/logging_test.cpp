@@ -11,6 +11,7 @@
 
 #include "node/node.h"
 #include "node/process/logging.h"
+#include "support/test_clock.h"
 
 namespace inkmesh::node::logging_test {
 namespace {
@@ -43,6 +44,7 @@ TEST(Logging, JsonLinesAreValidForAnyBytes) {
 TEST(LoggingDeathTest, EndProcessLogsTheReason) {
   EXPECT_EXIT(
       {
+        stop_clock();  // the end waits for the lines, however long they take
         start_logging("info", false, "ws1");
         log(Severity::info, "before");
         end_process(kExitHalted, "the store failed");
@@ -61,6 +63,7 @@ std::string logged(bool journal, void (*work)()) {
     fstat(STDERR_FILENO, &file);
     const std::string stream = std::to_string(file.st_dev) + ":" + std::to_string(file.st_ino + (journal ? 0 : 1));
     setenv("JOURNAL_STREAM", stream.c_str(), 1);
+    stop_clock();  // finish_logging() waits for the lines, however long they take
     work();
     finish_logging();
     _exit(0);

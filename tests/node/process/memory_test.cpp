@@ -1,4 +1,5 @@
 #include <gtest/gtest.h>
+#include <unistd.h>
 
 #include <filesystem>
 #include <fstream>
@@ -26,7 +27,7 @@ class MemoryOfMachine : public testing::Test {
     std::ofstream(root_ + file) << text;
   }
 
-  const std::string root_ = testing::TempDir() + "inkmesh_memory";
+  const std::string root_ = testing::TempDir() + "inkmesh_memory_" + std::to_string(getpid());
 };
 
 TEST_F(MemoryOfMachine, IsAllWithoutACgroup) {

@@ -1,4 +1,5 @@
 // The LMDB store: restarts, refused folders, damaged files and failing disks.
+#include <dlfcn.h>
 #include <fcntl.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -7,8 +8,8 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cerrno>
-#include <chrono>
 #include <cstring>
 #include <filesystem>
 #include <fstream>
@@ -19,6 +20,19 @@
 #include "store/disk.h"
 #include "store/faults.h"
 #include "store/lmdb/lmdb_env.h"
+
+namespace {
+
+std::atomic<std::size_t> cursor_steps{0};
+
+}  // namespace
+
+/// In place of LMDB's, to count the calls.
+extern "C" int mdb_cursor_get(MDB_cursor* cursor, MDB_val* key, MDB_val* data, MDB_cursor_op op) {
+  static const auto original = reinterpret_cast<decltype(&mdb_cursor_get)>(dlsym(RTLD_NEXT, "mdb_cursor_get"));
+  ++cursor_steps;
+  return original(cursor, key, data, op);
+}
 
 namespace inkmesh::store::lmdb_store_test {
 namespace {
@@ -366,34 +380,28 @@ TEST(LmdbStore, ReadersDoNotMakeTheFileGrow) {
   EXPECT_EQ(store->usage().file_bytes, early);
 }
 
-std::chrono::nanoseconds fastest_of(int times, const std::function<void()>& body) {
-  auto best = std::chrono::nanoseconds::max();
-  for (int i = 0; i < times; ++i) {
-    const auto begin = std::chrono::steady_clock::now();
-    body();
-    best =
-        std::min(best, std::chrono::duration_cast<std::chrono::nanoseconds>(std::chrono::steady_clock::now() - begin));
-  }
-  return best;
+std::size_t steps_of(const std::function<void()>& body) {
+  const std::size_t before = cursor_steps;
+  body();
+  return cursor_steps - before;
 }
 
-TEST(LmdbStore, TheTimeOfAReadDependsOnItsAnswerAndNotOnTheChannel) {
+TEST(LmdbStore, TheWorkOfAReadDependsOnItsAnswerAndNotOnTheChannel) {
   const TemporaryFolder folder;
-  const auto store = open_lmdb(folder, 512 * kMiB);
-  constexpr Seq many = 100'000;
-  for (Seq seq = 1; seq <= many; seq += 10'000) {
-    const Append a = make_append("drawing", kA, seq, seq + 9'999, "[1,2,3]");
-    const Append b = make_append("drawing", kB, seq, seq + 9'999, "[1,2,3]");
+  const auto store = open_lmdb(folder, 64 * kMiB);
+  constexpr Seq many = 10'000;
+  for (Seq seq = 1; seq <= many; seq += 1'000) {
+    const Append a = make_append("drawing", kA, seq, seq + 999, "[1,2,3]");
+    const Append b = make_append("drawing", kB, seq, seq + 999, "[1,2,3]");
     ASSERT_EQ(store->append({&a, &b}).result, WriteResult::ok);
   }
   Cursor near_the_end;
   near_the_end.set(kA, many - 10);
   near_the_end.set(kB, many);
-  const auto whole = fastest_of(3, [&] { ASSERT_EQ(store->read(read_of("drawing")).strokes.size(), 2 * many); });
-  const auto delta =
-      fastest_of(20, [&] { ASSERT_EQ(store->read(read_of("drawing", near_the_end)).strokes.size(), 10U); });
-  const auto first = fastest_of(20, [&] { ASSERT_EQ(store->read(read_of("drawing", {}, 10)).strokes.size(), 10U); });
-  const auto since = fastest_of(20, [&] { store->read(read_since("drawing", 1'000'000 + many * 5, 1)); });
+  const auto whole = steps_of([&] { ASSERT_EQ(store->read(read_of("drawing")).strokes.size(), 2 * many); });
+  const auto delta = steps_of([&] { ASSERT_EQ(store->read(read_of("drawing", near_the_end)).strokes.size(), 10U); });
+  const auto first = steps_of([&] { ASSERT_EQ(store->read(read_of("drawing", {}, 10)).strokes.size(), 10U); });
+  const auto since = steps_of([&] { store->read(read_since("drawing", 1'000'000 + many * 5, 1)); });
   EXPECT_LT(delta, whole / 100);
   EXPECT_LT(first, whole / 100);
   EXPECT_LT(since, whole / 100);

@@ -5,12 +5,14 @@
 #include <atomic>
 #include <cerrno>
 #include <filesystem>
+#include <fstream>
 #include <thread>
 
 #include "store/disk.h"
 #include "store/faults.h"
 #include "store/wal/wal_store.h"
 #include "support/memory_store.h"
+#include "support/patience.h"
 
 namespace inkmesh::store::wal_store_test {
 namespace {
@@ -39,10 +41,11 @@ std::vector<Seq> up_to(Seq last) {
   return seqs;
 }
 
-/// Copies the files as a crash would leave them now.
+/// Copies the files as a crash would leave them now. Each is read to its end: a checkpoint may extend it meanwhile.
 void copy_files(const TemporaryFolder& from, const TemporaryFolder& to) {
   for (const char* name : {"data.mdb", "journal.0", "journal.1"})
-    std::filesystem::copy_file(from.path() + "/" + name, to.path() + "/" + name);
+    std::ofstream(to.path() + "/" + name, std::ios::binary)
+        << std::ifstream(from.path() + "/" + name, std::ios::binary).rdbuf();
 }
 
 /// A substitute for LMDB whose appends can fail.
@@ -89,7 +92,7 @@ struct WithFakeLmdb {
 
 template <typename Condition>
 bool soon(const Condition& condition) {
-  const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(20);
+  const auto end = std::chrono::steady_clock::now() + kPatience;
   while (!condition()) {
     if (std::chrono::steady_clock::now() > end) return false;
     std::this_thread::sleep_for(std::chrono::milliseconds(2));
@@ -594,7 +597,10 @@ TEST(WalStore, OpsAreKnownDuringCheckpoints) {
     ended = true;
   });
   for (Seq checked = 0; !ended || checked < written;) {
-    if (checked == written) continue;
+    if (checked == written) {
+      std::this_thread::sleep_for(std::chrono::microseconds(20));
+      continue;
+    }
     ++checked;
     EXPECT_TRUE(store->find_op("drawing", client(checked), 1)) << checked;
     EXPECT_FALSE(store->find_op("drawing", client(checked), 2)) << checked;
