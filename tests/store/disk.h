@@ -6,9 +6,9 @@
 #include <lmdb.h>
 #include <unistd.h>
 
+#include <filesystem>
 #include <fstream>
 #include <functional>
-#include <iterator>
 #include <string>
 
 #include "fixture.h"
@@ -26,8 +26,11 @@ inline std::string refusal(const std::function<void()>& open) {
 }
 
 inline std::string file_bytes(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  return {std::istreambuf_iterator<char>(file), {}};
+  std::error_code missing;
+  const auto size = std::filesystem::file_size(path, missing);
+  std::string bytes(missing ? 0 : size, '\0');
+  std::ifstream(path, std::ios::binary).read(bytes.data(), static_cast<std::streamsize>(bytes.size()));
+  return bytes;
 }
 
 /// Flips a bit `offset` bytes into each occurrence of `text` in the file. Returns the number of occurrences.

@@ -8,11 +8,10 @@
 
 #include <cstdlib>
 #include <filesystem>
-#include <fstream>
-#include <iterator>
 #include <memory>
 #include <string>
 
+#include "disk.h"
 #include "fixture.h"
 
 namespace inkmesh::store {
@@ -39,16 +38,7 @@ class LoopDisk {
 
   /// Changes a byte of the disk, `offset` bytes into each occurrence of `text`. Returns the number of occurrences.
   int flip(const std::string& text, std::size_t offset = 0) const {
-    std::ifstream in(image_, std::ios::binary);
-    const std::string bytes{std::istreambuf_iterator<char>(in), {}};
-    const int fd = open(image_.c_str(), O_RDWR | O_CLOEXEC);
-    int flipped = 0;
-    for (std::size_t at = bytes.find(text); at != std::string::npos; at = bytes.find(text, at + 1)) {
-      const char bad = static_cast<char>(bytes[at + offset] ^ 1);
-      if (pwrite(fd, &bad, 1, static_cast<off_t>(at + offset)) == 1) ++flipped;
-    }
-    close(fd);
-    return flipped;
+    return store::flip(image_, text, offset);
   }
 
  private:
