@@ -25,7 +25,7 @@
 
 namespace inkmesh::mesh {
 
-class Dialler : private Connection::Owner {
+class Dialler final : private Connection::Owner {
  public:
   struct Parts {
     asio::io_context& io;
