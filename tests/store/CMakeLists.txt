@@ -2,14 +2,14 @@ inkmesh_test(test_store
   LABELS store
   SOURCES common/record_test.cpp wal/wal_test.cpp common/store_contract_test.cpp common/compaction_contract_test.cpp lmdb/lmdb_store_test.cpp lmdb/lmdb_damage_test.cpp rewrite_test.cpp
           lmdb/store_check_test.cpp lmdb/history_test.cpp lmdb/index_test.cpp full_disk_test.cpp faults.cpp
-  LINKS inkmesh_memory_store inkmesh_core inkmesh_store ${LMDB_LIBRARY} ${CMAKE_DL_LIBS}
+  LINKS inkmesh_memory_store inkmesh_store ${LMDB_LIBRARY} ${CMAKE_DL_LIBS}
 )
 target_include_directories(test_store SYSTEM PRIVATE ${LMDB_INCLUDE_DIR})
 
 inkmesh_test(test_store_threads
   LABELS store threads
   SOURCES live_rewrite_test.cpp store_threads_test.cpp verifier_test.cpp wal/wal_store_test.cpp faults.cpp
-  LINKS inkmesh_memory_store inkmesh_core inkmesh_store
+  LINKS inkmesh_memory_store inkmesh_store
 )
 
 add_executable(damage_store EXCLUDE_FROM_ALL damage_store.cpp)

@@ -2,4 +2,4 @@
 
 inkmesh_library(inkmesh_memory_store)
 target_include_directories(inkmesh_memory_store PUBLIC ${CMAKE_SOURCE_DIR}/tests)
-target_link_libraries(inkmesh_memory_store PUBLIC inkmesh_model)
+target_link_libraries(inkmesh_memory_store PUBLIC inkmesh_core)

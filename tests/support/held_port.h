@@ -27,7 +27,7 @@ class HeldPort {
       address.sin_family = AF_INET;
       address.sin_port = htons(port_);
       address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-      if (bind(fd_, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0) return;
+      if (reserve(address) && bind(fd_, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0) return;
     }
     close(fd_);
     throw std::runtime_error("no free port");
@@ -43,11 +43,20 @@ class HeldPort {
   }
 
  private:
+  /// Takes the UDP port of the same number until the process ends. That tells other tests, also those in JavaScript, that the TCP
+  /// port is taken while nobody listens on it.
+  static bool reserve(const sockaddr_in& address) {
+    const int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    if (bind(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0) return true;
+    close(fd);
+    return false;
+  }
+
   int fd_;
   std::uint16_t port_ = 0;
 };
 
-/// A port on which nobody listens. It is not held.
+/// A port on which nobody listens. No other test gets it while this process runs.
 inline std::uint16_t free_port() {
   return HeldPort().port();
 }
