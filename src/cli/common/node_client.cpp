@@ -424,7 +424,7 @@ class WebSocket {
   std::optional<std::string> receive(milliseconds timeout) {
     const auto deadline = Clock::now() + timeout;
     do {
-      if (messages_.empty()) transfer(deadline);
+      if (messages_.empty() && open_) transfer(deadline);
     } while (messages_.empty() && open_ && Clock::now() < deadline);
     if (messages_.empty()) return std::nullopt;
     std::string message = std::move(messages_.front());
