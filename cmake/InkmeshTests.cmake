@@ -1,6 +1,6 @@
 # Functions that declare tests.
 #
-# scripts/test gives CTest five slots for each core. A test that mostly waits takes one slot, so several of them run beside the
+# scripts/test gives CTest six slots for each core. A test that mostly waits takes one slot, so several of them run beside the
 # tests that compute. No test runs alone, and none may depend on how fast the machine is.
 
 find_program(NODE_JS NAMES node nodejs REQUIRED)
@@ -67,9 +67,11 @@ function(inkmesh_js_test name file)
   if(arg_BROWSER)
     list(APPEND arg_LABELS browser)
   endif()
-  set(cost 10)
+  # CTest starts tests in the order of their cost. One that needs several slots must not be left for the end, because tests with
+  # one slot would take each slot that becomes free.
+  math(EXPR cost "${slots} * 10")
   if(arg_LONG)
-    set(cost 60)
+    math(EXPR cost "${cost} + 30")
   endif()
   set(environment
     INKMESH_BIN=$<TARGET_FILE:inkmesh>

@@ -87,7 +87,19 @@ foreach(pair
 endforeach()
 
 # The search for a rare bug begins at the seed that has caught it last. After a change of the simulator it goes on from there.
-foreach(rare keep_mark_of_old_list=970 resync_own_channels_only=4470 keep_inflight_bytes=397 count_given_copies=1786 apply_deleted=186)
+foreach(rare
+    apply_deleted=186
+    count_given_copies=2369
+    gap_without_ops=195
+    give_up_at_once=67
+    ignore_lost_disk=101
+    keep_inflight_bytes=397
+    keep_mark_of_old_list=970
+    miss_sessions=307
+    number_again_after_giving=68
+    resync_own_channels_only=4470
+    take_returning_strokes_for_fork=116
+    tell_what_a_late_node_has=118)
   string(REPLACE "=" ";" rare ${rare})
   list(POP_FRONT rare bug seed)
   list(REMOVE_ITEM bugs ${bug})
@@ -95,7 +107,7 @@ foreach(rare keep_mark_of_old_list=970 resync_own_channels_only=4470 keep_inflig
   set_tests_properties(sim.mutant_${bug} PROPERTIES LABELS sim TIMEOUT ${INKMESH_TEST_TIMEOUT_S})
 endforeach()
 add_test(NAME sim.mutants COMMAND inkmesh_mutants ${bugs})
-set_tests_properties(sim.mutants PROPERTIES LABELS sim TIMEOUT ${INKMESH_TEST_TIMEOUT_S})
+set_tests_properties(sim.mutants PROPERTIES LABELS sim PROCESSORS 3 COST 20 TIMEOUT ${INKMESH_TEST_TIMEOUT_S})
 add_test(NAME sim.mutants_list COMMAND inkmesh_mutants --list)
 set_tests_properties(sim.mutants_list PROPERTIES LABELS sim TIMEOUT ${INKMESH_TEST_TIMEOUT_S}
   PASS_REGULAR_EXPRESSION "show_past_gap +shows strokes although")

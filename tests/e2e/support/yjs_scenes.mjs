@@ -180,7 +180,11 @@ export async function longText(cluster, edits) {
 
   await documentsClosed(cluster);
   await until('merged edits leave the disks', async () => (await mostOf(cluster, (status) => status.store.strokes)) < 100, 120_000, 250);
-  const storeBytes = await mostOf(cluster, (status) => status.store.used_bytes);
+  // The store reports its size later than its number of strokes.
+  const storeBytes = await until('the stores are small', async () => {
+    const bytes = await mostOf(cluster, (status) => status.store.used_bytes);
+    return bytes < 500_000 && bytes;
+  });
 
   await Promise.all(cluster.nodes.map((node) => node.stop()));
   for (const node of cluster.nodes) node.start();
