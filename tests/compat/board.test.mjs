@@ -50,6 +50,8 @@ it('a shape that it could not send is sent by the page of today', options, async
   for (const node of cluster.nodes) await node.kill();
   await old.draw('r', [500, 500], [700, 600]);
   await until('it waits', async () => (await old.state()).waiting > 0);
+  await old.handedOver();
+  await until('the browser has stored it', () => old.page.evaluate(() => globalThis.inkmesh.client.state.unkept === 0));
   // Before the old page finds the nodes, its address leads to the new one.
   await old.disconnect();
   for (const node of cluster.nodes) node.start();

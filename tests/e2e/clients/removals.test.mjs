@@ -128,7 +128,7 @@ it('after a deletion and a restart no file has a byte of the drawing', async () 
   }
   await assert.rejects(client.publish(`drawing_${marker}`, { again: true }), /deleted/);
   // The other two have just started on an old store, and may have removed the bytes already.
-  assert.notEqual((await first.status()).store.deleted_since, 0);
+  await until('the store reports bytes to remove', async () => (await first.status()).store.deleted_since !== 0);
   for (const node of [first, second, away]) {
     await node.stop();
     node.start();

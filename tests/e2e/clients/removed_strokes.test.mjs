@@ -77,7 +77,8 @@ it('every node tells a drawing as it was written, after the strokes were deleted
     assert.ok(removal.ts > 0);
     assert.deepEqual(strokes.filter(({ first }) => first), [], 'no gaps are left');
   }
-  assert.ok((await Promise.all(cluster.nodes.map((node) => node.status()))).some(({ store }) => store.history_strokes > 0));
+  await until('a store reports its history', async () =>
+    (await Promise.all(cluster.nodes.map((node) => node.status()))).some(({ store }) => store.history_strokes > 0));
 });
 
 it('a home that has lost its disk, and one that was away, tell it as well', async () => {

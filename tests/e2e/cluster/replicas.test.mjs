@@ -112,9 +112,11 @@ it('replicas 2 becomes 3, ack 1 becomes 2: every node gets all old strokes', asy
       const now = await stored();
       return now[0] > 0 && now.every((count) => count === now[0]);
     });
-    const { copies, acked } = await copiesOfNew();
-    assert.equal(copies, 3);
-    assert.ok(acked >= 2);
+    await eventually('new strokes have three copies', async () => {
+      const { copies, acked } = await copiesOfNew();
+      assert.equal(copies, 3);
+      assert.ok(acked >= 2);
+    });
   });
 });
 

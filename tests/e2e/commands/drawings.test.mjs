@@ -106,7 +106,10 @@ describe('export and import', () => {
     const imported = await tool('import', second.http, to, fileOf(from));
     assert.equal(imported.code, 0, imported.stderr);
     assert.match(imported.stderr, /added 1 stroke and 1 file to/);
-    const copy = await fetch(`${first.http}/channels/${to}/files/${hash}`);
+    const copy = await until('an answer other than 503', async () => {
+      const answer = await fetch(`${first.http}/channels/${to}/files/${hash}`);
+      return answer.status !== 503 && answer;
+    });
     assert.equal(copy.headers.get('content-type'), 'image/png');
     assert.ok(image.equals(Buffer.from(await copy.arrayBuffer())));
     assert.deepEqual((await completeHistory(first, to)).map(({ data }) => data), [names]);

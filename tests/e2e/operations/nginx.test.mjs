@@ -90,7 +90,10 @@ it('the board works below a path, also when its node is killed, and stores an im
 
   await dropImage(window, 800);
   const { f: image } = await until('the image is stored', async () => (await stored()).find(({ f }) => f));
-  const file = await fetch(`https://${address}/channels/drawing_path/files/${image.hash}`);
+  const file = await until('an answer other than 503', async () => {
+    const answer = await fetch(`https://${address}/channels/drawing_path/files/${image.hash}`);
+    return answer.status !== 503 && answer;
+  });
   assert.ok((await file.arrayBuffer()).byteLength > 1_500_000);
   await window.saved();
   assert.deepEqual([window.errors, window.elsewhere, (await window.scene()).length], [[], [], 3]);

@@ -67,7 +67,7 @@ for (const [title, stopped] of [['while it runs', false], ['while it is stopped'
       await until('the other nodes report two processes', () => reportedByAll(cluster, node));
       await until('the second one takes no clients', () => isSuperseded(second));
       await node.ready();
-      assert.equal((await second.status()).resync_reason, 'copied', 'it lacks strokes from after the copy');
+      await logged(second, /the store's files were copied.*: resyncing/); // it lacks strokes from after the copy
       for (const peer of cluster.others(node)) await logged(peer, /two processes run as ws1: .*Stop one of the two/);
       const acks = await Promise.all(drawn);
       const { epoch, strokes } = await second.status();

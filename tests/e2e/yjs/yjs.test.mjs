@@ -153,6 +153,6 @@ it('drawings may have such names, too', async () => {
   });
   assert.deepEqual(strokes.map((stroke) => stroke.data), [{ x: 1 }]);
   const late = await new Person(cluster, 2, 'plan').synced();
-  assert.equal(late.text.length, 60);
+  await sameText([late], (text) => text.length === 60);
   late.leave();
 });

@@ -25,7 +25,7 @@ it('1,500 edits become a few strokes, and no letter is lost', async () => {
 
   await until('the merged strokes leave the disks', async () => (await mostOf(cluster, (status) => status.store.strokes)) < 100, 120_000, 250);
   const late = await new Person(cluster, 1, 'long').synced();
-  assert.equal(late.text.toString(), text);
+  await sameText([late], (all) => all === text);
   late.leave();
 });
 

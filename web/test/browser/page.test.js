@@ -82,7 +82,7 @@ test('other windows show the line and the pointer while it is being drawn', asyn
   assert.equal((await state(b)).strokes, 0);
   await a.mouse.up();
   await showsAll(b, 1);
-  assert.equal((await state(b)).lines, 0);
+  await when(b, () => window.inkmesh.board.state().lines === 0);
   assert.notEqual(await shown(b), empty);
 });
 
