@@ -87,7 +87,7 @@ describe('a second process on another machine, by mistake', () => {
     await until('it refuses a handshake', async () => await handshake(second) === 503);
     const sent = new Client({ urls: [second.ws, ...cluster.urls.slice(1)], name: 'sent', watch: checker });
     await sent.publish(CHANNELS[0], { at: 'another node' });
-    assert.notEqual(sent.welcome.epoch, (await second.status()).epoch);
+    assert.notEqual(sent.welcome.node, node.id);
     await drawing.acknowledged(CHANNELS.length);
     await sent.close();
   });
