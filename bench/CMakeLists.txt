@@ -57,13 +57,13 @@ endif()
 
 # scripts/bench --only micro installs the library.
 find_package(benchmark QUIET)
-if(benchmark_FOUND)
+if(benchmark_FOUND AND INKMESH_TESTS)
   add_executable(bench_micro EXCLUDE_FROM_ALL
     micro/codecs.cpp
     micro/core.cpp
     micro/store.cpp
   )
-  target_link_libraries(bench_micro PRIVATE inkmesh_bench_load inkmesh_core inkmesh_wire inkmesh_store
+  target_link_libraries(bench_micro PRIVATE inkmesh_bench_load inkmesh_memory_store inkmesh_wire inkmesh_store
                                             benchmark::benchmark_main)
 endif()
 

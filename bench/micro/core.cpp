@@ -10,21 +10,18 @@
 
 #include "inkmesh/core.h"
 #include "micro/samples.h"
+#include "support/memory_index.h"
 
 namespace inkmesh::bench {
 namespace {
 
-constexpr std::uint32_t kDrawings = 300;
 constexpr MonotonicMs kBeatMs = 500;
 constexpr MonotonicMs kSettleMs = 3000;
 
 /// Applies the effects of a core without a disk, sockets or clients.
 class Node {
  public:
-  Node()
-      : core_(
-            {.self = "ws1", .epoch = "5k2m9x1q", .nodes = {"ws1", "ws2", "ws3"}, .keep = {}, .limits = {}, .meta = {}},
-            {}) {
+  Node() : core_(settings(), {}) {
     for (const char* peer : {"ws2", "ws3"}) {
       peers_[peer] = {};
       events_.emplace_back(PeerAnswered{{peer, kPeerEpoch, core_.hello().list_hash, core_.hello().epoch}});
@@ -73,6 +70,14 @@ class Node {
   std::uint64_t forwarded = 0;
 
  private:
+  static CoreSettings settings() {
+    CoreSettings made;
+    made.self = "ws1";
+    made.epoch = "5k2m9x1q";
+    made.nodes = {"ws1", "ws2", "ws3"};
+    return made;
+  }
+
   void settle() {
     for (const MonotonicMs end = now_.monotonic_ms + kSettleMs; now_.monotonic_ms < end;)
       turn();
@@ -92,6 +97,10 @@ class Node {
   }
   void apply(const Read& read) {
     events_.emplace_back(ReadDone{read.ticket, {}, false, {}});
+  }
+  void apply(const AskIndex& ask) {
+    const auto answer = [this](const auto& query) -> IndexAnswer { return index_.answer(query); };
+    events_.emplace_back(IndexAnswered{ask.ticket, std::visit(answer, ask.query)});
   }
   void apply(const SendAck&) {
     ++acks;
@@ -128,6 +137,7 @@ class Node {
 
   static inline const Epoch kPeerEpoch = "h80c3jzt";
 
+  store::MemoryIndex index_;  // stays empty, because all drawings stay open
   Core core_;
   Now now_{.monotonic_ms = 1'000'000, .wall_us = 1'763'890'000'000'000};
   std::vector<Event> events_;

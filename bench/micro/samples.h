@@ -10,6 +10,8 @@
 
 namespace inkmesh::bench {
 
+constexpr std::uint32_t kDrawings = 300;
+
 inline Channel sample_channel(std::uint32_t number) {
   return "drawing_" + std::to_string(100'000 + number);
 }

@@ -14,7 +14,6 @@
 namespace inkmesh::bench {
 namespace {
 
-constexpr std::uint32_t kDrawings = 300;
 constexpr std::uint32_t kScattered = 64;
 constexpr Seq kHeld = 20'000;
 constexpr std::uint64_t kMapBytes = std::uint64_t{4} << 30;
