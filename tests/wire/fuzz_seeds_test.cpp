@@ -74,7 +74,10 @@ Seeds files_in(const fs::path& folder) {
   return seeds;
 }
 
-void check(const char* fuzzer, const Seeds& seeds) {
+constexpr const char* kRemedy = "after a change of the messages: INKMESH_REWRITE=1 build/release/test_wire";
+
+/// The files of a fuzzer's corpus. With INKMESH_REWRITE they become `seeds` first.
+Seeds corpus(const char* fuzzer, const Seeds& seeds) {
   const fs::path folder = fs::path(INKMESH_FUZZ_CORPUS) / fuzzer;
   if (std::getenv("INKMESH_REWRITE") != nullptr) {
     fs::remove_all(folder);
@@ -82,13 +85,23 @@ void check(const char* fuzzer, const Seeds& seeds) {
     for (const auto& [name, bytes] : seeds)
       std::ofstream(folder / name, std::ios::binary) << bytes;
   }
-  EXPECT_EQ(files_in(folder), seeds) << "after a change of the messages: INKMESH_REWRITE=1 build/release/test_wire";
+  return files_in(folder);
 }
 
 TEST(FuzzSeeds, AreMessagesOfThePresentVersion) {
-  check("mesh_frame", frames());
-  check("gossip", gossip());
-  check("hello", hellos());
+  EXPECT_EQ(corpus("gossip", gossip()), gossip()) << kRemedy;
+  EXPECT_EQ(corpus("hello", hellos()), hellos()) << kRemedy;
+
+  // The random values in these depend on the order in which the compiler evaluates arguments. So they are decoded, and not compared.
+  const Seeds wanted = frames();
+  const Seeds kept = corpus("mesh_frame", wanted);
+  EXPECT_EQ(kept.size(), wanted.size()) << kRemedy;
+  for (const auto& [name, bytes] : kept) {
+    EXPECT_EQ(wanted.count(name), 1U) << name << ": " << kRemedy;
+    const std::optional<Frame> frame = decode_frame(bytes);
+    ASSERT_TRUE(frame) << name << ": " << kRemedy;
+    EXPECT_EQ(encode(*frame), bytes) << name << ": " << kRemedy;
+  }
 }
 
 }  // namespace
