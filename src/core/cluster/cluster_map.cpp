@@ -47,8 +47,11 @@ bool ClusterMap::set_next(const NodeList& list) {
   Layout next = layout_of(list);
   if (has_left_ || next.hash() == (next_ ? next_->hash() : layout_.hash())) return false;
   is_moving_ = false;
-  next_.reset();
-  if (next.hash() != layout_.hash()) next_.emplace(std::move(next));
+  if (next.hash() == layout_.hash()) {
+    next_.reset();
+  } else {
+    next_ = std::move(next);
+  }
   list_peers();
   return true;
 }
