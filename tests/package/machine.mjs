@@ -74,7 +74,7 @@ export class Machine {
   }
 
   enter(script) {
-    return ['-t', this.systemd.stdout.trim(), '-a', 'sh', '-ec', `cd /srv\n${script}`];
+    return ['-t', this.systemd.stdout.trim(), '-a', '--root', '--wd', 'sh', '-ec', `cd /srv\n${script}`];
   }
 
   /** As unattended-upgrades does it: without a person who could answer. */

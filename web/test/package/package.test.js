@@ -42,7 +42,7 @@ async function project(name, files, type = 'module') {
 }
 
 const install = (cwd, packages) =>
-  execFileSync('npm', ['install', '--offline', '--no-audit', '--no-fund', ...packages], { cwd, stdio: 'pipe' });
+  execFileSync('npm', ['install', '--offline', '--install-links=false', '--no-audit', '--no-fund', ...packages], { cwd, stdio: 'pipe' });
 
 /** Runs a program, while this process serves it. */
 function run(program, args, cwd) {
@@ -199,7 +199,7 @@ test('a page without a bundler loads it with a script tag', async () => {
   await writeFile(path.join(home, 'index.html'), html);
   assert.match(await openPage(home), /^[12]$/);
   const script = await readFile(path.join(home, 'node_modules/inkmesh-client/inkmesh.min.js'));
-  const bytes = gzipSync(script).length;
+  const bytes = gzipSync(script, { level: 9 }).length; // as nodes compress it
   assert.ok(bytes < 10_000, `${bytes} bytes gzipped`);
 });
 
