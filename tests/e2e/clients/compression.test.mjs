@@ -112,7 +112,8 @@ async def main(url, channel, bits):
             strokes += len(message.get("strokes", [])) + (message["type"] == "stroke")
             if message["type"] == "live":
                 break
-        print(json.dumps({"strokes": strokes, "extensions": [one.name for one in ws.extensions]}))
+        protocol = getattr(ws, "protocol", ws)  # an object of its own since version 14
+        print(json.dumps({"strokes": strokes, "extensions": [one.name for one in protocol.extensions]}))
 asyncio.run(main(sys.argv[1], sys.argv[2], int(sys.argv[3]) if len(sys.argv) > 3 else None))
 `;
 
