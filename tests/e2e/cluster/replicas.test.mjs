@@ -6,7 +6,7 @@ import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { Checker } from '../support/checker.mjs';
 import { Client } from '../support/client.mjs';
-import { Cluster, inkmesh } from '../support/cluster.mjs';
+import { Cluster, httpGet, inkmesh } from '../support/cluster.mjs';
 import { BackgroundLoad } from '../support/background_load.mjs';
 import { run, until } from '../support/process.mjs';
 import { eventually, logged } from '../support/waits.mjs';
@@ -63,19 +63,20 @@ async function roll(file) {
 
 const stored = async () => Promise.all(cluster.nodes.map(async (node) => (await node.status()).store.strokes));
 
-/** Publishes to channels without subscribers. Returns the number of copies of each stroke, and the least one in an ack. */
-async function copiesOfNew() {
+/** Publishes to channels without subscribers, and checks that each stroke has `replicas` homes that store it, `ack` before its ack. */
+async function checkNewStrokes(replicas, ack) {
   const name = `lone${++rounds}`;
-  const before = await stored();
-  const author = new Client({ urls: [cluster.nodes[0].ws], name, watch: checker });
+  const [node] = cluster.nodes;
+  const total = async () => (await stored()).reduce((sum, strokes) => sum + strokes);
+  const before = await total();
+  const author = new Client({ urls: [node.ws], name, watch: checker });
   const acks = [];
-  author.on('ack', (ack) => acks.push(ack.copies));
+  author.on('ack', ({ copies }) => acks.push(copies));
   await Promise.all(Array.from({ length: LONE }, (_, i) => author.publish(`${name}_${i}`, { i })));
   await author.close();
-  // The last home may store a stroke after its ack.
-  await until('all homes have the strokes', async () => (await cluster.nodes[0].status()).peers.every((peer) => peer.lag_strokes === 0));
-  const now = await stored();
-  return { copies: now.reduce((sum, strokes, i) => sum + strokes - before[i], 0) / LONE, acked: Math.min(...acks) };
+  assert.ok(Math.min(...acks) >= ack);
+  assert.equal(JSON.parse((await httpGet(`${node.http}/status?channel=${name}_0`)).text).channel.homes.length, replicas);
+  await until('all homes have the strokes', async () => await total() >= before + LONE * replicas);
 }
 
 /** Runs `check` while the background load is stopped. */
@@ -112,11 +113,7 @@ it('replicas 2 becomes 3, ack 1 becomes 2: every node gets all old strokes', asy
       const now = await stored();
       return now[0] > 0 && now.every((count) => count === now[0]);
     });
-    await eventually('new strokes have three copies', async () => {
-      const { copies, acked } = await copiesOfNew();
-      assert.equal(copies, 3);
-      assert.ok(acked >= 2);
-    });
+    await checkNewStrokes(3, 2);
   });
 });
 
@@ -125,12 +122,7 @@ it('and back: new strokes have two homes, and old copies stay', async () => {
   await roll(await fileOf(2, 1));
   await withoutLoad(async () => {
     await checker.finish(cluster.nodes);
-    // Two homes, and the author's node where it is not a home. Stand-ins for slow homes would add to that.
-    await eventually('new strokes have fewer copies', async () => {
-      const { copies, acked } = await copiesOfNew();
-      assert.ok(copies >= 2 && copies < 3, `${copies} copies`);
-      assert.ok(acked >= 1);
-    });
+    await checkNewStrokes(2, 1);
   });
 });
 
