@@ -1,6 +1,7 @@
 // The network and the disks of a run: a network namespace for each host on one bridge, and a small ext4 disk for each host. The
 // harness and its clients use the bridge as well.
-import { execFile } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -25,6 +26,21 @@ export function sh(command, args, { input, timeoutMs = 120_000 } = {}) {
 }
 
 const attempt = (...args) => sh(...args).catch(() => undefined);
+
+/**
+ * Runs this program again in a mount namespace of its own, and exits with its status. Returns only in that second process.
+ * A mount namespace that another program makes copies all mounts that it sees. Such a copy would keep one of our file systems alive
+ * after its power cut, and the next mount would get the dead one.
+ */
+export async function enterOwnMountNamespace() {
+  if (process.env.INKMESH_OWN_MOUNTS) return;
+  const again = spawn('unshare', ['--mount', process.execPath, ...process.execArgv, ...process.argv.slice(1)],
+    { stdio: 'inherit', env: { ...process.env, INKMESH_OWN_MOUNTS: '1' } });
+  process.on('SIGINT', () => {}); // the terminal sends it to both processes
+  process.on('SIGTERM', () => again.kill('SIGTERM'));
+  const [status] = await once(again, 'exit');
+  process.exit(status ?? 1);
+}
 
 /** Why a lab is impossible on this machine, or undefined. */
 export async function obstacleToLab() {

@@ -5,7 +5,7 @@ import { parseArgs } from 'node:util';
 import { projectRoot } from '../e2e/support/cluster.mjs';
 import { FAULTS } from './faults.mjs';
 import { distribution } from './journal.mjs';
-import { obstacleToLab, removeLeftovers } from './lab.mjs';
+import { enterOwnMountNamespace, obstacleToLab, removeLeftovers } from './lab.mjs';
 import { permanentFault, schedule } from './schedule.mjs';
 
 const HELP = `Real faults on real processes
@@ -155,6 +155,7 @@ async function main() {
     process.stderr.write(`scripts/faults: cannot run here: ${obstacle}\n`);
     return SKIPPED;
   }
+  await enterOwnMountNamespace();
   // Imported here because they need npm packages, which --help and --list do not.
   const [{ Run }, { PermanentFaultRun }] = await Promise.all([import('./run.mjs'), import('./permanent.mjs')]);
   await removeLeftovers();

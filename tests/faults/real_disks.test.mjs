@@ -1,6 +1,5 @@
 // One node on disks that really fail: flushes that the kernel cannot complete, power cuts, and full file systems. As root.
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
 import { readFile, readdir, readlink, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
@@ -8,19 +7,12 @@ import { Client } from '../e2e/support/client.mjs';
 import { Cluster, httpGet } from '../e2e/support/cluster.mjs';
 import { sleep, until } from '../e2e/support/process.mjs';
 import { Disk, obstacleTo } from './disk.mjs';
-import { obstacleToDisks, sh } from './lab.mjs';
+import { enterOwnMountNamespace, obstacleToDisks, sh } from './lab.mjs';
 
 const obstacle = process.getuid() === 0 ? await obstacleToDisks() : 'it must run as root: it mounts disks';
 const CHANNEL = 'drawing';
 
-// Other tests make mount namespaces, which copy all mounts that they see. Such a copy would keep a file system alive after its power
-// cut, and the next mount would get the dead one. So this test runs in a namespace of its own.
-if (!obstacle && !process.env.INKMESH_OWN_MOUNTS) {
-  const again = spawnSync('unshare', ['--mount', process.execPath, ...process.execArgv, process.argv[1]],
-    { stdio: 'inherit', env: { ...process.env, INKMESH_OWN_MOUNTS: '1' } });
-  if (again.error) throw again.error;
-  process.exit(again.status ?? 1);
-}
+if (!obstacle) await enterOwnMountNamespace();
 
 /** A node that is not started, with its store on a disk of its own. */
 async function nodeOn(disk) {
