@@ -423,9 +423,8 @@ class WebSocket {
 
   std::optional<std::string> receive(milliseconds timeout) {
     const auto deadline = Clock::now() + timeout;
-    do {
-      if (messages_.empty() && open_) transfer(deadline);
-    } while (messages_.empty() && open_ && Clock::now() < deadline);
+    while (messages_.empty() && transfer(deadline)) {
+    }
     if (messages_.empty()) return std::nullopt;
     std::string message = std::move(messages_.front());
     messages_.pop_front();
@@ -436,21 +435,23 @@ class WebSocket {
     constexpr std::string_view kNormalClosure("\x03\xe8", 2);
     if (open_) append_client_frame(websocket::Opcode::close, kNormalClosure, output_);
     const auto deadline = Clock::now() + timeout;
-    while (open_ && Clock::now() < deadline)
-      transfer(deadline);
+    while (transfer(deadline)) {
+    }
   }
 
  private:
-  /// Waits until the socket is ready, then sends and receives once.
-  void transfer(Clock::time_point deadline) {
+  /// Waits until the socket is ready, then sends and receives once. False if the connection has ended, or at the deadline.
+  bool transfer(Clock::time_point deadline) {
+    if (!open_) return false;
     try {
-      if (!socket_.wait(output_.empty() ? POLLIN : POLLIN | POLLOUT, deadline)) return;
+      if (!socket_.wait(output_.empty() ? POLLIN : POLLIN | POLLOUT, deadline)) return false;
       if (!output_.empty()) socket_.send_some(output_);
       if (!socket_.receive_some(input_)) end("the connection closed");
       take_frames();
     } catch (const std::runtime_error& error) {
       end(error.what());
     }
+    return open_ && Clock::now() < deadline;
   }
 
   void take_frames() {
