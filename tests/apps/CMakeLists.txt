@@ -12,6 +12,7 @@ function(apps_test name)
     ENVIRONMENT "INKMESH_BIN=$<TARGET_FILE:inkmesh>;INKMESH_SANITIZE=${INKMESH_SANITIZE}")
 endfunction()
 
+inkmesh_labels_need(apps inkmesh)
 apps_test(packages)
 apps_test(apps)
 apps_test(yjs)
