@@ -56,6 +56,14 @@ struct KeepRule {
   std::uint32_t history_days = kHistoryDays;  ///< removed strokes stay in the history for so long; 0: they do not
 };
 
+/// How nodes treat the Yjs documents of some rooms. The defaults are for rooms without a rule.
+struct DocumentRule {
+  std::string rooms;             ///< a room as apps name it. One that ends in `*` is for all that begin so
+  bool keep_deleted = false;     ///< deleted content is kept, so that snapshots show old versions
+  bool stateless = false;        ///< stateless messages of Hocuspocus clients are passed on to the room
+  bool readers_present = false;  ///< clients that may only read have a name and a cursor, too
+};
+
 struct StorageSettings {
   std::string path = "data/{node}";                        ///< folder of the store; `{node}` stands for the node's id
   std::uint64_t map_size_bytes = std::uint64_t{64} << 30;  ///< largest size of the store; 1 MiB to 16 TiB
@@ -82,6 +90,10 @@ struct LimitSettings {
   std::uint32_t outbox_bytes = 1U << 20;  ///< unsent data of one connection; 512 KiB to 1 GiB
   /// The node pings a connection after this much silence and closes it after twice as much. 1'000 to 3'600'000.
   std::uint32_t idle_ms = 30'000;
+  std::uint32_t documents_per_connection = 5'000;  ///< of Yjs, open at the same time; 1 to 100'000
+  std::uint32_t document_bytes = 64U << 20;        ///< memory of one open document; 256 KiB to 1 GiB
+  /// One message of a Yjs client, or the body of POST /documents; 64 KiB to 48 MiB.
+  std::uint32_t document_message_bytes = 32U << 20;
 };
 
 /// Encrypts the connections of clients.
@@ -121,6 +133,7 @@ struct ClusterConfig {
   std::uint32_t ack_zones = 1;      ///< the same for zones; 1 to `ack` and zones
   StorageSettings storage;
   std::vector<KeepRule> keep;  ///< for each channel the first rule that matches counts; none: it is kept for ever
+  std::vector<DocumentRule> documents;  ///< for each room the first rule that matches counts
   LimitSettings limits;
   /// Pages at these origins, such as `https://app.example.org`, may use the node. Empty: pages at any origin.
   std::vector<std::string> origins;

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "documents/document_stats.h"
 #include "inkmesh/event.h"
 #include "inkmesh/types.h"
 #include "server/server.h"
@@ -37,16 +38,6 @@ struct DocumentOutput {
   std::vector<Close> closes;  ///< after the frames
   std::vector<Pause> pauses;
   std::vector<DocumentJob> jobs;
-};
-
-/// Gauges, and counters since this process began.
-struct DocumentStats {
-  std::uint64_t open = 0;
-  std::uint64_t people = 0;  ///< a client counts once for each document
-  std::uint64_t bytes = 0;   ///< about the memory of open documents
-  std::uint64_t merges = 0;
-  std::vector<Channel>
-      too_large;  ///< drawings whose documents this node has closed lately, because of their size; at most 24
 };
 
 }  // namespace inkmesh::node

@@ -17,8 +17,7 @@ std::uint64_t random_seed() {
   return std::uint64_t{device()} << 32 | device();
 }
 
-FrameLimits frame_limits_of(const LimitSettings& limits, const Endpoint& endpoint) {
-  const std::size_t message_bytes_max = endpoint.message_bytes_max;
+FrameLimits frame_limits_of(const LimitSettings& limits, const Endpoint& endpoint, std::size_t message_bytes_max) {
   FrameLimits out;
   if (endpoint.too_large_code != kCloseMessageTooBig) out.message_bytes_max = message_bytes_max;
   const std::uint32_t messages = std::max(5'000U, 2 * (limits.publish_per_s + limits.signal_per_s));
@@ -37,7 +36,7 @@ ClientProtocol::ClientProtocol(const Endpoint& endpoint, const ServerSettings& s
 
 void ClientProtocol::apply(const ServerPolicy& policy) {
   limits_ = policy.limits;
-  frame_limits_ = frame_limits_of(limits_, endpoint_);
+  frame_limits_ = frame_limits_of(limits_, endpoint_, message_bytes_max());
   publish_rate_ = {limits_.publish_per_s, kPublishBurstS * limits_.publish_per_s};
   signal_rate_ = {limits_.signal_per_s, limits_.signal_per_s};
   tokens_ = policy.tokens;

@@ -41,6 +41,8 @@ struct ClientState {
   access::Access access;    ///< set once `opened`
   UserPtr user;             ///< from its token, or else as it says
   bool opened = false;      ///< ConnOpened was reported
+  /// The token of the handshake's `Authorization: Bearer`. It counts where the client sends no other one. Empty: none.
+  std::string bearer;
   TokenBucket publishes;
   TokenBucket signals;
   TokenBucket errors;
@@ -96,6 +98,10 @@ class ClientProtocol {
 
   const Endpoint& endpoint() const {
     return endpoint_;
+  }
+  /// Of a message from a client. It changes with the settings.
+  std::size_t message_bytes_max() const {
+    return endpoint_.message_bytes_max != 0 ? endpoint_.message_bytes_max : limits_.document_message_bytes;
   }
   const FrameLimits& frame_limits() const {
     return frame_limits_;

@@ -71,7 +71,7 @@ struct Endpoint {
   const char* subprotocol;        ///< the one that clients may ask for
   bool binary;                    ///< messages are binary frames, in both directions. Otherwise they are text frames
   const char* form;               ///< of messages, for people: "text frames with JSON"
-  std::size_t message_bytes_max;  ///< of a message from a client
+  std::size_t message_bytes_max;  ///< of a message from a client. 0: limits.document_message
   /// Makes the object that handles the messages. Each shard has one.
   std::unique_ptr<ClientProtocol> (*protocol)(const Endpoint&, const ServerSettings&, const ServerSink&);
   std::uint16_t too_large_code = kCloseMessageTooBig;  ///< of the close frame after a message over the limit
