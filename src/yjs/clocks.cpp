@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <utility>
 
 #include "yjs/lib0.h"
 
@@ -45,6 +46,60 @@ bool ClockSet::has(const ClockRange& range) const {
          found->first.clock <= range.first.clock && found->second >= range.end;
 }
 
+void append(ClockRanges& ranges, const ClockRange& range) {
+  if (!ranges.empty() && range.first == Id{ranges.back().first.client, ranges.back().end}) {
+    ranges.back().end = range.end;
+  } else {
+    ranges.push_back(range);
+  }
+}
+
+void sort_and_join(ClockRanges& ranges) {
+  const auto by_id = [](const ClockRange& a, const ClockRange& b) { return a.first < b.first; };
+  if (!std::is_sorted(ranges.begin(), ranges.end(), by_id)) std::sort(ranges.begin(), ranges.end(), by_id);
+  auto kept = ranges.begin();
+  for (const ClockRange& range : ranges) {
+    const auto last = kept == ranges.begin() ? ranges.end() : std::prev(kept);
+    if (last != ranges.end() && last->first.client == range.first.client && last->end >= range.first.clock) {
+      last->end = std::max(last->end, range.end);
+    } else {
+      *kept++ = range;
+    }
+  }
+  ranges.erase(kept, ranges.end());
+}
+
+ClockRanges::const_iterator at_or_after(const ClockRanges& sorted, const Id& id) {
+  return std::partition_point(sorted.begin(), sorted.end(), [&id](const ClockRange& range) {
+    return !(id < Id{range.first.client, range.end});
+  });
+}
+
+bool covers(const ClockRanges& sorted, const ClockRange& range) {
+  const auto found = at_or_after(sorted, range.first);
+  return found != sorted.end() && found->first.client == range.first.client &&
+         found->first.clock <= range.first.clock && found->end >= range.end;
+}
+
+void RangeCollector::add(const ClockRange& range) {
+  constexpr std::size_t kUnsortedMin = 4'096;
+  append(ranges_, range);
+  if (ranges_.size() < 2 * joined_ + kUnsortedMin) return;
+  sort_and_join(ranges_);
+  joined_ = ranges_.size();
+}
+
+ClockRanges RangeCollector::take() {
+  sort_and_join(ranges_);
+  joined_ = 0;
+  return std::exchange(ranges_, {});
+}
+
+Clock clock_of(const StateVector& vector, YjsClient client) {
+  const auto found = std::lower_bound(vector.begin(), vector.end(), Id{client, 0});
+  return found != vector.end() && found->client == client ? found->clock : 0;
+}
+
 std::variant<StateVector, Refusal> read_state_vector(std::string_view bytes) {
   Lib0Reader in(bytes);
   StateVector vector;
@@ -52,7 +107,7 @@ std::variant<StateVector, Refusal> read_state_vector(std::string_view bytes) {
     const YjsClient client = in.number();
     const Clock clock = in.number();
     if (clock > 0) vector.push_back({client, clock});
-    if (vector.size() > kPartsMax) in.fail("a state vector with too many clients", true);
+    if (vector.size() > kPartsMax) in.fail("a state vector with more than 400,000 clients", true);
   }
   if (in.ok() && !in.at_end()) in.fail("a state vector with bytes behind its end");
   if (!std::is_sorted(vector.begin(), vector.end())) std::sort(vector.begin(), vector.end());

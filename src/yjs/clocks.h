@@ -49,6 +49,29 @@ struct ClockRange {
   }
 };
 
+using ClockRanges = std::vector<ClockRange>;
+
+/// Adds a range at the end, or extends the last range if the new one continues it.
+void append(ClockRanges& ranges, const ClockRange& range);
+/// Afterwards the ranges are ordered by id, and neither overlap nor touch. Parameters named `sorted` must be like that.
+void sort_and_join(ClockRanges& ranges);
+/// The first range that ends after `id`: it has `id`, or lies behind it.
+ClockRanges::const_iterator at_or_after(const ClockRanges& sorted, const Id& id);
+/// True when one of `sorted` has all clocks of `range`.
+bool covers(const ClockRanges& sorted, const ClockRange& range);
+
+/// The union of ranges that come in any order. Repeated ranges do not increase its memory.
+class RangeCollector {
+ public:
+  void add(const ClockRange& range);
+  /// As after sort_and_join(). The collector is empty afterwards.
+  ClockRanges take();
+
+ private:
+  ClockRanges ranges_;
+  std::size_t joined_ = 0;  ///< the size after the last sort_and_join()
+};
+
 /// A set of clocks. Adding a range and asking for one take a time that grows with the logarithm of the number of ranges.
 class ClockSet {
  public:
@@ -74,19 +97,22 @@ class ClockSet {
   Ranges ranges_;
 };
 
-/// The most structs and deleted ranges of an update, together, and the most clients of a state vector. A struct takes
-/// about 100 bytes of memory.
+/// The most structs and deleted ranges, together, that are in memory at once: a struct takes about 100 bytes. Nodes of 0.2.0 ignore a
+/// stored update with more. Also the most clients of a state vector.
 constexpr std::size_t kPartsMax = 400'000;
 
 /// Why bytes are refused.
 struct Refusal {
   const char* reason;      ///< a text for people, without a full stop. It lives as long as the program
-  bool too_large = false;  ///< the bytes are right, but have more parts than a node reads. False: they are malformed
+  bool too_large = false;  ///< the bytes exceed a limit, which `reason` names. False: they are malformed
 };
 
 /// For each client the first clock that a document lacks. By client, the largest first; each client once, with a clock
 /// above 0.
 using StateVector = std::vector<Id>;
+
+/// The first clock of `client` that a document with this vector lacks.
+Clock clock_of(const StateVector& vector, YjsClient client);
 
 /// Reads what Yjs writes with encodeStateVector(), the content of sync step 1.
 std::variant<StateVector, Refusal> read_state_vector(std::string_view bytes);

@@ -61,7 +61,7 @@ void Lib0Reader::skip_any(unsigned levels) {
       return;
     case 118:  // object
     case 117:  // array
-      if (levels == 0) fail("a value that is nested too deeply");
+      if (levels == 0) fail(kTooDeep, true);
       for (std::uint64_t left = number(); left > 0 && ok(); --left) {
         if (kind == 118) text();
         skip_any(levels - 1);

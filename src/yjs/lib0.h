@@ -11,6 +11,10 @@
 
 namespace inkmesh::yjs {
 
+/// The levels of values within values. Yjs reads them by recursion, so some thousand levels overflow the stack of a browser.
+constexpr unsigned kDepthMax = 1'000;
+constexpr const char* kTooDeep = "a value that is nested more than 1,000 levels deep";
+
 /// Reads from the begin of `bytes`. After a fault all reads return zeros and empty texts, so callers look at ok() in
 /// loops and at the end.
 class Lib0Reader {
@@ -75,7 +79,7 @@ class Lib0Reader {
   /// `units`: its length in UTF-16.
   std::string_view text(std::uint64_t& units);
   /// A value of the encoding "any", which is not returned. `levels`: how many may be within each other.
-  void skip_any(unsigned levels);
+  void skip_any(unsigned levels = kDepthMax);
 
  private:
   std::uint64_t longer_number(std::uint64_t number, unsigned shift) {
@@ -105,6 +109,14 @@ inline void put_number(std::string& out, std::uint64_t number) {
     bytes[size++] = static_cast<char>(number | 0x80U);
   bytes[size++] = static_cast<char>(number);
   out.append(bytes, size);
+}
+
+/// The bytes that put_number() writes.
+inline std::size_t number_bytes(std::uint64_t number) {
+  std::size_t size = 1;
+  for (; number >= 0x80; number >>= 7U)
+    ++size;
+  return size;
 }
 
 /// Bytes or a text, behind their length.

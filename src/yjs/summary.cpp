@@ -1,13 +1,21 @@
 #include "yjs/summary.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 namespace inkmesh::yjs {
 namespace {
 
-ClockRange range_of(const Struct& part) {
-  return {part.id, part.end()};
+bool has_all(const ClockSet& clocks, const ClockRanges& ranges) {
+  return std::all_of(ranges.begin(), ranges.end(), [&clocks](const ClockRange& range) { return clocks.has(range); });
+}
+
+ClockRanges lacking_in(const ClockSet& clocks, const ClockRanges& ranges) {
+  ClockRanges lacking;
+  std::copy_if(ranges.begin(), ranges.end(), std::back_inserter(lacking),
+               [&clocks](const ClockRange& range) { return !clocks.has(range); });
+  return lacking;
 }
 
 std::size_t memory_of(const ClockSet& clocks) {
@@ -19,7 +27,7 @@ std::size_t memory_of(const ClockSet& clocks) {
 
 void Summary::add(const Update& update) {
   for (std::size_t i = 0; i < update.structs.size();) {
-    ClockRange range = range_of(update.structs[i]);
+    ClockRange range = update.structs[i].range();
     for (++i; i < update.structs.size() && update.structs[i].id == Id{range.first.client, range.end}; ++i)
       range.end = update.structs[i].end();
     inserted_.add(range);
@@ -30,9 +38,26 @@ void Summary::add(const Update& update) {
 
 bool Summary::has(const Update& update) const {
   return std::all_of(update.structs.begin(), update.structs.end(),
-                     [this](const Struct& part) { return inserted_.has(range_of(part)); }) &&
-         std::all_of(update.deletions.begin(), update.deletions.end(),
-                     [this](const ClockRange& deletion) { return deleted_.has(deletion); });
+                     [this](const Struct& part) { return inserted_.has(part.range()); }) &&
+         has_all(deleted_, update.deletions);
+}
+
+void Summary::add(const Outline& outline) {
+  for (const ClockRange& range : outline.inserted)
+    inserted_.add(range);
+  for (const ClockRange& deletion : outline.deletions)
+    deleted_.add(deletion);
+}
+
+bool Summary::has(const Outline& outline) const {
+  return has_all(inserted_, outline.inserted) && has_all(deleted_, outline.deletions);
+}
+
+Outline Summary::lacking(const Outline& outline) const {
+  Outline lacking;
+  lacking.inserted = lacking_in(inserted_, outline.inserted);
+  lacking.deletions = lacking_in(deleted_, outline.deletions);
+  return lacking;
 }
 
 Update Summary::news_in(Update update) const {

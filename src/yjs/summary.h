@@ -5,6 +5,7 @@
 #include <cstddef>
 
 #include "yjs/clocks.h"
+#include "yjs/outline.h"
 #include "yjs/update.h"
 
 namespace inkmesh::yjs {
@@ -13,9 +14,13 @@ class Summary {
  public:
   /// Adds all that the update inserts and deletes.
   void add(const Update& update);
+  void add(const Outline& outline);
 
   /// True when the update has no news: everything that it inserts and deletes was added. Such an update needs no stroke.
   bool has(const Update& update) const;
+  bool has(const Outline& outline) const;
+  /// The inserted ranges and deletions of the outline that were not added, or only in part. They are not cut. Its `structs` is 0.
+  Outline lacking(const Outline& outline) const;
   /// The update without most of what was added: a few known insertions behind a gap may stay.
   Update news_in(Update update) const;
 

@@ -2,16 +2,14 @@
 
 #include <algorithm>
 #include <iterator>
-#include <tuple>
 #include <utility>
 
 #include "base/utf8.h"
-#include "yjs/lib0.h"
+#include "yjs/update_reader.h"
+#include "yjs/update_writer.h"
 
 namespace inkmesh::yjs {
 namespace {
-
-constexpr std::string_view kHalf = "\xEF\xBF\xBD";  // U+FFFD, which Yjs writes for half of a pair
 
 /// Cuts the letters of `from` after `units` of UTF-16. `rest` gets those behind.
 void cut_letters(Struct& from, Struct& rest, Clock units) {
@@ -41,128 +39,48 @@ void cut_letters(Struct& from, Struct& rest, Clock units) {
   rest.begins_with_half = halves;
 }
 
+void skip_value(Lib0Reader& in, Content content) {
+  if (content == Content::any) {
+    in.skip_any();
+  } else {
+    in.bytes();
+  }
+}
+
 void cut_values(Struct& from, Struct& rest, Clock count) {
   Lib0Reader in(from.bytes);
   const char* const begin = in.position();
-  for (; count > 0; --count) {
-    if (from.content == Content::any) {
-      in.skip_any(kDepthMax);
-    } else {
-      in.bytes();
-    }
-  }
+  for (; count > 0; --count)
+    skip_value(in, from.content);
   const std::size_t size = in.since(begin).size();
   rest.bytes.remove_prefix(size);
   from.bytes = from.bytes.substr(0, size);
 }
 
-/// Drops the clocks before `begin`. False: nothing is left.
-bool begin_at(Struct& part, Clock begin) {
-  if (part.end() <= begin) return false;
-  if (part.id.clock < begin) part = cut(part, begin - part.id.clock);
-  return true;
-}
-
-/// True when Yjs would join the two structs, which may be written as one then.
-bool continues(const Struct& before, const Struct& next) {
-  if (next.content != before.content || next.id != Id{before.id.client, before.end()}) return false;
-  switch (next.content) {
-    case Content::collected:
-      return true;
-    case Content::deleted:
-    case Content::json:
-    case Content::string:
-    case Content::any:
-      return next.has_left && next.left == Id{before.id.client, before.end() - 1} &&
-             next.has_right == before.has_right && next.right == before.right;
-    default:
-      return false;
+Clock letters_within(const Struct& part, std::size_t bytes) {
+  Clock units = part.begins_with_half ? 1 : 0;
+  const char* const begin = part.bytes.data();
+  const char* const end = begin + part.bytes.size();
+  const char* const limit = begin + bytes;
+  for (const char* at = begin; at != end;) {
+    const char* const ascii_end = past_ascii(at, std::max(at, limit));
+    units += static_cast<Clock>(ascii_end - at);
+    at = ascii_end;
+    if (at == end) break;
+    const std::size_t length = static_cast<unsigned char>(*at) < 0x80 ? 1 : utf8_multibyte(at, end);
+    at += length;
+    if (at > limit && units > 0) break;
+    units += length == 4 ? 2 : 1;
   }
+  return units;
 }
 
-using StructIterator = std::vector<Struct>::const_iterator;
-
-/// The structs from `begin` that are written as one end here.
-StructIterator end_of_run(StructIterator begin, StructIterator end) {
-  while (++begin != end && continues(*std::prev(begin), *begin)) {
-  }
-  return begin;
-}
-
-void put_id(std::string& out, const Id& id) {
-  put_number(out, id.client);
-  put_number(out, id.clock);
-}
-
-void put_text(std::string& out, StructIterator begin, StructIterator end) {
-  std::size_t size = 0;
-  for (auto at = begin; at != end; ++at)
-    size += at->bytes.size() + (at->begins_with_half ? kHalf.size() : 0) + (at->ends_with_half ? kHalf.size() : 0);
-  put_number(out, size);
-  for (auto at = begin; at != end; ++at) {
-    if (at->begins_with_half) out += kHalf;
-    out += at->bytes;
-    if (at->ends_with_half) out += kHalf;
-  }
-}
-
-/// Writes structs that continue each other as one.
-void put_run(std::string& out, StructIterator begin, StructIterator end) {
-  const Struct& first = *begin;
-  out.push_back(static_cast<char>(static_cast<unsigned>(first.content) | (first.has_left ? 0x80U : 0U) |
-                                  (first.has_right ? 0x40U : 0U) | (first.has_key ? 0x20U : 0U)));
-  if (first.has_left) put_id(out, first.left);
-  if (first.has_right) put_id(out, first.right);
-  out += first.parent;
-  if (first.content == Content::string) {
-    put_text(out, begin, end);
-    return;
-  }
-  const bool counted = first.content == Content::json || first.content == Content::any ||
-                       first.content == Content::deleted || first.content == Content::collected;
-  if (counted) put_number(out, std::prev(end)->end() - first.id.clock);
-  for (; begin != end; ++begin)
-    out += begin->bytes;
-}
-
-/// Writes the structs of one client, with a Skip in each gap.
-void put_client(std::string& out, StructIterator begin, StructIterator end) {
-  constexpr char kSkip = 10;
-  std::string structs;
-  std::uint64_t count = 0;
-  Clock behind = begin->id.clock;
-  for (auto at = begin; at != end;) {
-    if (at->id.clock != behind) {
-      structs.push_back(kSkip);
-      put_number(structs, at->id.clock - behind);
-      ++count;
-    }
-    const StructIterator run_end = end_of_run(at, end);
-    put_run(structs, at, run_end);
+Clock values_within(const Struct& part, std::size_t bytes) {
+  Lib0Reader in(part.bytes);
+  Clock count = 0;
+  for (skip_value(in, part.content); in.since(part.bytes.data()).size() <= bytes; skip_value(in, part.content))
     ++count;
-    at = run_end;
-    behind = std::prev(at)->end();
-  }
-  put_number(out, count);
-  put_id(out, begin->id);
-  out += structs;
-}
-
-/// Calls `put(begin, end)` for the parts of each client, behind the number of clients.
-template <typename Part, typename ClientOf, typename Put>
-void put_clients(std::string& out, const std::vector<Part>& parts, ClientOf&& client_of, Put&& put) {
-  const auto end_of_client = [&](auto at) {
-    return std::find_if(at, parts.end(), [&](const Part& part) { return client_of(part) != client_of(*at); });
-  };
-  std::uint64_t count = 0;
-  for (auto at = parts.begin(); at != parts.end(); at = end_of_client(at))
-    ++count;
-  put_number(out, count);
-  for (auto at = parts.begin(); at != parts.end();) {
-    const auto end = end_of_client(at);
-    put(at, end);
-    at = end;
-  }
+  return std::max<Clock>(count, 1);
 }
 
 /// Appends the parts of all updates to those of the first one.
@@ -179,41 +97,19 @@ std::vector<Part> all_of(std::vector<Update>& updates, std::vector<Part> Update:
   return all;
 }
 
-template <typename Part, typename Before>
-void sort_parts(std::vector<Part>& parts, Before&& before) {
-  if (!std::is_sorted(parts.begin(), parts.end(), before)) std::sort(parts.begin(), parts.end(), before);
-}
-
-/// Of two structs that begin together the longer one comes first, because it has both halves of its emoji. Of equal ones
-/// the one without content comes first.
-bool comes_before(const Struct& a, const Struct& b) {
-  if (a.id != b.id) return a.id < b.id;
-  return std::tie(b.length, a.content) < std::tie(a.length, b.content);
-}
-
-/// Keeps each clock once.
+/// Sorts the structs, and keeps each clock once.
 void drop_copies(std::vector<Struct>& structs) {
+  if (!std::is_sorted(structs.begin(), structs.end(), comes_before)) {
+    std::sort(structs.begin(), structs.end(), comes_before);
+  }
   auto kept = structs.begin();
   for (Struct& part : structs) {
     const bool same_client = kept != structs.begin() && std::prev(kept)->id.client == part.id.client;
-    if (same_client && !begin_at(part, std::prev(kept)->end())) continue;
+    if (same_client && !start_at(part, std::prev(kept)->end())) continue;
     if (&*kept != &part) *kept = part;
     ++kept;
   }
   structs.erase(kept, structs.end());
-}
-
-void join(std::vector<ClockRange>& ranges) {
-  auto kept = ranges.begin();
-  for (const ClockRange& range : ranges) {
-    const auto last = kept == ranges.begin() ? ranges.end() : std::prev(kept);
-    if (last != ranges.end() && last->first.client == range.first.client && last->end >= range.first.clock) {
-      last->end = std::max(last->end, range.end);
-    } else {
-      *kept++ = range;
-    }
-  }
-  ranges.erase(kept, ranges.end());
 }
 
 }  // namespace
@@ -236,30 +132,46 @@ Struct cut(Struct& from, Clock length) {
   return rest;
 }
 
+bool start_at(Struct& part, Clock start) {
+  if (part.end() <= start) return false;
+  if (part.id.clock < start) part = cut(part, start - part.id.clock);
+  return true;
+}
+
+Clock clocks_within(const Struct& part, std::size_t bytes) {
+  if (part.length == 1 || part.bytes.size() <= bytes) return part.length;
+  return part.content == Content::string ? letters_within(part, bytes) : values_within(part, bytes);
+}
+
+std::variant<Update, Refusal> read(std::string_view bytes, std::size_t parts_max) {
+  UpdateReader reader(bytes);
+  Update update;
+  for (Struct part; update.parts() <= parts_max && reader.next_struct(part);)
+    update.structs.push_back(part);
+  for (ClockRange range; update.parts() <= parts_max && reader.next_deletion(range);)
+    append(update.deletions, range);
+  if (!reader.ok()) return reader.refusal();
+  if (update.parts() > parts_max) return Refusal{"an update with more than 400,000 structs and deletions", true};
+  if (!reader.is_regular()) {
+    drop_copies(update.structs);
+    sort_and_join(update.deletions);
+  }
+  return update;
+}
+
 std::string write(const Update& update) {
-  std::string out;
-  put_clients(
-      out, update.structs, [](const Struct& part) { return part.id.client; },
-      [&out](auto begin, auto end) { put_client(out, begin, end); });
-  put_clients(
-      out, update.deletions, [](const ClockRange& range) { return range.first.client; },
-      [&out](auto begin, auto end) {
-        put_number(out, begin->first.client);
-        put_number(out, static_cast<std::uint64_t>(end - begin));
-        for (; begin != end; ++begin) {
-          put_number(out, begin->first.clock);
-          put_number(out, begin->end - begin->first.clock);
-        }
-      });
-  return out;
+  UpdateWriter writer;
+  for (const Struct& part : update.structs)
+    writer.add(part);
+  for (const ClockRange& range : update.deletions)
+    writer.add_deletion(range);
+  return writer.take();
 }
 
 Update merge(std::vector<Update> updates) {
   Update all{all_of(updates, &Update::structs), all_of(updates, &Update::deletions)};
-  sort_parts(all.structs, comes_before);
   drop_copies(all.structs);
-  sort_parts(all.deletions, [](const ClockRange& a, const ClockRange& b) { return a.first < b.first; });
-  join(all.deletions);
+  sort_and_join(all.deletions);
   return all;
 }
 
@@ -267,12 +179,8 @@ Update newer(Update update, const StateVector& than) {
   auto kept = update.structs.begin();
   Id known{kNumberMax + 1, 0};  // the first clock that the document lacks
   for (Struct& part : update.structs) {
-    if (part.id.client != known.client) {
-      const auto found = std::lower_bound(than.begin(), than.end(), Id{part.id.client, 0});
-      const bool is_known = found != than.end() && found->client == part.id.client;
-      known = {part.id.client, is_known ? found->clock : 0};
-    }
-    if (!begin_at(part, known.clock)) continue;
+    if (part.id.client != known.client) known = {part.id.client, clock_of(than, part.id.client)};
+    if (!start_at(part, known.clock)) continue;
     if (&*kept != &part) *kept = part;
     ++kept;
   }
@@ -282,13 +190,7 @@ Update newer(Update update, const StateVector& than) {
 
 Update without(Update update, const SharedDeletions& known) {
   if (known == nullptr) return update;
-  const auto is_known = [&known](const ClockRange& range) {
-    const auto behind = std::upper_bound(known->begin(), known->end(), range.first,
-                                         [](const Id& id, const ClockRange& other) { return id < other.first; });
-    if (behind == known->begin()) return false;
-    const ClockRange& before = *std::prev(behind);
-    return before.first.client == range.first.client && before.end >= range.end;
-  };
+  const auto is_known = [&known](const ClockRange& range) { return covers(*known, range); };
   Deletions& all = update.deletions;
   all.erase(std::remove_if(all.begin(), all.end(), is_known), all.end());
   return update;

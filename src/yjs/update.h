@@ -1,14 +1,11 @@
 // Updates of Yjs in format v1: what was inserted and deleted. Updates commute and may be repeated, so a node merges them
 // without knowing the document.
 //
-//     auto parsed = read(bytes);                                  // of a client, or of a stroke
-//     if (auto* refusal = std::get_if<Refusal>(&parsed)) ...
-//     Update all = merge({std::get<Update>(parsed), other});
-//     compact(all, summary);                                      // compact.h
-//     std::string bytes = write(all);                             // for a stroke
-//     std::string step2 = write(newer(all, their_vector));        // what a client lacks
+//     auto outline = outline_of(bytes);                           // outline.h: checks an update, and tells its clocks
+//     if (auto* refusal = std::get_if<Refusal>(&outline)) ...
+//     auto pieces = combine(updates, {their_vector}, size);       // combine.h: what a client lacks
 //
-// update_read.cpp describes the bytes.
+// Those functions stream, and take updates of any size. The ones below hold all structs in memory. update_reader.cpp describes the bytes.
 #pragma once
 
 #include <cstddef>
@@ -20,11 +17,16 @@
 #include <vector>
 
 #include "yjs/clocks.h"
+#include "yjs/lib0.h"
 
 namespace inkmesh::yjs {
 
-/// The levels of values within values.
-constexpr unsigned kDepthMax = 64;
+// The first byte of a struct.
+constexpr unsigned kContentBits = 31;
+constexpr unsigned kKeyBit = 0x20;
+constexpr unsigned kRightBit = 0x40;
+constexpr unsigned kLeftBit = 0x80;
+constexpr unsigned kSkip = 10;  ///< in kContentBits: a gap between structs
 
 /// The number in the update, `info & 31`.
 enum class Content : std::uint8_t {
@@ -60,10 +62,23 @@ struct Struct {
   Clock end() const {
     return id.clock + length;
   }
+  ClockRange range() const {
+    return {id, end()};
+  }
+  bool has_content() const {
+    return content != Content::collected && content != Content::deleted;
+  }
 };
 
+/// The order of a merge. Of two structs that start together the longer one comes first, because it has both halves of its emoji. Of
+/// equal ones the one without content comes first.
+inline bool comes_before(const Struct& a, const Struct& b) {
+  if (a.id != b.id) return a.id < b.id;
+  return a.length != b.length ? a.length > b.length : a.content < b.content;
+}
+
 /// By id. They neither overlap nor touch.
-using Deletions = std::vector<ClockRange>;
+using Deletions = ClockRanges;
 using SharedDeletions = std::shared_ptr<const Deletions>;
 
 struct Update {
@@ -101,5 +116,11 @@ Update without(Update update, const SharedDeletions& known);
 /// Cuts `from` at `length` clocks, with 0 < `length` < `from.length`. `from` becomes the first piece. Returns the second
 /// one. Only structs of strings, values and deletions are longer than 1.
 Struct cut(Struct& from, Clock length);
+
+/// Drops the clocks before `start`. False: no clock is left, and `part` is unchanged.
+bool start_at(Struct& part, Clock start);
+
+/// The clocks at the start of `part` whose content has at most `bytes`, but at least one letter or value. They never end within an emoji.
+Clock clocks_within(const Struct& part, std::size_t bytes);
 
 }  // namespace inkmesh::yjs

@@ -50,7 +50,7 @@ void check_compacted(Update update) {
   expect(summary.has(update));
   compact(update, summary.deleted());
   const std::string once = check_written(update);
-  expect(summary_of(update) == summary && content_bytes(update, summary.deleted()) == 0);
+  expect(summary_of(update) == summary && weigh(once, update.deletions).waste_bytes == 0);
   expect(summary.has(summary.news_in(update)) && summary_of(Summary().news_in(update)) == summary);
   auto again = read_within(once);
   compact(*again, summary.deleted());
@@ -71,7 +71,7 @@ void check_newer(const Update& update) {
     Struct part;
     part.id.client = known.client;
     part.length = known.clock;
-    sum.add({{part}, {}});
+    sum.add(Update{{part}, {}});
   }
   expect(sum == summary);
 }

@@ -62,7 +62,7 @@ TEST(StateVector, IsReadAndWritten) {
 TEST(Summary, KnowsWhatIsNew) {
   Summary summary = summary_of(typed(1, 0, "abc"));
   EXPECT_TRUE(summary.has(typed(1, 1, "b")));
-  EXPECT_TRUE(summary.has({}));
+  EXPECT_TRUE(summary.has(Update()));
   EXPECT_FALSE(summary.has(typed(1, 2, "cd")));
   EXPECT_FALSE(summary.has(typed(2, 0, "a")));
   const Update deletion{{}, {{{1, 1}, 2}}};

@@ -60,12 +60,12 @@ TEST(Compact, CutsWhereDeletionsBeginAndEnd) {
 }
 
 TEST(Compact, UsesDeletionsOfOtherUpdates) {
-  Summary document = summary_of(typed(1, 0, "abc"));
-  document.add({{}, {{{1, 0}, 3}}});
+  const Deletions deletions{{{1, 0}, 3}};
+  const Summary document = summary_of({{}, deletions});
   Update update = typed(1, 0, "abc");
-  EXPECT_EQ(content_bytes(update, document.deleted()), 3U);
+  EXPECT_EQ(weigh(write(update), deletions).waste_bytes, 3U);
   compact(update, document.deleted());
-  EXPECT_EQ(content_bytes(update, document.deleted()), 0U);
+  EXPECT_EQ(weigh(write(update), deletions).waste_bytes, 0U);
   EXPECT_EQ(to_hex(write(update)), to_hex(from_hex("0101 0100 0101017403 00")));
 }
 

@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <cstddef>
 #include <string>
-#include <string_view>
 #include <vector>
 
+#include "parsed.h"
 #include "yjs/clocks.h"
 
 namespace inkmesh::yjs::merge_plan_test {
@@ -43,19 +43,13 @@ TEST(MergePlan, TakesAnUpdateOfWhichAGoodPartIsDeleted) {
 
 TEST(MergePlan, TakesCopiesTogetherWithTheirOriginal) {
   const auto letters = [](YjsClient client, Clock count) {
-    static const std::string all(1'000'000, 'a');
-    Struct part;
-    part.id = {client, 0};
-    part.length = count;
-    part.content = Content::string;
-    part.bytes = std::string_view(all).substr(0, count);
-    return Update{{part}, {}};
+    return test::shared(write(test::typed(client, 0, std::string(count, 'a'))));
   };
-  const auto chosen = [](const std::vector<Update>& updates) {
+  const auto chosen = [](const std::vector<SharedBytes>& updates) {
     std::vector<StoredUpdate> stored;
     stored.reserve(updates.size());
-    for (const Update& update : updates)
-      stored.push_back({update.structs[0].bytes.size(), 1});
+    for (const SharedBytes& update : updates)
+      stored.push_back(weigh(*update, {}));
     mark_copies(updates, stored);
     return merge_with({}, stored);
   };
@@ -68,6 +62,19 @@ TEST(MergePlan, TakesCopiesTogetherWithTheirOriginal) {
 TEST(MergePlan, TheResultCanBeRead) {
   const StoredUpdate large{1'000, kPartsMax / 2, 900};
   EXPECT_EQ(merge_with(text(1'000), {large, text(1'000)}), (Positions{1}));
+}
+
+TEST(MergePlan, UpdatesWithManyPartsAreMergedWithoutRecentOnes) {
+  const StoredUpdate little{1'000, kPartsMax / 2, 10};
+  const StoredUpdate much{1'000, kPartsMax / 2, 900};
+  EXPECT_EQ(most_wasteful({little, text(1'000), much}, false), (Positions{2}));
+  EXPECT_EQ(most_wasteful({little, text(1'000)}, false), Positions());
+  EXPECT_EQ(most_wasteful({little, text(1'000)}, true), (Positions{0})) << "the document is full";
+
+  const StoredUpdate original{1'000, kPartsMax / 2, 0, true};
+  const StoredUpdate copy{1'000, kPartsMax / 2, 1'000};
+  EXPECT_EQ(merge_with(text(1'000), {copy, original}), Positions());
+  EXPECT_EQ(most_wasteful({copy, much, original}, false), (Positions{0, 2}));
 }
 
 TEST(MergePlan, EachByteIsRewrittenAFewTimes) {

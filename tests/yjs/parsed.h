@@ -3,11 +3,14 @@
 
 #include <gtest/gtest.h>
 
+#include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <variant>
 
 #include "samples.h"
+#include "yjs/outline.h"
 #include "yjs/summary.h"
 #include "yjs/update.h"
 
@@ -21,6 +24,19 @@ inline Update parsed(const std::string& bytes) {
     return {};
   }
   return std::get<Update>(std::move(update));
+}
+
+inline Outline outlined(const std::string& bytes) {
+  auto outline = outline_of(bytes);
+  if (const auto* refusal = std::get_if<Refusal>(&outline)) {
+    ADD_FAILURE() << to_hex(bytes) << ": " << refusal->reason;
+    return {};
+  }
+  return std::get<Outline>(std::move(outline));
+}
+
+inline SharedBytes shared(std::string bytes) {
+  return std::make_shared<const std::string>(std::move(bytes));
 }
 
 /// Why the update is refused. Empty: it is not.

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <string>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -40,29 +41,18 @@ TEST(Update, ItsBeginIsNoUpdate) {
 
 TEST(Update, WhatYjsCannotReadOrApplyIsRefused) {
   const std::vector<std::pair<const char*, const char*>> cases = {
-      {"000000", "bytes behind the end"},
       {"0101 0100 0401017401ff 00", "a text that is not UTF-8"},
-      {"0101 0100 0401017400 00", "a struct of a wrong length"},             // no letter
-      {"0101 0100 0000 00", "a struct of a wrong length"},                   // GC of nothing
-      {"0101 0100 0101017400 00", "a struct of a wrong length"},             // nothing deleted
-      {"0101 0100 0801017400 00", "a struct of a wrong length"},             // no value
+      {"0101 0101 00ffffffffffffff0f 00", "a struct of a wrong length"},
       {"0101 0100 1001 00", "a struct of an unknown kind"},                  // content 16
-      {"0101 0100 4a01 00", "a struct of an unknown kind"},                  // Skip with a neighbour
-      {"0101 0100 8001 00", "a struct of an unknown kind"},                  // GC with a neighbour
       {"0101 0105 8401050161 00", "an item that refers to a later one"},     // its left neighbour is itself
       {"0101 0105 4401060161 00", "an item that refers to a later one"},     // its right neighbour comes later
       {"0101 0105 04000105 0161 00", "an item that refers to a later one"},  // it is in itself
       {"0101 0100 040274 0161 00", "an item without a place"},
-      {"0101 0100 05010174017b 00", "a value that is not JSON, or nested too deeply"},
-      {"0101 0100 060101740162017b 00", "a value that is not JSON, or nested too deeply"},
+      {"0101 0100 05010174017b 00", "a value that is not JSON"},
+      {"0101 0100 060101740162017b 00", "a value that is not JSON"},
       {"0101 0100 0701017407 00", "a type of an unknown kind"},
       {"0101 0100 080101740173 00", "a value of an unknown kind"},
       {"0101 0100 0901017401677e 00", "a document without options"},
-      {"02 0101000001 0101050001 00", "a client twice"},
-      {"00 02 01010001 01010501", "a client twice"},
-      {"00 01 01010000", "a deletion of a wrong length"},
-      {"00 01 01020501 0001", "deletions out of order"},
-      {"00 01 01020003 0201", "deletions out of order"},  // they overlap
       {"00 01 0101 00 ffffffffffffffffff01", "a number above 2^53"},
       {"00 01 0101 01 ffffffffffffff0f", "a deletion of a wrong length"},
   };
@@ -83,10 +73,25 @@ std::string nested(unsigned levels) {
   return bytes + from_hex("7e 00");
 }
 
+/// The same as JSON, in an embed.
+std::string nested_json(unsigned levels) {
+  std::string bytes = from_hex("0101 0100 05010174");
+  put_bytes(bytes, std::string(levels, '[') + std::string(levels, ']'));
+  return bytes + from_hex("00");
+}
+
 TEST(Update, ValuesMayBeNestedUpToALimit) {
-  EXPECT_EQ(refusal_of(nested(kDepthMax)), "");
-  EXPECT_EQ(refusal_of(nested(kDepthMax + 1)), "a value that is nested too deeply");
-  EXPECT_EQ(refusal_of(nested(100'000)), "a value that is nested too deeply");
+  // Nodes read updates on threads other than the main one.
+  std::thread([] {
+    for (const auto make : {nested, nested_json}) {
+      EXPECT_EQ(refusal_of(make(kDepthMax)), "");
+      for (const unsigned levels : {kDepthMax + 1, 100'000U}) {
+        const std::string bytes = make(levels);
+        EXPECT_EQ(refusal_of(bytes), "a value that is nested more than 1,000 levels deep");
+        EXPECT_TRUE(std::get<Refusal>(read(bytes)).too_large);
+      }
+    }
+  }).join();
 }
 
 TEST(Update, HasALimitOfParts) {
@@ -104,6 +109,7 @@ TEST(Update, HasALimitOfParts) {
   const auto refusal = read(many);
   ASSERT_TRUE(std::holds_alternative<Refusal>(refusal));
   EXPECT_TRUE(std::get<Refusal>(refusal).too_large);
+  EXPECT_THAT(refusal_of(many), ::testing::HasSubstr("400,000"));
 }
 
 TEST(Update, LettersThatFollowEachOtherAreMergedIntoOneString) {

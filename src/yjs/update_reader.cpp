@@ -14,27 +14,18 @@
 //     5 embed, 6 format      JSON; a key and JSON                    1
 //     7 type                 kind, and a name for some kinds         1
 //     9 document             its id, options                         1
-#include <algorithm>
-#include <string_view>
+#include "yjs/update_reader.h"
 
 #include "wire/json_scanner.h"
-#include "yjs/lib0.h"
-#include "yjs/update.h"
 
 namespace inkmesh::yjs {
 namespace {
 
-// The bits of the first byte of a struct.
-constexpr unsigned kContentBits = 31;
-constexpr unsigned kKeyBit = 0x20;
-constexpr unsigned kRightBit = 0x40;
-constexpr unsigned kLeftBit = 0x80;
-constexpr unsigned kSkip = 10;
-
 void check_json(Lib0Reader& in, std::string_view text) {
   wire::JsonScanner scanner(text, kDepthMax);
   wire::JsonSlice value;
-  if (!scanner.value(value) || !scanner.end()) in.fail("a value that is not JSON, or nested too deeply");
+  if (scanner.value(value) && scanner.end()) return;
+  in.fail(scanner.too_deep() ? kTooDeep : "a value that is not JSON", scanner.too_deep());
 }
 
 void check_type(Lib0Reader& in) {
@@ -52,7 +43,7 @@ void check_document(Lib0Reader& in) {
   if (in.ok() && !in.at_end() && static_cast<unsigned char>(*in.position()) != 118) {
     in.fail("a document without options");
   }
-  in.skip_any(kDepthMax);
+  in.skip_any();
 }
 
 /// Reads the content of `part`: its length in clocks, and its bytes.
@@ -73,7 +64,7 @@ void read_content(Lib0Reader& in, Struct& part) {
       begin = in.position();
       for (Clock left = part.length; left > 0 && in.ok(); --left) {
         if (part.content == Content::any) {
-          in.skip_any(kDepthMax);
+          in.skip_any();
         } else if (const std::string_view text = in.text(); text != "undefined") {
           check_json(in, text);
         }
@@ -129,100 +120,110 @@ void read_place(Lib0Reader& in, unsigned info, Struct& part) {
   part.parent = in.since(begin);
 }
 
-/// Reads the struct that begins at `id`, and moves `id` behind it.
-void read_struct(Lib0Reader& in, Id& id, std::vector<Struct>& structs) {
-  const unsigned info = in.byte();
-  const unsigned content = info & kContentBits;
-  Clock length = 0;
-  if (info == kSkip) {
-    length = in.number();
-  } else if (content > static_cast<unsigned>(Content::document) || (content == 0 && info != 0)) {
-    in.fail("a struct of an unknown kind");
-  } else {
-    Struct part;
-    part.id = id;
-    part.content = static_cast<Content>(content);
-    if (part.content != Content::collected) read_place(in, info, part);
-    read_content(in, part);
-    length = part.length;
-    if (in.ok()) structs.push_back(part);
+/// Format v2 has a zero, nine columns with their lengths, and the rest. The column of texts is never empty.
+bool is_format_v2(std::string_view bytes) {
+  constexpr int kColumns = 9;
+  constexpr int kTextColumn = 5;
+  Lib0Reader in(bytes);
+  if (in.byte() != 0) return false;
+  for (int column = 0; column < kColumns; ++column) {
+    if (in.bytes().empty() && column == kTextColumn) return false;
   }
-  if (in.ok() && (length == 0 || length > kNumberMax - id.clock)) in.fail("a struct of a wrong length");
-  id.clock += length;
+  return !in.at_end();
 }
 
-void limit(Lib0Reader& in, const Update& update, std::size_t parts_max) {
-  if (update.parts() > parts_max) in.fail("an update with too many parts", true);
-}
-
-const Id& id_of(const Struct& part) {
-  return part.id;
-}
-const Id& id_of(const ClockRange& range) {
-  return range.first;
-}
-
-/// Reads the structs or deletions of all clients. `read_client` reads those of one.
-template <typename Part, typename ReadClient>
-void read_clients(Lib0Reader& in, std::vector<Part>& parts, ReadClient&& read_client) {
-  const std::uint64_t count = in.number();
-  std::vector<YjsClient> clients;
-  for (std::uint64_t left = count; left > 0 && in.ok(); --left) {
-    const YjsClient client = read_client();
-    if (count > 1) clients.push_back(client);
-    if (clients.size() > kPartsMax) in.fail("an update with too many clients", true);
-  }
-  const auto out_of_order = [](YjsClient a, YjsClient b) { return a <= b; };
-  if (std::adjacent_find(clients.begin(), clients.end(), out_of_order) == clients.end()) return;
-  std::sort(clients.begin(), clients.end());
-  if (std::adjacent_find(clients.begin(), clients.end()) != clients.end()) in.fail("a client twice");
-  std::sort(parts.begin(), parts.end(), [](const Part& a, const Part& b) { return id_of(a) < id_of(b); });
-}
-
-void read_structs(Lib0Reader& in, Update& update, std::size_t parts_max) {
-  read_clients(in, update.structs, [&in, &update, parts_max] {
-    std::uint64_t left = in.number();
-    Id id = read_id(in);
-    for (; left > 0 && in.ok(); --left) {
-      read_struct(in, id, update.structs);
-      limit(in, update, parts_max);
-    }
-    return id.client;
-  });
-}
-
-void read_deletions(Lib0Reader& in, Update& update, std::size_t parts_max) {
-  read_clients(in, update.deletions, [&in, &update, parts_max] {
-    const YjsClient client = in.number();
-    Clock behind = 0;
-    for (std::uint64_t left = in.number(); left > 0 && in.ok(); --left) {
-      const Clock begin = in.number();
-      const Clock length = in.number();
-      if (length == 0 || length > kNumberMax - begin) in.fail("a deletion of a wrong length");
-      if (begin < behind) in.fail("deletions out of order");
-      if (!in.ok()) break;
-      if (begin == behind && behind > 0) {
-        update.deletions.back().end += length;
-      } else {
-        update.deletions.push_back({{client, begin}, begin + length});
-      }
-      behind = begin + length;
-      limit(in, update, parts_max);
-    }
-    return client;
-  });
+/// A sync message of y-protocols has a zero, its step, and an update with its length.
+bool is_sync_message(std::string_view bytes) {
+  Lib0Reader in(bytes);
+  if (in.byte() != 0) return false;
+  const std::uint8_t step = in.byte();
+  return (step == 1 || step == 2) && !in.bytes().empty() && in.at_end();
 }
 
 }  // namespace
 
-std::variant<Update, Refusal> read(std::string_view bytes, std::size_t parts_max) {
-  Lib0Reader in(bytes);
-  Update update;
-  read_structs(in, update, parts_max);
-  read_deletions(in, update, parts_max);
-  if (in.ok() && !in.at_end()) in.fail("bytes behind the end");
-  if (!in.ok()) return in.refusal();
-  return update;
+/// False: the client is out of order.
+bool UpdateReader::begin_client(YjsClient client) {
+  const bool is_in_order = client < next_.client;
+  if (!is_in_order) is_regular_ = false;
+  --clients_left_;
+  next_ = {client, 0};
+  return is_in_order;
+}
+
+void UpdateReader::read_struct(Struct& part, bool& is_skip) {
+  const unsigned info = in_.byte();
+  const unsigned content = info & kContentBits;
+  part = Struct();
+  part.id = next_;
+  is_skip = content == kSkip;
+  if (is_skip || content == static_cast<unsigned>(Content::collected)) {
+    if (info != content) is_regular_ = false;  // Yjs ignores the other bits
+    part.length = in_.number();
+  } else if (content > static_cast<unsigned>(Content::document)) {
+    in_.fail("a struct of an unknown kind");
+  } else {
+    part.content = static_cast<Content>(content);
+    read_place(in_, info, part);
+    read_content(in_, part);
+  }
+  if (part.length > kNumberMax - next_.clock) in_.fail("a struct of a wrong length");
+  if (part.length == 0) is_regular_ = false;
+  next_.clock += part.length;
+}
+
+bool UpdateReader::next_struct(Struct& part) {
+  while (section_ == Section::structs && in_.ok()) {
+    if (parts_left_ > 0) {
+      --parts_left_;
+      bool is_skip = false;
+      read_struct(part, is_skip);
+      if (in_.ok() && !is_skip && part.length > 0) return true;
+    } else if (clients_left_ > 0) {
+      parts_left_ = in_.number();
+      // A merge needs memory for each restart.
+      if (!begin_client(in_.number()) && ++restarts_ > kPartsMax) {
+        in_.fail("an update with more than 400,000 clients out of order", true);
+      }
+      next_.clock = in_.number();
+    } else {
+      section_ = Section::deletions;
+      clients_left_ = in_.number();
+      next_ = {kNumberMax + 1, 0};
+    }
+  }
+  return false;
+}
+
+bool UpdateReader::next_deletion(ClockRange& range) {
+  while (section_ == Section::deletions && in_.ok()) {
+    if (parts_left_ > 0) {
+      --parts_left_;
+      const Clock begin = in_.number();
+      const Clock length = in_.number();
+      if (length > kNumberMax - begin) in_.fail("a deletion of a wrong length");
+      if (length == 0 || begin < next_.clock) is_regular_ = false;
+      next_.clock = begin + length;
+      range = {{next_.client, begin}, next_.clock};
+      if (in_.ok() && length > 0) return true;
+    } else if (clients_left_ > 0) {
+      begin_client(in_.number());
+      parts_left_ = in_.number();
+    } else {
+      finish();
+    }
+  }
+  return false;
+}
+
+/// Two other formats often start like a short update. Yjs would apply that start, and lose the content without an error.
+void UpdateReader::finish() {
+  section_ = Section::end;
+  if (in_.at_end()) return;
+  is_regular_ = false;
+  trailing_bytes_ = update_.size() - in_.since(update_.data()).size();
+  if (is_format_v2(update_)) in_.fail("an update in format v2, which Y.convertUpdateFormatV2ToV1() converts");
+  if (is_sync_message(update_)) in_.fail("a message of y-protocols instead of the update within it");
 }
 
 }  // namespace inkmesh::yjs
