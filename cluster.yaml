@@ -48,17 +48,25 @@ storage:
 #   - {channels: "chat_*", days: 30}
 #   - {channels: "*", history_days: 30}     # people can bring removed strokes back for so long; without a rule 7 days
 
+# Options for Yjs documents, by room. The first rule that matches counts. docs/configuration.md#documents
+# documents:
+#   - {rooms: "notes/*", keep_deleted: true, stateless: true, readers_present: true}
+
 # Limits of each node.
 limits:
   connections: 20000
   connections_per_address: 10000
   handshakes: 2000
-  channels_per_connection: 256
+  # channels_per_connection: 256    # if set, it is also the default of documents_per_connection
   publish_per_s: 200
   signal_per_s: 200
   # memory: 4GiB        # by default half of what the machine has
   outbox: 1MiB
   idle_ms: 30000
+  # For Yjs documents. Release 0.2.0 does not know these keys.
+  # document: 64MiB
+  # document_message: 32MiB
+  # documents_per_connection: 5000
 
 # Who may use the cluster: docs/access.md. On this machine alone nothing is needed.
 # auth:

@@ -113,6 +113,19 @@ class Section {
     return entry;
   }
 
+  /// Reports a key that belongs elsewhere in the file, with `advice` in place of the list of known keys. True if the map has it.
+  bool refuse_misplaced(const std::string& key, const std::string& advice) {
+    const auto found = entries_.find(key);
+    if (found == entries_.end()) return false;
+    mistakes_.push_back({found->second.key_line, path_of(key), "unknown key; " + advice});
+    entries_.erase(found);
+    return true;
+  }
+
+  bool has(const std::string& key) const {
+    return entries_.count(key) != 0;
+  }
+
   void read(const Number& number) {
     const Entry* entry = find(number.key);
     if (entry == nullptr) return;

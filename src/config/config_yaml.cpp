@@ -27,6 +27,7 @@
 #include "base/ip_network.h"
 #include "base/json_writer.h"
 #include "config/config_access.h"
+#include "config/config_documents.h"
 #include "config/config_section.h"
 #include "config/config_values.h"
 
@@ -67,6 +68,9 @@ std::vector<Number> numbers_of(ClusterConfig& config) {
       {"limits", "memory", Unit::bytes, 64 * kMiB, 16 * kTiB, &limits.memory_bytes},
       {"limits", "outbox", Unit::bytes, 512 * kKiB, 1 * kGiB, &limits.outbox_bytes},
       {"limits", "idle_ms", Unit::count, 1'000, 3'600'000, &limits.idle_ms},
+      {"limits", "document", Unit::bytes, 256 * kKiB, 1 * kGiB, &limits.document_bytes},
+      {"limits", "document_message", Unit::bytes, 64 * kKiB, 48 * kMiB, &limits.document_message_bytes},
+      {"limits", "documents_per_connection", Unit::count, 1, 100'000, &limits.documents_per_connection},
   };
 }
 
@@ -367,8 +371,9 @@ std::vector<KeepRule> read_keep(const Entry& list, Mistakes& mistakes) {
     section.read({"", "strokes", Unit::count, 1, UINT32_MAX, &rule.strokes});
     section.read({"", "idle_days", Unit::count, 1, kKeepDaysMax, &rule.idle_days});
     section.read({"", "history_days", Unit::count, 0, kKeepDaysMax, &rule.history_days});
+    const bool is_for_documents = refuse_document_options(section);
     section.finish();
-    const bool is_empty = entry.value.IsMap() && !entry.value["history_days"].IsDefined() &&
+    const bool is_empty = entry.value.IsMap() && !is_for_documents && !entry.value["history_days"].IsDefined() &&
                           rule.days + rule.strokes + rule.idle_days == 0;
     if (is_empty) {
       mistakes.push_back({entry.line, entry.key, "expected at least one of days, strokes, idle_days and history_days"});
@@ -446,10 +451,15 @@ ClusterConfig read_cluster(const YAML::Node& root, std::string_view text, Mistak
   if (const Entry* entry = file.find("limits")) {
     Section limits(*entry, mistakes);
     read_numbers(limits, "limits");
+    // In files written for 0.2.0, channels_per_connection also limits documents.
+    if (limits.has("channels_per_connection") && !limits.has("documents_per_connection")) {
+      config.limits.documents_per_connection = config.limits.channels_per_connection;
+    }
     limits.finish();
   }
   read_access(file, config, mistakes);
   if (const Entry* list = file.find("keep")) config.keep = read_keep(*list, mistakes);
+  if (const Entry* list = file.find("documents")) config.documents = read_document_rules(*list, mistakes);
   if (const Entry* list = file.find("origins")) config.origins = read_origins(*list, text, mistakes);
   if (const Entry* list = file.find("trusted_proxies")) config.trusted_proxies = read_proxies(*list, mistakes);
   file.finish();
@@ -534,6 +544,20 @@ std::string service_yaml(const ServiceAddress& service, const std::string& url) 
   return listen == advertise ? listen : "{listen: " + listen + ", advertise: " + advertise + "}";
 }
 
+/// True if a file without this key of `limits` means the same. Release 0.2.0 refuses the keys for documents, and has to read
+/// what to_yaml() has written into a store's folder. So they are written only where they are needed.
+bool is_implied(const std::string& key, const LimitSettings& limits) {
+  const LimitSettings defaults;
+  const bool are_counts_default = limits.channels_per_connection == defaults.channels_per_connection &&
+                                  limits.documents_per_connection == defaults.documents_per_connection;
+  if (key == "channels_per_connection") return are_counts_default;
+  if (key == "documents_per_connection") {
+    return are_counts_default || limits.documents_per_connection == limits.channels_per_connection;
+  }
+  if (key == "document") return limits.document_bytes == defaults.document_bytes;
+  return key == "document_message" && limits.document_message_bytes == defaults.document_message_bytes;
+}
+
 std::string list_yaml(const char* key, const std::vector<std::string>& values) {
   std::string out = std::string(key) + ": [";
   for (const std::string& value : values)
@@ -586,7 +610,7 @@ std::string to_yaml(const ClusterConfig& config) {
   }
   const auto add_numbers = [&](const std::string& section) {
     for (const Number& number : numbers) {
-      if (number.section != section) continue;
+      if (number.section != section || is_implied(number.key, config.limits)) continue;
       const std::uint64_t value = std::visit([](const auto* held) { return std::uint64_t{*held}; }, number.value);
       if (value < number.min) continue;  // chosen when the node starts
       out += (section.empty() ? "" : "  ") + number.key + ": " +
@@ -602,7 +626,7 @@ std::string to_yaml(const ClusterConfig& config) {
   out += "limits:\n";
   add_numbers("limits");
   out += access_yaml(config);
-  return out + keep_yaml(config.keep) + list_yaml("origins", config.origins) +
+  return out + keep_yaml(config.keep) + documents_yaml(config.documents) + list_yaml("origins", config.origins) +
          list_yaml("trusted_proxies", config.trusted_proxies);
 }
 

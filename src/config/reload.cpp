@@ -25,6 +25,9 @@ Values values_of(const ClusterConfig& config) {
     if (indent == 2 && line[indent] != '-') key = section + "." + word;
     values[key] += line + "\n";
   }
+  // Whether the file has one of these keys depends on the other one.
+  values["limits.channels_per_connection"] = std::to_string(config.limits.channels_per_connection);
+  values["limits.documents_per_connection"] = std::to_string(config.limits.documents_per_connection);
   return values;
 }
 

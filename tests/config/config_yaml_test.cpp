@@ -39,6 +39,9 @@ TEST(ConfigYaml, TheRepositorysFileHasTheDefaults) {
   EXPECT_EQ(config.limits.signal_per_s, defaults.limits.signal_per_s);
   EXPECT_EQ(config.limits.outbox_bytes, defaults.limits.outbox_bytes);
   EXPECT_EQ(config.limits.idle_ms, defaults.limits.idle_ms);
+  EXPECT_EQ(config.limits.document_bytes, defaults.limits.document_bytes);
+  EXPECT_EQ(config.limits.document_message_bytes, defaults.limits.document_message_bytes);
+  EXPECT_EQ(config.limits.documents_per_connection, defaults.limits.documents_per_connection);
 }
 
 TEST(ConfigYaml, AckIsTwoByDefaultWherePossible) {
@@ -154,7 +157,7 @@ TEST(ConfigYaml, UnknownKeysAreReportedWithTheMostSimilarOne) {
   EXPECT_EQ(mistakes_in(kOneNode + "replica: 2\n"), "cluster.yaml:6: replica: unknown key; did you mean \"replicas\"?");
   EXPECT_EQ(mistakes_in(kOneNode + "colour: red\n"),
             "cluster.yaml:6: colour: unknown key; expected one of nodes, replicas, ack, ack_zones, storage, limits, "
-            "key_file, tls, auth, insecure, log_level, log_format, keep, origins, trusted_proxies");
+            "key_file, tls, auth, insecure, log_level, log_format, keep, documents, origins, trusted_proxies");
   EXPECT_EQ(mistakes_in(kOneNode + "replicas: 2\nack: 1\nreplicas: 3\n"),
             "cluster.yaml:8: replicas: given twice, first in line 6");
 }

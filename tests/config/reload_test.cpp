@@ -32,6 +32,22 @@ TEST(Reload, NamesTheKeysThatAreAppliedAndThoseThatNeedARestart) {
   EXPECT_THAT(changes.needs_restart, ElementsAre("keep", "storage.map_size"));
 }
 
+TEST(Reload, AppliesTheSettingsOfDocuments) {
+  ClusterConfig next = one_node();
+  next.documents = {{"notes/*", true, false, false}};
+  next.limits.document_bytes *= 2;
+  next.limits.document_message_bytes /= 2;
+  next.limits.documents_per_connection = next.limits.channels_per_connection;
+  for (const ConfigChanges& changes : {compare(one_node(), next, "ws1"), compare(next, one_node(), "ws1")}) {
+    EXPECT_THAT(changes.applied, ElementsAre("documents", "limits.document", "limits.document_message",
+                                             "limits.documents_per_connection"));
+    EXPECT_THAT(changes.needs_restart, IsEmpty());
+  }
+  ClusterConfig stateless = next;
+  stateless.documents[0].stateless = true;
+  EXPECT_THAT(compare(next, stateless, "ws1").applied, ElementsAre("documents"));
+}
+
 /// What is reported as applied is in use, and nothing else.
 TEST(Reload, TheSettingsInUseAreThoseThatWereApplied) {
   const ClusterConfig started = one_node();
