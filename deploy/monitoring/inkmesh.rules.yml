@@ -97,8 +97,21 @@ groups:
         expr: inkmesh_documents_too_large > 0
         labels: {severity: warning}
         annotations:
-          summary: "People cannot open {{ $value }} Yjs documents at {{ $labels.instance }}: each needs more than 64 MiB of memory"
-          description: "inkmesh status names them. Keep images and old versions outside of the documents."
+          summary: "{{ $value }} Yjs documents at {{ $labels.instance }} have reached limits.document and refuse edits"
+          description: "inkmesh status names them. Raise limits.document and reload, delete content, or copy the content into a new room."
+      - alert: InkmeshDocumentNearlyFull
+        expr: inkmesh_documents_nearly_full > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} Yjs documents at {{ $labels.instance }} use over 80 % of limits.document"
+          description: "inkmesh status names them. Raise limits.document and reload, delete content, or copy the content into a new room."
+      - alert: InkmeshDocumentEditsRefused
+        expr: increase(inkmesh_document_messages_dropped_total{reason=~"invalid|too_large|not_stored"}[15m]) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} keeps refusing edits of Yjs clients: {{ $labels.reason }}"
+          description: "The clients were told, and their edits are not saved. docs/monitoring.md explains each reason."
       - alert: InkmeshResyncTakesLong
         expr: inkmesh_needs_resync == 1
         for: 1h

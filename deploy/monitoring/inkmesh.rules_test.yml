@@ -58,6 +58,11 @@ tests:
       - {series: 'inkmesh_forks_total{instance="good"}', values: "1x90"}
       - {series: 'inkmesh_documents_too_large{instance="bad"}', values: "0x60 1x30"}
       - {series: 'inkmesh_documents_too_large{instance="good"}', values: "0x90"}
+      - {series: 'inkmesh_documents_nearly_full{instance="bad"}', values: "0x60 1x30"}
+      - {series: 'inkmesh_documents_nearly_full{instance="good"}', values: "1x30 0x60"}
+      - {series: 'inkmesh_document_messages_dropped_total{instance="bad",reason="invalid"}', values: "0+1x90"}
+      - {series: 'inkmesh_document_messages_dropped_total{instance="good",reason="invalid"}', values: "0x60 1x30"}
+      - {series: 'inkmesh_document_messages_dropped_total{instance="good",reason="read_only"}', values: "0+1x90"}
       - {series: 'inkmesh_needs_resync{instance="bad"}', values: "1x90"}
       - {series: 'inkmesh_needs_resync{instance="good"}', values: "1x30 0x90"}
     promql_expr_test:
@@ -70,6 +75,8 @@ tests:
           - {labels: '{alertname="InkmeshDiskDamagesStrokes",instance="bad"}', value: 1}
           - {labels: '{alertname="InkmeshFork",instance="bad"}', value: 1}
           - {labels: '{alertname="InkmeshDocumentTooLarge",instance="bad"}', value: 1}
+          - {labels: '{alertname="InkmeshDocumentNearlyFull",instance="bad"}', value: 1}
+          - {labels: '{alertname="InkmeshDocumentEditsRefused",instance="bad"}', value: 1}
           - {labels: '{alertname="InkmeshResyncTakesLong",instance="bad"}', value: 1}
 
   # The tests' time begins at 0. The times are 10 days and 5 days before that.

@@ -210,8 +210,15 @@ void add_documents(Text& text, const DocumentStats& documents) {
   text.gauge("document_bytes", "Memory of these documents.", documents.bytes);
   text.counter("document_merges_total", "Times that the node has put one stroke in place of many of a document.",
                documents.merges);
-  text.gauge("documents_too_large", "Documents that were too large for this node in the last 10 minutes.",
+  text.gauge("documents_too_large",
+             "Documents that refused an edit or a client in the last 10 minutes because of limits.document.",
              documents.too_large.size());
+  text.gauge("documents_nearly_full", "Documents edited in the last 24 hours that use over 80 % of limits.document.",
+             documents.nearly_full.size());
+  constexpr std::string_view kDropped = "document_messages_dropped_total";
+  text.family(kDropped, "counter", "Messages of Yjs clients that were neither stored nor passed on.");
+  for (const auto& [reason, count] : by_reason(documents.dropped))
+    text.sample(kDropped, std::string("reason=\"") + reason + "\"", count);
 }
 
 void add_store(Text& text, const store::StoreThreadStats& threads, const store::StoreUsage& usage) {

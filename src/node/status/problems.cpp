@@ -156,12 +156,12 @@ void add_memory(const Snapshot& now, Problems& out) {
                 "add a node.");
 }
 
-void add_documents(const Snapshot& now, Problems& out) {
-  for (const Channel& drawing : now.documents.too_large) {
-    out.push_back("The Yjs document of " + drawing + " needs more than 64 MiB of memory on " + now.core.self +
-                  ", so it takes no more edits. Delete parts of it, or export it. Keep images and old versions outside "
-                  "of the document.");
-  }
+void add_documents(const ClusterConfig& config, const Snapshot& now, Problems& out) {
+  if (now.documents.too_large.empty()) return;
+  std::vector<Channel> full = now.documents.too_large;
+  std::sort(full.begin(), full.end());
+  out.push_back("These Yjs documents have reached " + document_limit(config) + " on " + now.core.self + ": " +
+                joined(full) + ". Edits that do not fit are refused. " + std::string(kAdviceForDocuments));
 }
 
 void add_future_strokes(const CoreStatus& core, Problems& out) {
@@ -293,7 +293,7 @@ std::vector<std::string> problems(const ClusterConfig& config, const Snapshot& n
   for (Warning& warning : warnings(config, now))
     out.push_back(std::move(warning.text));
   add_memory(now, out);
-  add_documents(now, out);
+  add_documents(config, now, out);
   for (const PeerStatus& peer : core.peers)
     add_peer(config, now, peer, out);
   add_future_strokes(core, out);

@@ -2,13 +2,15 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <numeric>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
-#include "documents/document_output.h"
+#include "documents/document_stats.h"
 #include "inkmesh/config.h"
 #include "inkmesh/core_status.h"
 #include "mesh/mesh.h"
@@ -56,6 +58,13 @@ struct Snapshot {
   std::string rewrite_failure;                   ///< see Rewriter
   std::string dev_controls;                      ///< see RunOptions
 };
+
+/// The counters with the names that they have in /status and /metrics.
+inline auto by_reason(const DroppedMessages& dropped) {
+  return std::array{std::pair("read_only", dropped.read_only), std::pair("invalid", dropped.invalid),
+                    std::pair("too_large", dropped.too_large), std::pair("not_stored", dropped.not_stored),
+                    std::pair("stateless", dropped.stateless), std::pair("awareness", dropped.awareness)};
+}
 
 /// The most that the store can use.
 inline std::uint64_t capacity_of(const store::StoreUsage& store) {

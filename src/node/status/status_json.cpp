@@ -211,6 +211,11 @@ void add_documents(JsonWriter& json, const DocumentStats& documents) {
   json.member("bytes", documents.bytes);
   json.member("merges", documents.merges);
   add_list(json, "too_large", documents.too_large);
+  add_list(json, "nearly_full", documents.nearly_full);
+  json.key("dropped").begin_object();
+  for (const auto& [reason, count] : by_reason(documents.dropped))
+    json.member(reason, count);
+  json.end_object();
   json.end_object();
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <iterator>
 
 #include "base/text.h"
 #include "config/config_values.h"
@@ -190,6 +191,19 @@ void add_deleted_bytes(const ClusterConfig& config, const Snapshot& now, Warning
                      meaning + " Restart " + self + " if its log does not show that it is removing them."});
 }
 
+void add_nearly_full_documents(const ClusterConfig& config, const Snapshot& now, Warnings& out) {
+  // Full documents are a problem of their own.
+  const std::vector<Channel>& full = now.documents.too_large;
+  std::vector<Channel> names;
+  std::copy_if(now.documents.nearly_full.begin(), now.documents.nearly_full.end(), std::back_inserter(names),
+               [&full](const Channel& name) { return std::find(full.begin(), full.end(), name) == full.end(); });
+  if (names.empty()) return;
+  std::sort(names.begin(), names.end());
+  out.push_back({"documents", "These Yjs documents use over 80 % of " + document_limit(config) + " on " +
+                                  now.core.self + ": " + joined(names) + ". At the limit, edits are refused. " +
+                                  std::string(kAdviceForDocuments)});
+}
+
 }  // namespace
 
 std::vector<Warning> warnings(const ClusterConfig& config, const Snapshot& now) {
@@ -203,6 +217,7 @@ std::vector<Warning> warnings(const ClusterConfig& config, const Snapshot& now) 
   add_verify(now, out);
   add_deleted_bytes(config, now, out);
   add_index(now, out);
+  add_nearly_full_documents(config, now, out);
   return out;
 }
 
@@ -216,6 +231,10 @@ std::string certificate_impairment(const server::ServerStats& server, TimeUs tim
 std::string advice_for_room(const NodeId& node) {
   return "If the disk of " + node + " is full, free space on it, but not in the folder of a node: " + node +
          " then goes on by itself. If storage.map_size is reached, raise it and restart " + node + ".";
+}
+
+std::string document_limit(const ClusterConfig& config) {
+  return "limits.document (" + config::format_size(config.limits.document_bytes) + ")";
 }
 
 }  // namespace inkmesh::node

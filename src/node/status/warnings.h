@@ -25,4 +25,13 @@ std::string certificate_impairment(const server::ServerStats& server, TimeUs tim
 /// What an operator can do for a store without room. Text for a node that may be another one than this.
 std::string advice_for_room(const NodeId& node);
 
+/// "limits.document (64MiB)".
+std::string document_limit(const ClusterConfig& config);
+
+/// What an operator can do for documents that are at this limit, or close to it.
+constexpr std::string_view kAdviceForDocuments =
+    "Raise limits.document and reload all nodes, or delete content. Or copy the content into a new Y.Doc in a new "
+    "room, "
+    "which drops the history of overwritten values: see 'A full document' in docs/yjs_recipes.md.";
+
 }  // namespace inkmesh::node

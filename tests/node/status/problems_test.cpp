@@ -361,6 +361,24 @@ TEST(Problems, DifferentClusterFilesAreDescribedAlikeByBothNodes) {
   EXPECT_THAT(problems_of(first), IsEmpty()) << "the peer has only just started";
 }
 
+TEST(Problems, FullAndNearlyFullDocumentsNameTheLimitAndTheWaysOut) {
+  ClusterConfig config;
+  config.limits.document_bytes = 8U << 20U;
+  Snapshot now = healthy();
+  now.documents.nearly_full = {"yjs:c", "yjs:b", "yjs:a"};
+  now.documents.too_large = {"yjs:b"};
+  const auto ways_out = AllOf(HasSubstr("Raise limits.document and reload"), HasSubstr("delete content"),
+                              HasSubstr("a new Y.Doc in a new room"));
+  const auto nearly_full =
+      AllOf(StartsWith("These Yjs documents use over 80 % of limits.document (8MiB) on ws1: yjs:a, yjs:c."), ways_out);
+  const auto full =
+      AllOf(StartsWith("These Yjs documents have reached limits.document (8MiB) on ws1: yjs:b."), ways_out);
+  EXPECT_THAT(problems(config, now), ElementsAre(nearly_full, full));
+  EXPECT_EQ(warnings(config, now).size(), 1U) << "the node logs nearly full documents";
+  now.documents.nearly_full = {"yjs:b"};
+  EXPECT_THAT(problems(config, now), ElementsAre(full));
+}
+
 TEST(Problems, TwoMeshProtocolsAreOneProblem) {
   Snapshot now = healthy();
   now.core.peers[0].other_version = 1;

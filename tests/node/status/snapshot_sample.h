@@ -64,7 +64,7 @@ inline Snapshot sample_snapshot() {
   now.store.strokes = 603;
   now.loop.turns = 701;
   now.loop.refused = 702;
-  now.documents = {711, 712, 713, 714, {"yjs:large"}};
+  now.documents = {711, 712, 713, 714, {"yjs:large"}, {"yjs:a", "yjs:b"}, {721, 722, 723, 724, 725, 726}};
   now.process.resident_bytes = 801;
   now.process.cpu_seconds = 1.5;
   now.process.descriptors = 802;

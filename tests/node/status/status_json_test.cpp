@@ -55,6 +55,9 @@ TEST(StatusJson, HasWhatAnOperatorWatches) {
   EXPECT_EQ(json["documents"]["bytes"].GetUint64(), 713U);
   EXPECT_EQ(json["documents"]["merges"].GetUint64(), 714U);
   EXPECT_STREQ(json["documents"]["too_large"][0].GetString(), "yjs:large");
+  EXPECT_STREQ(json["documents"]["nearly_full"][1].GetString(), "yjs:b");
+  EXPECT_EQ(json["documents"]["dropped"]["read_only"].GetUint64(), 721U);
+  EXPECT_EQ(json["documents"]["dropped"]["awareness"].GetUint64(), 726U);
   EXPECT_EQ(json["clock_lead_ms"].GetInt64(), -1'500);
   EXPECT_STREQ(json["damaged_channels"][0]["channel"].GetString(), "drawing_a");
   EXPECT_EQ(json["damaged_channels"][0]["strokes"].GetUint64(), 901U);
