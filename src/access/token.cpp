@@ -273,6 +273,11 @@ std::variant<TokenPtr, std::string> TokenChecker::check(const std::string& text,
   return check_claims(jws->payload, signer->hash, now_s);
 }
 
+bool TokenChecker::has_signed(const std::string& text) const {
+  const auto jws = text.size() > kTokenBytesMax ? std::nullopt : parse_jws(text);
+  return jws && std::any_of(keys_.begin(), keys_.end(), [&jws](const Key& key) { return key.signature.fits(*jws); });
+}
+
 std::variant<TokenPtr, std::string> TokenChecker::check_claims(std::string_view json, std::uint64_t signed_by,
                                                                std::int64_t now_s) const {
   Claims claims(json);

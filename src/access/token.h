@@ -62,7 +62,10 @@ class TokenChecker {
   /// The token, or the reason why it is refused, as a sentence for developers.
   std::variant<TokenPtr, std::string> check(const std::string& text, std::int64_t now_s) const;
 
-  /// The same for the payload of a token whose signature was checked. `signed_by`: Token::key.
+  /// True if one of the keys has signed the token, whatever it says.
+  bool has_signed(const std::string& text) const;
+
+  /// The same as check() for the payload of a token whose signature was checked. `signed_by`: Token::key.
   std::variant<TokenPtr, std::string> check_claims(std::string_view json, std::uint64_t signed_by,
                                                    std::int64_t now_s) const;
 

@@ -31,12 +31,6 @@ bool is_host_name(std::string_view text) {
 
 constexpr std::int64_t kDayS = 86'400;
 
-struct SizeUnit {
-  std::string_view name;
-  unsigned shift;
-};
-constexpr std::array<SizeUnit, 5> kUnits{{{"TiB", 40}, {"GiB", 30}, {"MiB", 20}, {"KiB", 10}, {"B", 0}}};
-
 /// Damerau-Levenshtein distance (restricted).
 std::size_t edit_distance(std::string_view a, std::string_view b) {
   std::vector<std::size_t> before(b.size() + 1);
@@ -168,20 +162,12 @@ std::optional<std::uint64_t> parse_size(std::string_view text) {
   const auto digits = static_cast<std::size_t>(unit_begin - text.begin());
   const auto number = parse_whole(text.substr(0, digits));
   if (!number) return std::nullopt;
-  for (const SizeUnit& unit : kUnits) {
+  for (const SizeUnit& unit : kSizeUnits) {
     if (text.substr(digits) != unit.name) continue;
     if (*number > (std::numeric_limits<std::uint64_t>::max() >> unit.shift)) return std::nullopt;
     return *number << unit.shift;
   }
   return std::nullopt;
-}
-
-std::string format_size(std::uint64_t bytes) {
-  for (const SizeUnit& unit : kUnits) {
-    const std::uint64_t one = std::uint64_t{1} << unit.shift;
-    if (bytes >= one && bytes % one == 0) return std::to_string(bytes / one) + std::string(unit.name);
-  }
-  return "0B";
 }
 
 std::string nearest(std::string_view word, const std::vector<std::string>& known) {

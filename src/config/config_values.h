@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/size_text.h"
 #include "inkmesh/config.h"
 
 namespace inkmesh::config {
@@ -42,9 +43,6 @@ std::optional<std::uint64_t> parse_whole(std::string_view text);
 
 /// Parses a number with the unit B, KiB, MiB, GiB or TiB, such as "64GiB".
 std::optional<std::uint64_t> parse_size(std::string_view text);
-
-/// The text for parse_size() with the largest possible unit: 1048576 is "1MiB".
-std::string format_size(std::uint64_t bytes);
 
 /// The known word that is most similar to a mistyped one; empty if none is similar.
 std::string nearest(std::string_view word, const std::vector<std::string>& known);

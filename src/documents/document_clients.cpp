@@ -1,41 +1,46 @@
 #include "documents/document_clients.h"
 
 #include <algorithm>
-#include <limits>
-#include <optional>
+#include <string_view>
+#include <utility>
+#include <variant>
 
-#include "wire/frames.h"
+#include "base/websocket_frame.h"
+#include "documents/document_framing.h"
+#include "server/close_codes.h"
 
 namespace inkmesh::node {
 namespace {
 
 /// Yjs clients close a connection on which they got no message for 30 s. They look every 3 s.
 constexpr MonotonicMs kSilentMs = 15'000;
-/// Strokes of one client on their way to the store. The rest waits, and the client is not read while it is more than that.
-constexpr std::size_t kOnWayBytes = std::size_t{1} << 20;
 /// Clients that silent() looks at in one turn.
 constexpr std::size_t kSilentAtOnce = 300;
-/// Shorter messages are not counted as held.
-constexpr std::size_t kCountedBytesMin = std::size_t{64} << 10;
 /// Of one write.
 constexpr std::size_t kWriteBytes = std::size_t{128} << 10;
+/// The header of a frame, and the numbers in a message.
+constexpr std::size_t kHeaderBytes = 24;
+/// Short messages that may wait behind a long one, if the window is smaller: the answers to the tokens of many rooms, for example.
+constexpr std::size_t kWaitingHeadsBytes = std::size_t{64} << 10;
 
 }  // namespace
 
-DocumentClient& DocumentClients::open(ConnId conn, const ClientName& name, const std::string& user, std::uint64_t share,
-                                      MonotonicMs now_ms) {
-  std::unique_ptr<DocumentClient>& client = clients_[conn];
+DocumentClient::DocumentClient(DocumentContext& context, const server::OfNewcomer& first)
+    : conn(first.conn),
+      name(first.client),
+      share(first.share),
+      dialect(first.dialect),
+      alone_(std::make_shared<const std::vector<ConnId>>(1, conn)),
+      held_bodies_(context, share),
+      held_for_people_(context, share),
+      sent_ms_(context.now_ms) {}
+
+DocumentClient& DocumentClients::open(const server::OfNewcomer& request) {
+  std::unique_ptr<DocumentClient>& client = clients_[request.conn];
   if (client != nullptr) return *client;
-  client = std::make_unique<DocumentClient>();
-  client->conn = conn;
-  client->name = name;
-  client->user = user;
-  client->share = share;
-  client->alone = std::make_shared<const std::vector<ConnId>>(1, conn);
-  by_name_[name] = client.get();
-  waiting_.enter(*client, share);
-  client->sent_ms = now_ms;
-  plan(*client, now_ms + kSilentMs);
+  client = std::make_unique<DocumentClient>(context_, request);
+  waiting_.enter(*client, request.share);
+  if (request.dialect != server::Dialect::request) silence_.set(request.conn, context_.now_ms + kSilentMs);
   return *client;
 }
 
@@ -44,204 +49,148 @@ DocumentClient* DocumentClients::find(ConnId conn) const {
   return found == clients_.end() ? nullptr : found->second.get();
 }
 
-DocumentClient* DocumentClients::find(const ClientName& name) const {
-  const auto found = by_name_.find(name);
-  return found == by_name_.end() ? nullptr : found->second;
-}
-
 void DocumentClients::remove(ConnId conn) {
-  const auto found = clients_.find(conn);
-  if (found == clients_.end()) return;
-  DocumentClient& client = *found->second;
-  if (!client.closing && !client.publishes.empty()) {
-    client.closing = client.has_ended = true;
-    return;
+  const auto client = clients_.extract(conn);
+  if (client.empty()) return;
+  silence_.cancel(conn);
+  waiting_.leave(*client.mapped());
+}
+
+void DocumentClients::close(DocumentClient& client, const server::Rejection& rejection) {
+  if (std::exchange(client.is_closing_, true)) return;
+  if (client.dialect == server::Dialect::request) {
+    context_.output.answers.push_back({client.conn, rejection});
+  } else {
+    context_.output.closes.push_back({client.conn, rejection.code, rejection.reason});
   }
-  looks_.erase({client.look_ms, conn});
-  waiting_.leave(client);
-  held_.release(client.share, client.held_bytes);
-  held_.release(client.share, client.request_bytes);
-  by_name_.erase(client.name);
-  clients_.erase(found);
 }
 
-void DocumentClients::close(DocumentClient& client, std::uint16_t code, const std::string& reason) {
-  if (std::exchange(client.closing, true)) return;
-  output_.closes.push_back({client.conn, code, reason});
+void DocumentClients::count(DocumentClient& client, std::size_t bytes_before, std::size_t bytes) {
+  client.people_bytes_ += bytes - bytes_before;
+  if (!client.held_for_people_.set(client.people_bytes_))
+    close(client, {server::kCloseTryAgainLater, "requests of your address take too much memory"});
 }
 
-// ---- to the client --------------------------------------------------------------------------------------------------
+// ---- sending --------------------------------------------------------------------------------------------------------
+
+bool DocumentClients::has_room(const Addressee& to, std::size_t bytes) const {
+  return has_room(to.client, bytes + to.name.size() + kHeaderBytes);
+}
 
 void DocumentClients::add_frames(const Recipients& to, std::string&& frames) {
   server::Outgoing outgoing;
   outgoing.to = to;
   outgoing.credit_bytes = frames.size();
-  outgoing.frames = std::make_shared<const std::string>(std::move(frames));
+  outgoing.frames = share_bytes(std::move(frames));
   outgoing.binary = true;
-  output_.frames.push_back(std::move(outgoing));
+  context_.output.frames.push_back(std::move(outgoing));
 }
 
-void DocumentClients::send(const std::vector<DocumentClient*>& to, std::string_view message, MonotonicMs now_ms) {
-  if (to.empty()) return;
-  std::string frame;
-  websocket::append_server_frame(websocket::Opcode::binary, message, frame);
-  std::vector<ConnId> conns;
-  conns.reserve(to.size());
-  for (DocumentClient* client : to) {
-    client->unsent_bytes += frame.size();
-    client->sent_ms = now_ms;
-    conns.push_back(client->conn);
+void DocumentClients::send(const std::vector<const Addressee*>& to, const DocumentMessage& message) {
+  // Only Hocuspocus clients have names, so those with the same name get the same bytes.
+  std::map<std::string_view, std::vector<DocumentClient*>> by_name;
+  for (const Addressee* const one : to)
+    by_name[one->name].push_back(&one->client);
+  for (const auto& [name, clients] : by_name) {
+    auto framed = encode_for(clients.front()->dialect, name, message);
+    auto* const encoded = std::get_if<EncodedMessage>(&framed);
+    if (encoded == nullptr) continue;
+    if (encoded->body != nullptr) encoded->head += *encoded->body;
+    std::string frame;
+    websocket::append_server_frame(websocket::Opcode::binary, encoded->head, frame);
+    std::vector<ConnId> conns;
+    conns.reserve(clients.size());
+    for (DocumentClient* const client : clients) {
+      client->unsent_bytes_ += frame.size();
+      client->sent_ms_ = context_.now_ms;
+      conns.push_back(client->conn);
+    }
+    std::sort(conns.begin(), conns.end());
+    add_frames(
+        clients.size() == 1 ? clients.front()->alone_ : std::make_shared<const std::vector<ConnId>>(std::move(conns)),
+        std::move(frame));
   }
-  std::sort(conns.begin(), conns.end());
-  add_frames(to.size() == 1 ? to.front()->alone : std::make_shared<const std::vector<ConnId>>(std::move(conns)),
-             std::move(frame));
 }
 
-void DocumentClients::send(DocumentClient& to, std::string head, SharedBytes body, std::size_t own_bytes,
-                           MonotonicMs now_ms) {
-  // Answers wait behind a long message.
-  if (to.outlet.own_bytes() > window_bytes_) {
-    return close(to, server::kCloseTryAgainLater, "the client does not read its messages");
-  }
-  hold(to, own_bytes);
-  if (to.closing) return;
-  to.outlet.push(std::move(head), std::move(body));
-  pump(to, now_ms);
+void DocumentClients::send(const Addressee& to, const DocumentMessage& message, bool is_shared) {
+  DocumentClient& client = to.client;
+  if (client.is_closing_) return;
+  if (client.dialect == server::Dialect::request) return context_.output.answers.push_back({client.conn, message});
+  auto framed = encode_for(client.dialect, to.name, message);
+  if (const auto* const rejection = std::get_if<server::Rejection>(&framed)) return close(client, *rejection);
+  auto* const encoded = std::get_if<EncodedMessage>(&framed);
+  if (encoded == nullptr) return;
+  if (client.outlet_.own_bytes() > std::max(window_bytes_, kWaitingHeadsBytes))
+    return close(client, {server::kCloseTryAgainLater, "the client does not read its messages"});
+  const std::size_t body_bytes = encoded->body == nullptr ? 0 : encoded->body->size();
+  context_.served_bytes += encoded->head.size() + body_bytes;
+  if (!is_shared) client.body_bytes_ += body_bytes;
+  client.outlet_.push(std::move(encoded->head), std::move(encoded->body));
+  pump(client);
 }
 
-void DocumentClients::pump(DocumentClient& client, MonotonicMs now_ms) {
-  while (!client.outlet.empty() && client.unsent_bytes <= window_bytes_ / 2) {
-    std::string frames = client.outlet.take(std::min(kWriteBytes, window_bytes_ / 4));
-    client.unsent_bytes += frames.size();
-    client.sent_ms = now_ms;
+void DocumentClients::pump(DocumentClient& client) {
+  while (!client.outlet_.empty() && client.unsent_bytes_ <= window_bytes_ / 2) {
+    std::string frames = client.outlet_.take(std::min(kWriteBytes, window_bytes_ / 4));
+    client.unsent_bytes_ += frames.size();
+    client.sent_ms_ = context_.now_ms;
     waiting_.charge(client, frames.size());
-    add_frames(client.alone, std::move(frames));
+    add_frames(client.alone_, std::move(frames));
   }
-  release_if_done(client);
+  if (client.outlet_.empty()) client.body_bytes_ = 0;
+  if (client.held_bodies_.set_for_messages(client.body_bytes_)) return;
+  client.outlet_ = {};
+  close(client, {server::kCloseTryAgainLater, "long messages of your address take too much memory"});
 }
 
-void DocumentClients::hold(DocumentClient& client, std::size_t bytes) {
-  if (bytes < kCountedBytesMin || client.closing) return;
-  if (held_.hold(client.share, bytes, held_bytes_max_)) {
-    client.held_bytes += bytes;
-  } else {
-    close(client, server::kCloseTryAgainLater, "long messages of your address take too much memory");
-  }
-}
-
-void DocumentClients::hold_requests(DocumentClient& client, std::size_t bytes) {
-  if (bytes < kCountedBytesMin) bytes = 0;
-  held_.release(client.share, std::exchange(client.request_bytes, 0));
-  if (bytes == 0) return;
-  if (held_.hold(client.share, bytes, held_bytes_max_)) {
-    client.request_bytes = bytes;
-  } else {
-    close(client, server::kCloseTryAgainLater, "requests of your address take too much memory");
-  }
-}
-
-void DocumentClients::release_if_done(DocumentClient& client) {
-  if (!client.outlet.empty() || !client.publishes.empty()) return;
-  held_.release(client.share, std::exchange(client.held_bytes, 0));
-}
-
-void DocumentClients::on_credit(const SendCredit& credit, MonotonicMs now_ms) {
+void DocumentClients::on_credit(const SendCredit& credit) {
   DocumentClient* const client = find(credit.conn);
-  if (client == nullptr || client->closing) return;
-  client->unsent_bytes -= std::min(client->unsent_bytes, credit.credit_bytes);
-  pump(*client, now_ms);
+  if (client == nullptr || client->is_closing_) return;
+  client->unsent_bytes_ -= std::min(client->unsent_bytes_, credit.credit_bytes);
+  pump(*client);
   queue_if_ready(*client);
 }
 
-void DocumentClients::wait(DocumentClient& client) {
-  client.lacks = true;
-  queue_if_ready(client);
+// ---- serving --------------------------------------------------------------------------------------------------------
+
+void DocumentClients::wait(Addressee& person) {
+  if (std::exchange(person.waits, true)) return;
+  person.client.waiting_.push_back(person.id);
+  queue_if_ready(person.client);
 }
 
 void DocumentClients::queue_if_ready(DocumentClient& client) {
-  if (client.lacks && has_room(client, window_bytes_ / 2)) waiting_.add(client);
+  if (!client.waiting_.empty() && has_room(client, window_bytes_ / 2)) waiting_.add(client);
 }
 
-DocumentClient* DocumentClients::next() {
+PersonId DocumentClients::next() {
   while (!waiting_.empty()) {
     auto& client = static_cast<DocumentClient&>(waiting_.take());
     // It may have got something since.
     if (!has_room(client, window_bytes_ / 2)) continue;
-    client.lacks = false;
-    return &client;
+    const PersonId person = client.waiting_.front();
+    client.waiting_.pop_front();
+    queue_if_ready(client);
+    return person;
   }
-  return nullptr;
+  return 0;
 }
 
-void DocumentClients::plan(DocumentClient& client, MonotonicMs at_ms) {
-  looks_.erase({client.look_ms, client.conn});
-  client.look_ms = at_ms;
-  looks_.emplace(at_ms, client.conn);
+void DocumentClients::charge(DocumentClient& client, std::size_t bytes) {
+  waiting_.charge(client, bytes);
 }
 
-std::vector<DocumentClient*> DocumentClients::silent(MonotonicMs now_ms) {
-  std::vector<DocumentClient*> silent;
-  for (std::size_t looked = 0; looked < kSilentAtOnce && next_ms() <= now_ms; ++looked) {
-    DocumentClient& client = *clients_.at(looks_.begin()->second);
-    const bool is_silent = client.sent_ms + kSilentMs <= now_ms;
-    if (is_silent && has_room(client, 0)) silent.push_back(&client);
-    plan(client, (is_silent ? now_ms : client.sent_ms) + kSilentMs);
+std::vector<ConnId> DocumentClients::silent() {
+  std::vector<ConnId> silent;
+  for (std::size_t looked = 0; looked < kSilentAtOnce; ++looked) {
+    const auto conn = silence_.take_due(context_.now_ms);
+    if (!conn) break;
+    const DocumentClient& client = *clients_.at(*conn);
+    const bool is_silent = client.sent_ms_ + kSilentMs <= context_.now_ms;
+    if (is_silent && has_room(client, 0)) silent.push_back(*conn);
+    silence_.set(*conn, (is_silent ? context_.now_ms : client.sent_ms_) + kSilentMs);
   }
   return silent;
-}
-
-MonotonicMs DocumentClients::next_ms() const {
-  return looks_.empty() ? std::numeric_limits<MonotonicMs>::max() : looks_.begin()->first;
-}
-
-// ---- from the client ------------------------------------------------------------------------------------------------
-
-Op DocumentClients::publish(DocumentClient& client, const Channel& channel, std::vector<std::string>&& strokes) {
-  std::size_t bytes = 0;
-  for (const std::string& data : strokes)
-    bytes += data.size();
-  hold(client, bytes);
-  if (client.closing) return 0;
-  for (std::string& data : strokes) {
-    Publish publish;
-    publish.conn = client.conn;
-    publish.id = publish.op = ++client.last_op;
-    publish.channel = channel;
-    publish.client = client.name;
-    publish.user = client.user;
-    publish.data = std::move(data);
-    client.waiting_bytes += publish.data.size();
-    client.publishes.push_back(std::move(publish));
-  }
-  publish_next(client);
-  return client.last_op;
-}
-
-void DocumentClients::publish_next(DocumentClient& client) {
-  while (!client.publishes.empty() && client.on_way_bytes < kOnWayBytes) {
-    const std::size_t bytes = client.publishes.front().data.size();
-    client.waiting_bytes -= bytes;
-    client.on_way_bytes += bytes;
-    client.on_way.emplace(client.publishes.front().op, bytes);
-    output_.events.emplace_back(std::move(client.publishes.front()));
-    client.publishes.pop_front();
-  }
-  release_if_done(client);
-  const bool paused = client.waiting_bytes > 0;
-  if (std::exchange(client.paused, paused) != paused) output_.pauses.push_back({client.conn, paused});
-}
-
-void DocumentClients::on_arrived(DocumentClient& client, Op op) {
-  const auto arrived = client.on_way.extract(op);
-  if (arrived.empty()) return;
-  client.on_way_bytes -= arrived.mapped();
-  publish_next(client);
-  if (client.has_ended && client.publishes.empty()) remove(client.conn);
-}
-
-void DocumentClients::on_refused(DocumentClient& client, std::uint16_t code, const std::string& reason) {
-  if (client.has_ended) return remove(client.conn);
-  close(client, code, reason);
 }
 
 }  // namespace inkmesh::node

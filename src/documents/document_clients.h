@@ -1,4 +1,5 @@
-// The connections of Yjs clients: what they are sent, as fast as they read, and their strokes on the way to the store.
+// The connections of Yjs clients: how much each one may be sent now, and who is served next. A client gets no more than its window.
+// What does not fit is not queued: its person notes what it lacks, and is served again when the client has read.
 #pragma once
 
 #include <cstddef>
@@ -6,133 +7,117 @@
 #include <deque>
 #include <map>
 #include <memory>
-#include <set>
 #include <string>
-#include <string_view>
 #include <unordered_map>
-#include <utility>
 #include <vector>
 
 #include "base/fair_queue.h"
+#include "documents/deadlines.h"
+#include "documents/document_context.h"
+#include "documents/document_message.h"
 #include "documents/document_outlet.h"
-#include "documents/document_output.h"
+#include "inkmesh/effect.h"
 #include "inkmesh/event.h"
-#include "inkmesh/stroke.h"
 #include "inkmesh/types.h"
-#include "server/byte_shares.h"
+#include "server/document_requests.h"
 
 namespace inkmesh::node {
 
-/// A connection. Its people are the documents that it has open: Documents knows them.
-struct DocumentClient : FairQueue::Member {
-  ConnId conn = 0;
-  ClientName name;
-  std::string user;         ///< see Stroke
-  std::uint64_t share = 0;  ///< see ConnOpened
-  bool closing = false;     ///< it gets nothing more
+/// A connection, or an HTTP request.
+class DocumentClient : public FairQueue::Member {
+ public:
+  DocumentClient(DocumentContext& context, const server::OfNewcomer& first);
+
+  const ConnId conn;
+  const ClientName name;
+  const std::uint64_t share;  ///< see ConnOpened
+  const server::Dialect dialect;
 
  private:
   friend class DocumentClients;
-  Recipients alone;  ///< a list with this connection
-  DocumentOutlet outlet;
-  std::size_t unsent_bytes = 0;
-  std::size_t held_bytes = 0;     ///< of `outlet` and `publishes`, as counted in held_
-  std::size_t request_bytes = 0;  ///< as counted in held_
-  bool lacks = false;             ///< something: see DocumentClients::wait()
-  MonotonicMs sent_ms = 0;        ///< when it got the last message
-  MonotonicMs look_ms = 0;        ///< its entry in looks_
-  Op last_op = 0;
-  std::deque<Publish> publishes;     ///< wait for earlier ones
-  std::size_t waiting_bytes = 0;     ///< of these
-  std::map<Op, std::size_t> on_way;  ///< given to the core, and neither visible nor answered: their sizes
-  std::size_t on_way_bytes = 0;      ///< of these
-  bool paused = false;               ///< the server reads nothing of it
-  bool has_ended = false;            ///< its connection. It stays until the core has all of `publishes`
+  Recipients alone_;  ///< a list with this connection
+  DocumentOutlet outlet_;
+  std::size_t unsent_bytes_ = 0;
+  std::size_t body_bytes_ = 0;  ///< in the outlet, for nobody else
+  HeldBytes held_bodies_;
+  std::size_t people_bytes_ = 0;
+  HeldBytes held_for_people_;
+  std::deque<PersonId> waiting_;  ///< see DocumentClients::wait()
+  MonotonicMs sent_ms_ = 0;       ///< when it got the last message
+  bool is_closing_ = false;       ///< it gets nothing more
+};
+
+/// How a person is reached.
+struct Addressee {
+  DocumentClient& client;
+  const std::string name;  ///< see server::OfDocument
+  const PersonId id;
+  bool waits = false;  ///< see DocumentClients::wait()
 };
 
 class DocumentClients {
  public:
-  explicit DocumentClients(DocumentOutput& output) : output_(output) {}
+  explicit DocumentClients(DocumentContext& context) : context_(context) {}
 
-  /// `window_bytes`: what one connection may have unsent. `held_bytes`: the memory for long messages of all clients, in both
-  /// directions. Those of one address may have half of it.
-  void set_memory(std::size_t window_bytes, std::uint64_t held_bytes) {
-    window_bytes_ = window_bytes;
-    held_bytes_max_ = held_bytes;
+  /// What one connection may have unsent.
+  void set_window(std::size_t bytes) {
+    window_bytes_ = bytes;
   }
 
-  DocumentClient& open(ConnId conn, const ClientName& name, const std::string& user, std::uint64_t share,
-                       MonotonicMs now_ms);
+  /// The request's client, which may be new.
+  DocumentClient& open(const server::OfNewcomer& request);
   /// Null: it is not open.
   DocumentClient* find(ConnId conn) const;
-  DocumentClient* find(const ClientName& name) const;
-  /// The connection has ended. Edits that it has brought are still published.
+  /// The connection has ended, and its people are gone.
   void remove(ConnId conn);
   /// Closes the connection, after what it was sent.
-  void close(DocumentClient& client, std::uint16_t code, const std::string& reason);
+  void close(DocumentClient& client, const server::Rejection& rejection);
+  /// The memory of one of the client's people has changed. Closes the connection if its address takes too much.
+  void count(DocumentClient& client, std::size_t bytes_before, std::size_t bytes);
 
-  // ---- to the client ------------------------------------------------------------------------------------------------
+  // ---- sending ------------------------------------------------------------------------------------------------------
 
-  /// True if a message of that size can leave now. Otherwise the client gets it later, with all else that it lacks then.
-  bool has_room(const DocumentClient& client, std::size_t bytes) const {
-    return !client.closing && client.outlet.empty() && client.unsent_bytes + bytes <= window_bytes_;
-  }
-  /// A message of this size fits into each client that has room for more.
+  /// True if a message with so much content can leave now.
+  bool has_room(const Addressee& to, std::size_t bytes = 0) const;
+  /// A message of this size fits into each client that is being served.
   std::size_t part_bytes() const {
     return window_bytes_ / 4;
   }
-  /// Sends one message to several clients. All of them have room.
-  void send(const std::vector<DocumentClient*>& to, std::string_view message, MonotonicMs now_ms);
-  /// Sends a message of any size, `head` and then `body`. Null: `head` alone. `own_bytes`: of the body, if it is for nobody else.
-  void send(DocumentClient& to, std::string head, SharedBytes body, std::size_t own_bytes, MonotonicMs now_ms);
-  void on_credit(const SendCredit& credit, MonotonicMs now_ms);
+  /// Sends a message of any size, also without room. A client that lets too much wait is closed. `is_shared`: its update is kept for others.
+  void send(const Addressee& to, const DocumentMessage& message, bool is_shared = false);
+  /// Sends one message to several WebSocket clients. All of them have room.
+  void send(const std::vector<const Addressee*>& to, const DocumentMessage& message);
+  void on_credit(const SendCredit& credit);
 
-  /// The client lacks something: next() returns it once it has room.
-  void wait(DocumentClient& client);
-  /// The client that has waited and got the least. Null: none.
-  DocumentClient* next();
-  bool waits() const {
-    return !waiting_.empty();
-  }
+  // ---- serving ------------------------------------------------------------------------------------------------------
+
+  /// The person lacks something: next() returns it once its client has room.
+  void wait(Addressee& person);
+  /// The next person of the client that has waited and got the least. The person may have left, or else must reset Addressee::waits. 0: none.
+  PersonId next();
   /// The client has caused work beside what it is sent. It takes as long as sending so many bytes.
-  void charge(DocumentClient& client, std::size_t bytes) {
-    waiting_.charge(client, bytes);
+  void charge(DocumentClient& client, std::size_t bytes);
+
+  /// Clients that have got no message for so long that they would soon close their connections: some of them.
+  std::vector<ConnId> silent();
+  /// When next() or silent() has a result.
+  MonotonicMs next_ms() const {
+    return waiting_.empty() ? silence_.next_ms() : context_.now_ms;
   }
-
-  /// Clients that have got no message for so long that they would soon close their connections (kSilentMs): some of them.
-  std::vector<DocumentClient*> silent(MonotonicMs now_ms);
-  MonotonicMs next_ms() const;
-
-  // ---- from the client ----------------------------------------------------------------------------------------------
-
-  /// Publishes these strokes of the client one after the other, behind earlier ones. While many wait, the client is not read.
-  /// Returns the op of the last one.
-  Op publish(DocumentClient& client, const Channel& channel, std::vector<std::string>&& strokes);
-  /// The client has asked for something, and these requests wait until it reads. Closes the connection if there is no memory for them.
-  void hold_requests(DocumentClient& client, std::size_t bytes);
-  /// That stroke of the client is visible here, or the core has answered it. The client may be removed.
-  void on_arrived(DocumentClient& client, Op op);
-  /// The core has refused a stroke of the client. Closes the connection. The client may be removed.
-  void on_refused(DocumentClient& client, std::uint16_t code, const std::string& reason);
 
  private:
-  void pump(DocumentClient& client, MonotonicMs now_ms);
+  bool has_room(const DocumentClient& client, std::size_t bytes) const {
+    return !client.is_closing_ && client.outlet_.empty() && client.unsent_bytes_ + bytes <= window_bytes_;
+  }
+  void pump(DocumentClient& client);
   void add_frames(const Recipients& to, std::string&& frames);
   void queue_if_ready(DocumentClient& client);
-  /// Closes the connection if there is no memory for it.
-  void hold(DocumentClient& client, std::size_t bytes);
-  void release_if_done(DocumentClient& client);
-  void publish_next(DocumentClient& client);
-  void plan(DocumentClient& client, MonotonicMs at_ms);
 
-  DocumentOutput& output_;
+  DocumentContext& context_;
   std::size_t window_bytes_ = std::size_t{1} << 20;
-  server::ByteShares held_;
-  std::uint64_t held_bytes_max_ = UINT64_MAX;
   std::unordered_map<ConnId, std::unique_ptr<DocumentClient>> clients_;
-  std::unordered_map<ClientName, DocumentClient*> by_name_;
   FairQueue waiting_;
-  std::set<std::pair<MonotonicMs, ConnId>> looks_;  ///< when each client may have been silent for too long
+  Deadlines silence_;
 };
 
 }  // namespace inkmesh::node

@@ -9,6 +9,7 @@ namespace {
 
 /// About the memory of a stored update beside its bytes.
 constexpr std::size_t kStoredBytes = 160;
+constexpr std::size_t kLastDeletionsMax = 32;
 /// The bits of a seq in the number of a stroke.
 constexpr unsigned kSeqBits = 40;
 constexpr std::uint64_t kSeqMax = (std::uint64_t{1} << kSeqBits) - 1;
@@ -46,14 +47,14 @@ std::optional<DocumentContent::Arrived> DocumentContent::take(const Stroke& stro
   if (result.outcome == Outcome::update) {
     Arrived arrived;
     arrived.bytes = std::make_shared<const std::string>(std::move(result.update));
-    auto read = yjs::read(*arrived.bytes);
-    if (auto* const update = std::get_if<yjs::Update>(&read)) {
-      arrived.update = std::move(*update);
+    auto checked = yjs::outline_of(*arrived.bytes, SIZE_MAX);
+    if (auto* const outline = std::get_if<yjs::Outline>(&checked)) {
+      arrived.outline = std::move(*outline);
       arrived.strokes = std::move(result.strokes);
       arrived.is_merge = stroke.removes != nullptr;
       const bool replaces_little = bytes_before - stored_bytes_ < arrived.bytes->size() / 2;
       arrived.is_copy =
-          arrived.is_merge && arrived.strokes.size() > 1 && replaces_little && summary_.has(arrived.update);
+          arrived.is_merge && arrived.strokes.size() > 1 && replaces_little && summary_.has(arrived.outline);
       arrived.recent = arrived.strokes.size() == 1 && !arrived.is_merge;
       return arrived;
     }
@@ -63,17 +64,27 @@ std::optional<DocumentContent::Arrived> DocumentContent::take(const Stroke& stro
 }
 
 void DocumentContent::add(Arrived&& arrived) {
-  summary_.add(arrived.update);
+  const yjs::Deletions& deleted = arrived.outline.deletions;
+  if (!deleted.empty() && !summary_.has(yjs::Outline{{}, deleted})) {
+    ++deletions_;
+    const auto kept = static_cast<std::ptrdiff_t>(arrived.is_merge ? 0 : std::min(deleted.size(), kLastDeletionsMax));
+    last_deletions_.insert(last_deletions_.end(), deleted.end() - kept, deleted.end());
+    while (last_deletions_.size() > kLastDeletionsMax)
+      last_deletions_.pop_front();
+  }
+  summary_.add(arrived.outline);
   ++last_arrived_;
   if (arrived.is_merge) ++merges_;
-  if (dropped_) return;
+  if (dropped_) {
+    if (!arrived.is_merge) dropped_bytes_ += arrived.bytes->size();
+    return;
+  }
   stored_bytes_ += arrived.bytes->size();
   grown_bytes_ = arrived.is_merge ? 0 : grown_bytes_ + arrived.bytes->size();
   if (arrived.is_merge) has_copy_ = arrived.is_copy;
-  parts_ += arrived.update.parts();
   recent_ += arrived.recent ? 1 : 0;
   stored_.push_back(
-      {std::move(arrived.bytes), std::move(arrived.strokes), last_arrived_, arrived.update.parts(), arrived.recent});
+      {std::move(arrived.bytes), std::move(arrived.strokes), last_arrived_, arrived.outline.parts(), arrived.recent});
 }
 
 /// The stroke that removes others has all that they say.
@@ -82,7 +93,6 @@ void DocumentContent::remove(const RangeSet& strokes) {
   const auto is_gone = [&](const Stored& stored) {
     if (!names(strokes, stored.strokes.back())) return false;
     stored_bytes_ -= stored.bytes->size();
-    parts_ -= stored.parts;
     recent_ -= stored.recent ? 1 : 0;
     return true;
   };
@@ -92,12 +102,15 @@ void DocumentContent::remove(const RangeSet& strokes) {
 
 // ---- for people -----------------------------------------------------------------------------------------------------
 
-std::vector<SharedBytes> DocumentContent::after(const Position& position) const {
+DocumentContent::Updates DocumentContent::after(const Position& position) const {
   const auto first = std::partition_point(stored_.begin(), stored_.end(),
                                           [&](const Stored& stored) { return stored.arrived <= position.arrived; });
-  std::vector<SharedBytes> updates;
-  for (auto next = first; next != stored_.end(); ++next)
-    updates.push_back(next->bytes);
+  Updates updates;
+  for (auto next = first; next != stored_.end(); ++next) {
+    updates.all.push_back(next->bytes);
+    updates.bytes += next->bytes->size();
+    updates.parts += next->parts;
+  }
   return updates;
 }
 
@@ -116,7 +129,7 @@ DocumentContent::Mergeable DocumentContent::mergeable() const {
   return all;
 }
 
-RangeSet DocumentContent::removal_of(const Mergeable& merged, const std::vector<std::size_t>& also, MonotonicMs now_ms,
+RangeSet DocumentContent::removal_of(const Mergeable& input, const Merged& merged, MonotonicMs now_ms,
                                      MonotonicMs away_ms) const {
   RangeSet::Entries entries;
   for (const Origin& origin : origins_)
@@ -125,10 +138,10 @@ RangeSet DocumentContent::removal_of(const Mergeable& merged, const std::vector<
     for (const std::uint64_t number : strokes)
       entries[number >> kSeqBits].second.push_back({number & kSeqMax, number & kSeqMax});
   };
-  for (const auto& strokes : merged.recent)
-    add(strokes);
-  for (const std::size_t position : also)
-    add(merged.earlier[position]);
+  for (std::size_t position = 0; position < merged.recent; ++position)
+    add(input.recent[position]);
+  for (const std::size_t position : merged.also)
+    add(input.earlier[position]);
   for (const yjs::UpdateCollector::Unfinished& update : collector_.unfinished()) {
     if (now_ms >= std::max(update.since_ms, away_ms) + kUnfinishedMs) add(update.strokes);
   }
@@ -143,9 +156,10 @@ std::size_t DocumentContent::kept_bytes() const {
 
 void DocumentContent::drop_updates() {
   dropped_ = true;
+  dropped_bytes_ = stored_bytes_;
   has_copy_ = false;
   std::vector<Stored>().swap(stored_);
-  stored_bytes_ = grown_bytes_ = parts_ = recent_ = 0;
+  stored_bytes_ = grown_bytes_ = recent_ = 0;
 }
 
 }  // namespace inkmesh::node

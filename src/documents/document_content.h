@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
@@ -15,6 +16,7 @@
 #include "inkmesh/stroke.h"
 #include "inkmesh/types.h"
 #include "yjs/clocks.h"
+#include "yjs/outline.h"
 #include "yjs/stroke_data.h"
 #include "yjs/summary.h"
 #include "yjs/update.h"
@@ -32,7 +34,7 @@ class DocumentContent {
   /// An update that has come in one or several strokes, and was not added yet.
   struct Arrived {
     SharedBytes bytes;
-    yjs::Update update;                  ///< refers to `bytes`
+    yjs::Outline outline;
     std::vector<std::uint64_t> strokes;  ///< see number_of()
     bool recent = false;                 ///< no merge, and no more than one stroke
     bool is_merge = false;
@@ -49,6 +51,11 @@ class DocumentContent {
     return summary_;
   }
 
+  /// The ranges of the last few deletions that people have made.
+  const std::deque<yjs::ClockRange>& last_deletions() const {
+    return last_deletions_;
+  }
+
   // ---- for people ---------------------------------------------------------------------------------------------------
 
   /// The content that somebody has: all that this state vector names, and all that has arrived here up to this number.
@@ -63,8 +70,18 @@ class DocumentContent {
   bool is_current(const Position& position) const {
     return position.arrived == last_arrived_;
   }
-  /// The updates that somebody there may lack: for newer_update().
-  std::vector<SharedBytes> after(const Position& position) const;
+  struct Updates {
+    std::vector<SharedBytes> all;
+    std::size_t bytes = 0;
+    std::size_t parts = 0;
+    /// The work of reading and merging them, in bytes.
+    std::size_t work() const {
+      constexpr std::size_t kUpdateBytes = 1'000;  // a short one takes as long as so many more
+      return bytes + all.size() * kUpdateBytes;
+    }
+  };
+  /// The updates that somebody there may lack: for yjs::combine().
+  Updates after(const Position& position) const;
 
   // ---- merging ------------------------------------------------------------------------------------------------------
 
@@ -79,6 +96,10 @@ class DocumentContent {
   void forget_growth() {
     grown_bytes_ = 0;
     has_copy_ = false;
+  }
+  /// Changes when something more has been deleted.
+  std::uint64_t deletions() const {
+    return deletions_;
   }
   /// Merges that have arrived.
   std::uint64_t merges() const {
@@ -97,17 +118,12 @@ class DocumentContent {
   Mergeable mergeable() const;
   /// The strokes that a merge replaces, as a removal. Also parts of updates that were never finished. `away_ms`: when a node was away
   /// last. It may have the other parts.
-  RangeSet removal_of(const Mergeable& merged, const std::vector<std::size_t>& also, MonotonicMs now_ms,
-                      MonotonicMs away_ms) const;
+  RangeSet removal_of(const Mergeable& input, const Merged& merged, MonotonicMs now_ms, MonotonicMs away_ms) const;
 
   // ---- memory -------------------------------------------------------------------------------------------------------
 
   std::size_t stored_bytes() const {
     return stored_bytes_;
-  }
-  /// Structs and deletions. To merge them all takes about 100 to 200 bytes for each.
-  std::size_t parts() const {
-    return parts_;
   }
   /// About the memory that it takes.
   std::size_t memory_bytes() const {
@@ -115,10 +131,15 @@ class DocumentContent {
   }
   /// The same without updates of which parts are missing.
   std::size_t kept_bytes() const;
+  /// The same if the updates had not been dropped: what limits.document limits.
+  std::size_t size() const {
+    return kept_bytes() + dropped_bytes_;
+  }
   /// Keeps the summary alone. To have the updates again, all strokes must be taken once more, after refill().
   void drop_updates();
   void refill() {
     dropped_ = false;
+    dropped_bytes_ = 0;
   }
   bool dropped() const {
     return dropped_;
@@ -153,12 +174,14 @@ class DocumentContent {
   bool has_copy_ = false;        ///< the same
   std::uint64_t merges_ = 0;
   MonotonicMs merge_awaited_ms_ = 0;  ///< until then
-  std::size_t parts_ = 0;             ///< of stored_
-  std::size_t recent_ = 0;            ///< the same
+  std::size_t recent_ = 0;            ///< of stored_
+  std::uint64_t deletions_ = 0;
+  std::deque<yjs::ClockRange> last_deletions_;
   std::uint64_t last_arrived_ = 0;
   RangeSet removed_;  ///< strokes whose updates were merged into others. Some may come later
   std::size_t useless_ = 0;
   bool dropped_ = false;
+  std::size_t dropped_bytes_ = 0;
 };
 
 }  // namespace inkmesh::node

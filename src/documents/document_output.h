@@ -6,10 +6,11 @@
 #include <string>
 #include <vector>
 
+#include "documents/document_message.h"
 #include "documents/document_stats.h"
 #include "inkmesh/event.h"
 #include "inkmesh/types.h"
-#include "server/server.h"
+#include "server/outgoing.h"
 
 namespace inkmesh::node {
 
@@ -32,11 +33,17 @@ struct DocumentOutput {
     ConnId conn = 0;
     bool paused = false;
   };
+  /// For a client with Dialect::request.
+  struct Answer {
+    ConnId conn = 0;
+    DocumentMessage message;
+  };
   std::vector<Event> events;        ///< for the core, in order
   std::vector<SendCredit> credits;  ///< for the core, at any time: documents have taken what it delivered
   std::vector<server::Outgoing> frames;
   std::vector<Close> closes;  ///< after the frames
   std::vector<Pause> pauses;
+  std::vector<Answer> answers;
   std::vector<DocumentJob> jobs;
 };
 

@@ -31,18 +31,15 @@ class EffectVisitor {
 
   void operator()(SendError& error) {
     if (is_http(error.conn)) return sink_.answer_http(std::move(error));
-    if (is_of_documents(error.conn)) return sink_.tell_documents(std::move(error));
     Outgoing& frames = answer(error);
     if (server::is_clients_mistake(error.code)) ++frames.mistakes;
   }
   void operator()(SendPresence& presence) {
-    if (is_of_documents(presence.conn)) return sink_.tell_documents(std::move(presence));
     add_frame(only(presence.conn), true, [&](std::string& out) { wire::append(out, presence); }).credit_bytes +=
         presence.credit_bytes;
   }
 
   void operator()(DeliverStrokes& deliver) {
-    if (is_document(deliver.strokes.front()->channel)) return sink_.tell_documents(std::move(deliver));
     if (!anyone_reads_text(deliver.to)) return;
     const Strokes& strokes = deliver.strokes;
     for (std::size_t next = 0; next < strokes.size();) {
@@ -53,7 +50,6 @@ class EffectVisitor {
     }
   }
   void operator()(DeliverSignals& deliver) {
-    if (is_document(deliver.channel)) return sink_.tell_documents(std::move(deliver));
     if (!anyone_reads_text(deliver.to)) return;
     for (const Signal& signal : deliver.signals) {
       // The credit is that of all signals. It goes with the first one, so that the others share its buffer.
@@ -62,14 +58,11 @@ class EffectVisitor {
     }
   }
   void operator()(SendPresenceChange& change) {
-    if (is_document(change.channel)) return sink_.tell_documents(std::move(change));
     if (!anyone_reads_text(change.to)) return;
     add_frame(change.to, false, [&](std::string& out) { wire::append(out, change); });
   }
 
   void operator()(SendGoAway& away) {
-    // A document stays where its people are. They are sent away, too.
-    if ((away.conn & kConnDocumentBit) != 0) return;
     add_frame(only(away.conn), false, [](std::string& out) { out += wire::encode_goaway(kSentAwayRetryMs); });
     sent_away_.push_back(std::move(away));
   }
@@ -92,9 +85,6 @@ class EffectVisitor {
     } else {
       if constexpr (std::is_constructible_v<HttpAnswer, Any>) {
         if (is_http(any.conn)) return sink_.answer_http(std::move(any));
-      }
-      if constexpr (std::is_constructible_v<DocumentNews, Any>) {
-        if (is_of_documents(any.conn)) return sink_.tell_documents(std::move(any));
       }
       answer(any);
     }
@@ -127,11 +117,6 @@ class EffectVisitor {
     return frames_.back();
   }
 
-  /// True for the connections of documents and of their people.
-  bool is_of_documents(ConnId conn) const {
-    return (conn & kConnDocumentBit) != 0 || sink_.documents_serve(conn);
-  }
-
   /// The list with this connection alone. Consecutive answers to one connection share it.
   const Recipients& only(ConnId conn) {
     if (!one_ || one_->front() != conn) one_ = std::make_shared<const std::vector<ConnId>>(1, conn);
@@ -149,8 +134,13 @@ class EffectVisitor {
 
 void apply_effects(Effects& effects, EffectSink& sink) {
   EffectVisitor visitor(sink);
-  for (Effect& effect : effects)
-    std::visit(visitor, effect);
+  for (Effect& effect : effects) {
+    if (auto news = take_document_news(effect)) {
+      sink.tell_documents(std::move(*news));
+    } else {
+      std::visit(visitor, effect);
+    }
+  }
   visitor.finish();
   effects.clear();
 }

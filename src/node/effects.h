@@ -24,8 +24,6 @@ class EffectSink {
   virtual void send_to_clients(std::vector<server::Outgoing>&& frames) = 0;
   virtual void answer_http(HttpAnswer&& answer) = 0;
   virtual void tell_documents(DocumentNews&& news) = 0;
-  /// See Documents::serves().
-  virtual bool documents_serve(ConnId conn) const = 0;
   /// Closes the connection once it has sent all earlier frames.
   virtual void close_client(ConnId conn, const std::string& reason) = 0;
   virtual void take_clients(const TakeClients& take) = 0;

@@ -71,7 +71,9 @@ Loop::Loop(Parts parts)
       document_transfers_(
           documents_, "http-" + parts_.core.hello().epoch,
           [this](ConnId conn, server::HttpResponse&& response) { parts_.server.answer(conn, std::move(response)); },
-          [this](Event&& event) { step(std::move(event)); }) {}
+          [this](Event&& event) { step(std::move(event)); }) {
+  documents_.apply({parts_.config.limits, parts_.config.documents});
+}
 
 void Loop::run() {
   pthread_setname_np(pthread_self(), "loop");
@@ -196,7 +198,7 @@ void Loop::check_memory() {
   }
   const std::uint64_t free_bytes = subscribers_max - std::min(subscribers_max, used);
   parts_.server.set_free_memory(free_bytes, nearly_full);
-  documents_.set_memory(free_bytes, parts_.config.limits.outbox_bytes, max / 4);
+  documents_.set_memory(free_bytes, max / 4);
   step(FreeMemory{free_bytes, used >= max});
 }
 
@@ -299,7 +301,7 @@ void Loop::step_documents() {
 
 void Loop::send_documents() {
   DocumentOutput output = documents_.take_output();
-  document_transfers_.take(output, now_.monotonic_ms);
+  document_transfers_.take(output.answers, now_.monotonic_ms);
   // Credit has no effects. If a subscriber goes on, the core's next_wakeup() is now.
   for (const SendCredit& credit : output.credits)
     step(credit);
@@ -315,18 +317,14 @@ void Loop::send_documents() {
 
 void Loop::handle_written(const std::vector<SendCredit>& written) {
   for (const SendCredit& one : written) {
-    if (documents_.serves(one.conn)) {
-      documents_.on_credit(one, now_.monotonic_ms);
-    } else {
-      step(one);
-    }
+    if (!documents_.on_credit(one, now_.monotonic_ms)) step(one);
   }
 }
 
 void Loop::handle(Mail&& mail) {
   if (auto* event = std::get_if<Event>(&mail)) {
-    const auto* const closed = std::get_if<ConnClosed>(event);
-    if (closed != nullptr && documents_.serves(closed->conn)) documents_.on_closed(closed->conn, now_.monotonic_ms);
+    if (const auto* const closed = std::get_if<ConnClosed>(event))
+      documents_.on_closed(closed->conn, now_.monotonic_ms);
     step(std::move(*event));
   } else if (const auto* written = std::get_if<std::vector<SendCredit>>(&mail)) {
     handle_written(*written);
@@ -352,6 +350,7 @@ void Loop::apply(const NewSettings& settings) {
   parts_.mesh.apply(settings.config.nodes, settings.key.get());
   const ClusterConfig before = std::exchange(parts_.config, settings.config);
   parts_.memory_max_bytes = settings.memory_max_bytes;
+  documents_.apply({settings.config.limits, settings.config.documents});
   parts_.rewriter.set_within_days(settings.config.storage.rewrite_within_days);
   next_health_ms_ = 0;  // the certificate may be another one
   step(LimitsChanged{settings.server.limits.channels_per_connection, settings.server.limits.outbox_bytes});
@@ -468,10 +467,6 @@ void Loop::answer_http(HttpAnswer&& answer) {
 
 void Loop::tell_documents(DocumentNews&& news) {
   documents_.take(std::move(news), now_.monotonic_ms);
-}
-
-bool Loop::documents_serve(ConnId conn) const {
-  return documents_.serves(conn);
 }
 
 void Loop::close_client(ConnId conn, const std::string& reason) {

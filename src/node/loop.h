@@ -118,7 +118,6 @@ class Loop : private EffectSink {
   void send_to_clients(std::vector<server::Outgoing>&& frames) override;
   void answer_http(HttpAnswer&& answer) override;
   void tell_documents(DocumentNews&& news) override;
-  bool documents_serve(ConnId conn) const override;
   void close_client(ConnId conn, const std::string& reason) override;
   void take_clients(const TakeClients& take) override;
   void submit(StoreRequest&& request) override;

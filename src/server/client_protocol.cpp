@@ -45,7 +45,7 @@ void ClientProtocol::apply(const ServerPolicy& policy) {
 // ---- names and tokens -----------------------------------------------------------------------------------------------
 
 std::optional<SendError> ClientProtocol::open(ClientState& client, wire::ClientHello&& hello) {
-  auto access = access::access_with(tokens_.get(), hello.token, wall_s());
+  auto access = access_with(client, hello.token);
   if (const auto* reason = std::get_if<std::string>(&access)) return refusal(ErrorCode::unauthorized, *reason);
   client.access = std::move(std::get<access::Access>(access));
   auto name = access::full_name(client.access, hello.client ? *hello.client : random_name());
@@ -60,6 +60,13 @@ std::optional<SendError> ClientProtocol::open(ClientState& client, wire::ClientH
   client.opened = true;
   sink_.control(ConnOpened{client.conn, client.name, client.share, client.user});
   return std::nullopt;
+}
+
+void ClientProtocol::open_without_rights(ClientState& client) {
+  client.access = {nullptr, std::make_shared<const Rights>()};
+  client.name = random_name();
+  client.opened = true;
+  sink_.control(ConnOpened{client.conn, client.name, client.share});
 }
 
 std::optional<SendError> ClientProtocol::renew(ClientState& client, const std::string& token) {
@@ -78,14 +85,12 @@ std::optional<SendError> ClientProtocol::renew(ClientState& client, const std::s
   return std::nullopt;
 }
 
-std::variant<access::Access, std::string> ClientProtocol::access_with(const std::optional<std::string>& token) const {
-  return access::access_with(tokens_.get(), token, wall_s());
-}
-
-const char* ClientProtocol::refusal_of(const access::Access& access) const {
-  if (tokens_ == nullptr) return nullptr;
-  if (access.token != nullptr) return tokens_->refusal(*access.token, wall_s());
-  return tokens_->anonymous()->none() ? "a token is required" : nullptr;
+std::variant<access::Access, std::string> ClientProtocol::access_with(const ClientState& client,
+                                                                      const std::optional<std::string>& token) const {
+  if (token || client.bearer.empty() || tokens_ == nullptr) return access::access_with(tokens_.get(), token, wall_s());
+  // A proxy may add a token of its own to the handshakes of anonymous clients.
+  const bool is_foreign = !tokens_->anonymous()->none() && !tokens_->has_signed(client.bearer);
+  return access::access_with(tokens_.get(), is_foreign ? std::nullopt : std::optional(client.bearer), wall_s());
 }
 
 const char* ClientProtocol::refresh(ClientState& client, MonotonicMs since_ms) {
@@ -94,7 +99,11 @@ const char* ClientProtocol::refresh(ClientState& client, MonotonicMs since_ms) {
     return nullptr;
   }
   const auto& anonymous = tokens_->anonymous();
-  if (!client.opened) return anonymous->none() && since_ms >= kHelloMs ? "a token is required" : nullptr;
+  if (!client.opened) {
+    const bool is_late =
+        since_ms >= kHelloMs && !std::holds_alternative<access::Access>(access_with(client, std::nullopt));
+    return is_late ? "a token is required" : nullptr;
+  }
   if (client.access.token != nullptr) return tokens_->refusal(*client.access.token, wall_s());
   if (anonymous->none()) return "a token is required";
   // Its name has no characters of its own.
@@ -130,9 +139,13 @@ std::optional<SendError> ClientProtocol::count(ClientState& client, CountsAs wha
                  std::clamp(bucket.wait_ms(rate, now_ms), kRateRetryMsMin, kRateRetryMsMax));
 }
 
-std::uint32_t ClientProtocol::count_late(ClientState& client, std::size_t publishes, MonotonicMs now_ms) const {
-  client.publishes.overdraw(publish_rate_, publishes, now_ms);
-  return client.publishes.wait_ms(publish_rate_, now_ms);
+std::uint32_t ClientProtocol::count_late(ClientState& client, CountsAs what, std::size_t count,
+                                         MonotonicMs now_ms) const {
+  const bool publish = what == CountsAs::publish;
+  TokenBucket& bucket = publish ? client.publishes : client.signals;
+  const Rate& rate = publish ? publish_rate_ : signal_rate_;
+  bucket.overdraw(rate, count, now_ms);
+  return bucket.wait_ms(rate, now_ms);
 }
 
 void ClientProtocol::set_author(Publish& publish, const ClientState& client) {
@@ -145,9 +158,8 @@ void ClientProtocol::set_author(SignalSent& sent, const ClientState& client) {
   sent.signal.user = client.access.user_id();
 }
 
-void ClientProtocol::set_author(OfClient& request, const ClientState& client) {
+void ClientProtocol::set_author(OfNewcomer& request, const ClientState& client) {
   request.client = client.name;
-  request.user = client.access.user_id();
   request.share = client.share;
 }
 

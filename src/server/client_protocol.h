@@ -112,12 +112,17 @@ class ClientProtocol {
 
   /// For a client that is not `opened`. `unauthorized` must end its connection.
   std::optional<SendError> open(ClientState& client, wire::ClientHello&& hello);
+  /// Opens a connection whose client has a token for each of its rooms, and none for the connection.
+  void open_without_rights(ClientState& client);
   /// Takes a new token. The connection, its name and its subscriptions stay.
   std::optional<SendError> renew(ClientState& client, const std::string& token);
-  /// For a client with several tokens. The rights that this one gives, or the reason why it gives none.
-  std::variant<access::Access, std::string> access_with(const std::optional<std::string>& token) const;
-  /// Why these rights do not hold any more; null: they do.
-  const char* refusal_of(const access::Access& access) const;
+  /// The rights that this token gives, or the reason why it gives none. Without a token, ClientState::bearer counts.
+  std::variant<access::Access, std::string> access_with(const ClientState& client,
+                                                        const std::optional<std::string>& token) const;
+  /// Null: the cluster has no `auth`.
+  const access::TokenChecker* tokens() const {
+    return tokens_.get();
+  }
   /// Checks what the request needs and has, and passes it on to the node. A client that has not introduced itself gets a name.
   template <typename Request>
   std::optional<SendError> pass_on(ClientState& client, Request request, MonotonicMs now_ms) {
@@ -135,8 +140,8 @@ class ClientProtocol {
     using Kind = std::conditional_t<std::is_constructible_v<Event, Request>, Event, DocumentRequest>;
     return pass_on(Allowed<Kind>(std::move(request)));
   }
-  /// Counts publishes of a client that knows no errors. They are taken in any case. Returns how long the client has to pause then.
-  std::uint32_t count_late(ClientState& client, std::size_t publishes, MonotonicMs now_ms) const;
+  /// Counts requests of a client that knows no errors. They are taken in any case. Returns how long the client has to pause then.
+  std::uint32_t count_late(ClientState& client, CountsAs what, std::size_t count, MonotonicMs now_ms) const;
 
   const NodeId& node() const {
     return node_;
@@ -149,10 +154,10 @@ class ClientProtocol {
   // Strokes and signals name their authors, which clients cannot choose.
   static void set_author(Publish& publish, const ClientState& client);
   static void set_author(SignalSent& sent, const ClientState& client);
-  static void set_author(OfClient& request, const ClientState& client);
+  static void set_author(OfNewcomer& request, const ClientState& client);
   template <typename Request>
-  static std::enable_if_t<!std::is_base_of_v<OfClient, Request>> set_author(Request& /*request*/,
-                                                                            const ClientState& /*client*/) {}
+  static std::enable_if_t<!std::is_base_of_v<OfNewcomer, Request>> set_author(Request& /*request*/,
+                                                                              const ClientState& /*client*/) {}
 
   std::optional<SendError> check(ClientState& client, const access::Access& access, Right right, CountsAs counts_as,
                                  const Channel& channel, MonotonicMs now_ms);

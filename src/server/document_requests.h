@@ -1,11 +1,14 @@
-// The requests of Yjs clients for the node's open documents. A client may have several documents open, and the same one twice: it tells
-// them apart by the names that it gives them.
+// What the server tells the node's documents about Yjs clients. A client may have several rooms open, and the same one twice: it tells
+// them apart by the names that it gives them. The server checks tokens and bytes, and reports the result. What the client is told
+// about it is decided in documents/person.h.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <variant>
 
@@ -13,92 +16,107 @@
 #include "server/client_requests.h"
 #include "yjs/awareness.h"
 #include "yjs/clocks.h"
-#include "yjs/update.h"
+#include "yjs/outline.h"
 
 namespace inkmesh::server {
 
-/// An update that every Yjs client can read.
-class CheckedUpdate {
- public:
+/// An update that Yjs clients can read.
+struct CheckedUpdate {
   /// The update, or the reason why it is refused.
   static std::variant<std::shared_ptr<const CheckedUpdate>, yjs::Refusal> check(std::string_view bytes) {
-    const std::shared_ptr<CheckedUpdate> checked(new CheckedUpdate(bytes));
-    auto read = yjs::read(checked->bytes_);
-    if (const auto* refusal = std::get_if<yjs::Refusal>(&read)) return *refusal;
-    checked->update_ = std::move(std::get<yjs::Update>(read));
-    return checked;
-  }
-  CheckedUpdate(const CheckedUpdate&) = delete;
-  CheckedUpdate& operator=(const CheckedUpdate&) = delete;
-
-  const std::string& bytes() const {
-    return bytes_;
-  }
-  const yjs::Update& update() const {
-    return update_;
+    auto outline = yjs::outline_of(bytes);
+    if (const auto* refusal = std::get_if<yjs::Refusal>(&outline)) return *refusal;
+    return std::make_shared<const CheckedUpdate>(
+        CheckedUpdate{std::string(bytes), std::move(std::get<yjs::Outline>(outline))});
   }
 
- private:
-  explicit CheckedUpdate(std::string_view bytes) : bytes_(bytes) {}
-
-  const std::string bytes_;
-  yjs::Update update_;  ///< refers to `bytes_`
+  std::string bytes;
+  yjs::Outline outline;
 };
 using CheckedUpdatePtr = std::shared_ptr<const CheckedUpdate>;
+
+/// The kinds of clients.
+enum class Dialect {
+  y_websocket,  ///< has one room. It takes the echo of an edit as its confirmation
+  hocuspocus,   ///< has several rooms, and counts the answers to its edits
+  request,      ///< an HTTP request that reads or stores a document
+};
+
+/// Why a client cannot stay in a room.
+struct Rejection {
+  std::uint16_t code = 0;  ///< of server/close_codes.h. From 4400 to 4499, the same attempt would fail again
+  std::string reason;      ///< for developers
+};
 
 /// The beginning of each request.
 struct OfDocument {
   ConnId conn = 0;
-  Channel channel;  ///< the document's drawing
-  std::string
-      name;  ///< as the client wrote it. Its answers begin with this. Empty: it has one document, and answers have no name
+  Channel channel;   ///< the document's drawing
+  std::string name;  ///< as a Hocuspocus client wrote it. Empty for other clients
 };
 
-/// A request that may be the first one of its connection.
-struct OfClient : OfDocument {
+/// A request that may be the first one for its name, or of its connection.
+struct OfNewcomer : OfDocument {
+  Dialect dialect = Dialect::y_websocket;
   ClientName client;
-  std::string user;         ///< see Stroke
   std::uint64_t share = 0;  ///< see ConnOpened
 };
 
-/// The first request for a document.
-struct OpenDocument : OfClient {};
-/// The client gets this message, in turn with those of the node.
-struct DocumentAnswer : OfClient {
-  std::string message;  ///< without the name
+/// The client has a valid token for the room, or needs none. This comes again with each token, and when its rights change.
+struct Admit : OfNewcomer {
+  std::string room;  ///< as the app names it
+  bool may_write = true;
+  std::string user;  ///< see Stroke
 };
+/// The client may not be in the room, or not any more.
+struct Deny : OfNewcomer {
+  Rejection rejection;
+};
+/// The client's token has expired. Its rights stay until Admit or Deny follows, or the connection ends.
+struct TokenExpired : OfDocument {};
+/// The client has left the room.
 struct CloseDocument : OfDocument {};
-/// The client wants what it lacks.
+
+/// Sync step 1: the client wants what it lacks.
 struct SyncRequest : OfDocument {
   yjs::StateVector vector;
+  bool may_be_old = false;  ///< a Hocuspocus client may have queued it while it had no connection
 };
-/// An update from a client.
-struct OfUpdate : OfDocument {
+/// An update from a client that may write.
+struct EditRequest : OfDocument {
   CheckedUpdatePtr update;
-  bool unasked = false;  ///< it is no answer to the node's sync step 1
-  bool confirm = false;  ///< the client wants to know when the edit is safe
+  bool is_step2 = false;  ///< the answer to the node's sync step 1: all that the client has, and the node lacks
 };
-struct EditRequest : OfUpdate {};
-/// A reader's client also sends updates. They tell what it knows, and nothing is stored.
-struct EditOfReader : OfUpdate {};
+/// An update that must not be stored, because its client may not write or because it is invalid.
+struct DroppedEdit : OfDocument {
+  std::variant<yjs::Outline, Rejection> update;
+  bool is_step2 = false;  ///< see EditRequest
+};
 struct AwarenessChange : OfDocument {
   yjs::AwarenessEntries entries;
+  std::size_t left_out = 0;  ///< see yjs::read_awareness()
 };
 /// The client wants the awareness of all people.
 struct AwarenessRequest : OfDocument {};
+/// Of a stateless message. Encoded, it fits into one signal.
+constexpr std::size_t kStatelessBytesMax = std::size_t{32} << 10;
+struct StatelessMessage : OfDocument {
+  std::optional<std::string> text;  ///< nothing: it was longer than kStatelessBytesMax
+};
 
-using DocumentRequest = std::variant<OpenDocument, DocumentAnswer, CloseDocument, SyncRequest, EditRequest,
-                                     EditOfReader, AwarenessChange, AwarenessRequest>;
+using DocumentRequest = std::variant<Admit, Deny, TokenExpired, CloseDocument, SyncRequest, EditRequest, DroppedEdit,
+                                     AwarenessChange, AwarenessRequest, StatelessMessage>;
 
 inline std::size_t vector_bytes(const SyncRequest& request) {
   return request.vector.size() * sizeof(yjs::Id);
 }
-inline std::size_t answer_bytes(const DocumentAnswer& answer) {
-  return answer.message.size();
-}
 template <typename Request>
 std::size_t update_bytes(const Request& request) {
-  return request.update->bytes().size() + request.update->update().parts() * sizeof(yjs::Struct);
+  return request.update->bytes.size() + request.update->outline.ranges() * sizeof(yjs::ClockRange);
+}
+inline std::size_t outline_bytes(const DroppedEdit& request) {
+  const auto* const outline = std::get_if<yjs::Outline>(&request.update);
+  return outline == nullptr ? 0 : outline->ranges() * sizeof(yjs::ClockRange);
 }
 inline std::size_t entry_bytes(const AwarenessChange& request) {
   std::size_t bytes = 0;
@@ -106,23 +124,32 @@ inline std::size_t entry_bytes(const AwarenessChange& request) {
     bytes += sizeof entry + entry.state.size();
   return bytes;
 }
+inline std::size_t text_bytes(const StatelessMessage& request) {
+  return request.text ? request.text->size() : 0;
+}
 
-// Clients know no error for too many edits. So these do not count for a rate here: the connection is not read for a while.
+// A client gets nothing of a document, and nothing of its own reaches others, unless Admit has let it in. So most requests need no
+// right: they also tell what a client has that is waiting for a token. Clients know no error for too many messages, so none counts for
+// a rate here.
 template <>
-inline constexpr Needs<OpenDocument> needs<OpenDocument>{Right::read, CountsAs::nothing, no_bytes, no_fault};
-template <>
-inline constexpr Needs<DocumentAnswer> needs<DocumentAnswer>{Right::none, CountsAs::nothing, answer_bytes, no_fault};
-template <>
-inline constexpr Needs<CloseDocument> needs<CloseDocument>{Right::none, CountsAs::nothing, no_bytes, no_fault};
-template <>
-inline constexpr Needs<SyncRequest> needs<SyncRequest>{Right::read, CountsAs::nothing, vector_bytes, no_fault};
+inline constexpr Needs<Admit> needs<Admit>{Right::read, CountsAs::nothing, no_bytes, no_fault};
 template <>
 inline constexpr Needs<EditRequest> needs<EditRequest>{Right::write, CountsAs::nothing, update_bytes, no_fault};
 template <>
-inline constexpr Needs<EditOfReader> needs<EditOfReader>{Right::read, CountsAs::nothing, update_bytes, no_fault};
+inline constexpr Needs<Deny> needs<Deny>{Right::none, CountsAs::nothing, no_bytes, no_fault};
 template <>
-inline constexpr Needs<AwarenessChange> needs<AwarenessChange>{Right::write, CountsAs::nothing, entry_bytes, no_fault};
+inline constexpr Needs<TokenExpired> needs<TokenExpired>{Right::none, CountsAs::nothing, no_bytes, no_fault};
 template <>
-inline constexpr Needs<AwarenessRequest> needs<AwarenessRequest>{Right::read, CountsAs::nothing, no_bytes, no_fault};
+inline constexpr Needs<CloseDocument> needs<CloseDocument>{Right::none, CountsAs::nothing, no_bytes, no_fault};
+template <>
+inline constexpr Needs<SyncRequest> needs<SyncRequest>{Right::none, CountsAs::nothing, vector_bytes, no_fault};
+template <>
+inline constexpr Needs<DroppedEdit> needs<DroppedEdit>{Right::none, CountsAs::nothing, outline_bytes, no_fault};
+template <>
+inline constexpr Needs<AwarenessChange> needs<AwarenessChange>{Right::none, CountsAs::nothing, entry_bytes, no_fault};
+template <>
+inline constexpr Needs<AwarenessRequest> needs<AwarenessRequest>{Right::none, CountsAs::nothing, no_bytes, no_fault};
+template <>
+inline constexpr Needs<StatelessMessage> needs<StatelessMessage>{Right::none, CountsAs::nothing, text_bytes, no_fault};
 
 }  // namespace inkmesh::server

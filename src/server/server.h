@@ -17,7 +17,9 @@
 #include "inkmesh/event.h"
 #include "inkmesh/types.h"
 #include "server/client_requests.h"
+#include "server/close_codes.h"
 #include "server/document_requests.h"
+#include "server/outgoing.h"
 
 namespace asio {
 class io_context;
@@ -25,28 +27,6 @@ class io_context;
 using SSL_CTX = struct ssl_ctx_st;
 
 namespace inkmesh::server {
-
-// Codes of close frames, with their names in IANA's registry (RFC 6455, section 11.7).
-constexpr std::uint16_t kCloseProtocolError = 1002;
-constexpr std::uint16_t kCloseUnsupportedData = 1003;
-constexpr std::uint16_t kCloseInvalidPayload = 1007;
-constexpr std::uint16_t kCloseMessageTooBig = 1009;
-constexpr std::uint16_t kCloseServiceRestart = 1012;
-constexpr std::uint16_t kCloseTryAgainLater = 1013;
-constexpr std::uint16_t kCloseUnauthorized = 4401;  ///< our own: the client has no valid token
-// For Yjs clients. After a code from 4400 to 4499 they do not come back (y-websocket, `shouldReconnect`).
-constexpr std::uint16_t kCloseBadRequest = 4400;  ///< no Yjs client sends that
-constexpr std::uint16_t kCloseForbidden = 4403;   ///< the client may not open the document
-constexpr std::uint16_t kCloseGone = 4410;        ///< the document was deleted
-constexpr std::uint16_t kCloseTooLarge = 4413;    ///< the client would send the same message again after 1009
-// After others they do.
-constexpr std::uint16_t kCloseExpired = 4501;  ///< the token has expired: the app gives the client another one
-
-/// Set in the ConnId of a client that reads binary frames. The counter does not reach it.
-constexpr ConnId kConnBinaryBit = ConnId{1} << 54;
-constexpr bool is_binary(ConnId conn) {
-  return (conn & kConnBinaryBit) != 0;
-}
 
 /// The settings that an operator may change while the server runs.
 struct ServerPolicy {
@@ -61,7 +41,6 @@ struct ServerPolicy {
 };
 
 class ClientProtocol;
-class CompressedFrames;
 struct ServerSettings;
 struct ServerSink;
 
@@ -168,18 +147,6 @@ struct ServerSink {
 /// Finds the response for a path ("/index.html") in memory. The caller owns it, and it outlives the server. `gzip`: the client
 /// accepts compressed ones.
 using HttpFiles = std::function<const HttpResponse*(const std::string& path, bool gzip)>;
-
-/// Frames for one or more connections. All of them share the buffer. If some read text frames and others binary ones, each
-/// kind needs an Outgoing of its own, with the same list.
-struct Outgoing {
-  std::shared_ptr<const std::vector<ConnId>> to;  ///< ascending, of any shards
-  SharedBytes frames;                             ///< whole WebSocket frames, see wire/frames.h
-  std::size_t credit_bytes = 0;  ///< returned for each connection with SendCredit once `frames` are sent; 0: none
-  std::uint32_t messages = 1;    ///< number of frames
-  std::uint32_t mistakes = 0;    ///< number of frames that refuse what a correct client does not send
-  bool binary = false;           ///< the frames are for those of `to` that read binary ones
-  std::shared_ptr<CompressedFrames> compressed = {};  ///< set by the server, if the frames are long enough
-};
 
 struct ServerStats {
   std::uint64_t connections = 0;  ///< open WebSockets

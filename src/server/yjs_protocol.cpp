@@ -3,13 +3,12 @@
 //     /yjs/team%207?token=...   y-websocket: the address names the room, and may have a token
 //     /yjs                      Hocuspocus: each message begins with the name of a room, whose first message has a token
 //
-// A client of y-websocket knows no errors: its connection ends with a code. A Hocuspocus client comes back after every code, so it
-// gets messages, and keeps its connection.
+// This file checks bytes and tokens, and turns them into the requests of document_requests.h. It answers nothing itself, but closes
+// connections.
 #include <algorithm>
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -25,17 +24,22 @@
 namespace inkmesh::server {
 namespace {
 
-constexpr std::size_t kMessageBytesMax = std::size_t{10} << 20;
 constexpr std::string_view kFolder = "/yjs/";
-/// An edit counts as a publish for each part of this size.
+/// An update counts as a publish for each part of this size, also if it has no news: it takes time to check it.
 constexpr std::size_t kPublishBytes = std::size_t{64} << 10;
 constexpr std::size_t kRoomBytesMax = 1'000;
+constexpr std::size_t kMessagesOfFrameMax = 64;
+/// A Hocuspocus client has so long for its first valid token. Apps fetch it after they have connected, or open a document later.
+constexpr MonotonicMs kFirstTokenMs = 60'000;
 /// A client whose token has expired is asked for another one, and has so long to send it.
 constexpr std::int64_t kRenewalS = 10;
 /// For so long, and for so many clients, a shard knows that a message was too large.
 constexpr MonotonicMs kTooLargeMs = 60'000;
 constexpr std::size_t kTooLargeMax = 1'000;
-constexpr const char* kRoomForbidden = "the client may not open this room any more";
+
+constexpr std::string_view kRoomForbidden = "the client may not open this room any more";
+constexpr std::string_view kAuthIsNew = "the cluster has auth now: send a token";
+constexpr std::string_view kNoToken = "no valid token has come within 60 s";
 
 /// Nothing: the address has none, or none that can be read.
 std::optional<std::string> token_in(std::string_view target) {
@@ -49,30 +53,50 @@ std::optional<std::string> token_in(std::string_view target) {
 }
 
 Reply close_with(std::uint16_t code, std::string_view reason) {
-  constexpr std::size_t reason_bytes_max = 120;  // of a close frame
   Reply reply;
   reply.close_code = code;
-  reply.close_reason = reason.substr(0, reason_bytes_max);
+  reply.close_reason = reason;
   return reply;
 }
 
-/// A client with an expired token comes back with a new one.
-std::uint16_t close_code_for(std::string_view refused_token) {
-  return refused_token == access::kExpired ? kCloseExpired : kCloseUnauthorized;
+/// True if the client's next token is likely to be accepted.
+bool needs_new_token(std::string_view reason) {
+  return reason == access::kExpired || reason == kAuthIsNew;
 }
 
+std::uint16_t close_code_for(std::string_view reason) {
+  if (reason == kNoToken) return kCloseNoToken;
+  return needs_new_token(reason) ? kCloseExpired : kCloseUnauthorized;
+}
+
+/// The rights of a client in one room.
 struct Room {
+  explicit Room(std::string_view its_name) : name(its_name), drawing(yjs::drawing_of_room(its_name)) {}
+
+  bool may(Right right) const {
+    return access.may(right, drawing);
+  }
+  static access::Access no_access() {
+    return {nullptr, std::make_shared<const Rights>()};
+  }
+
   std::string name;  ///< as the app calls it
   Channel drawing;
-  access::Access access;     ///< to this room alone
-  std::int64_t asked_s = 0;  ///< when the client was first asked for another token; 0: it was not
+  access::Access access = no_access();
+  std::int64_t asked_s = 0;  ///< when the client was asked for another token; 0: it was not
 };
 
 struct YjsState : ProtocolState {
-  std::map<std::string, Room> rooms;  ///< as the client names them. With y-websocket there is one, without a name
-  bool has_names = false;             ///< it is a Hocuspocus client
-  std::set<std::string> denied;       ///< rooms that it may not open
+  using Rooms = std::map<std::string, Room>;
+
+  Rooms rooms;  ///< as the client names them. With y-websocket there is one, without a name
+  Dialect dialect = Dialect::y_websocket;
+  bool was_admitted = false;  ///< to some room
+  /// The socket of a Hocuspocus client queues messages while it connects. It sends them behind the tokens and sync steps 1 of its providers,
+  /// when it gets its first message. So they have all come when the client answers one.
+  bool has_answered = false;
 };
+using NamedRoom = YjsState::Rooms::value_type;
 
 YjsState& state_of(const ClientState& client) {
   return static_cast<YjsState&>(*client.own);
@@ -82,59 +106,61 @@ class YjsProtocol : public ClientProtocol {
  public:
   using ClientProtocol::ClientProtocol;
 
-  Reply on_open(ClientState& client, const std::string& target, MonotonicMs now_ms) override {
+  Reply on_open(ClientState& client, const std::string& target, MonotonicMs /*now_ms*/) override {
     client.own = std::make_unique<YjsState>();
     const std::string_view path = path_of(target);
-    state_of(client).has_names = path.size() < kFolder.size();
-    if (state_of(client).has_names) return {};
-    std::string room;
-    const bool is_valid = append_percent_decoded(room, path.substr(kFolder.size()));
-    if (!is_valid || room.empty() || room.size() > kRoomBytesMax) {
+    if (path.size() < kFolder.size()) {
+      state_of(client).dialect = Dialect::hocuspocus;
+      return {};
+    }
+    std::string name;
+    const bool is_valid = append_percent_decoded(name, path.substr(kFolder.size()));
+    if (!is_valid || name.empty() || name.size() > kRoomBytesMax) {
       return close_with(kCloseBadRequest, "the address must end with the room's name, of 1 to 1000 bytes");
     }
-    const auto refused = enter(client, {}, room, token_in(target), now_ms);
-    if (!refused) return {};
-    return close_with(refused->code == ErrorCode::unauthorized ? close_code_for(refused->message) : code_of(*refused),
-                      refused->message);
+    Room room(name);
+    if (const auto rejection = take_token(client, room, token_in(target)))
+      return close_with(rejection->code, rejection->reason);
+    return admit(client, *state_of(client).rooms.emplace("", std::move(room)).first);
   }
 
   Reply on_message(ClientState& client, std::string_view bytes, MonotonicMs now_ms) override {
-    std::string name;
-    if (state_of(client).has_names) {
-      const auto named = yjs::parse_named(bytes);
-      if (const auto* refusal = std::get_if<yjs::Refusal>(&named)) return close_with(kCloseBadRequest, refusal->reason);
-      name = std::get<yjs::NamedMessage>(named).name;
-      bytes = std::get<yjs::NamedMessage>(named).message;
-    }
-    const auto message = yjs::parse_message(bytes);
-    if (const auto* refusal = std::get_if<yjs::Refusal>(&message)) return close_with(kCloseBadRequest, refusal->reason);
-    return std::visit([&](const auto& one) { return handle(client, name, one, now_ms); },
-                      std::get<yjs::ClientMessage>(message));
+    if (state_of(client).dialect == Dialect::y_websocket) return handle_all(client, bytes, now_ms);
+    const auto named = yjs::parse_named(bytes);
+    if (const auto* refusal = std::get_if<yjs::Refusal>(&named)) return close_with(kCloseBadRequest, refusal->reason);
+    const auto parsed = yjs::parse_message(std::get<yjs::NamedMessage>(named).message);
+    if (const auto* refusal = std::get_if<yjs::Refusal>(&parsed)) return close_with(kCloseBadRequest, refusal->reason);
+    return handle_named(client, std::string(std::get<yjs::NamedMessage>(named).name),
+                        std::get<yjs::ClientMessage>(parsed), now_ms);
   }
 
-  void on_leaving(ClientState& client, MonotonicMs now_ms) override {
-    for (const auto& [name, room] : state_of(client).rooms)
-      ask(client, name, CloseDocument{}, now_ms);
+  void on_leaving(ClientState& client, MonotonicMs /*now_ms*/) override {
+    // If the node is too busy for this, the person's cursor stays as after a lost connection.
+    for (const NamedRoom& room : state_of(client).rooms)
+      report(client, room, CloseDocument{});
   }
 
   const char* refresh(ClientState& client, MonotonicMs since_ms) override {
-    if (client.own != nullptr && state_of(client).has_names && client.opened) return renew_rooms(client);
-    if (const char* const reason = ClientProtocol::refresh(client, since_ms)) return reason;
     if (client.own == nullptr) return nullptr;
-    for (auto& [name, room] : state_of(client).rooms) {
-      room.access = client.access.to_room(room.name, room.drawing);
-      if (!room.access.may(Right::read, room.drawing)) return kRoomForbidden;
+    YjsState& state = state_of(client);
+    const bool needs_token = tokens() != nullptr && tokens()->anonymous()->none();
+    if (needs_token && !state.was_admitted && since_ms >= kFirstTokenMs) return kNoToken.data();
+    client.access.token = nullptr;
+    for (NamedRoom& room : state.rooms) {
+      if (const char* const reason = room.second.may(Right::read) ? review(client, room) : nullptr) return reason;
+      watch_expiry(client, room.second);
     }
     return nullptr;
   }
   std::uint16_t refusal_code(const char* reason) const override {
-    return close_code_for(reason);
+    return reason == kBusy ? kCloseTryAgainLater : close_code_for(reason);
   }
 
   /// A page sends its whole copy of the document if it reads that from IndexedDB while it is connected. The next connection begins with
   /// the difference. So a client of y-websocket is stopped only by its second message over the limit.
   bool may_shorten(const ClientState& client, MonotonicMs now_ms) override {
-    if (client.own == nullptr || state_of(client).has_names || state_of(client).rooms.empty()) return false;
+    if (client.own == nullptr || state_of(client).dialect != Dialect::y_websocket || state_of(client).rooms.empty())
+      return false;
     for (auto next = too_large_.begin(); next != too_large_.end();)
       next = now_ms >= next->second + kTooLargeMs ? too_large_.erase(next) : std::next(next);
     return too_large_.size() < kTooLargeMax && too_large_.try_emplace(place_of(client), now_ms).second;
@@ -145,219 +171,231 @@ class YjsProtocol : public ClientProtocol {
   }
 
  private:
+  static constexpr std::string_view kBusy = "the node is too busy";
+
   /// The address and the room of a client of y-websocket.
   using Place = std::pair<std::uint64_t, Channel>;
   static Place place_of(const ClientState& client) {
     return {client.share, state_of(client).rooms.begin()->second.drawing};
   }
 
-  static std::uint16_t code_of(const SendError& error) {
-    switch (error.code) {
-      case ErrorCode::unauthorized:
-        return kCloseUnauthorized;
-      case ErrorCode::forbidden:
-        return kCloseForbidden;
-      case ErrorCode::unavailable:
-        return kCloseTryAgainLater;
-      default:
-        return kCloseBadRequest;
-    }
-  }
-
-  // ---- rooms --------------------------------------------------------------------------------------------------------
-
-  /// Opens the room's document. Returns why the client may not.
-  std::optional<SendError> enter(ClientState& client, const std::string& name, std::string_view room,
-                                 const std::optional<std::string>& token, MonotonicMs now_ms) {
-    access::Access access;
-    if (client.opened) {
-      auto of_token = access_with(token);
-      if (const auto* reason = std::get_if<std::string>(&of_token)) {
-        return SendError{0, std::nullopt, ErrorCode::unauthorized, *reason};
-      }
-      access = std::move(std::get<access::Access>(of_token));
-    } else {
-      wire::ClientHello hello;
-      hello.token = token;
-      if (auto refused = open(client, std::move(hello))) return refused;
-      access = client.access;
-    }
-    YjsState& state = state_of(client);
-    const Channel drawing = yjs::drawing_of_room(room);
-    const auto [entered, is_new] =
-        state.rooms.insert_or_assign(name, Room{std::string(room), drawing, access.to_room(room, drawing)});
-    if (!is_new && entered->second.access.may(Right::read, drawing)) return std::nullopt;
-    if (!is_new) return SendError{0, std::nullopt, ErrorCode::forbidden, kRoomForbidden};
-    auto refused = ask(client, name, OpenDocument{}, now_ms);
-    if (refused) state.rooms.erase(name);
-    return refused;
-  }
-
+  /// Passes a request on to the node. If that is too busy, the connection is closed: the client comes back, and syncs again.
   template <typename Request>
-  std::optional<SendError> ask(ClientState& client, const std::string& name, Request request, MonotonicMs now_ms) {
-    const Room& room = state_of(client).rooms.at(name);
-    request.channel = room.drawing;
-    request.name = name;
-    return pass_on(client, room.access, std::move(request), now_ms);
+  Reply report(ClientState& client, const NamedRoom& room, Request request) {
+    if (!client.opened) open_without_rights(client);
+    request.name = room.first;
+    request.channel = room.second.drawing;
+    if constexpr (std::is_base_of_v<OfNewcomer, Request>) request.dialect = state_of(client).dialect;
+    const auto refused = pass_on(client, room.second.access, std::move(request), 0);
+    return refused ? close_with(kCloseTryAgainLater, refused->message) : Reply{};
   }
 
-  /// A message for a Hocuspocus client. The node sends it, because nothing may come between the parts of a long message. A client
-  /// without any document gets it at once.
-  Reply tell(ClientState& client, const std::string& name, std::string message, MonotonicMs now_ms) {
-    DocumentAnswer answer;
-    answer.message = std::move(message);
-    answer.name = name;
-    answer.channel = yjs::drawing_of_room(yjs::document_of(name));
-    if (!client.opened) return Reply{yjs::with_name(name, answer.message), true};
-    const auto refused = pass_on(client, std::move(answer), now_ms);
-    return refused ? close_with(code_of(*refused), refused->message) : Reply{};
+  // ---- rights -------------------------------------------------------------------------------------------------------
+
+  /// Gives the room the rights of this token. Returns why the client may not enter.
+  std::optional<Rejection> take_token(const ClientState& client, Room& room,
+                                      const std::optional<std::string>& token) const {
+    const auto checked = access_with(client, token);
+    if (const auto* reason = std::get_if<std::string>(&checked)) return Rejection{close_code_for(*reason), *reason};
+    room.access = std::get<access::Access>(checked).to_room(room.name, room.drawing);
+    room.asked_s = 0;
+    if (room.may(Right::read)) return std::nullopt;
+    return Rejection{kCloseForbidden, denial(room.access, verb_of(Right::read), room.drawing)};
   }
 
-  void leave(ClientState& client, const std::string& name, MonotonicMs now_ms) {
-    if (state_of(client).rooms.count(name) == 0) return;
-    ask(client, name, CloseDocument{}, now_ms);
-    state_of(client).rooms.erase(name);
+  Reply admit(ClientState& client, const NamedRoom& room) {
+    state_of(client).was_admitted = true;
+    Admit request;
+    request.room = room.second.name;
+    request.may_write = room.second.may(Right::write);
+    request.user = room.second.access.user_id();
+    Reply reply = report(client, room, std::move(request));
+    watch_expiry(client, room.second);
+    return reply;
   }
 
-  /// Takes over the present rights of clients without a token. Returns why the client may not stay in the room; null: it may.
-  const char* refresh_rights(Room& room) const {
-    if (const char* const reason = refusal_of(room.access)) return reason;
-    if (room.access.token != nullptr) return nullptr;
-    const auto anonymous = access_with(std::nullopt);
-    const auto* const access = std::get_if<access::Access>(&anonymous);
-    if (access == nullptr) return kRoomForbidden;
-    room.access = access->to_room(room.name, room.drawing);
-    return room.access.may(Right::read, room.drawing) ? nullptr : kRoomForbidden;
+  Reply deny(ClientState& client, NamedRoom& room, Rejection rejection) {
+    room.second.access = Room::no_access();
+    Deny request;
+    request.rejection = std::move(rejection);
+    return report(client, room, std::move(request));
   }
 
-  /// Asks for new tokens in place of expired ones, and closes documents whose client has no right to them any more. The result is that of
-  /// refresh(): clients of release 2 send a new token only on a new connection.
-  const char* renew_rooms(ClientState& client) {
-    std::map<std::string, Room>& rooms = state_of(client).rooms;
-    access::TokenPtr next;
-    for (auto one = rooms.begin(); one != rooms.end();) {
-      const std::string name = one->first;
-      Room& room = (one++)->second;
-      const char* const reason = refresh_rights(room);
-      if (reason != nullptr && reason != access::kExpired) {
-        leave(client, name, 0);
-        tell(client, name, yjs::encode(yjs::Denied{reason}), 0);
-        continue;
-      }
-      const access::TokenPtr& token = room.access.token;
-      if (token != nullptr && (next == nullptr || token->expires_s < next->expires_s)) next = token;
-      if (reason == nullptr) continue;
-      if (room.asked_s == 0) room.asked_s = wall_s();
-      if (wall_s() >= room.asked_s + kRenewalS) return reason;
-      tell(client, name, yjs::encode(yjs::TokenWanted{}), 0);
+  /// The server calls refresh() when the connection's token expires. That is the first of its rooms' tokens to do so.
+  static void watch_expiry(ClientState& client, const Room& room) {
+    const access::TokenPtr& token = room.access.token;
+    access::TokenPtr& first = client.access.token;
+    if (token != nullptr && (first == nullptr || token->expires_s < first->expires_s)) first = token;
+  }
+
+  /// Takes over the present settings. Returns why the client may not stay in the room; null: it may.
+  const char* update_rights(Room& room) const {
+    if (tokens() == nullptr) {
+      room.access = {};
+      return nullptr;
     }
-    // The server looks again when this one expires.
-    client.access.token = next;
-    return nullptr;
+    if (room.access.rights == nullptr) return kAuthIsNew.data();
+    if (room.access.token != nullptr) return tokens()->refusal(*room.access.token, wall_s());
+    room.access = access::Access{nullptr, tokens()->anonymous()}.to_room(room.name, room.drawing);
+    return room.may(Right::read) ? nullptr : kRoomForbidden.data();
   }
 
-  // ---- messages -----------------------------------------------------------------------------------------------------
-
-  /// The end of a request that was refused.
-  Reply refuse(const SendError& error) {
-    return close_with(code_of(error), error.message);
+  /// Reports what has changed about the rights in a room. The result is that of refresh().
+  const char* review(ClientState& client, NamedRoom& named) {
+    Room& room = named.second;
+    const bool could_write = room.may(Right::write);
+    const char* const reason = update_rights(room);
+    Reply reply;
+    if (reason == nullptr) {
+      if (room.may(Right::write) != could_write) reply = admit(client, named);
+    } else if (state_of(client).dialect == Dialect::y_websocket) {
+      return reason;
+    } else if (reason != access::kExpired) {
+      if (reason == kAuthIsNew) return reason;
+      reply = deny(client, named, {kCloseUnauthorized, reason});
+    } else if (room.asked_s == 0) {
+      room.asked_s = wall_s();
+      reply = report(client, named, TokenExpired{});
+    } else if (wall_s() >= room.asked_s + kRenewalS) {
+      return reason;  // clients of release 2 send a new token only on a new connection
+    }
+    return reply.close_code == 0 ? nullptr : kBusy.data();
   }
 
-  Reply handle(ClientState& client, const std::string& name, const yjs::TokenSent& sent, MonotonicMs now_ms) {
-    if (!state_of(client).has_names) return {};
-    return enter_named(client, name, sent.token, now_ms);
+  // ---- frames -------------------------------------------------------------------------------------------------------
+
+  /// A frame of y-websocket. Bytes behind a message that are no further message are ignored.
+  Reply handle_all(ClientState& client, std::string_view bytes, MonotonicMs now_ms) {
+    if (state_of(client).rooms.empty()) return {};  // it was refused
+    const NamedRoom& room = *state_of(client).rooms.begin();
+    Reply all;
+    for (std::size_t count = 0; count == 0 || !bytes.empty(); ++count) {
+      const auto parsed = yjs::take_message(bytes);
+      if (const auto* refusal = std::get_if<yjs::Refusal>(&parsed))
+        return count == 0 ? close_with(kCloseBadRequest, refusal->reason) : all;
+      if (count == kMessagesOfFrameMax) return close_with(kCloseBadRequest, "a frame has more than 64 messages");
+      Reply reply = handle_in(client, room, std::get<yjs::ClientMessage>(parsed), now_ms);
+      if (reply.close_code != 0) return reply;
+      all.pause_ms = std::max(all.pause_ms, reply.pause_ms);
+    }
+    return all;
   }
-  Reply enter_named(ClientState& client, const std::string& name, std::string_view token_text, MonotonicMs now_ms) {
-    const std::string_view room = yjs::document_of(name);
+
+  /// A message of Hocuspocus. What comes before the token or sync step 1 of its room is dropped: the sync that follows has it.
+  Reply handle_named(ClientState& client, const std::string& name, const yjs::ClientMessage& message,
+                     MonotonicMs now_ms) {
+    if (const auto* const sent = std::get_if<yjs::TokenSent>(&message)) return enter(client, name, sent->token);
     YjsState& state = state_of(client);
-    const auto deny = [&](std::string_view reason) {
-      leave(client, name, now_ms);
-      if (state.denied.size() < limits().channels_per_connection) state.denied.insert(name);
-      return tell(client, name, yjs::encode(yjs::Denied{reason}), now_ms);
-    };
-    if (room.empty() || name.size() > kRoomBytesMax) return deny("the room's name must have 1 to 1000 bytes");
-    if (state.rooms.count(name) == 0 && state.rooms.size() >= limits().channels_per_connection) {
-      return deny("too many documents on one connection");
+    // Clients of release 2 begin with this if they have no token.
+    if (std::holds_alternative<yjs::SyncStep1>(message) && state.rooms.count(name) == 0) {
+      Reply reply = enter(client, name, {});
+      if (reply.close_code != 0) return reply;
     }
-    const auto token = token_text.empty() ? std::nullopt : std::optional(std::string(token_text));
-    if (const auto refused = enter(client, name, room, token, now_ms)) {
-      return refused->code == ErrorCode::unavailable ? refuse(*refused) : deny(refused->message);
+    const auto room = state.rooms.find(name);
+    if (room == state.rooms.end()) return {};
+    if (!std::holds_alternative<yjs::DocumentClosed>(message)) return handle_in(client, *room, message, now_ms);
+    // This may be from a provider that has been replaced by another one, as React does in its strict mode.
+    if (!state.has_answered && room->second.may(Right::read)) return {};
+    Reply reply = report(client, *room, CloseDocument{});
+    state.rooms.erase(room);
+    return reply;
+  }
+
+  Reply enter(ClientState& client, const std::string& name, std::string_view token) {
+    if (name.size() > kRoomBytesMax) return turn_away(client, name, "the room's name must have 1 to 1000 bytes");
+    YjsState::Rooms& rooms = state_of(client).rooms;
+    if (rooms.count(name) == 0 && rooms.size() >= limits().documents_per_connection) {
+      return turn_away(client, name,
+                       "too many documents on one connection: limits.documents_per_connection is " +
+                           std::to_string(limits().documents_per_connection));
     }
-    state.denied.erase(name);
-    const Room& entered = state.rooms.at(name);
-    if (client.access.token == nullptr) client.access.token = entered.access.token;
-    return tell(client, name, yjs::encode(yjs::Authenticated{!entered.access.may(Right::write, entered.drawing)}),
-                now_ms);
+    const auto [entry, is_new] = rooms.try_emplace(name, yjs::document_of(name));
+    NamedRoom& room = *entry;
+    if (!is_new && !room.second.may(Right::read)) state_of(client).has_answered = true;
+    auto rejection = take_token(client, room.second, token.empty() ? std::nullopt : std::optional(std::string(token)));
+    return rejection ? deny(client, room, std::move(*rejection)) : admit(client, room);
   }
-  Reply handle(ClientState& client, const std::string& name, const yjs::DocumentClosed& /*closed*/,
-               MonotonicMs now_ms) {
-    YjsState& state = state_of(client);
-    if (!state.has_names || state.rooms.count(name) == 0) return {};
-    const auto refused = ask(client, name, CloseDocument{}, now_ms);
-    state.rooms.erase(name);
-    return refused ? refuse(*refused) : Reply{};
+
+  /// Denies a room, and remembers nothing of it.
+  Reply turn_away(ClientState& client, const std::string& name, std::string reason) {
+    if (name.size() > kFrameBytesMax) return close_with(kCloseBadRequest, reason);
+    NamedRoom room(name, Room(yjs::document_of(name)));
+    Reply reply = deny(client, room, {kCloseBadRequest, std::move(reason)});
+    return reply.close_code != 0 ? reply : report(client, room, CloseDocument{});
   }
-  Reply handle(ClientState& client, const std::string& name, const yjs::SyncStep1& step, MonotonicMs now_ms) {
+
+  // ---- messages in a room -------------------------------------------------------------------------------------------
+
+  Reply handle_in(ClientState& client, const NamedRoom& room, const yjs::ClientMessage& message, MonotonicMs now_ms) {
+    return std::visit([&](const auto& one) { return handle(client, room, one, now_ms); }, message);
+  }
+
+  Reply handle(ClientState& client, const NamedRoom& room, const yjs::SyncStep1& step, MonotonicMs /*now_ms*/) {
     auto vector = yjs::read_state_vector(step.vector);
     if (const auto* refusal = std::get_if<yjs::Refusal>(&vector)) return close_with(kCloseBadRequest, refusal->reason);
-    const YjsState& state = state_of(client);
-    // Hocuspocus clients of release 2 begin with this if they have no token.
-    if (state.has_names && state.rooms.count(name) == 0 && state.denied.count(name) == 0) {
-      Reply reply = enter_named(client, name, {}, now_ms);
-      if (state.rooms.count(name) == 0 || reply.close_code != 0) return reply;
-    }
     SyncRequest request;
+    request.may_be_old = !state_of(client).has_answered;
     request.vector = std::move(std::get<yjs::StateVector>(vector));
-    return ask_in_room(client, name, std::move(request), now_ms);
+    return report(client, room, std::move(request));
   }
-  Reply handle(ClientState& client, const std::string& name, const yjs::SyncStep2& step, MonotonicMs now_ms) {
-    return edit(client, name, step.update, false, now_ms);
+  Reply handle(ClientState& client, const NamedRoom& room, const yjs::SyncStep2& step, MonotonicMs now_ms) {
+    YjsState& state = state_of(client);
+    state.has_answered = true;
+    if (state.dialect == Dialect::y_websocket) too_large_.erase(place_of(client));
+    return edit(client, room, step.update, true, now_ms);
   }
-  Reply handle(ClientState& client, const std::string& name, const yjs::Edit& one, MonotonicMs now_ms) {
-    return edit(client, name, one.update, true, now_ms);
+  Reply handle(ClientState& client, const NamedRoom& room, const yjs::Edit& one, MonotonicMs now_ms) {
+    return edit(client, room, one.update, false, now_ms);
   }
-  Reply handle(ClientState& client, const std::string& name, const yjs::AwarenessSent& sent, MonotonicMs now_ms) {
-    auto entries = yjs::read_awareness(sent.entries);
-    if (const auto* refusal = std::get_if<yjs::Refusal>(&entries)) return close_with(kCloseBadRequest, refusal->reason);
+  Reply handle(ClientState& client, const NamedRoom& room, const yjs::AwarenessSent& sent, MonotonicMs /*now_ms*/) {
     AwarenessChange change;
+    auto entries = yjs::read_awareness(sent.entries, &change.left_out);
+    if (const auto* refusal = std::get_if<yjs::Refusal>(&entries)) return close_with(kCloseBadRequest, refusal->reason);
     change.entries = std::move(std::get<yjs::AwarenessEntries>(entries));
-    return ask_in_room(client, name, std::move(change), now_ms);
+    return report(client, room, std::move(change));
   }
-  Reply handle(ClientState& client, const std::string& name, const yjs::AwarenessWanted& /*wanted*/,
-               MonotonicMs now_ms) {
-    return ask_in_room(client, name, AwarenessRequest{}, now_ms);
+  Reply handle(ClientState& client, const NamedRoom& room, const yjs::AwarenessWanted& /*wanted*/,
+               MonotonicMs /*now_ms*/) {
+    return report(client, room, AwarenessRequest{});
+  }
+  Reply handle(ClientState& client, const NamedRoom& room, const yjs::Stateless& stateless, MonotonicMs now_ms) {
+    if (state_of(client).dialect != Dialect::hocuspocus) return {};
+    StatelessMessage message;
+    if (stateless.text.size() <= kStatelessBytesMax) message.text = stateless.text;
+    Reply reply = report(client, room, std::move(message));
+    reply.pause_ms = count_late(client, CountsAs::signal, 1, now_ms);
+    return reply;
   }
   /// Messages for other servers, and those of later clients.
   template <typename Other>
-  Reply handle(ClientState& /*client*/, const std::string& /*name*/, const Other& /*other*/, MonotonicMs /*now_ms*/) {
+  Reply handle(ClientState& /*client*/, const NamedRoom& /*room*/, const Other& /*other*/, MonotonicMs /*now_ms*/) {
     return {};
   }
 
-  /// A room that the client may not open gets no answers. What a reader may not send is dropped, because its app may not know that.
-  template <typename Request>
-  Reply ask_in_room(ClientState& client, const std::string& name, Request request, MonotonicMs now_ms) {
-    if (state_of(client).rooms.count(name) == 0) return {};
-    const auto refused = ask(client, name, std::move(request), now_ms);
-    return refused && refused->code != ErrorCode::forbidden ? refuse(*refused) : Reply{};
+  Reply edit(ClientState& client, const NamedRoom& room, std::string_view update, bool is_step2, MonotonicMs now_ms) {
+    Reply reply = room.second.may(Right::write) ? store(client, room, update, is_step2)
+                                                : drop(client, room, yjs::outline_of(update), is_step2);
+    reply.pause_ms = count_late(client, CountsAs::publish, update.size() / kPublishBytes, now_ms);
+    return reply;
   }
 
-  /// `unasked`: see OfUpdate.
-  Reply edit(ClientState& client, const std::string& name, std::string_view update, bool unasked, MonotonicMs now_ms) {
-    const YjsState& state = state_of(client);
-    const auto room = state.rooms.find(name);
-    if (room == state.rooms.end()) return {};
-    if (!unasked && !state.has_names) too_large_.erase(place_of(client));
+  Reply store(ClientState& client, const NamedRoom& room, std::string_view update, bool is_step2) {
     auto checked = CheckedUpdate::check(update);
-    if (const auto* refusal = std::get_if<yjs::Refusal>(&checked)) {
-      if (state.has_names) return tell(client, name, yjs::encode(yjs::SyncStatus{false}), now_ms);
-      return close_with(refusal->too_large ? kCloseTooLarge : kCloseBadRequest, refusal->reason);
+    if (const auto* refusal = std::get_if<yjs::Refusal>(&checked)) return drop(client, room, *refusal, is_step2);
+    return report(client, room, EditRequest{{}, std::move(std::get<CheckedUpdatePtr>(checked)), is_step2});
+  }
+
+  Reply drop(ClientState& client, const NamedRoom& room, std::variant<yjs::Outline, yjs::Refusal> update,
+             bool is_step2) {
+    DroppedEdit dropped;
+    dropped.is_step2 = is_step2;
+    if (const auto* refusal = std::get_if<yjs::Refusal>(&update)) {
+      dropped.update = Rejection{refusal->too_large ? kCloseTooLarge : kCloseBadRequest,
+                                 std::string("an edit was not stored: ") + refusal->reason};
+    } else {
+      dropped.update = std::move(std::get<yjs::Outline>(update));
     }
-    OfUpdate request{{}, std::move(std::get<CheckedUpdatePtr>(checked)), unasked, state.has_names};
-    Reply reply = room->second.access.may(Right::write, room->second.drawing)
-                      ? ask_in_room(client, name, EditRequest{std::move(request)}, now_ms)
-                      : ask_in_room(client, name, EditOfReader{std::move(request)}, now_ms);
-    reply.pause_ms = count_late(client, 1 + update.size() / kPublishBytes, now_ms);
-    return reply;
+    return report(client, room, std::move(dropped));
   }
 
   std::map<Place, MonotonicMs> too_large_;  ///< when a message was over the limit, until a sync step 2 is not
@@ -366,9 +404,8 @@ class YjsProtocol : public ClientProtocol {
 }  // namespace
 
 const Endpoint kYjsEndpoint = {
-    "/yjs/*",      "yjs", true, "binary frames of y-websocket", kMessageBytesMax, make_protocol<YjsProtocol>,
-    kCloseTooLarge};
+    "/yjs/*", "yjs", true, "binary frames of y-websocket", 0, make_protocol<YjsProtocol>, kCloseTooLarge};
 const Endpoint kHocuspocusEndpoint = {
-    "/yjs", "yjs", true, "binary frames of Hocuspocus", kMessageBytesMax, make_protocol<YjsProtocol>, kCloseTooLarge};
+    "/yjs", "yjs", true, "binary frames of Hocuspocus", 0, make_protocol<YjsProtocol>, kCloseTooLarge};
 
 }  // namespace inkmesh::server

@@ -44,7 +44,7 @@ bool read_safe_integer(const wire::JsonSlice& value, std::uint64_t& number) {
 
 }  // namespace
 
-std::variant<AwarenessEntries, Refusal> read_awareness(std::string_view bytes) {
+std::variant<AwarenessEntries, Refusal> read_awareness(std::string_view bytes, std::size_t* left_out) {
   Lib0Reader in(bytes);
   AwarenessEntries entries;
   for (std::uint64_t left = in.number(); left > 0 && in.ok(); --left) {
@@ -54,8 +54,11 @@ std::variant<AwarenessEntries, Refusal> read_awareness(std::string_view bytes) {
     if (!in.ok()) break;
     const auto state = read_state(json);
     const bool has_room = entries.size() < kAwarenessEntriesMax;
-    if (state && state->size() <= kAwarenessStateBytes && has_room)
+    if (state && state->size() <= kAwarenessStateBytes && has_room) {
       entries.push_back({client, clock, std::string(*state)});
+    } else if (left_out != nullptr) {
+      ++*left_out;
+    }
   }
   if (!in.ok()) return in.refusal();
   return entries;
@@ -98,36 +101,105 @@ std::optional<AwarenessEntry> from_signal(std::string_view data) {
   return entry;
 }
 
-Awareness::Changes Awareness::take(std::string_view person, const AwarenessEntries& entries, std::uint64_t now_ms) {
+Awareness::Changes Awareness::take(Sender& sender, const AwarenessEntries& entries, std::uint64_t now_ms) {
   Changes changes;
   for (const AwarenessEntry& entry : entries) {
-    auto own = own_.find(person);
-    if (own == own_.end()) own = own_.emplace(person, entry.client).first;
-    if (is_news(person, entry, own->second == entry.client)) {
-      const bool has_room = changes.news.size() < kNewsMax && leaves_room(person, entry);
-      if (has_room && apply(person, entry, now_ms)) changes.news.push_back(entry);
-      continue;
+    // A client that had no state when it connected is the first to know its entry, and so is a provider that replaces another one.
+    const bool is_known = entries_.count(entry.client) != 0;
+    const bool is_own = sender.own ? sender.is_new && !is_known : sender.is_new || !is_known;
+    if (is_own && !entry.state.empty()) sender.own = entry.client;
+    if (sender.own == entry.client) {
+      if (!std::exchange(sender.has_sent_own, true)) changes.has_returned = is_known;
+      take_own(sender, entry, now_ms, changes);
+    } else {
+      take_other(sender, entry, now_ms, changes);
     }
-    const auto known = entries_.find(entry.client);
-    const bool has_ended = known != entries_.end() && known->second.state.empty();
-    if (has_ended && !entry.state.empty()) changes.answer.push_back({entry.client, known->second.clock, {}});
+    sender.is_new = false;
   }
   return changes;
 }
 
-bool Awareness::take_signal(std::string_view person, const AwarenessEntry& entry, std::uint64_t now_ms) {
-  return is_news(person, entry, true) && apply(person, entry, now_ms);
+void Awareness::take_own(const Sender& sender, const AwarenessEntry& entry, std::uint64_t now_ms, Changes& changes) {
+  const auto found = entries_.find(entry.client);
+  const Known unknown;  // clients ignore the clock 0, too
+  const Known& known = found == entries_.end() ? unknown : found->second;
+  if (entry.state.empty()) {
+    const bool ends = !known.state.empty() && (entry.clock >= known.clock || known.person == sender.name);
+    if (ends) accept(sender.name, {entry.client, std::max(entry.clock, known.clock), {}}, now_ms, changes);
+    return;
+  }
+  const bool is_same = entry.state == known.state;
+  if (entry.clock > known.clock || (entry.clock == known.clock && is_same && known.person != sender.name)) {
+    if (accept(sender.name, entry, now_ms, changes)) entries_.at(entry.client).is_current = true;
+  } else if (!is_same || (sender.is_new && entry.clock < known.clock)) {
+    renew(sender, {entry.client, known.clock, entry.state}, entry.clock == known.clock, now_ms, changes);
+  } else if (entry.clock == known.clock) {
+    found->second.is_current = true;
+  }
 }
 
-/// `may_return`: it is not one that a client sent back, so the entry of another connection with the same clock means that the
-/// person has a new connection.
-bool Awareness::is_news(std::string_view person, const AwarenessEntry& entry, bool may_return) const {
+/// An end with the same clock is no news: clients send that for everybody when they lose their connection.
+void Awareness::take_other(const Sender& sender, const AwarenessEntry& entry, std::uint64_t now_ms, Changes& changes) {
   const auto found = entries_.find(entry.client);
-  const bool is_end = entry.state.empty();
-  if (found == entries_.end()) return !is_end;
+  if (found == entries_.end() ? entry.state.empty() : entry.clock <= found->second.clock) return;
+  const bool has_owner = found != entries_.end() && !found->second.state.empty();
+  accept(has_owner ? std::string(found->second.person) : sender.name, entry, now_ms, changes);
+}
+
+Awareness::Changes Awareness::renew(const Sender& sender, std::uint64_t now_ms) {
+  Changes changes;
+  const auto found = sender.own ? entries_.find(*sender.own) : entries_.end();
+  if (found == entries_.end() || found->second.state.empty() || found->second.person != sender.name) return changes;
+  renew(sender, {found->first, found->second.clock, found->second.state}, found->second.is_current, now_ms, changes);
+  return changes;
+}
+
+/// The owner learns the clock in one of two ways. Its own state with a higher clock changes nothing for its app, but is safe only if
+/// the owner is known to be at the clock before: a newer state would be overwritten. The end of its entry is always safe, because a
+/// client answers that by raising the clock, but its app sees an event.
+void Awareness::renew(const Sender& sender, const AwarenessEntry& last, bool is_current, std::uint64_t now_ms,
+                      Changes& changes) {
+  if (last.clock == kNumberMax) return;
+  const AwarenessEntry renewed{last.client, last.clock + 1, last.state};
+  if (!accept(sender.name, renewed, now_ms, changes)) return;
+  changes.answer.push_back(is_current ? renewed : AwarenessEntry{last.client, last.clock, {}});
+}
+
+/// False: the entry is beyond a limit.
+bool Awareness::accept(std::string_view person, const AwarenessEntry& entry, std::uint64_t now_ms, Changes& changes) {
+  const bool is_taken = changes.news.size() < kNewsMax && leaves_room(person, entry) && apply(person, entry, now_ms);
+  if (is_taken) {
+    changes.news.push_back(entry);
+  } else {
+    ++changes.dropped;
+  }
+  return is_taken;
+}
+
+Awareness::Signalled Awareness::take_signal(std::string_view node, const AwarenessEntry& entry, std::uint64_t now_ms) {
+  Signalled result;
+  const auto found = entries_.find(entry.client);
+  if (found == entries_.end()) {
+    if (!entry.state.empty()) apply(node, entry, now_ms);
+    return result;
+  }
   const Known& known = found->second;
-  const bool returns = may_return && !is_end && known.person != person;
-  return entry.clock > known.clock || (entry.clock == known.clock && !known.state.empty() && (is_end || returns));
+  if (known.state.empty() && entry.clock <= known.clock) {
+    if (!entry.state.empty()) result.ended = AwarenessEntry{entry.client, known.clock, {}};
+    return result;
+  }
+  // With the same clock, the entry has ended, or its client has moved to that node.
+  const bool is_news =
+      entry.clock > known.clock || (entry.clock == known.clock && (entry.state.empty() || known.person != node));
+  if (!is_news) return result;
+  if (!known.state.empty() && known.state != entry.state) result.displaced = known.person;
+  apply(node, entry, now_ms);
+  return result;
+}
+
+bool Awareness::is_present(YjsClient client) const {
+  const auto found = entries_.find(client);
+  return found != entries_.end() && !found->second.state.empty();
 }
 
 /// True if all entries of the person, with this one, take no more than what is left for others.
@@ -158,6 +230,7 @@ bool Awareness::apply(std::string_view person, const AwarenessEntry& entry, std:
   }
   found->second.clock = entry.clock;
   found->second.person = person;
+  found->second.is_current = false;
   change(*found, entry.state, now_ms + (entry.state.empty() ? kEndedMs : kSilenceMs));
   return true;
 }
@@ -194,7 +267,6 @@ AwarenessEntry Awareness::end(Entry& entry, std::uint64_t now_ms) {
 }
 
 AwarenessEntries Awareness::left(std::string_view person, std::uint64_t now_ms) {
-  own_.erase(std::string(person));
   AwarenessEntries ended;
   for (Entry& entry : entries_) {
     if (entry.second.person == person && !entry.second.state.empty()) ended.push_back(end(entry, now_ms));
@@ -203,7 +275,6 @@ AwarenessEntries Awareness::left(std::string_view person, std::uint64_t now_ms) 
 }
 
 void Awareness::lost(std::string_view person, std::uint64_t now_ms) {
-  own_.erase(std::string(person));
   for (Entry& entry : entries_) {
     const Known& known = entry.second;
     if (known.person == person && !known.state.empty()) wait(entry, std::min(known.until_ms, now_ms + kLostMs));
@@ -256,7 +327,7 @@ std::size_t Awareness::memory_bytes() const {
   constexpr std::size_t kNodeBytes = 48;    // of a tree, with the allocator's share
   constexpr std::size_t kPersonBytes = 48;  // of a long name
   constexpr std::size_t kEntryBytes = sizeof(Entry) + 3 * kNodeBytes + kPersonBytes + 4 * sizeof(std::uint64_t);
-  return entries_.size() * kEntryBytes + state_bytes_ + own_.size() * (sizeof(std::string) + kNodeBytes + kPersonBytes);
+  return entries_.size() * kEntryBytes + state_bytes_;
 }
 
 }  // namespace inkmesh::yjs

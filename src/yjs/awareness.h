@@ -1,9 +1,11 @@
 // Awareness: names and cursors of the people in a document. Each Yjs client has one entry, and counts its changes with a
 // clock.
 //
-// Clients send back what they hear, so entries travel in circles until somebody drops them. The rules here are those of
-// y-protocols: an entry replaces another one if its clock is higher. With the same clock, it does so only if it ends the
-// entry.
+// Clients send back what they hear, so entries travel in circles until somebody drops them. The rules of y-protocols do that: an entry
+// replaces another one if its clock is higher. With the same clock, it does so only if it ends the entry.
+//
+// A client remembers the clocks of ended entries, so an entry comes back only with a higher clock. Its owner would raise the clock
+// within 15 s. A node does not wait for that: it renews the entry, which means that it raises the clock and tells the owner.
 #pragma once
 
 #include <cstddef>
@@ -39,8 +41,8 @@ struct AwarenessEntry {
 using AwarenessEntries = std::vector<AwarenessEntry>;
 
 /// Reads the content of an awareness message. Entries whose state is neither an object nor null, or larger than kAwarenessStateBytes, are left
-/// out, and so are those past kAwarenessEntriesMax.
-std::variant<AwarenessEntries, Refusal> read_awareness(std::string_view bytes);
+/// out, and so are those past kAwarenessEntriesMax. `left_out`, unless null, gets their number.
+std::variant<AwarenessEntries, Refusal> read_awareness(std::string_view bytes, std::size_t* left_out = nullptr);
 /// No entries: a message that only keeps a connection from being silent.
 std::string write_awareness(const AwarenessEntries& entries);
 
@@ -55,19 +57,39 @@ std::optional<AwarenessEntry> from_signal(std::string_view data);
 class Awareness {
  public:
   struct Changes {
-    /// For all other people here, and, if they come from a person of this node, for the other nodes.
-    AwarenessEntries news;
-    /// For the one who sent the entries: its own entry has ended here, so others would ignore what it sends. Its client
-    /// answers with a higher clock.
-    AwarenessEntries answer;
+    AwarenessEntries news;      ///< for the other nodes. People here get them from newer()
+    AwarenessEntries answer;    ///< for the person: with this, its client counts on from the renewed clock
+    std::size_t dropped = 0;    ///< entries beyond a limit
+    bool has_returned = false;  ///< the person's first own entry was known from another connection
+  };
+  /// A person of this node.
+  struct Sender {
+    std::string name;
+    std::optional<YjsClient> own = {};  ///< its own entry, if that is known
+    bool is_new = true;                 ///< the client has just connected: the next entry that it sends is its own
+    bool has_sent_own = false;
   };
 
-  /// Takes the entries that a person of this node sent. Some may be those of others, sent back. What exceeds a limit is
-  /// dropped. The entries of one person may take as much room as they leave for others.
-  Changes take(std::string_view person, const AwarenessEntries& entries, std::uint64_t now_ms);
-  /// Takes an entry that another node signalled. `person`: who signalled it there. Returns true if it is news for the
-  /// people here.
-  bool take_signal(std::string_view person, const AwarenessEntry& entry, std::uint64_t now_ms);
+  /// Takes the entries that a person sent. Its own entry counts whatever its clock is. The others were sent back, or come from other tabs
+  /// of the browser. The entries of one person may take as much room as they leave for others.
+  Changes take(Sender& sender, const AwarenessEntries& entries, std::uint64_t now_ms);
+  /// Renews the person's own entry, if it is present.
+  Changes renew(const Sender& sender, std::uint64_t now_ms);
+
+  struct Signalled {
+    /// The entry has ended here with this clock, so people here would ignore what the other node has sent.
+    std::optional<AwarenessEntry> ended = {};
+    std::string displaced = {};  ///< the person whose state the signal has replaced by another one. Empty: none
+  };
+  /// Takes an entry that another node signalled. `node`: who signalled it there.
+  Signalled take_signal(std::string_view node, const AwarenessEntry& entry, std::uint64_t now_ms);
+
+  /// True if the client has an entry that has not ended.
+  bool is_present(YjsClient client) const;
+  /// The number of such entries.
+  std::size_t present() const {
+    return present_.size();
+  }
 
   /// The person closed the document. Returns its entries, which have ended, for all other people, and for the other
   /// nodes.
@@ -103,12 +125,16 @@ class Awareness {
     std::string person;
     std::uint64_t until_ms = 0;  ///< then it ends, or, if it has, is forgotten
     std::uint64_t change = 0;    ///< the last one
+    bool is_current = false;     ///< `person` has sent this state with this clock
   };
   using ByClient = std::map<YjsClient, Known>;
   using Entry = ByClient::value_type;
   using ByTime = std::set<std::pair<std::uint64_t, YjsClient>>;
 
-  bool is_news(std::string_view person, const AwarenessEntry& entry, bool may_return) const;
+  void take_own(const Sender& sender, const AwarenessEntry& entry, std::uint64_t now_ms, Changes& changes);
+  void take_other(const Sender& sender, const AwarenessEntry& entry, std::uint64_t now_ms, Changes& changes);
+  void renew(const Sender& sender, const AwarenessEntry& last, bool is_current, std::uint64_t now_ms, Changes& changes);
+  bool accept(std::string_view person, const AwarenessEntry& entry, std::uint64_t now_ms, Changes& changes);
   bool leaves_room(std::string_view person, const AwarenessEntry& entry) const;
   bool apply(std::string_view person, const AwarenessEntry& entry, std::uint64_t now_ms);
   void change(Entry& entry, std::string_view state, std::uint64_t until_ms);
@@ -122,8 +148,6 @@ class Awareness {
   std::map<std::uint64_t, const Entry*> by_change_;
   std::uint64_t last_change_ = 0;
   std::size_t state_bytes_ = 0;  ///< of all states
-  /// The client of the first entry that each person here sent. That is its own one, because it had heard no others yet.
-  std::map<std::string, YjsClient, std::less<>> own_;
 };
 
 }  // namespace inkmesh::yjs

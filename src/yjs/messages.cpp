@@ -101,9 +101,14 @@ std::string_view document_of(std::string_view name) {
 }
 
 std::variant<ClientMessage, Refusal> parse_message(std::string_view message) {
-  Lib0Reader in(message);
+  return take_message(message);
+}
+
+std::variant<ClientMessage, Refusal> take_message(std::string_view& bytes) {
+  Lib0Reader in(bytes);
   ClientMessage parsed = parse(in);
   if (!in.ok()) return in.refusal();
+  bytes.remove_prefix(std::holds_alternative<UnknownMessage>(parsed) ? bytes.size() : in.since(bytes.data()).size());
   return parsed;
 }
 
@@ -121,6 +126,10 @@ std::string encode(const AwarenessSent& awareness) {
 }
 std::string encode(const AwarenessWanted& /*wanted*/) {
   return message({kAwarenessWanted});
+}
+std::string encode(const PermissionDenied& denied) {
+  constexpr std::uint8_t kPermissionDenied = 0;  // of y-protocols
+  return message({kAuth, kPermissionDenied}, denied.reason);
 }
 std::string encode(const TokenSent& sent) {
   return message({kAuth, kToken}, sent.token);

@@ -4,8 +4,8 @@
 //     y-websocket   message
 //     Hocuspocus    name message, or one byte for the whole connection: 9 (ping) or 10 (pong)
 //
-// Each frame holds one message. Bytes behind it are ignored, because later clients may add to it. The texts and bytes in
-// messages are parts of the frame, which must outlive them.
+// A frame of Hocuspocus holds one message, and later clients may add to it. yrs puts several messages of y-websocket into one
+// frame. The texts and bytes in messages are parts of the frame, which must outlive them.
 #pragma once
 
 #include <cstdint>
@@ -50,6 +50,11 @@ struct AwarenessSent {
 /// `3`, from clients: the answer is the awareness of all people.
 struct AwarenessWanted {};
 
+/// `2 0 reason`, from the node to y-websocket, which writes it to the console.
+struct PermissionDenied {
+  std::string_view reason;
+};
+
 // The rest is for Hocuspocus alone.
 
 /// `2 0 token version`, from clients: the first message for a document, and the answer to TokenWanted.
@@ -71,7 +76,7 @@ struct Authenticated {
 struct SyncStatus {
   bool saved = false;
 };
-/// `5 text`, from both sides: a message of the app to its own server. The node ignores it.
+/// `5 text`, from both sides: a message of the app, which is no part of the document.
 struct Stateless {
   std::string_view text;
 };
@@ -93,12 +98,15 @@ struct UnknownMessage {
 using ClientMessage = std::variant<SyncStep1, SyncStep2, Edit, AwarenessSent, AwarenessWanted, TokenSent, Stateless,
                                    DocumentClosed, Ping, Pong, UnknownMessage>;
 std::variant<ClientMessage, Refusal> parse_message(std::string_view message);
+/// The same, and removes the message from `bytes`. An UnknownMessage takes all of them.
+std::variant<ClientMessage, Refusal> take_message(std::string_view& bytes);
 
 std::string encode(const SyncStep1& message);
 std::string encode(const SyncStep2& message);
 std::string encode(const Edit& message);
 std::string encode(const AwarenessSent& message);
 std::string encode(const AwarenessWanted& message);
+std::string encode(const PermissionDenied& message);
 std::string encode(const TokenSent& message);
 std::string encode(const TokenWanted& message);
 std::string encode(const Denied& message);

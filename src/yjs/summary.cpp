@@ -60,13 +60,6 @@ Outline Summary::lacking(const Outline& outline) const {
   return lacking;
 }
 
-Update Summary::news_in(Update update) const {
-  Deletions& all = update.deletions;
-  all.erase(std::remove_if(all.begin(), all.end(), [this](const ClockRange& one) { return deleted_.has(one); }),
-            all.end());
-  return newer(std::move(update), state_vector());
-}
-
 bool Summary::covered_by(const StateVector& vector) const {
   auto next = vector.begin();
   return std::all_of(inserted_.ranges().begin(), inserted_.ranges().end(), [&](const auto& range) {
@@ -75,6 +68,14 @@ bool Summary::covered_by(const StateVector& vector) const {
       ++next;
     return next != vector.end() && next->client == range.first.client && next->clock >= range.second;
   });
+}
+
+Outline Summary::outline() const {
+  Outline all;
+  for (const auto& [first, end] : inserted_.ranges())
+    all.inserted.push_back({first, end});
+  all.deletions = deletions().deletions;
+  return all;
 }
 
 Update Summary::deletions() const {

@@ -21,11 +21,11 @@ class Summary {
   bool has(const Outline& outline) const;
   /// The inserted ranges and deletions of the outline that were not added, or only in part. They are not cut. Its `structs` is 0.
   Outline lacking(const Outline& outline) const;
-  /// The update without most of what was added: a few known insertions behind a gap may stay.
-  Update news_in(Update update) const;
 
   /// True when somebody with this state vector lacks no insertion, but maybe deletions.
   bool covered_by(const StateVector& vector) const;
+  /// All that was added.
+  Outline outline() const;
   /// All deletions, and no insertion.
   Update deletions() const;
 

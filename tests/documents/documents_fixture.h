@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -15,7 +16,9 @@
 
 #include "base/websocket_frame.h"
 #include "documents/documents.h"
+#include "server/close_codes.h"
 #include "yjs/messages.h"
+#include "yjs/summary.h"
 
 namespace inkmesh::node {
 
@@ -51,23 +54,34 @@ class DocumentsTest : public ::testing::Test {
     std::map<ConnId, std::vector<std::string>> messages;  ///< the same
     std::map<ConnId, std::uint16_t> closed;
     std::map<ConnId, std::size_t> unsent;
-    std::vector<Event> events;  ///< all that the core got
-    bool reads = true;          ///< people do
-    bool complete = true;       ///< its history is
-    bool acknowledges = true;   ///< the core answers publishes
-    std::vector<SendAck> acks;  ///< that it has not sent
-    ConnId subscriber = 0;      ///< the document's connection
+    std::vector<Event> events;         ///< all that the core got
+    bool reads = true;                 ///< people do
+    bool complete = true;              ///< its history is
+    bool acknowledges = true;          ///< the core answers publishes
+    std::vector<SendAck> acks;         ///< that it has not sent
+    std::optional<ErrorCode> refuses;  ///< the core takes no new strokes
+    std::map<ConnId, bool> paused;
+    ConnId subscriber = 0;  ///< the document's connection
     /// Gets the output first.
     std::function<void(DocumentOutput&)> also = [](DocumentOutput& /*output*/) {};
   };
 
-  void open(Node& node, ConnId conn, const std::string& name = {}) {
-    server::OpenDocument request;
-    request.conn = conn;
-    request.channel = kDrawing;
-    request.name = name;
+  /// `name`: for a Hocuspocus client.
+  static server::Admit admit(ConnId conn, const std::string& name = {}, bool may_write = true) {
+    auto request = newcomer<server::Admit>(conn, name);
+    request.room = "plan";
+    request.may_write = may_write;
+    return request;
+  }
+  template <typename Request>
+  static Request newcomer(ConnId conn, const std::string& name) {
+    auto request = of<Request>(conn, name);
+    request.dialect = name.empty() ? server::Dialect::y_websocket : server::Dialect::hocuspocus;
     request.client = "c" + std::to_string(conn);
-    ask(node, request);
+    return request;
+  }
+  void open(Node& node, ConnId conn, const std::string& name = {}) {
+    ask(node, admit(conn, name));
   }
   template <typename Request>
   void ask(Node& node, Request request) {
@@ -82,30 +96,54 @@ class DocumentsTest : public ::testing::Test {
     request.name = name;
     return request;
   }
-  void sync(Node& node, ConnId conn, yjs::StateVector vector = {}) {
-    auto request = of<server::SyncRequest>(conn);
+  void sync(Node& node, ConnId conn, yjs::StateVector vector = {}, const std::string& name = {}) {
+    auto request = of<server::SyncRequest>(conn, name);
     request.vector = std::move(vector);
     ask(node, std::move(request));
   }
   static server::CheckedUpdatePtr checked(const std::string& update) {
     return std::get<server::CheckedUpdatePtr>(server::CheckedUpdate::check(update));
   }
-  /// `name`: of the document, for a client that gives it one, and wants to know when the edit is safe.
   void edit(Node& node, ConnId conn, const std::string& update, const std::string& name = {}) {
-    auto request = of<server::EditRequest>(conn, name);
-    request.update = checked(update);
-    request.confirm = !name.empty();
-    ask(node, std::move(request));
+    ask(node, server::EditRequest{of<server::OfDocument>(conn, name), checked(update), false});
+  }
+  /// The client's sync step 2.
+  void reply(Node& node, ConnId conn, const std::string& update, const std::string& name = {}) {
+    ask(node, server::EditRequest{of<server::OfDocument>(conn, name), checked(update), true});
+  }
+  /// An update of a client that may not write.
+  void drop(Node& node, ConnId conn, const std::string& update, bool is_step2, const std::string& name = {}) {
+    ask(node, server::DroppedEdit{of<server::OfDocument>(conn, name), checked(update)->outline, is_step2});
+  }
+  void show(Node& node, ConnId conn, yjs::AwarenessEntries entries, const std::string& name = {}) {
+    ask(node, server::AwarenessChange{of<server::OfDocument>(conn, name), std::move(entries)});
+  }
+  void apply(const DocumentSettings& settings) {
+    for (Node* const node : {&one_, &two_})
+      node->documents.apply(settings);
+    settle();
+  }
+  static yjs::Summary summary_of(const std::vector<std::string>& updates) {
+    yjs::Summary summary;
+    for (const std::string& update : updates)
+      summary.add(checked(update)->outline);
+    return summary;
+  }
+  /// How many messages to the person begin as this one does. They are taken.
+  static std::size_t take_count(Node& node, ConnId conn, const std::string& begin) {
+    std::vector<std::string>& all = node.messages[conn];
+    const auto rest = std::remove_if(all.begin(), all.end(),
+                                     [&begin](const std::string& message) { return message.rfind(begin, 0) == 0; });
+    const auto count = static_cast<std::size_t>(all.end() - rest);
+    all.erase(rest, all.end());
+    return count;
   }
   /// The answers to edits: whether they are safe.
   std::vector<bool> answers(Node& node, ConnId conn, const std::string& name) {
     std::vector<bool> found;
-    for (const bool saved : {true, false}) {
-      const std::string answer = yjs::with_name(name, yjs::encode(yjs::SyncStatus{saved}));
-      for (const std::string& message : node.messages[conn])
-        if (message == answer) found.push_back(saved);
-    }
-    node.messages[conn].clear();
+    for (const bool saved : {true, false})
+      found.insert(found.end(), take_count(node, conn, yjs::with_name(name, yjs::encode(yjs::SyncStatus{saved}))),
+                   saved);
     return found;
   }
   void acknowledge(Node& node) {
@@ -124,9 +162,10 @@ class DocumentsTest : public ::testing::Test {
     return kept;
   }
   /// A person who has everything.
-  void join(Node& node, ConnId conn) {
-    open(node, conn);
-    sync(node, conn);
+  void join(Node& node, ConnId conn, const std::string& name = {}) {
+    open(node, conn, name);
+    sync(node, conn, {}, name);
+    if (!name.empty()) reply(node, conn, yjs::write({}), name);
     node.messages.clear();
   }
 
@@ -148,12 +187,12 @@ class DocumentsTest : public ::testing::Test {
 
   /// The messages of that kind that the person got, which are taken.
   template <typename Message>
-  std::vector<std::string> got(Node& node, ConnId conn) {
+  std::vector<std::string> got(Node& node, ConnId conn, const std::string& name = {}) {
     std::vector<std::string> found;
     std::vector<std::string>& all = node.messages[conn];
     for (auto next = all.begin(); next != all.end();) {
-      const auto parsed = yjs::parse_message(*next);
-      const auto* const message = std::get_if<Message>(&std::get<yjs::ClientMessage>(parsed));
+      const auto parsed = yjs::parse_message(std::string_view(*next).substr(name.empty() ? 0 : 1 + name.size()));
+      const auto* const message = std::get_if<Message>(std::get_if<yjs::ClientMessage>(&parsed));
       if (message == nullptr) {
         ++next;
         continue;
@@ -164,9 +203,9 @@ class DocumentsTest : public ::testing::Test {
     return found;
   }
   /// The names and cursors that the person was told.
-  yjs::AwarenessEntries cursors(Node& node, ConnId conn) {
+  yjs::AwarenessEntries cursors(Node& node, ConnId conn, const std::string& name = {}) {
     yjs::AwarenessEntries entries;
-    for (const std::string& bytes : got<yjs::AwarenessSent>(node, conn)) {
+    for (const std::string& bytes : got<yjs::AwarenessSent>(node, conn, name)) {
       const auto read = yjs::read_awareness(bytes);
       const auto& some = std::get<yjs::AwarenessEntries>(read);
       entries.insert(entries.end(), some.begin(), some.end());
@@ -199,6 +238,9 @@ class DocumentsTest : public ::testing::Test {
   static std::string_view content(const yjs::AwarenessSent& message) {
     return message.entries;
   }
+  static std::string_view content(const yjs::Stateless& message) {
+    return message.text;
+  }
 
   bool turn(Node& node) {
     std::vector<Event> events = node.documents.take_events();
@@ -218,10 +260,12 @@ class DocumentsTest : public ::testing::Test {
     }
     for (const DocumentOutput::Close& close : output.closes)
       node.closed[close.conn] = close.code;
+    for (const DocumentOutput::Pause& pause : output.pauses)
+      node.paused[pause.conn] = pause.paused;
     for (const DocumentJob& job : output.jobs)
       node.documents.take(job.run(), now_ms_);
     return read(node) || node.documents.has_events() || !events.empty() || !output.frames.empty() ||
-           !output.jobs.empty();
+           !output.jobs.empty() || !output.answers.empty() || node.documents.next_ms() <= now_ms_;
   }
 
   /// The people read their frames.
@@ -268,6 +312,8 @@ class DocumentsTest : public ::testing::Test {
       return one->client == event.client && one->op == event.op;
     });
     if (known != strokes_.end()) return answer(node, event, **known);
+    if (node.refuses)
+      return node.documents.take(SendError{event.conn, event.id, *node.refuses, "not now", 250}, now_ms_);
     Stroke stroke;
     stroke.channel = event.channel;
     stroke.origin = node.origin;

@@ -35,7 +35,8 @@ TEST_F(DocumentsTest, ANewcomerIsAskedForItsEditsAndGetsTheDocument) {
   EXPECT_THAT(got<yjs::SyncStep2>(two_, kBob), ElementsAre(kNothing));
 }
 
-TEST_F(DocumentsTest, AnEditReachesEverybodyButItsAuthorOnce) {
+TEST_F(DocumentsTest, AnEditReachesEverybodyButItsAuthorAtOnce) {
+  one_.acknowledges = false;
   join(one_, kAnn);
   join(one_, kBob);
   join(two_, kCem);
@@ -62,7 +63,7 @@ TEST_F(DocumentsTest, AnUpdateWithoutNewsIsNotStored) {
 TEST_F(DocumentsTest, ASlowClientGetsWhatItMissedInOneMessage) {
   join(one_, kAnn);
   join(two_, kBob);
-  two_.documents.set_memory(0, 1 << 20, UINT64_MAX);  // the smallest window
+  two_.documents.set_memory(0, UINT64_MAX);  // the smallest window
   two_.reads = false;
   edit(one_, kAnn, letter(1, 0, 'a'));
   for (int clock = 1; clock < 120; ++clock)
@@ -139,7 +140,8 @@ TEST_F(DocumentsTest, WhileAnEmptyDocumentWaitsNothingIsSaved) {
   away_ = true;
   one_.complete = false;
   open(one_, kAnn, "plan");
-  edit(one_, kAnn, kNothing, "plan");
+  sync(one_, kAnn, {}, "plan");
+  reply(one_, kAnn, kNothing, "plan");
   pass(14'000);
   EXPECT_THAT(answers(one_, kAnn, "plan"), IsEmpty()) << "clients take it for the document";
   pass(2'000);
@@ -235,13 +237,6 @@ TEST_F(DocumentsTest, ADeletedDocumentEndsItsConnectionsForGood) {
   EXPECT_THAT(strokes_, IsEmpty());
 }
 
-TEST_F(DocumentsTest, AClientWhoseEditWasRefusedComesBack) {
-  join(one_, kAnn);
-  one_.documents.take(SendError{kAnn, 1, ErrorCode::storage_full, "the node's store is full", 5'000}, now_ms_);
-  settle();
-  EXPECT_EQ(one_.closed[kAnn], server::kCloseTryAgainLater);
-}
-
 TEST_F(DocumentsTest, ADocumentIsClosedAfterItsPeople) {
   join(one_, kAnn);
   one_.documents.on_closed(kAnn, now_ms_);
@@ -266,97 +261,7 @@ TEST_F(DocumentsTest, StrokesThatAreNoUpdatesAreSkipped) {
   EXPECT_THAT(got<yjs::SyncStep2>(one_, kAnn), ElementsAre(kNothing));
 }
 
-// ---- saving ---------------------------------------------------------------------------------------------------------
-
 const std::string kName = "plan";
-
-TEST_F(DocumentsTest, AnEditIsSavedWhenTheCoreHasAcknowledgedIt) {
-  open(one_, kAnn, kName);
-  one_.acknowledges = false;
-  edit(one_, kAnn, letter(1, 0, 'a'), kName);
-  EXPECT_THAT(answers(one_, kAnn, kName), IsEmpty());
-  one_.acknowledges = true;
-  acknowledge(one_);
-  EXPECT_THAT(answers(one_, kAnn, kName), ElementsAre(true));
-}
-
-TEST_F(DocumentsTest, AnUpdateWithoutNewsIsSavedWhenTheDocumentIs) {
-  join(one_, kAnn);
-  open(two_, kBob, kName);
-  two_.acknowledges = false;
-  edit(one_, kAnn, letter(1, 0, 'a'));
-  edit(two_, kBob, kNothing, kName);
-  EXPECT_THAT(answers(two_, kBob, kName), IsEmpty()) << "this node may have seen the stroke before any disk had it";
-  two_.acknowledges = true;
-  acknowledge(two_);
-  EXPECT_THAT(answers(two_, kBob, kName), ElementsAre(true));
-  EXPECT_THAT(strokes_, SizeIs(1)) << "the core knows the repeated stroke";
-  edit(two_, kBob, kNothing, kName);
-  EXPECT_THAT(answers(two_, kBob, kName), ElementsAre(true));
-}
-
-TEST_F(DocumentsTest, InAnEmptyDocumentNothingHasToBeSaved) {
-  open(one_, kAnn, kName);
-  edit(one_, kAnn, kNothing, kName);
-  EXPECT_THAT(answers(one_, kAnn, kName), ElementsAre(true));
-}
-
-TEST_F(DocumentsTest, AReadersEditIsNotSaved) {
-  open(one_, kAnn, kName);
-  auto request = of<server::EditOfReader>(kAnn, kName);
-  request.confirm = true;
-  request.update = checked(kNothing);
-  ask(one_, request);
-  request.update = checked(letter(1, 0, 'a'));
-  ask(one_, request);
-  EXPECT_THAT(answers(one_, kAnn, kName), ElementsAre(true, false));
-  EXPECT_THAT(strokes_, IsEmpty());
-}
-
-TEST_F(DocumentsTest, ADeletionThatAReadersYjsHasDerivedIsNoEdit) {
-  join(one_, kBob);
-  edit(one_, kBob, letter(1, 0, 'a'));
-  open(one_, kAnn, kName);
-  auto request = of<server::EditOfReader>(kAnn, kName);
-  request.confirm = true;
-  request.update = checked({0, 1, 1, 1, 0, 1});
-  ask(one_, request);
-  EXPECT_THAT(answers(one_, kAnn, kName), ElementsAre(true));
-  request.unasked = true;
-  ask(one_, request);
-  EXPECT_THAT(answers(one_, kAnn, kName), ElementsAre(false)) << "the reader has deleted it";
-}
-
-TEST_F(DocumentsTest, AReaderThatIsAheadOfTheNodeIsSavedWhenTheNodeHasCaughtUp) {
-  join(two_, kBob);
-  open(one_, kAnn, kName);
-  auto request = of<server::EditOfReader>(kAnn, kName);
-  request.confirm = true;
-  request.update = checked(letter(1, 0, 'a'));
-  ask(one_, request);
-  EXPECT_THAT(answers(one_, kAnn, kName), ElementsAre(false));
-  edit(two_, kBob, letter(2, 0, 'b'));
-  EXPECT_THAT(answers(one_, kAnn, kName), IsEmpty());
-  edit(two_, kBob, letter(1, 0, 'a'));
-  EXPECT_THAT(answers(one_, kAnn, kName), ElementsAre(true));
-}
-
-TEST_F(DocumentsTest, OfAWholeDocumentOnlyTheNewsAreStored) {
-  join(two_, kBob);
-  edit(two_, kBob, text(1, 30'000));
-  open(one_, kAnn, kName);
-  one_.acknowledges = false;
-  auto whole = of<server::EditRequest>(kAnn, kName);
-  whole.update = checked(text(1, 30'010));
-  whole.confirm = true;
-  ask(one_, whole);
-  ASSERT_THAT(strokes_, SizeIs(2));
-  EXPECT_LT(strokes_[1]->data.size(), 50U);
-  acknowledge(one_);
-  EXPECT_THAT(answers(one_, kAnn, kName), IsEmpty()) << "the part that was left out may not be safe";
-  acknowledge(one_);
-  EXPECT_THAT(answers(one_, kAnn, kName), ElementsAre(true));
-}
 
 TEST_F(DocumentsTest, AConnectionCarriesSeveralDocuments) {
   open(one_, kAnn, kName);
@@ -366,8 +271,7 @@ TEST_F(DocumentsTest, AConnectionCarriesSeveralDocuments) {
   std::vector<std::string> names;
   for (const std::string& message : one_.messages[kAnn]) {
     const auto named = std::get<yjs::NamedMessage>(yjs::parse_named(message));
-    if (std::holds_alternative<yjs::Edit>(std::get<yjs::ClientMessage>(yjs::parse_message(named.message))))
-      names.emplace_back(named.name);
+    if (named.message == yjs::encode(yjs::Edit{letter(1, 0, 'a')})) names.emplace_back(named.name);
   }
   EXPECT_THAT(names, ElementsAre(kName, kName + std::string("\0second", 7)));
 }
@@ -440,20 +344,19 @@ TEST_F(DocumentsTest, ALargeMergeReplacesOthersWithItsLastStroke) {
   EXPECT_THAT(kept_strokes(), SizeIs(4));
 }
 
-TEST_F(DocumentsTest, AClientIsServedFromItsFirstRequestUntilItIsGone) {
-  EXPECT_FALSE(one_.documents.serves(kAnn));
+TEST_F(DocumentsTest, OnlyTheCreditOfItsClientsIsTaken) {
   open(one_, kAnn);
-  EXPECT_TRUE(one_.documents.serves(kAnn));
-  EXPECT_FALSE(one_.documents.serves(kBob)) << "the core sends to it";
+  EXPECT_TRUE(one_.documents.on_credit({kAnn, 0}, now_ms_));
+  EXPECT_FALSE(one_.documents.on_credit({kBob, 0}, now_ms_)) << "the core sends to it";
   one_.documents.on_closed(kAnn, now_ms_);
-  EXPECT_FALSE(one_.documents.serves(kAnn));
+  EXPECT_FALSE(one_.documents.on_credit({kAnn, 0}, now_ms_));
 }
 
 TEST_F(DocumentsTest, DocumentsThatRestMakeRoomAndAreReadAgain) {
   join(one_, kAnn);
   edit(one_, kAnn, letter(1, 0, 'a'));
   edit(one_, kAnn, text(9, 10'000));
-  one_.documents.set_memory(1 << 30, 1 << 20, 5'000);
+  one_.documents.set_memory(1 << 30, 7'000);
   EXPECT_EQ(count<Subscribe>(one_), 1U);
   EXPECT_THAT(one_.closed, IsEmpty());
   edit(one_, kAnn, letter(1, 1, 'b'));
@@ -465,7 +368,7 @@ TEST_F(DocumentsTest, DocumentsThatRestMakeRoomAndAreReadAgain) {
   yjs::Summary summary;
   summary.add(std::get<yjs::Update>(yjs::read(document[0])));
   EXPECT_EQ(summary.state_vector(), (yjs::StateVector{{9, 10'000}, {1, 2}}));
-  EXPECT_THAT(got<yjs::Edit>(one_, kAnn), IsEmpty()) << "she has it all";
+  EXPECT_THAT(got<yjs::Edit>(one_, kAnn), SizeIs(3)) << "she has it all, and gets only the echoes of her edits";
 }
 
 TEST_F(DocumentsTest, APersonWhoReturnsGetsDeletionsAndNobodyReadsTheDocument) {
@@ -473,7 +376,7 @@ TEST_F(DocumentsTest, APersonWhoReturnsGetsDeletionsAndNobodyReadsTheDocument) {
   edit(one_, kAnn, text(9, 10'000));
   const std::string deletion = {0, 1, 9, 1, 5, 2};
   edit(one_, kAnn, deletion);
-  one_.documents.set_memory(1 << 30, 1 << 20, 5'000);
+  one_.documents.set_memory(1 << 30, 7'000);
   open(one_, kBob);
   sync(one_, kBob, {{9, 10'000}});
   EXPECT_THAT(got<yjs::SyncStep2>(one_, kBob), ElementsAre(deletion));
@@ -498,13 +401,11 @@ TEST_F(DocumentsTest, APersonWhoReturnsGetsOnlyDeletionsThatItDoesNotKnow) {
     open(one_, conn);
     sync(one_, conn, {{9, letters}});
     EXPECT_THAT(got<yjs::SyncStep2>(one_, conn), IsEmpty());
-    auto step2 = of<server::EditOfReader>(conn);
-    step2.update = checked(scattered_deletions(299));
-    ask(one_, step2);
+    drop(one_, conn, scattered_deletions(299), true);
     const std::vector<std::string> answers = got<yjs::SyncStep2>(one_, conn);
     ASSERT_THAT(answers, SizeIs(1));
-    EXPECT_EQ(checked(answers[0])->update().deletions, last);
-    EXPECT_THAT(checked(answers[0])->update().structs, SizeIs(letters == 990 ? 1 : 0));
+    EXPECT_EQ(checked(answers[0])->outline.deletions, last);
+    EXPECT_THAT(checked(answers[0])->outline.inserted, SizeIs(letters == 990 ? 1 : 0));
   }
 }
 
@@ -523,7 +424,7 @@ TEST_F(DocumentsTest, AClientThatDoesNotTellItsDeletionsGetsAllOfThem) {
 TEST_F(DocumentsTest, APersonWhoDoesNotReadGetsTheLatestCursorsLater) {
   join(one_, kAnn);
   join(one_, kBob);
-  one_.documents.set_memory(0, 1 << 20, UINT64_MAX);  // the smallest window
+  one_.documents.set_memory(0, UINT64_MAX);  // the smallest window
   one_.reads = false;
   auto change = of<server::AwarenessChange>(kAnn);
   for (std::uint64_t clock = 1; clock <= 100; ++clock) {
@@ -538,7 +439,7 @@ TEST_F(DocumentsTest, APersonWhoDoesNotReadGetsTheLatestCursorsLater) {
 }
 
 TEST_F(DocumentsTest, WhatSomebodyAsksWithoutReadingHasALimit) {
-  one_.documents.set_memory(0, 1 << 20, UINT64_MAX);
+  one_.documents.set_memory(0, UINT64_MAX);
   join(one_, kAnn);
   edit(one_, kAnn, text(9, 100'000));
   one_.reads = false;
@@ -561,12 +462,12 @@ TEST_F(DocumentsTest, TheAddressWhoseDocumentsTakeTheMostLosesThem) {
   for (char clock = 0; clock < 120; clock = static_cast<char>(clock + 2))
     deletions += {clock, 1};
   edit(one_, kAnn, deletions);
-  server::OpenDocument other = of<server::OpenDocument>(kBob);
+  server::Admit other = admit(kBob);
   other.channel = "yjs:other";
   other.client = "bob";
   other.share = 7;
   ask(one_, other);
-  one_.documents.set_memory(1 << 30, 1 << 20, 5'000);
+  one_.documents.set_memory(1 << 30, 7'000);
   settle();
   EXPECT_THAT(one_.closed, ElementsAre(Pair(kAnn, server::kCloseTryAgainLater)));
 }

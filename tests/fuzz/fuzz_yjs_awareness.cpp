@@ -17,10 +17,13 @@ constexpr fuzz::Growth kGrowth{sizeof(AwarenessEntry), 4096};
 
 void check_rules(const AwarenessEntries& entries) {
   Awareness awareness;
-  awareness.take("ann", entries, 0);
+  Awareness::Sender ann{"ann"};
+  awareness.take(ann, entries, 0);
+  // Bob has an entry of his own, and sends those of others.
+  Awareness::Sender bob{"bob", kNumberMax + 1, false};
   // Each message brings some news at most.
   std::size_t messages = 0;
-  while (!awareness.take("bob", entries, 1).news.empty())
+  while (!awareness.take(bob, entries, 1).news.empty())
     expect(++messages <= entries.size());
   const auto all = [&awareness] { return awareness.newer(0, "cem", kAwarenessBytesMax).entries; };
   const std::size_t there = all().size();

@@ -16,9 +16,6 @@ using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 using ::testing::SizeIs;
 
-/// A client with a document open.
-constexpr ConnId kAtDocument = server::kConnBinaryBit | 7;
-
 /// Notes what comes out and in which order.
 struct Noted : EffectSink {
   void send_to_clients(std::vector<server::Outgoing>&& batch) override {
@@ -30,12 +27,9 @@ struct Noted : EffectSink {
     std::visit([this](const auto& any) { answers.emplace_back(any.conn, response_to(any)); }, answer);
   }
   void tell_documents(DocumentNews&& news) override {
-    constexpr std::array<const char*, 10> names = {"subscribed", "live",    "unsubscribed", "strokes",  "signals",
-                                                   "ack",        "deleted", "error",        "presence", "change"};
+    constexpr std::array<const char*, 11> names = {"subscribed", "live",  "unsubscribed", "strokes", "signals", "ack",
+                                                   "deleted",    "error", "presence",     "change",  "away"};
     order.emplace_back(std::string("document ") + names.at(news.index()));
-  }
-  bool documents_serve(ConnId conn) const override {
-    return conn == kAtDocument;
   }
   void close_client(ConnId conn, const std::string& reason) override {
     order.emplace_back("close " + std::to_string(conn) + " " + reason);
@@ -140,14 +134,14 @@ TEST(Effects, JsonIsWrittenOnlyIfAClientReadsIt) {
   EXPECT_THAT(noted.batches, SizeIs(1));
 }
 
-TEST(Effects, DocumentsGetTheAnswersForThemAndTheirPeopleAlone) {
+TEST(Effects, DocumentsGetOnlyTheAnswersForThem) {
   Noted noted;
-  for (const ConnId conn : {kAtDocument, kConnDocumentBit | 1, server::kConnBinaryBit | 1}) {
+  for (const ConnId conn : {kConnDocumentBit | 1, server::kConnBinaryBit | 1}) {
     Effects effects;
     effects.emplace_back(SendAck{conn, 2, "drawing_a", "ws1~5k2m9x1q", 43, 1'763'890'000'000'123, 2, false});
     apply_effects(effects, noted);
   }
-  EXPECT_THAT(noted.order, ElementsAre("document ack", "document ack", "clients"));
+  EXPECT_THAT(noted.order, ElementsAre("document ack", "clients"));
 }
 
 TEST(Effects, CostsOfSeveralFramesAddUpToTheEffects) {

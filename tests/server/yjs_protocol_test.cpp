@@ -1,4 +1,4 @@
-// What the node is told of clients of y-websocket, and how their connections end.
+// What the node is told of Yjs clients, and how their connections end.
 #include <gmock/gmock.h>
 
 #include "server_fixture.h"
@@ -45,7 +45,7 @@ TEST_F(YjsProtocol, TheAddressNamesTheRoom) {
   std::vector<Channel> drawings;
   for (const char* const address : {"/yjs/plan", "/yjs/team%207/a?x=1", "/yjs/%D0%BF", "/yjs/\xD0\xBF"}) {
     clients.push_back(at(address));
-    drawings.push_back(request<OpenDocument>(clients.size()).channel);
+    drawings.push_back(request<Admit>(clients.size()).channel);
   }
   EXPECT_THAT(drawings, ElementsAre("yjs:plan", yjs::drawing_of_room("team 7/a"), yjs::drawing_of_room("\xD0\xBF"),
                                     yjs::drawing_of_room("\xD0\xBF")));
@@ -57,12 +57,12 @@ TEST_F(YjsProtocol, TheAddressNamesTheRoom) {
 TEST_F(YjsProtocol, MessagesBecomeRequests) {
   start();
   RawClient one = at("/yjs/plan");
-  const auto opened = request<OpenDocument>(1);
+  const auto opened = request<Admit>(1);
   EXPECT_EQ(opened.client, node.look([&] { return node.opened.at(0).client; }));
   send(one, yjs::encode(yjs::SyncStep1{yjs::write_state_vector({{7, 9}})}));
   EXPECT_EQ(request<SyncRequest>(2).vector, (yjs::StateVector{{7, 9}}));
   send(one, yjs::encode(yjs::Edit{kUpdate}));
-  EXPECT_EQ(request<EditRequest>(3).update->bytes(), kUpdate);
+  EXPECT_EQ(request<EditRequest>(3).update->bytes, kUpdate);
   send(one, yjs::encode(yjs::AwarenessSent{yjs::write_awareness({{1, 5, R"({"a":1})"}})}));
   EXPECT_EQ(request<AwarenessChange>(4).entries, (yjs::AwarenessEntries{{1, 5, R"({"a":1})"}}));
   send(one, yjs::encode(yjs::AwarenessWanted{}));
@@ -73,11 +73,11 @@ TEST_F(YjsProtocol, OnlyAClientThatClosesIsGoneForGood) {
   start();
   {
     RawClient lost = at("/yjs/plan");
-    request<OpenDocument>(1);
+    request<Admit>(1);
   }
   EXPECT_TRUE(node.wait([&] { return node.closed.size() == 1; }));
   RawClient leaving = at("/yjs/plan");
-  request<OpenDocument>(2);
+  request<Admit>(2);
   leaving.send_raw(client_frame(kFin | kClose, "\x03\xe9"));
   request<CloseDocument>(3);
 }
@@ -86,7 +86,7 @@ TEST_F(YjsProtocol, BrokenAndForbiddenMessagesEndTheConnectionForGood) {
   start();
   RawClient broken = at("/yjs/plan");
   send(broken, yjs::encode(yjs::Edit{"\x01\x01\x01"}));
-  EXPECT_EQ(broken.read_close(), kCloseBadRequest);
+  EXPECT_EQ(std::get<Rejection>(request<DroppedEdit>(2).update).code, kCloseBadRequest);
   RawClient unfinished = at("/yjs/plan");
   send(unfinished, std::string("\x00\x02\x7f", 3));
   EXPECT_EQ(unfinished.read_close(), kCloseBadRequest);
@@ -94,6 +94,7 @@ TEST_F(YjsProtocol, BrokenAndForbiddenMessagesEndTheConnectionForGood) {
 
 TEST_F(YjsProtocol, TheSecondMessageOverTheLimitEndsTheConnectionForGood) {
   use_shards(1);  // each one counts by itself
+  settings.limits.document_message_bytes = 10 << 20;
   start();
   // The beginning of a binary frame of 10 MiB and one byte.
   const std::string frame = std::string("\x82\xFF\0\0\0\0\0\xA0\0\x01", 10) + "mask" + std::string(100'000, 'a');
@@ -111,35 +112,61 @@ TEST_F(YjsProtocol, AReaderGetsTheDocumentAndMakesNoEdits) {
   allow("yjs:plan", Right::read);
   start();
   RawClient reader = at("/yjs/plan");
-  request<OpenDocument>(1);
+  EXPECT_FALSE(request<Admit>(1).may_write);
   send(reader, yjs::encode(yjs::Edit{kUpdate}));
-  send(reader, yjs::encode(yjs::AwarenessSent{yjs::write_awareness({{1, 5, "{}"}})}));
-  send(reader, yjs::encode(yjs::AwarenessWanted{}));
-  request<EditOfReader>(2);
-  request<AwarenessRequest>(3);
+  EXPECT_EQ(std::get<yjs::Outline>(request<DroppedEdit>(2).update).structs, 1U);
   EXPECT_EQ(at("/yjs/other").read_close(), kCloseForbidden);
   EXPECT_EQ(at("/yjs/plan?token=wrong").read_close(), kCloseUnauthorized);
 }
 
-TEST_F(YjsProtocol, AClientWithTooManyEditsIsReadLater) {
-  stop_clock();
-  settings.limits.publish_per_s = 10;
+TEST_F(YjsProtocol, AllMessagesOfAFrameAreTaken) {
   start();
   RawClient one = at("/yjs/plan");
-  const std::string edit = client_frame(kFin | kBinary, yjs::encode(yjs::Edit{kUpdate}));
-  std::string edits;
-  for (int i = 0; i < 1'000; ++i)
-    edits += edit;
-  one.send_raw(edits);
-  request<EditRequest>(101);
-  std::this_thread::sleep_for(kGlance);
-  EXPECT_LT(node.look([&] { return node.document_requests.size(); }), 300U) << "10 a second, and 100 at once";
+  send(one, yjs::encode(yjs::SyncStep1{yjs::write_state_vector({})}) + yjs::encode(yjs::Edit{kUpdate}) + "\x01");
+  send(one, yjs::encode(yjs::AwarenessWanted{}));
+  request<SyncRequest>(2);
+  request<EditRequest>(3);
+  request<AwarenessRequest>(4);
+  send(one, std::string(65, '\x03'));
+  EXPECT_EQ(one.read_close(), kCloseBadRequest);
+}
+
+TEST_F(YjsProtocol, ACloseFromTheQueueOfASocketLeavesTheRoomOpen) {
+  start();
+  RawClient one = at("/yjs");
+  for (const std::string& message : {yjs::encode(yjs::TokenSent{}), yjs::encode(yjs::DocumentClosed{}),
+                                     yjs::encode(yjs::SyncStep2{kUpdate}), yjs::encode(yjs::DocumentClosed{})})
+    send(one, yjs::with_name("plan", message));
+  EXPECT_EQ(request<Admit>(1).dialect, Dialect::hocuspocus);
+  EXPECT_TRUE(request<EditRequest>(2).is_step2);
+  request<CloseDocument>(3);
+}
+
+TEST_F(YjsProtocol, ARoomWithoutRightsStillReportsWhatTheClientHas) {
+  allow("yjs:other", Right::write);
+  start();
+  RawClient one = at("/yjs");
+  send(one, yjs::with_name("plan", yjs::encode(yjs::SyncStep1{yjs::write_state_vector({})})));
+  send(one, yjs::with_name("plan", yjs::encode(yjs::Edit{kUpdate})));
+  EXPECT_EQ(request<Deny>(1).rejection.code, kCloseForbidden);
+  request<SyncRequest>(2);
+  request<DroppedEdit>(3);
+}
+
+TEST_F(YjsProtocol, ARoomOverTheLimitIsDeniedWithTheLimitsName) {
+  settings.limits.documents_per_connection = 1;
+  start();
+  RawClient one = at("/yjs");
+  for (const char* const room : {"first", "second"})
+    send(one, yjs::with_name(room, yjs::encode(yjs::TokenSent{})));
+  EXPECT_THAT(request<Deny>(2).rejection.reason, ::testing::HasSubstr("limits.documents_per_connection is 1"));
+  request<CloseDocument>(3);
 }
 
 TEST_F(YjsProtocol, ABusyNodeAsksTheClientToComeBack) {
   start();
   RawClient one = at("/yjs/plan");
-  request<OpenDocument>(1);
+  request<Admit>(1);
   node.busy = true;
   send(one, yjs::encode(yjs::Edit{kUpdate}));
   EXPECT_EQ(one.read_close(), kCloseTryAgainLater);

@@ -97,9 +97,10 @@ void Person::opened(ConnId conn) {
   message_.clear();
   // The answer to the node's sync step 1 comes after this, and has all edits.
   unsaved_ = 1;
-  server::OpenDocument open;
-  open.client = name_;
-  ask(std::move(open));
+  server::Admit admit;
+  admit.dialect = server::Dialect::hocuspocus;
+  admit.client = name_;
+  ask(std::move(admit));
   server::SyncRequest sync;
   sync.vector = summary_.state_vector();
   ask(std::move(sync));
@@ -176,16 +177,16 @@ void Person::edit(const yjs::Update& update) {
   own_.add(update);
   if (state_ != State::open) return;
   ++unsaved_;
-  send_edit(yjs::write(update));
+  send_edit(yjs::write(update), false);
 }
 
-void Person::send_edit(const std::string& update) {
+void Person::send_edit(const std::string& update, bool is_step2) {
   auto checked = server::CheckedUpdate::check(update);
   if (const auto* refusal = std::get_if<yjs::Refusal>(&checked))
     return violation(std::string("sends ") + refusal->reason);
   server::EditRequest request;
   request.update = std::get<server::CheckedUpdatePtr>(std::move(checked));
-  request.confirm = true;
+  request.is_step2 = is_step2;
   ask(std::move(request));
 }
 
@@ -224,7 +225,9 @@ void Person::handle(std::string_view message) {
   const auto named = yjs::parse_named(message);
   const auto* const of_document = std::get_if<yjs::NamedMessage>(&named);
   if (of_document == nullptr || of_document->name != kName) return violation("gets a message of another document");
+  if (of_document->message == yjs::encode(yjs::Authenticated{})) return;
   if (of_document->message == yjs::encode(yjs::SyncStatus{true})) {
+    if (!is_synced_) return violation("is told that it is saved before it has the document");
     if (unsaved_ == 0) return violation("gets an answer too much");
     if (--unsaved_ == 0) saved_ = own_;
     return;
@@ -234,7 +237,7 @@ void Person::handle(std::string_view message) {
   if (known == nullptr) return violation("gets a message that it cannot read");
   if (const auto* step1 = std::get_if<yjs::SyncStep1>(known)) {
     const auto vector = yjs::read_state_vector(step1->vector);
-    send_edit(newer(std::get<yjs::StateVector>(vector)));
+    send_edit(newer(std::get<yjs::StateVector>(vector)), true);
   } else if (const auto* step2 = std::get_if<yjs::SyncStep2>(known)) {
     take(step2->update);
     is_synced_ = true;

@@ -86,7 +86,7 @@ class Person : public ServerUser {
   template <typename Request>
   void ask(Request request);
   void edit(const yjs::Update& update);
-  void send_edit(const std::string& update);
+  void send_edit(const std::string& update, bool is_step2);
   void handle(std::string_view message);
   void take(std::string_view update);
   /// The update with all that it knows and a document with this state vector lacks.

@@ -1,19 +1,13 @@
 #include "sim_documents.h"
 
-#include <type_traits>
 #include <variant>
 
 namespace inkmesh::sim {
 namespace {
 
-/// With these sizes a few people cause merges, and most of these are made while further edits come.
-constexpr node::DocumentSizes kSizes{12, 100, 2};
+/// With these sizes a few people cause merges, and most of these are made while further edits come. Documents are sent in pieces.
+constexpr node::DocumentSizes kSizes{12, 100, 2, 200};
 constexpr SimUs kJobUsMax = 50_ms;
-
-template <typename News, typename = void>
-struct IsForSeveral : std::false_type {};
-template <typename News>
-struct IsForSeveral<News, std::void_t<decltype(News::to)>> : std::true_type {};
 
 }  // namespace
 
@@ -26,43 +20,15 @@ void SimDocuments::ask(server::DocumentRequest&& request) {
 }
 
 bool SimDocuments::take(const Event& event, MonotonicMs now_ms) {
-  if (const auto* closed = std::get_if<ConnClosed>(&event)) {
-    if (documents_.serves(closed->conn)) documents_.on_closed(closed->conn, now_ms);
-    return false;
-  }
+  if (const auto* closed = std::get_if<ConnClosed>(&event)) documents_.on_closed(closed->conn, now_ms);
   const auto* credit = std::get_if<SendCredit>(&event);
-  if (credit == nullptr || !documents_.serves(credit->conn)) return false;
-  documents_.on_credit(*credit, now_ms);
-  return true;
-}
-
-template <typename News>
-bool SimDocuments::is_mine(const News& news) const {
-  ConnId conn = 0;
-  if constexpr (IsForSeveral<News>::value) {
-    conn = news.to->front();
-  } else {
-    conn = news.conn;
-  }
-  return (conn & kConnDocumentBit) != 0 || documents_.serves(conn);
+  return credit != nullptr && documents_.on_credit(*credit, now_ms);
 }
 
 bool SimDocuments::take(Effect& effect, MonotonicMs now_ms) {
-  return std::visit(
-      [&](auto& news) {
-        using News = std::decay_t<decltype(news)>;
-        if constexpr (std::is_constructible_v<node::DocumentNews, News>) {
-          if (!is_mine(news)) return false;
-          documents_.take(node::DocumentNews(std::move(news)), now_ms);
-          return true;
-        } else if constexpr (std::is_same_v<News, SendGoAway>) {
-          // A document stays where its people are. They are sent away, too.
-          return (news.conn & kConnDocumentBit) != 0;
-        } else {
-          return false;
-        }
-      },
-      effect);
+  auto news = node::take_document_news(effect);
+  if (news) documents_.take(std::move(*news), now_ms);
+  return news.has_value();
 }
 
 void SimDocuments::turn(MonotonicMs now_ms, bool node_is_away) {

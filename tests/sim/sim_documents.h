@@ -41,9 +41,6 @@ class SimDocuments {
   }
 
  private:
-  template <typename News>
-  bool is_mine(const News& news) const;
-
   node::Documents documents_;
   Random random_;
   Server& server_;

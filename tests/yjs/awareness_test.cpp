@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <map>
 #include <string>
 #include <variant>
 
@@ -21,6 +22,20 @@ AwarenessEntry later(AwarenessEntry entry) {
   ++entry.clock;
   return entry;
 }
+
+/// Keeps the Sender of each person.
+class People : public Awareness {
+ public:
+  Changes take(const std::string& person, const AwarenessEntries& entries, std::uint64_t now_ms) {
+    return Awareness::take(senders_.try_emplace(person, Sender{person}).first->second, entries, now_ms);
+  }
+  Changes renew(const std::string& person) {
+    return Awareness::renew(senders_.at(person), 0);
+  }
+
+ private:
+  std::map<std::string, Sender> senders_;
+};
 
 /// What a newcomer is told.
 AwarenessEntries all(const Awareness& awareness) {
@@ -59,7 +74,7 @@ TEST(Awareness, EntriesTravelAsSignals) {
 }
 
 TEST(Awareness, WhatClientsSendBackIsNoNews) {
-  Awareness awareness;
+  People awareness;
   EXPECT_EQ(awareness.take("ann", {kAnn}, 0).news, AwarenessEntries{kAnn});
   EXPECT_EQ(awareness.take("bob", {kBob}, 0).news, AwarenessEntries{kBob});
   EXPECT_TRUE(awareness.take("bob", {kAnn}, 0).news.empty());
@@ -70,13 +85,12 @@ TEST(Awareness, WhatClientsSendBackIsNoNews) {
 }
 
 TEST(Awareness, ALateEchoDoesNotBringACursorBack) {
-  Awareness awareness;
+  People awareness;
   awareness.take("ann", {kAnn}, 0);
   EXPECT_EQ(awareness.left("ann", 1'000), AwarenessEntries{kAnnLeft});
   EXPECT_TRUE(awareness.left("ann", 1'000).empty());
-  const auto changes = awareness.take("bob", {kAnn}, 50'000);
-  EXPECT_TRUE(changes.news.empty());
-  EXPECT_EQ(changes.answer, AwarenessEntries{kAnnLeft});
+  Awareness::Sender bob{"bob", kBob.client, false};
+  EXPECT_TRUE(awareness.Awareness::take(bob, {kAnn}, 50'000).news.empty());
   EXPECT_TRUE(all(awareness).empty());
   EXPECT_EQ(awareness.next_ms(), 61'000U);
   EXPECT_TRUE(awareness.advance(61'000).empty());
@@ -84,7 +98,7 @@ TEST(Awareness, ALateEchoDoesNotBringACursorBack) {
 }
 
 TEST(Awareness, AClientThatComesBackSoonKeepsItsCursor) {
-  Awareness awareness;
+  People awareness;
   awareness.take("ann", {kAnn}, 0);
   awareness.lost("ann", 1'000);
   EXPECT_EQ(awareness.next_ms(), 4'000U);
@@ -95,19 +109,47 @@ TEST(Awareness, AClientThatComesBackSoonKeepsItsCursor) {
   EXPECT_EQ(awareness.of("ann again"), AwarenessEntries{kAnn});
 }
 
-TEST(Awareness, AClientThatComesBackLateIsToldToCountOn) {
-  Awareness awareness;
+TEST(Awareness, AClientThatComesBackLateIsRenewed) {
+  People awareness;
   awareness.take("ann", {kAnn}, 0);
   awareness.lost("ann", 1'000);
   EXPECT_EQ(awareness.advance(4'000), AwarenessEntries{kAnnLeft});
   const auto changes = awareness.take("ann again", {kAnn}, 5'000);
-  EXPECT_TRUE(changes.news.empty());
+  EXPECT_TRUE(changes.has_returned);
+  EXPECT_EQ(changes.news, AwarenessEntries{later(kAnn)});
+  EXPECT_EQ(changes.answer, AwarenessEntries{later(kAnn)});
+  EXPECT_TRUE(awareness.take("ann again", {later(kAnn)}, 5'010).news.empty()) << "her echo";
+}
+
+TEST(Awareness, AnOwnerThatMayHaveMovedOnIsNotSentAState) {
+  People awareness;
+  awareness.take("ann", {kAnn}, 0);
+  EXPECT_EQ(awareness.renew("ann").answer, AwarenessEntries{later(kAnn)});
+  EXPECT_EQ(awareness.renew("ann").answer, AwarenessEntries{later(kAnnLeft)}) << "she has not confirmed the last one";
+  const AwarenessEntry moved{1, 6, R"({"name":"ann","at":7})"};
+  EXPECT_EQ(awareness.take("ann", {moved}, 0).news, (AwarenessEntries{{1, 8, moved.state}}))
+      << "it crossed the renewals";
+}
+
+TEST(Awareness, ANewProviderOfTheSameDocumentCountsOnFromTheOldOne) {
+  People awareness;
+  awareness.take("ann", {kAnn}, 0);
+  awareness.left("ann", 0);
+  const auto changes = awareness.take("ann again", {{1, 0, "{}"}}, 0);
+  EXPECT_EQ(changes.news, (AwarenessEntries{{1, 6, "{}"}}));
   EXPECT_EQ(changes.answer, AwarenessEntries{kAnnLeft});
-  EXPECT_EQ(awareness.take("ann again", {later(kAnn)}, 5'010).news, AwarenessEntries{later(kAnn)});
+}
+
+TEST(Awareness, OnlyItsOwnerEndsAnEntryWithTheSameClock) {
+  People awareness;
+  awareness.take("ann", {kAnn}, 0);
+  awareness.take("bob", {kBob}, 0);
+  EXPECT_TRUE(awareness.take("bob", {kAnnLeft}, 0).news.empty());
+  EXPECT_EQ(awareness.take("ann", {kAnnLeft}, 0).news, AwarenessEntries{kAnnLeft});
 }
 
 TEST(Awareness, SomebodyElseDoesNotKeepALostCursor) {
-  Awareness awareness;
+  People awareness;
   awareness.take("ann", {kAnn}, 0);
   awareness.lost("ann", 1'000);
   awareness.take("bob", {kBob}, 1'500);
@@ -116,18 +158,20 @@ TEST(Awareness, SomebodyElseDoesNotKeepALostCursor) {
 }
 
 TEST(Awareness, ACursorMovesToAnotherNode) {
-  Awareness awareness;
-  EXPECT_TRUE(awareness.take_signal("ann", kAnn, 0));
-  EXPECT_FALSE(awareness.take_signal("ann", kAnn, 0));
-  awareness.lost("ann", 1'000);
-  EXPECT_TRUE(awareness.take_signal("ann again", kAnn, 2'000));
+  People awareness;
+  awareness.take_signal("ws1", kAnn, 0);
+  awareness.take_signal("ws1", kAnn, 0);
+  EXPECT_EQ(awareness.last_change(), 1U);
+  awareness.lost("ws1", 1'000);
+  EXPECT_EQ(awareness.take_signal("ws2", kAnn, 2'000).displaced, "");
   EXPECT_TRUE(awareness.advance(4'000).empty());
-  EXPECT_TRUE(awareness.take_signal("ann again", kAnnLeft, 5'000));
+  EXPECT_EQ(awareness.take_signal("ws1", kAnnLeft, 5'000).displaced, "ws2");
+  EXPECT_EQ(awareness.take_signal("ws2", kAnn, 5'000).ended, kAnnLeft);
   EXPECT_TRUE(all(awareness).empty());
 }
 
 TEST(Awareness, ASilentEntryEnds) {
-  Awareness awareness;
+  People awareness;
   awareness.take("ann", {kAnn}, 0);
   awareness.take("ann", {later(kAnn)}, 15'000);
   EXPECT_TRUE(awareness.advance(44'999).empty());
@@ -135,7 +179,7 @@ TEST(Awareness, ASilentEntryEnds) {
 }
 
 TEST(Awareness, HasALimitOfEntries) {
-  Awareness awareness;
+  People awareness;
   for (YjsClient client = 0; client < kAwarenessEntriesMax; ++client)
     EXPECT_EQ(awareness.take("p" + std::to_string(client), {{client, 1, "{}"}}, client).news.size(), 1U);
   const AwarenessEntry other{5'000, 1, "{}"};
@@ -148,7 +192,7 @@ TEST(Awareness, HasALimitOfEntries) {
 }
 
 TEST(Awareness, APersonIsToldWhatHasChangedSince) {
-  Awareness awareness;
+  People awareness;
   awareness.take("ann", {kAnn}, 0);
   awareness.take("bob", {kBob}, 0);
   const Awareness::News first = awareness.newer(0, "cem", 1);
@@ -165,13 +209,13 @@ TEST(Awareness, APersonIsToldWhatHasChangedSince) {
 }
 
 TEST(Awareness, OnePersonLeavesRoomForOthers) {
-  Awareness awareness;
+  People awareness;
   for (YjsClient client = 0; client < kAwarenessEntriesMax; ++client)
     awareness.take("eve", {{client, 1, "{}"}}, 0);
   EXPECT_EQ(all(awareness).size(), kAwarenessEntriesMax / 2 + 1);
   EXPECT_EQ(awareness.take("ann", {{5'000, 1, "{}"}}, 0).news.size(), 1U);
 
-  Awareness large;
+  People large;
   const std::string state = R"({"x":")" + std::string(kAwarenessStateBytes - 8, 'x') + R"("})";
   for (YjsClient client = 0; client < 100; ++client)
     large.take("eve", {{client, 1, state}}, 0);

@@ -51,6 +51,15 @@ TEST(Messages, AVersionBehindTheTokenIsIgnored) {
   EXPECT_EQ(parsed<TokenSent>(client).token, "abc");
 }
 
+TEST(Messages, AreTakenOneAfterTheOther) {
+  const std::string frame = from_hex("0000 0100  01 0100  0b 03");
+  std::string_view rest = frame;
+  EXPECT_TRUE(std::holds_alternative<SyncStep1>(std::get<ClientMessage>(take_message(rest))));
+  EXPECT_TRUE(std::holds_alternative<AwarenessSent>(std::get<ClientMessage>(take_message(rest))));
+  EXPECT_TRUE(std::holds_alternative<UnknownMessage>(std::get<ClientMessage>(take_message(rest))));
+  EXPECT_TRUE(rest.empty()) << "the end of an unknown message is unknown";
+}
+
 TEST(Messages, WhatIsWrongIsRefused) {
   for (const char* refused : {"", "00", "0000", "000005", "00030100", "0201", "0200", "0102", "0501ff", "80"})
     EXPECT_TRUE(std::holds_alternative<Refusal>(parse_message(from_hex(refused)))) << refused;

@@ -105,8 +105,8 @@ int run_check(const CheckArguments& arguments) {
     std::cout << "Others see a stroke at once. It is on the first disk within " << storage.commit_interval_ms
               << " ms (durability: async).\n";
   }
-  std::cout << "Each node stores its data in " << storage.path << ", at most "
-            << config::format_size(storage.map_size_bytes) << ".\n\n"
+  std::cout << "Each node stores its data in " << storage.path << ", at most " << format_size(storage.map_size_bytes)
+            << ".\n\n"
             << explain_access(cluster);
   return kOk;
 }

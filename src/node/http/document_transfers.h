@@ -1,6 +1,5 @@
-// Whole documents over HTTP: GET /documents/ROOM answers with one update of Yjs, POST merges one in. Each request is a
-// client of the node's open documents for a short time (documents.h). So it has their memory, their limits and their
-// answers.
+// Whole documents over HTTP: GET /documents/ROOM answers with one update of Yjs, POST merges one in. Each request is a person in the room
+// for a short time, with server::Dialect::request. So it has the memory, the limits and the answers of the open documents.
 #pragma once
 
 #include <cstddef>
@@ -8,7 +7,6 @@
 #include <functional>
 #include <map>
 #include <string>
-#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -36,8 +34,8 @@ class DocumentTransfers {
   void begin(server::Allowed<StoreDocument>&& request, MonotonicMs now_ms);
   void begin(server::Allowed<LoadDocument>&& request, MonotonicMs now_ms);
 
-  /// Takes what the documents have for these requests, and leaves the rest. May add jobs.
-  void take(DocumentOutput& output, MonotonicMs now_ms);
+  /// Takes what the documents have for these requests.
+  void take(const std::vector<DocumentOutput::Answer>& answers, MonotonicMs now_ms);
   /// Takes an answer of the core. False: it does not belong to a transfer.
   bool take(HttpAnswer& answer);
   /// Does what is due.
@@ -54,25 +52,18 @@ class DocumentTransfers {
     MonotonicMs begin_ms = 0;
     // To read a document, the core first gets what other nodes have. Then the document gets these strokes, and then the transfer.
     enum class Phase { ask, asked, known, read } phase = Phase::ask;
-    MonotonicMs ask_ms = 0;                 ///< when to ask the core
-    Cursor strokes = {};                    ///< of the document
-    bool complete = false;                  ///< other nodes cannot have more
-    std::string message = {};               ///< the begin of the next one
-    std::vector<SharedBytes> updates = {};  ///< of the document, so far
-    std::size_t unread_bytes = 0;           ///< for SendCredit
-    std::size_t bytes = 0;                  ///< of memory
+    MonotonicMs ask_ms = 0;  ///< when to ask the core
+    Cursor strokes = {};     ///< of the document
+    bool complete = false;   ///< other nodes cannot have more
+    std::size_t bytes = 0;   ///< of memory
   };
 
-  void begin(Transfer&& transfer, const std::string& user, std::uint64_t share);
+  void begin(Transfer&& transfer, std::string room, std::string user);
   template <typename Request>
   void ask(ConnId conn, Request request);
   // Each of these may end the transfer.
-  void on_frames(ConnId conn, const server::Outgoing& frames);
-  void on_message(ConnId conn, std::string_view message);
-  void on_greeting(ConnId conn);
-  void on_whole(ConnId conn);
+  void on_message(ConnId conn, const DocumentMessage& message);
   void read_on(ConnId conn);
-  void on_closed(const DocumentOutput::Close& close);
   void look(ConnId conn);
   void finish(ConnId conn, server::HttpResponse&& response);
   /// Without an answer.
@@ -89,7 +80,6 @@ class DocumentTransfers {
   MonotonicMs now_ms_ = 0;
   ConnId last_conn_ = 0;
   std::map<ConnId, Transfer> transfers_;  ///< by their connections to the documents, which are within the process
-  std::vector<DocumentJob> jobs_;
 };
 
 }  // namespace inkmesh::node

@@ -261,7 +261,7 @@ HttpAction route_document(HttpRequest& request, std::string_view encoded_room) {
   };
   if (is_read(request.method)) {
     return allow(LoadDocument(), [&] {
-      return Asked<LoadDocument>(LoadDocument{request.conn, drawing, request.share});
+      return Asked<LoadDocument>(LoadDocument{request.conn, drawing, request.share, *room});
     });
   }
   if (request.method == "DELETE") {
@@ -283,8 +283,9 @@ HttpAction route_document(HttpRequest& request, std::string_view encoded_room) {
                                             "returns: ") +
                                     fault->reason);
     }
-    return StoreDocument{request.conn, drawing, std::move(std::get<server::CheckedUpdatePtr>(checked)),
-                         request.access.user_id(), request.share};
+    return StoreDocument{
+        request.conn,  drawing, std::move(std::get<server::CheckedUpdatePtr>(checked)), request.access.user_id(),
+        request.share, *room};
   });
 }
 

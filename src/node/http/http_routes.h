@@ -47,6 +47,7 @@ struct StoreDocument {
   server::CheckedUpdatePtr update;
   std::string user;         ///< see Stroke
   std::uint64_t share = 0;  ///< see ConnOpened
+  std::string room = {};    ///< as the app names it
 };
 
 /// The answer is the whole document as one update.
@@ -54,6 +55,7 @@ struct LoadDocument {
   ConnId conn = 0;
   Channel drawing;
   std::uint64_t share = 0;
+  std::string room = {};
 };
 
 /// Of the answer to LoadDocument: `false` if nodes that do not answer may have more.

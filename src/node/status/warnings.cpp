@@ -234,7 +234,7 @@ std::string advice_for_room(const NodeId& node) {
 }
 
 std::string document_limit(const ClusterConfig& config) {
-  return "limits.document (" + config::format_size(config.limits.document_bytes) + ")";
+  return "limits.document (" + format_size(config.limits.document_bytes) + ")";
 }
 
 }  // namespace inkmesh::node

@@ -24,7 +24,7 @@ class DocumentTransfersTest : public DocumentsTest {
         transfers_.take(answer);
       }
       transfers_.run(now_ms_);
-      transfers_.take(output, now_ms_);
+      transfers_.take(output.answers, now_ms_);
     };
   }
 
@@ -93,7 +93,7 @@ TEST_F(DocumentTransfersTest, ADocumentIsOneUpdate) {
 }
 
 TEST_F(DocumentTransfersTest, ALargeDocumentIsWhole) {
-  one_.documents.set_memory(1 << 20, 64 << 10, 64 << 20);
+  one_.documents.set_memory(1 << 20, 64 << 20);
   // A value of binary content, under a key of a map.
   std::string update = {1, 1, 1, 0, 0x23, 1, 1, 'm', 1, 'k'};
   constexpr std::size_t size = 3'000'000;
@@ -155,6 +155,16 @@ TEST_F(DocumentTransfersTest, AnUpdateIsStoredOnceAndAnsweredWhenItIsSafe) {
   store(letter(7, 0, 'a'));
   EXPECT_EQ(answer().status, 201);
   ASSERT_THAT(strokes_, SizeIs(1)) << "an update without news";
+}
+
+TEST_F(DocumentTransfersTest, AnUpdateThatCanNeverFitIsRefusedWithTheLimitsName) {
+  DocumentSettings settings;
+  settings.limits.document_bytes = 256 << 10;
+  apply(settings);
+  store(text(7, 300'000));
+  const server::HttpResponse refusal = answer();
+  EXPECT_EQ(refusal.status, 413);
+  EXPECT_THAT(refusal.body, ::testing::HasSubstr("limits.document (256KiB)"));
 }
 
 TEST_F(DocumentTransfersTest, ADeletedDocumentIsGone) {

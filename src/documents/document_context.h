@@ -1,0 +1,115 @@
+// What all parts of a node's documents share: the time, the settings, the output and the counts of memory.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <random>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "documents/deadlines.h"
+#include "documents/document_output.h"
+#include "documents/document_settings.h"
+#include "documents/document_stats.h"
+#include "inkmesh/config.h"
+#include "inkmesh/types.h"
+#include "server/byte_shares.h"
+
+namespace inkmesh::node {
+
+/// A client in a room. No number is used twice. 0: nobody.
+using PersonId = std::uint64_t;
+
+inline SharedBytes share_bytes(std::string&& bytes) {
+  return std::make_shared<const std::string>(std::move(bytes));
+}
+
+struct DocumentContext {
+  DocumentContext(ClientName its_name, const DocumentSizes& its_sizes);
+
+  /// The first rule that matches, or the defaults.
+  DocumentRule rule_for(std::string_view room) const;
+  /// True while another node is away, and for some seconds after its return: this node may lack large parts of a document.
+  bool may_be_behind() const;
+  /// For yjs::to_stroke_data().
+  std::string new_update_name() {
+    return name + '-' + std::to_string(++last_id);
+  }
+
+  const ClientName name;  ///< of this process in the channels of documents
+  const DocumentSizes sizes;
+  DocumentSettings settings;
+  MonotonicMs now_ms = 0;
+  MonotonicMs away_ms = 0;  ///< when another node was away last; 0: never
+  DocumentOutput output;
+  Deadlines due;                 ///< of open documents
+  RequestId last_id = 0;         ///< of a request to the core. It is also the op of a stroke
+  std::size_t served_bytes = 0;  ///< read, merged or sent in this turn
+  std::minstd_rand random;
+  DroppedMessages dropped;
+  std::uint64_t merges = 0;
+
+  std::uint64_t documents_bytes = 0;  ///< see CountedBytes
+  server::ByteShares held;            ///< see HeldBytes
+  std::uint64_t held_bytes = 0;
+  std::uint64_t held_bytes_max = UINT64_MAX;
+};
+
+/// A part of the memory of open documents, for as long as this object exists.
+class CountedBytes {
+ public:
+  explicit CountedBytes(DocumentContext& context) : all_(context.documents_bytes) {}
+  ~CountedBytes() {
+    set(0);
+  }
+  CountedBytes(const CountedBytes&) = delete;
+  CountedBytes& operator=(const CountedBytes&) = delete;
+
+  void set(std::size_t bytes) {
+    all_ += bytes - std::exchange(bytes_, bytes);
+  }
+  std::size_t get() const {
+    return bytes_;
+  }
+
+ private:
+  std::uint64_t& all_;
+  std::size_t bytes_ = 0;
+};
+
+/// Memory that one client makes the node hold, for as long as this object exists. The clients of an address may take half of what is
+/// there for all.
+class HeldBytes {
+ public:
+  /// Less is not counted.
+  static constexpr std::size_t kCountedBytesMin = std::size_t{64} << 10;
+
+  /// `share`: see ConnOpened.
+  HeldBytes(DocumentContext& context, std::uint64_t share) : context_(context), share_(share) {}
+  ~HeldBytes() {
+    static_cast<void>(set(0));
+  }
+  HeldBytes(const HeldBytes&) = delete;
+  HeldBytes& operator=(const HeldBytes&) = delete;
+
+  /// False: the address holds too much, and nothing has changed.
+  [[nodiscard]] bool set(std::size_t bytes) {
+    return set(bytes, context_.held_bytes_max);
+  }
+  /// The same, but any size is taken while nobody else holds anything. So a message or document within its limit is not refused forever.
+  [[nodiscard]] bool set_for_messages(std::size_t bytes) {
+    return set(bytes, context_.held_bytes == bytes_ ? UINT64_MAX : context_.held_bytes_max);
+  }
+
+ private:
+  bool set(std::size_t bytes, std::uint64_t all);
+
+  DocumentContext& context_;
+  const std::uint64_t share_;
+  std::size_t bytes_ = 0;
+};
+
+}  // namespace inkmesh::node

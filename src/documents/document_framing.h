@@ -1,0 +1,25 @@
+// The bytes of a DocumentMessage for a WebSocket client.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <variant>
+
+#include "documents/document_message.h"
+#include "inkmesh/types.h"
+#include "server/document_requests.h"
+
+namespace inkmesh::node {
+
+/// A binary message: `head`, and then `body`, which connections may share. Null: `head` alone.
+struct EncodedMessage {
+  std::string head;
+  SharedBytes body = nullptr;
+};
+
+/// What the client gets: nothing if its kind does not know the message, bytes, or a close frame. `name`: see server::OfDocument.
+std::variant<std::monostate, EncodedMessage, server::Rejection> encode_for(server::Dialect dialect,
+                                                                           std::string_view name,
+                                                                           const DocumentMessage& message);
+
+}  // namespace inkmesh::node

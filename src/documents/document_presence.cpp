@@ -1,0 +1,239 @@
+#include "documents/document_presence.h"
+
+#include <algorithm>
+#include <optional>
+#include <string_view>
+
+#include "access/encoding.h"
+
+namespace inkmesh::node {
+namespace {
+
+/// Writes of awareness. Other signals have a budget of their own (core/clients/signals.cpp).
+constexpr std::int64_t kAwarenessWritesPerMs = 20;
+constexpr std::int64_t kAwarenessWritesSavedMax = 500;
+/// So much costs another write, also because clients of Yjs send back what they are told.
+constexpr std::size_t kAwarenessBytesPerWrite = 1'024;
+
+/// A person whose connection was lost keeps the cursor for so long, and may come back at any node.
+constexpr MonotonicMs kComeBackMs = 3'000;
+constexpr std::size_t kLostAtOnce = 50;
+/// A renewal sends every entry to everybody. So renewals are this far apart for each person who is present.
+constexpr MonotonicMs kRenewalMsPerPerson = 15;
+
+/// A signal with this key asks other nodes for the entries of their people: as they are, or renewed. Nodes of 0.2.0 do not read its data.
+constexpr const char* kAskKey = "ask";
+constexpr const char* kAskForEntries = R"("awareness")";
+constexpr const char* kAskForRenewal = R"("renewed")";
+/// The data of a signal with a stateless message: this, the text as base64, and the end. It has no key, so none replaces another.
+constexpr std::string_view kStatelessBegin = R"({"stateless":")";
+constexpr std::string_view kStatelessEnd = R"("})";
+
+std::optional<std::string> stateless_in(std::string_view data) {
+  const std::size_t frame = kStatelessBegin.size() + kStatelessEnd.size();
+  if (data.size() < frame || data.substr(0, kStatelessBegin.size()) != kStatelessBegin) return std::nullopt;
+  std::string text;
+  if (!access::append_decoded(text, data.substr(kStatelessBegin.size(), data.size() - frame))) return std::nullopt;
+  return text;
+}
+
+}  // namespace
+
+void Seat::overhear(const yjs::AwarenessEntries& entries) {
+  if (entries.empty()) return;
+  if (std::exchange(sender_.is_new, false) && !entries.front().state.empty()) sender_.own = entries.front().client;
+}
+
+AwarenessQueue::AwarenessQueue(DocumentContext& context)
+    : context_(context), writes_(kAwarenessWritesPerMs, kAwarenessWritesSavedMax) {}
+
+void AwarenessQueue::tell_some() {
+  writes_.advance(context_.now_ms);
+  while (writes_.has_some() && !untold_.empty()) {
+    auto& seat = static_cast<Seat&>(untold_.take());
+    const std::size_t bytes = seat.presence_->tell(seat);
+    if (bytes == 0) continue;
+    const std::size_t writes = 1 + bytes / kAwarenessBytesPerWrite;
+    writes_.spend(static_cast<std::int64_t>(writes));
+    untold_.charge(seat, writes);
+  }
+}
+
+// ---- people of this node --------------------------------------------------------------------------------------------
+
+void DocumentPresence::listen(Seat& seat) {
+  if (std::exchange(seat.presence_, this) == nullptr) {
+    seats_.push_back(&seat);
+    seat.told_ = 0;
+    queue_.untold_.enter(seat, seat.to_.client.share);
+  }
+  if (seat.told_ != awareness_.last_change()) queue_.untold_.add(seat);
+}
+
+void DocumentPresence::repeat(Seat& seat) {
+  seat.told_ = 0;
+  if (seat.presence_ != nullptr) listen(seat);
+}
+
+std::size_t DocumentPresence::tell(Seat& seat) {
+  if (!clients_.has_room(seat.to_, clients_.part_bytes())) {
+    clients_.wait(seat.to_);
+    return 0;
+  }
+  yjs::Awareness::News news = awareness_.newer(seat.told_, seat.sender_.name, clients_.part_bytes());
+  seat.told_ = news.up_to;
+  listen(seat);
+  if (news.entries.empty()) return 0;
+  std::size_t bytes = 0;
+  for (const yjs::AwarenessEntry& entry : news.entries)
+    bytes += sizeof entry.client + entry.state.size();
+  clients_.send(seat.to_, told::Awareness{std::move(news.entries)});
+  return bytes;
+}
+
+void DocumentPresence::ask_if_absent(const Seat& seat) {
+  if (seat.sender_.own && !awareness_.is_present(*seat.sender_.own)) clients_.send(seat.to_, told::AwarenessWanted{});
+}
+
+void DocumentPresence::take(Seat& seat, const yjs::AwarenessEntries& entries) {
+  apply(seat, awareness_.take(seat.sender_, entries, context_.now_ms));
+}
+
+void DocumentPresence::apply(const Seat& seat, const yjs::Awareness::Changes& changes) {
+  context_.dropped.awareness += changes.dropped;
+  if (!changes.answer.empty()) clients_.send(seat.to_, told::Awareness{changes.answer});
+  if (changes.has_returned) renew_all();
+  if (changes.news.empty()) return;
+  signal(changes.news);
+  plan();
+}
+
+void DocumentPresence::hide(const Seat& seat) {
+  signal(awareness_.left(seat.sender_.name, context_.now_ms));
+  plan();
+}
+
+void DocumentPresence::leave(Seat& seat, bool may_return) {
+  if (std::exchange(seat.presence_, nullptr) != nullptr) {
+    seats_.erase(std::find(seats_.begin(), seats_.end(), &seat));
+    queue_.untold_.leave(seat);
+  }
+  if (!may_return) return hide(seat);
+  lost_.emplace_back(context_.now_ms + kComeBackMs, seat.sender_.name);
+  plan();
+}
+
+void DocumentPresence::renew_all() {
+  signal(kAskKey, kAskForRenewal);
+  plan_renewal();
+}
+
+void DocumentPresence::plan_renewal() {
+  renew_ms_ = std::min(renew_ms_, std::max(context_.now_ms, renewed_ms_ + kRenewalMsPerPerson * awareness_.present()));
+  context_.due.set(conn_, renew_ms_);
+}
+
+/// A client without room has not been told the last change, and renews its entry by itself.
+void DocumentPresence::renew_own() {
+  renew_ms_ = kNoDeadline;
+  renewed_ms_ = context_.now_ms;
+  for (const Seat* const seat : seats_) {
+    if (clients_.has_room(seat->to_)) apply(*seat, awareness_.renew(seat->sender_, context_.now_ms));
+  }
+}
+
+void DocumentPresence::broadcast(const std::string& text) {
+  std::string data(kStatelessBegin);
+  access::append_base64(data, text);
+  signal({}, std::move(data.append(kStatelessEnd)));
+  tell_stateless(text);
+}
+
+void DocumentPresence::tell_stateless(const std::string& text) {
+  const DocumentMessage message = told::Stateless{text};
+  for (const Seat* const seat : seats_)
+    clients_.send(seat->to_, message);
+}
+
+// ---- other nodes ----------------------------------------------------------------------------------------------------
+
+void DocumentPresence::signal(std::string key, std::string data) {
+  context_.output.events.emplace_back(SignalSent{conn_, channel_, {context_.name, std::move(key), std::move(data)}});
+}
+
+void DocumentPresence::signal(const yjs::AwarenessEntries& entries) {
+  for (const yjs::AwarenessEntry& entry : entries)
+    signal(yjs::signal_key(entry), yjs::signal_data(entry));
+}
+
+void DocumentPresence::signal_own() {
+  for (const Seat* const seat : seats_)
+    signal(awareness_.of(seat->sender_.name));
+}
+
+void DocumentPresence::on_subscribed() {
+  signal(kAskKey, kAskForEntries);
+}
+
+void DocumentPresence::on_signals(const std::vector<Signal>& signals) {
+  for (const Signal& one : signals)
+    take_signal(one);
+  plan();
+}
+
+void DocumentPresence::take_signal(const Signal& one) {
+  if (one.key == kAskKey) {
+    signal_own();
+    if (one.data == kAskForRenewal) plan_renewal();
+    return;
+  }
+  if (const auto text = stateless_in(one.data)) return tell_stateless(*text);
+  const auto entry = yjs::from_signal(one.data);
+  if (!entry) return;
+  const yjs::Awareness::Signalled result = awareness_.take_signal(one.client, *entry, context_.now_ms);
+  // The other node's person is there, or it would not have sent the entry. That node then finds it displaced, as below.
+  if (result.ended) signal({*result.ended});
+  if (result.displaced.empty() || result.displaced == one.client) return;
+  // If the client is still here, it answers, and its entry is renewed.
+  const auto is_displaced = [&result](const Seat* seat) { return seat->sender_.name == result.displaced; };
+  const auto seat = std::find_if(seats_.begin(), seats_.end(), is_displaced);
+  if (seat != seats_.end()) clients_.send((*seat)->to_, told::AwarenessWanted{});
+}
+
+void DocumentPresence::on_nodes(const SendPresenceChange& change) {
+  for (const Present& node : change.left)
+    awareness_.lost(node.client, context_.now_ms);
+  // A node that was cut off has missed signals.
+  const auto is_other = [this](const Present& node) { return node.client != context_.name; };
+  if (std::any_of(change.joined.begin(), change.joined.end(), is_other)) renew_all();
+  plan();
+}
+
+// ---- time -----------------------------------------------------------------------------------------------------------
+
+/// After each change of the entries.
+void DocumentPresence::plan() {
+  if (queued_ != awareness_.last_change()) return context_.due.set(conn_, context_.now_ms);
+  MonotonicMs next_ms = std::min(renew_ms_, awareness_.next_ms().value_or(kNoDeadline));
+  if (!lost_.empty()) next_ms = std::min(next_ms, lost_.front().first);
+  context_.due.set(conn_, std::max(next_ms, context_.now_ms + 1));
+}
+
+void DocumentPresence::advance() {
+  for (std::size_t ended = 0; ended < kLostAtOnce && !lost_.empty() && lost_.front().first <= context_.now_ms;
+       ++ended) {
+    signal(awareness_.left(lost_.front().second, context_.now_ms));
+    lost_.pop_front();
+  }
+  // Each node finds out by itself that another one is lost.
+  awareness_.advance(context_.now_ms);
+  if (renew_ms_ <= context_.now_ms) renew_own();
+  if (std::exchange(queued_, awareness_.last_change()) != awareness_.last_change()) {
+    for (Seat* const seat : seats_)
+      listen(*seat);
+  }
+  memory_.set(awareness_.memory_bytes());
+  plan();
+}
+
+}  // namespace inkmesh::node

@@ -1,0 +1,144 @@
+// Who is in a document: the awareness of its people at all nodes, and their stateless messages. Both travel between nodes as signals.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/fair_queue.h"
+#include "core/cluster/rate_budget.h"
+#include "documents/document_clients.h"
+#include "documents/document_context.h"
+#include "inkmesh/effect.h"
+#include "yjs/awareness.h"
+
+namespace inkmesh::node {
+
+class DocumentPresence;
+
+/// The part of a person that DocumentPresence works with. It must have left before its end.
+class Seat : public FairQueue::Member {
+ public:
+  explicit Seat(Addressee& to) : to_(to), sender_{std::to_string(to.id)} {}
+
+  /// A Hocuspocus client has sent another sync step 1. It may be a new provider, which knows nobody and sends its own entry next.
+  void on_restart() {
+    sender_.is_new = sender_.is_new || sender_.own.has_value();
+    told_ = 0;
+  }
+  /// The client has answered the node. All that it sends from now on may be an echo.
+  void on_sync_answer() {
+    sender_.is_new = false;
+  }
+  /// Entries that are not passed on. They tell which one to ask for later.
+  void overhear(const yjs::AwarenessEntries& entries);
+
+ private:
+  friend class DocumentPresence;
+  friend class AwarenessQueue;
+
+  Addressee& to_;
+  yjs::Awareness::Sender sender_;
+  DocumentPresence* presence_ = nullptr;  ///< null: it is told nothing
+  std::uint64_t told_ = 0;                ///< the last change of awareness that it knows
+};
+
+/// The people of all documents who are to be told about awareness. Each change costs a write for each person. While there are too many, a
+/// person gets several changes together, and of each entry only the latest state.
+class AwarenessQueue {
+ public:
+  explicit AwarenessQueue(DocumentContext& context);
+
+  void tell_some();
+  /// When tell_some() has something to do next.
+  MonotonicMs next_ms() const {
+    return untold_.empty() ? kNoDeadline : writes_.next_ms();
+  }
+
+ private:
+  friend class DocumentPresence;
+
+  DocumentContext& context_;
+  FairQueue untold_;
+  core::RateBudget writes_;
+};
+
+class DocumentPresence {
+ public:
+  /// `conn`, `channel`: of the document. The references must outlive this object.
+  DocumentPresence(DocumentContext& context, DocumentClients& clients, AwarenessQueue& queue, ConnId conn,
+                   Channel channel)
+      : context_(context),
+        clients_(clients),
+        queue_(queue),
+        conn_(conn),
+        channel_(std::move(channel)),
+        memory_(context) {}
+
+  // ---- people of this node ------------------------------------------------------------------------------------------
+
+  /// From now on the person is told about others. Call it again when its client has room.
+  void listen(Seat& seat);
+  /// Tells the person about everybody once more.
+  void repeat(Seat& seat);
+  /// The person may have seen the others before, and so ignores their present clocks: all nodes renew the entries of their people.
+  void renew_all();
+  /// Asks the client for its entry, if it has had one that is not present.
+  void ask_if_absent(const Seat& seat);
+
+  void take(Seat& seat, const yjs::AwarenessEntries& entries);
+  /// Sends the text to all Hocuspocus clients in the room.
+  void broadcast(const std::string& text);
+
+  /// The person's entries end now.
+  void hide(const Seat& seat);
+  /// The person is told no more. `may_return`: its connection was lost, so its entries stay for some seconds.
+  void leave(Seat& seat, bool may_return);
+
+  // ---- other nodes --------------------------------------------------------------------------------------------------
+
+  /// This node receives the document's signals from now on.
+  void on_subscribed();
+  void on_signals(const std::vector<Signal>& signals);
+  /// Each node is one client of the document's channel.
+  void on_nodes(const SendPresenceChange& change);
+
+  /// Does what is due.
+  void advance();
+  std::size_t memory_bytes() const {
+    return memory_.get();
+  }
+
+ private:
+  friend class AwarenessQueue;
+
+  /// Returns the bytes that it has sent.
+  std::size_t tell(Seat& seat);
+  void apply(const Seat& seat, const yjs::Awareness::Changes& changes);
+  void take_signal(const Signal& signal);
+  void signal(std::string key, std::string data);
+  void signal(const yjs::AwarenessEntries& entries);
+  void signal_own();
+  void plan_renewal();
+  void renew_own();
+  void tell_stateless(const std::string& text);
+  void plan();
+
+  DocumentContext& context_;
+  DocumentClients& clients_;
+  AwarenessQueue& queue_;
+  const ConnId conn_;
+  const Channel channel_;
+  yjs::Awareness awareness_;
+  std::vector<Seat*> seats_;  ///< that listen
+  std::deque<std::pair<MonotonicMs, std::string>>
+      lost_;                  ///< people whose connections were lost, and until when they may come back
+  std::uint64_t queued_ = 0;  ///< the last change for which all seats were queued
+  MonotonicMs renew_ms_ = kNoDeadline;
+  MonotonicMs renewed_ms_ = 0;
+  CountedBytes memory_;
+};
+
+}  // namespace inkmesh::node

@@ -1,0 +1,366 @@
+#include "documents/person.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "server/close_codes.h"
+#include "yjs/combine.h"
+
+namespace inkmesh::node {
+namespace {
+
+/// About the memory of a person without its name, also in the server.
+constexpr std::size_t kPersonBytes = 2'000;
+/// A look at a person counts as the work for so many bytes.
+constexpr std::size_t kServeBytes = 1'000;
+/// Of a longer update only the news are stored. A client with a copy of its own, or a back end, may send the whole document.
+constexpr std::size_t kStoredWholeBytesMax = 1'000;
+/// What nodes of 0.2.0 read as one update, and what merges can work with.
+constexpr yjs::PieceSize kStoredPiece{std::size_t{16} << 20, yjs::kPartsMax / 2};
+/// About the memory that a range of clocks takes in an open document.
+constexpr std::size_t kStoredRangeBytes = 64;
+
+/// The update as it is stored: without most of what the document has, and in pieces that all nodes read.
+std::vector<SharedBytes> news_in(const server::CheckedUpdatePtr& update, const yjs::Summary& stored) {
+  const SharedBytes whole(update, &update->bytes);
+  if (whole->size() <= kStoredWholeBytesMax && update->outline.is_regular) return {whole};
+  yjs::Deletions known;
+  std::copy_if(update->outline.deletions.begin(), update->outline.deletions.end(), std::back_inserter(known),
+               [&stored](const yjs::ClockRange& range) { return stored.deleted().has(range); });
+  const yjs::Selection selection{std::make_shared<const yjs::StateVector>(stored.state_vector()),
+                                 std::make_shared<const yjs::Deletions>(std::move(known)), true};
+  std::vector<SharedBytes> pieces;
+  for (std::string& piece : yjs::combine({whole}, selection, kStoredPiece))
+    pieces.push_back(share_bytes(std::move(piece)));
+  return pieces;
+}
+
+/// True if the document has some of the update's clocks.
+bool overlaps(const yjs::Outline& update, const yjs::Summary& stored) {
+  const auto any_in = [](const std::vector<yjs::ClockRange>& ranges, const yjs::ClockSet& clocks) {
+    return std::any_of(ranges.begin(), ranges.end(),
+                       [&clocks](const yjs::ClockRange& range) { return clocks.count(range) != 0; });
+  };
+  return any_in(update.inserted, stored.inserted()) || any_in(update.deletions, stored.deleted());
+}
+
+}  // namespace
+
+Person::Person(const Parts& parts, DocumentClient& client, std::string name, PersonId id)
+    : context_(parts.context),
+      clients_(parts.clients),
+      documents_(parts.documents),
+      uploads_(parts.uploads),
+      to_{client, std::move(name), id},
+      download_(context_, clients_, to_),
+      seat_(to_) {
+  receipts_.restart();
+  count_memory();
+}
+
+// ---- rights ---------------------------------------------------------------------------------------------------------
+
+void Person::take(const server::Admit& admit) {
+  clients_.send(to_, told::Admitted{admit.may_write});
+  user_ = admit.user;
+  const bool is_same = std::exchange(may_write_, admit.may_write) == admit.may_write;
+  if (state_ == State::outside) {
+    document_ = &documents_.open(admit);
+    document_->join(*this);
+  } else if (is_same) {
+    return;
+  }
+  exchange();
+  update_presence();
+}
+
+void Person::take(const server::TokenExpired& /*expired*/) {
+  clients_.send(to_, told::TokenWanted{});
+}
+
+/// Enters `exchanging`.
+void Person::exchange() {
+  state_ = State::exchanging;
+  is_greeted_ = false;
+  receipts_.withhold_all();
+  wake();
+}
+
+void Person::reject(const server::Rejection& rejection) {
+  clients_.send(to_, rejection);
+  exit(rejection.code == server::kCloseTryAgainLater);
+}
+
+void Person::leave(bool may_return) {
+  exit(may_return);
+  clients_.count(to_.client, std::exchange(memory_bytes_, 0), 0);
+}
+
+/// Enters `outside`.
+void Person::exit(bool may_return) {
+  if (std::exchange(state_, State::outside) == State::outside) return;
+  Document& document = *std::exchange(document_, nullptr);
+  if (is_listening_ || !download_.is_current()) download_.detach(document.content());
+  receipts_.forget_pending();
+  unstored_ = {};
+  if (!is_request()) document.presence().leave(seat_, may_return);
+  is_listening_ = is_present_ = has_met_ = is_warned_ = false;
+  document.leave(*this);
+}
+
+// ---- sync steps and edits -------------------------------------------------------------------------------------------
+
+void Person::take(server::SyncRequest&& request) {
+  vector_ = std::make_shared<const yjs::StateVector>(std::move(request.vector));
+  const bool is_repeated = std::exchange(has_requested_, true);
+  // It may be another provider than before, or one that has not sent its last edits.
+  if (is_hocuspocus() && is_repeated) {
+    seat_.on_restart();
+    unstored_ = {};
+    is_warned_ = false;
+    if (state_ != State::outside) exchange();
+    if (!request.may_be_old) receipts_.restart();
+  }
+  download_.request(vector_, !is_request() && (state_ == State::outside || state_ == State::exchanging));
+  count_memory();
+  wake();
+}
+
+/// False for an edit that the client has made before its last step 1, and that it sends only now because it had no connection.
+bool Person::is_counted(const yjs::Outline& edit) const {
+  if (!is_hocuspocus() || !has_requested_) return false;
+  if (vector_ == nullptr) return true;
+  return std::none_of(edit.inserted.begin(), edit.inserted.end(), [this](const yjs::ClockRange& range) {
+    const auto known = std::lower_bound(vector_->begin(), vector_->end(), yjs::Id{range.first.client, 0});
+    return known != vector_->end() && known->client == range.first.client && range.first.clock < known->clock;
+  });
+}
+
+void Person::take(const server::EditRequest& edit) {
+  const yjs::Outline& outline = edit.update->outline;
+  Receipts::Pending pending;
+  if (!edit.is_step2 && is_counted(outline)) pending.answers = 1;
+  const bool is_stored = state_ != State::outside && upload(edit, pending);
+  if (state_ != State::in_step && std::exchange(pending.answers, 0) != 0) receipts_.withhold_one();
+  if (!is_stored) return;
+  // A step 2 leaves out what the node has, which may be edits of this client.
+  const bool has_more =
+      edit.is_step2 && !is_request() && (vector_ == nullptr || !vector_->empty() || receipts_.owed() > 1);
+  if (has_more || overlaps(outline, document_->content().summary())) pending.barrier = document_->safety().barrier();
+  if (to_.client.dialect == server::Dialect::y_websocket)
+    pending.echo = edit.is_step2 ? echo_of_step2(outline) : Echo(edit.update);
+  const bool awaits_upload = pending.ticket != 0;
+  receipts_.expect(std::move(pending));
+  if (edit.is_step2) {
+    unstored_ = {};
+    on_step2(outline);
+  } else if (!awaits_upload) {
+    confirm();
+  }
+}
+
+/// Sets the ticket, unless the update has no news. False: the person has been rejected.
+bool Person::upload(const server::EditRequest& edit, Receipts::Pending& pending) {
+  const yjs::Summary& stored = document_->content().summary();
+  const yjs::Outline lacking = stored.lacking(edit.update->outline);
+  if (lacking.empty()) return true;
+  const std::vector<SharedBytes> pieces = news_in(edit.update, stored);
+  std::size_t bytes = uploads_.pending_bytes(document_->conn()) + lacking.ranges() * kStoredRangeBytes;
+  for (const SharedBytes& piece : pieces)
+    bytes += piece->size();
+  // Deleting is the way out of a full document.
+  if (const auto rejection = lacking.inserted.empty() ? std::nullopt : document_->make_room_for(bytes)) {
+    ++context_.dropped.too_large;
+    reject(*rejection);
+    return false;
+  }
+  document_->on_edit();
+  for (const SharedBytes& piece : pieces) {
+    const auto ticket = uploads_.add(to_.client, {to_.id, document_->conn(), document_->channel(), user_, piece});
+    if (!ticket) {
+      ++context_.dropped.not_stored;
+      reject({server::kCloseTryAgainLater, "long messages of your address take too much memory"});
+      return false;
+    }
+    receipts_.expect(pending.ticket = *ticket);
+  }
+  return true;
+}
+
+/// The edits that a returning client may not have got an echo for: its insertions are within its state vector, and its deletions are new
+/// or were made last. Its step 2 may also have insertions that it has not applied, and a receipt would take their place.
+Echo Person::echo_of_step2(const yjs::Outline& update) const {
+  const DocumentContent& content = document_->content();
+  const bool has_few = update.deletions.size() < context_.sizes.many_deletions;
+  yjs::Outline confirmed{{}, has_few ? update.deletions : content.summary().lacking(update).deletions};
+  if (!has_few) {
+    yjs::Summary known;
+    known.add(yjs::Outline{{}, update.deletions});
+    std::copy_if(content.last_deletions().begin(), content.last_deletions().end(),
+                 std::back_inserter(confirmed.deletions),
+                 [&known](const yjs::ClockRange& range) { return known.deleted().has(range); });
+  }
+  if (vector_ != nullptr) {
+    for (const yjs::Id& end : *vector_)
+      confirmed.inserted.push_back({{end.client, 0}, end.clock});
+  }
+  return Echo(confirmed);
+}
+
+void Person::take(const server::DroppedEdit& edit) {
+  const auto* const outline = std::get_if<yjs::Outline>(&edit.update);
+  if (!edit.is_step2 && is_counted(outline == nullptr ? yjs::Outline() : *outline)) receipts_.withhold_one();
+  if (state_ == State::outside) return;
+  if (outline == nullptr) {
+    const auto& rejection = std::get<server::Rejection>(edit.update);
+    ++(rejection.code == server::kCloseTooLarge ? context_.dropped.too_large : context_.dropped.invalid);
+    return reject(rejection);
+  }
+  if (state_ == State::in_step) state_ = State::confirming;
+  receipts_.withhold_all();
+  unstored_.add(*outline, edit.is_step2, document_->content().summary());
+  // It may have edited while it was allowed to.
+  if (is_hocuspocus() && (vector_ == nullptr || !vector_->empty()))
+    receipts_.expect({0, document_->safety().barrier()});
+  if (edit.is_step2) return on_step2(*outline);
+  ++context_.dropped.read_only;
+  if (is_hocuspocus()) is_warned_ = false;
+  count_memory();
+  confirm();
+}
+
+/// The node has got all that the client has, or knows what it has not got.
+void Person::on_step2(const yjs::Outline& update) {
+  // Its step 1 came before the node knew the room. The client cannot be asked for it again.
+  if (is_hocuspocus() && !std::exchange(has_requested_, true))
+    download_.request(std::make_shared<const yjs::StateVector>(), false);
+  download_.on_answer(update.deletions);
+  seat_.on_sync_answer();
+  if (state_ == State::exchanging) {
+    state_ = State::confirming;
+    if (!is_request()) meet_others();
+  }
+  vector_ = nullptr;
+  count_memory();
+  wake();
+}
+
+void Person::take(const Uploads::Outcome& outcome) {
+  if (state_ == State::outside) return;
+  if (outcome.failure) return reject(*outcome.failure);
+  receipts_.on_saved(outcome.ticket);
+  confirm();
+}
+
+// ---- presence -------------------------------------------------------------------------------------------------------
+
+void Person::take(const server::AwarenessChange& change) {
+  if (!is_present_) return seat_.overhear(change.entries);
+  context_.dropped.awareness += change.left_out;
+  document_->presence().take(seat_, change.entries);
+}
+
+void Person::take(const server::AwarenessRequest& /*request*/) {
+  if (state_ != State::outside) document_->presence().repeat(seat_);
+}
+
+void Person::take(const server::StatelessMessage& message) {
+  if (message.text && is_present_ && document_->rule().stateless) return document_->presence().broadcast(*message.text);
+  ++context_.dropped.stateless;
+}
+
+/// After a change of its rights, or of the document's rule.
+void Person::update_presence() {
+  const bool is_present = !is_request() && (may_write_ || document_->rule().readers_present);
+  if (std::exchange(is_present_, is_present) == is_present) return;
+  if (!is_present) return document_->presence().hide(seat_);
+  if (state_ != State::exchanging) document_->presence().ask_if_absent(seat_);
+}
+
+/// Once the client has answered. Its entry may have been dropped while it was outside, or ended by an old message from its queue. And it
+/// may have been here before, unless it has nothing of a document that has something.
+void Person::meet_others() {
+  if (is_present_) document_->presence().ask_if_absent(seat_);
+  const bool is_newcomer = vector_ != nullptr && vector_->empty() && !document_->content().empty();
+  if (!std::exchange(has_met_, true) && !is_newcomer) document_->presence().renew_all();
+}
+
+// ---- to the client --------------------------------------------------------------------------------------------------
+
+bool Person::takes_update(std::size_t bytes, bool is_own) {
+  if (!unstored_.empty()) wake();
+  // While a Hocuspocus client syncs, an edit under its name may be that of a provider that it has replaced.
+  const bool has_it = is_own && (!is_hocuspocus() || state_ == State::in_step);
+  if (!is_listening_ || !download_.is_current() || has_it) return false;
+  if (bytes <= context_.sizes.piece_bytes && clients_.has_room(to_, bytes)) return true;
+  download_.fall_behind(document_->content());
+  wake();
+  return false;
+}
+
+void Person::wake() {
+  if (state_ != State::outside) clients_.wait(to_);
+}
+
+void Person::serve() {
+  to_.waits = false;
+  context_.served_bytes += kServeBytes;
+  if (state_ == State::outside || !document_->is_loaded()) return;
+  if (!std::exchange(is_greeted_, true)) {
+    clients_.send(
+        to_, told::StateWanted{share_bytes(yjs::write_state_vector(document_->content().summary().state_vector()))});
+    is_listening_ = !is_request();
+  }
+  update_presence();
+  if (is_listening_) document_->presence().listen(seat_);
+  download_.serve(*document_);
+  confirm();
+  count_memory();
+}
+
+/// Also tells the client.
+bool Person::has_unstored_edits() {
+  if (unstored_.empty()) return false;
+  if (!document_->is_loaded()) return true;
+  const UnstoredEdits::Verdict verdict = unstored_.review(*document_, to_.client.share);
+  if (verdict == UnstoredEdits::Verdict::some && !std::exchange(is_warned_, true)) clients_.send(to_, told::NotSaved{});
+  if (verdict != UnstoredEdits::Verdict::none) return true;
+  // They have come from another client.
+  if (is_hocuspocus() && std::exchange(is_warned_, false)) receipts_.expect({0, document_->safety().barrier()});
+  return false;
+}
+
+/// Sends the answers and echoes that are due.
+void Person::confirm() {
+  const bool has_unstored = has_unstored_edits();
+  receipts_.collect(document_->safety());
+  if (state_ == State::confirming && !has_unstored && !download_.is_requested() && receipts_.all_safe()) {
+    state_ = State::in_step;
+    receipts_.release();
+  }
+  while (receipts_.has_due()) {
+    if (!clients_.has_room(to_)) return wake();
+    if (receipts_.take_answer()) {
+      clients_.send(to_, told::Saved{});
+    } else {
+      clients_.send(to_, told::Content{receipts_.take_echo()});
+    }
+  }
+}
+
+void Person::keep_alive() {
+  clients_.send(to_, told::Awareness{});
+}
+
+void Person::count_memory() {
+  const std::size_t vector_bytes =
+      vector_ == nullptr || download_.is_requested() ? 0 : vector_->size() * sizeof(yjs::Id);
+  const std::size_t bytes =
+      kPersonBytes + 4 * to_.name.size() + vector_bytes + download_.memory_bytes() + unstored_.memory_bytes();
+  clients_.count(to_.client, std::exchange(memory_bytes_, bytes), bytes);
+}
+
+}  // namespace inkmesh::node

@@ -1,0 +1,144 @@
+// A client in a room, as a state machine. Every token, change of rights, limit and end of a connection passes through it, and it alone
+// decides what the client is told about its document and its edits.
+//
+//                  admit()                  the client's step 2                it has the document, and the
+//     outside ---------------> exchanging ---------------------> confirming ------------------------------> in_step
+//        ^                        ^                                  ^          node has its edits safely       |
+//        |                        |                                  +----------- an edit is dropped -----------+
+//        |                        +--------------- other rights, or another step 1 of Hocuspocus ---------------+
+//        +--------------------------------------------- reject(), in any state ---------------------------------+
+//
+// Three rules follow from it:
+//   - "Synced" is sent only with the last of what the client lacks (Download).
+//   - "Saved" is sent only in `in_step`, and so never before the document, or while an edit is missing at the node (Receipts).
+//   - An edit that is not stored takes the person out of `in_step`. The way back is an exchange of sync steps, which stores the edit, and
+//     meanwhile the client knows why: it was rejected, or told that it may only read.
+//
+// A person that is outside still counts the client's edits and remembers its step 1. A client sends neither again after a new token.
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <string>
+
+#include "documents/document.h"
+#include "documents/document_clients.h"
+#include "documents/document_context.h"
+#include "documents/document_presence.h"
+#include "documents/download.h"
+#include "documents/open_documents.h"
+#include "documents/receipts.h"
+#include "documents/unstored_edits.h"
+#include "documents/uploads.h"
+#include "server/document_requests.h"
+
+namespace inkmesh::node {
+
+class Person final : public Participant {
+ public:
+  enum class State {
+    outside,     ///< it has no valid token, or was rejected. It gets nothing, and its edits are dropped
+    exchanging,  ///< the node needs the client's sync step 2
+    confirming,  ///< the client lacks the document, or some of its edits are not on `ack` disks
+    in_step,     ///< each edit is confirmed as soon as it is safe
+  };
+  /// These must outlive the person.
+  struct Parts {
+    DocumentContext& context;
+    DocumentClients& clients;
+    OpenDocuments& documents;
+    Uploads& uploads;
+  };
+
+  /// Begins outside. `name`: see server::OfDocument.
+  Person(const Parts& parts, DocumentClient& client, std::string name, PersonId id);
+  /// leave() comes first, unless the documents end, too.
+  ~Person() = default;
+  Person(const Person&) = delete;
+  Person& operator=(const Person&) = delete;
+
+  State state() const {
+    return state_;
+  }
+  const Addressee& addressee() const override {
+    return to_;
+  }
+
+  // ---- from the server ----------------------------------------------------------------------------------------------
+
+  void take(const server::Admit& admit);
+  void take(const server::Deny& deny) {
+    reject(deny.rejection);
+  }
+  void take(const server::TokenExpired& expired);
+  void take(server::SyncRequest&& request);
+  void take(const server::EditRequest& edit);
+  void take(const server::DroppedEdit& edit);
+  void take(const server::AwarenessChange& change);
+  void take(const server::AwarenessRequest& request);
+  void take(const server::StatelessMessage& message);
+  /// The last call. `may_return`: its connection was lost.
+  void leave(bool may_return);
+
+  // ---- from the node ------------------------------------------------------------------------------------------------
+
+  void take(const Uploads::Outcome& outcome);
+  bool takes_update(std::size_t bytes, bool is_own) override;
+  void wake() override;
+  void reject(const server::Rejection& rejection) override;
+  /// It is the person's turn, see DocumentClients::next().
+  void serve();
+  /// Sends a message without content, so that the client keeps its connection.
+  void keep_alive();
+
+ private:
+  bool is_hocuspocus() const {
+    return to_.client.dialect == server::Dialect::hocuspocus;
+  }
+  bool is_request() const {
+    return to_.client.dialect == server::Dialect::request;
+  }
+
+  void exchange();
+  void exit(bool may_return);
+  bool is_counted(const yjs::Outline& edit) const;
+  void on_step2(const yjs::Outline& update);
+  Echo echo_of_step2(const yjs::Outline& update) const;
+  bool upload(const server::EditRequest& edit, Receipts::Pending& pending);
+  void update_presence();
+  void meet_others();
+  bool has_unstored_edits();
+  void confirm();
+  void count_memory();
+
+  DocumentContext& context_;
+  DocumentClients& clients_;
+  OpenDocuments& documents_;
+  Uploads& uploads_;
+  Addressee to_;
+
+  State state_ = State::outside;
+  // Its rights, unless it is outside.
+  Document* document_ = nullptr;
+  bool may_write_ = false;
+  std::string user_;
+
+  // What the client has.
+  Download download_;
+  /// Of its last step 1, until its step 2. Null: there is none.
+  std::shared_ptr<const yjs::StateVector> vector_;
+  UnstoredEdits unstored_;
+  bool has_requested_ = false;  ///< it has ever sent step 1
+
+  // What it was told, and is owed.
+  Receipts receipts_;
+  Seat seat_;
+  bool is_greeted_ = false;    ///< it has got the node's step 1 since it entered `exchanging`
+  bool is_listening_ = false;  ///< it has got one since it entered the document, and so gets edits and awareness
+  bool is_present_ = false;    ///< others may see it
+  bool has_met_ = false;       ///< see meet_others()
+  bool is_warned_ = false;     ///< it knows about `unstored_`
+  std::size_t memory_bytes_ = 0;
+};
+
+}  // namespace inkmesh::node

@@ -1,0 +1,102 @@
+// What the rules of the cluster file change in a room, and who is seen after a return.
+#include <gmock/gmock.h>
+
+#include "documents_fixture.h"
+
+namespace inkmesh::node::document_rules_test {
+namespace {
+
+using ::testing::Contains;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+using ::testing::Not;
+
+const ConnId kAnn = person(1);
+const ConnId kBob = person(2);
+const ConnId kCem = person(3);
+const std::string kName = "plan";
+const std::string kNothing(2, '\0');
+
+class DocumentRules : public DocumentsTest {
+ protected:
+  void set_rule(bool DocumentRule::*option) {
+    DocumentRule rule{"pl*"};
+    rule.*option = true;
+    apply({{}, {DocumentRule{"other"}, rule}});
+  }
+  /// What a newcomer gets after a word was written and deleted, and the edits were merged.
+  std::string document_after_a_deletion() {
+    join(one_, kAnn);
+    for (char clock = 0; clock < 20; ++clock)
+      edit(one_, kAnn, letter(1, clock, 'w'));
+    edit(one_, kAnn, yjs::write({{}, {{{1, 0}, 20}}}));
+    one_.documents.on_closed(kAnn, now_ms_);
+    pass(15'000);
+    EXPECT_EQ(kept_strokes().size(), 1U);
+    open(two_, kBob);
+    sync(two_, kBob);
+    return got<yjs::SyncStep2>(two_, kBob).at(0);
+  }
+  void say(const std::string& text) {
+    ask(one_, server::StatelessMessage{of<server::OfDocument>(kAnn, kName), text});
+  }
+};
+
+TEST_F(DocumentRules, DeletedContentIsDropped) {
+  EXPECT_THAT(document_after_a_deletion(), Not(HasSubstr("www")));
+}
+
+TEST_F(DocumentRules, DeletedContentIsKeptForSnapshots) {
+  set_rule(&DocumentRule::keep_deleted);
+  EXPECT_THAT(document_after_a_deletion(), HasSubstr(std::string(20, 'w')));
+}
+
+TEST_F(DocumentRules, StatelessMessagesReachTheRoomOrAreCounted) {
+  join(one_, kAnn, kName);
+  join(two_, kBob, kName);
+  join(two_, kCem);
+  say("dropped");
+  EXPECT_EQ(one_.documents.stats().dropped.stateless, 1U);
+  set_rule(&DocumentRule::stateless);
+  say(R"("quoted"})");
+  EXPECT_THAT(got<yjs::Stateless>(one_, kAnn, kName), ElementsAre(R"("quoted"})"));
+  EXPECT_THAT(got<yjs::Stateless>(two_, kBob, kName), ElementsAre(R"("quoted"})"));
+  EXPECT_THAT(two_.messages[kCem], IsEmpty()) << "y-websocket does not know them";
+}
+
+TEST_F(DocumentRules, AReaderIsPresentWhileARuleAsksForIt) {
+  join(two_, kBob);
+  ask(one_, admit(kAnn, {}, false));
+  sync(one_, kAnn);
+  show(one_, kAnn, {{7, 1, "{}"}});
+  drop(one_, kAnn, kNothing, true);
+  EXPECT_THAT(cursors(two_, kBob), IsEmpty());
+  set_rule(&DocumentRule::readers_present);
+  EXPECT_EQ(take_count(one_, kAnn, yjs::encode(yjs::AwarenessWanted{})), 1U);
+  show(one_, kAnn, {{7, 1, "{}"}});
+  EXPECT_THAT(cursors(two_, kBob), ElementsAre(yjs::AwarenessEntry{7, 1, "{}"}));
+  apply({});
+  EXPECT_THAT(cursors(two_, kBob), ElementsAre(yjs::AwarenessEntry{7, 1, ""}));
+}
+
+TEST_F(DocumentRules, SomebodyWhoReturnsGetsEverybodyWithAHigherClock) {
+  join(one_, kAnn);
+  join(one_, kBob);
+  join(two_, kCem);
+  show(one_, kAnn, {{7, 1, "{}"}});
+  show(one_, kBob, {{8, 1, "{}"}});
+  show(two_, kCem, {{9, 1, "{}"}});
+  one_.documents.on_closed(kAnn, now_ms_);
+  const ConnId again = person(4);
+  join(one_, again);
+  show(one_, again, {{7, 1, "{}"}});
+  pass(100);
+  const yjs::AwarenessEntries seen = cursors(one_, again);
+  EXPECT_THAT(seen, Contains(yjs::AwarenessEntry{8, 2, "{}"}));
+  EXPECT_THAT(seen, Contains(yjs::AwarenessEntry{9, 2, "{}"}));
+  EXPECT_THAT(cursors(two_, kCem), Contains(yjs::AwarenessEntry{9, 2, "{}"})) << "the owner counts on from there";
+}
+
+}  // namespace
+}  // namespace inkmesh::node::document_rules_test

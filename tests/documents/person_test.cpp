@@ -1,0 +1,331 @@
+// What a client is told about its document and its edits, whatever happens to its rights.
+#include <gmock/gmock.h>
+
+#include "documents_fixture.h"
+
+namespace inkmesh::node::person_test {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+using ::testing::SizeIs;
+
+const ConnId kAnn = person(1);
+const ConnId kBob = person(2);
+const std::string kName = "plan";
+const std::string kNothing(2, '\0');
+
+/// An update that deletes so many of a client's first letters.
+std::string deletion(yjs::YjsClient client, yjs::Clock letters) {
+  return yjs::write({{}, {{{client, 0}, letters}}});
+}
+
+/// Ann has a Hocuspocus client at the first node.
+class PersonTest : public DocumentsTest {
+ protected:
+  void deny() {
+    auto request = newcomer<server::Deny>(kAnn, kName);
+    request.rejection = {server::kCloseExpired, "the token has expired"};
+    ask(one_, request);
+  }
+  void ann_syncs(yjs::StateVector vector = {}) {
+    sync(one_, kAnn, std::move(vector), kName);
+  }
+  void ann_joins_as_reader(yjs::StateVector vector, const std::string& step2) {
+    ask(one_, admit(kAnn, kName, false));
+    ann_syncs(std::move(vector));
+    drop(one_, kAnn, step2, true, kName);
+  }
+  std::vector<bool> saved() {
+    return answers(one_, kAnn, kName);
+  }
+  std::size_t denials() {
+    return take_count(one_, kAnn, yjs::with_name(kName, yjs::encode(yjs::Denied{}).substr(0, 2)));
+  }
+  void bob_writes(const std::string& update) {
+    join(two_, kBob);
+    edit(two_, kBob, update);
+  }
+  void limit_documents() {
+    DocumentSettings settings;
+    settings.limits.document_bytes = 256 << 10;
+    apply(settings);
+  }
+};
+
+// ---- saved ----------------------------------------------------------------------------------------------------------
+
+TEST_F(PersonTest, AnEditIsSavedWhenTheCoreHasAcknowledgedIt) {
+  join(one_, kAnn, kName);
+  one_.acknowledges = false;
+  edit(one_, kAnn, letter(1, 0, 'a'), kName);
+  EXPECT_THAT(saved(), IsEmpty());
+  acknowledge(one_);
+  EXPECT_THAT(saved(), ElementsAre(true));
+  EXPECT_THAT(got<yjs::Edit>(one_, kAnn, kName), IsEmpty());
+}
+
+TEST_F(PersonTest, WhatTheNodeHasAlreadyIsSavedWhenItsStrokesAre) {
+  open(one_, kAnn, kName);
+  one_.acknowledges = false;
+  bob_writes(letter(1, 0, 'a'));
+  ann_syncs({{1, 1}});
+  reply(one_, kAnn, kNothing, kName);
+  EXPECT_THAT(saved(), IsEmpty()) << "this node may have seen the stroke before any disk had it";
+  acknowledge(one_);
+  EXPECT_THAT(saved(), ElementsAre(true));
+  EXPECT_THAT(strokes_, SizeIs(1)) << "the core knows the repeated stroke";
+  edit(one_, kAnn, letter(1, 0, 'a'), kName);
+  EXPECT_THAT(saved(), ElementsAre(true));
+}
+
+TEST_F(PersonTest, ANewcomerHasNothingToSave) {
+  bob_writes(letter(1, 0, 'a'));
+  one_.acknowledges = false;
+  open(one_, kAnn, kName);
+  ann_syncs();
+  reply(one_, kAnn, kNothing, kName);
+  EXPECT_THAT(saved(), ElementsAre(true));
+}
+
+TEST_F(PersonTest, OfAWholeDocumentOnlyTheNewsAreStored) {
+  bob_writes(text(1, 30'000));
+  join(one_, kAnn, kName);
+  one_.acknowledges = false;
+  edit(one_, kAnn, text(1, 30'010), kName);
+  ASSERT_THAT(strokes_, SizeIs(2));
+  EXPECT_LT(strokes_[1]->data.size(), 50U);
+  ASSERT_THAT(one_.acks, SizeIs(2));
+  one_.documents.take(SendAck(one_.acks.front()), now_ms_);
+  settle();
+  EXPECT_THAT(saved(), IsEmpty()) << "the part that was left out may not be safe";
+  acknowledge(one_);
+  EXPECT_THAT(saved(), ElementsAre(true));
+}
+
+TEST_F(PersonTest, EditsFromTheOfflineQueueGetNoAnswersOfTheirOwn) {
+  open(one_, kAnn, kName);
+  ann_syncs({{1, 1}});
+  edit(one_, kAnn, letter(1, 1, 'b'), kName);
+  edit(one_, kAnn, letter(1, 0, 'a'), kName);
+  EXPECT_THAT(saved(), IsEmpty()) << "the client has more to send";
+  one_.acknowledges = false;
+  reply(one_, kAnn, letter(2, 0, 'c'), kName);
+  EXPECT_THAT(saved(), IsEmpty());
+  acknowledge(one_);
+  EXPECT_THAT(saved(), ElementsAre(true, true)) << "for its step 1, and for the edit that it made after that";
+}
+
+TEST_F(PersonTest, NothingIsSavedBeforeTheClientHasALargeDocument) {
+  bob_writes(text(9, 2'000'000));
+  open(one_, kAnn, kName);
+  one_.documents.take(of<server::SyncRequest>(kAnn, kName), now_ms_);
+  reply(one_, kAnn, kNothing, kName);
+  EXPECT_EQ(one_.messages[kAnn].back(), yjs::with_name(kName, yjs::encode(yjs::SyncStatus{true})));
+  EXPECT_THAT(got<yjs::SyncStep2>(one_, kAnn, kName), SizeIs(1));
+}
+
+TEST_F(PersonTest, AForcedSyncCancelsTheAnswersThatAreOpen) {
+  join(one_, kAnn, kName);
+  one_.acknowledges = false;
+  edit(one_, kAnn, letter(1, 0, 'a'), kName);
+  edit(one_, kAnn, letter(1, 1, 'b'), kName);
+  ann_syncs({{1, 2}});
+  EXPECT_THAT(got<yjs::SyncStep1>(one_, kAnn, kName), SizeIs(1));
+  reply(one_, kAnn, kNothing, kName);
+  acknowledge(one_);
+  EXPECT_THAT(saved(), ElementsAre(true)) << "the client has set its counter to 1";
+}
+
+TEST_F(PersonTest, AProviderThatIsMountedAgainGetsTheEditOfTheOneBefore) {
+  join(one_, kAnn, kName);
+  one_.documents.take(server::EditRequest{of<server::OfDocument>(kAnn, kName), checked(letter(1, 0, 'a')), false},
+                      now_ms_);
+  one_.documents.take(of<server::CloseDocument>(kAnn, kName), now_ms_);
+  one_.documents.take(admit(kAnn, kName), now_ms_);
+  one_.documents.take(of<server::SyncRequest>(kAnn, kName), now_ms_);
+  one_.documents.advance(now_ms_, false);  // the new one is synced before the core has the edit
+  settle();
+  EXPECT_THAT(got<yjs::Edit>(one_, kAnn, kName), SizeIs(1));
+  reply(one_, kAnn, kNothing, kName);
+  EXPECT_THAT(saved(), ElementsAre(true));
+}
+
+TEST_F(PersonTest, SoDoesOneThatReplacesAnotherWithoutAClose) {
+  join(one_, kAnn, kName);
+  one_.documents.take(server::EditRequest{of<server::OfDocument>(kAnn, kName), checked(letter(1, 0, 'a')), false},
+                      now_ms_);
+  one_.documents.take(of<server::SyncRequest>(kAnn, kName), now_ms_);
+  one_.documents.advance(now_ms_, false);
+  settle();
+  EXPECT_THAT(got<yjs::Edit>(one_, kAnn, kName), SizeIs(1));
+}
+
+// ---- rights ---------------------------------------------------------------------------------------------------------
+
+TEST_F(PersonTest, ATokenAfterARefusalBringsTheDocumentAndStoresWhatWasTyped) {
+  bob_writes(letter(2, 0, 'b'));
+  deny();
+  ann_syncs();
+  drop(one_, kAnn, letter(1, 0, 'a'), false, kName);
+  EXPECT_EQ(denials(), 1U);
+  EXPECT_THAT(one_.messages[kAnn], IsEmpty());
+  open(one_, kAnn, kName);
+  EXPECT_THAT(got<yjs::SyncStep2>(one_, kAnn, kName), ElementsAre(letter(2, 0, 'b')));
+  EXPECT_THAT(saved(), IsEmpty());
+  reply(one_, kAnn, letter(1, 0, 'a'), kName);
+  EXPECT_THAT(saved(), ElementsAre(true, true));
+}
+
+TEST_F(PersonTest, SomebodyWhoWasOutsideGetsWhatHappenedMeanwhile) {
+  join(one_, kAnn, kName);
+  deny();
+  pass(15'000);  // the node closes the document
+  bob_writes(letter(2, 0, 'b'));
+  EXPECT_THAT(got<yjs::Edit>(one_, kAnn, kName), IsEmpty());
+  open(one_, kAnn, kName);
+  EXPECT_THAT(got<yjs::Edit>(one_, kAnn, kName), ElementsAre(letter(2, 0, 'b')));
+  reply(one_, kAnn, kNothing, kName);
+  EXPECT_THAT(saved(), IsEmpty()) << "its counter is 0";
+}
+
+TEST_F(PersonTest, AClientWhoseStep1WasNotSeenGetsTheWholeDocumentFirst) {
+  bob_writes(letter(2, 0, 'b'));
+  open(one_, kAnn, kName);
+  reply(one_, kAnn, kNothing, kName);
+  EXPECT_EQ(one_.messages[kAnn].back(), yjs::with_name(kName, yjs::encode(yjs::SyncStatus{true})));
+  EXPECT_THAT(got<yjs::SyncStep2>(one_, kAnn, kName), ElementsAre(letter(2, 0, 'b')));
+}
+
+TEST_F(PersonTest, AReadersEditIsStoredWhenItMayWrite) {
+  ann_joins_as_reader({}, kNothing);
+  drop(one_, kAnn, letter(1, 0, 'a'), false, kName);
+  EXPECT_THAT(saved(), ElementsAre(true, false));
+  EXPECT_THAT(strokes_, IsEmpty());
+  one_.messages.clear();
+  open(one_, kAnn, kName);
+  EXPECT_THAT(got<yjs::SyncStep1>(one_, kAnn, kName), SizeIs(1));
+  edit(one_, kAnn, letter(1, 1, 'b'), kName);
+  EXPECT_THAT(saved(), IsEmpty()) << "its first letter is missing";
+  reply(one_, kAnn, letter(1, 0, 'a'), kName);
+  EXPECT_THAT(saved(), ElementsAre(true, true));
+  EXPECT_EQ(one_.documents.stats().dropped.read_only, 1U);
+}
+
+TEST_F(PersonTest, ATokenWithTheSameRightsChangesNothing) {
+  join(one_, kAnn, kName);
+  open(one_, kAnn, kName);
+  EXPECT_THAT(one_.messages[kAnn], ElementsAre(yjs::with_name(kName, yjs::encode(yjs::Authenticated{false}))));
+}
+
+TEST_F(PersonTest, AReaderThatHasDeletedSomethingOfflineIsNotSaved) {
+  bob_writes(letter(1, 0, 'a'));
+  ann_joins_as_reader({{1, 1}}, deletion(1, 1));
+  EXPECT_THAT(saved(), ElementsAre(false));
+}
+
+TEST_F(PersonTest, ADeletionThatAReadersYjsHasDerivedIsNoEdit) {
+  // Two clients set the key `k` of the map `m` at the same time. The value of the first one loses.
+  for (const char client : {'\1', '\2'})
+    bob_writes({1, 1, client, 0, 0x28, 1, 1, 'm', 1, 'k', 1, 120, 0});
+  ann_joins_as_reader({{2, 1}, {1, 1}}, deletion(1, 1));
+  EXPECT_THAT(saved(), ElementsAre(true));
+}
+
+TEST_F(PersonTest, AReaderThatIsAheadOfTheNodeIsSavedWhenTheNodeHasCaughtUp) {
+  ann_joins_as_reader({{1, 1}}, letter(1, 0, 'a'));
+  EXPECT_THAT(saved(), ElementsAre(false));
+  bob_writes(letter(2, 0, 'b'));
+  EXPECT_THAT(saved(), IsEmpty());
+  bob_writes(letter(1, 0, 'a'));
+  EXPECT_THAT(saved(), ElementsAre(true));
+}
+
+TEST_F(PersonTest, AReaderWithYWebsocketIsToldOnce) {
+  ask(one_, admit(kAnn, {}, false));
+  sync(one_, kAnn);
+  for (char clock = 0; clock < 3; ++clock)
+    drop(one_, kAnn, letter(1, clock, 'a'), false);
+  EXPECT_EQ(take_count(one_, kAnn, yjs::encode(yjs::PermissionDenied{}).substr(0, 2)), 1U);
+}
+
+// ---- refusals -------------------------------------------------------------------------------------------------------
+
+TEST_F(PersonTest, AnInvalidEditIsReportedAndCounted) {
+  join(one_, kAnn, kName);
+  ask(one_, server::DroppedEdit{of<server::OfDocument>(kAnn, kName),
+                                server::Rejection{server::kCloseBadRequest, "broken"}, false});
+  edit(one_, kAnn, letter(1, 1, 'b'), kName);
+  EXPECT_EQ(denials(), 1U);
+  EXPECT_THAT(strokes_, IsEmpty());
+  open(one_, kAnn, kName);
+  reply(one_, kAnn, text(1, 2), kName);
+  EXPECT_THAT(saved(), ElementsAre(true, true));
+}
+
+TEST_F(PersonTest, AnEditThatCanNeverFitIsRefusedFinally) {
+  limit_documents();
+  bob_writes(text(2, 220'000));
+  EXPECT_THAT(two_.documents.stats().nearly_full, ElementsAre(kDrawing));
+  edit(two_, kBob, text(3, 100'000));
+  EXPECT_EQ(two_.closed[kBob], server::kCloseTooLarge);
+  join(one_, kAnn, kName);
+  edit(one_, kAnn, text(1, 100'000), kName);
+  EXPECT_THAT(one_.messages[kAnn], ElementsAre(HasSubstr("limits.document (256KiB)")));
+  EXPECT_THAT(one_.closed, IsEmpty()) << "its other rooms go on";
+  EXPECT_THAT(one_.documents.stats().too_large, ElementsAre(kDrawing));
+}
+
+TEST_F(PersonTest, DeletingMakesRoomInAFullDocument) {
+  limit_documents();
+  bob_writes(text(2, 220'000));
+  edit(two_, kBob, deletion(2, 200'000));
+  edit(two_, kBob, text(3, 100'000));
+  EXPECT_EQ(two_.closed[kBob], server::kCloseTryAgainLater);
+  pass(3'000);
+  EXPECT_THAT(two_.documents.stats().nearly_full, IsEmpty());
+  join(one_, kAnn, kName);
+  edit(one_, kAnn, text(3, 100'000), kName);
+  EXPECT_THAT(saved(), ElementsAre(true));
+}
+
+TEST_F(PersonTest, AMergeThatMakesNoRoomEndsTheRetries) {
+  limit_documents();
+  bob_writes(text(2, 220'000));
+  edit(two_, kBob, deletion(2, 10));
+  std::vector<std::uint16_t> codes;
+  for (ConnId attempt = 3; attempt <= 4; ++attempt) {
+    join(two_, person(attempt));
+    edit(two_, person(attempt), text(3, 100'000));
+    codes.push_back(two_.closed[person(attempt)]);
+    pass(5'000);
+  }
+  EXPECT_THAT(codes, ElementsAre(server::kCloseTryAgainLater, server::kCloseTooLarge));
+}
+
+// ---- echoes ---------------------------------------------------------------------------------------------------------
+
+TEST_F(PersonTest, YWebsocketGetsItsEditBackWhenItIsSaved) {
+  join(one_, kAnn);
+  one_.acknowledges = false;
+  edit(one_, kAnn, letter(1, 0, 'a'));
+  EXPECT_THAT(got<yjs::Edit>(one_, kAnn), IsEmpty());
+  acknowledge(one_);
+  EXPECT_THAT(got<yjs::Edit>(one_, kAnn), ElementsAre(letter(1, 0, 'a')));
+  edit(one_, kAnn, text(2, 100'000));
+  acknowledge(one_);
+  EXPECT_THAT(got<yjs::Edit>(one_, kAnn), ElementsAre(yjs::receipt_for({{{{2, 0}, 100'000}}, {}})));
+}
+
+TEST_F(PersonTest, AnEchoThatWasLostWithItsConnectionIsRepeated) {
+  bob_writes(text(1, 5));
+  edit(two_, kBob, deletion(1, 2));
+  open(one_, kAnn);
+  sync(one_, kAnn, {{1, 5}});
+  reply(one_, kAnn, deletion(1, 2));
+  EXPECT_EQ(summary_of(got<yjs::Edit>(one_, kAnn)), summary_of({text(1, 5), deletion(1, 2)}));
+}
+
+}  // namespace
+}  // namespace inkmesh::node::person_test
