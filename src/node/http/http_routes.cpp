@@ -247,6 +247,16 @@ std::optional<HttpAction> route_channel(HttpRequest& request, const ChannelAddre
 
 constexpr std::size_t kRoomBytesMax = 1'000;
 
+HttpResponse refusal_of_update(const yjs::Refusal& fault) {
+  const std::string reason = fault.reason;
+  if (fault.too_large) {
+    return server::http_error(413, "the update is too large (" + reason + "): send it as several smaller updates");
+  }
+  return server::http_error(400, "the body is not a valid update of Yjs (" + reason +
+                                     "): send the bytes that Y.encodeStateAsUpdate() returns, not JSON, base64 or "
+                                     "the V2 encoding");
+}
+
 /// The rest of the path is the room, as it is for WebSockets.
 HttpAction route_document(HttpRequest& request, std::string_view encoded_room) {
   const std::optional<std::string> room = decode(encoded_room);
@@ -278,10 +288,7 @@ HttpAction route_document(HttpRequest& request, std::string_view encoded_room) {
   return allow(StoreDocument(), [&]() -> Asked<StoreDocument> {
     auto checked = server::CheckedUpdate::check(request.body);
     if (const auto* const fault = std::get_if<yjs::Refusal>(&checked)) {
-      return server::http_error(fault->too_large ? 413 : 400,
-                                std::string("the body must be an update of Yjs, such as Y.encodeStateAsUpdate() "
-                                            "returns: ") +
-                                    fault->reason);
+      return refusal_of_update(*fault);
     }
     return StoreDocument{
         request.conn,  drawing, std::move(std::get<server::CheckedUpdatePtr>(checked)), request.access.user_id(),

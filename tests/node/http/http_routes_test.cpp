@@ -86,6 +86,7 @@ TEST(HttpRoutes, DocumentsAreNamedByTheirRooms) {
   expect_error(ask("PUT", "/documents/plan", kUpdate), 405, "bad_method");
   for (const std::string& body : {std::string(), std::string("{}"), kUpdate + 'x'})
     EXPECT_EQ(response(ask("POST", "/documents/plan", body)).status, 400) << body;
+  EXPECT_NE(response(ask("POST", "/documents/plan", "{}")).body.find("send the bytes that"), std::string::npos);
 }
 
 TEST(HttpRoutes, RightsToARoomCountForItsDocument) {
