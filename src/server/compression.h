@@ -2,7 +2,9 @@
 // short: then nothing is compressed for some seconds.
 #pragma once
 
+#include <array>
 #include <atomic>
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -21,12 +23,16 @@ class Compression {
   /// Gets null if the processor has become short meanwhile. Must not throw.
   using Job = std::function<void(Deflater* deflater)>;
 
+  /// The parts of a long message queue up behind each other, and gain more from compression than they lose by waiting. So they
+  /// may wait ten times as long, and each kind is paused on its own.
+  enum class Kind : std::uint8_t { message, fragments };
+
   /// A job that waits longer than `wait_ms` shows that the processor is short.
   explicit Compression(std::uint32_t wait_ms) : wait_us_(std::uint64_t{wait_ms} * 1000) {}
 
   /// Calls `job` soon, on the thread of this object. Clients of one share (see share_of()) take turns with the others.
   /// False: the processor is short. Then `job` is not called.
-  bool run(std::uint64_t share, Job job);
+  bool run(std::uint64_t share, Job job, Kind kind = Kind::message);
 
   /// Ends the thread, and drops the jobs that wait.
   void stop() {
@@ -34,12 +40,15 @@ class Compression {
   }
 
  private:
-  void begin(std::uint64_t asked_us, const Job& job);
+  void begin(std::uint64_t asked_us, const Job& job, Kind kind);
+  std::atomic<std::uint64_t>& paused_until_us(Kind kind) {
+    return paused_until_us_[static_cast<std::size_t>(kind)];
+  }
 
   const std::uint64_t wait_us_;
   std::unique_ptr<Deflater> deflater_;  ///< from the first job on; only for the thread
   std::atomic<std::uint32_t> waiting_{0};
-  std::atomic<std::uint64_t> paused_until_us_{0};
+  std::array<std::atomic<std::uint64_t>, 2> paused_until_us_{};  ///< by Kind
   FairThread thread_{"compression", 10};
 };
 
@@ -51,11 +60,12 @@ class CompressedFrames : public std::enable_shared_from_this<CompressedFrames> {
 
   explicit CompressedFrames(SharedBytes frames) : frames_(std::move(frames)) {}
 
-  /// The bytes for such connections: the compressed form, or the frames as they are if that is no gain or if the processor is short.
+  /// The bytes for such connections: Deflater::frames(), or stored_frames() if the processor is short.
   /// Null: it is being made. `ready` gets it then, on another thread.
   SharedBytes get(Compression& compression, std::uint64_t share, Ready ready);
 
  private:
+  SharedBytes form_by(Deflater* deflater) const;
   void make(Deflater* deflater);
 
   const SharedBytes frames_;

@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "server/limits.h"
 #include "server/proxy_protocol.h"
+#include "server/refusal_texts.h"
 #include "server/shard.h"
 #include "wire/frames.h"
 
@@ -22,8 +23,9 @@ using websocketpp::connection_hdl;
 /// While memory is short, an address may have so many connections.
 constexpr std::uint32_t kNewcomersOfAddress = 8;
 
-constexpr MonotonicMs kRateCheckMs = 50;      // how often a connection over its message rate is checked
-constexpr std::size_t kWriteBuffersMax = 64;  // of one write
+constexpr MonotonicMs kRateCheckMs = 50;          // how often a connection over its message rate is checked
+constexpr MonotonicMs kLastInputCheckMs = 1'000;  // how often one is checked whose writing has ended
+constexpr std::size_t kWriteBuffersMax = 64;      // of one write
 constexpr std::size_t kWriteBytesMax = std::size_t{128} * 1024;
 
 /// A connection with more unsent data is closed. Send credit and paused reading normally keep it far below this limit.
@@ -206,12 +208,12 @@ bool Connection::take_place() {
 void Connection::on_open() {
   set_phase(Phase::open);
   if (protocol_->endpoint().binary) client_.conn |= kConnBinaryBit;
-  websocket_->set_max_message_size(protocol_->endpoint().message_bytes_max);
   enter_frames();
   reads_compressed_ = !websocket_->get_response_header("Sec-WebSocket-Extensions").empty();
   const std::string target = websocket_->get_request().get_uri();
+  client_.bearer = bearer_token(websocket_->get_request().get_header("Authorization")).value_or("");
   forget_request();
-  check_again(phase_since_ms_ + std::min<MonotonicMs>(kHelloMs, shard_->limits_.idle_ms));
+  check_again(phase_since_ms_ + std::min<MonotonicMs>(kTokenCheckMs, shard_->limits_.idle_ms));
   if (shard_->draining_) return close(kCloseServiceRestart, "the node is stopping");
   guarded([&] { act_on(protocol_->on_open(client_, target, phase_since_ms_)); });
 }
@@ -231,33 +233,43 @@ void Connection::on_received() {
   shard_->queue_.add(*this);
 }
 
-bool Connection::on_read(const char* data, std::size_t size) {
-  if (protocol_ == nullptr) return true;
-  const FrameWalk::Verdict verdict = walk_.feed(data, size, alive_ms(), protocol_->frame_limits());
-  if (phase_ != Phase::open) return true;
-  if (verdict <= FrameWalk::Verdict::slow_down && !hold_bytes(walk_.unfinished_bytes())) {
-    close_for_abuse("unfinished messages of your address take too much memory");
-    return false;
+std::size_t Connection::on_read(const char* data, std::size_t size) {
+  if (protocol_ == nullptr) {
+    discount_stall();
+    return size;
   }
-  if (verdict == FrameWalk::Verdict::fine) return true;
-  if (verdict == FrameWalk::Verdict::abuse) {
-    close_for_abuse("too many frames");
-    return false;
+  FrameLimits limits = protocol_->frame_limits();
+  limits.message_bytes_max = protocol_->message_bytes_max();
+  // The walk refuses a long message before websocketpp would, which names no limit.
+  websocket_->set_max_message_size(compressed_bytes_max(limits.message_bytes_max));
+  verdict_ = walk_.feed(data, size, alive_ms(), limits);
+  discount_stall();
+  if (verdict_ >= FrameWalk::Verdict::abuse) return walk_.accepted_bytes();
+  if (phase_ != Phase::open) return size;
+  if (!hold_bytes(walk_.unfinished_bytes())) return 0;
+  if (verdict_ == FrameWalk::Verdict::slow_down) slow_down(0);
+  return size;
+}
+
+/// The messages before the refused one have been handled.
+void Connection::on_input_refused() {
+  if (phase_ != Phase::open) return cut();
+  if (closing_since_ms_ != 0 || websocket_->get_state() != websocketpp::session::state::open) return;
+  switch (verdict_) {
+    case FrameWalk::Verdict::fine:
+    case FrameWalk::Verdict::slow_down:
+      return close_for_abuse("unfinished messages of your address take too much memory: see limits.memory");
+    case FrameWalk::Verdict::abuse:
+      return close_for_abuse("too many frames");
+    case FrameWalk::Verdict::broken:
+      return close_at_once(kCloseProtocolError, "the length of a frame, or its bit for compression, is wrong");
+    case FrameWalk::Verdict::too_large:
+      flush();
+      // The client's close frame would come only after the rest of its message.
+      ends_with_close_frame_ = true;
+      linger_for_upload();
+      return close_at_once(too_large_code(), too_large_reason());
   }
-  if (verdict == FrameWalk::Verdict::too_large) {
-    std::error_code error;
-    websocket_->close(too_large_code(), "the message is too large", error);
-    if (error) cut();
-    return false;
-  }
-  if (verdict == FrameWalk::Verdict::broken) {
-    std::error_code error;
-    websocket_->close(kCloseProtocolError, "the length of a frame, or its bit for compression, is wrong", error);
-    if (error) cut();
-    return false;
-  }
-  slow_down(0);
-  return true;
 }
 
 /// Counts a long message or body that has not arrived completely. False: there is no memory for it.
@@ -267,7 +279,9 @@ bool Connection::hold_bytes(std::size_t bytes) {
   ByteShares& held = shard_->shared_.message_bytes;
   held.release(client_.share, std::exchange(message_bytes_, 0));
   const std::uint64_t free_bytes = shard_->shared_.free_bytes.load(std::memory_order_relaxed);
-  if (!held.hold(client_.share, bytes, std::max<std::uint64_t>(free_bytes / 2, kFrameBytesMax))) return false;
+  // Half of the memory that would be free without this message: handling it takes a copy.
+  const std::uint64_t all = std::max(free_bytes / 2 + bytes / 2, compressed_bytes_max(kFrameBytesMax));
+  if (!held.hold(client_.share, bytes, all)) return false;
   message_bytes_ = bytes;
   return true;
 }
@@ -279,10 +293,20 @@ void Connection::on_message(const Message& message) {
   if (message.is_binary() != endpoint.binary)
     return close(kCloseUnsupportedData, std::string("messages must be ") + endpoint.form);
   if (!message.is_compressed()) return handle(message.get_payload());
+  unpack(message.get_payload());
+  shard_->inflater_.trim();
+}
+
+/// Handles a compressed message.
+void Connection::unpack(std::string_view payload) {
+  const Endpoint& endpoint = protocol_->endpoint();
   Inflater& inflater = shard_->inflater_;
-  switch (inflater.inflate(message.get_payload(), endpoint.message_bytes_max)) {
+  switch (inflater.inflate(payload, protocol_->message_bytes_max())) {
     case Inflater::Result::too_large:
-      return close(too_large_code(), "a compressed message is too large");
+      return close(too_large_code(), too_large_reason());
+    case Inflater::Result::too_many_blocks:
+      return close(endpoint.too_large_code,
+                   "a compressed message has too many deflate blocks for its size: flush less often");
     case Inflater::Result::broken:
       return close(kCloseInvalidPayload, "a compressed message is damaged");
     case Inflater::Result::message:
@@ -300,10 +324,24 @@ std::uint16_t Connection::too_large_code() const {
   return may_fit_later ? kCloseTryAgainLater : code;
 }
 
+std::string Connection::too_large_reason() const {
+  const bool is_setting = protocol_->endpoint().message_bytes_max == 0;
+  return over_limit("the message",
+                    {protocol_->message_bytes_max(), is_setting ? kDocumentMessageLimit : "the limit for a message"});
+}
+
 void Connection::handle(std::string_view message) {
+  const MonotonicMs now_ms = alive_ms();
+  // A JSON client that has gone would not read `rate_limited`. So its publishes wait for the rate instead. The connection keeps
+  // its place meanwhile, and has the same rate as one that stays. (Edits of binary clients wait in the node.)
+  TokenBucket& publishes = client_.publishes;
+  const Rate rate{shard_->limits_.publish_per_s, kPublishBurstS * shard_->limits_.publish_per_s};
+  if (!protocol_->endpoint().binary && !publishes.ready(rate, now_ms) && input_is_complete()) publishes.lend();
+
   const access::TokenPtr token = client_.access.token;
-  act_on(protocol_->on_message(client_, message, alive_ms()));
-  if (client_.access.token != token) check_again(alive_ms() + 1);
+  act_on(protocol_->on_message(client_, message, now_ms));
+  if (client_.access.token != token) check_again(now_ms + 1);
+  if (publishes.lends() && !publishes.ready(rate, now_ms)) slow_down(publishes.wait_ms(rate, now_ms));
 }
 
 void Connection::act_on(Reply&& reply) {
@@ -360,6 +398,7 @@ void Connection::pause(bool paused) {
 
 void Connection::update_reading() {
   set_reading_paused(over_rate_ || answers_waiting_ || held_up_);
+  discount_stall();
 }
 
 // ---- frames out -----------------------------------------------------------------------------------------------------
@@ -367,7 +406,12 @@ void Connection::update_reading() {
 void Connection::send(const SharedBytes& frames, std::size_t messages, std::size_t credit_bytes, bool crowd,
                       bool held) {
   if (phase_ != Phase::open || closing_since_ms_ != 0) return;
-  if (outbox_.bytes() + frames->size() > outbox_bytes_max(shard_->limits_)) return cut();
+  if (outbox_.bytes() + frames->size() > outbox_bytes_max(shard_->limits_)) end_writing();
+  if (writing_ended()) {
+    // The node may wait for this credit before it lets reading continue.
+    outbox_.skip(credit_bytes);
+    return shard_->report_later(*this);
+  }
   outbox_.push(frames, frames->size(), credit_bytes, held);
   ShardStats& stats = shard_->stats_;
   stats.frames_out.add(messages);
@@ -382,9 +426,10 @@ void Connection::send(const SharedBytes& frames, std::size_t messages, std::size
 
 void Connection::release(const SharedBytes& frames, const SharedBytes& form, bool crowd) {
   if (!outbox_.release(frames, form, form->size())) return;
-  const std::size_t saved = frames->size() - form->size();
-  shard_->stats_.bytes_saved.add(saved);
-  shard_->stats_.outbox_bytes.subtract(saved);
+  ShardStats& stats = shard_->stats_;
+  stats.bytes_saved.add(frames->size() - std::min(frames->size(), form->size()));
+  stats.outbox_bytes.add(form->size());
+  stats.outbox_bytes.subtract(frames->size());
   flush_later(crowd);
 }
 
@@ -418,20 +463,14 @@ void Connection::flush() {
       buffers[count++] = iovec{const_cast<char*>(frames->data()), frames->size()};
       bytes += frames->size();
     });
-    const std::ptrdiff_t sent = send_now(buffers.data(), count);
-    if (sent < 0) {
-      cut();
-      break;
-    }
+    const std::size_t sent = send_now(buffers.data(), count);
     const std::size_t before = outbox_.bytes();
-    const std::size_t sent_of_next = outbox_.sent(static_cast<std::size_t>(sent));
+    const std::size_t sent_of_next = outbox_.sent(sent);
     on_sent(before);
-    if (static_cast<std::size_t>(sent) < bytes) finish(outbox_.take(), sent_of_next);
+    if (sent < bytes) finish(outbox_.take(), sent_of_next);
   }
   if (close_code_ != 0 && can_write() && outbox_.empty()) {
-    std::error_code error;
-    websocket_->close(std::exchange(close_code_, std::uint16_t{0}), close_reason_, error);
-    if (error) cut();
+    send_close_frame(std::exchange(close_code_, std::uint16_t{0}), close_reason_);
   }
   flushing_ = false;
 }
@@ -439,6 +478,7 @@ void Connection::flush() {
 void Connection::on_written() {
   if (phase_ == Phase::answering && !writing()) return on_answered();
   if (phase_ != Phase::open) return;
+  if (ends_with_close_frame_ && !writing() && websocket_->get_buffered_amount() == 0) return websocket_->terminate({});
   if (outbox_.in_flight() && !writing()) {
     const std::size_t before = outbox_.bytes();
     outbox_.in_flight_sent();
@@ -453,15 +493,11 @@ void Connection::on_written() {
   flush();
 }
 
-void Connection::on_write_failed() {
-  cut();
-}
-
 /// Updates statistics and credit after a write. `bytes_before`: the size of the outbox before it.
 void Connection::on_sent(std::size_t bytes_before) {
   const std::size_t sent = bytes_before - outbox_.bytes();
   const std::uint32_t limit = shard_->limits_.outbox_bytes;
-  shard_->stats_.bytes_out.add(sent);
+  if (!writing_ended()) shard_->stats_.bytes_out.add(sent);
   shard_->stats_.outbox_bytes.subtract(sent);
   if (answers_waiting_ && outbox_.creditless_bytes() < answers_bytes_max() / 2) {
     answers_waiting_ = false;
@@ -486,75 +522,99 @@ void Connection::check_again(MonotonicMs due_ms) {
   tick_ = shard_->wheel_.add(id(), due_ms);
 }
 
+/// Time in which the node did not read does not count against the client's deadlines. A client that does not read what it is
+/// sent still counts as silent, because the node may be waiting for that.
+void Connection::discount_stall() {
+  const MonotonicMs stalled_ms = take_stalled_ms();
+  if (stalled_ms == 0) return;
+  walk_.postpone(stalled_ms);
+  if (phase_ == Phase::handshake) phase_since_ms_ += stalled_ms;
+  if (!answers_waiting_ && !writing()) unattended_ms_ = monotonic_ms();
+}
+
+MonotonicMs Connection::silent_since_ms() const {
+  return std::max(alive_ms(), unattended_ms_);
+}
+
 void Connection::check_deadlines(std::uint64_t tick, MonotonicMs now_ms) {
   if (tick != tick_) return;
+  discount_stall();
+  const MonotonicMs complete_ms = input_complete_since_ms();
+  if (phase_ != Phase::closed && complete_ms != 0 && now_ms >= complete_ms + kLastInputMs) return cut();
   MonotonicMs due_ms = 0;
   switch (phase_) {
     case Phase::handshake:
       // From now on websocketpp has a timer for it.
       if (started_) return;
       due_ms = phase_since_ms_ + (idle() ? kHttpIdleMs : kHandshakeMs);
-      if (now_ms >= due_ms) return cut();
+      if (now_ms >= due_ms && (http_ == nullptr || in_tls_handshake())) return cut();
       break;
     case Phase::receiving:
-      due_ms = std::max(alive_ms(), phase_since_ms_) + kHttpReadMs;
-      if (now_ms >= due_ms) return cut();
+      due_ms = std::max(silent_since_ms(), phase_since_ms_) + kHttpReadMs;
       break;
     case Phase::waiting:
-      due_ms = phase_since_ms_ + kHttpAnswerMs;
-      if (now_ms >= due_ms) {
-        http_->keep = false;  // a late answer must not be that of the next request
-        return respond(http_error(
-            503, "no result within 10 s, perhaps because other nodes are down: send the same request again"));
-      }
+      due_ms = answer_due_ms();
+      if (now_ms >= due_ms) return answer_for_late_node();
       break;
     case Phase::answering:
       due_ms = std::max(alive_ms(), phase_since_ms_) + kHttpWriteMs;
-      if (now_ms >= due_ms) return cut();
       break;
     case Phase::open:
       return check_open(now_ms);
     case Phase::closed:
-      due_ms = lingering_since_ms() + kLingerMs;
+      due_ms = linger_until_ms();
       if (now_ms >= due_ms) return close_socket();
       break;
   }
-  check_again(due_ms);
+  if (now_ms < due_ms) return check_again(due_ms);
+  end_writing();
+  check_again(now_ms + kLastInputCheckMs);
 }
 
 void Connection::check_open(MonotonicMs now_ms) {
-  const MonotonicMs alive = alive_ms();
-  const MonotonicMs idle = shard_->limits_.idle_ms;
-  const MonotonicMs unfinished = walk_.unfinished_since_ms();
-  if (now_ms >= alive + 2 * idle) return cut();
   if (closing_since_ms_ != 0 && !shard_->draining_ && now_ms >= closing_since_ms_ + kCloseMs) return cut();
-  const bool memory_short = shard_->shared_.memory_short.load(std::memory_order_relaxed);
-  const MonotonicMs message_ms =
-      (memory_short ? kMessageShortMs : kMessageMs) + walk_.unfinished_bytes() / kMessageBytesPerMs;
-  if (unfinished != 0 && now_ms >= unfinished + message_ms) return close_for_abuse("a message took too long");
-
   if (const char* reason = protocol_->refresh(client_, now_ms - phase_since_ms_)) {
     close(protocol_->refusal_code(reason), reason);
-  }
-
-  if (now_ms >= alive + idle && pinged_ms_ <= alive) {
-    std::error_code ignored;
-    websocket_->ping(std::string(), ignored);
-    pinged_ms_ = now_ms;
   }
   if (over_rate_ && now_ms >= read_again_ms_ && walk_.may_go_on(now_ms, protocol_->frame_limits())) {
     over_rate_ = false;
     update_reading();
   }
-  MonotonicMs due = pinged_ms_ > alive ? alive + 2 * idle : alive + idle;
-  if (unfinished != 0) due = std::min(due, now_ms + kMessageShortMs);
+  MonotonicMs due = check_activity(now_ms);
+  if (phase_ != Phase::open) return;
   if (closing_since_ms_ != 0) due = std::min(due, closing_since_ms_ + kCloseMs);
   if (over_rate_) due = std::min(due, now_ms + kRateCheckMs);
   if (const access::Token* token = client_.access.token.get()) {
     const std::int64_t left_s = token->expires_s + access::kClockToleranceS - wall_s() + 1;
     due = std::min(due, now_ms + 1'000 * static_cast<MonotonicMs>(std::max<std::int64_t>(1, left_s)));
+  } else if (!client_.opened || (protocol_->endpoint().binary && shard_->tokens_ != nullptr)) {
+    // A JSON client that has opened without a token stays anonymous. Others may still owe one.
+    const bool before_hello_deadline = now_ms < phase_since_ms_ + kHelloMs;
+    due = std::min(due, now_ms + kTokenCheckMs);
+    if (before_hello_deadline) due = std::min(due, phase_since_ms_ + kHelloMs);
   }
   check_again(std::max(due, now_ms + 1));
+}
+
+/// Pings a silent client, and gives up on one that stays silent or sends a message too slowly. Returns when to check again.
+MonotonicMs Connection::check_activity(MonotonicMs now_ms) {
+  const MonotonicMs silent_ms = silent_since_ms();
+  const MonotonicMs idle = shard_->limits_.idle_ms;
+  if (now_ms >= silent_ms + 2 * idle) end_writing();
+  if (writing_ended()) return now_ms + kLastInputCheckMs;
+  if (now_ms >= silent_ms + idle && pinged_ms_ <= silent_ms) {
+    std::error_code ignored;
+    websocket_->ping(std::string(), ignored);
+    pinged_ms_ = now_ms;
+  }
+  const MonotonicMs due = pinged_ms_ > silent_ms ? silent_ms + 2 * idle : silent_ms + idle;
+  const MonotonicMs unfinished = walk_.unfinished_since_ms();
+  if (unfinished == 0 || closing_since_ms_ != 0) return due;
+  const bool memory_short = shard_->shared_.memory_short.load(std::memory_order_relaxed);
+  const MonotonicMs message_ms =
+      (memory_short ? kMessageShortMs : kMessageMs) + walk_.unfinished_bytes() / kMessageBytesPerMs;
+  if (now_ms >= unfinished + message_ms) close_for_abuse("a message took too long");
+  return std::min(due, now_ms + kMessageShortMs);
 }
 
 // ---- closing --------------------------------------------------------------------------------------------------------
@@ -564,24 +624,32 @@ void Connection::close(std::uint16_t code, std::string reason) {
   closing_since_ms_ = monotonic_ms();
   close_code_ = code;
   close_reason_ = std::move(reason);
+  linger_for_upload();
   check_again(closing_since_ms_ + kCloseMs);
   shard_->flush_later(*this);
 }
 
-/// Closes at once and drops unsent frames.
 void Connection::close_for_abuse(const char* reason) {
   if (phase_ != Phase::open) return;
   shard_->stats_.closed_for_abuse.add(1);
+  websocket_->set_close_handshake_timeout(kAbuseCloseHandshakeMs);
+  close_at_once(kCloseTryAgainLater, reason);
+}
+
+/// Drops unsent frames, and handles no more input.
+void Connection::close_at_once(std::uint16_t code, std::string_view reason) {
   const std::size_t before = outbox_.bytes();
   outbox_.clear();
   shard_->stats_.outbox_bytes.subtract(before - outbox_.bytes());
   closing_since_ms_ = monotonic_ms();
   close_code_ = 0;
   stop_reading();
-  WsConnection& ws = *websocket_;
-  ws.set_close_handshake_timeout(kAbuseCloseHandshakeMs);
+  send_close_frame(code, reason);
+}
+
+void Connection::send_close_frame(std::uint16_t code, std::string_view reason) {
   std::error_code error;
-  ws.close(kCloseTryAgainLater, reason, error);
+  websocket_->close(code, close_reason_of(reason), error);
   if (error) cut();
 }
 
@@ -604,7 +672,7 @@ void Connection::on_terminated() {
   outbox_.clear();
   outbox_.in_flight_sent();
   set_phase(Phase::closed);
-  if (lingering_since_ms() != 0) check_again(lingering_since_ms() + kLingerMs);
+  if (linger_until_ms() != 0) check_again(linger_until_ms());
 }
 
 void Connection::on_socket_closed() {

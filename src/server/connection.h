@@ -3,6 +3,9 @@
 // Each connection begins with HTTP. A handshake for a WebSocket is read here, and then once more by websocketpp, which
 // answers it and reads the rest of the connection.
 //
+// What has reached this machine is handled, also if the client is gone: a failed write, a silent client and an overfull outbox
+// end only the writing (Transport::end_writing()). Reading continues at the usual pace to the end of the stream.
+//
 // websocketpp::connection inherits from Connection, and Connection from Transport. So one allocation holds all that a
 // client needs, and it lives as long as a handler of websocketpp or Asio refers to it.
 #pragma once
@@ -19,6 +22,7 @@
 #include <asio/ip/tcp.hpp>
 
 #include "base/fair_queue.h"
+#include "server/byte_shares.h"
 #include "server/client_protocol.h"
 #include "server/frame_walk.h"
 #include "server/http.h"
@@ -77,7 +81,7 @@ class Connection : public Transport, public FairQueue::Member {
   }
   /// The client reads compressed frames (permessage-deflate).
   bool reads_compressed() const {
-    return reads_compressed_;
+    return reads_compressed_ && !writing_ended();
   }
   /// It has had answers to HTTP requests, and sends none now.
   bool idle() const {
@@ -97,14 +101,14 @@ class Connection : public Transport, public FairQueue::Member {
   void count_mistakes(std::uint32_t mistakes);
   /// open: tells the client that the node stops.
   void send_goaway(std::uint32_t retry_ms);
-  /// open: closes once all queued frames are sent, or after kCloseMs.
+  /// open: closes once all queued frames are sent, or after kCloseMs. `reason` may have any length, see close_reason_of().
   void close(std::uint16_t code, std::string reason);
   /// open: reads nothing of the client, or goes on.
   void pause(bool paused);
   /// waiting: answers the HTTP request.
   void answer(HttpResponse&& response);
 
-  /// Ends the connection at once, without a close frame.
+  /// Ends the connection at once, without a close frame. Unread input is lost.
   void cut();
 
   /// Sends as much as the socket accepts.
@@ -134,9 +138,10 @@ class Connection : public Transport, public FairQueue::Member {
   /// The HTTP part of a connection.
   struct Http {
     HttpReader reader;
-    std::string buffer;  ///< of the next read
-    HttpRequest asked;   ///< the node's part of the request. It gets its body when that is complete
-    IpAddress proxy{};   ///< see `forwarded`
+    std::string buffer;     ///< of the next read
+    HttpRequest asked;      ///< the node's part of the request. It gets its body when that is complete
+    SharedBytes long_body;  ///< of the answer, until its head is sent
+    IpAddress proxy{};      ///< see `forwarded`
     bool head_only = false;
     bool keep = false;       ///< another request may follow
     bool kept = false;       ///< this is not the first one
@@ -165,9 +170,9 @@ class Connection : public Transport, public FairQueue::Member {
   }
 
   void on_received() override;
-  bool on_read(const char* data, std::size_t size) override;
+  std::size_t on_read(const char* data, std::size_t size) override;
+  void on_input_refused() override;
   void on_written() override;
-  void on_write_failed() override;
   void on_socket_closed() override;
   void run_handshake_step(std::function<void()> step) override;
 
@@ -179,6 +184,9 @@ class Connection : public Transport, public FairQueue::Member {
   void continue_request();
   std::optional<HttpResponse> begin_request();
   void ask_node();
+  MonotonicMs answer_due_ms() const;
+  void answer_for_late_node();
+  void send_answer(const SharedBytes& bytes);
   void on_answered();
   void end_request();
   void start_websocket();
@@ -187,7 +195,9 @@ class Connection : public Transport, public FairQueue::Member {
   bool on_upgrade();
   void on_open();
   void on_message(const Message& message);
+  void unpack(std::string_view payload);
   std::uint16_t too_large_code() const;
+  std::string too_large_reason() const;
   void handle(std::string_view message);
   void act_on(Reply&& reply);
   bool on_ping(const std::string& payload);
@@ -200,6 +210,7 @@ class Connection : public Transport, public FairQueue::Member {
   bool take_place();
   void respond(HttpResponse&& response);
   void hold_answer(HttpResponse& response);
+  ByteShares& answer_shares(std::size_t bytes) const;
   void forget_request();
 
   std::size_t answers_bytes_max() const;
@@ -209,11 +220,16 @@ class Connection : public Transport, public FairQueue::Member {
   void send_message(std::string_view message);
   void flush_later(bool crowd);
   void close_for_abuse(const char* reason);
+  void close_at_once(std::uint16_t code, std::string_view reason);
+  void send_close_frame(std::uint16_t code, std::string_view reason);
   /// Does not read the client for that time, nor while it is over its message rate.
   void slow_down(std::uint32_t pause_ms);
   void update_reading();
   void set_phase(Phase phase);
+  void discount_stall();
+  MonotonicMs silent_since_ms() const;
   void check_open(MonotonicMs now_ms);
+  MonotonicMs check_activity(MonotonicMs now_ms);
 
   // Each frame to the client needs these, and the last members of Transport.
   Outbox<SharedBytes> outbox_;
@@ -230,6 +246,8 @@ class Connection : public Transport, public FairQueue::Member {
   bool started_ = false;   // websocketpp has, with a timer for its handshake
   bool pong_due_ = false;  // a ping came during a stalled write; only the last one is answered
   bool reads_compressed_ = false;
+  bool ends_with_close_frame_ = false;                     // the answer to it is not waited for
+  FrameWalk::Verdict verdict_ = FrameWalk::Verdict::fine;  // on the last bytes that were read
 
   WsConnection* websocket_ = nullptr;  // this object, as websocketpp sees it
   Shard* shard_ = nullptr;
@@ -244,6 +262,7 @@ class Connection : public Transport, public FairQueue::Member {
   MonotonicMs phase_since_ms_ = 0;
   MonotonicMs pinged_ms_ = 0;  // when the server last sent a ping
   MonotonicMs read_again_ms_ = 0;
+  MonotonicMs unattended_ms_ = 0;  // when the node last kept the client's bytes waiting
   std::string pong_payload_;
   std::string close_reason_;
   std::uint64_t handshake_share_ = 0;

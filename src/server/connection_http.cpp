@@ -23,6 +23,9 @@ bool is_probe(std::string_view path) {
   return path == "/healthz" || path == "/readyz" || path == "/status" || path == "/metrics";
 }
 
+/// A longer body is sent after its head, and not copied behind it.
+constexpr std::size_t kCopiedBodyBytesMax = std::size_t{1} << 20;
+
 constexpr const char* kMethods = "GET, HEAD, POST, PUT, DELETE, OPTIONS";
 
 /// Methods of HTTP that some address may refuse; others are refused everywhere (RFC 9110, section 9.1).
@@ -30,6 +33,10 @@ bool is_method(std::string_view method) {
   constexpr std::string_view methods[] = {"GET",     "HEAD",  "POST",  "PUT",    "DELETE",
                                           "OPTIONS", "PATCH", "TRACE", "CONNECT"};
   return std::find(std::begin(methods), std::end(methods), method) != std::end(methods);
+}
+
+bool only_reads(std::string_view method) {
+  return method == "GET" || method == "HEAD" || method == "OPTIONS";
 }
 
 /// For pages that ask before they send a request with headers or a method of their own.
@@ -72,6 +79,7 @@ void Connection::on_request_read(std::size_t size) {
     phase_since_ms_ = monotonic_ms();
     check_again(phase_since_ms_ + kHandshakeMs);
   }
+  http_->reader.set_document_bytes_max(shard_->limits_.document_message_bytes);
   http_->reader.read({http_->buffer.data(), size});
   continue_request();
 }
@@ -87,7 +95,7 @@ void Connection::continue_request() {
     if (auto answer = begin_request()) return respond(std::move(*answer));
   }
   if (!hold_bytes(reader.body_bytes())) {
-    return respond(http_error(503, "unfinished requests of your address take too much memory"));
+    return respond(http_error(503, "unfinished requests of your address take too much memory: see limits.memory"));
   }
   state == HttpReader::State::complete ? ask_node() : read_request();
 }
@@ -101,6 +109,8 @@ std::optional<HttpResponse> Connection::begin_request() {
   http_->head_only = request.get_method() == "HEAD";
   if (reader.state() == HttpReader::State::refused) return http_error(reader.status(), reader.reason());
   http_->keep = keeps_connection(request);
+  // Nobody would get the answer.
+  if (writing_ended() && only_reads(request.get_method())) return HttpResponse();
   if (!count_forwarded_address(request)) {
     shard_->stats_.refused.add(1);
     return http_error(429, kManyOfAddress);
@@ -153,10 +163,29 @@ std::optional<HttpResponse> Connection::begin_request() {
 
 void Connection::ask_node() {
   set_phase(Phase::waiting);
-  check_again(phase_since_ms_ + kHttpAnswerMs);
+  check_again(answer_due_ms());
   http_->asked.body = http_->reader.take_body();
   const bool taken = shard_->shared_.sink.http(std::move(http_->asked));
   if (!taken) respond(http_error(503, "the node is overloaded"));
+}
+
+MonotonicMs Connection::answer_due_ms() const {
+  const HttpReader::Request& request = http_->reader.request();
+  const bool loads_document = only_reads(request.get_method()) && is_document_path(path_of(request.get_uri()));
+  return phase_since_ms_ + kHttpAnswerMs + (loads_document ? shard_->limits_.document_bytes / kLoadBytesPerMs : 0);
+}
+
+/// The node's late answer must not be taken for that of the next request. A client that is still there sends that request again on
+/// a new connection. For one that has gone, the connection continues under a new id.
+void Connection::answer_for_late_node() {
+  if (input_is_complete()) {
+    client_.conn = shard_->renumber(*this);
+  } else {
+    http_->keep = false;
+  }
+  const std::string seconds = std::to_string((answer_due_ms() - phase_since_ms_) / 1'000);
+  respond(http_error(
+      503, "no result within " + seconds + " s, perhaps because other nodes are down: send the same request again"));
 }
 
 void Connection::answer(HttpResponse&& response) {
@@ -166,26 +195,33 @@ void Connection::answer(HttpResponse&& response) {
   response.headers.emplace_back("Vary", "Accept-Encoding, Origin");
   if (!accepts_gzip(http_->reader.request().get_header("Accept-Encoding"))) return respond(std::move(response));
   const auto kept = std::make_shared<HttpResponse>(std::move(response));
-  const bool taken =
-      shard_->shared_.compression.run(client_.share, [this, keep = get_shared(), kept](Deflater* deflater) mutable {
+  const bool taken = shard_->shared_.compression.run(
+      client_.share, [this, keep = get_shared(), kept, asked = id()](Deflater* deflater) mutable {
         if (deflater != nullptr) compress(*kept, *deflater);
         // The last reference must not end on this thread.
-        asio::post(shard_->io_, [this, keep = std::move(keep), kept] {
-          if (phase_ == Phase::waiting) respond(std::move(*kept));
+        asio::post(shard_->io_, [this, keep = std::move(keep), kept, asked] {
+          if (phase_ == Phase::waiting && id() == asked) respond(std::move(*kept));
         });
       });
   if (!taken) respond(std::move(*kept));
 }
 
+/// Only a document is longer than a file. Those answers have a budget of their own, so they do not crowd out others, and one
+/// document can always be sent.
+ByteShares& Connection::answer_shares(std::size_t bytes) const {
+  return bytes > kFileBytesMax ? shard_->shared_.document_bytes : shard_->shared_.http_bytes;
+}
+
 /// Counts a long answer. It becomes an error if there is no memory for it.
 void Connection::hold_answer(HttpResponse& response) {
-  ByteShares& held = shard_->shared_.http_bytes;
-  held.release(client_.share, std::exchange(http_bytes_, 0));
-  if (response.body.size() <= kHttpSmallBytes) return;
-  const std::uint64_t free_bytes = shard_->shared_.free_bytes.load(std::memory_order_relaxed);
-  const std::uint64_t bytes_max = std::min<std::uint64_t>(kHttpBytesMax, free_bytes / 4);
-  if (held.hold(client_.share, response.body.size(), bytes_max)) {
-    http_bytes_ = response.body.size();
+  answer_shares(http_bytes_).release(client_.share, http_bytes_);
+  http_bytes_ = 0;
+  const std::size_t bytes = response.body.size();
+  if (bytes <= kHttpSmallBytes) return;
+  std::uint64_t bytes_max = shard_->shared_.free_bytes.load(std::memory_order_relaxed) / 4;
+  if (bytes <= kFileBytesMax) bytes_max = std::min<std::uint64_t>(bytes_max, kHttpBytesMax);
+  if (answer_shares(bytes).hold(client_.share, bytes, bytes_max)) {
+    http_bytes_ = bytes;
   } else {
     response = http_error(503, "the node is sending too many large answers to your address");
   }
@@ -208,23 +244,34 @@ void Connection::respond(HttpResponse&& response) {
     }
     if (reader.request().get_method() == "OPTIONS") response.headers.emplace_back("Allow", kMethods);
     const bool memory_short = shard_->shared_.memory_short.load(std::memory_order_relaxed);
-    http_->keep = http_->keep && reader.state() == HttpReader::State::complete && !shard_->draining_ && !memory_short;
+    const bool complete = reader.state() == HttpReader::State::complete;
+    if (!complete) linger_for_upload();
+    // A client that has gone cannot repeat the requests that it has pipelined.
+    http_->keep = http_->keep && complete && !shard_->draining_ && (!memory_short || input_is_complete());
     std::string text = head_of(response, http_->keep);
-    if (!http_->head_only) text += response.body;
-    const auto bytes = std::make_shared<const std::string>(std::move(text));
-    const iovec part{const_cast<char*>(bytes->data()), bytes->size()};
-    const std::ptrdiff_t sent = send_now(&part, 1);
-    if (sent < 0) return cut();
-    if (static_cast<std::size_t>(sent) < bytes->size()) return finish(bytes, static_cast<std::size_t>(sent));
-    on_written();
+    if (http_->head_only) response.body.clear();
+    if (response.body.size() > kCopiedBodyBytesMax) {
+      http_->long_body = std::make_shared<const std::string>(std::move(response.body));
+    } else {
+      text += response.body;
+    }
+    send_answer(std::make_shared<const std::string>(std::move(text)));
   });
 }
 
+void Connection::send_answer(const SharedBytes& bytes) {
+  const iovec part{const_cast<char*>(bytes->data()), bytes->size()};
+  const std::size_t sent = send_now(&part, 1);
+  if (sent < bytes->size()) return finish(bytes, sent);
+  on_written();
+}
+
 void Connection::on_answered() {
+  if (const SharedBytes body = std::exchange(http_->long_body, nullptr)) return send_answer(body);
   end_request();
   // Idle connections share the places of unfinished handshakes.
   const bool room = shard_->stats_.handshakes.value() < shard_->handshakes_max_;
-  if (!http_->keep || !room) {
+  if (!http_->keep || (!room && !input_is_complete())) {
     return websocket_->terminate(websocketpp::error::make_error_code(websocketpp::error::http_connection_ended));
   }
   set_phase(Phase::handshake);
@@ -234,6 +281,7 @@ void Connection::on_answered() {
     if (phase_ != Phase::handshake) return;
     guarded([this] {
       http_->kept = true;
+      http_->reader.set_document_bytes_max(shard_->limits_.document_message_bytes);
       http_->reader.next();
       continue_request();
     });
@@ -242,7 +290,8 @@ void Connection::on_answered() {
 
 /// Gives back the place and the memory of a request.
 void Connection::end_request() {
-  shard_->shared_.http_bytes.release(client_.share, std::exchange(http_bytes_, 0));
+  answer_shares(http_bytes_).release(client_.share, http_bytes_);
+  http_bytes_ = 0;
   shard_->shared_.message_bytes.release(client_.share, std::exchange(message_bytes_, 0));
   if (std::exchange(holds_place_, false)) shard_->shared_.places.fetch_sub(1, std::memory_order_relaxed);
   if (!http_ || !std::exchange(http_->forwarded, false)) return;

@@ -1,5 +1,6 @@
 #include "server/deflate.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <new>
 #include <utility>
@@ -16,24 +17,28 @@ constexpr int kMemoryLevel = 8;
 /// Ends a flushed message. Senders leave it out (RFC 7692, section 7.2.1).
 constexpr std::string_view kFlushed("\x00\x00\xff\xff", 4);
 
-/// In the first byte of a message's first frame.
-constexpr unsigned kCompressedBit = 0x40;
+// In the first byte of a frame.
+constexpr unsigned kFinalBit = 0x80;
+constexpr unsigned kCompressedBit = 0x40;  // only in a message's first frame
+constexpr unsigned kOpcodeBits = 0x0f;
 
-/// True for a frame that is a message of its own. The fragments of a longer one are sent as they are.
-bool is_whole_message(std::uint8_t first) {
-  constexpr unsigned final_fragment = 0x80;
-  constexpr unsigned opcode = 0x0f;
-  return (first & final_fragment) != 0 && (first & opcode) != 0;
-}
+constexpr std::size_t kStoredBlockBytesMax = 65'535;
 
-/// Set in z_stream::data_type at the end of a block.
-constexpr int kBlockEnd = 128;
+// In z_stream::data_type.
+constexpr unsigned kUnusedBits = 7;  // how many bits of the last input byte belong to the next block
+constexpr unsigned kLastBlock = 64;
+constexpr unsigned kBlockEnd = 128;
 
-/// Each block may have codes of its own, which take up to 2 us to read. So a message may have kShortMessageBlocks, and one
-/// more for each kBlockBytes that it may be long. Clients with the least memory write a block for 128 bytes, and websockets
-/// for Python one for 2 KiB.
-constexpr std::size_t kShortMessageBlocks = 1'000;
-constexpr std::size_t kBlockBytes = 1'024;
+// The blocks that a message may have. Reading one takes about 30 ns, or 2 us if it has Huffman codes of its own (a dynamic
+// block). A sender that flushes after each byte writes up to three blocks for it. zlib writes a dynamic block only where that
+// is shorter, so for 16 bytes or more, and with the least memory one for 127 bytes.
+constexpr std::size_t kFreeBlocks = 1'000;
+constexpr std::size_t kBlocksPerByte = 3;
+constexpr std::size_t kBytesPerDynamicBlock = 8;        // of those unpacked so far
+constexpr std::size_t kLimitBytesPerDynamicBlock = 64;  // of the limit on the message
+
+/// A longer message does not leave its memory to the next one.
+constexpr std::size_t kKeptBytesMax = std::size_t{1} << 20;
 
 Bytef* bytes_of(std::string_view text) {
   // zlib reads through this pointer, and writes nothing.
@@ -45,7 +50,91 @@ void append_number(std::string& out, std::size_t number) {
     out.push_back(static_cast<char>(number >> shift));
 }
 
+/// A frame as a server sends it.
+struct ServerFrame {
+  unsigned first;  ///< its first byte
+  std::string_view payload;
+
+  bool is_first() const {
+    return (first & kOpcodeBits) != 0;
+  }
+  bool is_last() const {
+    return (first & kFinalBit) != 0;
+  }
+  bool is_fragment() const {
+    return !is_first() || !is_last();
+  }
+};
+
+/// Takes the first of whole frames off.
+ServerFrame take_frame(std::string_view& frames) {
+  const auto* const header = reinterpret_cast<const std::uint8_t*>(frames.data());
+  const std::size_t header_bytes = websocket::header_bytes(header[1]);
+  const ServerFrame frame{header[0], frames.substr(header_bytes, websocket::payload_bytes(header))};
+  frames.remove_prefix(header_bytes + frame.payload.size());
+  return frame;
+}
+
+/// The bytes as deflate blocks without compression (RFC 1951, section 3.2.4). `flushed`: an empty block follows.
+std::string stored_blocks(std::string_view bytes, bool flushed) {
+  std::string out;
+  while (!bytes.empty()) {
+    const std::string_view block = bytes.substr(0, kStoredBlockBytesMax);
+    out.push_back('\0');
+    append_number(out, block.size() | (~block.size() << 16));
+    out.append(block);
+    bytes.remove_prefix(block.size());
+  }
+  if (flushed) out.append(1, '\0').append(kFlushed);
+  return out;
+}
+
+/// See Deflater::frames(). `deflater`: null for stored_frames().
+std::optional<std::string> pack_frames(std::string_view frames, Deflater* deflater) {
+  std::string out;
+  std::size_t copied = 0;  // of `frames`
+  for (std::string_view rest = frames; !rest.empty();) {
+    const std::size_t begin = frames.size() - rest.size();
+    const ServerFrame frame = take_frame(rest);
+    std::optional<std::string> blocks;
+    if (deflater != nullptr && frame.payload.size() >= kCompressedBytesMin) {
+      blocks = deflater->deflate(frame.payload, Z_SYNC_FLUSH);
+    }
+    if (!blocks && frame.is_fragment()) blocks = stored_blocks(frame.payload, frame.is_last());
+    if (!blocks) continue;
+    if (frame.is_last()) blocks->resize(blocks->size() - kFlushed.size());
+    out.append(frames, copied, begin - copied);
+    const std::size_t first = out.size();
+    websocket::append_server_frame(websocket::Opcode::continuation, *blocks, out);
+    out[first] = static_cast<char>(frame.is_first() ? frame.first | kCompressedBit : frame.first);
+    copied = frames.size() - rest.size();
+  }
+  if (copied == 0) return std::nullopt;
+  out.append(frames, copied);
+  out.shrink_to_fit();
+  return out;
+}
+
+/// True if the block that starts at this bit is a dynamic one (RFC 1951, section 3.2.3).
+bool is_dynamic_block(std::string_view blocks, std::size_t at_bit) {
+  const auto is_set = [blocks](std::size_t bit) {
+    return bit / 8 < blocks.size() && (static_cast<unsigned char>(blocks[bit / 8]) >> bit % 8 & 1U) != 0;
+  };
+  return is_set(at_bit + 2);
+}
+
 }  // namespace
+
+bool has_fragments(std::string_view frames) {
+  while (!frames.empty()) {
+    if (take_frame(frames).is_fragment()) return true;
+  }
+  return false;
+}
+
+std::optional<std::string> stored_frames(std::string_view frames) {
+  return pack_frames(frames, nullptr);
+}
 
 Deflater::Deflater() {
   if (deflateInit2(&stream_, Z_BEST_SPEED, Z_DEFLATED, kRawDeflate, kMemoryLevel, Z_DEFAULT_STRATEGY) != Z_OK) {
@@ -57,7 +146,6 @@ Deflater::~Deflater() {
   deflateEnd(&stream_);
 }
 
-/// Nothing: the result would be longer than nine tenths.
 std::optional<std::string> Deflater::deflate(std::string_view bytes, int flush) {
   std::string out(bytes.size() - bytes.size() / 10, '\0');
   deflateReset(&stream_);
@@ -72,27 +160,7 @@ std::optional<std::string> Deflater::deflate(std::string_view bytes, int flush) 
 }
 
 std::optional<std::string> Deflater::frames(std::string_view frames) {
-  std::string out;
-  std::size_t copied = 0;  // of `frames`
-  for (std::size_t at = 0; at < frames.size();) {
-    const auto* const header = reinterpret_cast<const std::uint8_t*>(frames.data() + at);
-    const std::size_t payload = at + websocket::header_bytes(header[1]);
-    const std::size_t size = websocket::payload_bytes(header);
-    const std::size_t begin = std::exchange(at, payload + size);
-    if (size < kCompressedBytesMin || !is_whole_message(header[0])) continue;
-    const auto message = deflate(frames.substr(payload, size), Z_SYNC_FLUSH);
-    if (!message) continue;
-    out.append(frames, copied, begin - copied);
-    const std::size_t first = out.size();
-    websocket::append_server_frame(static_cast<websocket::Opcode>(header[0] & 0x0fU),
-                                   std::string_view(*message).substr(0, message->size() - kFlushed.size()), out);
-    out[first] = static_cast<char>(header[0] | kCompressedBit);
-    copied = at;
-  }
-  if (copied == 0) return std::nullopt;
-  out.append(frames, copied);
-  out.shrink_to_fit();
-  return out;
+  return pack_frames(frames, this);
 }
 
 std::optional<std::string> Deflater::gzip(std::string_view body) {
@@ -121,27 +189,39 @@ Inflater::Result Inflater::inflate(std::string_view payload, std::size_t bytes_m
     buffer_.reset(new char[bytes_max + 1]);
     buffer_bytes_ = bytes_max + 1;
   }
-  message_bytes_ = 0;
-  blocks_left_ = kShortMessageBlocks + bytes_max / kBlockBytes;
+  bytes_max_ = bytes_max;
+  message_bytes_ = unpacked_bytes_ = blocks_ = dynamic_blocks_ = 0;
+  at_stream_start_ = true;
   inflateReset(&stream_);
   stream_.next_out = reinterpret_cast<Bytef*>(buffer_.get());
   stream_.avail_out = static_cast<uInt>(bytes_max + 1);
   Result result = read(payload);
-  if (result == Result::message) result = read(kFlushed);
+  // A sender that has finished its stream has left nothing out.
+  const auto has = [this](unsigned bits) { return (static_cast<unsigned>(stream_.data_type) & bits) == bits; };
+  const bool finished = !payload.empty() && (at_stream_start_ || has(kLastBlock | kBlockEnd));
+  if (result == Result::message && !finished) result = read(kFlushed);
   if (result != Result::message) return result;
-  if ((stream_.data_type & kBlockEnd) == 0) return Result::broken;
-  message_bytes_ = bytes_max + 1 - stream_.avail_out;
+  if (!finished && !has(kBlockEnd)) return Result::broken;
+  message_bytes_ = unpacked_bytes_;
   return Result::message;
+}
+
+void Inflater::trim() {
+  message_bytes_ = 0;
+  if (std::exchange(unpacked_bytes_, 0) <= kKeptBytesMax) return;
+  buffer_.reset();
+  buffer_bytes_ = 0;
 }
 
 Inflater::Result Inflater::read(std::string_view part) {
   stream_.next_in = bytes_of(part);
   stream_.avail_in = static_cast<uInt>(part.size());
   while (stream_.avail_in > 0) {
+    if (!count_block(part)) return Result::too_many_blocks;
     const int result = ::inflate(&stream_, Z_BLOCK);
+    unpacked_bytes_ = bytes_max_ + 1 - stream_.avail_out;
     if (stream_.avail_out == 0) return Result::too_large;
-    if (blocks_left_ == 0) return Result::broken;
-    --blocks_left_;
+    at_stream_start_ = result == Z_STREAM_END;
     if (result == Z_STREAM_END) {
       // The last block of a stream. Others may follow (RFC 7692, section 7.2.3.4).
       inflateReset(&stream_);
@@ -150,6 +230,16 @@ Inflater::Result Inflater::read(std::string_view part) {
     }
   }
   return Result::message;
+}
+
+/// Counts the next block of `part`. False: the message has too many.
+bool Inflater::count_block(std::string_view part) {
+  const std::size_t read_bits = 8 * (part.size() - stream_.avail_in);
+  const std::size_t unused_bits = at_stream_start_ ? 0 : static_cast<unsigned>(stream_.data_type) & kUnusedBits;
+  if (is_dynamic_block(part, read_bits - std::min(read_bits, unused_bits))) ++dynamic_blocks_;
+  const std::size_t dynamic_max =
+      std::min(unpacked_bytes_ / kBytesPerDynamicBlock, bytes_max_ / kLimitBytesPerDynamicBlock);
+  return ++blocks_ <= kFreeBlocks + kBlocksPerByte * unpacked_bytes_ && dynamic_blocks_ <= kFreeBlocks + dynamic_max;
 }
 
 }  // namespace inkmesh::server

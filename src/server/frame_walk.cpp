@@ -11,6 +11,9 @@ constexpr std::uint8_t kFin = 0x80;
 constexpr std::uint8_t kCompressed = 0x40;
 constexpr std::uint8_t kControl = 0x08;
 
+/// Longer fragments cost no more than other bytes. Browsers send long messages in fragments of 4 to 128 KiB.
+constexpr std::uint64_t kShortFragmentBytes = 1'000;
+
 }  // namespace
 
 std::size_t FrameWalk::skip_request(const char* data, std::size_t size) {
@@ -44,7 +47,10 @@ FrameWalk::Verdict FrameWalk::feed(const char* data, std::size_t size, Monotonic
     if (header_size_ == 2) header_need_ = static_cast<std::uint8_t>(websocket::header_bytes(header_[1]));
     if (header_size_ < header_need_) continue;
     worst = std::max(worst, on_header(now_ms, limits));
-    if (worst >= Verdict::abuse) return worst;
+    if (worst >= Verdict::abuse) {
+      accepted_bytes_ = at - 1;
+      return worst;
+    }
     payload_left_ = websocket::payload_bytes(header_.data());
     if (payload_left_ == 0) on_frame_end();
   }
@@ -61,15 +67,15 @@ FrameWalk::Verdict FrameWalk::on_header(MonotonicMs now_ms, const FrameLimits& l
     return extras_.take(limits.extras, now_ms) ? Verdict::fine : Verdict::abuse;
   }
   if (in_message_ && (header_[0] & kCompressed) != 0) return Verdict::broken;
-  if (bytes > limits.message_bytes_max - std::min<std::uint64_t>(unfinished_bytes_, limits.message_bytes_max))
-    return Verdict::too_large;
+  if (!in_message_) compressed_ = (header_[0] & kCompressed) != 0;
+  const std::uint64_t bytes_max =
+      compressed_ ? compressed_bytes_max(limits.message_bytes_max) : limits.message_bytes_max;
+  if (bytes > bytes_max - std::min<std::uint64_t>(unfinished_bytes_, bytes_max)) return Verdict::too_large;
   if (unfinished_since_ms_ == 0) unfinished_since_ms_ = now_ms;
-  if (!in_message_ && (header_[0] & kFin) != 0) {
-    return messages_.take(limits.messages, now_ms) ? Verdict::fine : Verdict::slow_down;
-  }
+  if ((header_[0] & kFin) != 0) return messages_.take(limits.messages, now_ms) ? Verdict::fine : Verdict::slow_down;
   in_message_ = true;
   if (++fragments_ > limits.fragments_max) return Verdict::abuse;
-  return extras_.take(limits.extras, now_ms) ? Verdict::fine : Verdict::abuse;
+  return bytes > kShortFragmentBytes || extras_.take(limits.extras, now_ms) ? Verdict::fine : Verdict::abuse;
 }
 
 void FrameWalk::on_frame_end() {

@@ -14,12 +14,16 @@
 namespace inkmesh::server {
 
 struct FrameLimits {
-  Rate messages;                     ///< unfragmented messages; over it the client is read more slowly
-  Rate extras;                       ///< control frames and fragments; over it the connection is closed
+  Rate messages;                     ///< messages; over it the client is read more slowly
+  Rate extras;                       ///< control frames and short fragments; over it the connection is closed
   std::uint32_t fragments_max = 64;  ///< of one message
-  /// Of one message. For endpoints that do not leave this limit to websocketpp.
-  std::uint64_t message_bytes_max = UINT64_MAX;
+  std::uint64_t message_bytes_max = UINT32_MAX;  ///< of one message; see also compressed_bytes_max()
 };
+
+/// The most that a compressed message may have on the wire. Deflate makes random bytes longer: by up to a seventh, says zlib.
+constexpr std::uint64_t compressed_bytes_max(std::uint64_t message_bytes_max) {
+  return message_bytes_max + message_bytes_max / 7 + 64;
+}
 
 class FrameWalk {
  public:
@@ -27,6 +31,16 @@ class FrameWalk {
 
   /// Reads the next bytes of the connection, beginning with its HTTP request.
   Verdict feed(const char* data, std::size_t size, MonotonicMs now_ms, const FrameLimits& limits);
+
+  /// After `abuse` or worse: how many bytes of the last feed() come before the end of the refused frame's header.
+  std::size_t accepted_bytes() const {
+    return accepted_bytes_;
+  }
+
+  /// The client was not read for that time, so the current message counts as that much younger.
+  void postpone(MonotonicMs stalled_ms) {
+    if (unfinished_since_ms_ != 0) unfinished_since_ms_ += stalled_ms;
+  }
 
   /// After `slow_down`: true when reading may resume.
   bool may_go_on(MonotonicMs now_ms, const FrameLimits& limits) {
@@ -52,11 +66,13 @@ class FrameWalk {
   MonotonicMs unfinished_since_ms_ = 0;
   std::uint64_t payload_left_ = 0;
   std::size_t unfinished_bytes_ = 0;
+  std::size_t accepted_bytes_ = 0;
   std::uint32_t fragments_ = 0;
   std::uint8_t blank_line_ = 0;  // bytes read of the CR LF CR LF that ends the request
   std::uint8_t header_size_ = 0;
   std::uint8_t header_need_ = 2;
   bool in_message_ = false;
+  bool compressed_ = false;  // the current message
   std::array<std::uint8_t, 14> header_{};
 };
 

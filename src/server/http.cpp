@@ -197,11 +197,16 @@ HttpResponse HttpRequest::malformed(const char* fault) {
   return http_error(400, fault);
 }
 
-std::size_t body_bytes_max(std::string_view path) {
-  constexpr std::string_view channels = "/channels/";
+bool is_document_path(std::string_view path) {
   constexpr std::string_view documents = "/documents/";
+  return path.substr(0, documents.size()) == documents;
+}
+
+SizeLimit body_limit(std::string_view path, std::size_t document_bytes_max) {
+  if (is_document_path(path)) return {document_bytes_max, kDocumentMessageLimit};
+  constexpr std::string_view channels = "/channels/";
   const bool file = path.substr(0, channels.size()) == channels && path.find("/files") != std::string_view::npos;
-  return file || path.substr(0, documents.size()) == documents ? kFileBytesMax : kFrameBytesMax;
+  return file ? SizeLimit{kFileBytesMax, "the limit for a file"} : SizeLimit{kFrameBytesMax, "the limit for a request"};
 }
 
 bool accepts_gzip(std::string_view accept_encoding) {

@@ -13,6 +13,7 @@
 
 #include "base/ip_network.h"
 #include "base/mutex.h"
+#include "server/refusal_texts.h"
 #include "server/server.h"
 
 namespace inkmesh::server {
@@ -39,8 +40,11 @@ HttpResponse wrong_method(std::string_view allowed);
 /// For requests without a WebSocket handshake to an endpoint's path.
 HttpResponse upgrade_required();
 
-/// The most bytes that the body of a request for this path may have.
-std::size_t body_bytes_max(std::string_view path);
+/// True for the paths of Yjs documents.
+bool is_document_path(std::string_view path);
+
+/// The limit on the body of a request for this path. `document_bytes_max`: limits.document_message.
+SizeLimit body_limit(std::string_view path, std::size_t document_bytes_max);
 
 /// `Sun, 06 Nov 1994 08:49:37 GMT`, for a time in seconds since 1970.
 std::string http_date(std::int64_t seconds);

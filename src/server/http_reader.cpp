@@ -133,9 +133,11 @@ HttpReader::State HttpReader::parse_head() {
     return refuse(400, "Content-Length must be a whole number");
   }
   const auto parsed = std::from_chars(length.data(), length.data() + length.size(), body_left_);
-  const std::size_t bytes_max = body_bytes_max(path_of(request_.get_uri()));
-  if (parsed.ec == std::errc::result_out_of_range || body_left_ > bytes_max) {
-    return refuse(413, "the body has more than " + std::to_string(bytes_max) + " bytes");
+  const std::string_view path = path_of(request_.get_uri());
+  const SizeLimit limit = body_limit(path, document_bytes_max_);
+  if (parsed.ec == std::errc::result_out_of_range || body_left_ > limit.bytes) {
+    const char* const advice = is_document_path(path) ? ": send it as several smaller updates, or raise the limit" : "";
+    return refuse(413, over_limit("the body", limit) + advice);
   }
   return state_ = State::body;
 }
@@ -148,7 +150,7 @@ HttpReader::State HttpReader::refuse(int status, std::string reason) {
 
 HttpReader::State HttpReader::next() {
   const std::string after = std::exchange(rest_, {});
-  *this = HttpReader();
+  document_bytes_max_ = std::exchange(*this, HttpReader()).document_bytes_max_;
   return read(after);
 }
 

@@ -8,6 +8,8 @@
 
 #include <websocketpp/http/request.hpp>
 
+#include "inkmesh/config.h"
+
 namespace inkmesh::server {
 
 class HttpReader {
@@ -20,6 +22,11 @@ class HttpReader {
     complete,  ///< bytes that follow wait for next()
     refused,   ///< the request is not valid. Its end is unknown, so the connection must close
   };
+
+  /// limits.document_message, for the requests whose head is not complete yet.
+  void set_document_bytes_max(std::size_t bytes) {
+    document_bytes_max_ = bytes;
+  }
 
   State read(std::string_view bytes);
   /// Drops the request and reads the one behind it.
@@ -64,6 +71,7 @@ class HttpReader {
   State parse_head();
   State refuse(int status, std::string reason);
 
+  std::size_t document_bytes_max_ = LimitSettings().document_message_bytes;
   State state_ = State::head;
   std::string head_;
   Request request_;

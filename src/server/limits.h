@@ -28,18 +28,23 @@ constexpr std::uint32_t kRateRetryMsMin = 50;
 constexpr std::uint32_t kRateRetryMsMax = 5'000;
 
 // Deadlines of one connection. Past them it is closed.
-constexpr MonotonicMs kHelloMs = 5'000;         ///< for hello, if it must have a token
-constexpr long kHandshakeMs = 3'000;            ///< for the line and headers of an HTTP request
-constexpr long kCloseHandshakeMs = 2'000;       ///< for the answer to a close frame
-constexpr long kAbuseCloseHandshakeMs = 1'000;  ///< the same after a close with 1013
-constexpr MonotonicMs kHttpIdleMs = 15'000;     ///< for the next HTTP request on the connection
-constexpr MonotonicMs kHttpReadMs = 10'000;     ///< without a byte of the body of an HTTP request arriving
-constexpr MonotonicMs kHttpAnswerMs = 10'000;   ///< for the node to answer a request; then it is a 503
-constexpr MonotonicMs kHttpWriteMs = 10'000;    ///< without a byte of an HTTP answer leaving
-constexpr MonotonicMs kMessageShortMs = 2'000;  ///< the same while memory is short
-constexpr MonotonicMs kMessageMs = 30'000;      ///< for all fragments of one message,
-constexpr std::size_t kMessageBytesPerMs = 32;  ///< and longer while so much of it arrives
-constexpr MonotonicMs kCloseMs = 3'000;         ///< for unsent frames to leave before a close
+constexpr MonotonicMs kHelloMs = 5'000;            ///< for hello, if it must have a token
+constexpr long kHandshakeMs = 3'000;               ///< for the line and headers of an HTTP request
+constexpr long kCloseHandshakeMs = 2'000;          ///< for the answer to a close frame
+constexpr long kAbuseCloseHandshakeMs = 1'000;     ///< the same after a close with 1013
+constexpr MonotonicMs kHttpIdleMs = 15'000;        ///< for the next HTTP request on the connection
+constexpr MonotonicMs kHttpReadMs = 10'000;        ///< without a byte of the body of an HTTP request arriving
+constexpr MonotonicMs kHttpAnswerMs = 10'000;      ///< for the node to answer a request; then it is a 503
+constexpr std::size_t kLoadBytesPerMs = 32 << 10;  ///< and longer for a document, by limits.document
+constexpr MonotonicMs kHttpWriteMs = 10'000;       ///< without a byte of an HTTP answer leaving
+constexpr MonotonicMs kMessageShortMs = 2'000;     ///< the same while memory is short
+constexpr MonotonicMs kMessageMs = 30'000;         ///< for all fragments of one message,
+constexpr std::size_t kMessageBytesPerMs = 32;     ///< and longer while so much of it arrives
+constexpr MonotonicMs kCloseMs = 3'000;            ///< for unsent frames to leave before a close
+constexpr MonotonicMs kLastInputMs = 300'000;      ///< for the node to handle what a client sent before it went away
+
+/// How often a connection without a token is checked for its deadline.
+constexpr MonotonicMs kTokenCheckMs = 4'000;
 
 /// Of the node's time: what an address that was idle may use before others have their turn. Opening a page takes less.
 constexpr std::uint64_t kServeCreditUs = 2'000;
@@ -62,9 +67,17 @@ class TokenBucket {
  public:
   /// Counts one; false when the rate is used up. `now_ms` never goes back.
   bool take(const Rate& rate, MonotonicMs now_ms) {
-    if (!ready(rate, now_ms)) return false;
+    if (!ready(rate, now_ms) && !lends_) return false;
     used_milli_ += 1000;
     return true;
+  }
+
+  /// From now on take() also succeeds past the rate. The caller keeps to the rate by waiting for wait_ms().
+  void lend() {
+    lends_ = true;
+  }
+  bool lends() const {
+    return lends_;
   }
 
   /// Counts so many, also past the rate. Later ones wait for longer then.
@@ -73,13 +86,13 @@ class TokenBucket {
     used_milli_ += std::uint64_t{count} * 1000;
   }
 
-  /// True when take() would succeed.
+  /// True while the rate is not used up.
   bool ready(const Rate& rate, MonotonicMs now_ms) {
     refill(rate, now_ms);
     return used_milli_ + 1000 <= std::uint64_t{rate.burst} * 1000;
   }
 
-  /// Milliseconds until take() succeeds; 0: now.
+  /// Milliseconds until ready(); 0: now.
   std::uint32_t wait_ms(const Rate& rate, MonotonicMs now_ms) {
     if (ready(rate, now_ms)) return 0;
     const std::uint64_t missing = used_milli_ + 1000 - std::uint64_t{rate.burst} * 1000;
@@ -95,6 +108,7 @@ class TokenBucket {
 
   std::uint64_t used_milli_ = 0;  // thousandths of a token
   MonotonicMs last_ms_ = 0;
+  bool lends_ = false;
 };
 
 }  // namespace inkmesh::server

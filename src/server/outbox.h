@@ -20,13 +20,18 @@ class Outbox {
     if (credit_bytes == 0) creditless_bytes_ += bytes;
   }
 
-  /// Puts `form` in the place of a buffer that is held. The credit stays. False: `buffer` is not held here.
+  /// Instead of push(), for a buffer that cannot be sent any more. Its credit is due at once.
+  void skip(std::size_t credit_bytes) {
+    credit_ += credit_bytes;
+  }
+
+  /// Puts `form` in the place of a buffer that is held; it may be longer. The credit stays. False: `buffer` is not held here.
   bool release(const Buffer& buffer, Buffer form, std::size_t bytes) {
     const auto found = std::find_if(items_.begin() + static_cast<std::ptrdiff_t>(head_), items_.end(),
                                     [&buffer](const Item& item) { return item.held && item.buffer == buffer; });
     if (found == items_.end()) return false;
-    bytes_ -= found->bytes - bytes;
-    if (found->credit_bytes == 0) creditless_bytes_ -= found->bytes - bytes;
+    bytes_ = bytes_ - found->bytes + bytes;
+    if (found->credit_bytes == 0) creditless_bytes_ = creditless_bytes_ - found->bytes + bytes;
     *found = Item{std::move(form), bytes, found->credit_bytes, false};
     return true;
   }

@@ -320,7 +320,9 @@ void Server::send(std::vector<Outgoing>&& frames) {
   for (Outgoing& one : frames) {
     if (one.to->empty()) continue;
     const bool long_enough = one.frames->size() >= kCompressedBytesMin * one.messages;
-    if (long_enough) one.compressed = std::make_shared<CompressedFrames>(one.frames);
+    // Only binary messages are sent in fragments.
+    if (long_enough || (one.binary && has_fragments(*one.frames)))
+      one.compressed = std::make_shared<CompressedFrames>(one.frames);
     for (unsigned i = shard_of(one.to->front()); i <= shard_of(one.to->back()); ++i)
       shards |= std::uint64_t{1} << (i % kShardsMax);
   }

@@ -267,9 +267,11 @@ void Shard::tell_credits() {
 
 void Shard::accept_next(Listener& listener) {
   if (draining_) return;
-  listener.acceptor.async_accept([this, &listener](const asio::error_code& error, asio::ip::tcp::socket socket) {
-    if (error != asio::error::operation_aborted) on_accepted(listener, error, std::move(socket));
-  });
+  listener.acceptor.async_accept(listener.peer,
+                                 [this, &listener](const asio::error_code& error, asio::ip::tcp::socket socket) {
+                                   if (error != asio::error::operation_aborted)
+                                     on_accepted(listener, error, std::move(socket));
+                                 });
 }
 
 void Shard::on_accepted(Listener& listener, const asio::error_code& error, asio::ip::tcp::socket&& socket) {
@@ -283,7 +285,7 @@ void Shard::on_accepted(Listener& listener, const asio::error_code& error, asio:
   }
   if (!error) {
     try {
-      admit(listener.door, std::move(socket));
+      admit(listener.door, ip_of(listener.peer.address()), std::move(socket));
     } catch (const std::exception&) {
       stats_.refused.add(1);
     }
@@ -291,11 +293,7 @@ void Shard::on_accepted(Listener& listener, const asio::error_code& error, asio:
   accept_next(listener);
 }
 
-void Shard::admit(Door door, asio::ip::tcp::socket&& socket) {
-  asio::error_code error;
-  const auto peer = socket.remote_endpoint(error);
-  if (error) return;
-  const IpAddress address = ip_of(peer.address());
+void Shard::admit(Door door, const IpAddress& address, asio::ip::tcp::socket&& socket) {
   // A trusted proxy's connection counts for the client behind it, which its request names.
   const bool proxy = door == Door::clients && proxies_.contains(address);
   const bool full = shared_.sockets.load(std::memory_order_relaxed) >= limits_.connections + limits_.handshakes;
@@ -308,11 +306,12 @@ void Shard::admit(Door door, asio::ip::tcp::socket&& socket) {
     end_a_handshake(share_of(address));
   }
 
+  asio::error_code error;
   socket.set_option(asio::ip::tcp::no_delay(true), error);
   setsockopt(socket.native_handle(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &kSocketUnsentBytes, sizeof kSocketUnsentBytes);
 
   const WsConnection::ptr connection = endpoint_.get_connection();
-  const ConnId conn = (ConnId{index_} << kConnShardShift) | ++last_conn_;
+  const ConnId conn = next_id();
   connection->begin(*connection, *this, conn, std::move(socket), address, !proxy, door == Door::admin);
   connections_.emplace(conn, connection);
   shared_.sockets.fetch_add(1, std::memory_order_relaxed);
@@ -320,6 +319,16 @@ void Shard::admit(Door door, asio::ip::tcp::socket&& socket) {
   stats_.handshakes.add(1);
   enter_handshakes(*connection);
   connection->open_stream(proxy);
+}
+
+ConnId Shard::next_id() {
+  return (ConnId{index_} << kConnShardShift) | ++last_conn_;
+}
+
+ConnId Shard::renumber(const Connection& connection) {
+  auto entry = connections_.extract(number_of(connection.id()));
+  entry.key() = next_id();
+  return connections_.insert(std::move(entry)).position->first;
 }
 
 /// Makes room for a newcomer: at the cost of its own address if that has many handshakes, or else of the address that has

@@ -44,10 +44,11 @@ struct ServerShared {
   AddressCounts addresses;
   FairThread handshakes{"handshakes"};
   Compression compression;
-  ByteShares http_bytes;                              ///< unsent bodies of HTTP answers
-  ByteShares message_bytes;                           ///< unfinished messages
-  std::atomic<std::uint32_t> sockets{0};              ///< all open ones
-  std::atomic<std::uint64_t> free_bytes{UINT64_MAX};  ///< see Server::set_free_memory()
+  ByteShares http_bytes;                                    ///< unsent bodies of HTTP answers
+  ByteShares document_bytes{ByteShares::Alone::unlimited};  ///< unsent bodies that are longer than any file
+  ByteShares message_bytes;                                 ///< unfinished messages
+  std::atomic<std::uint32_t> sockets{0};                    ///< all open ones
+  std::atomic<std::uint64_t> free_bytes{UINT64_MAX};        ///< see Server::set_free_memory()
   std::atomic<bool> memory_short{false};
   std::atomic<bool> may_be_behind{false};      ///< see Server::set_may_be_behind()
   std::shared_ptr<const std::string> refusal;  ///< see Server::refuse_clients(); by std::atomic_load(). Null: none
@@ -142,6 +143,7 @@ class Shard {
     const Door door;
     asio::ip::tcp::acceptor acceptor;
     asio::steady_timer retry;
+    asio::ip::tcp::endpoint peer;  ///< of the accepted socket, which cannot name it after a reset
   };
   /// The connections of one list of recipients that are in this shard and read one kind of frames. Ended ones may be null.
   struct Found {
@@ -152,7 +154,10 @@ class Shard {
 
   void accept_next(Listener& listener);
   void on_accepted(Listener& listener, const asio::error_code& error, asio::ip::tcp::socket&& socket);
-  void admit(Door door, asio::ip::tcp::socket&& socket);
+  void admit(Door door, const IpAddress& address, asio::ip::tcp::socket&& socket);
+  ConnId next_id();
+  /// Returns a new id for the connection, which must take it. What comes for its old id is dropped.
+  ConnId renumber(const Connection& connection);
   void end_a_handshake(std::uint64_t newcomer_share);
   void enter_handshakes(const Connection& connection);
   void leave_handshakes(const Connection& connection);

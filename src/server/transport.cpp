@@ -1,5 +1,6 @@
 #include "server/transport.h"
 
+#include <poll.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -18,6 +19,7 @@
 
 #include "access/tls.h"
 #include "server/http.h"
+#include "server/limits.h"
 
 namespace inkmesh::server {
 namespace {
@@ -28,6 +30,13 @@ constexpr std::size_t kBuffersInOneWrite = 64;
 /// Clients ask for new keys after some gigabytes.
 constexpr std::uint32_t kKeyUpdatesMax = 100;
 constexpr std::size_t kRecordBytesMax = std::size_t{16} << 10;  // of TLS
+
+// How long and how much is read and dropped after the shutdown.
+constexpr MonotonicMs kLingerMs = 1'000;          // and longer while kMessageBytesPerMs arrive,
+constexpr MonotonicMs kLingerSilenceMs = 10'000;  // but never longer than this after the last byte
+constexpr std::size_t kLingerBytes = std::size_t{256} << 10;
+constexpr std::size_t kLingerUploadBytes = std::size_t{1} << 30;
+constexpr std::size_t kDroppedAtOnceBytes = std::size_t{64} << 10;
 
 /// For browsers that were given an http:// address.
 HttpResponse not_encrypted() {
@@ -154,7 +163,7 @@ void Transport::on_encrypted_ready(const asio::error_code& error) {
 }
 
 /// Sends up to a record. What the socket does not take counts as sent all the same: it follows by itself.
-std::ptrdiff_t Transport::send_encrypted(const iovec* parts, std::size_t count) {
+std::size_t Transport::send_encrypted(const iovec* parts, std::size_t count) {
   if (blocked_) return 0;
   std::array<char, kRecordBytesMax> record;
   std::size_t size = 0;
@@ -164,42 +173,36 @@ std::ptrdiff_t Transport::send_encrypted(const iovec* parts, std::size_t count) 
     size += taken;
   }
   std::string_view unsent(record.data(), size);
-  if (!write_encrypted(unsent)) return -1;
+  write_encrypted(unsent);
   if (!unsent.empty()) {
     tls_->blocked = unsent;
     blocked_ = true;
     wait_for_room();
   }
-  return static_cast<std::ptrdiff_t>(size);
+  return size;
 }
 
 /// Takes the bytes off `unsent` that OpenSSL has sent. It sends one fragment at a time, and clients may ask for small ones.
-/// If some are left, the socket has no room, and OpenSSL wants the same bytes again. False: the connection is broken.
-bool Transport::write_encrypted(std::string_view& unsent) {
+/// If some are left, the socket has no room, and OpenSSL wants the same bytes again.
+void Transport::write_encrypted(std::string_view& unsent) {
   SSL* const ssl = tls_->ssl.get();
-  while (!unsent.empty()) {
+  while (!unsent.empty() && !writing_ended_) {
     const access::TlsResult result =
         access::tls_call(ssl, [&] { return SSL_write(ssl, unsent.data(), static_cast<int>(unsent.size())); });
-    if (result.error == SSL_ERROR_WANT_WRITE) return true;
-    if (result.error != SSL_ERROR_NONE) {
-      peer_gone_ = true;
-      return false;
-    }
+    if (result.error == SSL_ERROR_WANT_WRITE) return;
+    if (result.error != SSL_ERROR_NONE) end_writing();
     wrote_ = true;
     unsent.remove_prefix(result.bytes);
   }
-  return true;
+  unsent = {};
 }
 
-/// False: the socket still does not take all that waits, or the connection is broken.
+/// False: the socket still does not take all that waits.
 bool Transport::send_blocked() {
   if (!blocked_ || shut_down_) return true;
   std::string& waiting = tls_->blocked;
   std::string_view unsent = waiting;
-  if (!write_encrypted(unsent)) {
-    fail_write(error_code(EPIPE, std::system_category()));
-    return false;
-  }
+  write_encrypted(unsent);
   waiting.erase(0, waiting.size() - unsent.size());
   if (!waiting.empty()) {
     wait_for_room();
@@ -252,33 +255,56 @@ void Transport::on_read_done(const asio::error_code& error, std::size_t size) {
   if (error) return finish_read(translated(error), size);
   alive_ms_ = monotonic_ms();
   held_bytes_ = size;
+  count_stall(alive_ms_);
   if (!paused_) on_received();
 }
 
 void Transport::handle_received() {
-  if (!paused_ && !shut_down_ && held_bytes_ > 0) finish_read({}, std::exchange(held_bytes_, 0));
+  if (paused_ || shut_down_ || held_bytes_ == 0) return;
+  const std::size_t size = std::exchange(held_bytes_, 0);
+  count_stall(monotonic_ms());
+  finish_read({}, size);
 }
 
 void Transport::finish_read(error_code error, std::size_t size) {
   if (reading_stopped_ || !read_wanted_) return;
-  if (!error && !on_read(read_buffer_, size)) {
-    reading_stopped_ = true;
-    return;
-  }
+  const std::size_t accepted = error ? size : on_read(read_buffer_, size);
+  if (accepted < size) reading_stopped_ = true;
   if (shut_down_) return;
   read_wanted_ = false;
   if (read_handler_kept_) {
-    read_handler_(error, size);
+    read_handler_(error, accepted);
   } else {
     // The handshake's handlers own the connection. One that stayed in it would keep it alive for ever.
     const auto handler = std::exchange(read_handler_, nullptr);
-    handler(error, size);
+    handler(error, accepted);
   }
+  if (accepted < size && !shut_down_) on_input_refused();
+}
+
+/// To be called after each change of `paused_` or `held_bytes_`.
+void Transport::count_stall(MonotonicMs now_ms) {
+  if (stalled_since_ms_ != 0) stalled_ms_ += now_ms - stalled_since_ms_;
+  stalled_since_ms_ = paused_ || held_bytes_ > 0 ? now_ms : 0;
+}
+
+MonotonicMs Transport::take_stalled_ms() {
+  if (stalled_since_ms_ != 0) count_stall(monotonic_ms());
+  return std::exchange(stalled_ms_, 0);
+}
+
+bool Transport::input_is_complete() {
+  if (input_complete_since_ms_ != 0 || closed_) return true;
+  pollfd hangup{fd_, POLLRDHUP, 0};
+  if (poll(&hangup, 1, 0) <= 0) return false;
+  input_complete_since_ms_ = monotonic_ms();
+  return true;
 }
 
 void Transport::set_reading_paused(bool paused) {
   if (paused_ == paused) return;
   paused_ = paused;
+  count_stall(monotonic_ms());
   if (paused || closed_ || shut_down_ || reading_stopped_) return;
   if (held_bytes_ > 0) {
     // Posted: the caller may be in the middle of a callback of this connection.
@@ -292,8 +318,26 @@ void Transport::set_reading_paused(bool paused) {
 
 // ---- writing --------------------------------------------------------------------------------------------------------
 
-std::ptrdiff_t Transport::send_now(const iovec* parts, std::size_t count) {
-  if (tls_) return send_encrypted(parts, count);
+void Transport::end_writing() {
+  if (std::exchange(writing_ended_, true) || closed_) return;
+  peer_gone_ = true;
+  if (input_complete_since_ms_ == 0) input_complete_since_ms_ = monotonic_ms();
+  // The kernel keeps what it has received, answers later bytes with a reset, and wakes a write that waits for room.
+  ::shutdown(fd_, SHUT_RDWR);
+}
+
+std::size_t Transport::send_now(const iovec* parts, std::size_t count) {
+  if (!writing_ended_) {
+    const std::size_t sent = tls_ ? send_encrypted(parts, count) : send_plain(parts, count);
+    if (!writing_ended_) return sent;
+  }
+  std::size_t discarded = 0;
+  for (std::size_t i = 0; i < count; ++i)
+    discarded += parts[i].iov_len;
+  return discarded;
+}
+
+std::size_t Transport::send_plain(const iovec* parts, std::size_t count) {
   for (;;) {
     ssize_t sent = 0;
     if (count == 1) {
@@ -306,12 +350,12 @@ std::ptrdiff_t Transport::send_now(const iovec* parts, std::size_t count) {
     }
     if (sent >= 0) {
       wrote_ = true;
-      return sent;
+      return static_cast<std::size_t>(sent);
     }
     if (errno == EAGAIN || errno == EWOULDBLOCK) return 0;
     if (errno != EINTR) {
-      peer_gone_ = true;
-      return -1;
+      end_writing();
+      return 0;
     }
   }
 }
@@ -326,24 +370,20 @@ void Transport::wait_for_room() {
   if (std::exchange(awaits_room_, true)) return;
   socket_->async_wait(asio::ip::tcp::socket::wait_write, [this, keep = get_shared()](const asio::error_code& error) {
     awaits_room_ = false;
-    if (error) return fail_write(error);
+    if (error) return cancel_write(error);
     alive_ms_ = monotonic_ms();
     continue_write();
   });
 }
 
-void Transport::fail_write(error_code error) {
-  const bool has_waited = rest_ != nullptr || blocked_;
+/// The socket is closing.
+void Transport::cancel_write(error_code error) {
   rest_ = nullptr;
   blocked_ = false;
-  if (buffers_ != nullptr) {
-    end_write(error);
-  } else if (has_waited && !shut_down_) {
-    on_write_failed();
-  }
+  if (buffers_ != nullptr) end_write(error);
 }
 
-/// False: not all is sent yet, or the write has failed.
+/// False: not all is sent yet.
 bool Transport::finish_rest() {
   if (shut_down_) {
     rest_ = nullptr;
@@ -351,16 +391,12 @@ bool Transport::finish_rest() {
   }
   while (rest_at_ < rest_->size()) {
     const iovec part{const_cast<char*>(rest_->data()) + rest_at_, rest_->size() - rest_at_};
-    const std::ptrdiff_t sent = send_now(&part, 1);
+    const std::size_t sent = send_now(&part, 1);
     if (sent == 0) {
       wait_for_room();
       return false;
     }
-    if (sent < 0) {
-      fail_write(error_code(EPIPE, std::system_category()));
-      return false;
-    }
-    rest_at_ += static_cast<std::size_t>(sent);
+    rest_at_ += sent;
   }
   rest_ = nullptr;
   return true;
@@ -398,10 +434,9 @@ void Transport::continue_write() {
       parts[count++] = iovec{const_cast<char*>(buffers_[i].buf) + skip, buffers_[i].len - skip};
     }
     if (count == 0) break;
-    const std::ptrdiff_t sent = send_now(parts.data(), count);
-    if (sent < 0) return end_write(error_code(EPIPE, std::system_category()));
+    const std::size_t sent = send_now(parts.data(), count);
     if (sent == 0) return wait_for_room();
-    byte_at_ += static_cast<std::size_t>(sent);
+    byte_at_ += sent;
     while (buffers_at_ < buffers_count_ && byte_at_ >= buffers_[buffers_at_].len)
       byte_at_ -= buffers_[buffers_at_++].len;
   }
@@ -434,7 +469,7 @@ void Transport::async_shutdown(const websocketpp::transport::shutdown_handler& h
   } else {
     if (tls_ && !blocked_) SSL_shutdown(tls_->ssl.get());
     socket_->shutdown(asio::ip::tcp::socket::shutdown_send, ignored);
-    linger_since_ms_ = monotonic_ms();
+    alive_ms_ = linger_since_ms_ = monotonic_ms();
     paused_ = false;
     held_bytes_ = 0;
     start_read();
@@ -443,11 +478,21 @@ void Transport::async_shutdown(const websocketpp::transport::shutdown_handler& h
 }
 
 void Transport::drop_read(const asio::error_code& error, std::size_t size) {
-  linger_bytes_ += size;
   // Cancelling a write cancels the read as well. That is no sign that the peer has closed.
-  const bool over = error && error != asio::error::operation_aborted;
-  if (over || linger_bytes_ > kLingerBytes) return close_socket();
+  if (closed_ || (error && error != asio::error::operation_aborted)) return close_socket();
+  // The reader's buffer is too small for an upload. With MSG_TRUNC the kernel does not copy the bytes.
+  std::array<char, kDroppedAtOnceBytes> unused;
+  const ssize_t more = ::recv(fd_, unused.data(), unused.size(), MSG_TRUNC | MSG_DONTWAIT);
+  linger_bytes_ += size + static_cast<std::size_t>(std::max<ssize_t>(more, 0));
+  alive_ms_ = monotonic_ms();
+  if (linger_bytes_ > (lingers_for_upload_ ? kLingerUploadBytes : kLingerBytes)) return close_socket();
   start_read();
+}
+
+MonotonicMs Transport::linger_until_ms() const {
+  if (linger_since_ms_ == 0) return 0;
+  return std::min<MonotonicMs>(linger_since_ms_ + kLingerMs + linger_bytes_ / kMessageBytesPerMs,
+                               alive_ms_ + kLingerSilenceMs);
 }
 
 void Transport::close_socket() {

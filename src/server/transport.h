@@ -5,6 +5,7 @@
 //   - the connection sees each byte before websocketpp parses it, and decides when that happens;
 //   - a closing socket is still read for a while: unread bytes would make the kernel send a reset, which destroys the
 //     close frame or HTTP answer on its way;
+//   - a failed write ends only the writing: Linux keeps received bytes after a reset, and they are still read;
 //   - it has no buffers of its own.
 // All functions run on the one thread that runs the io_context.
 #pragma once
@@ -39,10 +40,6 @@ class Transport : public std::enable_shared_from_this<Transport> {
   using timer_ptr = std::shared_ptr<asio::steady_timer>;
   using error_code = websocketpp::lib::error_code;
 
-  /// How long and how much is read and dropped after the end.
-  static constexpr MonotonicMs kLingerMs = 1'000;
-  static constexpr std::size_t kLingerBytes = std::size_t{256} * 1024;
-
   template <typename Logger>
   Transport(bool, const Logger&, const Logger&) {}
   Transport(const Transport&) = delete;
@@ -71,9 +68,29 @@ class Transport : public std::enable_shared_from_this<Transport> {
     reading_stopped_ = true;
   }
 
+  /// How long the socket was not read since the last call, because reading was paused or bytes waited for handle_received().
+  MonotonicMs take_stalled_ms();
+
+  /// Gives up on the client: all writes are discarded from now on, and count as complete. The bytes that have arrived are
+  /// still read, and then the stream ends. A failed write has the same effect.
+  void end_writing();
+  bool writing_ended() const {
+    return writing_ended_;
+  }
+  /// True if the stream ends after the bytes that have arrived: the client has closed its side, or writing has ended.
+  /// Costs a system call.
+  bool input_is_complete();
+  /// When the transport learned that its input is complete; 0: it has not.
+  MonotonicMs input_complete_since_ms() const {
+    return input_complete_since_ms_;
+  }
+  bool in_tls_handshake() const {
+    return tls_ != nullptr && tls_->on_ready != nullptr;
+  }
+
   /// Sends whole frames past websocketpp, as much as the socket takes. finish() must follow if the last one was cut.
-  /// Only while nothing is being written. Returns the bytes sent; less than 0: the connection is broken.
-  std::ptrdiff_t send_now(const iovec* parts, std::size_t count);
+  /// Only while nothing is being written. Returns the bytes sent or discarded, see end_writing().
+  std::size_t send_now(const iovec* parts, std::size_t count);
   /// Sends the rest of `frames`, from byte `at` on, as soon as the socket takes it and before anything of websocketpp.
   void finish(SharedBytes frames, std::size_t at);
 
@@ -89,9 +106,13 @@ class Transport : public std::enable_shared_from_this<Transport> {
   MonotonicMs alive_ms() const {
     return alive_ms_;
   }
-  /// Since when a closing socket has only been read; 0: it is not closing.
-  MonotonicMs lingering_since_ms() const {
-    return linger_since_ms_;
+  /// When to close a socket that is only read to avoid a reset. It is later while the client keeps sending. 0: there is no
+  /// such socket.
+  MonotonicMs linger_until_ms() const;
+  /// The client may be in the middle of a long upload, and may read its refusal only afterwards. So up to 1 GiB is read and
+  /// dropped after the shutdown, instead of 256 KiB.
+  void linger_for_upload() {
+    lingers_for_upload_ = true;
   }
   /// The next shutdown closes the socket at once.
   void forget_lingering() {
@@ -123,12 +144,12 @@ class Transport : public std::enable_shared_from_this<Transport> {
 
   /// Bytes were received, from the event loop. They wait for handle_received(), and nothing more is read until then.
   virtual void on_received() = 0;
-  /// The reader gets these bytes next. False: they are dropped, and nothing more is read.
-  virtual bool on_read(const char* data, std::size_t size) = 0;
+  /// Returns how many of these bytes the reader gets. If that is not all, nothing more is read, and on_input_refused()
+  /// follows once the reader has handled them.
+  virtual std::size_t on_read(const char* data, std::size_t size) = 0;
+  virtual void on_input_refused() = 0;
   /// A write of websocketpp has ended, or all that finish() got was sent.
   virtual void on_written() = 0;
-  /// What finish() got cannot be sent any more.
-  virtual void on_write_failed() = 0;
   /// The socket is closed. Called once, from the event loop.
   virtual void on_socket_closed() = 0;
   /// Runs a part of the TLS handshake on another thread.
@@ -177,12 +198,14 @@ class Transport : public std::enable_shared_from_this<Transport> {
   void read_encrypted();
   void await_encrypted(asio::ip::tcp::socket::wait_type what);
   void on_encrypted_ready(const asio::error_code& error);
-  std::ptrdiff_t send_encrypted(const iovec* parts, std::size_t count);
-  bool write_encrypted(std::string_view& unsent);
+  std::size_t send_plain(const iovec* parts, std::size_t count);
+  std::size_t send_encrypted(const iovec* parts, std::size_t count);
+  void write_encrypted(std::string_view& unsent);
   bool send_blocked();
-  void fail_write(error_code error);
+  void cancel_write(error_code error);
   void finish_close();
 
+  void count_stall(MonotonicMs now_ms);
   void start_read();
   void on_read_done(const asio::error_code& error, std::size_t size);
   void finish_read(error_code error, std::size_t size);
@@ -211,6 +234,9 @@ class Transport : public std::enable_shared_from_this<Transport> {
   const websocketpp::transport::write_handler* on_frames_ = nullptr;
 
   MonotonicMs alive_ms_ = 0;
+  MonotonicMs stalled_since_ms_ = 0;  // 0: the socket is being read
+  MonotonicMs stalled_ms_ = 0;        // see take_stalled_ms()
+  MonotonicMs input_complete_since_ms_ = 0;
   MonotonicMs linger_since_ms_ = 0;
   std::size_t linger_bytes_ = 0;
 
@@ -222,6 +248,7 @@ class Transport : public std::enable_shared_from_this<Transport> {
   bool frames_ = false;
   bool peer_gone_ = false;
   bool abrupt_ = false;
+  bool lingers_for_upload_ = false;
   bool wrote_ = false;
   bool shut_down_ = false;
   bool closed_ = false;
@@ -231,6 +258,7 @@ class Transport : public std::enable_shared_from_this<Transport> {
   std::size_t rest_at_ = 0;
   bool blocked_ = false;      // Tls::blocked has bytes
   bool awaits_room_ = false;  // in the socket
+  bool writing_ended_ = false;
   const websocketpp::transport::buffer* buffers_ = nullptr;
   int fd_ = -1;
 };

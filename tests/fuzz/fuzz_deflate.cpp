@@ -1,6 +1,7 @@
 // A client's offer of compression and a compressed message. The first byte is the limit for the message, in kilobytes.
 #include <string>
 
+#include "base/websocket_frame.h"
 #include "server/deflate.h"
 #include "target.h"
 
@@ -9,6 +10,20 @@ namespace {
 using namespace inkmesh;
 using fuzz::expect;
 using server::Inflater;
+
+/// The payload of the compressed message that a client gets for two fragments.
+std::string payload_of_fragments(std::string_view first, std::string_view last) {
+  static server::Deflater deflater;
+  std::string payload;
+  for (const bool is_last : {false, true}) {
+    std::string fragment;
+    websocket::append_server_frame(websocket::Opcode::continuation, is_last ? last : first, fragment);
+    if (!is_last) fragment[0] = static_cast<char>(websocket::Opcode::binary);
+    const std::string form = deflater.frames(fragment).value();
+    payload += form.substr(websocket::header_bytes(static_cast<std::uint8_t>(form[1])));
+  }
+  return payload;
+}
 
 }  // namespace
 
@@ -26,5 +41,9 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
   expect(message.size() <= limit);
   expect(result == Inflater::Result::message || message.empty());
   expect(inflater.inflate(text, limit) == result && inflater.message() == message);
+
+  const std::size_t middle = text.size() * bytes[0] / 255;
+  const std::string payload = payload_of_fragments(text.substr(0, middle), text.substr(middle));
+  expect(inflater.inflate(payload, text.size()) == Inflater::Result::message && inflater.message() == text);
   return 0;
 }

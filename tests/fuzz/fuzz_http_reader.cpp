@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "inkmesh/types.h"
+#include "inkmesh/config.h"
 #include "server/http_reader.h"
 #include "target.h"
 
@@ -22,7 +22,7 @@ std::vector<std::string> requests_in(std::string_view text, std::size_t piece) {
     reader.read(text.substr(0, piece));
     text.remove_prefix(std::min(piece, text.size()));
     for (; reader.state() == State::complete; reader.next()) {
-      expect(reader.body_left() == 0 && reader.body_bytes() <= kFileBytesMax);
+      expect(reader.body_left() == 0 && reader.body_bytes() <= LimitSettings().document_message_bytes);
       requests.push_back(reader.request().get_method() + reader.request().get_uri() + reader.take_body());
     }
   }

@@ -6,6 +6,7 @@ inkmesh_test(test_server
     raw_client.cpp
     timed_waits.cpp
     tls_client.cpp
+    arrived_test.cpp
     client_protocol_test.cpp
     compression_test.cpp
     deflate_test.cpp
@@ -18,6 +19,7 @@ inkmesh_test(test_server
     http_reader_test.cpp
     http_test.cpp
     limits_test.cpp
+    long_messages_test.cpp
     outbox_test.cpp
     stop_test.cpp
     yjs_protocol_test.cpp
@@ -27,7 +29,7 @@ inkmesh_test(test_server
 target_link_options(test_server PRIVATE LINKER:--wrap=pthread_cond_clockwait)
 
 # The tests that depend on the threads once more, with the server on the caller's event loop.
-add_test(NAME server.without_threads COMMAND test_server --gtest_filter=CompressionTest.*:Endpoints.*:FramesOut.*:Hazards.*:Stop.*:Tls.*)
+add_test(NAME server.without_threads COMMAND test_server --gtest_filter=*Arrived*:CompressionTest.*:Endpoints.*:FramesOut.*:Hazards.*:LongMessages.*:Stop.*:Tls.*)
 set_tests_properties(server.without_threads PROPERTIES LABELS "server;threads" ENVIRONMENT INKMESH_TEST_SHARDS=0 TIMEOUT ${INKMESH_TEST_TIMEOUT_S})
 
 # A request without a declaration of its needs does not compile. The same file with the declaration does.

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <random>
 #include <string>
 #include <string_view>
@@ -76,6 +77,24 @@ std::vector<Received> read(std::string frames) {
     }
   }
   return messages;
+}
+
+/// The payload of a compressed message, from a sender that flushes after each `step` bytes.
+std::string packed(std::string text, int level, int memory_level, int flush, std::size_t step) {
+  z_stream stream{};
+  EXPECT_EQ(deflateInit2(&stream, level, Z_DEFLATED, -15, memory_level, Z_DEFAULT_STRATEGY), Z_OK);
+  std::string payload(2 * text.size() + 16 * (text.size() / step) + 100, '\0');
+  stream.next_in = reinterpret_cast<Bytef*>(text.data());
+  stream.next_out = reinterpret_cast<Bytef*>(payload.data());
+  stream.avail_out = static_cast<uInt>(payload.size());
+  for (std::size_t left = text.size(); left > 0;) {
+    stream.avail_in = static_cast<uInt>(std::min(step, left));
+    left -= stream.avail_in;
+    deflate(&stream, left > 0 || flush == Z_FINISH ? flush : Z_SYNC_FLUSH);
+  }
+  payload.resize(stream.total_out - (flush == Z_FINISH ? 0 : 4));  // senders leave out the end of a flush
+  deflateEnd(&stream);
+  return payload;
 }
 
 TEST(AcceptDeflate, AnOfferIsAnsweredWithoutContexts) {
@@ -166,28 +185,87 @@ TEST(Inflater, AMessageOfManyBlocksIsRefused) {
   };
   Inflater inflater;
   EXPECT_EQ(inflater.inflate(blocks(900), kMax), Result::message);
-  EXPECT_EQ(inflater.inflate(blocks(1'100), kMax), Result::broken);
+  EXPECT_EQ(inflater.inflate(blocks(1'100), kMax), Result::too_many_blocks);
+  EXPECT_EQ(inflater.inflate(blocks(1'100), std::size_t{32} << 20), Result::too_many_blocks) << "whatever the limit";
 }
 
-TEST(Inflater, ReadsLongMessagesOfClientsThatSaveMemory) {
-  constexpr std::size_t size = std::size_t{10} << 20;  // the longest message of a Yjs client
-  constexpr int memory_level = 5;                      // of websockets for Python
-  std::string image = noise(size);
-  z_stream stream{};
-  ASSERT_EQ(deflateInit2(&stream, Z_BEST_SPEED, Z_DEFLATED, -15, memory_level, Z_DEFAULT_STRATEGY), Z_OK);
-  std::string payload(deflateBound(&stream, size) + 100, '\0');
-  stream.next_in = reinterpret_cast<Bytef*>(image.data());
-  stream.avail_in = static_cast<uInt>(image.size());
-  stream.next_out = reinterpret_cast<Bytef*>(payload.data());
-  stream.avail_out = static_cast<uInt>(payload.size());
-  ASSERT_EQ(deflate(&stream, Z_SYNC_FLUSH), Z_OK);
-  ASSERT_EQ(stream.avail_in, 0U);
-  payload.resize(stream.total_out - 4);  // senders leave out the end of a flush
-  deflateEnd(&stream);
-
+TEST(Inflater, BlocksWithCodesOfTheirOwnAreLimitedAlsoAfterMuchContent) {
+  std::string letters = noise(200);
+  for (char& c : letters)
+    c = static_cast<char>('a' + (c & 3));
+  const std::string block = packed(letters, 6, 8, Z_SYNC_FLUSH, 200) + bytes("\x00\x00\xff\xff");
+  ASSERT_EQ(block[0] & 7, 4) << "a dynamic block";
+  std::string payload;
+  for (int i = 0; i < 3'000; ++i)
+    payload += block;
   Inflater inflater;
-  ASSERT_EQ(inflater.inflate(payload, size), Result::message);
-  EXPECT_TRUE(inflater.message() == image);
+  EXPECT_EQ(inflater.inflate(payload + '\0', 600'000), Result::message);
+
+  // Four dynamic blocks. Each has a code for the end of the block, and no content.
+  const std::string empty_blocks = bytes(
+      "\x04\xc0\x81\x00\x00\x00\x00\x00\x90\xff\x6b\x10\x00\x07\x02\x00\x00\x00\x00\x40\xfe\xaf\x41\x00"
+      "\x1c\x08\x00\x00\x00\x00\x00\xf9\xbf\x06\x01\x70\x20\x00\x00\x00\x00\x00\xe4\xff\x1a");
+  payload = packed(std::string(kMax / 2, 'x'), 6, 8, Z_SYNC_FLUSH, kMax) + bytes("\x00\x00\xff\xff");
+  for (int i = 0; i < 200; ++i)
+    payload += empty_blocks;
+  EXPECT_EQ(inflater.inflate(payload + '\0', kMax), Result::message);
+  for (int i = 0; i < 2'000; ++i)
+    payload += empty_blocks;
+  EXPECT_EQ(inflater.inflate(payload + '\0', kMax), Result::too_many_blocks);
+}
+
+TEST(Inflater, ReadsMessagesOfEveryLevelAndMemoryLevel) {
+  Inflater inflater;
+  for (const std::string& text : {noise(400'000), strokes(7'000)}) {
+    for (const int memory_level : {1, 2, 3, 9}) {
+      for (const int level : {0, 1, 6}) {
+        const std::string payload = packed(text, level, memory_level, Z_SYNC_FLUSH, text.size());
+        ASSERT_EQ(inflater.inflate(payload, text.size()), Result::message) << level << " " << memory_level;
+        EXPECT_TRUE(inflater.message() == text);
+      }
+    }
+  }
+}
+
+TEST(Inflater, ReadsMessagesOfEveryFlushPattern) {
+  Inflater inflater;
+  const std::string text = strokes(600);
+  for (const int flush : {Z_SYNC_FLUSH, Z_FULL_FLUSH, Z_PARTIAL_FLUSH, Z_BLOCK}) {
+    for (const std::size_t step : {1U, 7U, 60U}) {
+      ASSERT_EQ(inflater.inflate(packed(text, 6, 1, flush, step), kMax), Result::message) << flush << " " << step;
+      EXPECT_TRUE(inflater.message() == text);
+    }
+  }
+  for (const int level : {0, 6}) {
+    ASSERT_EQ(inflater.inflate(packed(text, level, 8, Z_FINISH, text.size()), kMax), Result::message);
+    EXPECT_TRUE(inflater.message() == text);
+  }
+}
+
+TEST(Deflater, FragmentsAreOneCompressedMessageWhicheverOfThemAreStored) {
+  const std::vector<std::string> parts = {strokes(300), "", noise(70'000), strokes(200), "end"};
+  Deflater deflater;
+  Inflater inflater;
+  for (const std::size_t count : {4U, 5U}) {
+    for (unsigned stored = 0; stored < 1U << count; ++stored) {
+      std::string text;
+      std::string payload;
+      for (std::size_t i = 0; i < count; ++i) {
+        std::string fragment = frame(parts[i]);
+        const unsigned first = (i == 0 ? 0x02U : 0U) | (i + 1 == count ? 0x80U : 0U);
+        fragment[0] = static_cast<char>(first);
+        ASSERT_TRUE(has_fragments(frame("whole") + fragment));
+        const std::string form =
+            ((stored >> i & 1U) != 0 ? stored_frames(fragment) : deflater.frames(fragment)).value();
+        EXPECT_EQ(static_cast<std::uint8_t>(form[0]), i == 0 ? first | 0x40U : first);
+        payload += form.substr(websocket::header_bytes(static_cast<std::uint8_t>(form[1])));
+        text += parts[i];
+      }
+      ASSERT_EQ(inflater.inflate(payload, 2 * kMax), Result::message) << stored;
+      EXPECT_TRUE(inflater.message() == text);
+    }
+  }
+  EXPECT_EQ(stored_frames(frame(strokes(300))), std::nullopt);
 }
 
 TEST(Deflater, CompressesTheLongFramesOfABuffer) {

@@ -91,6 +91,14 @@ TEST(FrameWalk, AMessageInTooManyFragmentsIsAbuse) {
   EXPECT_EQ(feed(walk, client_frame(0, "")), Verdict::abuse);
 }
 
+TEST(FrameWalk, LongFragmentsAreNoFlood) {
+  FrameWalk walk = opened();
+  const std::string part(4'096, 'x');
+  const std::string message = client_frame(kText, part) + repeated(client_frame(0, part), 4) + client_frame(kFin, "");
+  EXPECT_EQ(feed(walk, repeated(message, 10)), Verdict::fine);
+  EXPECT_EQ(feed(walk, message), Verdict::slow_down) << "each counts as one message";
+}
+
 TEST(FrameWalk, ReportsSinceWhenAMessageIsIncomplete) {
   FrameWalk walk = opened();
   feed(walk, client_frame(kText, "a"), 2'000);

@@ -44,6 +44,15 @@ TEST(HeldFrames, AreReleasedInAnyOrder) {
   EXPECT_FALSE(box.release("one", "1", 10)) << "it is not held any more";
 }
 
+TEST(HeldFrames, MayBecomeLonger) {
+  Outbox<std::string> box;
+  box.push("one", 100, 0, true);
+  ASSERT_TRUE(box.release("one", "stored", 105));
+  EXPECT_EQ(box.bytes(), 105U);
+  box.sent(105);
+  EXPECT_EQ(box.bytes() + box.creditless_bytes(), 0U);
+}
+
 TEST(HeldFrames, OfAClosedConnectionAreDropped) {
   Outbox<std::string> box;
   box.push("one", 100, 0, true);

@@ -84,6 +84,23 @@ TEST(HttpReader, RequestsThatServersCouldReadInTwoWaysAreRefused) {
   EXPECT_EQ(status_of("GET /a HTTP/2.0"), 505);
 }
 
+TEST(HttpReader, DocumentsAndFilesHaveTheirOwnLimits) {
+  const auto refusal = [](const std::string& path, std::size_t bytes) {
+    HttpReader reader;
+    reader.set_document_bytes_max(std::size_t{20} << 20);
+    reader.read("GET / HTTP/1.1\r\nHost: x\r\n\r\nPOST " + path +
+                " HTTP/1.1\r\nHost: x\r\nContent-Length: " + std::to_string(bytes) + "\r\n\r\n");
+    reader.next();
+    return reader.reason();
+  };
+  EXPECT_EQ(refusal("/documents/a", std::size_t{20} << 20), "");
+  EXPECT_EQ(refusal("/documents/a", (std::size_t{20} << 20) + 1),
+            "the body is over limits.document_message (20MiB): send it as several smaller updates, or raise the limit");
+  EXPECT_EQ(refusal("/channels/a/files", kFileBytesMax), "");
+  EXPECT_EQ(refusal("/channels/a/files", kFileBytesMax + 1), "the body is over the limit for a file (10MiB)");
+  EXPECT_EQ(refusal("/channels/a/strokes", kFrameBytesMax + 1), "the body is over the limit for a request (96KiB)");
+}
+
 TEST(HttpReader, AnOldRequestKeepsItsHost) {
   HttpReader reader;
   ASSERT_EQ(reader.read("GET / HTTP/1.0\r\nHost: draw.example\r\n\r\n"), State::complete);

@@ -119,6 +119,10 @@ void TestServer::close(ConnId conn, std::uint16_t code, std::string reason) {
   call([this, conn, code, reason = std::move(reason)] { server_.close(conn, code, reason); });
 }
 
+void TestServer::pause(ConnId conn, bool paused) {
+  call([this, conn, paused] { server_.pause(conn, paused); });
+}
+
 void TestServer::apply(const ServerPolicy& policy) {
   call([this, policy] { server_.apply(policy); });
 }

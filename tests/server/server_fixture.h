@@ -83,7 +83,11 @@ class TestServer {
   void send(std::vector<Outgoing>&& frames);
   void answer(ConnId conn, HttpResponse&& response);
   void close(ConnId conn, std::uint16_t code, std::string reason);
+  void pause(ConnId conn, bool paused);
   void apply(const ServerPolicy& policy);
+  void set_free_memory(std::uint64_t bytes, bool is_short) {
+    server_.set_free_memory(bytes, is_short);
+  }
   void refuse_clients(const std::string& reason) {
     server_.refuse_clients(reason);
   }
