@@ -245,7 +245,7 @@ void Connection::respond(HttpResponse&& response) {
     if (reader.request().get_method() == "OPTIONS") response.headers.emplace_back("Allow", kMethods);
     const bool memory_short = shard_->shared_.memory_short.load(std::memory_order_relaxed);
     const bool complete = reader.state() == HttpReader::State::complete;
-    if (!complete) linger_for_upload();
+    if (reader.body_left() > 0) linger_for_upload();
     // A client that has gone cannot repeat the requests that it has pipelined.
     http_->keep = http_->keep && complete && !shard_->draining_ && (!memory_short || input_is_complete());
     std::string text = head_of(response, http_->keep);
