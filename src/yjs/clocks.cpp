@@ -81,6 +81,11 @@ bool covers(const ClockRanges& sorted, const ClockRange& range) {
          found->first.clock <= range.first.clock && found->end >= range.end;
 }
 
+bool overlaps(const ClockRanges& sorted, const ClockRange& range) {
+  const auto found = at_or_after(sorted, range.first);
+  return found != sorted.end() && found->first < Id{range.first.client, range.end};
+}
+
 void RangeCollector::add(const ClockRange& range) {
   constexpr std::size_t kUnsortedMin = 4'096;
   append(ranges_, range);

@@ -59,6 +59,8 @@ void sort_and_join(ClockRanges& ranges);
 ClockRanges::const_iterator at_or_after(const ClockRanges& sorted, const Id& id);
 /// True when one of `sorted` has all clocks of `range`.
 bool covers(const ClockRanges& sorted, const ClockRange& range);
+/// True when one of `sorted` has a clock of `range`.
+bool overlaps(const ClockRanges& sorted, const ClockRange& range);
 
 /// The union of ranges that come in any order. Repeated ranges do not increase its memory.
 class RangeCollector {

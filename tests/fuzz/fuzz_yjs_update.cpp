@@ -1,16 +1,22 @@
 // Two updates of Yjs: the first two bytes are the size of the first one. What is read is written to the same meaning, a
-// merged update has what both have, and compacting changes no summary.
+// merged update has what both have, and compacting changes no summary. Streams agree with that, and pieces keep their limits.
 #include <algorithm>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "target.h"
+#include "yjs/combine.h"
 #include "yjs/compact.h"
+#include "yjs/derived_deletions.h"
 #include "yjs/merge_plan.h"
+#include "yjs/outline.h"
 #include "yjs/summary.h"
 #include "yjs/update.h"
+#include "yjs/update_reader.h"
 
 namespace {
 
@@ -76,14 +82,81 @@ void check_newer(const Update& update) {
   expect(sum == summary);
 }
 
+SharedBytes shared(std::string_view bytes) {
+  return std::make_shared<const std::string>(bytes);
+}
+
+/// Of bytes that the library has written.
+Outline regular_outline(std::string_view bytes) {
+  auto outline = outline_of(bytes);
+  expect(std::holds_alternative<Outline>(outline) && std::get<Outline>(outline).is_regular);
+  return std::get<Outline>(std::move(outline));
+}
+
+/// `update`: what read() has made of the bytes.
+void check_outline(std::string_view bytes, const std::optional<Update>& update) {
+  const auto read = fuzz::within(kGrowth, bytes.size(), [bytes] { return outline_of(bytes); });
+  const auto* const outline = std::get_if<Outline>(&read);
+  expect((outline != nullptr) == update.has_value());
+  if (outline == nullptr) return;
+  Summary summary;
+  summary.add(*outline);
+  expect(summary == summary_of(*update) && summary.ranges() == outline->ranges() && summary.lacking(*outline).empty());
+  const Outline receipt = regular_outline(receipt_for(*outline));
+  expect(receipt.inserted == outline->inserted && receipt.deletions == outline->deletions);
+}
+
+ClockSet clocks_with_content(const std::vector<SharedBytes>& updates) {
+  ClockSet clocks;
+  for (const SharedBytes& update : updates) {
+    UpdateReader reader(*update);
+    for (Struct part; reader.next_struct(part);) {
+      if (part.has_content()) clocks.add(part.range());
+    }
+  }
+  return clocks;
+}
+
+/// `sum`: of the updates.
+void check_combined(const std::vector<SharedBytes>& updates, const Summary& sum, const PieceSize& size) {
+  for (const bool keeps_deleted : {false, true}) {
+    std::vector<SharedBytes> pieces;
+    Summary of_pieces;
+    for (const std::string& piece : combine(updates, {nullptr, nullptr, keeps_deleted}, size)) {
+      const Outline outline = regular_outline(piece);
+      expect(outline.parts() <= size.parts && (piece.size() <= size.bytes || outline.parts() <= 1));
+      for (const ClockRange& range : outline.inserted)
+        expect(of_pieces.inserted().count(range) == 0);
+      of_pieces.add(outline);
+      pieces.push_back(shared(piece));
+    }
+    expect(of_pieces == sum);
+    const ClockSet content = clocks_with_content(pieces);
+    if (keeps_deleted) expect(content == clocks_with_content(updates));
+    for (const auto& [first, end] : sum.deleted().ranges())
+      expect(keeps_deleted || content.count({first, end}) == 0);
+  }
+}
+
+void check_derived(const std::vector<SharedBytes>& updates, const Outline& all) {
+  expect(are_derived(updates, all.deletions));
+  const bool each = std::all_of(all.inserted.begin(), all.inserted.end(),
+                                [&updates](const ClockRange& range) { return are_derived(updates, {range}); });
+  expect(are_derived(updates, all.inserted) == each);
+}
+
 }  // namespace
 
 int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
   if (size < 2) return 0;
   const auto both = fuzz::text_of(bytes + 2, size - 2);
   const std::size_t first_size = bytes[0] | std::size_t{bytes[1]} << 8U;
-  const auto first = read_within(both.substr(0, first_size));
-  const auto second = read_within(both.substr(std::min(first_size, both.size())));
+  const auto first_bytes = both.substr(0, first_size);
+  const auto second_bytes = both.substr(first_bytes.size());
+  const auto first = read_within(first_bytes);
+  const auto second = read_within(second_bytes);
+  check_outline(first_bytes, first);
+  check_outline(second_bytes, second);
   for (const auto& update : {first, second}) {
     if (!update) continue;
     check_written(*update);
@@ -97,5 +170,9 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
   expect(summary_of(merged) == sum && summary_of(merge({*second, *first})) == sum);
   check_written(merged);
   check_compacted(merged);
+  const std::vector updates{shared(first_bytes), shared(second_bytes)};
+  check_combined(updates, sum, {});
+  check_combined(updates, sum, {1 + size % 150, 1 + first_size % 7});
+  check_derived(updates, regular_outline(combine(updates, {}).front()));
   return 0;
 }

@@ -2,7 +2,7 @@ inkmesh_test(test_yjs LABELS yjs LINKS inkmesh_yjs)
 
 # The library as a program, for tests with Yjs itself.
 add_executable(yjs_tool yjs_tool.cpp)
-target_link_libraries(yjs_tool PRIVATE inkmesh_common inkmesh_yjs)
+target_link_libraries(yjs_tool PRIVATE inkmesh_common inkmesh_documents)
 inkmesh_labels_need(yjs yjs_tool)
 
 find_program(NPM_PROGRAM npm REQUIRED)

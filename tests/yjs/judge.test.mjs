@@ -92,12 +92,132 @@ async function judge(seed) {
   assert.equal(String.fromCharCode(...news), '0', `no news, YJS_SEED=${seed}`);
 }
 
-test(`${rounds} random documents of three people`, async () => {
+/** @param {number} count @param {(seed: number) => Promise<void>} check */
+async function forSeeds(count, check) {
   const atOnce = 8; // so that Yjs works while the tool does
-  for (let seed = firstSeed; seed < firstSeed + rounds; seed += atOnce) {
-    await Promise.all(Array.from({ length: atOnce }, (_, i) => judge(seed + i)));
+  for (let seed = firstSeed; seed < firstSeed + count; seed += atOnce) {
+    await Promise.all(Array.from({ length: atOnce }, (_, i) => check(seed + i)));
   }
+}
+
+test(`${rounds} random documents of three people`, () => forSeeds(rounds, judge));
+
+test('what a node stores after its merges is the same document', () =>
+  forSeeds(rounds / 8, async (seed) => {
+    const { updates } = editedBySeveral(seed);
+    const stored = await tool.askForSeveral('s', updates, 'drop');
+    assert.deepEqual(contentOf(docOf(stored)), contentOf(docOf(updates)), `YJS_SEED=${seed}`);
+  }));
+
+test('a client shows nothing of the pieces until it has the last one', async () => {
+  let earlyPieces = 0;
+  await forSeeds(rounds / 8, async (seed) => {
+    const { people, updates, random } = editedBySeveral(seed);
+    const expected = contentOf(docOf(updates));
+    const limits = `${300 + Math.floor(random() * 300)} ${30 + Math.floor(random() * 30)}`;
+    const difference = await tool.ask('d', [...updates, Y.encodeStateVector(people[1])]);
+    for (const [doc, lacking] of [
+      [new Y.Doc(), updates],
+      [people[1], [difference]],
+    ]) {
+      const pieces = await tool.askForSeveral('p', lacking, limits);
+      const what = `${pieces.length} pieces, YJS_SEED=${seed}`;
+      const early = pieces.slice(0, -1);
+      earlyPieces += early.length;
+      let changes = 0;
+      doc.on('update', (_update, _origin, _doc, transaction) => (changes += transaction.local ? 0 : 1));
+      docOf(early, doc);
+      assert.equal(changes, 0, what);
+      assert.deepEqual(contentOf(docOf(pieces.slice(-1), doc)), expected, what);
+      assert.ok(changes <= 1, what);
+    }
+    // Pieces that are too small to be atomic still give the document, and in any order.
+    const tiny = await tool.askForSeveral('p', updates, '150 2');
+    assert.deepEqual(contentOf(docOf(seed % 2 === 0 ? tiny : tiny.reverse())), expected, `YJS_SEED=${seed}`);
+  });
+  assert.ok(earlyPieces > rounds / 8, `${earlyPieces} pieces came before the last ones`);
 });
+
+test('snapshots show the same versions after merges that keep deleted content', () =>
+  forSeeds(rounds / 8, async (seed) => {
+    const { updates, versions } = editedBySeveral(seed, { withVersions: true });
+    const original = docOf(updates, new Y.Doc({ gc: false }));
+    // A client with garbage collection sends the same clocks without their deleted content.
+    const collected = await tool.ask('c', updates);
+    for (const sent of [updates, [collected, ...updates], [...updates, collected]]) {
+      const stored = await tool.askForSeveral('s', sent, 'keep');
+      const loaded = docOf([await tool.ask('m', stored)], new Y.Doc({ gc: false }));
+      for (const version of versions) {
+        const [shown, expected] = [loaded, original].map((doc) => contentOf(Y.createDocFromSnapshot(doc, version)));
+        assert.deepEqual(shown, expected, `YJS_SEED=${seed}`);
+      }
+    }
+  }));
+
+test('a receipt changes nothing in the document of its author', () =>
+  forSeeds(rounds / 8, async (seed) => {
+    const { updates } = editedBySeveral(seed);
+    const doc = docOf(updates);
+    const before = Y.encodeStateAsUpdate(doc);
+    doc.on('update', () => assert.fail(`an update, YJS_SEED=${seed}`));
+    const joined = await tool.ask('m', updates.slice(0, updates.length / 2));
+    docOf(await Promise.all([joined, ...updates].map((update) => tool.ask('r', [update]))), doc);
+    assert.deepEqual(Y.encodeStateAsUpdate(doc), before, `YJS_SEED=${seed}`);
+  }));
+
+/** An update that deletes all clocks of the document, and the struct of each clock in the same order. @param {Y.Doc} doc */
+function everyClock(doc) {
+  const varint = (number) => (number < 128 ? [number] : [(number % 128) + 128, ...varint(Math.floor(number / 128))]);
+  const clients = [...doc.store.clients.keys()].sort((a, b) => b - a);
+  const ranges = clients.flatMap((client) => [...varint(client), 1, 0, ...varint(Y.getState(doc.store, client))]);
+  return {
+    deleting: Uint8Array.from([0, clients.length, ...ranges]),
+    structs: clients.flatMap((client) => doc.store.clients.get(client).flatMap((one) => Array(one.length).fill(one))),
+  };
+}
+
+test('deletions are derived exactly if Yjs makes them by itself', async () => {
+  let derived = 0;
+  await forSeeds(rounds / 8, async (seed) => {
+    const { updates } = editedBySeveral(seed);
+    const doc = docOf(updates);
+    const { deleting, structs } = everyClock(doc);
+    const marks = await tool.ask('y', [...updates, deleting]);
+    const sent = Y.decodeUpdate(Y.mergeUpdates(updates));
+    const isFormat = ({ client, clock }) =>
+      sent.structs.some((one) => one.content instanceof Y.ContentFormat && Y.compareIDs(one.id, { client, clock }));
+    for (let at = 0, offset = 0; at < structs.length; ++at) {
+      offset = structs[at] === structs[at - 1] ? offset + 1 : 0;
+      const id = Y.createID(structs[at].id.client, structs[at].id.clock + offset);
+      const isDerived = marks[at] === '1'.charCodeAt(0);
+      // See derived_deletions.h about the marks of formats.
+      const isRight = isDerived === structs[at].deleted || (!isDerived && isFormat(id));
+      assert.ok(isRight, `${id.client}:${id.clock} is ${isDerived ? '' : 'not '}derived, YJS_SEED=${seed}`);
+      if (isDerived && !Y.isDeleted(sent.ds, id)) ++derived;
+    }
+  });
+  assert.ok(derived > rounds / 16, `${derived} deletions were made by no person`);
+});
+
+test('Yjs reads a value that is nested as deeply as a node allows', async () => {
+  const nested = (levels) => (levels === 0 ? 'inside' : [nested(levels - 1)]);
+  const updateWith = (levels) => {
+    const doc = new Y.Doc();
+    doc.getMap('map').set('deep', nested(levels));
+    doc.getText('text').insertEmbed(0, nested(levels));
+    return Y.encodeStateAsUpdate(doc);
+  };
+  const loaded = docOf([await tool.ask('c', [updateWith(1000)])]);
+  assert.equal(JSON.stringify(loaded.getMap('map').get('deep')), JSON.stringify(nested(1000)));
+  await assert.rejects(tool.ask('c', [updateWith(1001)]), /more than 1,000 levels/);
+});
+
+test('updates in format v2 are refused', () =>
+  forSeeds(rounds / 40, async (seed) => {
+    const { updates } = editedBySeveral(seed);
+    const converted = [Y.mergeUpdates(updates), ...updates].map(Y.convertUpdateFormatV1ToV2);
+    await Promise.all(converted.map((update) => assert.rejects(tool.ask('m', [update]), `YJS_SEED=${seed}`)));
+  }));
 
 test('a long text becomes as small as Yjs makes it', async () => {
   const { doc, updates } = typedByOne(30_000);
@@ -130,16 +250,24 @@ function broken(bytes, random) {
   return Uint8Array.from(changed);
 }
 
+/** What clients get from a node. Throws if the update is refused. @param {Uint8Array} update */
+async function asPassedOn(update) {
+  const isRegular = String.fromCharCode(...(await tool.ask('g', [update]))) === '1';
+  return isRegular ? update : tool.ask('m', [update]);
+}
+
 test('an accepted update does no harm to a client', async () => {
   let accepted = 0;
   for (let seed = firstSeed; seed < firstSeed + rounds / 10; ++seed) {
     const { updates, random } = editedBySeveral(seed);
     const whole = Y.mergeUpdates(updates);
     const changed = [...updates, whole].flatMap((update) => Array.from({ length: 10 }, () => broken(update, random)));
-    const answers = await Promise.allSettled(changed.map((update) => tool.ask('m', [update])));
-    for (const update of changed.filter((_, i) => answers[i].status === 'fulfilled')) {
+    const answers = await Promise.allSettled(changed.map(asPassedOn));
+    for (const [i, answer] of answers.entries()) {
+      if (answer.status !== 'fulfilled') continue;
       ++accepted;
-      const hex = Buffer.from(update).toString('hex');
+      const update = answer.value;
+      const hex = Buffer.from(changed[i]).toString('hex');
       assert.doesNotThrow(() => docOf([update]), `YJS_SEED=${seed} ${hex}`);
       assert.doesNotThrow(() => docOf([whole, update]), `a loaded document, YJS_SEED=${seed} ${hex}`);
     }

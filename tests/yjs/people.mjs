@@ -29,10 +29,11 @@ class Person {
   /**
    * @param {() => number} random
    * @param {number} client
+   * @param {boolean} gc false: deleted content is kept
    */
-  constructor(random, client) {
+  constructor(random, client, gc) {
     this.random = random;
-    this.doc = new Y.Doc({ gc: random() < 0.7 });
+    this.doc = new Y.Doc({ gc });
     this.doc.clientID = client;
     /** What a provider would send. @type {Uint8Array[]} */
     this.updates = [];
@@ -131,17 +132,21 @@ class Person {
 /**
  * Lets three people edit a document.
  * @param {number} seed
- * @returns {{ people: Y.Doc[], updates: Uint8Array[], random: () => number }} `updates`: all that they sent, in a random order
+ * @param {{ withVersions?: boolean }} [options] `withVersions`: all keep deleted content, and take snapshots now and then
+ * @returns {{ people: Y.Doc[], updates: Uint8Array[], versions: Y.Snapshot[], random: () => number }} `updates`: all that they sent, in a
+ *   random order
  */
-export function editedBySeveral(seed) {
+export function editedBySeveral(seed, { withVersions = false } = {}) {
   const random = randomOf(seed);
   const clients = [1, 2 ** 32 - 1, Math.floor(random() * 2 ** 31)];
-  const people = clients.map((client) => new Person(random, client));
+  const people = clients.map((client) => new Person(random, client, random() < 0.7 && !withVersions));
+  const versions = [];
   for (let edits = 5 + Math.floor(random() * 60); edits > 0; --edits) {
     const person = people[Math.floor(random() * people.length)];
     const transact = random() < 0.2;
     if (transact) person.doc.transact(() => [1, 2, 3].forEach(() => person.edit()));
     else person.edit();
+    if (withVersions && random() < 0.1) versions.push(Y.snapshot(person.doc));
     if (random() < 0.2) {
       const other = people[Math.floor(random() * people.length)];
       Y.applyUpdate(person.doc, Y.encodeStateAsUpdate(other.doc, Y.encodeStateVector(person.doc)), 'others');
@@ -154,7 +159,7 @@ export function editedBySeveral(seed) {
     const other = Math.floor(random() * (i + 1));
     [updates[i], updates[other]] = [updates[other], updates[i]];
   }
-  return { people: people.map((person) => person.doc), updates, random };
+  return { people: people.map((person) => person.doc), updates, versions, random };
 }
 
 /**

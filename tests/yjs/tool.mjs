@@ -35,7 +35,7 @@ export class Tool {
 
   /**
    * Throws when an update is refused.
-   * @param {'m' | 'c' | 'd' | 'v' | 'n'} request see yjs_tool.cpp
+   * @param {'m' | 'c' | 'd' | 'p' | 's' | 'r' | 'g' | 'v' | 'n' | 'y'} request see yjs_tool.cpp
    * @param {Uint8Array[]} inputs
    */
   async ask(request, inputs) {
@@ -45,6 +45,21 @@ export class Tool {
     const answer = await next;
     if (answer[0] !== '+'.charCodeAt(0)) throw new Error(`refused: ${answer.subarray(1)}`);
     return new Uint8Array(answer.subarray(1));
+  }
+
+  /**
+   * For requests whose answer is several updates.
+   * @param {'p' | 's'} request
+   * @param {Uint8Array[]} updates
+   * @param {string} argument
+   */
+  async askForSeveral(request, updates, argument) {
+    const answer = Buffer.from(await this.ask(request, [...updates, Buffer.from(argument)]));
+    const several = [];
+    for (let at = 0; at < answer.length; at += 4 + answer.readUInt32LE(at)) {
+      several.push(new Uint8Array(answer.subarray(at + 4, at + 4 + answer.readUInt32LE(at))));
+    }
+    return several;
   }
 
   end() {
