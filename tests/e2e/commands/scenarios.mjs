@@ -6,7 +6,6 @@ import net from 'node:net';
 import tls from 'node:tls';
 import { until } from '../support/process.mjs';
 
-const APPLICATION_DATA = 23; // the type of a TLS record
 
 /** The strokes of a channel, as soon as the node knows that none is missing. */
 export function completeHistory(node, channel) {
@@ -26,7 +25,7 @@ export async function nameMissingFiles(node, channel, count) {
 
 /** A server with TLS behind a relay that stops in the middle of the answer's record. `files`: its certificate and key. */
 export async function stallingServer(files) {
-  const passedMax = 2_000;
+  const passedMax = 6_000; // more than the handshake, and less than the answer
   const [key, cert] = await Promise.all([readFile(files.key), readFile(files.certificate)]);
   const server = tls.createServer({ key, cert }, (socket) => {
     socket.on('error', () => {});
@@ -36,16 +35,11 @@ export async function stallingServer(files) {
   const relay = net.createServer((client) => {
     const node = net.connect(server.address().port, '127.0.0.1');
     let passed = 0;
-    let isAnswer = false;
     for (const socket of [client, node]) socket.on('error', () => {});
-    client.on('data', (data) => {
-      isAnswer ||= data[0] === APPLICATION_DATA; // the first such record ends the handshake
-      node.write(data);
-    });
+    client.on('data', (data) => node.write(data));
     node.on('data', (data) => {
-      const part = isAnswer ? data.subarray(0, Math.max(0, passedMax - passed)) : data;
-      if (isAnswer) passed += part.length;
-      if (part.length > 0) client.write(part);
+      if (passed < passedMax) client.write(data.subarray(0, passedMax - passed));
+      passed += data.length;
     });
     client.on('close', () => node.destroy());
   });
