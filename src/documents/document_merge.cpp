@@ -6,24 +6,12 @@
 #include <variant>
 
 #include "yjs/combine.h"
-#include "yjs/compact.h"
 #include "yjs/merge_plan.h"
 #include "yjs/outline.h"
 #include "yjs/update_reader.h"
 
 namespace inkmesh::node {
 namespace {
-
-/// Of bytes that were read before.
-yjs::Update read_again(const SharedBytes& bytes) {
-  return std::get<yjs::Update>(yjs::read(*bytes));
-}
-
-yjs::Update merge_all(std::vector<yjs::Update>&& updates, const yjs::Summary& all) {
-  yjs::Update merged = yjs::merge(std::move(updates));
-  yjs::compact(merged, all.deleted());
-  return merged;
-}
 
 yjs::SharedDeletions deletions_of(const MergeInput& input) {
   yjs::RangeCollector deletions;
@@ -143,23 +131,6 @@ class Merger {
 };
 
 }  // namespace
-
-std::string one_update(std::vector<yjs::Update>&& updates, const yjs::Summary& all) {
-  return yjs::write(merge_all(std::move(updates), all));
-}
-
-std::string newer_update(const std::vector<SharedBytes>& updates, const yjs::StateVector& than,
-                         const yjs::SharedDeletions& known) {
-  yjs::Summary all;
-  std::vector<yjs::Update> newer;
-  for (const SharedBytes& bytes : updates) {
-    yjs::Update update = read_again(bytes);
-    all.add(update);
-    update = yjs::newer(std::move(update), than);
-    if (!update.empty()) newer.push_back(std::move(update));
-  }
-  return yjs::write(yjs::without(merge_all(std::move(newer), all), known));
-}
 
 Merged merge_updates(const MergeInput& input) {
   return Merger(input).merge();

@@ -1,5 +1,4 @@
-// Work on many updates of a document at once: what a client lacks, and the merge that replaces strokes. Pure functions, because large
-// documents have it done on another thread.
+// The merge that replaces strokes of a document. A pure function, because large documents have it done on another thread.
 #pragma once
 
 #include <cstddef>
@@ -13,13 +12,6 @@
 #include "yjs/update.h"
 
 namespace inkmesh::node {
-
-/// One compacted update that says all that `updates` say. `all`: of these.
-std::string one_update(std::vector<yjs::Update>&& updates, const yjs::Summary& all);
-
-/// Everything in `updates` that a client with this state vector and these deletions lacks, as one update.
-std::string newer_update(const std::vector<SharedBytes>& updates, const yjs::StateVector& than,
-                         const yjs::SharedDeletions& known);
 
 struct MergeInput {
   std::vector<SharedBytes> recent;   ///< came since the last merge, each in one stroke

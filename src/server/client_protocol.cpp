@@ -19,8 +19,9 @@ std::uint64_t random_seed() {
 
 FrameLimits frame_limits_of(const LimitSettings& limits, const Endpoint& endpoint, std::size_t message_bytes_max) {
   FrameLimits out;
-  if (endpoint.too_large_code != kCloseMessageTooBig) out.message_bytes_max = message_bytes_max;
-  const std::uint32_t messages = std::max(5'000U, 2 * (limits.publish_per_s + limits.signal_per_s));
+  // A program that fills a Yjs document sends a message for each value.
+  const std::uint32_t messages =
+      std::max(endpoint.binary ? 100'000U : 5'000U, 2 * (limits.publish_per_s + limits.signal_per_s));
   out.fragments_max = static_cast<std::uint32_t>(64 + message_bytes_max / 64);
   out.messages = Rate{messages, messages};
   out.extras = Rate{1'000, 2 * out.fragments_max};

@@ -1,18 +1,9 @@
 #include "server/refusal_texts.h"
 
+#include "base/size_text.h"
 #include "base/utf8.h"
 
 namespace inkmesh::server {
-namespace {
-
-/// As the cluster file has it: "32MiB".
-std::string size_text(std::size_t bytes) {
-  if (bytes % (1U << 20) == 0) return std::to_string(bytes >> 20) + "MiB";
-  if (bytes % (1U << 10) == 0) return std::to_string(bytes >> 10) + "KiB";
-  return std::to_string(bytes) + "B";
-}
-
-}  // namespace
 
 std::string close_reason_of(std::string_view text) {
   std::string reason;
@@ -28,7 +19,7 @@ std::string close_reason_of(std::string_view text) {
 }
 
 std::string over_limit(std::string_view what, const SizeLimit& limit) {
-  return std::string(what) + " is over " + limit.name + " (" + size_text(limit.bytes) + ")";
+  return std::string(what) + " is over " + limit.name + " (" + format_size(limit.bytes) + ")";
 }
 
 }  // namespace inkmesh::server

@@ -170,15 +170,16 @@ struct ServerShared;
 /// Limits beyond LimitSettings and docs/protocol.md (limits.h has the numbers):
 ///   - A client that is silent for `limits.idle_ms` gets a ping, and is cut off after twice that time. Received bytes
 ///     and progress of a stalled write count as activity. So a slow reader stays, and a client that neither reads
-///     nor answers pings goes, even if its kernel still acknowledges packets.
+///     nor answers pings goes, even if its kernel still acknowledges packets. Time in which the node does not read is no silence.
 ///   - The server stops reading from a client while more than half of `limits.outbox_bytes` of frames without credit
-///     (answers, changes of presence) wait for it. It cuts a client off when more than 2 * `outbox_bytes` + 1 MiB wait. Only
+///     (answers, changes of presence) wait for it. It stops writing to a client when more than 2 * `outbox_bytes` + 1 MiB wait. Only
 ///     frames without credit, or a node that ignores SendCredit, can reach that.
-///   - It closes with 1013 for floods: pings (20 a second, 100 at once), other control frames and fragments (1,000 a
+///   - When writing has ended or failed, what the client has sent is still read and handled, for up to 5 minutes.
+///   - It closes with 1013 for floods: pings (20 a second, 100 at once), other control frames and short fragments (1,000 a
 ///     second), a message in more than 64 + size limit / 64 fragments or longer than 30 s on its way, and messages in
 ///     error (10 a second, 100 at once). Too many correct messages are read more slowly instead.
-///   - Unsent HTTP answers take at most 64 MiB in all; further ones become a 503. An answer is cut off if nothing of it
-///     can be sent for 10 s.
+///   - Unsent HTTP answers take at most 64 MiB in all; further ones become a 503. Answers over 10 MiB have a budget of their own. An
+///     answer is cut off if nothing of it can be sent for 10 s.
 ///   - A handshake may take 3 s. Over `limits.handshakes`, the oldest one is cut off.
 class Server {
  public:

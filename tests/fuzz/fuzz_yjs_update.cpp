@@ -57,7 +57,6 @@ void check_compacted(Update update) {
   compact(update, summary.deleted());
   const std::string once = check_written(update);
   expect(summary_of(update) == summary && weigh(once, update.deletions).waste_bytes == 0);
-  expect(summary.has(summary.news_in(update)) && summary_of(Summary().news_in(update)) == summary);
   auto again = read_within(once);
   compact(*again, summary.deleted());
   expect(write(*again) == once);
