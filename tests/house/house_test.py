@@ -66,6 +66,11 @@ class EachRule(unittest.TestCase):
         self.refuses(rules.dependencies, 'src/store/lmdb/lmdb_env.h', '#include "core/cluster/turn.h"\n')
         self.refuses(rules.dependencies, 'src/documents/documents.h', '#include "core/cluster/turn.h"\n')
         self.refuses(rules.dependencies, 'src/base/ring.h', '#include "model/gaps.h"\n')
+        for line in ('#include <store/verifier.h>', '#include"store/verifier.h"', '#include<wire/mesh_codec.h>',
+                     '#include <../src/store/verifier.h>', '#include <web/embedded_files.h>', '#include HEADER',
+                     '#include /* why */ "store/verifier.h"'):
+            self.refuses(rules.dependencies, 'src/core/core.cpp', f'{line}\n')
+        self.allows(rules.dependencies, 'src/mesh/mesh.cpp', '#include <asio/io_context.hpp>\n#include <base/ring.h>\n')
         self.refuses(rules.dependencies, 'src/core/unlisted/part.h', '')
         self.allows(rules.dependencies, 'src/core/retention/deletions.h', '#include "core/cluster/turn.h"\n')
         self.allows(rules.dependencies, 'src/node/loop.cpp', '#include "server/server.h"\n#include <vector>\n')
@@ -79,12 +84,16 @@ class EachRule(unittest.TestCase):
     def test_libraries(self):
         self.refuses(rules.libraries, 'src/node/node.cpp', '#include <websocketpp/server.hpp>\n')
         self.refuses(rules.libraries, 'src/server/shard.cpp', '#include <zmq.hpp>\n')
+        self.refuses(rules.libraries, 'src/server/shard.cpp', '#include<lmdb.h>\n')
         self.refuses(rules.libraries, 'include/inkmesh/core.h', '#include <sys/socket.h>\n')
         self.allows(rules.libraries, 'src/server/shard.cpp', '#include <asio/io_context.hpp>\n')
 
     def test_pure_core(self):
         for header in ('<chrono>', '<random>', '<thread>', '<sys/socket.h>'):
             self.refuses(rules.pure_core, 'src/core/log.cpp', f'#include {header}\n')
+        for header in ('"base/mutex.h"', '<base/clock.h>', '"base/timer_scale.h"', '"base/descriptor.h"', '"base/journal.h"'):
+            self.refuses(rules.pure_core, 'src/model/gaps.h', f'#include{header}\n')
+        self.allows(rules.pure_core, 'src/core/log.cpp', '#include "base/ring.h"\n#include "inkmesh/core.h"\n')
         self.refuses(rules.pure_core, 'src/core/log.cpp', 'auto now = std::chrono::steady_clock::now();')
         self.allows(rules.pure_core, 'src/node/loop.cpp', '#include <chrono>\n')
         self.allows(rules.pure_core, 'src/core/log.cpp', '#include <map>\n')

@@ -1,5 +1,6 @@
 """The rules for all files. A rule takes a file's path and text, and yields a message for each violation."""
 
+import functools
 import glob
 import os
 import re
@@ -65,9 +66,10 @@ LIBRARIES = {
 
 # The core has no clocks, random numbers, threads, sockets or files. (The simulator checks that it does not depend on the
 # order of hash tables: the same seed gives the same trace.)
+PURE_FOLDERS = ('core/', 'model/')
 IMPURE_HEADERS = re.compile(
     r'<(chrono|ctime|time\.h|random|thread|mutex|shared_mutex|condition_variable|future|atomic|stop_token|semaphore|'
-    r'barrier|latch|fstream|filesystem|iostream|unistd\.h|sys/.*|netinet/.*|arpa/.*|poll\.h)>')
+    r'barrier|latch|fstream|filesystem|iostream|unistd\.h|fcntl\.h|pthread\.h|sys/.*|netinet/.*|arpa/.*|poll\.h)>')
 IMPURE_CALLS = re.compile(
     r'\b(steady_clock|system_clock|high_resolution_clock|gettimeofday|clock_gettime|std::time|std::rand|random_device|'
     r'mt19937|std::thread|std::mutex|std::atomic|getenv)\b')
@@ -83,7 +85,10 @@ PLAIN_FOLDERS = ('src/', 'include/', 'web/', 'docs/', 'tests/', 'scripts/', 'REA
 PRIVATE_WORDS_LEFT = ()
 CHECKED_MUTEXES = ('src/access/', 'src/base/', 'src/config/', 'src/documents/', 'src/mesh/', 'src/node/', 'src/server/', 'src/store/')
 UNSAFE_LMDB = re.compile(r'\bMDB_(NOSYNC|MAPASYNC|WRITEMAP|NOMETASYNC|NOLOCK)\b')
-INCLUDE = re.compile(r'^\s*#\s*include\s+([<"][^>"]+[>"])', re.M)
+INCLUDE = re.compile(r'^\s*#\s*include\s*([<"][^>"]+[>"])', re.M)
+UNREADABLE_INCLUDE = re.compile(r'^[ \t]*#[ \t]*include(?![ \t]*[<"]).*', re.M)
+# What the path of a header of the project begins with.
+PROJECT_FOLDERS = {layer.partition('/')[0] for layer in LAYERS} | {'src', 'include', 'web', 'tests', 'bench', '.', '..'}
 
 CODE = ('.h', '.cpp', '.js', '.mjs', '.py', '.cmake')
 
@@ -94,6 +99,11 @@ def is_cpp(path):
 
 def includes(text):
     return INCLUDE.findall(text)
+
+
+def project_headers(text: str) -> list[str]:
+    """The paths of the project's own headers that a text includes. The compiler finds them in angle brackets, too."""
+    return [name[1:-1] for name in includes(text) if name.startswith('"') or name[1:].partition('/')[0] in PROJECT_FOLDERS]
 
 
 def allowed_in(folder: str) -> set[str]:
@@ -113,9 +123,11 @@ def dependencies(path, text):
         yield 'is in a folder that LAYERS in tests/house/rules.py does not list'
         return
     allowed = allowed_in(folder)
-    for name in includes(text):
-        if name.startswith('"') and name[1:-1] not in allowed and os.path.dirname(name[1:-1]) not in allowed - {''}:
-            yield f'includes {name}, but {os.path.dirname(path)} must not depend on it'
+    for header in project_headers(text):
+        if header not in allowed and os.path.dirname(header) not in allowed - {''}:
+            yield f'includes {header}, but {os.path.dirname(path)} must not depend on it'
+    for line in UNREADABLE_INCLUDE.findall(text):
+        yield f'has "{line.strip()}": name the header directly after #include, so that its layer can be checked'
 
 
 def mirrored_tests(path: str, text: str) -> Iterator[str]:
@@ -153,14 +165,30 @@ def libraries(path, text):
                 yield f'includes {name}, which only {" and ".join(folders)} may include'
 
 
+@functools.cache
+def header_text(header: str) -> str:
+    """Empty for a header that is neither in src/ nor in include/."""
+    for folder in ('src', 'include'):
+        if os.path.isfile(path := os.path.join(ROOT, folder, header)):
+            with open(path, encoding='utf-8') as file:
+                return file.read()
+    return ''
+
+
+def side_effects(text: str, seen: set[str]) -> Iterator[str]:
+    """Those of a text, and of the headers that it reaches outside the core. Adds these headers to `seen`."""
+    yield from (f'includes {name}' for name in includes(text) if IMPURE_HEADERS.match(name))
+    yield from (f'uses {found.group()}' for found in IMPURE_CALLS.finditer(text))
+    for header in project_headers(text):
+        if header not in seen and not header.startswith(PURE_FOLDERS):
+            seen.add(header)
+            yield from (f'includes {header}, which {effect}' for effect in side_effects(header_text(header), seen))
+
+
 def pure_core(path, text):
-    if not path.startswith(('src/core/', 'src/model/')):
-        return
-    for name in includes(text):
-        if IMPURE_HEADERS.match(name) or name in ('"base/clock.h"', '"base/timer_scale.h"'):
-            yield f'includes {name}: the core has no side effects'
-    for found in IMPURE_CALLS.finditer(text):
-        yield f'uses {found.group()}: the core has no side effects'
+    if path.startswith('src/') and path.removeprefix('src/').startswith(PURE_FOLDERS):
+        for effect in side_effects(text, set()):
+            yield f'{effect}: the core has no side effects'
 
 
 def guarded(path, text):
