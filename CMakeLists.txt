@@ -5,6 +5,7 @@ set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS package.json)
 project(inkmesh VERSION ${version} LANGUAGES C CXX)
 
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
+# CMakePresets.json repeats these defaults, so that `cmake --preset` keeps nothing of an earlier command line.
 option(INKMESH_TESTS "Build the tests" ON)
 option(INKMESH_BENCH "Build the benchmark together with everything else" OFF)
 option(INKMESH_WERROR "Warnings are errors. scripts/build switches this on for developers and CI" OFF)
