@@ -1,9 +1,10 @@
-# The house rules are tests. They look at the text alone: once is enough, whatever the sanitizer.
+# The house rules are tests. They need nothing that is built: once is enough, whatever the sanitizer.
 if(INKMESH_SANITIZE)
   return()
 endif()
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
 add_test(NAME house.rules COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/house_test.py)
-set_tests_properties(house.rules PROPERTIES LABELS house TIMEOUT ${INKMESH_TEST_TIMEOUT_S})
+add_test(NAME house.commands COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/commands_test.py)
+set_tests_properties(house.rules house.commands PROPERTIES LABELS house TIMEOUT ${INKMESH_TEST_TIMEOUT_S})
 inkmesh_labels_need(house)
