@@ -9,7 +9,7 @@ import { after, before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import { launch } from '../../../tests/e2e/support/browser.mjs';
-import { PATIENCE_MS, until } from '../../../tests/e2e/support/process.mjs';
+import { until } from '../../../tests/e2e/support/process.mjs';
 import { builtFolder } from '../support/built_files.mjs';
 import { FakeCluster } from '../support/fake_cluster.mjs';
 
@@ -216,8 +216,11 @@ test('Vite bundles it', async () => {
 test('the app in ten lines of inkmesh-excalidraw runs in a new Vite project', async () => {
   const readme = await readFile(path.join(web, 'excalidraw/README.md'), 'utf8');
   const [, example] = readme.match(/```jsx\n(.*?)```/s);
-  const main = example.replace('http://127.0.0.1:8081', `http://${cluster.nodes[0].address}`);
-  assert.notEqual(main, example);
+  // Excalidraw shows its tools while it loads, but calls onChange only afterwards.
+  const main = example
+    .replace('http://127.0.0.1:8081', `http://${cluster.nodes[0].address}`)
+    .replace('{...props}', '{...props} onChange={() => (window.isOpen = true)}');
+  assert.ok(main.includes(cluster.nodes[0].address) && main.includes('isOpen'));
   const others = ['@excalidraw/excalidraw', 'react', 'react-dom', 'idb-keyval', 'simplify-js'];
   const home = await project('excalidraw', {
     'index.html': `<!doctype html><div id="root"></div><script type="module" src="/main.jsx"></script>`,
@@ -241,18 +244,15 @@ useInkmesh('drawing_x', { nodes: 8081 });
   );
   assert.equal(code, 0, output);
   await openPage(path.join(home, 'dist'), async (page) => {
-    await page.locator('.App-toolbar').waitFor();
+    await until('the board is open', () => page.evaluate(() => window.isOpen));
+    await page.mouse.click(600, 500);
+    await page.keyboard.press('r');
+    await page.mouse.move(400, 300);
+    await page.mouse.down();
+    await page.mouse.move(500, 400, { steps: 2 });
+    await page.mouse.up();
     const { strokes } = cluster.channel('drawing_abc123');
-    // While the board is opening, the editor forgets the tool.
-    const isDrawn = () => strokes.some(({ data }) => data?.e?.type === 'rectangle' && data.e.width === 100);
-    const drawAgain = async () => {
-      await page.mouse.click(600, 500);
-      await page.keyboard.press('r');
-      await page.mouse.move(400, 300);
-      await page.mouse.down();
-      await page.mouse.move(500, 400, { steps: 2 });
-      await page.mouse.up();
-    };
-    await until('the node has a rectangle', () => isDrawn() || drawAgain(), PATIENCE_MS, 1_000);
+    const isRectangle = ({ data }) => data?.e?.type === 'rectangle' && data.e.width === 100;
+    await until('the node has a rectangle', () => strokes.some(isRectangle));
   });
 });
