@@ -5,7 +5,10 @@ import { Cluster, httpGet } from '../support/cluster.mjs';
 import { sleep, until } from '../support/process.mjs';
 import { metric } from './scenarios.mjs';
 
-/** Long enough for the gossip sockets of both nodes to call each other, and to fail. */
+/**
+ * Long enough for the gossip socket of the node without keys to call the other one, and to give up. ZeroMQ does that silently, so
+ * there is no event to wait for. On a slow machine the test may prove less, but it does not fail.
+ */
 const MISTAKE_MS = 4_000;
 
 describe('gossip', { concurrency: true }, () => {

@@ -7,7 +7,7 @@ import { launch } from '../support/browser.mjs';
 import { Checker } from '../support/checker.mjs';
 import { Client } from '../support/client.mjs';
 import { httpGet } from '../support/cluster.mjs';
-import { sleep, until } from '../support/process.mjs';
+import { until } from '../support/process.mjs';
 
 let cluster;
 let proxy;
@@ -114,13 +114,16 @@ it('an image that the balancer refuses is sent once, and the person learns that 
   test.after(() => limited.child.stop());
   const window = await open(`https://${limited.address}`, 'refused');
   test.after(() => window.close());
-  let refusals = 0;
-  window.page.on('response', (response) => { refusals += Number(response.status() === 413); });
+  const refused = [];
+  window.page.on('response', (response) => response.status() === 413 && refused.push(response.request()));
+  const sizes = () => Promise.all(refused.map((request) => request.headerValue('content-length')));
   await dropImage(window, 64);
   assert.match(await until('the reason', async () => (await window.state()).error), /too_large/);
   await until('the mark', async () => /not saved/.test(await window.page.textContent('.mark')));
-  await sleep(8_000); // the board repeats a failed upload after 5 s
-  assert.equal(refusals, 1);
+  // The board sends all images that wait, the oldest first.
+  await dropImage(window, 96);
+  await until('the next image is refused', async () => new Set(await sizes()).size === 2);
+  assert.equal(refused.length, 2);
 });
 
 it('nodes count clients by their own addresses', () => checkAddressesCount(`wss://${address}/ws`));
