@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include <memory>
+#include <string>
 #include <variant>
 #include <vector>
 
@@ -70,6 +71,36 @@ TEST(Presence, AnswersShareOneListUntilSomethingChanges) {
   ASSERT_EQ(lists.size(), 1U);
   ASSERT_EQ(lists[0]->size(), 1U);
   EXPECT_EQ(lists[0]->front().client, "ann");
+}
+
+TEST(Presence, AnswersThatDoNotFitIntoATurnFollowAtOnce) {
+  IndexedCore core(two_nodes(), {});
+  start(core);
+  const Now now{1001, 1'000'000};
+  const auto answers_in_turn = [&](std::vector<Event> events) {
+    Effects effects;
+    for (Event& event : events)
+      core.step(std::move(event), now, effects);
+    core.end_turn(now, effects);
+    return all<SendPresence>(effects).size();
+  };
+  // A list of them takes about 7 KB, and a turn sends 256 KiB.
+  constexpr std::size_t clients = 150;
+  std::vector<Event> requests;
+  for (ConnId conn = 1; conn <= clients; ++conn) {
+    answers_in_turn({ConnOpened{conn, "c" + std::to_string(conn)}, Subscribe{conn, 1, "drawing", {}}});
+    requests.emplace_back(PresenceRequest{conn, 2, "drawing"});
+  }
+  ASSERT_GT(core.next_wakeup(), now.monotonic_ms) << "nothing else waits";
+
+  std::size_t answers = answers_in_turn(std::move(requests));
+  ASSERT_LT(answers, clients);
+  for (std::size_t turns = 0; answers < clients && turns < clients; ++turns) {
+    ASSERT_LE(core.next_wakeup(), now.monotonic_ms) << "after " << answers << " answers";
+    answers += answers_in_turn({});
+  }
+  EXPECT_EQ(answers, clients);
+  EXPECT_GT(core.next_wakeup(), now.monotonic_ms);
 }
 
 TEST(Presence, ARepeatedSetOfAPeerChangesNothing) {
