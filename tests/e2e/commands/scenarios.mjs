@@ -6,7 +6,6 @@ import net from 'node:net';
 import tls from 'node:tls';
 import { until } from '../support/process.mjs';
 
-
 /** The strokes of a channel, as soon as the node knows that none is missing. */
 export function completeHistory(node, channel) {
   return until(`${node.id} has all of ${channel}`, async () => {
