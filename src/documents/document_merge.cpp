@@ -13,18 +13,29 @@
 namespace inkmesh::node {
 namespace {
 
-yjs::SharedDeletions deletions_of(const MergeInput& input) {
+/// What a merge of some updates may leave out, because of all updates.
+yjs::Selection selection_for(const MergeInput& input) {
+  yjs::Selection selection;
+  selection.keeps_deleted = input.keeps_deleted;
   yjs::RangeCollector deletions;
-  for (const auto* const updates : {&input.recent, &input.earlier}) {
-    for (const SharedBytes& update : *updates) {
+  yjs::RangeCollector collected;
+  const auto collect = [&](const std::vector<SharedBytes>& updates) {
+    for (const SharedBytes& update : updates) {
       yjs::UpdateReader reader(*update);
       for (yjs::Struct part; reader.next_struct(part);) {
+        if (part.content == yjs::Content::collected && collected.size() < yjs::kRangesMax) collected.add(part.range());
       }
       for (yjs::ClockRange range; reader.next_deletion(range);)
         deletions.add(range);
     }
+  };
+  if (!input.keeps_deleted) {
+    collect(input.recent);
+    collect(input.earlier);
   }
-  return std::make_shared<const yjs::Deletions>(deletions.take());
+  selection.deleted = std::make_shared<const yjs::Deletions>(deletions.take());
+  selection.collected = std::make_shared<const yjs::ClockRanges>(collected.take());
+  return selection;
 }
 
 std::size_t parts_of(const std::string& update) {
@@ -34,9 +45,7 @@ std::size_t parts_of(const std::string& update) {
 /// Plans and makes one merge.
 class Merger {
  public:
-  explicit Merger(const MergeInput& input) : input_(input) {
-    selection_.keeps_deleted = input.keeps_deleted;
-    selection_.deleted = input.keeps_deleted ? std::make_shared<const yjs::Deletions>() : deletions_of(input);
+  explicit Merger(const MergeInput& input) : input_(input), selection_(selection_for(input)) {
     for (const SharedBytes& update : input.earlier)
       earlier_.push_back(weigh_earlier(update));
     yjs::mark_copies(input.earlier, earlier_);

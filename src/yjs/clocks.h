@@ -68,6 +68,10 @@ class RangeCollector {
   void add(const ClockRange& range);
   /// As after sort_and_join(). The collector is empty afterwards.
   ClockRanges take();
+  /// At least the size of take().
+  std::size_t size() const {
+    return ranges_.size();
+  }
 
  private:
   ClockRanges ranges_;

@@ -26,14 +26,16 @@ void put_structs(MergedStructs& merged, const Selection& selection, PieceWriter&
   const Deletions& deleted = selection.deleted != nullptr ? *selection.deleted : merged.deletions();
   if (selection.keeps_deleted || deleted.empty()) return for_each_newer(merged, than, put);
   Compactor compactor(deleted);
-  if (!merged.has_nested_types() || merged.structs() > kPartsMax) {
+  const ClockRanges none;
+  const ClockRanges& collected = selection.collected != nullptr ? *selection.collected : none;
+  if ((!merged.has_nested_types() && collected.empty()) || merged.structs() > kPartsMax) {
     return for_each_newer(merged, than, [&](const Struct& part) { compactor.add(part, false, put); });
   }
   // To find the type that a struct is in, all structs must be in memory.
   std::vector<Struct> structs;
   if (than == nullptr || than->empty()) structs.reserve(merged.structs());
   for_each_newer(merged, than, [&structs](const Struct& part) { structs.push_back(part); });
-  compactor.add_all(structs, put);
+  compactor.add_all(structs, collected, put);
 }
 
 }  // namespace

@@ -21,6 +21,8 @@ struct Selection {
   bool keeps_deleted = false;                         ///< false: the content of what `updates` delete
   /// All deletions of the document, if `updates` are only a part of it: their content is left out. Null: those of `updates`
   SharedDeletions deleted = nullptr;
+  /// Clocks that are GC in the rest of the document, sorted. Their neighbours are in deleted types too, and lose their places. Null: none
+  std::shared_ptr<const ClockRanges> collected = nullptr;
 };
 
 /// The most that a piece has. Only a single value that is larger makes a larger piece.

@@ -42,8 +42,10 @@ bool Compactor::take_first(Struct& part, Struct& rest, bool in_deleted_type) {
   return has_rest;
 }
 
-bool Compactor::is_in_deleted_type(const Struct& anchor) const {
+bool Compactor::is_in_deleted_type(const Struct& anchor, const ClockRanges& collected) const {
   if (anchor.content == Content::collected) return true;
+  if (const std::optional<Id> neighbour = neighbour_of(anchor))
+    return covers(collected, {*neighbour, neighbour->clock + 1});
   const std::optional<Id> parent = parent_of(anchor);
   return parent && covers(deleted_, {*parent, parent->clock + 1});
 }
@@ -55,7 +57,7 @@ void compact(Update& update, const ClockSet& deleted) {
     deletions.push_back({first, end});
   std::vector<Struct> compacted;
   compacted.reserve(update.structs.size());
-  Compactor(deletions).add_all(update.structs, [&compacted](const Struct& part) { compacted.push_back(part); });
+  Compactor(deletions).add_all(update.structs, {}, [&compacted](const Struct& part) { compacted.push_back(part); });
   update.structs = std::move(compacted);
 }
 

@@ -25,19 +25,19 @@ class Compactor {
     put(part);
   }
 
-  /// add() for all structs of an update, by id. It finds out which of them are in deleted types.
+  /// add() for all structs of an update, by id. It finds out which of them are in deleted types. `collected`: see Selection.
   template <typename Put>
-  void add_all(const std::vector<Struct>& structs, Put&& put) {
+  void add_all(const std::vector<Struct>& structs, const ClockRanges& collected, Put&& put) {
     Places places(structs);
     for (std::size_t i = 0; i < structs.size(); ++i) {
       const std::size_t anchor = places.anchor_of(i);
-      add(structs[i], anchor != Places::kNone && is_in_deleted_type(structs[anchor]), put);
+      add(structs[i], anchor != Places::kNone && is_in_deleted_type(structs[anchor], collected), put);
     }
   }
 
  private:
   bool take_first(Struct& part, Struct& rest, bool in_deleted_type);
-  bool is_in_deleted_type(const Struct& anchor) const;
+  bool is_in_deleted_type(const Struct& anchor, const ClockRanges& collected) const;
 
   const Deletions& deleted_;
   Deletions::const_iterator next_;  ///< at_or_after() the last piece

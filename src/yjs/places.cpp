@@ -32,18 +32,20 @@ std::size_t Places::find(const Id& id) const {
 std::size_t Places::anchor_of(std::size_t position) {
   path_.clear();
   std::size_t at = position;
-  while (at != kNone && anchors_[at] == kUnknown) {
-    const Struct& part = structs_[at];
-    if (!part.has_left && !part.has_right) {
+  while (anchors_[at] == kUnknown) {
+    std::size_t next = kNone;
+    if (const std::optional<Id> neighbour = neighbour_of(structs_[at])) {
+      next = at > 0 && has_id(structs_[at - 1], *neighbour) ? at - 1 : find(*neighbour);
+    }
+    if (next == kNone) {
       anchors_[at] = at;
       break;
     }
     anchors_[at] = kNone;  // ends a circle
     path_.push_back(at);
-    const Id& neighbour = part.has_left ? part.left : part.right;
-    at = at > 0 && has_id(structs_[at - 1], neighbour) ? at - 1 : find(neighbour);
+    at = next;
   }
-  const std::size_t anchor = at == kNone ? kNone : anchors_[at];
+  const std::size_t anchor = anchors_[at];
   for (const std::size_t passed : path_)
     anchors_[passed] = anchor;
   return anchor;

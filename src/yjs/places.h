@@ -15,6 +15,12 @@ namespace inkmesh::yjs {
 /// The item that is the type which `part` names as its parent. Nothing: it names neighbours, or a type that the app has named.
 std::optional<Id> parent_of(const Struct& part);
 
+/// The neighbour that tells which type `part` is in. Nothing: it names its parent, or is GC.
+inline std::optional<Id> neighbour_of(const Struct& part) {
+  if (!part.has_left && !part.has_right) return std::nullopt;
+  return part.has_left ? part.left : part.right;
+}
+
 /// True when the struct shows by itself that it is in a type within another type.
 inline bool starts_nested(const Struct& part) {
   return part.content == Content::collected || (!part.parent.empty() && part.parent.front() == '\0');
@@ -30,8 +36,8 @@ class Places {
 
   /// The struct that has `id`, or kNone.
   std::size_t find(const Id& id) const;
-  /// Follows the neighbours of a struct up to one that names its parent, or is GC. kNone: a neighbour is missing, or a broken client has
-  /// placed them in a circle.
+  /// Follows the neighbours of a struct up to one that names its parent, is GC, or has a neighbour that is missing here. kNone: a broken
+  /// client has placed them in a circle.
   std::size_t anchor_of(std::size_t position);
 
  private:

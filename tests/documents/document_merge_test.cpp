@@ -4,6 +4,7 @@
 
 #include <memory>
 #include <string>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -75,6 +76,38 @@ TEST(DocumentMerge, AFullDocumentShrinksWhateverTheSizeOfItsUpdates) {
     EXPECT_EQ(merged.recent, 0U);
     EXPECT_EQ(merged.update.size(), input.earlier[1]->size() - 1'000);
   }
+}
+
+/// Client 1 overwrites ten keys of a map in turn, from the clock `first` on. The map is the item of client 2 at clock 0.
+SharedBytes overwritten_values(yjs::Clock first, yjs::Clock count) {
+  constexpr yjs::Clock kKeys = 10;
+  yjs::UpdateWriter writer;
+  for (yjs::Clock clock = first; clock < first + count; ++clock) {
+    const std::string parent = {0, 2, 0, 1, static_cast<char>('a' + clock % kKeys)};
+    yjs::Struct part;
+    part.id = {1, clock};
+    part.length = 1;
+    part.content = yjs::Content::deleted;
+    part.has_key = clock < kKeys;
+    part.has_left = !part.has_key;
+    if (part.has_left) part.left = {1, clock - kKeys};
+    if (part.has_key) part.parent = parent;
+    writer.add(part);
+  }
+  return std::make_shared<const std::string>(writer.take());
+}
+
+TEST(DocumentMerge, AFullDocumentLosesThePlacesInADeletedTypeInAllUpdates) {
+  MergeInput input{{}, {deleting(2, 1), deleting(1, 3'000)}, true};
+  for (const yjs::Clock first : {2'000U, 0U, 1'000U})
+    input.earlier.push_back(overwritten_values(first, 1'000));
+  for (Merged merged = merge_updates(input); !merged.update.empty(); merged = merge_updates(input)) {
+    for (auto at = merged.also.rbegin(); at != merged.also.rend(); ++at)
+      input.earlier.erase(input.earlier.begin() + static_cast<std::ptrdiff_t>(*at));
+    input.earlier.push_back(std::make_shared<const std::string>(std::move(merged.update)));
+  }
+  for (const SharedBytes& update : input.earlier)
+    EXPECT_LT(update->size(), 30U);
 }
 
 TEST(DocumentMerge, NothingIsMergedIfNothingIsGained) {
