@@ -212,12 +212,28 @@ test('Yjs reads a value that is nested as deeply as a node allows', async () => 
   await assert.rejects(tool.ask('c', [updateWith(1001)]), /more than 1,000 levels/);
 });
 
-test('updates in format v2 are refused', () =>
-  forSeeds(rounds / 40, async (seed) => {
+test('the structs of length 0 that ywasm 0.18 writes for empty formatted text are left out', async () => {
+  const written = [
+    ['010405000601017404626f6c6404747275658405000086050004626f6c64046e756c6c440500016100', 'a'],
+    [
+      '0106050004010174016186050004626f6c6404747275658405010086050104626f6c64046e756c6cc4050005010162440500016300',
+      'cab',
+    ],
+  ];
+  for (const [hex, text] of written) {
+    const doc = docOf([await asPassedOn(Buffer.from(hex, 'hex'))]);
+    assert.equal(doc.getText('t').toString(), text);
+  }
+});
+
+// About one small update in a thousand is valid in both formats, so the seeds are fixed.
+test('updates in format v2 are refused', async () => {
+  for (let seed = 1; seed <= 8; ++seed) {
     const { updates } = editedBySeveral(seed);
     const converted = [Y.mergeUpdates(updates), ...updates].map(Y.convertUpdateFormatV1ToV2);
-    await Promise.all(converted.map((update) => assert.rejects(tool.ask('m', [update]), `YJS_SEED=${seed}`)));
-  }));
+    await Promise.all(converted.map((update) => assert.rejects(tool.ask('m', [update]), `seed ${seed}`)));
+  }
+});
 
 test('a long text becomes as small as Yjs makes it', async () => {
   const { doc, updates } = typedByOne(30_000);
