@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <climits>
 #include <cstring>
 #include <deque>
 #include <stdexcept>
@@ -33,7 +34,10 @@ using Clock = std::chrono::steady_clock;
 using std::chrono::milliseconds;
 
 constexpr std::size_t kHeadBytesMax = std::size_t{64} << 10;
-constexpr std::size_t kBodyBytesMax = std::size_t{64} << 20;
+constexpr std::size_t kSmallBodyMiBMax = 64;
+constexpr std::size_t kLargeBodyMiBMax = 4'096;
+/// See HttpSize::large.
+constexpr std::chrono::microseconds kTimePerByte{250};
 /// Nodes send batches of at most 256 KiB.
 constexpr std::size_t kMessageBytesMax = std::size_t{4} << 20;
 
@@ -133,18 +137,18 @@ class Socket {
     return ready != 0;
   }
 
-  /// Sends what the socket takes now, and removes it from `text`.
-  void send_some(std::string& text) const {
+  /// Sends what the socket takes now. Returns how many bytes that were.
+  std::size_t send_some(std::string_view text) const {
     if (ssl_) {
-      const access::TlsResult sent = access::tls_call(
-          ssl_.get(), [&] { return SSL_write(ssl_.get(), text.data(), static_cast<int>(text.size())); });
-      text.erase(0, sent.bytes);
+      const int size = static_cast<int>(std::min<std::size_t>(text.size(), INT_MAX));
+      const access::TlsResult sent =
+          access::tls_call(ssl_.get(), [&] { return SSL_write(ssl_.get(), text.data(), size); });
       if (sent.bytes == 0) check_tls(sent.error);
-      return;
+      return sent.bytes;
     }
     const ssize_t sent = ::send(descriptor_.get(), text.data(), text.size(), MSG_NOSIGNAL);
-    if (sent > 0) text.erase(0, static_cast<std::size_t>(sent));
     if (sent < 0 && errno != EAGAIN && errno != EINTR) fail(std::strerror(errno));
+    return sent > 0 ? static_cast<std::size_t>(sent) : 0;
   }
 
   /// Appends the received bytes to `text`. False at the end of the stream.
@@ -208,21 +212,55 @@ class Socket {
   mutable bool may_have_more_ = false;
 };
 
-/// Waits until the socket is ready. Also a node that sends a byte now and then has to be done at the deadline.
-void wait_for(const Socket& socket, short events, Clock::time_point deadline) {
-  if (Clock::now() >= deadline || !socket.wait(events, deadline)) socket.fail("no answer in time");
+/// The end of the time for one HTTP request.
+class RequestDeadline {
+ public:
+  explicit RequestDeadline(milliseconds timeout, HttpSize size = HttpSize::small)
+      : timeout_(timeout), size_(size), at_(Clock::now() + timeout) {}
+
+  Clock::time_point at() const {
+    return at_;
+  }
+  /// Waits until the socket is ready. Also a node that sends a byte now and then has to be done at the deadline.
+  void wait_for(const Socket& socket, short events) const {
+    if (Clock::now() >= at_ || !socket.wait(events, at_)) socket.fail("no answer in time");
+  }
+  void on_transferred(std::size_t bytes) {
+    if (size_ == HttpSize::small) return;
+    at_ = std::min<Clock::time_point>(at_ + kTimePerByte * static_cast<std::int64_t>(bytes), Clock::now() + timeout_);
+  }
+
+ private:
+  milliseconds timeout_;
+  HttpSize size_;
+  Clock::time_point at_;
+};
+
+/// Sends a request until an answer starts, which is appended to `answer`. A node that refuses a body answers at once, and closes the
+/// connection. The answer can still be read after that has made a write fail.
+void send_request(const Socket& socket, std::string_view request, RequestDeadline& deadline, std::string& answer) {
+  while (!request.empty() && answer.empty()) {
+    deadline.wait_for(socket, POLLIN | POLLOUT);
+    try {
+      const std::size_t sent = socket.send_some(request);
+      request.remove_prefix(sent);
+      deadline.on_transferred(sent);
+    } catch (const std::runtime_error&) {
+      socket.receive_some(answer);
+      if (answer.empty()) throw;
+    }
+    if (!request.empty() && answer.empty() && !socket.receive_some(answer)) return;
+  }
 }
 
 /// Sends a request and reads the head of the answer. The bytes behind the head are in `rest`.
-std::string exchange_heads(const Socket& socket, std::string request, Clock::time_point deadline, std::string& rest) {
-  while (!request.empty()) {
-    wait_for(socket, POLLOUT, deadline);
-    socket.send_some(request);
-  }
+std::string exchange_heads(const Socket& socket, std::string_view request, RequestDeadline& deadline,
+                           std::string& rest) {
+  send_request(socket, request, deadline, rest);
   std::size_t end = std::string::npos;
   while ((end = rest.find("\r\n\r\n")) == std::string::npos) {
     if (rest.size() > kHeadBytesMax) socket.fail("this is not an HTTP server");
-    wait_for(socket, POLLIN, deadline);
+    deadline.wait_for(socket, POLLIN);
     if (!socket.receive_some(rest)) socket.fail("the connection closed before an answer");
   }
   std::string head = rest.substr(0, end + 2);
@@ -259,9 +297,9 @@ std::string authorization(const std::string& token) {
 
 /// Sends a request and reads the whole answer. `content`: the headers that describe a body, a blank line, and the body.
 HttpAnswer exchange(const std::string& method, const NodeUrl& url, const std::string& target, milliseconds timeout,
-                    const std::string& token, const std::string& content = "\r\n") {
-  const auto deadline = Clock::now() + timeout;
-  const Socket socket(url, deadline);
+                    const std::string& token, HttpSize size, const std::string& content = "\r\n") {
+  RequestDeadline deadline(timeout, size);
+  const Socket socket(url, deadline.at());
   HttpAnswer answer;
   const std::string head = exchange_heads(socket,
                                           method + " " + url.path + target + " HTTP/1.1\r\nHost: " + socket.name() +
@@ -271,10 +309,16 @@ HttpAnswer exchange(const std::string& method, const NodeUrl& url, const std::st
   answer.content_type = header_of(head, "content-type");
   answer.complete = header_of(head, "inkmesh-complete") != "false";
   const auto length = config::parse_whole(header_of(head, "content-length"));
+  const std::size_t mib_max = size == HttpSize::small ? kSmallBodyMiBMax : kLargeBodyMiBMax;
+  // A string that grows by doubling would need twice the memory.
+  if (length && *length <= mib_max << 20U) answer.body.reserve(static_cast<std::size_t>(*length));
   while (!length || answer.body.size() < *length) {
-    if (answer.body.size() > kBodyBytesMax) socket.fail("the answer is larger than 64 MiB");
-    wait_for(socket, POLLIN, deadline);
-    if (socket.receive_some(answer.body)) continue;
+    const std::size_t received = answer.body.size();
+    if (received > mib_max << 20U) socket.fail("the answer is larger than " + std::to_string(mib_max) + " MiB");
+    deadline.wait_for(socket, POLLIN);
+    const bool is_open = socket.receive_some(answer.body);
+    deadline.on_transferred(answer.body.size() - received);
+    if (is_open) continue;
     if (length) socket.fail("the connection closed within the answer");
     break;
   }
@@ -351,19 +395,20 @@ std::optional<NodeUrl> advertised_url(const std::string& text, const NodeUrl& cu
   return address ? std::optional(NodeUrl(*address, current.tls)) : std::nullopt;
 }
 
-HttpAnswer http_get(const NodeUrl& url, const std::string& target, milliseconds timeout, const std::string& token) {
-  return exchange("GET", url, target, timeout, token);
+HttpAnswer http_get(const NodeUrl& url, const std::string& target, milliseconds timeout, const std::string& token,
+                    HttpSize size) {
+  return exchange("GET", url, target, timeout, token, size);
 }
 
 HttpAnswer http_delete(const NodeUrl& url, const std::string& target, milliseconds timeout, const std::string& token) {
-  return exchange("DELETE", url, target, timeout, token);
+  return exchange("DELETE", url, target, timeout, token, HttpSize::small);
 }
 
 HttpAnswer http_post(const NodeUrl& url, const std::string& target, const std::string& content_type,
-                     const std::string& body, milliseconds timeout, const std::string& token) {
+                     const std::string& body, milliseconds timeout, const std::string& token, HttpSize size) {
   const std::string about =
       "Content-Type: " + content_type + "\r\nContent-Length: " + std::to_string(body.size()) + "\r\n\r\n";
-  return exchange("POST", url, target, timeout, token, about + body);
+  return exchange("POST", url, target, timeout, token, size, about + body);
 }
 
 std::string key_at(const Address& mesh, const access::LinkTls* tls, milliseconds timeout) {
@@ -390,12 +435,13 @@ class WebSocket {
     // The key and its answer are the example of RFC 6455.
     constexpr const char* kKey = "dGhlIHNhbXBsZSBub25jZQ==";
     constexpr const char* kAccept = "s3pPLMBiTxaQ9kYGzzhZRbK+xOo=";
+    RequestDeadline deadline(timeout);
     const std::string head = exchange_heads(
         socket_,
         "GET " + url.path + "/ws HTTP/1.1\r\nHost: " + socket_.name() +
             "\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: " + kKey +
             "\r\nSec-WebSocket-Protocol: inkmesh.v1\r\n\r\n",
-        Clock::now() + timeout, input_);
+        deadline, input_);
     const int status = status_of(socket_, head);
     if (status == 503) {
       throw TakesNoClients(socket_.name() +
@@ -445,7 +491,7 @@ class WebSocket {
     if (!open_) return false;
     try {
       if (!socket_.wait(output_.empty() ? POLLIN : POLLIN | POLLOUT, deadline)) return false;
-      if (!output_.empty()) socket_.send_some(output_);
+      if (!output_.empty()) output_.erase(0, socket_.send_some(output_));
       if (!socket_.receive_some(input_)) end("the connection closed");
       take_frames();
     } catch (const std::runtime_error& error) {

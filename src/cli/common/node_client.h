@@ -68,19 +68,25 @@ struct HttpAnswer {
 std::string refusal_of(const HttpAnswer& answer, const std::string& url, const std::string& action,
                        const std::string& needs);
 
+enum class HttpSize {
+  small,  ///< the answer has at most 64 MiB, and the timeout is for the whole request
+  large,  ///< the answer has at most 4 GiB, and the request may take any time while 4 kB/s are transferred
+};
+
 /// GET over HTTP. Waits at most `timeout`, plus the time to resolve a host name. `token`: empty: none. Throws
 /// std::runtime_error with the address and the reason. Certificates are checked against those of the system, or against
 /// the file that the environment variable SSL_CERT_FILE names.
 HttpAnswer http_get(const NodeUrl& url, const std::string& target, std::chrono::milliseconds timeout,
-                    const std::string& token = {});
+                    const std::string& token = {}, HttpSize size = HttpSize::small);
 
 /// The same with DELETE.
 HttpAnswer http_delete(const NodeUrl& url, const std::string& target, std::chrono::milliseconds timeout,
                        const std::string& token = {});
 
-/// The same with POST and a body.
+/// The same with POST and a body. Returns the answer also if the node refuses the body before it has read all of it.
 HttpAnswer http_post(const NodeUrl& url, const std::string& target, const std::string& content_type,
-                     const std::string& body, std::chrono::milliseconds timeout, const std::string& token = {});
+                     const std::string& body, std::chrono::milliseconds timeout, const std::string& token = {},
+                     HttpSize size = HttpSize::small);
 
 /// Connects to the mesh address of a node. Returns the key that the process there has proved; empty if links are not encrypted:
 /// then `tls` is null. Throws std::runtime_error with the address and the reason.
