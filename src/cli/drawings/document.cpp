@@ -8,6 +8,7 @@
 #include <cstdio>
 #include <optional>
 #include <stdexcept>
+#include <string_view>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -19,6 +20,9 @@
 #include "cli/common/usage_error.h"
 #include "cli/drawings/channel_io.h"
 #include "cli/formats/drawing.h"
+#include "yjs/combine.h"
+#include "yjs/comparison.h"
+#include "yjs/outline.h"
 #include "yjs/room_name.h"
 #include "yjs/update.h"
 
@@ -26,11 +30,12 @@ namespace inkmesh::cli {
 namespace {
 
 constexpr std::chrono::milliseconds kDocumentTimeout{30'000};
-/// Nodes take 10 MiB and yjs::kPartsMax parts at once.
-constexpr std::size_t kPieceBytes = std::size_t{8} << 20;
-constexpr std::size_t kPieceParts = yjs::kPartsMax / 2;
-/// A file of the user may have more.
-constexpr std::size_t kAllParts = SIZE_MAX;
+/// Nodes of 0.2.0 take 10 MiB and yjs::kPartsMax parts at once.
+constexpr yjs::PieceSize kPieceSize{std::size_t{4} << 20, yjs::kPartsMax / 2};
+/// A server that refuses this little has another reason than the size.
+constexpr std::size_t kPieceBytesMin = 1'024;
+/// A file of the user may have more than a node takes at once.
+constexpr std::size_t kAllRanges = SIZE_MAX;
 constexpr const char* kMayMiss =
     "because a node is down or resyncing. `inkmesh status` shows which one. Export again when it is back";
 
@@ -44,23 +49,22 @@ struct ReadDocument {
   bool is_empty = false;  ///< nobody has ever written in the room
 };
 
-[[noreturn]] void fail(const HttpAnswer& answer, const ChannelArguments& arguments) {
+std::string refusal_text(const HttpAnswer& answer, const ChannelArguments& arguments) {
+  if (answer.status == 404)
+    return arguments.url + " has no documents: its release of inkmesh is too old, or it is not a node";
   const std::string message = answer.message();
-  if (answer.status == 404) {
-    throw std::runtime_error(arguments.url +
-                             " has no documents: its release of inkmesh is too old, or it is not a node");
-  }
-  throw std::runtime_error("the node refuses this: " +
-                           (message.empty() ? "HTTP status " + std::to_string(answer.status) : message));
+  return "the node refuses this: " + (message.empty() ? "HTTP status " + std::to_string(answer.status) : message);
+}
+
+HttpAnswer get_document(const NodeUrl& url, const ChannelArguments& arguments) {
+  return http_get(url, target_of(arguments), kDocumentTimeout, arguments.token, HttpSize::large);
 }
 
 ReadDocument read_document(const ChannelArguments& arguments, const ChannelSession& session) {
   ClusterConnection connection(session.settings, session.report);
-  HttpAnswer answer = ask(connection, session.report, [&](const NodeUrl& url) {
-    return http_get(url, target_of(arguments), kDocumentTimeout, arguments.token);
-  });
+  HttpAnswer answer = ask(connection, session.report, [&](const NodeUrl& url) { return get_document(url, arguments); });
   connection.close();
-  if (answer.status != 200) fail(answer, arguments);
+  if (answer.status != 200) throw std::runtime_error(refusal_text(answer, arguments));
   const bool is_empty = answer.body == yjs::write({});
   return {std::move(answer.body), answer.complete, is_empty};
 }
@@ -69,28 +73,135 @@ std::string unused(const ChannelArguments& arguments) {
   return "nobody has ever written in the room \"" + arguments.room + "\". Is the name right?";
 }
 
-/// The update as several ones that are small enough for a node. Yjs takes them in this order.
-std::vector<std::string> pieces_of(const yjs::Update& update) {
-  std::vector<std::string> pieces;
-  yjs::Update piece;
-  std::size_t bytes = 0;
-  const auto make_room = [&](std::size_t next_bytes) {
-    if (piece.empty() || (bytes + next_bytes <= kPieceBytes && piece.parts() < kPieceParts)) return;
-    pieces.push_back(yjs::write(piece));
-    piece = {};
-    bytes = 0;
-  };
-  for (const yjs::Struct& one : update.structs) {
-    make_room(one.bytes.size());
-    piece.structs.push_back(one);
-    bytes += one.bytes.size() + sizeof one;
+// ---- import ---------------------------------------------------------------------------------------------------------
+
+/// Throws a UsageError if the file is no update.
+yjs::Outline outline_of_file(const std::string& bytes, const std::string& name) {
+  auto read = yjs::outline_of(bytes, kAllRanges);
+  const auto* const refusal = std::get_if<yjs::Refusal>(&read);
+  auto* const outline = std::get_if<yjs::Outline>(&read);
+  // Any file that starts with two zeros is an empty update with trailing bytes.
+  if (outline != nullptr && (outline->trailing_bytes == 0 || !outline->empty())) return std::move(*outline);
+  throw UsageError(
+      name + ": expected an update of Yjs, as 'inkmesh export' writes it and Y.encodeStateAsUpdate() returns it: " +
+      (refusal != nullptr ? refusal->reason : "bytes behind the end"));
+}
+
+struct RoomComparison {
+  yjs::Comparison file;
+  bool complete = false;  ///< false: nodes that do not answer may have more of the room
+};
+
+/// Nothing: the room cannot be read now. An import does not depend on that, so it is not tried for long.
+std::optional<RoomComparison> compare_with_room(const std::string& bytes, const yjs::Outline& outline,
+                                                const ChannelArguments& arguments, ClusterConnection& connection,
+                                                const Report& report) {
+  constexpr int kTriesMax = 2;
+  int tries = 0;
+  const HttpAnswer answer = ask(connection, report, [&](const NodeUrl& url) {
+    return ++tries <= kTriesMax ? get_document(url, arguments) : HttpAnswer();
+  });
+  if (answer.status != 200) return std::nullopt;
+  const auto room = yjs::outline_of(answer.body, kAllRanges);
+  if (!std::holds_alternative<yjs::Outline>(room)) return std::nullopt;
+  return RoomComparison{yjs::compare(bytes, outline, std::get<yjs::Outline>(room)), answer.complete};
+}
+
+/// True when a smaller body may be taken. A full document is 413 too, so the message tells them apart. A proxy sends none.
+bool is_body_too_large(const HttpAnswer& answer) {
+  if (answer.status != 413) return false;
+  const std::string message = answer.message();
+  const auto starts_with = [&message](std::string_view start) { return message.rfind(start, 0) == 0; };
+  return message.empty() || starts_with("the body is over ") ||
+         starts_with("the body has more than ");  // as 0.2.0 says it
+}
+
+/// Sends the file in pieces that the node takes. Throws if it refuses one.
+void send_file(const std::string& bytes, const ChannelArguments& arguments, ClusterConnection& connection,
+               const Report& report, Console& console) {
+  const std::vector<SharedBytes> file{SharedBytes(SharedBytes(), &bytes)};  // does not own the bytes
+  yjs::Selection everything;
+  everything.keeps_deleted = true;  // the rules of the room decide
+  yjs::PieceSize size = kPieceSize;
+  std::vector<std::string> pieces = yjs::combine(file, everything, size);
+  bool has_stored = false;
+  for (std::size_t done = 0; done < pieces.size();) {
+    console.show(static_cast<double>(done) / static_cast<double>(pieces.size()), size_text(bytes.size()));
+    const HttpAnswer answer = ask(connection, report, [&](const NodeUrl& url) {
+      return http_post(url, target_of(arguments), "application/octet-stream", pieces[done], kDocumentTimeout,
+                       arguments.token, HttpSize::large);
+    });
+    if (answer.status == 201) {
+      has_stored = true;
+      ++done;
+      continue;
+    }
+    const std::size_t refused_bytes = pieces[done].size();
+    const bool is_too_large = is_body_too_large(answer) && refused_bytes >= kPieceBytesMin;
+    if (!is_too_large || refused_bytes > size.bytes) {
+      throw std::runtime_error(
+          refusal_text(answer, arguments) +
+          (is_too_large ? ". The file has a single value of " + size_text(refused_bytes) +
+                              ", which cannot be cut. Raise limits.document_message, or the limit of a proxy"
+                        : "") +
+          (has_stored ? ". A part of the file is stored: the same command completes it later" : ""));
+    }
+    // Nodes do not store again what they have, so all pieces are sent again.
+    size.bytes = refused_bytes / 2;
+    pieces.clear();
+    pieces = yjs::combine(file, everything, size);
+    done = 0;
   }
-  for (const yjs::ClockRange& deletion : update.deletions) {
-    make_room(0);
-    piece.deletions.push_back(deletion);
+}
+
+std::string shell_word(const std::string& text) {
+  constexpr const char* kPlain = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-.,:/@%+=";
+  if (text.find_first_not_of(kPlain) == std::string::npos) return text;
+  std::string word = "'";
+  for (const char c : text)
+    word += c == '\'' ? std::string("'\\''") : std::string(1, c);
+  return word + "'";
+}
+
+std::string restore_command(const DrawArguments& arguments) {
+  constexpr std::size_t kRoomBytesMax = 1'000;
+  std::string room = arguments.room + "-restored";
+  if (room.size() > kRoomBytesMax) room = "restored";
+  return "inkmesh import " + shell_word(arguments.url) + " " + shell_word("yjs/" + room) + " " +
+         shell_word(arguments.file) + (arguments.stay ? " --stay" : "");
+}
+
+void report_import(const std::optional<RoomComparison>& comparison, std::size_t bytes, const DrawArguments& arguments,
+                   Console& console) {
+  const std::string merged = "merged " + size_text(bytes) + " into the room " + arguments.room;
+  const std::string restore = "To restore the file as it is, import it into a new room" +
+                              std::string(arguments.token.empty() ? "" : ", with a token for that room") + ":\n  " +
+                              restore_command(arguments);
+  if (!comparison) {
+    console.say(merged +
+                ". The room could not be read, so it is unknown how much was new. Content that was deleted in the room "
+                "does not come back. " +
+                restore);
+    return;
   }
-  pieces.push_back(yjs::write(piece));
-  return pieces;
+  switch (comparison->file.news) {
+    case yjs::Comparison::News::all:
+      console.say(merged + ": all of it was new");
+      break;
+    case yjs::Comparison::News::some:
+      console.say(merged + ": some of it was new, and the room had the rest");
+      break;
+    case yjs::Comparison::News::none:
+      console.say("nothing was new: the room " + arguments.room + " already had every edit in the file");
+      break;
+  }
+  if (!comparison->complete) {
+    console.say("a node is down or resyncing, so the room may have more edits and deletions than were compared");
+  }
+  if (comparison->file.has_deleted_content) {
+    console.warn("content of the file was deleted or overwritten in the room since, and it did NOT come back. " +
+                 restore);
+  }
 }
 
 }  // namespace
@@ -122,27 +233,19 @@ int export_document(const ExportArguments& arguments) {
 
 int import_document(const DrawArguments& arguments, const std::string& bytes) {
   const std::string name = arguments.file == "-" ? "standard input" : arguments.file;
-  const auto read = yjs::read(bytes, kAllParts);
-  if (const auto* const refusal = std::get_if<yjs::Refusal>(&read)) {
-    throw UsageError(
-        name + ": expected an update of Yjs, as 'inkmesh export' writes it and Y.encodeStateAsUpdate() returns it: " +
-        refusal->reason);
-  }
+  const yjs::Outline outline = outline_of_file(bytes, name);
   Console console("import", arguments.quiet);
+  if (outline.trailing_bytes > 0) {
+    console.warn(name + " has " + size_text(outline.trailing_bytes) +
+                 " behind the end of its update. These bytes are not imported, and Yjs ignores them too");
+  }
   const ChannelSession session = session_of(arguments, console);
   ClusterConnection connection(session.settings, session.report);
-  const std::vector<std::string> pieces = pieces_of(std::get<yjs::Update>(read));
-  for (std::size_t done = 0; done < pieces.size(); ++done) {
-    console.show(static_cast<double>(done) / static_cast<double>(pieces.size()), size_text(bytes.size()));
-    const HttpAnswer answer = ask(connection, session.report, [&](const NodeUrl& url) {
-      return http_post(url, target_of(arguments), "application/octet-stream", pieces[done], kDocumentTimeout,
-                       arguments.token);
-    });
-    if (answer.status != 201) fail(answer, arguments);
-  }
+  const auto comparison = compare_with_room(bytes, outline, arguments, connection, session.report);
+  send_file(bytes, arguments, connection, session.report, console);
   connection.close();
   console.clear();
-  console.say("merged " + size_text(bytes.size()) + " into the room " + arguments.room);
+  report_import(comparison, bytes.size(), arguments, console);
   return kOk;
 }
 
@@ -196,7 +299,9 @@ void refuse_document(const ChannelArguments& arguments, const std::string& inste
 }
 
 bool is_document_file(const std::string& bytes) {
-  return std::holds_alternative<yjs::Update>(yjs::read(bytes, kAllParts));
+  const auto read = yjs::outline_of(bytes, kAllRanges);
+  const auto* const outline = std::get_if<yjs::Outline>(&read);
+  return outline != nullptr && outline->trailing_bytes == 0;
 }
 
 }  // namespace inkmesh::cli

@@ -1,7 +1,9 @@
 // Whole documents of Yjs: over HTTP, and with the commands. The package yjs from npm makes and reads them.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import { readFile, writeFile } from 'node:fs/promises';
+import net from 'node:net';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
 import * as Y from 'yjs';
@@ -105,17 +107,100 @@ async function importAndExport(room, update) {
   return readFile(path.join(cluster.folder, `${room}_again.yjs`));
 }
 
-it('a document of more bytes than a message may have is imported in pieces, and exported as one', async () => {
+it('values of one client that are too large for one message are imported in pieces, and exported as one', async () => {
   const doc = new Y.Doc();
-  for (let i = 0; i < 5; ++i) doc.getMap('files').set(`image ${i}`, new Uint8Array(randomBytes(3_600_000)));
-  const body = Y.encodeStateAsUpdate(doc);
-  // The node answers before it has read everything. A client that goes on to write may see only that the connection ends.
-  const refused = await fetch(`${single.nodes[0].http}/documents/large`, { method: 'POST', body: Buffer.from(body) }).catch(() => ({ status: 413 }));
-  assert.equal(refused.status, 413);
-  const again = docOf(await importAndExport('large', body));
-  for (const [name, bytes] of doc.getMap('files')) {
-    assert.ok(Buffer.from(bytes).equals(Buffer.from(again.getMap('files').get(name))), name);
+  for (let i = 0; i < 11; ++i) doc.getArray('list').push([randomBytes(500_000).toString('hex')]);
+  const update = Y.encodeStateAsUpdate(doc);
+  assert.equal(Y.decodeUpdate(update).structs.length, 1);
+  assert.ok((await importAndExport('large', update)).equals(update));
+});
+
+/** Writes the document into a file, and imports that into the room of the same name. Returns how the command has ended. */
+async function importInto(room, doc, url = single.nodes[0].http) {
+  await writeFile(path.join(cluster.folder, `${room}.yjs`), Y.encodeStateAsUpdate(doc));
+  return tool('import', url, `yjs/${room}`, `${room}.yjs`, '--stay');
+}
+
+it('a value that is too large for a node ends an import at once, with the limit in its message', async () => {
+  const doc = new Y.Doc();
+  doc.getMap('files').set('film', new Uint8Array(33 << 20));
+  const { code, stderr } = await importInto('film', doc);
+  assert.equal(code, 1);
+  assert.match(stderr, /^inkmesh: the node refuses this: the body .*\d.* single value of 33/);
+  assert.equal(stderr.trim().split('\n').length, 1, stderr);
+});
+
+/**
+ * A proxy in front of the single node. It answers a POST with 413 and closes the connection, without reading the body, if
+ * `refusal(bytes)` returns a text.
+ */
+async function refusingProxy(context, refusal) {
+  const { hostname, port } = new URL(single.nodes[0].http);
+  const proxy = net.createServer((client) => {
+    client.on('error', () => {});
+    client.once('data', (first) => {
+      const length = /^POST .*?content-length: (\d+)/is.exec(first.toString('latin1'));
+      const text = length && refusal(Number(length[1]));
+      if (text) {
+        client.pause();
+        client.write(`HTTP/1.1 413 Too Large\r\nContent-Length: ${text.length}\r\n\r\n${text}`, () => client.destroy());
+        return;
+      }
+      const node = net.connect(Number(port), hostname).on('error', () => client.destroy());
+      node.write(first);
+      client.pipe(node).pipe(client);
+    });
+  });
+  await once(proxy.listen(0, '127.0.0.1'), 'listening');
+  context.after(() => proxy.close());
+  return `http://127.0.0.1:${proxy.address().port}`;
+}
+
+it('an import uses smaller pieces if a node or a proxy has a lower limit', async (context) => {
+  const doc = new Y.Doc();
+  doc.getText('text').insert(0, 'A plan 🖊 '.repeat(50_000));
+  const refusals = {
+    node: '{"message":"the body is over limits.document_message (100000)"}',
+    released: '{"message":"the body has more than 100000 bytes"}',
+    proxy: '<html>Too large</html>',
+  };
+  for (const [room, refusal] of Object.entries(refusals)) {
+    const url = await refusingProxy(context, (bytes) => bytes > 100_000 && refusal);
+    const { code, stderr } = await importInto(room, doc, url);
+    assert.equal(code, 0, stderr);
+    assert.doesNotMatch(stderr, /Broken pipe|reset/);
+    const stored = await ask(`${single.nodes[0].http}/documents/${room}`);
+    assert.ok(Buffer.from(await stored.arrayBuffer()).equals(Y.encodeStateAsUpdate(doc)), room);
   }
+});
+
+it('a full document ends an import at once', async (context) => {
+  let posts = 0;
+  const url = await refusingProxy(context, () => ++posts > 0 && '{"message":"the document is full"}');
+  const { code, stderr } = await importInto('full', storedState(), url);
+  assert.deepEqual([code, posts], [1, 1]);
+  assert.match(stderr, /the node refuses this: the document is full/);
+});
+
+it('an import says what was new, and how to get back what was deleted since', async () => {
+  const room = "Ann's plan";
+  const says = async (doc, text) => {
+    const { code, stderr } = await importInto(room, doc);
+    assert.equal(code, 0, stderr);
+    assert.match(stderr, text);
+    return stderr;
+  };
+  const doc = storedState();
+  await says(doc, /all of it was new\n$/);
+  await says(doc, /nothing was new[^\n]*\n$/);
+  const backup = docOf(Y.encodeStateAsUpdate(doc));
+  doc.getText('text').delete(0, doc.getText('text').length);
+  await says(doc, /some of it was new[^\n]*\n$/);
+  const [, options] = /\n {2}inkmesh (import .*)\n$/.exec(await says(backup, /nothing was new.*did NOT come back/s));
+  const restore = await run('sh', ['-c', `"$0" ${options}`, inkmesh], { cwd: cluster.folder });
+  assert.match(restore.stderr, /all of it was new/);
+  const restored = await ask(`${single.nodes[0].http}/documents/${encodeURIComponent(`${room}-restored`)}`);
+  assert.match(docOf(await restored.arrayBuffer()).getText('text').toString(), /garden$/);
 });
 
 /** The update of client 1 that sets so many keys of the map `m` to true. Yjs itself needs seconds to make a large one. */
@@ -134,12 +219,16 @@ it('a document of more parts than a message may have is copied, too', async () =
 it('mistakes get an answer that says what to do', async () => {
   const url = cluster.nodes[0].http;
   await writeFile(path.join(cluster.folder, 'strokes.jsonl'), '{"x":1}\n');
+  await writeFile(path.join(cluster.folder, 'v2.yjs'), Y.encodeStateAsUpdateV2(storedState()));
+  await writeFile(path.join(cluster.folder, 'zeros.yjs'), Buffer.alloc(100));
   /** @type {[string[], number, RegExp][]} */
   const mistakes = [
     [['export', url, 'yjs/nobody', '--output', 'none.yjs'], 3, /nobody has ever written in the room "nobody"/],
     [['export', url, 'yjs:copy'], 3, /yjs\/ROOM/],
     [['clear', url, 'yjs:copy', '--yes'], 3, /yjs\/ROOM/],
     [['import', url, 'yjs/copy', 'strokes.jsonl'], 2, /expected an update of Yjs/],
+    [['import', url, 'yjs/copy', 'v2.yjs'], 2, /expected an update of Yjs/],
+    [['import', url, 'yjs/copy', 'zeros.yjs'], 2, /expected an update of Yjs/],
     [['import', url, 'drawing_plan', 'plan.yjs'], 2, /Write yjs\/ROOM/],
     [['clear', url, 'yjs/copy', '--yes'], 2, /inkmesh delete/],
     [['tail', url, 'yjs/copy', '--once'], 2, /inkmesh export/],
