@@ -1,9 +1,10 @@
-// The examples of docs/yjs.md, as they stand there: only the addresses are those of this test.
+// The examples of docs/yjs.md and docs/yjs_recipes.md, as they stand there: only the addresses are those of this test.
 import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
 import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
+import { pathToFileURL } from 'node:url';
 import WebSocket from 'ws';
 import { WebsocketProvider } from 'y-websocket';
 import * as Y from 'yjs';
@@ -12,11 +13,16 @@ import { Cluster, inkmesh, projectRoot } from '../support/cluster.mjs';
 import { Child, freePort, run, until } from '../support/process.mjs';
 import { Person, sameText } from '../support/yjs_people.mjs';
 
-const manual = await readFile(path.join(projectRoot, 'docs/yjs.md'), 'utf8');
+const pages = await Promise.all(['yjs.md', 'yjs_recipes.md'].map((page) => readFile(path.join(projectRoot, 'docs', page), 'utf8')));
+const manual = pages.join('\n');
 const packages = path.join(projectRoot, 'tests/e2e/node_modules');
 let cluster;
+/** A project with rooms.mjs, which the recipes import. */
+let backEnd;
 before(async () => {
-  cluster = await Cluster.start({ nodes: 1 });
+  cluster = await Cluster.start({ nodes: 1, settings: { documents: '[{rooms: "notes/*", keep_deleted: true}]' } });
+  backEnd = await projectFolder('back_end', packages);
+  await writeFile(path.join(backEnd, 'rooms.mjs'), example('js', 'export async function load'));
 });
 after(() => cluster?.stop());
 
@@ -34,6 +40,18 @@ async function projectFolder(name, modules) {
   await symlink(modules, path.join(folder, 'node_modules'));
   return folder;
 }
+
+let modules = 0;
+/**
+ * Runs a module of the back end in this process, and resolves with its exports.
+ * @param {string} text
+ */
+async function runModule(text) {
+  const file = path.join(backEnd, `module_${++modules}.mjs`);
+  await writeFile(file, text);
+  return import(pathToFileURL(file).href);
+}
+const rooms = () => import(pathToFileURL(path.join(backEnd, 'rooms.mjs')).href);
 
 /** Node 18 has no WebSocket, as browsers have. */
 const withWebSocket = (text) => `import InNode from 'ws';\nglobalThis.WebSocket ??= InNode;\n${text}`;
@@ -60,7 +78,13 @@ it('an editor in fifteen lines', async () => {
     const { errors } = watch(window);
     const other = await new Person(cluster, 0, 'my-room').synced();
     await window.goto(`http://127.0.0.1:${/** @type {import('node:net').AddressInfo} */ (server.address()).port}/`);
-    await window.locator('[contenteditable]').click();
+    const field = window.locator('[contenteditable]');
+    const { border, height } = await field.evaluate((element) => ({
+      border: Number.parseFloat(globalThis.getComputedStyle(element).borderTopWidth),
+      height: element.clientHeight,
+    }));
+    assert.ok(border > 0 && height > 100, `the empty field is visible: a border of ${border} px, ${height} px high`);
+    await window.locator('[contenteditable]:focus').waitFor();
     await window.keyboard.type('fifteen lines');
     const content = other.doc.getXmlFragment('default');
     await until('the other person sees it', () => content.toString().includes('fifteen lines'));
@@ -86,11 +110,7 @@ provider.on('synced', () => provider.document.getText('text').insert(0, 'x'));`;
 
 it('a back end changes a document over HTTP', async () => {
   const ann = await new Person(cluster, 0, 'my-room').synced();
-  const folder = await projectFolder('back_end', packages);
-  await writeFile(path.join(folder, 'example.mjs'), example('js', 'settings'));
-  const done = await run('node', ['example.mjs'], { cwd: folder });
-  assert.equal(done.stdout, '201\n', done.stderr);
-  assert.equal(done.code, 0, 'it ends by itself');
+  await runModule(example('js', 'settings'));
   await until('people see it', () => ann.doc.getMap('settings').get('language') === 'en');
   ann.leave();
 });
@@ -105,6 +125,85 @@ it('the commands copy a document', async () => {
   await Promise.all([original.synced(), copy.synced()]);
   assert.equal(copy.doc.getMap('settings').get('language'), 'en');
   [original, copy].forEach((person) => person.leave());
+});
+
+it('a back end follows a document', async (test) => {
+  await writeFile(path.join(backEnd, 'follow.mjs'), example('js', "doc.on('update'"));
+  const child = new Child('node', ['follow.mjs'], { cwd: backEnd });
+  test.after(() => child.stop('SIGKILL'));
+  const ann = await new Person(cluster, 0, 'my-room').synced();
+  ann.write('for the back end');
+  await until('the back end sees it', () => child.stdout.includes('for the back end'));
+  ann.leave();
+});
+
+it('back ends and pages that all find a room empty write one template', async () => {
+  const { load, save } = await rooms();
+  const recipe = example('js', 'function template');
+  const last = "if (isNew(await load('meeting'))) await save('meeting', template());";
+  assert.ok(recipe.includes(last));
+  const { template, isNew } = await runModule(recipe.replace(last, 'export { template, isNew };'));
+  const people = await Promise.all([0, 1].map(() => new Person(cluster, 0, 'meeting').synced()));
+  assert.ok([await load('meeting'), ...people.map(({ doc }) => doc)].every(isNew));
+  people.forEach(({ doc }) => Y.applyUpdate(doc, template()));
+  await Promise.all([save('meeting', template()), save('meeting', template()), runModule(recipe)]);
+  people.forEach((person) => person.write('.'));
+  await sameText(people, (text) => text === '# Agenda\n..');
+
+  people[0].text.delete(0, people[0].text.length);
+  await until('the node has the deletion', async () => (await load('meeting')).getText('text').length === 0);
+  await runModule(recipe);
+  await save('meeting', template());
+  assert.equal((await load('meeting')).getText('text').toString(), '', 'a deleted template does not come back');
+  people.forEach((person) => person.leave());
+
+  await runModule(recipe.replaceAll("'meeting'", "'next meeting'"));
+  assert.equal((await load('next meeting')).getText('text').toString(), '# Agenda\n');
+  const changed = await runModule(recipe.replace('# Agenda', '# Plan for today').replace(last, 'export { template };'));
+  await save('next meeting', changed.template());
+  assert.equal((await load('next meeting')).getText('text').toString(), '# Agenda\nr today\n', 'as the manual warns');
+});
+
+it('a copy in a new room has the content without the history', async () => {
+  const { load, save } = await rooms();
+  const board = new Y.Doc();
+  const shapes = board.getMap('shapes');
+  shapes.set('nested', new Y.Map([['label', new Y.Text('a label')]]));
+  for (let x = 0; x < 2000; ++x) shapes.set(`shape ${x % 2}`, { x });
+  board.getArray('layers').push(['background', new Y.Map([['locked', true]])]);
+  board.getText('text').insert(0, 'bold', { bold: true });
+  const heading = new Y.XmlElement('heading');
+  board.getXmlFragment('default').push([heading]);
+  heading.setAttribute('level', /** @type {any} */ (2));
+  heading.push([new Y.XmlText('Title')]);
+  await save('board', Y.encodeStateAsUpdate(board));
+
+  await runModule(example('js', "'board-2'"));
+  const [original, copy] = [await load('board'), await load('board-2')];
+  /** @param {Y.Doc} doc */
+  const content = (doc) => [
+    doc.getMap('shapes').toJSON(),
+    doc.getArray('layers').toJSON(),
+    doc.getText('text').toDelta(),
+    doc.getXmlFragment('default').toString(),
+  ];
+  assert.deepEqual(content(copy), content(board));
+  assert.ok(Y.encodeStateAsUpdate(copy).length < Y.encodeStateAsUpdate(original).length / 10);
+});
+
+it('a version shows text that was deleted since', async () => {
+  assert.match(example('yaml', 'keep_deleted'), /rooms: "notes\/\*", keep_deleted: true/, 'the rule of this cluster');
+  const { saveVersion, openVersion } = await runModule(example('js', 'saveVersion'));
+  const ann = await new Person(cluster, 0, 'notes/1', { doc: new Y.Doc({ gc: false }) }).synced();
+  ann.write('first draft');
+  saveVersion(ann.doc);
+  ann.text.delete(0, 'first '.length);
+  const { load } = await rooms();
+  await until('the node has the deletion', async () => (await load('notes/1')).getText('text').toString() === 'draft');
+  ann.leave();
+  const bob = await new Person(cluster, 0, 'notes/1', { doc: new Y.Doc({ gc: false }) }).synced();
+  assert.equal(openVersion(bob.doc, 0).getText('text').toString(), 'first draft');
+  bob.leave();
 });
 
 it('a token for rooms', async () => {
@@ -125,9 +224,8 @@ it('rooms move from a y-websocket server', async () => {
   const old = new WebsocketProvider(`ws://127.0.0.1:${port}`, 'old-room', doc, { WebSocketPolyfill: /** @type {any} */ (WebSocket), disableBc: true });
   await until('synced', () => old.synced);
   doc.getText('text').insert(0, 'from the old server');
-  const folder = await projectFolder('move', packages);
-  await writeFile(path.join(folder, 'move.mjs'), example('js', 'process.argv').replace('127.0.0.1:1234', `127.0.0.1:${port}`));
-  const moved = await run('node', ['move.mjs', 'old-room', 'empty'], { cwd: folder });
+  await writeFile(path.join(backEnd, 'move.mjs'), example('js', 'process.argv').replace('127.0.0.1:1234', `127.0.0.1:${port}`));
+  const moved = await run('node', ['move.mjs', 'old-room', 'empty'], { cwd: backEnd });
   assert.equal(moved.stdout, 'old-room is copied\nempty is copied\n', moved.stderr);
   assert.equal(moved.code, 0, 'it ends by itself');
   old.destroy();
