@@ -158,10 +158,11 @@ it('back ends and pages that all find a room empty write one template', async ()
   people.forEach((person) => person.leave());
 
   await runModule(recipe.replaceAll("'meeting'", "'next meeting'"));
-  assert.equal((await load('next meeting')).getText('text').toString(), '# Agenda\n');
+  const next = await load('next meeting');
+  assert.equal(next.getText('text').toString(), '# Agenda\n');
   const changed = await runModule(recipe.replace('# Agenda', '# Plan for today').replace(last, 'export { template };'));
-  await save('next meeting', changed.template());
-  assert.equal((await load('next meeting')).getText('text').toString(), '# Agenda\nr today\n', 'as the manual warns');
+  Y.applyUpdate(next, changed.template());
+  assert.equal(next.getText('text').toString(), '# Agenda\nr today\n', 'as the manual warns');
 });
 
 it('a copy in a new room has the content without the history', async () => {
