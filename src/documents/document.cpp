@@ -120,9 +120,13 @@ void Document::keep_copy(Copy copy) {
   count_memory();
 }
 
-std::optional<server::Rejection> Document::make_room_for(std::size_t bytes) {
+std::optional<server::Rejection> Document::make_room_for(std::size_t bytes, const yjs::Deletions& deletions) {
   const std::size_t limit = context_.settings.limits.document_bytes;
   if (content_.size() + bytes <= limit) return std::nullopt;
+  // An edit that replaces content makes its own room. The document is too large until the next merge.
+  const bool may_replace =
+      !rule_.keep_deleted && content_.size() <= limit + context_.settings.limits.document_message_bytes;
+  if (may_replace && content_.size() + bytes <= limit + content_.bytes_of(deletions)) return std::nullopt;
   // Before the content is loaded, what it has already cannot be told from what is new.
   if (!is_loaded_ || (bytes <= limit && (!use_updates() || merger_.make_room())))
     return server::Rejection{server::kCloseTryAgainLater, "the document is full: the node tries to make room"};
@@ -168,7 +172,9 @@ std::optional<server::Rejection> Document::after_strokes() {
   count_memory();
   if (content_.kept_bytes() > opened_bytes_max(context_.settings.limits))
     return too_large("the document is far beyond");
-  if (is_loaded_) merger_.check();
+  if (!is_loaded_) return std::nullopt;
+  merger_.check();
+  if (is_edited_ && content_.size() > context_.settings.limits.document_bytes) merger_.on_overfull();
   return std::nullopt;
 }
 

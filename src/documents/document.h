@@ -108,8 +108,8 @@ class Document {
   }
   void keep_copy(Copy copy);
 
-  /// A person wants to add so many bytes, including those that are on their way. Returns why that is not possible.
-  std::optional<server::Rejection> make_room_for(std::size_t bytes);
+  /// A person wants to add so many bytes, including those that are on their way, and to delete these clocks. Returns why that is not possible.
+  std::optional<server::Rejection> make_room_for(std::size_t bytes, const yjs::Deletions& deletions);
   void on_edit() {
     merger_.on_edit();
     is_edited_ = true;

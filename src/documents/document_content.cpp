@@ -4,6 +4,8 @@
 #include <memory>
 #include <variant>
 
+#include "yjs/merge_plan.h"
+
 namespace inkmesh::node {
 namespace {
 
@@ -152,6 +154,17 @@ RangeSet DocumentContent::removal_of(const Mergeable& input, const Merged& merge
 
 std::size_t DocumentContent::kept_bytes() const {
   return stored_bytes_ + stored_.size() * kStoredBytes + summary_.memory_bytes() + removed_.memory_bytes();
+}
+
+std::size_t DocumentContent::bytes_of(const yjs::Deletions& clocks) const {
+  std::size_t bytes = 0;
+  std::size_t parts_left = clocks.empty() ? 0 : yjs::kPartsMax;
+  for (const Stored& stored : stored_) {
+    if (stored.parts > parts_left) continue;
+    parts_left -= stored.parts;
+    bytes += yjs::weigh(*stored.bytes, clocks).waste_bytes;
+  }
+  return bytes;
 }
 
 void DocumentContent::drop_updates() {

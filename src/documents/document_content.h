@@ -135,6 +135,8 @@ class DocumentContent {
   std::size_t size() const {
     return kept_bytes() + dropped_bytes_;
   }
+  /// About the bytes that a merge would free if these clocks were deleted. Updates with very many parts may be left out.
+  std::size_t bytes_of(const yjs::Deletions& clocks) const;
   /// Keeps the summary alone. To have the updates again, all strokes must be taken once more, after refill().
   void drop_updates();
   void refill() {

@@ -22,7 +22,7 @@ constexpr MonotonicMs kOneRoundMs = 30'000;
 }  // namespace
 
 bool DocumentMerger::is_due(std::size_t edits) const {
-  return content_.recent() >= edits || content_.has_grown() || is_in_round_;
+  return content_.recent() >= edits || content_.has_grown() || is_in_round_ || is_overfull_;
 }
 
 void DocumentMerger::check() {
@@ -32,6 +32,13 @@ void DocumentMerger::check() {
 void DocumentMerger::set_deserted(bool is_deserted) {
   is_deserted_ = is_deserted;
   if (is_deserted && is_edited_) plan();
+}
+
+void DocumentMerger::on_overfull() {
+  if (rule_.keep_deleted || std::exchange(deletions_when_overfull_, content_.deletions()) == content_.deletions())
+    return;
+  is_overfull_ = true;
+  plan();
 }
 
 bool DocumentMerger::make_room() {
@@ -65,7 +72,7 @@ void DocumentMerger::advance(bool is_loaded, std::uint64_t share) {
 void DocumentMerger::merge(std::uint64_t share) {
   content_.forget_growth();
   const auto input = std::make_shared<DocumentContent::Mergeable>(content_.mergeable());
-  input->input.makes_room = is_in_round_;
+  input->input.makes_room = std::exchange(is_overfull_, false) || is_in_round_;
   input->input.keeps_deleted = rule_.keep_deleted;
   worker_.run(
       share, content_.stored_bytes(),
@@ -89,7 +96,8 @@ void DocumentMerger::finish(const DocumentContent::Mergeable& input, const Merge
   const bool is_done = strokes.empty() || replaced.to_bytes().size() > kRemovesBytesMax;
   const bool is_last =
       is_done || (merged.also.empty() && merged.recent == input.recent.size() && merged.recent < kRecentMin);
-  if (input.input.makes_room && (is_last || context_.now_ms >= rounds_ms_.back() + kOneRoundMs)) is_in_round_ = false;
+  if (is_in_round_ && input.input.makes_room && (is_last || context_.now_ms >= rounds_ms_.back() + kOneRoundMs))
+    is_in_round_ = false;
   if (is_deserted_ && (is_done || merged.recent == input.recent.size())) is_edited_ = false;
   if (is_done) return;
   ++context_.merges;

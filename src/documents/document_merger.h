@@ -33,6 +33,8 @@ class DocumentMerger {
   }
   /// The last person has left, or the first one has come.
   void set_deserted(bool is_deserted);
+  /// The document is beyond its limit. Plans a merge if something has been deleted since the last call.
+  void on_overfull();
   /// An edit does not fit. Merges until nothing more is gained. False: that cannot help.
   bool make_room();
 
@@ -66,6 +68,8 @@ class DocumentMerger {
   MonotonicMs merge_ms_ = kNoDeadline;
   bool is_edited_ = false;
   bool is_deserted_ = false;
+  bool is_overfull_ = false;  ///< until the next merge
+  std::uint64_t deletions_when_overfull_ = 0;
   std::deque<std::string> unpublished_;      ///< the data of strokes
   std::shared_ptr<const RangeSet> removes_;  ///< what the last one of them removes
   std::set<RequestId> unanswered_;

@@ -17,6 +17,8 @@ constexpr std::size_t kAwarenessBytesPerWrite = 1'024;
 
 /// A person whose connection was lost keeps the cursor for so long, and may come back at any node.
 constexpr MonotonicMs kComeBackMs = 3'000;
+/// A client sends its own entry, or its sync step 2, within this time.
+constexpr MonotonicMs kOwnEntryMs = 500;
 constexpr std::size_t kLostAtOnce = 50;
 /// A renewal sends every entry to everybody. So renewals are this far apart for each person who is present.
 constexpr MonotonicMs kRenewalMsPerPerson = 15;
@@ -61,13 +63,16 @@ void AwarenessQueue::tell_some() {
 
 // ---- people of this node --------------------------------------------------------------------------------------------
 
-void DocumentPresence::listen(Seat& seat) {
+bool DocumentPresence::listen(Seat& seat) {
   if (std::exchange(seat.presence_, this) == nullptr) {
     seats_.push_back(&seat);
     seat.told_ = 0;
+    seat.own_by_ms_ = context_.now_ms + kOwnEntryMs;
     queue_.untold_.enter(seat, seat.to_.client.share);
   }
+  if (seat.sender_.is_new && context_.now_ms < seat.own_by_ms_) return false;
   if (seat.told_ != awareness_.last_change()) queue_.untold_.add(seat);
+  return true;
 }
 
 void DocumentPresence::repeat(Seat& seat) {
@@ -80,7 +85,9 @@ std::size_t DocumentPresence::tell(Seat& seat) {
     clients_.wait(seat.to_);
     return 0;
   }
-  yjs::Awareness::News news = awareness_.newer(seat.told_, seat.sender_.name, clients_.part_bytes());
+  // A Hocuspocus client keeps its entries when it is rejected.
+  const bool is_blank = seat.to_.client.dialect != server::Dialect::hocuspocus;
+  yjs::Awareness::News news = awareness_.newer({seat.told_, seat.sender_.own, is_blank}, clients_.part_bytes());
   seat.told_ = news.up_to;
   listen(seat);
   if (news.entries.empty()) return 0;
@@ -97,6 +104,7 @@ void DocumentPresence::ask_if_absent(const Seat& seat) {
 
 void DocumentPresence::take(Seat& seat, const yjs::AwarenessEntries& entries) {
   apply(seat, awareness_.take(seat.sender_, entries, context_.now_ms));
+  if (seat.presence_ != nullptr && seat.told_ == 0) listen(seat);
 }
 
 void DocumentPresence::apply(const Seat& seat, const yjs::Awareness::Changes& changes) {

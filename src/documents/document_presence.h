@@ -43,6 +43,7 @@ class Seat : public FairQueue::Member {
   yjs::Awareness::Sender sender_;
   DocumentPresence* presence_ = nullptr;  ///< null: it is told nothing
   std::uint64_t told_ = 0;                ///< the last change of awareness that it knows
+  MonotonicMs own_by_ms_ = 0;             ///< until when its own entry is awaited
 };
 
 /// The people of all documents who are to be told about awareness. Each change costs a write for each person. While there are too many, a
@@ -79,8 +80,9 @@ class DocumentPresence {
 
   // ---- people of this node ------------------------------------------------------------------------------------------
 
-  /// From now on the person is told about others. Call it again when its client has room.
-  void listen(Seat& seat);
+  /// From now on the person is told about others. Call it again when its client has room. False: call it again soon, because the
+  /// client's own entry is awaited: it would take an old one for its present state.
+  bool listen(Seat& seat);
   /// Tells the person about everybody once more.
   void repeat(Seat& seat);
   /// The person may have seen the others before, and so ignores their present clocks: all nodes renew the entries of their people.

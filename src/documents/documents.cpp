@@ -56,10 +56,9 @@ class Documents::Parts {
     }
     if (name == names_.end()) return;
     if constexpr (std::is_same_v<Request, server::CloseDocument>) {
-      remove_person(name, false);
-    } else {
-      name->second->take(std::forward<Request>(request));
+      if (request.is_final) return remove_person(name, false);
     }
+    name->second->take(std::forward<Request>(request));
   }
 
   void on_closed(ConnId conn) {
@@ -180,8 +179,9 @@ Documents::Documents(ClientName name, const DocumentSizes& sizes)
 Documents::~Documents() = default;
 
 void Documents::apply(DocumentSettings settings) {
+  const bool limit_has_changed = settings.limits.document_bytes != parts_->context.settings.limits.document_bytes;
   parts_->context.settings = std::move(settings);
-  parts_->documents.apply_settings();
+  parts_->documents.apply_settings(limit_has_changed);
 }
 
 void Documents::set_memory(std::uint64_t free_bytes, std::uint64_t documents_bytes) {

@@ -57,8 +57,11 @@ void OpenDocuments::advance(Document& document) {
   if (!document.advance(uploads_.pending_bytes(document.conn()) != 0)) close(document);
 }
 
-void OpenDocuments::apply_settings() {
-  nearly_full_.clear();
+void OpenDocuments::apply_settings(bool limit_has_changed) {
+  if (limit_has_changed) {
+    too_large_.clear();
+    nearly_full_.clear();
+  }
   for (const auto& [conn, document] : by_conn_) {
     document->apply_settings();
     note_size(*document);

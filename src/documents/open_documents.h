@@ -29,7 +29,8 @@ class OpenDocuments {
   void advance(Document& document);
   /// Notes for operators whether the document is too large, or nearly so.
   void note_size(Document& document);
-  void apply_settings();
+  /// `limit_has_changed`: limits.document.
+  void apply_settings(bool limit_has_changed);
   /// Frees memory until open documents take no more than this.
   void shrink_to(std::uint64_t bytes);
 

@@ -70,7 +70,7 @@ void Person::take(const server::Admit& admit) {
   if (state_ == State::outside) {
     document_ = &documents_.open(admit);
     document_->join(*this);
-  } else if (is_same) {
+  } else if (is_same && state_ != State::closing) {
     return;
   }
   exchange();
@@ -79,6 +79,12 @@ void Person::take(const server::Admit& admit) {
 
 void Person::take(const server::TokenExpired& /*expired*/) {
   clients_.send(to_, told::TokenWanted{});
+}
+
+void Person::take(const server::CloseDocument& /*close*/) {
+  if (state_ == State::outside || is_greeted_) return exit(false);
+  state_ = State::closing;
+  update_presence();
 }
 
 /// Enters `exchanging`.
@@ -91,6 +97,7 @@ void Person::exchange() {
 
 void Person::reject(const server::Rejection& rejection) {
   clients_.send(to_, rejection);
+  may_send_old_ = false;  // what matters is the step 1 with which it comes back
   exit(rejection.code == server::kCloseTryAgainLater);
 }
 
@@ -114,15 +121,22 @@ void Person::exit(bool may_return) {
 // ---- sync steps and edits -------------------------------------------------------------------------------------------
 
 void Person::take(server::SyncRequest&& request) {
-  vector_ = std::make_shared<const yjs::StateVector>(std::move(request.vector));
-  const bool is_repeated = std::exchange(has_requested_, true);
+  const bool is_repeated = std::exchange(has_requested_, true) && is_hocuspocus();
+  if (is_repeated && may_send_old_ && vector_ != nullptr) {
+    // Only one of the two has set the client's counter, and tells what it has now.
+    uncounted_ = std::make_shared<const yjs::StateVector>(yjs::united(*uncounted_, request.vector));
+    vector_ = std::make_shared<const yjs::StateVector>(yjs::common_part(*vector_, request.vector));
+  } else {
+    vector_ = std::make_shared<const yjs::StateVector>(std::move(request.vector));
+    if (is_hocuspocus()) uncounted_ = vector_;
+  }
   // It may be another provider than before, or one that has not sent its last edits.
-  if (is_hocuspocus() && is_repeated) {
+  if (is_repeated) {
     seat_.on_restart();
     unstored_ = {};
     is_warned_ = false;
     if (state_ != State::outside) exchange();
-    if (!request.may_be_old) receipts_.restart();
+    if (!may_send_old_) receipts_.restart();
   }
   download_.request(vector_, !is_request() && (state_ == State::outside || state_ == State::exchanging));
   count_memory();
@@ -132,10 +146,26 @@ void Person::take(server::SyncRequest&& request) {
 /// False for an edit that the client has made before its last step 1, and that it sends only now because it had no connection.
 bool Person::is_counted(const yjs::Outline& edit) const {
   if (!is_hocuspocus() || !has_requested_) return false;
-  if (vector_ == nullptr) return true;
-  return std::none_of(edit.inserted.begin(), edit.inserted.end(), [this](const yjs::ClockRange& range) {
-    const auto known = std::lower_bound(vector_->begin(), vector_->end(), yjs::Id{range.first.client, 0});
-    return known != vector_->end() && known->client == range.first.client && range.first.clock < known->clock;
+  const auto is_older = [this](const yjs::ClockRange& range) {
+    return range.first.clock < yjs::clock_of(*uncounted_, range.first.client);
+  };
+  return uncounted_ == nullptr || std::none_of(edit.inserted.begin(), edit.inserted.end(), is_older);
+}
+
+/// True if it had nothing at its step 1, and has not answered since.
+bool Person::is_blank() const {
+  return vector_ != nullptr && vector_->empty() && (uncounted_ == nullptr || uncounted_->empty());
+}
+
+/// False for a step 2 from the client's queue that leaves out what another node had, and this one lacks.
+bool Person::completes(const yjs::Outline& step2) const {
+  if (!is_hocuspocus() || vector_ == nullptr) return true;
+  const yjs::StateVector stored = document_->content().summary().state_vector();
+  yjs::Summary sent;
+  sent.add(yjs::Outline{step2.inserted, {}});
+  return std::all_of(vector_->begin(), vector_->end(), [&](const yjs::Id& end) {
+    const yjs::Clock from = yjs::clock_of(stored, end.client);
+    return from >= end.clock || sent.inserted().has({{end.client, from}, end.clock});
   });
 }
 
@@ -147,8 +177,7 @@ void Person::take(const server::EditRequest& edit) {
   if (state_ != State::in_step && std::exchange(pending.answers, 0) != 0) receipts_.withhold_one();
   if (!is_stored) return;
   // A step 2 leaves out what the node has, which may be edits of this client.
-  const bool has_more =
-      edit.is_step2 && !is_request() && (vector_ == nullptr || !vector_->empty() || receipts_.owed() > 1);
+  const bool has_more = edit.is_step2 && !is_request() && (!is_blank() || receipts_.owed() > 1);
   if (has_more || overlaps(outline, document_->content().summary())) pending.barrier = document_->safety().barrier();
   if (to_.client.dialect == server::Dialect::y_websocket)
     pending.echo = edit.is_step2 ? echo_of_step2(outline) : Echo(edit.update);
@@ -172,7 +201,8 @@ bool Person::upload(const server::EditRequest& edit, Receipts::Pending& pending)
   for (const SharedBytes& piece : pieces)
     bytes += piece->size();
   // Deleting is the way out of a full document.
-  if (const auto rejection = lacking.inserted.empty() ? std::nullopt : document_->make_room_for(bytes)) {
+  if (const auto rejection =
+          lacking.inserted.empty() ? std::nullopt : document_->make_room_for(bytes, lacking.deletions)) {
     ++context_.dropped.too_large;
     reject(*rejection);
     return false;
@@ -223,8 +253,7 @@ void Person::take(const server::DroppedEdit& edit) {
   receipts_.withhold_all();
   unstored_.add(*outline, edit.is_step2, document_->content().summary());
   // It may have edited while it was allowed to.
-  if (is_hocuspocus() && (vector_ == nullptr || !vector_->empty()))
-    receipts_.expect({0, document_->safety().barrier()});
+  if (is_hocuspocus() && !is_blank()) receipts_.expect({0, document_->safety().barrier()});
   if (edit.is_step2) return on_step2(*outline);
   ++context_.dropped.read_only;
   if (is_hocuspocus()) is_warned_ = false;
@@ -237,6 +266,8 @@ void Person::on_step2(const yjs::Outline& update) {
   // Its step 1 came before the node knew the room. The client cannot be asked for it again.
   if (is_hocuspocus() && !std::exchange(has_requested_, true))
     download_.request(std::make_shared<const yjs::StateVector>(), false);
+  if (may_write_ && !completes(update)) return;
+  may_send_old_ = false;
   download_.on_answer(update.deletions);
   seat_.on_sync_answer();
   if (state_ == State::exchanging) {
@@ -274,7 +305,8 @@ void Person::take(const server::StatelessMessage& message) {
 
 /// After a change of its rights, or of the document's rule.
 void Person::update_presence() {
-  const bool is_present = !is_request() && (may_write_ || document_->rule().readers_present);
+  const bool is_present =
+      !is_request() && state_ != State::closing && (may_write_ || document_->rule().readers_present);
   if (std::exchange(is_present_, is_present) == is_present) return;
   if (!is_present) return document_->presence().hide(seat_);
   if (state_ != State::exchanging) document_->presence().ask_if_absent(seat_);
@@ -284,7 +316,7 @@ void Person::update_presence() {
 /// may have been here before, unless it has nothing of a document that has something.
 void Person::meet_others() {
   if (is_present_) document_->presence().ask_if_absent(seat_);
-  const bool is_newcomer = vector_ != nullptr && vector_->empty() && !document_->content().empty();
+  const bool is_newcomer = is_blank() && !document_->content().empty();
   if (!std::exchange(has_met_, true) && !is_newcomer) document_->presence().renew_all();
 }
 
@@ -309,16 +341,20 @@ void Person::serve() {
   to_.waits = false;
   context_.served_bytes += kServeBytes;
   if (state_ == State::outside || !document_->is_loaded()) return;
-  if (!std::exchange(is_greeted_, true)) {
-    clients_.send(
-        to_, told::StateWanted{share_bytes(yjs::write_state_vector(document_->content().summary().state_vector()))});
-    is_listening_ = !is_request();
-  }
+  if (!is_greeted_) greet();
+  if (state_ == State::closing) return exit(false);
   update_presence();
-  if (is_listening_) document_->presence().listen(seat_);
+  if (is_listening_ && !document_->presence().listen(seat_)) document_->wake_later();
   download_.serve(*document_);
   confirm();
   count_memory();
+}
+
+void Person::greet() {
+  clients_.send(to_,
+                told::StateWanted{share_bytes(yjs::write_state_vector(document_->content().summary().state_vector()))});
+  is_greeted_ = true;
+  is_listening_ = !is_request();
 }
 
 /// Also tells the client.
@@ -339,6 +375,7 @@ void Person::confirm() {
   receipts_.collect(document_->safety());
   if (state_ == State::confirming && !has_unstored && !download_.is_requested() && receipts_.all_safe()) {
     state_ = State::in_step;
+    uncounted_ = nullptr;
     receipts_.release();
   }
   while (receipts_.has_due()) {
@@ -356,8 +393,9 @@ void Person::keep_alive() {
 }
 
 void Person::count_memory() {
-  const std::size_t vector_bytes =
-      vector_ == nullptr || download_.is_requested() ? 0 : vector_->size() * sizeof(yjs::Id);
+  // Until it is served, the download has the same vector.
+  const auto& vector = uncounted_ != nullptr ? uncounted_ : vector_;
+  const std::size_t vector_bytes = vector == nullptr || download_.is_requested() ? 0 : vector->size() * sizeof(yjs::Id);
   const std::size_t bytes =
       kPersonBytes + 4 * to_.name.size() + vector_bytes + download_.memory_bytes() + unstored_.memory_bytes();
   clients_.count(to_.client, std::exchange(memory_bytes_, bytes), bytes);

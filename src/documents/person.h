@@ -6,7 +6,7 @@
 //        ^                        ^                                  ^          node has its edits safely       |
 //        |                        |                                  +----------- an edit is dropped -----------+
 //        |                        +--------------- other rights, or another step 1 of Hocuspocus ---------------+
-//        +--------------------------------------------- reject(), in any state ---------------------------------+
+//        +------------------------- reject() in any state, or a close by way of `closing` -----------------------+
 //
 // Three rules follow from it:
 //   - "Synced" is sent only with the last of what the client lacks (Download).
@@ -15,6 +15,9 @@
 //     meanwhile the client knows why: it was rejected, or told that it may only read.
 //
 // A person that is outside still counts the client's edits and remembers its step 1. A client sends neither again after a new token.
+//
+// The socket of a Hocuspocus client queues what is sent while it has no connection: edits, sync steps and closes, also of providers that
+// have been replaced since. They arrive behind the first step 1 of the next connection, and before the answer to the node's step 1.
 #pragma once
 
 #include <cstddef>
@@ -41,6 +44,7 @@ class Person final : public Participant {
     exchanging,  ///< the node needs the client's sync step 2
     confirming,  ///< the client lacks the document, or some of its edits are not on `ack` disks
     in_step,     ///< each edit is confirmed as soon as it is safe
+    closing,  ///< it leaves once it has got the node's step 1. If the close was an old one, the provider answers, and is admitted again
   };
   /// These must outlive the person.
   struct Parts {
@@ -71,6 +75,7 @@ class Person final : public Participant {
     reject(deny.rejection);
   }
   void take(const server::TokenExpired& expired);
+  void take(const server::CloseDocument& close);
   void take(server::SyncRequest&& request);
   void take(const server::EditRequest& edit);
   void take(const server::DroppedEdit& edit);
@@ -102,9 +107,12 @@ class Person final : public Participant {
   void exchange();
   void exit(bool may_return);
   bool is_counted(const yjs::Outline& edit) const;
+  bool is_blank() const;
+  bool completes(const yjs::Outline& step2) const;
   void on_step2(const yjs::Outline& update);
   Echo echo_of_step2(const yjs::Outline& update) const;
   bool upload(const server::EditRequest& edit, Receipts::Pending& pending);
+  void greet();
   void update_presence();
   void meet_others();
   bool has_unstored_edits();
@@ -125,10 +133,13 @@ class Person final : public Participant {
 
   // What the client has.
   Download download_;
-  /// Of its last step 1, until its step 2. Null: there is none.
+  /// What it has at least, by its step 1. Null after its step 2.
   std::shared_ptr<const yjs::StateVector> vector_;
+  /// What it had at most when it set its counter. Null in `in_step`.
+  std::shared_ptr<const yjs::StateVector> uncounted_;
   UnstoredEdits unstored_;
   bool has_requested_ = false;  ///< it has ever sent step 1
+  bool may_send_old_ = true;    ///< it has not answered the node yet, so messages from its queue may follow
 
   // What it was told, and is owed.
   Receipts receipts_;

@@ -75,12 +75,15 @@ struct Deny : OfNewcomer {
 /// The client's token has expired. Its rights stay until Admit or Deny follows, or the connection ends.
 struct TokenExpired : OfDocument {};
 /// The client has left the room.
-struct CloseDocument : OfDocument {};
+struct CloseDocument : OfDocument {
+  /// False: it may be the queued message of a provider that has been replaced by another one. If that one answers the node's sync step 1,
+  /// Admit follows. Otherwise a final one does.
+  bool is_final = true;
+};
 
 /// Sync step 1: the client wants what it lacks.
 struct SyncRequest : OfDocument {
   yjs::StateVector vector;
-  bool may_be_old = false;  ///< a Hocuspocus client may have queued it while it had no connection
 };
 /// An update from a client that may write.
 struct EditRequest : OfDocument {

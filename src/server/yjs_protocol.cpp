@@ -33,6 +33,8 @@ constexpr std::size_t kMessagesOfFrameMax = 64;
 constexpr MonotonicMs kFirstTokenMs = 60'000;
 /// A client whose token has expired is asked for another one, and has so long to send it.
 constexpr std::int64_t kRenewalS = 10;
+/// A room that a Hocuspocus client has closed is remembered for at least this long, unless its place is needed.
+constexpr std::int64_t kClosedRoomS = 60;
 /// For so long, and for so many clients, a shard knows that a message was too large.
 constexpr MonotonicMs kTooLargeMs = 60'000;
 constexpr std::size_t kTooLargeMax = 1'000;
@@ -83,7 +85,9 @@ struct Room {
   std::string name;  ///< as the app calls it
   Channel drawing;
   access::Access access = no_access();
-  std::int64_t asked_s = 0;  ///< when the client was asked for another token; 0: it was not
+  std::int64_t asked_s = 0;   ///< when the client was asked for another token; 0: it was not
+  bool sends_tokens = false;  ///< the client has sent one for this room, or an empty one
+  std::int64_t closed_s = 0;  ///< when the client has closed it, see CloseDocument; 0: it is open
 };
 
 struct YjsState : ProtocolState {
@@ -92,9 +96,6 @@ struct YjsState : ProtocolState {
   Rooms rooms;  ///< as the client names them. With y-websocket there is one, without a name
   Dialect dialect = Dialect::y_websocket;
   bool was_admitted = false;  ///< to some room
-  /// The socket of a Hocuspocus client queues messages while it connects. It sends them behind the tokens and sync steps 1 of its providers,
-  /// when it gets its first message. So they have all come when the client answers one.
-  bool has_answered = false;
 };
 using NamedRoom = YjsState::Rooms::value_type;
 
@@ -146,9 +147,17 @@ class YjsProtocol : public ClientProtocol {
     const bool needs_token = tokens() != nullptr && tokens()->anonymous()->none();
     if (needs_token && !state.was_admitted && since_ms >= kFirstTokenMs) return kNoToken.data();
     client.access.token = nullptr;
-    for (NamedRoom& room : state.rooms) {
-      if (const char* const reason = room.second.may(Right::read) ? review(client, room) : nullptr) return reason;
-      watch_expiry(client, room.second);
+    for (auto next = state.rooms.begin(); next != state.rooms.end();) {
+      const auto named = next++;
+      Room& room = named->second;
+      const bool has_rights = room.may(Right::read);
+      if (room.closed_s != 0 &&
+          (wall_s() > room.closed_s + kClosedRoomS || (has_rights && update_rights(room) != nullptr))) {
+        if (forget(client, named).close_code != 0) return kBusy.data();
+        continue;
+      }
+      if (const char* const reason = has_rights && room.closed_s == 0 ? review(client, *named) : nullptr) return reason;
+      watch_expiry(client, room);
     }
     return nullptr;
   }
@@ -285,35 +294,57 @@ class YjsProtocol : public ClientProtocol {
   Reply handle_named(ClientState& client, const std::string& name, const yjs::ClientMessage& message,
                      MonotonicMs now_ms) {
     if (const auto* const sent = std::get_if<yjs::TokenSent>(&message)) return enter(client, name, sent->token);
-    YjsState& state = state_of(client);
-    // Clients of release 2 begin with this if they have no token.
-    if (std::holds_alternative<yjs::SyncStep1>(message) && state.rooms.count(name) == 0) {
-      Reply reply = enter(client, name, {});
-      if (reply.close_code != 0) return reply;
+    YjsState::Rooms& rooms = state_of(client).rooms;
+    auto room = rooms.find(name);
+    // Clients of release 2 begin with this each time if they have no token.
+    if (std::holds_alternative<yjs::SyncStep1>(message) && (room == rooms.end() || !room->second.sends_tokens)) {
+      if (Reply reply = enter(client, name, std::nullopt); reply.close_code != 0) return reply;
+      room = rooms.find(name);
     }
-    const auto room = state.rooms.find(name);
-    if (room == state.rooms.end()) return {};
-    if (!std::holds_alternative<yjs::DocumentClosed>(message)) return handle_in(client, *room, message, now_ms);
-    // This may be from a provider that has been replaced by another one, as React does in its strict mode.
-    if (!state.has_answered && room->second.may(Right::read)) return {};
-    Reply reply = report(client, *room, CloseDocument{});
-    state.rooms.erase(room);
-    return reply;
+    if (room == rooms.end()) return {};
+    if (std::holds_alternative<yjs::DocumentClosed>(message)) {
+      room->second.closed_s = wall_s();
+      return report(client, *room, CloseDocument{{}, false});
+    }
+    // A socket queues messages while it connects, and sends them behind the tokens of its providers. So a Close may be from a provider
+    // that has been replaced, as React does in its strict mode. A provider that has closed sends at most its awareness.
+    const bool is_sync = std::holds_alternative<yjs::SyncStep1>(message) ||
+                         std::holds_alternative<yjs::SyncStep2>(message) || std::holds_alternative<yjs::Edit>(message);
+    if (is_sync && std::exchange(room->second.closed_s, 0) != 0 && room->second.may(Right::read)) {
+      if (Reply reply = admit(client, *room); reply.close_code != 0) return reply;
+    }
+    return handle_in(client, *room, message, now_ms);
   }
 
-  Reply enter(ClientState& client, const std::string& name, std::string_view token) {
+  /// `sent`: nothing if the client has sent no message with a token.
+  Reply enter(ClientState& client, const std::string& name, std::optional<std::string_view> sent) {
     if (name.size() > kRoomBytesMax) return turn_away(client, name, "the room's name must have 1 to 1000 bytes");
     YjsState::Rooms& rooms = state_of(client).rooms;
-    if (rooms.count(name) == 0 && rooms.size() >= limits().documents_per_connection) {
-      return turn_away(client, name,
-                       "too many documents on one connection: limits.documents_per_connection is " +
-                           std::to_string(limits().documents_per_connection));
+    const auto is_closed = [](const NamedRoom& room) { return room.second.closed_s != 0; };
+    // A new provider takes the place of the one with its name, or else of any closed one.
+    auto place = rooms.find(name);
+    if (place == rooms.end() && rooms.size() >= limits().documents_per_connection) {
+      place = std::find_if(rooms.begin(), rooms.end(), is_closed);
+      if (place == rooms.end()) {
+        return turn_away(client, name,
+                         "too many documents on one connection: limits.documents_per_connection is " +
+                             std::to_string(limits().documents_per_connection));
+      }
     }
-    const auto [entry, is_new] = rooms.try_emplace(name, yjs::document_of(name));
-    NamedRoom& room = *entry;
-    if (!is_new && !room.second.may(Right::read)) state_of(client).has_answered = true;
-    auto rejection = take_token(client, room.second, token.empty() ? std::nullopt : std::optional(std::string(token)));
+    if (place != rooms.end() && is_closed(*place)) {
+      if (Reply reply = forget(client, place); reply.close_code != 0) return reply;
+    }
+    NamedRoom& room = *rooms.try_emplace(name, yjs::document_of(name)).first;
+    room.second.sends_tokens = sent.has_value();
+    auto rejection =
+        take_token(client, room.second, sent && !sent->empty() ? std::optional(std::string(*sent)) : std::nullopt);
     return rejection ? deny(client, room, std::move(*rejection)) : admit(client, room);
+  }
+
+  Reply forget(ClientState& client, YjsState::Rooms::iterator room) {
+    Reply reply = report(client, *room, CloseDocument{});
+    state_of(client).rooms.erase(room);
+    return reply;
   }
 
   /// Denies a room, and remembers nothing of it.
@@ -334,14 +365,11 @@ class YjsProtocol : public ClientProtocol {
     auto vector = yjs::read_state_vector(step.vector);
     if (const auto* refusal = std::get_if<yjs::Refusal>(&vector)) return close_with(kCloseBadRequest, refusal->reason);
     SyncRequest request;
-    request.may_be_old = !state_of(client).has_answered;
     request.vector = std::move(std::get<yjs::StateVector>(vector));
     return report(client, room, std::move(request));
   }
   Reply handle(ClientState& client, const NamedRoom& room, const yjs::SyncStep2& step, MonotonicMs now_ms) {
-    YjsState& state = state_of(client);
-    state.has_answered = true;
-    if (state.dialect == Dialect::y_websocket) too_large_.erase(place_of(client));
+    if (state_of(client).dialect == Dialect::y_websocket) too_large_.erase(place_of(client));
     return edit(client, room, step.update, true, now_ms);
   }
   Reply handle(ClientState& client, const NamedRoom& room, const yjs::Edit& one, MonotonicMs now_ms) {

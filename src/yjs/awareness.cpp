@@ -298,14 +298,14 @@ std::optional<std::uint64_t> Awareness::next_ms() const {
   return next_ms;
 }
 
-Awareness::News Awareness::newer(std::uint64_t known, std::string_view person, std::size_t bytes) const {
+Awareness::News Awareness::newer(const Receiver& receiver, std::size_t bytes) const {
   News news{{}, last_change_};
   std::size_t taken_bytes = 0;
-  for (auto next = by_change_.upper_bound(known); next != by_change_.end(); ++next) {
+  for (auto next = by_change_.upper_bound(receiver.known); next != by_change_.end(); ++next) {
     const auto& [client, entry] = *next->second;
-    const bool is_over = known == 0 && entry.state.empty();
-    if (is_over || entry.person == person) continue;
-    taken_bytes += entry.state.size();
+    const bool is_over = receiver.known == 0 && receiver.is_blank && entry.state.empty();
+    if (is_over || client == receiver.own) continue;
+    taken_bytes += sizeof client + entry.state.size();
     if (taken_bytes > bytes && !news.entries.empty()) {
       news.up_to = next->first - 1;
       break;

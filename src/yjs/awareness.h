@@ -109,9 +109,13 @@ class Awareness {
     AwarenessEntries entries;
     std::uint64_t up_to = 0;  ///< with these, the person knows all changes up to this one
   };
-  /// The entries of others that have changed after the change `known`, oldest first. 0: for a newcomer. `bytes`: of their states
-  /// together; a single one may have more.
-  News newer(std::uint64_t known, std::string_view person, std::size_t bytes) const;
+  struct Receiver {
+    std::uint64_t known = 0;            ///< the last change that it knows. 0: none
+    std::optional<YjsClient> own = {};  ///< its own entry, which it is not told
+    bool is_blank = true;               ///< with `known` 0: it has no entries, so it needs no ends
+  };
+  /// The entries that have changed since, oldest first. `bytes`: of their states together; a single one may have more.
+  News newer(const Receiver& receiver, std::size_t bytes) const;
   /// The entries of one person that have not ended: for a node that opens the document and asks the others.
   AwarenessEntries of(std::string_view person) const;
 

@@ -105,6 +105,24 @@ Clock clock_of(const StateVector& vector, YjsClient client) {
   return found != vector.end() && found->client == client ? found->clock : 0;
 }
 
+StateVector common_part(const StateVector& a, const StateVector& b) {
+  StateVector common;
+  for (const Id& end : a) {
+    if (const Clock clock = std::min(end.clock, clock_of(b, end.client)); clock != 0)
+      common.push_back({end.client, clock});
+  }
+  return common;
+}
+
+StateVector united(const StateVector& a, const StateVector& b) {
+  StateVector both;
+  std::merge(a.begin(), a.end(), b.begin(), b.end(), std::back_inserter(both));
+  // Of a client's two entries, the later one has the higher clock.
+  const auto same_client = [](const Id& x, const Id& y) { return x.client == y.client; };
+  both.erase(both.begin(), std::unique(both.rbegin(), both.rend(), same_client).base());
+  return both;
+}
+
 std::variant<StateVector, Refusal> read_state_vector(std::string_view bytes) {
   Lib0Reader in(bytes);
   StateVector vector;

@@ -120,6 +120,10 @@ using StateVector = std::vector<Id>;
 /// The first clock of `client` that a document with this vector lacks.
 Clock clock_of(const StateVector& vector, YjsClient client);
 
+/// What both documents have, and what at least one of them has.
+StateVector common_part(const StateVector& a, const StateVector& b);
+StateVector united(const StateVector& a, const StateVector& b);
+
 /// Reads what Yjs writes with encodeStateVector(), the content of sync step 1.
 std::variant<StateVector, Refusal> read_state_vector(std::string_view bytes);
 std::string write_state_vector(const StateVector& vector);

@@ -165,7 +165,7 @@ class DocumentsTest : public ::testing::Test {
   void join(Node& node, ConnId conn, const std::string& name = {}) {
     open(node, conn, name);
     sync(node, conn, {}, name);
-    if (!name.empty()) reply(node, conn, yjs::write({}), name);
+    reply(node, conn, yjs::write({}), name);
     node.messages.clear();
   }
 

@@ -176,6 +176,8 @@ TEST_F(DocumentsTest, CursorsReachOthersAndNewcomersAndVanish) {
   EXPECT_THAT(cursors(one_, kBob), ElementsAre(entry));
   EXPECT_THAT(cursors(two_, kCem), ElementsAre(entry));
   open(two_, person(4));
+  EXPECT_THAT(cursors(two_, person(4)), IsEmpty()) << "one of them may be its own";
+  reply(two_, person(4), kNothing);
   EXPECT_THAT(cursors(two_, person(4)), ElementsAre(entry));
 
   one_.documents.on_closed(kAnn, now_ms_);
@@ -193,6 +195,7 @@ TEST_F(DocumentsTest, ANodeThatOpensADocumentAsksForCursors) {
   change.entries = {{7, 1, "{}"}};
   ask(one_, change);
   open(two_, kBob);
+  pass(500);
   EXPECT_THAT(cursors(two_, kBob), SizeIs(1));
 }
 

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 
 #include "documents_fixture.h"
+#include "yjs/combine.h"
 
 namespace inkmesh::node::person_test {
 namespace {
@@ -162,6 +163,41 @@ TEST_F(PersonTest, SoDoesOneThatReplacesAnotherWithoutAClose) {
   EXPECT_THAT(got<yjs::Edit>(one_, kAnn, kName), SizeIs(1));
 }
 
+// ---- the queue of a socket -----------------------------------------------------------------------------------------
+
+TEST_F(PersonTest, AnOldStep1NeitherHidesContentNorCountsQueuedEdits) {
+  bob_writes(letter(2, 0, 'b'));
+  one_.documents.take(admit(kAnn, kName), now_ms_);
+  one_.documents.take(server::SyncRequest{of<server::OfDocument>(kAnn, kName), {{1, 1}}}, now_ms_);
+  ann_syncs({{2, 1}});
+  EXPECT_THAT(got<yjs::SyncStep2>(one_, kAnn, kName), ElementsAre(letter(2, 0, 'b')));
+  edit(one_, kAnn, letter(1, 0, 'a'), kName);
+  reply(one_, kAnn, letter(1, 0, 'a'), kName);
+  EXPECT_THAT(saved(), ElementsAre(true));
+}
+
+TEST_F(PersonTest, AnOldStep2ForAnotherNodeSavesNothing) {
+  open(one_, kAnn, kName);
+  ann_syncs({{1, 2}});
+  reply(one_, kAnn, letter(1, 1, 'b'), kName);
+  EXPECT_THAT(saved(), IsEmpty()) << "only the other node had the first letter";
+  reply(one_, kAnn, text(1, 2), kName);
+  EXPECT_THAT(saved(), ElementsAre(true));
+}
+
+TEST_F(PersonTest, AfterAnOldCloseTheProviderIsStillAskedAndServed) {
+  bob_writes(letter(2, 0, 'b'));
+  one_.documents.take(admit(kAnn, kName), now_ms_);
+  one_.documents.take(of<server::SyncRequest>(kAnn, kName), now_ms_);
+  ask(one_, server::CloseDocument{of<server::OfDocument>(kAnn, kName), false});
+  EXPECT_THAT(got<yjs::SyncStep1>(one_, kAnn, kName), SizeIs(1));
+  EXPECT_EQ(one_.documents.stats().people, 0U);
+  open(one_, kAnn, kName);
+  reply(one_, kAnn, kNothing, kName);
+  EXPECT_THAT(got<yjs::SyncStep2>(one_, kAnn, kName), ElementsAre(letter(2, 0, 'b')));
+  EXPECT_THAT(saved(), ElementsAre(true));
+}
+
 // ---- rights ---------------------------------------------------------------------------------------------------------
 
 TEST_F(PersonTest, ATokenAfterARefusalBringsTheDocumentAndStoresWhatWasTyped) {
@@ -288,6 +324,25 @@ TEST_F(PersonTest, DeletingMakesRoomInAFullDocument) {
   join(one_, kAnn, kName);
   edit(one_, kAnn, text(3, 100'000), kName);
   EXPECT_THAT(saved(), ElementsAre(true));
+}
+
+TEST_F(PersonTest, AnEditThatReplacesContentMakesItsOwnRoom) {
+  limit_documents();
+  bob_writes(text(2, 220'000));
+  join(one_, kAnn, kName);
+  const auto replace = [&](yjs::Clock letters) {
+    const std::vector<SharedBytes> both = {std::make_shared<const std::string>(text(1, 100'000)),
+                                           std::make_shared<const std::string>(deletion(2, letters))};
+    edit(one_, kAnn, yjs::combine(both, {}).front(), kName);
+  };
+  replace(10);
+  EXPECT_EQ(denials(), 1U);
+  EXPECT_THAT(got<yjs::Edit>(two_, kBob), SizeIs(1)) << "his own echo: nothing was deleted";
+  open(one_, kAnn, kName);
+  replace(200'000);
+  pass(2'000);
+  EXPECT_EQ(denials(), 0U);
+  EXPECT_THAT(one_.documents.stats().nearly_full, IsEmpty());
 }
 
 TEST_F(PersonTest, AMergeThatMakesNoRoomEndsTheRetries) {

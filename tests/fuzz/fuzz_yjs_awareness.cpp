@@ -25,7 +25,7 @@ void check_rules(const AwarenessEntries& entries) {
   std::size_t messages = 0;
   while (!awareness.take(bob, entries, 1).news.empty())
     expect(++messages <= entries.size());
-  const auto all = [&awareness] { return awareness.newer(0, "cem", kAwarenessBytesMax).entries; };
+  const auto all = [&awareness] { return awareness.newer({}, SIZE_MAX).entries; };
   const std::size_t there = all().size();
   expect(there <= kAwarenessEntriesMax && awareness.of("ann").size() + awareness.of("bob").size() == there);
   expect(awareness.left("ann", 3).size() + awareness.left("bob", 3).size() == there && all().empty());

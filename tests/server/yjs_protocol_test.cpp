@@ -131,15 +131,19 @@ TEST_F(YjsProtocol, AllMessagesOfAFrameAreTaken) {
   EXPECT_EQ(one.read_close(), kCloseBadRequest);
 }
 
-TEST_F(YjsProtocol, ACloseFromTheQueueOfASocketLeavesTheRoomOpen) {
+TEST_F(YjsProtocol, AClosedRoomOpensAgainIfItsProviderAnswers) {
   start();
   RawClient one = at("/yjs");
-  for (const std::string& message : {yjs::encode(yjs::TokenSent{}), yjs::encode(yjs::DocumentClosed{}),
-                                     yjs::encode(yjs::SyncStep2{kUpdate}), yjs::encode(yjs::DocumentClosed{})})
+  const std::string close = yjs::encode(yjs::DocumentClosed{});
+  const std::string token = yjs::encode(yjs::TokenSent{});
+  for (const std::string& message : {token, close, yjs::encode(yjs::SyncStep2{kUpdate}), close, token})
     send(one, yjs::with_name("plan", message));
   EXPECT_EQ(request<Admit>(1).dialect, Dialect::hocuspocus);
-  EXPECT_TRUE(request<EditRequest>(2).is_step2);
-  request<CloseDocument>(3);
+  EXPECT_FALSE(request<CloseDocument>(2).is_final);
+  request<Admit>(3);
+  EXPECT_TRUE(request<EditRequest>(4).is_step2);
+  EXPECT_TRUE(request<CloseDocument>(6).is_final) << "the token is that of a new provider";
+  request<Admit>(7);
 }
 
 TEST_F(YjsProtocol, ARoomWithoutRightsStillReportsWhatTheClientHas) {
@@ -161,6 +165,9 @@ TEST_F(YjsProtocol, ARoomOverTheLimitIsDeniedWithTheLimitsName) {
     send(one, yjs::with_name(room, yjs::encode(yjs::TokenSent{})));
   EXPECT_THAT(request<Deny>(2).rejection.reason, ::testing::HasSubstr("limits.documents_per_connection is 1"));
   request<CloseDocument>(3);
+  send(one, yjs::with_name("first", yjs::encode(yjs::DocumentClosed{})));
+  send(one, yjs::with_name("second", yjs::encode(yjs::TokenSent{})));
+  EXPECT_EQ(request<Admit>(6).room, "second") << "a closed room makes way";
 }
 
 TEST_F(YjsProtocol, ABusyNodeAsksTheClientToComeBack) {

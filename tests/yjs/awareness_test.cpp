@@ -39,7 +39,7 @@ class People : public Awareness {
 
 /// What a newcomer is told.
 AwarenessEntries all(const Awareness& awareness) {
-  return awareness.newer(0, "newcomer", kAwarenessBytesMax).entries;
+  return awareness.newer({}, SIZE_MAX).entries;
 }
 
 TEST(Awareness, EntriesAreReadAndWritten) {
@@ -195,17 +195,19 @@ TEST(Awareness, APersonIsToldWhatHasChangedSince) {
   People awareness;
   awareness.take("ann", {kAnn}, 0);
   awareness.take("bob", {kBob}, 0);
-  const Awareness::News first = awareness.newer(0, "cem", 1);
+  const Awareness::News first = awareness.newer({}, 1);
   EXPECT_EQ(first.entries, AwarenessEntries{kAnn}) << "one entry fits in any case";
-  const Awareness::News second = awareness.newer(first.up_to, "cem", 1);
+  const Awareness::News second = awareness.newer({first.up_to}, 1);
   EXPECT_EQ(second.entries, AwarenessEntries{kBob});
   EXPECT_EQ(second.up_to, awareness.last_change());
   awareness.take("ann", {later(kAnn)}, 0);
   awareness.take("ann", {later(later(kAnn))}, 0);
-  EXPECT_EQ(awareness.newer(second.up_to, "cem", 1'000).entries, AwarenessEntries{later(later(kAnn))});
-  EXPECT_TRUE(awareness.newer(second.up_to, "ann", 1'000).entries.empty()) << "she knows her own";
+  EXPECT_EQ(awareness.newer({second.up_to}, 1'000).entries, AwarenessEntries{later(later(kAnn))});
+  EXPECT_TRUE(awareness.newer({second.up_to, kAnn.client}, 1'000).entries.empty()) << "she knows her own";
   awareness.left("ann", 0);
-  EXPECT_EQ(awareness.newer(second.up_to, "cem", 1'000).entries, AwarenessEntries{later(later(kAnnLeft))});
+  EXPECT_EQ(awareness.newer({second.up_to}, 1'000).entries, AwarenessEntries{later(later(kAnnLeft))});
+  EXPECT_EQ(awareness.newer({0, kBob.client, false}, 1'000).entries, AwarenessEntries{later(later(kAnnLeft))})
+      << "he may still have her";
 }
 
 TEST(Awareness, OnePersonLeavesRoomForOthers) {

@@ -79,7 +79,7 @@ TEST(HttpRoutes, DocumentsAreNamedByTheirRooms) {
   EXPECT_TRUE(std::holds_alternative<server::Allowed<LoadDocument>>(ask("HEAD", "/documents/a")));
   const auto store = std::get<server::Allowed<StoreDocument>>(ask("POST", "/documents/plan", kUpdate)).take();
   EXPECT_EQ(store.drawing, "yjs:plan");
-  EXPECT_EQ(store.update->bytes(), kUpdate);
+  EXPECT_EQ(store.update->bytes, kUpdate);
   EXPECT_EQ(event<DeleteChannel>(ask("DELETE", "/documents/plan")).channel, "yjs:plan");
   for (const std::string& path : {std::string(), std::string("%zz"), std::string(1'001, 'x')})
     expect_error(ask("GET", "/documents/" + path), 400, "bad_channel");
