@@ -34,7 +34,7 @@ struct DocumentContext {
   DocumentRule rule_for(std::string_view room) const;
   /// True while another node is away, and for some seconds after its return: this node may lack large parts of a document.
   bool may_be_behind() const;
-  /// For yjs::to_stroke_data().
+  /// A name that nothing else has: for yjs::to_stroke_data(), for example.
   std::string new_update_name() {
     return name + '-' + std::to_string(++last_id);
   }
@@ -46,7 +46,7 @@ struct DocumentContext {
   MonotonicMs away_ms = 0;  ///< when another node was away last; 0: never
   DocumentOutput output;
   Deadlines due;                 ///< of open documents
-  RequestId last_id = 0;         ///< of a request to the core. It is also the op of a stroke
+  RequestId last_id = 0;         ///< of a request to the core, or in a name
   std::size_t served_bytes = 0;  ///< read, merged or sent in this turn
   std::minstd_rand random;
   DroppedMessages dropped;

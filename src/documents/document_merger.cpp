@@ -101,6 +101,7 @@ void DocumentMerger::finish(const DocumentContent::Mergeable& input, const Merge
   if (is_deserted_ && (is_done || merged.recent == input.recent.size())) is_edited_ = false;
   if (is_done) return;
   ++context_.merges;
+  if (author_.empty()) author_ = context_.new_update_name();
   unpublished_.assign(std::make_move_iterator(strokes.begin()), std::make_move_iterator(strokes.end()));
   removes_ = std::make_shared<const RangeSet>(std::move(replaced));
   publish();
@@ -113,9 +114,10 @@ void DocumentMerger::publish() {
     if (is_last && !unanswered_.empty()) return;
     Publish publish;
     publish.conn = conn_;
-    publish.id = publish.op = ++context_.last_id;
+    publish.id = ++context_.last_id;
+    publish.op = ++last_op_;
     publish.channel = channel_;
-    publish.client = context_.name;
+    publish.client = author_;
     publish.data = std::move(unpublished_.front());
     if (is_last) publish.removes = std::exchange(removes_, nullptr);
     unpublished_.pop_front();

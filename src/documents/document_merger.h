@@ -65,6 +65,8 @@ class DocumentMerger {
   const DocumentRule& rule_;
   DocumentContent& content_;
   DocumentWorker& worker_;
+  ClientName author_;  ///< of its strokes, from the first one on. See Uploads::Author
+  Op last_op_ = 0;
   MonotonicMs merge_ms_ = kNoDeadline;
   bool is_edited_ = false;
   bool is_deserted_ = false;

@@ -138,7 +138,7 @@ class Documents::Parts {
   void handle(Document& document, const DeliverStrokes& deliver) {
     context.output.credits.push_back({document.conn(), deliver.credit_bytes});
     for (const StrokePtr& stroke : deliver.strokes)
-      document.on_stroke(stroke, uploads.on_visible(document.conn(), *stroke));
+      document.on_stroke(stroke, uploads.on_visible(*stroke));
     const auto rejection = document.after_strokes();
     documents.note_size(document);
     if (rejection) documents.close(document, *rejection);

@@ -208,8 +208,11 @@ bool Person::upload(const server::EditRequest& edit, Receipts::Pending& pending)
     return false;
   }
   document_->on_edit();
+  if (author_ == nullptr)
+    author_ =
+        std::make_shared<Uploads::Author>(Uploads::Author{to_.id, to_.client.name + '-' + std::to_string(to_.id)});
   for (const SharedBytes& piece : pieces) {
-    const auto ticket = uploads_.add(to_.client, {to_.id, document_->conn(), document_->channel(), user_, piece});
+    const auto ticket = uploads_.add(to_.client, {author_, document_->conn(), document_->channel(), user_, piece});
     if (!ticket) {
       ++context_.dropped.not_stored;
       reject({server::kCloseTryAgainLater, "long messages of your address take too much memory"});

@@ -124,6 +124,7 @@ class Person final : public Participant {
   OpenDocuments& documents_;
   Uploads& uploads_;
   Addressee to_;
+  std::shared_ptr<Uploads::Author> author_;  ///< from its first edit on
 
   State state_ = State::outside;
   // Its rights, unless it is outside.

@@ -29,17 +29,17 @@ std::size_t long_part(std::size_t bytes) {
 std::optional<Uploads::Ticket> Uploads::add(const DocumentClient& client, Edit edit) {
   SharedBytes update = std::exchange(edit.update, nullptr);
   const std::size_t bytes = update->size();
-  Queue& queue = queues_.try_emplace(client.conn, context_, client).first->second;
+  Queue& queue = queues_.try_emplace(client.conn, context_, client.share).first->second;
   if (!queue.held.set_for_messages(queue.long_bytes + long_part(bytes))) return std::nullopt;
   queue.long_bytes += long_part(bytes);
-  const auto last = queue.joinable.find(edit.author);
+  const auto last = queue.joinable.find(edit.author->person);
   Batch* batch = last == queue.joinable.end() ? nullptr : last->second;
   const bool joins = batch != nullptr && batch->bytes + bytes <= yjs::kStrokeUpdateBytes &&
                      batch->first.document == edit.document && batch->first.user == edit.user;
   if (!joins) {
     const auto made = std::make_shared<Batch>(Batch{++last_ticket_, client.conn, std::move(edit)});
     queue.waiting.push_back(made);
-    batch = queue.joinable[made->first.author] = made.get();
+    batch = queue.joinable[made->first.author->person] = made.get();
   }
   batch->updates.push_back(std::move(update));
   batch->bytes += bytes;
@@ -95,7 +95,7 @@ void Uploads::pump(ConnId conn) {
 void Uploads::publish_next(Queue& queue) {
   const BatchPtr batch = queue.waiting.front();
   if (batch->unpublished.empty()) {
-    const auto last = queue.joinable.find(batch->first.author);
+    const auto last = queue.joinable.find(batch->first.author->person);
     if (last != queue.joinable.end() && last->second == batch.get()) queue.joinable.erase(last);
     if (batch->updates.size() > 1)
       batch->updates = {share_bytes(std::move(yjs::combine(batch->updates, {nullptr, nullptr, true}).front()))};
@@ -105,16 +105,19 @@ void Uploads::publish_next(Queue& queue) {
   }
   Publish publish;
   publish.conn = batch->first.document;
-  publish.id = publish.op = ++context_.last_id;
+  publish.id = ++context_.last_id;
+  publish.op = ++batch->first.author->last_op;
   publish.channel = batch->first.channel;
-  publish.client = queue.client;
+  publish.client = batch->first.author->name;
   publish.user = batch->first.user;
   publish.data = std::move(batch->unpublished.front());
   batch->unpublished.pop_front();
   if (batch->unpublished.empty()) dequeue(queue, batch);
   ++queue.invisible;
   queue.invisible_bytes += publish.data.size();
-  published_.emplace(std::pair(publish.conn, publish.op), Published{batch, publish.data.size()});
+  const auto stroke =
+      published_.emplace(std::pair(publish.conn, publish.id), Published{batch, publish.op, publish.data.size()}).first;
+  invisible_.emplace(std::pair(publish.client, publish.op), &stroke->second);
   context_.output.events.emplace_back(std::move(publish));
 }
 
@@ -134,13 +137,12 @@ void Uploads::dequeue(Queue& queue, const BatchPtr& batch) {
 
 // ---- answers --------------------------------------------------------------------------------------------------------
 
-PersonId Uploads::on_visible(ConnId document, const Stroke& stroke) {
-  const auto found = published_.find({document, stroke.op});
-  if (found == published_.end() || found->second.invisible_bytes == 0) return 0;
-  const Batch& batch = *found->second.batch;
-  if (queues_.at(batch.conn).client != stroke.client) return 0;
-  mark_visible(found->second);
-  return batch.first.author;
+PersonId Uploads::on_visible(const Stroke& stroke) {
+  const auto found = invisible_.empty() ? invisible_.end() : invisible_.find({stroke.client, stroke.op});
+  if (found == invisible_.end()) return 0;
+  Published& published = *found->second;
+  mark_visible(published);
+  return published.batch->first.author->person;
 }
 
 void Uploads::mark_visible(Published& stroke) {
@@ -154,6 +156,7 @@ void Uploads::mark_visible(Published& stroke) {
 void Uploads::count_off(Published& stroke) {
   if (stroke.invisible_bytes == 0) return;
   Queue& queue = queues_.at(stroke.batch->conn);
+  invisible_.erase({stroke.batch->first.author->name, stroke.op});
   --queue.invisible;
   queue.invisible_bytes -= std::exchange(stroke.invisible_bytes, 0);
 }
@@ -176,14 +179,14 @@ std::optional<Uploads::Outcome> Uploads::on_ack(const SendAck& ack) {
   mark_visible(stroke.mapped());
   Batch& batch = *stroke.mapped().batch;
   if (--batch.unacknowledged > 0) return std::nullopt;
-  return Outcome{batch.first.author, batch.ticket};
+  return Outcome{batch.first.author->person, batch.ticket};
 }
 
 std::optional<Uploads::Outcome> Uploads::on_error(const SendError& error) {
   const auto found = error.id ? published_.find({error.conn, *error.id}) : published_.end();
   if (found == published_.end()) return std::nullopt;
   const BatchPtr batch = found->second.batch;
-  const Outcome failed{batch->first.author, batch->ticket,
+  const Outcome failed{batch->first.author->person, batch->ticket,
                        server::Rejection{server::kCloseTryAgainLater, error.message}};
   // It is stored here, but the core does not wait for its copies any more.
   if (batch->updates.empty()) {
@@ -235,7 +238,7 @@ void Uploads::drop(ConnId document) {
   for (auto& [conn, queue] : queues_) {
     for (const BatchPtr& batch : std::deque(queue.waiting)) {
       if (batch->first.document != document) continue;
-      queue.joinable.erase(batch->first.author);
+      queue.joinable.erase(batch->first.author->person);
       dequeue(queue, batch);
       release(*batch);
     }

@@ -32,8 +32,14 @@ class Uploads {
 
   explicit Uploads(DocumentContext& context) : context_(context) {}
 
+  /// A person as the author of strokes. Its ops have no holes, because the store keeps one record for a run of removed ops.
+  struct Author {
+    PersonId person = 0;
+    ClientName name;  ///< no other person has ever had it
+    Op last_op = 0;
+  };
   struct Edit {
-    PersonId author = 0;
+    std::shared_ptr<Author> author;
     ConnId document = 0;  ///< its connection to the core
     Channel channel;
     std::string user;  ///< see Stroke
@@ -49,7 +55,7 @@ class Uploads {
   void drop(ConnId document);
 
   /// A stroke has arrived at its document. Returns its author; 0: nobody at this node.
-  PersonId on_visible(ConnId document, const Stroke& stroke);
+  PersonId on_visible(const Stroke& stroke);
   struct Outcome {
     PersonId author = 0;
     Ticket ticket = 0;
@@ -79,10 +85,8 @@ class Uploads {
   };
   using BatchPtr = std::shared_ptr<Batch>;
   struct Queue {
-    Queue(DocumentContext& context, const DocumentClient& its_client)
-        : client(its_client.name), held(context, its_client.share) {}
+    Queue(DocumentContext& context, std::uint64_t share) : held(context, share) {}
 
-    const ClientName client;
     HeldBytes held;  ///< for the batches that are longer than a stroke
     std::size_t long_bytes = 0;
     std::deque<BatchPtr> waiting;         ///< by ticket
@@ -98,9 +102,10 @@ class Uploads {
   /// A stroke that the core has not answered.
   struct Published {
     BatchPtr batch;
+    Op op = 0;
     std::size_t invisible_bytes = 0;  ///< 0: it is visible
   };
-  using PublishedMap = std::map<std::pair<ConnId, Op>, Published>;  ///< by their documents
+  using PublishedMap = std::map<std::pair<ConnId, RequestId>, Published>;  ///< by their documents
 
   void pump(ConnId conn);
   void publish_next(Queue& queue);
@@ -114,6 +119,7 @@ class Uploads {
   DocumentContext& context_;
   std::unordered_map<ConnId, Queue> queues_;
   PublishedMap published_;
+  std::map<std::pair<ClientName, Op>, Published*> invisible_;
   std::unordered_map<ConnId, std::size_t> pending_bytes_;  ///< by document
   Deadlines due_;
   Ticket last_ticket_ = 0;

@@ -51,6 +51,24 @@ TEST_F(UploadsTest, EditsOverTheRateAreJoinedAndOutliveTheirConnection) {
   EXPECT_EQ(std::count_if(strokes_.begin(), strokes_.end(), is_of_ann), 11) << "ten at once, and one with the rest";
 }
 
+TEST_F(UploadsTest, TheOpsOfEachAuthorHaveNoHoles) {
+  for (const char* const name : {"first", "second"})
+    join(one_, person(3), name);
+  for (int clock = 0; clock < 500; ++clock) {
+    const auto next = [clock](int first_client) {
+      return letter(static_cast<char>(first_client + clock / 100), static_cast<char>(clock % 100), 'a');
+    };
+    edit(one_, kAnn, next(10));
+    edit(one_, person(3), next(20), "first");
+    edit(one_, person(3), next(30), "second");
+    pass(10);
+  }
+  std::map<ClientName, Op> last;
+  for (const StrokePtr& stroke : strokes_)
+    ASSERT_EQ(stroke->op, ++last[stroke->client]) << stroke->client;
+  EXPECT_GT(last.size(), 3U) << "also those of merges";
+}
+
 TEST_F(UploadsTest, ADocumentStaysOpenForEditsThatWait) {
   limit_rate();
   send(text(9, 1'500'000));
