@@ -1,0 +1,177 @@
+// The WebSocket that the providers get as their polyfill. It changes no message, and notes what was sent and received.
+import { readFileSync } from 'node:fs';
+import * as decoding from 'lib0/decoding';
+import WebSocket from 'ws';
+import { LIMITS } from './nodes.mjs';
+
+const TYPES = { 1: 'awareness', 3: 'query', 5: 'stateless', 7: 'close' };
+/** The codes with which a node answers a client's close frame. */
+const ORDERLY_CODES = [1000, 1005];
+
+/** `name` is empty for y-websocket. `detail` is a token, a reason, a scope or an update. */
+function parse(data, hasNames) {
+  const decoder = decoding.createDecoder(data instanceof Uint8Array ? data : new Uint8Array(data));
+  const name = hasNames ? decoding.readVarString(decoder) : '';
+  const number = decoding.readVarUint(decoder);
+  if (number === 0) return { name, type: ['step1', 'step2', 'update'][decoding.readVarUint(decoder)], detail: decoding.readVarUint8Array(decoder) };
+  if (number === 8) return { name, type: decoding.readVarInt(decoder) === 1 ? 'saved' : 'not saved' };
+  if (number === 1) return { name, type: 'awareness', detail: describeAwareness(decoding.readVarUint8Array(decoder)) };
+  if (number !== 2) return { name, type: TYPES[number] ?? `type ${number}` };
+  const type = (hasNames ? ['token', 'denied', 'authenticated'] : ['denied'])[decoding.readVarUint(decoder)];
+  return { name, type, detail: decoding.hasContent(decoder) ? decoding.readVarString(decoder) : '' };
+}
+
+function describeAwareness(bytes) {
+  const decoder = decoding.createDecoder(bytes);
+  const entry = () => `${decoding.readVarUint(decoder)}@${decoding.readVarUint(decoder)}=${decoding.readVarString(decoder)}`;
+  return Array.from({ length: decoding.readVarUint(decoder) }, entry).join(' ');
+}
+
+/** The messages for one document name on one connection. Providers that replace each other share it. */
+export class Exchange {
+  /** The kind of the last token that was sent. */
+  token = null;
+  /** The kinds of all of them. */
+  tokens = new Set();
+  tokensSent = 0;
+  tokensAnswered = 0;
+  /** The provider may have taken an old answer for a new request (README.md), so its counter and `synced` prove nothing. */
+  raced = false;
+  /** When the socket sent a queued edit that no node can tell from a counted one. The counter proves nothing about later edits. */
+  uncountedSince = Infinity;
+  /** Answers to a sync, or to edits, may be on their way. */
+  syncOpen = false;
+  editsOpen = false;
+  /** The provider has reset its counter with edits open, and the node's answer to that has not begun. */
+  #awaitsSync = false;
+
+  get mayMiscount() {
+    return this.raced || this.uncountedSince !== Infinity;
+  }
+
+  noteToken(kind) {
+    this.token = kind;
+    this.tokens.add(kind);
+    ++this.tokensSent;
+  }
+
+  /** A provider begins to count anew. */
+  noteReset() {
+    this.raced ||= this.syncOpen;
+    this.#awaitsSync ||= this.editsOpen;
+  }
+
+  noteAllAnswered() {
+    this.syncOpen = this.editsOpen = false;
+  }
+
+  noteSent(type) {
+    this.syncOpen ||= type === 'step1';
+    this.editsOpen ||= type === 'update';
+  }
+
+  noteReceived(type) {
+    if ((type === 'authenticated' || type === 'denied') && this.tokensAnswered < this.tokensSent) ++this.tokensAnswered;
+    this.raced ||= type === 'saved' && this.#awaitsSync;
+    this.syncOpen ||= type === 'step1';
+    if (type === 'step1' || type === 'step2') this.#awaitsSync = false;
+  }
+}
+
+export class Connection extends WebSocket {
+  #exchanges = new Map();
+  /** It has carried a message over the limit. */
+  oversize = false;
+
+  /**
+   * @param {string} url
+   * @param {import('./app.mjs').App} app
+   * @param {number} node
+   * @param {(name: string) => import('./editor.mjs').Editor | undefined} editorOf
+   */
+  constructor(url, app, node, editorOf) {
+    super(url, { perMessageDeflate: Boolean(app.options.deflate) });
+    this.app = app;
+    this.node = node;
+    this.editorOf = editorOf;
+    this.began = app.run.now();
+    this.label = `${app.name}/${app.connections.length}`;
+    // The providers remove their listeners before they close a socket. Node.js would throw its error then.
+    this.on('error', () => {});
+    app.run.log(`${this.label} connects to node ${node}`);
+  }
+
+  get isOpen() {
+    return this.readyState === WebSocket.OPEN;
+  }
+
+  exchange(name) {
+    if (!this.#exchanges.has(name)) this.#exchanges.set(name, new Exchange());
+    return this.#exchanges.get(name);
+  }
+
+  #log(arrow, { name, type, detail }) {
+    const text = typeof detail === 'string' ? detail : '';
+    const room = name.replace(/\/\d+\0?(.*)/, (_, session) => (session ? `#${session.slice(0, 3)} ` : ' '));
+    this.app.run.log(`${this.label} ${arrow} ${room}${type} ${text}`);
+  }
+
+  send(data) {
+    if (this.isOpen) this.#noteSent(parse(data, this.app.isHocuspocus), data.length);
+    super.send(data);
+  }
+
+  #noteSent(message, bytes) {
+    const { name, type } = message;
+    const exchange = this.exchange(name);
+    if (type === 'token') exchange.noteToken((message.detail = this.app.kindOf(message.detail)));
+    // A provider sends updates while it handles a message only when it empties its offline queue.
+    const wasQueued = type === 'update' && this.app.receivingOn === this;
+    if (wasQueued && !this.editorOf(name)?.hasAnnounced(message.detail)) exchange.uncountedSince = this.app.run.now();
+    this.oversize ||= bytes > LIMITS.messageBytes;
+    this.#log('>', message);
+    exchange.noteSent(type);
+    this.editorOf(name)?.noteSent(type, this);
+  }
+
+  emit(event, ...values) {
+    if (event === 'close') this.app.run.log(`${this.label} closed ${values.join(' ')}`);
+    if (event !== 'message') return super.emit(event, ...values);
+    this.app.receivingOn = this;
+    try {
+      const message = parse(values[0], this.app.isHocuspocus);
+      this.#log('<', message);
+      this.exchange(message.name).noteReceived(message.type);
+      super.emit(event, ...values);
+      this.editorOf(message.name)?.noteReceived(this);
+    } catch (error) {
+      this.app.run.fail('message', `${this.label} cannot handle a message: ${error.stack}`);
+    }
+    this.app.receivingOn = null;
+    return true;
+  }
+
+  /** Resolves with true if the node has read all that was sent so far, and with false if the connection breaks first. */
+  wasRead() {
+    return new Promise((resolve) => {
+      const mark = String(this.app.run.now());
+      this.once('close', (code) => resolve(ORDERLY_CODES.includes(code)));
+      this.on('pong', (data) => String(data) === mark && resolve(true));
+      if (this.isOpen) this.ping(mark);
+    });
+  }
+
+  /** Whether TCP at the other end has acknowledged every byte. The node need not have read them. */
+  hasDelivered() {
+    if (this.bufferedAmount > 0) return false;
+    const address = (port) => `0100007F:${port.toString(16).toUpperCase().padStart(4, '0')}`;
+    const establishedAndEmpty = `${address(this._socket.localPort)} ${address(this._socket.remotePort)} 01 00000000:`;
+    return readFileSync('/proc/net/tcp', 'latin1').includes(establishedAndEmpty);
+  }
+
+  /** Ends the connection with a TCP reset. */
+  reset() {
+    if (this.isOpen) this._socket.resetAndDestroy();
+    this.terminate();
+  }
+}

@@ -1,0 +1,130 @@
+// The cluster that all seeds share: its limits, its tokens, what its nodes have stored, and kills.
+import http from 'node:http';
+import path from 'node:path';
+import * as Y from 'yjs';
+import { Cluster, projectRoot } from '../support/cluster.mjs';
+import { sleep } from '../support/process.mjs';
+import { Issuer } from '../support/tokens.mjs';
+
+/** Lowered, so that small inputs cross them. The depth of values is no setting. */
+export const LIMITS = { documentBytes: 1 << 20, messageBytes: 128 << 10, publishPerS: 50, depth: 1_000 };
+/** The default of `ack` with three nodes. */
+export const ACK = 2;
+/** Nodes accept a token for this long after its `exp`. */
+const CLOCK_TOLERANCE_S = 60;
+const RELEASED = process.env.INKMESH_RELEASED_BIN ?? path.join(projectRoot, 'build/release/released/usr/bin/inkmesh');
+
+export class Nodes {
+  /** @param {{ released?: boolean }} options `released`: the program of 0.2.0, whose cluster file has no keys for documents */
+  static async start({ released = false } = {}) {
+    const cluster = await Cluster.create({ settings: { limits: { publish_per_s: LIMITS.publishPerS } } });
+    const nodes = new Nodes(cluster, await Issuer.create(cluster.folder), released);
+    cluster.settings.auth = { keys: `[${nodes.issuer.yaml}]` };
+    if (!released) {
+      Object.assign(cluster.settings.limits, { document: `${LIMITS.documentBytes >> 10}KiB`, document_message: `${LIMITS.messageBytes >> 10}KiB` });
+      cluster.settings.documents = '[{rooms: "board*", stateless: true, readers_present: true}]';
+    }
+    await cluster.writeConfig();
+    try {
+      for (const node of cluster.nodes) {
+        if (released) node.program = RELEASED;
+        node.start();
+      }
+      await nodes.#ready();
+    } catch (error) {
+      await nodes.stop();
+      throw error;
+    }
+    return nodes;
+  }
+
+  #agent = new http.Agent({ keepAlive: true, maxSockets: 16 });
+  #outage = null;
+  /** The index of the node that was killed and is not ready again. */
+  down = null;
+
+  constructor(cluster, issuer, released) {
+    this.cluster = cluster;
+    this.issuer = issuer;
+    this.released = released;
+    this.indexes = cluster.nodes.map((_, index) => index);
+    /** How often each node was killed. */
+    this.kills = cluster.nodes.map(() => 0);
+    this.readerToken = issuer.token({}, { rooms: { '*': 'read' }, ttl: 7 * 86_400 });
+  }
+
+  port(index) {
+    return this.cluster.nodes[index].port;
+  }
+
+  /** The node that a load balancer chooses instead of `index`. */
+  reachable(index) {
+    return index === this.down ? (index + 1) % this.indexes.length : index;
+  }
+
+  /** An `expiring` token is accepted for one to two seconds. A `foreign` one is for another room. */
+  token(kind, sub) {
+    if (kind === 'missing') return '';
+    const rooms = kind === 'foreign' ? { elsewhere: 'write' } : { '*': kind === 'read' ? 'read' : 'write' };
+    const ttl = { expired: -10 * CLOCK_TOLERANCE_S, expiring: 1 - CLOCK_TOLERANCE_S }[kind] ?? 3_600;
+    const token = this.issuer.token({}, { sub, rooms, ttl });
+    return kind === 'wrong' ? token.replace(/[^.]+$/, 'A'.repeat(43)) : token;
+  }
+
+  /** The document as a node has it; null if the node does not answer with it now. */
+  async document(index, room) {
+    const body = await this.#get(index, `/documents/${encodeURIComponent(room)}`);
+    if (body === null) return null;
+    const doc = new Y.Doc();
+    Y.applyUpdate(doc, body);
+    return doc;
+  }
+
+  #get(index, target) {
+    const headers = { authorization: `Bearer ${this.readerToken}` };
+    return new Promise((resolve) => {
+      const request = http.get({ host: '127.0.0.1', port: this.port(index), path: target, headers, agent: this.#agent }, (response) => {
+        const chunks = [];
+        response.on('data', (chunk) => chunks.push(chunk));
+        response.on('close', () => resolve(response.complete && response.statusCode === 200 ? Buffer.concat(chunks) : null));
+      });
+      request.on('error', () => resolve(null));
+    });
+  }
+
+  async #ready() {
+    await Promise.all(this.cluster.nodes.map((node) => node.ready()));
+  }
+
+  /** Resolves when no node is down. */
+  async whole() {
+    while (this.#outage) await this.#outage;
+  }
+
+  /**
+   * Sends SIGKILL before it returns, unless a node is down already. The node starts again when `meanwhile` has ended.
+   * @param {number} index
+   * @param {() => Promise<unknown>} meanwhile
+   */
+  async kill(index, meanwhile = () => sleep(200)) {
+    if (this.#outage) return;
+    const node = this.cluster.nodes[index];
+    this.down = index;
+    ++this.kills[index];
+    this.#outage = (async () => {
+      await node.kill();
+      await meanwhile();
+      node.start();
+      await this.#ready();
+      this.down = this.#outage = null;
+    })();
+    await this.#outage;
+  }
+
+  async stop() {
+    this.#agent.destroy();
+    // A node that is asked to stop would first wait for its clients.
+    await Promise.all(this.cluster.nodes.map((node) => node.child?.stop('SIGKILL')));
+    await this.cluster.stop();
+  }
+}
