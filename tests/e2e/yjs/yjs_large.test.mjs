@@ -30,7 +30,7 @@ describe('three nodes', () => {
   /** @type {Cluster} */
   let cluster;
   before(async () => {
-    cluster = await start(3);
+    cluster = await start(3, { document_message: '10MiB' });
   });
 
   it('people who leave them at once leave one copy of their board', async () => {
@@ -157,9 +157,9 @@ describe('one node', { concurrency: true }, () => {
   });
 
   it('a page that reads more than a message may have from its own storage while it connects goes on', async () => {
-    const cluster = await start(1);
+    const cluster = await start(1, { document_message: '1MiB' });
     const author = await new HocuspocusPerson(cluster, 0, 'cached').synced();
-    for (const name of ['a', 'b', 'c']) author.doc.getMap('images').set(name, new Uint8Array(randomBytes(3_600_000)));
+    for (const name of ['a', 'b', 'c']) author.doc.getMap('images').set(name, new Uint8Array(randomBytes(400_000)));
     await author.saved();
     const stored = Y.encodeStateAsUpdate(author.doc);
     const page = new Person(cluster, 0, 'cached', { roams: false });

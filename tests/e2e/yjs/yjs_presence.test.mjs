@@ -1,0 +1,161 @@
+// Names of people in a document of Yjs, and stateless messages, at two nodes.
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { Cluster } from '../support/cluster.mjs';
+import { until } from '../support/process.mjs';
+import { Issuer } from '../support/tokens.mjs';
+import { reloadAll } from '../support/waits.mjs';
+import { ALL_CLIENTS, HOCUSPOCUS, itWith, leave, openPage } from '../support/yjs_pages.mjs';
+
+const RULES = [
+  '{rooms: open-but-quiet}',
+  '{rooms: "open-*", stateless: true, readers_present: true}',
+  '{rooms: "writers-*", stateless: true}',
+];
+
+let cluster;
+let issuer;
+
+const token = (right) => issuer.token({}, { rooms: { '*': right } });
+
+/**
+ * A person whose client does not repeat its name every 15 s. So others get the name only through the nodes, and a test needs no time limit to
+ * show that they get it at once.
+ */
+function enter(client, at, room, name, right = 'write') {
+  const page = openPage(client, cluster.nodes[at], room, { name, token: token(right) });
+  clearInterval(page.provider.awareness._checkInterval);
+  return page.saved();
+}
+
+const sees = (page, names) => until(`the page shows "${names}"`, () => {
+  if (page.others() === names) return true;
+  throw new Error(`it shows "${page.others()}"`);
+});
+
+/** Resolves when `to` has got all names and stateless messages that the node of `writer` has got from `from` until now. */
+async function settle(from, writer, to) {
+  await from.roundTrip();
+  const mark = Math.random();
+  writer.provider.awareness.setLocalStateField('mark', mark);
+  await until('a later cursor', () => to.provider.awareness.getStates().get(writer.doc.clientID)?.mark === mark);
+}
+
+async function droppedStateless() {
+  const answer = await fetch(`${cluster.nodes[0].http}/status`, { headers: { authorization: `Bearer ${issuer.token({ '*': 'admin' })}` } });
+  return (await answer.json()).documents.dropped.stateless;
+}
+
+describe('people in a document', () => {
+  before(async () => {
+    cluster = await Cluster.create({ nodes: 2, settings: { documents: `[${RULES}]` } });
+    issuer = await Issuer.create(cluster.folder);
+    cluster.settings.auth = { keys: `[${issuer.yaml}]` };
+    await cluster.writeConfig();
+    for (const node of cluster.nodes) node.start();
+    await Promise.all(cluster.nodes.map((node) => node.ready()));
+  });
+  after(() => cluster?.stop());
+
+  describe('with rules that stay', { concurrency: true }, () => {
+    for (const [where, at] of [['the same', 0], ['another', 1]]) {
+      itWith(ALL_CLIENTS, `a person who returns to ${where} node sees everybody, and nobody loses sight of the others`, async (client) => {
+        const room = `return-${at}-${client}`;
+        const [page, ann, bob] = await Promise.all([
+          enter(client, 0, room, 'Cem'),
+          enter('y-websocket-3.1', 0, room, 'Ann'),
+          enter('provider-4.8', 1, room, 'Bob'),
+        ]);
+        ann.write('text');
+        await Promise.all([sees(page, 'Ann,Bob'), sees(ann, 'Bob,Cem'), sees(bob, 'Ann,Cem'), page.shows('text')]);
+        // Providers 2.15 and 3.4 report the others as gone when their connection ends, and send that on the next one.
+        const lost = [];
+        for (const [one, other] of [[ann, bob], [bob, ann]]) {
+          one.provider.awareness.on('change', ({ removed }) => lost.push(...removed.filter((id) => id === other.doc.clientID)));
+        }
+        for (const round of [1, 2]) {
+          page.moveTo(cluster.nodes[(at * round) % 2]);
+          page.breakConnection();
+          await until('the page notices', () => page.closes.length === round);
+          await page.saved();
+          await Promise.all([sees(page, 'Ann,Bob'), sees(ann, 'Bob,Cem'), sees(bob, 'Ann,Cem')]);
+        }
+        for (const one of [ann, bob]) await settle(page, page, one);
+        assert.deepEqual(lost, []);
+        leave(page, ann, bob);
+      });
+    }
+
+    itWith(ALL_CLIENTS, 'a reader is present where a rule asks for it', async (client) => {
+      const room = `open-${client}`;
+      const [reader, ...writers] = await Promise.all([
+        enter(client, 0, room, 'Reader', 'read'),
+        enter('provider-4.8', 0, room, 'Ann'),
+        enter('y-websocket-3.1', 1, room, 'Bob'),
+      ]);
+      await Promise.all([sees(writers[0], 'Bob,Reader'), sees(writers[1], 'Ann,Reader'), sees(reader, 'Ann,Bob')]);
+      reader.leave();
+      await Promise.all([sees(writers[0], 'Bob'), sees(writers[1], 'Ann')]);
+      leave(...writers);
+    });
+
+    itWith(['provider-3.4', 'provider-4.8'], 'elsewhere a person is present while it may write', async (client) => {
+      const room = `rights-${client}`;
+      const [page, ann] = await Promise.all([enter(client, 0, room, 'Cem', 'read'), enter('y-websocket-3.1', 1, room, 'Ann')]);
+      for (const [right, seen] of [['write', 'Cem'], ['read', ''], ['write', 'Cem']]) {
+        await page.enterAgain(token(right));
+        await Promise.all([sees(ann, seen), sees(page, 'Ann')]);
+      }
+      leave(page, ann);
+    });
+
+    itWith(HOCUSPOCUS, 'a stateless message reaches each provider in the room once, where a rule asks for it', async (client) => {
+      const room = `open-stateless-${client}`;
+      const providers = await Promise.all([
+        enter(client, 0, room, 'Ann', 'read'),
+        enter('provider-4.8', 0, room, 'Bob'),
+        enter(client, 1, room, 'Cem'),
+      ]);
+      const other = await enter('y-websocket-3.1', 1, room, 'Dan');
+      await Promise.all([sees(providers[0], 'Bob,Cem,Dan'), sees(other, 'Ann,Bob,Cem')]);
+      const texts = ['{"saved": true}', '{"saved": true}', '', '"quoted" \\ план 🖊\n', 'x'.repeat(32 << 10), 'last'];
+      for (const text of texts) providers[0].provider.sendStateless(text);
+      await until('the last message', () => providers.every((page) => page.stateless.includes('last')));
+      for (const page of providers) assert.deepEqual(page.stateless, texts);
+      assert.deepEqual(other.closes, []);
+      leave(...providers, other);
+    });
+  });
+
+  it('other stateless messages are dropped and counted', async () => {
+    for (const [room, right, text] of [
+      ['no-rule', 'write', 'hello'],
+      ['open-but-quiet', 'write', 'hello'],
+      ['writers-only', 'read', 'hello'],
+      ['open-long', 'write', 'x'.repeat((32 << 10) + 1)],
+    ]) {
+      const [sender, ann] = await Promise.all([enter('provider-4.8', 0, room, 'Cem', right), enter('provider-4.8', 0, room, 'Ann')]);
+      const dropped = await droppedStateless();
+      sender.provider.sendStateless(text);
+      await until(`the count for ${room}`, async () => (await droppedStateless()) === dropped + 1);
+      await settle(sender, ann, sender);
+      await ann.roundTrip();
+      assert.deepEqual([ann.stateless, sender.stateless, sender.closes], [[], [], []], room);
+      leave(sender, ann);
+    }
+  });
+
+  it('a rule that comes and goes by reload applies to the readers who are there', async () => {
+    const [ann, bob] = await Promise.all([enter('provider-4.8', 0, 'later', 'Ann'), enter('provider-4.8', 1, 'later', 'Bob')]);
+    const readers = await Promise.all(ALL_CLIENTS.map((client) => enter(client, 0, 'later', client, 'read')));
+    for (const reader of readers) await settle(reader, ann, bob);
+    assert.equal(bob.others(), 'Ann');
+    for (const [rules, seen] of [[[...RULES, '{rooms: later, readers_present: true}'], `Ann,${ALL_CLIENTS}`], [RULES, 'Ann']]) {
+      cluster.settings.documents = `[${rules}]`;
+      await cluster.writeConfig();
+      await reloadAll(cluster.nodes);
+      await sees(bob, seen);
+    }
+    leave(ann, bob, ...readers);
+  });
+});

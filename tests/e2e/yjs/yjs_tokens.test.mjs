@@ -1,0 +1,268 @@
+// Tokens of Yjs clients that are late, refused or replaced, and rights that change. A client is never synced without the document, and its
+// edits arrive as soon as it may write.
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { after, before, describe, it } from 'node:test';
+import WebSocket from 'ws';
+import { Cluster } from '../support/cluster.mjs';
+import { sleep, until } from '../support/process.mjs';
+import { Issuer } from '../support/tokens.mjs';
+import { reloadAll } from '../support/waits.mjs';
+import { ALL_CLIENTS, HOCUSPOCUS, Y_WEBSOCKET, itWith, leave, openPage, sharedSocket } from '../support/yjs_pages.mjs';
+
+/** The releases that have `sendToken()`. */
+const RENEWING = ['provider-3.4', 'provider-4.8'];
+
+let cluster;
+let node;
+let issuer;
+
+const token = (right, claims) => issuer.token({}, { rooms: { '*': right }, ...claims });
+const expired = () => token('write', { ttl: -120 });
+const bearer = (text) => ({ headers: { authorization: `Bearer ${text}` } });
+
+/** A writer who has saved "plan" in the room. */
+async function ownerOf(room) {
+  const owner = openPage('provider-4.8', node, room, { token: token('write', { sub: 'owner' }) });
+  await owner.saved();
+  owner.write('plan');
+  return owner.saved();
+}
+
+/** The page gets the document, was never synced or saved without it, and edits go both ways. */
+async function assertTakesPart(page, owner) {
+  await page.saved();
+  assert.deepEqual(page.claims.filter((text) => !text.includes('plan')), []);
+  await owner.shows(page.text.toString());
+  owner.write(' from the owner');
+  await page.shows(owner.text.toString());
+  page.write(' from the page');
+  await owner.shows(page.text.toString());
+  await page.saved();
+  leave(page, owner);
+}
+
+/** The node has answered all that the page has sent, if the page has got an edit that the owner made afterwards. */
+async function settle(page, owner) {
+  await page.roundTrip();
+  const mark = Math.random();
+  owner.values.set('mark', mark);
+  await owner.saved();
+  await until('a later edit of the owner', () => page.values.get('mark') === mark);
+}
+
+/** A message for Hocuspocus begins with the length of its room's name, and the name. */
+function isSyncStep1(client, data) {
+  const bytes = new Uint8Array(data);
+  const start = HOCUSPOCUS.includes(client) ? 1 + bytes[0] : 0;
+  return bytes[start] === 0 && bytes[start + 1] === 0;
+}
+
+async function setAuth(settings) {
+  cluster.settings.auth = { keys: `[${issuer.yaml}]`, ...settings };
+  await cluster.writeConfig();
+  if (node.running) await reloadAll([node]);
+}
+
+describe('tokens of Yjs clients', () => {
+  before(async () => {
+    cluster = await Cluster.create({ nodes: 1 });
+    [node] = cluster.nodes;
+    issuer = await Issuer.create(cluster.folder);
+    await setAuth({});
+    node.start();
+    await node.ready();
+  });
+  after(() => cluster?.stop());
+
+  describe('in a cluster without anonymous clients', { concurrency: true }, () => {
+    for (const [kind, first, reason] of [
+      ['an expired', expired, /expired/],
+      ['a wrong', () => 'wrong', /token/i],
+      ['no', () => undefined, /token/i],
+      ["another room's", () => issuer.token({}, { rooms: { other: 'write' } }), /may not read/],
+    ]) {
+      itWith(HOCUSPOCUS, `a page that starts with ${kind} token gets the whole document with the next one`, async (client) => {
+        const room = `${kind} ${client}`;
+        const owner = await ownerOf(room);
+        const page = openPage(client, node, room, { token: first() });
+        await page.refused(reason);
+        await page.roundTrip();
+        assert.deepEqual(page.claims, []);
+        await page.enterAgain(token('write'));
+        await assertTakesPart(page, owner);
+        assert.deepEqual(page.closes, []);
+      });
+    }
+
+    itWith(RENEWING, 'a page answers the refusal of its expired token at once with sendToken()', async (client) => {
+      const owner = await ownerOf(`at once ${client}`);
+      const page = openPage(client, node, `at once ${client}`, { token: expired() });
+      page.provider.on('authenticationFailed', () => page.enterAgain(token('write')));
+      await assertTakesPart(page, owner);
+    });
+
+    itWith(ALL_CLIENTS, 'what was typed while the token had expired arrives with the next one', async (client) => {
+      const room = `meanwhile-${client}`;
+      const owner = await ownerOf(room);
+      const page = openPage(client, node, room, { token: expired() });
+      await until('the page is told', () => page.refusals.length > 0 || page.closes.some(({ code }) => code === 4501));
+      page.write('typed');
+      await page.enterAgain(token('write'));
+      await until('its text', () => owner.text.toString().includes('typed'));
+      await assertTakesPart(page, owner);
+    });
+
+    for (const [kind, edit, result] of [
+      ['an insertion', (page) => page.write('!'), 'plan! more'],
+      ['a deletion', (page) => page.text.delete(0, 1), 'lan more'],
+    ]) {
+      itWith(RENEWING, `${kind} of a reader is not saved, and arrives with its later text when it may write`, async (client) => {
+        const room = `${kind} ${client}`;
+        const owner = await ownerOf(room);
+        const page = await openPage(client, node, room, { token: token('read') }).saved();
+        edit(page);
+        await settle(page, owner);
+        assert.equal(page.provider.unsyncedChanges, 1);
+        assert.equal(owner.text.toString(), 'plan');
+        await page.enterAgain(token('write'));
+        page.write(' more');
+        await page.saved();
+        await owner.shows(result);
+        leave(page, owner);
+      });
+    }
+
+    itWith(RENEWING, 'a writer that may only read for a while loses nothing', async (client) => {
+      const owner = await ownerOf(`for a while ${client}`);
+      const page = await openPage(client, node, `for a while ${client}`, { token: token('write') }).saved();
+      page.write(' 1');
+      await page.enterAgain(token('read'));
+      page.write(' 2');
+      await settle(page, owner);
+      assert.ok(page.provider.unsyncedChanges > 0);
+      await owner.shows('plan 1');
+      await page.enterAgain(token('write'));
+      await owner.shows('plan 1 2');
+      await assertTakesPart(page, owner);
+    });
+
+    itWith(['provider-2.15', ...Y_WEBSOCKET], 'a reader learns that its edits are dropped, and brings them as a writer', async (client) => {
+      const room = `reader-${client}`;
+      const owner = await ownerOf(room);
+      const page = await openPage(client, node, room, { token: token('read') }).saved();
+      for (const letter of '12') page.write(letter);
+      await settle(page, owner);
+      if (Y_WEBSOCKET.includes(client)) assert.equal(page.denials, 1);
+      else assert.equal(page.provider.unsyncedChanges, 2);
+      assert.equal(owner.text.toString(), 'plan');
+      await page.enterAgain(token('write'));
+      await owner.shows('plan12');
+      await assertTakesPart(page, owner);
+    });
+
+    // bench/goals/late_tokens.mjs waits for the limit of 60 s.
+    itWith(HOCUSPOCUS, 'a token function may take 6 s', async (client) => {
+      const owner = await ownerOf(`slow ${client}`);
+      const page = openPage(client, node, `slow ${client}`, { token: () => sleep(6_000).then(() => token('write')) });
+      await assertTakesPart(page, owner);
+      assert.deepEqual(page.closes, []);
+    });
+
+    itWith(HOCUSPOCUS, 'the first document of a shared socket may come after 8 s', async (client) => {
+      const owner = await ownerOf(`late ${client}`);
+      const socket = sharedSocket(client, node);
+      const first = socket.webSocket;
+      await sleep(8_000);
+      await assertTakesPart(openPage(client, node, `late ${client}`, { socket, token: token('write') }), owner);
+      assert.ok(socket.webSocket === first, 'it is the first connection');
+    });
+
+    // React does this in its strict mode.
+    for (const [kind, tokenOf] of [['at hand', () => token('write')], ['fetched', () => () => sleep(50).then(() => token('write'))]]) {
+      itWith(HOCUSPOCUS, `a provider is created, destroyed and created again while its socket connects, token ${kind}`, async (client) => {
+        const room = `strict ${kind} ${client}`;
+        const owner = await ownerOf(room);
+        const socket = sharedSocket(client, node);
+        openPage(client, node, room, { socket, token: tokenOf(), name: 'first' }).leave();
+        const page = await openPage(client, node, room, { socket, token: tokenOf(), name: 'second' }).saved();
+        await until('only the second one is present', () => owner.others() === 'second');
+        await assertTakesPart(page, owner);
+      });
+    }
+
+    itWith(ALL_CLIENTS, 'a back end sends its token as Authorization: Bearer', async (client) => {
+      const owner = await ownerOf(`header-${client}`);
+      await assertTakesPart(openPage(client, node, `header-${client}`, { ws: bearer(token('write')) }), owner);
+    });
+
+    itWith(ALL_CLIENTS, 'a token in the header is checked, and gives way to the one of the client', async (client) => {
+      const room = `two-${client}`;
+      const owner = await ownerOf(room);
+      const stranger = openPage(client, node, room, { ws: bearer('wrong') });
+      await stranger.refused(/token/i);
+      stranger.leave();
+      await assertTakesPart(openPage(client, node, room, { ws: bearer('wrong'), token: token('write') }), owner);
+    });
+
+    it('the header also serves a client of drawings', async () => {
+      const socket = new WebSocket(node.ws, 'inkmesh.v1', bearer(issuer.token({ drawing: 'write' })));
+      await once(socket, 'open');
+      socket.send(JSON.stringify({ type: 'hello' }));
+      const [answer] = await once(socket, 'message');
+      socket.terminate();
+      assert.equal(JSON.parse(answer).type, 'welcome', String(answer));
+    });
+  });
+
+  describe('after a reload', () => {
+    /** A page with each client, in a room of its own with an owner. */
+    const openAll = (name, settings) => Promise.all(ALL_CLIENTS.map(async (client) => {
+      const owner = await ownerOf(`${name}-${client}`);
+      return { client, owner, page: await openPage(client, node, `${name}-${client}`, settings).saved() };
+    }));
+
+    it('edits of anonymous clients are kept back while they may only read, and arrive when they may write', async () => {
+      await setAuth({ anonymous: '{"yjs:open*": write}' });
+      const rooms = await openAll('open');
+      // A node asks a client for its state when it changes its rights.
+      const asked = new Set();
+      for (const { client, page } of rooms) page.webSocket.on('message', (data) => isSyncStep1(client, data) && asked.add(client));
+      await setAuth({ anonymous: '{"yjs:open*": read}' });
+      await until('all clients are asked', () => asked.size === rooms.length);
+      await Promise.all(rooms.map(async ({ client, owner, page }) => {
+        page.write(' typed');
+        await settle(page, owner);
+        assert.equal(owner.text.toString(), 'plan', client);
+        assert.ok(Y_WEBSOCKET.includes(client) ? page.denials === 1 : page.provider.unsyncedChanges > 0, client);
+      }));
+      await setAuth({ anonymous: '{"yjs:open*": write}' });
+      await Promise.all(rooms.map(async ({ client, owner, page }) => {
+        await owner.shows('plan typed');
+        assert.deepEqual(page.closes, [], client);
+        await assertTakesPart(page, owner);
+      }));
+    });
+
+    it('clients with a revoked token are told, get nothing more, and catch up with another token', async () => {
+      const rooms = await openAll('revoked', { token: token('write', { jti: 'lost' }) });
+      await setAuth({ revoked: '[{jti: lost}]' });
+      await Promise.all(rooms.map(async ({ client, owner, page }) => {
+        await page.refused(/revoked/);
+        owner.write(' secret');
+        await owner.saved();
+        if (HOCUSPOCUS.includes(client)) await page.roundTrip();
+        assert.equal(page.text.toString(), 'plan', client);
+        await page.enterAgain(token('write'));
+        await page.shows('plan secret');
+        await assertTakesPart(page, owner);
+      }));
+    });
+
+    it("a proxy's own token in the header does not lock anonymous clients out", async () => {
+      await setAuth({ anonymous: '{"yjs:open*": write}' });
+      const rooms = await openAll('open-proxy', { ws: bearer('of.another.service') });
+      await Promise.all(rooms.map(({ owner, page }) => assertTakesPart(page, owner)));
+    });
+  });
+});
