@@ -15,7 +15,7 @@ constexpr MonotonicMs kEmptyWaitMs = 15'000;
 /// A node that cannot subscribe yet, because it starts, tries again for so long.
 constexpr MonotonicMs kSubscribeMs = 10'000;
 constexpr MonotonicMs kWakeMs = 500;
-/// A merge or an upload keeps a document without people open for at most this much longer.
+/// A merge keeps a document without people open for at most this much longer.
 constexpr MonotonicMs kFinishMs = 60'000;
 /// About the memory of an open document without its content.
 constexpr std::size_t kOpenBytes = 3'000;
@@ -220,7 +220,7 @@ bool Document::advance(bool has_uploads) {
   }
   context_.due.set(conn_, std::min({subscribe_ms_, wake_ms_, now_ms < close_ms_ ? close_ms_ : now_ms + kWakeMs}));
   if (now_ms < close_ms_) return true;
-  return (has_uploads || worker_.is_busy() || !merger_.is_idle()) && now_ms < close_ms_ + kFinishMs;
+  return has_uploads || ((worker_.is_busy() || !merger_.is_idle()) && now_ms < close_ms_ + kFinishMs);
 }
 
 std::optional<bool> Document::is_nearly_full() const {

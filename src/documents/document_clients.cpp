@@ -31,8 +31,8 @@ DocumentClient::DocumentClient(DocumentContext& context, const server::OfNewcome
       share(first.share),
       dialect(first.dialect),
       alone_(std::make_shared<const std::vector<ConnId>>(1, conn)),
-      held_bodies_(context, share),
-      held_for_people_(context, share),
+      held_bodies_(context.for_messages, share),
+      held_for_people_(context.for_people, share),
       sent_ms_(context.now_ms) {}
 
 DocumentClient& DocumentClients::open(const server::OfNewcomer& request) {

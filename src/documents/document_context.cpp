@@ -30,11 +30,11 @@ bool DocumentContext::may_be_behind() const {
 bool HeldBytes::set(std::size_t bytes, std::uint64_t all) {
   if (bytes < kCountedBytesMin) bytes = 0;
   if (bytes > bytes_) {
-    if (!context_.held.hold(share_, bytes - bytes_, all)) return false;
+    if (!pool_.shares.hold(share_, bytes - bytes_, all)) return false;
   } else {
-    context_.held.release(share_, bytes_ - bytes);
+    pool_.shares.release(share_, bytes_ - bytes);
   }
-  context_.held_bytes += bytes - std::exchange(bytes_, bytes);
+  pool_.bytes += bytes - std::exchange(bytes_, bytes);
   return true;
 }
 

@@ -27,6 +27,13 @@ inline SharedBytes share_bytes(std::string&& bytes) {
   return std::make_shared<const std::string>(std::move(bytes));
 }
 
+/// Memory that clients make the node hold, see HeldBytes.
+struct HeldPool {
+  server::ByteShares shares;
+  std::uint64_t bytes = 0;
+  std::uint64_t bytes_max = UINT64_MAX;
+};
+
 struct DocumentContext {
   DocumentContext(ClientName its_name, const DocumentSizes& its_sizes);
 
@@ -53,9 +60,8 @@ struct DocumentContext {
   std::uint64_t merges = 0;
 
   std::uint64_t documents_bytes = 0;  ///< see CountedBytes
-  server::ByteShares held;            ///< see HeldBytes
-  std::uint64_t held_bytes = 0;
-  std::uint64_t held_bytes_max = UINT64_MAX;
+  HeldPool for_messages;              ///< long ones, in both directions
+  HeldPool for_people;                ///< what is known of each one
 };
 
 /// A part of the memory of open documents, for as long as this object exists.
@@ -88,7 +94,7 @@ class HeldBytes {
   static constexpr std::size_t kCountedBytesMin = std::size_t{64} << 10;
 
   /// `share`: see ConnOpened.
-  HeldBytes(DocumentContext& context, std::uint64_t share) : context_(context), share_(share) {}
+  HeldBytes(HeldPool& pool, std::uint64_t share) : pool_(pool), share_(share) {}
   ~HeldBytes() {
     static_cast<void>(set(0));
   }
@@ -97,17 +103,17 @@ class HeldBytes {
 
   /// False: the address holds too much, and nothing has changed.
   [[nodiscard]] bool set(std::size_t bytes) {
-    return set(bytes, context_.held_bytes_max);
+    return set(bytes, pool_.bytes_max);
   }
   /// The same, but any size is taken while nobody else holds anything. So a message or document within its limit is not refused forever.
   [[nodiscard]] bool set_for_messages(std::size_t bytes) {
-    return set(bytes, context_.held_bytes == bytes_ ? UINT64_MAX : context_.held_bytes_max);
+    return set(bytes, pool_.bytes == bytes_ ? UINT64_MAX : pool_.bytes_max);
   }
 
  private:
   bool set(std::size_t bytes, std::uint64_t all);
 
-  DocumentContext& context_;
+  HeldPool& pool_;
   const std::uint64_t share_;
   std::size_t bytes_ = 0;
 };

@@ -98,13 +98,28 @@ std::size_t DocumentPresence::tell(Seat& seat) {
   return bytes;
 }
 
-void DocumentPresence::ask_if_absent(const Seat& seat) {
-  if (seat.sender_.own && !awareness_.is_present(*seat.sender_.own)) clients_.send(seat.to_, told::AwarenessWanted{});
+void DocumentPresence::ask_if_absent(Seat& seat) {
+  // The node may have dropped the entry of a Hocuspocus client unseen. It is the first one in the answer.
+  if (!seat.sender_.own && seat.to_.client.dialect == server::Dialect::hocuspocus) {
+    seat.sender_.is_new = true;
+    seat.own_by_ms_ = context_.now_ms + kOwnEntryMs;
+  } else if (!seat.sender_.own || awareness_.is_present(*seat.sender_.own)) {
+    return;
+  }
+  clients_.send(seat.to_, told::AwarenessWanted{});
 }
 
-void DocumentPresence::take(Seat& seat, const yjs::AwarenessEntries& entries) {
-  apply(seat, awareness_.take(seat.sender_, entries, context_.now_ms));
+void DocumentPresence::ask_if_doubtful(Seat& seat) {
+  if (std::exchange(seat.is_doubtful_, false)) clients_.send(seat.to_, told::AwarenessWanted{});
+}
+
+bool DocumentPresence::take(Seat& seat, const yjs::AwarenessEntries& entries) {
+  const yjs::Awareness::Changes changes = awareness_.take(seat.sender_, entries, context_.now_ms);
+  seat.has_returned_ = seat.has_returned_ || changes.has_returned;
+  apply(seat, changes);
   if (seat.presence_ != nullptr && seat.told_ == 0) listen(seat);
+  seat.is_doubtful_ = seat.is_doubtful_ || changes.may_be_old;
+  return !changes.may_be_old;
 }
 
 void DocumentPresence::apply(const Seat& seat, const yjs::Awareness::Changes& changes) {
@@ -141,12 +156,13 @@ void DocumentPresence::plan_renewal() {
   context_.due.set(conn_, renew_ms_);
 }
 
-/// A client without room has not been told the last change, and renews its entry by itself.
+/// A client without room has not been told the last change, and renews its entry by itself. One that has not answered yet causes a renewal when it does.
 void DocumentPresence::renew_own() {
   renew_ms_ = kNoDeadline;
   renewed_ms_ = context_.now_ms;
   for (const Seat* const seat : seats_) {
-    if (clients_.has_room(seat->to_)) apply(*seat, awareness_.renew(seat->sender_, context_.now_ms));
+    const bool may_have_queue = !seat->has_answered_ && seat->to_.client.dialect == server::Dialect::hocuspocus;
+    if (!may_have_queue && clients_.has_room(seat->to_)) apply(*seat, awareness_.renew(seat->sender_, context_.now_ms));
   }
 }
 

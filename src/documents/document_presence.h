@@ -31,6 +31,11 @@ class Seat : public FairQueue::Member {
   /// The client has answered the node. All that it sends from now on may be an echo.
   void on_sync_answer() {
     sender_.is_new = false;
+    has_answered_ = true;
+  }
+  /// True if its entry was known from another connection.
+  bool has_returned() const {
+    return has_returned_;
   }
   /// Entries that are not passed on. They tell which one to ask for later.
   void overhear(const yjs::AwarenessEntries& entries);
@@ -44,6 +49,9 @@ class Seat : public FairQueue::Member {
   DocumentPresence* presence_ = nullptr;  ///< null: it is told nothing
   std::uint64_t told_ = 0;                ///< the last change of awareness that it knows
   MonotonicMs own_by_ms_ = 0;             ///< until when its own entry is awaited
+  bool has_answered_ = false;
+  bool has_returned_ = false;
+  bool is_doubtful_ = false;  ///< see DocumentPresence::take()
 };
 
 /// The people of all documents who are to be told about awareness. Each change costs a write for each person. While there are too many, a
@@ -87,10 +95,13 @@ class DocumentPresence {
   void repeat(Seat& seat);
   /// The person may have seen the others before, and so ignores their present clocks: all nodes renew the entries of their people.
   void renew_all();
-  /// Asks the client for its entry, if it has had one that is not present.
-  void ask_if_absent(const Seat& seat);
+  /// Asks the client for its entry, unless that is present, or the client has none.
+  void ask_if_absent(Seat& seat);
+  /// The same if take() has returned false since the last call.
+  void ask_if_doubtful(Seat& seat);
 
-  void take(Seat& seat, const yjs::AwarenessEntries& entries);
+  /// False: the client's own entry may be an old one from its queue.
+  bool take(Seat& seat, const yjs::AwarenessEntries& entries);
   /// Sends the text to all Hocuspocus clients in the room.
   void broadcast(const std::string& text);
 

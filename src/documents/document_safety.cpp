@@ -12,6 +12,8 @@ constexpr std::size_t kOpenBarriersMax = 64;
 void DocumentSafety::add(const StrokePtr& stroke) {
   // Gaps, and strokes that only remove, have nothing to lose.
   if (stroke->data.empty() || !has_op(*stroke)) return;
+  // A document that loads its updates again gets all strokes once more.
+  if (stroke->seq <= visible_.at(stroke->origin)) return;
   visible_.raise(stroke->origin, stroke->seq);
   if (safe_.at(stroke->origin) < stroke->seq) last_[stroke->origin] = stroke;
 }

@@ -16,7 +16,7 @@ namespace {
 constexpr std::size_t kTurnBytes = std::size_t{1} << 20;
 /// What a look at a document counts there.
 constexpr std::size_t kLookBytes = 2'000;
-/// The least for long messages of all clients.
+/// The least for a HeldPool.
 constexpr std::uint64_t kHeldBytesMin = std::uint64_t{32} << 20;
 /// The least that one connection may have unsent.
 constexpr std::size_t kWindowBytesMin = std::size_t{4} << 10;
@@ -187,7 +187,8 @@ void Documents::apply(DocumentSettings settings) {
 void Documents::set_memory(std::uint64_t free_bytes, std::uint64_t documents_bytes) {
   parts_->clients.set_window(
       std::clamp<std::uint64_t>(free_bytes / 1000, kWindowBytesMin, parts_->context.settings.limits.outbox_bytes));
-  parts_->context.held_bytes_max = std::max(free_bytes / 4, kHeldBytesMin);
+  parts_->context.for_messages.bytes_max = std::max(free_bytes / 4, kHeldBytesMin);
+  parts_->context.for_people.bytes_max = std::max(free_bytes / 8, kHeldBytesMin);
   parts_->documents.shrink_to(documents_bytes);
 }
 

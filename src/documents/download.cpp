@@ -36,12 +36,18 @@ void Download::request(std::shared_ptr<const yjs::StateVector> vector, bool will
   if (!lacks_ || lacks_->arrived != 0 || *lacks_->vector != *vector)
     set_lacks(DocumentContent::Position{std::move(vector), 0});
   known_ = nullptr;
+  own_.clear();
   if (!std::exchange(is_requested_, true)) answer_ms_ = will_answer ? context_.now_ms + kAnswerMs : 0;
 }
 
 void Download::on_answer(const yjs::Deletions& deletions) {
   answer_ms_ = 0;
   if (is_requested_) known_ = std::make_shared<const yjs::Deletions>(deletions);
+}
+
+void Download::on_own_edit(const yjs::Outline& edit) {
+  if (edit.inserted.size() != 1) return;  // an edit that a person has just made is one range
+  own_ = {{edit.inserted.front().first.client, edit.inserted.front().end}};
 }
 
 void Download::fall_behind(const DocumentContent& content) {
@@ -86,7 +92,7 @@ void Download::serve(Document& document) {
 /// False: the copy for newcomers is of no use.
 bool Download::send_copy(const Document& document) {
   const std::optional<Document::Copy>& copy = document.copy();
-  if (!copy || !lacks_->vector->empty() || lacks_->arrived != 0) return false;
+  if (!copy || !lacks_all()) return false;
   if (to_.client.dialect == server::Dialect::request) return false;
   if (document.content().after(copy->position).work() > kSinceBytesMax) return false;
   send(document, *copy, true);
@@ -98,8 +104,10 @@ void Download::combine(Document& document) {
   const std::size_t work = updates.work();
   clients_.charge(to_.client, work);
   const bool is_request = to_.client.dialect == server::Dialect::request;
-  const bool is_copy = !is_request && lacks_->vector->empty() && lacks_->arrived == 0;
-  const yjs::Selection selection{lacks_->vector, is_copy ? nullptr : known_, document.rule().keep_deleted};
+  const bool is_copy = !is_request && lacks_all();
+  const yjs::Selection selection{
+      own_.empty() ? lacks_->vector : std::make_shared<const yjs::StateVector>(yjs::united(*lacks_->vector, own_)),
+      is_copy ? nullptr : known_, document.rule().keep_deleted};
   const yjs::PieceSize size = is_request ? yjs::PieceSize() : piece_size(updates, context_.sizes.piece_bytes);
   job_ = std::make_shared<bool>();
   document.worker().run(to_.client.share, work,

@@ -26,6 +26,8 @@ class Download {
   void request(std::shared_ptr<const yjs::StateVector> vector, bool will_answer);
   /// The client's sync step 2 has these deletions.
   void on_answer(const yjs::Deletions& deletions);
+  /// The client has made these insertions. It would take them for confirmed if it got them back.
+  void on_own_edit(const yjs::Outline& edit);
   /// The client is not sent what is added to this content from now on.
   void fall_behind(const DocumentContent& content);
   /// The person leaves the document, and may come back when it has been closed and opened again.
@@ -45,6 +47,9 @@ class Download {
   std::size_t memory_bytes() const;
 
  private:
+  bool lacks_all() const {
+    return lacks_->vector->empty() && lacks_->arrived == 0 && own_.empty();
+  }
   bool awaits_deletions(const Document& document) const;
   bool send_copy(const Document& document);
   void combine(Document& document);
@@ -58,6 +63,7 @@ class Download {
   std::optional<DocumentContent::Position> lacks_;  ///< all past this
   std::shared_ptr<bool> job_;                       ///< a job's result counts while this exists
   yjs::SharedDeletions known_;                      ///< that the client has, until it is current. May be null
+  yjs::StateVector own_;                            ///< the end of its last own edit since its request, if there is one
   bool is_requested_ = false;
   MonotonicMs answer_ms_ = 0;  ///< until when its sync step 2 is worth waiting for
 };

@@ -20,6 +20,7 @@ constexpr std::size_t kServeBytes = 1'000;
 constexpr std::size_t kStoredWholeBytesMax = 1'000;
 /// What nodes of 0.2.0 read as one update, and what merges can work with.
 constexpr yjs::PieceSize kStoredPiece{std::size_t{16} << 20, yjs::kPartsMax / 2};
+constexpr std::size_t kUnitedClientsMax = 10'000;
 /// About the memory that a range of clocks takes in an open document.
 constexpr std::size_t kStoredRangeBytes = 64;
 
@@ -82,6 +83,9 @@ void Person::take(const server::TokenExpired& /*expired*/) {
 }
 
 void Person::take(const server::CloseDocument& /*close*/) {
+  // A provider that goes on under this name may have another Y.Doc.
+  download_.request(std::make_shared<const yjs::StateVector>(), false);
+  disown_uploads();
   if (state_ == State::outside || is_greeted_) return exit(false);
   state_ = State::closing;
   update_presence();
@@ -111,25 +115,32 @@ void Person::exit(bool may_return) {
   if (std::exchange(state_, State::outside) == State::outside) return;
   Document& document = *std::exchange(document_, nullptr);
   if (is_listening_ || !download_.is_current()) download_.detach(document.content());
-  receipts_.forget_pending();
+  disown_uploads();
   unstored_ = {};
   if (!is_request()) document.presence().leave(seat_, may_return);
   is_listening_ = is_present_ = has_met_ = is_warned_ = false;
   document.leave(*this);
 }
 
+/// Edits that are on their way are stored all the same. The next exchange finds out whether they were.
+void Person::disown_uploads() {
+  if (author_ != nullptr) std::exchange(author_, nullptr)->person = 0;
+  receipts_.forget_pending();
+}
+
 // ---- sync steps and edits -------------------------------------------------------------------------------------------
 
 void Person::take(server::SyncRequest&& request) {
   const bool is_repeated = std::exchange(has_requested_, true) && is_hocuspocus();
-  if (is_repeated && may_send_old_ && vector_ != nullptr) {
-    // Only one of the two has set the client's counter, and tells what it has now.
-    uncounted_ = std::make_shared<const yjs::StateVector>(yjs::united(*uncounted_, request.vector));
-    vector_ = std::make_shared<const yjs::StateVector>(yjs::common_part(*vector_, request.vector));
-  } else {
-    vector_ = std::make_shared<const yjs::StateVector>(std::move(request.vector));
-    if (is_hocuspocus()) uncounted_ = vector_;
+  // Of several without an answer between them, any one may have set the client's counter, and tell what it has now.
+  const auto vector = std::make_shared<const yjs::StateVector>(std::move(request.vector));
+  const bool is_one_of_several = is_repeated && vector_ != nullptr;
+  if (is_one_of_several && may_send_old_ && uncounted_->size() < kUnitedClientsMax) {
+    uncounted_ = std::make_shared<const yjs::StateVector>(yjs::united(*uncounted_, *vector));
+  } else if (is_hocuspocus()) {
+    uncounted_ = vector;
   }
+  vector_ = is_one_of_several ? std::make_shared<const yjs::StateVector>(yjs::common_part(*vector_, *vector)) : vector;
   // It may be another provider than before, or one that has not sent its last edits.
   if (is_repeated) {
     seat_.on_restart();
@@ -179,16 +190,18 @@ void Person::take(const server::EditRequest& edit) {
   // A step 2 leaves out what the node has, which may be edits of this client.
   const bool has_more = edit.is_step2 && !is_request() && (!is_blank() || receipts_.owed() > 1);
   if (has_more || overlaps(outline, document_->content().summary())) pending.barrier = document_->safety().barrier();
-  if (to_.client.dialect == server::Dialect::y_websocket)
+  if (to_.client.dialect == server::Dialect::y_websocket) {
     pending.echo = edit.is_step2 ? echo_of_step2(outline) : Echo(edit.update);
+    if (!edit.is_step2) download_.on_own_edit(outline);
+  }
   const bool awaits_upload = pending.ticket != 0;
   receipts_.expect(std::move(pending));
   if (edit.is_step2) {
     unstored_ = {};
-    on_step2(outline);
-  } else if (!awaits_upload) {
-    confirm();
+    return on_step2(outline);
   }
+  if (!awaits_upload) confirm();
+  count_memory();
 }
 
 /// Sets the ticket, unless the update has no news. False: the person has been rejected.
@@ -209,8 +222,8 @@ bool Person::upload(const server::EditRequest& edit, Receipts::Pending& pending)
   }
   document_->on_edit();
   if (author_ == nullptr)
-    author_ =
-        std::make_shared<Uploads::Author>(Uploads::Author{to_.id, to_.client.name + '-' + std::to_string(to_.id)});
+    author_ = std::make_shared<Uploads::Author>(
+        Uploads::Author{to_.id, to_.client.name + '-' + std::to_string(++context_.last_id)});
   for (const SharedBytes& piece : pieces) {
     const auto ticket = uploads_.add(to_.client, {author_, document_->conn(), document_->channel(), user_, piece});
     if (!ticket) {
@@ -261,7 +274,7 @@ void Person::take(const server::DroppedEdit& edit) {
   ++context_.dropped.read_only;
   if (is_hocuspocus()) is_warned_ = false;
   count_memory();
-  confirm();
+  wake();
 }
 
 /// The node has got all that the client has, or knows what it has not got.
@@ -294,7 +307,7 @@ void Person::take(const Uploads::Outcome& outcome) {
 void Person::take(const server::AwarenessChange& change) {
   if (!is_present_) return seat_.overhear(change.entries);
   context_.dropped.awareness += change.left_out;
-  document_->presence().take(seat_, change.entries);
+  if (!document_->presence().take(seat_, change.entries)) document_->wake_later();
 }
 
 void Person::take(const server::AwarenessRequest& /*request*/) {
@@ -319,7 +332,7 @@ void Person::update_presence() {
 /// may have been here before, unless it has nothing of a document that has something.
 void Person::meet_others() {
   if (is_present_) document_->presence().ask_if_absent(seat_);
-  const bool is_newcomer = is_blank() && !document_->content().empty();
+  const bool is_newcomer = is_blank() && !document_->content().empty() && !seat_.has_returned();
   if (!std::exchange(has_met_, true) && !is_newcomer) document_->presence().renew_all();
 }
 
@@ -347,6 +360,7 @@ void Person::serve() {
   if (!is_greeted_) greet();
   if (state_ == State::closing) return exit(false);
   update_presence();
+  if (is_present_ && state_ != State::exchanging) document_->presence().ask_if_doubtful(seat_);
   if (is_listening_ && !document_->presence().listen(seat_)) document_->wake_later();
   download_.serve(*document_);
   confirm();
@@ -364,7 +378,12 @@ void Person::greet() {
 bool Person::has_unstored_edits() {
   if (unstored_.empty()) return false;
   if (!document_->is_loaded()) return true;
+  const bool was_busy = document_->worker().is_busy();
+  const std::size_t served_before = context_.served_bytes;
   const UnstoredEdits::Verdict verdict = unstored_.review(*document_, to_.client.share);
+  const bool has_started_job = verdict == UnstoredEdits::Verdict::unknown && !was_busy && document_->worker().is_busy();
+  clients_.charge(to_.client,
+                  has_started_job ? document_->content().stored_bytes() : context_.served_bytes - served_before);
   if (verdict == UnstoredEdits::Verdict::some && !std::exchange(is_warned_, true)) clients_.send(to_, told::NotSaved{});
   if (verdict != UnstoredEdits::Verdict::none) return true;
   // They have come from another client.
@@ -396,11 +415,12 @@ void Person::keep_alive() {
 }
 
 void Person::count_memory() {
-  // Until it is served, the download has the same vector.
-  const auto& vector = uncounted_ != nullptr ? uncounted_ : vector_;
-  const std::size_t vector_bytes = vector == nullptr || download_.is_requested() ? 0 : vector->size() * sizeof(yjs::Id);
-  const std::size_t bytes =
-      kPersonBytes + 4 * to_.name.size() + vector_bytes + download_.memory_bytes() + unstored_.memory_bytes();
+  const auto bytes_of = [](const auto& vector) { return vector == nullptr ? 0 : vector->size() * sizeof(yjs::Id); };
+  // Until it is served, the download has `vector_`, too.
+  const std::size_t vector_bytes =
+      (download_.is_requested() ? 0 : bytes_of(vector_)) + (uncounted_ == vector_ ? 0 : bytes_of(uncounted_));
+  const std::size_t bytes = kPersonBytes + 4 * to_.name.size() + vector_bytes + download_.memory_bytes() +
+                            unstored_.memory_bytes() + receipts_.memory_bytes();
   clients_.count(to_.client, std::exchange(memory_bytes_, bytes), bytes);
 }
 

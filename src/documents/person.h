@@ -106,6 +106,7 @@ class Person final : public Participant {
 
   void exchange();
   void exit(bool may_return);
+  void disown_uploads();
   bool is_counted(const yjs::Outline& edit) const;
   bool is_blank() const;
   bool completes(const yjs::Outline& step2) const;

@@ -87,6 +87,13 @@ bool Receipts::take_answer() {
   return true;
 }
 
+std::size_t Receipts::memory_bytes() const {
+  std::size_t bytes = echo_.memory_bytes();
+  for (const Pending& pending : pending_)
+    bytes += pending.echo.memory_bytes();
+  return bytes;
+}
+
 SharedBytes Receipts::take_echo() {
   return echo_.empty() ? nullptr : std::exchange(echo_, {}).update();
 }

@@ -32,6 +32,9 @@ class Echo {
     return single_ == nullptr && clocks_.ranges() == 0;
   }
   SharedBytes update() const;
+  std::size_t memory_bytes() const {
+    return clocks_.memory_bytes();
+  }
 
  private:
   server::CheckedUpdatePtr single_;
@@ -85,6 +88,9 @@ class Receipts {
   bool take_answer();
   /// Null: none is due.
   SharedBytes take_echo();
+
+  /// About the memory that is not bounded by itself.
+  std::size_t memory_bytes() const;
 
  private:
   std::deque<Pending> pending_;

@@ -9,6 +9,7 @@ namespace {
 
 /// A client with more has edited, and stays unsaved until it syncs again.
 constexpr std::size_t kUnstoredRangesMax = 100;
+constexpr std::size_t kDoubtfulRangesMax = 2'000;
 
 }  // namespace
 
@@ -17,6 +18,10 @@ void UnstoredEdits::add(const yjs::Outline& update, bool is_step2, const yjs::Su
   if (is_step2) {
     doubtful_ = {{}, std::exchange(lacking.deletions, {})};
     finding_ = nullptr;
+    if (doubtful_.ranges() > kDoubtfulRangesMax) {
+      doubtful_ = {};
+      is_overfull_ = true;
+    }
   }
   if (is_overfull_) return;
   yjs::Summary all;

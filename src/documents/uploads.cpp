@@ -32,14 +32,14 @@ std::optional<Uploads::Ticket> Uploads::add(const DocumentClient& client, Edit e
   Queue& queue = queues_.try_emplace(client.conn, context_, client.share).first->second;
   if (!queue.held.set_for_messages(queue.long_bytes + long_part(bytes))) return std::nullopt;
   queue.long_bytes += long_part(bytes);
-  const auto last = queue.joinable.find(edit.author->person);
+  const auto last = queue.joinable.find(edit.author.get());
   Batch* batch = last == queue.joinable.end() ? nullptr : last->second;
   const bool joins = batch != nullptr && batch->bytes + bytes <= yjs::kStrokeUpdateBytes &&
                      batch->first.document == edit.document && batch->first.user == edit.user;
   if (!joins) {
     const auto made = std::make_shared<Batch>(Batch{++last_ticket_, client.conn, std::move(edit)});
     queue.waiting.push_back(made);
-    batch = queue.joinable[made->first.author->person] = made.get();
+    batch = queue.joinable[made->first.author.get()] = made.get();
   }
   batch->updates.push_back(std::move(update));
   batch->bytes += bytes;
@@ -95,7 +95,7 @@ void Uploads::pump(ConnId conn) {
 void Uploads::publish_next(Queue& queue) {
   const BatchPtr batch = queue.waiting.front();
   if (batch->unpublished.empty()) {
-    const auto last = queue.joinable.find(batch->first.author->person);
+    const auto last = queue.joinable.find(batch->first.author.get());
     if (last != queue.joinable.end() && last->second == batch.get()) queue.joinable.erase(last);
     if (batch->updates.size() > 1)
       batch->updates = {share_bytes(std::move(yjs::combine(batch->updates, {nullptr, nullptr, true}).front()))};
@@ -238,7 +238,7 @@ void Uploads::drop(ConnId document) {
   for (auto& [conn, queue] : queues_) {
     for (const BatchPtr& batch : std::deque(queue.waiting)) {
       if (batch->first.document != document) continue;
-      queue.joinable.erase(batch->first.author->person);
+      queue.joinable.erase(batch->first.author.get());
       dequeue(queue, batch);
       release(*batch);
     }

@@ -34,8 +34,8 @@ class Uploads {
 
   /// A person as the author of strokes. Its ops have no holes, because the store keeps one record for a run of removed ops.
   struct Author {
-    PersonId person = 0;
-    ClientName name;  ///< no other person has ever had it
+    PersonId person = 0;  ///< 0: it has left
+    ClientName name;      ///< no other person has ever had it
     Op last_op = 0;
   };
   struct Edit {
@@ -85,12 +85,12 @@ class Uploads {
   };
   using BatchPtr = std::shared_ptr<Batch>;
   struct Queue {
-    Queue(DocumentContext& context, std::uint64_t share) : held(context, share) {}
+    Queue(DocumentContext& context, std::uint64_t share) : held(context.for_messages, share) {}
 
     HeldBytes held;  ///< for the batches that are longer than a stroke
     std::size_t long_bytes = 0;
-    std::deque<BatchPtr> waiting;         ///< by ticket
-    std::map<PersonId, Batch*> joinable;  ///< the last one of each person, until it is published
+    std::deque<BatchPtr> waiting;              ///< by ticket
+    std::map<const Author*, Batch*> joinable;  ///< the last one of each person, until it is published
     std::size_t waiting_bytes = 0;
     std::size_t invisible = 0;  ///< published strokes
     std::size_t invisible_bytes = 0;

@@ -257,17 +257,16 @@ class YjsProtocol : public ClientProtocol {
     Reply reply;
     if (reason == nullptr) {
       if (room.may(Right::write) != could_write) reply = admit(client, named);
-    } else if (state_of(client).dialect == Dialect::y_websocket) {
+    } else if (state_of(client).dialect == Dialect::y_websocket || reason == kAuthIsNew) {
       return reason;
     } else if (reason != access::kExpired) {
-      if (reason == kAuthIsNew) return reason;
       reply = deny(client, named, {kCloseUnauthorized, reason});
     } else if (room.asked_s == 0) {
       room.asked_s = wall_s();
       reply = report(client, named, TokenExpired{});
-    } else if (wall_s() >= room.asked_s + kRenewalS) {
-      return reason;  // clients of release 2 send a new token only on a new connection
     }
+    // Clients of release 2 send a new token only on a new connection.
+    if (reason != nullptr && reason == access::kExpired && wall_s() >= room.asked_s + kRenewalS) return reason;
     return reply.close_code == 0 ? nullptr : kBusy.data();
   }
 

@@ -116,6 +116,7 @@ Awareness::Changes Awareness::take(Sender& sender, const AwarenessEntries& entri
     }
     sender.is_new = false;
   }
+  sender.is_new = false;
   return changes;
 }
 
@@ -132,7 +133,8 @@ void Awareness::take_own(const Sender& sender, const AwarenessEntry& entry, std:
   if (entry.clock > known.clock || (entry.clock == known.clock && is_same && known.person != sender.name)) {
     if (accept(sender.name, entry, now_ms, changes)) entries_.at(entry.client).is_current = true;
   } else if (!is_same || (sender.is_new && entry.clock < known.clock)) {
-    renew(sender, {entry.client, known.clock, entry.state}, entry.clock == known.clock, now_ms, changes);
+    changes.may_be_old = changes.may_be_old || (!is_same && found != entries_.end());
+    renew(sender, {entry.client, known.clock, entry.state}, found == entries_.end(), now_ms, changes);
   } else if (entry.clock == known.clock) {
     found->second.is_current = true;
   }

@@ -61,6 +61,8 @@ class Awareness {
     AwarenessEntries answer;    ///< for the person: with this, its client counts on from the renewed clock
     std::size_t dropped = 0;    ///< entries beyond a limit
     bool has_returned = false;  ///< the person's first own entry was known from another connection
+    bool may_be_old =
+        false;  ///< its own entry has another state without a higher clock, so either state may be the latest
   };
   /// A person of this node.
   struct Sender {

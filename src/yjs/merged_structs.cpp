@@ -63,10 +63,15 @@ bool MergedStructs::advance(Cursor& cursor, const Id& to) const {
 
 void MergedStructs::advance(Layer& layer, const Id& to) const {
   std::vector<Cursor*>& heap = layer.heap;
+  // What one struct covers is dropped from the others at once. Otherwise many long copies would be cut again and again.
+  Id covered = to;
   while (!heap.empty() && heap.front()->part.id < to) {
-    if (!advance(*heap.front(), to)) {
+    Cursor& cursor = *heap.front();
+    if (!advance(cursor, covered)) {
       heap.front() = heap.back();
       heap.pop_back();
+    } else if (cursor.part.id == covered) {
+      covered.clock = cursor.part.end();
     }
     sift_down(heap, 0);
   }

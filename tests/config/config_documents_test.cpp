@@ -54,7 +54,7 @@ TEST(ConfigDocuments, TheLimitOnChannelsCountsForDocumentsUnlessTheyHaveTheirOwn
            Case{"documents_per_connection: 256", 256, 256},
            Case{"documents_per_connection: 5000, channels_per_connection: 8", 8, 5000},
        }) {
-    const ClusterConfig config = parse(kOneNode + "limits: {" + limits + "}\n");
+    const ClusterConfig config = parse(std::string(kOneNode).append("limits: {").append(limits).append("}\n"));
     for (const ClusterConfig& each : {config, parse(to_yaml(config))}) {
       EXPECT_EQ(each.limits.channels_per_connection, channels) << limits;
       EXPECT_EQ(each.limits.documents_per_connection, documents) << limits;

@@ -185,6 +185,13 @@ class DocumentsTest : public ::testing::Test {
     }
   }
 
+  void give_to_core(Node& node, std::vector<Event> events) {
+    for (Event& event : events) {
+      node.events.push_back(event);
+      std::visit([&](auto& one) { step(node, one); }, event);
+    }
+  }
+
   /// The messages of that kind that the person got, which are taken.
   template <typename Message>
   std::vector<std::string> got(Node& node, ConnId conn, const std::string& name = {}) {
@@ -244,10 +251,7 @@ class DocumentsTest : public ::testing::Test {
 
   bool turn(Node& node) {
     std::vector<Event> events = node.documents.take_events();
-    for (Event& event : events) {
-      node.events.push_back(event);
-      std::visit([&](auto& one) { step(node, one); }, event);
-    }
+    give_to_core(node, events);
     node.documents.advance(now_ms_, away_);
     DocumentOutput output = node.documents.take_output();
     node.also(output);

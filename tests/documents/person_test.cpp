@@ -198,6 +198,21 @@ TEST_F(PersonTest, AfterAnOldCloseTheProviderIsStillAskedAndServed) {
   EXPECT_THAT(saved(), ElementsAre(true));
 }
 
+TEST_F(PersonTest, AfterACloseNothingIsKnownOfTheClientAndItsEditsAreThoseOfAnother) {
+  bob_writes(letter(2, 0, 'b'));
+  join(one_, kAnn, kName);
+  one_.documents.take(server::EditRequest{of<server::OfDocument>(kAnn, kName), checked(letter(1, 0, 'a')), false},
+                      now_ms_);
+  std::vector<Event> delayed = one_.documents.take_events();
+  ask(one_, server::CloseDocument{of<server::OfDocument>(kAnn, kName), false});
+  open(one_, kAnn, kName);
+  reply(one_, kAnn, kNothing, kName);
+  EXPECT_THAT(got<yjs::SyncStep2>(one_, kAnn, kName), ElementsAre(letter(2, 0, 'b')));
+  give_to_core(one_, std::move(delayed));
+  settle();
+  EXPECT_THAT(got<yjs::Edit>(one_, kAnn, kName), ElementsAre(letter(1, 0, 'a')));
+}
+
 // ---- rights ---------------------------------------------------------------------------------------------------------
 
 TEST_F(PersonTest, ATokenAfterARefusalBringsTheDocumentAndStoresWhatWasTyped) {
@@ -371,6 +386,15 @@ TEST_F(PersonTest, YWebsocketGetsItsEditBackWhenItIsSaved) {
   edit(one_, kAnn, text(2, 100'000));
   acknowledge(one_);
   EXPECT_THAT(got<yjs::Edit>(one_, kAnn), ElementsAre(yjs::receipt_for({{{{2, 0}, 100'000}}, {}})));
+}
+
+TEST_F(PersonTest, ADownloadDoesNotConfirmTheClientsOwnInsertions) {
+  away_ = true;
+  one_.complete = one_.acknowledges = false;
+  open(one_, kAnn);
+  sync(one_, kAnn);
+  edit(one_, kAnn, letter(1, 0, 'a'));
+  EXPECT_THAT(got<yjs::SyncStep2>(one_, kAnn), ElementsAre(kNothing));
 }
 
 TEST_F(PersonTest, AnEchoThatWasLostWithItsConnectionIsRepeated) {

@@ -39,7 +39,7 @@ LAYERS: dict[str, tuple[str, ...]] = {
     'documents': ('yjs', 'access/encoding.h', 'server/byte_shares.h', 'server/close_codes.h', 'server/document_requests.h',
                   'server/limits.h', 'server/outgoing.h', 'core/cluster/rate_budget.h'),
     'node/process': ('config',),
-    'node/status': ('node/process', 'documents', 'store', 'mesh'),
+    'node/status': ('node/process', 'server', 'documents', 'store', 'mesh'),
     'node/http': ('node/status', 'web/embedded_files.h'),
     'node': ('node/http',),
     'cli/common': ('access', 'yjs', 'config', 'node/node.h', 'node/process/process.h', 'node/process/version.h'),

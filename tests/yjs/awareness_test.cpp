@@ -117,7 +117,7 @@ TEST(Awareness, AClientThatComesBackLateIsRenewed) {
   const auto changes = awareness.take("ann again", {kAnn}, 5'000);
   EXPECT_TRUE(changes.has_returned);
   EXPECT_EQ(changes.news, AwarenessEntries{later(kAnn)});
-  EXPECT_EQ(changes.answer, AwarenessEntries{later(kAnn)});
+  EXPECT_EQ(changes.answer, AwarenessEntries{kAnnLeft});
   EXPECT_TRUE(awareness.take("ann again", {later(kAnn)}, 5'010).news.empty()) << "her echo";
 }
 
@@ -129,6 +129,14 @@ TEST(Awareness, AnOwnerThatMayHaveMovedOnIsNotSentAState) {
   const AwarenessEntry moved{1, 6, R"({"name":"ann","at":7})"};
   EXPECT_EQ(awareness.take("ann", {moved}, 0).news, (AwarenessEntries{{1, 8, moved.state}}))
       << "it crossed the renewals";
+}
+
+TEST(Awareness, AnOldStateFromTheQueueIsNotSentBack) {
+  People awareness;
+  awareness.take("ann", {kAnn}, 0);
+  const auto changes = awareness.take("ann", {{1, 5, R"({"name":"old"})"}}, 0);
+  EXPECT_EQ(changes.answer, AwarenessEntries{kAnnLeft});
+  EXPECT_TRUE(changes.may_be_old);
 }
 
 TEST(Awareness, ANewProviderOfTheSameDocumentCountsOnFromTheOldOne) {

@@ -20,6 +20,8 @@ constexpr ConnId kTransferBits = kConnHttpBit | kConnDocumentBit;
 constexpr MonotonicMs kWaitForNodesMs = 5'000;
 constexpr MonotonicMs kGiveUpMs = 8'000;
 static_assert(kWaitForNodesMs < kGiveUpMs && kGiveUpMs < server::kHttpAnswerMs);
+/// The server waits longer for a large document, but not so long.
+constexpr MonotonicMs kLoadMs = 60'000;
 constexpr MonotonicMs kTransferAskAgainMs = 200;
 constexpr MonotonicMs kTransferLookAgainMs = 10;
 constexpr std::size_t kTransfersMax = 100;
@@ -133,7 +135,7 @@ void DocumentTransfers::run(MonotonicMs now_ms) {
 
 void DocumentTransfers::look(ConnId conn) {
   const Transfer& transfer = transfers_.at(conn);
-  if (now_ms_ >= transfer.begin_ms + server::kHttpAnswerMs) {
+  if (now_ms_ >= transfer.begin_ms + (transfer.update == nullptr ? kLoadMs : server::kHttpAnswerMs)) {
     end(conn);  // the server has answered
   } else if (transfer.update == nullptr) {
     read_on(conn);
@@ -157,7 +159,9 @@ void DocumentTransfers::read_on(ConnId conn) {
     return ask(conn, server::SyncRequest());
   }
   // A document that may be empty only here sends nothing for some time.
-  if (!transfer.complete && now_ms_ >= transfer.begin_ms + kGiveUpMs) finish(conn, server::http_error(503, kNodesAway));
+  const bool is_being_read = transfer.phase == Transfer::Phase::read && transfer.strokes.size() != 0;
+  if (!transfer.complete && !is_being_read && now_ms_ >= transfer.begin_ms + kGiveUpMs)
+    finish(conn, server::http_error(503, kNodesAway));
 }
 
 bool DocumentTransfers::take(HttpAnswer& answer) {
