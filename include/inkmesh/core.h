@@ -90,6 +90,8 @@ class Core {
   bool behind() const;
   /// True while a listed node does not answer: it may have strokes that this one lacks.
   bool node_is_away() const;
+  /// The strokes of a channel with a subscriber that are visible here. A subscriber whose connection was full may not have got them yet.
+  Cursor visible(const Channel& channel) const;
   /// inkmesh/core_status.h has the result.
   CoreStatus status() const;
   /// That part of status(), which takes much less time.

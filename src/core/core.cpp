@@ -152,6 +152,11 @@ bool Core::behind() const {
   return parts_->logs.behind() || parts_->in_flight.behind() || parts_->delayed.behind();
 }
 
+Cursor Core::visible(const Channel& channel) const {
+  const core::ChannelLog* const log = parts_->logs.find(channel);
+  return log == nullptr ? Cursor() : log->visible();
+}
+
 bool Core::node_is_away() const {
   // A node that was cut off a moment ago is silent, and not yet down. A reader has waited for it for kAnswerMs.
   constexpr MonotonicMs silent_ms = core::kAnswerMs - 4 * core::kTickMs;

@@ -15,6 +15,9 @@ constexpr MonotonicMs kEmptyWaitMs = 15'000;
 /// A node that cannot subscribe yet, because it starts, tries again for so long.
 constexpr MonotonicMs kSubscribeMs = 10'000;
 constexpr MonotonicMs kWakeMs = 500;
+constexpr MonotonicMs kNextStrokeMs = 3'000;
+/// Updates that were loaded are not dropped for so long, so that those who have waited for them get them.
+constexpr MonotonicMs kKeepLoadedMs = 1'000;
 /// A merge keeps a document without people open for at most this much longer.
 constexpr MonotonicMs kFinishMs = 60'000;
 /// About the memory of an open document without its content.
@@ -45,7 +48,8 @@ Document::Document(DocumentContext& context, DocumentClients& clients, Awareness
       presence_(context, clients, awareness, conn, channel_),
       memory_(context),
       opened_ms_(context.now_ms),
-      used_ms_(context.now_ms) {
+      used_ms_(context.now_ms),
+      stroke_ms_(context.now_ms) {
   count_memory();
   context_.output.events.emplace_back(ConnOpened{conn_, context_.name, share_});
   subscribe();
@@ -102,9 +106,12 @@ void Document::wake_later() {
   context_.due.set(conn_, wake_ms_);
 }
 
-bool Document::may_call_synced() const {
-  if (!is_loaded_) return false;
-  return !content_.empty() || is_complete_ || !context_.may_be_behind() || context_.now_ms >= opened_ms_ + kEmptyWaitMs;
+bool Document::may_call_synced(const Cursor& due) const {
+  if (!has(due)) return false;
+  if (!content_.empty()) return true;
+  // The first edit has begun to arrive. Another node may have called it saved.
+  if (content_.has_unfinished() && context_.now_ms < stroke_ms_ + kNextStrokeMs) return false;
+  return is_complete_ || !context_.may_be_behind() || context_.now_ms >= opened_ms_ + kEmptyWaitMs;
 }
 
 bool Document::use_updates() {
@@ -145,6 +152,7 @@ server::Rejection Document::too_large(const std::string& what) {
 
 void Document::on_live(const SendLive& live) {
   is_loaded_ = was_loaded_ = true;
+  loaded_ms_ = context_.now_ms;
   is_complete_ = live.complete;
   presence_.on_subscribed();
   merger_.check();
@@ -152,6 +160,7 @@ void Document::on_live(const SendLive& live) {
 }
 
 void Document::on_stroke(const StrokePtr& stroke, PersonId author) {
+  stroke_ms_ = context_.now_ms;
   seen_.raise(stroke->origin, stroke->seq);
   safety_.add(stroke);
   std::optional<DocumentContent::Arrived> arrived = content_.take(*stroke, context_.now_ms);
@@ -239,7 +248,12 @@ void Document::count_memory() {
 
 std::optional<MonotonicMs> Document::unused_since_ms() const {
   if (!is_loaded_ || worker_.is_busy() || merger_.is_publishing() || content_.dropped()) return std::nullopt;
+  if (context_.now_ms < loaded_ms_ + kKeepLoadedMs) return std::nullopt;
   return used_ms_;
+}
+
+std::size_t Document::droppable_bytes() const {
+  return memory_.get() - std::min(memory_.get(), kOpenBytes + content_.summary().memory_bytes());
 }
 
 void Document::drop_updates() {

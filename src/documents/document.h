@@ -93,8 +93,12 @@ class Document {
   bool has(const Cursor& strokes) const {
     return is_loaded_ && seen_.covers(strokes);
   }
-  /// False: the document is empty here, and maybe not elsewhere.
-  bool may_call_synced() const;
+  /// The strokes that somebody who asks now must get.
+  Cursor due_strokes() const {
+    return context_.visible(channel_);
+  }
+  /// False: the content lacks some of these strokes, or it is empty here and maybe not elsewhere.
+  bool may_call_synced(const Cursor& due) const;
   /// True if the content has its updates. Otherwise they are read from the store, and the people are woken afterwards.
   bool use_updates();
 
@@ -144,6 +148,8 @@ class Document {
   }
   /// When somebody needed its updates last. Nothing: they cannot be dropped now.
   std::optional<MonotonicMs> unused_since_ms() const;
+  /// What drop_updates() would free.
+  std::size_t droppable_bytes() const;
   /// Frees the memory of its updates until somebody needs them.
   void drop_updates();
 
@@ -177,6 +183,8 @@ class Document {
   RequestId subscribe_id_ = 0;
   const MonotonicMs opened_ms_;
   MonotonicMs used_ms_;
+  MonotonicMs loaded_ms_ = 0;
+  MonotonicMs stroke_ms_;  ///< when the last one came
   MonotonicMs subscribe_ms_ = kNoDeadline;
   MonotonicMs wake_ms_ = kNoDeadline;
   MonotonicMs close_ms_ = kNoDeadline;

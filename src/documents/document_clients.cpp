@@ -20,7 +20,7 @@ constexpr std::size_t kSilentAtOnce = 300;
 constexpr std::size_t kWriteBytes = std::size_t{128} << 10;
 /// The header of a frame, and the numbers in a message.
 constexpr std::size_t kHeaderBytes = 24;
-/// Short messages that may wait behind a long one, if the window is smaller: the answers to the tokens of many rooms, for example.
+/// Short messages that may wait behind a long one, if the window is smaller. Each room adds to that, for the answer to its token.
 constexpr std::size_t kWaitingHeadsBytes = std::size_t{64} << 10;
 
 }  // namespace
@@ -120,7 +120,7 @@ void DocumentClients::send(const Addressee& to, const DocumentMessage& message, 
   if (const auto* const rejection = std::get_if<server::Rejection>(&framed)) return close(client, *rejection);
   auto* const encoded = std::get_if<EncodedMessage>(&framed);
   if (encoded == nullptr) return;
-  if (client.outlet_.own_bytes() > std::max(window_bytes_, kWaitingHeadsBytes))
+  if (client.outlet_.own_bytes() > std::max(window_bytes_, kWaitingHeadsBytes) + client.people_bytes_)
     return close(client, {server::kCloseTryAgainLater, "the client does not read its messages"});
   const std::size_t body_bytes = encoded->body == nullptr ? 0 : encoded->body->size();
   context_.served_bytes += encoded->head.size() + body_bytes;

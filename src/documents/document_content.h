@@ -47,6 +47,10 @@ class DocumentContent {
   bool empty() const {
     return summary_.inserted().ranges().empty() && summary_.deleted().ranges().empty();
   }
+  /// True while parts of an update are missing.
+  bool has_unfinished() const {
+    return collector_.bytes() != 0;
+  }
   const yjs::Summary& summary() const {
     return summary_;
   }

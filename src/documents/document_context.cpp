@@ -11,8 +11,9 @@ constexpr MonotonicMs kReturnMs = 5'000;
 
 }  // namespace
 
-DocumentContext::DocumentContext(ClientName its_name, const DocumentSizes& its_sizes)
+DocumentContext::DocumentContext(ClientName its_name, VisibleStrokes its_visible, const DocumentSizes& its_sizes)
     : name(std::move(its_name)),
+      visible(std::move(its_visible)),
       sizes(its_sizes),
       random(static_cast<std::minstd_rand::result_type>(std::hash<std::string>()(name))) {}
 

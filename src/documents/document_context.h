@@ -35,7 +35,7 @@ struct HeldPool {
 };
 
 struct DocumentContext {
-  DocumentContext(ClientName its_name, const DocumentSizes& its_sizes);
+  DocumentContext(ClientName its_name, VisibleStrokes its_visible, const DocumentSizes& its_sizes);
 
   /// The first rule that matches, or the defaults.
   DocumentRule rule_for(std::string_view room) const;
@@ -47,6 +47,7 @@ struct DocumentContext {
   }
 
   const ClientName name;  ///< of this process in the channels of documents
+  const VisibleStrokes visible;
   const DocumentSizes sizes;
   DocumentSettings settings;
   MonotonicMs now_ms = 0;

@@ -2,9 +2,11 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <vector>
 
 #include "inkmesh/config.h"
+#include "inkmesh/cursor.h"
 #include "inkmesh/types.h"
 
 namespace inkmesh::node {
@@ -14,6 +16,9 @@ struct DocumentSettings {
   LimitSettings limits;
   std::vector<DocumentRule> rules = {};
 };
+
+/// Core::visible().
+using VisibleStrokes = std::function<Cursor(const Channel&)>;
 
 /// The sizes from which documents are worked on differently. Tests choose smaller ones.
 struct DocumentSizes {

@@ -18,8 +18,8 @@ constexpr std::size_t kTurnBytes = std::size_t{1} << 20;
 constexpr std::size_t kLookBytes = 2'000;
 /// The least for a HeldPool.
 constexpr std::uint64_t kHeldBytesMin = std::uint64_t{32} << 20;
-/// The least that one connection may have unsent.
-constexpr std::size_t kWindowBytesMin = std::size_t{4} << 10;
+/// The least that one connection may have unsent. A quarter of it has room for the longest name of a room.
+constexpr std::size_t kWindowBytesMin = std::size_t{5} << 10;
 
 /// The connection that an effect is for. A document is the only subscriber of its channel.
 template <typename News>
@@ -46,7 +46,8 @@ std::optional<DocumentNews> take_document_news(Effect& effect) {
 
 class Documents::Parts {
  public:
-  Parts(ClientName name, const DocumentSizes& sizes) : context(std::move(name), sizes) {}
+  Parts(ClientName name, VisibleStrokes visible, const DocumentSizes& sizes)
+      : context(std::move(name), std::move(visible), sizes) {}
 
   template <typename Request>
   void handle(Request&& request) {
@@ -173,8 +174,8 @@ class Documents::Parts {
   PersonId last_person_ = 0;
 };
 
-Documents::Documents(ClientName name, const DocumentSizes& sizes)
-    : parts_(std::make_unique<Parts>(std::move(name), sizes)) {}
+Documents::Documents(ClientName name, VisibleStrokes visible, const DocumentSizes& sizes)
+    : parts_(std::make_unique<Parts>(std::move(name), std::move(visible), sizes)) {}
 
 Documents::~Documents() = default;
 

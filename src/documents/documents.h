@@ -36,7 +36,7 @@ std::optional<DocumentNews> take_document_news(Effect& effect);
 class Documents {
  public:
   /// `name`: of this process in the channels of documents. No other process has ever had it.
-  explicit Documents(ClientName name, const DocumentSizes& sizes = {});
+  Documents(ClientName name, VisibleStrokes visible, const DocumentSizes& sizes = {});
   ~Documents();
   Documents(const Documents&) = delete;
   Documents& operator=(const Documents&) = delete;

@@ -16,7 +16,7 @@ constexpr std::size_t kSinceBytesMax = std::size_t{256} << 10;
 constexpr std::size_t kRangeBytes = 30;
 /// With each piece, Yjs reads the structs of all earlier ones again. So a document with many structs has fewer pieces.
 constexpr std::size_t kPiecesMax = 32;
-constexpr std::size_t kPiecesMin = 4;
+constexpr std::size_t kPiecesMin = 8;
 constexpr std::size_t kPiecesTimesStructs = 4'000'000;
 
 yjs::PieceSize piece_size(const DocumentContent::Updates& updates, std::size_t bytes_min) {
@@ -57,6 +57,7 @@ void Download::fall_behind(const DocumentContent& content) {
 void Download::detach(const DocumentContent& content) {
   fall_behind(content);
   set_lacks(DocumentContent::Position{lacks_->vector, 0});
+  due_.reset();
 }
 
 std::size_t Download::memory_bytes() const {
@@ -74,7 +75,10 @@ bool Download::awaits_deletions(const Document& document) const {
 
 void Download::serve(Document& document) {
   if (!lacks_ || document.worker().is_busy()) return;
-  if (!document.may_call_synced() || awaits_deletions(document)) return document.wake_later();
+  if (is_requested_) {
+    if (!due_) due_ = document.due_strokes();
+    if (!document.may_call_synced(*due_) || awaits_deletions(document)) return document.wake_later();
+  }
   const yjs::Summary& summary = document.content().summary();
   // Most people who return lack at most deletions.
   if (lacks_->arrived == 0 && summary.covered_by(*lacks_->vector)) {
@@ -133,6 +137,7 @@ void Download::send(const Document& document, const Document::Copy& copy, bool i
   if (!is_all) return set_lacks(copy.position);
   set_lacks(std::nullopt);
   known_ = nullptr;
+  due_.reset();
   is_requested_ = false;
 }
 

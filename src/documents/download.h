@@ -64,6 +64,7 @@ class Download {
   std::shared_ptr<bool> job_;                       ///< a job's result counts while this exists
   yjs::SharedDeletions known_;                      ///< that the client has, until it is current. May be null
   yjs::StateVector own_;                            ///< the end of its last own edit since its request, if there is one
+  std::optional<Cursor> due_;                       ///< see Document::due_strokes(). Nothing: it is not known yet
   bool is_requested_ = false;
   MonotonicMs answer_ms_ = 0;  ///< until when its sync step 2 is worth waiting for
 };

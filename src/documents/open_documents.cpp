@@ -101,7 +101,16 @@ void OpenDocuments::report(DocumentStats& stats) const {
 
 void OpenDocuments::shrink_to(std::uint64_t bytes) {
   if (context_.documents_bytes > bytes) drop_updates(bytes);
-  if (context_.documents_bytes > bytes) close_largest(bytes);
+  if (context_.documents_bytes <= bytes) return;
+  // The other updates are in use, and can be dropped soon. A document that is larger than the limit must be able to open, too.
+  std::uint64_t in_use = 0;
+  std::uint64_t largest = 0;
+  for (const auto& [conn, document] : by_conn_) {
+    in_use += document->droppable_bytes();
+    largest = std::max<std::uint64_t>(largest, document->droppable_bytes());
+  }
+  const std::uint64_t allowed = bytes + std::min(in_use, bytes / 2 + largest);
+  if (context_.documents_bytes > allowed) close_largest(allowed);
 }
 
 /// Of documents that were not used for the longest time.

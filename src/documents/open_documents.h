@@ -31,7 +31,7 @@ class OpenDocuments {
   void note_size(Document& document);
   /// `limit_has_changed`: limits.document.
   void apply_settings(bool limit_has_changed);
-  /// Frees memory until open documents take no more than this.
+  /// Frees memory until open documents take no more than this, apart from those that are being read or merged.
   void shrink_to(std::uint64_t bytes);
 
   /// Fills `open`, `people`, `too_large` and `nearly_full`.

@@ -67,7 +67,9 @@ Loop::Loop(Parts parts)
     : parts_(std::move(parts)),
       work_(parts_.io.get_executor()),
       files_([this](ConnId conn, server::HttpResponse&& response) { parts_.server.answer(conn, std::move(response)); }),
-      documents_("yjs-" + parts_.core.hello().epoch, document_sizes()),
+      documents_(
+          "yjs-" + parts_.core.hello().epoch, [this](const Channel& channel) { return parts_.core.visible(channel); },
+          document_sizes()),
       document_transfers_(
           documents_, "http-" + parts_.core.hello().epoch,
           [this](ConnId conn, server::HttpResponse&& response) { parts_.server.answer(conn, std::move(response)); },

@@ -39,7 +39,7 @@ constexpr std::size_t kLoadBytesPerMs = 32 << 10;  ///< and longer for a documen
 constexpr MonotonicMs kHttpWriteMs = 10'000;       ///< without a byte of an HTTP answer leaving
 constexpr MonotonicMs kMessageShortMs = 2'000;     ///< the same while memory is short
 constexpr MonotonicMs kMessageMs = 30'000;         ///< for all fragments of one message,
-constexpr std::size_t kMessageBytesPerMs = 32;     ///< and longer while so much of it arrives
+constexpr std::size_t kMessageBytesPerMs = 4;      ///< and longer while so much of it arrives
 constexpr MonotonicMs kCloseMs = 3'000;            ///< for unsent frames to leave before a close
 constexpr MonotonicMs kLastInputMs = 300'000;      ///< for the node to handle what a client sent before it went away
 

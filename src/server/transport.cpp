@@ -32,7 +32,8 @@ constexpr std::uint32_t kKeyUpdatesMax = 100;
 constexpr std::size_t kRecordBytesMax = std::size_t{16} << 10;  // of TLS
 
 // How long and how much is read and dropped after the shutdown.
-constexpr MonotonicMs kLingerMs = 1'000;          // and longer while kMessageBytesPerMs arrive,
+constexpr std::size_t kLingerBytesPerMs = 32;
+constexpr MonotonicMs kLingerMs = 1'000;          // and longer while kLingerBytesPerMs arrive,
 constexpr MonotonicMs kLingerSilenceMs = 10'000;  // but never longer than this after the last byte
 constexpr std::size_t kLingerBytes = std::size_t{256} << 10;
 constexpr std::size_t kLingerUploadBytes = std::size_t{1} << 30;
@@ -491,7 +492,7 @@ void Transport::drop_read(const asio::error_code& error, std::size_t size) {
 
 MonotonicMs Transport::linger_until_ms() const {
   if (linger_since_ms_ == 0) return 0;
-  return std::min<MonotonicMs>(linger_since_ms_ + kLingerMs + linger_bytes_ / kMessageBytesPerMs,
+  return std::min<MonotonicMs>(linger_since_ms_ + kLingerMs + linger_bytes_ / kLingerBytesPerMs,
                                alive_ms_ + kLingerSilenceMs);
 }
 

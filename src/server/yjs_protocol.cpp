@@ -28,6 +28,7 @@ constexpr std::string_view kFolder = "/yjs/";
 /// An update counts as a publish for each part of this size, also if it has no news: it takes time to check it.
 constexpr std::size_t kPublishBytes = std::size_t{64} << 10;
 constexpr std::size_t kRoomBytesMax = 1'000;
+constexpr std::size_t kSessionBytesMax = 100;  ///< behind the room in a name, see yjs::document_of()
 constexpr std::size_t kMessagesOfFrameMax = 64;
 /// A Hocuspocus client has so long for its first valid token. Apps fetch it after they have connected, or open a document later.
 constexpr MonotonicMs kFirstTokenMs = 60'000;
@@ -112,6 +113,8 @@ class YjsProtocol : public ClientProtocol {
     const std::string_view path = path_of(target);
     if (path.size() < kFolder.size()) {
       state_of(client).dialect = Dialect::hocuspocus;
+      // Like the header's token, it counts for the rooms that have none.
+      if (auto token = token_in(target); token && !token->empty()) client.bearer = std::move(*token);
       return {};
     }
     std::string name;
@@ -120,8 +123,9 @@ class YjsProtocol : public ClientProtocol {
       return close_with(kCloseBadRequest, "the address must end with the room's name, of 1 to 1000 bytes");
     }
     Room room(name);
-    if (const auto rejection = take_token(client, room, token_in(target)))
-      return close_with(rejection->code, rejection->reason);
+    std::optional<std::string> token = token_in(target);
+    if (token && token->empty() && !client.bearer.empty()) token.reset();
+    if (const auto rejection = take_token(client, room, token)) return close_with(rejection->code, rejection->reason);
     return admit(client, *state_of(client).rooms.emplace("", std::move(room)).first);
   }
 
@@ -317,7 +321,8 @@ class YjsProtocol : public ClientProtocol {
 
   /// `sent`: nothing if the client has sent no message with a token.
   Reply enter(ClientState& client, const std::string& name, std::optional<std::string_view> sent) {
-    if (name.size() > kRoomBytesMax) return turn_away(client, name, "the room's name must have 1 to 1000 bytes");
+    if (yjs::document_of(name).size() > kRoomBytesMax || name.size() > kRoomBytesMax + kSessionBytesMax)
+      return turn_away(client, name, "the room's name must have 1 to 1000 bytes");
     YjsState::Rooms& rooms = state_of(client).rooms;
     const auto is_closed = [](const NamedRoom& room) { return room.second.closed_s != 0; };
     // A new provider takes the place of the one with its name, or else of any closed one.

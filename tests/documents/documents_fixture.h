@@ -46,11 +46,13 @@ class DocumentsTest : public ::testing::Test {
   const Channel channel_ = document_channel(kDrawing);
 
   struct Node {
-    explicit Node(const ClientName& name) : documents(name), origin("ws~" + name) {}
+    explicit Node(const ClientName& name)
+        : documents(name, [this](const Channel& /*channel*/) { return visible; }), origin("ws~" + name) {}
     Documents documents;
     Origin origin;
     Seq last_seq = 0;
-    std::map<ConnId, std::string> frames;                 ///< of each person, not read yet
+    Cursor visible;                        ///< strokes that the core has, beside those that it has delivered
+    std::map<ConnId, std::string> frames;  ///< of each person, not read yet
     std::map<ConnId, std::vector<std::string>> messages;  ///< the same
     std::map<ConnId, std::uint16_t> closed;
     std::map<ConnId, std::size_t> unsent;
@@ -190,6 +192,10 @@ class DocumentsTest : public ::testing::Test {
       node.events.push_back(event);
       std::visit([&](auto& one) { step(node, one); }, event);
     }
+  }
+
+  void deliver_all(Node& node) {
+    deliver(node, strokes_);
   }
 
   /// The messages of that kind that the person got, which are taken.

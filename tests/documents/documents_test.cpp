@@ -97,6 +97,43 @@ TEST_F(DocumentsTest, ALargeEditIsStoredInPartsAndArrivesWhole) {
   EXPECT_TRUE(edits[0] == update);
 }
 
+TEST_F(DocumentsTest, NobodyIsSyncedWhileTheDocumentLagsBehindTheCore) {
+  join(one_, kAnn);
+  join(two_, kBob);
+  const ConnId subscriber = std::exchange(two_.subscriber, 0);  // its connection to the core is full
+  edit(one_, kAnn, letter(1, 0, 'a'));
+  two_.visible.raise(one_.origin, 1);
+  open(two_, kCem);
+  sync(two_, kCem);
+  pass(20'000);
+  EXPECT_THAT(got<yjs::SyncStep2>(two_, kCem), IsEmpty());
+  two_.subscriber = subscriber;
+  deliver_all(two_);
+  pass(500);
+  EXPECT_THAT(got<yjs::SyncStep2>(two_, kCem), ElementsAre(letter(1, 0, 'a')));
+}
+
+TEST_F(DocumentsTest, ADocumentThatIsLargerThanTheMemoryForAllOpens) {
+  join(two_, kBob);
+  edit(two_, kBob, text(9, 2'000'000));
+  one_.also = [this](DocumentOutput& /*output*/) { one_.documents.set_memory(1 << 30, 100'000); };
+  open(one_, kAnn);
+  sync(one_, kAnn);
+  EXPECT_THAT(got<yjs::SyncStep2>(one_, kAnn), SizeIs(1));
+  pass(1'500);
+  EXPECT_LT(one_.documents.stats().bytes, 100'000U);
+  EXPECT_THAT(one_.closed, IsEmpty());
+}
+
+TEST_F(DocumentsTest, TheAnswersToManyTokensWaitForASlowClient) {
+  one_.documents.set_memory(0, UINT64_MAX);
+  one_.reads = false;
+  for (int room = 0; room < 200; ++room)
+    one_.documents.take(admit(kAnn, std::string(900, 'n') + std::to_string(room)), now_ms_);
+  settle();
+  EXPECT_THAT(one_.closed, IsEmpty());
+}
+
 TEST_F(DocumentsTest, AnEmptyDocumentWaitsForNodesThatAreAway) {
   away_ = true;
   one_.complete = false;
@@ -359,6 +396,7 @@ TEST_F(DocumentsTest, DocumentsThatRestMakeRoomAndAreReadAgain) {
   join(one_, kAnn);
   edit(one_, kAnn, letter(1, 0, 'a'));
   edit(one_, kAnn, text(9, 10'000));
+  pass(1'000);
   one_.documents.set_memory(1 << 30, 7'000);
   EXPECT_EQ(count<Subscribe>(one_), 1U);
   EXPECT_THAT(one_.closed, IsEmpty());
@@ -379,6 +417,7 @@ TEST_F(DocumentsTest, APersonWhoReturnsGetsDeletionsAndNobodyReadsTheDocument) {
   edit(one_, kAnn, text(9, 10'000));
   const std::string deletion = {0, 1, 9, 1, 5, 2};
   edit(one_, kAnn, deletion);
+  pass(1'000);
   one_.documents.set_memory(1 << 30, 7'000);
   open(one_, kBob);
   sync(one_, kBob, {{9, 10'000}});
@@ -470,6 +509,7 @@ TEST_F(DocumentsTest, TheAddressWhoseDocumentsTakeTheMostLosesThem) {
   other.client = "bob";
   other.share = 7;
   ask(one_, other);
+  pass(1'000);
   one_.documents.set_memory(1 << 30, 7'000);
   settle();
   EXPECT_THAT(one_.closed, ElementsAre(Pair(kAnn, server::kCloseTryAgainLater)));

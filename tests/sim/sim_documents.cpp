@@ -12,7 +12,7 @@ constexpr SimUs kJobUsMax = 50_ms;
 }  // namespace
 
 SimDocuments::SimDocuments(const ClientName& process, Random random, Server& server, Ports ports)
-    : documents_(process, kSizes), random_(random), server_(server), ports_(std::move(ports)) {}
+    : documents_(process, ports.visible, kSizes), random_(random), server_(server), ports_(std::move(ports)) {}
 
 void SimDocuments::ask(server::DocumentRequest&& request) {
   requests_.push_back(std::move(request));

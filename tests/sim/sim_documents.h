@@ -16,7 +16,8 @@ class SimDocuments {
  public:
   struct Ports {
     std::function<void(Event&&)> feed;  ///< for the core
-    std::function<void()> wake;         ///< turn() has something to do
+    node::VisibleStrokes visible;
+    std::function<void()> wake;  ///< turn() has something to do
     /// Runs an action after that time, if the process still runs.
     std::function<void(SimUs, std::function<void()>)> later;
   };

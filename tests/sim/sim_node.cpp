@@ -128,6 +128,7 @@ void SimNode::open_documents() {
       wiring_.checker.published(publish->channel, publish->client, publish->op, {publish->data, publish->removes});
     feed(std::move(event));
   };
+  ports.visible = [this](const Channel& channel) { return core_->visible(channel); };
   ports.wake = [this] { schedule_turn(); };
   ports.later = [this](SimUs delay, std::function<void()> action) {
     wiring_.agenda.after(delay, [this, starts = starts_, action = std::move(action)] {
