@@ -154,7 +154,7 @@ class Claims : public Members {
 
   std::shared_ptr<const Rights> rights() {
     if (find("channels") == nullptr) {
-      fail(R"(channels is missing: expected an object such as {"drawing_abc":"write"})");
+      if (!has("rooms")) fail(R"(channels is missing: expected an object such as {"drawing_abc":"write"})");
       return std::make_shared<Rights>();
     }
     return rights_in("channels", [](const std::string& pattern) {

@@ -54,6 +54,10 @@ class Document {
   const Channel& channel() const {
     return channel_;
   }
+  /// As the app names it.
+  const std::string& room() const {
+    return room_;
+  }
   const DocumentRule& rule() const {
     return rule_;
   }

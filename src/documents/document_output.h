@@ -45,6 +45,7 @@ struct DocumentOutput {
   std::vector<Pause> pauses;
   std::vector<Answer> answers;
   std::vector<DocumentJob> jobs;
+  std::vector<std::string> full_rooms;  ///< for the log: they have become part of DocumentStats::too_large
 };
 
 }  // namespace inkmesh::node

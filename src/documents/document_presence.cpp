@@ -91,6 +91,7 @@ std::size_t DocumentPresence::tell(Seat& seat) {
   seat.told_ = news.up_to;
   listen(seat);
   if (news.entries.empty()) return 0;
+  seat.knows_others_ = true;
   std::size_t bytes = 0;
   for (const yjs::AwarenessEntry& entry : news.entries)
     bytes += sizeof entry.client + entry.state.size();
@@ -99,11 +100,11 @@ std::size_t DocumentPresence::tell(Seat& seat) {
 }
 
 void DocumentPresence::ask_if_absent(Seat& seat) {
-  // The node may have dropped the entry of a Hocuspocus client unseen. It is the first one in the answer.
-  if (!seat.sender_.own && seat.to_.client.dialect == server::Dialect::hocuspocus) {
+  // The node may have dropped the entry of a Hocuspocus client unseen. It is the only one in the answer, if the client has one.
+  if (!seat.sender_.own && !seat.knows_others_ && seat.to_.client.dialect == server::Dialect::hocuspocus) {
     seat.sender_.is_new = true;
     seat.own_by_ms_ = context_.now_ms + kOwnEntryMs;
-  } else if (!seat.sender_.own || awareness_.is_present(*seat.sender_.own)) {
+  } else if (!seat.sender_.own || awareness_.is_present(*seat.sender_.own, seat.sender_.name)) {
     return;
   }
   clients_.send(seat.to_, told::AwarenessWanted{});

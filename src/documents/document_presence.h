@@ -51,6 +51,7 @@ class Seat : public FairQueue::Member {
   MonotonicMs own_by_ms_ = 0;             ///< until when its own entry is awaited
   bool has_answered_ = false;
   bool has_returned_ = false;
+  bool knows_others_ = false;
   bool is_doubtful_ = false;  ///< see DocumentPresence::take()
 };
 

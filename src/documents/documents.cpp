@@ -219,6 +219,14 @@ void Documents::on_closed(ConnId conn, MonotonicMs now_ms) {
   parts_->on_closed(conn);
 }
 
+void Documents::hurry() {
+  parts_->uploads.hurry();
+}
+
+bool Documents::has_uploads() const {
+  return !parts_->uploads.is_idle();
+}
+
 void Documents::advance(MonotonicMs now_ms, bool node_is_away) {
   parts_->context.now_ms = now_ms;
   if (node_is_away) parts_->context.away_ms = now_ms;

@@ -55,6 +55,11 @@ class Documents {
   /// Any connection has ended.
   void on_closed(ConnId conn, MonotonicMs now_ms);
 
+  /// The node is about to stop: edits that wait are published as fast as the core takes them.
+  void hurry();
+  /// True while edits that have arrived are not stored yet.
+  bool has_uploads() const;
+
   /// Does what is due. `node_is_away`: another node, which may have strokes, does not answer.
   void advance(MonotonicMs now_ms, bool node_is_away);
   /// When advance() has something to do next.

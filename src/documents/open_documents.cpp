@@ -11,6 +11,7 @@ namespace {
 
 /// Documents that are closed in one turn because memory is short.
 constexpr std::size_t kClosedAtOnce = 300;
+constexpr MonotonicMs kLogPauseMs = 1'000;
 // See DocumentStats.
 constexpr std::size_t kNotesMax = 24;
 constexpr MonotonicMs kTooLargeShownMs = 600'000;
@@ -71,7 +72,15 @@ void OpenDocuments::apply_settings(bool limit_has_changed) {
 // ---- for operators --------------------------------------------------------------------------------------------------
 
 void OpenDocuments::note_size(Document& document) {
-  if (document.take_too_large()) note(too_large_, document);
+  if (document.take_too_large()) {
+    const auto last = too_large_.find(Channel(drawing_of(document.channel())));
+    const bool is_new = last == too_large_.end() || context_.now_ms >= last->second + kTooLargeShownMs;
+    if (is_new && context_.now_ms >= next_log_ms_) {
+      context_.output.full_rooms.push_back(document.room());
+      next_log_ms_ = context_.now_ms + kLogPauseMs;
+    }
+    note(too_large_, document);
+  }
   const std::optional<bool> is_nearly_full = document.is_nearly_full();
   if (is_nearly_full == true) note(nearly_full_, document);
   if (is_nearly_full == false && !nearly_full_.empty()) nearly_full_.erase(Channel(drawing_of(document.channel())));

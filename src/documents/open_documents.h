@@ -55,6 +55,7 @@ class OpenDocuments {
   ConnId last_conn_ = kConnDocumentBit;
   Notes too_large_;
   Notes nearly_full_;
+  MonotonicMs next_log_ms_ = 0;
 };
 
 }  // namespace inkmesh::node

@@ -58,7 +58,7 @@ Person::Person(const Parts& parts, DocumentClient& client, std::string name, Per
       to_{client, std::move(name), id},
       download_(context_, clients_, to_),
       seat_(to_) {
-  receipts_.restart();
+  receipts_.restart(1);
   count_memory();
 }
 
@@ -86,6 +86,8 @@ void Person::take(const server::CloseDocument& /*close*/) {
   // A provider that goes on under this name may have another Y.Doc.
   download_.request(std::make_shared<const yjs::StateVector>(), false);
   disown_uploads();
+  // The queue of a socket has come before this state, so the provider is gone with its counter.
+  if (state_ == State::in_step) receipts_.restart(0);
   if (state_ == State::outside || is_greeted_) return exit(false);
   state_ = State::closing;
   update_presence();
@@ -147,7 +149,7 @@ void Person::take(server::SyncRequest&& request) {
     unstored_ = {};
     is_warned_ = false;
     if (state_ != State::outside) exchange();
-    if (!may_send_old_) receipts_.restart();
+    if (!may_send_old_) receipts_.restart(1);
   }
   download_.request(vector_, !is_request() && (state_ == State::outside || state_ == State::exchanging));
   count_memory();

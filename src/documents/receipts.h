@@ -73,9 +73,9 @@ class Receipts {
   }
   /// Withholds all answers that have not been sent.
   void withhold_all();
-  /// The client has set its counter to 1. All answers are withheld already.
-  void restart() {
-    withheld_ = 1;
+  /// The client has set its counter. All answers are withheld already.
+  void restart(std::size_t counter) {
+    withheld_ = counter;
   }
   void release() {
     due_ += std::exchange(withheld_, 0);

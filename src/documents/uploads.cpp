@@ -57,6 +57,12 @@ void Uploads::on_closed(ConnId conn) {
   pump(conn);
 }
 
+void Uploads::hurry() {
+  hurries_ = true;
+  for (const auto& [conn, queue] : queues_)
+    if (!queue.waiting.empty()) due_.set(conn, context_.now_ms);
+}
+
 std::size_t Uploads::pending_bytes(ConnId document) const {
   const auto found = pending_bytes_.find(document);
   return found == pending_bytes_.end() ? 0 : found->second;
@@ -75,7 +81,7 @@ void Uploads::pump(ConnId conn) {
   const server::Rate rate{per_s, server::kPublishBurstS * per_s};
   while (!queue.waiting.empty() && queue.invisible < kInvisibleMax && queue.invisible_bytes < kInvisibleBytesMax) {
     const MonotonicMs allowed_ms =
-        std::max(queue.retry_ms, context_.now_ms + queue.rate.wait_ms(rate, context_.now_ms));
+        std::max(queue.retry_ms, context_.now_ms + (hurries_ ? 0 : queue.rate.wait_ms(rate, context_.now_ms)));
     if (allowed_ms > context_.now_ms) {
       due_.set(conn, allowed_ms);
       break;

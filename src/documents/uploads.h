@@ -49,6 +49,13 @@ class Uploads {
   std::optional<Ticket> add(const DocumentClient& client, Edit edit);
   void on_closed(ConnId conn);
 
+  /// The node is about to stop: limits.publish_per_s does not count any more.
+  void hurry();
+  /// True when all edits are visible.
+  bool is_idle() const {
+    return pending_bytes_.empty();
+  }
+
   /// Of the edits for a document that are not visible yet.
   std::size_t pending_bytes(ConnId document) const;
   /// Gives up what waits for a document that is being closed.
@@ -123,6 +130,7 @@ class Uploads {
   std::unordered_map<ConnId, std::size_t> pending_bytes_;  ///< by document
   Deadlines due_;
   Ticket last_ticket_ = 0;
+  bool hurries_ = false;
 };
 
 }  // namespace inkmesh::node

@@ -38,6 +38,8 @@ constexpr std::uint64_t kEventsUsMax = 3'000;    ///< events of peers; and again
 constexpr std::uint64_t kLongHandlerUs = 300;
 /// How long a stopping node waits for unfinished commits and acknowledgements.
 constexpr MonotonicMs kStopWaitMs = 500;
+/// How long it first goes on storing Yjs edits that wait, whose clients may be gone.
+constexpr MonotonicMs kStoreEditsMs = 10'000;
 constexpr std::int64_t kStopCheckMs = 5;
 /// Under load, turns start at least so far apart (see Pace). Events that arrive in between share a turn, so that other threads are
 /// woken less often. After a turn of kLongTurnUs the pause is the longest: strokes for a large audience share their writes.
@@ -145,6 +147,7 @@ void Loop::turn() {
   const auto start = steady_clock::now();
   now_ = read_clocks();
   take_events();
+  drain_when_stored();
   if (now_.monotonic_ms >= memory_checked_ms_ + kCheckMemoryMs) check_memory();
   if (now_.monotonic_ms >= next_health_ms_) check_health();
   if (now_.monotonic_ms >= parts_.core.next_wakeup()) step(Tick{});
@@ -312,6 +315,11 @@ void Loop::send_documents() {
     parts_.server.close(close.conn, close.code, std::move(close.reason));
   for (const DocumentOutput::Pause& pause : output.pauses)
     parts_.server.pause(pause.conn, pause.paused);
+  for (const std::string& room : output.full_rooms) {
+    log(Severity::warning,
+        "a Yjs document has reached limits.document: raise it, delete content, or copy the content to a new room",
+        {{"room", room}, {"limit", std::uint64_t{parts_.config.limits.document_bytes}}});
+  }
   for (DocumentJob& job : output.jobs) {
     document_jobs_.run(job.share, [this, run = std::move(job.run)] { parts_.inbox.put(run()); });
   }
@@ -325,6 +333,11 @@ void Loop::handle_written(const std::vector<SendCredit>& written) {
 
 void Loop::handle(Mail&& mail) {
   if (auto* event = std::get_if<Event>(&mail)) {
+    if (std::holds_alternative<Drain>(*event)) {
+      documents_.hurry();
+      drain_by_ms_ = now_.monotonic_ms + kStoreEditsMs;
+      return drain_when_stored();
+    }
     if (const auto* const closed = std::get_if<ConnClosed>(event))
       documents_.on_closed(closed->conn, now_.monotonic_ms);
     step(std::move(*event));
@@ -420,8 +433,18 @@ server::HttpResponse Loop::report(Report kind, std::string_view target) {
   return response;
 }
 
+/// A core that drains takes no more strokes.
+void Loop::drain_when_stored() {
+  if (drain_by_ms_ == 0 || (documents_.has_uploads() && now_.monotonic_ms < drain_by_ms_)) return;
+  if (documents_.has_uploads())
+    log(Severity::warning, "the node stops before it has stored all Yjs edits: clients that return send them again");
+  drain_by_ms_ = 0;
+  stop_by_ms_ = now_.monotonic_ms + kStopWaitMs;
+  step(Drain{});
+}
+
 bool Loop::stopped() const {
-  if (!stopping_) return false;
+  if (!stopping_ || drain_by_ms_ != 0) return false;
   if (now_.monotonic_ms >= stop_by_ms_) return true;
   return parts_.store_threads.stats().queue_now == 0 && parts_.inbox.waiting() == 0 &&
          parts_.core.status().pending_acks == 0;

@@ -111,6 +111,7 @@ class Loop : private EffectSink {
   void note_list_change(const ClusterConfig* in_force);
   void serve(server::HttpRequest&& request);
   server::HttpResponse report(Report kind, std::string_view target);
+  void drain_when_stored();
   bool stopped() const;
   Snapshot snapshot() const;
   void count_people(CoreStatus& core) const;
@@ -138,6 +139,7 @@ class Loop : private EffectSink {
   Documents documents_;
   DocumentTransfers document_transfers_;
   server::FairThread document_jobs_{"documents", 5};  ///< ends before the documents
+  MonotonicMs drain_by_ms_ = 0;                       ///< the core gets Drain by then. 0: none is held back
   bool stopping_ = false;
   MonotonicMs stop_by_ms_ = 0;
   LoopStats stats_;

@@ -199,9 +199,9 @@ Awareness::Signalled Awareness::take_signal(std::string_view node, const Awarene
   return result;
 }
 
-bool Awareness::is_present(YjsClient client) const {
+bool Awareness::is_present(YjsClient client, std::string_view person) const {
   const auto found = entries_.find(client);
-  return found != entries_.end() && !found->second.state.empty();
+  return found != entries_.end() && !found->second.state.empty() && found->second.person == person;
 }
 
 /// True if all entries of the person, with this one, take no more than what is left for others.

@@ -86,9 +86,9 @@ class Awareness {
   /// Takes an entry that another node signalled. `node`: who signalled it there.
   Signalled take_signal(std::string_view node, const AwarenessEntry& entry, std::uint64_t now_ms);
 
-  /// True if the client has an entry that has not ended.
-  bool is_present(YjsClient client) const;
-  /// The number of such entries.
+  /// True if the client's entry has not ended, and is that of this person.
+  bool is_present(YjsClient client, std::string_view person) const;
+  /// The number of entries that have not ended.
   std::size_t present() const {
     return present_.size();
   }

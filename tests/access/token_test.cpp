@@ -177,6 +177,7 @@ TEST_F(TokenTest, WrongClaimsAreNamed) {
   refuses(hs256(R"({"aud":"inkmesh","channels":{}})"), "no time of expiry");
   refuses(hs256(R"({"aud":"other","exp":1800000060,"channels":{}})"), "audience (aud)");
   refuses(hs256(R"({"aud":"inkmesh","exp":1800000060})"), "channels is missing");
+  EXPECT_EQ(verdict(hs256(R"({"aud":"inkmesh","exp":1800000060,"rooms":{"plan":"read"}})")), "accepted");
   refuses(hs256(R"({"aud":"inkmesh","exp":1800000060,"channels":{"a":"own"}})"), "read, write or admin");
   refuses(hs256(R"({"aud":"inkmesh","exp":1800000060,"channels":{"a*b":"read"}})"), "a*b");
   refuses(hs256(claims(R"(,"sub":7)")), "sub must be a string");

@@ -80,6 +80,17 @@ TEST_F(UploadsTest, ADocumentStaysOpenForEditsThatWait) {
   EXPECT_EQ(one_.documents.stats().open, 0U);
 }
 
+TEST_F(UploadsTest, ANodeThatStopsStoresWhatWaitsAtOnce) {
+  limit_rate();
+  send(text(9, 1'500'000));
+  settle();
+  EXPECT_TRUE(one_.documents.has_uploads());
+  one_.documents.hurry();
+  settle();
+  EXPECT_FALSE(one_.documents.has_uploads());
+  EXPECT_TRUE(bob_has_all());
+}
+
 TEST_F(UploadsTest, AConnectionIsReadAgainWhenItsEditsHaveLeft) {
   send(text(9, 3'000'000));
   settle();

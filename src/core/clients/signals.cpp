@@ -56,7 +56,9 @@ void Signals::add(const Channel& channel, QueuedSignal&& next, std::uint64_t sha
     });
     if (older != waiting.end()) drop(*signals, static_cast<std::size_t>(older - waiting.begin()));
   }
-  while (!waiting.empty() && (waiting.size() >= kWaitingMax || signals->waiting_bytes + bytes > kWaitingBytesMax))
+  const std::size_t factor = is_document(channel) ? kDocumentFactor : 1;
+  while (!waiting.empty() &&
+         (waiting.size() >= factor * kWaitingMax || signals->waiting_bytes + bytes > factor * kWaitingBytesMax))
     drop(*signals, 0);
   waiting.push_back(std::move(next));
   signals->waiting_bytes += bytes;

@@ -54,6 +54,8 @@ class Signals : Basics {
  private:
   static constexpr std::size_t kWaitingMax = 256;
   static constexpr std::size_t kWaitingBytesMax = std::size_t{64} << 10;
+  /// A document has one subscriber at each node, whose signals carry the awareness of all its people.
+  static constexpr std::size_t kDocumentFactor = 12;
   /// Of all channels. Further signals are dropped.
   static constexpr std::size_t kBytesMax = std::size_t{32} << 20;
 

@@ -6,6 +6,7 @@ import * as Y from 'yjs';
 import { Raw, frame, opcode } from '../support/attack.mjs';
 import { Cluster } from '../support/cluster.mjs';
 import { until } from '../support/process.mjs';
+import { Person, sameText } from '../support/yjs_people.mjs';
 
 /** More than the burst of ten seconds that `publish_per_s` allows, and few enough bytes for the first TCP window. */
 const COUNT = 230;
@@ -64,4 +65,23 @@ it('pipelined POSTs', async () => {
   };
   await sendAndVanish(numbers.map(post));
   await allStrokesIn('http');
+});
+
+it('edits that wait for the rate when the node is stopped', async () => {
+  const slow = await Cluster.start({ nodes: 1, settings: { limits: { publish_per_s: 1 } } });
+  try {
+    const [node] = slow.nodes;
+    const writer = await new Person(slow, 0, 'pasted').synced();
+    // These are 45 strokes, of which the rate allows 10 at once.
+    writer.write('x'.repeat(2_000_000));
+    await until('the node has begun to store them', async () => (await node.status()).store.strokes > 0);
+    writer.leave();
+    await node.stop();
+    node.start();
+    await node.ready();
+    const reader = await new Person(slow, 0, 'pasted').synced();
+    await sameText([reader], (text) => text.length === 2_000_000);
+  } finally {
+    await slow.stop();
+  }
 });
