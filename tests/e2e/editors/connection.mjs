@@ -39,6 +39,9 @@ export class Exchange {
   raced = false;
   /** When the socket sent a queued edit that no node can tell from a counted one. The counter proves nothing about later edits. */
   uncountedSince = Infinity;
+  hasQueuedClose = false;
+  /** A queued step 1 has followed that Close, as if a new provider had taken the name. */
+  hasQueuedRestart = false;
   /** Answers to a sync, or to edits, may be on their way. */
   syncOpen = false;
   editsOpen = false;
@@ -125,9 +128,13 @@ export class Connection extends WebSocket {
     const { name, type } = message;
     const exchange = this.exchange(name);
     if (type === 'token') exchange.noteToken((message.detail = this.app.kindOf(message.detail)));
-    // A provider sends updates while it handles a message only when it empties its offline queue.
-    const wasQueued = type === 'update' && this.app.receivingOn === this;
-    if (wasQueued && !this.editorOf(name)?.hasAnnounced(message.detail)) exchange.uncountedSince = this.app.run.now();
+    // A provider sends these types while it handles a message only when it empties its offline queue.
+    if (this.app.receivingOn === this) {
+      exchange.hasQueuedClose ||= type === 'close';
+      exchange.hasQueuedRestart ||= type === 'step1' && exchange.hasQueuedClose;
+      const looksCounted = type === 'update' && (exchange.hasQueuedRestart || !this.editorOf(name)?.hasAnnounced(message.detail));
+      if (looksCounted) exchange.uncountedSince = this.app.run.now();
+    }
     this.oversize ||= bytes > LIMITS.messageBytes;
     this.#log('>', message);
     exchange.noteSent(type);
