@@ -40,6 +40,7 @@ export class Nodes {
 
   #agent = new http.Agent({ keepAlive: true, maxSockets: 16 });
   #outage = null;
+  #stopped = false;
   /** The index of the node that was killed and is not ready again. */
   down = null;
 
@@ -114,14 +115,18 @@ export class Nodes {
     this.#outage = (async () => {
       await node.kill();
       await meanwhile();
-      node.start();
-      await this.#ready();
+      // A node that started after stop() would outlive the test.
+      if (!this.#stopped) {
+        node.start();
+        await this.#ready();
+      }
       this.down = this.#outage = null;
     })();
     await this.#outage;
   }
 
   async stop() {
+    this.#stopped = true;
     this.#agent.destroy();
     // A node that is asked to stop would first wait for its clients.
     await Promise.all(this.cluster.nodes.map((node) => node.child?.stop('SIGKILL')));
