@@ -441,10 +441,15 @@ void Connection::flush_later(bool crowd) {
   }
 }
 
+/// What the node lets a connection have unsent. That is less than `limits.outbox_bytes` while memory is short.
+std::size_t Connection::window_bytes() const {
+  const std::uint64_t free_bytes = shard_->shared_.free_bytes.load(std::memory_order_relaxed);
+  return std::clamp<std::uint64_t>(free_bytes / 1000, kAnswersBytesMin, shard_->limits_.outbox_bytes);
+}
+
 /// More answers stop the reading of requests.
 std::size_t Connection::answers_bytes_max() const {
-  const std::uint64_t free_bytes = shard_->shared_.free_bytes.load(std::memory_order_relaxed);
-  return std::clamp<std::uint64_t>(free_bytes / 1000, kAnswersBytesMin, shard_->limits_.outbox_bytes / 2);
+  return std::min<std::size_t>(window_bytes(), shard_->limits_.outbox_bytes / 2);
 }
 
 bool Connection::can_write() {
@@ -496,14 +501,13 @@ void Connection::on_written() {
 /// Updates statistics and credit after a write. `bytes_before`: the size of the outbox before it.
 void Connection::on_sent(std::size_t bytes_before) {
   const std::size_t sent = bytes_before - outbox_.bytes();
-  const std::uint32_t limit = shard_->limits_.outbox_bytes;
   if (!writing_ended()) shard_->stats_.bytes_out.add(sent);
   shard_->stats_.outbox_bytes.subtract(sent);
   if (answers_waiting_ && outbox_.creditless_bytes() < answers_bytes_max() / 2) {
     answers_waiting_ = false;
     update_reading();
   }
-  if (outbox_.credit() >= limit / 8) {
+  if (outbox_.credit() >= window_bytes() / 8) {
     report_credit();
   } else if (outbox_.credit() > 0) {
     shard_->report_later(*this);

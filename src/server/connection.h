@@ -213,6 +213,7 @@ class Connection : public Transport, public FairQueue::Member {
   ByteShares& answer_shares(std::size_t bytes) const;
   void forget_request();
 
+  std::size_t window_bytes() const;
   std::size_t answers_bytes_max() const;
   bool hold_bytes(std::size_t bytes);
   bool can_write();

@@ -127,7 +127,7 @@ struct ServerSink {
   /// with its first request for the node. ConnClosed comes exactly once for each ConnOpened, as the last event.
   std::function<void(ConnectionEvent&&)> control;
   /// Credit for frames that were sent, between a connection's ConnOpened and ConnClosed; always accepted. It comes at
-  /// once for an eighth of `limits.outbox_bytes`, else within 100 ms.
+  /// once for an eighth of what a connection may have unsent (`limits.outbox_bytes`, or less while memory is short), else within 100 ms.
   std::function<void(std::vector<SendCredit>&&)> written;
   /// True while next to no request waits for the node.
   std::function<bool()> idle;

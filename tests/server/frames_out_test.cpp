@@ -113,6 +113,17 @@ TEST_F(FramesOut, CreditForSmallFramesIsReturnedTogether) {
   EXPECT_EQ(node.look([&] { return node.reports; }), 1U);
 }
 
+// Otherwise a sender with a window of a few KiB would wait for a timer after each window.
+TEST_F(FramesOut, WhileMemoryIsShortCreditIsReturnedForEachSmallWindow) {
+  stop_clock();
+  start();
+  server->set_free_memory(0, false);
+  RawClient one = named("one");
+  const ConnId conn = node.conn_of("one");
+  send({conn}, std::string(2'000, 'x'), 2'000);
+  EXPECT_TRUE(node.wait([&] { return node.written[conn] == 2'000; })) << "no timer runs";
+}
+
 TEST_F(FramesOut, FramesWithoutCreditReturnNone) {
   start();
   RawClient one = named("one");
