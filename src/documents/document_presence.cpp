@@ -100,12 +100,14 @@ std::size_t DocumentPresence::tell(Seat& seat) {
 }
 
 void DocumentPresence::ask_if_absent(Seat& seat) {
-  // The node may have dropped the entry of a Hocuspocus client unseen. It is the only one in the answer, if the client has one.
-  if (!seat.sender_.own && !seat.knows_others_ && seat.to_.client.dialect == server::Dialect::hocuspocus) {
+  // The node may have dropped the entry of a Hocuspocus client unseen.
+  const bool is_absent = seat.sender_.own ? !awareness_.is_present(*seat.sender_.own, seat.sender_.name)
+                                          : seat.to_.client.dialect == server::Dialect::hocuspocus;
+  if (!is_absent) return;
+  // Its entry is the only one in the answer, or else the only one that is news.
+  if (!seat.sender_.own && !seat.knows_others_) {
     seat.sender_.is_new = true;
     seat.own_by_ms_ = context_.now_ms + kOwnEntryMs;
-  } else if (!seat.sender_.own || awareness_.is_present(*seat.sender_.own, seat.sender_.name)) {
-    return;
   }
   clients_.send(seat.to_, told::AwarenessWanted{});
 }
@@ -162,8 +164,8 @@ void DocumentPresence::renew_own() {
   renew_ms_ = kNoDeadline;
   renewed_ms_ = context_.now_ms;
   for (const Seat* const seat : seats_) {
-    const bool may_have_queue = !seat->has_answered_ && seat->to_.client.dialect == server::Dialect::hocuspocus;
-    if (!may_have_queue && clients_.has_room(seat->to_)) apply(*seat, awareness_.renew(seat->sender_, context_.now_ms));
+    if (!seat->sender_.may_send_old && clients_.has_room(seat->to_))
+      apply(*seat, awareness_.renew(seat->sender_, context_.now_ms));
   }
 }
 

@@ -21,7 +21,9 @@ class DocumentPresence;
 /// The part of a person that DocumentPresence works with. It must have left before its end.
 class Seat : public FairQueue::Member {
  public:
-  explicit Seat(Addressee& to) : to_(to), sender_{std::to_string(to.id)} {}
+  explicit Seat(Addressee& to) : to_(to), sender_{std::to_string(to.id)} {
+    sender_.may_send_old = to.client.dialect == server::Dialect::hocuspocus;
+  }
 
   /// A Hocuspocus client has sent another sync step 1. It may be a new provider, which knows nobody and sends its own entry next.
   void on_restart() {
@@ -30,8 +32,7 @@ class Seat : public FairQueue::Member {
   }
   /// The client has answered the node. All that it sends from now on may be an echo.
   void on_sync_answer() {
-    sender_.is_new = false;
-    has_answered_ = true;
+    sender_.is_new = sender_.may_send_old = false;
   }
   /// True if its entry was known from another connection.
   bool has_returned() const {
@@ -49,7 +50,6 @@ class Seat : public FairQueue::Member {
   DocumentPresence* presence_ = nullptr;  ///< null: it is told nothing
   std::uint64_t told_ = 0;                ///< the last change of awareness that it knows
   MonotonicMs own_by_ms_ = 0;             ///< until when its own entry is awaited
-  bool has_answered_ = false;
   bool has_returned_ = false;
   bool knows_others_ = false;
   bool is_doubtful_ = false;  ///< see DocumentPresence::take()

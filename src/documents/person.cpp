@@ -86,6 +86,7 @@ void Person::take(const server::CloseDocument& /*close*/) {
   // A provider that goes on under this name may have another Y.Doc.
   download_.request(std::make_shared<const yjs::StateVector>(), false);
   disown_uploads();
+  if (may_send_old_) to_.client.may_mix_providers = true;
   // The queue of a socket has come before this state, so the provider is gone with its counter.
   if (state_ == State::in_step) receipts_.restart(0);
   if (state_ == State::outside || is_greeted_) return exit(false);
@@ -145,6 +146,7 @@ void Person::take(server::SyncRequest&& request) {
   vector_ = is_one_of_several ? std::make_shared<const yjs::StateVector>(yjs::common_part(*vector_, *vector)) : vector;
   // It may be another provider than before, or one that has not sent its last edits.
   if (is_repeated) {
+    if (may_send_old_) to_.client.may_mix_providers = true;
     seat_.on_restart();
     unstored_ = {};
     is_warned_ = false;
@@ -286,7 +288,7 @@ void Person::on_step2(const yjs::Outline& update) {
     download_.request(std::make_shared<const yjs::StateVector>(), false);
   if (may_write_ && !completes(update)) return;
   may_send_old_ = false;
-  download_.on_answer(update.deletions);
+  download_.on_answer(to_.client.may_mix_providers ? yjs::Deletions() : update.deletions);
   seat_.on_sync_answer();
   if (state_ == State::exchanging) {
     state_ = State::confirming;
@@ -343,7 +345,7 @@ void Person::meet_others() {
 bool Person::takes_update(std::size_t bytes, bool is_own) {
   if (!unstored_.empty()) wake();
   // While a Hocuspocus client syncs, an edit under its name may be that of a provider that it has replaced.
-  const bool has_it = is_own && (!is_hocuspocus() || state_ == State::in_step);
+  const bool has_it = is_own && (!is_hocuspocus() || (state_ == State::in_step && !to_.client.may_mix_providers));
   if (!is_listening_ || !download_.is_current() || has_it) return false;
   if (bytes <= context_.sizes.piece_bytes && clients_.has_room(to_, bytes)) return true;
   download_.fall_behind(document_->content());

@@ -32,6 +32,8 @@ constexpr std::size_t kSessionBytesMax = 100;  ///< behind the room in a name, s
 constexpr std::size_t kMessagesOfFrameMax = 64;
 /// A Hocuspocus client has so long for its first valid token. Apps fetch it after they have connected, or open a document later.
 constexpr MonotonicMs kFirstTokenMs = 60'000;
+/// A provider that starts its sync sends its awareness right behind step 1. forceSync() sends step 1 alone.
+constexpr MonotonicMs kStartOfSyncMs = 100;
 /// A client whose token has expired is asked for another one, and has so long to send it.
 constexpr std::int64_t kRenewalS = 10;
 /// A room that a Hocuspocus client has closed is remembered for at least this long, unless its place is needed.
@@ -79,6 +81,10 @@ struct Room {
   bool may(Right right) const {
     return access.may(right, drawing);
   }
+  /// The client has neither been admitted nor denied, because its token may still come.
+  bool awaits_first_token() const {
+    return asked_s != 0 && closed_s == 0 && !may(Right::read);
+  }
   static access::Access no_access() {
     return {nullptr, std::make_shared<const Rights>()};
   }
@@ -86,8 +92,9 @@ struct Room {
   std::string name;  ///< as the app calls it
   Channel drawing;
   access::Access access = no_access();
-  std::int64_t asked_s = 0;   ///< when the client was asked for another token; 0: it was not
+  std::int64_t asked_s = 0;   ///< since when a token is awaited; 0: none is
   bool sends_tokens = false;  ///< the client has sent one for this room, or an empty one
+  MonotonicMs step1_ms = 0;   ///< when the last sync step 1 came that had no token before it
   std::int64_t closed_s = 0;  ///< when the client has closed it, see CloseDocument; 0: it is open
 };
 
@@ -160,6 +167,10 @@ class YjsProtocol : public ClientProtocol {
         if (forget(client, named).close_code != 0) return kBusy.data();
         continue;
       }
+      const bool is_overdue =
+          room.awaits_first_token() && (wall_s() - room.asked_s) * 1'000 >= std::int64_t{kFirstTokenMs};
+      if (is_overdue && answer(client, *named, take_token(client, room, std::nullopt)).close_code != 0)
+        return kBusy.data();
       if (const char* const reason = has_rights && room.closed_s == 0 ? review(client, *named) : nullptr) return reason;
       watch_expiry(client, room);
     }
@@ -211,7 +222,6 @@ class YjsProtocol : public ClientProtocol {
     const auto checked = access_with(client, token);
     if (const auto* reason = std::get_if<std::string>(&checked)) return Rejection{close_code_for(*reason), *reason};
     room.access = std::get<access::Access>(checked).to_room(room.name, room.drawing);
-    room.asked_s = 0;
     if (room.may(Right::read)) return std::nullopt;
     return Rejection{kCloseForbidden, denial(room.access, verb_of(Right::read), room.drawing)};
   }
@@ -232,6 +242,12 @@ class YjsProtocol : public ClientProtocol {
     Deny request;
     request.rejection = std::move(rejection);
     return report(client, room, std::move(request));
+  }
+
+  /// `rejection`: the result of take_token().
+  Reply answer(ClientState& client, NamedRoom& room, std::optional<Rejection> rejection) {
+    room.second.asked_s = 0;
+    return rejection ? deny(client, room, std::move(*rejection)) : admit(client, room);
   }
 
   /// The server calls refresh() when the connection's token expires. That is the first of its rooms' tokens to do so.
@@ -264,7 +280,7 @@ class YjsProtocol : public ClientProtocol {
     } else if (state_of(client).dialect == Dialect::y_websocket || reason == kAuthIsNew) {
       return reason;
     } else if (reason != access::kExpired) {
-      reply = deny(client, named, {kCloseUnauthorized, reason});
+      reply = answer(client, named, Rejection{kCloseUnauthorized, reason});
     } else if (room.asked_s == 0) {
       room.asked_s = wall_s();
       reply = report(client, named, TokenExpired{});
@@ -303,8 +319,13 @@ class YjsProtocol : public ClientProtocol {
     if (std::holds_alternative<yjs::SyncStep1>(message) && (room == rooms.end() || !room->second.sends_tokens)) {
       if (Reply reply = enter(client, name, std::nullopt); reply.close_code != 0) return reply;
       room = rooms.find(name);
+      if (room != rooms.end()) room->second.step1_ms = now_ms;
     }
     if (room == rooms.end()) return {};
+    if (room->second.awaits_first_token() && std::holds_alternative<yjs::AwarenessSent>(message) &&
+        now_ms <= room->second.step1_ms + kStartOfSyncMs) {
+      return answer(client, *room, take_token(client, room->second, std::nullopt));
+    }
     if (std::holds_alternative<yjs::DocumentClosed>(message)) {
       room->second.closed_s = wall_s();
       return report(client, *room, CloseDocument{{}, false});
@@ -319,7 +340,8 @@ class YjsProtocol : public ClientProtocol {
     return handle_in(client, *room, message, now_ms);
   }
 
-  /// `sent`: nothing if the client has sent no message with a token.
+  /// `sent`: nothing if the client has sent no message with a token. It is not denied yet then: its app may have called forceSync() while
+  /// it fetches the token, and would take a denial for final.
   Reply enter(ClientState& client, const std::string& name, std::optional<std::string_view> sent) {
     if (yjs::document_of(name).size() > kRoomBytesMax || name.size() > kRoomBytesMax + kSessionBytesMax)
       return turn_away(client, name, "the room's name must have 1 to 1000 bytes");
@@ -340,9 +362,12 @@ class YjsProtocol : public ClientProtocol {
     }
     NamedRoom& room = *rooms.try_emplace(name, yjs::document_of(name)).first;
     room.second.sends_tokens = sent.has_value();
+    const bool was_inside = room.second.may(Right::read);
     auto rejection =
         take_token(client, room.second, sent && !sent->empty() ? std::optional(std::string(*sent)) : std::nullopt);
-    return rejection ? deny(client, room, std::move(*rejection)) : admit(client, room);
+    if (sent || !rejection || was_inside) return answer(client, room, std::move(rejection));
+    if (room.second.asked_s == 0) room.second.asked_s = wall_s();
+    return {};
   }
 
   Reply forget(ClientState& client, YjsState::Rooms::iterator room) {

@@ -105,8 +105,10 @@ Awareness::Changes Awareness::take(Sender& sender, const AwarenessEntries& entri
   Changes changes;
   for (const AwarenessEntry& entry : entries) {
     // A client that had no state when it connected is the first to know its entry, and so is a provider that replaces another one.
-    const bool is_known = entries_.count(entry.client) != 0;
-    const bool is_own = sender.own ? sender.is_new && !is_known : sender.is_new || !is_known;
+    const auto found = entries_.find(entry.client);
+    const bool is_known = found != entries_.end();
+    const bool appears = !is_known || (found->second.state.empty() && entry.clock > found->second.clock);
+    const bool is_own = sender.own ? sender.is_new && !is_known : sender.is_new || appears;
     if (is_own && !entry.state.empty()) sender.own = entry.client;
     if (sender.own == entry.client) {
       if (!std::exchange(sender.has_sent_own, true)) changes.has_returned = is_known;
@@ -142,6 +144,7 @@ void Awareness::take_own(const Sender& sender, const AwarenessEntry& entry, std:
 
 /// An end with the same clock is no news: clients send that for everybody when they lose their connection.
 void Awareness::take_other(const Sender& sender, const AwarenessEntry& entry, std::uint64_t now_ms, Changes& changes) {
+  if (sender.may_send_old && !entry.state.empty()) return;
   const auto found = entries_.find(entry.client);
   if (found == entries_.end() ? entry.state.empty() : entry.clock <= found->second.clock) return;
   const bool has_owner = found != entries_.end() && !found->second.state.empty();

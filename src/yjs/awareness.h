@@ -70,6 +70,7 @@ class Awareness {
     std::optional<YjsClient> own = {};  ///< its own entry, if that is known
     bool is_new = true;                 ///< the client has just connected: the next entry that it sends is its own
     bool has_sent_own = false;
+    bool may_send_old = false;  ///< its socket may still send what it has queued, also for providers that are gone
   };
 
   /// Takes the entries that a person sent. Its own entry counts whatever its clock is. The others were sent back, or come from other tabs

@@ -12,12 +12,6 @@ using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 using ::testing::Not;
 
-const ConnId kAnn = person(1);
-const ConnId kBob = person(2);
-const ConnId kCem = person(3);
-const std::string kName = "plan";
-const std::string kNothing(2, '\0');
-
 class DocumentRules : public DocumentsTest {
  protected:
   void set_rule(bool DocumentRule::*option) {

@@ -40,6 +40,14 @@ inline ConnId person(ConnId number) {
   return server::kConnBinaryBit | number;
 }
 
+inline const ConnId kAnn = person(1);
+inline const ConnId kBob = person(2);
+inline const ConnId kCem = person(3);
+/// The room, as a Hocuspocus client names it.
+inline const std::string kName = "plan";
+/// An update without content.
+inline const std::string kNothing(2, '\0');
+
 class DocumentsTest : public ::testing::Test {
  protected:
   static constexpr const char* kDrawing = "yjs:plan";

@@ -11,11 +11,7 @@ using ::testing::IsEmpty;
 using ::testing::Pair;
 using ::testing::SizeIs;
 
-const ConnId kAnn = person(1);
-const ConnId kBob = person(2);
-const ConnId kCem = person(3);
 /// The update for a client that lacks nothing.
-const std::string kNothing(2, '\0');
 
 TEST_F(DocumentsTest, ANewcomerIsAskedForItsEditsAndGetsTheDocument) {
   join(one_, kAnn);
@@ -300,8 +296,6 @@ TEST_F(DocumentsTest, StrokesThatAreNoUpdatesAreSkipped) {
   sync(one_, kAnn);
   EXPECT_THAT(got<yjs::SyncStep2>(one_, kAnn), ElementsAre(kNothing));
 }
-
-const std::string kName = "plan";
 
 TEST_F(DocumentsTest, AConnectionCarriesSeveralDocuments) {
   open(one_, kAnn, kName);

@@ -7,15 +7,12 @@
 namespace inkmesh::node::person_test {
 namespace {
 
+using ::testing::Contains;
 using ::testing::ElementsAre;
+using ::testing::Field;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 using ::testing::SizeIs;
-
-const ConnId kAnn = person(1);
-const ConnId kBob = person(2);
-const std::string kName = "plan";
-const std::string kNothing(2, '\0');
 
 /// An update that deletes so many of a client's first letters.
 std::string deletion(yjs::YjsClient client, yjs::Clock letters) {
@@ -213,6 +210,33 @@ TEST_F(PersonTest, AfterACloseNothingIsKnownOfTheClientAndItsEditsAreThoseOfAnot
   EXPECT_THAT(got<yjs::Edit>(one_, kAnn, kName), ElementsAre(letter(1, 0, 'a')));
 }
 
+TEST_F(PersonTest, EditsBehindTheOldStep2OfAReplacedProviderReachTheNewOne) {
+  bob_writes(text(2, 5));
+  edit(two_, kBob, deletion(2, 1));
+  open(one_, kAnn, kName);
+  ann_syncs({{2, 5}});
+  ask(one_, server::CloseDocument{of<server::OfDocument>(kAnn, kName), false});
+  ask(one_, of<server::CloseDocument>(kAnn, kName));
+  one_.messages.clear();
+  one_.documents.take(admit(kAnn, kName), now_ms_);
+  one_.documents.take(of<server::SyncRequest>(kAnn, kName), now_ms_);
+  one_.documents.take(server::EditRequest{of<server::OfDocument>(kAnn, kName), checked(deletion(2, 1)), true}, now_ms_);
+  edit(two_, kBob, letter(2, 5, 'b'));
+  EXPECT_EQ(summary_of(got<yjs::SyncStep2>(one_, kAnn, kName)).deleted().ranges().size(), 1U);
+  one_.messages.clear();
+  edit(one_, kAnn, letter(1, 0, 'a'), kName);
+  EXPECT_THAT(got<yjs::Edit>(one_, kAnn, kName), ElementsAre(letter(1, 0, 'a')));
+}
+
+TEST_F(PersonTest, TheQueuedCursorOfAReplacedProviderStaysHidden) {
+  join(two_, kBob);
+  open(one_, kAnn, kName);
+  ann_syncs();
+  show(one_, kAnn, {{7, 1, "{}"}}, kName);
+  show(one_, kAnn, {{6, 1, "{}"}}, kName);
+  EXPECT_THAT(cursors(two_, kBob), ElementsAre(yjs::AwarenessEntry{7, 1, "{}"}));
+}
+
 // ---- rights ---------------------------------------------------------------------------------------------------------
 
 TEST_F(PersonTest, ATokenAfterARefusalBringsTheDocumentAndStoresWhatWasTyped) {
@@ -262,6 +286,21 @@ TEST_F(PersonTest, AReadersEditIsStoredWhenItMayWrite) {
   reply(one_, kAnn, letter(1, 0, 'a'), kName);
   EXPECT_THAT(saved(), ElementsAre(true, true));
   EXPECT_EQ(one_.documents.stats().dropped.read_only, 1U);
+}
+
+TEST_F(PersonTest, AReaderWhoseCursorWasNeverSeenIsAskedForItWhenItMayWrite) {
+  join(two_, kBob);
+  show(two_, kBob, {{8, 1, "{}"}});
+  ann_joins_as_reader({}, kNothing);
+  pass(1'000);
+  ASSERT_THAT(cursors(one_, kAnn, kName), Contains(Field(&yjs::AwarenessEntry::client, 8)));
+  const std::string query = yjs::with_name(kName, yjs::encode(yjs::AwarenessWanted{}));
+  one_.messages.clear();
+  open(one_, kAnn, kName);
+  reply(one_, kAnn, kNothing, kName);
+  EXPECT_EQ(take_count(one_, kAnn, query), 1U);
+  show(one_, kAnn, {{8, 1, "{}"}, {7, 4, "{}"}}, kName);
+  EXPECT_THAT(cursors(two_, kBob), Contains(yjs::AwarenessEntry{7, 4, "{}"}));
 }
 
 TEST_F(PersonTest, ATokenWithTheSameRightsChangesNothing) {

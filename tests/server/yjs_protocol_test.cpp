@@ -16,6 +16,8 @@ const std::string kUpdate(
     "a\x00",
     11);
 
+const std::string kStep1 = yjs::encode(yjs::SyncStep1{yjs::write_state_vector({})});
+
 class YjsProtocol : public ServerTest {
  protected:
   RawClient at(const std::string& address) {
@@ -150,11 +152,27 @@ TEST_F(YjsProtocol, ARoomWithoutRightsStillReportsWhatTheClientHas) {
   allow("yjs:other", Right::write);
   start();
   RawClient one = at("/yjs");
-  send(one, yjs::with_name("plan", yjs::encode(yjs::SyncStep1{yjs::write_state_vector({})})));
-  send(one, yjs::with_name("plan", yjs::encode(yjs::Edit{kUpdate})));
+  for (const std::string& message : {yjs::encode(yjs::TokenSent{}), kStep1, yjs::encode(yjs::Edit{kUpdate})})
+    send(one, yjs::with_name("plan", message));
   EXPECT_EQ(request<Deny>(1).rejection.code, kCloseForbidden);
   request<SyncRequest>(2);
   request<DroppedEdit>(3);
+}
+
+TEST_F(YjsProtocol, AStep1WithoutATokenIsDeniedOnlyAsTheStartOfASync) {
+  allow("yjs:other", Right::write);
+  stop_clock();
+  start();
+  RawClient one = at("/yjs");
+  // forceSync(), while the app still fetches its token.
+  for (const std::string& message : {kStep1, yjs::encode(yjs::Edit{kUpdate}), kStep1})
+    send(one, yjs::with_name("plan", message));
+  request<SyncRequest>(1);
+  request<DroppedEdit>(2);
+  request<SyncRequest>(3);
+  // A provider of release 2 that has no token.
+  send(one, yjs::with_name("plan", yjs::encode(yjs::AwarenessSent{yjs::write_awareness({{1, 0, "{}"}})})));
+  EXPECT_EQ(request<Deny>(4).rejection.code, kCloseForbidden);
 }
 
 TEST_F(YjsProtocol, ARoomOverTheLimitIsDeniedWithTheLimitsName) {

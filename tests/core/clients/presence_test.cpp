@@ -44,17 +44,22 @@ TEST(Presence, SetsOfChannelsThatAreNotOpenHereAreIgnored) {
 
 using List = std::shared_ptr<const std::vector<Present>>;
 
+/// The effects of one turn with these events.
+Effects turn_of(IndexedCore& core, const Now& now, std::vector<Event> events) {
+  Effects effects;
+  for (Event& event : events)
+    core.step(std::move(event), now, effects);
+  core.end_turn(now, effects);
+  return effects;
+}
+
 TEST(Presence, AnswersShareOneListUntilSomethingChanges) {
   IndexedCore core(two_nodes(), {});
   start(core);
   const Now now{1000, 1'000'000};
   const auto turn = [&](std::vector<Event> events) {
-    Effects effects;
-    for (Event& event : events)
-      core.step(std::move(event), now, effects);
-    core.end_turn(now, effects);
     std::vector<List> lists;
-    for (const Effect& effect : effects) {
+    for (const Effect& effect : turn_of(core, now, std::move(events))) {
       if (const auto* answer = std::get_if<SendPresence>(&effect)) lists.push_back(answer->clients);
     }
     return lists;
@@ -78,11 +83,7 @@ TEST(Presence, AnswersThatDoNotFitIntoATurnFollowAtOnce) {
   start(core);
   const Now now{1001, 1'000'000};
   const auto answers_in_turn = [&](std::vector<Event> events) {
-    Effects effects;
-    for (Event& event : events)
-      core.step(std::move(event), now, effects);
-    core.end_turn(now, effects);
-    return all<SendPresence>(effects).size();
+    return all<SendPresence>(turn_of(core, now, std::move(events))).size();
   };
   // A list of them takes about 7 KB, and a turn sends 256 KiB.
   constexpr std::size_t clients = 150;

@@ -39,9 +39,15 @@ export class Exchange {
   raced = false;
   /** When the socket sent a queued edit that no node can tell from a counted one. The counter proves nothing about later edits. */
   uncountedSince = Infinity;
-  hasQueuedClose = false;
-  /** A queued step 1 has followed that Close, as if a new provider had taken the name. */
+  /** The queue has had a Close or a step 2, after which a node takes its messages for new ones. */
+  hasQueuedEnd = false;
+  /** A queued step 1 has followed, as if a new provider had taken the name. */
   hasQueuedRestart = false;
+  /** The provider had counted edits before that, so its counter stays too high. */
+  countsTooMany = false;
+  /** A tokenless step 1 was followed by awareness, as from a provider of release 2 that has no token. */
+  looksTokenless = false;
+  #hasEarlyStep1 = false;
   /** Answers to a sync, or to edits, may be on their way. */
   syncOpen = false;
   editsOpen = false;
@@ -49,7 +55,14 @@ export class Exchange {
   #awaitsSync = false;
 
   get mayMiscount() {
-    return this.raced || this.uncountedSince !== Infinity;
+    return this.raced || this.hasQueuedRestart || this.uncountedSince !== Infinity;
+  }
+
+  noteQueued(type) {
+    this.hasQueuedEnd ||= type === 'close' || type === 'step2';
+    if (type !== 'step1' || !this.hasQueuedEnd) return;
+    this.hasQueuedRestart = true;
+    this.countsTooMany ||= this.editsOpen;
   }
 
   noteToken(kind) {
@@ -69,6 +82,8 @@ export class Exchange {
   }
 
   noteSent(type) {
+    this.#hasEarlyStep1 ||= type === 'step1' && this.tokensSent === 0;
+    this.looksTokenless ||= type === 'awareness' && this.#hasEarlyStep1 && this.tokensSent === 0;
     this.syncOpen ||= type === 'step1';
     this.editsOpen ||= type === 'update';
   }
@@ -83,6 +98,8 @@ export class Exchange {
 
 export class Connection extends WebSocket {
   #exchanges = new Map();
+  /** A socket empties its queue when it gets its first message. */
+  #isFirstMessage = true;
   /** It has carried a message over the limit. */
   oversize = false;
 
@@ -130,8 +147,7 @@ export class Connection extends WebSocket {
     if (type === 'token') exchange.noteToken((message.detail = this.app.kindOf(message.detail)));
     // A provider sends these types while it handles a message only when it empties its offline queue.
     if (this.app.receivingOn === this) {
-      exchange.hasQueuedClose ||= type === 'close';
-      exchange.hasQueuedRestart ||= type === 'step1' && exchange.hasQueuedClose;
+      if (this.#isFirstMessage) exchange.noteQueued(type);
       const looksCounted = type === 'update' && (exchange.hasQueuedRestart || !this.editorOf(name)?.hasAnnounced(message.detail));
       if (looksCounted) exchange.uncountedSince = this.app.run.now();
     }
@@ -151,10 +167,12 @@ export class Connection extends WebSocket {
       this.exchange(message.name).noteReceived(message.type);
       super.emit(event, ...values);
       this.editorOf(message.name)?.noteReceived(this);
+      this.editorOf(message.name)?.hideAgain();
     } catch (error) {
       this.app.run.fail('message', `${this.label} cannot handle a message: ${error.stack}`);
     }
     this.app.receivingOn = null;
+    this.#isFirstMessage = false;
     return true;
   }
 
@@ -170,7 +188,8 @@ export class Connection extends WebSocket {
 
   /** Whether TCP at the other end has acknowledged every byte. The node need not have read them. */
   hasDelivered() {
-    if (this.bufferedAmount > 0) return false;
+    // A socket that TCP has just closed has no ports, and its close event follows.
+    if (this.bufferedAmount > 0 || !this._socket.localPort || !this._socket.remotePort) return false;
     const address = (port) => `0100007F:${port.toString(16).toUpperCase().padStart(4, '0')}`;
     const establishedAndEmpty = `${address(this._socket.localPort)} ${address(this._socket.remotePort)} 01 00000000:`;
     return readFileSync('/proc/net/tcp', 'latin1').includes(establishedAndEmpty);

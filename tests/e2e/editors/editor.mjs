@@ -37,7 +37,7 @@ export class Editor {
   state = null;
   attached = true;
 
-  /** @param {{ doc: import('yjs').Doc, edits: import('./edits.mjs').Edit[] }} copy outlives the provider, if the app keeps it */
+  /** @param {{ doc: import('yjs').Doc, edits: import('./edits.mjs').Edit[], wasOpened?: boolean }} copy outlives the provider, if the app keeps it */
   constructor(app, key, room, copy) {
     this.app = app;
     this.run = app.run;
@@ -46,6 +46,8 @@ export class Editor {
     this.copy = copy;
     this.doc = copy.doc;
     this.began = this.run.now();
+    this.isSuccessor = Boolean(copy.wasOpened);
+    copy.wasOpened = true;
   }
 
   get awareness() {
@@ -101,6 +103,11 @@ export class Editor {
   renewCursor() {
     this.renewedMs = Date.now();
     this.awareness.setLocalState(this.awareness.getLocalState());
+  }
+
+  /** A provider without a state cannot tell a node its client id, and takes the state of an earlier provider of its Y.Doc for its own. */
+  hideAgain() {
+    if (this.isSuccessor && this.state === null && this.awareness.getLocalState() !== null) this.moveCursor(true);
   }
 
   noteLeftovers() {
@@ -179,7 +186,8 @@ export class HocuspocusEditor extends Editor {
   }
   /** Only release 2 counts below 0. */
   get hasCountedDown() {
-    return this.provider.unsyncedChanges === 0 || (this.provider.unsyncedChanges < 0 && this.exchange.mayMiscount);
+    const count = this.provider.unsyncedChanges;
+    return count === 0 || (count < 0 ? this.exchange.mayMiscount : this.exchange.countsTooMany);
   }
 
   /** Whether the state vector of the provider's last step 1 shows that it has not counted this update. */
@@ -240,7 +248,7 @@ export class HocuspocusEditor extends Editor {
 
   #onRefused(reason) {
     const editor = this;
-    const wasJustified = this.mayExceedLimit || [...this.exchange.tokens].some(isRefusable);
+    const wasJustified = this.mayExceedLimit || this.exchange.looksTokenless || [...this.exchange.tokens].some(isRefusable);
     // A later token on the same connection has to end the refusal. Release 2 would not hear of it.
     this.refusal = {
       text: `authenticationFailed: ${reason}`,

@@ -74,7 +74,9 @@ async function main() {
     if (failed.size > 0) console.log(`The logs of the nodes: ${await nodes.cluster.keepLogs('editors')}`);
     nodes.cluster.assertAllRunning();
     for (const [seed, run] of failed) {
-      console.log(`\n${await report(seed, options['no-shrink'] || options.replay ? run : await search.shrunk(run))}`);
+      const shrinks = !options['no-shrink'] && !options.replay;
+      if (shrinks) console.log(`\nShrinking seed ${seed}, for up to a few minutes...`);
+      console.log(`\n${await report(seed, shrinks ? await search.shrunk(run) : run)}`);
     }
     return failed.size > 0 ? 1 : 0;
   } finally {
