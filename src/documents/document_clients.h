@@ -32,9 +32,6 @@ class DocumentClient : public FairQueue::Member {
   const ClientName name;
   const std::uint64_t share;  ///< see ConnOpened
   const server::Dialect dialect;
-  /// One of its providers was replaced before the socket had sent its queue. An old sync step 2 in there looks like the end of the queue,
-  /// and the edits behind it look like those of the new provider. So none of them proves what the client has.
-  bool may_mix_providers = false;
 
  private:
   friend class DocumentClients;

@@ -85,13 +85,13 @@ std::size_t DocumentPresence::tell(Seat& seat) {
     clients_.wait(seat.to_);
     return 0;
   }
+  awareness_.review_own(seat.sender_);
   // A Hocuspocus client keeps its entries when it is rejected.
   const bool is_blank = seat.to_.client.dialect != server::Dialect::hocuspocus;
   yjs::Awareness::News news = awareness_.newer({seat.told_, seat.sender_.own, is_blank}, clients_.part_bytes());
   seat.told_ = news.up_to;
   listen(seat);
   if (news.entries.empty()) return 0;
-  seat.knows_others_ = true;
   std::size_t bytes = 0;
   for (const yjs::AwarenessEntry& entry : news.entries)
     bytes += sizeof entry.client + entry.state.size();
@@ -103,13 +103,7 @@ void DocumentPresence::ask_if_absent(Seat& seat) {
   // The node may have dropped the entry of a Hocuspocus client unseen.
   const bool is_absent = seat.sender_.own ? !awareness_.is_present(*seat.sender_.own, seat.sender_.name)
                                           : seat.to_.client.dialect == server::Dialect::hocuspocus;
-  if (!is_absent) return;
-  // Its entry is the only one in the answer, or else the only one that is news.
-  if (!seat.sender_.own && !seat.knows_others_) {
-    seat.sender_.is_new = true;
-    seat.own_by_ms_ = context_.now_ms + kOwnEntryMs;
-  }
-  clients_.send(seat.to_, told::AwarenessWanted{});
+  if (is_absent) clients_.send(seat.to_, told::AwarenessWanted{});
 }
 
 void DocumentPresence::ask_if_doubtful(Seat& seat) {

@@ -26,8 +26,10 @@ class Seat : public FairQueue::Member {
   }
 
   /// A Hocuspocus client has sent another sync step 1. It may be a new provider, which knows nobody and sends its own entry next.
-  void on_restart() {
-    sender_.is_new = sender_.is_new || sender_.own.has_value();
+  /// `is_successor`: it is a new one.
+  void on_restart(bool is_successor) {
+    sender_.is_new = sender_.is_new || sender_.own.has_value() || is_successor;
+    if (is_successor) sender_.forget_own();
     told_ = 0;
   }
   /// The client has answered the node. All that it sends from now on may be an echo.
@@ -51,7 +53,6 @@ class Seat : public FairQueue::Member {
   std::uint64_t told_ = 0;                ///< the last change of awareness that it knows
   MonotonicMs own_by_ms_ = 0;             ///< until when its own entry is awaited
   bool has_returned_ = false;
-  bool knows_others_ = false;
   bool is_doubtful_ = false;  ///< see DocumentPresence::take()
 };
 

@@ -86,9 +86,10 @@ void Person::take(const server::CloseDocument& /*close*/) {
   // A provider that goes on under this name may have another Y.Doc.
   download_.request(std::make_shared<const yjs::StateVector>(), false);
   disown_uploads();
-  if (may_send_old_) to_.client.may_mix_providers = true;
-  // The queue of a socket has come before this state, so the provider is gone with its counter.
-  if (state_ == State::in_step) receipts_.restart(0);
+  if (may_send_old_) may_mix_providers_ = true;
+  has_closed_ = true;
+  // The provider is gone with its counter, unless this is an old message from the queue.
+  if (was_in_step_) receipts_.restart(0);
   if (state_ == State::outside || is_greeted_) return exit(false);
   state_ = State::closing;
   update_presence();
@@ -146,12 +147,13 @@ void Person::take(server::SyncRequest&& request) {
   vector_ = is_one_of_several ? std::make_shared<const yjs::StateVector>(yjs::common_part(*vector_, *vector)) : vector;
   // It may be another provider than before, or one that has not sent its last edits.
   if (is_repeated) {
-    if (may_send_old_) to_.client.may_mix_providers = true;
-    seat_.on_restart();
+    if (may_send_old_) may_mix_providers_ = true;
+    const bool is_successor = std::exchange(has_closed_, false);
+    seat_.on_restart(is_successor);
     unstored_ = {};
     is_warned_ = false;
     if (state_ != State::outside) exchange();
-    if (!may_send_old_) receipts_.restart(1);
+    if (!may_send_old_ || is_successor) receipts_.restart(1);
   }
   download_.request(vector_, !is_request() && (state_ == State::outside || state_ == State::exchanging));
   count_memory();
@@ -287,8 +289,8 @@ void Person::on_step2(const yjs::Outline& update) {
   if (is_hocuspocus() && !std::exchange(has_requested_, true))
     download_.request(std::make_shared<const yjs::StateVector>(), false);
   if (may_write_ && !completes(update)) return;
-  may_send_old_ = false;
-  download_.on_answer(to_.client.may_mix_providers ? yjs::Deletions() : update.deletions);
+  may_send_old_ = has_closed_ = false;
+  download_.on_answer(may_mix_providers_ ? yjs::Deletions() : update.deletions);
   seat_.on_sync_answer();
   if (state_ == State::exchanging) {
     state_ = State::confirming;
@@ -345,7 +347,7 @@ void Person::meet_others() {
 bool Person::takes_update(std::size_t bytes, bool is_own) {
   if (!unstored_.empty()) wake();
   // While a Hocuspocus client syncs, an edit under its name may be that of a provider that it has replaced.
-  const bool has_it = is_own && (!is_hocuspocus() || (state_ == State::in_step && !to_.client.may_mix_providers));
+  const bool has_it = is_own && (!is_hocuspocus() || (state_ == State::in_step && !may_mix_providers_));
   if (!is_listening_ || !download_.is_current() || has_it) return false;
   if (bytes <= context_.sizes.piece_bytes && clients_.has_room(to_, bytes)) return true;
   download_.fall_behind(document_->content());
@@ -401,6 +403,7 @@ void Person::confirm() {
   receipts_.collect(document_->safety());
   if (state_ == State::confirming && !has_unstored && !download_.is_requested() && receipts_.all_safe()) {
     state_ = State::in_step;
+    was_in_step_ = true;
     uncounted_ = nullptr;
     receipts_.release();
   }

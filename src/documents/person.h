@@ -142,6 +142,11 @@ class Person final : public Participant {
   UnstoredEdits unstored_;
   bool has_requested_ = false;  ///< it has ever sent step 1
   bool may_send_old_ = true;    ///< it has not answered the node yet, so messages from its queue may follow
+  bool was_in_step_ = false;    ///< its queue has certainly ended
+  bool has_closed_ = false;     ///< since its last sync step. If a step 1 follows, that is from a new provider
+  /// A provider may have been replaced before the socket sent its queue. An old step 2 in there looks like the end of the queue, and the
+  /// edits behind it look like those of the new provider. So none of them proves what the client has.
+  bool may_mix_providers_ = false;
 
   // What it was told, and is owed.
   Receipts receipts_;

@@ -76,8 +76,8 @@ struct Deny : OfNewcomer {
 struct TokenExpired : OfDocument {};
 /// The client has left the room.
 struct CloseDocument : OfDocument {
-  /// False: it may be the queued message of a provider that has been replaced by another one. If that one answers the node's sync step 1,
-  /// Admit follows. Otherwise a final one does.
+  /// False: it may be the queued message of a provider that has been replaced by another one. If that one answers the node's sync step 1
+  /// or sends a token, Admit or Deny follows. Otherwise a final one does.
   bool is_final = true;
 };
 

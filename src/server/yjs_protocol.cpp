@@ -347,21 +347,18 @@ class YjsProtocol : public ClientProtocol {
       return turn_away(client, name, "the room's name must have 1 to 1000 bytes");
     YjsState::Rooms& rooms = state_of(client).rooms;
     const auto is_closed = [](const NamedRoom& room) { return room.second.closed_s != 0; };
-    // A new provider takes the place of the one with its name, or else of any closed one.
-    auto place = rooms.find(name);
-    if (place == rooms.end() && rooms.size() >= limits().documents_per_connection) {
-      place = std::find_if(rooms.begin(), rooms.end(), is_closed);
-      if (place == rooms.end()) {
+    if (rooms.count(name) == 0 && rooms.size() >= limits().documents_per_connection) {
+      const auto closed = std::find_if(rooms.begin(), rooms.end(), is_closed);
+      if (closed == rooms.end()) {
         return turn_away(client, name,
                          "too many documents on one connection: limits.documents_per_connection is " +
                              std::to_string(limits().documents_per_connection));
       }
-    }
-    if (place != rooms.end() && is_closed(*place)) {
-      if (Reply reply = forget(client, place); reply.close_code != 0) return reply;
+      if (Reply reply = forget(client, closed); reply.close_code != 0) return reply;
     }
     NamedRoom& room = *rooms.try_emplace(name, yjs::document_of(name)).first;
     room.second.sends_tokens = sent.has_value();
+    room.second.closed_s = 0;
     const bool was_inside = room.second.may(Right::read);
     auto rejection =
         take_token(client, room.second, sent && !sent->empty() ? std::optional(std::string(*sent)) : std::nullopt);

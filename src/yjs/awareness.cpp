@@ -111,8 +111,9 @@ Awareness::Changes Awareness::take(Sender& sender, const AwarenessEntries& entri
     const bool is_own = sender.own ? sender.is_new && !is_known : sender.is_new || appears;
     if (is_own && !entry.state.empty()) sender.own = entry.client;
     if (sender.own == entry.client) {
-      if (!std::exchange(sender.has_sent_own, true)) changes.has_returned = is_known;
+      if (!sender.has_sent_own) changes.has_returned = is_known;
       take_own(sender, entry, now_ms, changes);
+      sender.has_sent_own = true;
     } else {
       take_other(sender, entry, now_ms, changes);
     }
@@ -122,7 +123,7 @@ Awareness::Changes Awareness::take(Sender& sender, const AwarenessEntries& entri
   return changes;
 }
 
-void Awareness::take_own(const Sender& sender, const AwarenessEntry& entry, std::uint64_t now_ms, Changes& changes) {
+void Awareness::take_own(Sender& sender, const AwarenessEntry& entry, std::uint64_t now_ms, Changes& changes) {
   const auto found = entries_.find(entry.client);
   const Known unknown;  // clients ignore the clock 0, too
   const Known& known = found == entries_.end() ? unknown : found->second;
@@ -133,11 +134,16 @@ void Awareness::take_own(const Sender& sender, const AwarenessEntry& entry, std:
   }
   const bool is_same = entry.state == known.state;
   if (entry.clock > known.clock || (entry.clock == known.clock && is_same && known.person != sender.name)) {
-    if (accept(sender.name, entry, now_ms, changes)) entries_.at(entry.client).is_current = true;
+    // The queue may have the state of an earlier provider of the same document, whose clock was higher.
+    const bool may_be_old = sender.may_send_old && sender.has_sent_own;
+    changes.may_be_old = changes.may_be_old || may_be_old;
+    sender.is_proven = sender.is_proven || entry.clock > known.clock;
+    if (accept(sender.name, entry, now_ms, changes)) entries_.at(entry.client).is_current = !may_be_old;
   } else if (!is_same || (sender.is_new && entry.clock < known.clock)) {
     changes.may_be_old = changes.may_be_old || (!is_same && found != entries_.end());
+    sender.is_proven = sender.is_proven || found == entries_.end();
     renew(sender, {entry.client, known.clock, entry.state}, found == entries_.end(), now_ms, changes);
-  } else if (entry.clock == known.clock) {
+  } else if (entry.clock == known.clock && !sender.may_send_old) {
     found->second.is_current = true;
   }
 }
@@ -149,6 +155,12 @@ void Awareness::take_other(const Sender& sender, const AwarenessEntry& entry, st
   if (found == entries_.end() ? entry.state.empty() : entry.clock <= found->second.clock) return;
   const bool has_owner = found != entries_.end() && !found->second.state.empty();
   accept(has_owner ? std::string(found->second.person) : sender.name, entry, now_ms, changes);
+}
+
+void Awareness::review_own(Sender& sender) const {
+  const auto found = sender.own && !sender.is_proven ? entries_.find(*sender.own) : entries_.end();
+  if (found != entries_.end() && !found->second.state.empty() && found->second.person != sender.name)
+    sender.forget_own();
 }
 
 Awareness::Changes Awareness::renew(const Sender& sender, std::uint64_t now_ms) {

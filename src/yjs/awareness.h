@@ -70,12 +70,21 @@ class Awareness {
     std::optional<YjsClient> own = {};  ///< its own entry, if that is known
     bool is_new = true;                 ///< the client has just connected: the next entry that it sends is its own
     bool has_sent_own = false;
+    bool is_proven = false;     ///< it was the first to send its own entry with some clock, which no echo is
     bool may_send_old = false;  ///< its socket may still send what it has queued, also for providers that are gone
+
+    void forget_own() {
+      own.reset();
+      has_sent_own = is_proven = false;
+    }
   };
 
   /// Takes the entries that a person sent. Its own entry counts whatever its clock is. The others were sent back, or come from other tabs
   /// of the browser. The entries of one person may take as much room as they leave for others.
   Changes take(Sender& sender, const AwarenessEntries& entries, std::uint64_t now_ms);
+  /// A client without a state may begin with an echo from its queue, which take() mistakes for its own entry. This corrects that once the
+  /// owner has taken the entry back.
+  void review_own(Sender& sender) const;
   /// Renews the person's own entry, if it is present.
   Changes renew(const Sender& sender, std::uint64_t now_ms);
 
@@ -138,7 +147,7 @@ class Awareness {
   using Entry = ByClient::value_type;
   using ByTime = std::set<std::pair<std::uint64_t, YjsClient>>;
 
-  void take_own(const Sender& sender, const AwarenessEntry& entry, std::uint64_t now_ms, Changes& changes);
+  void take_own(Sender& sender, const AwarenessEntry& entry, std::uint64_t now_ms, Changes& changes);
   void take_other(const Sender& sender, const AwarenessEntry& entry, std::uint64_t now_ms, Changes& changes);
   void renew(const Sender& sender, const AwarenessEntry& last, bool is_current, std::uint64_t now_ms, Changes& changes);
   bool accept(std::string_view person, const AwarenessEntry& entry, std::uint64_t now_ms, Changes& changes);

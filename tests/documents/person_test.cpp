@@ -8,6 +8,7 @@ namespace inkmesh::node::person_test {
 namespace {
 
 using ::testing::Contains;
+using ::testing::Each;
 using ::testing::ElementsAre;
 using ::testing::Field;
 using ::testing::HasSubstr;
@@ -216,7 +217,6 @@ TEST_F(PersonTest, EditsBehindTheOldStep2OfAReplacedProviderReachTheNewOne) {
   open(one_, kAnn, kName);
   ann_syncs({{2, 5}});
   ask(one_, server::CloseDocument{of<server::OfDocument>(kAnn, kName), false});
-  ask(one_, of<server::CloseDocument>(kAnn, kName));
   one_.messages.clear();
   one_.documents.take(admit(kAnn, kName), now_ms_);
   one_.documents.take(of<server::SyncRequest>(kAnn, kName), now_ms_);
@@ -226,6 +226,51 @@ TEST_F(PersonTest, EditsBehindTheOldStep2OfAReplacedProviderReachTheNewOne) {
   one_.messages.clear();
   edit(one_, kAnn, letter(1, 0, 'a'), kName);
   EXPECT_THAT(got<yjs::Edit>(one_, kAnn, kName), ElementsAre(letter(1, 0, 'a')));
+}
+
+TEST_F(PersonTest, ATokenBehindAnOldCloseKeepsTheCount) {
+  open(one_, kAnn, kName);
+  ann_syncs();
+  edit(one_, kAnn, letter(1, 0, 'a'), kName);
+  ask(one_, server::CloseDocument{of<server::OfDocument>(kAnn, kName), false});
+  open(one_, kAnn, kName);
+  reply(one_, kAnn, letter(1, 0, 'a'), kName);
+  EXPECT_THAT(saved(), ElementsAre(true, true));
+}
+
+TEST_F(PersonTest, ANewProviderGetsNoAnswersThatItsPredecessorWasOwed) {
+  join(one_, kAnn, kName);
+  ann_syncs();
+  edit(one_, kAnn, letter(1, 0, 'a'), kName);
+  ask(one_, server::CloseDocument{of<server::OfDocument>(kAnn, kName), false});
+  open(one_, kAnn, kName);
+  edit(one_, kAnn, letter(2, 0, 'b'), kName);
+  reply(one_, kAnn, letter(2, 0, 'b'), kName);
+  EXPECT_THAT(saved(), ElementsAre(true)) << "its token is late, so it has counted only its edit";
+}
+
+TEST_F(PersonTest, AnEchoFromTheQueueDoesNotHideItsOwnerForever) {
+  join(two_, kBob);
+  show(two_, kBob, {{8, 1, "{}"}});
+  open(one_, kAnn, kName);
+  ann_syncs();
+  show(one_, kAnn, {{8, 1, "{}"}}, kName);
+  reply(one_, kAnn, kNothing, kName);
+  const yjs::AwarenessEntry moved{8, 5, R"({"x":1})"};
+  show(two_, kBob, {moved});
+  pass(1'000);
+  EXPECT_THAT(cursors(one_, kAnn, kName), Contains(Field(&yjs::AwarenessEntry::state, moved.state)));
+}
+
+TEST_F(PersonTest, AQueuedStateWithAHigherClockIsNotSentBackToTheNewProvider) {
+  open(one_, kAnn, kName);
+  ann_syncs();
+  show(one_, kAnn, {{7, 1, R"({"is":"new"})"}}, kName);
+  show(one_, kAnn, {{7, 4, R"({"is":"old"})"}}, kName);
+  reply(one_, kAnn, kNothing, kName);
+  pass(1'000);
+  EXPECT_EQ(take_count(one_, kAnn, yjs::with_name(kName, yjs::encode(yjs::AwarenessWanted{}))), 1U);
+  EXPECT_THAT(cursors(one_, kAnn, kName), Each(Field(&yjs::AwarenessEntry::state, "")));
 }
 
 TEST_F(PersonTest, TheQueuedCursorOfAReplacedProviderStaysHidden) {

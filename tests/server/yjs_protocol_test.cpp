@@ -144,8 +144,8 @@ TEST_F(YjsProtocol, AClosedRoomOpensAgainIfItsProviderAnswers) {
   EXPECT_FALSE(request<CloseDocument>(2).is_final);
   request<Admit>(3);
   EXPECT_TRUE(request<EditRequest>(4).is_step2);
-  EXPECT_TRUE(request<CloseDocument>(6).is_final) << "the token is that of a new provider";
-  request<Admit>(7);
+  EXPECT_FALSE(request<CloseDocument>(5).is_final);
+  request<Admit>(6);
 }
 
 TEST_F(YjsProtocol, ARoomWithoutRightsStillReportsWhatTheClientHas) {

@@ -133,8 +133,8 @@ export class Editor {
 }
 
 export class HocuspocusEditor extends Editor {
-  /** Before its first answer, a counter of 0 is only the initial value. */
-  #wasAnswered = false;
+  /** The exchange that has brought the counter to 0, while it is there. Before its first answer, 0 is only the initial value. */
+  #answeredIn = null;
   /** Release 2 then passes 0 on its way up, too. */
   #isBelowZero = false;
   #vector = new Map();
@@ -227,8 +227,8 @@ export class HocuspocusEditor extends Editor {
       if (!this.exchange.mayMiscount) this.run.fail('counter', `${this.label} gets more answers than it has counted`);
       this.#isBelowZero = true;
     }
-    this.#wasAnswered = this.provider.unsyncedChanges === 0 && !this.#isBelowZero;
-    if (!this.#wasAnswered) return;
+    this.#answeredIn = this.provider.unsyncedChanges === 0 && !this.#isBelowZero ? this.exchange : null;
+    if (!this.#answeredIn) return;
     this.claimSynced();
     this.#claimSaved();
     if (this.exchange.mayMiscount) return;
@@ -237,13 +237,13 @@ export class HocuspocusEditor extends Editor {
   }
 
   #claimSaved() {
-    if (this.exchange.raced) return;
-    this.room.noteSaved(this, this.copy.edits.filter((edit) => edit.time < this.exchange.uncountedSince));
+    const { raced, uncountedSince } = this.#answeredIn;
+    if (!raced) this.room.noteSaved(this, this.copy.edits.filter((edit) => edit.time < uncountedSince));
   }
 
   /** An edit that the provider does not count leaves the claim standing. */
   afterStep() {
-    if (this.#wasAnswered) this.#claimSaved();
+    if (this.#answeredIn) this.#claimSaved();
   }
 
   #onRefused(reason) {

@@ -43,6 +43,7 @@ export class Nodes {
   #stopped = false;
   /** The index of the node that was killed and is not ready again. */
   down = null;
+  killedMs = 0;
 
   constructor(cluster, issuer, released) {
     this.cluster = cluster;
@@ -111,6 +112,7 @@ export class Nodes {
     if (this.#outage) return;
     const node = this.cluster.nodes[index];
     this.down = index;
+    this.killedMs = Date.now();
     ++this.kills[index];
     this.#outage = (async () => {
       await node.kill();

@@ -111,11 +111,14 @@ export class Run {
     for (const edit of edits) edit.handedOver = true;
   }
 
-  /** Waits until `findProblem` returns nothing, or fails with its last problem. It learns whether the call is the last one. */
+  /**
+   * Waits until `findProblem` returns nothing, or fails with its last problem. It learns whether the call is the last one.
+   * The patience begins again with each kill, also of another seed, because a node that misses a peer makes no refusal final.
+   */
   async until(findProblem) {
     const beganMs = Date.now();
     while (!this.failure) {
-      const isLast = Date.now() > beganMs + this.patienceMs;
+      const isLast = Date.now() > Math.max(beganMs, this.nodes.killedMs) + this.patienceMs;
       const problem = await findProblem(isLast);
       if (!problem) return;
       if (isLast) return this.fail(problem.rule, problem.text);
