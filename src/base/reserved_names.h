@@ -1,6 +1,7 @@
 // Parts of names that nodes and the commands give a meaning to.
 #pragma once
 
+#include <cstddef>
 #include <string_view>
 
 namespace inkmesh {
@@ -10,6 +11,9 @@ constexpr std::string_view kRoomPrefix = "yjs:";
 inline bool has_room_prefix(std::string_view channel) {
   return channel.substr(0, kRoomPrefix.size()) == kRoomPrefix;
 }
+
+/// Of a room's name, as the app writes it.
+constexpr std::size_t kRoomBytesMax = 1'000;
 
 /// True for `NAME~replaced` in the `removes` of a stroke. Of all strokes with the same name, clients show the last one. Gaps do not keep
 /// these names.

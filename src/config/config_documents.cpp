@@ -11,7 +11,6 @@ namespace inkmesh::config {
 namespace {
 
 constexpr std::size_t kDocumentRulesMax = 1000;
-constexpr std::size_t kRoomBytesMax = 1000;
 constexpr const char* kRoomsExpected = "a room name of 1 to 1000 bytes, or a prefix followed by *";
 
 struct DocumentOption {

@@ -16,6 +16,7 @@
 
 #include "base/clock.h"
 #include "base/query.h"
+#include "base/reserved_names.h"
 #include "server/client_protocol.h"
 #include "server/http.h"
 #include "yjs/messages.h"
@@ -27,7 +28,6 @@ namespace {
 constexpr std::string_view kFolder = "/yjs/";
 /// An update counts as a publish for each part of this size, also if it has no news: it takes time to check it.
 constexpr std::size_t kPublishBytes = std::size_t{64} << 10;
-constexpr std::size_t kRoomBytesMax = 1'000;
 constexpr std::size_t kSessionBytesMax = 100;  ///< behind the room in a name, see yjs::document_of()
 constexpr std::size_t kMessagesOfFrameMax = 64;
 /// A Hocuspocus client has so long for its first valid token. Apps fetch it after they have connected, or open a document later.

@@ -25,7 +25,6 @@ constexpr milliseconds kLookupCompleteTimeout{3'000};
 constexpr milliseconds kLookupPause{100};
 
 constexpr std::string_view kRoomFolder = "yjs/";
-constexpr std::size_t kRoomBytesMax = 1'000;
 
 bool has_prefix(std::string_view name) {
   return name.substr(0, kBoardPrefix.size()) == kBoardPrefix;

@@ -164,7 +164,6 @@ std::string shell_word(const std::string& text) {
 }
 
 std::string restore_command(const DrawArguments& arguments) {
-  constexpr std::size_t kRoomBytesMax = 1'000;
   std::string room = arguments.room + "-restored";
   if (room.size() > kRoomBytesMax) room = "restored";
   return "inkmesh import " + shell_word(arguments.url) + " " + shell_word("yjs/" + room) + " " +

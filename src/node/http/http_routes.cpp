@@ -11,6 +11,7 @@
 #include "base/json_writer.h"
 #include "base/percent_encoding.h"
 #include "base/query.h"
+#include "base/reserved_names.h"
 #include "inkmesh/core_status.h"
 #include "model/history_channel.h"
 #include "node/status/status_json.h"
@@ -244,8 +245,6 @@ std::optional<HttpAction> route_channel(HttpRequest& request, const ChannelAddre
 }
 
 // ---- documents ------------------------------------------------------------------------------------------------------
-
-constexpr std::size_t kRoomBytesMax = 1'000;
 
 HttpResponse refusal_of_update(const yjs::Refusal& fault) {
   const std::string reason = fault.reason;
