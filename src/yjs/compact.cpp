@@ -50,15 +50,4 @@ bool Compactor::is_in_deleted_type(const Struct& anchor, const ClockRanges& coll
   return parent && covers(deleted_, {*parent, parent->clock + 1});
 }
 
-void compact(Update& update, const ClockSet& deleted) {
-  Deletions deletions;
-  deletions.reserve(deleted.ranges().size());
-  for (const auto& [first, end] : deleted.ranges())
-    deletions.push_back({first, end});
-  std::vector<Struct> compacted;
-  compacted.reserve(update.structs.size());
-  Compactor(deletions).add_all(update.structs, {}, [&compacted](const Struct& part) { compacted.push_back(part); });
-  update.structs = std::move(compacted);
-}
-
 }  // namespace inkmesh::yjs

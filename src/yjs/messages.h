@@ -37,7 +37,7 @@ struct SyncStep1 {
 /// `0 1 update`, from both sides. A client calls the document synced when it gets this. What clients send is often
 /// without news.
 struct SyncStep2 {
-  std::string_view update;  ///< of write(); for read()
+  std::string_view update;  ///< see outline_of()
 };
 /// `0 2 update`, from both sides: an edit.
 struct Edit {

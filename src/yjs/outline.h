@@ -1,5 +1,5 @@
 // Which clocks an update inserts and deletes, without its content. An outline is enough to tell whether an update is new. Its memory
-// does not grow with the number of structs, so it also serves for updates that read() refuses as too large.
+// does not grow with the number of structs.
 #pragma once
 
 #include <cstddef>
@@ -39,7 +39,8 @@ struct Outline {
   }
 };
 
-/// Checks an update as read() does, but takes any number of structs. `ranges_max`: kRangesMax, or SIZE_MAX for trusted bytes.
+/// Refuses everything that a Yjs client cannot read, or could not apply. Takes any number of structs.
+/// `ranges_max`: kRangesMax, or SIZE_MAX for trusted bytes.
 std::variant<Outline, Refusal> outline_of(std::string_view update, std::size_t ranges_max = kRangesMax);
 
 /// An update that names these clocks and has no content. It changes nothing in a document that has them, and must go to no other one.

@@ -37,7 +37,7 @@ class UpdateCollector {
   };
   struct Result {
     Outcome outcome = Outcome::useless;
-    std::string update = {};                  ///< not checked: read() does that
+    std::string update = {};                  ///< not checked: outline_of() does that
     std::vector<std::uint64_t> strokes = {};  ///< with `update`: the numbers of its strokes, in order
   };
   /// Parts without the last one. A node that publishes may have stopped: after an hour, merges remove their strokes.

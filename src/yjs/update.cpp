@@ -83,35 +83,6 @@ Clock values_within(const Struct& part, std::size_t bytes) {
   return std::max<Clock>(count, 1);
 }
 
-/// Appends the parts of all updates to those of the first one.
-template <typename Part>
-std::vector<Part> all_of(std::vector<Update>& updates, std::vector<Part> Update::*parts) {
-  if (updates.empty()) return {};
-  std::size_t size = 0;
-  for (const Update& update : updates)
-    size += (update.*parts).size();
-  std::vector<Part> all = std::move(updates.front().*parts);
-  all.reserve(size);
-  for (std::size_t i = 1; i < updates.size(); ++i)
-    all.insert(all.end(), (updates[i].*parts).begin(), (updates[i].*parts).end());
-  return all;
-}
-
-/// Sorts the structs, and keeps each clock once.
-void drop_copies(std::vector<Struct>& structs) {
-  if (!std::is_sorted(structs.begin(), structs.end(), comes_before)) {
-    std::sort(structs.begin(), structs.end(), comes_before);
-  }
-  auto kept = structs.begin();
-  for (Struct& part : structs) {
-    const bool same_client = kept != structs.begin() && std::prev(kept)->id.client == part.id.client;
-    if (same_client && !start_at(part, std::prev(kept)->end())) continue;
-    if (&*kept != &part) *kept = part;
-    ++kept;
-  }
-  structs.erase(kept, structs.end());
-}
-
 }  // namespace
 
 Struct cut(Struct& from, Clock length) {
@@ -143,22 +114,6 @@ Clock clocks_within(const Struct& part, std::size_t bytes) {
   return part.content == Content::string ? letters_within(part, bytes) : values_within(part, bytes);
 }
 
-std::variant<Update, Refusal> read(std::string_view bytes, std::size_t parts_max) {
-  UpdateReader reader(bytes);
-  Update update;
-  for (Struct part; update.parts() <= parts_max && reader.next_struct(part);)
-    update.structs.push_back(part);
-  for (ClockRange range; update.parts() <= parts_max && reader.next_deletion(range);)
-    append(update.deletions, range);
-  if (!reader.ok()) return reader.refusal();
-  if (update.parts() > parts_max) return Refusal{"an update with more than 400,000 structs and deletions", true};
-  if (!reader.is_regular()) {
-    drop_copies(update.structs);
-    sort_and_join(update.deletions);
-  }
-  return update;
-}
-
 std::string write(const Update& update) {
   UpdateWriter writer;
   for (const Struct& part : update.structs)
@@ -166,26 +121,6 @@ std::string write(const Update& update) {
   for (const ClockRange& range : update.deletions)
     writer.add_deletion(range);
   return writer.take();
-}
-
-Update merge(std::vector<Update> updates) {
-  Update all{all_of(updates, &Update::structs), all_of(updates, &Update::deletions)};
-  drop_copies(all.structs);
-  sort_and_join(all.deletions);
-  return all;
-}
-
-Update newer(Update update, const StateVector& than) {
-  auto kept = update.structs.begin();
-  Id known{kNumberMax + 1, 0};  // the first clock that the document lacks
-  for (Struct& part : update.structs) {
-    if (part.id.client != known.client) known = {part.id.client, clock_of(than, part.id.client)};
-    if (!start_at(part, known.clock)) continue;
-    if (&*kept != &part) *kept = part;
-    ++kept;
-  }
-  update.structs.erase(kept, update.structs.end());
-  return update;
 }
 
 Update without(Update update, const SharedDeletions& known) {

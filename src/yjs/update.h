@@ -96,19 +96,8 @@ struct Update {
   }
 };
 
-/// Reads an update. Refuses everything that a Yjs client cannot read, or could not apply. `bytes` must outlive the
-/// update, and all that is made of it. `parts_max`: see kPartsMax.
-std::variant<Update, Refusal> read(std::string_view bytes, std::size_t parts_max = kPartsMax);
-
 /// The update for Yjs clients, and for strokes. Structs that continue each other are written as one.
 std::string write(const Update& update);
-
-/// One update instead of several, in any order. Content that several have is there once.
-Update merge(std::vector<Update> updates);
-
-/// The part of the update that a document with this state vector lacks. It has all deletions, because a vector does not
-/// tell them.
-Update newer(Update update, const StateVector& than);
 
 /// The update without those of its deletions that lie within one of `known`. Null: the same update.
 Update without(Update update, const SharedDeletions& known);

@@ -1,6 +1,7 @@
 #include <gmock/gmock.h>
 
 #include "documents_fixture.h"
+#include "yjs/reference.h"
 
 namespace inkmesh::node::documents_test {
 namespace {

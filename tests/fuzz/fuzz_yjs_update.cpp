@@ -14,6 +14,7 @@
 #include "yjs/derived_deletions.h"
 #include "yjs/merge_plan.h"
 #include "yjs/outline.h"
+#include "yjs/reference.h"
 #include "yjs/summary.h"
 #include "yjs/update.h"
 #include "yjs/update_reader.h"

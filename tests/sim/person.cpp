@@ -7,6 +7,7 @@
 #include "base/websocket_frame.h"
 #include "yjs/compact.h"
 #include "yjs/messages.h"
+#include "yjs/reference.h"
 
 namespace inkmesh::sim {
 namespace {

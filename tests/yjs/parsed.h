@@ -11,6 +11,7 @@
 
 #include "samples.h"
 #include "yjs/outline.h"
+#include "yjs/reference.h"
 #include "yjs/summary.h"
 #include "yjs/update.h"
 

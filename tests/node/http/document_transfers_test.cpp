@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 
 #include "documents/documents_fixture.h"
+#include "yjs/reference.h"
 
 namespace inkmesh::node::document_transfers_test {
 namespace {
