@@ -84,9 +84,10 @@ TEST(HttpRoutes, DocumentsAreNamedByTheirRooms) {
   for (const std::string& path : {std::string(), std::string("%zz"), std::string(1'001, 'x')})
     expect_error(ask("GET", "/documents/" + path), 400, "bad_channel");
   expect_error(ask("PUT", "/documents/plan", kUpdate), 405, "bad_method");
-  // Like Yjs, the node ignores bytes that follow a complete update.
-  EXPECT_TRUE(std::holds_alternative<server::Allowed<StoreDocument>>(ask("POST", "/documents/plan", kUpdate + 'x')));
-  for (const std::string& body : {std::string(), std::string("{}"), kUpdate.substr(0, kUpdate.size() - 2)})
+  // Padding may follow an update, but nothing that the sender could expect to be stored.
+  EXPECT_TRUE(std::holds_alternative<server::Allowed<StoreDocument>>(ask("POST", "/documents/plan", kUpdate + '\n')));
+  for (const std::string& body :
+       {std::string(), std::string("{}"), kUpdate.substr(0, kUpdate.size() - 2), kUpdate + kUpdate})
     EXPECT_EQ(response(ask("POST", "/documents/plan", body)).status, 400) << body;
   EXPECT_NE(response(ask("POST", "/documents/plan", "{}")).body.find("send the bytes that"), std::string::npos);
 }
