@@ -127,25 +127,36 @@ void Document::keep_copy(Copy copy) {
   count_memory();
 }
 
-std::optional<server::Rejection> Document::make_room_for(std::size_t bytes, const yjs::Deletions& deletions) {
+std::optional<server::Rejection> Document::make_room_for(const yjs::Outline& news, std::size_t bytes,
+                                                         std::size_t ranges) {
+  // A returning client sends all deletions in one update, so the document must stay below the limit of an update. The margin is for
+  // edits at other nodes, and lets people delete a little longer than they can insert.
+  const std::size_t ranges_max = yjs::kRangesMax / 20 * (news.inserted.empty() ? 19 : 18);
+  if (content_.summary().ranges() + std::min(ranges, news.ranges()) > ranges_max)
+    return full("the document's history has too many separate deletions: copy the content to a new room");
   const std::size_t limit = context_.settings.limits.document_bytes;
-  if (content_.size() + bytes <= limit) return std::nullopt;
+  // Deleting is the way out of a full document.
+  if (news.inserted.empty() || content_.size() + bytes <= limit) return std::nullopt;
   // An edit that replaces content makes its own room. The document is too large until the next merge.
   const bool may_replace =
       !rule_.keep_deleted && content_.size() <= limit + context_.settings.limits.document_message_bytes;
-  if (may_replace && content_.size() + bytes <= limit + content_.bytes_of(deletions)) return std::nullopt;
+  if (may_replace && content_.size() + bytes <= limit + content_.bytes_of(news.deletions)) return std::nullopt;
   // Before the content is loaded, what it has already cannot be told from what is new.
   if (!is_loaded_ || (bytes <= limit && (!use_updates() || merger_.make_room())))
     return server::Rejection{server::kCloseTryAgainLater, "the document is full: the node tries to make room"};
   return too_large("the edit does not fit into");
 }
 
-/// A close frame has room for 123 bytes.
 server::Rejection Document::too_large(const std::string& what) {
+  return full(what + " limits.document (" + format_size(context_.settings.limits.document_bytes) + "): raise it, " +
+              (rule_.keep_deleted ? "" : "delete content, ") + "or copy the content to a new room");
+}
+
+/// A close frame has room for 123 bytes.
+server::Rejection Document::full(std::string reason) {
   was_too_large_ = true;
   context_.due.set(conn_, context_.now_ms);
-  return {server::kCloseTooLarge, what + " limits.document (" + format_size(context_.settings.limits.document_bytes) +
-                                      "): raise it, delete content, or copy the content to a new room"};
+  return {server::kCloseTooLarge, std::move(reason)};
 }
 
 // ---- the core -------------------------------------------------------------------------------------------------------

@@ -116,8 +116,9 @@ class Document {
   }
   void keep_copy(Copy copy);
 
-  /// A person wants to add so many bytes, including those that are on their way, and to delete these clocks. Returns why that is not possible.
-  std::optional<server::Rejection> make_room_for(std::size_t bytes, const yjs::Deletions& deletions);
+  /// A person wants to add these clocks, which came in an update of so many `ranges`. They take so many `bytes`, together with the edits
+  /// that are on their way. Returns why that is not possible.
+  std::optional<server::Rejection> make_room_for(const yjs::Outline& news, std::size_t bytes, std::size_t ranges);
   void on_edit() {
     merger_.on_edit();
     is_edited_ = true;
@@ -162,6 +163,7 @@ class Document {
   void wake();
   void count_memory();
   server::Rejection too_large(const std::string& what);
+  server::Rejection full(std::string reason);
 
   DocumentContext& context_;
   DocumentClients& clients_;

@@ -18,6 +18,8 @@ constexpr std::size_t kMergeStrokesAtOnce = 16;
 constexpr std::size_t kRoundsMax = 3;
 constexpr MonotonicMs kRoundsMs = 180'000;
 constexpr MonotonicMs kOneRoundMs = 30'000;
+/// A round that has freed this part of the document was worth its work, and the count begins again.
+constexpr std::size_t kFreedPart = 32;
 
 }  // namespace
 
@@ -26,6 +28,8 @@ bool DocumentMerger::is_due(std::size_t edits) const {
 }
 
 void DocumentMerger::check() {
+  if (rounds_ms_.size() > 1 && content_.size() + size_at_round_ / kFreedPart <= size_at_round_)
+    rounds_ms_ = {rounds_ms_.back()};
   if (!is_publishing() && is_due(is_deserted_ && is_edited_ ? kRecentMin : context_.sizes.merge_edits)) plan();
 }
 
@@ -50,6 +54,7 @@ bool DocumentMerger::make_room() {
   if (!may_shrink || rounds_ms_.size() >= kRoundsMax) return false;
   is_in_round_ = true;
   deletions_at_round_ = content_.deletions();
+  size_at_round_ = content_.size();
   rounds_ms_.push_back(context_.now_ms);
   plan();
   return true;

@@ -79,6 +79,7 @@ class DocumentMerger {
   // A round is the merges after one call of make_room().
   bool is_in_round_ = false;
   std::uint64_t deletions_at_round_ = 0;  ///< DocumentContent::deletions() when the last one began
+  std::size_t size_at_round_ = 0;         ///< DocumentContent::size() then
   std::deque<MonotonicMs> rounds_ms_;     ///< when the last few began
 };
 

@@ -92,6 +92,7 @@ std::size_t DocumentPresence::tell(Seat& seat) {
   seat.told_ = news.up_to;
   listen(seat);
   if (news.entries.empty()) return 0;
+  seat.knows_others_ = true;
   std::size_t bytes = 0;
   for (const yjs::AwarenessEntry& entry : news.entries)
     bytes += sizeof entry.client + entry.state.size();
@@ -103,7 +104,13 @@ void DocumentPresence::ask_if_absent(Seat& seat) {
   // The node may have dropped the entry of a Hocuspocus client unseen.
   const bool is_absent = seat.sender_.own ? !awareness_.is_present(*seat.sender_.own, seat.sender_.name)
                                           : seat.to_.client.dialect == server::Dialect::hocuspocus;
-  if (is_absent) clients_.send(seat.to_, told::AwarenessWanted{});
+  if (!is_absent) return;
+  // Its entry is the first one in the answer. Once it has been told of others, an echo could come before that.
+  if (!seat.sender_.own && !seat.knows_others_) {
+    seat.sender_.is_new = true;
+    seat.own_by_ms_ = context_.now_ms + kOwnEntryMs;
+  }
+  clients_.send(seat.to_, told::AwarenessWanted{});
 }
 
 void DocumentPresence::ask_if_doubtful(Seat& seat) {

@@ -29,7 +29,10 @@ class Seat : public FairQueue::Member {
   /// `is_successor`: it is a new one.
   void on_restart(bool is_successor) {
     sender_.is_new = sender_.is_new || sender_.own.has_value() || is_successor;
-    if (is_successor) sender_.forget_own();
+    if (is_successor) {
+      sender_.forget_own();
+      knows_others_ = false;
+    }
     told_ = 0;
   }
   /// The client has answered the node. All that it sends from now on may be an echo.
@@ -53,6 +56,7 @@ class Seat : public FairQueue::Member {
   std::uint64_t told_ = 0;                ///< the last change of awareness that it knows
   MonotonicMs own_by_ms_ = 0;             ///< until when its own entry is awaited
   bool has_returned_ = false;
+  bool knows_others_ = false;
   bool is_doubtful_ = false;  ///< see DocumentPresence::take()
 };
 

@@ -145,11 +145,11 @@ void Person::take(server::SyncRequest&& request) {
     uncounted_ = vector;
   }
   vector_ = is_one_of_several ? std::make_shared<const yjs::StateVector>(yjs::common_part(*vector_, *vector)) : vector;
+  const bool is_successor = std::exchange(has_closed_, false);
+  if (is_repeated || is_successor) seat_.on_restart(is_successor);
   // It may be another provider than before, or one that has not sent its last edits.
   if (is_repeated) {
     if (may_send_old_) may_mix_providers_ = true;
-    const bool is_successor = std::exchange(has_closed_, false);
-    seat_.on_restart(is_successor);
     unstored_ = {};
     is_warned_ = false;
     if (state_ != State::outside) exchange();
@@ -219,9 +219,7 @@ bool Person::upload(const server::EditRequest& edit, Receipts::Pending& pending)
   std::size_t bytes = uploads_.pending_bytes(document_->conn()) + lacking.ranges() * kStoredRangeBytes;
   for (const SharedBytes& piece : pieces)
     bytes += piece->size();
-  // Deleting is the way out of a full document.
-  if (const auto rejection =
-          lacking.inserted.empty() ? std::nullopt : document_->make_room_for(bytes, lacking.deletions)) {
+  if (const auto rejection = document_->make_room_for(lacking, bytes, edit.update->outline.ranges())) {
     ++context_.dropped.too_large;
     reject(*rejection);
     return false;
@@ -288,7 +286,7 @@ void Person::on_step2(const yjs::Outline& update) {
   // Its step 1 came before the node knew the room. The client cannot be asked for it again.
   if (is_hocuspocus() && !std::exchange(has_requested_, true))
     download_.request(std::make_shared<const yjs::StateVector>(), false);
-  if (may_write_ && !completes(update)) return;
+  if (!completes(update)) return;
   may_send_old_ = has_closed_ = false;
   download_.on_answer(may_mix_providers_ ? yjs::Deletions() : update.deletions);
   seat_.on_sync_answer();

@@ -192,8 +192,10 @@ std::optional<Uploads::Outcome> Uploads::on_error(const SendError& error) {
   const auto found = error.id ? published_.find({error.conn, *error.id}) : published_.end();
   if (found == published_.end()) return std::nullopt;
   const BatchPtr batch = found->second.batch;
+  const char* const remedy =
+      error.code == ErrorCode::storage_full ? ": see storage.map_size and the free space on its disk" : "";
   const Outcome failed{batch->first.author->person, batch->ticket,
-                       server::Rejection{server::kCloseTryAgainLater, error.message}};
+                       server::Rejection{server::kCloseTryAgainLater, error.message + remedy}};
   // It is stored here, but the core does not wait for its copies any more.
   if (batch->updates.empty()) {
     published_.erase(found);

@@ -158,7 +158,8 @@ void Awareness::take_other(const Sender& sender, const AwarenessEntry& entry, st
 }
 
 void Awareness::review_own(Sender& sender) const {
-  const auto found = sender.own && !sender.is_proven ? entries_.find(*sender.own) : entries_.end();
+  const auto found =
+      sender.own && sender.has_sent_own && !sender.is_proven ? entries_.find(*sender.own) : entries_.end();
   if (found != entries_.end() && !found->second.state.empty() && found->second.person != sender.name)
     sender.forget_own();
 }

@@ -183,6 +183,13 @@ TEST_F(PersonTest, AnOldStep2ForAnotherNodeSavesNothing) {
   EXPECT_THAT(saved(), ElementsAre(true));
 }
 
+TEST_F(PersonTest, AnOldStep2OfAReaderSavesNothingEither) {
+  ann_joins_as_reader({{1, 1}}, kNothing);
+  EXPECT_THAT(saved(), IsEmpty());
+  drop(one_, kAnn, letter(1, 0, 'a'), true, kName);
+  EXPECT_THAT(saved(), ElementsAre(false));
+}
+
 TEST_F(PersonTest, AfterAnOldCloseTheProviderIsStillAskedAndServed) {
   bob_writes(letter(2, 0, 'b'));
   one_.documents.take(admit(kAnn, kName), now_ms_);
@@ -423,6 +430,38 @@ TEST_F(PersonTest, DeletingMakesRoomInAFullDocument) {
   join(one_, kAnn, kName);
   edit(one_, kAnn, text(3, 100'000), kName);
   EXPECT_THAT(saved(), ElementsAre(true));
+}
+
+TEST_F(PersonTest, APhotoCanBePastedAndDeletedAnyNumberOfTimes) {
+  limit_documents();
+  bob_writes(text(2, 200'000));
+  ConnId next = 3;
+  for (char photo = 10; photo < 20; ++photo) {
+    for (int attempt = 0; attempt < 2; ++attempt) {
+      const ConnId conn = person(next++);
+      join(two_, conn);
+      edit(two_, conn, text(photo, 40'000));
+      ASSERT_NE(two_.closed[conn], server::kCloseTooLarge) << "photo " << int{photo};
+      pass(2'000);
+    }
+    edit(two_, kBob, deletion(photo, 40'000));
+  }
+}
+
+TEST_F(PersonTest, ADocumentIsFullBeforeItsDeletionsWouldNotFitIntoAStep2) {
+  constexpr yjs::Clock ranges = yjs::kRangesMax / 20 * 18;
+  DocumentSettings settings;
+  settings.limits.document_bytes = 256 << 20;
+  apply(settings);
+  yjs::Update sieve;
+  for (yjs::Clock clock = 0; clock < 2 * ranges; clock += 2)
+    sieve.deletions.push_back({{2, clock}, clock + 1});
+  join(one_, kAnn, kName);
+  edit(one_, kAnn, yjs::write(sieve), kName);
+  edit(one_, kAnn, deletion(3, 1), kName);
+  EXPECT_EQ(denials(), 0U);
+  edit(one_, kAnn, letter(1, 0, 'a'), kName);
+  EXPECT_THAT(one_.messages[kAnn].back(), HasSubstr("too many separate deletions"));
 }
 
 TEST_F(PersonTest, AnEditThatReplacesContentMakesItsOwnRoom) {

@@ -192,6 +192,7 @@ export class App {
     const edit = copy && Edit.record(copy.doc, step, change);
     if (!edit) return;
     edit.time = this.run.now();
+    edit.app = this;
     copy.edits.push(edit);
     this.run.room(step.room).edits.push(edit);
     this.run.count('edits');

@@ -39,7 +39,7 @@ export class Exchange {
   raced = false;
   /** When the socket sent a queued edit that no node can tell from a counted one. The counter proves nothing about later edits. */
   uncountedSince = Infinity;
-  /** The queue has had a Close or a step 2, after which a node takes its messages for new ones. */
+  /** The queue has had a Close or a step 2, or follows a refusal, after which a node takes its messages for new ones. */
   hasQueuedEnd = false;
   /** A queued step 1 has followed, as if a new provider had taken the name. */
   hasQueuedRestart = false;
@@ -90,6 +90,7 @@ export class Exchange {
 
   noteReceived(type) {
     if ((type === 'authenticated' || type === 'denied') && this.tokensAnswered < this.tokensSent) ++this.tokensAnswered;
+    this.hasQueuedEnd ||= type === 'denied';
     this.raced ||= type === 'saved' && this.#awaitsSync;
     this.syncOpen ||= type === 'step1';
     if (type === 'step1' || type === 'step2') this.#awaitsSync = false;

@@ -77,7 +77,7 @@ export class Editor {
     return this.copy.edits.length === 0 && !this.exchange.mayMiscount && !this.run.hasKills;
   }
   get mayExceedLimit() {
-    return this.connection.oversize || this.room.mayBeFull || this.copy.edits.some((edit) => edit.tooDeep);
+    return this.connection.oversize || this.room.mayBeFull || this.room.edits.some((edit) => edit.tooDeep && edit.app === this.app);
   }
   get mayBeRefused() {
     return isRefusable(this.exchange.token) || this.mayExceedLimit;
