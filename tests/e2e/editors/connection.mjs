@@ -45,6 +45,8 @@ export class Exchange {
   hasQueuedRestart = false;
   /** The provider had counted edits before that, so its counter stays too high. */
   countsTooMany = false;
+  /** The provider has sent awareness while it had a state. */
+  hasShownState = false;
   /** A tokenless step 1 was followed by awareness, as from a provider of release 2 that has no token. */
   looksTokenless = false;
   #hasEarlyStep1 = false;
@@ -168,7 +170,7 @@ export class Connection extends WebSocket {
       this.exchange(message.name).noteReceived(message.type);
       super.emit(event, ...values);
       this.editorOf(message.name)?.noteReceived(this);
-      this.editorOf(message.name)?.hideAgain();
+      this.editorOf(message.name)?.hideAgain(this);
     } catch (error) {
       this.app.run.fail('message', `${this.label} cannot handle a message: ${error.stack}`);
     }

@@ -37,7 +37,7 @@ export class Editor {
   state = null;
   attached = true;
 
-  /** @param {{ doc: import('yjs').Doc, edits: import('./edits.mjs').Edit[], wasOpened?: boolean }} copy outlives the provider, if the app keeps it */
+  /** @param {{ doc: import('yjs').Doc, edits: import('./edits.mjs').Edit[] }} copy outlives the provider, if the app keeps it */
   constructor(app, key, room, copy) {
     this.app = app;
     this.run = app.run;
@@ -46,8 +46,6 @@ export class Editor {
     this.copy = copy;
     this.doc = copy.doc;
     this.began = this.run.now();
-    this.isSuccessor = Boolean(copy.wasOpened);
-    copy.wasOpened = true;
   }
 
   get awareness() {
@@ -105,9 +103,10 @@ export class Editor {
     this.awareness.setLocalState(this.awareness.getLocalState());
   }
 
-  /** A provider without a state cannot tell a node its client id, and takes the state of an earlier provider of its Y.Doc for its own. */
-  hideAgain() {
-    if (this.isSuccessor && this.state === null && this.awareness.getLocalState() !== null) this.moveCursor(true);
+  /** A provider without a state cannot tell a node its client id, so it takes its state from an earlier connection for the present one. */
+  hideAgain(connection) {
+    const wasUnknown = !connection.exchange(this.wireName).hasShownState;
+    if (wasUnknown && this.state === null && this.awareness.getLocalState() !== null) this.moveCursor(true);
   }
 
   noteLeftovers() {
@@ -115,6 +114,7 @@ export class Editor {
   }
 
   noteSent(type, connection) {
+    if (type === 'awareness' && this.state !== null) connection.exchange(this.wireName).hasShownState = true;
     if (type === 'step2' || (type === 'step1' && this.copy.edits.length === 0)) this.sentAllOn = connection;
   }
 
