@@ -21,10 +21,12 @@
 #include "cli/drawings/channel_io.h"
 #include "cli/formats/drawing.h"
 #include "yjs/combine.h"
+#include "yjs/compact.h"
 #include "yjs/comparison.h"
 #include "yjs/outline.h"
 #include "yjs/room_name.h"
 #include "yjs/update.h"
+#include "yjs/update_reader.h"
 
 namespace inkmesh::cli {
 namespace {
@@ -93,27 +95,59 @@ struct RoomComparison {
 };
 
 /// Nothing: the room cannot be read now. An import does not depend on that, so it is not tried for long.
-std::optional<RoomComparison> compare_with_room(const std::string& bytes, const yjs::Outline& outline,
-                                                const ChannelArguments& arguments, ClusterConnection& connection,
-                                                const Report& report) {
+std::optional<HttpAnswer> try_to_read(const ChannelArguments& arguments, ClusterConnection& connection,
+                                      const Report& report) {
   constexpr int kTriesMax = 2;
   int tries = 0;
-  const HttpAnswer answer = ask(connection, report, [&](const NodeUrl& url) {
+  HttpAnswer answer = ask(connection, report, [&](const NodeUrl& url) {
     return ++tries <= kTriesMax ? get_document(url, arguments) : HttpAnswer();
   });
   if (answer.status != 200) return std::nullopt;
-  const auto room = yjs::outline_of(answer.body, kAllRanges);
-  if (!std::holds_alternative<yjs::Outline>(room)) return std::nullopt;
-  return RoomComparison{yjs::compare(bytes, outline, std::get<yjs::Outline>(room)), answer.complete};
+  return answer;
 }
 
-/// True when a smaller body may be taken. A full document is 413 too, so the message tells them apart. A proxy sends none.
-bool is_body_too_large(const HttpAnswer& answer) {
-  if (answer.status != 413) return false;
+std::optional<RoomComparison> compare_with_room(const std::string& bytes, const yjs::Outline& outline,
+                                                const std::optional<HttpAnswer>& room) {
+  if (!room) return std::nullopt;
+  const auto of_room = yjs::outline_of(room->body, kAllRanges);
+  if (!std::holds_alternative<yjs::Outline>(of_room)) return std::nullopt;
+  return RoomComparison{yjs::compare(bytes, outline, std::get<yjs::Outline>(of_room)), room->complete};
+}
+
+/// The clocks that the file deletes and still has the content of, sorted. Snapshots need that content to show old versions.
+yjs::ClockRanges history_of(const std::string& bytes, const yjs::Outline& outline) {
+  yjs::ClockRanges history;
+  yjs::UpdateReader reader(bytes);
+  yjs::Compactor compactor(outline.deletions);
+  for (yjs::Struct part; reader.next_struct(part);) {
+    if (!part.has_content()) continue;
+    compactor.add(part, false, [&](const yjs::Struct& piece) {
+      if (!piece.has_content()) yjs::append(history, piece.range());
+    });
+  }
+  yjs::sort_and_join(history);
+  return history;
+}
+
+bool has_dropped_any(const std::string& document, const yjs::ClockRanges& history) {
+  yjs::UpdateReader reader(document);
+  for (yjs::Struct part; reader.next_struct(part);) {
+    if (!part.has_content() && yjs::overlaps(history, part.range())) return true;
+  }
+  return false;
+}
+
+/// How to raise the limit on a body, if the answer says that the body is over it. Otherwise null. A full document is 413 too, so the
+/// message tells them apart. A proxy sends none.
+const char* advice_on_body_limit(const HttpAnswer& answer) {
+  if (answer.status != 413) return nullptr;
   const std::string message = answer.message();
   const auto starts_with = [&message](std::string_view start) { return message.rfind(start, 0) == 0; };
-  return message.empty() || starts_with("the body is over ") ||
-         starts_with("the body has more than ");  // as 0.2.0 says it
+  if (message.empty()) return "Raise the body limit of the proxy in front of the node";
+  if (starts_with("the body is over ")) return "Raise limits.document_message";
+  if (starts_with("the body has more than "))
+    return "This node runs 0.2.0, whose limit is fixed: import through an upgraded node, with --stay";
+  return nullptr;
 }
 
 /// Sends the file in pieces that the node takes. Throws if it refuses one.
@@ -137,13 +171,14 @@ void send_file(const std::string& bytes, const ChannelArguments& arguments, Clus
       continue;
     }
     const std::size_t refused_bytes = pieces[done].size();
-    const bool is_too_large = is_body_too_large(answer) && refused_bytes >= kPieceBytesMin;
+    const char* const advice = advice_on_body_limit(answer);
+    const bool is_too_large = advice != nullptr && refused_bytes >= kPieceBytesMin;
     if (!is_too_large || refused_bytes > size.bytes) {
       throw std::runtime_error(
           refusal_text(answer, arguments) +
-          (is_too_large ? ". The file has a single value of " + size_text(refused_bytes) +
-                              ", which cannot be cut. Raise limits.document_message, or the limit of a proxy"
-                        : "") +
+          (is_too_large
+               ? ". The file has a single value of " + size_text(refused_bytes) + ", which cannot be cut. " + advice
+               : "") +
           (has_stored ? ". A part of the file is stored: the same command completes it later" : ""));
     }
     // Nodes do not store again what they have, so all pieces are sent again.
@@ -170,11 +205,13 @@ std::string restore_command(const DrawArguments& arguments) {
          shell_word(arguments.file) + (arguments.stay ? " --stay" : "");
 }
 
-void report_import(const std::optional<RoomComparison>& comparison, std::size_t bytes, const DrawArguments& arguments,
-                   Console& console) {
+/// `has_history`: see history_of().
+void report_import(const std::optional<RoomComparison>& comparison, std::size_t bytes, bool has_history,
+                   const DrawArguments& arguments, Console& console) {
   const std::string merged = "merged " + size_text(bytes) + " into the room " + arguments.room;
   const std::string restore = "To restore the file as it is, import it into a new room" +
-                              std::string(arguments.token.empty() ? "" : ", with a token for that room") + ":\n  " +
+                              std::string(has_history ? " that has the rule keep_deleted" : "") +
+                              (arguments.token.empty() ? "" : ", with a token for that room") + ":\n  " +
                               restore_command(arguments);
   if (!comparison) {
     console.say(merged +
@@ -201,6 +238,16 @@ void report_import(const std::optional<RoomComparison>& comparison, std::size_t 
     console.warn("content of the file was deleted or overwritten in the room since, and it did NOT come back. " +
                  restore);
   }
+}
+
+/// Nodes do not tell their rules, so this looks at what the room has kept. `room`: as read after the import.
+void report_history(const yjs::ClockRanges& history, const std::optional<HttpAnswer>& room, Console& console) {
+  if (room && !has_dropped_any(room->body, history)) return;
+  console.warn(
+      std::string("the file has deleted content, which snapshots need to show old versions. ") +
+      (room ? "The room did NOT keep it" : "The room could not be read, so it is unknown whether it kept that") +
+      ". If the app shows old versions, keep the file, and import it into a new room that has the rule "
+      "keep_deleted under `documents` in the cluster file of every node");
 }
 
 }  // namespace
@@ -240,11 +287,14 @@ int import_document(const DrawArguments& arguments, const std::string& bytes) {
   }
   const ChannelSession session = session_of(arguments, console);
   ClusterConnection connection(session.settings, session.report);
-  const auto comparison = compare_with_room(bytes, outline, arguments, connection, session.report);
+  const auto comparison = compare_with_room(bytes, outline, try_to_read(arguments, connection, session.report));
   send_file(bytes, arguments, connection, session.report, console);
+  const yjs::ClockRanges history = history_of(bytes, outline);
+  const auto room = history.empty() ? std::nullopt : try_to_read(arguments, connection, session.report);
   connection.close();
   console.clear();
-  report_import(comparison, bytes.size(), arguments, console);
+  report_import(comparison, bytes.size(), !history.empty(), arguments, console);
+  if (!history.empty()) report_history(history, room, console);
   return kOk;
 }
 

@@ -12,7 +12,8 @@ namespace inkmesh::cli {
 // update of Yjs.
 
 int export_document(const ExportArguments& arguments);
-/// `bytes`: of the file. Says how much of it was new, and warns if the room has deleted some of its content.
+/// `bytes`: of the file. Says how much of it was new, and warns if the room has deleted some of its content, or does not keep its old
+/// versions.
 int import_document(const DrawArguments& arguments, const std::string& bytes);
 int delete_document(const DeleteArguments& arguments);
 

@@ -23,13 +23,21 @@ after(() => Promise.all([cluster?.stop(), single?.stop()]));
 
 const ROOM = 'team 7/план';
 const tool = (...args) => run(inkmesh, args, { cwd: cluster.folder });
-/** Runs a command until it ends as expected. A node that misses a peer for a moment calls its copies incomplete. */
-const ends = (code, text, ...args) => until(args.join(' '), async () => {
-  const answer = await tool(...args);
-  assert.equal(answer.code, code, answer.stderr);
-  assert.match(answer.stderr, text);
-  return true;
-}, undefined, 250);
+/**
+ * Runs a command until it ends as expected. A node that misses a peer for a moment calls its copies incomplete. A success is final, because
+ * a command that should have refused has done its harm by then.
+ */
+async function ends(code, text, ...args) {
+  const check = (answer) => {
+    assert.equal(answer.code, code, answer.stderr);
+    assert.match(answer.stderr, text);
+  };
+  check(await until(args.join(' '), async () => {
+    const answer = await tool(...args);
+    if (answer.code !== 0) check(answer);
+    return answer;
+  }, undefined, 250));
+}
 const succeeds = (...args) => ends(0, /^/, ...args);
 const address = (node, room) => `${cluster.nodes[node].http}/documents/${encodeURIComponent(room)}`;
 /** The first answer that does not ask to try again. */
@@ -126,7 +134,7 @@ it('a value that is too large for a node ends an import at once, with the limit 
   doc.getMap('files').set('film', new Uint8Array(33 << 20));
   const { code, stderr } = await importInto('film', doc);
   assert.equal(code, 1);
-  assert.match(stderr, /^inkmesh: the node refuses this: the body .*\d.* single value of 33/);
+  assert.match(stderr, /^inkmesh: the node refuses this: the body .*\d.* single value of 33.*Raise limits.document_message/);
   assert.equal(stderr.trim().split('\n').length, 1, stderr);
 });
 
@@ -156,15 +164,27 @@ async function refusingProxy(context, refusal) {
   return `http://127.0.0.1:${proxy.address().port}`;
 }
 
+/** How each kind of server refuses a body of over 100,000 bytes, and what helps if a single value is that large. */
+const BODY_LIMITS = {
+  node: { refusal: '{"message":"the body is over limits.document_message (100000)"}', advice: /cut\. Raise limits.document_message\n$/ },
+  released: { refusal: '{"message":"the body has more than 100000 bytes"}', advice: /cut\. This node runs 0\.2\.0.*an upgraded node/ },
+  proxy: { refusal: '<html>Too large</html>', advice: /cut\. Raise the body limit of the proxy/ },
+};
+
+it('a value that cannot be cut gets the advice that fits the server which refuses it', async (context) => {
+  const doc = new Y.Doc();
+  doc.getMap('files').set('photo', new Uint8Array(150_000));
+  for (const { refusal, advice } of Object.values(BODY_LIMITS)) {
+    const { code, stderr } = await importInto('photo', doc, await refusingProxy(context, (bytes) => bytes > 100_000 && refusal));
+    assert.equal(code, 1);
+    assert.match(stderr, advice);
+  }
+});
+
 it('an import uses smaller pieces if a node or a proxy has a lower limit', async (context) => {
   const doc = new Y.Doc();
   doc.getText('text').insert(0, 'A plan 🖊 '.repeat(50_000));
-  const refusals = {
-    node: '{"message":"the body is over limits.document_message (100000)"}',
-    released: '{"message":"the body has more than 100000 bytes"}',
-    proxy: '<html>Too large</html>',
-  };
-  for (const [room, refusal] of Object.entries(refusals)) {
+  for (const [room, { refusal }] of Object.entries(BODY_LIMITS)) {
     const url = await refusingProxy(context, (bytes) => bytes > 100_000 && refusal);
     const { code, stderr } = await importInto(room, doc, url);
     assert.equal(code, 0, stderr);

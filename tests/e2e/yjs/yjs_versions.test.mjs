@@ -4,13 +4,13 @@ import { after, before, describe, it } from 'node:test';
 import * as Y from 'yjs';
 import { Cluster, inkmesh } from '../support/cluster.mjs';
 import { run, until } from '../support/process.mjs';
-import { eventually } from '../support/waits.mjs';
 import { docOf, fetchUpdate, postUpdate } from '../support/yjs_documents.mjs';
 import { ALL_CLIENTS, leave, openPage } from '../support/yjs_pages.mjs';
 import { mostOf } from '../support/yjs_scenes.mjs';
 
 const ROOM = 'notes/plan';
-/** A node stores 400 edits of a connection at once, and joins those that follow. */
+/** At this rate, a node stores 400 edits of a connection at once, and joins those that follow. */
+const PUBLISH_PER_S = 40;
 const LETTERS = 450;
 
 let cluster;
@@ -51,14 +51,17 @@ async function merges() {
   return statuses.reduce((sum, status) => sum + status.documents.merges, 0);
 }
 
-const succeeds = (...args) => eventually(args.join(' '), async () => {
+/** Runs a command until it succeeds, and returns its messages. */
+const succeeds = (...args) => until(args.join(' '), async () => {
   const { code, stderr } = await run(inkmesh, args, { cwd: cluster.folder });
   assert.equal(code, 0, stderr);
+  return { stderr };
 });
 
 describe('old versions keep their deleted words', () => {
   before(async () => {
-    cluster = await Cluster.start({ nodes: 2, timerScale: 10, settings: { documents: '[{rooms: "notes/*", keep_deleted: true}]' } });
+    const settings = { documents: '[{rooms: "notes/*", keep_deleted: true}]', limits: { publish_per_s: PUBLISH_PER_S } };
+    cluster = await Cluster.start({ nodes: 2, timerScale: 10, settings });
   });
   after(() => cluster?.stop());
 
@@ -112,14 +115,30 @@ describe('old versions keep their deleted words', () => {
 
   it('after export and import', async () => {
     await succeeds('export', cluster.nodes[0].http, `yjs/${ROOM}`, '--output', 'plan.yjs');
-    await succeeds('import', cluster.nodes[1].http, 'yjs/notes/copy', 'plan.yjs');
+    const { stderr } = await succeeds('import', cluster.nodes[1].http, 'yjs/notes/copy', 'plan.yjs');
+    assert.doesNotMatch(stderr, /did NOT keep/);
     await assertVersions('notes/copy');
   });
 
-  it('but not in a room without the rule', async () => {
-    await succeeds('import', cluster.nodes[1].http, 'yjs/plain', 'plan.yjs');
+  it('and the advice to restore a file in a new room names the rule', async () => {
+    const doc = docOf(await fetchUpdate(cluster.nodes[1], 'notes/copy'), withHistory());
+    doc.getText('text').delete(0, 1);
+    assert.equal((await postUpdate(cluster.nodes[1], 'notes/copy', Y.encodeStateAsUpdate(doc))).status, 201);
+    const { stderr } = await succeeds('import', cluster.nodes[1].http, 'yjs/notes/copy', 'plan.yjs', '--stay');
+    assert.match(stderr, /a new room that has the rule keep_deleted:/);
+    assert.doesNotMatch(stderr, /did NOT keep/);
+  });
+
+  it('but not in a room without the rule, and the import warns of that', async () => {
+    for (const options of [[], ['--quiet']]) {
+      const { stderr } = await succeeds('import', cluster.nodes[1].http, 'yjs/plain', 'plan.yjs', ...options);
+      assert.match(stderr, /old versions.*keep_deleted/);
+    }
     const update = await fetchUpdate(cluster.nodes[0], 'plain');
     assert.deepEqual(contentOf(docOf(update)), contentOf(docOf(await fetchUpdate(cluster.nodes[0], ROOM))));
     assert.ok(!update.includes('draft'));
+    await succeeds('export', cluster.nodes[0].http, 'yjs/plain', '--output', 'plain.yjs');
+    const { stderr } = await succeeds('import', cluster.nodes[0].http, 'yjs/plain copy', 'plain.yjs');
+    assert.doesNotMatch(stderr, /old versions/, 'this file has none');
   });
 });
