@@ -182,7 +182,10 @@ function Board({ replace, layer }) {
           }}
           initialData={async () => {
             await props.initialData();
-            return { appState: recallView(address.board, api.current.getAppState()), libraryItems: loadLibrary() };
+            const before = api.current.getAppState();
+            // The person may have chosen a tool while the board was opening.
+            const appState = { ...recallView(address.board, before), activeTool: before.activeTool };
+            return { appState, libraryItems: loadLibrary() };
           }}
           generateLinkForSelection={linkTo}
           onLibraryChange={(items) =>

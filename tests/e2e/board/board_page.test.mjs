@@ -62,6 +62,29 @@ it('a reload keeps the place and the tools, and another board only the tools', a
   assert.deepEqual(await stateOf(ann, ...names), [0, 0, { value: 1 }, '#e03131']);
 });
 
+// The board opens after 1 s also without its node. On a slow machine the test may prove less, but it does not fail.
+it('a tool that is chosen while the board opens stays chosen', async () => {
+  const window = await BoardWindow.lean(browser);
+  let release;
+  const released = new Promise((resolve) => (release = resolve));
+  await window.page.routeWebSocket(/\/ws$/, async (socket) => {
+    const early = [];
+    socket.onMessage((message) => early.push(message));
+    await released;
+    const node = socket.connectToServer();
+    socket.onMessage((message) => node.send(message));
+    for (const message of early) node.send(message);
+  });
+  await window.show(http, 'opening', { wait: false });
+  await window.page.getByTestId('toolbar-ellipse').waitFor({ state: 'attached' });
+  await window.page.keyboard.press('o');
+  await until('the tool', async () => (await stateOf(window, 'activeTool'))[0].type === 'ellipse');
+  release();
+  await window.live();
+  assert.equal((await stateOf(window, 'activeTool'))[0].type, 'ellipse');
+  await window.context.close();
+});
+
 it('a name that is too long is cut, and does not keep its person away', async () => {
   ann.page.once('dialog', (dialog) => dialog.accept('王'.repeat(60)));
   await ann.page.getByTestId('main-menu-trigger').click();
