@@ -65,9 +65,12 @@ const webSocketWith = (options) =>
     }
   };
 
-/** A connection for the providers of several pages. @param {string} client @param {Address} node @param {object} [ws] see Settings */
-export function sharedSocket(client, node, ws) {
-  const settings = { url: urlOf(node), WebSocketPolyfill: webSocketWith(ws), delay: 200, minDelay: 100, maxDelay: 1_000 };
+/**
+ * A connection for the providers of several pages.
+ * @param {string} client @param {Address} node @param {object} [ws] see Settings @param {string} [query] of its address, with the `?`
+ */
+export function sharedSocket(client, node, ws, query = '') {
+  const settings = { url: urlOf(node) + query, WebSocketPolyfill: webSocketWith(ws), delay: 200, minDelay: 100, maxDelay: 1_000 };
   const socket = new RELEASES[client].HocuspocusProviderWebsocket(settings);
   whileOpen(() => socket.destroy());
   return socket;

@@ -1,5 +1,6 @@
 // The examples of docs/yjs.md and docs/yjs_recipes.md, as they stand there: only the addresses are those of this test.
 import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
 import { createServer } from 'node:http';
 import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -96,16 +97,29 @@ it('an editor in fifteen lines', async () => {
   }
 });
 
-it('a HocuspocusProvider says what is saved', async () => {
+it('a HocuspocusProvider says what is saved, also after it has rejoined', async (test) => {
   const folder = await projectFolder('hocuspocus', packages);
   const text = `${withWebSocket(example('js', 'unsyncedChanges'))}
-provider.on('synced', () => provider.document.getText('text').insert(0, 'x'));`;
-  await writeFile(path.join(folder, 'example.mjs'), text);
-  const child = new Child('node', ['example.mjs'], { cwd: folder });
-  await until('saved', () => /saving\n(.*\n)*saved/.test(child.stdout)).catch((error) => {
-    throw new Error(`${error.message}: ${child.stdout} ${child.stderr}`);
-  });
-  await child.stop('SIGKILL');
+import { createInterface } from 'node:readline';
+createInterface({ input: process.stdin }).on('line', (line) => eval(line)).on('close', () => process.exit());`;
+  await writeFile(path.join(folder, 'example.mjs'), text.replace("'my-room'", "'saved'"));
+  const child = spawn('node', ['example.mjs'], { cwd: folder, stdio: ['pipe', 'pipe', 'inherit'] });
+  test.after(() => child.kill('SIGKILL'));
+  let output = '';
+  child.stdout.on('data', (bytes) => (output += bytes));
+  /** Runs code in the example's module, and compares what the example prints until it says "saved" or "not saved". */
+  const prints = async (code, expected) => {
+    child.stdin.write(`${code}\n`);
+    await until(`a verdict after "${code}"`, () => /saved.*\n/.test(output));
+    assert.match(output, expected);
+    output = '';
+  };
+  await prints('', /^(saving\n)+saved\n$/);
+  await prints("provider.document.getText('text').insert(0, 'x')", /^saving\nsaved\n$/);
+  await prints("provider.configuration.token = () => Promise.reject('offline'); provider.sendToken()", /^not saved: .*offline\n$/);
+  await prints("provider.configuration.token = ''; provider.sendToken()", /^saved\n$/);
+  const tooDeep = "provider.document.getMap('values').set('deep', JSON.parse('['.repeat(1_100) + ']'.repeat(1_100)))";
+  for (const code of [tooDeep, 'provider.sendToken()']) await prints(code, /^(saving\n)+not saved: an edit was not stored.*\n$/);
 });
 
 it('a back end changes a document over HTTP', async () => {

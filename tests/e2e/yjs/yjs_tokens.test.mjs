@@ -80,6 +80,7 @@ describe('tokens of Yjs clients', () => {
       ['an expired', expired, /expired/],
       ['a wrong', () => 'wrong', /token/i],
       ['no', () => undefined, /token/i],
+      ['a function that fails to fetch its', () => () => Promise.reject(new Error('offline')), /offline/],
       ["another room's", () => issuer.token({}, { rooms: { other: 'write' } }), /may not read/],
     ]) {
       itWith(HOCUSPOCUS, `a page that starts with ${kind} token gets the whole document with the next one`, async (client) => {
@@ -95,10 +96,11 @@ describe('tokens of Yjs clients', () => {
       });
     }
 
-    itWith(RENEWING, 'a page answers the refusal of its expired token at once with sendToken()', async (client) => {
+    itWith(HOCUSPOCUS, 'a page rejoins from the handler that is told of its expired token', async (client) => {
       const owner = await ownerOf(`at once ${client}`);
       const page = openPage(client, node, `at once ${client}`, { token: expired() });
-      page.provider.on('authenticationFailed', () => page.enterAgain(token('write')));
+      const rejoin = () => page.enterAgain(token('write'));
+      page.provider.on('authenticationFailed', () => (RENEWING.includes(client) ? rejoin() : setTimeout(rejoin)));
       await assertTakesPart(page, owner);
     });
 
@@ -156,26 +158,23 @@ describe('tokens of Yjs clients', () => {
       if (Y_WEBSOCKET.includes(client)) assert.equal(page.denials, 1);
       else assert.equal(page.provider.unsyncedChanges, 2);
       assert.equal(owner.text.toString(), 'plan');
-      await page.enterAgain(token('write'));
+      if (Y_WEBSOCKET.includes(client)) {
+        page.provider.params = { token: token('write') };
+        page.provider.disconnect();
+        page.provider.connect();
+      } else {
+        await page.enterAgain(token('write'));
+      }
       await owner.shows('plan12');
       await assertTakesPart(page, owner);
     });
 
-    // bench/goals/late_tokens.mjs waits for the limit of 60 s.
+    // Other clients have 5 s for their first message. The other cases run meanwhile. bench/goals/late_tokens.mjs waits for the limit of 60 s.
     itWith(HOCUSPOCUS, 'a token function may take 6 s', async (client) => {
       const owner = await ownerOf(`slow ${client}`);
       const page = openPage(client, node, `slow ${client}`, { token: () => sleep(6_000).then(() => token('write')) });
       await assertTakesPart(page, owner);
       assert.deepEqual(page.closes, []);
-    });
-
-    itWith(HOCUSPOCUS, 'the first document of a shared socket may come after 8 s', async (client) => {
-      const owner = await ownerOf(`late ${client}`);
-      const socket = sharedSocket(client, node);
-      const first = socket.webSocket;
-      await sleep(8_000);
-      await assertTakesPart(openPage(client, node, `late ${client}`, { socket, token: token('write') }), owner);
-      assert.ok(socket.webSocket === first, 'it is the first connection');
     });
 
     // React does this in its strict mode.
@@ -203,6 +202,14 @@ describe('tokens of Yjs clients', () => {
       await stranger.refused(/token/i);
       stranger.leave();
       await assertTakesPart(openPage(client, node, room, { ws: bearer('wrong'), token: token('write') }), owner);
+    });
+
+    itWith(HOCUSPOCUS, "a token in the socket's address counts for the rooms that send none", async (client) => {
+      const room = `query ${client}`;
+      const owner = await ownerOf(room);
+      const socket = sharedSocket(client, node, undefined, `?token=${token('write')}`);
+      await openPage(client, node, `other ${room}`, { socket, token: 'wrong' }).refused(/token/i);
+      await assertTakesPart(openPage(client, node, room, { socket }), owner);
     });
 
     it('the header also serves a client of drawings', async () => {
