@@ -112,25 +112,30 @@ describe('restarts and a paused process', () => {
     const checker = new Checker();
     const drawing = new BackgroundLoad({ urls: cluster.urls, channels: CHANNELS, watch: checker });
     try {
-      const [node] = cluster.nodes;
+      const [node, paused, witness] = cluster.nodes;
+      const isHeard = () => until('a peer has heard this process', async () =>
+        peerOf(await witness.status(), node.id).epoch === (await node.status()).epoch);
       for (const end of ['kill', 'stop', 'kill', 'kill']) {
-        await sleep(300);
+        await isHeard();
         await node[end]();
         node.start();
       }
       await node.ready();
       node.pause();
       await until('it counts as down', async () => peerOf(await cluster.nodes[1].status(), node.id).state === 'down');
-      await sleep(2_000); // the others end their links to it
+      await sleep(2_000); // the others end their links to it, and do not report that
       node.resume();
       await cluster.ready();
       // Its last packets wait at a peer that stands still, while it restarts.
-      cluster.nodes[1].pause();
-      await sleep(300);
+      paused.pause();
+      const framesSent = async () => peerOf(await node.status(), paused.id).frames_sent;
+      const sentBefore = await framesSent();
+      await until('it sends more', async () => (await framesSent()) > sentBefore);
       await node.kill();
       node.start();
-      await sleep(2_500);
-      cluster.nodes[1].resume();
+      await isHeard();
+      await until('the peer counts as down', async () => peerOf(await witness.status(), paused.id).state === 'down');
+      paused.resume();
       await cluster.ready();
       await sleep(2_000); // a second process is reported after one second
       for (const each of cluster.nodes) {

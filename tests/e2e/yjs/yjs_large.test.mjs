@@ -6,8 +6,9 @@ import { fileURLToPath } from 'node:url';
 import * as Y from 'yjs';
 import { Raw, frame, opcode } from '../support/attack.mjs';
 import { Cluster } from '../support/cluster.mjs';
-import { Child, memoryMib, sanitized, sleep, until } from '../support/process.mjs';
+import { Child, memoryMib, sanitized, until } from '../support/process.mjs';
 import { startTextCanary } from '../support/text_canary.mjs';
+import { postUpdate } from '../support/yjs_documents.mjs';
 import { HocuspocusPerson, Person, sameText, yjsAddress } from '../support/yjs_people.mjs';
 import { countBytes, crowdWrites, documentsClosed, imageIsReplaced, largeDocumentOpens, replaceUntilMerged } from '../support/yjs_scenes.mjs';
 
@@ -40,8 +41,14 @@ describe('three nodes', () => {
     await Promise.all(people.map((person) => person.saved()));
     const watcher = await new Person(cluster, 1, 'meeting', { roams: false }).synced();
     people.forEach((person) => person.leave());
-    // Each node may merge, and so make a copy.
-    await sleep(4_000);
+    // Each node may merge, and so make a copy. It closes the document after that, and a later edit follows its merge.
+    for (const node of cluster.others(cluster.nodes[1])) {
+      await until(`${node.id} closes the document`, async () => (await node.status()).documents.open === 0);
+      const doc = new Y.Doc();
+      doc.getMap('marks').set(node.id, true);
+      await until('a later edit is stored', async () => (await postUpdate(node, 'meeting', Y.encodeStateAsUpdate(doc))).status === 201);
+      await until('it arrives', () => watcher.doc.getMap('marks').has(node.id));
+    }
     // The node also keeps the whole document for newcomers.
     await until('one copy', async () => (await cluster.nodes[1].status()).documents.bytes < 2.5 * 90 * 40_000);
     watcher.leave();
@@ -67,7 +74,7 @@ describe('three nodes', () => {
     for (let i = 0; i < 900; ++i) {
       home.text.insert(home.text.length, 'y');
       if (i % 3 === 0) home.text.delete(100, 1);
-      if (i % 20 === 0) await sleep(20);
+      if (i % 100 === 0) await home.saved();
     }
     const stayed = home.text.toString();
     const other = await new Person(cluster, 2, 'travel').synced();

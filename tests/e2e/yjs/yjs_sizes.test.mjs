@@ -165,14 +165,16 @@ describe('a node with the default limits', () => {
 
     itWith(LATEST, 'compressed', async (client) => {
       // A node that is short of CPU skips compression, and the next page gets it again.
+      const allSizes = new Set();
       await until('a compressed download', async () => {
         const { page, sizes } = await download(client, 'manuscript', paragraphs, { perMessageDeflate: true });
         const { bytesRead } = page.webSocket._socket;
         page.leave();
-        assert.deepEqual([...sizes], [2_995]);
+        for (const size of sizes) allSizes.add(size);
         assert.ok(bytesRead < 2_000_000, `${bytesRead} bytes`);
         return true;
       }, undefined, 1_000);
+      assert.deepEqual([...allSizes], [2_995]);
     });
 
     it('in pieces also if it is one text that was pasted at once', async () => {
