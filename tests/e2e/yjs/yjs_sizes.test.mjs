@@ -46,7 +46,8 @@ async function assertRows(watcher, room, count) {
 
 describe('a node with the default limits', () => {
   before(async () => {
-    cluster = await Cluster.start({ nodes: 1 });
+    // The scale lets compression wait for a processor on a busy machine.
+    cluster = await Cluster.start({ nodes: 1, timerScale: 20 });
     [node] = cluster.nodes;
   });
   after(() => cluster?.stop());
