@@ -17,8 +17,8 @@ constexpr std::size_t kAwarenessBytesPerWrite = 1'024;
 
 /// A person whose connection was lost keeps the cursor for so long, and may come back at any node.
 constexpr MonotonicMs kComeBackMs = 3'000;
-/// A client sends its own entry, or its sync step 2, within this time.
-constexpr MonotonicMs kOwnEntryMs = 500;
+/// A client sends its own entry, or its sync step 2, within a round trip. One that sends neither sees the others after this time.
+constexpr MonotonicMs kOwnEntryMs = 2'000;
 constexpr std::size_t kLostAtOnce = 50;
 /// A renewal sends every entry to everybody. So renewals are this far apart for each person who is present.
 constexpr MonotonicMs kRenewalMsPerPerson = 15;

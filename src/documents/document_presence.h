@@ -26,13 +26,9 @@ class Seat : public FairQueue::Member {
   }
 
   /// A Hocuspocus client has sent another sync step 1. It may be a new provider, which knows nobody and sends its own entry next.
-  /// `is_successor`: it is a new one.
+  /// `is_successor`: a Close came before.
   void on_restart(bool is_successor) {
     sender_.is_new = sender_.is_new || sender_.own.has_value() || is_successor;
-    if (is_successor) {
-      sender_.forget_own();
-      knows_others_ = false;
-    }
     told_ = 0;
   }
   /// The client has answered the node. All that it sends from now on may be an echo.

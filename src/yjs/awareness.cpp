@@ -160,8 +160,9 @@ void Awareness::take_other(const Sender& sender, const AwarenessEntry& entry, st
 void Awareness::review_own(Sender& sender) const {
   const auto found =
       sender.own && sender.has_sent_own && !sender.is_proven ? entries_.find(*sender.own) : entries_.end();
-  if (found != entries_.end() && !found->second.state.empty() && found->second.person != sender.name)
-    sender.forget_own();
+  if (found == entries_.end() || found->second.state.empty() || found->second.person == sender.name) return;
+  sender.own.reset();
+  sender.has_sent_own = false;
 }
 
 Awareness::Changes Awareness::renew(const Sender& sender, std::uint64_t now_ms) {

@@ -72,11 +72,6 @@ class Awareness {
     bool has_sent_own = false;
     bool is_proven = false;     ///< it was the first to send its own entry with some clock, which no echo is
     bool may_send_old = false;  ///< its socket may still send what it has queued, also for providers that are gone
-
-    void forget_own() {
-      own.reset();
-      has_sent_own = is_proven = false;
-    }
   };
 
   /// Takes the entries that a person sent. Its own entry counts whatever its clock is. The others were sent back, or come from other tabs
