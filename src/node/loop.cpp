@@ -336,7 +336,7 @@ void Loop::handle(Mail&& mail) {
     if (std::holds_alternative<Drain>(*event)) {
       documents_.hurry();
       drain_by_ms_ = now_.monotonic_ms + kStoreEditsMs;
-      return drain_when_stored();
+      return;
     }
     if (const auto* const closed = std::get_if<ConnClosed>(event))
       documents_.on_closed(closed->conn, now_.monotonic_ms);
@@ -433,9 +433,10 @@ server::HttpResponse Loop::report(Report kind, std::string_view target) {
   return response;
 }
 
-/// A core that drains takes no more strokes.
+/// A core that drains takes no more strokes. So it gets Drain only after StopLoop, which follows the last request of a client.
 void Loop::drain_when_stored() {
-  if (drain_by_ms_ == 0 || (documents_.has_uploads() && now_.monotonic_ms < drain_by_ms_)) return;
+  if (drain_by_ms_ == 0 || !stopping_) return;
+  if ((documents_.has_uploads() || parts_.core.reading()) && now_.monotonic_ms < drain_by_ms_) return;
   if (documents_.has_uploads())
     log(Severity::warning, "the node stops before it has stored all Yjs edits: clients that return send them again");
   drain_by_ms_ = 0;

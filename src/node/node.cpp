@@ -405,6 +405,7 @@ void run_until_signal(const ClusterConfig& file, const NodeId& self, const RunOp
   const int signal = wait_for_stop(signals, std::move(running), inbox);
   log(Severity::info, "node is stopping", {{"signal", signal == SIGINT ? "SIGINT" : "SIGTERM"}});
   tell_service_manager("STOPPING=1");
+  // The loop holds this back from the core until StopLoop. Meanwhile the server keeps new clients away, and fails /readyz.
   inbox.put(Event{Drain{}});
   server.stop(kGoodbyeMs, retry_ms());
   inbox.put(StopLoop{});

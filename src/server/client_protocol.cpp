@@ -23,6 +23,8 @@ FrameLimits frame_limits_of(const LimitSettings& limits, const Endpoint& endpoin
   const std::uint32_t messages =
       std::max(endpoint.binary ? 100'000U : 5'000U, 2 * (limits.publish_per_s + limits.signal_per_s));
   out.fragments_max = static_cast<std::uint32_t>(64 + message_bytes_max / 64);
+  if (endpoint.skips_long_messages) out.skipped_bytes_max = kSkippedBytesMax;
+  out.stops_before_close = true;
   out.messages = Rate{messages, messages};
   out.extras = Rate{1'000, 2 * out.fragments_max};
   return out;

@@ -56,7 +56,15 @@ struct Reply {
   const char* abuse = nullptr;   ///< the connection is closed with 1013 at once: the rate that was exceeded
   std::uint16_t close_code = 0;  ///< the connection is closed once `message` is sent; 0: it stays open
   std::string close_reason = {};
-  std::uint32_t pause_ms = 0;  ///< the client is not read for so long: it has sent more than its rate allows
+  std::uint32_t pause_ms = 0;        ///< the client is not read for so long: it has sent more than its rate allows
+  std::uint32_t close_delay_ms = 0;  ///< the close frame waits for so long, because the client would reconnect at once
+};
+
+/// A message over the size limit.
+struct LongMessage {
+  std::string_view start;  ///< its first bytes, unpacked. Empty: they were not read, and the connection must be closed
+  std::string reason;      ///< names the limit
+  bool may_be_behind = false;  ///< see Server::set_may_be_behind()
 };
 
 class ClientProtocol {
@@ -88,9 +96,12 @@ class ClientProtocol {
     return kCloseUnauthorized;
   }
 
-  /// The client has sent a message over the limit. True: it may have a shorter one after it has connected again.
-  virtual bool may_shorten(const ClientState& /*client*/, MonotonicMs /*now_ms*/) {
-    return false;
+  /// Called instead of on_message(), possibly before the end of the message has arrived.
+  virtual Reply on_too_large(ClientState& /*client*/, const LongMessage& message, MonotonicMs /*now_ms*/) {
+    Reply reply;
+    reply.close_code = endpoint_.too_large_code;
+    reply.close_reason = message.reason;
+    return reply;
   }
 
   /// Reports ConnClosed once, if ConnOpened was reported.

@@ -233,22 +233,40 @@ void Connection::on_received() {
   shard_->queue_.add(*this);
 }
 
-std::size_t Connection::on_read(const char* data, std::size_t size) {
+Transport::Taken Connection::on_read(const char* data, std::size_t size) {
   if (protocol_ == nullptr) {
     discount_stall();
-    return size;
+    return {size};
   }
   FrameLimits limits = protocol_->frame_limits();
   limits.message_bytes_max = protocol_->message_bytes_max();
   // The walk refuses a long message before websocketpp would, which names no limit.
-  websocket_->set_max_message_size(compressed_bytes_max(limits.message_bytes_max));
+  websocket_->set_max_message_size(std::max(compressed_bytes_max(limits.message_bytes_max), limits.skipped_bytes_max));
+  if (walk_.skips()) guarded([this] { skip_long_message(); });
   verdict_ = walk_.feed(data, size, alive_ms(), limits);
   discount_stall();
-  if (verdict_ >= FrameWalk::Verdict::abuse) return walk_.accepted_bytes();
-  if (phase_ != Phase::open) return size;
-  if (!hold_bytes(walk_.unfinished_bytes())) return 0;
+  const std::size_t accepted = walk_.accepted_bytes();
+  if (verdict_ >= FrameWalk::Verdict::abuse) return {accepted};
+  const Taken taken{accepted, accepted < size};
+  if (phase_ != Phase::open) return taken;
+  if (!hold_bytes(walk_.skips() ? 0 : walk_.unfinished_bytes())) return {0};
   if (verdict_ == FrameWalk::Verdict::slow_down) slow_down(0);
-  return size;
+  if (taken.rest_is_kept && closing_since_ms_ == 0) hold_close_frame();
+  return taken;
+}
+
+/// websocketpp answers a close frame at once, and nothing can be sent behind that answer. So it gets the client's close frame only after
+/// the answers to earlier messages are sent, or after kCloseMs.
+void Connection::hold_close_frame() {
+  close_held_until_ms_ = monotonic_ms() + kCloseMs;
+  check_again(monotonic_ms() + kRateCheckMs);  // not later than any check that it replaces
+  update_reading();
+  shard_->flush_later(*this);
+}
+
+void Connection::release_close_frame() {
+  close_held_until_ms_ = 0;
+  update_reading();
 }
 
 /// The messages before the refused one have been handled.
@@ -268,7 +286,8 @@ void Connection::on_input_refused() {
       // The client's close frame would come only after the rest of its message.
       ends_with_close_frame_ = true;
       linger_for_upload();
-      return close_at_once(too_large_code(), too_large_reason());
+      Reply reply = refuse_long_message({});
+      return reply.close_delay_ms != 0 ? act_on(std::move(reply)) : close_at_once(reply.close_code, reply.close_reason);
   }
 }
 
@@ -288,13 +307,18 @@ bool Connection::hold_bytes(std::size_t bytes) {
 
 void Connection::on_message(const Message& message) {
   shard_->stats_.messages_in.add(1);
-  if (phase_ != Phase::open || closing_since_ms_ != 0) return;
+  if (phase_ != Phase::open || closing_since_ms_ != 0 || message.is_truncated()) return;
   const Endpoint& endpoint = protocol_->endpoint();
   if (message.is_binary() != endpoint.binary)
     return close(kCloseUnsupportedData, std::string("messages must be ") + endpoint.form);
-  if (!message.is_compressed()) return handle(message.get_payload());
-  unpack(message.get_payload());
-  shard_->inflater_.trim();
+  const std::string& payload = message.get_payload();
+  if (message.is_compressed()) {
+    unpack(payload);
+    return shard_->inflater_.trim();
+  }
+  // A message that crosses the limit with its last read was not truncated.
+  const bool too_large = endpoint.skips_long_messages && payload.size() > protocol_->message_bytes_max();
+  return too_large ? act_on(refuse_long_message(payload)) : handle(payload);
 }
 
 /// Handles a compressed message.
@@ -303,7 +327,7 @@ void Connection::unpack(std::string_view payload) {
   Inflater& inflater = shard_->inflater_;
   switch (inflater.inflate(payload, protocol_->message_bytes_max())) {
     case Inflater::Result::too_large:
-      return close(too_large_code(), too_large_reason());
+      return act_on(refuse_long_message(inflater.start()));
     case Inflater::Result::too_many_blocks:
       return close(endpoint.too_large_code,
                    "a compressed message has too many deflate blocks for its size: flush less often");
@@ -317,17 +341,23 @@ void Connection::unpack(std::string_view payload) {
   handle(inflater.message());
 }
 
-std::uint16_t Connection::too_large_code() const {
-  const std::uint16_t code = protocol_->endpoint().too_large_code;
-  const bool may_fit_later = code == kCloseTooLarge && (shard_->shared_.may_be_behind.load(std::memory_order_relaxed) ||
-                                                        protocol_->may_shorten(client_, monotonic_ms()));
-  return may_fit_later ? kCloseTryAgainLater : code;
+/// Drops what websocketpp has collected of a message over the limit. The client is told before its upload ends, which may take longer
+/// than it waits for an answer.
+void Connection::skip_long_message() {
+  const Message::ptr message = websocket_->get_message(websocketpp::frame::opcode::continuation, 0);
+  if (message == nullptr) return close_at_once(kCloseUnsupportedData, "messages must be binary frames");
+  // Twice as much, because deflate can make bytes longer.
+  if (!message->truncate(2 * kLongMessageStartBytes) || closing_since_ms_ != 0) return;
+  if (!message->is_compressed()) return act_on(refuse_long_message(message->get_payload()));
+  shard_->inflater_.inflate(message->get_payload(), kLongMessageStartBytes);
+  act_on(refuse_long_message(shard_->inflater_.start()));
 }
 
-std::string Connection::too_large_reason() const {
+Reply Connection::refuse_long_message(std::string_view start) {
   const bool is_setting = protocol_->endpoint().message_bytes_max == 0;
-  return over_limit("the message",
-                    {protocol_->message_bytes_max(), is_setting ? kDocumentMessageLimit : "the limit for a message"});
+  const SizeLimit limit{protocol_->message_bytes_max(), is_setting ? kDocumentMessageLimit : "the limit for a message"};
+  const bool may_be_behind = shard_->shared_.may_be_behind.load(std::memory_order_relaxed);
+  return protocol_->on_too_large(client_, {start, over_limit("the message", limit), may_be_behind}, monotonic_ms());
 }
 
 void Connection::handle(std::string_view message) {
@@ -336,7 +366,8 @@ void Connection::handle(std::string_view message) {
   // its place meanwhile, and has the same rate as one that stays. (Edits of binary clients wait in the node.)
   TokenBucket& publishes = client_.publishes;
   const Rate rate{shard_->limits_.publish_per_s, kPublishBurstS * shard_->limits_.publish_per_s};
-  if (!protocol_->endpoint().binary && !publishes.ready(rate, now_ms) && input_is_complete()) publishes.lend();
+  if (!protocol_->endpoint().binary && !publishes.ready(rate, now_ms) && (shard_->draining_ || input_is_complete()))
+    publishes.lend();
 
   const access::TokenPtr token = client_.access.token;
   act_on(protocol_->on_message(client_, message, now_ms));
@@ -348,7 +379,7 @@ void Connection::act_on(Reply&& reply) {
   if (!reply.message.empty()) send_message(reply.message);
   if (reply.mistake) count_mistakes(1);
   if (reply.abuse != nullptr) close_for_abuse(reply.abuse);
-  if (reply.close_code != 0) close(reply.close_code, std::move(reply.close_reason));
+  if (reply.close_code != 0) close(reply.close_code, std::move(reply.close_reason), reply.close_delay_ms);
   if (reply.pause_ms != 0) slow_down(reply.pause_ms);
 }
 
@@ -362,11 +393,6 @@ void Connection::slow_down(std::uint32_t pause_ms) {
 void Connection::send_message(std::string_view message) {
   const bool binary = protocol_->endpoint().binary;
   send(wire::frame_of(message, binary ? websocket::Opcode::binary : websocket::Opcode::text), 1, 0);
-}
-
-void Connection::send_goaway(std::uint32_t retry_ms) {
-  if (phase_ != Phase::open) return;
-  if (const std::string message = protocol_->goaway(retry_ms); !message.empty()) send_message(message);
 }
 
 /// True: websocketpp answers with a pong.
@@ -397,7 +423,7 @@ void Connection::pause(bool paused) {
 }
 
 void Connection::update_reading() {
-  set_reading_paused(over_rate_ || answers_waiting_ || held_up_);
+  set_reading_paused(held_up_ || close_held_until_ms_ != 0 || (!shard_->draining_ && (over_rate_ || answers_waiting_)));
   discount_stall();
 }
 
@@ -442,6 +468,8 @@ void Connection::flush_later(bool crowd) {
 }
 
 /// What the node lets a connection have unsent. That is less than `limits.outbox_bytes` while memory is short.
+/// It must not be larger than the windows of the senders, which are the core and Documents::set_memory(). Credit is returned at once only
+/// for an eighth of this window, so a sender with a smaller one would stall until the next periodic report.
 std::size_t Connection::window_bytes() const {
   const std::uint64_t free_bytes = shard_->shared_.free_bytes.load(std::memory_order_relaxed);
   return std::clamp<std::uint64_t>(free_bytes / 1000, kAnswersBytesMin, shard_->limits_.outbox_bytes);
@@ -474,16 +502,19 @@ void Connection::flush() {
     on_sent(before);
     if (sent < bytes) finish(outbox_.take(), sent_of_next);
   }
-  if (close_code_ != 0 && can_write() && outbox_.empty()) {
+  if (close_code_ != 0 && can_write() && outbox_.empty() &&
+      (shard_->draining_ || monotonic_ms() >= closing_since_ms_)) {
     send_close_frame(std::exchange(close_code_, std::uint16_t{0}), close_reason_);
   }
+  if (close_held_until_ms_ != 0 && outbox_.creditless_bytes() == 0) release_close_frame();
   flushing_ = false;
 }
 
 void Connection::on_written() {
   if (phase_ == Phase::answering && !writing()) return on_answered();
   if (phase_ != Phase::open) return;
-  if (ends_with_close_frame_ && !writing() && websocket_->get_buffered_amount() == 0) return websocket_->terminate({});
+  if (ends_with_close_frame_ && close_code_ == 0 && !writing() && websocket_->get_buffered_amount() == 0)
+    return websocket_->terminate({});
   if (outbox_.in_flight() && !writing()) {
     const std::size_t before = outbox_.bytes();
     outbox_.in_flight_sent();
@@ -584,9 +615,12 @@ void Connection::check_open(MonotonicMs now_ms) {
     over_rate_ = false;
     update_reading();
   }
+  if (close_held_until_ms_ != 0 && now_ms >= close_held_until_ms_) release_close_frame();
   MonotonicMs due = check_activity(now_ms);
   if (phase_ != Phase::open) return;
-  if (closing_since_ms_ != 0) due = std::min(due, closing_since_ms_ + kCloseMs);
+  if (close_held_until_ms_ != 0) due = std::min(due, close_held_until_ms_);
+  if (close_code_ != 0) shard_->flush_later(*this);
+  if (closing_since_ms_ != 0) due = std::min(due, closing_since_ms_ + (now_ms < closing_since_ms_ ? 0 : kCloseMs));
   if (over_rate_) due = std::min(due, now_ms + kRateCheckMs);
   if (const access::Token* token = client_.access.token.get()) {
     const std::int64_t left_s = token->expires_s + access::kClockToleranceS - wall_s() + 1;
@@ -623,13 +657,35 @@ MonotonicMs Connection::check_activity(MonotonicMs now_ms) {
 
 // ---- closing --------------------------------------------------------------------------------------------------------
 
-void Connection::close(std::uint16_t code, std::string reason) {
+void Connection::begin_stop(std::uint32_t retry_ms) {
+  if (phase_ != Phase::open) return;
+  if (const std::string message = protocol_->goaway(retry_ms); !message.empty()) send_message(message);
+  shard_->flush_later(*this);  // a delayed close frame is due now
+  update_reading();
+  stop_if_read();
+}
+
+void Connection::stop_if_read() {
+  if (phase_ != Phase::open || closing_since_ms_ != 0 || has_unread_input()) return;
+  // Posted, so that the handler of a completed read runs first.
+  dispatch([this, keep = get_shared()] {
+    if (!has_unread_input()) stop();
+  });
+}
+
+bool Connection::stop() {
+  if (phase_ != Phase::open || closing_since_ms_ != 0) return false;
+  close(kCloseServiceRestart, "the node stops");
+  return true;
+}
+
+void Connection::close(std::uint16_t code, std::string reason, std::uint32_t delay_ms) {
   if (phase_ != Phase::open || closing_since_ms_ != 0) return;
-  closing_since_ms_ = monotonic_ms();
+  closing_since_ms_ = monotonic_ms() + delay_ms;
   close_code_ = code;
   close_reason_ = std::move(reason);
   linger_for_upload();
-  check_again(closing_since_ms_ + kCloseMs);
+  check_again(closing_since_ms_ + (delay_ms != 0 ? 0 : kCloseMs));
   shard_->flush_later(*this);
 }
 

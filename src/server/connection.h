@@ -99,10 +99,15 @@ class Connection : public Transport, public FairQueue::Member {
   void release(const SharedBytes& frames, const SharedBytes& form, bool crowd);
   /// open: counts wrong messages of the client. Too many close the connection.
   void count_mistakes(std::uint32_t mistakes);
-  /// open: tells the client that the node stops.
-  void send_goaway(std::uint32_t retry_ms);
+  /// open: tells the client that the node stops, and lifts its rates.
+  void begin_stop(std::uint32_t retry_ms);
+  /// open: closes with 1012 if all that has arrived is handled. Otherwise the caller tries again later.
+  void stop_if_read();
+  /// open: closes with 1012. False: it was closing already.
+  bool stop();
   /// open: closes once all queued frames are sent, or after kCloseMs. `reason` may have any length, see close_reason_of().
-  void close(std::uint16_t code, std::string reason);
+  /// `delay_ms`: the close frame waits for so long first.
+  void close(std::uint16_t code, std::string reason, std::uint32_t delay_ms = 0);
   /// open: reads nothing of the client, or goes on.
   void pause(bool paused);
   /// waiting: answers the HTTP request.
@@ -170,7 +175,7 @@ class Connection : public Transport, public FairQueue::Member {
   }
 
   void on_received() override;
-  std::size_t on_read(const char* data, std::size_t size) override;
+  Taken on_read(const char* data, std::size_t size) override;
   void on_input_refused() override;
   void on_written() override;
   void on_socket_closed() override;
@@ -196,8 +201,8 @@ class Connection : public Transport, public FairQueue::Member {
   void on_open();
   void on_message(const Message& message);
   void unpack(std::string_view payload);
-  std::uint16_t too_large_code() const;
-  std::string too_large_reason() const;
+  void skip_long_message();
+  Reply refuse_long_message(std::string_view start);
   void handle(std::string_view message);
   void act_on(Reply&& reply);
   bool on_ping(const std::string& payload);
@@ -226,6 +231,8 @@ class Connection : public Transport, public FairQueue::Member {
   /// Does not read the client for that time, nor while it is over its message rate.
   void slow_down(std::uint32_t pause_ms);
   void update_reading();
+  void hold_close_frame();
+  void release_close_frame();
   void set_phase(Phase phase);
   void discount_stall();
   MonotonicMs silent_since_ms() const;
@@ -234,7 +241,7 @@ class Connection : public Transport, public FairQueue::Member {
 
   // Each frame to the client needs these, and the last members of Transport.
   Outbox<SharedBytes> outbox_;
-  MonotonicMs closing_since_ms_ = 0;  // 0: not closing
+  MonotonicMs closing_since_ms_ = 0;  // 0: not closing. In the future while the close frame is delayed
   std::uint16_t close_code_ = 0;      // of the close frame that follows the outbox; 0: none
   Phase phase_ = Phase::handshake;
   bool flushing_ = false;
@@ -263,7 +270,8 @@ class Connection : public Transport, public FairQueue::Member {
   MonotonicMs phase_since_ms_ = 0;
   MonotonicMs pinged_ms_ = 0;  // when the server last sent a ping
   MonotonicMs read_again_ms_ = 0;
-  MonotonicMs unattended_ms_ = 0;  // when the node last kept the client's bytes waiting
+  MonotonicMs close_held_until_ms_ = 0;  // see hold_close_frame(); 0: none is held
+  MonotonicMs unattended_ms_ = 0;        // when the node last kept the client's bytes waiting
   std::string pong_payload_;
   std::string close_reason_;
   std::uint64_t handshake_share_ = 0;

@@ -206,8 +206,8 @@ void Connection::answer(HttpResponse&& response) {
   if (!taken) respond(std::move(*kept));
 }
 
-/// Only a document is longer than a file. Those answers have a budget of their own, so they do not crowd out others, and one
-/// document can always be sent.
+/// Only a document is longer than a file. Those answers have a budget of their own, so they do not crowd out others.
+/// Each budget allows one answer of any size while it holds no other one.
 ByteShares& Connection::answer_shares(std::size_t bytes) const {
   return bytes > kFileBytesMax ? shard_->shared_.document_bytes : shard_->shared_.http_bytes;
 }

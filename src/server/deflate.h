@@ -71,6 +71,10 @@ class Inflater {
   std::string_view message() const {
     return {buffer_.get(), message_bytes_};
   }
+  /// What was unpacked of the last message, also if it was refused. Valid as long as message().
+  std::string_view start() const {
+    return {buffer_.get(), unpacked_bytes_};
+  }
   /// Frees the memory of the last message, if that was long.
   void trim();
 

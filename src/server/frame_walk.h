@@ -18,6 +18,8 @@ struct FrameLimits {
   Rate extras;                       ///< control frames and short fragments; over it the connection is closed
   std::uint32_t fragments_max = 64;  ///< of one message
   std::uint64_t message_bytes_max = UINT32_MAX;  ///< of one message; see also compressed_bytes_max()
+  std::uint64_t skipped_bytes_max = 0;  ///< a longer message is not refused up to this size, see FrameWalk::skips()
+  bool stops_before_close = false;      ///< once. The caller feeds the rest again later
 };
 
 /// The most that a compressed message may have on the wire. Deflate makes random bytes longer: by up to a seventh, says zlib.
@@ -32,7 +34,8 @@ class FrameWalk {
   /// Reads the next bytes of the connection, beginning with its HTTP request.
   Verdict feed(const char* data, std::size_t size, MonotonicMs now_ms, const FrameLimits& limits);
 
-  /// After `abuse` or worse: how many bytes of the last feed() come before the end of the refused frame's header.
+  /// How many bytes of the last feed() the reader may have. After `abuse` or worse, they end within the refused frame's header. Otherwise
+  /// they are all, or those before the first close frame, see FrameLimits::stops_before_close.
   std::size_t accepted_bytes() const {
     return accepted_bytes_;
   }
@@ -55,6 +58,10 @@ class FrameWalk {
   std::size_t unfinished_bytes() const {
     return unfinished_bytes_;
   }
+  /// It is over the limit, and the caller must drop its bytes.
+  bool skips() const {
+    return skips_;
+  }
 
  private:
   std::size_t skip_request(const char* data, std::size_t size);
@@ -72,6 +79,8 @@ class FrameWalk {
   std::uint8_t header_size_ = 0;
   std::uint8_t header_need_ = 2;
   bool in_message_ = false;
+  bool skips_ = false;
+  bool saw_close_ = false;
   bool compressed_ = false;  // the current message
   std::array<std::uint8_t, 14> header_{};
 };

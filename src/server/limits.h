@@ -58,7 +58,10 @@ constexpr std::size_t kAnswersBytesMin = 4'096;               ///< unsent answer
 constexpr std::size_t kMessagePartBytes = 4'096;              ///< shorter parts of messages are not counted
 constexpr std::size_t kHttpSmallBytes = 4'096;                ///< bodies up to here are sent even then
 constexpr std::size_t kCompressedBodyBytesMax = std::size_t{1}
-                                                << 20;         ///< longer bodies, which are files, are sent as they are
+                                                << 20;  ///< longer bodies, which are files, are sent as they are
+constexpr std::size_t kSkippedBytesMax = std::size_t{1}
+                                         << 30;                ///< of a message over the limit that is read and dropped
+constexpr std::size_t kLongMessageStartBytes = 2'048;          ///< of such a message are kept: enough for a room's name
 constexpr std::size_t kReadBytes = 1'024;                      ///< read buffer of each connection
 constexpr std::size_t kBodyReadBytes = std::size_t{64} << 10;  ///< the same while the body of an HTTP request arrives
 

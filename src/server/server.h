@@ -54,6 +54,8 @@ struct Endpoint {
   /// Makes the object that handles the messages. Each shard has one.
   std::unique_ptr<ClientProtocol> (*protocol)(const Endpoint&, const ServerSettings&, const ServerSink&);
   std::uint16_t too_large_code = kCloseMessageTooBig;  ///< of the close frame after a message over the limit
+  /// A message over the limit need not end the connection: the protocol gets its first bytes, and the rest is read and dropped.
+  bool skips_long_messages = false;
 };
 
 extern const Endpoint kJsonEndpoint;
@@ -178,8 +180,8 @@ struct ServerShared;
 ///   - It closes with 1013 for floods: pings (20 a second, 100 at once), other control frames and short fragments (1,000 a
 ///     second), a message in more than 64 + size limit / 64 fragments or longer than 30 s on its way, and messages in
 ///     error (10 a second, 100 at once). Too many correct messages are read more slowly instead.
-///   - Unsent HTTP answers take at most 64 MiB in all; further ones become a 503. Answers over 10 MiB have a budget of their own. An
-///     answer is cut off if nothing of it can be sent for 10 s.
+///   - Unsent HTTP answers take at most 64 MiB in all; further ones become a 503. Answers over 10 MiB have a budget of their own. Each
+///     budget always allows one answer. An answer is cut off if nothing of it can be sent for 10 s.
 ///   - A handshake may take 3 s. Over `limits.handshakes`, the oldest one is cut off.
 class Server {
  public:
@@ -214,7 +216,7 @@ class Server {
   void set_free_memory(std::uint64_t bytes, bool is_short);
 
   /// The node may lack strokes that others have. A Yjs client then sends all that the node lacks, which may be too large now and not
-  /// later. So its connection ends with 1013, and it comes back. Any thread.
+  /// later. So it gets some retries, see oversize_retries.h. Any thread.
   void set_may_be_behind(bool may_be_behind);
 
   /// From now on new WebSocket handshakes get HTTP 503 with this reason. Other requests are served, and open connections
@@ -231,8 +233,9 @@ class Server {
   /// Reads nothing of a WebSocket, or goes on: the node has not finished what the client sent.
   void pause(ConnId conn, bool paused);
 
-  /// Stops accepting, sends `goaway` to each client, closes with 1012, waits up to `grace_ms` for unsent frames, and
-  /// ends all threads. Not from a function of the sink. On the caller's io_context: from another thread, while it runs.
+  /// Stops accepting and sends `goaway` to each client. Handles the WebSocket messages that have arrived, without rates, for up to
+  /// `grace_ms`. Then closes with 1012, waits up to `grace_ms` for unsent frames, and ends all threads.
+  /// Not from a function of the sink. On the caller's io_context: from another thread, while it runs.
   void stop(std::uint32_t grace_ms, std::uint32_t retry_ms);
 
   ServerStats stats() const;

@@ -373,6 +373,9 @@ void Shard::on_tick() {
   wheel_.advance(now_ms, [&](ConnId conn, std::uint64_t tick) {
     if (Connection* connection = find(conn)) connection->check_deadlines(tick, now_ms);
   });
+  if (!draining_) return;
+  for (const auto& connection : all_connections())
+    connection->stop_if_read();
 }
 
 std::vector<std::shared_ptr<Connection>> Shard::all_connections() const {
@@ -393,15 +396,26 @@ void Shard::drain(std::uint32_t grace_ms, std::uint32_t retry_ms, std::function<
   batch([&] {
     for (const auto& connection : all_connections()) {
       if (connection->phase() == Connection::Phase::handshake) connection->cut();
-      connection->send_goaway(retry_ms);
-      connection->close(kCloseServiceRestart, "the node stops");
+      connection->begin_stop(retry_ms);
+      if (grace_ms == 0) connection->stop();
     }
   });
-  grace_timer_.expires_after(std::chrono::milliseconds(grace_ms));
-  grace_timer_.async_wait([this](const asio::error_code& cancelled) {
-    if (!cancelled) close_all();
-  });
+  await_grace(grace_ms);
   finish_if_drained();
+}
+
+/// Connections that are still being read at the end of this time get the same time again for their close frames.
+void Shard::await_grace(std::uint32_t grace_ms) {
+  grace_timer_.expires_after(std::chrono::milliseconds(grace_ms));
+  grace_timer_.async_wait([this, grace_ms](const asio::error_code& cancelled) {
+    if (cancelled) return;
+    bool some_were_open = false;
+    batch([&] {
+      for (const auto& connection : all_connections())
+        some_were_open = connection->stop() || some_were_open;
+    });
+    some_were_open ? await_grace(grace_ms) : close_all();
+  });
 }
 
 void Shard::close_all() {

@@ -44,7 +44,7 @@ struct ServerShared {
   AddressCounts addresses;
   FairThread handshakes{"handshakes"};
   Compression compression;
-  ByteShares http_bytes;                                    ///< unsent bodies of HTTP answers
+  ByteShares http_bytes{ByteShares::Alone::unlimited};      ///< unsent bodies of HTTP answers
   ByteShares document_bytes{ByteShares::Alone::unlimited};  ///< unsent bodies that are longer than any file
   ByteShares message_bytes;                                 ///< unfinished messages
   std::atomic<std::uint32_t> sockets{0};                    ///< all open ones
@@ -127,8 +127,7 @@ class Shard {
   void pause(ConnId conn, bool paused);
   void apply(const ServerPolicy& policy);
 
-  /// Accepts no more, and closes all connections: within `grace_ms` after their unsent frames, then at once. Calls
-  /// `finished` when none is left.
+  /// See Server::stop(). Calls `finished` when no connection is left.
   void drain(std::uint32_t grace_ms, std::uint32_t retry_ms, std::function<void()> finished);
 
   const ShardStats& stats() const {
@@ -172,6 +171,7 @@ class Shard {
 
   void start_ticks();
   void on_tick();
+  void await_grace(std::uint32_t grace_ms);
   void close_all();
   void finish_if_drained();
 

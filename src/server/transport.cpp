@@ -269,8 +269,10 @@ void Transport::handle_received() {
 
 void Transport::finish_read(error_code error, std::size_t size) {
   if (reading_stopped_ || !read_wanted_) return;
-  const std::size_t accepted = error ? size : on_read(read_buffer_, size);
-  if (accepted < size) reading_stopped_ = true;
+  const auto [accepted, rest_is_kept] = error ? Taken{size} : on_read(read_buffer_, size);
+  const bool is_refused = accepted < size && !rest_is_kept;
+  if (is_refused) reading_stopped_ = true;
+  if (rest_is_kept) unread_.insert(0, read_buffer_ + accepted, size - accepted);
   if (shut_down_) return;
   read_wanted_ = false;
   if (read_handler_kept_) {
@@ -280,7 +282,7 @@ void Transport::finish_read(error_code error, std::size_t size) {
     const auto handler = std::exchange(read_handler_, nullptr);
     handler(error, accepted);
   }
-  if (accepted < size && !shut_down_) on_input_refused();
+  if (is_refused && !shut_down_) on_input_refused();
 }
 
 /// To be called after each change of `paused_` or `held_bytes_`.
@@ -300,6 +302,13 @@ bool Transport::input_is_complete() {
   if (poll(&hangup, 1, 0) <= 0) return false;
   input_complete_since_ms_ = monotonic_ms();
   return true;
+}
+
+bool Transport::has_unread_input() const {
+  if (closed_ || reading_stopped_) return false;
+  if (held_bytes_ > 0 || !unread_.empty() || (tls_ && SSL_pending(tls_->ssl.get()) > 0)) return true;
+  pollfd readable{fd_, POLLIN, 0};
+  return poll(&readable, 1, 0) > 0;
 }
 
 void Transport::set_reading_paused(bool paused) {

@@ -80,6 +80,9 @@ class Transport : public std::enable_shared_from_this<Transport> {
   /// True if the stream ends after the bytes that have arrived: the client has closed its side, or writing has ended.
   /// Costs a system call.
   bool input_is_complete();
+  /// True if received bytes, or the end of the stream, wait to be handled. It misses a read whose handler is already queued.
+  /// Costs a system call.
+  bool has_unread_input() const;
   /// When the transport learned that its input is complete; 0: it has not.
   MonotonicMs input_complete_since_ms() const {
     return input_complete_since_ms_;
@@ -144,9 +147,13 @@ class Transport : public std::enable_shared_from_this<Transport> {
 
   /// Bytes were received, from the event loop. They wait for handle_received(), and nothing more is read until then.
   virtual void on_received() = 0;
-  /// Returns how many of these bytes the reader gets. If that is not all, nothing more is read, and on_input_refused()
-  /// follows once the reader has handled them.
-  virtual std::size_t on_read(const char* data, std::size_t size) = 0;
+  struct Taken {
+    std::size_t bytes;          ///< that the reader gets
+    bool rest_is_kept = false;  ///< for the next read. Otherwise a rest is refused
+  };
+  /// Decides about received bytes. If some are refused, nothing more is read, and on_input_refused() follows once the reader has
+  /// handled the others.
+  virtual Taken on_read(const char* data, std::size_t size) = 0;
   virtual void on_input_refused() = 0;
   /// A write of websocketpp has ended, or all that finish() got was sent.
   virtual void on_written() = 0;

@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include <websocketpp/concurrency/none.hpp>
 #include <websocketpp/config/core.hpp>
@@ -92,6 +93,18 @@ class Message {
     payload_.append(static_cast<const char*>(payload), size);
   }
 
+  /// Drops what has arrived behind the first `bytes`. Returns true the first time that there are so many.
+  bool truncate(std::size_t bytes) {
+    if (payload_.size() < bytes) return false;
+    payload_.resize(bytes);
+    if (std::exchange(truncated_, true)) return false;
+    payload_.shrink_to_fit();
+    return true;
+  }
+  bool is_truncated() const {
+    return truncated_;
+  }
+
  private:
   std::string header_;
   std::string payload_;
@@ -99,6 +112,7 @@ class Message {
   bool prepared_ = false;
   bool terminal_ = false;
   bool compressed_ = false;
+  bool truncated_ = false;
 };
 
 /// Makes the messages of one connection. Nothing is kept for reuse.
@@ -109,9 +123,17 @@ class MessageSource {
   Message::ptr get_message() {
     return std::make_shared<Message>();
   }
+  /// With the opcode `continuation`, which websocketpp never asks for: the message that is arriving, or null. websocketpp has no other
+  /// access to it.
   Message::ptr get_message(Message::opcode op, std::size_t size) {
-    return std::make_shared<Message>(op, size);
+    if (op == Message::opcode::continuation) return arriving_.lock();
+    auto message = std::make_shared<Message>(op, size);
+    if (op == Message::opcode::binary) arriving_ = message;
+    return message;
   }
+
+ private:
+  std::weak_ptr<Message> arriving_;  // only binary messages are skipped
 };
 
 /// websocketpp requires this type and never uses it.

@@ -19,6 +19,7 @@
 #include "base/reserved_names.h"
 #include "server/client_protocol.h"
 #include "server/http.h"
+#include "server/oversize_retries.h"
 #include "yjs/messages.h"
 #include "yjs/room_name.h"
 
@@ -38,9 +39,8 @@ constexpr MonotonicMs kStartOfSyncMs = 100;
 constexpr std::int64_t kRenewalS = 10;
 /// A room that a Hocuspocus client has closed is remembered for at least this long, unless its place is needed.
 constexpr std::int64_t kClosedRoomS = 60;
-/// For so long, and for so many clients, a shard knows that a message was too large.
-constexpr MonotonicMs kTooLargeMs = 60'000;
-constexpr std::size_t kTooLargeMax = 1'000;
+/// Rooms of one connection that wait for their first token. The node's documents do not know them, so nothing else counts their memory.
+constexpr std::ptrdiff_t kUnansweredRoomsMax = 32;
 
 constexpr std::string_view kRoomForbidden = "the client may not open this room any more";
 constexpr std::string_view kAuthIsNew = "the cluster has auth now: send a token";
@@ -74,6 +74,14 @@ std::uint16_t close_code_for(std::string_view reason) {
   return needs_new_token(reason) ? kCloseExpired : kCloseUnauthorized;
 }
 
+/// True if these are the first bytes of such a message.
+template <typename Message>
+bool has_type(std::string_view start) {
+  std::string type = yjs::encode(Message{});
+  type.pop_back();  // the length of its content
+  return start.substr(0, type.size()) == type;
+}
+
 /// The rights of a client in one room.
 struct Room {
   explicit Room(std::string_view its_name) : name(its_name), drawing(yjs::drawing_of_room(its_name)) {}
@@ -104,6 +112,7 @@ struct YjsState : ProtocolState {
   Rooms rooms;  ///< as the client names them. With y-websocket there is one, without a name
   Dialect dialect = Dialect::y_websocket;
   bool was_admitted = false;  ///< to some room
+  MonotonicMs opened_ms = 0;
 };
 using NamedRoom = YjsState::Rooms::value_type;
 
@@ -115,8 +124,9 @@ class YjsProtocol : public ClientProtocol {
  public:
   using ClientProtocol::ClientProtocol;
 
-  Reply on_open(ClientState& client, const std::string& target, MonotonicMs /*now_ms*/) override {
+  Reply on_open(ClientState& client, const std::string& target, MonotonicMs now_ms) override {
     client.own = std::make_unique<YjsState>();
+    state_of(client).opened_ms = now_ms;
     const std::string_view path = path_of(target);
     if (path.size() < kFolder.size()) {
       state_of(client).dialect = Dialect::hocuspocus;
@@ -180,14 +190,23 @@ class YjsProtocol : public ClientProtocol {
     return reason == kBusy ? kCloseTryAgainLater : close_code_for(reason);
   }
 
-  /// A page sends its whole copy of the document if it reads that from IndexedDB while it is connected. The next connection begins with
-  /// the difference. So a client of y-websocket is stopped only by its second message over the limit.
-  bool may_shorten(const ClientState& client, MonotonicMs now_ms) override {
-    if (client.own == nullptr || state_of(client).dialect != Dialect::y_websocket || state_of(client).rooms.empty())
-      return false;
-    for (auto next = too_large_.begin(); next != too_large_.end();)
-      next = now_ms >= next->second + kTooLargeMs ? too_large_.erase(next) : std::next(next);
-    return too_large_.size() < kTooLargeMax && too_large_.try_emplace(place_of(client), now_ms).second;
+  Reply on_too_large(ClientState& client, const LongMessage& message, MonotonicMs now_ms) override {
+    if (client.own == nullptr) return ClientProtocol::on_too_large(client, message, now_ms);
+    YjsState& state = state_of(client);
+    if (state.dialect == Dialect::y_websocket) {
+      if (state.rooms.empty()) return {};  // it was refused
+      return refuse_long_edit(client, *state.rooms.begin(), message, false, now_ms);
+    }
+    const auto parsed = yjs::parse_named(message.start);
+    const auto* const named = std::get_if<yjs::NamedMessage>(&parsed);
+    if (named == nullptr) return ClientProtocol::on_too_large(client, message, now_ms);
+    const auto room = state.rooms.find(std::string(named->name));
+    if (room == state.rooms.end()) return {};
+    if (has_type<yjs::Stateless>(named->message)) return report(client, *room, StatelessMessage{});
+    const bool is_step2 = has_type<yjs::SyncStep2>(named->message);
+    if (!is_step2 && !has_type<yjs::Edit>(named->message)) return {};
+    if (Reply reply = reopen(client, *room); reply.close_code != 0) return reply;
+    return refuse_long_edit(client, *room, message, is_step2, now_ms);
   }
 
   std::string goaway(std::uint32_t /*retry_ms*/) const override {
@@ -196,12 +215,6 @@ class YjsProtocol : public ClientProtocol {
 
  private:
   static constexpr std::string_view kBusy = "the node is too busy";
-
-  /// The address and the room of a client of y-websocket.
-  using Place = std::pair<std::uint64_t, Channel>;
-  static Place place_of(const ClientState& client) {
-    return {client.share, state_of(client).rooms.begin()->second.drawing};
-  }
 
   /// Passes a request on to the node. If that is too busy, the connection is closed: the client comes back, and syncs again.
   template <typename Request>
@@ -330,14 +343,18 @@ class YjsProtocol : public ClientProtocol {
       room->second.closed_s = wall_s();
       return report(client, *room, CloseDocument{{}, false});
     }
-    // A socket queues messages while it connects, and sends them behind the tokens of its providers. So a Close may be from a provider
-    // that has been replaced, as React does in its strict mode. A provider that has closed sends at most its awareness.
     const bool is_sync = std::holds_alternative<yjs::SyncStep1>(message) ||
                          std::holds_alternative<yjs::SyncStep2>(message) || std::holds_alternative<yjs::Edit>(message);
-    if (is_sync && std::exchange(room->second.closed_s, 0) != 0 && room->second.may(Right::read)) {
-      if (Reply reply = admit(client, *room); reply.close_code != 0) return reply;
-    }
+    if (Reply reply = is_sync ? reopen(client, *room) : Reply{}; reply.close_code != 0) return reply;
     return handle_in(client, *room, message, now_ms);
+  }
+
+  /// Called before a sync message. A socket queues messages while it connects, and sends them behind the tokens of its providers. So a
+  /// Close may be from a provider that has been replaced, as React does in its strict mode. A provider that has closed sends at most its
+  /// awareness.
+  Reply reopen(ClientState& client, NamedRoom& room) {
+    const bool was_closed = std::exchange(room.second.closed_s, 0) != 0;
+    return was_closed && room.second.may(Right::read) ? admit(client, room) : Reply{};
   }
 
   /// `sent`: nothing if the client has sent no message with a token. It is not denied yet then: its app may have called forceSync() while
@@ -363,7 +380,13 @@ class YjsProtocol : public ClientProtocol {
     auto rejection =
         take_token(client, room.second, sent && !sent->empty() ? std::optional(std::string(*sent)) : std::nullopt);
     if (sent || !rejection || was_inside) return answer(client, room, std::move(rejection));
-    if (room.second.asked_s == 0) room.second.asked_s = wall_s();
+    if (room.second.asked_s != 0) return {};
+    const auto is_unanswered = [](const NamedRoom& one) {
+      return one.second.asked_s != 0 && !one.second.may(Right::read);
+    };
+    if (std::count_if(rooms.begin(), rooms.end(), is_unanswered) >= kUnansweredRoomsMax)
+      return answer(client, room, std::move(rejection));
+    room.second.asked_s = wall_s();
     return {};
   }
 
@@ -395,7 +418,7 @@ class YjsProtocol : public ClientProtocol {
     return report(client, room, std::move(request));
   }
   Reply handle(ClientState& client, const NamedRoom& room, const yjs::SyncStep2& step, MonotonicMs now_ms) {
-    if (state_of(client).dialect == Dialect::y_websocket) too_large_.erase(place_of(client));
+    retries_.forget({client.share, room.second.drawing});
     return edit(client, room, step.update, true, now_ms);
   }
   Reply handle(ClientState& client, const NamedRoom& room, const yjs::Edit& one, MonotonicMs now_ms) {
@@ -452,7 +475,23 @@ class YjsProtocol : public ClientProtocol {
     return report(client, room, std::move(dropped));
   }
 
-  std::map<Place, MonotonicMs> too_large_;  ///< when a message was over the limit, until a sync step 2 is not
+  /// `is_step2`: false also if the type of the message is unknown.
+  Reply refuse_long_edit(ClientState& client, const NamedRoom& room, const LongMessage& message, bool is_step2,
+                         MonotonicMs now_ms) {
+    std::string reason = message.reason;
+    if (message.may_be_behind) reason += ". A node is away: less may be needed when it is back";
+    const OversizeRetries::Attempt attempt{state_of(client).opened_ms, is_step2, message.may_be_behind};
+    if (const auto wait_ms = retries_.allow({client.share, room.second.drawing}, attempt, now_ms)) {
+      Reply reply = close_with(kCloseTryAgainLater, reason);
+      reply.close_delay_ms = *wait_ms;
+      return reply;
+    }
+    if (state_of(client).dialect == Dialect::y_websocket) return close_with(kCloseTooLarge, reason);
+    return report(client, room,
+                  DroppedEdit{{}, Rejection{kCloseTooLarge, "an edit was not stored: " + reason}, is_step2});
+  }
+
+  OversizeRetries retries_;
 };
 
 }  // namespace
@@ -460,6 +499,6 @@ class YjsProtocol : public ClientProtocol {
 const Endpoint kYjsEndpoint = {
     "/yjs/*", "yjs", true, "binary frames of y-websocket", 0, make_protocol<YjsProtocol>, kCloseTooLarge};
 const Endpoint kHocuspocusEndpoint = {
-    "/yjs", "yjs", true, "binary frames of Hocuspocus", 0, make_protocol<YjsProtocol>, kCloseTooLarge};
+    "/yjs", "yjs", true, "binary frames of Hocuspocus", 0, make_protocol<YjsProtocol>, kCloseTooLarge, true};
 
 }  // namespace inkmesh::server

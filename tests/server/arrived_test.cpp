@@ -182,6 +182,17 @@ TEST_P(Arrived, PublishesOverTheRateWaitIfTheClientHasGone) {
   EXPECT_EQ(handled(), kCount);
 }
 
+TEST_P(Arrived, AStoppingServerHandlesPublishesOverTheRate) {
+  settings.limits.publish_per_s = 10;
+  const ConnId conn = connect_paused();
+  peer_->deliver(publishes(kCount));
+  end();
+  server->pause(conn, false);
+  ASSERT_TRUE(node.wait([&] { return node.requests.size() >= 100; }));
+  server->stop(60'000, 100);
+  EXPECT_EQ(handled(), kCount);
+}
+
 TEST_P(Arrived, PipelinedPostsAreHandled) {
   connect().deliver(posts(20));
   ASSERT_NE(asked(0), 0U);
@@ -225,6 +236,33 @@ TEST_P(ArrivedLate, MessagesAreHandledWhenAClientThatReadsNoAnswersTimesOut) {
     return server->stats().outbox_bytes == 0;
   }));
   EXPECT_EQ(handled_when_closed(), kCount);
+}
+
+TEST_P(ArrivedLate, AStoppingServerReadsAConnectedClientBeforeItCloses) {
+  settings.limits.publish_per_s = 10;
+  const ConnId conn = connect_paused();
+  peer_->deliver(publishes(kCount));
+  std::thread stopping([&] { server->stop(60'000, 100); });
+  peer_->read_until("goaway");
+  server->pause(conn, false);
+  EXPECT_TRUE(node.wait([&] { return node.requests.size() == kCount; }));
+  advance_clock(Millis(100));
+  peer_->read_until("the node stops");
+  end();
+  stopping.join();
+}
+
+TEST_P(ArrivedLate, RefusalsAreSentBeforeTheAnswerToACloseFrame) {
+  settings.limits.outbox_bytes = 1U << 20U;
+  settings.limits.publish_per_s = 10;
+  const ConnId conn = connect_paused();
+  const std::string last = client_frame(kFin | kText, R"({"type":"publish","id":777,"channel":"d","data":1,"op":777})");
+  peer_->deliver(publishes(110) + last + client_frame(kFin | kClose, "\x03\xE8"));
+  // The socket is full when the server gets to the close frame.
+  send({conn}, std::string(settings.limits.outbox_bytes / 2, 'x'), settings.limits.outbox_bytes / 2);
+  server->pause(conn, false);
+  ASSERT_TRUE(eventually([&] { return server->stats().messages_in == 112; }));
+  peer_->read_until(R"("id":777,"code":"rate_limited")");
 }
 
 TEST_P(ArrivedLate, APauseIsNeitherSilenceNorASlowMessage) {

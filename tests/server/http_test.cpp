@@ -329,6 +329,18 @@ TEST_F(Http, EachRequestOfAProxyCountsForItsOwnClient) {
   EXPECT_TRUE(has(proxy.read_head(), " 429 ")) << "that client has a connection already";
 }
 
+TEST_F(Http, OneLargeAnswerIsSentWithoutFreeMemory) {
+  HttpResponse page;
+  page.body = std::string(9'000'000, 'w');
+  files = [&](const std::string& /*path*/, bool /*gzip*/) { return &page; };
+  start();
+  server->set_free_memory(0, false);
+  RawClient stalled = client("127.0.0.1", 4'096);
+  stalled.send_raw(get("/"));
+  EXPECT_TRUE(has(stalled.read_head(), " 200 "));
+  EXPECT_TRUE(has(answer_to(get("/")), " 503 "));
+}
+
 TEST_F(Http, ALargeFileArrivesWhole) {
   std::string body;
   node.on_http = [&](HttpRequest&& request) {

@@ -88,6 +88,9 @@ class TestServer {
   void set_free_memory(std::uint64_t bytes, bool is_short) {
     server_.set_free_memory(bytes, is_short);
   }
+  void set_may_be_behind(bool may_be_behind) {
+    server_.set_may_be_behind(may_be_behind);
+  }
   void refuse_clients(const std::string& reason) {
     server_.refuse_clients(reason);
   }

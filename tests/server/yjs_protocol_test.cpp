@@ -1,6 +1,8 @@
 // What the node is told of Yjs clients, and how their connections end.
 #include <gmock/gmock.h>
 
+#include "server/deflate.h"
+#include "server/oversize_retries.h"
 #include "server_fixture.h"
 #include "yjs/messages.h"
 #include "yjs/room_name.h"
@@ -108,6 +110,98 @@ TEST_F(YjsProtocol, TheSecondMessageOverTheLimitEndsTheConnectionForGood) {
   EXPECT_EQ(close_code("/yjs/plan"), kCloseTryAgainLater);
   EXPECT_EQ(close_code("/yjs/other"), kCloseTryAgainLater);
   EXPECT_EQ(close_code("/yjs/plan"), kCloseTooLarge);
+}
+
+TEST_F(YjsProtocol, ANodeThatMayBeBehindDelaysTheCloseAndSaysWhy) {
+  use_shards(1);
+  settings.limits.document_message_bytes = 64 << 10;
+  stop_clock();
+  start();
+  server->set_may_be_behind(true);
+  const std::string start_of_frame = client_frame(kFin | kBinary, std::string(70'000, 'a')).substr(0, 100);
+  RawClient first = at("/yjs/plan");
+  first.send_raw(start_of_frame);
+  EXPECT_EQ(first.read_close(), kCloseTryAgainLater);
+  RawClient second = at("/yjs/plan");
+  second.send_raw(start_of_frame);
+  EXPECT_FALSE(second.read_frame(kGlance));
+  std::optional<Frame> close;
+  ASSERT_TRUE(eventually([&] {
+    advance_clock(Millis(50));
+    return (close = second.read_frame(kGlance)).has_value();
+  }));
+  EXPECT_THAT(close->payload, ::testing::StartsWith("\x03\xF5"));
+  EXPECT_THAT(close->payload, ::testing::EndsWith("(64KiB). A node is away: less may be needed when it is back"));
+}
+
+TEST(OversizeRetries, AreBoundedHoweverLongUploadsAndOutagesTake) {
+  constexpr MonotonicMs upload_ms = 3'600'000;
+  for (const bool may_be_behind : {false, true}) {
+    OversizeRetries retries;
+    std::vector<std::uint32_t> delays;
+    for (MonotonicMs now_ms = 1; now_ms < 20 * upload_ms; now_ms += upload_ms) {
+      if (const auto delay = retries.allow({1, "a"}, {now_ms, false, may_be_behind}, now_ms + upload_ms))
+        delays.push_back(*delay);
+    }
+    const std::vector<std::uint32_t> spaced{0, 250, 500, 1'000, 2'000, 4'000, 8'000, 16'000};
+    EXPECT_EQ(delays, may_be_behind ? spaced : std::vector<std::uint32_t>{0});
+  }
+}
+
+TEST(OversizeRetries, StartAgainAfterASyncOrALongAbsence) {
+  OversizeRetries retries;
+  EXPECT_TRUE(retries.allow({1, "a"}, {1}, 1));
+  retries.forget({1, "a"});
+  EXPECT_TRUE(retries.allow({1, "a"}, {2}, 2));
+  EXPECT_FALSE(retries.allow({1, "a"}, {3}, 3));
+  EXPECT_TRUE(retries.allow({1, "a"}, {1'000'000}, 1'000'000));
+}
+
+TEST_F(YjsProtocol, AMessageOverTheLimitIsRefusedOnlyForItsRoom) {
+  constexpr std::size_t limit = 64 << 10;
+  settings.limits.document_message_bytes = limit;
+  start();
+  RawClient one = client();
+  one.upgrade("/yjs", "Sec-WebSocket-Extensions: permessage-deflate\r\n");
+  const std::string name(1'000, 'n');
+  for (const std::string& room : {name, std::string("notes")})
+    send(one, yjs::with_name(room, yjs::encode(yjs::TokenSent{})));
+  const std::string message = yjs::with_name(name, yjs::encode(yjs::SyncStep2{std::string(4 * limit, 'a')}));
+  const auto fragments = [&](std::size_t first, std::size_t second) {
+    return client_frame(kBinary, message.substr(0, first)) + client_frame(kFin | kPing, "") +
+           client_frame(kFin, message.substr(first, second));
+  };
+  // Deflate blocks that hold their bytes as they are.
+  std::string stored;
+  for (std::size_t at = 0; at + 0x8000 <= message.size(); at += 0x8000)
+    stored += std::string("\x00\x00\x80\xFF\x7F", 5) + message.substr(at, 0x8000);
+  const std::string packed = Deflater().deflate(message, Z_FINISH).value();
+  std::size_t count = 2;
+  for (const std::string& frames :
+       {client_frame(kFin | kBinary, message), fragments(limit, 1), fragments(10, limit),
+        client_frame(kFin | kRsv1 | kBinary, stored), client_frame(kFin | kRsv1 | kBinary, packed)}) {
+    one.send_raw(frames + client_frame(kFin | kBinary, yjs::with_name("notes", yjs::encode(yjs::Edit{kUpdate}))));
+    const auto dropped = request<DroppedEdit>(++count);
+    EXPECT_EQ(dropped.name, name);
+    EXPECT_THAT(std::get<Rejection>(dropped.update).reason, ::testing::HasSubstr("limits.document_message (64KiB)"));
+    EXPECT_EQ(request<EditRequest>(++count).update->bytes, kUpdate);
+  }
+  send(one, yjs::with_name("notes", yjs::encode(yjs::Stateless{message})));
+  EXPECT_FALSE(request<StatelessMessage>(++count).text);
+  one.send_raw(client_frame(kFin | kBinary, message).substr(0, 10'000));
+  EXPECT_TRUE(request<DroppedEdit>(++count).is_step2) << "the refusal does not wait for the end of the upload";
+}
+
+TEST_F(YjsProtocol, OnlyAFewRoomsWaitForTheirFirstToken) {
+  allow("yjs:other", Right::write);
+  start();
+  RawClient one = at("/yjs");
+  for (int room = 0; room < 32; ++room) {
+    send(one, yjs::with_name(std::to_string(room), kStep1));
+    send(one, yjs::with_name(std::to_string(room), yjs::encode(yjs::DocumentClosed{})));
+  }
+  send(one, yjs::with_name("one more", kStep1));
+  EXPECT_EQ(request<Deny>(65).name, "one more");
 }
 
 TEST_F(YjsProtocol, AReaderGetsTheDocumentAndMakesNoEdits) {

@@ -21,8 +21,7 @@ before(async () => {
 after(() => cluster.stop());
 
 /** Sends the parts and resets the connection. `path`: of a WebSocket; without one the parts are HTTP requests. */
-async function sendAndVanish(parts, path) {
-  const [node] = cluster.nodes;
+async function sendAndVanish(parts, path, node = cluster.nodes[0]) {
   const raw = await Raw.connect(Number(new URL(node.http).port));
   if (path !== undefined) await raw.upgrade({}, path);
   node.pause();
@@ -35,6 +34,7 @@ async function sendAndVanish(parts, path) {
   }
 }
 
+const publish = (op) => frame(opcode.text, JSON.stringify({ type: 'publish', id: op, channel: 'json', op, data: op }));
 const allStrokesIn = (channel) => until('all strokes', async () => (await cluster.nodes[0].history(channel)).strokes.length === COUNT);
 
 it('edits of a Yjs client', async () => {
@@ -53,7 +53,6 @@ it('edits of a Yjs client', async () => {
 });
 
 it('publishes of a JSON client, also those over its rate', async () => {
-  const publish = (op) => frame(opcode.text, JSON.stringify({ type: 'publish', id: op, channel: 'json', op, data: op }));
   await sendAndVanish(numbers.map(publish), '/ws');
   await allStrokesIn('json');
 });
@@ -67,7 +66,7 @@ it('pipelined POSTs', async () => {
   await allStrokesIn('http');
 });
 
-it('edits that wait for the rate when the node is stopped', async () => {
+it('edits and publishes that wait for the rate when the node is stopped', async () => {
   const slow = await Cluster.start({ nodes: 1, settings: { limits: { publish_per_s: 1 } } });
   try {
     const [node] = slow.nodes;
@@ -76,9 +75,11 @@ it('edits that wait for the rate when the node is stopped', async () => {
     writer.write('x'.repeat(2_000_000));
     await until('the node has begun to store them', async () => (await node.status()).store.strokes > 0);
     writer.leave();
+    await sendAndVanish(numbers.map(publish), '/ws', node);
     await node.stop();
     node.start();
     await node.ready();
+    assert.equal((await node.history('json')).strokes.length, COUNT);
     const reader = await new Person(slow, 0, 'pasted').synced();
     await sameText([reader], (text) => text.length === 2_000_000);
   } finally {

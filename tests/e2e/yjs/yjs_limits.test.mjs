@@ -56,7 +56,7 @@ async function pageWithLongMessage(client, room) {
   page.values.set('photo', noise(400_000));
   page.write('a caption');
   await page.refused(TOO_LONG);
-  assert.equal(page.closes.at(-1).code, 4413);
+  if (Y_WEBSOCKET.includes(client)) assert.equal(page.closes.at(-1).code, 4413);
   return { page, owner };
 }
 
@@ -147,9 +147,21 @@ describe('a node with low limits', () => {
     itWith(ALL_CLIENTS, 'a page whose photo is too long for a message goes on after it has deleted the photo', async (client) => {
       const { page, owner } = await pageWithLongMessage(client, `long-${client}`);
       page.values.delete('photo');
-      if (Y_WEBSOCKET.includes(client)) await page.enterAgain();
+      await page.enterAgain();
       await Promise.all([owner.shows('a caption'), page.saved()]);
       leave(page, owner);
+    });
+
+    itWith(HOCUSPOCUS, 'a photo that is too long for a message does not stop other rooms on its socket', async (client) => {
+      const socket = sharedSocket(client, node);
+      const [photo, notes] = await Promise.all(['photo', 'notes'].map((room) => openPage(client, node, `${room}-${client}`, { socket }).saved()));
+      const owner = await openPage('provider-4.8', node, `notes-${client}`).saved();
+      photo.values.set('photo', noise(400_000));
+      await photo.refused(TOO_LONG);
+      notes.write('text');
+      await Promise.all([owner.shows('text'), notes.saved()]);
+      assert.deepEqual(notes.refusals, []);
+      leave(owner, photo, notes);
     });
 
     it('a POST that is too long gets 413', async () => {
@@ -192,7 +204,7 @@ describe('a node with low limits', () => {
     await cluster.writeConfig();
     await reloadAll([node]);
     await Promise.all(full.map(assertGoesOn));
-    await long[1].page.enterAgain();
+    await Promise.all(long.map(({ page }) => page.enterAgain()));
     for (const { page, owner } of long) await Promise.all([owner.shows('a caption'), page.saved()]);
     assert.equal((await postUpdate(node, 'raised', update)).status, 201);
   });
