@@ -1,6 +1,7 @@
 // What has reached a node's machine is stored, also if the client is gone before the node reads it. Each client sends while the node's process
 // is stopped, and then resets its connection. tests/server/arrived_test.cpp has the other ways to end, and TLS.
 import assert from 'node:assert/strict';
+import { readFileSync, readdirSync } from 'node:fs';
 import { after, before, it } from 'node:test';
 import * as Y from 'yjs';
 import { Raw, frame, opcode } from '../support/attack.mjs';
@@ -20,13 +21,18 @@ before(async () => {
 });
 after(() => cluster.stop());
 
+/** On a busy machine, threads run on for a while after SIGSTOP. */
+function isStopped(pid) {
+  return readdirSync(`/proc/${pid}/task`).every((thread) => /\) T /.test(readFileSync(`/proc/${pid}/task/${thread}/stat`, 'utf8')));
+}
+
 /** Sends the parts and resets the connection. `path`: of a WebSocket; without one the parts are HTTP requests. */
-async function sendAndVanish(parts, path) {
-  const [node] = cluster.nodes;
+async function sendAndVanish(parts, path, node = cluster.nodes[0]) {
   const raw = await Raw.connect(Number(new URL(node.http).port));
   if (path !== undefined) await raw.upgrade({}, path);
   node.pause();
   try {
+    await until('the node has stopped', () => isStopped(node.pid));
     assert.ok(await raw.write(Buffer.concat(parts)));
     raw.socket.resetAndDestroy();
     await raw.ended;
@@ -35,6 +41,7 @@ async function sendAndVanish(parts, path) {
   }
 }
 
+const publish = (op) => frame(opcode.text, JSON.stringify({ type: 'publish', id: op, channel: 'json', op, data: op }));
 const allStrokesIn = (channel) => until('all strokes', async () => (await cluster.nodes[0].history(channel)).strokes.length === COUNT);
 
 it('edits of a Yjs client', async () => {
@@ -53,7 +60,6 @@ it('edits of a Yjs client', async () => {
 });
 
 it('publishes of a JSON client, also those over its rate', async () => {
-  const publish = (op) => frame(opcode.text, JSON.stringify({ type: 'publish', id: op, channel: 'json', op, data: op }));
   await sendAndVanish(numbers.map(publish), '/ws');
   await allStrokesIn('json');
 });
@@ -67,7 +73,7 @@ it('pipelined POSTs', async () => {
   await allStrokesIn('http');
 });
 
-it('edits that wait for the rate when the node is stopped', async () => {
+it('edits and publishes that wait for the rate when the node is stopped', async () => {
   const slow = await Cluster.start({ nodes: 1, settings: { limits: { publish_per_s: 1 } } });
   try {
     const [node] = slow.nodes;
@@ -76,9 +82,11 @@ it('edits that wait for the rate when the node is stopped', async () => {
     writer.write('x'.repeat(2_000_000));
     await until('the node has begun to store them', async () => (await node.status()).store.strokes > 0);
     writer.leave();
+    await sendAndVanish(numbers.map(publish), '/ws', node);
     await node.stop();
     node.start();
     await node.ready();
+    assert.equal((await node.history('json')).strokes.length, COUNT);
     const reader = await new Person(slow, 0, 'pasted').synced();
     await sameText([reader], (text) => text.length === 2_000_000);
   } finally {
