@@ -229,7 +229,7 @@ TEST_F(DocumentsTest, ANodeThatOpensADocumentAsksForCursors) {
   change.entries = {{7, 1, "{}"}};
   ask(one_, change);
   open(two_, kBob);
-  pass(500);
+  pass(2'000);  // he sends no entry of his own
   EXPECT_THAT(cursors(two_, kBob), SizeIs(1));
 }
 
