@@ -81,9 +81,7 @@ function(inkmesh_js_test name file)
     INKMESH_ARTIFACTS=${CMAKE_BINARY_DIR}/artifacts
     INKMESH_SANITIZE=${INKMESH_SANITIZE})
   get_filename_component(file ${file} ABSOLUTE)
-  # Node.js can deadlock at its exit while V8 compiles in the background (nodejs/node#54918).
-  add_test(NAME ${name} COMMAND ${NODE_JS} --no-concurrent-recompilation --test-reporter=spec ${file}
-    WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+  add_test(NAME ${name} COMMAND ${NODE_JS} --test-reporter=spec ${file} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
   set_tests_properties(${name} PROPERTIES
     LABELS "${arg_LABELS}"
     FIXTURES_REQUIRED "${arg_FIXTURES}"

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import * as decoding from 'lib0/decoding';
 import WebSocket from 'ws';
+import { resetSocket } from '../support/reset.mjs';
 import { LIMITS } from './nodes.mjs';
 
 const TYPES = { 1: 'awareness', 3: 'query', 5: 'stateless', 7: 'close' };
@@ -200,7 +201,7 @@ export class Connection extends WebSocket {
 
   /** Ends the connection with a TCP reset. */
   reset() {
-    if (this.isOpen) this._socket.resetAndDestroy();
+    if (this.isOpen) resetSocket(this._socket);
     this.terminate();
   }
 }

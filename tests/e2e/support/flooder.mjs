@@ -5,6 +5,7 @@
 // It is a separate process so that it does not slow down the normal clients.
 import { Raw, frame, opcode } from './attack.mjs';
 import { sleep } from './process.mjs';
+import { resetSocket } from './reset.mjs';
 import { yjsFloods } from './yjs_floods.mjs';
 
 const [kind, ...numbers] = process.argv.slice(2);
@@ -251,7 +252,7 @@ const floods = {
   churn: () => Promise.all(Array.from({ length: count }, () => repeat(12, async (round) => {
     const raw = round % 2 ? await webSocket() : await tcp();
     if (round % 4 < 2) await raw?.write('GET /ws HTTP/1.1\r\n');
-    raw?.socket.resetAndDestroy();
+    if (raw) resetSocket(raw.socket);
   }))),
 
   ...yjsFloods({ open: (path) => openAll((number) => webSocket(path(number))), pour, tell, askAndStopReading }),

@@ -1,6 +1,7 @@
 // A TCP relay between two processes. A test can cut, stall, slow down and reset its connections.
 import net from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { resetSocket } from './reset.mjs';
 
 export class Relay {
   static listen(port, targetPort) {
@@ -17,7 +18,7 @@ export class Relay {
 
   accept(near) {
     if (this.state === 'cut') {
-      near.resetAndDestroy();
+      resetSocket(near);
       return;
     }
     const far = net.connect({ port: this.targetPort, host: '127.0.0.1', noDelay: true });
@@ -83,8 +84,8 @@ export class Relay {
   /** Resets all connections once. Data in flight is lost. */
   reset() {
     for (const { near, far } of this.pairs) {
-      near.resetAndDestroy();
-      far.resetAndDestroy();
+      resetSocket(near);
+      resetSocket(far);
     }
   }
   async close() {

@@ -7,6 +7,7 @@ import * as Y from 'yjs';
 import { Raw, frame, opcode } from '../support/attack.mjs';
 import { Cluster } from '../support/cluster.mjs';
 import { until } from '../support/process.mjs';
+import { resetSocket } from '../support/reset.mjs';
 import { Person, sameText } from '../support/yjs_people.mjs';
 
 /** More than the burst of ten seconds that `publish_per_s` allows, and few enough bytes for the first TCP window. */
@@ -34,7 +35,7 @@ async function sendAndVanish(parts, path, node = cluster.nodes[0]) {
   try {
     await until('the node has stopped', () => isStopped(node.pid));
     assert.ok(await raw.write(Buffer.concat(parts)));
-    raw.socket.resetAndDestroy();
+    resetSocket(raw.socket);
     await raw.ended;
   } finally {
     node.resume();

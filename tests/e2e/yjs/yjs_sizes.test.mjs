@@ -5,6 +5,7 @@ import { after, before, describe, it } from 'node:test';
 import * as Y from 'yjs';
 import { Cluster } from '../support/cluster.mjs';
 import { until } from '../support/process.mjs';
+import { resetSocket } from '../support/reset.mjs';
 import { dataAddress, docOf, fetchUpdate, manuscript, nested, noise, postUpdate, prose } from '../support/yjs_documents.mjs';
 import { ALL_CLIENTS, HOCUSPOCUS, LATEST, itWith, leave, openPage, sharedSocket } from '../support/yjs_pages.mjs';
 
@@ -25,7 +26,7 @@ function delivered(socket) {
 async function endProcess(page) {
   const socket = page.webSocket._socket;
   await delivered(socket);
-  socket.resetAndDestroy();
+  resetSocket(socket);
   page.leave();
 }
 
