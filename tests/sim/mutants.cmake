@@ -89,7 +89,7 @@ endforeach()
 # The search for a rare bug begins at the seed that has caught it last. After a change of the simulator it goes on from there.
 foreach(rare
     apply_deleted=186
-    count_given_copies=2369
+    count_given_copies=3505
     gap_without_ops=195
     give_up_at_once=67
     ignore_lost_disk=101
