@@ -9,9 +9,9 @@
 #include <utility>
 #include <variant>
 
+#include "reference.h"
 #include "samples.h"
 #include "yjs/outline.h"
-#include "yjs/reference.h"
 #include "yjs/summary.h"
 #include "yjs/update.h"
 
