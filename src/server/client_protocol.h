@@ -56,8 +56,9 @@ struct Reply {
   const char* abuse = nullptr;   ///< the connection is closed with 1013 at once: the rate that was exceeded
   std::uint16_t close_code = 0;  ///< the connection is closed once `message` is sent; 0: it stays open
   std::string close_reason = {};
-  std::uint32_t pause_ms = 0;        ///< the client is not read for so long: it has sent more than its rate allows
-  std::uint32_t close_delay_ms = 0;  ///< the close frame waits for so long, because the client would reconnect at once
+  std::uint32_t pause_ms = 0;  ///< the client is not read for so long: it has sent more than its rate allows
+  std::uint32_t close_delay_ms =
+      0;  ///< the connection first stays in use for so long, because the client would reconnect at once
 };
 
 /// A message over the size limit.

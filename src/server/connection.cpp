@@ -379,7 +379,13 @@ void Connection::act_on(Reply&& reply) {
   if (!reply.message.empty()) send_message(reply.message);
   if (reply.mistake) count_mistakes(1);
   if (reply.abuse != nullptr) close_for_abuse(reply.abuse);
-  if (reply.close_code != 0) close(reply.close_code, std::move(reply.close_reason), reply.close_delay_ms);
+  if (reply.close_code != 0 && reply.close_delay_ms == 0) {
+    close(reply.close_code, std::move(reply.close_reason));
+  } else if (reply.close_code != 0 && planned_close_ == nullptr) {
+    planned_close_ = std::make_unique<PlannedClose>(
+        PlannedClose{monotonic_ms() + reply.close_delay_ms, reply.close_code, std::move(reply.close_reason)});
+    check_again(monotonic_ms() + kRateCheckMs);  // not later than any check that it replaces
+  }
   if (reply.pause_ms != 0) slow_down(reply.pause_ms);
 }
 
@@ -502,8 +508,7 @@ void Connection::flush() {
     on_sent(before);
     if (sent < bytes) finish(outbox_.take(), sent_of_next);
   }
-  if (close_code_ != 0 && can_write() && outbox_.empty() &&
-      (shard_->draining_ || monotonic_ms() >= closing_since_ms_)) {
+  if (close_code_ != 0 && can_write() && outbox_.empty()) {
     send_close_frame(std::exchange(close_code_, std::uint16_t{0}), close_reason_);
   }
   if (close_held_until_ms_ != 0 && outbox_.creditless_bytes() == 0) release_close_frame();
@@ -513,7 +518,8 @@ void Connection::flush() {
 void Connection::on_written() {
   if (phase_ == Phase::answering && !writing()) return on_answered();
   if (phase_ != Phase::open) return;
-  if (ends_with_close_frame_ && close_code_ == 0 && !writing() && websocket_->get_buffered_amount() == 0)
+  const bool close_is_ahead = close_code_ != 0 || planned_close_ != nullptr;
+  if (ends_with_close_frame_ && !close_is_ahead && !writing() && websocket_->get_buffered_amount() == 0)
     return websocket_->terminate({});
   if (outbox_.in_flight() && !writing()) {
     const std::size_t before = outbox_.bytes();
@@ -608,6 +614,8 @@ void Connection::check_deadlines(std::uint64_t tick, MonotonicMs now_ms) {
 
 void Connection::check_open(MonotonicMs now_ms) {
   if (closing_since_ms_ != 0 && !shard_->draining_ && now_ms >= closing_since_ms_ + kCloseMs) return cut();
+  if (planned_close_ != nullptr && now_ms >= planned_close_->due_ms)
+    close(planned_close_->code, planned_close_->reason);
   if (const char* reason = protocol_->refresh(client_, now_ms - phase_since_ms_)) {
     close(protocol_->refusal_code(reason), reason);
   }
@@ -619,8 +627,8 @@ void Connection::check_open(MonotonicMs now_ms) {
   MonotonicMs due = check_activity(now_ms);
   if (phase_ != Phase::open) return;
   if (close_held_until_ms_ != 0) due = std::min(due, close_held_until_ms_);
-  if (close_code_ != 0) shard_->flush_later(*this);
-  if (closing_since_ms_ != 0) due = std::min(due, closing_since_ms_ + (now_ms < closing_since_ms_ ? 0 : kCloseMs));
+  if (planned_close_ != nullptr) due = std::min(due, planned_close_->due_ms);
+  if (closing_since_ms_ != 0) due = std::min(due, closing_since_ms_ + kCloseMs);
   if (over_rate_) due = std::min(due, now_ms + kRateCheckMs);
   if (const access::Token* token = client_.access.token.get()) {
     const std::int64_t left_s = token->expires_s + access::kClockToleranceS - wall_s() + 1;
@@ -647,7 +655,7 @@ MonotonicMs Connection::check_activity(MonotonicMs now_ms) {
   }
   const MonotonicMs due = pinged_ms_ > silent_ms ? silent_ms + 2 * idle : silent_ms + idle;
   const MonotonicMs unfinished = walk_.unfinished_since_ms();
-  if (unfinished == 0 || closing_since_ms_ != 0) return due;
+  if (unfinished == 0 || closing_since_ms_ != 0 || planned_close_ != nullptr) return due;
   const bool memory_short = shard_->shared_.memory_short.load(std::memory_order_relaxed);
   const MonotonicMs message_ms =
       (memory_short ? kMessageShortMs : kMessageMs) + walk_.unfinished_bytes() / kMessageBytesPerMs;
@@ -660,7 +668,6 @@ MonotonicMs Connection::check_activity(MonotonicMs now_ms) {
 void Connection::begin_stop(std::uint32_t retry_ms) {
   if (phase_ != Phase::open) return;
   if (const std::string message = protocol_->goaway(retry_ms); !message.empty()) send_message(message);
-  shard_->flush_later(*this);  // a delayed close frame is due now
   update_reading();
   stop_if_read();
 }
@@ -679,13 +686,14 @@ bool Connection::stop() {
   return true;
 }
 
-void Connection::close(std::uint16_t code, std::string reason, std::uint32_t delay_ms) {
+void Connection::close(std::uint16_t code, std::string reason) {
+  planned_close_ = nullptr;
   if (phase_ != Phase::open || closing_since_ms_ != 0) return;
-  closing_since_ms_ = monotonic_ms() + delay_ms;
+  closing_since_ms_ = monotonic_ms();
   close_code_ = code;
   close_reason_ = std::move(reason);
   linger_for_upload();
-  check_again(closing_since_ms_ + (delay_ms != 0 ? 0 : kCloseMs));
+  check_again(closing_since_ms_ + kCloseMs);
   shard_->flush_later(*this);
 }
 

@@ -106,8 +106,7 @@ class Connection : public Transport, public FairQueue::Member {
   /// open: closes with 1012. False: it was closing already.
   bool stop();
   /// open: closes once all queued frames are sent, or after kCloseMs. `reason` may have any length, see close_reason_of().
-  /// `delay_ms`: the close frame waits for so long first.
-  void close(std::uint16_t code, std::string reason, std::uint32_t delay_ms = 0);
+  void close(std::uint16_t code, std::string reason);
   /// open: reads nothing of the client, or goes on.
   void pause(bool paused);
   /// waiting: answers the HTTP request.
@@ -241,8 +240,15 @@ class Connection : public Transport, public FairQueue::Member {
 
   // Each frame to the client needs these, and the last members of Transport.
   Outbox<SharedBytes> outbox_;
-  MonotonicMs closing_since_ms_ = 0;  // 0: not closing. In the future while the close frame is delayed
-  std::uint16_t close_code_ = 0;      // of the close frame that follows the outbox; 0: none
+  MonotonicMs closing_since_ms_ = 0;  // 0: not closing
+  /// Until then the connection works as usual, because its other rooms have done nothing wrong.
+  struct PlannedClose {
+    MonotonicMs due_ms;
+    std::uint16_t code;
+    std::string reason;
+  };
+  std::unique_ptr<PlannedClose> planned_close_;
+  std::uint16_t close_code_ = 0;  // of the close frame that follows the outbox; 0: none
   Phase phase_ = Phase::handshake;
   bool flushing_ = false;
   bool over_rate_ = false;        // not read until its message rate allows, and `read_again_ms_` has come

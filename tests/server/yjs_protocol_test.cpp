@@ -134,6 +134,21 @@ TEST_F(YjsProtocol, ANodeThatMayBeBehindDelaysTheCloseAndSaysWhy) {
   EXPECT_THAT(close->payload, ::testing::EndsWith("(64KiB). A node is away: less may be needed when it is back"));
 }
 
+TEST_F(YjsProtocol, TheOtherRoomsOfASocketContinueWhileItsCloseIsDelayed) {
+  settings.limits.document_message_bytes = 64 << 10;
+  stop_clock();
+  start();
+  server->set_may_be_behind(true);
+  RawClient one = at("/yjs");
+  for (const char* const room : {"big", "notes"})
+    send(one, yjs::with_name(room, yjs::encode(yjs::TokenSent{})));
+  send(one, yjs::with_name("big", yjs::encode(yjs::SyncStep2{std::string(70'000, 'a')})));
+  send(one, yjs::with_name("notes", yjs::encode(yjs::Edit{kUpdate})));
+  EXPECT_EQ(request<EditRequest>(3).name, "notes");
+  run_clock_without_stalls();
+  EXPECT_EQ(one.read_close(), kCloseTryAgainLater);
+}
+
 TEST(OversizeRetries, AreBoundedHoweverLongUploadsAndOutagesTake) {
   constexpr MonotonicMs upload_ms = 3'600'000;
   for (const bool may_be_behind : {false, true}) {
