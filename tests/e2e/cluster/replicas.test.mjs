@@ -73,11 +73,11 @@ async function checkNewStrokes(replicas, ack) {
   const acks = [];
   author.on('ack', ({ copies }) => acks.push(copies));
   await Promise.all(Array.from({ length: LONE }, (_, i) => author.publish(`${name}_${i}`, { i })));
-  // /status knows only the busiest channels, and the one that was used last is always among them.
-  await author.publish(`${name}_0`, { last: true });
+  // /status knows only the busiest channels, and the one that began last is always among them.
+  await author.publish(`${name}_last`, {});
   await author.close();
   assert.ok(Math.min(...acks) >= ack);
-  assert.equal(JSON.parse((await httpGet(`${node.http}/status?channel=${name}_0`)).text).channel.homes.length, replicas);
+  assert.equal(JSON.parse((await httpGet(`${node.http}/status?channel=${name}_last`)).text).channel.homes.length, replicas);
   await until('all homes have the strokes', async () => await total() >= before + (LONE + 1) * replicas);
 }
 
