@@ -4,9 +4,9 @@ import { minify } from 'terser';
 /** Members that only the library's own modules use. In the script they have names of one or two letters. None may be that of a
  * built-in which the library calls, such as Promise.reject. */
 const INTERNAL =
-  'accepted ask busy bytes channelDeleted connected connectionChanged disconnected dueAt failed ' +
+  'accepted ask busy bytes channelDeleted connected connectionChanged disconnected dueAt entries failed ' +
   'isCancelled latest learn leave pump ranked receive refuse refused renew ' +
-  'resolve sent setAtMost setNext shape stop transitMs unauthorized versions watchPresence welcome written';
+  'resolve sent setAtMost setNext shape stop store transitMs unauthorized versions watchPresence welcome written';
 
 /**
  * A module as one small script for a script tag. It is shorter than what esbuild alone makes of it, by about 8 % when compressed.

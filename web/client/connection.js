@@ -113,7 +113,7 @@ export class Connection {
     try {
       socket = this.#socket = new this.#inkmesh._WebSocket(this.url, [SUBPROTOCOL]);
     } catch {
-      return this.#lost(LATER_MS); // the address is wrong, or not allowed on a page with https:
+      return this.#lost(); // this address is wrong, or not allowed on a page with https:. Another one may work
     }
     const ms = this.#connectedAt < 0 ? FIRST_WELCOME_MS : WELCOME_MS;
     this.#next.set(Math.min(ms * 2 ** this.#rounds, WELCOME_MS_MAX));

@@ -6,7 +6,7 @@ const CLAIM_MS = 100; // after a reload, the old page may hold its lock for a mo
 
 /** @returns {string} A new client name of 100 random bits. It must be unique, not secret. */
 export function randomClient() {
-  return Array.from({ length: 20 }, () => Math.floor(32 * Math.random()).toString(32)).join('');
+  return [...Array(20)].map(() => Math.floor(32 * Math.random()).toString(32)).join('');
 }
 
 /** The names that this page uses. Only Web Locks know those of other pages. */

@@ -14,6 +14,8 @@
 export const SENT_AWAY_MS = 1e13;
 
 const UNSPECIFIED = /^(0\.0\.0\.0|\[::\])/;
+/** The address of a node, and what follows it in a copied address. */
+const PAGE = /(\/\/.+?)(\/status|\/(pad|text|mesh|encrypted)[?#].*|\/*)([?#].*)?$/;
 
 export class NodeList {
   #random;
@@ -39,7 +41,7 @@ export class NodeList {
     const { protocol, hostname } = new URL(asked);
     const ids = new Map();
     for (const { id, client } of nodes) {
-      const url = webSocketUrl(client.replace(UNSPECIFIED, hostname), false, protocol);
+      const url = webSocketUrl(`${client.replace(UNSPECIFIED, hostname)}/`, false, protocol);
       ids.set(url, ids.has(url) ? undefined : id); // nodes with the same address are behind a load balancer
     }
     const known = new Map(this.entries.map((entry) => [entry.url, entry]));
@@ -76,17 +78,16 @@ export class NodeList {
 /**
  * The WebSocket address of a node.
  *
- * @param {string} address The address of its pages, which may have a path of their own, behind a load balancer.
- * @param {boolean} [keepsPath] The address is that of the WebSocket, if anything stands behind the host, also a slash.
+ * @param {string | URL} given The address of its pages, which may have a path of their own, behind a load balancer. Or that of its
+ *     WebSocket, of `/status`, or of a page with a query or a fragment. Without these, `/pad` may be the load balancer's path.
+ * @param {boolean} [keepsPath] The address is that of the WebSocket if it ends with `/ws`, or has `ws:` or `wss:` and any path.
  * @param {string} [protocol] Of an address without one, such as "127.0.0.1:8081".
  */
-export function webSocketUrl(address, keepsPath = false, protocol = 'http:') {
-  const url = new URL(/^\w+:\//.test(address) ? address : `${protocol}//${address}`);
-  url.protocol = url.protocol.replace('http', 'ws');
-  if (keepsPath && /[^/:]\//.test(address)) return url.href;
-  url.pathname = url.pathname.replace(/\/*$/, '/ws');
-  url.search = url.hash = '';
-  return url.href;
+export function webSocketUrl(given, keepsPath, protocol = 'http:') {
+  const address = `${given}`.trim().replace(/^(?!\w+:\/)/, `${protocol}//`);
+  const { href } = new URL(address);
+  const isSocket = (keepsPath ? /^ws.+\/\/.+\/|\/\/.+\/ws(\?.*)?$/i : /^ws.+\/\/.+\/ws(\?.*)?$/i).test(address);
+  return (isSocket ? href : href.replace(PAGE, '$1/ws')).replace(/^http/, 'ws');
 }
 
 /** The HTTP address of a path at the node with a WebSocket address. If that is wrong, the node says that nothing is there. */

@@ -72,7 +72,7 @@ function joined(ranges) {
  * @returns {Removes[]}
  */
 export function splitRemoves(removes = {}) {
-  const all = Object.entries(removes).flatMap(([origin, ranges]) => joined(ranges).map((range) => [origin, range]));
+  const all = Object.keys(removes).flatMap((origin) => joined(removes[origin]).map((range) => [origin, range]));
   const parts = [];
   while (all.length > 0) {
     const part = {};

@@ -218,8 +218,9 @@ function linksOf(nodes, states) {
 
 function problemsOf(statuses) {
   const reporters = new Map();
-  for (const { node, problems } of statuses) {
-    for (const text of problems) reporters.set(text, [...(reporters.get(text) ?? []), node]);
+  for (const { node, problems, notes = [] } of statuses) {
+    const texts = [...problems, ...notes.map((note) => `Note: ${note}`)];
+    for (const text of texts) reporters.set(text, [...(reporters.get(text) ?? []), node]);
   }
   return [...reporters].map(([text, by]) => ({ text, by }));
 }

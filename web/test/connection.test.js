@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { URLS, createClient } from './support/client_fixture.mjs';
 import { settle } from './support/fake_clock.mjs';
+import { FakeNetwork } from './support/fake_socket.mjs';
 
 test('sends hello with the subprotocol, and is connected after welcome', async () => {
   const { network, client } = await createClient();
@@ -361,6 +362,24 @@ test('an address with a slash behind the host is complete, because a proxy may l
   ]) {
     const { client, network } = await createClient({ urls: [given] });
     assert.equal(network.last.url, used);
+    client.close();
+  }
+});
+
+test('an address for which the browser throws does not delay the others, and is not tried without a pause', async () => {
+  for (const allowed of [...URLS, undefined]) {
+    const network = new FakeNetwork();
+    let attempts = 0;
+    function WebSocket(url, protocols) {
+      ++attempts;
+      if (url !== allowed) throw new Error('An insecure WebSocket may not be opened from a page with HTTPS');
+      return new network.WebSocket(url, protocols);
+    }
+    const { clock, client } = await createClient({ WebSocket });
+    await clock.advance(200);
+    assert.equal(client.state.phase, allowed ? 'connected' : 'waiting');
+    await clock.advance(60_000);
+    assert.ok(attempts < 50, `${attempts} attempts`);
     client.close();
   }
 });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { webcrypto as crypto } from 'node:crypto';
+import { createHash, webcrypto as crypto } from 'node:crypto';
 import { after, before, test } from 'node:test';
 import WebSocket from 'ws';
 import { InkmeshClient, open } from '../client/inkmesh.js';
@@ -11,7 +11,7 @@ import { FakeNetwork } from './support/fake_socket.mjs';
 import { MemoryStorage } from './support/memory_storage.mjs';
 
 const SECRET = 'the plan is secret';
-const HASH = '9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08';
+const sha256 = (bytes) => createHash('sha256').update(bytes).digest('hex');
 
 let cluster;
 before(async () => (cluster = await new FakeCluster().start([0, 0])));
@@ -202,27 +202,67 @@ test('files are encrypted with their type; a repeated one has the same bytes; st
     if (method === 'GET') return new Response(files.get(address));
     const bytes = new Uint8Array(await body.arrayBuffer());
     assert.equal(body.type, '');
-    files.set(`http://ws1/channels/drawing_x/files/${HASH}`, bytes);
-    return new Response(JSON.stringify({ file: HASH }), { status: 201 });
+    files.set(`http://ws1/channels/drawing_x/files/${sha256(bytes)}`, bytes);
+    return new Response(JSON.stringify({ file: sha256(bytes) }), { status: 201 });
   };
   const layer = encrypted(await newKey({ crypto }), { crypto });
   const kept = new MemoryStorage();
   const { fetch, storage } = await layer({ WebSocket: class {}, fetch: answers, storage: kept });
   const image = new Blob([SECRET], { type: 'image/png' });
   const send = () => fetch('http://ws1/channels/drawing_x/files', { method: 'POST', body: image });
-  assert.deepEqual(await (await send()).json(), { file: HASH });
+  const { file: hash } = await (await send()).json();
   const [[address, bytes]] = files;
+  assert.equal(hash, sha256(bytes));
   assert.doesNotMatch(Buffer.from(bytes).toString('latin1'), /secret|png/);
   await send();
   assert.deepEqual(files.get(address), bytes);
   const blob = await (await fetch(address, {})).blob();
   assert.deepEqual([await blob.text(), blob.type], [SECRET, 'image/png']);
   const likeFile = 'a'.repeat(64); // a password, for example
-  await storage.put('ann', { op: 1, channel: 'drawing_x', data: { f: { hash: HASH }, text: likeFile } });
+  await storage.put('ann', { op: 1, channel: 'drawing_x', data: { f: { hash }, text: likeFile } });
   const [{ data }] = await kept.load('ann');
-  assert.deepEqual([Object.keys(data), data.files], [['sealed', 'files'], [HASH]]);
+  assert.deepEqual([Object.keys(data), data.files], [['sealed', 'files'], [hash]]);
   files.set(address, new TextEncoder().encode('not encrypted at all, by a broken program'));
   await assert.rejects((await fetch(address, {})).blob(), { code: 'bad_key' });
+});
+
+test('a node cannot swap files: the client takes the right one from the next node, or none', async () => {
+  const files = new Map();
+  const liars = new Set();
+  let wrongName;
+  const answers = async (address, { method = 'GET', body } = {}) => {
+    const { host, pathname } = new URL(address);
+    const told = (name) => (liars.has(host) ? wrongName : name);
+    if (method === 'GET') return new Response(files.get(told(pathname.split('/').pop())));
+    const bytes = new Uint8Array(await body.arrayBuffer());
+    files.set(sha256(bytes), bytes);
+    return new Response(JSON.stringify({ file: told(sha256(bytes)) }), { status: 201 });
+  };
+  const layer = encrypted(await newKey({ crypto }), { crypto });
+  const { fetch } = await layer({ WebSocket: class {}, fetch: answers });
+  const { client } = await createClient({ fetch });
+  const hosts = client._nodes.ranked.map(({ url }) => new URL(url).host);
+  const upload = (text) => client.upload('drawing_x', new Blob([text], { type: 'image/png' }));
+  const [yes, no] = [await upload('yes'), await upload('no')];
+  wrongName = no;
+  liars.add(hosts[0]);
+  assert.equal(await (await client.download('drawing_x', yes)).text(), 'yes');
+  assert.equal(await upload('yes'), yes);
+  for (const host of hosts) liars.add(host);
+  await assert.rejects(client.download('drawing_x', yes), { code: 'unavailable' });
+  for (wrongName of [no, 'plain.png', undefined]) await assert.rejects(upload('yes'), { code: 'unavailable' });
+  client.close();
+});
+
+test('a request that the layer does not know is refused, not sent without encryption', async () => {
+  const layer = encrypted(await newKey({ crypto }), { crypto });
+  const { fetch } = await layer({ WebSocket: class {}, fetch: async () => new Response('plain') });
+  for (const address of ['http://ws1/channels/drawing_x/files/plain.png', 'data:/,plain/ws']) {
+    await assert.rejects(fetch(address), /cannot be encrypted/);
+    await assert.rejects(fetch(address, { method: 'POST', body: new Blob([SECRET]) }), /cannot be encrypted/);
+  }
+  assert.ok((await fetch('http://ws1/channels/drawing_x', { method: 'DELETE' })).ok);
+  for (const path of ['status', 'readyz']) assert.ok((await fetch(`http://ws1/${path}`)).ok, path);
 });
 
 test('the copy of the drawing in the browser is encrypted, and a page with another key neither reads nor replaces it', async () => {

@@ -46,6 +46,26 @@ test('an address without a protocol or a path gets them; a whole one stays as it
     assert.equal(webSocketUrl(whole, true), whole);
 });
 
+test('an address can be written as people copy it', () => {
+  const ends = ['', '/', '/status', '/status?a=b', '/?board=a/b#c', '/pad?board=a', '/encrypted#key=a', ' \n'];
+  for (const keepsPath of [false, true]) {
+    const given = ['https://h/draw', ' HTTPS://H:443/draw'].flatMap((start) => ends.map((end) => start + end));
+    for (const address of [...given, ' WSS://h/draw/ws ', new URL('https://h/draw')])
+      assert.equal(webSocketUrl(address, keepsPath), 'wss://h/draw/ws', address);
+    assert.equal(webSocketUrl(' [::1]:8081/draw', keepsPath), 'ws://[::1]:8081/draw/ws');
+    for (const host of ['ws', 'status']) assert.equal(webSocketUrl(`http://${host}`, keepsPath), `ws://${host}/ws`);
+  }
+  assert.equal(webSocketUrl('https://h/ws?key=a', true), 'wss://h/ws?key=a');
+});
+
+test('the path of a load balancer may have the name of a page', () => {
+  for (const path of ['/pad', '/ws', '/status/'])
+    assert.equal(webSocketUrl(`https://h${path}`), `wss://h${path.replace(/\/$/, '')}/ws`);
+  const list = new NodeList(['ws://a/ws'], half);
+  list.learn([{ id: 'ws1', client: 'https://h/status' }], 'http://a');
+  assert.equal(list.entries[1].url, 'wss://h/status/ws');
+});
+
 test('HTTP addresses: beside the WebSocket, or below a path that is none', () => {
   const expected = {
     'ws://ws1/ws': 'http://ws1/status',

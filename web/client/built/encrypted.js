@@ -87,10 +87,15 @@ async function readKey(text, crypto) {
 }
 
 // encrypted/http.js
-var PATH = /\/channels\/[^/]+\/(strokes|files)(\/[0-9a-f]{64})?$/;
+var PATH = /\/channels\/[^/]+\/(strokes|files)(?:\/([0-9a-f]{64}))?$/;
+var ABOUT_NODES = /\/(status|readyz)$/;
 var TYPE_END = 10;
 function encryptedFetch(fetch, strokes, sealer, crypto) {
   const ivs = /* @__PURE__ */ new Map();
+  async function hashOf(bytes) {
+    const hash = new Uint8Array(await crypto.subtle.digest("SHA-256", bytes));
+    return Array.from(hash, (byte) => byte.toString(16).padStart(2, "0")).join("");
+  }
   async function sealFile(body, type) {
     const content = new Uint8Array(await new Response(body).arrayBuffer());
     const head = new TextEncoder().encode(`${type}
@@ -98,24 +103,33 @@ function encryptedFetch(fetch, strokes, sealer, crypto) {
     const file = new Uint8Array(head.length + content.length);
     file.set(head);
     file.set(content, head.length);
-    const hash = new Uint8Array(await crypto.subtle.digest("SHA-256", file)).join();
+    const hash = await hashOf(file);
     if (!ivs.has(hash)) ivs.set(hash, sealer.newIv());
-    return new Blob([
-      /** @type {BlobPart} */
-      await sealer.seal("file", file, ivs.get(hash))
-    ]);
+    return sealer.seal("file", file, ivs.get(hash));
   }
   async function upload(address, { body, ...options }) {
-    const sealed = await sealFile(body, body.type);
-    const answer = await fetch(address, { ...options, body: sealed });
-    if (answer.ok) strokes.addFile((await answer.clone().json()).file);
+    const sealed = await sealFile(
+      body,
+      /** @type {Blob} */
+      body.type
+    );
+    const answer = await fetch(address, { ...options, body: new Blob([
+      /** @type {BlobPart} */
+      sealed
+    ]) });
+    if (!answer.ok) return answer;
+    const name = await hashOf(sealed);
+    if ((await answer.clone().json()).file !== name) throw new Error("the node has given the file a wrong name");
+    strokes.addFile(name);
     return answer;
   }
-  async function download(address, options) {
+  async function download(address, name, options) {
     const answer = await fetch(address, options);
     const blob = async () => {
-      const file = await sealer.open("file", new Uint8Array(await answer.arrayBuffer()));
+      const sealed = new Uint8Array(await answer.arrayBuffer());
+      const file = await sealer.open("file", sealed);
       if (!file) throw new KeyError("bad_key", "the file was encrypted with another key, or not at all");
+      if (await hashOf(sealed) !== name) throw new Error("the node has sent another file");
       const end = file.indexOf(TYPE_END);
       const type = new TextDecoder().decode(file.subarray(0, end));
       return new Blob([
@@ -134,12 +148,14 @@ function encryptedFetch(fetch, strokes, sealer, crypto) {
     return answer.ok ? Object.assign(answer, { json }) : answer;
   }
   return async (address, options = {}) => {
-    const [, kind, file] = PATH.exec(new URL(String(address)).pathname) ?? [];
+    const { pathname } = new URL(String(address));
+    const [, kind, file] = PATH.exec(pathname) ?? [];
     const isRead = (options.method ?? "GET") === "GET";
-    if (kind === "files" && isRead && file) return download(address, options);
+    if (kind === "files" && isRead && file) return download(address, file, options);
     if (kind === "files" && !isRead) return upload(address, options);
     if (kind === "strokes" && isRead) return history(address, options);
-    return fetch(address, options);
+    if (options.method === "DELETE" || isRead && ABOUT_NODES.test(pathname)) return fetch(address, options);
+    throw new Error(`this request cannot be encrypted: ${address}`);
   };
 }
 

@@ -1,11 +1,12 @@
 /**
  * The WebSocket address of a node.
  *
- * @param {string} address The address of its pages, which may have a path of their own, behind a load balancer.
- * @param {boolean} [keepsPath] The address is that of the WebSocket, if anything stands behind the host, also a slash.
+ * @param {string | URL} given The address of its pages, which may have a path of their own, behind a load balancer. Or that of its
+ *     WebSocket, of `/status`, or of a page with a query or a fragment. Without these, `/pad` may be the load balancer's path.
+ * @param {boolean} [keepsPath] The address is that of the WebSocket if it ends with `/ws`, or has `ws:` or `wss:` and any path.
  * @param {string} [protocol] Of an address without one, such as "127.0.0.1:8081".
  */
-export function webSocketUrl(address: string, keepsPath?: boolean, protocol?: string): string;
+export function webSocketUrl(given: string | URL, keepsPath?: boolean, protocol?: string): string;
 /**
  * The addresses of the nodes, and the choice of the next one to try.
  *
