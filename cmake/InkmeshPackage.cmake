@@ -4,7 +4,7 @@ set(deploy ${CMAKE_SOURCE_DIR}/deploy)
 install(TARGETS inkmesh DESTINATION bin)
 install(FILES ${deploy}/inkmesh.1 DESTINATION share/man/man1)
 install(FILES ${CMAKE_SOURCE_DIR}/CHANGELOG.md DESTINATION share/doc/inkmesh RENAME changelog)
-install(FILES ${deploy}/haproxy.cfg ${deploy}/nginx.conf DESTINATION share/doc/inkmesh/examples)
+install(FILES ${deploy}/haproxy.cfg ${deploy}/nginx.conf ${deploy}/large_servers.yaml DESTINATION share/doc/inkmesh/examples)
 install(FILES ${deploy}/monitoring/prometheus.yml ${deploy}/monitoring/inkmesh.rules.yml ${deploy}/monitoring/grafana.json
   DESTINATION share/doc/inkmesh/examples)
 install(FILES ${CMAKE_SOURCE_DIR}/LICENSE DESTINATION share/doc/inkmesh RENAME copyright)
@@ -29,7 +29,9 @@ set(CPACK_INSTALL_DEFAULT_DIRECTORY_PERMISSIONS
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
-set(CPACK_DEBIAN_PACKAGE_DEPENDS "systemd | systemd-standalone-sysusers, systemd | systemd-standalone-tmpfiles")
+# The program loads libcurl at its first use, so dpkg-shlibdeps does not find it.
+set(CPACK_DEBIAN_PACKAGE_DEPENDS
+  "libcurl4 (>= 7.84), systemd | systemd-standalone-sysusers, systemd | systemd-standalone-tmpfiles")
 set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA
   ${deploy}/debian/postinst ${deploy}/debian/prerm ${deploy}/debian/postrm)
 set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)

@@ -45,6 +45,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has not finished a change of the node list, or has left the cluster"
           description: "Run inkmesh status. It names the nodes for which the change waits."
+      - alert: InkmeshProcessRefused
+        expr: inkmesh_refused_processes > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} refuses a process of another cluster, at a wrong address, or of a removed node"
+          description: "Run inkmesh status. It names the process, and what to correct."
       - alert: InkmeshTwoProcessesWithOneId
         expr: inkmesh_superseded == 1 or on(instance) (max by (instance) (inkmesh_peer_duplicate) == 1)
         for: 1m

@@ -147,3 +147,14 @@ tests:
         eval_time: 7h
         exp_samples:
           - {labels: '{alertname="InkmeshListChangeWaits",instance="bad"}', value: 1}
+
+  - name: a refused process
+    interval: 1m
+    input_series:
+      - {series: 'inkmesh_refused_processes{instance="bad"}', values: "1x10"}
+      - {series: 'inkmesh_refused_processes{instance="good"}', values: "1x2 0x8"}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples:
+          - {labels: '{alertname="InkmeshProcessRefused",instance="bad"}', value: 1}

@@ -5,7 +5,8 @@ import { randomUUID } from 'node:crypto';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-const [node, channel] = process.argv.slice(2);
+const [address, channel] = process.argv.slice(2);
+const node = address.replace(/\/+$/, '');
 const client = `bars-${randomUUID()}`; // a new name, because ops start at 1
 let op = 0;
 

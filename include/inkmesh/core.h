@@ -15,6 +15,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -29,8 +30,10 @@
 namespace inkmesh {
 
 struct CoreSettings : NodeList {
-  NodeId self;  ///< one of `nodes`
-  Epoch epoch;  ///< random, never used before
+  NodeId self;                  ///< one of `nodes`
+  Epoch epoch;                  ///< random, never used before
+  std::string address;          ///< of the mesh, without spaces. It only tells whether a copied store has moved
+  std::uint64_t addresses = 0;  ///< a hash of the ids and mesh addresses of all nodes in the cluster file
   Durability durability = Durability::sync;
   std::uint32_t channels_per_connection = 256;
   std::size_t outbox_bytes = std::size_t{1} << 20;  ///< what one connection may have unsent
@@ -40,8 +43,9 @@ struct CoreSettings : NodeList {
   MonotonicMs extra_copies_ms =
       86'400'000;  ///< an extra copy stays for so long after its last stroke, see core/rebalance/extra_copies.h
   std::uint32_t timer_scale =
-      1;                   ///< divides the periods of compaction, anti-entropy and eviction. Above 1 only in tests
-  std::uint64_t seed = 0;  ///< random, for request numbers
+      1;                        ///< divides the periods of compaction, anti-entropy and eviction. Above 1 only in tests
+  std::uint64_t seed = 0;       ///< random, for request numbers
+  std::uint64_t hash_seed = 0;  ///< random and never shown, for hash tables whose keys clients choose
   CoreLimits limits;
   std::map<std::string, std::string> meta;  ///< the store's meta entries, by name
 };
@@ -68,6 +72,19 @@ struct Waiting {
 /// The caller should start the core without them, and add them with ListChanged: then no history waits for them.
 std::vector<NodeId> added_nodes(const CoreSettings& settings);
 
+/// What the store's meta entries say about earlier node lists.
+struct StorePast {
+  bool is_unused =
+      false;  ///< the store has met no peer, has no cluster, and was never complete or reloaded, so no earlier list counts
+  bool is_copy = false;    ///< it was copied or restored, and has not been compared with its peers since
+  bool was_alone = false;  ///< it has met no peer
+};
+StorePast past_of(const CoreSettings& settings);
+
+/// The nodes with which the store was complete and that are not listed, if they may have the only copies of strokes. Otherwise none. The caller
+/// should not start the core then. This happens if the former list is not known, as after release 0.2.0.
+std::vector<NodeId> dropped_nodes(const CoreSettings& settings);
+
 class Core {
  public:
   Core(CoreSettings settings, const StoreAtStart& stored);
@@ -90,6 +107,8 @@ class Core {
   bool behind() const;
   /// True while a listed node does not answer: it may have strokes that this one lacks.
   bool node_is_away() const;
+  /// True if the peer is reachable, and has announced that capability. Nothing: there is no such peer.
+  std::optional<bool> can_send(const NodeId& peer, Capability capability) const;
   /// The strokes of a channel with a subscriber that are visible here. A subscriber whose connection was full may not have got them yet.
   Cursor visible(const Channel& channel) const;
   /// inkmesh/core_status.h has the result.

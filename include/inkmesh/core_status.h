@@ -63,6 +63,10 @@ struct CoreStatus {
   ResyncReason resync_reason{};  ///< while needs_resync
   bool lists_differ = false;     ///< some node has another node list, replicas or ack, or is not on ours
   ListChangeStatus list_change;
+  std::string cluster_id;               ///< 16 hexadecimal digits; empty: the cluster has none yet
+  std::vector<NodeId> removed_by;       ///< peers that say that this node was removed from the cluster
+  std::vector<RefusedProcess> refused;  ///< at most 32
+  std::vector<GivenUpNode> given_up;
   std::string
       lacks_quorum;  ///< the nodes that are up are not these, which an acknowledgement needs: "2 machines". Empty: they are
   bool full = false;    ///< an append found no room in the last 2 s

@@ -155,6 +155,13 @@ struct TakeClients {
 
 // ---- to the store ---------------------------------------------------------------------------------------------------
 
+/// Who waits until a stroke is on this node's disk, from the least urgent to the most urgent.
+enum class AwaitedBy : std::uint8_t {
+  nobody,       ///< a spare copy: other nodes are enough for the acknowledgement
+  author,       ///< a copy that the acknowledgement needs. Subscribers have the stroke already
+  subscribers,  ///< a stroke of this node's clients, which nobody sees before
+};
+
 /// Store these strokes, in the order of all Appends. Answered by Committed or AppendFailed. In each (channel, origin)
 /// the strokes follow the stored ones without a gap.
 struct Append {
@@ -167,8 +174,8 @@ struct Append {
   /// have become free.
   std::uint64_t generation = 0;
   std::vector<Item> items;
-  /// Nobody waits for these copies. The store may keep them for some milliseconds, so that they share the flush of later strokes.
-  bool spare = false;
+  /// The most urgent one of the items. The store may keep less urgent Appends for some milliseconds, so that they share the flush of later ones.
+  AwaitedBy awaited_by = AwaitedBy::subscribers;
 };
 
 /// Put these strokes in place of damaged records. A gap replaces all its numbers. Heads stay. Answered by Committed or AppendFailed.
@@ -207,6 +214,8 @@ constexpr std::size_t kMetaBytesMax = 2000;
 /// The entry that marks a complete store. Its value is ClusterMap::list_hash() in decimal. With any other value the
 /// store needs a resync: the value is name_of(ResyncReason).
 inline const std::string kCompleteMark = "whole";
+/// The entry with the store's cluster: the fields of ClusterId in hexadecimal digits, and the node's address. Empty or missing: it has none.
+inline constexpr const char* kClusterEntry = "cluster";
 /// The entry that says since when the store's files have bytes of deleted strokes: microseconds since 1970, in decimal. Empty or
 /// missing: they have none. An earlier time stays.
 inline constexpr const char* kDeletedEntry = "deleted";
@@ -252,6 +261,13 @@ struct SendGossip {
 struct SendFrame {
   NodeId peer;
   Frame frame;
+  Epoch epoch = {};  ///< of the process that may get it: another one at the address must not. Empty: any
+};
+
+/// A peer has sent the message with RelayToPeer.
+struct RelayFromPeer {
+  NodeId peer;
+  RelayedMessage message;
 };
 
 /// Introduce this process to every process that has dialled it under the id `peer`.
@@ -266,7 +282,7 @@ struct Redial {
 };
 
 /// Ask which process answers at the peer's address now. If it is not the one that the present connection leads to,
-/// replace the connection.
+/// replace the connection. Without a connection, dial now.
 struct ProbePeer {
   NodeId peer;
 };
@@ -275,6 +291,7 @@ struct ProbePeer {
 struct SetPeers {
   std::vector<NodeId> nodes;
   std::uint64_t list_hash = 0;  ///< for Hello
+  Profile profile = {};         ///< for Hello. If it has changed, peers must get a Hello before the next frame
 };
 
 // ---- to the operator ------------------------------------------------------------------------------------------------
@@ -295,7 +312,7 @@ struct Halt {
 using Effect = std::variant<SendSubscribed, SendLive, SendUnsubscribed, DeliverStrokes, DeliverSignals, SendAck,
                             SendDeleted, SendError, SendPresence, SendPresenceChange, HistoryPage, SendGoAway,
                             TakeClients, Append, Repair, Compact, Erase, MetaEntry, Read, FindOp, SendGossip, SendFrame,
-                            SendHello, Redial, ProbePeer, LogLine, Halt, SetPeers, AskIndex>;
+                            SendHello, Redial, ProbePeer, LogLine, Halt, SetPeers, AskIndex, RelayFromPeer>;
 
 using Effects = std::vector<Effect>;
 

@@ -160,7 +160,7 @@ struct ReadDone {
   /// Where the read began: Read::after; with Read::since for each origin the seq before its first stroke at or after
   /// that time.
   Cursor after = {};
-  /// With Read::removed: the strokes of the channel that are in no history (model/removal_marks.h).
+  /// The strokes of the channel that were removed permanently (model/removal_marks.h).
   RangeSet forgotten = {};
 };
 
@@ -179,7 +179,7 @@ struct Compacted {
   std::vector<ReadDone::Damaged> damaged = {};
   RangeSet expired = {};  ///< strokes past the limits of the Compact
   TimeUs oldest_ts = 0;   ///< of the strokes that are left; 0: none is
-  /// Strokes that are not removed, but another one with the same (client, op) is.
+  /// Strokes that are not removed, but another one with the same (client, op) is. Also the result of add_unnamed().
   RangeSet duplicates = {};
   /// With Compact::forget_before, what is left in the history: when its oldest entry went there (0: it is empty), and the time of
   /// its oldest stroke.
@@ -237,6 +237,18 @@ struct LimitsChanged {
 /// The operator has given the node another list, which may lack the node itself. See core/rebalance/list_change.h.
 struct ListChanged {
   NodeList list;
+  std::uint64_t addresses = 0;  ///< see CoreSettings
+};
+
+/// The operator declares nodes lost. It counts for those in ListChangeStatus::missing.
+struct GiveUpNodes {
+  std::vector<NodeId> nodes;
+};
+
+/// Sends the message to the peer if Core::can_send() it, and drops it otherwise.
+struct RelayToPeer {
+  NodeId peer;
+  RelayedMessage message;
 };
 
 /// What the process knows against this node, and the core does not: an expired certificate, for example. Replaces the
@@ -298,10 +310,11 @@ struct Tick {};
 /// The node is about to stop: it stops being ready. What is pending goes on.
 struct Drain {};
 
-using Event = std::variant<ConnOpened, AccessChanged, ConnClosed, SendCredit, Subscribe, Unsubscribe, Publish,
-                           DeleteChannel, SignalSent, PresenceRequest, HistoryRequest, Committed, AppendFailed,
-                           ReadDone, OpFound, Compacted, Erased, DamageFound, StoreFill, FreeMemory, Impaired,
-                           GossipReceived, FrameReceived, PeerAnswered, PeerDisconnected, PeerDialled, OtherVersion,
-                           StrangerRefused, LimitsChanged, Tick, Drain, ListChanged, IndexAnswered>;
+using Event =
+    std::variant<ConnOpened, AccessChanged, ConnClosed, SendCredit, Subscribe, Unsubscribe, Publish, DeleteChannel,
+                 SignalSent, PresenceRequest, HistoryRequest, Committed, AppendFailed, ReadDone, OpFound, Compacted,
+                 Erased, DamageFound, StoreFill, FreeMemory, Impaired, GossipReceived, FrameReceived, PeerAnswered,
+                 PeerDisconnected, PeerDialled, OtherVersion, StrangerRefused, LimitsChanged, Tick, Drain, ListChanged,
+                 IndexAnswered, RelayToPeer, GiveUpNodes>;
 
 }  // namespace inkmesh

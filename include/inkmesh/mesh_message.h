@@ -5,15 +5,20 @@
 // that connection alone; a frame holds the messages of one turn. Both ends of a connection introduce themselves with
 // Hello, first and then every 500 ms, so frames need no sender and no number. Frames that were lost with a connection
 // are never sent again: the nodes compare what they hold when the next connection stands.
+//
+// The protocol grows without a new version: a Hello names the sender's capabilities, and a newer message goes only to peers that
+// have announced the one it needs.
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
 
 #include "inkmesh/access.h"
 #include "inkmesh/cursor.h"
+#include "inkmesh/mesh_note.h"
 #include "inkmesh/signal.h"
 #include "inkmesh/stroke.h"
 #include "inkmesh/types.h"
@@ -49,6 +54,45 @@ struct GossipMessage {
 
 // ---- links: introduction --------------------------------------------------------------------------------------------
 
+/// A group of messages that release 0.2.0 does not understand. The bits are sent, and never reused.
+enum class Capability : std::uint64_t {
+  none = 0,
+  status_relay = 1,  ///< StatusWanted and StatusReport
+  give_up = 2,       ///< NodesGivenUp
+};
+/// Those of this release.
+constexpr std::uint64_t kCapabilities = 3;
+
+/// Tells the stores of one cluster from those of another. See core/cluster/identity.h.
+struct ClusterId {
+  std::uint64_t value = 0;   ///< 0: the store belongs to no cluster yet
+  std::uint64_t parent = 0;  ///< the cluster from whose copied stores this one was founded; 0: none
+  bool is_of_copy = false;   ///< the store is a copy or a backup, and no original store has confirmed `value` since
+};
+
+/// Whether a node has shown that it belongs to a running cluster. See core/cluster/identity.h. The numbers are sent.
+enum class Standing : std::uint8_t {
+  member,    ///< its store has a cluster id, and is no copy that waits for its resync. All others are newcomers
+  unknown,   ///< a newcomer that no member has dialled
+  dialled,   ///< a member has dialled it
+  verified,  ///< also, only members and dialled newcomers answer at the addresses in its file, and at each one
+};
+
+/// What a Hello says since release 0.3.0.
+struct Profile {
+  std::uint64_t capabilities = kCapabilities;
+  ClusterId cluster = {};
+  bool has_agreed_list =
+      false;  ///< the list in force comes from a change in which the node took part, not just from its file
+  bool is_removed = false;  ///< the node knows that it was removed from the cluster
+  bool has_uncounted =
+      false;  ///< it has helped to acknowledge strokes before all nodes of its list had confirmed its store
+  bool may_lack_strokes =
+      false;  ///< its store is new, restored or damaged, and has not been compared with its peers since
+  Standing standing = Standing::member;
+  std::uint64_t addresses = 0;  ///< see CoreSettings
+};
+
 /// Introduces a process to the other end of a connection.
 struct Hello {
   NodeId node;
@@ -61,7 +105,14 @@ struct Hello {
   bool probe = false;
   /// The public key (kGossipKeyBytes) with which subscribers read this process's gossip. Empty: it is not encrypted.
   std::string gossip_key = {};
+  /// Nothing: the process runs release 0.2.0, which also refuses a Hello that has one. See kOffersProfile.
+  std::optional<Profile> profile = {};
 };
+
+/// `accepts` in the first Hello of a caller, where release 0.2.0 ignores it. The caller sends its profile once it has got one.
+inline constexpr const char* kOffersProfile = "profile1";
+/// `accepts` in the answer to a node that was removed. Release 0.2.0 takes it for another process, and so refuses clients too.
+inline constexpr const char* kRemovedNode = "0removed";
 
 constexpr std::size_t kGossipKeyBytes = 32;
 
@@ -230,9 +281,40 @@ struct PresenceWant {
   Channel channel;
 };
 
-using LinkMessage = std::variant<InterestWant, InterestFull, StrokeRun, Pull, PullDone, Heads, Fetch, StoreFull, Digest,
-                                 DigestReply, HandoverQuery, HandoverDone, OpQuery, OpAnswer, SignalMessage,
-                                 PresenceFull, PresenceDelta, PresenceWant>;
+// ---- links: operation ---------------------------------------------------------------------------------------------
+
+/// Asks for the receiver's GET /status.
+struct StatusWanted {
+  std::uint64_t request = 0;
+  Channel channel;  ///< as in `/status?channel=`; may be empty
+};
+
+struct StatusReport {
+  std::uint64_t request = 0;
+  std::string json;  ///< empty: it is larger than kStatusBytesMax
+};
+constexpr std::size_t kStatusBytesMax = std::size_t{2} << 20;
+
+/// Messages between the processes around two cores. The cores only pass them on.
+using RelayedMessage = std::variant<StatusWanted, StatusReport>;
+
+/// The operator has declared these nodes lost: the change to that list does not wait for them.
+struct NodesGivenUp {
+  std::uint64_t list_hash = 0;
+  std::vector<NodeId> nodes;
+};
+
+using LinkMessage =
+    std::variant<InterestWant, InterestFull, StrokeRun, Pull, PullDone, Heads, Fetch, StoreFull, Digest, DigestReply,
+                 HandoverQuery, HandoverDone, OpQuery, OpAnswer, SignalMessage, PresenceFull, PresenceDelta,
+                 PresenceWant, Note, StatusWanted, StatusReport, NodesGivenUp>;
+
+/// What a peer must have announced to be sent the message.
+inline Capability capability_for(const LinkMessage& message) {
+  if (std::holds_alternative<StatusWanted>(message) || std::holds_alternative<StatusReport>(message))
+    return Capability::status_relay;
+  return std::holds_alternative<NodesGivenUp>(message) ? Capability::give_up : Capability::none;
+}
 
 /// All messages of one turn to one peer.
 struct Frame {

@@ -25,6 +25,13 @@ struct NodeList {
       {};  ///< of all nodes. Empty: each has a machine of its own, and all are in one zone
 };
 
+/// A removed node that the operator has declared lost.
+struct GivenUpNode {
+  NodeId node;
+  TimeUs since_us = 0;
+  unsigned drawings_percent = 0;  ///< see ListChangeStatus::at_risk_percent
+};
+
 /// How far a change of the node list has come at one node. See core/rebalance/list_change.h.
 struct ListChangeStatus {
   enum class Stage {
@@ -37,9 +44,13 @@ struct ListChangeStatus {
     dropped,  ///< the same, but it had not finished
   };
   Stage stage = Stage::none;
-  bool leaves = false;            ///< this node is not on the new list
-  unsigned percent = 0;           ///< of this node's channels that have been moved
-  std::vector<NodeId> waits_for;  ///< the nodes that keep the change at this stage
+  bool leaves = false;               ///< this node is not on the new list
+  unsigned percent = 0;              ///< of this node's channels that have been moved
+  std::vector<NodeId> waits_for;     ///< the nodes that keep the change at this stage
+  std::vector<NodeId> missing = {};  ///< removed nodes that are down and were not given up
+  unsigned at_risk_percent = 0;      ///< of all drawings: those that have no home but missing or given-up nodes
+  std::vector<NodeId> skipped =
+      {};  ///< nodes that have started with only the new list, which the others cannot safely follow
 
   bool has_left() const {
     return stage == Stage::left || stage == Stage::dropped;

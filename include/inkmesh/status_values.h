@@ -20,6 +20,21 @@ struct DuplicateProcess {
   std::string address;  ///< empty: unknown
 };
 
+/// A process with which this node exchanges nothing.
+struct RefusedProcess {
+  enum class Reason : std::uint8_t {
+    other_cluster,    ///< its store has another cluster id
+    wrong_address,    ///< it calls under a peer's id, and nobody answers at that peer's address
+    does_not_call,    ///< it answers at a peer's address, and never calls this node
+    other_addresses,  ///< one side is new, and the two cluster files have different addresses
+    removed,          ///< it was a node of this cluster
+  };
+  NodeId node;
+  std::string address;  ///< empty: unknown
+  Reason reason = Reason::other_cluster;
+  std::string text = {};  ///< for operators: what happened, and what to do
+};
+
 /// Strokes of a node have times more than a day ahead: its clock was wrong when it numbered them.
 struct StrokesAhead {
   NodeId node;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <new>
+#include <utility>
 
 #include <openssl/evp.h>
 #include <openssl/sha.h>
@@ -53,6 +54,19 @@ bool append_decoded(std::string& out, std::string_view base64) {
   if (size < 0 || padding > 2) return false;
   out.resize(at + static_cast<std::size_t>(size) - padding);
   return true;
+}
+
+std::optional<std::string> decode_any_base64(std::string_view text) {
+  std::string base64(text.substr(0, text.find_last_not_of('=') + 1));
+  const auto is_digit = [](char c) {
+    return (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '+' || c == '/';
+  };
+  std::replace(base64.begin(), base64.end(), '-', '+');
+  std::replace(base64.begin(), base64.end(), '_', '/');
+  if (!std::all_of(base64.begin(), base64.end(), is_digit) || base64.size() % 4 == 1) return std::nullopt;
+  base64.append((4 - base64.size() % 4) % 4, '=');
+  std::string bytes;
+  return append_decoded(bytes, base64) ? std::optional(std::move(bytes)) : std::nullopt;
 }
 
 }  // namespace inkmesh::access

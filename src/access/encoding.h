@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -29,5 +30,8 @@ void append_base64(std::string& out, std::string_view bytes);
 
 /// Appends the bytes that the base64 text stands for. False: it is not base64 with padding.
 bool append_decoded(std::string& out, std::string_view base64);
+
+/// The bytes of base64 or base64url, with or without padding. Nothing if it is neither.
+std::optional<std::string> decode_any_base64(std::string_view text);
 
 }  // namespace inkmesh::access

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <stdexcept>
 #include <utility>
@@ -13,11 +14,11 @@
 #include <openssl/sha.h>
 
 #include "access/encoding.h"
+#include "base/text.h"
 
 namespace inkmesh::access {
 namespace {
 
-constexpr std::size_t kSecretBytesMin = 32;
 constexpr std::array<std::string_view, 3> kAlgorithms = {"HS256", "ES256", "RS256"};
 
 /// Of one of the two numbers in an ES256 signature.
@@ -41,16 +42,7 @@ std::string base64url(std::string_view bytes) {
 }
 
 std::optional<std::string> decoded(std::string_view base64url) {
-  const auto is_digit = [](char c) {
-    return (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-' || c == '_';
-  };
-  if (!std::all_of(base64url.begin(), base64url.end(), is_digit) || base64url.size() % 4 == 1) return std::nullopt;
-  std::string base64(base64url);
-  std::replace(base64.begin(), base64.end(), '-', '+');
-  std::replace(base64.begin(), base64.end(), '_', '/');
-  base64.append((4 - base64.size() % 4) % 4, '=');
-  std::string bytes;
-  return append_decoded(bytes, base64) ? std::optional(std::move(bytes)) : std::nullopt;
+  return base64url.find_first_of("+/=") == std::string_view::npos ? decode_any_base64(base64url) : std::nullopt;
 }
 
 std::string hs256(const std::string& secret, std::string_view text) {
@@ -80,23 +72,7 @@ std::string numbers_of(const std::string& der) {
   return numbers;
 }
 
-KeyPtr key_in(const std::string& pem) {
-  return pem.find("PRIVATE KEY") == std::string::npos ? public_key_in(pem) : private_key_in(pem);
-}
-
 }  // namespace
-
-TokenAlgorithm algorithm_of(const std::string& key) {
-  if (key.find("-----BEGIN") == std::string::npos) {
-    if (secret_in(key).size() >= kSecretBytesMin) return TokenAlgorithm::hs256;
-    throw std::runtime_error("a secret needs at least 32 bytes. Make one with: openssl rand -hex 32");
-  }
-  const KeyPtr pkey = key_in(key);
-  const int kind = pkey == nullptr ? 0 : EVP_PKEY_get_id(pkey.get());
-  if (kind == EVP_PKEY_EC && EVP_PKEY_get_bits(pkey.get()) == 256) return TokenAlgorithm::es256;
-  if (kind == EVP_PKEY_RSA && EVP_PKEY_get_bits(pkey.get()) >= 2048) return TokenAlgorithm::rs256;
-  throw std::runtime_error("expected a key of the curve P-256 (ES256), or an RSA key of at least 2048 bits (RS256)");
-}
 
 std::string_view name_of(TokenAlgorithm algorithm) {
   return kAlgorithms[static_cast<std::size_t>(algorithm)];
@@ -105,6 +81,25 @@ std::string_view name_of(TokenAlgorithm algorithm) {
 std::string secret_in(const std::string& file_contents) {
   const std::size_t end = file_contents.find_last_not_of("\r\n");
   return end == std::string::npos ? std::string() : file_contents.substr(0, end + 1);
+}
+
+std::string_view why_no_jws(std::string_view text) {
+  if (text.empty()) return "it is empty";
+  if (text == "undefined" || text == "null" || text == "None" || starts_with(text, "[object ")) {
+    return "the app has sent a missing value or an object as text";
+  }
+  if (starts_with(text, "Bearer ") || starts_with(text, "bearer ")) return "remove the word Bearer before it";
+  if (starts_with(text, "{")) return "it is JSON. Send only the member that has the token";
+  if (starts_with(text, "\"") || starts_with(text, "'") || starts_with(text, "b'"))
+    return "remove the quotes around it";
+  if (text.find("eyJ") == std::string_view::npos) return {};  // the base64 of {"
+  if (starts_with(text, "\xEF\xBB\xBF")) return "remove the byte order mark before it";
+  if (text.find_first_of(" \t\r\n") != std::string_view::npos) return "remove the spaces and line breaks from it";
+  if (!starts_with(text, "eyJ")) return "remove the text before eyJ";
+  const auto dots = std::count(text.begin(), text.end(), '.');
+  if (dots == 4) return "it is encrypted (JWE). Let the issuer only sign it";
+  if (text.find_first_of("+/=") != std::string_view::npos) return "its parts must be base64url without padding";
+  return dots < 2 ? "it is cut off" : "it is damaged or cut off";
 }
 
 std::optional<Jws> parse_jws(std::string_view text) {
@@ -119,14 +114,16 @@ std::optional<Jws> parse_jws(std::string_view text) {
   return Jws{std::move(*header), std::move(*payload), std::move(*signature), text.substr(0, second)};
 }
 
-SignatureKey::SignatureKey(TokenAlgorithm algorithm, const std::string& contents) : algorithm_(algorithm) {
-  if (algorithm == TokenAlgorithm::hs256) {
-    secret_ = secret_in(contents);
-  } else if (algorithm_of(contents) == algorithm) {
-    key_ = key_in(contents);
-  } else {
-    throw std::runtime_error("this is no key for " + std::string(name_of(algorithm)));
-  }
+SignatureKey::SignatureKey(std::string secret) : algorithm_(TokenAlgorithm::hs256), secret_(std::move(secret)) {}
+
+SignatureKey::SignatureKey(TokenAlgorithm algorithm, KeyPtr key) : algorithm_(algorithm), key_(std::move(key)) {}
+
+std::uint64_t SignatureKey::hash() const {
+  if (!key_) return std::hash<std::string>{}(secret_);
+  std::string der(static_cast<std::size_t>(std::max(i2d_PUBKEY(key_.get(), nullptr), 0)), '\0');
+  unsigned char* at = bytes_of(der);
+  if (!der.empty()) i2d_PUBKEY(key_.get(), &at);
+  return std::hash<std::string>{}(der);
 }
 
 bool SignatureKey::fits(const Jws& jws) const {

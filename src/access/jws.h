@@ -2,6 +2,7 @@
 // and payload is in token.cpp.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -21,9 +22,8 @@ struct Jws {
 /// Nothing unless it has three parts in base64url without padding.
 std::optional<Jws> parse_jws(std::string_view text);
 
-/// The algorithm that suits the contents of a key's file: of a secret, or of a public or private key in PEM. Throws
-/// std::runtime_error.
-TokenAlgorithm algorithm_of(const std::string& key);
+/// The likely mistake in a text that parse_jws() refuses, for developers. Empty: the text does not resemble a token.
+std::string_view why_no_jws(std::string_view text);
 
 /// `HS256`, and so on.
 std::string_view name_of(TokenAlgorithm algorithm);
@@ -34,16 +34,23 @@ std::string secret_in(const std::string& file_contents);
 /// Makes or checks signatures. It does not change, so that threads may share it.
 class SignatureKey {
  public:
-  /// `contents`: of a file with a secret for HS256, else with a public or private key in PEM. Throws std::runtime_error
-  /// when it is no key for the algorithm.
-  SignatureKey(TokenAlgorithm algorithm, const std::string& contents);
+  /// For HS256.
+  explicit SignatureKey(std::string secret);
+  /// `key`: a public or private key that suits the algorithm. token_keys.h finds such keys in files.
+  SignatureKey(TokenAlgorithm algorithm, KeyPtr key);
+
+  TokenAlgorithm algorithm() const {
+    return algorithm_;
+  }
+  /// The same for the same key, whatever the form of its file.
+  std::uint64_t hash() const;
 
   bool fits(const Jws& jws) const;
   /// The compact form. Throws std::runtime_error without a private key.
   std::string sign(std::string_view header, std::string_view payload) const;
 
  private:
-  const TokenAlgorithm algorithm_;
+  TokenAlgorithm algorithm_;
   std::string secret_;  ///< of HS256
   KeyPtr key_;          ///< of the other algorithms
 };

@@ -16,6 +16,7 @@
 #include <openssl/pem.h>
 
 #include "access/encoding.h"
+#include "access/key_file.h"
 #include "base/cluster_config.h"
 #include "base/descriptor.h"
 
@@ -36,20 +37,6 @@ std::string openssl_error() {
   ERR_clear_error();
   const char* const reason = code == 0 ? nullptr : ERR_reason_error_string(code);
   return reason == nullptr ? "unknown error" : reason;
-}
-
-KeyPtr private_key_in(const std::string& pem) {
-  ERR_clear_error();
-  const BioPtr bio(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
-  // Nobody is there to type a password.
-  const auto no_password = [](char*, int, int, void*) { return -1; };
-  return KeyPtr(PEM_read_bio_PrivateKey(bio.get(), nullptr, no_password, nullptr));
-}
-
-KeyPtr public_key_in(const std::string& pem) {
-  ERR_clear_error();
-  const BioPtr bio(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
-  return KeyPtr(PEM_read_bio_PUBKEY(bio.get(), nullptr, nullptr, nullptr));
 }
 
 std::string read_file(const std::string& path) {
@@ -85,10 +72,14 @@ NodeKey NodeKey::generate() {
 }
 
 NodeKey NodeKey::load(const std::string& path) {
-  const std::string text = read_secret(path);
-  KeyPtr key = private_key_in(text);
-  if (!key) throw file_error(path, "expected a private key in PEM, as inkmesh keygen writes it: " + openssl_error());
-  if (!public_text_of(key.get())) throw file_error(path, "expected an Ed25519 key, as inkmesh keygen writes it");
+  KeyFile file = parse_key_file(read_secret(path));
+  if (file.private_keys.empty()) {
+    throw file_error(path, "expected a private key as inkmesh keygen writes it, found " + file.description());
+  }
+  KeyPtr key = std::move(file.private_keys.front().key);
+  if (!public_text_of(key.get())) {
+    throw file_error(path, "expected an Ed25519 key as inkmesh keygen writes it, found " + describe(key.get()));
+  }
   return NodeKey(std::move(key));
 }
 

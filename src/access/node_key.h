@@ -15,7 +15,7 @@ class NodeKey {
  public:
   /// Throws std::runtime_error when the system has no random numbers.
   static NodeKey generate();
-  /// Reads a private key in PEM. Throws std::runtime_error with the file and the reason, also if others than the file's
+  /// Reads a private key. Throws std::runtime_error with the file and the reason, also if others than the file's
   /// owner and group may read it.
   static NodeKey load(const std::string& path);
 

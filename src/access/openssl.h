@@ -56,15 +56,12 @@ struct TlsResult {
 /// Runs `call()`, which is SSL_read, SSL_write or SSL_do_handshake on `connection`.
 template <typename Call>
 TlsResult tls_call(const SSL* connection, Call&& call) {
-  ERR_clear_error();
+  // Clearing visits all 16 places of the queue, also if it is empty.
+  if (ERR_peek_error() != 0) ERR_clear_error();
   const int result = call();
   if (result > 0) return {SSL_ERROR_NONE, static_cast<std::size_t>(result)};
   return {SSL_get_error(connection, result), 0};
 }
-
-/// The key in a text in PEM. Null: there is none, or it has a password. Then openssl_error() has the reason.
-KeyPtr private_key_in(const std::string& pem);
-KeyPtr public_key_in(const std::string& pem);
 
 /// Reads a small file. Throws std::runtime_error with its name and the reason.
 std::string read_file(const std::string& path);

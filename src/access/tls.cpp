@@ -8,6 +8,8 @@
 
 #include <openssl/err.h>
 
+#include "access/key_file.h"
+
 namespace inkmesh::access {
 namespace {
 
@@ -45,22 +47,41 @@ int choose_protocol(SSL*, const unsigned char** chosen, unsigned char* chosen_by
   return found == OPENSSL_NPN_NEGOTIATED ? SSL_TLSEXT_ERR_OK : SSL_TLSEXT_ERR_NOACK;
 }
 
+/// Throws std::runtime_error with the file and the reason.
+void use_chain(SSL_CTX* context, const KeyFile& chain, const std::string& path) {
+  if (chain.certificates.empty() || chain.has_damaged_certificate) {
+    throw std::runtime_error(path + ": expected a certificate and its chain, found " + chain.description());
+  }
+  for (const CertificatePtr& certificate : chain.certificates) {
+    const bool is_own = certificate == chain.certificates.front();
+    if ((is_own ? SSL_CTX_use_certificate(context, certificate.get())
+                : SSL_CTX_add1_chain_cert(context, certificate.get())) != 1) {
+      throw std::runtime_error(path + ": a certificate cannot be used: " + openssl_error());
+    }
+  }
+}
+
 /// Throws std::runtime_error with both files and the reason.
 void use_certificate(SSL_CTX* context, const TlsSettings& settings) {
-  static_cast<void>(read_file(settings.certificate));  // for its error
-  if (SSL_CTX_use_certificate_chain_file(context, settings.certificate.c_str()) != 1) {
-    throw std::runtime_error(settings.certificate +
-                             ": expected a certificate and its chain in PEM: " + openssl_error());
+  const KeyFile chain = parse_key_file(read_file(settings.certificate));
+  use_chain(context, chain, settings.certificate);
+  const KeyFile keys = parse_key_file(read_file(settings.key));
+  if (keys.private_keys.empty()) {
+    throw std::runtime_error(settings.key + ": expected the private key of " + settings.certificate + ", found " +
+                             keys.description());
   }
-  const KeyPtr key = private_key_in(read_file(settings.key));
-  if (!key) {
-    throw std::runtime_error(settings.key + ": expected the private key of " + settings.certificate +
-                             " in PEM, without a password: " + openssl_error());
-  }
+  const KeyPtr& key = keys.private_keys.front().key;
+  const auto has_key = [&key](const CertificatePtr& each) {
+    return X509_check_private_key(each.get(), key.get()) == 1;
+  };
   // OpenSSL has a place for each kind of key. It would keep this one beside a certificate of another kind, and use neither.
-  if (X509_check_private_key(SSL_CTX_get0_certificate(context), key.get()) != 1) {
+  if (!has_key(chain.certificates.front())) {
+    std::string reason = openssl_error();
+    if (std::any_of(chain.certificates.begin(), chain.certificates.end(), has_key)) {
+      reason = "it belongs to a later one. Put the server's own certificate first";
+    }
     throw std::runtime_error(settings.key + " is not the private key of the first certificate in " +
-                             settings.certificate + ": " + openssl_error());
+                             settings.certificate + ": " + reason);
   }
   if (SSL_CTX_use_PrivateKey(context, key.get()) != 1 || SSL_CTX_check_private_key(context) != 1) {
     throw std::runtime_error(settings.key + " cannot be used with " + settings.certificate + ": " + openssl_error());
@@ -81,6 +102,9 @@ LinkTls::LinkTls(const NodeKey& own, Allows allows) : allows_(std::move(allows))
   SSL_CTX_set1_groups_list(context, kGroups);
   SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_num_tickets(context, 0);
+  SSL_CTX_set_mode(context, SSL_MODE_ENABLE_PARTIAL_WRITE);
+  // Otherwise each record takes two reads of the socket.
+  SSL_CTX_set_read_ahead(context, 1);
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
   SSL_CTX_set_cert_verify_callback(context, &LinkTls::verify, this);
   const CertificatePtr certificate = certificate_of(own);
@@ -112,6 +136,8 @@ std::shared_ptr<SSL_CTX> client_context(const TlsSettings& settings) {
   // Idle connections keep no buffers.
   SSL_CTX_set_mode(context,
                    SSL_MODE_RELEASE_BUFFERS | SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
+  // The file has the whole chain. Otherwise each handshake with a lone certificate would search for its issuer.
+  SSL_CTX_set_mode(context, SSL_MODE_NO_AUTO_CHAIN);
   // Otherwise a read would go on as long as a client sends records without data.
   SSL_CTX_clear_mode(context, SSL_MODE_AUTO_RETRY);
   SSL_CTX_set1_groups_list(context, kGroups);

@@ -4,12 +4,12 @@
 #include <array>
 #include <cmath>
 #include <cstdlib>
-#include <functional>
 #include <optional>
 #include <set>
 #include <stdexcept>
 #include <utility>
 
+#include "access/token_keys.h"
 #include "base/json_writer.h"
 #include "base/utf8.h"
 #include "wire/json_scanner.h"
@@ -234,34 +234,30 @@ TokenChecker::TokenChecker(const AuthSettings& settings)
   for (const TokenKeySettings& key : settings.keys) {
     const bool is_secret = key.algorithm == TokenAlgorithm::hs256;
     const std::string contents = is_secret ? read_secret(key.file) : read_file(key.file);
-    const auto refuse = [&key](const std::string& reason) { return std::runtime_error(key.file + ": " + reason); };
-    TokenAlgorithm found{};
     try {
-      found = algorithm_of(contents);
+      for (TokenKey& found : checking_keys(key.algorithm, contents)) {
+        const std::uint64_t hash = found.signature.hash();
+        keys_.push_back({key.id, found.id.empty() ? key.id : found.id, std::move(found.signature), hash});
+      }
     } catch (const std::runtime_error& error) {
-      throw refuse(error.what());
+      throw std::runtime_error(key.file + ": " + error.what());
     }
-    if (found != key.algorithm) {
-      throw refuse("this key is for " + std::string(name_of(found)) + ", and not for " +
-                   std::string(name_of(key.algorithm)));
-    }
-    if (contents.find("PRIVATE KEY") != std::string::npos) {
-      throw refuse("expected a public key: nodes must not have the private one");
-    }
-    const std::string bytes = is_secret ? secret_in(contents) : contents;
-    keys_.push_back({key.id, key.algorithm, SignatureKey(key.algorithm, contents), std::hash<std::string>{}(bytes)});
   }
 }
 
 std::variant<TokenPtr, std::string> TokenChecker::check(const std::string& text, std::int64_t now_s) const {
   if (text.size() > kTokenBytesMax) return "the token is longer than " + std::to_string(kTokenBytesMax) + " bytes";
   const auto jws = parse_jws(text);
-  if (!jws) return "this is no JSON Web Token";
+  if (!jws) {
+    const std::string mistake(why_no_jws(text));
+    return "this is no JSON Web Token" + (mistake.empty() ? "" : ": " + mistake);
+  }
   const Header header(jws->header);
   if (!header.error().empty()) return header.error();
   // The algorithm follows from the key and not from the token. Otherwise a client could sign with a public key as secret.
   const auto suits = [&](const Key& key) {
-    return name_of(key.algorithm) == header.algorithm && (!header.key || key.id == *header.key);
+    return name_of(key.signature.algorithm()) == header.algorithm &&
+           (!header.key || key.id == *header.key || key.id_in_file == *header.key);
   };
   if (std::none_of(keys_.begin(), keys_.end(), suits)) {
     return "the node has no " + shortened(header.algorithm, kClientBytesMax) + " key" +
@@ -311,12 +307,20 @@ const char* TokenChecker::refusal(const Token& token, std::int64_t now_s) const 
   return has_key ? nullptr : "the key that signed the token is not in use any more";
 }
 
+std::string sign_token(const std::string& claims, const SignatureKey& key, const std::string& id) {
+  JsonWriter header;
+  header.begin_object().member("alg", name_of(key.algorithm())).member("typ", "JWT");
+  if (!id.empty()) header.member("kid", id);
+  return key.sign(header.end_object().take(), claims);
+}
+
 std::string sign_token(const std::string& claims, TokenAlgorithm algorithm, const std::string& key,
                        const std::string& id) {
-  JsonWriter header;
-  header.begin_object().member("alg", name_of(algorithm)).member("typ", "JWT");
-  if (!id.empty()) header.member("kid", id);
-  return SignatureKey(algorithm, key).sign(header.end_object().take(), claims);
+  if (algorithm == TokenAlgorithm::hs256) return sign_token(claims, SignatureKey(secret_in(key)), id);
+  const TokenKey found = signing_key(key);
+  if (found.signature.algorithm() != algorithm)
+    throw std::runtime_error("this is no key for " + std::string(name_of(algorithm)));
+  return sign_token(claims, found.signature, id);
 }
 
 std::variant<Access, std::string> access_with(const TokenChecker* tokens, const std::optional<std::string>& token,

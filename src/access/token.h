@@ -83,8 +83,8 @@ class TokenChecker {
 
  private:
   struct Key {
-    std::string id;
-    TokenAlgorithm algorithm;
+    std::string id;          ///< in the cluster file
+    std::string id_in_file;  ///< the kid in a JWKS or the like; else equal to `id`
     SignatureKey signature;
     std::uint64_t hash;
   };
@@ -95,8 +95,9 @@ class TokenChecker {
   const std::vector<RevokedTokens> revoked_;
 };
 
-/// Signs `claims`, a JSON object. `key`: the contents of a file with a secret, or with a private key in PEM. `id`: the
-/// `kid`; empty: none. Throws std::runtime_error.
+/// Signs `claims`, a JSON object. `id`: the `kid`; empty: none. Throws std::runtime_error.
+std::string sign_token(const std::string& claims, const SignatureKey& key, const std::string& id);
+/// The same with the contents of a file that has a secret or a private key.
 std::string sign_token(const std::string& claims, TokenAlgorithm algorithm, const std::string& key,
                        const std::string& id);
 

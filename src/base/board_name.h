@@ -1,6 +1,7 @@
 // The channels of the web pages' boards. web/common/address.js has the same rule.
 #pragma once
 
+#include <strings.h>
 #include <uninorm.h>
 #include <unistr.h>
 
@@ -76,7 +77,10 @@ inline std::string base64_url(std::string_view bytes) {
 /// The name in the address of a page, such as `https://draw.example.org/?board=class+7b#token=…`; empty if it has none.
 /// Nothing: the text is no address.
 inline std::optional<std::string> name_in_address(std::string_view text) {
-  const bool is_url = text.substr(0, 7) == "http://" || text.substr(0, 8) == "https://";
+  const auto begins = [text](std::string_view scheme) {
+    return text.size() >= scheme.size() && ::strncasecmp(text.data(), scheme.data(), scheme.size()) == 0;
+  };
+  const bool is_url = begins("http://") || begins("https://");
   text = text.substr(0, text.find('#'));
   const std::size_t mark = text.find('?');
   std::string_view query = mark == std::string_view::npos ? std::string_view() : text.substr(mark + 1);

@@ -8,9 +8,13 @@
 
 namespace inkmesh {
 
+/// Rounded down. `time` is not negative.
+inline std::uint64_t in_us(std::chrono::nanoseconds time) {
+  return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(time).count());
+}
+
 inline std::uint64_t monotonic_us() {
-  using namespace std::chrono;
-  return static_cast<std::uint64_t>(duration_cast<microseconds>(steady_clock::now().time_since_epoch()).count());
+  return in_us(std::chrono::steady_clock::now().time_since_epoch());
 }
 
 inline MonotonicMs monotonic_ms() {
@@ -19,9 +23,7 @@ inline MonotonicMs monotonic_ms() {
 
 /// Microseconds since 1970.
 inline TimeUs wall_us() {
-  return static_cast<TimeUs>(
-      std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::system_clock::now().time_since_epoch())
-          .count());
+  return in_us(std::chrono::system_clock::now().time_since_epoch());
 }
 
 /// Seconds since 1970.

@@ -10,6 +10,7 @@
 
 #include "inkmesh/config.h"
 #include "inkmesh/node_list.h"
+#include "inkmesh/stroke.h"
 
 namespace inkmesh {
 
@@ -46,6 +47,14 @@ inline NodeList node_list(const ClusterConfig& config) {
     list.places[node.id] = {machine_of(node), node.zone};
   }
   return list;
+}
+
+/// For CoreSettings::addresses.
+inline std::uint64_t addresses_hash(const ClusterConfig& config) {
+  std::uint64_t hash = 0;
+  for (const NodeSettings& node : config.nodes)
+    hash += channel_hash(node.id + ' ' + format_address(node.mesh.advertise));
+  return hash;
 }
 
 inline void copy_node_list(const ClusterConfig& from, ClusterConfig& to) {

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <type_traits>
 #include <utility>
+#include <vector>
 
 #include "base/utf8.h"
 
@@ -89,6 +90,12 @@ class JsonWriter {
   template <typename Integer, typename = std::enable_if_t<std::is_integral_v<Integer>>>
   JsonWriter& value(Integer number) {
     return raw(std::to_string(number));
+  }
+  JsonWriter& value(const std::vector<std::string>& texts) {
+    begin_array();
+    for (const std::string& text : texts)
+      value(text);
+    return end_array();
   }
   /// Text that is JSON already.
   JsonWriter& raw(std::string_view json) {

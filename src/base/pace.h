@@ -8,6 +8,7 @@
 #include <cinttypes>
 #include <cstdint>
 #include <cstdio>
+#include <utility>
 
 #include "base/descriptor.h"
 
@@ -22,23 +23,24 @@ namespace inkmesh {
 /// Used by one thread. `now_us` is the time of a monotonic clock.
 class Pace {
  public:
-  /// `saved_us_max`: the most idle time that is saved.
-  explicit Pace(std::uint64_t saved_us_max) : saved_us_max_(saved_us_max) {}
+  /// `saved_us_max`: the most idle time that is saved. `idle_per_saved`: so much idle time saves one unit. With 1, all work up to one
+  /// batch for each pause begins at once. With more, work is batched at lower rates already.
+  explicit Pace(std::uint64_t saved_us_max, std::uint64_t idle_per_saved = 1)
+      : saved_us_max_(saved_us_max), idle_per_saved_(idle_per_saved) {}
 
   /// How long the next batch must wait, in us.
   std::uint64_t wait_us(std::uint64_t now_us) const {
-    const std::uint64_t saved = saved_us_ + (now_us - began_us_);
-    return saved >= pause_us_ ? 0 : pause_us_ - saved;
+    return pause_us_ - std::min(pause_us_, now_us - began_us_);
   }
 
   /// A batch begins now. The next one must wait for `pause_us`, less the saved idle time.
   void begin(std::uint64_t now_us, std::uint64_t pause_us) {
-    saved_us_ += now_us - began_us_;
-    began_us_ = now_us;
-    use_saved_time();
-    saved_us_ = std::min(saved_us_, saved_us_max_);
-    pause_us_ = pause_us;
-    use_saved_time();
+    const std::uint64_t passed_us = now_us - std::exchange(began_us_, now_us);
+    const std::uint64_t idle_us = passed_us - std::min(passed_us, pause_us_);
+    saved_us_ = std::min(saved_us_ + idle_us / idle_per_saved_, saved_us_max_);
+    const std::uint64_t used_us = std::min(saved_us_, pause_us);
+    saved_us_ -= used_us;
+    pause_us_ = pause_us - used_us;
   }
 
   /// A pause in us: `shortest_us` while the thread waits for a processor for less than kFreeUs each time, `longest_us` from
@@ -59,12 +61,6 @@ class Pace {
   static constexpr std::uint64_t kFreeUs = 300;
   static constexpr std::uint64_t kBusyUs = 1'000;
 
-  void use_saved_time() {
-    const std::uint64_t used = std::min(saved_us_, pause_us_);
-    saved_us_ -= used;
-    pause_us_ -= used;
-  }
-
   void measure(std::uint64_t now_us) {
     measured_at_us_ = now_us;
     // The kernel's numbers of this thread since its start: ns on a processor, ns ready without one, and how often it got one.
@@ -81,6 +77,7 @@ class Pace {
   }
 
   const std::uint64_t saved_us_max_;
+  const std::uint64_t idle_per_saved_;
   std::uint64_t saved_us_ = 0;
   std::uint64_t pause_us_ = 0;  ///< what is left of the pause
   std::uint64_t began_us_ = 0;  ///< when the last batch began

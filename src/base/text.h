@@ -21,6 +21,14 @@ inline std::string joined(const std::vector<std::string>& words) {
   return text;
 }
 
+inline bool starts_with(std::string_view text, std::string_view start) {
+  return text.substr(0, start.size()) == start;
+}
+
+inline bool ends_with(std::string_view text, std::string_view end) {
+  return text.size() >= end.size() && text.substr(text.size() - end.size()) == end;
+}
+
 /// Without spaces and tabs at both ends.
 inline std::string_view trim(std::string_view text) {
   const std::size_t from = text.find_first_not_of(" \t");

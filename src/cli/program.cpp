@@ -4,6 +4,7 @@
 #include <sys/prctl.h>
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <csignal>
 #include <cstdio>
 #include <exception>
@@ -16,6 +17,7 @@
 
 #include "base/journal.h"
 #include "base/text.h"
+#include "cli/admin/no_listener.h"
 #include "cli/common/channel_name.h"
 #include "cli/common/commands.h"
 #include "cli/common/terminal.h"
@@ -44,12 +46,13 @@ Run it on servers:
 )";
 
 constexpr const char* kFooter =
-    "'inkmesh COMMAND --help' explains a command and its options.\n"
+    "'inkmesh help COMMAND' and 'inkmesh COMMAND --help' explain a command and its options.\n"
     "A CHANNEL is the name of a channel (drawing_demo), the name of a board with other characters ('class 7b'), or "
     "the\n"
     "address of a board's page. yjs/ROOM is the Yjs document of a room (docs/yjs.md).\n"
     "Exit codes: 0 success, 1 failure, 2 a mistake in the command line or in the cluster file,\n"
     "3 nobody has ever drawn on this channel, so probably its name is wrong ('inkmesh delete' ends with 1),\n"
+    "4 and 5 'inkmesh status --check' has found problems, or cannot tell,\n"
     "70 a node stopped at once, because going on could have lost or duplicated strokes.";
 
 constexpr const char* kNodeHelp = R"(Run one node of a cluster
@@ -84,7 +87,8 @@ If the file is correct, the command explains its settings and ends with exit cod
 
 It also reads the certificate and the keys that the file names, if they are on this machine: a certificate that does not
 fit its key is a mistake, and one that expires soon is a warning. With --node it checks what this node needs to start: run
-it on the node's server, as the node's user.
+it on the node's server, as the node's user. Host names are looked up: a name that resolves to a loopback address, as a
+server's own name does on Debian, keeps the other nodes out.
 
   sudo -u inkmesh inkmesh check /etc/inkmesh/cluster.yaml --node ws1
 )";
@@ -118,6 +122,15 @@ Before the = stands a channel, the beginning of its name with *, the name of a b
 its page. The board plan is the channel drawing_plan.
 )";
 
+constexpr const char* kGiveUpHelp = R"(Go on without removed nodes whose disks are lost
+
+A change of the node list waits for removed nodes that are down if they may have the only copies of strokes. This command
+says what may be missing without them, asks, and lets the change go on. First remove their lines from the cluster file,
+and reload the other nodes. In a cluster with tokens this needs the right admin.
+
+  inkmesh give-up http://127.0.0.1:8081 ws4 ws5
+)";
+
 constexpr const char* kVerifyHelp = R"(Check the strokes on a node's disk
 
 The node compares what its disk returns with the checksums of all strokes and images, and repairs damaged ones with the
@@ -133,9 +146,18 @@ The exit code is 0 if everything is undamaged or repaired, and 1 if strokes are 
 constexpr const char* kStatusHelp = R"(Show the nodes of a cluster and their problems
 
   inkmesh status http://127.0.0.1:8081
-  inkmesh status http://127.0.0.1:8081 --json | jq .problems
+  inkmesh status http://127.0.0.1:8081 --wait 300 && echo finished
+  inkmesh status http://127.0.0.1:8081 --check --json | jq .problems
 
-The first table has a row per node:
+The command asks all nodes, also through a load balancer. It prints the verdict, then each problem with what it means for
+users and what to do, then a row per node. Notes, such as auth: none, are no problems.
+
+The exit code is 0 if the node at URL gives its status, whatever that says. With --check or --wait it is the verdict:
+  0   every node has answered, and nothing is wrong or unfinished
+  4   there are problems
+  5   cannot tell: no problem is known, but nobody answers, the token is missing, or a node gave no status
+
+With --details, the first table has these columns, among others:
   STATE           "ready" if the node takes clients
   OPEN            channels that the node's clients have open
   CHANNELS        channels in the node's store
@@ -145,7 +167,7 @@ The second table shows the other nodes as the asked node sees them:
   FOR INTEREST    strokes sent to the peer because its clients have the channel open
   FOR HOMES       strokes sent to the peer because it stores the channel
   FOR STAND-INS   strokes sent to the peer because it stores the channel while a home is down or slow
-Then the command explains each problem: what happened, what it means for users, and what to do.
+The third table shows what is left of deleted channels.
 )";
 
 constexpr const char* kTailHelp = R"(Print the strokes of a channel as lines of JSON
@@ -293,6 +315,8 @@ void describe_node(CLI::App& command, NodeArguments& arguments) {
   command.add_flag("--log-json", options.log_json, "Log as JSON instead of text");
   command.add_flag("--restored", options.restored,
                    "The store comes from a backup: collect newer strokes from the other nodes");
+  command.add_flag("--forget-cluster", options.forget_cluster,
+                   "Bring the store, with its strokes and deletions, into the cluster of the file. For one start only");
   add(command, "--threads", options.threads, "Threads for clients; 0: one for every two cores", "N")
       ->check(CLI::Range(0U, 64U))
       ->capture_default_str();
@@ -372,9 +396,14 @@ void describe_token(CLI::App& command, TokenArguments& arguments) {
 }
 
 void describe_status(CLI::App& command, StatusArguments& arguments) {
-  add(command, "URL", arguments.url, "Address of a node", "")->required();
+  add(command, "URL", arguments.url, "Address of a node or of a load balancer", "")->required();
   add_token(command, arguments.token);
-  command.add_flag("--json", arguments.json, "Print the node's own status as JSON");
+  command.add_flag("--details", arguments.details, "Print more columns, the peers of the asked node, and deletions");
+  command.add_flag("--check", arguments.check, "End with 0 only if all nodes answer and have no problem");
+  add(command, "--wait", arguments.wait_s, "As --check, but wait up to this time until that is so", "SECONDS")
+      ->check(CLI::Range(0U, 30U * 86'400U));
+  command.add_flag("--json", arguments.json,
+                   "Print the node's own status as JSON; with --check or --wait, the verdict and all nodes");
   command.add_flag("--one", arguments.one, "Do not ask the other nodes");
 }
 
@@ -383,6 +412,13 @@ void describe_verify(CLI::App& command, VerifyArguments& arguments) {
   add_token(command, arguments.token);
   command.add_flag("--no-wait", arguments.no_wait, "Start the check, and do not wait for its end");
   command.add_flag("-q,--quiet", arguments.quiet, "Print only damage and failures");
+}
+
+void describe_give_up(CLI::App& command, GiveUpArguments& arguments) {
+  add(command, "URL", arguments.url, "Address of a node that stays, or of a load balancer", "")->required();
+  add(command, "NODE", arguments.nodes, "Ids of all removed nodes that are down", "")->required();
+  add_token(command, arguments.token);
+  command.add_flag("-y,--yes", arguments.yes, "Do not ask");
 }
 
 void describe_tail(CLI::App& command, TailArguments& arguments) {
@@ -443,6 +479,26 @@ std::string command_mistake(const CLI::App& program, const std::string& word) {
   return "inkmesh: " + mistake + "; the commands are " + joined(known) + ". 'inkmesh --help' explains them.";
 }
 
+/// The words behind the program's name. `help COMMAND` stands for `COMMAND --help`.
+std::vector<std::string> words_of(int argc, char** argv) {
+  std::vector<std::string> words(argv + std::min(argc, 1), argv + argc);
+  if (words.empty() || words[0] != "help") return words;
+  if (words.size() == 1 || words[1] == "help") return {"--help"};
+  return {words[1], "--help"};
+}
+
+/// The first example in the help of the command that the command line names, as a line. Empty: there is none.
+std::string example_of(const CLI::App& program) {
+  for (const CLI::App* command : program.get_subcommands()) {
+    std::istringstream help(command->get_description());
+    for (std::string line; std::getline(help, line);) {
+      if (line.rfind("  ", 0) == 0 && line.find("inkmesh " + command->get_name()) != std::string::npos)
+        return "Example: " + std::string(trim(line)) + "\n";
+    }
+  }
+  return {};
+}
+
 /// Adds a command. When it is on the command line, `chosen` becomes the call that runs it.
 template <typename Arguments>
 void add_command(CLI::App& program, std::function<int()>& chosen, const char* name, const char* help,
@@ -465,7 +521,7 @@ int run_safely(const std::function<int()>& command) {
     std::cerr << journal_prefix(Severity::error) << error.what() << '\n';
     return kUsage;
   } catch (const std::exception& error) {
-    std::cerr << journal_prefix(Severity::error) << "inkmesh: " << error.what() << '\n';
+    std::cerr << journal_prefix(Severity::error) << "inkmesh: " << with_listener_advice(error.what()) << '\n';
     return kFailed;
   }
 }
@@ -494,6 +550,7 @@ int run_program(int argc, char** argv) {
   add_command(program, chosen, "token", kTokenHelp, describe_token, run_token);
   add_command(program, chosen, "status", kStatusHelp, describe_status, run_status);
   add_command(program, chosen, "verify", kVerifyHelp, describe_verify, run_verify);
+  add_command(program, chosen, "give-up", kGiveUpHelp, describe_give_up, run_give_up);
   add_command(program, chosen, "tail", kTailHelp, describe_tail, run_tail);
   add_command(program, chosen, "draw", kDrawHelp, describe_draw, run_draw);
   add_command(program, chosen, "export", kExportHelp, describe_export, run_export);
@@ -505,12 +562,21 @@ int run_program(int argc, char** argv) {
 
   // `inkmesh dev` starts nodes through /proc/self/exe; without a name, ps would show them as "exe".
   ::prctl(PR_SET_NAME, "inkmesh");
+  const std::vector<std::string> words = words_of(argc, argv);
   try {
-    program.parse(argc, argv);
+    program.parse(std::vector<std::string>(words.rbegin(), words.rend()));  // CLI11 takes them from the end
   } catch (const CLI::ParseError& error) {
-    const std::string mistake = error.get_exit_code() == 0 ? "" : command_mistake(program, argc > 1 ? argv[1] : "");
-    if (mistake.empty()) return program.exit(error) == 0 ? kOk : kUsage;
-    std::cerr << mistake << '\n';
+    const std::string first = words.empty() ? "" : words[0];
+    const bool is_answer = error.get_exit_code() == 0;
+    // Help for an unknown command is a mistake, too.
+    const std::string mistake = is_answer && first.rfind('-', 0) == 0 ? "" : command_mistake(program, first);
+    if (mistake.empty() && is_answer) return program.exit(error);
+    if (mistake.empty()) {
+      std::cerr << error.what() << '\n'
+                << example_of(program) << "'inkmesh help " << first << "' explains the command.\n";
+    } else {
+      std::cerr << mistake << '\n';
+    }
     return kUsage;
   }
   return run_safely(chosen);

@@ -32,6 +32,8 @@ TokenKeySettings read_token_key(const Entry& entry, Mistakes& mistakes) {
   }
   const bool secret = key.algorithm == TokenAlgorithm::hs256;
   key.file = read_text(section, secret ? "secret_file" : "public_key_file", "a file", true, mistakes);
+  section.refuse_misplaced(secret ? "public_key_file" : "secret_file",
+                           secret ? "a public key needs algorithm: RS256 or ES256" : "a secret needs algorithm: HS256");
   section.finish();
   return key;
 }
@@ -83,6 +85,8 @@ void read_auth(const Entry& entry, ClusterConfig& config, Mistakes& mistakes) {
     config.open_to_all = true;
     return;
   }
+  // None and false are what templates write for a missing value. They must not open the cluster.
+  if (!entry.value.IsMap()) return refuse(entry, "a map of keys and values, or none in lower case", mistakes);
   AuthSettings auth;
   Section section(entry, mistakes);
   if (section.find("audience") != nullptr) {
@@ -112,11 +116,12 @@ void read_access(Section& file, ClusterConfig& config, Mistakes& mistakes) {
     section.finish();
   }
   if (const Entry* entry = file.find("auth")) read_auth(*entry, config, mistakes);
-  if (const Entry* entry = file.find("insecure")) {
-    config.insecure = read_word(*entry, {"true", "false"}, mistakes) == "true";
-  }
+  if (const Entry* entry = file.find("insecure")) config.insecure = read_boolean(*entry, mistakes);
   if (const Entry* entry = file.find("log_level")) {
-    config.log_level = read_word(*entry, {"trace", "debug", "info", "warning", "error", "off"}, mistakes);
+    // Tools that follow YAML 1.1 rewrite off as false.
+    config.log_level = is_word(*entry, "false")
+                           ? "off"
+                           : read_word(*entry, {"trace", "debug", "info", "warning", "error", "off"}, mistakes);
   }
   if (const Entry* entry = file.find("log_format")) {
     config.log_json = read_word(*entry, {"text", "json"}, mistakes) == "json";

@@ -50,7 +50,7 @@ DocumentRule read_document_rule(const Entry& entry, Mistakes& mistakes) {
   }
   for (const DocumentOption& option : kDocumentOptions) {
     const Entry* value = section.find(option.key);
-    rule.*option.value = value != nullptr && read_word(*value, {"true", "false"}, mistakes) == "true";
+    rule.*option.value = value != nullptr && read_boolean(*value, mistakes);
   }
   section.refuse_misplaced("idle_days", "it belongs in keep, as in keep: [{channels: \"yjs:notes*\", idle_days: 90}]");
   section.finish();

@@ -1,6 +1,7 @@
 // Shared by the readers of cluster.yaml: values with their place in the file, and maps whose keys are all accounted for.
 #pragma once
 
+#include <strings.h>
 #include <yaml-cpp/node/convert.h>
 #include <yaml-cpp/node/detail/impl.h>
 #include <yaml-cpp/node/impl.h>
@@ -10,6 +11,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <type_traits>
 #include <utility>
@@ -25,7 +27,7 @@ using Mistakes = std::vector<ConfigMistake>;
 
 enum class Unit { count, bytes };
 
-/// Sizes are multiples of the memory map's pages.
+/// Sizes are multiples of this. The machine's pages may be larger.
 constexpr std::uint64_t kPageBytes = 4096;
 
 /// Text for which parse_pattern() has a result.
@@ -63,8 +65,12 @@ inline std::string shown(const YAML::Node& value) {
   return '"' + text + (value.Scalar().size() > kShownBytesMax ? "…\"" : "\"");
 }
 
-inline void refuse(const Entry& entry, const std::string& expected, Mistakes& mistakes) {
-  mistakes.push_back({entry.line, entry.key, "expected " + expected + ", found " + shown(entry.value)});
+/// `advice`: a sentence without its period; empty: none.
+inline void refuse(const Entry& entry, const std::string& expected, Mistakes& mistakes,
+                   const std::string& advice = {}) {
+  mistakes.push_back(
+      {entry.line, entry.key,
+       "expected " + expected + ", found " + shown(entry.value) + (advice.empty() ? "" : ". " + advice)});
 }
 
 /// Reads one map. finish() reports the keys that were not asked for.
@@ -150,7 +156,9 @@ class Section {
       if (std::find(known_.begin(), known_.end(), key) != known_.end()) continue;
       const std::string near = nearest(key, known_);
       std::string advice = "did you mean \"" + near + "\"?";
-      if (near.empty()) {
+      if (key == "<<") {
+        advice = "merge keys are not supported: write out the keys, or let an alias stand for a whole value";
+      } else if (near.empty()) {
         advice = "expected one of ";
         for (const std::string& known : known_)
           advice += (&known == known_.data() ? "" : ", ") + known;
@@ -171,10 +179,31 @@ class Section {
   std::vector<std::string> known_;
 };
 
-/// One of `words`, also after a mistake.
+/// True if the value is this word, in any case of its letters.
+inline bool is_word(const Entry& entry, const std::string& word) {
+  const std::string& text = entry.value.Scalar();
+  return text.size() == word.size() && strcasecmp(text.c_str(), word.c_str()) == 0;
+}
+
+/// The booleans of YAML 1.1 and 1.2. Nothing for other values.
+inline std::optional<bool> boolean_of(const Entry& entry) {
+  if (is_word(entry, "true") || is_word(entry, "yes") || is_word(entry, "on")) return true;
+  if (is_word(entry, "false") || is_word(entry, "no") || is_word(entry, "off")) return false;
+  return std::nullopt;
+}
+
+/// False after a mistake.
+inline bool read_boolean(const Entry& entry, Mistakes& mistakes) {
+  const std::optional<bool> value = boolean_of(entry);
+  if (!value) refuse(entry, "true or false", mistakes);
+  return value.value_or(false);
+}
+
+/// One of `words`, also after a mistake. The file may have it in any case.
 inline std::string read_word(const Entry& entry, const std::vector<std::string>& words, Mistakes& mistakes) {
-  const std::string text = entry.value.IsScalar() ? entry.value.Scalar() : std::string();
-  if (std::find(words.begin(), words.end(), text) != words.end()) return text;
+  const auto found =
+      std::find_if(words.begin(), words.end(), [&entry](const std::string& word) { return is_word(entry, word); });
+  if (found != words.end()) return *found;
   std::string expected;
   for (const std::string& word : words)
     expected += (&word == &words.front() ? "" : &word == &words.back() ? " or " : ", ") + word;

@@ -118,7 +118,7 @@ std::string format_time(std::int64_t seconds) {
 }
 
 std::optional<std::string> parse_origin(std::string_view text) {
-  if (text == "null") return std::string(text);
+  if (text == "null" || text == "file://") return std::string(text);
   const std::size_t scheme = text.find("://");
   if (scheme == std::string_view::npos || scheme == 0 || text[0] < 'a' || text[0] > 'z') return std::nullopt;
   constexpr std::string_view letters = "abcdefghijklmnopqrstuvwxyz0123456789.-";

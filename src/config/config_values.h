@@ -30,7 +30,7 @@ std::optional<std::int64_t> parse_time(std::string_view text);
 /// The text for parse_time(), in UTC.
 std::string format_time(std::int64_t seconds);
 
-/// Parses an origin as browsers send it: "https://app.example.org", "capacitor://localhost" or "null". The result lacks the
+/// Parses an origin as browsers send it: "https://app.example.org", "capacitor://localhost", "file://" or "null". The result lacks the
 /// port of https and http, as in browsers.
 std::optional<std::string> parse_origin(std::string_view text);
 

@@ -1,15 +1,10 @@
 #include "config/config_yaml.h"
 
-#include <yaml-cpp/emitterstyle.h>
-#include <yaml-cpp/eventhandler.h>
-#include <yaml-cpp/exceptions.h>
 #include <yaml-cpp/node/convert.h>
 #include <yaml-cpp/node/detail/impl.h>
 #include <yaml-cpp/node/impl.h>
 #include <yaml-cpp/node/iterator.h>
 #include <yaml-cpp/node/node.h>
-#include <yaml-cpp/node/parse.h>
-#include <yaml-cpp/parser.h>
 #include <set>
 
 #include <algorithm>
@@ -19,7 +14,6 @@
 #include <fstream>
 #include <map>
 #include <optional>
-#include <sstream>
 #include <utility>
 #include <variant>
 
@@ -28,7 +22,9 @@
 #include "base/json_writer.h"
 #include "config/config_access.h"
 #include "config/config_documents.h"
+#include "config/config_paths.h"
 #include "config/config_section.h"
+#include "config/config_text.h"
 #include "config/config_values.h"
 
 namespace inkmesh::config {
@@ -96,9 +92,22 @@ void refuse_taken(const Place& place, const std::string& what, const Place& owne
       {place.line, place.key, what + " is taken by " + owner.key + " in line " + std::to_string(owner.line)});
 }
 
+/// The remedy for forms of addresses that other servers take; empty: none.
+std::string address_advice(const std::string& text) {
+  const auto has = [&text](const char* part) { return text.find(part) != std::string::npos; };
+  if (has("$")) return "Variables are not expanded";
+  if (has("://")) return "Remove the scheme. Only the advertise of client may be a URL, with http:// or https://";
+  if (has("%")) return "An IPv6 address must not need a zone: use one that is not link-local";
+  if (has(".:")) return "Remove the dot at the end of the name";
+  if (text.rfind("*:", 0) == 0 || (text.rfind(':') == 0 && text.size() > 1)) {
+    return "To listen on all addresses, write {listen: \"0.0.0.0:PORT\", advertise: \"HOST:PORT\"}";
+  }
+  return {};
+}
+
 std::optional<Address> read_address(const Entry& entry, Mistakes& mistakes) {
   auto address = entry.value.IsScalar() ? parse_address(entry.value.Scalar()) : std::nullopt;
-  if (!address) refuse(entry, "host:port", mistakes);
+  if (!address) refuse(entry, "host:port", mistakes, address_advice(entry.value.Scalar()));
   return address;
 }
 
@@ -329,7 +338,8 @@ void read_path(Section& section, ClusterConfig& config, Mistakes& mistakes) {
   const std::string& path = entry->value.Scalar();
   const std::string rest = path_of(path, {});
   if (path.empty() || rest.find_first_of(std::string_view("{}\0", 3)) != std::string::npos) {
-    refuse(*entry, "a folder, with {node} where the node's id goes", mistakes);
+    refuse(*entry, "a folder, with {node} where the node's id goes", mistakes,
+           path.find('$') == std::string::npos ? "" : "Variables are not expanded");
     return;
   }
   config.storage.path = path;
@@ -408,6 +418,16 @@ bool is_written_null(const YAML::Node& item, std::string_view file) {
          file.substr(static_cast<std::size_t>(at), null.size()) == null;
 }
 
+/// Empty: the expected form says enough.
+std::string origin_advice(const std::string& text) {
+  if (text == "*") return "To allow all pages, remove the key origins";
+  if (text.find('*') != std::string::npos) return "There are no wildcards: list each origin";
+  if (text.rfind("file:", 0) == 0) return "For pages from files, list \"file://\" and \"null\"";
+  const bool is_ascii =
+      std::all_of(text.begin(), text.end(), [](char c) { return static_cast<unsigned char>(c) < 0x80; });
+  return is_ascii ? "" : "Browsers send international names as Punycode (xn--): location.origin shows it";
+}
+
 std::vector<std::string> read_origins(const Entry& list, std::string_view file, Mistakes& mistakes) {
   std::vector<std::string> origins;
   for (const Entry& entry : items_of(list, "a list of origins", mistakes)) {
@@ -416,7 +436,7 @@ std::vector<std::string> read_origins(const Entry& list, std::string_view file, 
     const auto origin = parse_origin(text);
     if (!origin) {
       refuse(entry, "an origin such as https://app.example.org, in lower case and without a path, or \"null\"",
-             mistakes);
+             mistakes, origin_advice(text));
     }
     origins.push_back(origin.value_or(std::string()));
   }
@@ -466,52 +486,6 @@ ClusterConfig read_cluster(const YAML::Node& root, std::string_view text, Mistak
   std::sort(config.nodes.begin(), config.nodes.end(),
             [](const NodeSettings& a, const NodeSettings& b) { return a.id < b.id; });
   return config;
-}
-
-/// Notes where the last document begins, and ignores what is in it.
-class DocumentStart : public YAML::EventHandler {
- public:
-  unsigned line = 0;
-
-  void OnDocumentStart(const YAML::Mark& mark) override {
-    line = line_of(mark);
-  }
-  void OnDocumentEnd() override {}
-  void OnNull(const YAML::Mark&, YAML::anchor_t) override {}
-  void OnAlias(const YAML::Mark&, YAML::anchor_t) override {}
-  void OnScalar(const YAML::Mark&, const std::string&, YAML::anchor_t, const std::string&) override {}
-  void OnSequenceStart(const YAML::Mark&, const std::string&, YAML::anchor_t, YAML::EmitterStyle::value) override {}
-  void OnSequenceEnd() override {}
-  void OnMapStart(const YAML::Mark&, const std::string&, YAML::anchor_t, YAML::EmitterStyle::value) override {}
-  void OnMapEnd() override {}
-};
-
-/// The line of the second document; nothing when there is one document at most. YAML::LoadAll() would not do: after a
-/// stray comma it finds new documents without end.
-std::optional<unsigned> second_document(const std::string& text) {
-  std::istringstream stream(text);
-  YAML::Parser parser(stream);
-  DocumentStart start;
-  if (!parser.HandleNextDocument(start) || !parser.HandleNextDocument(start)) return std::nullopt;
-  return start.line;
-}
-
-/// The file's only document; nothing if there is a mistake in the text itself.
-std::optional<YAML::Node> parse_yaml(std::string_view text, Mistakes& mistakes) {
-  const auto refuse = [&mistakes](unsigned line, const std::string& what) {
-    mistakes.push_back({line, "", what});
-    return std::nullopt;
-  };
-  if (text.size() > kFileBytesMax) return refuse(1, "longer than 1 MiB: this is no cluster file");
-  try {
-    const std::string copy(text);
-    YAML::Node document = YAML::Load(copy);
-    if (document.IsNull()) return refuse(1, "empty; expected the key nodes");
-    if (const auto line = second_document(copy)) return refuse(*line, "expected one document, found another");
-    return document;
-  } catch (const YAML::Exception& error) {
-    return refuse(line_of(error.mark), "not YAML: " + error.msg);
-  }
 }
 
 std::string joined(const std::string& file, const Mistakes& mistakes) {
@@ -571,11 +545,15 @@ ConfigError::ConfigError(const std::string& file, std::vector<ConfigMistake> mis
     : std::runtime_error(joined(file, mistakes)), mistakes_(std::move(mistakes)) {}
 
 ClusterConfig parse_cluster(std::string_view text, const std::string& file) {
+  if (text.size() > kFileBytesMax) throw ConfigError(file, {{1, "", "longer than 1 MiB: this is no cluster file"}});
+  const std::string normalized = normalized_text(text);
   Mistakes mistakes;
   ClusterConfig config;
-  if (const auto root = parse_yaml(text, mistakes)) config = read_cluster(*root, text, mistakes);
-  if (!mistakes.empty()) throw ConfigError(file, sorted(std::move(mistakes)));
-  return config;
+  if (const auto root = parse_yaml(normalized, mistakes)) config = read_cluster(*root, normalized, mistakes);
+  if (mistakes.empty()) return config;
+  mistakes = sorted(std::move(mistakes));
+  name_lookalikes(normalized, mistakes);
+  throw ConfigError(file, std::move(mistakes));
 }
 
 ClusterConfig load_cluster(const std::string& path) {
@@ -589,7 +567,9 @@ ClusterConfig load_cluster(const std::string& path) {
   if (in.bad() || (in.gcount() == 0 && !in.eof())) throw refuse("cannot be read: " + std::string(std::strerror(errno)));
   text.resize(static_cast<std::size_t>(in.gcount()));
   ClusterConfig config = parse_cluster(text, path);
-  if (Mistakes mistakes = unprotected(config); !mistakes.empty()) throw ConfigError(path, std::move(mistakes));
+  Mistakes mistakes = unprotected(config);
+  check_paths(config, mistakes);
+  if (!mistakes.empty()) throw ConfigError(path, std::move(mistakes));
   return config;
 }
 

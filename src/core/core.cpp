@@ -37,17 +37,19 @@ bool is_shown_own(const ChannelLogs::Appended& appended) {
 
 Core::Parts::Parts(const CoreSettings& given)
     : settings(given),
-      turn(given.timer_scale),
+      turn(given.timer_scale, given.hash_seed),
       cluster(first_list(given), given.self),
       witnessed(turn, given.meta),
       logs(turn, cluster, deleted, witnessed, make_origin(given.self, given.epoch), given.durability, given.limits),
       interest(turn, cluster, given.limits.provisional_interest),
       epochs(turn, cluster, given.meta, given.epoch),
-      membership(turn, cluster, given.epoch),
-      links(turn, cluster),
+      identity(turn, given.meta, past_of(given).is_copy, given.address),
+      removal(turn, given.meta),
+      refusals(turn, identity, given.self),
+      membership(turn, cluster, identity, given.epoch),
+      links(turn, cluster, membership),
       basics{turn, cluster, logs, interest, membership, links},
-      notes(links),
-      hashes(basics, notes),
+      hashes(basics),
       connections(given.outbox_bytes),
       fan_out(turn, logs, connections),
       copies(basics),
@@ -59,19 +61,20 @@ Core::Parts::Parts(const CoreSettings& given)
       due(basics, witnessed),
       search(basics, replication, due),
       anti_entropy(basics, epochs, replication, search, core::mix(given.seed)),
-      list_change(basics, notes, replication, anti_entropy),
+      lost_nodes(turn, cluster, given.meta),
+      list_change(basics, lost_nodes, replication, anti_entropy),
       catch_up(basics, replication, anti_entropy, given.limits, first_request(given.seed, 1)),
       delayed(basics, catch_up, given.limits.run_bytes),
-      extra_copies(basics, notes, copies, replication, anti_entropy, catch_up, delayed,
-                   turn.scaled(given.extra_copies_ms), first_request(given.seed, 3)),
-      pull_server(basics, anti_entropy, notes, given.limits.waiting_pulls),
+      extra_copies(basics, copies, replication, anti_entropy, catch_up, delayed, turn.scaled(given.extra_copies_ms),
+                   first_request(given.seed, 3)),
+      pull_server(basics, anti_entropy, given.limits.waiting_pulls),
       lost(turn, given.meta),
-      repairs(basics, notes, copies, lost, given.limits.damaged_records),
+      repairs(basics, copies, lost, given.limits.damaged_records),
       compaction(basics, copies, witnessed, settings.keep, turn.scaled(given.compact_after_ms)),
-      former_readers(basics, notes, catch_up),
+      former_readers(basics, catch_up),
       history_pages(basics, catch_up, given.limits.history_pages),
       subscriptions(basics, connections, fan_out, catch_up, given.channels_per_connection),
-      admission(basics, notes, connections),
+      admission(basics, connections),
       acks(basics, copies, replication, given.limits.pending_acks),
       repeated(basics, membership, catch_up, connections, given.limits.held_publishes, first_request(given.seed, 2)),
       publisher(basics, catch_up, forwarding, fan_out, lost, acks, repeated),
@@ -82,9 +85,11 @@ Core::Parts::Parts(const CoreSettings& given)
 Core::Core(CoreSettings settings, const StoreAtStart& stored) : parts_(std::make_unique<Parts>(settings)) {
   parts_->logs.start(stored);
   const bool is_index_new = settings.meta.count(kSearchedMark) == 0;
-  const bool may_be_damaged = parts_->epochs.needs_resync() && !parts_->epochs.has_other_list();
-  parts_->deletions.start(stored, is_index_new || may_be_damaged);
+  parts_->deletions.start(stored, is_index_new || parts_->epochs.may_lack_strokes());
   if (parts_->epochs.needs_resync()) parts_->anti_entropy.start_resync();
+  parts_->identity.set_addresses(settings.addresses);
+  parts_->update_standing();
+  parts_->announced = parts_->profile();
 }
 
 Core::~Core() = default;
@@ -96,31 +101,47 @@ void Core::step(Event event, const Now& now, Effects& effects) {
     parts.started_ms = now.monotonic_ms;
     parts.witnessed.begin();
     parts.epochs.begin();
+    parts.identity.begin();
     parts.logs.ask_for_filter();
     parts.compaction.start(parts.settings.meta);
     parts.search.start(parts.settings.meta);
     parts.extra_copies.start();
     parts.begin_lists();
   }
-  if (!parts.delayed.delays(event)) parts.take(event);
+  parts.admit(event);
   parts.logs.flush_look_ups();
 }
 
-void Core::Parts::take(Event& event) {
+void Core::Parts::admit(Event& event) {
+  if (const auto [waits, log] = delayed.admit(event); !waits) take(event, log);
+}
+
+void Core::Parts::take(Event& event, ChannelLog* log) {
   std::visit(Cases{
                  [&](ConnClosed& one) { subscriptions.on_closed(one.conn); },
                  [&](SendCredit& one) { subscriptions.on_credit(one); },
-                 [&](Publish& one) { publisher.publish(std::move(one)); },
+                 [&](Publish& one) { publisher.publish(*log, std::move(one)); },
+                 [&](Subscribe& one) { on(one, *log); },
+                 [&](HistoryRequest& one) { on(one, *log); },
+                 [&](DamageFound& one) { on(one, *log); },
                  [&](DeleteChannel& one) { deletions.request(one); },
                  [&](Erased& one) { deletions.on_erased(one); },
                  [&](Impaired& one) { impairments = one.reasons; },
+                 [&](GiveUpNodes& one) { list_change.give_up(one.nodes); },
                  [&](auto& other) { on(other); },
              },
              event);
 }
 
 void Core::Parts::resume_clients() {
-  delayed.resume([this](Event& event) { take(event); });
+  delayed.resume([this](Event& event, ChannelLog* log) { take(event, log); });
+}
+
+void Core::Parts::publish_all(std::vector<Publish>&& publishes) {
+  for (Publish& publish : publishes) {
+    ChannelLog& log = logs.at(publish.channel);
+    publisher.publish(log, std::move(publish));
+  }
 }
 
 void Core::end_turn(const Now& now, Effects& effects) {
@@ -141,7 +162,14 @@ Hello Core::hello() const {
   hello.node = parts_->settings.self;
   hello.epoch = parts_->settings.epoch;
   hello.list_hash = parts_->cluster.list_hash();
+  hello.profile = parts_->announced;
   return hello;
+}
+
+std::optional<bool> Core::can_send(const NodeId& peer, Capability capability) const {
+  const auto node = parts_->cluster.find(peer);
+  if (!node) return std::nullopt;
+  return parts_->membership.reachable(*node) && parts_->membership.understands(*node, capability);
 }
 
 bool Core::reading() const {
@@ -198,16 +226,14 @@ void Core::Parts::end_turn() {
   }
   repeated.flush();
   // After all confirmations and commits of the turn: one look at the copies of each origin.
-  for (const auto& [log, origin_log] : replication.take_progress())
-    acks.check(*log, *origin_log);
+  replication.take_progress([this](ChannelLog& log, OriginLog& origin_log) { acks.check(log, origin_log); });
   note_own_list();
   // After all strokes of the turn were numbered or accepted: one Append.
   logs.flush();
   // After that Append, because it may have strokes of the deleted channel.
   deletions.flush();
   logs.flush_look_ups();
-  for (const core::ChannelRef& log : fan_out.take_channels())
-    subscriptions.on_sent(*log, fan_out.send(*log));
+  fan_out.flush([this](ChannelLog& log, const auto& stopped) { subscriptions.on_sent(log, stopped); });
   // After the fan-out: a subscriber that begins to follow must not get this turn's strokes twice.
   subscriptions.flush();
   history_pages.flush();
@@ -251,18 +277,17 @@ void Core::Parts::leave(ConnId conn, ChannelLog& log) {
   presence.leave(conn, log);
 }
 
-void Core::Parts::on(const Subscribe& event) {
+void Core::Parts::on(const Subscribe& event, ChannelLog& log) {
   if (refuse_early_reader(event.conn, event.id)) return;
   // The whole set must fit into one message to a peer. One address can take at most half of it.
   const std::size_t left = kInterestChannelsMax - std::min(interest.size(), kInterestChannelsMax);
-  if (connections.channels_of_share(event.conn) >= left && !interest.ours(channel_hash(event.channel))) {
+  if (connections.channels_of_share(event.conn) >= left && !interest.ours(log.hash)) {
     turn.emit(SendError{
         event.conn, event.id, ErrorCode::unavailable,
         "this node has " + std::to_string(interest.size()) + " channels open: it takes no more of your address",
         kTooManyChannelsRetryMs});
     return;
   }
-  ChannelLog& log = logs.at(event.channel);
   if (log.deleted()) {
     turn.emit(SendError{event.conn, event.id, ErrorCode::deleted, "the channel was deleted", 0});
     return;
@@ -310,6 +335,12 @@ void Core::Parts::forget_deleted(ChannelLog& log, const DeletionPlace& deletion)
 }
 
 bool Core::Parts::refuse_early_reader(ConnId conn, std::optional<RequestId> id) {
+  if (removal.is_removed()) {
+    turn.emit(SendError{conn, id, ErrorCode::unavailable,
+                        "the node was removed from the cluster, and learns of no deletion: use another one",
+                        core::kAnswerMs});
+    return true;
+  }
   if (deletions.known()) return false;
   turn.emit(SendError{conn, id, ErrorCode::unavailable,
                       "the node is starting: it does not know yet which channels were deleted", core::kTickMs});
@@ -331,9 +362,9 @@ void Core::Parts::on(const PresenceRequest& event) {
   presence.request(event, *log);
 }
 
-void Core::Parts::on(HistoryRequest& event) {
+void Core::Parts::on(HistoryRequest& event, const ChannelLog& log) {
   if (refuse_early_reader(event.conn, std::nullopt)) return;
-  if (logs.at(event.channel).deleted()) {
+  if (log.deleted()) {
     turn.emit(SendError{event.conn, std::nullopt, ErrorCode::deleted, "the channel was deleted", 0});
     return;
   }
@@ -357,7 +388,7 @@ void Core::Parts::on(const Committed& event) {
   delayed.on_committed(strokes);
   for (const ChannelLogs::Appended& stroke : strokes) {
     if (!stroke.became_visible) continue;
-    fan_out.deliver(*stroke.log, {stroke.stroke});
+    fan_out.deliver(*stroke.log, stroke.stroke);
     if (stroke.from == core::kFromClient) forwarding.forward(*stroke.log);
   }
   replication.on_committed(strokes);
@@ -421,6 +452,7 @@ void Core::Parts::on(const ReadDone& event) {
   if (!channel) channel = history_pages.on_read(event);
   if (!channel) channel = pull_server.on_read(event);
   if (!channel) channel = repairs.on_read(event);
+  if (!channel) channel = compaction.on_read(event);
   if (!channel && deletions.on_read(event)) {
     channel = kDeletionsChannel;
     for (const StrokePtr& stroke : event.strokes)
@@ -432,11 +464,11 @@ void Core::Parts::on(const ReadDone& event) {
 void Core::Parts::want_repairs(const Channel& channel, const std::vector<ReadDone::Damaged>& records) {
   if (records.empty()) return;
   Event found = DamageFound{channel, records};
-  if (!delayed.delays(found)) take(found);
+  admit(found);
 }
 
-void Core::Parts::on(const DamageFound& event) {
-  if (logs.at(event.channel).deleted()) return;
+void Core::Parts::on(const DamageFound& event, const ChannelLog& log) {
+  if (log.deleted()) return;
   for (const ReadDone::Damaged& record : event.damaged)
     repairs.on_damaged(event.channel, record);
 }
@@ -485,9 +517,8 @@ ChannelLogs::Need Core::Parts::review(ChannelLog& log) {
 }
 
 void Core::Parts::on(const OpFound& event) {
-  if (pull_server.on_op_found(event) || delayed.on_op_found(event, [this](Event& next) { take(next); })) return;
-  for (Publish& publish : repeated.on_found(event))
-    publisher.publish(std::move(publish));
+  const auto resume = [this](Event& next, ChannelLog* log) { take(next, log); };
+  if (!pull_server.on_op_found(event) && !delayed.on_op_found(event, resume)) publish_all(repeated.on_found(event));
 }
 
 void Core::Parts::on(const Compacted& event) {
@@ -532,6 +563,8 @@ void Core::Parts::on(const Tick&) {
   tick_ms = turn.ms();
   // First: all other parts ask which peers are up.
   membership.tick();
+  found_cluster();
+  announce();
   for (const NodeIx peer : cluster.contacts())
     check_session(peer);
   // Before anti-entropy and admit_clients(), which follow the list.
@@ -543,12 +576,14 @@ void Core::Parts::on(const Tick&) {
   advance_passes();
   const bool needed_resync = anti_entropy.needs_resync();
   anti_entropy.tick();
+  account_for_former_nodes();
   admit_clients();
   // After anti-entropy: peers wait for the end of a resync.
   const bool news = anti_entropy.needs_resync() != needed_resync;
   if (turn.ms() >= heartbeat_ms + core::kHeartbeatMs || news) send_heartbeat();
   // From here on the order does not matter.
   membership.report_lists(list_change.joins());
+  refusals.tick();
   resume_clients();
   in_flight.tick();
   replication.tick();
@@ -600,7 +635,7 @@ void Core::Parts::gossip(GossipBody body) {
 void Core::Parts::admit_clients() {
   core::Admission::State state;
   state.draining = publisher.draining();
-  const std::string unlisted = list_change.refusal();
+  const std::string unlisted = why_unlisted();
   state.excluded = membership.superseded() ? "superseded: " + membership.why_superseded() : unlisted;
   if (publisher.store_is_full()) state.faults.emplace_back("full: the disk has no room for new strokes");
   if (membership.clock_wrong()) state.faults.push_back("clock: " + membership.clock_error());
@@ -609,7 +644,7 @@ void Core::Parts::admit_clients() {
   admission.tick(std::move(state));
   // Clients draw until it is their turn to go.
   publisher.exclude(admission.has_clients() ? std::string() : unlisted);
-  acks.suspend(list_change.joins());
+  acks.suspend(list_change.joins() || removal.is_removed());
 }
 
 }  // namespace inkmesh

@@ -18,10 +18,12 @@
 #include "core/clients/subscriptions.h"
 #include "core/cluster/cluster_map.h"
 #include "core/cluster/epoch_history.h"
+#include "core/cluster/identity.h"
 #include "core/cluster/interest.h"
 #include "core/cluster/links.h"
 #include "core/cluster/membership.h"
-#include "core/cluster/node_notes.h"
+#include "core/cluster/refusals.h"
+#include "core/cluster/removal_notices.h"
 #include "core/cluster/timing.h"
 #include "core/cluster/turn.h"
 #include "core/log/basics.h"
@@ -30,6 +32,7 @@
 #include "core/log/witnessed_time.h"
 #include "core/rebalance/extra_copies.h"
 #include "core/rebalance/list_change.h"
+#include "core/rebalance/lost_nodes.h"
 #include "core/replication/forwarding.h"
 #include "core/replication/in_flight.h"
 #include "core/replication/peer_copies.h"
@@ -63,30 +66,35 @@ Cases(Functions...) -> Cases<Functions...>;
 struct Core::Parts {
   explicit Parts(const CoreSettings& given);
 
-  /// Takes an event that need not wait to its part.
-  void take(Event& event);
+  /// Takes an event to its part, now or once its channel is known.
+  void admit(Event& event);
+  /// See DelayedEvents::TakeEvent.
+  void take(Event& event, core::ChannelLog* log);
+  /// Publishes that have waited for the peers or the store.
+  void publish_all(std::vector<Publish>&& publishes);
   void resume_clients();
 
   // Events from clients.
   void on(const ConnOpened& event);
   void on(const AccessChanged& event);
-  void on(const Subscribe& event);
+  void on(const Subscribe& event, core::ChannelLog& log);
   void on(const Unsubscribe& event);
   void on(SignalSent& event);
   void on(const PresenceRequest& event);
-  void on(HistoryRequest& event);
+  void on(HistoryRequest& event, const core::ChannelLog& log);
   // From the store.
   void on(const Committed& event);
   void on(const AppendFailed& event);
   void on(const ReadDone& event);
   void on(const OpFound& event);
   void on(const Compacted& event);
-  void on(const DamageFound& event);
+  void on(const DamageFound& event, const core::ChannelLog& log);
   void on(IndexAnswered& event);
   void on(const StoreFill& event);
   void on(const FreeMemory& event);
   void on(const LimitsChanged& event);
   void on(const ListChanged& event);
+  void on(RelayToPeer& event);
   // From the mesh.
   void on(const GossipReceived& event);
   void on(FrameReceived& event);
@@ -109,14 +117,13 @@ struct Core::Parts {
   void on(core::NodeIx peer, const Heads& message);
   void on(core::NodeIx peer, const HandoverQuery& message);
   void on(core::NodeIx peer, const OpAnswer& message);
-  void on(core::NodeIx peer, const SignalMessage& message);
+  void on(core::NodeIx peer, const Note& note);
+  void on(core::NodeIx peer, const ListProgress& progress);
 
   /// The sender of a message. Nothing: the message comes from a process that is no peer, and is ignored.
   std::optional<core::NodeIx> sender(const NodeId& id, const Epoch& epoch);
   /// After each event that may have begun a session with the peer, and before its messages are handled.
   void check_session(core::NodeIx peer);
-  /// A starting node dials its own address: another process may answer.
-  void on_own_address(const Hello& hello);
   void on_interest(core::NodeIx peer, const core::Interest::Change& change);
   /// Records of the channel are damaged on the disk.
   void want_repairs(const Channel& channel, const std::vector<ReadDone::Damaged>& records);
@@ -125,11 +132,27 @@ struct Core::Parts {
   void on(core::NodeIx peer, const HeadsWanted& wanted);
   void leave(ConnId conn, core::ChannelLog& log);
 
+  // Hellos.
+  /// A starting node dials its own address: another process may answer.
+  void on_own_address(const Hello& hello);
+  void after_hello(core::NodeIx peer, const Hello& hello);
+  Epoch answer_stranger(const PeerDialled& call);
+  /// Gives the cluster an id, if that is this node's task now.
+  void found_cluster();
+  Profile profile() const;
+  void update_standing();
+  /// Tells the mesh if profile() has changed.
+  void announce();
+  void set_peers();
+  /// For people: why the cluster does not count this node. Empty: it does.
+  std::string why_unlisted() const;
+
   // A change of the node list.
   /// The list that is in force when the process starts.
   static NodeList first_list(const CoreSettings& given);
   void begin_lists();
   void note_own_list();
+  void account_for_former_nodes();
   void advance_list_change();
   void begin_move();
   void take_list(core::ListChange::Step step);
@@ -146,7 +169,7 @@ struct Core::Parts {
   core::ChannelLogs::Need review(core::ChannelLog& log);
   /// Status shows a busy channel also while it is at rest.
   void note_busy(const core::ChannelLog& log);
-  /// Answers `unavailable` while a starting node does not know yet which channels were deleted. Returns true when it did.
+  /// Answers `unavailable` while a starting or removed node does not know which channels were deleted. Returns true when it did.
   bool refuse_early_reader(ConnId conn, std::optional<RequestId> id);
   /// Decides whether this node takes clients.
   void admit_clients();
@@ -169,10 +192,12 @@ struct Core::Parts {
   core::ChannelLogs logs;
   core::Interest interest;
   core::EpochHistory epochs;
+  core::Identity identity;
+  core::RemovalNotices removal;
+  core::Refusals refusals;
   core::Membership membership;
   core::Links links;
   core::Basics basics;
-  core::NodeNotes notes;
   core::RunningHashes hashes;
   core::Connections connections;
   core::FanOut fan_out;
@@ -185,6 +210,7 @@ struct Core::Parts {
   core::DueChannels due;
   core::HomeSearch search;
   core::AntiEntropy anti_entropy;
+  core::LostNodes lost_nodes;
   core::ListChange list_change;
   core::CatchUp catch_up;
   core::DelayedEvents delayed;
@@ -210,6 +236,8 @@ struct Core::Parts {
   bool has_peer_strokes = false;
   bool has_own_list_mark = false;  ///< as in the store: see note_own_list()
   std::string moving_mark;         ///< as in the store: see list_steps.cpp
+  bool has_agreed_list = false;    ///< see Profile
+  Profile announced;               ///< to the mesh
   core::BusyChannels busy;
   std::uint64_t forks = 0;
   std::vector<std::string> impairments;  ///< see Impaired

@@ -33,7 +33,7 @@ void Core::Parts::check_session(NodeIx peer) {
   const std::uint32_t session = membership.session(peer);
   const std::uint32_t last = std::exchange(sessions[peer], session);
   if (last == session) return;
-  if (last < membership.process_began(peer)) {
+  if (last < membership.process_began(peer) && !membership.peer(peer).epoch.empty()) {
     // Before anti-entropy begins: its query names the process that was the peer before this one.
     epochs.met(peer, membership.peer(peer).epoch);
     interest.forget(peer);
@@ -56,44 +56,6 @@ void Core::Parts::check_session(NodeIx peer) {
   if (!cluster.layout().has(peer)) return;
   repeated.on_session(peer);
   anti_entropy.begin(peer);
-}
-
-void Core::Parts::on(const PeerAnswered& event) {
-  const Hello& hello = event.hello;
-  if (hello.node == settings.self) return on_own_address(hello);
-  const auto peer = cluster.find(hello.node);
-  if (!peer) return;
-  membership.note_answer(*peer, hello);
-  check_session(*peer);
-}
-
-void Core::Parts::on_own_address(const Hello& hello) {
-  if (hello.epoch == settings.epoch || turn.ms() > started_ms + core::kOwnAddressMs) return;
-  turn.emit(Halt{"another process already runs as " + hello.node + ", epoch " + hello.epoch +
-                     ": it answers at the mesh address that the cluster file gives for this node. Stop one of the two",
-                 true});
-}
-
-void Core::Parts::on(const PeerDialled& event) {
-  const Hello& hello = event.hello;
-  const auto peer = cluster.find(hello.node);
-  if (!peer) {
-    if (!list_change.has_left(hello) && !cluster.has_left()) membership.note_stranger(hello.node);
-    turn.emit(SendHello{hello.node, {}});
-    return;
-  }
-  if (*peer != cluster.self()) {
-    membership.note_call(*peer, event);
-    check_session(*peer);
-    turn.emit(SendHello{hello.node, membership.peer(*peer).epoch});
-    return;
-  }
-  if (hello.epoch != settings.epoch) {
-    turn.log_repeated(Severity::error, "another process tried to start",
-                      "another process tried to start as " + hello.node + ", epoch " + hello.epoch +
-                          (event.address.empty() ? "" : " at " + event.address));
-  }
-  turn.emit(SendHello{hello.node, settings.epoch});
 }
 
 void Core::Parts::on(const PeerDisconnected& event) {
@@ -155,6 +117,14 @@ void Core::Parts::take(NodeIx peer, LinkMessage& message) {
                  [&](PresenceFull& one) { presence.on_full(peer, one); },
                  [&](PresenceDelta& one) { presence.on_delta(peer, one); },
                  [&](PresenceWant& one) { presence.on_want(peer, one); },
+                 [&](SignalMessage& one) { signals.on_peer(peer, one); },
+                 [&](StatusWanted& one) {
+                   turn.emit(RelayFromPeer{cluster.id(peer), std::move(one)});
+                 },
+                 [&](StatusReport& one) {
+                   turn.emit(RelayFromPeer{cluster.id(peer), std::move(one)});
+                 },
+                 [&](NodesGivenUp& one) { list_change.on_given_up(one); },
                  [&](auto& other) { on(peer, other); },
              },
              message);
@@ -163,16 +133,21 @@ void Core::Parts::take(NodeIx peer, LinkMessage& message) {
 // ---- strokes and heads ----------------------------------------------------------------------------------------------
 
 void Core::Parts::on(NodeIx peer, StrokeRun& run) {
-  const auto question = core::question_of(run.channel());
-  if (!question && delayed.known(peer, run.channel(), Urgency::urgent, [&] { return std::move(run); }) == nullptr)
-    return;
+  if (const auto question = core::question_of(run.channel())) {
+    received_strokes[peer] += run.strokes.size();
+    return history_pages.on_run(peer, *question, run);
+  }
+  ChannelLog* const known = delayed.known(peer, run.channel(), Urgency::urgent, [&] { return std::move(run); });
+  if (known == nullptr) return;
   received_strokes[peer] += run.strokes.size();
-  if (question) return history_pages.on_run(peer, *question, run);
   if (run.repair) return repairs.on_run(peer, run);
-  const Origin& origin = run.origin();
-  const Stroke& last = *run.strokes.back();
-  ChannelLog& log = logs.at(run.channel());
+  ChannelLog& log = *known;
   if (log.deleted()) return;
+  // accept() may replace the run's strokes.
+  const StrokePtr held = run.strokes.back();
+  const Stroke& last = *held;
+  const Origin& origin = last.origin;
+  OriginLog& origin_log = log.of(origin);
   const bool missing = last.seq > log.last_had(origin);
   if (origin == logs.own() && missing) {
     ++forks;
@@ -192,17 +167,18 @@ void Core::Parts::on(NodeIx peer, StrokeRun& run) {
                                     "They are fetched");
     anti_entropy.require_resync(ResyncReason::set_back);
   }
-  const ChannelLogs::Accepted accepted = logs.accept(log, run, peer, copies.is_spare(peer, log, origin));
-  using Result = ChannelLogs::Accepted::Result;
-  fan_out.deliver(log, accepted.visible);
-  repairs.on_accepted(accepted.visible);
-  if (accepted.result != Result::ahead) catch_up.on_run(peer, log, origin);
-  OriginLog& origin_log = log.of(origin);
-  if (accepted.result == Result::known && last.seq <= origin_log.committed()) {
-    replication.tell_head(peer, log, origin_log);
+  using Accepted = ChannelLogs::Accepted;
+  const AwaitedBy awaited_by = copies.is_spare(peer, log, origin) ? AwaitedBy::nobody : AwaitedBy::author;
+  const Accepted accepted = logs.accept(log, origin_log, run.strokes, peer, awaited_by);
+  if (accepted == Accepted::appended) {
+    for (const StrokePtr& stroke : run.strokes)
+      fan_out.deliver(log, stroke);
+    repairs.on_accepted(run.strokes);
   }
-  if (accepted.result == Result::ahead) catch_up.note_remote_head(peer, log, origin, last.seq, 0);
-  if (accepted.result == Result::busy) catch_up.note_remote_head(peer, log, origin, last.seq, core::kRoundAgainMs);
+  if (accepted != Accepted::ahead) catch_up.on_run(peer, log, origin);
+  if (accepted == Accepted::known && last.seq <= origin_log.committed()) replication.tell_head(peer, log, origin_log);
+  if (accepted == Accepted::ahead) catch_up.note_remote_head(peer, log, origin, last.seq, 0);
+  if (accepted == Accepted::busy) catch_up.note_remote_head(peer, log, origin, last.seq, core::kRoundAgainMs);
   // Publishes may have waited for these strokes.
   if (origin == logs.own() && log.own_back_by_ms != 0) resume_clients();
 }
@@ -225,12 +201,13 @@ void Core::Parts::on(NodeIx peer, const Confirm& confirm) {
   }
   ChannelLog* const log = delayed.known(peer, confirm.channel, Urgency::background, [&] { return Heads{{confirm}}; });
   if (log == nullptr || log->deleted()) return;
-  const bool stores = log->self_home || interest.ours(log->hash);
   // A publish waits here for copies of strokes that this node may not have yet.
   const bool awaited = log->retried_acks != 0;
   for (const auto& [origin, seq] : confirm.heads.seqs()) {
-    replication.on_confirmed(peer, *log, log->of(origin), seq);
-    if (stores || awaited) catch_up.note_remote_head(peer, *log, origin, seq, awaited ? 0 : core::kOnItsWayMs);
+    OriginLog& ours = log->of(origin);
+    replication.on_confirmed(peer, *log, ours, seq);
+    if (seq > ours.appended() && (awaited || log->self_home || interest.ours(log->hash)))
+      catch_up.note_remote_head(peer, *log, origin, seq, awaited ? 0 : core::kOnItsWayMs);
   }
 }
 
@@ -309,44 +286,44 @@ void Core::Parts::on(NodeIx peer, const HandoverQuery& message) {
 }
 
 void Core::Parts::on(NodeIx peer, const OpAnswer& message) {
-  for (Publish& publish : repeated.on_answer(peer, message))
-    publisher.publish(std::move(publish));
+  publish_all(repeated.on_answer(peer, message));
 }
 
-void Core::Parts::on(NodeIx peer, const SignalMessage& message) {
-  if (!core::NodeNotes::is_note(message)) return signals.on_peer(peer, message);
-  const std::string text = core::NodeNotes::text_of(message);
-  const std::string& key = message.signal.key;
-  if (key == core::NodeNotes::kHashWanted || key == core::NodeNotes::kExpunged) {
-    const Channel channel = text.substr(0, text.find(' '));
-    if (!valid_channel(channel) ||
-        delayed.known(peer, channel, Urgency::background, [&] { return message; }) == nullptr)
-      return;
-  }
-  if (key == core::NodeNotes::kUnfit) {
-    admission.on_unfit(peer);
-  } else if (key == core::NodeNotes::kLacks) {
-    repairs.on_lacks(peer, text);
-  } else if (key == core::NodeNotes::kHashWanted) {
-    hashes.on_question(peer, text);
-  } else if (key == core::NodeNotes::kHash) {
-    hashes.on_answer(text);
-  } else if (key == core::NodeNotes::kExpunged) {
-    former_readers.on_note(text.substr(0, text.find(' ')));
-  } else if (key == core::NodeNotes::kList) {
-    list_change.on_note(peer, text);
-    acks.suspend(list_change.joins());
-    if (list_change.joins() && (acks.has_acknowledged() || has_peer_strokes))
-      notes.send(peer, core::NodeNotes::kUncounted, {});
-  } else if (key == core::NodeNotes::kUncounted) {
-    membership.note_uncounted();
-  } else if (key == core::NodeNotes::kGiving) {
-    extra_copies.on_giving(peer, text);
-  } else if (key == core::NodeNotes::kMayGive) {
-    extra_copies.on_question(peer, text);
-  } else if (key == core::NodeNotes::kGive) {
-    extra_copies.on_answer(peer, text);
-  }
+void Core::Parts::on(NodeIx peer, const Note& note) {
+  const auto is_loaded = [&](const Channel& channel) {
+    return delayed.known(peer, channel, Urgency::background, [&] { return note; }) != nullptr;
+  };
+  std::visit(Cases{
+                 [&](const Unfit&) { admission.on_unfit(peer); },
+                 [&](const LacksStroke& one) { repairs.on_lacks(peer, one); },
+                 [&](const HashWanted& one) {
+                   if (is_loaded(one.channel)) hashes.on_question(peer, one);
+                 },
+                 [&](const HashFound& one) { hashes.on_answer(one); },
+                 [&](const Expunged& one) {
+                   if (is_loaded(one.channel)) former_readers.on_note(one.channel);
+                 },
+                 [&](const ListProgress& one) { on(peer, one); },
+                 [&](const Uncounted&) { membership.note_uncounted(); },
+                 [&](const DroppingCopies& one) { extra_copies.on_dropping(peer, one); },
+                 [&](const MayDropCopies& one) { extra_copies.on_question(peer, one); },
+                 [&](const DropCopies& one) { extra_copies.on_answer(peer, one); },
+             },
+             note.body);
+}
+
+void Core::Parts::on(NodeIx peer, const ListProgress& progress) {
+  list_change.on_progress(peer, progress);
+  acks.suspend(list_change.joins() || removal.is_removed());
+  if (list_change.joins() && (acks.has_acknowledged() || has_peer_strokes)) links.send(peer, Note{Uncounted{}});
+}
+
+void Core::Parts::on(RelayToPeer& event) {
+  const auto peer = cluster.find(event.peer);
+  if (!peer || !membership.reachable(*peer)) return;
+  const auto* const report = std::get_if<StatusReport>(&event.message);
+  const std::size_t bytes = kChannelBytesMax + (report == nullptr ? 0 : report->json.size());
+  std::visit([&](auto& message) { links.send(*peer, std::move(message), bytes); }, event.message);
 }
 
 }  // namespace inkmesh

@@ -43,6 +43,8 @@ const char* Core::Parts::start_waits_for() const {
   if (up_ms < core::kMeetPeersMs && membership.missing() > 0)
     return "starting: the node has not heard from every peer yet";
   const MonotonicMs handover_ms = epochs.has_other_list() ? core::kStartOtherListMs : core::kStartHandoverMs;
+  if ((up_ms < handover_ms && membership.expects_call()) || membership.is_misplaced(0))
+    return "starting: the node waits for its peers to connect";
   if (up_ms < handover_ms && anti_entropy.handover_pending()) return "starting: the node is catching up with its peers";
   if (!deletions.known()) return "starting: the node does not know yet which channels were deleted";
   return nullptr;
@@ -60,6 +62,10 @@ CoreStatus Core::Parts::status() {
   status.clock_lead_ms = membership.clock_lead_ms();
   status.lists_differ = membership.lists_differ();
   status.list_change = list_change.status();
+  status.cluster_id = core::Identity::text_of(identity.id().value);
+  status.removed_by.assign(removal.senders().begin(), removal.senders().end());
+  status.refused = refusals.report();
+  status.given_up = lost_nodes.report();
   if (!membership.has_quorum()) status.lacks_quorum = cluster.layout().quorum_text();
   status.full = publisher.out_of_space();
   if (membership.superseded()) status.superseded_by = membership.superseded_by();

@@ -5,8 +5,7 @@
 #include <sys/socket.h>
 
 #include <algorithm>
-#include <asio/buffer.hpp>
-#include <asio/write.hpp>
+#include <array>
 #include <cstring>
 #include <utility>
 
@@ -53,7 +52,7 @@ Connection::Connection(std::shared_ptr<LinkStream> stream, Intake& intake, Owner
 
 void Connection::start() {
   reserve(kHelloBytesMax);
-  read();
+  stream_->await_input(shared_from_this());
 }
 
 void Connection::accept_frames() {
@@ -62,15 +61,14 @@ void Connection::accept_frames() {
 
 // ---- reading --------------------------------------------------------------------------------------------------------
 
-void Connection::read() {
-  stream_->async_read_some(asio::buffer(buffer_.get() + end_, capacity_ - end_),
-                           [self = shared_from_this()](const asio::error_code& error, std::size_t bytes) {
-                             if (self->owner_ == nullptr) return;
-                             if (error) return self->fail();
-                             self->heard_ = true;
-                             self->end_ += bytes;
-                             self->take_messages();
-                           });
+void Connection::on_readable(const asio::error_code& error) {
+  if (owner_ == nullptr) return;
+  const auto bytes = error ? std::nullopt : stream_->read(buffer_.get() + end_, capacity_ - end_);
+  if (!bytes) return fail();
+  if (*bytes == 0) return stream_->await_input(shared_from_this());
+  heard_ = true;
+  end_ += *bytes;
+  take_messages();
 }
 
 /// Makes room for the next message of `bytes` bytes.
@@ -110,7 +108,7 @@ void Connection::take_messages() {
     if (owner_ == nullptr) return;
   }
   reserve(next_bytes);
-  read();
+  stream_->await_input(shared_from_this());
 }
 
 void Connection::resume() {
@@ -120,43 +118,51 @@ void Connection::resume() {
 
 // ---- writing --------------------------------------------------------------------------------------------------------
 
-void Connection::send(Kind kind, std::string&& body) {
+void Connection::Batch::add(Kind kind, std::string_view body) {
+  const auto head = head_of(kind, body.size());
+  bytes.append(head.data(), head.size()).append(body);
+  ++messages;
+}
+
+void Connection::Batch::clear() {
+  bytes.clear();
+  if (bytes.capacity() > kBufferBytesKept) bytes.shrink_to_fit();
+  messages = 0;
+}
+
+void Connection::send(Kind kind, std::string_view body) {
   if (owner_ == nullptr || write_failed_) return;
-  queued_bytes_ += kHeadBytes + body.size();
-  queue_.push_back({head_of(kind, body.size()), std::move(body)});
-  if (sending_.empty()) write();
+  if (sending_.messages > 0) return queue_.add(kind, body);
+  sending_.add(kind, body);
+  write();
 }
 
 void Connection::write() {
-  sending_.swap(queue_);
-  std::vector<asio::const_buffer> buffers;
-  if (stream_->is_encrypted()) {
-    // Asio would encrypt small buffers in records of their own.
-    record_.clear();
-    for (const Outgoing& message : sending_)
-      record_.append(message.head.data(), message.head.size()).append(message.body);
-    buffers.push_back(asio::buffer(record_));
-  } else {
-    buffers.reserve(2 * sending_.size());
-    for (const Outgoing& message : sending_) {
-      buffers.push_back(asio::buffer(message.head));
-      buffers.push_back(asio::buffer(message.body));
-    }
+  const auto sent = stream_->write(std::string_view(sending_.bytes).substr(sent_bytes_));
+  if (!sent) return end_writing();
+  sent_bytes_ += *sent;
+  if (sent_bytes_ == sending_.bytes.size()) {
+    sending_.clear();
+    sent_bytes_ = 0;
+    if (queue_.messages == 0) return;
+    std::swap(sending_, queue_);
   }
-  asio::async_write(*stream_, std::move(buffers),
-                    [self = shared_from_this()](const asio::error_code& error, std::size_t bytes) {
-                      self->sending_.clear();
-                      self->queued_bytes_ -= bytes;
-                      if (self->owner_ == nullptr) return;
-                      if (error) {
-                        // Messages that have arrived are still read. The read after them fails and ends the connection.
-                        self->write_failed_ = true;
-                        self->queue_.clear();
-                        self->queued_bytes_ = 0;
-                      } else if (!self->queue_.empty()) {
-                        self->write();
-                      }
-                    });
+  await_room();
+}
+
+void Connection::await_room() {
+  stream_->socket().async_wait(asio::ip::tcp::socket::wait_write,
+                               [self = shared_from_this()](const asio::error_code& error) {
+                                 error || self->owner_ == nullptr ? self->end_writing() : self->write();
+                               });
+}
+
+/// Messages that have arrived are still read. The read after them fails and ends the connection.
+void Connection::end_writing() {
+  write_failed_ = true;
+  sending_.clear();
+  queue_.clear();
+  sent_bytes_ = 0;
 }
 
 // ---- closing --------------------------------------------------------------------------------------------------------

@@ -4,20 +4,18 @@
 //   kind       := 0x01 (hello) | 0x02 (frame)        bodies: see wire/mesh_codec.cpp
 #pragma once
 
-#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "mesh/intake.h"
 #include "mesh/link_stream.h"
 
 namespace inkmesh::mesh {
 
-class Connection : public std::enable_shared_from_this<Connection> {
+class Connection final : public net::Socket::Reader, public std::enable_shared_from_this<Connection> {
  public:
   enum class Kind : std::uint8_t { hello = 1, frame = 2 };
 
@@ -39,8 +37,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void start();
   /// Allows messages that are larger than a Hello.
   void accept_frames();
-  /// Queues a message and does not block. The owner limits the queue.
-  void send(Kind kind, std::string&& body);
+  /// Sends a message, and queues what the socket does not take. The owner limits the queue.
+  void send(Kind kind, std::string_view body);
   /// Continues to read after the intake was full.
   void resume();
   /// The owner calls it every kHelloInterval. The connection is lost if nothing has arrived for kLinkTimeout.
@@ -49,10 +47,10 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void close();
 
   std::size_t queued_messages() const {
-    return queue_.size() + sending_.size();
+    return queue_.messages + sending_.messages;
   }
   std::size_t queued_bytes() const {
-    return queued_bytes_;
+    return queue_.bytes.size() + sending_.bytes.size() - sent_bytes_;
   }
   LinkStream& stream() {
     return *stream_;
@@ -61,15 +59,21 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::uint64_t rtt_us();
 
  private:
-  struct Outgoing {
-    std::array<char, 5> head;
-    std::string body;
+  /// Whole messages, each with its head.
+  struct Batch {
+    std::string bytes;
+    std::size_t messages = 0;
+
+    void add(Kind kind, std::string_view body);
+    void clear();
   };
 
-  void read();
+  void on_readable(const asio::error_code& error) override;
   void reserve(std::size_t bytes);
   void take_messages();
   void write();
+  void await_room();
+  void end_writing();
   void fail();
 
   const std::shared_ptr<LinkStream> stream_;
@@ -86,10 +90,9 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::size_t begin_ = 0;  ///< of the bytes that were read and not yet handled
   std::size_t end_ = 0;
 
-  std::vector<Outgoing> queue_;
-  std::vector<Outgoing> sending_;
-  std::string record_;  ///< the same in one piece, for TLS
-  std::size_t queued_bytes_ = 0;
+  Batch sending_;               ///< empty: the socket has taken everything
+  std::size_t sent_bytes_ = 0;  ///< of `sending_`
+  Batch queue_;                 ///< what follows. OpenSSL wants the bytes of `sending_` unchanged
 };
 
 }  // namespace inkmesh::mesh

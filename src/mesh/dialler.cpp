@@ -70,12 +70,12 @@ void Dialler::connect() {
 void Dialler::secure() {
   if (!connecting_->is_encrypted()) return greet();
   ++step_;
-  connecting_->async_handshake(asio::ssl::stream_base::client,
-                               guarded([this, step = step_, stream = connecting_](const asio::error_code& error) {
+  connecting_->start_handshake(LinkStream::Side::client,
+                               guarded([this, step = step_](const LinkStream::Handshake& handshake) {
                                  if (step != step_) return;
-                                 if (!error && parts_.keys.speaks_for(*stream, node_)) return greet();
+                                 if (handshake.succeeded && parts_.keys.speaks_for(*connecting_, node_)) return greet();
                                  asio::error_code ignored;
-                                 stream->socket().close(ignored);
+                                 connecting_->socket().close(ignored);
                                  connect();
                                }));
   after(kHandshakeTimeout, [this] {
@@ -91,6 +91,7 @@ void Dialler::greet() {
   connection_ = std::make_shared<Connection>(std::move(connecting_), parts_.intake, owner);
   Hello hello = parts_.self;
   hello.probe = is_probe_;
+  if (std::exchange(hello.profile, std::nullopt) && !is_probe_) hello.accepts = kOffersProfile;
   connection_->send(Connection::Kind::hello, wire::encode(hello));
   connection_->start();
   after(kHandshakeTimeout, [this] { redial(); });
@@ -128,6 +129,7 @@ void Dialler::received(Connection::Kind kind, std::string_view body) {
     on_answer_(*hello);
     return redial();
   }
+  if (hello->profile && !std::exchange(takes_profile_, true)) say_hello();
   is_accepted_ = hello->accepts == parts_.self.epoch;
   parts_.intake.add(PeerAnswered{*hello});
   if (first) on_answer_(*hello);
@@ -146,11 +148,11 @@ void Dialler::redial() {
 
 void Dialler::end_connection() {
   connection_.reset();
-  is_accepted_ = false;
+  is_accepted_ = takes_profile_ = false;
   if (!std::exchange(epoch_, {}).empty() && !is_probe_) parts_.intake.add(PeerDisconnected{node_});
 }
 
-void Dialler::send(std::string&& frame) {
+void Dialler::send(std::string_view frame) {
   if (!is_accepted_) return;
   const bool full = connection_->queued_messages() >= kQueuedFramesMax ||
                     connection_->queued_bytes() + frame.size() > kQueuedBytesMax;
@@ -159,7 +161,7 @@ void Dialler::send(std::string&& frame) {
     return redial();
   }
   bytes_sent_ += frame.size();
-  connection_->send(Connection::Kind::frame, std::move(frame));
+  connection_->send(Connection::Kind::frame, frame);
 }
 
 void Dialler::beat() {
@@ -168,8 +170,19 @@ void Dialler::beat() {
   if (!parts_.keys.speaks_for(connection_->stream(), node_)) return redial();
   // The link has stood for a while. One that is lost again and again is not dialled ever faster.
   pause_ = kReconnect;
-  connection_->send(Connection::Kind::hello, wire::encode(parts_.self));
+  say_hello();
   connection_->check_silence();
+}
+
+void Dialler::say_hello() {
+  if (epoch_.empty()) return;
+  Hello hello = parts_.self;
+  if (!takes_profile_) hello.profile.reset();
+  connection_->send(Connection::Kind::hello, wire::encode(hello));
+}
+
+void Dialler::hurry() {
+  if (!connection_ && !connecting_) dial();
 }
 
 }  // namespace inkmesh::mesh

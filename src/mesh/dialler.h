@@ -50,9 +50,13 @@ class Dialler final : private Connection::Owner {
 
   /// Never blocks. A frame is dropped while the other end does not accept this process's frames: the core knows. A
   /// frame that finds the queue full ends the connection.
-  void send(std::string&& frame);
+  void send(std::string_view frame);
   /// Every kHelloInterval.
   void beat();
+  /// Introduces this process again, if the other end has answered.
+  void say_hello();
+  /// Ends the pause before the next attempt.
+  void hurry();
   /// Ends the connection. A link is then dialled anew.
   void redial();
 
@@ -119,7 +123,8 @@ class Dialler final : private Connection::Owner {
   std::shared_ptr<Connection> connection_;
   Epoch epoch_;
   bool is_accepted_ = false;
-  asio::steady_timer timer_;  ///< of the present state
+  bool takes_profile_ = false;  ///< the other end has sent its own
+  asio::steady_timer timer_;    ///< of the present state
   std::chrono::milliseconds pause_;
   std::minstd_rand random_{std::random_device{}()};
   std::uint64_t bytes_sent_ = 0;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <asio/posix/stream_descriptor.hpp>
 #include <cerrno>
 #include <stdexcept>
 #include <string>
@@ -16,6 +17,8 @@ namespace {
 /// A subscriber that lags by more messages misses some, and asks for their contents later.
 constexpr int kOutMessagesMax = 256;
 constexpr int kInMessagesMax = 512;
+/// Enough for two node lists of 1,000 nodes, and for as many sockets that ZeroMQ is still closing.
+constexpr int kSocketsMax = 4096;
 /// Of a CURVE key in ZeroMQ's text form, with its zero at the end.
 constexpr std::size_t kKeyTextBytes = 41;
 constexpr int kGossipSilentIntervalsMax = kGossipSilence / kHelloInterval;
@@ -60,10 +63,40 @@ void bind(zmq::socket_t& socket, const Address& address) {
   if (bound == 0) throw std::runtime_error(why);
 }
 
+/// The number of parts of the socket's next message; 0: none waits.
+std::size_t read_message(zmq::socket_t& socket, zmq::message_t& last) {
+  std::size_t parts = 0;
+  do {
+    if (!socket.recv(last, zmq::recv_flags::dontwait)) return parts;
+    ++parts;
+  } while (last.more());
+  return parts;
+}
+
 }  // namespace
 
+struct Gossip::Reader {
+  Reader(asio::io_context& io, NodeId of, TcpEndpoint at, std::string with_key, zmq::socket_t&& connected)
+      : peer(std::move(of)),
+        endpoint(std::move(at)),
+        key(std::move(with_key)),
+        socket(std::move(connected)),
+        readable(io, socket.get(zmq::sockopt::fd)) {}
+  ~Reader() {
+    readable.release();  // ZeroMQ closes its descriptor itself
+  }
+  Reader(const Reader&) = delete;
+  Reader& operator=(const Reader&) = delete;
+
+  const NodeId peer;
+  const TcpEndpoint endpoint;
+  const std::string key;
+  zmq::socket_t socket;
+  asio::posix::stream_descriptor readable;
+};
+
 Gossip::Gossip(asio::io_context& io, Resolver& resolver, const NodeSettings& self, bool encrypted)
-    : resolver_(resolver), out_(context_, zmq::socket_type::pub), in_(context_, zmq::socket_type::sub), readable_(io) {
+    : io_(io), resolver_(resolver), context_(1, kSocketsMax), out_(context_, zmq::socket_type::pub) {
   if (encrypted) make_keys();
   set_options(out_, kOutMessagesMax);
   if (encrypted) {
@@ -71,21 +104,9 @@ Gossip::Gossip(asio::io_context& io, Resolver& resolver, const NodeSettings& sel
     out_.set(zmq::sockopt::curve_secretkey, secret_key_);
   }
   bind(out_, self.gossip.listen);
-
-  set_options(in_, kInMessagesMax);
-  if (encrypted) {
-    in_.set(zmq::sockopt::curve_publickey, public_key_);
-    in_.set(zmq::sockopt::curve_secretkey, secret_key_);
-  }
-  // One subscription, to everything: ZeroMQ ignores those past its high-water mark.
-  in_.set(zmq::sockopt::subscribe, "");
-  // Last, because it is ZeroMQ's descriptor: only the destructor gives it back.
-  readable_.assign(in_.get(zmq::sockopt::fd));
 }
 
-Gossip::~Gossip() {
-  readable_.release();
-}
+Gossip::~Gossip() = default;
 
 void Gossip::make_keys() {
   std::array<char, kKeyTextBytes> public_text;
@@ -105,10 +126,7 @@ void Gossip::subscribe(const NodeId& peer, const Address& address) {
 }
 
 void Gossip::unsubscribe(const NodeId& peer) {
-  disconnect(subscriptions_.at(peer));
   subscriptions_.erase(peer);
-  // The call may have taken the descriptor's signal.
-  ready_ = true;
 }
 
 void Gossip::look_up_again(const NodeId& peer, const std::string& key) {
@@ -122,86 +140,108 @@ void Gossip::forget(const NodeId& peer) {
   Subscription& subscription = subscriptions_.at(peer);
   subscription.key.clear();
   subscription.is_due = false;
-  disconnect(subscription);
+  subscription.reader.reset();
 }
 
 void Gossip::expect(const NodeId& peer) {
   Subscription& subscription = subscriptions_.at(peer);
+  ++subscription.unheard_intervals;
   if (++subscription.silent_intervals % kGossipSilentIntervalsMax == 0) subscription.is_due = true;
 }
 
 void Gossip::heard(const NodeId& peer) {
   const auto subscription = subscriptions_.find(peer);
-  if (subscription != subscriptions_.end()) subscription->second.silent_intervals = 0;
+  if (subscription == subscriptions_.end()) return;
+  subscription->second.silent_intervals = 0;
+  subscription->second.unheard_intervals = 0;
 }
 
 bool Gossip::hears(const NodeId& peer) const {
-  return subscriptions_.at(peer).silent_intervals < kLostIntervals;
+  return subscriptions_.at(peer).unheard_intervals < kLostIntervals;
 }
 
 void Gossip::beat() {
   for (auto& [node, subscription] : subscriptions_) {
     if (!subscription.is_due || subscription.looking_up || !may_connect(subscription)) continue;
     if (const auto known = numeric(subscription.address)) {
-      connect(subscription, {*known});
+      connect(node, subscription, {*known});
       continue;
     }
     subscription.looking_up = true;
-    resolver_.look_up(subscription.address, [this, peer = node](std::vector<TcpEndpoint>&& found) {
-      // The peer may have left, or have another address by now.
-      const auto asked = subscriptions_.find(peer);
-      if (asked == subscriptions_.end() || !std::exchange(asked->second.looking_up, false)) return;
-      if (!found.empty() && may_connect(asked->second)) connect(asked->second, found);
-    });
+    resolver_.look_up(subscription.address,
+                      [this, peer = node, address = text_of(subscription.address)](std::vector<TcpEndpoint>&& found) {
+                        // The peer may have left, or have another address by now.
+                        const auto asked = subscriptions_.find(peer);
+                        if (asked == subscriptions_.end() || text_of(asked->second.address) != address) return;
+                        if (!std::exchange(asked->second.looking_up, false)) return;
+                        if (!found.empty() && may_connect(asked->second)) connect(peer, asked->second, found);
+                      });
   }
 }
 
-/// ZeroMQ gets numbers alone: it would look up a name on the thread that carries the gossip of all peers.
-void Gossip::connect(Subscription& subscription, const std::vector<TcpEndpoint>& found) {
+void Gossip::connect(const NodeId& peer, Subscription& subscription, const std::vector<TcpEndpoint>& found) {
   subscription.is_due = false;
-  auto next = subscription.endpoint ? std::find(found.begin(), found.end(), *subscription.endpoint) : found.end();
+  std::shared_ptr<Reader>& reader = subscription.reader;
+  auto next = reader ? std::find(found.begin(), found.end(), reader->endpoint) : found.end();
   if (next != found.end() && subscription.silent_intervals >= kGossipSilentIntervalsMax) {
     // After an error in the protocol ZeroMQ does not connect again: the peer may have run with keys, and now without. Or the
     // peer listens only on another address of its name.
     ++next;
-  } else if (next != found.end() && subscription.key == subscription.connected_key) {
+  } else if (next != found.end() && subscription.key == reader->key) {
     return;
   }
   if (next == found.end()) next = found.begin();
-  disconnect(subscription);
-  if (!public_key_.empty()) in_.set(zmq::sockopt::curve_serverkey, subscription.key);
-  subscription.connected_key = subscription.key;
-  in_.set(zmq::sockopt::ipv6, next->address().is_v6());
-  in_.connect(text_of(*next));
-  subscription.endpoint = *next;
-  // These calls may have taken the descriptor's signal.
-  ready_ = true;
+  try {
+    reader = std::make_shared<Reader>(io_, peer, *next, subscription.key, socket_to(*next, subscription.key));
+    ready_.push_back(reader);
+  } catch (const zmq::error_t&) {
+    subscription.is_due = true;  // the next beat tries again, and hears() reports a lasting failure
+  }
 }
 
-/// Before each connect: ZeroMQ ignores a second one to the same address.
-void Gossip::disconnect(Subscription& subscription) {
-  if (const auto endpoint = std::exchange(subscription.endpoint, std::nullopt)) in_.disconnect(text_of(*endpoint));
+/// ZeroMQ gets numbers alone: it would look up a name on the thread that carries the gossip of all peers.
+zmq::socket_t Gossip::socket_to(const TcpEndpoint& endpoint, const std::string& key) {
+  zmq::socket_t socket(context_, zmq::socket_type::sub);
+  set_options(socket, kInMessagesMax);
+  socket.set(zmq::sockopt::linger, 0);
+  if (!public_key_.empty()) {
+    socket.set(zmq::sockopt::curve_publickey, public_key_);
+    socket.set(zmq::sockopt::curve_secretkey, secret_key_);
+    socket.set(zmq::sockopt::curve_serverkey, key);
+  }
+  // One subscription, to everything: ZeroMQ ignores those past its high-water mark.
+  socket.set(zmq::sockopt::subscribe, "");
+  socket.set(zmq::sockopt::ipv6, endpoint.address().is_v6());
+  socket.connect(text_of(endpoint));
+  return socket;
 }
 
-void Gossip::watch() {
-  ready_ = false;
-  readable_.async_wait(asio::posix::stream_descriptor::wait_read,
-                       [this, alive = std::weak_ptr<int>(alive_)](const asio::error_code& error) {
-                         if (!error && !alive.expired()) ready_ = true;
-                       });
+void Gossip::watch(const std::shared_ptr<Reader>& reader) {
+  reader->readable.async_wait(asio::posix::stream_descriptor::wait_read,
+                              [this, watched = std::weak_ptr<Reader>(reader)](const asio::error_code& error) {
+                                if (!error && !watched.expired()) ready_.push_back(watched);
+                              });
 }
 
 bool Gossip::send(std::string_view message) {
   return out_.send(zmq::buffer(message), zmq::send_flags::dontwait).has_value();
 }
 
-std::size_t Gossip::next(zmq::message_t& last) {
-  std::size_t parts = 0;
-  do {
-    if (!in_.recv(last, zmq::recv_flags::dontwait)) return parts;
-    ++parts;
-  } while (last.more());
-  return parts;
+std::size_t Gossip::next(NodeId& peer, zmq::message_t& last) {
+  for (; !ready_.empty(); ready_.pop_front()) {
+    const std::shared_ptr<Reader> reader = ready_.front().lock();
+    if (!reader) continue;
+    const std::size_t parts = read_message(reader->socket, last);
+    if (parts == 0) {
+      watch(reader);
+      continue;
+    }
+    peer = reader->peer;
+    ready_.pop_front();
+    ready_.push_back(reader);
+    return parts;
+  }
+  return 0;
 }
 
 }  // namespace inkmesh::mesh

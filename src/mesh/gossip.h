@@ -1,9 +1,11 @@
-// Gossip on ZeroMQ: a PUB socket, and a SUB socket that is connected to every peer's PUB.
+// Gossip on ZeroMQ: a PUB socket, and one SUB socket for each peer. ZeroMQ identifies the connections of a socket by their
+// address, so two peers at one address could not share a socket: while the node list changes, a new node may have the address of
+// one that leaves.
 #pragma once
 
 #include <asio/io_context.hpp>
-#include <asio/posix/stream_descriptor.hpp>
 #include <cstddef>
+#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
@@ -56,17 +58,18 @@ class Gossip {
 
   /// Messages may be waiting.
   bool waits() const {
-    return ready_;
+    return !ready_.empty();
   }
-  /// `on_message(parts, last part)` for each message that waits, a bounded number of them.
+  /// `on_message(peer, parts, last part)` for each message that waits, a bounded number of them. `peer`: the node at whose
+  /// address the message was read. Another node may have sent it.
   template <typename OnMessage>
   void receive(OnMessage&& on_message) {
-    if (!ready_) return;
     zmq::message_t last;
+    NodeId peer;
     for (std::size_t n = 0; n < kMessagesMax; ++n) {
-      const std::size_t parts = next(last);
-      if (parts == 0) return watch();
-      on_message(parts, std::string_view(static_cast<const char*>(last.data()), last.size()));
+      const std::size_t parts = next(peer, last);
+      if (parts == 0) return;
+      on_message(peer, parts, std::string_view(static_cast<const char*>(last.data()), last.size()));
     }
   }
 
@@ -74,39 +77,41 @@ class Gossip {
   /// Of one turn: gossip must not keep links waiting.
   static constexpr std::size_t kMessagesMax = 256;
 
+  /// A SUB socket that is connected to one endpoint with one key. It is replaced when either changes.
+  struct Reader;
+
   struct Subscription {
     Address address;
-    std::optional<TcpEndpoint> endpoint;  ///< connected; nothing: none yet
-    std::string key;                      ///< of the peer's process; empty: not known
-    std::string connected_key;
-    bool is_due = true;  ///< to be looked up
+    std::string key;                 ///< of the peer's process; empty: not known
+    std::shared_ptr<Reader> reader;  ///< the only owner; null: not connected
+    bool is_due = true;              ///< to be looked up
     bool looking_up = false;
-    int silent_intervals = 0;  ///< without gossip, although there is a link
+    int silent_intervals = 0;   ///< without gossip, since the current link came up
+    int unheard_intervals = 0;  ///< without gossip although there was a link, over all links
   };
 
-  /// The next message, with its number of parts; 0: none waits.
-  std::size_t next(zmq::message_t& last);
+  /// The next message, with its number of parts; 0: none waits. Peers take turns.
+  std::size_t next(NodeId& peer, zmq::message_t& last);
   void make_keys();
-  void watch();
+  void watch(const std::shared_ptr<Reader>& reader);
   /// Without its key a peer's gossip cannot be read.
   bool may_connect(const Subscription& subscription) const {
     return public_key_.empty() || !subscription.key.empty();
   }
-  void connect(Subscription& subscription, const std::vector<TcpEndpoint>& found);
-  void disconnect(Subscription& subscription);
+  void connect(const NodeId& peer, Subscription& subscription, const std::vector<TcpEndpoint>& found);
+  /// Throws zmq::error_t when the process has no file descriptors left.
+  zmq::socket_t socket_to(const TcpEndpoint& endpoint, const std::string& key);
 
+  asio::io_context& io_;
   Resolver& resolver_;
   zmq::context_t context_;
   std::string public_key_;
   std::string secret_key_;
   zmq::socket_t out_;
-  zmq::socket_t in_;
   std::map<NodeId, Subscription, std::less<>> subscriptions_;
-  /// ZeroMQ's descriptor becomes readable once for any number of messages: then all are read, and only then it is
-  /// watched again.
-  bool ready_ = true;
-  std::shared_ptr<int> alive_ = std::make_shared<int>();
-  asio::posix::stream_descriptor readable_;
+  /// Readers that may have messages, each at most once. ZeroMQ's descriptor becomes readable once for any number of messages,
+  /// so a reader is watched again only after all of them are read.
+  std::deque<std::weak_ptr<Reader>> ready_;
 };
 
 }  // namespace inkmesh::mesh

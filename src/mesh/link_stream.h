@@ -1,99 +1,66 @@
 // The stream of a link: TCP, with TLS where the nodes have keys.
 #pragma once
 
+#include <cstddef>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
-#include <utility>
-
-#include <asio/ip/tcp.hpp>
-#include <asio/post.hpp>
-#include <asio/ssl/context.hpp>
-#include <asio/ssl/stream.hpp>
+#include <string_view>
 
 #include "access/tls.h"
+#include "net/socket.h"
 
 namespace inkmesh::mesh {
 
-/// The settings of TLS, as Asio wants them.
-class LinkContext {
+class LinkStream final : public net::Socket::Reader, public std::enable_shared_from_this<LinkStream> {
  public:
-  LinkContext(const access::NodeKey& own, access::LinkTls::Allows allows)
-      : tls_(own, std::move(allows)), context_(shared(tls_.context())) {}
-
-  asio::ssl::context& context() {
-    return context_;
-  }
-
- private:
-  /// Asio takes over a reference.
-  static SSL_CTX* shared(SSL_CTX* context) {
-    SSL_CTX_up_ref(context);
-    return context;
-  }
-
-  access::LinkTls tls_;
-  asio::ssl::context context_;
-};
-
-/// It must live until all of its handlers have run.
-class LinkStream {
- public:
-  using executor_type = asio::ip::tcp::socket::executor_type;
+  enum class Side { client, server };
+  struct Handshake {
+    bool succeeded = false;
+    std::string refusal;  ///< why TLS has failed, for people. Empty: it has not, or the connection has ended
+  };
+  using OnHandshake = std::function<void(const Handshake&)>;
 
   /// `tls`: null for plain TCP.
-  LinkStream(asio::ip::tcp::socket&& socket, std::shared_ptr<LinkContext> tls)
-      : socket_(std::move(socket)), context_(std::move(tls)) {
-    if (context_) tls_.emplace(socket_, context_->context());
-  }
+  LinkStream(asio::ip::tcp::socket&& socket, std::shared_ptr<access::LinkTls> tls);
   LinkStream(const LinkStream&) = delete;
   LinkStream& operator=(const LinkStream&) = delete;
 
-  executor_type get_executor() {
-    return socket_.get_executor();
-  }
   asio::ip::tcp::socket& socket() {
     return socket_;
   }
   bool is_encrypted() const {
-    return tls_.has_value();
+    return tls_ != nullptr;
   }
   /// The key that the other end has proved; empty without TLS, and before the handshake has ended.
-  std::string key() {
-    return tls_ ? access::proved_key(tls_->native_handle()) : std::string();
+  std::string key() const {
+    return ssl_ ? access::proved_key(ssl_.get()) : std::string();
   }
 
-  /// `handler(error)`. Without TLS there is no handshake.
-  template <typename Handler>
-  void async_handshake(asio::ssl::stream_base::handshake_type side, Handler&& handler) {
-    if (tls_) {
-      tls_->async_handshake(side, std::forward<Handler>(handler));
-    } else {
-      asio::post(socket_.get_executor(),
-                 [handler = std::forward<Handler>(handler)]() mutable { handler(asio::error_code()); });
-    }
-  }
-  template <typename Buffers, typename Handler>
-  void async_read_some(const Buffers& buffers, Handler&& handler) {
-    if (tls_) {
-      tls_->async_read_some(buffers, std::forward<Handler>(handler));
-    } else {
-      socket_.async_read_some(buffers, std::forward<Handler>(handler));
-    }
-  }
-  template <typename Buffers, typename Handler>
-  void async_write_some(const Buffers& buffers, Handler&& handler) {
-    if (tls_) {
-      tls_->async_write_some(buffers, std::forward<Handler>(handler));
-    } else {
-      socket_.async_write_some(buffers, std::forward<Handler>(handler));
-    }
-  }
+  /// Only with TLS, and before all reads and writes. Calls `then` from the event loop. `then` must not own the stream.
+  void start_handshake(Side side, OnHandshake then);
+
+  /// Calls the reader once when read() may have something. `reader` must own the stream.
+  void await_input(std::shared_ptr<net::Socket::Reader> reader);
+  /// Returns the number of bytes, which may be 0. Nothing: the stream has ended or failed.
+  std::optional<std::size_t> read(char* into, std::size_t size);
+  /// Returns the number of bytes that the socket has taken. The next call must be with the rest, at the same address. Nothing: the
+  /// stream has failed.
+  std::optional<std::size_t> write(std::string_view bytes);
 
  private:
-  asio::ip::tcp::socket socket_;
-  const std::shared_ptr<LinkContext> context_;
-  std::optional<asio::ssl::stream<asio::ip::tcp::socket&>> tls_;
+  /// Continues the handshake.
+  void on_readable(const asio::error_code& error) override;
+  std::optional<std::size_t> read_encrypted(char* into, std::size_t size);
+  std::optional<std::size_t> write_encrypted(std::string_view bytes);
+
+  net::Socket socket_;
+  const std::shared_ptr<access::LinkTls> tls_;
+  access::SslPtr ssl_;        ///< from the start of the handshake on
+  bool holds_input_ = false;  ///< OpenSSL has bytes from the socket that read() has not asked for
+  bool read_failed_ = false;
+  OnHandshake on_handshake_;
 };
 
 }  // namespace inkmesh::mesh

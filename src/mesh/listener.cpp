@@ -50,16 +50,14 @@ class Listener::InboundConnection final : public Connection::Owner {
       begin();
       return;
     }
-    securing_->async_handshake(asio::ssl::stream_base::server, [this, alive = std::weak_ptr<int>(alive_),
-                                                                stream = securing_](const asio::error_code& error) {
-      if (alive.expired() || securing_ == nullptr) return;
-      if (!error) return begin();
-      // A node that stops in the middle of a handshake is no stranger.
-      const bool stopped = error == asio::ssl::error::stream_truncated || error == asio::error::eof ||
-                           error == asio::error::connection_reset;
-      if (!stopped) listener_.refuse(address_, error.message());
-      end();
-    });
+    securing_->start_handshake(LinkStream::Side::server,
+                               [this, alive = std::weak_ptr<int>(alive_)](const LinkStream::Handshake& handshake) {
+                                 if (alive.expired() || securing_ == nullptr) return;
+                                 if (handshake.succeeded) return begin();
+                                 // A node that stops in the middle of a handshake is no stranger.
+                                 if (!handshake.refusal.empty()) listener_.refuse(address_, handshake.refusal);
+                                 end();
+                               });
   }
   ~InboundConnection() {
     end();
@@ -83,6 +81,7 @@ class Listener::InboundConnection final : public Connection::Owner {
     if (connection_->queued_messages() > kAnswersMax) return;
     Hello hello = listener_.self_;
     hello.accepts = accepts;
+    if (!takes_profile_) hello.profile.reset();
     connection_->send(Connection::Kind::hello, wire::encode(hello));
   }
   void beat() {
@@ -140,6 +139,12 @@ class Listener::InboundConnection final : public Connection::Owner {
     }
     if (hello && listener_.proved_.size() < kProvedMax) listener_.proved_.insert(address_);
     if (!hello || (is_introduced() && (hello->node != hello_.node || hello->epoch != hello_.epoch))) return false;
+    // The core gets to see only the next Hello, which has the profile.
+    if (!is_introduced() && hello->accepts == kOffersProfile && listener_.self_.profile) {
+      takes_profile_ = true;
+      answer({});
+      return true;
+    }
     const bool first = !is_introduced() && !hello->probe;
     if (!is_introduced()) {
       hello_ = *hello;
@@ -172,6 +177,7 @@ class Listener::InboundConnection final : public Connection::Owner {
   Hello hello_;                             ///< the first one; no node: none yet
   std::uint64_t* received_bytes_ = nullptr;
   int intervals_ = 0;
+  bool takes_profile_ = false;
 };
 
 // ---- all connections ------------------------------------------------------------------------------------------------

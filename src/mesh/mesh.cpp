@@ -51,7 +51,7 @@ struct Mesh::Impl {
   void list_keys();
   void beat();
   void schedule_beat();
-  void take_gossip(std::size_t parts, std::string_view bytes, std::vector<Event>& events);
+  void take_gossip(const NodeId& peer, std::size_t parts, std::string_view bytes, std::vector<Event>& events);
 
   struct Peer {
     NodeSettings settings;
@@ -126,8 +126,9 @@ void Mesh::Impl::schedule_beat() {
   beat_timer.expires_after(kHelloInterval);
   beat_timer.async_wait([this, running = std::weak_ptr<int>(alive)](const asio::error_code& cancelled) {
     if (cancelled || running.expired()) return;
-    beat();
+    // First, so that an exception in one beat does not end all later ones.
     schedule_beat();
+    beat();
   });
 }
 
@@ -144,17 +145,22 @@ void Mesh::Impl::beat() {
   gossip.beat();
 }
 
-void Mesh::Impl::take_gossip(std::size_t parts_of_message, std::string_view bytes, std::vector<Event>& events) {
+/// Gossip counts only from the peer at whose address it was read. If two peers have one address, each message comes twice.
+void Mesh::Impl::take_gossip(const NodeId& peer, std::size_t parts_of_message, std::string_view bytes,
+                             std::vector<Event>& events) {
   stats.gossip_bytes_received += bytes.size();
   // Links tell which peers use another version.
   if (wire::version_of(bytes) != wire::kMeshVersion && parts_of_message == 1) {
-    if (const auto sender = wire::sender_of(bytes)) return gossip.heard(*sender);
+    if (const auto sender = wire::sender_of(bytes)) {
+      if (*sender == peer) gossip.heard(peer);
+      return;
+    }
   }
   auto message = parts_of_message == 1 ? wire::decode_gossip(bytes) : std::nullopt;
-  if (message && peers.count(message->node) != 0) {
-    gossip.heard(message->node);
+  if (message && message->node == peer) {
+    gossip.heard(peer);
     events.emplace_back(GossipReceived{std::move(*message)});
-  } else {
+  } else if (!message || (peers.count(message->node) == 0 && message->node != self.node)) {
     ++stats.malformed;
   }
 }
@@ -178,13 +184,18 @@ void Mesh::take(std::vector<Event>& events) {
   const auto paused = impl_->intake.take(events);
   for (const auto& connection : paused)
     connection->resume();
-  impl_->gossip.receive([&](std::size_t parts, std::string_view bytes) { impl_->take_gossip(parts, bytes, events); });
+  if (!impl_->gossip.waits()) return;
+  impl_->gossip.receive([&](const NodeId& peer, std::size_t parts, std::string_view bytes) {
+    impl_->take_gossip(peer, parts, bytes, events);
+  });
 }
 
 void Mesh::send(const SendFrame& effect) {
   const auto peer = impl_->peers.find(effect.peer);
   if (peer == impl_->peers.end()) throw std::logic_error("frame for '" + effect.peer + "', which is no peer");
-  peer->second.link->send(wire::encode(effect.frame));
+  Dialler& link = *peer->second.link;
+  // If the link leads to another process by now, the core is about to get PeerDisconnected.
+  if (effect.epoch.empty() || effect.epoch == link.epoch()) link.send(wire::encode(effect.frame));
 }
 
 void Mesh::send(const SendGossip& effect) {
@@ -202,6 +213,7 @@ void Mesh::send(const Redial& effect) {
 
 void Mesh::send(const ProbePeer& effect) {
   Impl::Peer& peer = impl_->peers.at(effect.peer);
+  if (peer.link->epoch().empty()) return peer.link->hurry();
   peer.probe = std::make_unique<Dialler>(impl_->parts, effect.peer, peer.settings.mesh.advertise, Dialler::Kind::probe,
                                          [&link = *peer.link](const Hello& answer) {
                                            if (answer.epoch != link.epoch()) link.redial();
@@ -210,6 +222,7 @@ void Mesh::send(const ProbePeer& effect) {
 
 void Mesh::send(const SetPeers& effect) {
   impl_->self.list_hash = effect.list_hash;
+  impl_->self.profile = effect.profile;
   const std::set<NodeId> wanted(effect.nodes.begin(), effect.nodes.end());
   for (auto next = impl_->peers.begin(); next != impl_->peers.end();) {
     const NodeId id = (next++)->first;
@@ -219,6 +232,8 @@ void Mesh::send(const SetPeers& effect) {
     if (wanted.count(node.id) != 0 && impl_->peers.count(node.id) == 0) impl_->add(node);
   }
   impl_->list_keys();
+  for (auto& [id, peer] : impl_->peers)
+    peer.link->say_hello();
 }
 
 void Mesh::apply(const std::vector<NodeSettings>& nodes, const access::NodeKey* key) {

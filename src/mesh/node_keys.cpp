@@ -10,7 +10,7 @@ NodeKeys::NodeKeys(const access::NodeKey* own, const std::vector<NodeSettings>& 
 }
 
 void NodeKeys::set_own(const access::NodeKey& own) {
-  context_ = std::make_shared<LinkContext>(own, [this](const std::string& key) { return nodes_.count(key) != 0; });
+  context_ = std::make_shared<access::LinkTls>(own, [this](const std::string& key) { return nodes_.count(key) != 0; });
 }
 
 void NodeKeys::set_nodes(const std::vector<NodeSettings>& nodes) {

@@ -27,14 +27,14 @@ class NodeKeys {
   bool lists_all_of(const NodeSettings& node) const;
 
   /// For new connections; null: they are not encrypted.
-  const std::shared_ptr<LinkContext>& context() const {
+  const std::shared_ptr<access::LinkTls>& context() const {
     return context_;
   }
   /// True if the connection may speak for that node: it has proved one of the node's keys, or nothing is encrypted.
   bool speaks_for(LinkStream& connection, const NodeId& node) const;
 
  private:
-  std::shared_ptr<LinkContext> context_;
+  std::shared_ptr<access::LinkTls> context_;
   std::map<std::string, NodeId> nodes_;  ///< by public key
 };
 

@@ -1,4 +1,5 @@
 find_package(OpenSSL 3 REQUIRED)
+find_path(ROBIN_MAP_INCLUDE_DIR tsl/robin_map.h REQUIRED)
 
 inkmesh_library(inkmesh_model)
 target_link_libraries(inkmesh_model PRIVATE OpenSSL::Crypto)

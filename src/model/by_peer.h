@@ -3,7 +3,7 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <deque>
+#include <memory>
 #include <vector>
 
 namespace inkmesh::core {
@@ -28,15 +28,15 @@ class ByPeer {
 
  private:
   Value& at(NodeIx node) const {
-    while (size_ <= node) {
-      values_.emplace_back();
-      ++size_;
-    }
-    return values_[node];
+    if (node >= values_.size()) grow(node);
+    return *values_[node];
+  }
+  [[gnu::noinline]] void grow(NodeIx node) const {
+    while (values_.size() <= node)
+      values_.push_back(std::make_unique<Value>());
   }
 
-  mutable std::deque<Value> values_;
-  mutable NodeIx size_ = 0;  ///< a deque computes its size
+  mutable std::vector<std::unique_ptr<Value>> values_;
 };
 
 }  // namespace inkmesh::core

@@ -10,26 +10,39 @@ namespace {
 /// In place of a file's SHA-256. Nobody knows bytes with this one.
 constexpr char kDocumentDigit = 'd';
 
-bool alphanumeric(char c) {
-  return (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9');
+/// For each byte, whether a name may have it.
+using Alphabet = std::array<bool, 256>;
+
+constexpr Alphabet alphanumeric_and(std::string_view marks) {
+  Alphabet alphabet = {};
+  for (std::size_t c = 0; c < alphabet.size(); ++c)
+    alphabet[c] = (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9');
+  for (const char mark : marks)
+    alphabet[static_cast<unsigned char>(mark)] = true;
+  return alphabet;
 }
 
-bool name_of(std::string_view name, std::size_t bytes_max, std::string_view marks) {
+constexpr Alphabet kOfNames = alphanumeric_and("_.:-");
+constexpr Alphabet kOfNodeIds = alphanumeric_and("_-");
+
+bool name_of(std::string_view name, std::size_t bytes_max, const Alphabet& alphabet) {
   if (name.empty() || name.size() > bytes_max) return false;
-  return std::all_of(name.begin(), name.end(),
-                     [marks](char c) { return alphanumeric(c) || marks.find(c) != std::string_view::npos; });
+  bool is_valid = true;
+  for (const char c : name)
+    is_valid &= alphabet[static_cast<unsigned char>(c)];
+  return is_valid;
 }
 
 }  // namespace
 
 bool valid_channel(std::string_view name) {
   const std::string_view drawing = drawing_of(name);
-  return name_of(drawing, kChannelBytesMax, "_.:-") &&
+  return name_of(drawing, kChannelBytesMax, kOfNames) &&
          (drawing.size() == name.size() || valid_file_name(name.substr(drawing.size() + 1)));
 }
 
 bool valid_client_channel(std::string_view name) {
-  return name_of(name, kChannelBytesMax, "_.:-") && name != kDeletionsChannel;
+  return name_of(name, kChannelBytesMax, kOfNames) && name != kDeletionsChannel;
 }
 
 bool valid_file_name(std::string_view name) {
@@ -62,7 +75,7 @@ std::string_view drawing_of(std::string_view channel) {
 }
 
 bool valid_client(std::string_view name) {
-  return name_of(name, kClientBytesMax, "_.:-");
+  return name_of(name, kClientBytesMax, kOfNames);
 }
 
 bool valid_author(std::string_view name) {
@@ -70,7 +83,7 @@ bool valid_author(std::string_view name) {
 }
 
 bool valid_node_id(std::string_view id) {
-  return name_of(id, kNodeIdBytesMax, "_-");
+  return name_of(id, kNodeIdBytesMax, kOfNodeIds);
 }
 
 bool valid_origin(std::string_view origin) {

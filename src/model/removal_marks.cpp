@@ -4,11 +4,36 @@
 #include <string>
 #include <vector>
 
+#include "base/text.h"
+
 namespace inkmesh::core {
 namespace {
 
-bool ends_with(std::string_view name, std::string_view end) {
-  return name.size() >= end.size() && name.substr(name.size() - end.size()) == end;
+const RangeSet::Ranges& ranges_of(const RangeSet& set, std::string_view name) {
+  static const RangeSet::Ranges none;
+  const auto entry = std::partition_point(set.entries().begin(), set.entries().end(),
+                                          [name](const auto& each) { return each.first < name; });
+  return entry == set.entries().end() || entry->first != name ? none : entry->second;
+}
+
+/// The numbers of `all` up to `last` that `some` lacks.
+RangeSet::Ranges without(const RangeSet::Ranges& all, const RangeSet::Ranges& some, Seq last) {
+  RangeSet::Ranges rest;
+  auto next = some.begin();
+  for (NumberRange range : all) {
+    range.last = std::min(range.last, last);
+    while (range.first <= range.last) {
+      while (next != some.end() && next->last < range.first)
+        ++next;
+      if (next == some.end() || next->first > range.last) {
+        rest.push_back(range);
+        break;
+      }
+      if (next->first > range.first) rest.push_back({range.first, next->first - 1});
+      range.first = next->last + 1;
+    }
+  }
+  return rest;
 }
 
 }  // namespace
@@ -29,8 +54,9 @@ bool removes_for_good(const RangeSet& removes, std::string_view mark) {
 
 void add_marked(RangeSet& removes, std::string_view mark) {
   RangeSet::Entries marked;
-  for (const auto& [origin, ranges] : removes.entries())
-    marked.emplace_back(std::string(epoch_of(origin)).append(mark), ranges);
+  for (const auto& [origin, ranges] : removes.entries()) {
+    if (forgotten_epoch(origin).empty()) marked.emplace_back(std::string(epoch_of(origin)).append(mark), ranges);
+  }
   removes.add(RangeSet(std::move(marked)));
 }
 
@@ -47,6 +73,21 @@ bool add_forgotten(const RangeSet& removes, RangeSet& forgotten) {
 
 bool is_marked(const RangeSet& forgotten, std::string_view origin, Seq seq, std::string_view mark) {
   return forgotten.has(std::string(epoch_of(origin)).append(mark), seq);
+}
+
+void add_unnamed(const RangeSet& forgotten, const RangeSet& removed, const Cursor& upto, RangeSet& unnamed) {
+  // The removal must fit into a message. It causes the next compaction, which finds the others.
+  std::size_t left = 1000;
+  for (const auto& [origin, last] : upto.seqs()) {
+    for (const std::string_view mark : {kExpunged, kOutdated}) {
+      const std::string name = std::string(epoch_of(origin)).append(mark);
+      for (const NumberRange& range : without(ranges_of(forgotten, name), ranges_of(removed, origin), last)) {
+        if (left-- == 0) return;
+        unnamed.add(origin, range);
+        unnamed.add(name, range);
+      }
+    }
+  }
 }
 
 }  // namespace inkmesh::core

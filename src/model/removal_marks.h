@@ -9,6 +9,7 @@
 
 #include <string_view>
 
+#include "inkmesh/cursor.h"
 #include "inkmesh/range_set.h"
 #include "inkmesh/types.h"
 
@@ -35,5 +36,9 @@ inline bool is_forgotten(const RangeSet& forgotten, std::string_view origin, Seq
   return !forgotten.empty() &&
          (is_marked(forgotten, origin, seq, kExpunged) || is_marked(forgotten, origin, seq, kOutdated));
 }
+
+/// Adds the strokes up to `upto` that `forgotten` has and `removed` lacks to `unnamed`, under their origin and under their mark: at
+/// most 1000 ranges. Nodes that had such a stroke before the mark still show it, so it needs a removal.
+void add_unnamed(const RangeSet& forgotten, const RangeSet& removed, const Cursor& upto, RangeSet& unnamed);
 
 }  // namespace inkmesh::core

@@ -3,6 +3,7 @@
 
 #include "inkmesh/stroke.h"
 #include "model/gaps.h"
+#include "model/keyed_hash.h"
 
 namespace inkmesh {
 namespace {
@@ -12,6 +13,10 @@ std::uint64_t hash(std::string_view bytes, std::uint64_t seed) {
 }
 
 }  // namespace
+
+std::uint64_t keyed_hash(std::string_view bytes, std::uint64_t seed) {
+  return hash(bytes, seed);
+}
 
 std::uint64_t channel_hash(std::string_view channel) {
   return hash(drawing_of(channel), 0);

@@ -27,7 +27,8 @@ bool anyone_reads_text(const Recipients& to) {
 
 class EffectVisitor {
  public:
-  explicit EffectVisitor(EffectSink& sink) : sink_(sink) {}
+  EffectVisitor(EffectSink& sink, std::size_t effects, std::vector<Outgoing>& frames)
+      : sink_(sink), effects_(effects), frames_(frames) {}
 
   void operator()(SendError& error) {
     if (is_http(error.conn)) return sink_.answer_http(std::move(error));
@@ -70,6 +71,9 @@ class EffectVisitor {
   void operator()(TakeClients& take) {
     sink_.take_clients(take);
   }
+  void operator()(RelayFromPeer& relayed) {
+    sink_.take_relayed(std::move(relayed));
+  }
   void operator()(LogLine& line) {
     sink_.write_log(line);
   }
@@ -92,6 +96,7 @@ class EffectVisitor {
 
   void finish() {
     if (!frames_.empty()) sink_.send_to_clients(std::move(frames_));
+    frames_.clear();
     for (const SendGoAway& away : sent_away_)
       sink_.close_client(away.conn, away.reason);
   }
@@ -109,6 +114,7 @@ class EffectVisitor {
     const bool fits = !frames_.empty() && frames_.back().frames == buffer_ && frames_.back().to == to &&
                       buffer_->size() < kSharedBufferBytes && (frames_.back().credit_bytes > 0) == with_credit;
     if (!fits) {
+      if (frames_.empty()) frames_.reserve(effects_);
       buffer_ = std::make_shared<std::string>();
       frames_.push_back(Outgoing{to, buffer_, 0, 0, 0});
     }
@@ -124,7 +130,8 @@ class EffectVisitor {
   }
 
   EffectSink& sink_;
-  std::vector<Outgoing> frames_;
+  const std::size_t effects_;
+  std::vector<Outgoing>& frames_;
   std::shared_ptr<std::string> buffer_;  // of the last text frames
   Recipients one_;
   std::vector<SendGoAway> sent_away_;
@@ -132,8 +139,8 @@ class EffectVisitor {
 
 }  // namespace
 
-void apply_effects(Effects& effects, EffectSink& sink) {
-  EffectVisitor visitor(sink);
+void apply_effects(Effects& effects, std::vector<Outgoing>& frames, EffectSink& sink) {
+  EffectVisitor visitor(sink, effects.size(), frames);
   for (Effect& effect : effects) {
     if (auto news = take_document_news(effect)) {
       sink.tell_documents(std::move(*news));

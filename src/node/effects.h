@@ -29,13 +29,14 @@ class EffectSink {
   virtual void take_clients(const TakeClients& take) = 0;
   virtual void submit(StoreRequest&& request) = 0;
   virtual void submit(MeshRequest&& request) = 0;
+  virtual void take_relayed(RelayFromPeer&& relayed) = 0;
   virtual void write_log(const LogLine& line) = 0;
   /// Ends the process. Returns only in tests.
   virtual void halt(const Halt& halt) = 0;
 };
 
 /// Applies a turn's effects in order and empties the list. Frames for clients also keep their order, but are sent
-/// together at the end.
-void apply_effects(Effects& effects, EffectSink& sink);
+/// together at the end. They are collected in `frames`, which is empty before and after, and keeps its memory for the next turn.
+void apply_effects(Effects& effects, std::vector<server::Outgoing>& frames, EffectSink& sink);
 
 }  // namespace inkmesh::node

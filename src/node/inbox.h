@@ -43,8 +43,8 @@ class Inbox {
   server::ServerSink sink(Woken woken);
 
   /// Adds an answer of the store. It is never refused, because the core limits its requests to the store.
-  void answer(Event&& event) {
-    answers_.push(std::move(event));
+  void answer(Event&& event, Woken woken = Woken::yes) {
+    answers_.push(std::move(event), woken);
   }
   /// Adds an item that must not be refused.
   void put(Mail&& mail) {

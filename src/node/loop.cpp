@@ -15,7 +15,7 @@
 #include "base/clock.h"
 #include "base/cluster_config.h"
 #include "base/timer_scale.h"
-#include "config/unfinished_change.h"
+#include "config/remembered_list.h"
 #include "node/http/http_routes.h"
 #include "node/node.h"
 #include "node/process/logging.h"
@@ -23,6 +23,7 @@
 #include "node/status/metrics.h"
 #include "node/status/status_json.h"
 #include "node/status/warnings.h"
+#include "server/http.h"
 
 namespace inkmesh::node {
 namespace {
@@ -42,10 +43,12 @@ constexpr MonotonicMs kStopWaitMs = 500;
 constexpr MonotonicMs kStoreEditsMs = 10'000;
 constexpr std::int64_t kStopCheckMs = 5;
 /// Under load, turns start at least so far apart (see Pace). Events that arrive in between share a turn, so that other threads are
-/// woken less often. After a turn of kLongTurnUs the pause is the longest: strokes for a large audience share their writes.
+/// woken less often. After a turn of kLongTurnUs that sent to a large audience, the pause is the longest, so that the audience's next strokes
+/// share their writes. A long turn alone is no reason: the pause would make the next turn long, too, and never end.
 constexpr std::uint64_t kTurnUsMin = 250;
 constexpr std::uint64_t kTurnUsMax = 4'000;
 constexpr std::uint64_t kLongTurnUs = 500;
+constexpr std::size_t kLargeAudience = 16;
 constexpr std::uint64_t kMeasureLoadUs = 1'000'000;
 constexpr MonotonicMs kCheckMemoryMs = 100;
 constexpr MonotonicMs kCheckHealthMs = 60'000;
@@ -69,6 +72,8 @@ Loop::Loop(Parts parts)
     : parts_(std::move(parts)),
       work_(parts_.io.get_executor()),
       files_([this](ConnId conn, server::HttpResponse&& response) { parts_.server.answer(conn, std::move(response)); }),
+      status_relay_(
+          [this](ConnId conn, server::HttpResponse&& response) { parts_.server.answer(conn, std::move(response)); }),
       documents_(
           "yjs-" + parts_.core.hello().epoch, [this](const Channel& channel) { return parts_.core.visible(channel); },
           document_sizes()),
@@ -82,6 +87,7 @@ Loop::Loop(Parts parts)
 void Loop::run() {
   pthread_setname_np(pthread_self(), "loop");
   now_ = read_clocks();
+  remember_list();
   while (!stopped())
     turn();
   parts_.mesh.finish();
@@ -95,13 +101,14 @@ void Loop::delay_turn() {
     std::this_thread::sleep_for(microseconds(wait));
   }
   const std::uint64_t now_us = monotonic_us();
-  const std::uint64_t shortest_us = turn_us_ < kLongTurnUs ? kTurnUsMin : kTurnUsMax;
+  const std::uint64_t shortest_us =
+      turn_us_ >= kLongTurnUs && audience_max_ >= kLargeAudience ? kTurnUsMax : kTurnUsMin;
   pace_.begin(now_us, pace_.pause_us(now_us, shortest_us, kTurnUsMax));
 }
 
 bool Loop::events_wait() const {
-  const bool taken =
-      !received_.empty() || !answers_.empty() || !mail_.empty() || files_.waits() || documents_.has_events();
+  const bool taken = !received_.empty() || !answers_.empty() || !mail_.empty() || files_.waits() ||
+                     documents_.has_events() || !status_wanted_.empty();
   return taken || parts_.mesh.waits() || parts_.inbox.waiting() > 0 || parts_.server.clients_wait();
 }
 
@@ -142,17 +149,20 @@ void Loop::guarded(Handlers&& handlers) {
 
 void Loop::turn() {
   delay_turn();
+  audience_max_ = 0;
   const std::uint64_t handlers_us = wait_for_events();
 
   const auto start = steady_clock::now();
   now_ = read_clocks();
   take_events();
+  report_to_peers();
+  status_relay_.expire(now_.monotonic_ms);
   drain_when_stored();
   if (now_.monotonic_ms >= memory_checked_ms_ + kCheckMemoryMs) check_memory();
   if (now_.monotonic_ms >= next_health_ms_) check_health();
   if (now_.monotonic_ms >= parts_.core.next_wakeup()) step(Tick{});
   parts_.core.end_turn(now_, effects_);
-  apply_effects(effects_, *this);
+  apply_effects(effects_, frames_, *this);
   documents_.advance(now_.monotonic_ms, parts_.core.node_is_away());
   parts_.server.set_may_be_behind(documents_.may_be_behind());
   send_documents();
@@ -181,7 +191,7 @@ void Loop::measure_load() {
 std::int64_t Loop::wait_ms() const {
   if (stopping_) return kStopCheckMs;
   const MonotonicMs due = std::min({parts_.core.next_wakeup(), documents_.next_ms(), document_transfers_.next_ms()});
-  const MonotonicMs now = read_clocks().monotonic_ms;
+  const MonotonicMs now = monotonic_ms();
   return due > now ? static_cast<std::int64_t>(std::min<MonotonicMs>(due - now, 60'000)) : 0;
 }
 
@@ -210,6 +220,7 @@ void Loop::check_memory() {
 void Loop::check_health() {
   next_health_ms_ = now_.monotonic_ms + kCheckHealthMs / timer_scale();
   check_certificate();
+  if (!list_failure_.empty()) remember_list();
   if (now_.monotonic_ms >= next_sample_ms_) {
     next_sample_ms_ = now_.monotonic_ms + Trends::kSampleMs;
     trends_.note(now_.monotonic_ms, room_of(parts_.store.usage()), parts_.core.status().repairs);
@@ -263,7 +274,12 @@ void Loop::take_events() {
   if (files_.waits()) files_.run(to_core, now_.monotonic_ms);
   if (now_.monotonic_ms >= document_transfers_.next_ms()) document_transfers_.run(now_.monotonic_ms);
   step_documents();
-  // Clients that the loop serves itself: one after the other, so that the next one is chosen by what each has used.
+  if (parts_.server.clients_wait()) serve_waiting_clients(until_us);
+  parts_.inbox.set_paused(parts_.core.behind());
+}
+
+/// Clients that the loop serves itself: one after the other, so that the next one is chosen by what each has used.
+void Loop::serve_waiting_clients(std::uint64_t until_us) {
   for (std::uint64_t now_us = monotonic_us(); now_us < until_us && !parts_.core.behind();) {
     const bool served = parts_.server.serve_next();
     // Other clients may have sent something meanwhile.
@@ -277,7 +293,6 @@ void Loop::take_events() {
     if (served) parts_.server.charge_served(now_us - handled_us);
     take_answers(until_us);
   }
-  parts_.inbox.set_paused(parts_.core.behind());
 }
 
 void Loop::take_answers(std::uint64_t until_us) {
@@ -310,7 +325,7 @@ void Loop::send_documents() {
   // Credit has no effects. If a subscriber goes on, the core's next_wakeup() is now.
   for (const SendCredit& credit : output.credits)
     step(credit);
-  if (!output.frames.empty()) parts_.server.send(std::move(output.frames));
+  if (!output.frames.empty()) send_to_clients(std::move(output.frames));
   for (DocumentOutput::Close& close : output.closes)
     parts_.server.close(close.conn, close.code, std::move(close.reason));
   for (const DocumentOutput::Pause& pause : output.pauses)
@@ -363,41 +378,38 @@ void Loop::handle(Mail&& mail) {
 void Loop::apply(const NewSettings& settings) {
   parts_.server.apply(settings.server);
   parts_.mesh.apply(settings.config.nodes, settings.key.get());
-  const ClusterConfig before = std::exchange(parts_.config, settings.config);
+  parts_.config = settings.config;
   parts_.memory_max_bytes = settings.memory_max_bytes;
   documents_.apply({settings.config.limits, settings.config.documents});
   parts_.rewriter.set_within_days(settings.config.storage.rewrite_within_days);
   next_health_ms_ = 0;  // the certificate may be another one
   step(LimitsChanged{settings.server.limits.channels_per_connection, settings.server.limits.outbox_bytes});
-  const bool has_changed_before = list_changes();
-  step(ListChanged{node_list(settings.config)});
-  note_list_change(has_changed_before ? nullptr : &before);
+  step(ListChanged{node_list(settings.config), addresses_hash(settings.config)});
+  remember_list();
 }
 
-bool Loop::list_changes() const {
+/// If the list has changed, the loop waits for one flush of the disk before it tells a peer.
+void Loop::remember_list() {
   using Stage = ListChangeStatus::Stage;
   const Stage stage = parts_.core.list_change().stage;
-  return stage != Stage::none && stage != Stage::joining && stage != Stage::left;
-}
-
-/// `in_force`: null if the change has not begun just now. The loop waits for one flush of the disk then, before it tells a peer of the change.
-void Loop::note_list_change(const ClusterConfig* in_force) {
-  const config::UnfinishedChange change(parts_.config.storage, parts_.core.hello().node);
+  const config::RememberedList list(parts_.config.storage, parts_.core.hello().node);
   try {
-    if (!list_changes()) {
-      change.end();
-    } else if (in_force != nullptr) {
-      change.begin(*in_force);
-    }
+    if (stage == Stage::none || stage == Stage::joining) list.save(parts_.config);
+    if (stage == Stage::left) list.forget();
+    list_failure_.clear();
   } catch (const std::system_error& error) {
-    log(Severity::error, "the state of the node list was not stored: do not restart this node while the list changes",
-        {{"error", error.what()}});
+    if (std::exchange(list_failure_, error.what()) != error.what())
+      log(Severity::error, "the node list was not stored, and the node tries again each minute",
+          {{"error", error.what()}});
   }
 }
 
 void Loop::serve(server::HttpRequest&& request) {
   const ConnId conn = request.conn;
   HttpAction action = route(std::move(request));
+  if (const auto* kind = std::get_if<Report>(&action);
+      kind != nullptr && *kind == Report::status && relay_status(request))
+    return;
   if (auto* file = std::get_if<server::Allowed<StoreFile>>(&action))
     return files_.begin(std::move(*file), now_.monotonic_ms);
   if (auto* file = std::get_if<server::Allowed<LoadFile>>(&action))
@@ -416,6 +428,11 @@ void Loop::serve(server::HttpRequest&& request) {
 
 server::HttpResponse Loop::report(Report kind, std::string_view target) {
   if (kind == Report::ready) return readiness(parts_.core.status());
+  if (kind == Report::give_up) {
+    auto asked = read_give_up(target, parts_.core.status());
+    if (auto* refusal = std::get_if<server::HttpResponse>(&asked)) return std::move(*refusal);
+    step(std::get<GiveUpNodes>(std::move(asked)));
+  }
   if (kind == Report::begin_verify) parts_.store_threads.verify();
   server::HttpResponse response;
   response.headers.emplace_back("Cache-Control", "no-store");
@@ -428,9 +445,33 @@ server::HttpResponse Loop::report(Report kind, std::string_view target) {
     response.content_type = kMetricsContentType;
     response.body = metrics_text(snapshot());
   } else {
-    response.body = status_json(parts_.config, snapshot(), channel_of(target));
+    response.body = status_json(parts_.config, snapshot(), parameter_of(target, "channel"));
   }
   return response;
+}
+
+/// False: the request is for this node's own status.
+bool Loop::relay_status(const server::HttpRequest& request) {
+  const NodeId peer = parameter_of(request.target, "node");
+  if (peer.empty() || peer == parts_.core.hello().node) return false;
+  const std::optional<bool> can_ask = parts_.core.can_send(peer, Capability::status_relay);
+  if (!can_ask) {
+    parts_.server.answer(request.conn, server::http_error(404, "there is no node with this id in the cluster"));
+  } else if (auto wanted = status_relay_.begin(request.conn, peer, *can_ask, parameter_of(request.target, "channel"),
+                                               now_.monotonic_ms)) {
+    step(RelayToPeer{peer, std::move(*wanted)});
+  }
+  return true;
+}
+
+void Loop::report_to_peers() {
+  if (status_wanted_.empty()) return;
+  const Snapshot now = snapshot();
+  for (const auto& [peer, wanted] : std::exchange(status_wanted_, {})) {
+    std::string json = status_json(parts_.config, now, wanted.channel);
+    if (json.size() > kStatusBytesMax) json.clear();
+    step(RelayToPeer{peer, StatusReport{wanted.request, std::move(json)}});
+  }
 }
 
 /// A core that drains takes no more strokes. So it gets Drain only after StopLoop, which follows the last request of a client.
@@ -466,9 +507,11 @@ Snapshot Loop::snapshot() const {
   count_people(now.core);
   now.process = process_usage();
   now.reload = reload_;
+  now.loopback = parts_.loopback;
   now.store_full_in_s = trends_.full_in_s();
   now.repairs_in_week = trends_.repairs_in_week(now.core.repairs);
   now.time_us = now_.wall_us;
+  now.list_failure = list_failure_;
   now.rewrite_failure = parts_.rewriter.failure();
   now.dev_controls = parts_.dev_controls;
   return now;
@@ -483,6 +526,8 @@ void Loop::count_people(CoreStatus& core) const {
 }
 
 void Loop::send_to_clients(std::vector<server::Outgoing>&& frames) {
+  for (const server::Outgoing& one : frames)
+    audience_max_ = std::max(audience_max_, one.to->size());
   parts_.server.send(std::move(frames));
 }
 
@@ -508,8 +553,16 @@ void Loop::submit(StoreRequest&& request) {
 }
 
 void Loop::submit(MeshRequest&& request) {
+  if (std::holds_alternative<SetPeers>(request)) remember_list();
   std::visit([this](const auto& any) { parts_.mesh.send(any); }, request);
-  if (std::holds_alternative<SetPeers>(request)) note_list_change(nullptr);
+}
+
+/// The core takes no event while its effects are applied, so a question waits for the next turn.
+void Loop::take_relayed(RelayFromPeer&& relayed) {
+  if (auto* report = std::get_if<StatusReport>(&relayed.message))
+    return status_relay_.take(relayed.peer, std::move(*report));
+  if (status_wanted_.size() < StatusRelay::kWaitingMax)
+    status_wanted_.emplace_back(std::move(relayed.peer), std::get<StatusWanted>(std::move(relayed.message)));
 }
 
 void Loop::write_log(const LogLine& line) {

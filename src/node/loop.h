@@ -21,6 +21,7 @@
 #include "node/http/document_transfers.h"
 #include "node/http/file_transfers.h"
 #include "node/http/http_routes.h"
+#include "node/http/status_relay.h"
 #include "node/inbox.h"
 #include "node/rewriter.h"
 #include "node/status/snapshot.h"
@@ -42,8 +43,8 @@ class Batch {
   std::size_t size() const {
     return items_.size() - next_;
   }
-  /// Not while it is empty.
-  Item take() {
+  /// Not while it is empty. Valid until refill().
+  Item&& take() {
     return std::move(items_[next_++]);
   }
   /// To be filled anew. Only while it is empty.
@@ -73,6 +74,7 @@ class Loop : private EffectSink {
     server::Server& server;
     Rewriter& rewriter;
     std::string dev_controls;  ///< see RunOptions
+    LoopbackListening loopback;
   };
 
   explicit Loop(Parts parts);
@@ -92,6 +94,7 @@ class Loop : private EffectSink {
   bool events_wait() const;
   std::int64_t wait_ms() const;
   void take_events();
+  void serve_waiting_clients(std::uint64_t until_us);
   void measure_load();
   void check_memory();
   void check_health();
@@ -107,10 +110,11 @@ class Loop : private EffectSink {
   void step_documents();
   void send_documents();
   void apply(const NewSettings& settings);
-  bool list_changes() const;
-  void note_list_change(const ClusterConfig* in_force);
+  void remember_list();
   void serve(server::HttpRequest&& request);
   server::HttpResponse report(Report kind, std::string_view target);
+  bool relay_status(const server::HttpRequest& request);
+  void report_to_peers();
   void drain_when_stored();
   bool stopped() const;
   Snapshot snapshot() const;
@@ -123,6 +127,7 @@ class Loop : private EffectSink {
   void take_clients(const TakeClients& take) override;
   void submit(StoreRequest&& request) override;
   void submit(MeshRequest&& request) override;
+  void take_relayed(RelayFromPeer&& relayed) override;
   void write_log(const LogLine& line) override;
   void halt(const Halt& halt) override;
 
@@ -130,12 +135,16 @@ class Loop : private EffectSink {
   asio::executor_work_guard<asio::io_context::executor_type> work_;
   Now now_;
   Pace pace_{100'000};
-  std::uint64_t turn_us_ = 0;  ///< how long the last turn took
+  std::uint64_t turn_us_ = 0;     ///< how long the last turn took
+  std::size_t audience_max_ = 0;  ///< the most clients to which the last turn sent the same frames
   Effects effects_;
-  Batch<Event> received_;  ///< from peers
-  Batch<Event> answers_;   ///< of the store
-  Batch<Mail> mail_;       ///< from clients
+  std::vector<server::Outgoing> frames_;  ///< a buffer of apply_effects()
+  Batch<Event> received_;                 ///< from peers
+  Batch<Event> answers_;                  ///< of the store
+  Batch<Mail> mail_;                      ///< from clients
   FileTransfers files_;
+  StatusRelay status_relay_;
+  std::vector<std::pair<NodeId, StatusWanted>> status_wanted_;  ///< by peers, in the last turn
   Documents documents_;
   DocumentTransfers document_transfers_;
   server::FairThread document_jobs_{"documents", 5};  ///< ends before the documents
@@ -151,6 +160,7 @@ class Loop : private EffectSink {
   std::string certificate_impairment_;                       ///< that the core knows
   std::map<std::string_view, MonotonicMs> logged_warnings_;  ///< by their subjects
   ReloadState reload_;
+  std::string list_failure_;  ///< see Snapshot
   Trends trends_;
   MonotonicMs next_sample_ms_ = 0;
 };

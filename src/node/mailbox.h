@@ -3,6 +3,7 @@
 
 #include <asio/io_context.hpp>
 #include <asio/post.hpp>
+#include <atomic>
 #include <cstddef>
 #include <limits>
 #include <utility>
@@ -13,7 +14,7 @@
 namespace inkmesh::node {
 
 /// Whether a new item wakes the consumer. no: the consumer's own thread adds the item, and checks the mailbox before it
-/// waits.
+/// waits; or another item follows at once.
 enum class Woken { yes, no };
 
 /// Many producers, one consumer. Items come out in batches, in the order in which they went in.
@@ -38,7 +39,7 @@ class Mailbox {
       if (items_.size() >= bounds_.items) return false;
       if (!items_.empty() && bytes_ + bytes > bounds_.bytes) return false;
       bytes_ += bytes;
-      items_.push_back(std::move(item));
+      add(std::move(item));
       if (!wakes(woken)) return true;
     }
     wake();
@@ -49,7 +50,7 @@ class Mailbox {
   void push(Item&& item, Woken woken = Woken::yes) {
     {
       const MutexLock lock(mutex_);
-      items_.push_back(std::move(item));
+      add(std::move(item));
       if (!wakes(woken)) return;
     }
     wake();
@@ -58,18 +59,23 @@ class Mailbox {
   /// Swaps out all items. Consumer only.
   void take(std::vector<Item>& out) {
     out.clear();
+    if (size() == 0) return;
     const MutexLock lock(mutex_);
     items_.swap(out);
+    size_.store(0, std::memory_order_relaxed);
     bytes_ = 0;
     woken_ = false;
   }
 
   std::size_t size() const {
-    const MutexLock lock(mutex_);
-    return items_.size();
+    return size_.load(std::memory_order_relaxed);
   }
 
  private:
+  void add(Item&& item) REQUIRES(mutex_) {
+    items_.push_back(std::move(item));
+    size_.store(items_.size(), std::memory_order_relaxed);
+  }
   bool wakes(Woken woken) REQUIRES(mutex_) {
     return woken == Woken::yes && !std::exchange(woken_, true);
   }
@@ -81,6 +87,8 @@ class Mailbox {
   const Bounds bounds_;
   mutable Mutex mutex_;
   std::vector<Item> items_ GUARDED_BY(mutex_);
+  /// Of items_, for readers without the lock. A consumer that misses a new item is woken after it was added.
+  std::atomic<std::size_t> size_{0};
   std::size_t bytes_ GUARDED_BY(mutex_) = 0;
   bool woken_ GUARDED_BY(mutex_) = false;  ///< since the last take()
 };

@@ -25,9 +25,10 @@
 #include "base/text.h"
 #include "base/timer_scale.h"
 #include "config/reload.h"
-#include "config/unfinished_change.h"
+#include "config/remembered_list.h"
 #include "inkmesh/core.h"
 #include "mesh/mesh.h"
+#include "node/first_list.h"
 #include "node/http/embedded_files.h"
 #include "node/inbox.h"
 #include "node/loop.h"
@@ -59,6 +60,7 @@ CoreSettings core_settings(const ClusterConfig& config, const NodeId& self) {
   settings.self = self;
   settings.epoch = epoch_from_bits(random_bits());
   static_cast<NodeList&>(settings) = node_list(config);
+  settings.addresses = addresses_hash(config);
   settings.durability = config.storage.durability;
   settings.keep = config.keep;
   settings.compact_after_ms = MonotonicMs{config.storage.compact_after_minutes} * 60'000;
@@ -67,6 +69,7 @@ CoreSettings core_settings(const ClusterConfig& config, const NodeId& self) {
   settings.outbox_bytes = config.limits.outbox_bytes;
   settings.timer_scale = timer_scale();
   settings.seed = random_bits();
+  settings.hash_seed = random_bits();
   return settings;
 }
 
@@ -106,7 +109,7 @@ unsigned server_threads(unsigned wanted) {
   if (wanted != 0) return std::min(wanted, 64U);
   // The loop and the store also need a core each. With fewer than four cores, the loop serves the clients itself: that
   // costs less than passing messages between threads.
-  const unsigned suits = std::min(std::thread::hardware_concurrency() / 2, 64U);
+  const unsigned suits = std::min(usable_cores() / 2, 64U);
   return suits < 2 ? 0 : suits;
 }
 
@@ -159,6 +162,15 @@ void mark_restored(store::Store& store) {
   if (outcome.result != store::WriteResult::ok) {
     throw std::runtime_error("cannot mark the store as restored: " + outcome.detail);
   }
+}
+
+/// The store resyncs for that reason, because its mark may be that of an equal node list in the other cluster.
+void forget_cluster(store::Store& store, const config::RememberedList& list, ResyncReason reason) {
+  const store::WriteOutcome outcome =
+      store.put_meta({{kClusterEntry, {}}, {kCompleteMark, std::string(name_of(reason))}});
+  if (outcome.result != store::WriteResult::ok)
+    throw std::runtime_error("cannot forget the cluster: " + outcome.detail);
+  list.forget();
 }
 
 /// Opens the store. A repair takes minutes for many GB, and a new index some seconds for each million drawings.
@@ -214,7 +226,7 @@ std::vector<std::filesystem::file_time_type> certificate_times(const ClusterConf
 }
 
 void warn_if_open(const ClusterConfig& config) {
-  for (const std::string& text : access_problems(config))
+  for (const std::string& text : access_notes(config))
     log(Severity::warning, text);
 }
 
@@ -256,7 +268,7 @@ void require_one_direction(const ClusterConfig& in_force, const ClusterConfig& n
 
 /// Reads all files that `next` names, and gives the settings to the loop. If it throws std::exception, nothing has changed.
 void take_settings(Running& node, const ClusterConfig& next, Inbox& inbox) {
-  require_one_direction(config::UnfinishedChange(node.used.storage, node.self).resume(node.used).value_or(node.used),
+  require_one_direction(config::RememberedList(node.used.storage, node.self).resume(node.used).value_or(node.used),
                         next, node.self);
   NewSettings settings;
   settings.config = in_use(node.used, next, node.self);
@@ -334,55 +346,65 @@ int wait_for_stop(const ProcessSignals& signals, Running node, Inbox& inbox) {
   }
 }
 
-/// `file` without the nodes that it adds to the store's list. Empty: it adds none, or changes more than that.
-std::optional<ClusterConfig> before_additions(ClusterConfig file, const NodeId& self, store::Store& store) {
-  CoreSettings settings = core_settings(file, self);
+CoreSettings core_settings(const ClusterConfig& config, const NodeId& self, store::Store& store) {
+  CoreSettings settings = core_settings(config, self);
   settings.meta = store.meta();
-  const std::vector<NodeId> added = added_nodes(settings);
-  if (added.empty()) return std::nullopt;
-  for (const NodeId& id : added)
-    file.nodes.erase(file.nodes.begin() + (find_node(file.nodes, id) - file.nodes.data()));
-  return file;
+  if (const NodeSettings* const own = find_node(config.nodes, self))
+    settings.address = format_address(own->mesh.advertise);
+  return settings;
 }
 
 void run_until_signal(const ClusterConfig& file, const NodeId& self, const RunOptions& options,
                       const ProcessSignals& signals) {
-  const std::optional<ClusterConfig> resumed = config::UnfinishedChange(file.storage, self).resume(file);
-  ClusterConfig config = resumed.value_or(file);
+  const config::RememberedList remembered(file.storage, self);
+  ClusterConfig config = find_node(file.nodes, self) != nullptr ? file : remembered.resume(file).value_or(file);
   const NodeSettings own = node_settings(config, self);
   const server::ServerSettings server_options = server_settings(config, own, options);
   const access::Validity certificate = access::validity_of(server_options.tls.get());
+
+  const LoopbackListening loopback = loopback_listening(own);
+  if (!loopback.for_clients.empty()) log(Severity::warning, unreachable_for_clients(self, loopback.for_clients));
 
   const auto key = own_key(config, own);
   const std::string path = path_of(config.storage.path, self);
   const store::OpenedStore opened = open_store({path, config.storage.map_size_bytes, self}, signals);
   const auto& store = opened.store;
+  const StoreAtStart stored = store->at_start();
+  if (options.forget_cluster) {
+    forget_cluster(*store, remembered, ResyncReason::copied);
+    log(Severity::warning,
+        "the store has forgotten its cluster and its node list. Start the node without --forget-cluster next time");
+  } else if (file.nodes.size() > 1 && stored.channels + stored.deletions == 0) {
+    // The node was only tried out alone, as the manual suggests.
+    const StorePast past = past_of(core_settings(file, self, *store));
+    if (past.was_alone && !past.is_unused) forget_cluster(*store, remembered, ResyncReason::new_or_lost);
+  }
   if (options.restored) mark_restored(*store);
   if (store->wal_damaged()) {
     log(Severity::warning, "the store's write-ahead log has lost records: the node resyncs from its peers",
         {{"store", path}});
   }
-  // A start with new lines is a start with the old file, and a reload.
-  const auto before = resumed || !options.reload ? std::nullopt : before_additions(file, self, *store);
-  if (before) config = *before;
-  CoreSettings settings = core_settings(config, self);
-  settings.meta = store->meta();
+  // A start with another node list is a start with the former one, and a reload.
+  const auto former = options.reload ? former_config(file, core_settings(file, self, *store)) : std::nullopt;
+  if (former) config = *former;
+  const CoreSettings settings = core_settings(config, self, *store);
   const Epoch epoch = settings.epoch;
-  Core core(settings, store->at_start());
+  Core core(settings, stored);
   Rewriter rewriter(*store, path, config.storage.rewrite_within_days, opened.rewrite_failure);
 
   asio::io_context io(1);
   Inbox inbox(io);
   store::StoreThreads store_threads(
       *store, config.storage.durability, config.storage.commit_interval_ms,
-      [&inbox](Event&& event) { inbox.answer(std::move(event)); },
+      [&inbox](Event&& event, bool more_follow) {
+        inbox.answer(std::move(event), more_follow ? Woken::no : Woken::yes);
+      },
       [](const std::string& reason) { end_process(kExitHalted, "the store failed: " + reason); });
   mesh::Mesh mesh(io, config, core.hello(), key.get());
   server::Server server(server_options, inbox.sink(server_options.shards > 0 ? Woken::yes : Woken::no),
                         embedded_files(), io);
   Loop loop({config, memory_max_bytes(config), inbox, core, io, mesh, *store, store_threads, server, rewriter,
-             options.dev_controls});
-  std::thread loop_thread([&loop] { run_loop(loop); });
+             options.dev_controls, loopback});
 
   log(Severity::info, "node started",
       {{"version", version()},
@@ -394,11 +416,13 @@ void run_until_signal(const ClusterConfig& file, const NodeId& self, const RunOp
        {"threads", server_options.shards},
        {"nodes", config.nodes.size()}});
   Running running{config, config, self, options, certificate};
-  if ((resumed || before) && options.reload) {
+  if (former) {
     reload(running, inbox);
   } else {
     warn_if_open(config);
   }
+  // After the reload, so that the core knows the file's list from its first tick on.
+  std::thread loop_thread([&loop] { run_loop(loop); });
   tell_ready(options.ready_fd);
   tell_service_manager("READY=1");
 

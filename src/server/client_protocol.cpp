@@ -4,17 +4,13 @@
 #include <variant>
 
 #include "base/clock.h"
+#include "base/random_seed.h"
 
 namespace inkmesh::server {
 namespace {
 
 SendError refusal(ErrorCode code, std::string message, std::uint32_t retry_ms = 0) {
   return SendError{0, std::nullopt, code, std::move(message), retry_ms};
-}
-
-std::uint64_t random_seed() {
-  std::random_device device;
-  return std::uint64_t{device()} << 32 | device();
 }
 
 FrameLimits frame_limits_of(const LimitSettings& limits, const Endpoint& endpoint, std::size_t message_bytes_max) {

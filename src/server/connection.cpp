@@ -227,9 +227,17 @@ void Connection::forget_request() {
 
 // ---- messages in ----------------------------------------------------------------------------------------------------
 
-void Connection::on_received() {
+/// A message needs nearly all members, and they have left the cache since the last one. They are loaded during the system call.
+void Connection::on_readable(const asio::error_code& error) {
+  constexpr std::size_t kCacheLineBytes = 64;
+  for (std::size_t at = 0; at < sizeof(Connection); at += kCacheLineBytes)
+    __builtin_prefetch(reinterpret_cast<const char*>(this) + at);
+  Transport::on_readable(error);
+}
+
+void Connection::on_received(MonotonicMs now_ms) {
   // Without any other work there is no order to keep.
-  if (shard_->queue_.empty() && shard_->shared_.sink.idle()) return handle_received();
+  if (shard_->queue_.empty() && shard_->shared_.sink.idle()) return handle_received(now_ms);
   shard_->queue_.add(*this);
 }
 

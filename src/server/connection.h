@@ -129,6 +129,7 @@ class Connection : public Transport, public FairQueue::Member {
     Transport::prefetch();
     __builtin_prefetch(&outbox_);
     __builtin_prefetch(&closing_since_ms_);
+    __builtin_prefetch(&shard_);
   }
 
   bool flush_pending = false;   ///< the shard's list of connections to flush has it
@@ -173,7 +174,8 @@ class Connection : public Transport, public FairQueue::Member {
     }
   }
 
-  void on_received() override;
+  void on_readable(const asio::error_code& error) override;
+  void on_received(MonotonicMs now_ms) override;
   Taken on_read(const char* data, std::size_t size) override;
   void on_input_refused() override;
   void on_written() override;
@@ -240,7 +242,8 @@ class Connection : public Transport, public FairQueue::Member {
 
   // Each frame to the client needs these, and the last members of Transport.
   Outbox<SharedBytes> outbox_;
-  MonotonicMs closing_since_ms_ = 0;  // 0: not closing
+  MonotonicMs closing_since_ms_ = 0;     // 0: not closing
+  MonotonicMs close_held_until_ms_ = 0;  // see hold_close_frame(); 0: none is held
   /// Until then the connection works as usual, because its other rooms have done nothing wrong.
   struct PlannedClose {
     MonotonicMs due_ms;
@@ -276,8 +279,7 @@ class Connection : public Transport, public FairQueue::Member {
   MonotonicMs phase_since_ms_ = 0;
   MonotonicMs pinged_ms_ = 0;  // when the server last sent a ping
   MonotonicMs read_again_ms_ = 0;
-  MonotonicMs close_held_until_ms_ = 0;  // see hold_close_frame(); 0: none is held
-  MonotonicMs unattended_ms_ = 0;        // when the node last kept the client's bytes waiting
+  MonotonicMs unattended_ms_ = 0;  // when the node last kept the client's bytes waiting
   std::string pong_payload_;
   std::string close_reason_;
   std::uint64_t handshake_share_ = 0;

@@ -49,6 +49,13 @@ HttpResponse preflight_answer() {
   return answer;
 }
 
+/// The remedy if a request has its token where the node does not look for it; else empty.
+std::string misplaced_token(const HttpReader::Request& request) {
+  const std::string& header = request.get_header("Authorization");
+  const bool has_other = !header.empty() || request.get_uri().find("token=") != std::string::npos;
+  return has_other && !bearer_token(header) ? ": send it in the header Authorization: Bearer TOKEN" : "";
+}
+
 /// Histories, metrics and the like. Images are compressed already.
 bool is_compressible(const HttpResponse& response) {
   const std::string_view type = response.content_type;
@@ -151,7 +158,7 @@ std::optional<HttpResponse> Connection::begin_request() {
   } else if (probe) {
     asked.access.rights = tokens->anonymous();
   } else {
-    return http_error(401, std::get<std::string>(access));
+    return http_error(401, std::get<std::string>(access) + misplaced_token(request));
   }
   if (reader.state() == HttpReader::State::body && awaits_continue(request)) {
     constexpr std::string_view answer = "HTTP/1.1 100 Continue\r\n\r\n";

@@ -171,6 +171,7 @@ HttpResponse http_error(int status, std::string_view message) {
   response.status = status;
   response.body = error_json(status, message);
   if (status == 503) response.headers.emplace_back("Retry-After", "1");
+  if (status == 415) response.headers.emplace_back("Accept-Encoding", "identity");
   if (status == 401) response.headers.emplace_back("WWW-Authenticate", "Bearer");
   return response;
 }

@@ -3,6 +3,7 @@
 #include <strings.h>
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 #include <system_error>
 #include <utility>
@@ -10,6 +11,7 @@
 #include <websocketpp/http/constants.hpp>
 #include <websocketpp/utilities.hpp>
 
+#include "base/text.h"
 #include "server/http.h"
 
 namespace inkmesh::server {
@@ -70,6 +72,24 @@ bool is_target(std::string_view target, std::string_view method) {
   return origin_form(target).substr(0, 1) == "/" || (target == "*" && method == "OPTIONS");
 }
 
+/// True if a list of codings has one that changes the bytes. Some clients put their charset into this header.
+bool has_content_coding(std::string_view codings) {
+  constexpr std::array<std::string_view, 3> plain = {"identity", "utf-8", "utf8"};
+  while (!codings.empty()) {
+    const std::string_view coding = codings.substr(0, codings.find(','));
+    const auto is_it = [coding](std::string_view name) {
+      return trim(coding).empty() || HeaderNames::is(trim(coding), name);
+    };
+    if (std::none_of(plain.begin(), plain.end(), is_it)) return true;
+    codings.remove_prefix(std::min(codings.size(), coding.size() + 1));
+  }
+  return false;
+}
+
+bool is_form(std::string_view content_type) {
+  return HeaderNames::is(trim(content_type.substr(0, content_type.find(';'))), "multipart/form-data");
+}
+
 }  // namespace
 
 HttpReader::State HttpReader::read(std::string_view bytes) {
@@ -125,7 +145,7 @@ HttpReader::State HttpReader::parse_head() {
     return refuse(400, "the request's address must begin with a slash");
   }
   if (names.codings > 0) {
-    return refuse(411, "a body must come with Content-Length");
+    return refuse(411, "a body must come with Content-Length, and without Transfer-Encoding");
   }
   const std::string& length = request_.get_header("Content-Length");
   const bool is_number = std::all_of(length.begin(), length.end(), [](char c) { return c >= '0' && c <= '9'; });
@@ -138,6 +158,18 @@ HttpReader::State HttpReader::parse_head() {
   if (parsed.ec == std::errc::result_out_of_range || body_left_ > limit.bytes) {
     const char* const advice = is_document_path(path) ? ": send it as several smaller updates, or raise the limit" : "";
     return refuse(413, over_limit("the body", limit) + advice);
+  }
+  if (body_left_ == 0) return state_ = State::body;
+  // No route unpacks a body. It would be stored as it is, or refused for a wrong reason.
+  if (has_content_coding(request_.get_header("Content-Encoding"))) {
+    return refuse(415, "the node does not decompress a body: send it uncompressed, without Content-Encoding");
+  }
+  if (is_form(request_.get_header("Content-Type"))) {
+    return refuse(415,
+                  "the node does not unpack forms: send the content itself as the body, as curl --data-binary does");
+  }
+  if (!request_.get_header("Content-Range").empty()) {
+    return refuse(400, "the node does not join parts: send the whole body in one request, without Content-Range");
   }
   return state_ = State::body;
 }

@@ -43,7 +43,7 @@ class HttpReader {
   const Request& request() const {
     return request_;
   }
-  /// The missing bytes of the body, also of one that is refused for its length.
+  /// The missing bytes of the body, also of one that is refused for its length or its form.
   std::size_t body_left() const {
     return body_left_;
   }

@@ -326,6 +326,10 @@ void Server::send(std::vector<Outgoing>&& frames) {
     for (unsigned i = shard_of(one.to->front()); i <= shard_of(one.to->back()); ++i)
       shards |= std::uint64_t{1} << (i % kShardsMax);
   }
+  if (shared_->settings.shards == 0) {
+    Shard& shard = workers_.front()->shard();
+    return shard.batch([&] { shard.send(frames); });
+  }
   const auto batch = std::make_shared<const std::vector<Outgoing>>(std::move(frames));
   for (unsigned i = 0; i < workers_.size(); ++i) {
     if ((shards >> i & 1U) != 0) workers_[i]->call([batch](Shard& shard) { shard.send(*batch); });

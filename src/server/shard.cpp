@@ -10,6 +10,8 @@
 #include <asio/ip/address_v6.hpp>
 #include <asio/post.hpp>
 
+#include "base/random_seed.h"
+
 namespace inkmesh::server {
 namespace {
 
@@ -50,6 +52,7 @@ Shard::Shard(unsigned index, ServerShared& shared, asio::io_context& io, Accepto
       pages_({}, {}),
       proxies_({}),
       io_(io),
+      connections_(random_seed()),
       wheel_(monotonic_ms()),
       tick_timer_(io),
       report_timer_(io),
@@ -84,8 +87,8 @@ void Shard::apply(const ServerPolicy& policy) {
     protocol->apply(policy);
   // Each connection checks itself anew, spread over some time.
   const MonotonicMs now_ms = monotonic_ms();
-  for (const auto& [conn, connection] : connections_)
-    connection->check_again(now_ms + conn % kApplyMs);
+  connections_.for_each(
+      [now_ms](ConnId conn, const auto& connection) { connection->check_again(now_ms + conn % kApplyMs); });
 }
 
 // ---- sending --------------------------------------------------------------------------------------------------------
@@ -96,8 +99,8 @@ bool Shard::serve_next() {
   auto& next = static_cast<Connection&>(queue_.take());
   const auto keep = next.get_shared();
   served_ = next.id();
-  next.handle_received();
-  charge_served(monotonic_us() - began_us);
+  next.handle_received(began_us / 1000);
+  if (!queue_.empty()) charge_served(monotonic_us() - began_us);
   return true;
 }
 
@@ -151,8 +154,8 @@ void Shard::pause(ConnId conn, bool paused) {
 }
 
 Connection* Shard::find(ConnId conn) {
-  const auto found = connections_.find(number_of(conn));
-  return found == connections_.end() ? nullptr : found->second.get();
+  const auto* const found = connections_.find(number_of(conn));
+  return found == nullptr ? nullptr : found->get();
 }
 
 ClientProtocol* Shard::protocol_at(std::string_view path) const {
@@ -170,8 +173,10 @@ std::string Shard::paths() const {
 
 /// The result is valid until the next call.
 const std::vector<Connection*>& Shard::find_all(const std::shared_ptr<const std::vector<ConnId>>& list, bool binary) {
-  for (const Found& known : found_) {
-    if (known.list == list && known.binary == binary) return known.connections;
+  if (list->size() >= kManyRecipients) {
+    for (const Found& known : found_) {
+      if (known.list == list && known.binary == binary) return known.connections;
+    }
   }
   const ConnId begin = (ConnId{index_} << kConnShardShift) | (binary ? kConnBinaryBit : 0);
   const auto first = std::lower_bound(list->begin(), list->end(), begin);
@@ -181,8 +186,11 @@ const std::vector<Connection*>& Shard::find_all(const std::shared_ptr<const std:
   made.list = many ? list : nullptr;
   made.binary = binary;
   made.connections.clear();
-  for (auto at = first; at != last; ++at)
-    made.connections.push_back(find(*at));
+  for (auto at = first; at != last; ++at) {
+    Connection* const connection = find(*at);
+    if (connection != nullptr && !many) connection->prefetch();
+    made.connections.push_back(connection);
+  }
   return made.connections;
 }
 
@@ -222,6 +230,7 @@ void Shard::flush_with_crowd(Connection& connection) {
 /// served. What is pushed to a member meanwhile goes with the same write.
 void Shard::flush_crowd() {
   crowd_due_ = false;
+  if (crowd_.empty()) return;
   const std::uint64_t until_us = monotonic_us() + kCrowdFlushUs;
   for (std::size_t flushed = 1; !crowd_.empty(); ++flushed) {
     Connection* connection = find(crowd_.front());
@@ -313,7 +322,7 @@ void Shard::admit(Door door, const IpAddress& address, asio::ip::tcp::socket&& s
   const WsConnection::ptr connection = endpoint_.get_connection();
   const ConnId conn = next_id();
   connection->begin(*connection, *this, conn, std::move(socket), address, !proxy, door == Door::admin);
-  connections_.emplace(conn, connection);
+  connections_.at(conn) = connection;
   shared_.sockets.fetch_add(1, std::memory_order_relaxed);
   stats_.accepted.add(1);
   stats_.handshakes.add(1);
@@ -326,9 +335,12 @@ ConnId Shard::next_id() {
 }
 
 ConnId Shard::renumber(const Connection& connection) {
-  auto entry = connections_.extract(number_of(connection.id()));
-  entry.key() = next_id();
-  return connections_.insert(std::move(entry)).position->first;
+  const ConnId old = number_of(connection.id());
+  const ConnId conn = next_id();
+  const std::shared_ptr<Connection> kept = connections_.at(old);  // a copy: the next line may move the entry
+  connections_.at(conn) = kept;
+  connections_.erase(old);
+  return conn;
 }
 
 /// Makes room for a newcomer: at the cost of its own address if that has many handshakes, or else of the address that has
@@ -367,7 +379,7 @@ void Shard::start_ticks() {
 }
 
 void Shard::on_tick() {
-  if (draining_ && connections_.empty()) return;
+  if (draining_ && connections_.size() == 0) return;
   start_ticks();
   const MonotonicMs now_ms = monotonic_ms();
   wheel_.advance(now_ms, [&](ConnId conn, std::uint64_t tick) {
@@ -380,8 +392,7 @@ void Shard::on_tick() {
 
 std::vector<std::shared_ptr<Connection>> Shard::all_connections() const {
   std::vector<std::shared_ptr<Connection>> all;
-  for (const auto& [conn, connection] : connections_)
-    all.push_back(connection);
+  connections_.for_each([&all](ConnId /*conn*/, const auto& connection) { all.push_back(connection); });
   return all;
 }
 
@@ -437,7 +448,7 @@ void Shard::remove(Connection& connection) {
 }
 
 void Shard::finish_if_drained() {
-  if (!draining_ || !connections_.empty() || !finished_) return;
+  if (!draining_ || connections_.size() != 0 || !finished_) return;
   asio::error_code ignored;
   tick_timer_.cancel(ignored);
   report_timer_.cancel(ignored);

@@ -12,7 +12,6 @@
 #include <set>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -20,6 +19,7 @@
 #include <asio/ip/tcp.hpp>
 #include <asio/steady_timer.hpp>
 
+#include "model/split_map.h"
 #include "server/byte_shares.h"
 #include "server/client_protocol.h"
 #include "server/compression.h"
@@ -207,7 +207,7 @@ class Shard {
   WsServer endpoint_;
   std::vector<std::unique_ptr<ClientProtocol>> protocols_;  // one for each endpoint
   std::vector<std::unique_ptr<Listener>> listeners_;
-  std::unordered_map<ConnId, std::shared_ptr<Connection>> connections_;
+  SplitMap<ConnId, std::shared_ptr<Connection>> connections_;  // seeded, because clients decide which ids stay
   FairQueue queue_{kServeCreditUs};  // connections with received bytes, by the time that they have used in us
   ConnId served_ = 0;                // by the last serve_next()
   std::map<std::uint64_t, std::set<ConnId>> handshakes_;  // unfinished ones by share, each the oldest first

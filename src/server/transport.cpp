@@ -14,7 +14,6 @@
 #include <openssl/err.h>
 #include <openssl/sslerr.h>
 
-#include <asio/buffer.hpp>
 #include <asio/error.hpp>
 
 #include "access/tls.h"
@@ -55,7 +54,7 @@ Transport::error_code translated(const asio::error_code& error) {
 }  // namespace
 
 void Transport::adopt(asio::ip::tcp::socket&& socket) {
-  socket_ = std::make_unique<asio::ip::tcp::socket>(std::move(socket));
+  socket_.emplace(std::move(socket));
   fd_ = socket_->native_handle();
   alive_ms_ = monotonic_ms();
 }
@@ -131,32 +130,22 @@ void Transport::on_handshake_step(int result) {
 
 void Transport::end_handshake(error_code error) {
   alive_ms_ = monotonic_ms();
+  // Until now another thread has read the socket, which net::Socket does not allow.
+  if (!error) SSL_set0_rbio(tls_->ssl.get(), socket_->make_bio().release());
   if (const auto handler = std::exchange(tls_->on_ready, nullptr)) handler(error);
 }
 
 void Transport::read_encrypted() {
-  // The rest of a record that was read already does not make the socket readable again. SSL_has_pending() would also count
-  // a record whose end has not arrived: the loop would ask for it until it is there.
-  if (SSL_pending(tls_->ssl.get()) > 0) {
-    asio::post(socket_->get_executor(), [this, keep = get_shared()] { on_encrypted_ready({}); });
-    return;
-  }
-  await_encrypted(asio::ip::tcp::socket::wait_read);
-}
-
-void Transport::await_encrypted(asio::ip::tcp::socket::wait_type what) {
-  socket_->async_wait(what, [this, keep = get_shared()](const asio::error_code& error) { on_encrypted_ready(error); });
-}
-
-void Transport::on_encrypted_ready(const asio::error_code& error) {
-  if (error || shut_down_ || closed_) return on_read_done(error, 0);
   SSL* const ssl = tls_->ssl.get();
   const access::TlsResult result =
       access::tls_call(ssl, [&] { return SSL_read(ssl, read_buffer_, static_cast<int>(read_buffer_bytes_)); });
   if (result.error == SSL_ERROR_NONE) return on_read_done({}, result.bytes);
   if (tls_->key_updates < kKeyUpdatesMax) {
-    if (result.error == SSL_ERROR_WANT_READ) return await_encrypted(asio::ip::tcp::socket::wait_read);
-    if (result.error == SSL_ERROR_WANT_WRITE) return await_encrypted(asio::ip::tcp::socket::wait_write);
+    if (result.error == SSL_ERROR_WANT_READ) return socket_->await_input(get_shared());
+    if (result.error == SSL_ERROR_WANT_WRITE) {
+      return socket_->async_wait(asio::ip::tcp::socket::wait_write,
+                                 [this, keep = get_shared()](const asio::error_code& error) { on_readable(error); });
+    }
   }
   on_read_done(result.error == SSL_ERROR_ZERO_RETURN ? asio::error::make_error_code(asio::error::eof)
                                                      : asio::error::make_error_code(asio::error::connection_reset),
@@ -240,10 +229,24 @@ void Transport::start_read() {
     asio::post(socket_->get_executor(), [this, keep = get_shared(), size] { on_read_done({}, size); });
     return;
   }
-  if (tls_ && !shut_down_) return read_encrypted();
-  socket_->async_read_some(
-      asio::buffer(read_buffer_, read_buffer_bytes_),
-      [this, keep = get_shared()](const asio::error_code& error, std::size_t size) { on_read_done(error, size); });
+  // The rest of a record that was read already does not make the socket readable again. SSL_has_pending() would also count
+  // a record whose end has not arrived: the loop would ask for it until it is there.
+  socket_->await_input(get_shared(), tls_ && !shut_down_ && SSL_pending(tls_->ssl.get()) > 0);
+}
+
+void Transport::on_readable(const asio::error_code& error) {
+  if (error) return on_read_done(error, 0);
+  if (closed_) return on_read_done(asio::error::operation_aborted, 0);
+  tls_ && !shut_down_ ? read_encrypted() : read_plain();
+}
+
+void Transport::read_plain() {
+  const ssize_t got = socket_->read_now(read_buffer_, read_buffer_bytes_);
+  if (got > 0) return on_read_done({}, static_cast<std::size_t>(got));
+  if (got == 0) return on_read_done(asio::error::eof, 0);
+  const int reason = errno;
+  if (reason == EAGAIN) return socket_->await_input(get_shared());
+  on_read_done({reason, asio::error::get_system_category()}, 0);
 }
 
 void Transport::on_read_done(const asio::error_code& error, std::size_t size) {
@@ -257,13 +260,13 @@ void Transport::on_read_done(const asio::error_code& error, std::size_t size) {
   alive_ms_ = monotonic_ms();
   held_bytes_ = size;
   count_stall(alive_ms_);
-  if (!paused_) on_received();
+  if (!paused_) on_received(alive_ms_);
 }
 
-void Transport::handle_received() {
+void Transport::handle_received(MonotonicMs now_ms) {
   if (paused_ || shut_down_ || held_bytes_ == 0) return;
   const std::size_t size = std::exchange(held_bytes_, 0);
-  count_stall(monotonic_ms());
+  count_stall(now_ms);
   finish_read({}, size);
 }
 
@@ -319,7 +322,7 @@ void Transport::set_reading_paused(bool paused) {
   if (held_bytes_ > 0) {
     // Posted: the caller may be in the middle of a callback of this connection.
     asio::post(socket_->get_executor(), [this, keep = get_shared()] {
-      if (!paused_ && held_bytes_ > 0) on_received();
+      if (!paused_ && held_bytes_ > 0) on_received(monotonic_ms());
     });
   } else if (read_wanted_) {
     start_read();

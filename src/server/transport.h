@@ -16,6 +16,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -31,10 +32,11 @@
 #include "access/openssl.h"
 #include "base/clock.h"
 #include "inkmesh/types.h"
+#include "net/socket.h"
 
 namespace inkmesh::server {
 
-class Transport : public std::enable_shared_from_this<Transport> {
+class Transport : public net::Socket::Reader, public std::enable_shared_from_this<Transport> {
  public:
   using ptr = std::shared_ptr<Transport>;
   using timer_ptr = std::shared_ptr<asio::steady_timer>;
@@ -61,7 +63,7 @@ class Transport : public std::enable_shared_from_this<Transport> {
   /// Reading stops, or goes on with what was received meanwhile.
   void set_reading_paused(bool paused);
   /// Gives websocketpp what on_received() has reported. Does nothing while reading is paused.
-  void handle_received();
+  void handle_received(MonotonicMs now_ms);
 
   /// From now on nothing is read, and what was received is dropped.
   void stop_reading() {
@@ -80,8 +82,8 @@ class Transport : public std::enable_shared_from_this<Transport> {
   /// True if the stream ends after the bytes that have arrived: the client has closed its side, or writing has ended.
   /// Costs a system call.
   bool input_is_complete();
-  /// True if received bytes, or the end of the stream, wait to be handled. It misses a read whose handler is already queued.
-  /// Costs a system call.
+  /// True if received bytes, or the end of the stream, wait to be handled. It misses bytes of unread() whose handler is
+  /// already queued. Costs a system call.
   bool has_unread_input() const;
   /// When the transport learned that its input is complete; 0: it has not.
   MonotonicMs input_complete_since_ms() const {
@@ -145,8 +147,9 @@ class Transport : public std::enable_shared_from_this<Transport> {
     __builtin_prefetch(&fd_);
   }
 
+  void on_readable(const asio::error_code& error) override;
   /// Bytes were received, from the event loop. They wait for handle_received(), and nothing more is read until then.
-  virtual void on_received() = 0;
+  virtual void on_received(MonotonicMs now_ms) = 0;
   struct Taken {
     std::size_t bytes;          ///< that the reader gets
     bool rest_is_kept = false;  ///< for the next read. Otherwise a rest is refused
@@ -203,8 +206,6 @@ class Transport : public std::enable_shared_from_this<Transport> {
   void on_handshake_step(int result);
   void end_handshake(error_code error);
   void read_encrypted();
-  void await_encrypted(asio::ip::tcp::socket::wait_type what);
-  void on_encrypted_ready(const asio::error_code& error);
   std::size_t send_plain(const iovec* parts, std::size_t count);
   std::size_t send_encrypted(const iovec* parts, std::size_t count);
   void write_encrypted(std::string_view& unsent);
@@ -214,6 +215,7 @@ class Transport : public std::enable_shared_from_this<Transport> {
 
   void count_stall(MonotonicMs now_ms);
   void start_read();
+  void read_plain();
   void on_read_done(const asio::error_code& error, std::size_t size);
   void finish_read(error_code error, std::size_t size);
   void drop_read(const asio::error_code& error, std::size_t size);
@@ -222,7 +224,7 @@ class Transport : public std::enable_shared_from_this<Transport> {
   bool finish_rest();
   void end_write(error_code error);
 
-  std::unique_ptr<asio::ip::tcp::socket> socket_;
+  std::optional<net::Socket> socket_;
   std::unique_ptr<Tls> tls_;  ///< null: not encrypted
 
   // Reading: one read at a time, into a buffer of the reader.
@@ -247,7 +249,7 @@ class Transport : public std::enable_shared_from_this<Transport> {
   MonotonicMs linger_since_ms_ = 0;
   std::size_t linger_bytes_ = 0;
 
-  bool read_pending_ = false;       // Asio reads
+  bool read_pending_ = false;       // the socket is awaited
   bool read_wanted_ = false;        // websocketpp waits for bytes
   bool read_handler_kept_ = false;  // `read_handler_` serves all further reads
   bool paused_ = false;

@@ -3,6 +3,8 @@
 #pragma once
 
 #include <algorithm>
+#include <cstdint>
+#include <cstring>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -15,6 +17,7 @@
 #include <websocketpp/server.hpp>
 
 #include "base/clock.h"
+#include "base/websocket_frame.h"
 #include "inkmesh/types.h"
 #include "server/connection.h"
 #include "server/deflate.h"
@@ -239,6 +242,19 @@ struct ServerConfig : websocketpp::config::core {
 
 using WsServer = websocketpp::server<ServerConfig>;
 
+/// Looks at eight bytes at a time.
+inline bool is_ascii(std::string_view text) {
+  std::uint64_t bits = 0;
+  std::size_t at = 0;
+  for (std::uint64_t word = 0; at + sizeof word <= text.size(); at += sizeof word) {
+    std::memcpy(&word, text.data() + at, sizeof word);
+    bits |= word;
+  }
+  for (; at < text.size(); ++at)
+    bits |= static_cast<unsigned char>(text[at]);
+  return (bits & 0x8080'8080'8080'8080U) == 0;
+}
+
 }  // namespace inkmesh::server
 
 namespace websocketpp::processor {
@@ -251,6 +267,30 @@ inline hybi13<inkmesh::server::ServerConfig>::err_str_pair hybi13<inkmesh::serve
       inkmesh::server::accept_deflate(request.get_header("Sec-WebSocket-Extensions"), request.get_header("User-Agent"));
   if (!answer.empty()) m_permessage_deflate.allow();
   return {lib::error_code(), std::move(answer)};
+}
+
+/// websocketpp would unmask and check one byte at a time. It unpacks nothing, see Message::get_compressed().
+template <>
+inline size_t hybi13<inkmesh::server::ServerConfig>::process_payload_bytes(uint8_t* buf, size_t len,
+                                                                           lib::error_code& ec) {
+  char* const bytes = reinterpret_cast<char*>(buf);
+  msg_metadata& current = *m_current_msg;
+  if (frame::get_masked(m_basic_header)) {
+    frame::uint32_converter key;
+    key.i = static_cast<std::uint32_t>(current.prepared_key);
+    inkmesh::websocket::apply_mask(bytes, len, reinterpret_cast<const char*>(key.c));
+    current.prepared_key = frame::circshift_prepared_key(current.prepared_key, len % sizeof key.c);
+  }
+  current.msg_ptr->append_payload(bytes, len);
+  if (current.msg_ptr->get_opcode() == frame::opcode::text) {
+    const bool is_plain = current.validator.complete() && inkmesh::server::is_ascii({bytes, len});
+    if (!is_plain && !current.validator.decode(bytes, bytes + len)) {
+      ec = make_error_code(error::invalid_utf8);
+      return 0;
+    }
+  }
+  m_bytes_needed -= len;
+  return len;
 }
 
 }  // namespace websocketpp::processor

@@ -64,6 +64,10 @@ Reply close_with(std::uint16_t code, std::string_view reason) {
   return reply;
 }
 
+Rejection not_stored(std::uint16_t code, const std::string& reason) {
+  return {code, "an edit was not stored: " + reason};
+}
+
 /// True if the client's next token is likely to be accepted.
 bool needs_new_token(std::string_view reason) {
   return reason == access::kExpired || reason == kAuthIsNew;
@@ -90,8 +94,11 @@ struct Room {
     return access.may(right, drawing);
   }
   /// The client has neither been admitted nor denied, because its token may still come.
+  bool is_unanswered() const {
+    return asked_s != 0 && !may(Right::read);
+  }
   bool awaits_first_token() const {
-    return asked_s != 0 && closed_s == 0 && !may(Right::read);
+    return closed_s == 0 && is_unanswered();
   }
   static access::Access no_access() {
     return {nullptr, std::make_shared<const Rights>()};
@@ -381,9 +388,7 @@ class YjsProtocol : public ClientProtocol {
         take_token(client, room.second, sent && !sent->empty() ? std::optional(std::string(*sent)) : std::nullopt);
     if (sent || !rejection || was_inside) return answer(client, room, std::move(rejection));
     if (room.second.asked_s != 0) return {};
-    const auto is_unanswered = [](const NamedRoom& one) {
-      return one.second.asked_s != 0 && !one.second.may(Right::read);
-    };
+    const auto is_unanswered = [](const NamedRoom& one) { return one.second.is_unanswered(); };
     if (std::count_if(rooms.begin(), rooms.end(), is_unanswered) >= kUnansweredRoomsMax)
       return answer(client, room, std::move(rejection));
     room.second.asked_s = wall_s();
@@ -467,8 +472,7 @@ class YjsProtocol : public ClientProtocol {
     DroppedEdit dropped;
     dropped.is_step2 = is_step2;
     if (const auto* refusal = std::get_if<yjs::Refusal>(&update)) {
-      dropped.update = Rejection{refusal->too_large ? kCloseTooLarge : kCloseBadRequest,
-                                 std::string("an edit was not stored: ") + refusal->reason};
+      dropped.update = not_stored(refusal->too_large ? kCloseTooLarge : kCloseBadRequest, refusal->reason);
     } else {
       dropped.update = std::move(std::get<yjs::Outline>(update));
     }
@@ -487,8 +491,7 @@ class YjsProtocol : public ClientProtocol {
       return reply;
     }
     if (state_of(client).dialect == Dialect::y_websocket) return close_with(kCloseTooLarge, reason);
-    return report(client, room,
-                  DroppedEdit{{}, Rejection{kCloseTooLarge, "an edit was not stored: " + reason}, is_step2});
+    return report(client, room, DroppedEdit{{}, not_stored(kCloseTooLarge, reason), is_step2});
   }
 
   OversizeRetries retries_;

@@ -6,6 +6,8 @@
 #include <exception>
 #include <utility>
 
+#include "base/clock.h"
+
 namespace inkmesh::store {
 namespace {
 
@@ -26,20 +28,6 @@ constexpr std::uint64_t kFreedPercent = 2;
 /// Without publishes there may be no commit after which the fill is checked.
 constexpr std::chrono::seconds kFillCheckInterval{1};
 
-// A commit costs about the same for one stroke as for twenty. So a pause follows it (see Pace), and the strokes that arrive
-// meanwhile share the next commit. The disk decides, too: a pause is at least as long as the commit, and at most kPauseFactor times.
-// Idle time is saved: it pays for later pauses.
-constexpr std::uint64_t kPauseUsMin = 1'500;
-constexpr std::uint64_t kPauseUsMax = 10'000;
-constexpr std::uint64_t kPauseFactor = 24;
-constexpr std::uint64_t kIdleUsSavedMax = 160'000;
-/// So long spare copies wait for a write that somebody waits for.
-constexpr std::chrono::milliseconds kSpareWait{20};
-
-std::uint64_t in_us(std::chrono::steady_clock::duration time) {
-  return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(time).count());
-}
-
 std::size_t bytes_of(const Append& append) {
   std::size_t bytes = 0;
   for (const Append::Item& item : append.items)
@@ -59,18 +47,16 @@ std::size_t bytes_of(const Repair& repair) {
 StoreThreads::StoreThreads(Store& store, Durability durability, std::uint32_t commit_interval_ms, Answer answer,
                            Fatal fatal)
     : store_(store),
-      interval_(durability == Durability::async ? commit_interval_ms : 0),
       answer_(std::move(answer)),
       fatal_(std::move(fatal)),
-      committed_at_(Clock::now() - interval_),
-      pace_(kIdleUsSavedMax),
+      schedule_(std::chrono::milliseconds(durability == Durability::async ? commit_interval_ms : 0)),
       writer_([this] { write_loop(); }),
       reader_([this] { answer_loop(reads_, "store-reader"); }),
       compactor_([this] { answer_loop(compactions_, "store-compact"); }),
       looker_([this] { answer_loop(look_ups_, "store-look-up"); }),
       surveyor_([this] { answer_loop(surveys_, "store-survey"); }),
       verifier_(
-          store, [this](DamageFound&& found) { answer_(std::move(found)); },
+          store, [this](DamageFound&& found) { answer_(std::move(found), false); },
           [this](const std::string& reason) { end_by_reader(reason); }) {}
 
 StoreThreads::~StoreThreads() {
@@ -90,8 +76,8 @@ StoreThreads::~StoreThreads() {
 void StoreThreads::submit(Append&& append) {
   const std::size_t bytes = bytes_of(append);
   const std::size_t strokes = append.items.size();
-  const bool spare = append.spare;
-  enqueue(Write{std::move(append), bytes, strokes, spare});
+  const AwaitedBy awaited_by = append.awaited_by;
+  enqueue(Write{std::move(append), bytes, strokes, awaited_by});
 }
 
 void StoreThreads::submit(Repair&& repair) {
@@ -135,9 +121,11 @@ void StoreThreads::enqueue(Write&& write) {
     const MutexLock lock(write_mutex_);
     waiting_bytes_ += write.bytes;
     waiting_strokes_ += write.strokes;
-    const bool is_first_awaited = !write.spare && ++awaited_writes_ == 1;
+    schedule_.add(write.awaited_by, [] { return Clock::now(); });
     writes_.push_back(std::move(write));
-    wake = writes_.size() == 1 || is_first_awaited || is_group_large();
+    const Clock::time_point due = group_due();
+    wake = due < writer_wakes_at_;
+    writer_wakes_at_ = std::min(writer_wakes_at_, due);
   }
   if (wake) write_wake_.notify_one();
 }
@@ -161,7 +149,11 @@ void StoreThreads::stop(Queue& queue) {
 /// True when the waiting writes are committed without a pause.
 bool StoreThreads::is_group_large() const {
   if (waiting_bytes_ >= kGroupBytesMax || waiting_strokes_ >= kGroupStrokesMax) return true;
-  return interval_.count() == 0 && (waiting_bytes_ >= kLargeGroupBytes || waiting_strokes_ >= kLargeGroupStrokes);
+  return !schedule_.has_interval() && (waiting_bytes_ >= kLargeGroupBytes || waiting_strokes_ >= kLargeGroupStrokes);
+}
+
+StoreThreads::Clock::time_point StoreThreads::group_due() const {
+  return is_group_large() ? Clock::time_point() : schedule_.due();
 }
 
 StoreThreadStats StoreThreads::stats() const {
@@ -203,26 +195,18 @@ void StoreThreads::write_loop() {
 bool StoreThreads::next_group(std::vector<Write>& group) {
   group.clear();
   MutexLock lock(write_mutex_);
-  const auto is_ready = [this]() REQUIRES(write_mutex_) {
-    return !writes_.empty() || stopping_writes_ || !read_error_.empty();
-  };
-  if (fill_.refuse_publishes || fill_.drop_history) {
-    if (!write_wake_.wait_for(lock, kFillCheckInterval, is_ready)) return true;
-  } else {
-    write_wake_.wait(lock, is_ready);
+  const bool checks_fill = fill_.refuse_publishes || fill_.drop_history;
+  const Clock::time_point check_at = checks_fill ? Clock::now() + kFillCheckInterval : Clock::time_point::max();
+  for (auto now = Clock::now(); now < group_due() && !stopping_writes_ && read_error_.empty(); now = Clock::now()) {
+    if (now >= check_at) return true;
+    writer_wakes_at_ = std::min(schedule_.wake_at(now), check_at);
+    if (writer_wakes_at_ == Clock::time_point::max()) {
+      write_wake_.wait(lock);
+    } else {
+      write_wake_.wait_until(lock, writer_wakes_at_);
+    }
+    writer_wakes_at_ = Clock::time_point::min();
   }
-  const auto is_urgent = [this]() REQUIRES(write_mutex_) {
-    return is_group_large() || stopping_writes_ || !read_error_.empty();
-  };
-  if (interval_.count() == 0) {
-    write_wake_.wait_for(lock, kSpareWait,
-                         [&]() REQUIRES(write_mutex_) { return awaited_writes_ != 0 || is_urgent(); });
-  }
-  const auto now = Clock::now();
-  const Clock::duration pause = interval_.count() > 0
-                                    ? committed_at_ + interval_ - now
-                                    : std::chrono::microseconds(pace_.wait_us(in_us(now.time_since_epoch())));
-  if (pause.count() > 0) write_wake_.wait_for(lock, pause, is_urgent);
   if (!read_error_.empty()) fatal_error_ = read_error_;
   if (writes_.empty() || !fatal_error_.empty()) return false;
   take_group(group);
@@ -239,7 +223,7 @@ void StoreThreads::take_group(std::vector<Write>& group) {
     strokes += next.strokes;
     waiting_bytes_ -= next.bytes;
     waiting_strokes_ -= next.strokes;
-    if (!next.spare) --awaited_writes_;
+    schedule_.take(next.awaited_by);
     group.push_back(std::move(next));
     writes_.pop_front();
     if (std::holds_alternative<Repair>(group.front().request)) return;
@@ -265,6 +249,7 @@ void StoreThreads::commit(std::vector<Write>& group) {
 
 void StoreThreads::commit_appends(const std::vector<Write>& group) {
   std::vector<const Append*> appends;
+  appends.reserve(group.size());
   std::size_t strokes = 0;
   std::uint64_t generation_max = 0;
   for (const Write& write : group) {
@@ -280,7 +265,7 @@ void StoreThreads::commit_appends(const std::vector<Write>& group) {
   for (const Write& write : group) {
     const auto& append = std::get<Append>(write.request);
     const WriteResult result = has_failed(append) ? failure_->result : outcome.result;
-    answer_write(append.ticket, result, {result, {}, std::exchange(outcome.duplicates, {})});
+    answer_write(append.ticket, result, {result, {}, std::exchange(outcome.duplicates, {})}, &write != &group.back());
   }
   if (outcome.result != WriteResult::ok) failure_ = Failure{generation_max, outcome.result};
 }
@@ -291,13 +276,14 @@ bool StoreThreads::has_failed(const Append& append) const {
 }
 
 WriteOutcome StoreThreads::timed(std::size_t strokes, const std::function<WriteOutcome()>& write) {
-  committed_at_ = Clock::now();
+  const auto began = Clock::now();
   WriteOutcome outcome = write();
   const auto now = Clock::now();
-  const std::uint64_t us = in_us(now - committed_at_);
-  const std::uint64_t now_us = in_us(now.time_since_epoch());
-  const std::uint64_t pause_us = std::clamp(pace_.pause_us(now_us, kPauseUsMin, kPauseUsMax), us, us * kPauseFactor);
-  pace_.begin(now_us, std::min(pause_us, kPauseUsMax));
+  const std::uint64_t us = in_us(now - began);
+  {
+    const MutexLock lock(write_mutex_);
+    schedule_.on_committed(began, now);
+  }
   if (outcome.result == WriteResult::fatal) fatal_error_ = outcome.detail;
   if (outcome.result != WriteResult::ok) return outcome;
   const MutexLock lock(stats_mutex_);
@@ -308,11 +294,11 @@ WriteOutcome StoreThreads::timed(std::size_t strokes, const std::function<WriteO
   return outcome;
 }
 
-void StoreThreads::answer_write(Ticket ticket, WriteResult result, WriteOutcome news) {
+void StoreThreads::answer_write(Ticket ticket, WriteResult result, WriteOutcome news, bool more_follow) {
   if (result == WriteResult::ok) {
-    answer_(Committed{ticket, std::move(news.duplicates), std::move(news.lost_deletions)});
+    answer_(Committed{ticket, std::move(news.duplicates), std::move(news.lost_deletions)}, more_follow);
   } else {
-    answer_(AppendFailed{ticket, result == WriteResult::full ? AppendError::full : AppendError::failed});
+    answer_(AppendFailed{ticket, result == WriteResult::full ? AppendError::full : AppendError::failed}, more_follow);
   }
 }
 
@@ -330,7 +316,7 @@ void StoreThreads::check_fill() {
                        is_over(usage.used_bytes, kHistoryPercent, fill_.drop_history)};
   if (fill == fill_) return;
   fill_ = fill;
-  answer_(fill_);
+  answer_(fill_, false);
 }
 
 // ---- the reader -----------------------------------------------------------------------------------------------------
@@ -344,7 +330,7 @@ void StoreThreads::answer_loop(Queue& queue, const char* name) {
         const MutexLock lock(stats_mutex_);
         ++stats_.reads;
       }
-      answer_(std::move(answer));
+      answer_(std::move(answer), false);
     }
   } catch (const std::exception& error) {
     end_by_reader(error.what());
@@ -371,7 +357,7 @@ std::optional<StoreThreads::Query> StoreThreads::next_query(Queue& queue) {
 }
 
 Event StoreThreads::look_up(const Query& query) {
-  if (const auto* read = std::get_if<Read>(&query)) return store_.read(*read);
+  if (const auto* read = std::get_if<Read>(&query)) return withholding_.read(*read);
   if (const auto* compact = std::get_if<Compact>(&query)) return store_.compact(*compact);
   if (const auto* erase = std::get_if<Erase>(&query)) return store_.erase(erase->channel);
   if (const auto* ask = std::get_if<AskIndex>(&query)) return IndexAnswered{ask->ticket, store_.ask(ask->query)};

@@ -14,10 +14,11 @@
 #include <vector>
 
 #include "base/mutex.h"
-#include "base/pace.h"
 #include "inkmesh/config.h"
 #include "inkmesh/effect.h"
 #include "inkmesh/event.h"
+#include "model/withholding_reader.h"
+#include "store/commit_schedule.h"
 #include "store/common/store.h"
 #include "store/verifier.h"
 
@@ -35,8 +36,8 @@ struct StoreThreadStats {
 class StoreThreads {
  public:
   /// Called with each answer (Committed, AppendFailed, ReadDone, OpFound, Compacted, Erased, IndexAnswered, DamageFound, StoreFill) on the
-  /// thread that found it. Must not block or throw.
-  using Answer = std::function<void(Event&&)>;
+  /// thread that found it. Must not block or throw. `more_follow`: further answers of the same commit come at once, so nobody needs to be woken yet.
+  using Answer = std::function<void(Event&&, bool more_follow)>;
   /// Called once, on the writer's thread, when the store can no longer be trusted. The process must end.
   using Fatal = std::function<void(const std::string& reason)>;
 
@@ -83,7 +84,7 @@ class StoreThreads {
     std::variant<Append, Repair, MetaEntry> request;
     std::size_t bytes = 0;
     std::size_t strokes = 0;
-    bool spare = false;  ///< see Append
+    AwaitedBy awaited_by = AwaitedBy::subscribers;
   };
   struct Failure {
     std::uint64_t generation = 0;
@@ -95,6 +96,7 @@ class StoreThreads {
   static void enqueue(Queue& queue, Query&& query);
   static void stop(Queue& queue);
   bool is_group_large() const REQUIRES(write_mutex_);
+  Clock::time_point group_due() const REQUIRES(write_mutex_);
 
   // The writer's thread.
   void write_loop();
@@ -104,7 +106,7 @@ class StoreThreads {
   void commit_appends(const std::vector<Write>& group);
   bool has_failed(const Append& append) const;
   WriteOutcome timed(std::size_t strokes, const std::function<WriteOutcome()>& write);
-  void answer_write(Ticket ticket, WriteResult result, WriteOutcome news = {});
+  void answer_write(Ticket ticket, WriteResult result, WriteOutcome news, bool more_follow = false);
   void check_fill();
 
   // The threads with a Queue.
@@ -114,7 +116,6 @@ class StoreThreads {
   Event look_up(const Query& query);
 
   Store& store_;
-  const std::chrono::milliseconds interval_;  ///< between commits; 0: none
   const Answer answer_;
   const Fatal fatal_;
 
@@ -123,7 +124,9 @@ class StoreThreads {
   std::deque<Write> writes_ GUARDED_BY(write_mutex_);
   std::size_t waiting_bytes_ GUARDED_BY(write_mutex_) = 0;    ///< of writes_
   std::size_t waiting_strokes_ GUARDED_BY(write_mutex_) = 0;  ///< of writes_
-  std::size_t awaited_writes_ GUARDED_BY(write_mutex_) = 0;   ///< of writes_: those that are not spare
+  CommitSchedule schedule_ GUARDED_BY(write_mutex_);
+  /// When the writer wakes by itself; the earliest time while it is awake.
+  Clock::time_point writer_wakes_at_ GUARDED_BY(write_mutex_) = Clock::time_point::min();
   bool stopping_writes_ GUARDED_BY(write_mutex_) = false;
   std::string read_error_ GUARDED_BY(write_mutex_);  ///< not empty: a thread that reads has ended
 
@@ -135,12 +138,13 @@ class StoreThreads {
   mutable Mutex stats_mutex_;
   StoreThreadStats stats_ GUARDED_BY(stats_mutex_);
 
+  /// The reader's thread only.
+  core::WithholdingReader withholding_{[this](const Read& read) { return store_.read(read); }};
+
   // The writer's thread only.
   std::optional<Failure> failure_;  ///< appends up to its generation fail
   std::string fatal_error_;         ///< not empty: the writer ends
   StoreFill fill_;                  ///< what was last reported
-  Clock::time_point committed_at_;
-  Pace pace_;
 
   std::thread writer_;
   std::thread reader_;

@@ -1,4 +1,4 @@
-// Two cereal archives for mesh messages: ByteWriter appends bytes to a string, BoundedReader reads untrusted bytes.
+// Two cereal archives for mesh messages: ByteWriter writes bytes into a string, BoundedReader reads untrusted bytes.
 //
 // cereal's own archives read a count and allocate memory for it before they check that the bytes are there.
 // BoundedReader checks each count against the remaining bytes and a limit, each name against its alphabet and each
@@ -12,6 +12,7 @@
 #include <string>
 #include <string_view>
 #include <type_traits>
+#include <utility>
 
 #include "inkmesh/types.h"
 
@@ -22,36 +23,49 @@ class Malformed : public cereal::Exception {
   using cereal::Exception::Exception;
 };
 
-/// Appends to a string that the caller owns.
+/// Writes into a string of its own. Most fields have a few bytes, for which std::string::append() would take longer than the copy.
 class ByteWriter : public cereal::OutputArchive<ByteWriter, cereal::AllowEmptyClassElision> {
  public:
-  explicit ByteWriter(std::string& out) : OutputArchive(this), out_(out) {}
+  /// `bytes`: an estimate of the size.
+  explicit ByteWriter(std::size_t bytes) : OutputArchive(this), out_(bytes, '\0') {}
 
   void byte(std::uint8_t value) {
-    out_.push_back(static_cast<char>(value));
+    *room_for(1) = static_cast<char>(value);
+    ++size_;
   }
   void fixed64(std::uint64_t value) {
-    char bytes[8];
-    for (char& b : bytes) {
-      b = static_cast<char>(value & 0xFFU);
-      value >>= 8U;
-    }
-    out_.append(bytes, sizeof bytes);
+    char* const at = room_for(sizeof value);
+    for (std::size_t i = 0; i < sizeof value; ++i, value >>= 8U)
+      at[i] = static_cast<char>(value & 0xFFU);
+    size_ += sizeof value;
   }
   void varint(std::uint64_t value) {
-    char bytes[10];
+    constexpr std::size_t kVarintBytesMax = 10;
+    char* const at = room_for(kVarintBytesMax);
     std::size_t size = 0;
     for (; value >= 0x80; value >>= 7U)
-      bytes[size++] = static_cast<char>(value | 0x80U);
-    bytes[size++] = static_cast<char>(value);
-    out_.append(bytes, size);
+      at[size++] = static_cast<char>(value | 0x80U);
+    at[size++] = static_cast<char>(value);
+    size_ += size;
   }
   void bytes(std::string_view value) {
-    out_.append(value);
+    size_ += value.copy(room_for(value.size()), value.size());
+  }
+
+  /// All that was written. Nothing may follow.
+  std::string take() {
+    out_.resize(size_);
+    return std::move(out_);
   }
 
  private:
-  std::string& out_;
+  char* room_for(std::size_t bytes) {
+    if (bytes > out_.size() - size_) out_.resize(2 * size_ + bytes);
+    return out_.data() + size_;
+  }
+
+  std::string out_;
+  std::size_t size_ = 0;  ///< of the part of `out_` that is written
 };
 
 /// Reads a view that the caller keeps alive.
@@ -148,9 +162,11 @@ struct Name {
   bool (*valid)(std::string_view);
 };
 
-/// The JSON of a signal: its length, then its bytes. It is not parsed.
+/// JSON: its length, then its bytes. It is not parsed.
 struct Json {
   std::string& value;
+  std::size_t bytes_min = 1;
+  std::size_t bytes_max = kDataBytesMax;
 };
 
 /// A count, then that many values. `bytes_min`: the smallest size of a value.
@@ -170,11 +186,12 @@ inline void put_name(ByteWriter& ar, std::string_view name) {
   ar.bytes(name);
 }
 
-inline std::string checked_name(BoundedReader& ar, std::size_t size, bool (*valid)(std::string_view)) {
+/// The result is a part of the message.
+inline std::string_view checked_name(BoundedReader& ar, std::size_t size, bool (*valid)(std::string_view)) {
   const std::string_view name = ar.bytes(size);
   if (!valid(name)) throw Malformed("an invalid name");
   ar.charge(name.size());
-  return std::string(name);
+  return name;
 }
 
 inline std::uint64_t checked_number(std::uint64_t value, std::uint64_t min, std::uint64_t max) {
@@ -218,7 +235,7 @@ inline void CEREAL_SAVE_FUNCTION_NAME(ByteWriter& ar, const Json& json) {
   ar.bytes(json.value);
 }
 inline void CEREAL_LOAD_FUNCTION_NAME(BoundedReader& ar, Json& json) {
-  const std::size_t size = checked_number(ar.varint(), 1, kDataBytesMax);
+  const std::size_t size = checked_number(ar.varint(), json.bytes_min, json.bytes_max);
   const std::string_view bytes = ar.bytes(size);
   ar.charge(size);
   json.value.assign(bytes);

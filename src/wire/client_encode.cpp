@@ -20,10 +20,16 @@ void put_piece(std::string& out, std::string_view text) {
   out.append(text);
 }
 
+/// A literal, whose length the compiler knows.
+template <std::size_t Size>
+void put_piece(std::string& out, const char (&text)[Size]) {
+  out.append(text, Size - 1);
+}
+
 void put_piece(std::string& out, std::uint64_t number) {
   std::array<char, kNumberChars> digits;
   const auto written = std::to_chars(digits.data(), digits.data() + digits.size(), number);
-  out.append(digits.data(), written.ptr);
+  out.append(digits.data(), static_cast<std::size_t>(written.ptr - digits.data()));
 }
 
 template <class... Pieces>

@@ -45,14 +45,16 @@ using Slices = std::array<JsonSlice, field_count>;
 
 Field field_of(std::string_view name) {
   std::size_t i = 0;
-  while (i < field_count && kFieldNames[i] != name)
+  // The first letter saves most calls of memcmp().
+  while (i < field_count && (name.empty() || kFieldNames[i].front() != name.front() || kFieldNames[i] != name))
     ++i;
   return static_cast<Field>(i);
 }
 
 /// The field with this key; `field_count`: unknown.
 Field field_of_key(std::string_view quoted) {
-  if (const auto name = plain(quoted)) return field_of(*name);
+  const Field field = field_of(quoted.substr(1, quoted.size() - 2));
+  if (field != field_count || plain(quoted)) return field;
   const auto name = unescape(quoted);
   return name ? field_of(*name) : field_count;
 }
@@ -355,8 +357,9 @@ ParsedRequest read_as(Reader& in) {
 
 ParsedRequest parse_request(std::string_view text) {
   Reader in(text);
-  std::string kind;
-  if (!in.good() || !in.text(type, kind)) return in.take_error();
+  std::string type_name;
+  if (!in.good() || !in.text(type, type_name)) return in.take_error();
+  const std::string_view kind = type_name;
   if (kind == "publish") return read_as<Publish>(in);
   if (kind == "signal") return read_as<SignalSent>(in);
   if (kind == "subscribe") return read_as<Subscribe>(in);

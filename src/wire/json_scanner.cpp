@@ -1,6 +1,5 @@
 #include "wire/json_scanner.h"
 
-#include <array>
 #include <charconv>
 #include <cstring>
 
@@ -45,11 +44,11 @@ char short_escape(char c) {
 }
 
 JsonKind kind_of(char first) {
-  constexpr std::string_view firsts = "{[\"tfn";
-  constexpr std::array kinds = {JsonKind::object,  JsonKind::array,   JsonKind::string,
-                                JsonKind::boolean, JsonKind::boolean, JsonKind::null};
-  const std::size_t at = firsts.find(first);
-  return at == std::string_view::npos ? JsonKind::number : kinds[at];
+  if (first == '"') return JsonKind::string;
+  if (first == '{') return JsonKind::object;
+  if (first == '[') return JsonKind::array;
+  if (first == 't' || first == 'f') return JsonKind::boolean;
+  return first == 'n' ? JsonKind::null : JsonKind::number;
 }
 
 }  // namespace
@@ -219,8 +218,11 @@ bool JsonScanner::literal(std::string_view word) {
 
 bool JsonScanner::digits(const char* what) {
   if (!digit(peek())) return fail(what);
-  while (digit(peek()))
-    ++at_;
+  // With `at_` itself, the compiler would store it for each digit.
+  const char* at = at_ + 1;
+  while (at != end_ && digit(*at))
+    ++at;
+  at_ = at;
   return true;
 }
 

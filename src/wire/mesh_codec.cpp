@@ -11,11 +11,15 @@
 //   x*         a count (number), then that many x
 //   [x]        present only under the condition that is named
 //
-// In every version a Hello begins with version and node, so that a node can tell which peer uses another version. Any
-// other change of these bytes needs a new version.
+// In every version a Hello begins with version and node, so that a node can tell which peer uses another version. A new
+// message needs a new tag and a Capability, and a new field of a Hello goes to the end of its profile. Any other change of
+// these bytes needs a new version.
 //
 //   gossip    := version node epoch (0x01 heartbeat | 0x02 interest_delta)
-//   hello     := version node epoch list_hash:u64 accepts:known_epoch probe:flag gossip_key
+//   hello     := version node epoch list_hash:u64 accepts:known_epoch probe:flag gossip_key [profile]   profile: see kOffersProfile
+//   profile   := capabilities:u64 cluster:u64 parent:u64 is_of_copy:flag has_agreed_list:flag is_removed:flag
+//                has_uncounted:flag may_lack_strokes:flag standing:byte addresses:u64 byte...
+//                                                  the last bytes are for later releases, and are ignored
 //   frame     := message*
 //   version   := byte                              kMeshVersion
 //   message   := tag:byte body                     the tags: kTag in mesh_fields.h
@@ -61,6 +65,10 @@
 //   present        := conn:u64 client user name:text color:text
 //   presence_delta := channel from:counter joined:present* left:u64*
 //   presence_want  := channel
+//   note           := signal                                                         see note_codec.h
+//   status_wanted  := request:u64 (channel | 0x00)
+//   status_report  := request:u64 length:number byte...                              0 to 2 MiB of JSON, not parsed
+//   nodes_given_up := list_hash:u64 node*
 #include "wire/mesh_codec.h"
 
 #include <type_traits>
@@ -101,12 +109,10 @@ std::size_t bytes_of(const Frame& frame) {
 
 template <class Message>
 std::string encode_as(const Message& message, std::size_t bytes) {
-  std::string out;
-  out.reserve(bytes);
-  ByteWriter ar(out);
+  ByteWriter ar(bytes);
   if (!std::is_same_v<Message, Frame>) ar.byte(kMeshVersion);
   ar(message);
-  return out;
+  return ar.take();
 }
 
 template <class Message>
@@ -118,6 +124,7 @@ std::optional<Message> decode_as(std::string_view bytes) {
     std::optional<Message> message(std::in_place);
     ar(*message);
     if (ar.remaining() != 0) return std::nullopt;
+    if constexpr (std::is_same_v<Message, Frame>) read_notes(ar, *message);
     return message;
   } catch (const Malformed&) {
     return std::nullopt;

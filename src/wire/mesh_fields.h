@@ -11,6 +11,7 @@
 #include "inkmesh/mesh_message.h"
 #include "wire/byte_archive.h"
 #include "wire/mesh_values.h"
+#include "wire/note_codec.h"
 
 namespace inkmesh::wire {
 
@@ -206,6 +207,39 @@ void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, PresenceWant& m) {
   ar(channel_name(channel));
 }
 
+inline void CEREAL_SAVE_FUNCTION_NAME(ByteWriter& ar, const Note& m) {
+  ar(signal_of(m));
+}
+
+// ---- links: operation -----------------------------------------------------------------------------------------------
+
+template <class Archive>
+void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, StatusWanted& m) {
+  auto& [request, channel] = m;
+  ar(Bits64{request}, Name{channel, [](std::string_view name) { return name.empty() || valid_channel(name); }});
+}
+
+template <class Archive>
+void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, StatusReport& m) {
+  auto& [request, json] = m;
+  ar(Bits64{request}, Json{json, 0, kStatusBytesMax});
+}
+
+inline void CEREAL_SAVE_FUNCTION_NAME(ByteWriter& ar, const NodesGivenUp& m) {
+  const auto& [list_hash, nodes] = m;
+  ar.fixed64(list_hash);
+  ar.varint(nodes.size());
+  for (const NodeId& node : nodes)
+    put_name(ar, node);
+}
+inline void CEREAL_LOAD_FUNCTION_NAME(BoundedReader& ar, NodesGivenUp& m) {
+  auto& [list_hash, nodes] = m;
+  list_hash = ar.fixed64();
+  nodes.resize(ar.count(kNameBytesMin, SIZE_MAX, sizeof(NodeId)));
+  for (NodeId& node : nodes)
+    ar(Name{node, valid_node_id});
+}
+
 // ---- whole messages -------------------------------------------------------------------------------------------------
 
 /// The tag of each alternative; 0: there is none. Never reused for anything else within one version.
@@ -227,10 +261,13 @@ constexpr std::uint8_t tag_of() {
   if (std::is_same_v<Message, HandoverDone>) return 0x34;
   if (std::is_same_v<Message, OpQuery>) return 0x40;
   if (std::is_same_v<Message, OpAnswer>) return 0x41;
-  if (std::is_same_v<Message, SignalMessage>) return 0x50;
+  if (std::is_same_v<Message, SignalMessage> || std::is_same_v<Message, Note>) return 0x50;
   if (std::is_same_v<Message, PresenceFull>) return 0x51;
   if (std::is_same_v<Message, PresenceDelta>) return 0x52;
   if (std::is_same_v<Message, PresenceWant>) return 0x53;
+  if (std::is_same_v<Message, StatusWanted>) return 0x60;
+  if (std::is_same_v<Message, StatusReport>) return 0x61;
+  if (std::is_same_v<Message, NodesGivenUp>) return 0x62;
   return 0;
 }
 template <class Message>
@@ -250,9 +287,14 @@ void CEREAL_SAVE_FUNCTION_NAME(ByteWriter& ar, const std::variant<Messages...>& 
 /// Reads a `Message` if the tag is its own. Otherwise reads nothing and returns false.
 template <class Message, class Any>
 bool load_if_tagged(BoundedReader& ar, std::uint8_t tag, Any& any) {
-  if (tag != kTag<Message>) return false;
-  ar(any.template emplace<Message>());
-  return true;
+  // A note is read as a signal first: see read_notes().
+  if constexpr (std::is_same_v<Message, Note>) {
+    return false;
+  } else {
+    if (tag != kTag<Message>) return false;
+    ar(any.template emplace<Message>());
+    return true;
+  }
 }
 
 template <class... Messages>
@@ -267,17 +309,60 @@ void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, GossipMessage& m) {
   ar(Name{node, valid_node_id}, Name{epoch, valid_epoch}, body);
 }
 
+struct StandingByte {
+  Standing& value;
+};
+inline void CEREAL_SAVE_FUNCTION_NAME(ByteWriter& ar, const StandingByte& standing) {
+  ar.byte(static_cast<std::uint8_t>(standing.value));
+}
+inline void CEREAL_LOAD_FUNCTION_NAME(BoundedReader& ar, StandingByte& standing) {
+  standing.value = static_cast<Standing>(checked_number(ar.byte(), 0, static_cast<std::uint8_t>(Standing::verified)));
+}
+
+template <class Archive>
+void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, Profile& m) {
+  auto& [capabilities, cluster, has_agreed_list, is_removed, has_uncounted, may_lack_strokes, standing, addresses] = m;
+  auto& [value, parent, is_of_copy] = cluster;
+  ar(Bits64{capabilities}, Bits64{value}, Bits64{parent}, is_of_copy, has_agreed_list, is_removed, has_uncounted,
+     may_lack_strokes);
+  ar(StandingByte{standing}, Bits64{addresses});
+}
+
+/// The last bytes of a Hello.
+struct OptionalProfile {
+  std::optional<Profile>& value;
+};
+inline void CEREAL_SAVE_FUNCTION_NAME(ByteWriter& ar, const OptionalProfile& profile) {
+  if (profile.value) ar(*profile.value);
+}
+inline void CEREAL_LOAD_FUNCTION_NAME(BoundedReader& ar, OptionalProfile& profile) {
+  if (ar.remaining() == 0) return;
+  ar(profile.value.emplace());
+  ar.bytes(ar.remaining());  // fields of later releases
+}
+
 template <class Archive>
 void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, Hello& m) {
-  auto& [node, epoch, list_hash, accepts, probe, gossip_key] = m;
+  auto& [node, epoch, list_hash, accepts, probe, gossip_key, profile] = m;
   ar(Name{node, valid_node_id}, Name{epoch, valid_epoch}, Bits64{list_hash}, Name{accepts, valid_epoch_or_none}, probe);
   ar(Name{gossip_key, [](std::string_view key) { return key.empty() || key.size() == kGossipKeyBytes; }});
+  ar(OptionalProfile{profile});
 }
 
 template <class Archive>
 void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, Frame& m) {
   auto& [messages] = m;
   ar(List{messages, 1});
+}
+
+/// Replaces the signals that are notes. Any other signal of the channel of deletions stays one, and has no subscriber.
+inline void read_notes(BoundedReader& ar, Frame& frame) {
+  for (LinkMessage& message : frame.messages) {
+    const auto* const signal = std::get_if<SignalMessage>(&message);
+    if (signal == nullptr || signal->channel != kDeletionsChannel) continue;
+    ar.charge(signal->signal.data.size() / kNameBytesMin * sizeof(Channel));
+    if (std::optional<Note> note = note_of(*signal)) message = std::move(*note);
+  }
 }
 
 }  // namespace inkmesh::wire

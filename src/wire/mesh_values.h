@@ -88,9 +88,9 @@ inline void CEREAL_LOAD_FUNCTION_NAME(BoundedReader& ar, Cursor& cursor) {
   Cursor::Map seqs;
   seqs.reserve(count);
   for (std::size_t i = 0; i < count; ++i) {
-    std::string origin = checked_name(ar, ar.byte(), valid_origin);
+    const std::string_view origin = checked_name(ar, ar.byte(), valid_origin);
     if (!seqs.empty() && origin <= seqs.back().first) throw Malformed("a cursor out of order");
-    seqs.emplace_back(std::move(origin), checked_number(ar.varint(), 1, kNumberMax));
+    seqs.emplace_back(origin, checked_number(ar.varint(), 1, kNumberMax));
   }
   cursor = Cursor(std::move(seqs));
 }

@@ -120,7 +120,7 @@ TEST_F(TokenTest, ForgedTokensAreRefused) {
 }
 
 TEST_F(TokenTest, OtherTypesAndExtensionsAreRefused) {
-  const SignatureKey key(TokenAlgorithm::hs256, kSecret);
+  const SignatureKey key(kSecret);
   const auto with = [&](const std::string& more) { return key.sign(R"({"alg":"HS256")" + more + "}", claims()); };
   for (const char* type : {"JWT", "jwt", "at+jwt", "AT+JWT", "application/at+jwt", "Application/JWT"})
     EXPECT_EQ(verdict(with(std::string(R"(,"typ":")") + type + "\"")), "accepted") << type;
@@ -145,7 +145,7 @@ TEST_F(TokenTest, OnlyTheCompactFormIsRead) {
     refuses(bad, "no JSON Web Token");
   }
   refuses(good.substr(0, good.rfind('.') + 1), "signature does not fit");
-  const SignatureKey key(TokenAlgorithm::hs256, kSecret);
+  const SignatureKey key(kSecret);
   refuses(key.sign("[]", claims()), "header is no JSON object");
   refuses(key.sign(R"({"alg":"HS256"} {})", claims()), "header is not valid JSON");
   refuses(key.sign(R"({"alg":"HS256"})", "hello"), "payload is no JSON object");

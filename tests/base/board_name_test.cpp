@@ -30,6 +30,7 @@ TEST(BoardName, CanBeTheAddressOfThePage) {
             "drawing_u:Y2xhc3MgN2I");
   EXPECT_EQ(channel_of_board("draw.example.org/?board=%E4%BC%9A%E8%AE%AE"), "drawing_u:5Lya6K6u");
   EXPECT_EQ(channel_of_board("https://draw.example.org/"), "drawing_demo");
+  EXPECT_EQ(channel_of_board(" HTTPS://example.org/draw\n"), "drawing_demo");
   EXPECT_EQ(channel_of_board("why?"), "drawing_u:d2h5Pw");
 }
 

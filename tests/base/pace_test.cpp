@@ -99,6 +99,12 @@ TEST(Pace, IdleTimeIsSavedUpToABound) {
   EXPECT_EQ(at_once(pace, 100, 0, 2'000, now_us), 2);
 }
 
+TEST(Pace, WithADiscountIdleTimePaysForFewerPauses) {
+  Pace pace(10'000, 4);
+  std::uint64_t now_us = 16'000;
+  EXPECT_EQ(at_once(pace, 100, 0, 2'000, now_us), 3) << "16 ms pay for two, and the first one waits for nothing";
+}
+
 TEST(Pace, NoWaitIsLongerThanTheLastPause) {
   Pace pace(0);
   std::uint64_t now_us = 5'000;

@@ -1,3 +1,3 @@
-inkmesh_test(test_cli LABELS cli LINKS inkmesh_cli inkmesh_config)
+inkmesh_test(test_cli LABELS cli LINKS inkmesh_cli inkmesh_access inkmesh_config)
 target_compile_definitions(test_cli PRIVATE INKMESH_CLUSTER_YAML="${CMAKE_SOURCE_DIR}/cluster.yaml")
 target_sources(test_cli PRIVATE ../support/test_clock.cpp)

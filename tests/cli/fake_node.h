@@ -28,7 +28,7 @@ class Server {
     place.sin_family = AF_INET;
     place.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
     socklen_t size = sizeof place;
-    if (::bind(fd_, reinterpret_cast<sockaddr*>(&place), size) != 0 || ::listen(fd_, 8) != 0 ||
+    if (::bind(fd_, reinterpret_cast<sockaddr*>(&place), size) != 0 || ::listen(fd_, 64) != 0 ||
         ::getsockname(fd_, reinterpret_cast<sockaddr*>(&place), &size) != 0) {
       ADD_FAILURE() << "no port to listen at";
     }

@@ -110,6 +110,11 @@ describe(`a rolling upgrade from ${latest.name}, and the way back`, { skip: with
       }
       await complete(cluster.nodes, CHANNELS);
       await assertPictures();
+      if (program !== inkmesh) return;
+      await until('the cluster has got an id', async () => {
+        const ids = await Promise.all(cluster.nodes.map(async (node) => (await node.status()).cluster_id));
+        return ids[0] !== '' && new Set(ids).size === 1;
+      });
     });
   }
 
@@ -118,6 +123,27 @@ describe(`a rolling upgrade from ${latest.name}, and the way back`, { skip: with
     const published = await drawing.stop();
     const { deliveries } = await checker.finish(cluster.nodes);
     t.diagnostic(`${published} strokes, ${deliveries} deliveries`);
+  });
+});
+
+describe(`a shorter file together with the upgrade from ${latest.name}`, { skip: withoutReleased }, () => {
+  let cluster;
+  after(() => cluster?.stop());
+
+  it('is refused, because the store lacks the addresses of the removed nodes', async () => {
+    cluster = await Cluster.create({ nodes: 4 });
+    for (const node of cluster.nodes) {
+      node.program = inkmeshReleased;
+      node.start();
+    }
+    await cluster.ready();
+    await complete(cluster.nodes, []);
+    const [node] = cluster.nodes;
+    await node.stop();
+    await cluster.writeList(cluster.nodes.slice(0, 2));
+    const { code, stderr } = await run(inkmesh, ['node', '--config', cluster.configFile, '--node', node.id]);
+    assert.equal(code, 1);
+    assert.match(stderr, /lacks ws3, ws4, which may have the only copies of strokes.*Start once with the former cluster file/);
   });
 });
 

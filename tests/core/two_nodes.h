@@ -69,7 +69,7 @@ inline Heads offer_of(const Channel& channel, const Origin& origin, Seq seq, std
 
 /// The peer answers "me" and accepts its frames.
 inline PeerAnswered answer_of(const NodeId& peer, std::uint64_t list_hash = 0) {
-  return {{peer, "aaaaaaaa", list_hash, "bbbbbbbb"}};
+  return {{peer, "aaaaaaaa", list_hash, "bbbbbbbb", false, {}, Profile{}}};
 }
 
 inline FrameReceived frame_of(const NodeId& peer, std::vector<LinkMessage> messages) {

@@ -12,6 +12,9 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
   using namespace inkmesh;
   const auto text = fuzz::text_of(bytes, size);
   const auto hello = fuzz::within(kGrowth, size, [&] { return wire::decode_hello(text); });
-  if (hello) fuzz::expect(wire::encode(*hello) == text && wire::sender_of(text) == hello->node);
+  if (!hello) return 0;
+  // Later releases may add bytes to a profile.
+  const std::string again = wire::encode(*hello);
+  fuzz::expect(again == (hello->profile ? text.substr(0, again.size()) : text) && wire::sender_of(text) == hello->node);
   return 0;
 }

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <array>
 #include <chrono>
 #include <numeric>
 #include <string>
@@ -87,6 +88,27 @@ TEST_F(Links, ABacklogArrivesWholeAndInOrder) {
   ASSERT_EQ(bench_.mesh("ws1").stats().peers[0].send_failed, 0U);
   ASSERT_TRUE(bench_.until([&] { return bench_.numbers("ws2", "ws1").size() == kFrames; }));
   EXPECT_EQ(bench_.numbers("ws2", "ws1"), up_to(kFrames));
+}
+
+TEST(EncryptedLinks, SmallFramesAndABacklogArriveWholeAndInOrder) {
+  Bench bench({});
+  bench.config = cluster_of({"ws1", "ws2"});
+  const std::array keys = {access::NodeKey::generate(), access::NodeKey::generate()};
+  for (std::size_t i = 0; i < keys.size(); ++i)
+    bench.config.nodes[i].keys = {keys[i].public_text()};
+  bench.start_with(bench.config, "ws1", kEpoch, "ws1", &keys.front());
+  bench.start_with(bench.config, "ws2", kEpoch, "ws2", &keys.back());
+  ASSERT_TRUE(bench.until([&] { return bench.connects("ws1", "ws2") == 1 && bench.connects("ws2", "ws1") == 1; }));
+  stop_clock();  // no later Hello wakes a reader that has missed bytes
+  bench.settle();
+  std::uint64_t sent = 0;
+  // First several records in one read, then more than the kernel takes.
+  for (const std::size_t bytes : {std::size_t{16}, std::size_t{40'000}}) {
+    for (int n = 0; n < 300; ++n)
+      bench.mesh("ws1").send(SendFrame{"ws2", frame_of(++sent, bytes)});
+    ASSERT_TRUE(bench.until([&] { return bench.numbers("ws2", "ws1").size() == sent; }));
+  }
+  EXPECT_EQ(bench.numbers("ws2", "ws1"), up_to(sent));
 }
 
 TEST_F(Links, QueuedFramesArriveThoughTheSenderEnds) {

@@ -45,6 +45,9 @@ struct Noted : EffectSink {
     const auto* frame = std::get_if<SendFrame>(&request);
     order.emplace_back(frame == nullptr ? "mesh" : "frame " + frame->peer);
   }
+  void take_relayed(RelayFromPeer&& /*relayed*/) override {
+    ADD_FAILURE() << "no test relays a message";
+  }
   void write_log(const LogLine& line) override {
     order.emplace_back("log " + line.text);
   }
@@ -52,6 +55,7 @@ struct Noted : EffectSink {
     order.emplace_back("halt " + halt.reason);
   }
 
+  std::vector<server::Outgoing> buffer;
   std::vector<std::string> order;
   std::vector<std::vector<server::Outgoing>> batches;
   std::vector<std::pair<ConnId, server::HttpResponse>> answers;
@@ -79,7 +83,7 @@ TEST(Effects, FramesForClientsLeaveTogetherInTheirOrder) {
   effects.emplace_back(SendSubscribed{1, 7, "drawing_a", Mode::full, {}});
   effects.emplace_back(DeliverStrokes{conns({1, 2}), {stroke(1)}, 300});
   effects.emplace_back(SendLive{1, "drawing_a", {}, true});
-  apply_effects(effects, noted);
+  apply_effects(effects, noted.buffer, noted);
   EXPECT_THAT(effects, IsEmpty());
   ASSERT_THAT(noted.batches, SizeIs(1));
   const auto& batch = noted.batches[0];
@@ -100,7 +104,7 @@ TEST(Effects, RefusalsSayWhetherTheClientIsMistaken) {
     effects.emplace_back(SendError{conn++, 7, code, "no", 0});
   for (const ErrorCode code : {ErrorCode::unavailable, ErrorCode::op_reused, ErrorCode::bad_message})
     effects.emplace_back(SendError{conn, 7, code, "no", 0});
-  apply_effects(effects, noted);
+  apply_effects(effects, noted.buffer, noted);
   ASSERT_THAT(noted.batches, SizeIs(1));
   std::vector<std::uint32_t> mistakes;
   for (const server::Outgoing& frames : noted.batches[0])
@@ -113,7 +117,7 @@ TEST(Effects, AStrokeIsEncodedOnceForAllItsRecipients) {
   Effects effects;
   const Recipients everyone = conns({1, 2, 3, 4});
   effects.emplace_back(DeliverStrokes{everyone, {stroke(1)}, 300});
-  apply_effects(effects, noted);
+  apply_effects(effects, noted.buffer, noted);
   ASSERT_THAT(noted.batches, SizeIs(1));
   ASSERT_THAT(noted.batches[0], SizeIs(1));
   EXPECT_EQ(noted.batches[0][0].to, everyone) << "the list is shared, not copied";
@@ -127,10 +131,10 @@ TEST(Effects, JsonIsWrittenOnlyIfAClientReadsIt) {
       DeliverStrokes{conns({server::kConnBinaryBit | 1, server::kConnBinaryBit | 2}), {stroke(1)}, 300});
   effects.emplace_back(DeliverSignals{conns({server::kConnBinaryBit | 1}), "drawing_a", {{"ann", "", "1"}}, 99});
   effects.emplace_back(SendPresenceChange{conns({server::kConnBinaryBit | 1}), "drawing_a", {{"bob", "ws2"}}, {}, 2});
-  apply_effects(effects, noted);
+  apply_effects(effects, noted.buffer, noted);
   EXPECT_THAT(noted.batches, IsEmpty());
   effects.emplace_back(DeliverStrokes{conns({1, server::kConnBinaryBit | 1}), {stroke(1)}, 300});
-  apply_effects(effects, noted);
+  apply_effects(effects, noted.buffer, noted);
   EXPECT_THAT(noted.batches, SizeIs(1));
 }
 
@@ -139,7 +143,7 @@ TEST(Effects, DocumentsGetOnlyTheAnswersForThem) {
   for (const ConnId conn : {kConnDocumentBit | 1, server::kConnBinaryBit | 1}) {
     Effects effects;
     effects.emplace_back(SendAck{conn, 2, "drawing_a", "ws1~5k2m9x1q", 43, 1'763'890'000'000'123, 2, false});
-    apply_effects(effects, noted);
+    apply_effects(effects, noted.buffer, noted);
   }
   EXPECT_THAT(noted.order, ElementsAre("document ack", "clients"));
 }
@@ -151,7 +155,7 @@ TEST(Effects, CostsOfSeveralFramesAddUpToTheEffects) {
   for (Seq seq = 1; seq <= 12; ++seq)
     many.push_back(stroke(seq, 60'000));
   effects.emplace_back(DeliverStrokes{conns({1}), many, 12'345});
-  apply_effects(effects, noted);
+  apply_effects(effects, noted.buffer, noted);
   ASSERT_THAT(noted.batches, SizeIs(1));
   EXPECT_GT(noted.batches[0].size(), 1U);
   std::size_t sum = 0;
@@ -174,7 +178,7 @@ TEST(Effects, ShortAnswersCarryNoCost) {
   effects.emplace_back(
       SendPresence{1, 5, "drawing_a", std::make_shared<const std::vector<Present>>(1, Present{"ann", "ws1"}), 1, 88});
   effects.emplace_back(SendPresenceChange{conns({1}), "drawing_a", {{"bob", "ws2"}}, {}, 2});
-  apply_effects(effects, noted);
+  apply_effects(effects, noted.buffer, noted);
   ASSERT_THAT(noted.batches, SizeIs(1));
   const auto& sent = noted.batches[0];
   ASSERT_THAT(sent, SizeIs(4));
@@ -193,7 +197,7 @@ TEST(Effects, AnswersToHttpRequestsAreResponses) {
   effects.emplace_back(SendAck{http, 0, "drawing_a", "ws1~5k2m9x1q", 43, 1'763'890'000'000'123, 2, false});
   effects.emplace_back(SendError{http, std::nullopt, ErrorCode::storage_full, "full", 500});
   effects.emplace_back(HistoryPage{http, "drawing_a", {stroke(1)}, {}, false, true});
-  apply_effects(effects, noted);
+  apply_effects(effects, noted.buffer, noted);
   EXPECT_THAT(noted.batches, IsEmpty());
   ASSERT_THAT(noted.answers, SizeIs(3));
   EXPECT_EQ(noted.answers[0].first, http);
@@ -215,7 +219,7 @@ TEST(Effects, TheRestGoesItsWayInOrder) {
   effects.emplace_back(FindOp{});
   effects.emplace_back(LogLine{Severity::info, "hello"});
   effects.emplace_back(Halt{"enough"});
-  apply_effects(effects, noted);
+  apply_effects(effects, noted.buffer, noted);
   EXPECT_THAT(noted.order, ElementsAre("append", "frame ws2", "read", "frame ws3", "mesh", "repair", "op", "log hello",
                                        "halt enough"));
 }
@@ -225,7 +229,7 @@ TEST(CarryOut, ClosesAClientOnlyAfterItsGoaway) {
   Effects effects;
   effects.emplace_back(SendGoAway{7, "another process runs as this node"});
   effects.emplace_back(SendLive{7, "drawing_a", {}, false});
-  apply_effects(effects, noted);
+  apply_effects(effects, noted.buffer, noted);
   EXPECT_THAT(noted.order, ElementsAre("clients", "close 7 another process runs as this node"));
   ASSERT_THAT(noted.batches, SizeIs(1));
   ASSERT_THAT(noted.batches[0], SizeIs(1));

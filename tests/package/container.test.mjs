@@ -80,6 +80,9 @@ it('has every file that the program needs, and the node runs without root', asyn
     exec chroot --userspec=10001:10001 '${root}' /usr/bin/inkmesh ${NODE.join(' ')}`]);
   try {
     await check();
+    // Commands load more libraries than a node does.
+    const status = await run('chroot', [root, '/usr/bin/inkmesh', 'status', url]);
+    assert.match(status.stdout, /ws1/, status.stderr);
   } catch (error) {
     assert.fail(`${error.message}\n${node.stderr}`);
   } finally {

@@ -58,6 +58,9 @@ TEST_F(Hazards, TextThatIsNotUtf8ClosesWith1007AndBinaryWith1003) {
   start();
   EXPECT_EQ(close_code_for(client_frame(kFin | kText, "{\"type\":\"\xC3\x28\"}")), 1007U);
   EXPECT_EQ(close_code_for(client_frame(kFin | kText, "\xED\xA0\x80")), 1007U);
+  EXPECT_EQ(close_code_for(client_frame(kFin | kText, "1234567\xFF and more")), 1007U);
+  EXPECT_EQ(close_code_for(client_frame(kText, "\xC3") + client_frame(0, "ASCII") + client_frame(kFin, "\xA4")), 1007U)
+      << "within a character";
   EXPECT_EQ(close_code_for(client_frame(kFin | kBinary, "{\"type\":\"ping\"}")), 1003U);
 }
 

@@ -52,6 +52,27 @@ TEST(HttpReader, RequestsWhoseEndIsUncertainAreRefused) {
   EXPECT_EQ(status("X: " + std::string(16'000, 'x') + "\r\n"), 431);
 }
 
+TEST(HttpReader, ABodyThatWouldHaveToBeUnpackedIsRefusedOnEveryRoute) {
+  for (const char* route :
+       {"POST /channels/a", "POST /channels/a/files", "PUT /channels/a/files/0", "POST /documents/a"}) {
+    const auto status = [route](const std::string& header, const char* length = "3") {
+      HttpReader reader;
+      reader.read(std::string(route) + " HTTP/1.1\r\nHost: x\r\nContent-Length: " + length + "\r\n" + header +
+                  "\r\n\r\n");
+      return reader.status();
+    };
+    for (const char* coding : {"gzip", "BR", "deflate", "identity, zstd", "identity\r\ncontent-encoding: x-gzip"})
+      EXPECT_EQ(status(std::string("Content-Encoding: ") + coding), 415) << route << ' ' << coding;
+    EXPECT_EQ(status("Content-Type: Multipart/Form-Data; boundary=a"), 415);
+    EXPECT_EQ(status("Content-Range: bytes 0-2/9"), 400);
+    EXPECT_EQ(status("Transfer-Encoding: gzip"), 411);
+    // Some clients put a charset there.
+    for (const char* coding : {"", "Identity", "UTF-8", "utf8"})
+      EXPECT_EQ(status(std::string("Content-Encoding: ") + coding), 0) << coding;
+    EXPECT_EQ(status("Content-Encoding: gzip", "0"), 0);
+  }
+}
+
 TEST(HttpReader, RequestsThatServersCouldReadInTwoWaysAreRefused) {
   const auto status = [](const std::string& request) {
     HttpReader reader;

@@ -433,7 +433,7 @@ TEST_F(Http, OnlyAClientThatWaitsGets100Continue) {
 }
 
 TEST_F(Http, PagesBehindAProxyAreOwnPages) {
-  settings.origins = {"https://app.example.org"};
+  settings.origins = {"https://app.example.org", "file://"};
   settings.own_addresses = {"https://draw.example.org"};
   settings.trusted_proxies = {"127.0.0.8/29"};
   start();
@@ -447,6 +447,8 @@ TEST_F(Http, PagesBehindAProxyAreOwnPages) {
   EXPECT_EQ(status("127.0.0.9", "Origin: https://draw.example.org\r\n"), "200 101");
   EXPECT_EQ(status("127.0.0.1", "Origin: https://draw.example.org\r\n"), "200 101");
   EXPECT_EQ(status("127.0.0.9", "Origin: https://a.example\r\n"), "403 403");
+  EXPECT_EQ(status("127.0.0.1", "Origin: file://\r\n"), "200 101");
+  EXPECT_EQ(status("127.0.0.1", "Origin: null\r\n"), "403 403");
   const std::string forwarded = "Origin: https://a.example\r\nX-Forwarded-Host: a.example\r\n";
   EXPECT_EQ(status("127.0.0.9", forwarded), "200 101");
   EXPECT_EQ(status("127.0.0.1", forwarded), "403 403") << "this is no trusted proxy";

@@ -5,6 +5,7 @@
 #include <stdexcept>
 #include <thread>
 
+#include "access/key_file.h"
 #include "access/tls.h"
 #include "access/token.h"
 #include "server_fixture.h"
@@ -63,7 +64,7 @@ TEST_F(Tls, ARefusedTokenDoesNotReachAnotherClient) {
   std::vector<std::string> signers;
   for (const char* id : {"first", "second"}) {
     signers.push_back(Certificate("RSA").key);
-    const access::KeyPtr pair = access::private_key_in(signers.back());
+    const access::KeyPtr pair = std::move(access::parse_key_file(signers.back()).private_keys.at(0).key);
     const access::BioPtr text(BIO_new(BIO_s_mem()));
     PEM_write_bio_PUBKEY(text.get(), pair.get());
     char* begin = nullptr;

@@ -11,6 +11,7 @@ set(simulation_sources
   list_change.cpp
   network.cpp
   options.cpp
+  other_cluster.cpp
   person.cpp
   run.cpp
   scenario.cpp
@@ -79,6 +80,7 @@ set_property(TEST sim.seeds_1 sim.seeds_2 APPEND PROPERTY LABELS quick)
 sim_run(sim seeds_3 201 400)
 sim_run(sim partitions 1 100 --partitions)
 sim_run(sim list_changes 1 300 --list-changes)
+sim_run(sim mistakes 1 150 --mistakes)
 sim_run(sim fifty_nodes 1 1 ${fifty_nodes})
 sim_run(sim many_clients 1 1 ${many_clients})
 
@@ -87,6 +89,7 @@ sim_run(ci seeds_2 900001 800)
 sim_run(ci long_runs 1 200 ${long_runs})
 sim_run(ci partitions 101 50 --partitions)
 sim_run(ci list_changes 301 400 --list-changes)
+sim_run(ci mistakes 151 350 --mistakes)
 sim_run(ci fifty_nodes 2 2 ${fifty_nodes})
 sim_run(ci many_clients 2 1 ${many_clients})
 
@@ -94,6 +97,7 @@ sim_run(soak seeds 900801 7200)
 sim_run(soak long_runs 201 1800 ${long_runs})
 sim_run(soak partitions 151 450 --partitions)
 sim_run(soak list_changes 701 5600 --list-changes)
+sim_run(soak mistakes 501 5500 --mistakes)
 sim_run(soak fifty_nodes 4 30 ${fifty_nodes})
 sim_run(soak many_clients 3 5 ${many_clients})
 sim_run(soak two_hundred_nodes 2 1 --nodes 200 --clients 1000 --ops 500)

@@ -177,6 +177,12 @@ std::string describe(const LinkMessage& message) {
             return join("presence-delta ", m.channel, " from v", m.from, " +", m.joined.size(), " -", m.left.size());
           },
           [](const PresenceWant& m) { return join("presence-want ", m.channel); },
+          [](const Note& m) {
+            const auto* const progress = std::get_if<ListProgress>(&m.body);
+            if (progress == nullptr) return join("note of kind ", m.body.index());
+            return join("list ", progress->list_hash, " stage ", static_cast<int>(progress->stage));
+          },
+          [](const NodesGivenUp& m) { return join("given-up ", m.nodes.size(), " nodes"); },
           [](const auto&) -> std::string { return "another message"; },
       },
       message);
@@ -231,6 +237,7 @@ std::string describe(const Event& event) {
           [](const IndexAnswered& e) { return join("index-answer #", e.ticket); },
           [](const Tick&) -> std::string { return "tick"; },
           [](const ListChanged& e) { return join("reload with ", e.list.nodes.size(), " nodes"); },
+          [](const GiveUpNodes& e) { return join("give up ", e.nodes.size(), " nodes"); },
           [](const Drain&) -> std::string { return "drain"; },
           [](const auto&) -> std::string { return "another event"; },
       },

@@ -176,7 +176,7 @@ void Disk::read_later(std::function<Event()> look) {
 }
 
 void Disk::submit(const Read& read) {
-  read_later([this, read]() -> Event { return store_.read(read); });
+  read_later([this, read]() -> Event { return withholding_.read(read); });
 }
 
 void Disk::submit(const FindOp& find) {

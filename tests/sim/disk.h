@@ -14,6 +14,7 @@
 #include "agenda.h"
 #include "inkmesh/effect.h"
 #include "inkmesh/event.h"
+#include "model/withholding_reader.h"
 #include "options.h"
 #include "random.h"
 #include "support/memory_store.h"
@@ -71,6 +72,7 @@ class Disk {
   Random random_;
   const Options& options_;
   store::MemoryStore& store_;
+  core::WithholdingReader withholding_{[this](const Read& read) { return store_.read(read); }};
   const Callbacks callbacks_;
   /// False after a crash: scheduled actions then do nothing.
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

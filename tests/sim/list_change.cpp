@@ -44,6 +44,12 @@ bool RollingChange::is_subject(NodeIndex node) const {
 void RollingChange::begin() {
   if (over_) return;
   const Options& options = world_.options();
+  // For a node that has never met another one, any file is its first.
+  for (NodeIndex node = 0; node < world_.size(); ++node) {
+    const bool has_id = world_.node(node).store().meta().count(kClusterEntry) != 0;
+    if (options.restart_per_mille != 0 && options.list_change == ListChange::leave && !has_id)
+      return world_.agenda().after(100_ms, [this] { begin(); });
+  }
   if (options.list_change == ListChange::leave && !options.by_reload) return remove();
   world_.note("the cluster file changes");
   begun_ = true;
@@ -58,7 +64,7 @@ void RollingChange::remove() {
     return;
   }
   begun_ = true;
-  world_.switch_off(subject);
+  switch_off(subject);
   roll();
 }
 
@@ -76,7 +82,8 @@ void RollingChange::give_file(NodeIndex node) {
   const Options& options = world_.options();
   if (is_subject(node) && options.list_change == ListChange::leave) return watch_leaving(node);
   // A restart in place of a reload would go on without nodes that may have the only copies.
-  const bool must_reload = options.list_change == ListChange::leave && options.changed_nodes >= options.ack;
+  const bool must_reload = options.list_change == ListChange::leave && options.changed_nodes >= options.ack &&
+                           options.restart_per_mille == 0;
   if (options.by_reload && must_reload && !each.up())
     return world_.agenda().after(100_ms, [this, node] { give_file(node); });
   if (!subjects_.empty()) each.set_list(list_);
@@ -85,7 +92,7 @@ void RollingChange::give_file(NodeIndex node) {
   if (is_subject(node)) {
     each.set_absent(false);
     each.start();
-  } else if (options.by_reload) {
+  } else if (options.by_reload && (options.restart_per_mille == 0 || !random_.chance(options.restart_per_mille))) {
     each.reload(each.file());
   } else {
     // Faults starts it again, as after any crash.
@@ -97,10 +104,17 @@ void RollingChange::give_file(NodeIndex node) {
 void RollingChange::watch_leaving(NodeIndex node) {
   SimNode& leaving = world_.node(node);
   const ListChangeStatus status = leaving.up() ? leaving.core().status().list_change : ListChangeStatus{};
-  const bool may_go = status.stage == ListChangeStatus::Stage::left;
-  if (may_go || (status.has_left() && world_.checker().expendable(node))) return world_.switch_off(node);
+  // A node that the others have removed without it cannot have the only copy of an acknowledged stroke.
+  const bool is_removed = leaving.up() && !leaving.core().status().removed_by.empty();
+  const bool may_go = status.stage == ListChangeStatus::Stage::left || is_removed;
+  if (may_go || (status.has_left() && world_.checker().expendable(node))) return switch_off(node);
   if (status.has_left()) return list_again(node);
-  if (!status.leaves) leaving.reload(leaving.file_with(list_));
+  const unsigned restarts = world_.options().restart_per_mille;
+  if (!status.leaves && restarts != 0 && random_.chance(restarts)) {
+    leaving.crash_with(leaving.file_with(list_));
+  } else if (!status.leaves) {
+    leaving.reload(leaving.file_with(list_));
+  }
   world_.agenda().after(200_ms, [this, node] { watch_leaving(node); });
 }
 
@@ -117,8 +131,44 @@ void RollingChange::list_again(NodeIndex node) {
   }
 }
 
+void RollingChange::switch_off(NodeIndex node) {
+  if (world_.options().retired_returns && !retired_) {
+    retired_ = node;
+    boot_retired(node, world_.node(node).store().backup());
+  }
+  world_.switch_off(node);
+  lost_.push_back(world_.node(node).id());
+  if (lost_.size() == 1) give_up_lost();
+}
+
+/// As the status advises. The checker has seen that they were expendable.
+void RollingChange::give_up_lost() {
+  for (NodeIndex node = 0; node < world_.size(); ++node) {
+    SimNode& each = world_.node(node);
+    if (each.up() && !each.core().list_change().missing.empty()) each.feed(GiveUpNodes{lost_});
+  }
+  world_.agenda().after(2_s, [this] { give_up_lost(); });
+}
+
+/// Once the change is over.
+void RollingChange::boot_retired(NodeIndex node, const std::shared_ptr<const store::MemoryStore::Backup>& disk) {
+  world_.agenda().after(random_.between(100_ms, 1_s), [this, node, disk] {
+    if (over_) return;
+    for (const NodeId& id : list_) {
+      const SimNode& other = world_.node(world_.index_of(id));
+      if (!other.up() || other.in_force().nodes.size() != list_.size()) return boot_retired(node, disk);
+    }
+    SimNode& retired = world_.node(node);
+    world_.note(retired.id() + " boots with its old file");
+    retired.store().restore(*disk);
+    retired.set_absent(false);
+    retired.start();
+  });
+}
+
 void RollingChange::end() {
   over_ = true;
+  if (retired_) world_.switch_off(*retired_);
   for (const NodeIndex node : std::exchange(waiting_, {})) {
     if (begun_) give_file(node);
   }

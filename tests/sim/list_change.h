@@ -2,6 +2,8 @@
 // operator would, it restarts or reloads one node after the other. The disk of a node that leaves is lost.
 #pragma once
 
+#include <memory>
+#include <optional>
 #include <vector>
 
 #include "random.h"
@@ -26,12 +28,17 @@ class RollingChange {
   void give_file(NodeIndex node);
   void watch_leaving(NodeIndex node);
   void list_again(NodeIndex node);
+  void switch_off(NodeIndex node);
+  void give_up_lost();
+  void boot_retired(NodeIndex node, const std::shared_ptr<const store::MemoryStore::Backup>& disk);
 
   World& world_;
   Random random_;
-  std::vector<NodeIndex> subjects_;  ///< the nodes that join or leave
-  std::vector<NodeId> list_;         ///< the new node list
-  std::vector<NodeIndex> waiting_;   ///< do not have the file yet
+  std::vector<NodeIndex> subjects_;   ///< the nodes that join or leave
+  std::vector<NodeId> list_;          ///< the new node list
+  std::vector<NodeIndex> waiting_;    ///< do not have the file yet
+  std::vector<NodeId> lost_;          ///< switched off
+  std::optional<NodeIndex> retired_;  ///< the one that boots again
   bool begun_ = false;
   bool over_ = false;
 };

@@ -308,14 +308,13 @@ TEST(ListChange, ADeadNodeIsRemovedButNotTwo) {
   EXPECT_TRUE(cluster.converges());
 }
 
-TEST(ListChange, ARemovedNodeThatHasNotMovedKeepsHistoriesIncompleteUntilItIsListedAgain) {
+TEST(ListChange, ARemovedNodeThatHasNotMovedCanBeListedAgain) {
   Cluster cluster(calm(4, 2, 2), 4);
-  cluster.world.node(0).crash(false);
-  cluster.reload(first(2));
-  cluster.world.node(0).start();
+  cluster.world.node(3).pause(cluster.world.now() + 10_s);
+  cluster.reload(first(3));
   cluster.world.run_for(15_s);
   EXPECT_EQ(cluster.change_at(3).stage, Stage::dropped);
-  EXPECT_TRUE(cluster.world.node(0).core().status().lists_differ);
+  EXPECT_FALSE(cluster.world.node(3).server().takes_clients());
   cluster.reload(first(4));
   EXPECT_TRUE(cluster.converges());
 }
@@ -409,6 +408,7 @@ TEST(Places, HomesMoveWhenTheLastNodeKnowsTheMachines) {
     EXPECT_EQ(cluster.world.node(0).core().hello().list_hash, old_hash);
     cluster.world.node(node).set_has_places(true);
     cluster.world.node(node).crash(false);
+    cluster.world.node(node).forget_old_list();
     cluster.world.node(node).start();
     cluster.world.run_for(node < 3 ? 5_s : 0);
     EXPECT_FALSE(cluster.world.node(0).core().status().lists_differ);

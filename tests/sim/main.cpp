@@ -62,6 +62,8 @@ constexpr std::string_view kHelp =
     "  --partitions  healthy machines with partitions between them: checks how soon publishes are answered\n"
     "  --list-changes\n"
     "                in each run the node list changes by reloads; in most, nodes share machines\n"
+    "  --mistakes    in each run an operator mixes up two clusters, restarts with another file, or boots a retired "
+    "node\n"
     "  --verbose     print the whole history of a single seed\n"
     "  --shrink      simplify a failing run before printing its history\n"
     "  --keep-going  continue after a failing seed, and print one line for each\n"
@@ -85,6 +87,8 @@ bool parse(int argc, char** argv, Arguments& arguments) {
       ok = number(arguments.overrides.clients) && arguments.overrides.clients <= 100'000;
     } else if (name == "--lines") {
       ok = number(arguments.lines);
+    } else if (name == "--mistakes") {
+      arguments.overrides.mistakes = true;
     } else if (name == "--list-changes") {
       arguments.overrides.list_changes = true;
     } else if (name == "--partitions") {
@@ -115,6 +119,7 @@ std::string again(std::uint64_t seed, const inkmesh::sim::Overrides& overrides) 
   if (overrides.ops != 0) command += " --ops " + std::to_string(overrides.ops);
   if (overrides.clients != 0) command += " --clients " + std::to_string(overrides.clients);
   if (overrides.partitions) command += " --partitions";
+  if (overrides.mistakes) command += " --mistakes";
   if (overrides.list_changes) command += " --list-changes";
   return command;
 }

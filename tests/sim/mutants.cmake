@@ -65,7 +65,6 @@ foreach(pair
     rest_as_if_confirmed=Rest.DrawingsLeaveTheMemoryWhileTheirHomeIsDown
     refill_from_memory=Rest.AHomeThatHasLostItsDiskGetsDrawingsAtRest
     give_away_unconfirmed=ExtraCopies.StayWhileANodeIsAwayOrAClientHasTheDrawingOpen
-    forget_unconfirmed=StandIns.HandBackStrokesWhoseOriginIsLost
     serve_before_deletions=Files/Scenarios.*/a_deletion_while_a_node_is_away
     standin_on_same_machine=Places.AMachineThatBurnsTakesNoStrokeAndStopsNobody
     ignore_zones=Places.WithAckZonesAZoneThatBurnsTakesNoStroke
@@ -77,6 +76,26 @@ foreach(pair
     ack_by_old_list_only=ListChange.TheNewHomesHaveEachAcknowledgedStrokeWhenTheListComesInForce
     take_list_at_once=ListChange.TheNewHomesHaveEachAcknowledgedStrokeWhenTheListComesInForce
     wait_for_unborn_node=ListChange.LinesForServersThatAreOffChangeNothing
+    trust_callers=OtherClusters.ACopiedFileKeepsALiveAddressWhileALiveNodeIsOff
+    ignore_cluster_id=OtherClusters.AStoreOfAnotherClusterRunsOnALiveServer
+    copies_keep_id=OtherClusters.CopiesOfAllStoresBecomeAClusterOfTheirOwn
+    obey_strangers=OtherClusters.AClusterThatNeverFormedAnswersAtALiveAddress
+    refuse_own_backup=ClusterId.AllNodesAreRestoredAndThenOneOfThemAgain
+    found_alone=ClusterId.HalvesThatStartInAPartitionBecomeOneCluster
+    send_unannounced=ClusterId.TheLastNodeOfAnUpgradeBringsItAndEarlierOnesGetNoNewMessage
+    forget_node_list=ShorterFile.NothingIsCompleteUntilTheRemovedNodesHaveHandedOff
+    follow_empty_disk=ShorterFile.ANodeWithAnEmptyDiskDoesNotMakeTheOthersDropNodes
+    count_replaced_disks=ShorterFile.OneDeadNodeIsNeededIfAnotherHasLostItsDisk
+    give_up_all=ShorterFile.LostNodesAreGivenUpAtOneNodeAndAllRememberIt
+    follow_backup=ShorterFile.ABackupFromBeforeTheGrowthDoesNotMakeTheOthersDropNodes
+    confirm_own_copy=ClusterId.ANodeThatHasAdoptedTheIdOfACopyDoesNotConfirmItAfterARestart
+    trust_newcomers=OtherClusters.ATestNodeRunsAtALiveAddressAndItsFileHasAnotherOne
+    repair_waits_for_removed=ShorterFile.AStrokeThatIsDamagedEverywhereDoesNotWaitForADeadNode
+    confirm_while_leaving=ShorterFile.ALeavingNodeThatHasMovedConfirmsNothingToOneThatIsCutOff
+    hide_removal=Retired.ANodeThatBootsIsToldAndDisturbsNobody
+    wait_for_retired=Retired.ANodeThatBootsIsToldAndDisturbsNobody
+    forget_removal=Retired.ItRemembersThatWhenItReachesNobody
+    remove_by_backup=RetiredNodes.ABackupWithAShorterFileRemovesNobody
     take_distant_peers_for_near=Zones.TimeLimitsFollowTheRoundTrip)
   string(REPLACE "=" ";" pair ${pair})
   list(POP_FRONT pair bug test)
@@ -90,6 +109,7 @@ endforeach()
 foreach(rare
     apply_deleted=186
     count_given_copies=3505
+    forget_unconfirmed=1055
     gap_without_ops=195
     give_up_at_once=67
     ignore_lost_disk=101

@@ -96,7 +96,7 @@ void Network::gossip(NodeIndex from, const GossipMessage& message) {
   const auto shared = std::make_shared<const GossipMessage>(message);
   for (NodeIndex to = 0; to < nodes_; ++to) {
     Link& way = link(from, to);
-    if (to == from || way.is_cut || agenda_.now() < way.gossip_from) continue;
+    if (to == from || way.is_cut || link(to, from).is_astray || agenda_.now() < way.gossip_from) continue;
     if (random_.chance(gossip_loss_per_mille_)) {
       way.hurt_at = agenda_.now();
       continue;
@@ -140,7 +140,7 @@ void Network::try_connect(NodeIndex from, NodeIndex to) {
   agenda_.after(random_.between(500, options_.reconnect_us_max), [this, from, to] {
     Link& then = link(from, to);
     then.dialling = false;
-    if (then.connected || !passes(from, to) || !node_up_[from] || !node_up_[to]) return;
+    if (then.connected || then.is_astray || !passes(from, to) || !node_up_[from] || !node_up_[to]) return;
     then.connected = true;
     then.process = starts_[to];
     then.answered_at = agenda_.now();
@@ -234,6 +234,12 @@ void Network::heal_all() {
     for (NodeIndex to = 0; to < nodes_; ++to)
       heal(from, to);
   }
+}
+
+void Network::set_astray(NodeIndex from, NodeIndex to, bool is_astray) {
+  link(from, to).is_astray = is_astray;
+  link(to, from).gossip_from = is_astray ? UINT64_MAX : agenda_.now();
+  is_astray ? disconnect(from, to) : try_connect(from, to);
 }
 
 void Network::reset(NodeIndex from, NodeIndex to) {

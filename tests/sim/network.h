@@ -59,6 +59,8 @@ class Network {
   void reset(NodeIndex from, NodeIndex to);
   /// The queue is full: frames are refused from now on, those that are queued arrive.
   void choke(NodeIndex from, NodeIndex to);
+  /// The address that `from` has for `to` leads somewhere else: it has no link to `to`, and does not get its gossip.
+  void set_astray(NodeIndex from, NodeIndex to, bool is_astray);
   void set_gossip_loss(unsigned per_mille) {
     gossip_loss_per_mille_ = per_mille;
   }
@@ -89,8 +91,9 @@ class Network {
   struct Link {
     bool dialling = false;
     bool connected = false;
-    bool up = false;               ///< and answered: frames can be sent
-    bool is_cut = false;           ///< nothing arrives in this direction
+    bool up = false;      ///< and answered: frames can be sent
+    bool is_cut = false;  ///< nothing arrives in this direction
+    bool is_astray = false;
     bool losing = false;           ///< broken and not noticed yet: what is sent is lost
     Epoch epoch;                   ///< of the process that dialled
     unsigned process = 0;          ///< the one that was dialled, by its number in `starts_`

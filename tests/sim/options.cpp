@@ -19,6 +19,7 @@ constexpr std::uint64_t kDocumentsStream = 0x646f63756d656e74;
 constexpr std::uint64_t kPlacesStream = 0x706c61636573;
 constexpr std::uint64_t kDistanceStream = 0x64697374616e6365;
 constexpr std::uint64_t kReloadStream = 0x72656c6f6164;
+constexpr std::uint64_t kMistakesStream = 0x6d697374616b6573;
 constexpr std::uint64_t kRestStream = 0x72657374;
 constexpr std::uint64_t kMemoryStream = 0x6d656d6f7279;
 constexpr std::uint64_t kLostStrokesStream = 0x6c6f73745f737472;
@@ -171,6 +172,28 @@ void draw_reload(Random random, Options& options, bool is_wanted) {
   if (options.durability == Durability::async) options.full_every_us = options.refuse_every_us = 0;  // it halts
 }
 
+/// Has its own random numbers, so that it does not change other draws of the seed.
+void draw_mistakes(Random random, Options& options, bool are_wanted) {
+  options.remembers_list = are_wanted || options.by_reload || random.chance(500);
+  // A remembered list makes the restart a reload. Then a new node that can acknowledge by itself must reach the others: see draw_reload().
+  if (options.list_change == ListChange::join && !options.by_reload && options.changed_nodes >= options.ack)
+    options.remembers_list = false;
+  if (!are_wanted) return;
+  options.has_other_cluster = options.nodes > 1 && (options.list_change == ListChange::none || random.chance(400));
+  options.restart_per_mille = random.pick(std::vector<unsigned>{500, 1000});
+  // With `ack` 1 it would acknowledge strokes by itself before anybody has told it, if it was given up.
+  options.retired_returns = options.ack > 1 && random.chance(600);
+  if (options.list_change == ListChange::join && options.by_reload) {
+    // See draw_reload(), and "What is not covered" in docs/reliability.md.
+    if (options.changed_nodes >= options.ack) options.restart_per_mille = 0;
+    options.disk_loss_per_mille = options.swap_per_mille = 0;
+  }
+  if (options.list_change != ListChange::leave) return;
+  options.faults_us = std::max<SimUs>(options.faults_us, 12_s);
+  // The checker would count the returned disk.
+  if (options.retired_returns) options.disk_loss_per_mille = options.swap_per_mille = 0;
+}
+
 /// Limits that a few clients reach. Has its own random numbers, so that it does not change other draws of the seed.
 void draw_limits(Random random, CoreLimits& limits) {
   const auto draw = [&random](auto& limit, std::uint64_t from, std::uint64_t to) {
@@ -263,7 +286,8 @@ Options draw_options(std::uint64_t seed, const Overrides& overrides) {
   if (overrides.partitions) draw_partitions(random, options, overrides);
   if (!overrides.partitions) draw_copies(Random(seed ^ kCopiesStream), options);
   draw_places(Random(seed ^ kPlacesStream), options, overrides.list_changes);
-  draw_reload(Random(seed ^ kReloadStream), options, overrides.list_changes);
+  draw_reload(Random(seed ^ kReloadStream), options, overrides.list_changes || (overrides.mistakes && seed % 2 == 0));
+  draw_mistakes(Random(seed ^ kMistakesStream), options, overrides.mistakes);
   Random compaction(seed ^ kCompactionStream);
   if (compaction.chance(400)) options.compact_after_ms = compaction.between(50, 2000);
   Random deletes(seed ^ kDeletesStream);
@@ -312,7 +336,7 @@ Options draw_options(std::uint64_t seed, const Overrides& overrides) {
   const bool links_break = options.crash_every_us + options.partition_every_us + options.one_way_every_us +
                                    options.reset_every_us + options.choke_every_us + options.pause_every_us !=
                                0 ||
-                           options.list_change != ListChange::none;
+                           options.list_change != ListChange::none || options.has_other_cluster;
   // A cluster of up to nine nodes asks every node, so a partition shows at once.
   const SimUs noticed_us = options.nodes <= 9 ? 1_s : 3_s;
   options.complete_grace_us = links_break ? noticed_us : 1_s;
@@ -388,6 +412,10 @@ std::string describe(const Options& options) {
   if (options.list_change == ListChange::leave) out << " leaving-nodes " << options.changed_nodes;
   if (options.list_change == ListChange::places) out << " gets-places";
   if (options.list_change != ListChange::none && options.by_reload) out << " by-reload";
+  if (options.by_reload && options.restart_per_mille != 0) out << " restarts " << options.restart_per_mille << "/1000";
+  if (options.list_change != ListChange::none && !options.remembers_list) out << " forgets-list";
+  if (options.list_change == ListChange::leave && options.retired_returns) out << " retired-returns";
+  if (options.has_other_cluster) out << " other-cluster";
   if (options.list_change == ListChange::copies) {
     out << " becomes replicas " << options.next_replicas << ", ack " << options.next_ack;
   }
@@ -439,6 +467,9 @@ std::vector<Options> simpler(const Options& options) {
   }
   drop(&Options::clock_skew_ms_max);
   if (options.list_change != ListChange::none) add([](Options& next) { next.list_change = ListChange::none; });
+  drop(&Options::restart_per_mille);
+  if (options.retired_returns) add([](Options& next) { next.retired_returns = false; });
+  if (options.has_other_cluster) add([](Options& next) { next.has_other_cluster = false; });
   drop(&Options::zone_loss_per_mille);
   drop(&Options::zone_us);
   drop(&Options::machines);

@@ -93,9 +93,13 @@ struct Options {
   SimUs clock_jump_every_us = 0;
   SimUs backup_every_us = 0;  ///< backs up a node's store; it may replace a lost disk
   ListChange list_change = ListChange::none;
-  bool by_reload = false;      ///< false: nodes are restarted with the new file
-  unsigned changed_nodes = 1;  ///< that join or leave. Several only by reload
-  unsigned next_replicas = 2;  ///< with ListChange::copies
+  bool by_reload = false;          ///< false: nodes are restarted with the new file
+  bool remembers_list = true;      ///< false: like release 0.2.0, a node does so only during a change
+  unsigned restart_per_mille = 0;  ///< of reloads: the operator restarts the node instead
+  bool retired_returns = false;    ///< a node that was switched off boots again, with its disk and the old file
+  bool has_other_cluster = false;  ///< see other_cluster.h
+  unsigned changed_nodes = 1;      ///< that join or leave. Several only by reload
+  unsigned next_replicas = 2;      ///< with ListChange::copies
   unsigned next_ack = 2;
 
   /// See CoreSettings. With a short time, removed strokes are deleted while faults happen.
@@ -120,6 +124,8 @@ struct Overrides {
   bool partitions = false;
   /// Each run has a change of the cluster file by reload, and most have machines.
   bool list_changes = false;
+  /// Each run has mistakes of an operator.
+  bool mistakes = false;
 };
 Options draw_options(std::uint64_t seed, const Overrides& overrides = {});
 

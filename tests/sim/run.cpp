@@ -7,6 +7,7 @@
 #include "faults.h"
 #include "list_change.h"
 #include "model/removal_marks.h"
+#include "other_cluster.h"
 #include "world.h"
 
 namespace inkmesh::sim {
@@ -248,7 +249,8 @@ class AdmissionWatch {
       }
       // Nodes that join or leave take none, whatever becomes of the others.
       const ListChangeStatus change = node.core().list_change();
-      any_up = any_up || !(change.leaves || change.stage == ListChangeStatus::Stage::joining);
+      const bool is_removed = node.core().hello().profile.value_or(Profile{}).is_removed;
+      any_up = any_up || !(is_removed || change.leaves || change.stage == ListChangeStatus::Stage::joining);
     }
     if (!any_up) taken_at_ = world_.now();
     if (world_.now() > taken_at_ + kNoticedUs) {
@@ -304,9 +306,12 @@ Result run(const Options& options, bool record) {
   std::optional<Editing> editing;
   if (options.people != 0) editing.emplace(world, world.random().split());
   Faults faults(world, world.random().split());
+  std::optional<OtherCluster> other;
+  if (options.has_other_cluster) other.emplace(world, world.random().split()).act_at_random();
   const AdmissionWatch admission(world);
   world.run_until(options.faults_us);
   if (!world.failed()) {
+    if (other) other->end();
     change.end();
     faults.end();
     free_memory(world);

@@ -60,8 +60,13 @@ void SimNode::start() {
   CoreSettings settings;
   settings.self = id();
   settings.epoch = epoch_;
-  const bool leaves = old_list_ && std::find(given_.nodes.begin(), given_.nodes.end(), id()) == given_.nodes.end();
-  if (!leaves) read(file());
+  settings.address = address_;
+  settings.addresses = addresses_;
+  settings.meta = store_.meta();
+  const auto is_listed = [this] { return std::count(given_.nodes.begin(), given_.nodes.end(), id()) != 0; };
+  if (!old_list_ || is_listed()) read(file());
+  static_cast<NodeList&>(settings) = given_;
+  if (is_listed() && past_of(settings).is_unused) old_list_.reset();
   static_cast<NodeList&>(settings) = old_list_.value_or(given_);
   note_trouble();
   store_high_ = false;
@@ -73,7 +78,6 @@ void SimNode::start() {
   settings.extra_copies_ms = wiring_.options.extra_copies_ms;
   if (wiring_.options.keep_strokes != 0) settings.keep = {{"*", 0, wiring_.options.keep_strokes, 0}};
   settings.seed = random_.next();
-  settings.meta = store_.meta();
   // As in a node. Runs with restarts in place of reloads stand for release 0.1.0, too.
   if (!old_list_ && wiring_.options.by_reload) {
     const std::vector<NodeId> added = added_nodes(settings);
@@ -98,7 +102,7 @@ void SimNode::start() {
   wiring_.network.node_started(index_);
   disk_->check_fill();
   schedule_tick();
-  if (old_list_) feed(ListChanged{given_});
+  if (old_list_) feed(ListChanged{given_, addresses_});
 }
 
 NodeList SimNode::file_with(std::vector<NodeId> nodes) const {
@@ -118,7 +122,20 @@ void SimNode::read(const NodeList& file) {
 void SimNode::reload(const NodeList& file) {
   if (!up()) return;
   read(file);
-  feed(ListChanged{file});
+  feed(ListChanged{file, addresses_});
+}
+
+void SimNode::crash_with(const NodeList& file) {
+  if (!up()) return;
+  crash(false);
+  read(file);
+}
+
+std::optional<Hello> SimNode::hello() const {
+  if (!up() || wiring_.agenda.now() < paused_until_) return std::nullopt;
+  Hello hello = core_->hello();
+  if (is_old_) hello.profile.reset();
+  return hello;
 }
 
 void SimNode::open_documents() {
@@ -143,7 +160,9 @@ void SimNode::crash(bool machine) {
   if (wiring_.trace.recording()) record({}, machine ? "crashes with its machine" : "crashes");
   const bool is_changing = core_->hello().list_hash != core::ClusterMap(given_, given_.nodes.front()).list_hash();
   old_list_.reset();
-  if (is_changing && core_->status().list_change.stage != ListChangeStatus::Stage::left) old_list_ = in_force();
+  if ((is_changing || wiring_.options.remembers_list) &&
+      core_->status().list_change.stage != ListChangeStatus::Stage::left)
+    old_list_ = in_force();
   disk_->crash();
   core_.reset();
   documents_.reset();
@@ -214,6 +233,8 @@ void SimNode::check_bounds() {
 
 void SimNode::feed(Event&& event) {
   if (!up()) return;
+  if (auto* answer = std::get_if<PeerAnswered>(&event); answer != nullptr && is_old_) answer->hello.profile.reset();
+  if (auto* call = std::get_if<PeerDialled>(&event); call != nullptr && is_old_) call->hello.profile.reset();
   if (const auto* publish = std::get_if<Publish>(&event)) wiring_.ack_watch.on_publish(index_, *publish);
   inbox_.push_back(std::move(event));
   fed_at_.push_back(wiring_.agenda.now());
@@ -422,6 +443,9 @@ void SimNode::check(const Effect& effect) {
     if (!error->id) return;
     publishing_.erase({error->conn, *error->id});
     wiring_.ack_watch.on_answer(index_, error->conn, *error->id);
+  } else if (const auto* take = std::get_if<TakeClients>(&effect)) {
+    // It has learned that the others do not count it, and holds its acknowledgements back.
+    if (take->reason.rfind("joining", 0) == 0 || take->reason.rfind("removed", 0) == 0) note_trouble();
   } else if (const auto* subscribed = std::get_if<SendSubscribed>(&effect)) {
     wiring_.ack_watch.on_subscribed(index_, subscribed->channel);
   } else if (const auto* live = std::get_if<SendLive>(&effect)) {

@@ -73,9 +73,7 @@ class SimNode {
     return *core_;
   }
   /// What its process says of itself to others; nothing while it is down or paused.
-  std::optional<Hello> hello() const {
-    return up() && wiring_.agenda.now() >= paused_until_ ? std::optional(core_->hello()) : std::nullopt;
-  }
+  std::optional<Hello> hello() const;
   store::MemoryStore& store() {
     return store_;
   }
@@ -131,12 +129,25 @@ class SimNode {
   void set_has_places(bool has_places) {
     has_places_ = has_places;
   }
+  /// Like release 0.2.0, the node neither sends nor gets profiles.
+  void set_is_old(bool is_old) {
+    is_old_ = is_old;
+  }
+  /// See CoreSettings.
+  void set_address(std::string address) {
+    address_ = std::move(address);
+  }
+  void set_addresses(std::uint64_t hash) {
+    addresses_ = hash;
+  }
   NodeList file() const {
     return file_with(list_.empty() ? wiring_.ids : list_);
   }
   NodeList file_with(std::vector<NodeId> nodes) const;
   /// Gives the process that file. Does nothing while the node is down.
   void reload(const NodeList& file);
+  /// The next process gets that file, which lacks this node. Does nothing while the node is down.
+  void crash_with(const NodeList& file);
 
   /// An absent node is not installed: start() does nothing.
   void set_absent(bool absent) {
@@ -243,6 +254,9 @@ class SimNode {
   std::vector<NodeId> list_;
   std::pair<unsigned, unsigned> copies_;  ///< replicas and ack
   bool has_places_ = true;
+  bool is_old_ = false;
+  std::uint64_t addresses_ = 0;
+  std::string address_ = "first";
   bool absent_ = false;
   TurnObserver* observer_ = nullptr;
   store::MemoryStore store_;
@@ -254,7 +268,7 @@ class SimNode {
   unsigned starts_ = 0;
   Epoch epoch_;
   NodeList given_;
-  std::optional<NodeList> old_list_;  ///< in force at a crash during a change: see config/unfinished_change.h
+  std::optional<NodeList> old_list_;               ///< in force at the last crash: see config/remembered_list.h
   std::map<std::uint64_t, NodeList> known_lists_;  ///< by their hashes
   SimUs started_at_ = 0;
   SimUs trouble_at_ = 0;

@@ -76,7 +76,20 @@ std::string make_file() {
   return file_bytes(compact.file());
 }
 
-/// Runs the reads of a node and a write. Exits with the result.
+/// As with a peer that has every stroke.
+bool is_whole_after_repairs(Store& store, int channel) {
+  for (;;) {
+    const ReadDone done = store.read(read_of(channel_of(channel)));
+    if (done.damaged.empty()) return done.strokes.size() == kOrigins.size() * kStrokes;
+    Repair repair;
+    for (const auto& [origin, seq] : done.damaged)
+      repair.strokes.push_back(make_stroke(channel_of(channel), origin, seq, data_of(channel, seq)));
+    if (const WriteOutcome outcome = store.repair(repair); outcome.result != WriteResult::ok)
+      throw StoreError(outcome.detail);
+  }
+}
+
+/// Runs the reads of a node, the repairs and a write. Exits with the result.
 [[noreturn]] void use_store(const TemporaryFolder& folder) {
   alarm(kHangS);
   bool is_reported = false;
@@ -99,6 +112,7 @@ std::string make_file() {
       }
       for (const Origin& origin : kOrigins)
         if (next[origin] != kStrokes) _exit(wrong);
+      if (!is_whole_after_repairs(*store, channel)) _exit(wrong);
       for (Seq seq = 1; seq <= kStrokes; ++seq) {
         // Both origins have this op. The first one counts.
         const auto known = store->find_op(channel_of(channel), "client-of-ws1", seq);

@@ -1,5 +1,6 @@
 #include "faults.h"
 
+#include <fcntl.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -17,6 +18,7 @@ FaultsEnd::~FaultsEnd() {
   faults.fdatasync_errno = 0;
   faults.fallocate_errno = 0;
   faults.write_errno = 0;
+  faults.direct_write_errno = 0;
   faults.write_short = false;
   faults.fdatasync_waits = false;
 }
@@ -59,6 +61,8 @@ int fallocate(int fd, int mode, off_t offset, off_t length) {
 
 ssize_t pwrite(int fd, const void* bytes, size_t count, off_t offset) {
   if (faults.write_errno != 0 && !is_table_of_readers(fd) && fails(faults.write_errno)) return -1;
+  if (faults.direct_write_errno != 0 && (fcntl(fd, F_GETFL) & O_DIRECT) != 0 && fails(faults.direct_write_errno))
+    return -1;
   return syscall(SYS_pwrite64, fd, bytes, faults.write_short ? count - 1 : count, offset);
 }
 

@@ -9,6 +9,7 @@ struct Faults {
   std::atomic<int> fdatasync_errno{0};  ///< every call fails with it; 0: none
   std::atomic<int> fallocate_errno{0};
   std::atomic<int> write_errno{0};           ///< pwrite and writev
+  std::atomic<int> direct_write_errno{0};    ///< pwrite with O_DIRECT
   std::atomic<bool> write_short{false};      ///< pwrite and writev write one byte less
   std::atomic<bool> fdatasync_waits{false};  ///< calls return only once this is false again
   std::atomic<unsigned> fdatasync_calls{0};

@@ -31,7 +31,7 @@ const Origin kA = "ws1~00000000";
 class Answers {
  public:
   StoreThreads::Answer on_answer() {
-    return [this](Event&& event) {
+    return [this](Event&& event, bool /*more_follow*/) {
       const std::lock_guard lock(mutex_);
       events_.push_back(std::move(event));
       changed_.notify_all();
@@ -188,7 +188,7 @@ TEST(StoreThreads, ASpareCopyWaitsForOtherWritesAndIsStoredWithoutThem) {
   Answers answers;
   StoreThreads threads(store, Durability::sync, 100, answers.on_answer(), answers.on_fatal());
   Append spare = numbered(1, 1);
-  spare.spare = true;
+  spare.awaited_by = AwaitedBy::nobody;
   const Clock::time_point submitted = Clock::now();
   threads.submit(std::move(spare));
   EXPECT_EQ(answers.next<Committed>().ticket, 1U);

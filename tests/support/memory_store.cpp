@@ -220,7 +220,7 @@ ReadDone MemoryStore::read(const Read& read) {
       if (is_asked(origin) && first != records.begin()) done.after.set(origin, std::prev(first)->stroke->seq);
     }
   }
-  if (read.removed != Read::Removed::none) done.forgotten = channel->second.forgotten;
+  done.forgotten = channel->second.forgotten;
   Page page(read, done);
   for (const auto& [origin, records] : channel->second.origins) {
     if (!is_asked(origin) || read_records(records, origin, channel->second, read, page, done)) continue;
@@ -325,6 +325,7 @@ Compacted MemoryStore::compact(const Compact& compact) {
   if (!answer.damaged.empty()) return answer;
   const RangeSet removed = named.take();
   find_duplicates(channel, removed, answer.duplicates);
+  core::add_unnamed(channel.forgotten, removed, compact.upto, answer.duplicates);
   core::Expiry expiry(compact);
   for (const auto& [origin, old] : strokes) {
     if (old.empty()) continue;

@@ -57,11 +57,14 @@ Seeds hellos() {
   answer.accepts = "h80c3jzt";
   Hello probe = dialled;
   probe.probe = true;
+  Hello with_profile = answer;
+  with_profile.profile = Profile{3, {0x1122334455667788, 0, false}, true, false, false};
   std::string other_version = encode(dialled);
   ++other_version.front();
   return {{"dialled", encode(dialled)},
           {"answer", encode(answer)},
           {"probe", encode(probe)},
+          {"profile", encode(with_profile)},
           {"other_version", other_version}};
 }
 

@@ -92,6 +92,21 @@ Fetch fetch(Random& random) {
   return {random.channel(), random.origin(), first, random.number(first)};
 }
 
+Note note(Random& r) {
+  const std::vector<Note::Body> kinds{
+      Unfit{},
+      LacksStroke{r.channel(), r.origin(), r.number(1)},
+      HashWanted{r.channel(), r.origin(), r.number(1)},
+      HashFound{r.channel(), r.origin(), r.number(1), r.bits()},
+      Expunged{r.channel()},
+      ListProgress{r.bits(), static_cast<ListProgress::Stage>(r.between(0, 2)), r.chance(2)},
+      Uncounted{},
+      DroppingCopies{some<Channel>(r, 4, [&r] { return r.channel(); })},
+      MayDropCopies{r.bits(), r.bits()},
+      DropCopies{r.bits(), r.bits()}};
+  return {kinds.at(r.between(0, std::variant_size_v<Note::Body> - 1))};
+}
+
 // Every field, by name: a struct that gains one does not compile until it is compared.
 
 #define INKMESH_FIELDS(Type, ...)      \
@@ -101,7 +116,10 @@ Fetch fetch(Random& random) {
   }
 
 INKMESH_FIELDS(Heartbeat, interest_version, interest_digest, wall_us, full, needs_resync)
-INKMESH_FIELDS(Hello, node, epoch, list_hash, accepts, probe, gossip_key)
+INKMESH_FIELDS(ClusterId, id, parent, is_of_copy)
+INKMESH_FIELDS(Profile, capabilities, cluster, has_agreed_list, is_removed, has_uncounted, may_lack_strokes, standing,
+               addresses)
+INKMESH_FIELDS(Hello, node, epoch, list_hash, accepts, probe, gossip_key, profile)
 INKMESH_FIELDS(InterestDelta, from, opened, closed)
 INKMESH_FIELDS(GossipMessage, node, epoch, body)
 INKMESH_FIELDS(InterestFull, version, channels)
@@ -129,6 +147,18 @@ INKMESH_FIELDS(PresenceEntry, conn, client, user)
 INKMESH_FIELDS(PresenceFull, channel, version, present)
 INKMESH_FIELDS(PresenceDelta, channel, from, joined, left)
 INKMESH_FIELDS(PresenceWant, channel)
+INKMESH_FIELDS(LacksStroke, channel, origin, seq)
+INKMESH_FIELDS(HashWanted, channel, origin, seq)
+INKMESH_FIELDS(HashFound, channel, origin, seq, hash)
+INKMESH_FIELDS(Expunged, channel)
+INKMESH_FIELDS(ListProgress, list_hash, stage, receiver_joins)
+INKMESH_FIELDS(DroppingCopies, channels)
+INKMESH_FIELDS(MayDropCopies, batch, list_hash)
+INKMESH_FIELDS(DropCopies, batch, list_hash)
+INKMESH_FIELDS(Note, body)
+INKMESH_FIELDS(StatusWanted, request, channel)
+INKMESH_FIELDS(StatusReport, request, json)
+INKMESH_FIELDS(NodesGivenUp, list_hash, nodes)
 INKMESH_FIELDS(Frame, messages)
 #undef INKMESH_FIELDS
 
@@ -139,6 +169,11 @@ bool equal(const std::variant<T...>& a, const std::variant<T...>& b);
 bool equal(const StrokePtr& a, const StrokePtr& b);
 template <class T>
 bool equal(const std::shared_ptr<const T>& a, const std::shared_ptr<const T>& b);
+
+template <class T>
+bool equal(const std::optional<T>& a, const std::optional<T>& b) {
+  return a && b ? equal(*a, *b) : !a && !b;
+}
 
 template <class T>
 bool equal(const std::vector<T>& a, const std::vector<T>& b) {
@@ -169,8 +204,8 @@ template <class T>
 bool equal(const T& a, const T& b) {
   if constexpr (std::is_empty_v<T>) {
     return true;
-  } else if constexpr (std::is_arithmetic_v<T> || std::is_same_v<T, std::string> || std::is_same_v<T, Cursor> ||
-                       std::is_same_v<T, RangeSet>) {
+  } else if constexpr (std::is_arithmetic_v<T> || std::is_enum_v<T> || std::is_same_v<T, std::string> ||
+                       std::is_same_v<T, Cursor> || std::is_same_v<T, RangeSet>) {
     return a == b;
   } else {
     const auto x = fields(a);
@@ -229,6 +264,10 @@ std::vector<LinkMessage> one_of_each(Random& r) {
   all.push_back(
       PresenceDelta{r.channel(), r.number(), some<PresenceEntry>(r, 4, [&r] { return present(r); }), hashes(r)});
   all.push_back(PresenceWant{r.channel()});
+  all.push_back(note(r));
+  all.push_back(StatusWanted{r.bits(), r.chance(2) ? r.channel() : Channel{}});
+  all.push_back(StatusReport{r.bits(), r.chance(4) ? std::string() : r.json(3)});
+  all.push_back(NodesGivenUp{r.bits(), some<NodeId>(r, 4, [&r] { return r.node(); })});
   return all;
 }
 

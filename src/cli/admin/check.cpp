@@ -8,11 +8,13 @@
 
 #include "base/cluster_config.h"
 #include "base/text.h"
+#include "cli/admin/check_addresses.h"
 #include "cli/admin/check_files.h"
 #include "cli/common/commands.h"
 #include "cli/common/terminal.h"
 #include "config/config_values.h"
 #include "config/config_yaml.h"
+#include "config/remembered_list.h"
 
 namespace inkmesh::cli {
 namespace {
@@ -82,12 +84,22 @@ int run_check(const CheckArguments& arguments) {
   const bool leaves = arguments.may_leave && find_node(cluster.nodes, arguments.node) == nullptr;
   const NodeId own = leaves ? NodeId() : arguments.node;
   if (!own.empty()) require_node(cluster, arguments.path, own);
-  const FileFindings files = check_files(cluster, own);
-  for (const std::string& text : files.mistakes)
-    std::cerr << arguments.path << ": " << text << '\n';
-  for (const std::string& text : files.warnings)
-    std::cerr << "Warning: " << text << ".\n";
-  if (!files.mistakes.empty()) return kUsage;
+  const node::HostAddresses hosts = resolve_names(cluster, own);
+  bool has_mistakes = false;
+  for (const FileFindings& found : {check_files(cluster, own), check_addresses(cluster, own, hosts)}) {
+    for (const std::string& text : found.mistakes)
+      std::cerr << arguments.path << ": " << text << '\n';
+    for (const std::string& text : found.warnings)
+      std::cerr << "Warning: " << text << ".\n";
+    has_mistakes = has_mistakes || !found.mistakes.empty();
+  }
+  try {
+    if (!own.empty()) config::RememberedList(cluster.storage, own).resume(cluster);
+  } catch (const std::runtime_error& error) {
+    std::cerr << arguments.path << ": " << error.what() << '\n';
+    has_mistakes = true;
+  }
+  if (has_mistakes) return kUsage;
   if (arguments.quiet) return kOk;
   Table table({{"NODE"}, {"CLIENT"}, {"GOSSIP"}, {"MESH"}});
   for (const NodeSettings& node : cluster.nodes)

@@ -20,8 +20,8 @@ class RepairWatch {
 
   explicit RepairWatch(Clock::time_point check_ended) : began_(check_ended), changed_(check_ended) {}
 
-  /// Takes the node's present numbers: damaged records that the check has found, repairs since the process began, and strokes
-  /// that wait for one. False: there is nothing more to wait for.
+  /// Takes the node's present numbers: damaged records that the check has found, strokes that were repaired or given up, and
+  /// strokes that wait for a copy. False: there is nothing more to wait for.
   bool goes_on(std::uint64_t damaged, std::uint64_t repaired, std::uint64_t waiting, Clock::time_point now) {
     if (repaired != repaired_ || waiting != waiting_) changed_ = now;
     repaired_ = repaired;

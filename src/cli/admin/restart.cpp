@@ -133,6 +133,11 @@ class Cluster {
  public:
   /// Reads everything that the restarted node will read. Throws if there is a mistake.
   explicit Cluster(const Process& process) : config_(config::load_cluster(process.config)) {
+    if (find_node(config_.nodes, process.node) == nullptr) {
+      throw std::runtime_error(process.node +
+                               " is not in the cluster file any more, and was not restarted. Let it hand over its " +
+                               "strokes before you stop it: systemctl reload inkmesh@" + process.node);
+    }
     const NodeSettings& self = node_settings(config_, process.node);
     self_ = static_cast<std::size_t>(&self - config_.nodes.data());
     const FileFindings files = check_files(config_, self.id);

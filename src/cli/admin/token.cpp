@@ -1,11 +1,14 @@
 // inkmesh token: makes tokens for clients, and explains why one is refused.
 #include "access/token.h"
 
+#include "access/key_file.h"
 #include "access/openssl.h"
+#include "access/token_keys.h"
 
 #include <algorithm>
 #include <iostream>
 #include <optional>
+#include <stdexcept>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -80,11 +83,27 @@ std::string claims_of(const TokenArguments& arguments) {
   return json.end_object().take();
 }
 
+access::TokenKey key_in(const std::string& path) {
+  const std::string contents = access::read_file(path);
+  try {
+    access::TokenKey key = access::signing_key(contents);
+    if (key.signature.algorithm() == TokenAlgorithm::hs256 && !access::parse_key_file(contents).private_keys.empty()) {
+      std::cerr << "Warning: " << path
+                << " has a private key as one line of base64, and is used as a secret for HS256. "
+                << "To sign with the key, decode it first: base64 -d " << path << '\n';
+    }
+    return key;
+  } catch (const std::runtime_error& error) {
+    throw std::runtime_error(path + ": " + error.what());
+  }
+}
+
 int make(const TokenArguments& arguments) {
   if (arguments.key.empty()) throw UsageError("--key is missing: the file with the secret or the private key");
   if (arguments.channels.empty()) throw UsageError("--channel is missing, as in --channel 'drawing_*=write'");
-  const std::string key = access::read_file(arguments.key);
-  std::cout << access::sign_token(claims_of(arguments), access::algorithm_of(key), key, arguments.id) << '\n';
+  const std::string claims = claims_of(arguments);
+  const access::TokenKey key = key_in(arguments.key);
+  std::cout << access::sign_token(claims, key.signature, arguments.id.empty() ? key.id : arguments.id) << '\n';
   return kOk;
 }
 

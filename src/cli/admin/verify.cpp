@@ -33,6 +33,7 @@ constexpr seconds kAskAgainAfter{10};
 
 /// The answer to `GET /verify`.
 struct CheckState {
+  std::string node;    ///< empty: release 0.2.0 does not say
   bool asked = false;  ///< somebody waits for this pass
   std::uint64_t checked_bytes = 0;
   std::uint64_t all_bytes = 0;
@@ -79,7 +80,7 @@ class VerifyCommand {
       return leave("The check has ended, and the node goes on with the repairs: `inkmesh status` shows what is left");
     }
     console_.clear();
-    return conclude(now);
+    return conclude(before, now);
   }
 
  private:
@@ -103,16 +104,16 @@ class VerifyCommand {
     const auto object = slice_object(answer.body);
     if (!object || object->raw("running").empty()) refuse({404, {}, {}});
     const auto number = [&](const char* name) { return object->number(name).value_or(0); };
-    return {object->flag("asked"), number("checked_bytes"), number("all_bytes"), number("whole"),
-            number("damaged"),     number("repaired"),      number("waiting"),   number("lost")};
+    return {object->text("node"), object->flag("asked"), number("checked_bytes"), number("all_bytes"), number("whole"),
+            number("damaged"),    number("repaired"),    number("waiting"),       number("lost")};
   }
 
   /// False: the node does not answer now. Throws if it has not answered for a minute.
   bool update(CheckState& state) {
+    const std::string node = state.node;
     try {
       state = read();
       silent_since_.reset();
-      return true;
     } catch (const std::runtime_error& error) {
       const auto now = Clock::now();
       if (!silent_since_) console_.say(std::string(error.what()) + ". The command tries again for a minute");
@@ -120,6 +121,10 @@ class VerifyCommand {
       silent_since_ = silent_since_.value_or(now);
       return false;
     }
+    if (state.node == node || node.empty() || state.node.empty()) return true;
+    throw std::runtime_error(node + " and " + state.node + " both answer at " + without_secrets(arguments_.url) +
+                             ", so the result of the check is unknown. Give the address of one node, not of a load "
+                             "balancer");
   }
 
   /// False after Ctrl-C.
@@ -136,8 +141,9 @@ class VerifyCommand {
   /// The other nodes send what is damaged here. False after Ctrl-C.
   bool wait_for_repairs(CheckState& now) {
     RepairWatch watch(Clock::now());
-    while (watch.goes_on(now.damaged, now.repaired, now.waiting, Clock::now())) {
-      if (now.waiting > 0) tell(-1, counted(now.waiting, "damaged stroke") + " left to repair");
+    while (watch.goes_on(now.damaged, now.repaired + now.lost, now.waiting, Clock::now())) {
+      const std::string lost = now.lost == 0 ? "" : ", up to " + std::to_string(now.lost) + " lost so far";
+      if (now.waiting > 0) tell(-1, counted(now.waiting, "damaged stroke") + " left to repair" + lost);
       if (!pause()) return false;
       update(now);
     }
@@ -191,15 +197,27 @@ class VerifyCommand {
     return text;
   }
 
-  int conclude(const CheckState& now) {
+  /// A damaged record does not tell how many of its numbers were strokes that people could still see.
+  std::string loss_text(std::uint64_t lost_before, std::uint64_t lost) const {
+    const std::string text = (lost == 1 ? "1 stroke is" : "Up to " + counted(lost, "stroke") + " are") + " LOST" +
+                             lost_drawings() + ": no node has a copy";
+    const std::string when = lost_before == 0     ? ""
+                             : lost_before < lost ? ". Part of this loss was known before this check"
+                                                  : ". This loss was known before this check";
+    return text + when +
+           (lost == 1 ? "" : ". The number includes strokes that were already erased, if their record was damaged");
+  }
+
+  int conclude(const CheckState& before, const CheckState& now) {
     if (now.damaged == 0 && now.waiting == 0 && now.lost == 0) {
       console_.say("everything on the node's disk is undamaged");
       return kOk;
     }
-    std::string text = now.damaged == 0 ? "this check has found no damage"
+    std::string text = now.damaged == 0 ? "this check has found no new damage"
                                         : "the node's disk has returned " + counted(now.damaged, "damaged record");
-    if (now.waiting > 0) text += ". " + counted(now.waiting, "stroke") + " still wait for a copy from another node";
-    if (now.lost > 0) text += ". " + counted(now.lost, "stroke") + " LOST" + lost_drawings() + ": no node has a copy";
+    if (now.waiting > 0)
+      text += ". No other node has sent a copy of " + counted(now.waiting, "damaged stroke") + " yet";
+    if (now.lost > 0) text += ". " + loss_text(before.lost, now.lost);
     const bool whole = now.waiting == 0 && now.lost == 0;
     text += whole ? ". Everything is repaired, and nothing is lost. If the disk goes on damaging strokes, `inkmesh "
                     "status` says what to do"

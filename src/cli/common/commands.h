@@ -15,6 +15,10 @@ constexpr int kOk = 0;
 constexpr int kFailed = 1;  ///< the command was correct and did not succeed
 constexpr int kUsage = 2;   ///< a mistake in the command line or in the cluster file
 constexpr int kUnused = 3;  ///< nobody has ever drawn on the channel, so the command had nothing to do
+/// Of `inkmesh status --check`: something is wrong or unfinished.
+constexpr int kHasProblems = 4;
+/// Of `inkmesh status --check`: no problem is known, but not every node gave its status.
+constexpr int kCannotTell = 5;
 
 struct NodeArguments {
   std::string config;
@@ -74,6 +78,9 @@ struct StatusArguments {
   std::string token;
   bool json = false;
   bool one = false;
+  bool details = false;
+  bool check = false;                   ///< the exit code is the verdict
+  std::optional<std::uint32_t> wait_s;  ///< the same, and the command waits so long for a cluster without problems
 };
 
 struct VerifyArguments {
@@ -81,6 +88,13 @@ struct VerifyArguments {
   std::string token;
   bool no_wait = false;
   bool quiet = false;
+};
+
+struct GiveUpArguments {
+  std::string url;
+  std::vector<std::string> nodes;
+  std::string token;
+  bool yes = false;
 };
 
 /// Of the commands that read or change a drawing.
@@ -133,6 +147,7 @@ int run_token(const TokenArguments& arguments);
 int run_restart(const RestartArguments& arguments);
 int run_status(const StatusArguments& arguments);
 int run_verify(const VerifyArguments& arguments);
+int run_give_up(const GiveUpArguments& arguments);
 int run_tail(const TailArguments& arguments);
 int run_draw(const DrawArguments& arguments);
 int run_export(const ExportArguments& arguments);

@@ -22,6 +22,13 @@ std::string JsonObject::text(std::string_view name) const {
   return text_of(raw(name));
 }
 
+std::vector<std::string> JsonObject::texts(std::string_view name) const {
+  std::vector<std::string> all;
+  for (const std::string_view element : slice_array(raw(name)).value_or(std::vector<std::string_view>{}))
+    all.push_back(text_of(element));
+  return all;
+}
+
 std::optional<std::uint64_t> JsonObject::number(std::string_view name) const {
   return config::parse_whole(raw(name));
 }

@@ -27,6 +27,8 @@ class JsonObject {
   std::string_view raw(std::string_view name) const;
   /// A string; empty if the member is missing or something else.
   std::string text(std::string_view name) const;
+  /// The strings in a member that is an array.
+  std::vector<std::string> texts(std::string_view name) const;
   /// A whole number from 0; nothing if the member is missing or something else.
   std::optional<std::uint64_t> number(std::string_view name) const;
   /// True if the member is `true`.

@@ -7,6 +7,7 @@
 #include <cstring>
 #include <memory>
 
+#include "base/text.h"
 #include "base/utf8.h"
 #include "cli/common/usage_error.h"
 
@@ -15,10 +16,6 @@ namespace {
 
 constexpr std::string_view kPng = "\x89PNG\r\n\x1a\n";
 constexpr unsigned kReplacement = 0xFFFD;
-
-bool begins(std::string_view bytes, std::string_view with) {
-  return bytes.substr(0, with.size()) == with;
-}
 
 }  // namespace
 
@@ -38,17 +35,18 @@ bool TextDecoder::detect(bool ended) {
   const std::string_view bytes = bytes_;
   const bool may_be_marked = !bytes.empty() && "\xEF\xFF\xFE\x00"sv.find(bytes[0]) != std::string_view::npos;
   if (!ended && bytes.size() < (may_be_marked ? 4U : 2U)) return false;
-  if (begins(bytes, "\xFF\xFE\0\0"sv) || begins(bytes, "\0\0\xFE\xFF"sv)) refuse("is UTF-32. Save it as UTF-8");
-  if (begins(bytes, "\x1F\x8B"sv)) refuse("is compressed. 'gunzip < FILE' returns its text, also for a pipe");
-  if (begins(bytes, "PK\x03\x04"sv)) refuse("is a zip archive. Unpack it first");
-  if (begins(bytes, kPng)) refuse("is a PNG picture, and not text");
+  if (starts_with(bytes, "\xFF\xFE\0\0"sv) || starts_with(bytes, "\0\0\xFE\xFF"sv))
+    refuse("is UTF-32. Save it as UTF-8");
+  if (starts_with(bytes, "\x1F\x8B"sv)) refuse("is compressed. 'gunzip < FILE' returns its text, also for a pipe");
+  if (starts_with(bytes, "PK\x03\x04"sv)) refuse("is a zip archive. Unpack it first");
+  if (starts_with(bytes, kPng)) refuse("is a PNG picture, and not text");
   std::size_t mark = 2;
-  if (begins(bytes, "\xEF\xBB\xBF"sv)) {
+  if (starts_with(bytes, "\xEF\xBB\xBF"sv)) {
     encoding_ = Encoding::utf8;
     mark = 3;
-  } else if (begins(bytes, "\xFF\xFE"sv)) {
+  } else if (starts_with(bytes, "\xFF\xFE"sv)) {
     encoding_ = Encoding::utf16_little;
-  } else if (begins(bytes, "\xFE\xFF"sv)) {
+  } else if (starts_with(bytes, "\xFE\xFF"sv)) {
     encoding_ = Encoding::utf16_big;
   } else {
     mark = 0;
@@ -85,6 +83,11 @@ void TextDecoder::convert_utf8(bool ended, std::string& text) {
       break;  // the rest of the character may follow
     } else {
       line_ += static_cast<std::size_t>(std::count(begin, at, '\n'));
+      const auto is_continuation = [](char c) { return (static_cast<unsigned char>(c) & 0xC0U) == 0x80; };
+      if (end - at < kCharacterBytesMax && !is_continuation(*at) && std::all_of(at + 1, end, is_continuation)) {
+        refuse("line " + std::to_string(line_) +
+               " ends within a character: a part of the file is missing, or it is not UTF-8");
+      }
       refuse("line " + std::to_string(line_) +
              " is not UTF-8, and probably \"ANSI\" (Windows-1252). Save the file again with the encoding UTF-8");
     }
@@ -127,7 +130,7 @@ void TextDecoder::refuse(const std::string& reason) const {
 }
 
 bool is_png(std::string_view bytes) {
-  return begins(bytes, kPng);
+  return starts_with(bytes, kPng);
 }
 
 std::string read_bytes(const std::string& path) {

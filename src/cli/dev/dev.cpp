@@ -38,6 +38,7 @@
 #include "cli/dev/dev_tokens.h"
 #include "config/config_values.h"
 #include "config/config_yaml.h"
+#include "config/remembered_list.h"
 
 namespace inkmesh::cli {
 namespace {
@@ -322,6 +323,7 @@ class Supervisor {
       nodes_.push_back({settings, log_path, log_begin, start_process(settings.id, log_path)});
     }
     print_table();
+    start_leaving_nodes();
     if (!wait_until_ready()) return stop_all();
     if (!any_runs()) {
       std::cout << "No node has started." << std::endl;
@@ -465,6 +467,18 @@ class Supervisor {
     if (!out || error) throw std::runtime_error(config_path_ + ": cannot be written");
   }
 
+  /// An earlier start with this folder had more nodes. They hand over their strokes, as in a real cluster.
+  void start_leaving_nodes() {
+    for (const auto& entry : std::filesystem::directory_iterator(folder_)) {
+      const NodeId id = entry.path().stem();
+      const bool is_removed = entry.path().extension() == ".key" && find_node(cluster_.nodes, id) == nullptr;
+      if (!is_removed || !config::RememberedList(cluster_.storage, id).exists()) continue;
+      leaving_.emplace_back(node_arguments(config_path_, id, log_level_), folder_ + "/" + id + ".log");
+      std::cout << id << " of an earlier start runs too (pid " << leaving_.back().pid()
+                << "), to hand over its drawings." << std::endl;
+    }
+  }
+
   void print_table() const {
     // Without a token, nobody gets to see a board.
     const std::string page = cluster_.auth ? "" : "/?board=demo";
@@ -532,6 +546,12 @@ class Supervisor {
     std::cout << "Stopping." << std::endl;
     for (DevNode& node : nodes_)
       node.process.signal(SIGTERM);
+    // They have no clients, and repeat an unfinished handover at the next start.
+    for (ChildProcess& process : leaving_) {
+      process.signal(SIGKILL);
+      while (!process.exit_status())
+        signals_.wait(kPollPause);
+    }
     const auto deadline = Clock::now() + kStopTimeout;
     while (any_runs() && Clock::now() < deadline)
       signals_.wait(kPollPause);
@@ -556,6 +576,7 @@ class Supervisor {
   asio::io_context io_{1};
   Signals signals_;
   std::vector<DevNode> nodes_;
+  std::vector<ChildProcess> leaving_;
   DevControls controls_;
 };
 

@@ -15,6 +15,7 @@
 
 #include "base/percent_encoding.h"
 #include "base/reserved_names.h"
+#include "base/text.h"
 #include "cli/common/node_client.h"
 #include "cli/common/terminal.h"
 #include "cli/common/usage_error.h"
@@ -53,7 +54,7 @@ struct ReadDocument {
 
 std::string refusal_text(const HttpAnswer& answer, const ChannelArguments& arguments) {
   if (answer.status == 404)
-    return arguments.url + " has no documents: its release of inkmesh is too old, or it is not a node";
+    return without_secrets(arguments.url) + " has no documents: its release of inkmesh is too old, or it is not a node";
   const std::string message = answer.message();
   return "the node refuses this: " + (message.empty() ? "HTTP status " + std::to_string(answer.status) : message);
 }
@@ -142,10 +143,9 @@ bool has_dropped_any(const std::string& document, const yjs::ClockRanges& histor
 const char* advice_on_body_limit(const HttpAnswer& answer) {
   if (answer.status != 413) return nullptr;
   const std::string message = answer.message();
-  const auto starts_with = [&message](std::string_view start) { return message.rfind(start, 0) == 0; };
   if (message.empty()) return "Raise the body limit of the proxy in front of the node";
-  if (starts_with("the body is over ")) return "Raise limits.document_message";
-  if (starts_with("the body has more than "))
+  if (starts_with(message, "the body is over ")) return "Raise limits.document_message";
+  if (starts_with(message, "the body has more than "))
     return "This node runs 0.2.0, whose limit is fixed: import through an upgraded node, with --stay";
   return nullptr;
 }
@@ -201,7 +201,7 @@ std::string shell_word(const std::string& text) {
 std::string restore_command(const DrawArguments& arguments) {
   std::string room = arguments.room + "-restored";
   if (room.size() > kRoomBytesMax) room = "restored";
-  return "inkmesh import " + shell_word(arguments.url) + " " + shell_word("yjs/" + room) + " " +
+  return "inkmesh import " + shell_word(without_secrets(arguments.url)) + " " + shell_word("yjs/" + room) + " " +
          shell_word(arguments.file) + (arguments.stay ? " --stay" : "");
 }
 

@@ -13,6 +13,7 @@
 #include <cstring>
 #include <stdexcept>
 #include <utility>
+#include <vector>
 
 #include "base/json_writer.h"
 #include "base/text.h"
@@ -26,6 +27,7 @@
 #include "cli/drawings/document.h"
 #include "cli/drawings/import.h"
 #include "cli/formats/drawing.h"
+#include "cli/formats/json_file.h"
 #include "cli/formats/scene.h"
 
 namespace inkmesh::cli {
@@ -101,16 +103,9 @@ void StrokeSource::take_lines() {
     if (end == std::string::npos && !input_ended_) return;
     const std::string line = text_.substr(0, end);
     const std::size_t taken = end == std::string::npos ? text_.size() : end + 1;
-    if (!has_begun_ && !is_blank(line) && !json_mistake(line).empty()) {
-      // The first line alone is not JSON: perhaps the whole input is one value.
-      if (!input_ended_) return;
-      if (has_scene(text_)) throw OtherDrawing(std::move(text_));
-      if (json_mistake(text_).empty()) {
-        ++line_;
-        take_value(std::exchange(text_, {}));
-        at_end_ = true;
-        return;
-      }
+    if (!has_begun_ && !is_blank(line) && (!json_mistake(line).empty() || is_scene(line))) {
+      if (input_ended_) take_whole();
+      return;
     }
     text_.erase(0, taken);
     if (taken == 0) {
@@ -122,31 +117,46 @@ void StrokeSource::take_lines() {
   }
 }
 
+/// For an input whose first line is no stroke: it must be a drawing or one value.
+void StrokeSource::take_whole() {
+  // With the blank lines before it, errors in the drawing name the lines of the file.
+  if (is_markup(text_) || is_scene(text_)) throw OtherDrawing(std::string(line_, '\n') + text_);
+  require_json(text_, name_, line_);
+  ++line_;
+  take_value(std::exchange(text_, {}));
+  at_end_ = true;
+}
+
+/// `json` begins in the line `line_`.
 void StrokeSource::take_value(std::string_view json) {
-  const bool is_first = !std::exchange(has_begun_, true);
-  if (const std::string mistake = json_mistake(json); !mistake.empty()) refuse("not JSON: " + mistake);
+  has_begun_ = true;
+  if (const std::string mistake = mistake_in_line(json); !mistake.empty()) refuse("not JSON: " + mistake);
   const auto object = slice_object(json);
   if (object && object->text("format") == kDrawingFormat) refuse("an exported drawing. 'inkmesh import' draws it");
-  if (is_scene(json)) {
-    if (!is_first) refuse("a drawing of Excalidraw behind strokes. 'inkmesh import' draws it from a file of its own");
-    throw OtherDrawing(std::string(json));
+  if (is_scene(json))
+    refuse("a drawing of Excalidraw behind strokes. 'inkmesh import' draws it from a file of its own");
+  const std::size_t begin = json.find_first_not_of(" \t\r\n");
+  const std::string_view value = json.substr(begin, json.find_last_not_of(" \t\r\n") + 1 - begin);
+  for (const std::string_view data : slice_array(value).value_or(std::vector{value})) {
+    line_ += line_number(json, data) - 1;
+    json.remove_prefix(static_cast<std::size_t>(data.data() - json.data()));
+    take_stroke(data);
   }
-  const auto add = [this](std::string_view data) {
-    if (data.size() > kDataBytesMax) refuse("a stroke of " + std::to_string(data.size()) + " bytes; at most 65536");
-    ready_.emplace_back(data);
-  };
-  if (const auto elements = slice_array(json)) {
-    for (const std::string_view element : *elements)
-      add(element);
-    return;
-  }
-  json.remove_prefix(json.find_first_not_of(" \t\r\n"));
-  json.remove_suffix(json.size() - 1 - json.find_last_not_of(" \t\r\n"));
-  add(json);
+}
+
+void StrokeSource::take_stroke(std::string_view data) {
+  refuse_library(data, place());
+  if (data.size() > kDataBytesMax) refuse("a stroke of " + std::to_string(data.size()) + " bytes; at most 65536");
+  if (const std::string mistake = data_mistake(data); !mistake.empty()) refuse(mistake);
+  ready_.emplace_back(data);
+}
+
+std::string StrokeSource::place() const {
+  return name_ + ":" + std::to_string(line_);
 }
 
 void StrokeSource::refuse(const std::string& reason) const {
-  throw UsageError(name_ + ":" + std::to_string(line_) + ": " + reason);
+  throw UsageError(place() + ": " + reason);
 }
 
 /// True if a token is available.

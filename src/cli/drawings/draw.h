@@ -18,7 +18,7 @@
 
 namespace inkmesh::cli {
 
-/// The input has a drawing of Excalidraw instead of strokes.
+/// The input has a drawing of Excalidraw, or a picture, instead of strokes.
 struct OtherDrawing : std::runtime_error {
   explicit OtherDrawing(std::string given)
       : std::runtime_error("a drawing of Excalidraw, and no strokes"), bytes(std::move(given)) {}
@@ -48,7 +48,10 @@ class StrokeSource {
  private:
   void read_some();
   void take_lines();
+  void take_whole();
   void take_value(std::string_view json);
+  void take_stroke(std::string_view data);
+  std::string place() const;
   [[noreturn]] void refuse(const std::string& reason) const;
 
   std::string name_;

@@ -17,6 +17,8 @@
 #include "base/text.h"
 #include "cli/common/terminal.h"
 #include "cli/common/usage_error.h"
+#include "cli/formats/json_file.h"
+#include "cli/formats/scene.h"
 #include "config/config_values.h"
 #include "wire/json_scanner.h"
 
@@ -36,19 +38,6 @@ std::string shown(std::string_view value) {
   constexpr std::size_t kShownMax = 40;
   if (value.empty()) return "nothing";
   return std::string(value.substr(0, kShownMax)) + (value.size() > kShownMax ? "…" : "");
-}
-
-/// What is wrong with a stroke's data; empty if nothing is.
-std::string data_mistake(std::string_view data) {
-  if (data.empty()) return "expected the data of a stroke, found nothing";
-  if (data.size() > kDataBytesMax) {
-    return "expected at most " + std::to_string(kDataBytesMax) + " bytes, found " + std::to_string(data.size());
-  }
-  wire::JsonScanner scanner(data, kDataDepthMax);
-  wire::JsonSlice value;
-  if (!scanner.value(value))
-    return "expected at most " + std::to_string(kDataDepthMax) + " levels of nesting, found more";
-  return {};
 }
 
 /// Checks the line that describes the file. Returns the number of strokes that it names, if it names one.
@@ -84,6 +73,18 @@ DrawnFile read_file(const JsonObject& line, const std::string& place, Mistakes& 
 }
 
 }  // namespace
+
+std::string data_mistake(std::string_view data) {
+  if (data.empty()) return "expected the data of a stroke, found nothing";
+  if (data.size() > kDataBytesMax) {
+    return "expected at most " + std::to_string(kDataBytesMax) + " bytes, found " + std::to_string(data.size());
+  }
+  wire::JsonScanner scanner(data, kDataDepthMax);
+  wire::JsonSlice value;
+  if (!scanner.value(value))
+    return "expected at most " + std::to_string(kDataDepthMax) + " levels of nesting, found more";
+  return {};
+}
 
 void Drawing::take(const JsonObject& entry) {
   std::string shape;
@@ -235,6 +236,7 @@ void DrawingFile::finish() {
 }
 
 DrawingContent read_drawing_file(std::string_view text, const std::string& name) {
+  const std::string_view whole = text;
   Mistakes mistakes;
   std::optional<std::uint64_t> expected;
   DrawingContent content;
@@ -249,6 +251,9 @@ DrawingContent read_drawing_file(std::string_view text, const std::string& name)
     const bool is_blank = line.find_first_not_of(" \t\r") == std::string_view::npos;
     if (is_blank && !text.empty()) continue;
     if (!has_begun) {
+      // The file may be a damaged drawing of Excalidraw, with its error in any line.
+      if (!is_blank && (!json_mistake(line).empty() || is_scene(line))) require_json(whole, name);
+      refuse_library(whole, name);
       expected = read_first_line(line, place, mistakes);
       has_begun = true;
       continue;
@@ -261,7 +266,7 @@ DrawingContent read_drawing_file(std::string_view text, const std::string& name)
     }
     strokes.push_back(stroke ? stroke->raw("data") : std::string_view{});
     if (!stroke) {
-      const std::string mistake = json_mistake(line);
+      const std::string mistake = mistake_in_line(line);
       mistakes.add(place, "expected a JSON object, found " + (mistake.empty() ? shown(line) : "no JSON: " + mistake));
     } else if (const std::string mistake = data_mistake(strokes.back()); !mistake.empty()) {
       mistakes.add(place, "data: " + mistake);

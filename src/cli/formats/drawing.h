@@ -70,6 +70,9 @@ struct WholeDrawing {
   bool complete = false;             ///< false: strokes or files may be missing
 };
 
+/// Why nodes would refuse a JSON value as a stroke's data; empty if they take it.
+std::string data_mistake(std::string_view data);
+
 /// Such as "12 strokes" or "12 strokes and 2 files".
 std::string content_of(const WholeDrawing& drawing);
 

@@ -10,6 +10,7 @@
 #include "cli/common/json_slice.h"
 #include "cli/common/usage_error.h"
 #include "cli/formats/hand_line.h"
+#include "cli/formats/json_file.h"
 #include "inkmesh/types.h"
 
 namespace inkmesh::cli {
@@ -57,12 +58,14 @@ std::optional<DrawnFile> file_of_url(const std::string& url, const std::string& 
 /// Reads the elements and their images, and collects the mistakes.
 class SceneReader {
  public:
-  SceneReader(const JsonObject& drawing, std::string name)
-      : name_(std::move(name)), files_(slice_object(drawing.raw("files"))) {
+  SceneReader(std::string_view text, const JsonObject& drawing, std::string name)
+      : text_(text), name_(std::move(name)), files_(slice_object(drawing.raw("files"))) {
     const auto elements = slice_array(drawing.raw("elements"));
     if (!elements) throw UsageError(name_ + ": elements: expected a list of elements, found none");
-    for (std::size_t i = 0; i < elements->size(); ++i)
+    for (std::size_t i = 0; i < elements->size(); ++i) {
+      advance_to((*elements)[i]);
       take(i, (*elements)[i]);
+    }
     mistakes_.throw_if_any();
     const auto state = slice_object(drawing.raw("appState"));
     if (state) scene_.background = state->text("viewBackgroundColor");
@@ -73,8 +76,15 @@ class SceneReader {
   }
 
  private:
+  void advance_to(std::string_view element) {
+    line_ += line_number(text_, element) - 1;
+    text_.remove_prefix(static_cast<std::size_t>(element.data() - text_.data()));
+  }
+
   void refuse(std::size_t number, const std::string& reason) {
-    mistakes_.add(name_ + ": elements[" + std::to_string(number) + "]", reason);
+    // A drawing from a picture is on one line, which is not a line of the file.
+    const std::string line = line_ > 1 ? ":" + std::to_string(line_) : "";
+    mistakes_.add(name_ + line + ": elements[" + std::to_string(number) + "]", reason);
   }
 
   void take(std::size_t number, std::string_view json) {
@@ -117,6 +127,8 @@ class SceneReader {
   /// Room for the place in the order, which the board decides.
   static constexpr std::size_t kIndexBytes = 64;
 
+  std::string_view text_;  ///< from the current element on
+  std::size_t line_ = 1;   ///< of the current element
   std::string name_;
   std::optional<JsonObject> files_;
   std::set<std::string> ids_;
@@ -170,10 +182,19 @@ bool is_scene(std::string_view text) {
   return type == "excalidraw" || type == "excalidraw/clipboard";
 }
 
+void refuse_library(std::string_view json, const std::string& place) {
+  if (json.find("excalidrawlib") == std::string_view::npos) return;  // saves parsing each stroke
+  const auto object = slice_object(json);
+  if (!object || object->text("type") != "excalidrawlib") return;
+  throw UsageError(place +
+                   ": a library of Excalidraw, and not a drawing. Open it in the library of a board, or put its shapes "
+                   "into a drawing and save that as a file .excalidraw");
+}
+
 Scene read_scene(std::string_view text, const std::string& name) {
   const auto drawing = slice_object(text);
   if (!drawing) throw UsageError(name + ": expected a drawing of Excalidraw");
-  return SceneReader(*drawing, name).take_scene();
+  return SceneReader(text, *drawing, name).take_scene();
 }
 
 }  // namespace inkmesh::cli

@@ -44,12 +44,12 @@ struct Scene {
   std::string background;              ///< the colour behind the elements; empty: none
 };
 
-/// The text of a drawing: that of the file itself, or the one within a picture of Excalidraw. Throws UsageError if a picture has
-/// none, and for text that cannot be read.
+/// The text of a drawing: that of the file itself, or the one within a picture of Excalidraw, on one line. Throws UsageError if a
+/// picture has none or is damaged, and for text that cannot be read.
 std::string text_of_drawing(std::string_view bytes, const std::string& name);
 
-/// True for an SVG picture that has a drawing of Excalidraw in it.
-bool has_scene(std::string_view svg);
+/// Throws UsageError if a JSON text is a library of Excalidraw (`.excalidrawlib`). `place`: the file, for the message.
+void refuse_library(std::string_view json, const std::string& place);
 
 /// True for the text of a drawing of Excalidraw.
 bool is_scene(std::string_view text);

@@ -12,6 +12,7 @@
 #include "cli/common/json_slice.h"
 #include "cli/common/text_input.h"
 #include "cli/common/usage_error.h"
+#include "cli/formats/json_file.h"
 #include "cli/formats/scene.h"
 
 namespace inkmesh::cli {
@@ -60,17 +61,24 @@ std::uint32_t number_at(std::string_view bytes, std::size_t at) {
   return number;
 }
 
+/// The drawing on one line. `place`: of the packed drawing, for the message if it is damaged.
+std::string whole_drawing(const std::string& packed, const std::string& place) {
+  auto drawing = unpacked(packed);
+  if (drawing && slice_object(*drawing)) return on_one_line(std::move(*drawing));
+  throw UsageError(place + ": the drawing in this picture is damaged or cut off. Export the picture again");
+}
+
 /// The drawing in a PNG. A PNG has 8 bytes, then chunks: the size of the content, four letters, the content, a checksum.
-std::optional<std::string> drawing_in_png(std::string_view bytes) {
+std::optional<std::string> drawing_in_png(std::string_view bytes, const std::string& name) {
   constexpr std::size_t kStart = 8;
   constexpr std::size_t kAround = 12;
   for (std::size_t at = kStart; at + kAround <= bytes.size();) {
     const std::size_t size = number_at(bytes, at);
-    if (size > bytes.size() - at - kAround) return std::nullopt;
+    if (size > bytes.size() - at - kAround) throw UsageError(name + ": the picture is cut off: its end is missing");
     const std::string_view content = bytes.substr(at + 8, size);
     const bool is_text = bytes.substr(at + 4, 4) == "tEXt";
     if (is_text && content.substr(0, content.find('\0')) == kMediaType) {
-      return unpacked(characters_of_bytes(content.substr(kMediaType.size() + 1)));
+      return whole_drawing(characters_of_bytes(content.substr(std::min(kMediaType.size() + 1, size))), name);
     }
     at += kAround + size;
   }
@@ -78,34 +86,34 @@ std::optional<std::string> drawing_in_png(std::string_view bytes) {
 }
 
 /// The drawing in an SVG: base64 between two comments.
-std::optional<std::string> drawing_in_svg(const std::string& svg) {
+std::optional<std::string> drawing_in_svg(std::string_view svg, const std::string& name) {
   constexpr std::string_view kBegin = "<!-- payload-start -->";
+  refuse_conflict(svg, name);
   const std::size_t begin = svg.find(kBegin);
-  const std::size_t end = svg.find("<!-- payload-end -->");
-  if (begin == std::string::npos || end == std::string::npos || end < begin) return std::nullopt;
-  std::string base64 = svg.substr(begin + kBegin.size(), end - begin - kBegin.size());
-  base64.erase(std::remove_if(base64.begin(), base64.end(), [](char c) { return c == ' ' || c == '\n' || c == '\r'; }),
-               base64.end());
+  if (begin == std::string::npos) return std::nullopt;
+  const std::string_view rest = svg.substr(begin + kBegin.size());
+  std::string base64(rest.substr(0, rest.find("<!-- payload-end -->")));
+  const auto is_space = [](char c) { return c == ' ' || c == '\t' || c == '\n' || c == '\r'; };
+  base64.erase(std::remove_if(base64.begin(), base64.end(), is_space), base64.end());
   std::string json;
-  if (!access::append_decoded(json, base64)) return std::nullopt;
+  if (!access::append_decoded(json, base64)) json.clear();
   // Version 1 wrote UTF-8, later ones write a byte for each character.
   const bool is_first = svg.find("<!-- payload-version:") == std::string::npos ||
                         svg.find("<!-- payload-version:1 -->") != std::string::npos;
-  return unpacked(is_first ? json : characters_of_bytes(json));
+  return whole_drawing(is_first ? json : characters_of_bytes(json),
+                       name + ":" + std::to_string(line_number(svg, rest)));
 }
 
 }  // namespace
 
-bool has_scene(std::string_view svg) {
-  return svg.find("payload-type:" + std::string(kMediaType)) != std::string_view::npos;
-}
-
 std::string text_of_drawing(std::string_view bytes, const std::string& name) {
   const bool png = is_png(bytes);
   std::string text = png ? std::string() : text_of_file(bytes, name);
-  const std::size_t first = text.find_first_not_of(" \t\r\n");
-  if (!png && (first == std::string::npos || text[first] != '<')) return text;
-  if (auto drawing = png ? drawing_in_png(bytes) : drawing_in_svg(text)) return std::move(*drawing);
+  if (!png && !is_markup(text)) return text;
+  if (auto drawing = png ? drawing_in_png(bytes, name) : drawing_in_svg(text, name)) return std::move(*drawing);
+  if (!png && (text.find("<svg") == std::string::npos || text.find("<html") != std::string::npos)) {
+    throw UsageError(name + ": HTML or XML, and not a drawing. If a download has saved a web page, get the raw file");
+  }
   throw UsageError(
       name +
       ": a picture without a drawing in it. Save the drawing in Excalidraw as a file .excalidraw, or export the "

@@ -4,7 +4,7 @@
 //   takes clients --- it has a fault, and some peer has none ---> sends clients away
 //                 <-- well for kWellMs, or no peer is better off -
 //
-// A node with a fault tells its peers (NodeNotes::kUnfit), so that they do not send their clients to it. Peers of earlier releases
+// A node with a fault tells its peers (Unfit), so that they do not send their clients to it. Peers of earlier releases
 // do not: they count as well unless their store is full or their clock is wrong.
 #pragma once
 
@@ -13,7 +13,6 @@
 #include <vector>
 
 #include "core/clients/connections.h"
-#include "core/cluster/node_notes.h"
 #include "core/log/basics.h"
 #include "inkmesh/types.h"
 
@@ -31,8 +30,7 @@ class Admission : Basics {
     bool draining = false;
   };
 
-  Admission(const Basics& basics, NodeNotes& notes, const Connections& connections)
-      : Basics(basics), notes_(notes), connections_(connections) {}
+  Admission(const Basics& basics, const Connections& connections) : Basics(basics), connections_(connections) {}
 
   void tick(State state);
   void on_unfit(NodeIx peer) {
@@ -62,7 +60,6 @@ class Admission : Basics {
   void send_away(std::vector<std::string> reasons);
   void take(const std::string& refuse_because);
 
-  NodeNotes& notes_;
   const Connections& connections_;
   ByPeer<Peer> peers_;
   std::vector<std::string> faults_;  ///< the last ones

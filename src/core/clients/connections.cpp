@@ -14,27 +14,27 @@ constexpr std::size_t kShareBytesMin = 8 * kSubscriptionBytes;
 }  // namespace
 
 void Connections::open(const ConnOpened& event) {
-  Connection& opened = connections_[event.conn];
-  opened.client = event.client;
-  opened.user = event.user;
-  opened.share = event.share;
+  std::unique_ptr<Connection>& opened = connections_.at(event.conn);
+  if (opened == nullptr) opened = std::make_unique<Connection>();
+  opened->client = event.client;
+  opened->user = event.user;
+  opened->share = event.share;
 }
 
 Connection* Connections::find(ConnId conn) {
-  const auto it = connections_.find(conn);
-  return it == connections_.end() ? nullptr : &it->second;
+  const auto* const found = connections_.find(conn);
+  return found == nullptr ? nullptr : found->get();
 }
 
 const Connection* Connections::find(ConnId conn) const {
-  const auto it = connections_.find(conn);
-  return it == connections_.end() ? nullptr : &it->second;
+  const auto* const found = connections_.find(conn);
+  return found == nullptr ? nullptr : found->get();
 }
 
 std::vector<ConnId> Connections::all() const {
   std::vector<ConnId> all;
   all.reserve(connections_.size());
-  for (const auto& [conn, connection] : connections_)
-    all.push_back(conn);
+  connections_.for_each([&all](ConnId conn, const auto& /*connection*/) { all.push_back(conn); });
   std::sort(all.begin(), all.end());
   return all;
 }

@@ -10,11 +10,13 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <unordered_map>
 #include <vector>
 
 #include "inkmesh/event.h"
 #include "inkmesh/types.h"
+#include "model/split_map.h"
 
 namespace inkmesh::core {
 
@@ -97,7 +99,7 @@ class Connections {
     std::size_t channels = 0;  ///< counted for each connection
   };
 
-  std::unordered_map<ConnId, Connection> connections_;
+  SplitMap<ConnId, std::unique_ptr<Connection>> connections_{0};  ///< the server chooses the ids
   std::size_t unsent_bytes_max_;
   std::size_t unsent_bytes_limit_;                      ///< what one connection may have unsent now
   std::size_t cursors_bytes_limit_ = kCursorsBytesMax;  ///< what its cursors may take now

@@ -68,39 +68,40 @@ std::vector<ConnId> FanOut::next_subscribers(const ChannelLog& log, ConnId conn,
 
 // ---- strokes ----------------------------------------------------------------------------------------------------------
 
-void FanOut::deliver(ChannelLog& log, const Strokes& strokes) {
+void FanOut::deliver(ChannelLog& log, const StrokePtr& stroke) {
   Audience* const audience = audiences_.find(log);
-  if (audience == nullptr || strokes.empty()) return;
-  audience->kept.insert(audience->kept.end(), strokes.begin(), strokes.end());
+  if (audience == nullptr) return;
+  // A stroke can arrive after its removal.
+  audience->kept.push_back(log.withheld.for_client(stroke));
   if (!std::exchange(audience->listed, true)) channels_.emplace_back(&log);
 }
 
-std::vector<ChannelRef> FanOut::take_channels() {
-  for (const ChannelRef& log : channels_) {
-    Audience& audience = audiences_.of(*log);
-    audience.listed = false;
-    if (audience.empty()) audiences_.erase(*log);
-  }
-  return std::exchange(channels_, {});
+void FanOut::unlist(ChannelLog& log) {
+  Audience& audience = audiences_.of(log);
+  audience.listed = false;
+  if (audience.empty()) audiences_.erase(log);
 }
 
 std::vector<FanOut::Stopped> FanOut::send(ChannelLog& log) {
   std::vector<Stopped> stopped;
-  Audience* const audience = audiences_.find(log);
-  if (audience == nullptr) return stopped;
-  Strokes& kept = audience->kept;
-  for (auto begin = kept.begin(), end = begin; begin != kept.end() && !audience->following.empty(); begin = end) {
+  if (audiences_.find(log) == nullptr) return stopped;
+  Audience& audience = audiences_.of(log);
+  Strokes kept = std::exchange(audience.kept, {});
+  for (auto begin = kept.begin(), end = begin; begin != kept.end() && !audience.following.empty(); begin = end) {
     std::size_t bytes = 0;
     while (end != kept.end() && bytes < kSentTogetherBytes)
       bytes += stroke_bytes(**end++);
-    if (std::vector<ConnId> full = count_for_following(*audience, bytes); !full.empty()) {
+    if (std::vector<ConnId> full = count_for_following(audience, bytes); !full.empty()) {
       for (const ConnId conn : full)
         stop_following(conn, log);
       stopped.push_back({std::move(full), Strokes(begin, kept.end())});
     }
-    send_to_following(*audience, Strokes(begin, end), bytes);
+    if (begin == kept.begin() && end == kept.end()) {
+      send_to_following(audience, std::move(kept), bytes);
+      break;
+    }
+    send_to_following(audience, Strokes(begin, end), bytes);
   }
-  kept.clear();
   return stopped;
 }
 

@@ -1,6 +1,6 @@
 // Fan-out to subscribers: sends the visible strokes of a channel to the clients of this node. forwarding.h does so for peers.
 //
-// A subscriber that has got all earlier strokes follows the channel. At the end of a turn, Core::Parts::end_turn() calls send(). All that
+// A subscriber that has got all earlier strokes follows the channel. At the end of a turn, Core::Parts::end_turn() calls flush(). All that
 // follow then get the turn's strokes in one effect, which the node encodes once. A subscriber stops following if its connection cannot take them.
 //
 // The other subscribers get nothing from here. Subscriptions sends them what they lack, and lets them follow then.
@@ -39,18 +39,25 @@ class FanOut {
 
   // ---- strokes --------------------------------------------------------------------------------------------------------
 
-  /// Keeps strokes that became visible, in order, for send().
-  void deliver(ChannelLog& log, const Strokes& strokes);
-  /// The channels that have subscribers and were given strokes since the last call. The caller must send() each.
-  std::vector<ChannelRef> take_channels();
+  /// Keeps a stroke that became visible for flush(), behind the channel's earlier ones.
+  void deliver(ChannelLog& log, const StrokePtr& stroke);
 
   /// Subscribers that have stopped following, because their connections could not take more.
   struct Stopped {
     std::vector<ConnId> conns;
     Strokes missed;  ///< the visible strokes that they were not sent
   };
-  /// Sends the kept strokes to the subscribers that follow.
+  /// Sends the channel's kept strokes to the subscribers that follow.
   std::vector<Stopped> send(ChannelLog& log);
+  /// Calls `on_sent(log, send(log))` for each channel that was given strokes since the last call.
+  template <typename OnSent>
+  void flush(const OnSent& on_sent) {
+    for (const ChannelRef& log : channels_) {
+      unlist(*log);
+      on_sent(*log, send(*log));
+    }
+    channels_.clear();
+  }
 
   /// Strokes that were sent since the start, counted for each subscriber.
   std::uint64_t sent() const {
@@ -63,7 +70,7 @@ class FanOut {
     std::vector<ConnId> following;
     std::vector<ConnId> others;
     Recipients recipients;  ///< `following` as the last effect had it; null once it has changed
-    Strokes kept;           ///< for send()
+    Strokes kept;           ///< for flush()
     bool listed = false;    ///< in channels_
 
     bool empty() const {
@@ -71,6 +78,7 @@ class FanOut {
     }
   };
 
+  void unlist(ChannelLog& log);
   /// Counts so many bytes for each subscriber that follows. Returns those whose connections cannot take them.
   std::vector<ConnId> count_for_following(const Audience& audience, std::size_t bytes);
   void send_to_following(Audience& audience, Strokes strokes, std::size_t bytes);

@@ -49,6 +49,7 @@ bool HistoryPages::is_complete(const ChannelLog& log, const PendingPage& page) c
 /// node may have missed.
 bool HistoryPages::waits(const PendingPage& page) const {
   const ChannelLog& log = *page.log;
+  if (log.withheld.is_searching) return true;
   if (turn_.ms() >= page.until_ms) return false;
   return catch_up_.can_complete(log) ? !is_complete(log, page) : !catch_up_.asked(log, page.round);
 }
@@ -62,6 +63,7 @@ void HistoryPages::start(PendingPage page) {
 }
 
 void HistoryPages::read(PendingPage page) {
+  if (page.log->withheld.has_no_history) page.request.removed = false;
   const bool removed = page.request.removed;
   if (removed && removed_reads_ + fillings_.size() >= kFillingsMax) {
     removed_queue_.push_back(std::move(page));
@@ -122,12 +124,15 @@ std::optional<Channel> HistoryPages::on_read(const ReadDone& done) {
 }
 
 void HistoryPages::answer(HistoryPage page) {
-  if (logs_.at(page.channel).deleted()) {
+  const ChannelLog& log = logs_.at(page.channel);
+  if (log.deleted()) {
     turn_.emit(SendError{page.conn, std::nullopt, ErrorCode::deleted, "the channel was deleted", 0});
     return;
   }
-  for (const StrokePtr& stroke : page.strokes)
+  for (StrokePtr& stroke : page.strokes) {
+    stroke = log.withheld.for_client(stroke);
     page.cursor.raise(stroke->origin, stroke->seq);
+  }
   page.complete = page.complete && !page.more;
   turn_.emit(std::move(page));
 }

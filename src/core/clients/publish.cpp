@@ -15,7 +15,7 @@ namespace {
 constexpr Seq kNamedAheadMax = 1000;
 constexpr std::uint32_t kNamedAheadRetryMs = 250;
 
-Stroke stroke_of(Publish publish) {
+Stroke stroke_of(Publish&& publish) {
   Stroke stroke;
   stroke.client = std::move(publish.client);
   stroke.op = publish.op;
@@ -48,9 +48,8 @@ Refusal unknown_op(const Channel& channel) {
 
 }  // namespace
 
-void Publisher::publish(Publish publish) {
+void Publisher::publish(ChannelLog& log, Publish&& publish) {
   const Asker asker{publish.conn, publish.id};
-  ChannelLog& log = logs_.at(publish.channel);
   Decision decision = decide(log, std::move(publish));
   if (auto* const stroke = std::get_if<Stroke>(&decision)) {
     const StrokePtr numbered = append(log, std::move(*stroke));
@@ -71,7 +70,7 @@ void Publisher::publish(Publish publish) {
   }
 }
 
-Publisher::Decision Publisher::decide(const ChannelLog& log, Publish publish) const {
+Publisher::Decision Publisher::decide(const ChannelLog& log, Publish&& publish) const {
   if (log.deleted()) return Refusal{ErrorCode::deleted, "the channel was deleted"};
   // A publish of a known op is answered even while new ones are refused.
   const std::optional<KnownOp> known = find_op(publish);
@@ -94,7 +93,7 @@ Publisher::Decision Publisher::decide(const ChannelLog& log, Publish publish) co
     if (auto refused = check_removes(log, *publish.removes)) return std::move(*refused);
   }
   if (publish.retry && !catch_up_.up_to_date(log) && !repeated_.peers_to_ask(log).empty()) {
-    if (repeated_.has_room(publish.conn)) return publish;
+    if (repeated_.has_room(publish.conn)) return std::move(publish);
     return Refusal{ErrorCode::rate_limited, "too many repeated publishes wait", 1000};
   }
   if (publish.removes_op) return unknown_op(log.name);
@@ -156,11 +155,11 @@ std::optional<Refusal> Publisher::check_removes(const ChannelLog& log, const Ran
                  true};
 }
 
-StrokePtr Publisher::append(ChannelLog& log, Stroke stroke) {
+StrokePtr Publisher::append(ChannelLog& log, Stroke&& stroke) {
   ++accepted_;
   StrokePtr numbered = logs_.number(log, std::move(stroke));
   if (logs_.durability() == Durability::async) {
-    fan_out_.deliver(log, {numbered});
+    fan_out_.deliver(log, numbered);
     forwarding_.forward(log);
   }
   return numbered;

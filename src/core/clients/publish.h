@@ -49,9 +49,10 @@ class Publisher : Basics {
         acks_(acks),
         repeated_(repeated) {}
 
-  void publish(Publish publish);
+  /// `log`: of the publish's channel.
+  void publish(ChannelLog& log, Publish&& publish);
   /// Numbers a stroke that this node has decided to take, and gives it to the store. See ChannelLogs::number().
-  StrokePtr append(ChannelLog& log, Stroke stroke);
+  StrokePtr append(ChannelLog& log, Stroke&& stroke);
   /// This node removes strokes by itself.
   void remove(ChannelLog& log, RangeSet strokes);
 
@@ -103,7 +104,7 @@ class Publisher : Basics {
   /// The end of a publish: it is refused; that stroke has its op; it is a new stroke; or peers are asked about it.
   using Decision = std::variant<Refusal, KnownOp, Stroke, Publish>;
 
-  Decision decide(const ChannelLog& log, Publish publish) const;
+  Decision decide(const ChannelLog& log, Publish&& publish) const;
   std::optional<KnownOp> find_op(const Publish& publish) const;
   std::optional<Refusal> check_removes(const ChannelLog& log, const RangeSet& removes) const;
 

@@ -274,6 +274,9 @@ void Subscriptions::serve(Client& client, ChannelLog& log, Subscriber& subscribe
 
 /// Sends the next strokes past the subscriber's cursor, or reads them from the store first.
 void Subscriptions::replay(Client& client, ChannelLog& log, Subscriber& subscriber) {
+  if (log.withheld.is_searching) return read_again_.push_back({turn_.ms(), {client.conn, &log}});
+  // Peers send erased strokes before their removals, and this node's copy may be old.
+  if (log.withheld.has_no_history && awaits_complete(log, subscriber)) return await_complete(client, log, subscriber);
   const bool has_room = connections_.has_room(client.connection);
   if (!subscriber.cursor && subscriber.since) {
     // The store finds the cursor.
@@ -288,6 +291,7 @@ void Subscriptions::replay(Client& client, ChannelLog& log, Subscriber& subscrib
   }
   set_paused(client, subscriber, !has_room);
   if (!has_room) return;
+  if (log.withheld.lacks_stored) return request_read(client, log, subscriber);
   // This fits, but for a single larger stroke.
   const std::size_t sent_bytes = std::min(kSentTogetherBytes, connections_.part_bytes());
   Strokes strokes;
@@ -297,6 +301,7 @@ void Subscriptions::replay(Client& client, ChannelLog& log, Subscriber& subscrib
       StrokePtr stroke = origin_log.recent(seq);
       if (stroke == nullptr) return request_read(client, log, subscriber);
       seq = stroke->seq;
+      stroke = log.withheld.for_client(stroke);
       if (bytes > sent_bytes) {
         send(client, subscriber, std::move(strokes), bytes);
         return queue(client, log, subscriber);
@@ -367,6 +372,8 @@ std::optional<Channel> Subscriptions::on_read(const ReadDone& done) {
   if (read.empty()) return std::nullopt;
   const Asked& asked = read.mapped();
   ChannelLog& log = *asked.log;
+  const bool is_first_read = log.withheld.lacks_stored;
+  if (is_first_read) log.withheld.add_stored(log, done.forgotten);
   Client* const client = find(asked.conn);
   if (client == nullptr) return log.name;
   std::size_t& reserved_bytes = client->connection.reserved_bytes;
@@ -383,10 +390,10 @@ std::optional<Channel> Subscriptions::on_read(const ReadDone& done) {
     // The store may be ahead of its reports.
     const OriginLog* origin_log = log.find(stroke->origin);
     if (origin_log == nullptr || stroke->seq > origin_log->visible()) continue;
-    bytes += stroke_bytes(*stroke);
-    strokes.push_back(stroke);
+    strokes.push_back(log.withheld.for_client(stroke));
+    bytes += stroke_bytes(*strokes.back());
   }
-  if (strokes.empty() && !begins) {
+  if (strokes.empty() && !begins && !is_first_read) {
     if (done.damaged.empty()) {
       read_again_.push_back({turn_.ms(), {asked.conn, &log}});
     } else {

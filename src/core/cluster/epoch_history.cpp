@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <utility>
 
+#include "core/cluster/node_entries.h"
 #include "inkmesh/effect.h"
 #include "inkmesh/stroke.h"
 
@@ -66,9 +67,7 @@ const char* text_of(ResyncReason because) {
 
 EpochHistory::EpochHistory(Turn& turn, const ClusterMap& cluster, const std::map<std::string, std::string>& notes,
                            const Epoch& epoch)
-    : turn_(turn), cluster_(cluster), own_(find(notes, kOwn)) {
-  for (auto note = notes.lower_bound(kMet); note != notes.end() && note->first.rfind(kMet, 0) == 0; ++note)
-    present_.emplace(note->first.substr(kMet.size()), note->second);
+    : turn_(turn), cluster_(cluster), own_(find(notes, kOwn)), present_(node_entries(notes, kMet)) {
   needs_resync_ = read_mark(notes, cluster_.list_hash());
   if (own_.size() >= kEpochBytes) {
     last_ = make_origin(cluster_.id(cluster_.self()), own_.substr(own_.size() - kEpochBytes));
@@ -79,6 +78,13 @@ EpochHistory::EpochHistory(Turn& turn, const ClusterMap& cluster, const std::map
 
 bool EpochHistory::has_met(const std::map<std::string, std::string>& notes, const NodeId& node) {
   return notes.count(kMet + node) != 0;
+}
+
+std::vector<NodeId> EpochHistory::met_nodes(const std::map<std::string, std::string>& notes) {
+  std::vector<NodeId> nodes;
+  for (const auto& [node, epoch] : node_entries(notes, kMet))
+    nodes.push_back(node);
+  return nodes;
 }
 
 void EpochHistory::begin() {

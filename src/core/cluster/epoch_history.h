@@ -10,6 +10,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "core/cluster/cluster_map.h"
 #include "core/cluster/turn.h"
@@ -27,6 +28,17 @@ class EpochHistory {
   /// An earlier process has met the node. `notes`: those of the store.
   static bool has_met(const std::map<std::string, std::string>& notes, const NodeId& node);
 
+  /// All nodes that earlier processes have met.
+  static std::vector<NodeId> met_nodes(const std::map<std::string, std::string>& notes);
+  /// This process or an earlier one.
+  bool has_met(const NodeId& node) const {
+    return present_.count(node) != 0;
+  }
+
+  bool has_met_nobody() const {
+    return present_.empty();
+  }
+
   /// Notes this process's epoch, before anything else goes to the store.
   void begin();
 
@@ -37,6 +49,10 @@ class EpochHistory {
   /// The store is intact, and resyncs only because its homes are other ones.
   bool has_other_list() const {
     return needs_resync_ == ResyncReason::other_list;
+  }
+  /// The store must resync for any reason but another node list: it may lack strokes that this node has held.
+  bool may_lack_strokes() const {
+    return needs_resync_ && !has_other_list();
   }
   void note_complete();
   void note_incomplete(ResyncReason because);

@@ -14,15 +14,15 @@ Interest::Interest(Turn& turn, const ClusterMap& cluster, std::size_t provisiona
     : turn_(turn), cluster_(cluster), provisional_max_(provisional_max), unknown_(cluster.layout().nodes()) {}
 
 bool Interest::open(std::uint64_t channel) {
-  const bool first = ++counts_.at(channel, channel) == 1;
+  const bool first = ++counts_.at(channel) == 1;
   if (first) changed_.try_emplace(channel, false);
   return first;
 }
 
 bool Interest::close(std::uint64_t channel) {
-  std::uint32_t* const count = counts_.find(channel, channel);
+  std::uint32_t* const count = counts_.find(channel);
   if (count == nullptr || --*count != 0) return false;
-  counts_.erase(channel, channel);
+  counts_.erase(channel);
   changed_.try_emplace(channel, true);
   return true;
 }
@@ -81,16 +81,16 @@ void Interest::set_stale(NodeIx node) {
 }
 
 void Interest::list(NodeIx node, std::uint64_t channel) {
-  insert_sorted(by_channel_.at(channel, channel), node);
+  insert_sorted(by_channel_.at(channel), node);
 }
 
 void Interest::unlist(NodeIx node, std::uint64_t channel) {
   const Peer& peer = peers_[node];
   if (peer.channels.count(channel) != 0 || peer.provisional.count(channel) != 0) return;
-  std::vector<NodeIx>* const nodes = by_channel_.find(channel, channel);
+  std::vector<NodeIx>* const nodes = by_channel_.find(channel);
   if (nodes == nullptr) return;
   erase_sorted(*nodes, node);
-  if (nodes->empty()) by_channel_.erase(channel, channel);
+  if (nodes->empty()) by_channel_.erase(channel);
 }
 
 Interest::Change Interest::want_full(Peer& peer) {
@@ -199,7 +199,7 @@ bool Interest::interested(NodeIx node, std::uint64_t channel) const {
 
 const std::vector<NodeIx>& Interest::interested(std::uint64_t channel) const {
   static const std::vector<NodeIx> none;
-  const std::vector<NodeIx>* const known = by_channel_.find(channel, channel);
+  const std::vector<NodeIx>* const known = by_channel_.find(channel);
   const std::vector<NodeIx>& open = known == nullptr ? none : *known;
   if (stale_.empty()) return open;
   open_or_stale_.clear();

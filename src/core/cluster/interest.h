@@ -10,10 +10,10 @@
 #include <utility>
 #include <vector>
 
-#include "base/split_map.h"
 #include "core/cluster/cluster_map.h"
 #include "core/cluster/turn.h"
 #include "inkmesh/mesh_message.h"
+#include "model/split_map.h"
 
 namespace inkmesh::core {
 
@@ -51,11 +51,11 @@ class Interest {
     return counts_.size();
   }
   bool ours(std::uint64_t channel) const {
-    return counts_.find(channel, channel) != nullptr;
+    return counts_.find(channel) != nullptr;
   }
   /// Subscribers of this node.
   std::uint32_t count(std::uint64_t channel) const {
-    const std::uint32_t* const count = counts_.find(channel, channel);
+    const std::uint32_t* const count = counts_.find(channel);
     return count == nullptr ? 0 : *count;
   }
   std::uint64_t version() const {
@@ -119,13 +119,13 @@ class Interest {
   Turn& turn_;
   const ClusterMap& cluster_;
   const std::size_t provisional_max_;
-  SplitMap<std::uint64_t, std::uint32_t> counts_;  ///< subscribers of this node
-  std::map<std::uint64_t, bool> changed_;          ///< in this turn: whether it was open when the turn began
+  SplitMap<std::uint64_t, std::uint32_t> counts_{turn_.hash_seed()};  ///< subscribers of this node
+  std::map<std::uint64_t, bool> changed_;  ///< in this turn: whether it was open when the turn began
   std::uint64_t version_ = 0;
   std::uint64_t digest_ = 0;  ///< xor of the mixed hashes
   ByPeer<Peer> peers_;
   /// The peers' sets once more, by channel: ascending, none empty.
-  SplitMap<std::uint64_t, std::vector<NodeIx>> by_channel_;
+  SplitMap<std::uint64_t, std::vector<NodeIx>> by_channel_{turn_.hash_seed()};
   std::vector<NodeIx> unknown_;                ///< ascending
   std::vector<NodeIx> stale_;                  ///< ascending
   mutable std::vector<NodeIx> open_or_stale_;  ///< the last answer of interested(), where some set is stale

@@ -4,11 +4,32 @@
 #include <utility>
 
 namespace inkmesh::core {
+namespace {
 
-void Links::send(NodeIx peer, LinkMessage message, std::size_t bytes) {
+/// Most frames have at most so many messages.
+constexpr std::size_t kUsualMessages = 6;
+
+Cursor without(const Cursor& heads, const NodeId& node) {
+  Cursor others;
+  for (const auto& [origin, seq] : heads.seqs()) {
+    if (node_of(origin) != node) others.set(origin, seq);
+  }
+  return others;
+}
+
+}  // namespace
+
+void Links::send(NodeIx peer, LinkMessage&& message, std::size_t bytes) {
+  if (!membership_.understands(peer, capability_for(message))) return;
+  // Two leaving nodes could acknowledge a stroke after one has moved, while the others go on without the second.
+  const bool both_leave = cluster_.moving_to() != nullptr && cluster_.leaves() && !cluster_.next()->has(peer);
+  if (both_leave && std::holds_alternative<Heads>(message)) return;
+  if (auto* const done = both_leave ? std::get_if<PullDone>(&message) : nullptr)
+    done->heads = without(done->heads, cluster_.id(peer));
   Peer& link = peers_[peer];
   if (link.next_bytes + bytes > kFrameBytes) flush(peer);
   if (!std::exchange(link.listed, true)) receivers_.push_back(peer);
+  link.next.messages.reserve(kUsualMessages);
   link.next.messages.push_back(std::move(message));
   link.next_bytes += bytes;
 }
@@ -32,9 +53,10 @@ void Links::flush(NodeIx peer) {
   if (link.next.messages.empty()) return;
   link.next_bytes = 0;
   Frame frame = std::exchange(link.next, Frame{});
-  if (!cluster_.is_contact(peer)) return;
+  const Epoch& epoch = membership_.peer(peer).epoch;
+  if (!cluster_.is_contact(peer) || epoch.empty()) return;
   ++link.frames_sent;
-  turn_.emit(SendFrame{cluster_.id(peer), std::move(frame)});
+  turn_.emit(SendFrame{cluster_.id(peer), std::move(frame), epoch});
 }
 
 void Links::flush() {

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/cluster/cluster_map.h"
+#include "core/cluster/membership.h"
 #include "core/cluster/turn.h"
 #include "inkmesh/mesh_message.h"
 
@@ -13,10 +14,13 @@ namespace inkmesh::core {
 
 class Links {
  public:
-  Links(Turn& turn, const ClusterMap& cluster) : turn_(turn), cluster_(cluster) {}
+  Links(Turn& turn, const ClusterMap& cluster, const Membership& membership)
+      : turn_(turn), cluster_(cluster), membership_(membership) {}
 
-  /// Leaves at the end of the turn, if the node is a contact then. `bytes`: about the message's encoded size; frames are bounded by it.
-  void send(NodeIx peer, LinkMessage message, std::size_t bytes = 64);
+  /// Leaves at the end of the turn, if the node is a contact then. Dropped if the peer does not understand it.
+  /// A leaving node that moves its strokes confirms no copies to another leaving node.
+  /// `bytes`: about the message's encoded size; frames are bounded by it.
+  void send(NodeIx peer, LinkMessage&& message, std::size_t bytes = 64);
   /// The strokes in runs of about `run_bytes`.
   void send_strokes(NodeIx peer, const Strokes& strokes, std::size_t run_bytes, bool repair = false);
   /// Emits the turn's frames.
@@ -48,6 +52,7 @@ class Links {
 
   Turn& turn_;
   const ClusterMap& cluster_;
+  const Membership& membership_;
   ByPeer<Peer> peers_;
   std::vector<NodeIx> receivers_;  ///< of this turn
 };

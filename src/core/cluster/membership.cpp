@@ -15,18 +15,11 @@ std::string process_text(const DuplicateProcess& process) {
 
 // ---- liveness --------------------------------------------------------------------------------------------------
 
-bool Membership::heard(NodeIx node, const Epoch& epoch, Sign sign) {
+bool Membership::heard(NodeIx node, const Epoch& epoch) {
   Peer& peer = peers_[node];
   if (epoch != peer.epoch) {
-    const bool is_peer = sign == Sign::answer || (!peer.answers && (sign == Sign::new_connection || !up(node)));
-    if (is_peer) {
-      begin_epoch(node, epoch);
-      turn_.log_repeated(Severity::info, "up " + cluster_.id(node),
-                         "peer " + cluster_.id(node) + " is up, epoch " + epoch);
-      return true;
-    }
     // The address may lead to this process by now.
-    if (peer.answers && turn_.ms() >= peer.next_probe_ms) {
+    if (!is_at_address(node, epoch) && turn_.ms() >= peer.next_probe_ms) {
       peer.next_probe_ms = turn_.ms() + kProbeAgainMs;
       turn_.emit(ProbePeer{cluster_.id(node)});
     }
@@ -66,28 +59,59 @@ void Membership::begin_epoch(NodeIx node, const Epoch& epoch) {
   peer.doubted_ms = 0;
   peer.other_version_ms = 0;
   peer.duplicate = {};
+  peer.next_probe_ms = 0;
   clocks_changed_ = true;
+  turn_.log_repeated(Severity::info, "up " + cluster_.id(node), "peer " + cluster_.id(node) + " is up, epoch " + epoch);
 }
 
 void Membership::note_answer(NodeIx node, const Hello& hello) {
-  heard(node, hello.epoch, Sign::answer);
   Peer& peer = peers_[node];
-  peer.answers = true;
-  note_list(node, hello.list_hash);
-  peer.accepts = hello.accepts;
+  peer.answer = hello;
+  if (identity_.is_foreign(hello.profile)) {
+    if (is_peer(node, hello.epoch)) refuse(node);
+    return note_accepted(node, {});
+  }
   const bool accepts_us = hello.accepts == own_epoch_;
+  const bool counts = accepts_us || (hello.accepts != kRemovedNode && identity_.has_authority(hello.profile));
+  note_accepted(node, counts ? hello.accepts : Epoch());
+  if (!is_peer(node, hello.epoch)) {
+    // Release 0.2.0 also accepts a process that it has not dialled.
+    const bool has_dialled = hello.epoch == peer.caller || (accepts_us && hello.profile);
+    if (identity_.must_wait(hello.profile)) return;
+    if (!has_dialled) {
+      if (peer.one_way_since_ms == 0) peer.one_way_since_ms = turn_.ms();
+      return;
+    }
+    begin_epoch(node, hello.epoch);
+  }
+  peer.one_way_since_ms = 0;
+  heard(node, hello.epoch);
+  peer.answers = true;
+  peer.profile = hello.profile;
+  note_list(node, hello.list_hash);
   const bool was_linked = std::exchange(peer.linked, accepts_us);
   if (was_linked != accepts_us) peer.linked_since_ms = turn_.ms();
-  if (accepts_us || hello.accepts.empty()) {
+  // Earlier frames are lost: the mesh has dropped them.
+  if (accepts_us && !was_linked) begin_session(node);
+}
+
+void Membership::note_accepted(NodeIx node, const Epoch& accepts) {
+  Peer& peer = peers_[node];
+  peer.accepts = accepts;
+  if (accepts == own_epoch_ || accepts.empty()) {
     peer.accepts_other_since_ms = 0;
   } else if (peer.accepts_other_since_ms == 0) {
     peer.accepts_other_since_ms = turn_.ms();
   }
   // A peer that has not accepted this process yet names the one that ran as this node before.
-  if (accepts_us) peer.accepted_us = true;
-  if (peer.accepts_other_since_ms != 0 && peer.accepted_us) rival_ = hello.accepts;
-  // Earlier frames are lost: the mesh has dropped them.
-  if (accepts_us && !was_linked) begin_session(node);
+  if (accepts == own_epoch_) peer.accepted_us = true;
+  if (peer.accepts_other_since_ms != 0 && peer.accepted_us) rival_ = accepts;
+}
+
+void Membership::refuse(NodeIx node) {
+  const std::optional<Hello> answer = peers_[node].answer;
+  forget(node);
+  peers_[node].answer = answer;
 }
 
 void Membership::note_disconnected(NodeIx node) {
@@ -95,14 +119,28 @@ void Membership::note_disconnected(NodeIx node) {
   // This is the first sign that a process has ended. The last strokes that it sent may be lost with it.
   begin_session(node);
   peer.answers = peer.linked = false;
+  peer.answer.reset();
+  peer.one_way_since_ms = 0;
   peer.linked_since_ms = turn_.ms();
   peer.accepts_other_since_ms = 0;
 }
 
 void Membership::note_call(NodeIx node, const PeerDialled& call) {
-  if (!heard(node, call.hello.epoch, call.first ? Sign::new_connection : Sign::other)) {
-    return note_duplicate(node, call);
+  Peer& peer = peers_[node];
+  const Epoch& epoch = call.hello.epoch;
+  if (identity_.is_foreign(call.hello.profile)) {
+    if (is_peer(node, epoch)) refuse(node);
+    return;
   }
+  peer.caller = epoch;
+  is_dialled_by_member_ =
+      is_dialled_by_member_ || (call.hello.profile && call.hello.profile->standing == Standing::member);
+  if (!is_peer(node, epoch) && peer.answer && is_at_address(node, epoch)) note_answer(node, Hello(*peer.answer));
+  if (!heard(node, epoch)) {
+    if (peer.answers) note_duplicate(node, call);
+    return;
+  }
+  peer.profile = call.hello.profile;
   note_list(node, call.hello.list_hash);
   // Frames on its last connection may be lost.
   if (call.first) begin_session(node);
@@ -320,6 +358,8 @@ void Membership::put_near_first(std::vector<NodeIx>& nodes) const {
 
 bool Membership::has_other_lists() const {
   if (cluster_.has_left()) return true;
+  // This node's store may be the one of the wrong cluster.
+  if (2 * foreign_peers() > cluster_.contacts().size()) return true;
   // Also if it is on the next list by now: it has yet to tell whether it has acknowledged strokes.
   if (!stranger_.empty() && turn_.ms() < stranger_ms_ + kStrangerMs) return true;
   for (const NodeIx node : cluster_.contacts()) {
@@ -357,6 +397,43 @@ void Membership::check_clock() {
 std::size_t Membership::missing() const {
   const std::vector<NodeIx>& peers = cluster_.peers();
   return static_cast<std::size_t>(std::count_if(peers.begin(), peers.end(), [this](NodeIx peer) { return !up(peer); }));
+}
+
+bool Membership::expects_call() const {
+  return std::any_of(cluster_.peers().begin(), cluster_.peers().end(), [this](NodeIx node) {
+    const Peer& peer = peers_[node];
+    return peer.answer && !peer.answers && peer.answer->accepts != kRemovedNode &&
+           !identity_.is_foreign(peer.answer->profile);
+  });
+}
+
+Standing Membership::standing_of_newcomer() const {
+  if (!is_dialled_by_member_) return Standing::unknown;
+  const auto belongs = [this](NodeIx node) {
+    const std::optional<Hello>& answer = peers_[node].answer;
+    return answer && !identity_.is_foreign(answer->profile) &&
+           answer->profile.value_or(Profile{}).standing != Standing::unknown;
+  };
+  return std::all_of(cluster_.peers().begin(), cluster_.peers().end(), belongs) ? Standing::verified
+                                                                                : Standing::dialled;
+}
+
+bool Membership::is_misplaced(MonotonicMs for_ms) const {
+  const auto ignores_us = [&](NodeIx node) {
+    const Peer& peer = peers_[node];
+    return peer.answer && peer.answer->list_hash == cluster_.list_hash() && peer.one_way_since_ms != 0 &&
+           turn_.ms() >= peer.one_way_since_ms + for_ms;
+  };
+  return 2 * static_cast<std::size_t>(std::count_if(cluster_.peers().begin(), cluster_.peers().end(), ignores_us)) >
+             cluster_.size() &&
+         has_quorum();
+}
+
+std::size_t Membership::foreign_peers() const {
+  const auto is_foreign = [this](NodeIx node) {
+    return peers_[node].answer && identity_.is_foreign(peers_[node].answer->profile);
+  };
+  return static_cast<std::size_t>(std::count_if(cluster_.contacts().begin(), cluster_.contacts().end(), is_foreign));
 }
 
 /// Two nodes alone cannot tell which clock is wrong: each takes its own for right.

@@ -1,9 +1,10 @@
 // This node's knowledge of each peer: which process it is, whether it is up, its cluster file, its store and its clock.
 //
-// Two processes may run under one node id by mistake, and packets of a process may arrive after its end. So the process
-// that answers at the peer's advertised address is the peer. While none answers there, it is the one that connected
-// last. Everything from other processes under that id is ignored. This node learns in the same way whether it is the
-// one that the peers use: their answers name the epoch whose frames they accept.
+// Two processes may run under one node id by mistake, a cluster file may have an address of another cluster, and packets
+// of a process may arrive after its end. So a process is the peer only if it answers at the peer's advertised address,
+// has dialled this node, and is of no other cluster (identity.h): the file of each leads to the other. Everything from other
+// processes under that id is ignored. This node learns in the same way whether it is the one that the peers use: their
+// answers name the epoch whose frames they accept.
 //
 // One number says whether a peer is the one we knew: its session. It rises whenever frames from the peer or to it may be
 // lost, and whenever another process is the peer. So some parts of the core store what they learn of a peer with the
@@ -26,6 +27,7 @@
 #include <vector>
 
 #include "core/cluster/cluster_map.h"
+#include "core/cluster/identity.h"
 #include "core/cluster/timing.h"
 #include "core/cluster/turn.h"
 #include "inkmesh/event.h"
@@ -43,7 +45,8 @@ class Membership {
   enum class State { unknown, up, suspect, down };
 
   struct Peer {
-    Epoch epoch;  ///< of the process that is the peer; empty: none has been heard
+    Epoch epoch;                     ///< of the process that is the peer; empty: none has been heard
+    std::optional<Profile> profile;  ///< of that process
     std::uint32_t session = 0;
     std::uint32_t process_began = 0;  ///< the session with which `epoch` began
     State state = State::unknown;
@@ -75,19 +78,28 @@ class Membership {
     Duplicate duplicate;
     MonotonicMs next_probe_ms = 0;
 
+    std::optional<Hello> answer;  ///< the last one on our connection to its address, of any process
+    Epoch caller;                 ///< the last process that has dialled this node under its id
+    MonotonicMs one_way_since_ms =
+        0;  ///< the process that answers has not dialled this node; 0: it has, or none answers
+
     Epoch accepts;                           ///< the epoch of this node whose frames it accepts, by its last answer
     bool accepted_us = false;                ///< it has accepted this process at some time
     MonotonicMs accepts_other_since_ms = 0;  ///< it accepts another process in this one's place; 0: it does not
   };
 
-  Membership(Turn& turn, const ClusterMap& cluster, Epoch own_epoch)
-      : turn_(turn), cluster_(cluster), own_epoch_(std::move(own_epoch)) {}
+  Membership(Turn& turn, const ClusterMap& cluster, const Identity& identity, Epoch own_epoch)
+      : turn_(turn), cluster_(cluster), identity_(identity), own_epoch_(std::move(own_epoch)) {}
 
   // ---- liveness ------------------------------------------------------------------------------------------------
 
   /// A frame or gossip came from a process with the peer's id. False: that process is not the peer.
-  bool heard(NodeIx peer, const Epoch& epoch) {
-    return heard(peer, epoch, Sign::other);
+  bool heard(NodeIx peer, const Epoch& epoch);
+  bool is_peer(NodeIx peer, const Epoch& epoch) const {
+    return epoch == peers_[peer].epoch;
+  }
+  bool is_at_address(NodeIx peer, const Epoch& epoch) const {
+    return peers_[peer].answer && peers_[peer].answer->epoch == epoch;
   }
   /// The process at the peer's address has answered our Hello.
   void note_answer(NodeIx peer, const Hello& hello);
@@ -108,6 +120,8 @@ class Membership {
   void note_heard_before(NodeIx node) {
     peers_[node].was_heard = true;
   }
+  /// The process that is the peer has turned out to belong to another cluster.
+  void refuse(NodeIx node);
   /// The node is no contact any more. If it is listed again, nothing of this process counts.
   void forget(NodeIx node);
 
@@ -158,11 +172,20 @@ class Membership {
   bool up(NodeIx peer) const {
     return peers_[peer].state == State::up || peers_[peer].state == State::suspect;
   }
+  /// It is down and leaves the cluster, and the move to the next list has begun.
+  bool is_left_behind(NodeIx peer) const {
+    return cluster_.moving_to() != nullptr && !cluster_.next()->has(peer) && !up(peer);
+  }
   /// Up and linked: a question is likely to be answered.
   bool reachable(NodeIx peer) const {
     return up(peer) && peers_[peer].linked;
   }
-  /// The same, or its link was lost a moment ago: it may come back at once, as after a reset. Otherwise the peer is probably
+  bool understands(NodeIx peer, Capability capability) const {
+    const std::optional<Profile>& profile = peers_[peer].profile;
+    const auto bits = static_cast<std::uint64_t>(capability);
+    return bits == 0 || (profile && (profile->capabilities & bits) == bits);
+  }
+  /// Reachable, or its link was lost a moment ago: it may come back at once, as after a reset. Otherwise the peer is probably
   /// dead, though not yet down.
   bool lately_reachable(NodeIx peer) const {
     const Peer& known = peers_[peer];
@@ -180,6 +203,15 @@ class Membership {
   }
   /// Peers that are not up.
   std::size_t missing() const;
+  /// A process answers at some peer's address, and will probably dial this node in a moment.
+  bool expects_call() const;
+  /// Most nodes have answered for so long with this node's list, and have not dialled it: their files lead somewhere else.
+  /// And it could acknowledge strokes without them, which they might never get.
+  bool is_misplaced(MonotonicMs for_ms) const;
+  /// This node's Standing, if it is no member.
+  Standing standing_of_newcomer() const;
+  /// Contacts at whose address a node of another cluster answers.
+  std::size_t foreign_peers() const;
   /// The nodes that are up are enough to acknowledge a stroke.
   bool has_quorum() const;
 
@@ -249,12 +281,7 @@ class Membership {
   std::vector<StrokesAhead> strokes_ahead() const;
 
  private:
-  enum class Sign {
-    answer,          ///< a Hello from the process at the peer's address
-    new_connection,  ///< the first Hello from a process that has dialled us
-    other,
-  };
-  bool heard(NodeIx node, const Epoch& epoch, Sign sign);
+  void note_accepted(NodeIx node, const Epoch& accepts);
   void begin_epoch(NodeIx node, const Epoch& epoch);
   bool has_uncounted() const {
     return cluster_.next() != nullptr && cluster_.next()->hash() == uncounted_list_;
@@ -275,11 +302,13 @@ class Membership {
 
   Turn& turn_;
   const ClusterMap& cluster_;
+  const Identity& identity_;
   const Epoch own_epoch_;
   ByPeer<Peer> peers_;
   std::uint64_t sessions_ = 1;
   Epoch rival_;  ///< the last process that a peer used in this one's place
   bool superseded_ = false;
+  bool is_dialled_by_member_ = false;
   /// The latest time of each node's strokes, whether the node is on our list or not.
   std::map<NodeId, Furthest, std::less<>> furthest_;
   std::uint64_t uncounted_list_ = 0;  ///< the hash of the next list at note_uncounted()

@@ -44,6 +44,9 @@ constexpr MonotonicMs kDoubtMs = 1000;
 /// A node that uses another mesh protocol, or is not on the node list, counts as present for this long after a message.
 constexpr MonotonicMs kStrangerMs = 5000;
 
+/// Two nodes that have each other's address connect in both directions within this time.
+constexpr MonotonicMs kOneWayMs = 5000;
+
 /// While another process uses a peer's id, the peer's address is probed at this interval.
 constexpr MonotonicMs kProbeAgainMs = 1000;
 /// A process that was just replaced may go on for a moment, and a peer may learn of a restart late.

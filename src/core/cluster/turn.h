@@ -13,8 +13,9 @@ namespace inkmesh::core {
 
 class Turn {
  public:
-  /// `timer_scale`: see CoreSettings.
-  explicit Turn(std::uint32_t timer_scale = 1) : timer_scale_(timer_scale) {}
+  /// See CoreSettings for both.
+  explicit Turn(std::uint32_t timer_scale = 1, std::uint64_t hash_seed = 0)
+      : timer_scale_(timer_scale), hash_seed_(hash_seed) {}
 
   void begin(const Now& now, Effects& effects) {
     now_ = now;
@@ -30,6 +31,10 @@ class Turn {
   /// The period of a background timer: one that neither clients nor failure detection depend on.
   MonotonicMs scaled(MonotonicMs period_ms) const {
     return period_ms / timer_scale_;
+  }
+
+  std::uint64_t hash_seed() const {
+    return hash_seed_;
   }
 
   template <typename E>
@@ -51,6 +56,7 @@ class Turn {
 
  private:
   std::uint32_t timer_scale_;
+  std::uint64_t hash_seed_;
   Now now_;
   Effects* effects_ = nullptr;
   Ticket ticket_ = 0;

@@ -10,6 +10,8 @@ namespace inkmesh::core {
 namespace {
 
 constexpr std::size_t kRecentStrokes = 64;
+/// Most turns append at most so many strokes.
+constexpr std::size_t kUsualItems = 4;
 /// Channels that trim_quiet() looks at.
 constexpr std::size_t kTrimAtOnce = 3000;
 
@@ -93,7 +95,7 @@ const OriginLog* ChannelLog::find(std::string_view origin) const {
   return it == origins.end() ? nullptr : &it->second;
 }
 
-Seq ChannelLog::last_had(const Origin& origin) const {
+Seq ChannelLog::last_had(std::string_view origin) const {
   const OriginLog* const origin_log = find(origin);
   return std::max(origin_log == nullptr ? 0 : origin_log->appended(), given_ ? given_->at(origin) : 0);
 }
@@ -194,7 +196,8 @@ void ChannelLogs::follow_lists() {
 
 // ---- appending ------------------------------------------------------------------------------------------------------
 
-void ChannelLogs::append(ChannelLog& log, OriginLog& origin_log, StrokePtr stroke, NodeIx from, bool spare) {
+void ChannelLogs::append(ChannelLog& log, OriginLog& origin_log, const StrokePtr& stroke, NodeIx from,
+                         AwaitedBy awaited_by) {
   require(first_seq(*stroke) == origin_log.appended_ + 1, "appends follow each other");
   witnessed_.came(stroke->ts);
   origin_log.appended_ = stroke->seq;
@@ -211,13 +214,18 @@ void ChannelLogs::append(ChannelLog& log, OriginLog& origin_log, StrokePtr strok
     log.in_recent_ = true;
     recent_.push_back({turn_.ms(), &log});
   }
-  pending_ops_.insert(stroke);
-  next_.spare = spare && (next_.spare || next_.items.empty());
+  pending_ops_.insert(*stroke);
+  if (next_.items.empty()) {
+    next_.awaited_by = awaited_by;
+    next_.items.reserve(kUsualItems);
+    appended_.reserve(kUsualItems);
+  }
+  next_.awaited_by = std::max(next_.awaited_by, awaited_by);
   next_.items.push_back(Append::Item{stroke, origin_log.hash_appended_});
-  appended_.push_back(Appended{&log, &origin_log, std::move(stroke), from, origin_log.hash_appended_, false});
+  appended_.push_back(Appended{&log, &origin_log, stroke, from, origin_log.hash_appended_, false});
 }
 
-StrokePtr ChannelLogs::number(ChannelLog& log, Stroke given) {
+StrokePtr ChannelLogs::number(ChannelLog& log, Stroke&& given) {
   require(log.is_known() && !lacks_own(log), "a node numbers a stroke only when it has all that it numbered before");
   OriginLog& origin_log = log.of(own_);
   auto stroke = std::make_shared<Stroke>(std::move(given));
@@ -231,25 +239,26 @@ StrokePtr ChannelLogs::number(ChannelLog& log, Stroke given) {
     stroke->client = own_;
     stroke->op = stroke->seq;
   }
-  append(log, origin_log, stroke, kFromClient, false);
-  if (durability_ == Durability::async) origin_log.visible_ = stroke->seq;
-  return stroke;
+  StrokePtr numbered = std::move(stroke);
+  append(log, origin_log, numbered, kFromClient, AwaitedBy::subscribers);
+  if (durability_ == Durability::async) origin_log.visible_ = numbered->seq;
+  return numbered;
 }
 
-ChannelLogs::Accepted ChannelLogs::accept(ChannelLog& log, const StrokeRun& run, NodeIx from, bool spare) {
-  OriginLog& origin_log = log.of(run.origin());
-  if (run.strokes.back()->seq <= origin_log.appended_) return {{}, Accepted::Result::known};
-  if (first_seq(*run.strokes.front()) > origin_log.appended_ + 1) return {{}, Accepted::Result::ahead};
-  if (!takes_runs()) return {{}, Accepted::Result::busy};
-  Accepted accepted;
-  for (StrokePtr stroke : run.strokes) {
-    if (stroke->seq <= origin_log.appended_) continue;
+ChannelLogs::Accepted ChannelLogs::accept(ChannelLog& log, OriginLog& origin_log, Strokes& strokes, NodeIx from,
+                                          AwaitedBy awaited_by) {
+  if (strokes.back()->seq <= origin_log.appended_) return Accepted::known;
+  if (first_seq(*strokes.front()) > origin_log.appended_ + 1) return Accepted::ahead;
+  if (!takes_runs()) return Accepted::busy;
+  const auto is_new = [&origin_log](const StrokePtr& stroke) { return stroke->seq > origin_log.appended_; };
+  strokes.erase(strokes.begin(), std::find_if(strokes.begin(), strokes.end(), is_new));
+  for (StrokePtr& stroke : strokes) {
     if (first_seq(*stroke) <= origin_log.appended_) stroke = rest_of_gap(*stroke, origin_log.appended_);
-    append(log, origin_log, stroke, from, spare);
+    append(log, origin_log, stroke, from, awaited_by);
     origin_log.visible_ = stroke->seq;
-    accepted.visible.push_back(stroke);
+    if (stroke->removes != nullptr) log.withheld.add(log, *stroke->removes);
   }
-  return accepted;
+  return Accepted::appended;
 }
 
 void ChannelLogs::flush() {
@@ -262,8 +271,7 @@ void ChannelLogs::flush() {
   appended_.clear();
 }
 
-Strokes ChannelLogs::take_own(ChannelLog& log) {
-  const OriginLog& own = log.of(own_);
+Strokes ChannelLogs::take_own(ChannelLog& log, const OriginLog& own) {
   // Strokes that the store has refused are visible until the node halts.
   const Seq end = std::min(own.visible_, own.appended_);
   Strokes strokes;
@@ -284,7 +292,7 @@ std::vector<ChannelLogs::Appended> ChannelLogs::committed(Ticket ticket) {
     const Seq seq = appended.stroke->seq;
     OriginLog& origin_log = *appended.origin_log;
     waiting_bytes_ -= stroke_bytes(*appended.stroke);
-    pending_ops_.erase(appended.stroke);
+    pending_ops_.erase(*appended.stroke);
     if (appended.log->deleted()) continue;
     set_head(*appended.log, origin_log, seq, appended.running_hash);
     if (origin_log.visible_ < seq) {
@@ -331,7 +339,7 @@ void ChannelLogs::hide_uncommitted(OriginLog& origin_log) {
 }
 
 std::optional<KnownOp> ChannelLogs::pending_op(const Channel& channel, const ClientName& client, Op op) const {
-  const StrokePtr stroke = pending_ops_.find(OpName(channel, client, op));
+  const Stroke* const stroke = pending_ops_.find(channel, client, op);
   if (stroke == nullptr) return std::nullopt;
   return KnownOp{stroke->origin, stroke->seq, stroke->ts, data_hash(stroke->data, stroke->removes.get())};
 }
@@ -351,8 +359,9 @@ void ChannelLogs::trim_turn() {
   const std::size_t keep = recent_bytes_ > recent_bytes_max_ ? 0 : kRecentStrokes;
   for (ChannelLog* log : to_trim_) {
     log->in_trim_ = false;
-    for (auto& [origin, origin_log] : log->origins)
-      trim(*log, origin_log, keep);
+    for (auto& [origin, origin_log] : log->origins) {
+      if (origin_log.recent_.size() > keep) trim(*log, origin_log, keep);
+    }
   }
   to_trim_.clear();
 }

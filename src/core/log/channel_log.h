@@ -22,14 +22,13 @@
 #include <utility>
 #include <vector>
 
-#include "base/op_index.h"
 #include "base/ring.h"
-#include "base/split_map.h"
 #include "core/cluster/cluster_map.h"
 #include "core/cluster/turn.h"
 #include "core/log/index_queries.h"
 #include "core/log/peer_progress.h"
 #include "core/log/pending_ack.h"
+#include "core/log/withheld.h"
 #include "core/log/witnessed_time.h"
 #include "inkmesh/config.h"
 #include "inkmesh/core_limits.h"
@@ -38,6 +37,8 @@
 #include "inkmesh/event.h"
 #include "inkmesh/stroke.h"
 #include "model/deleted_channels.h"
+#include "model/op_index.h"
+#include "model/split_map.h"
 #include "model/state_hash.h"
 
 namespace inkmesh::core {
@@ -125,6 +126,8 @@ struct ChannelLog {
   std::uint64_t compact_ms = 0;        ///< when it is looked at for removed strokes; 0: not planned
   std::uint64_t removed_recently = 0;  ///< numbers that were named since the last compaction
 
+  Withheld withheld;
+
   MonotonicMs own_back_by_ms = 0;  ///< owner: DelayedEvents; until then publishes wait for strokes that were given away
   bool is_touched = false;         ///< ChannelLogs::wake() sets it, ExtraCopies clears it
 
@@ -166,7 +169,7 @@ struct ChannelLog {
     return given_;
   }
   /// The last stroke of one of this node's processes that the node has had, also if it has given the stroke away.
-  Seq last_had(const Origin& origin) const;
+  Seq last_had(std::string_view origin) const;
   /// False while nothing of the channel is committed here.
   bool held() const {
     return state_hash_ != 0;
@@ -286,6 +289,10 @@ class ChannelLogs {
 
   /// Before the first turn.
   void start(const StoreAtStart& stored);
+  /// Tells Withheld::has_no_history of the channels that are loaded from now on.
+  void set_has_no_history(std::function<bool(const Channel&)> has_no_history) {
+    has_no_history_ = std::move(has_no_history);
+  }
 
   // ---- channels in memory, and at rest (channel_rest.cpp) ---------------------------------------------------------------
   // A channel that no part uses is at rest: only the store knows it. So "not in memory" never means "no strokes".
@@ -409,25 +416,24 @@ class ChannelLogs {
 
   /// Gives the stroke its place, number and time, and appends it. Without a client it is the node's own: its client is then the
   /// origin, and its op the number.
-  StrokePtr number(ChannelLog& log, Stroke stroke);
+  StrokePtr number(ChannelLog& log, Stroke&& stroke);
 
-  struct Accepted {
-    Strokes visible;  ///< strokes that became visible
-    enum class Result {
-      appended,
-      known,  ///< every stroke was appended before
-      ahead,  ///< the run begins past the next number: nothing was appended
-      busy,   ///< too much waits for the store: nothing was appended
-    } result = Result::appended;
+  enum class Accepted {
+    appended,
+    known,  ///< every stroke was appended before
+    ahead,  ///< the run begins past the next number: nothing was appended
+    busy,   ///< too much waits for the store: nothing was appended
   };
-  /// Appends those strokes of a peer's run that follow what is here. `spare`: see Append.
-  Accepted accept(ChannelLog& log, const StrokeRun& run, NodeIx from, bool spare = false);
+  /// Appends those strokes of a peer's run that follow what is here, and leaves only these in `strokes`. They are visible now.
+  /// `origin_log`: of their origin. With another result than `appended`, `strokes` is unchanged.
+  Accepted accept(ChannelLog& log, OriginLog& origin_log, Strokes& strokes, NodeIx from, AwaitedBy awaited_by);
 
   /// Emits one Append with the turn's strokes.
   void flush();
 
   /// This process's strokes that became visible since the last call. They stay in memory until then.
-  Strokes take_own(ChannelLog& log);
+  /// `own`: the channel's log of own().
+  static Strokes take_own(ChannelLog& log, const OriginLog& own);
 
   // ---- the store's answers ------------------------------------------------------------------------------------------
 
@@ -511,7 +517,7 @@ class ChannelLogs {
   void store_plans(const Review& review);
   void erase_leaving();
   void warn_of_origins(const ChannelLog& log);
-  void append(ChannelLog& log, OriginLog& origin_log, StrokePtr stroke, NodeIx from, bool spare);
+  void append(ChannelLog& log, OriginLog& origin_log, const StrokePtr& stroke, NodeIx from, AwaitedBy awaited_by);
   void set_head(ChannelLog& log, OriginLog& origin_log, Seq seq, std::uint64_t running_hash);
   void count_origin(ChannelLog& log);
   void trim(ChannelLog& log, OriginLog& origin_log, std::size_t keep);
@@ -525,10 +531,11 @@ class ChannelLogs {
   const std::uint64_t publish_bytes_max_;
   const std::uint64_t run_bytes_max_;
   const MonotonicMs rest_ms_;
+  std::function<bool(const Channel&)> has_no_history_;
   Channels channels_;
-  SplitMap<std::string_view, ChannelLog*> by_name_;  ///< by channel_hash()
-  std::deque<ChannelLog*> awake_;                    ///< all of them, in the order in which rest() looks at them
-  std::size_t woken_ = 0;                            ///< since the last rest()
+  SplitMap<std::string_view, ChannelLog*> by_name_{turn_.hash_seed()};
+  std::deque<ChannelLog*> awake_;  ///< all of them, in the order in which rest() looks at them
+  std::size_t woken_ = 0;          ///< since the last rest()
   IndexQueries index_;
   bool has_index_ = true;  ///< see StoreAtStart
   const bool uses_filter_;
@@ -555,7 +562,7 @@ class ChannelLogs {
   std::uint64_t waiting_bytes_ = 0;
   Ticket last_append_ = 0;
   std::uint64_t generation_ = 1;
-  OpIndex pending_ops_;
+  OpIndex pending_ops_{turn_.hash_seed()};  ///< of the strokes in appended_ and waiting_
   struct Recent {
     MonotonicMs appended_ms = 0;  ///< when a stroke was appended last, or later
     ChannelRef log;

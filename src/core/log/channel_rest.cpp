@@ -25,7 +25,7 @@ void ChannelLogs::start(const StoreAtStart& stored) {
 }
 
 ChannelLog* ChannelLogs::find(const Channel& channel) {
-  ChannelLog* const* found = by_name_.find(channel_hash(channel), channel);
+  ChannelLog* const* found = by_name_.find(channel);
   return found != nullptr && (*found)->is_known() ? *found : nullptr;
 }
 
@@ -36,17 +36,18 @@ ChannelLog& ChannelLogs::at(const Channel& channel) {
 }
 
 bool ChannelLogs::is_in_memory(const Channel& channel) const {
-  return by_name_.find(channel_hash(channel), channel) != nullptr;
+  return by_name_.find(channel) != nullptr;
 }
 
 ChannelLog& ChannelLogs::add(Channel name, std::uint64_t hash) {
   auto log = std::make_unique<ChannelLog>();
   log->name = std::move(name);
   log->hash = hash;
+  log->withheld.has_no_history = has_no_history_ && has_no_history_(log->name);
   set_homes(*log);
   ChannelLog& added = *log;
   channels_.emplace(std::pair(added.hash, added.name), std::move(log));
-  by_name_.at(hash, added.name) = &added;
+  by_name_.at(added.name) = &added;
   awake_.push_back(&added);
   ++woken_;
   return added;
@@ -66,10 +67,9 @@ void ChannelLogs::on_filtered() {
 }
 
 ChannelLog& ChannelLogs::wake(const Channel& channel, Urgency urgency) {
-  const std::uint64_t hash = channel_hash(channel);
-  ChannelLog* const* found = by_name_.find(hash, channel);
-  ChannelLog& log = found == nullptr ? add(channel, hash) : **found;
-  if (found == nullptr && has_nothing_at_rest(hash)) load(log, {});
+  ChannelLog* const* const found = by_name_.find(channel);
+  ChannelLog& log = found == nullptr ? add(channel, channel_hash(channel)) : **found;
+  if (found == nullptr && has_nothing_at_rest(log.hash)) load(log, {});
   log.is_touched = true;
   ask_for(log, urgency);
   return log;
@@ -151,6 +151,7 @@ void ChannelLogs::load(ChannelLog& log, const StoredChannel& stored) {
     if (head.has_removals) log.last_removal_ts_ = std::max(log.last_removal_ts_, head.ts);
     if (head.running_hash == kUnknownHash) unknown_hashes_.push_back({&log, &origin_log});
   }
+  log.withheld.lacks_stored = log.last_removal_ts_ != 0 && drawing_of(log.name) == log.name;
   log.state_hash_ = state_hash_of(stored.heads);
   log.held_origins_ = static_cast<std::uint32_t>(stored.heads.size());
   channel_origins_max_ = std::max(channel_origins_max_, log.held_origins_);
@@ -197,7 +198,7 @@ void ChannelLogs::rest(const Review& review) {
       continue;
     }
     if (log->held() || log->given_) filter_.add(log->hash);
-    by_name_.erase(log->hash, log->name);
+    by_name_.erase(log->name);
     channels_.erase(std::pair(log->hash, log->name));
   }
 }

@@ -1,7 +1,6 @@
 #include "core/rebalance/extra_copies.h"
 
 #include <algorithm>
-#include <sstream>
 #include <utility>
 
 #include "core/cluster/timing.h"
@@ -13,7 +12,8 @@ constexpr std::size_t kGivenAtOnce = 1000;
 /// A client that names a channel waits until the store has erased it, and those that go with it.
 constexpr std::size_t kErasedChannelsMax = 128;
 constexpr Seq kErasedStrokesMax = 4000;
-constexpr std::size_t kNoteBytes = 8192;
+/// With the longest names, a note stays far below kDataBytesMax.
+constexpr std::size_t kChannelsPerNote = 128;
 /// A confirmed offer ends when it would be repeated.
 constexpr MonotonicMs kOfferingMs = 3 * kOfferAgainMs;
 constexpr MonotonicMs kTellingMs = kAnswerMs + kRoundTripMaxMs;
@@ -93,33 +93,30 @@ void ExtraCopies::collect() {
   enter(Stage::offering);
 }
 
-std::string ExtraCopies::batch_name() const {
-  return std::to_string(number_) + ' ' + std::to_string(cluster_.list_hash());
-}
-
 void ExtraCopies::tell() {
   const auto stays = [this](const ChannelRef& log) { return !can_go(*log); };
   batch_.erase(std::remove_if(batch_.begin(), batch_.end(), stays), batch_.end());
   if (batch_.empty()) return enter(Stage::collecting);
-  std::vector<std::string> texts(1);
+  std::vector<DroppingCopies> notes(1);
   for (const ChannelRef& log : batch_) {
     log->is_touched = false;
-    if (texts.back().size() > kNoteBytes) texts.emplace_back();
-    texts.back().append(log->name).push_back(' ');
+    if (notes.back().channels.size() == kChannelsPerNote) notes.emplace_back();
+    notes.back().channels.push_back(log->name);
   }
   ++number_;
   silent_ = cluster_.peers();
   for (const NodeIx peer : silent_) {
-    for (const std::string& text : texts)
-      notes_.send(peer, NodeNotes::kGiving, text);
-    notes_.send(peer, NodeNotes::kMayGive, batch_name());
+    for (const DroppingCopies& note : notes)
+      links_.send(peer, Note{note}, note.channels.size() * kChannelBytesMax);
+    links_.send(peer, Note{MayDropCopies{number_, cluster_.list_hash()}});
   }
   sessions_ = membership_.sessions();
   enter(Stage::telling);
 }
 
-void ExtraCopies::on_answer(NodeIx peer, const std::string& text) {
-  if (text == batch_name()) silent_.erase(std::remove(silent_.begin(), silent_.end(), peer), silent_.end());
+void ExtraCopies::on_answer(NodeIx peer, const DropCopies& answer) {
+  if (answer.batch != number_ || answer.list_hash != cluster_.list_hash()) return;
+  silent_.erase(std::remove(silent_.begin(), silent_.end(), peer), silent_.end());
 }
 
 void ExtraCopies::give_away() {
@@ -138,9 +135,8 @@ void ExtraCopies::give_away() {
 
 // ---- the copies of peers --------------------------------------------------------------------------------------------
 
-void ExtraCopies::on_giving(NodeIx peer, const std::string& text) {
-  std::istringstream words(text);
-  for (Channel channel; words >> channel;) {
+void ExtraCopies::on_dropping(NodeIx peer, const DroppingCopies& dropping) {
+  for (const Channel& channel : dropping.channels) {
     delayed_.forget(peer, channel);
     ChannelLog* const log = logs_.find(channel);
     if (log == nullptr) continue;
@@ -151,12 +147,9 @@ void ExtraCopies::on_giving(NodeIx peer, const std::string& text) {
   }
 }
 
-void ExtraCopies::on_question(NodeIx peer, const std::string& text) {
-  std::istringstream words(text);
-  std::uint64_t batch = 0;
-  std::uint64_t list_hash = 0;
-  if (!(words >> batch >> list_hash) || list_hash != cluster_.list_hash() || !is_list_steady()) return;
-  notes_.send(peer, NodeNotes::kGive, std::to_string(batch) + ' ' + std::to_string(list_hash));
+void ExtraCopies::on_question(NodeIx peer, const MayDropCopies& question) {
+  if (question.list_hash != cluster_.list_hash() || !is_list_steady()) return;
+  links_.send(peer, Note{DropCopies{question.batch, question.list_hash}});
 }
 
 }  // namespace inkmesh::core

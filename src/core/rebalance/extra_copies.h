@@ -8,14 +8,13 @@
 // Only homes count, and only their present processes. Homes never give a channel away. So two nodes cannot each rely on the other.
 // Nothing goes while a node is away, needs a resync, or has another list. A channel that is named meanwhile stays.
 //
-// Peers are told in notes (node_notes.h), which release 0.1.0 does not answer. So copies stay until the last node is upgraded.
+// Peers are told in notes (inkmesh/mesh_note.h), which release 0.1.0 does not answer. So copies stay until the last node is upgraded.
 #pragma once
 
 #include <cstdint>
 #include <string>
 #include <vector>
 
-#include "core/cluster/node_notes.h"
 #include "core/log/basics.h"
 #include "core/log/channel_pass.h"
 #include "core/replication/peer_copies.h"
@@ -29,11 +28,9 @@ namespace inkmesh::core {
 class ExtraCopies : Basics {
  public:
   /// `keep_ms`: see CoreSettings::extra_copies_ms. `first_batch`: a random number, so that an answer to an earlier process does not count.
-  ExtraCopies(const Basics& basics, NodeNotes& notes, const PeerCopies& copies, Replication& replication,
-              const AntiEntropy& anti_entropy, const CatchUp& catch_up, DelayedEvents& delayed, MonotonicMs keep_ms,
-              std::uint64_t first_batch)
+  ExtraCopies(const Basics& basics, const PeerCopies& copies, Replication& replication, const AntiEntropy& anti_entropy,
+              const CatchUp& catch_up, DelayedEvents& delayed, MonotonicMs keep_ms, std::uint64_t first_batch)
       : Basics(basics),
-        notes_(notes),
         copies_(copies),
         replication_(replication),
         anti_entropy_(anti_entropy),
@@ -48,12 +45,9 @@ class ExtraCopies : Basics {
   void on_list();
   void tick();
 
-  /// The peer is about to give channels away: their names, with spaces between them.
-  void on_giving(NodeIx peer, const std::string& text);
-  /// The peer has named all channels of a batch: `batch list_hash`.
-  void on_question(NodeIx peer, const std::string& text);
-  /// The peer does not count this node's copies of a batch any more: `batch list_hash`.
-  void on_answer(NodeIx peer, const std::string& text);
+  void on_dropping(NodeIx peer, const DroppingCopies& dropping);
+  void on_question(NodeIx peer, const MayDropCopies& question);
+  void on_answer(NodeIx peer, const DropCopies& answer);
 
  private:
   enum class Stage { collecting, offering, telling };
@@ -61,13 +55,11 @@ class ExtraCopies : Basics {
   bool is_list_steady() const;
   bool is_cluster_whole() const;
   bool can_go(const ChannelLog& log) const;
-  std::string batch_name() const;
   void enter(Stage stage);
   void collect();
   void tell();
   void give_away();
 
-  NodeNotes& notes_;
   const PeerCopies& copies_;
   Replication& replication_;
   const AntiEntropy& anti_entropy_;

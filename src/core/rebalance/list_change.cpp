@@ -1,7 +1,6 @@
 #include "core/rebalance/list_change.h"
 
 #include <algorithm>
-#include <sstream>
 #include <utility>
 
 #include "core/cluster/timing.h"
@@ -10,14 +9,14 @@ namespace inkmesh::core {
 
 // ---- notes ----------------------------------------------------------------------------------------------------------
 
-/// `hash stage expects_us`. Once all have moved, the hash is that of the list in force.
 void ListChange::tell(NodeIx peer) {
   if (!has_told_ || !membership_.reachable(peer)) return;
   const Layout* const next = cluster_.next();
   const std::uint64_t hash = next != nullptr ? next->hash() : stage_ == Stage::taken ? cluster_.list_hash() : 0;
-  notes_.send(peer, NodeNotes::kList,
-              std::to_string(hash) + ' ' + std::to_string(static_cast<int>(stage_)) +
-                  (cluster_.layout().has(peer) ? " 0" : " 1"));
+  links_.send(peer, Note{ListProgress{hash, stage_, !cluster_.layout().has(peer)}});
+  if (next == nullptr) return;
+  std::vector<NodeId> lost = lost_.listed();
+  if (!lost.empty()) links_.send(peer, NodesGivenUp{hash, std::move(lost)});
 }
 
 void ListChange::tell_all() {
@@ -26,15 +25,24 @@ void ListChange::tell_all() {
     tell(peer);
 }
 
-void ListChange::on_note(NodeIx peer, const std::string& text) {
-  std::istringstream words(text);
-  Peer told;
-  unsigned stage = 0;
-  if (!(words >> told.hash >> stage >> told.expects_us) || stage > static_cast<unsigned>(Stage::taken)) return;
-  told.stage = static_cast<Stage>(stage);
+void ListChange::on_progress(NodeIx peer, ListProgress progress) {
   // Until the peer's Hello has the new hash: see joins().
-  told.expects_us = told.expects_us || (peers_[peer].expects_us && told.hash == peers_[peer].hash);
-  peers_[peer] = told;
+  if (peers_[peer].receiver_joins && progress.list_hash == peers_[peer].list_hash) progress.receiver_joins = true;
+  peers_[peer] = progress;
+}
+
+void ListChange::give_up(const std::vector<NodeId>& ids) {
+  if (cluster_.next() == nullptr) return;
+  std::vector<NodeIx> nodes;
+  for (const NodeId& id : ids) {
+    const auto node = cluster_.find(id);
+    if (node && *node != cluster_.self() && is_gone(*node)) nodes.push_back(*node);
+  }
+  lost_.give_up(nodes);
+}
+
+void ListChange::on_given_up(const NodesGivenUp& message) {
+  if (cluster_.next() != nullptr && cluster_.next()->hash() == message.list_hash) give_up(message.nodes);
 }
 
 void ListChange::on_new_process(NodeIx peer) {
@@ -89,13 +97,46 @@ bool ListChange::prepare_sums() {
   return false;
 }
 
+/// True if no acknowledged stroke can be only at the peers with `is_dropped(peer)`, or if these were given up.
+template <typename IsDropped>
+bool ListChange::can_do_without(const IsDropped& is_dropped) const {
+  bool is_needed = false;
+  bool has_run = false;
+  for (const NodeIx peer : cluster_.peers()) {
+    if (!is_dropped(peer) || lost_.has(peer)) continue;
+    is_needed = true;
+    has_run = has_run || membership_.peer(peer).was_heard;
+  }
+  // The other copy may have been on a disk that was replaced since.
+  const auto may_lack = [&](NodeIx peer) {
+    return is_dropped(peer) || (has_run && membership_.up(peer) && membership_.peer(peer).needs_resync);
+  };
+  return !is_needed || !membership_.could_acknowledge(may_lack);
+}
+
+/// The peer has the next list in force. It may only have read it from its file, after it has lost its disk, or have it from a backup.
+bool ListChange::may_follow(NodeIx peer) const {
+  const Membership::Peer& known = membership_.peer(peer);
+  const bool is_agreed =
+      !known.needs_resync || (known.profile && known.profile->has_agreed_list && !known.profile->may_lack_strokes);
+  return is_agreed || cluster_.leaves() || can_do_without([this](NodeIx node) { return still_holds(node); });
+}
+
 /// Follows a peer that has the next list in force. Its note may come after its Hello.
 ListChange::Step ListChange::follow() {
   bool is_in_force = false;
   for (const NodeIx peer : cluster_.peers()) {
     if (has_reached(peer, Stage::taken)) return Step::take;
-    is_in_force = is_in_force || membership_.has_next_list(peer);
+    // The peers send no more notes to a node that has left.
+    if (cluster_.leaves() && stage_ == Stage::moved && membership_.has_next_list(peer)) return Step::take;
+    is_in_force = is_in_force || (membership_.has_next_list(peer) && may_follow(peer));
   }
+  // A node has returned to a cluster with none of its former peers. Each side takes the other for the one that joins.
+  const auto waits_for_us = [this](NodeIx node) {
+    return !cluster_.layout().has(node) && peers_[node].receiver_joins && has_reached(node, Stage::waiting);
+  };
+  if (!cluster_.leaves() && std::any_of(cluster_.contacts().begin(), cluster_.contacts().end(), waits_for_us))
+    is_in_force = is_in_force || can_do_without([this](NodeIx node) { return still_holds(node); });
   if (!is_in_force || follow_since_ms_ == 0) follow_since_ms_ = is_in_force ? turn_.ms() : 0;
   return is_in_force && turn_.ms() >= follow_since_ms_ + kFollowListMs ? Step::take_and_resync : Step::none;
 }
@@ -103,16 +144,13 @@ ListChange::Step ListChange::follow() {
 /// The nodes without which the change does not get past that stage.
 std::vector<NodeIx> ListChange::behind(Stage stage) const {
   const Layout& next = *cluster_.next();
-  const auto is_gone = [&](NodeIx peer) {
-    return !next.has(peer) && !membership_.up(peer) && !has_reached(peer, Stage::moved);
-  };
-  const bool can_do_without = !membership_.could_acknowledge(is_gone);
+  const bool can_go_on = can_do_without([this](NodeIx peer) { return is_gone(peer); });
   std::vector<NodeIx> nodes;
   for (const NodeIx peer : cluster_.contacts()) {
     bool is_there = has_reached(peer, stage);
     if (!cluster_.layout().has(peer)) is_there = membership_.has_next_list(peer);
     if (next.has(peer) && !membership_.reachable(peer)) is_there = false;
-    if (is_gone(peer)) is_there = can_do_without;
+    if (is_gone(peer)) is_there = can_go_on || lost_.has(peer);
     if (!is_there) nodes.push_back(peer);
   }
   return nodes;
@@ -139,7 +177,7 @@ void ListChange::forget(NodeIx peer) {
 bool ListChange::joins() const {
   bool is_expected = false;
   for (const NodeIx peer : cluster_.peers()) {
-    if (!peers_[peer].expects_us) continue;
+    if (!peers_[peer].receiver_joins) continue;
     if (membership_.same_list(peer)) return false;
     is_expected = true;
   }
@@ -173,6 +211,15 @@ ListChangeStatus ListChange::status() const {
   }
   for (const NodeIx peer : awaited)
     status.waits_for.push_back(cluster_.id(peer));
+  if (status.has_left()) return status;
+  std::vector<NodeIx> missing;
+  for (const NodeIx peer : cluster_.peers()) {
+    if (membership_.has_next_list(peer) && !may_follow(peer)) status.skipped.push_back(cluster_.id(peer));
+    if (!is_gone(peer) || lost_.has(peer)) continue;
+    missing.push_back(peer);
+    status.missing.push_back(cluster_.id(peer));
+  }
+  if (!missing.empty()) status.at_risk_percent = lost_.percent_without_home(missing);
   return status;
 }
 

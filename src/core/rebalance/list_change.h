@@ -7,14 +7,16 @@
 //      |                                        +----------------------------+ a node has restarted                   |
 //      +--- a peer has started with only the next list, which it has in force at once: this node resyncs -------------+
 //
+// The last way skips the move, so it is open only if the removed nodes cannot have the only copy of a stroke.
+//
 // From `moving` on, new strokes go to the homes of both lists, and an acknowledgement needs a quorum of each (joint consensus: Ongaro and
 // Ousterhout, 2014).
 //
 // A node that joins knows only the next list. The others do not count it, and tell it so: it takes no clients and acknowledges nothing until
 // the list is in force. A node that leaves sends its clients away from `moving` on. The others do not wait for leaving nodes that are
-// down, unless these could have acknowledged a stroke by themselves. Only nodes that are down can leave while others join.
+// down, unless these may have the only copies of a stroke and were not given up (lost_nodes.h). Only nodes that are down can leave while others join.
 //
-// Nodes tell each other their stage in notes (node_notes.h), which release 0.1.0 ignores. So a change waits until the last node is upgraded.
+// Nodes tell each other their stage in notes (inkmesh/mesh_note.h), which release 0.1.0 ignores. So a change waits until the last node is upgraded.
 #pragma once
 
 #include <cstdint>
@@ -22,8 +24,8 @@
 #include <string>
 #include <vector>
 
-#include "core/cluster/node_notes.h"
 #include "core/log/basics.h"
+#include "core/rebalance/lost_nodes.h"
 #include "core/rebalance/move.h"
 #include "inkmesh/node_list.h"
 
@@ -31,8 +33,8 @@ namespace inkmesh::core {
 
 class ListChange : Basics {
  public:
-  ListChange(const Basics& basics, NodeNotes& notes, Replication& replication, AntiEntropy& anti_entropy)
-      : Basics(basics), notes_(notes), move_(basics, replication, anti_entropy) {}
+  ListChange(const Basics& basics, LostNodes& lost, Replication& replication, AntiEntropy& anti_entropy)
+      : Basics(basics), lost_(lost), move_(basics, replication, anti_entropy) {}
 
   /// The next task of the caller.
   enum class Step {
@@ -54,7 +56,10 @@ class ListChange : Basics {
   void on_step(Step step);
   /// In place of on_step(), at a node that has left.
   void end();
-  void on_note(NodeIx peer, const std::string& text);
+  void on_progress(NodeIx peer, ListProgress progress);
+  /// Counts for nodes that leave and are down.
+  void give_up(const std::vector<NodeId>& ids);
+  void on_given_up(const NodesGivenUp& message);
   void on_new_process(NodeIx peer);
   /// The node is no contact any more.
   void forget(NodeIx peer);
@@ -76,31 +81,34 @@ class ListChange : Basics {
   ListChangeStatus status() const;
 
  private:
-  /// As in notes.
-  enum class Stage { waiting = 0, moved = 1, taken = 2 };
-  /// The last note of the peer's process.
-  struct Peer {
-    std::uint64_t hash = 0;  ///< of its next list; 0: it has none
-    Stage stage = Stage::waiting;
-    bool expects_us = false;  ///< this node is only on that list
-  };
+  using Stage = ListProgress::Stage;
 
   bool stays(NodeIx node) const {
     return cluster_.layout().has(node) && cluster_.next()->has(node);
   }
   bool has_reached(NodeIx peer, Stage stage) const {
-    return peers_[peer].hash == cluster_.next()->hash() && peers_[peer].stage >= stage;
+    return peers_[peer].list_hash == cluster_.next()->hash() && peers_[peer].stage >= stage;
   }
+  /// The peer leaves, and has not handed over its strokes.
+  bool still_holds(NodeIx peer) const {
+    return cluster_.layout().has(peer) && !cluster_.next()->has(peer) && !has_reached(peer, Stage::moved);
+  }
+  bool is_gone(NodeIx peer) const {
+    return still_holds(peer) && !membership_.up(peer);
+  }
+  template <typename IsDropped>
+  bool can_do_without(const IsDropped& is_dropped) const;
+  bool may_follow(NodeIx peer) const;
   Step follow();
   bool prepare_sums();
   std::vector<NodeIx> behind(Stage stage) const;
   void tell_all();
 
-  NodeNotes& notes_;
+  LostNodes& lost_;
   Move move_;
   Awaited<RangesSummed> sums_;  ///< of the next list
   bool has_sums_ = false;
-  ByPeer<Peer> peers_;
+  ByPeer<ListProgress> peers_;  ///< the last note of the peer's process
   Stage stage_ = Stage::waiting;
   bool has_told_ = false;            ///< of a next list: peers must learn that there is none any more
   bool is_dropped_ = false;          ///< a peer has the next list in force, before this leaving node has moved

@@ -12,8 +12,9 @@ void Forwarding::forward(ChannelLog& log) {
 }
 
 void Forwarding::flush() {
-  for (const ChannelRef& log : std::exchange(channels_, {}))
+  for (const ChannelRef& log : channels_)
     send_new(*log);
+  channels_.clear();
 }
 
 void Forwarding::tick() {

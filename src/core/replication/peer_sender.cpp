@@ -11,7 +11,8 @@ constexpr std::size_t kRunBytes = std::size_t{512} << 10;
 }  // namespace
 
 NewStrokes PeerSender::take_new(ChannelLog& log) {
-  NewStrokes batch{log, log.of(logs_.own()), logs_.take_own(log)};
+  OriginLog& own = log.of(logs_.own());
+  NewStrokes batch{log, own, ChannelLogs::take_own(log, own)};
   for (const StrokePtr& stroke : batch.strokes)
     batch.bytes += stroke_bytes(*stroke);
   return batch;

@@ -37,6 +37,9 @@ class HeadsList {
  public:
   HeadsList(Links& links, NodeIx peer) : links_(links), peer_(peer) {}
 
+  void reserve(std::size_t entries) {
+    message_.entries.reserve(entries);
+  }
   /// A Confirm or an Offer.
   template <typename Entry>
   void add(Entry entry) {
@@ -293,8 +296,9 @@ bool Replication::has_room() const {
 // ---- the turn's end -------------------------------------------------------------------------------------------------
 
 void Replication::flush() {
-  for (const NodeIx peer : cluster_.contacts())
-    continue_search(peer);
+  for (const NodeIx peer : cluster_.contacts()) {
+    if (searches(peer)) continue_search(peer);
+  }
   offer_to_new_standins();
   for (const NodeIx peer : confirms_to_)
     send_confirms(peer);
@@ -302,13 +306,16 @@ void Replication::flush() {
 }
 
 void Replication::send_confirms(NodeIx peer) {
+  std::vector<ChannelLogs::Head>& confirms = peers_[peer].confirms;
   HeadsList heads(links_, peer);
-  for (const auto& [log, origin_log] : std::exchange(peers_[peer].confirms, {})) {
+  heads.reserve(confirms.size());
+  for (const auto& [log, origin_log] : confirms) {
     copies_.of(peer, *origin_log).confirm = false;
     Confirm confirm{log->name, {}};
     confirm.heads.set(origin_log->origin(), origin_log->committed());
     heads.add(std::move(confirm));
   }
+  confirms.clear();
   heads.finish();
 }
 

@@ -80,9 +80,12 @@ class Replication : Basics {
   void flush();
   void tick();
 
-  /// The origins whose copies became more in this turn and which have pending acks. Empties the list.
-  std::vector<std::pair<ChannelRef, OriginLog*>> take_progress() {
-    return std::exchange(progress_, {});
+  /// Calls `visit(log, origin_log)` for the origins with pending acks whose copies became more since the last call.
+  template <typename Visit>
+  void take_progress(const Visit& visit) {
+    for (const auto& [log, origin_log] : progress_)
+      visit(*log, *origin_log);
+    progress_.clear();
   }
 
   /// Strokes that a home has to confirm.

@@ -29,9 +29,7 @@ bool StandIns::stores(NodeIx peer, const ChannelLog& log) const {
 // ---- which channels need one ----------------------------------------------------------------------------------------
 
 void StandIns::watch(ChannelLog& log) {
-  State& state = states_.of(log);
-  if (state.watch_ms == 0) state.watched_since_ms = turn_.ms();
-  watched_.plan(log, state.watch_ms, turn_.ms() + 1);
+  if (to_watch_.empty() || to_watch_.back() != &log) to_watch_.emplace_back(&log);
 }
 
 std::optional<MonotonicMs> StandIns::awaited_since(NodeIx peer, const ChannelLog& log) const {
@@ -49,7 +47,23 @@ std::optional<MonotonicMs> StandIns::awaited_since(NodeIx peer, const ChannelLog
   return since;
 }
 
+bool StandIns::may_need_one(const ChannelLog& log) const {
+  const std::vector<NodeIx>& homes = log.all_homes();
+  return log.retried_acks != 0 || std::any_of(homes.begin(), homes.end(), [&](NodeIx home) {
+           if (home == cluster_.self()) return false;
+           return awaited_since(home, log) || (!of(log).empty() && !membership_.up(home));
+         });
+}
+
 void StandIns::tick() {
+  // The homes of most channels have confirmed their strokes by now.
+  for (const ChannelRef& log : to_watch_) {
+    if (states_.find(*log) == nullptr && !may_need_one(*log)) continue;
+    State& state = states_.of(*log);
+    if (state.watch_ms == 0) state.watched_since_ms = turn_.ms();
+    watched_.plan(*log, state.watch_ms, turn_.ms());
+  }
+  to_watch_.clear();
   for (std::size_t left = kWatchedPerTick; left > 0; --left) {
     ChannelLog* const log = watched_.take_due(turn_.ms());
     if (log == nullptr) return;
@@ -59,12 +73,7 @@ void StandIns::tick() {
 }
 
 void StandIns::check(ChannelLog& log) {
-  const std::vector<NodeIx>& homes = log.all_homes();
-  const bool needed = log.retried_acks != 0 || std::any_of(homes.begin(), homes.end(), [&](NodeIx home) {
-                        if (home == cluster_.self()) return false;
-                        return awaited_since(home, log) || (!of(log).empty() && !membership_.up(home));
-                      });
-  if (needed) {
+  if (may_need_one(log)) {
     choose(log);
   } else {
     release(log);

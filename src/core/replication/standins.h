@@ -63,10 +63,12 @@ class StandIns : Basics {
   std::optional<MonotonicMs> awaited_since(NodeIx peer, const ChannelLog& log) const;
   std::vector<NodeIx> order(const ChannelLog& log, MonotonicMs late_since_ms) const;
   void add(ChannelLog& log, NodeIx node, std::vector<NodeIx>& chosen);
+  bool may_need_one(const ChannelLog& log) const;
   void check(ChannelLog& log);
 
   const PeerCopies& copies_;
   const ChannelStates<State> states_;
+  std::vector<ChannelRef> to_watch_;  ///< since the last tick
   Looks watched_;
   std::vector<std::pair<ChannelRef, NodeIx>> new_;
   std::uint64_t channels_ = 0;

@@ -14,6 +14,10 @@ namespace {
 
 /// Channels that are compacted at once.
 constexpr std::size_t kJobsMax = 16;
+/// Channels that are read at once for the removals of an earlier process, and the size of one such read.
+constexpr std::size_t kSearchesMax = 4;
+constexpr std::size_t kSearchBytes = std::size_t{256} << 10;
+constexpr std::size_t kSearchStrokes = 2048;
 /// The sooner time is for channels with at least so many removed strokes, and for one in so many.
 constexpr std::uint64_t kManyRemoved = 1000;
 constexpr std::uint64_t kLargePart = 4;
@@ -71,6 +75,7 @@ std::uint64_t hash_of_rules(const std::vector<KeepRule>& keep) {
 // ---- channels without plans -----------------------------------------------------------------------------------------
 
 void Compaction::start(const std::map<std::string, std::string>& meta) {
+  logs_.set_has_no_history([this](const Channel& channel) { return has_no_history(channel); });
   const auto mark = meta.find(kPlannedMark);
   std::istringstream words(mark == meta.end() ? std::string() : mark->second);
   std::uint64_t rules = 0;
@@ -123,6 +128,50 @@ bool Compaction::needs_looks(const Channel& channel, bool has_removals) const {
 void Compaction::on_woken(ChannelLog& log, bool is_changed) {
   if (is_changed) plan_first_looks(log, mix(log.hash) % (after_ms_ + 1));
   review(log);
+  if (log.last_removal_ts() == 0 || drawing_of(log.name) != log.name) return;
+  // A channel is evicted as unchanged only after its compaction. A new index calls it unchanged, too, unless a person has removed
+  // strokes permanently.
+  const bool is_in_first_pass = note_ms_ != UINT64_MAX;
+  if (!is_changed && !(is_in_first_pass && log.withheld.has_no_history)) return;
+  log.withheld.is_searching = log.withheld.has_no_history;
+  unsearched_.emplace_back(&log);
+  search_next();
+}
+
+void Compaction::search_next() {
+  for (; !unsearched_.empty() && searches_.size() < kSearchesMax; unsearched_.pop_front()) {
+    ChannelLog& log = *unsearched_.front();
+    // Every answer tells the permanent removals. Ordinary ones are only in the log.
+    search(log, log.withheld.is_searching ? Cursor() : log.committed());
+  }
+}
+
+void Compaction::search(ChannelLog& log, Cursor after) {
+  const Ticket ticket = turn_.next_ticket();
+  searches_.emplace(ticket, &log);
+  turn_.emit(Read{ticket, log.name, std::move(after), kSearchBytes, kSearchStrokes, {}});
+}
+
+std::optional<Channel> Compaction::on_read(const ReadDone& done) {
+  const auto ended = searches_.extract(done.ticket);
+  if (ended.empty()) return std::nullopt;
+  ChannelLog& log = *ended.mapped();
+  if (log.withheld.lacks_stored) log.withheld.add_stored(log, done.forgotten);
+  Cursor after = done.after;
+  for (const StrokePtr& stroke : done.strokes) {
+    after.raise(stroke->origin, stroke->seq);
+    if (stroke->gap == nullptr && stroke->removes != nullptr) log.withheld.add(log, *stroke->removes);
+  }
+  log.withheld.is_searching = log.withheld.is_searching && done.more && !log.deleted();
+  if (!log.deleted() && (log.withheld.has_no_history || !done.forgotten.empty())) plan_soon(log);
+  if (log.withheld.is_searching) search(log, std::move(after));
+  search_next();
+  return log.name;
+}
+
+void Compaction::plan_soon(ChannelLog& log) {
+  plan(log, turn_.scaled(kCompactSoonMs));
+  plan_history(log, turn_.scaled(kCompactSoonMs));
 }
 
 void Compaction::plan_first_looks(ChannelLog& log, MonotonicMs delay_ms) {
@@ -147,6 +196,7 @@ void Compaction::plan(DistantLooks& looks, ChannelLog& log, MonotonicMs delay_ms
 void Compaction::review(ChannelLog& log) {
   for (DistantLooks* const looks : {&expiry_, &history_})
     looks->review(log, near_ms(*looks));
+  if (!log.withheld.empty() && log.compact_ms == 0 && jobs_.count(&log) == 0) log.withheld.trim(log);
 }
 
 void Compaction::forget(ChannelLog& log) {
@@ -213,13 +263,14 @@ void Compaction::on_committed(const std::vector<ChannelLogs::Appended>& strokes,
     log.upkeep.has_duplicates = true;
     if (log.last_removal_ts() != 0) plan(log, turn_.scaled(kCompactSoonMs));
   }
+  bool has_expunged = false;
   for (const ChannelLogs::Appended& appended : strokes) {
     ChannelLog& log = *appended.log;
     if (log.deleted()) continue;
     if (!keep_.empty()) {
       if (log.upkeep.expiry_ms == 0) plan_expiry(log, appended.stroke->ts);
-      const KeepRule* const rule = ++log.upkeep.added_recently % kLooksPerLimit == 0 ? rule_of(log.name) : nullptr;
-      if (rule != nullptr && rule->strokes != 0 && log.upkeep.added_recently >= rule->strokes / kLooksPerLimit)
+      const KeepRule* const rule = rule_of(log.name);
+      if (rule != nullptr && rule->strokes != 0 && ++log.upkeep.added_recently >= rule->strokes / kLooksPerLimit)
         plan(log, turn_.scaled(kCompactSoonMs));
     }
     if (log.last_removal_ts() == 0) continue;
@@ -227,16 +278,21 @@ void Compaction::on_committed(const std::vector<ChannelLogs::Appended>& strokes,
     if (stroke.removes != nullptr) {
       log.removed_recently += strokes_named(log, *stroke.removes);
       const bool many = log.removed_recently >= std::max(kManyRemoved, strokes_in(log) / kLargePart);
-      const bool for_good = removes_for_good(*stroke.removes);
+      log.withheld.add(log, *stroke.removes);
       // Nodes merge the strokes of a document, and nobody looks for the old ones.
-      const bool soon = many || log.upkeep.has_duplicates || for_good || is_document(log.name);
+      const bool soon = many || log.upkeep.has_duplicates || log.withheld.has_no_history || is_document(log.name);
       plan(log, soon ? turn_.scaled(kCompactSoonMs) : after_ms_);
-      if (for_good) plan_history(log, turn_.scaled(kCompactSoonMs));
+      if (removes_for_good(*stroke.removes)) plan_soon(log);
+      has_expunged = has_expunged || removes_for_good(*stroke.removes, kExpunged);
+    } else if (log.withheld.has(stroke)) {
+      plan(log, turn_.scaled(kCompactSoonMs));
     } else if (stroke.ts < log.last_removal_ts() + kClockErrorUs) {
       // A removal that was stored before may name it.
       plan(log, after_ms_);
     }
   }
+  // Free pages of the store may have strokes that were deleted before they were removed permanently.
+  if (has_expunged) turn_.emit(MetaEntry{kDeletedEntry, std::to_string(turn_.now().wall_us)});
 }
 
 std::vector<NodeIx> Compaction::other_homes(const ChannelLog& log) const {
@@ -319,6 +375,11 @@ std::uint64_t Compaction::history_days(const Channel& channel) const {
   return rule == nullptr ? kHistoryDays : rule->history_days;
 }
 
+bool Compaction::has_no_history(const Channel& channel) const {
+  const KeepRule* const rule = rule_of(channel);
+  return rule != nullptr && rule->history_days == 0;
+}
+
 void Compaction::forget_next() {
   ChannelLog* const next = forgetting_ ? nullptr : history_.take_due(drop_history_ ? UINT64_MAX : witnessed_.ms());
   if (next == nullptr || next->deleted()) return;
@@ -378,9 +439,13 @@ std::pair<ChannelLog*, RangeSet> Compaction::on_compacted(const Compacted& event
   plan_expiry(log, event.oldest_ts);
   RangeSet removes = event.duplicates;
   // While most nodes are away, or this node's clock is wrong, nothing is too old.
-  if (membership_.missing() * 2 < cluster_.size() && !membership_.clock_wrong()) removes.add(event.expired);
+  const bool may_expire = membership_.missing() * 2 < cluster_.size() && !membership_.clock_wrong();
+  if (!may_expire && !event.expired.empty()) plan(expiry_, log, after_ms_ + turn_.scaled(kCompactAgainMs));
   // Without homes nobody knows which nodes have the strokes. Each removes what it finds: twice does no harm.
-  if (removes.empty() || !(log.homes.empty() || leads(log))) return {};
+  const bool removes_for_all = log.homes.empty() || leads(log);
+  if (may_expire && removes_for_all) removes.add(event.expired);
+  // Perhaps no other node has a mark that lacks its removal: see add_unnamed().
+  if (removes.empty() || !(removes_for_all || removes_for_good(removes))) return {};
   return {&log, std::move(removes)};
 }
 

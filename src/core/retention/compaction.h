@@ -9,12 +9,15 @@
 //
 // The removals must be on the disk of another home first. Otherwise a node could pass on a gap and then fail with the only
 // removal that explains it: other nodes would show the stroke for ever. For the history a node needs no other one.
+// Until then, readers get no strokes that were removed permanently (model/withholding_reader.h, core/log/withheld.h). A new process
+// learns of such removals from the store: it reads each channel that has changed and has removals.
 //
 // Plans stay with a channel at rest, in the store. If the store has none yet, or has them for other KeepRules, a first pass looks at
 // all channels that may need some. The meta entry kPlannedMark has a hash of the rules, and how far that pass has come.
 #pragma once
 
 #include <cstddef>
+#include <deque>
 #include <map>
 #include <optional>
 #include <string>
@@ -54,7 +57,10 @@ class Compaction : Basics {
   }
   /// `duplicates`: see Committed.
   void on_committed(const std::vector<ChannelLogs::Appended>& strokes, const std::vector<Channel>& duplicates);
-  /// The strokes that this node has to remove: strokes with the same op were removed, or they are too old. Null: none.
+  /// The channel that was read; nothing when the ticket is not one of these.
+  std::optional<Channel> on_read(const ReadDone& done);
+  /// The strokes that this node has to remove: strokes with the same op were removed, they are too old, or they have a mark and no
+  /// removal. Null: none.
   std::pair<ChannelLog*, RangeSet> on_compacted(const Compacted& event);
   void tick();
   /// The history makes room for strokes: its oldest part goes early, and nothing goes there.
@@ -83,6 +89,13 @@ class Compaction : Basics {
     bool is_idle_checked = false;
   };
 
+  /// Starts the next reads for removals that an earlier process has stored.
+  void search_next();
+  void search(ChannelLog& log, Cursor after);
+  /// Strokes were removed permanently: they leave the log and the history soon.
+  void plan_soon(ChannelLog& log);
+  /// A KeepRule says `history_days: 0`.
+  bool has_no_history(const Channel& channel) const;
   void continue_first_pass();
   void note_first_pass(std::uint64_t place);
   bool needs_looks(const Channel& channel, bool has_removals) const;
@@ -126,6 +139,8 @@ class Compaction : Basics {
   DistantLooks expiry_{&Upkeep::expiry_ms};    ///< channels with a KeepRule: whether it is time to remove something
   DistantLooks history_{&Upkeep::history_ms};  ///< channels with a history: whether it is time to delete some of it
   std::map<ChannelRef, Job> jobs_;
+  std::deque<ChannelRef> unsearched_;      ///< wait for search()
+  std::map<Ticket, ChannelRef> searches_;  ///< by their Read
   struct Forgetting {
     Ticket ticket = 0;
     ChannelRef log;

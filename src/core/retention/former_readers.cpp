@@ -30,7 +30,7 @@ void FormerReaders::tick() {
   for (const NodeIx peer : cluster_.peers()) {
     std::set<Channel>& channels = untold_[peer];
     for (std::size_t left = kToldPerTick; left > 0 && !channels.empty() && membership_.reachable(peer); --left)
-      notes_.send(peer, NodeNotes::kExpunged, channels.extract(channels.begin()).value());
+      links_.send(peer, Note{Expunged{channels.extract(channels.begin()).value()}});
   }
 }
 

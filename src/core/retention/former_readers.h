@@ -6,7 +6,6 @@
 #include <set>
 #include <vector>
 
-#include "core/cluster/node_notes.h"
 #include "core/log/basics.h"
 #include "core/sync/catch_up.h"
 
@@ -14,8 +13,7 @@ namespace inkmesh::core {
 
 class FormerReaders : Basics {
  public:
-  FormerReaders(const Basics& basics, NodeNotes& notes, CatchUp& catch_up)
-      : Basics(basics), notes_(notes), catch_up_(catch_up) {}
+  FormerReaders(const Basics& basics, CatchUp& catch_up) : Basics(basics), catch_up_(catch_up) {}
 
   /// A stroke with `removes` was committed here.
   void on_removal(const ChannelLog& log, const Stroke& removal);
@@ -28,7 +26,6 @@ class FormerReaders : Basics {
   }
 
  private:
-  NodeNotes& notes_;
   CatchUp& catch_up_;
   ByPeer<std::set<Channel>> untold_;  ///< by peer. A peer that is down is told when it is back
 };

@@ -317,6 +317,7 @@ void CatchUp::note_remote_head(NodeIx peer, ChannelLog& log, const Origin& origi
 }
 
 void CatchUp::on_run(NodeIx peer, const ChannelLog& log, const Origin& origin) {
+  if (in_flight_ == 0) return;
   const auto it = states_.find(log);
   if (it == states_.end()) return;
   for (PullInFlight& pull : it->second.pulls) {

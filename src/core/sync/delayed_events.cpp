@@ -35,6 +35,12 @@ Sender sender_of(const Event& event) {
         } else if constexpr (std::is_same_v<One, DamageFound>) {
           return {ConnId{0}, &one.channel};
         } else {
+          static_assert(kIsAmong<One, ConnOpened, SendCredit, Committed, AppendFailed, ReadDone, OpFound, Compacted,
+                                 Erased, StoreFill, FreeMemory, Impaired, GossipReceived, FrameReceived, PeerAnswered,
+                                 PeerDisconnected, PeerDialled, OtherVersion, StrangerRefused, LimitsChanged, Tick,
+                                 Drain, ListChanged, IndexAnswered, RelayToPeer, GiveUpNodes>,
+                        "list a new event in one of these branches: it waits for its channel, behind its client's "
+                        "events, or never");
           return {};
         }
       },
@@ -60,27 +66,27 @@ std::uint64_t delayed_bytes(const LinkMessage& message) {
 
 // ---- clients --------------------------------------------------------------------------------------------------------
 
-bool DelayedEvents::delays(Event& event) {
+DelayedEvents::Admitted DelayedEvents::admit(Event& event) {
   const Sender sender = sender_of(event);
-  if (!sender.conn) return false;
+  if (!sender.conn) return {};
   ChannelLog* const log = sender.channel == nullptr ? nullptr : &logs_.wake(*sender.channel, Urgency::urgent);
   const auto* const arrived = std::get_if<Publish>(&event);
   if (arrived != nullptr) fetch_own(*log);
   // A channel without committed strokes has no ops in the store.
   const bool awaits_op = arrived != nullptr && arrived->is_op_unread && (!log->is_known() || log->held());
-  if (!awaits_op && clients_.count(*sender.conn) == 0 && is_ready(log, event)) return false;
+  if (!awaits_op && clients_.count(*sender.conn) == 0 && is_ready(log, event)) return {false, log};
 
   client_bytes_ += delayed_bytes(event);
   OfClient& delayed = clients_[*sender.conn].emplace_back(OfClient{std::move(event), {}, awaits_op});
   if (log != nullptr) delayed.log = log;
   auto* const publish = std::get_if<Publish>(&delayed.event);
-  if (publish == nullptr) return true;
+  if (publish == nullptr) return {true};
   publishes_.emplace(OpOfPublish(publish->channel, publish->client, publish->op), publish);
-  if (!awaits_op) return true;
+  if (!awaits_op) return {true};
   const Ticket ticket = turn_.next_ticket();
   op_queries_.emplace(ticket, &delayed);
   turn_.emit(FindOp{ticket, publish->channel, publish->client, publish->op});
-  return true;
+  return {true};
 }
 
 /// Asks the homes for the strokes that a publish needs, if this node has given them away.
@@ -113,7 +119,7 @@ DelayedEvents::Clients::iterator DelayedEvents::resume(Clients::iterator client,
       publishes_.erase(std::find_if(first, end, [publish](const auto& entry) { return entry.second == publish; }));
     }
     client_bytes_ -= delayed_bytes(next.event);
-    take(next.event);
+    take(next.event, log);
   }
   return clients_.erase(client);
 }

@@ -29,9 +29,16 @@ class DelayedEvents : Basics {
 
   // ---- clients ------------------------------------------------------------------------------------------------------
 
-  /// True: the event waits, and was moved from. Otherwise the channel that it needs is known.
-  bool delays(Event& event);
-  using TakeEvent = std::function<void(Event&)>;
+  /// Takes an event, and the channel that it names: known, or null if the event needs none.
+  using TakeEvent = std::function<void(Event&, ChannelLog*)>;
+
+  struct Admitted {
+    bool waits = false;         ///< the event was moved from, and comes back through resume()
+    ChannelLog* log = nullptr;  ///< otherwise: as for TakeEvent
+  };
+  /// Every event passes here first.
+  Admitted admit(Event& event);
+
   /// Passes on the events that need not wait any more. After channels have become known, and with each tick.
   void resume(const TakeEvent& take);
   /// False when the ticket is not one of these.

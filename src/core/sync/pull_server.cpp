@@ -48,7 +48,7 @@ void PullServer::on_pull_of_new(NodeIx peer, const Pull& pull) {
 void PullServer::read(NodeIx node, const Channel& channel) {
   const bool of_history = question_of(channel).has_value();
   const auto& [log, pull] = peers_[node].pulls.at(channel);
-  if (log->deleted() || pull.cursor.covers(log->committed())) {
+  if (log->deleted() || (of_history && log->withheld.has_no_history) || pull.cursor.covers(log->committed())) {
     finish(node, channel, false, true);
     return;
   }
@@ -97,7 +97,7 @@ void PullServer::answer(const Reading& reading, const ReadDone& done) {
   const auto& [peer, channel, fetch] = reading;
   if (fetch) {
     links_.send_strokes(peer, done.strokes, kPullRunBytes, true);
-    if (done.strokes.empty()) notes_.send_lacks(peer, *fetch);
+    if (done.strokes.empty()) links_.send(peer, Note{LacksStroke{fetch->channel, fetch->origin, fetch->first}});
   } else if (peers_[peer].pulls.count(channel) != 0) {
     links_.send_strokes(peer, question_of(channel) ? under_name(done.strokes, channel) : done.strokes, kPullRunBytes);
     finish(peer, channel, done.more, done.damaged.empty());

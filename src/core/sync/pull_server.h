@@ -11,7 +11,6 @@
 #include <utility>
 #include <vector>
 
-#include "core/cluster/node_notes.h"
 #include "core/log/basics.h"
 #include "core/sync/anti_entropy.h"
 
@@ -20,8 +19,8 @@ namespace inkmesh::core {
 class PullServer : Basics {
  public:
   /// `waiting_max`: pulls of one peer that wait for its reads; later ones are dropped, and the peer asks again.
-  PullServer(const Basics& basics, const AntiEntropy& anti_entropy, NodeNotes& notes, std::size_t waiting_max)
-      : Basics(basics), anti_entropy_(anti_entropy), notes_(notes), waiting_max_(waiting_max) {}
+  PullServer(const Basics& basics, const AntiEntropy& anti_entropy, std::size_t waiting_max)
+      : Basics(basics), anti_entropy_(anti_entropy), waiting_max_(waiting_max) {}
 
   /// `log`: the channel whose strokes it asks for.
   void on_pull(NodeIx peer, ChannelLog& log, Pull pull);
@@ -66,7 +65,6 @@ class PullServer : Basics {
   void send_done(NodeIx peer, const Pull& pull, Cursor heads, bool more, bool complete);
 
   const AntiEntropy& anti_entropy_;
-  NodeNotes& notes_;
   const std::size_t waiting_max_;
   ByPeer<Peer> peers_;
   std::map<Ticket, Reading> reads_;

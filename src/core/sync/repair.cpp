@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <iterator>
-#include <sstream>
 #include <string>
 #include <utility>
 
@@ -27,10 +26,8 @@ std::string place_text(const Channel& channel, const Origin& origin, Seq seq) {
 
 }  // namespace
 
-Repairs::Repairs(const Basics& basics, NodeNotes& notes, const PeerCopies& copies, LostStrokes& lost,
-                 std::size_t wanted_max)
+Repairs::Repairs(const Basics& basics, const PeerCopies& copies, LostStrokes& lost, std::size_t wanted_max)
     : Basics(basics),
-      notes_(notes),
       copies_(copies),
       lost_(lost),
       wanted_max_(std::min(wanted_max, std::max<std::size_t>(kAnswersMax / cluster_.size(), 1))) {}
@@ -97,7 +94,8 @@ void Repairs::ask(const Record& record, Wanted& wanted) {
                [this](NodeIx node) { return !cluster_.layout().has(node); });
   // While a node is away that may have a copy, the word of the others that they have none need not be fresh.
   const bool waits = std::any_of(order.begin(), order.end(), [&](NodeIx peer) {
-    return peer != cluster_.self() && !membership_.up(peer) && wanted.answers[peer].lacks_ms == 0;
+    return peer != cluster_.self() && !membership_.up(peer) && !membership_.is_left_behind(peer) &&
+           wanted.answers[peer].lacks_ms == 0;
   });
   std::size_t asked = 0;
   for (const NodeIx peer : order) {
@@ -150,6 +148,8 @@ bool Repairs::lacks(NodeIx peer, const Record& record, const Wanted& wanted) con
 
 bool Repairs::nobody_has(const Record& record, const Wanted& wanted) const {
   for (const NodeIx peer : membership_.holders()) {
+    // The move waits for the repair, so the repair cannot wait for the end of the move.
+    if (membership_.is_left_behind(peer)) continue;
     if (wanted.answers[peer].lacks_ms < wanted.settled_ms || !lacks(peer, record, wanted)) return false;
   }
   return true;
@@ -163,11 +163,8 @@ void Repairs::on_heads(NodeIx peer, const Channel& channel, const Cursor& heads)
   }
 }
 
-void Repairs::on_lacks(NodeIx peer, const std::string& text) {
-  std::istringstream words(text);
-  Record record;
-  if (!(words >> record.channel >> record.origin >> record.seq)) return;
-  const auto it = wanted_.find(record);
+void Repairs::on_lacks(NodeIx peer, const LacksStroke& lacks) {
+  const auto it = wanted_.find({lacks.channel, lacks.origin, lacks.seq});
   if (it != wanted_.end()) note_lacks(peer, it, false);
 }
 
@@ -175,7 +172,7 @@ bool Repairs::on_fetch(NodeIx peer, const Fetch& fetch) {
   const auto it = wanted_.find({fetch.channel, fetch.origin, fetch.first});
   if (it == wanted_.end()) return false;
   note_lacks(peer, it, false);
-  notes_.send_lacks(peer, fetch);
+  links_.send(peer, Note{LacksStroke{fetch.channel, fetch.origin, fetch.first}});
   return true;
 }
 

@@ -8,7 +8,7 @@
 //                  +--> every listed node has none --> read once more: still damaged --> lost: a gap takes its place
 //
 // Silence proves nothing: a peer may be busy or down, and is waited for. A peer has no copy for certain if
-//   - it says so (NodeNotes::kLacks). Those of earlier releases do not; but
+//   - it says so (LacksStroke). Those of earlier releases do not; but
 //   - its head is before the stroke (PullDone), or
 //   - it asks for the same record itself (Fetch), or
 //   - it answers with the gap of a lost stroke.
@@ -22,7 +22,6 @@
 #include <utility>
 #include <vector>
 
-#include "core/cluster/node_notes.h"
 #include "core/log/basics.h"
 #include "core/replication/peer_copies.h"
 #include "core/sync/lost_strokes.h"
@@ -34,7 +33,7 @@ namespace inkmesh::core {
 class Repairs : Basics {
  public:
   /// `wanted_max`: records that may be asked for at once. Others are noticed again when they are read.
-  Repairs(const Basics& basics, NodeNotes& notes, const PeerCopies& copies, LostStrokes& lost, std::size_t wanted_max);
+  Repairs(const Basics& basics, const PeerCopies& copies, LostStrokes& lost, std::size_t wanted_max);
 
   void on_damaged(const Channel& channel, const ReadDone::Damaged& record);
 
@@ -42,8 +41,7 @@ class Repairs : Basics {
   void on_run(NodeIx peer, const StrokeRun& run);
   /// The peer's heads in the channel.
   void on_heads(NodeIx peer, const Channel& channel, const Cursor& heads);
-  /// The peer has no copy of a record: `channel origin seq`.
-  void on_lacks(NodeIx peer, const std::string& text);
+  void on_lacks(NodeIx peer, const LacksStroke& lacks);
   /// The peer wants a record. True: this node's own is damaged, and the peer has been told so.
   bool on_fetch(NodeIx peer, const Fetch& fetch);
   /// Strokes were taken over from a peer: some may be gaps of lost strokes.
@@ -117,7 +115,6 @@ class Repairs : Basics {
   void write(Strokes strokes, bool lost);
   void ask_for_lost();
 
-  NodeNotes& notes_;
   const PeerCopies& copies_;
   LostStrokes& lost_;
   const std::size_t wanted_max_;

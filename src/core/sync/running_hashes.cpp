@@ -1,7 +1,6 @@
 #include "core/sync/running_hashes.h"
 
 #include <algorithm>
-#include <sstream>
 
 #include "core/cluster/timing.h"
 #include "model/gaps.h"
@@ -39,32 +38,23 @@ bool RunningHashes::ask(Unknown& unknown) const {
     if (membership_.reachable(node)) peers.push_back(node);
   }
   if (peers.empty()) return false;
-  notes_.send(peers[unknown.tries++ % peers.size()], NodeNotes::kHashWanted,
-              log->name + ' ' + origin_log->origin() + ' ' + std::to_string(origin_log->committed()));
+  links_.send(peers[unknown.tries++ % peers.size()],
+              Note{HashWanted{log->name, origin_log->origin(), origin_log->committed()}});
   // All nodes may have taken the strokes over since the loss. Then nobody knows the hash, and all have the same unknown one.
   if (unknown.tries % peers.size() == 0) unknown.pause_ms = std::min(2 * unknown.pause_ms, kHashRestMs);
   return true;
 }
 
-void RunningHashes::on_question(NodeIx peer, const std::string& text) const {
-  std::istringstream words(text);
-  Channel channel;
-  Origin origin;
-  Seq seq = 0;
-  if (!(words >> channel >> origin >> seq)) return;
+void RunningHashes::on_question(NodeIx peer, const HashWanted& wanted) const {
+  const auto& [channel, origin, seq] = wanted;
   const ChannelLog* const log = logs_.find(channel);
   const OriginLog* const origin_log = log == nullptr ? nullptr : log->find(origin);
   if (origin_log == nullptr || origin_log->committed() != seq || origin_log->running_hash() == kUnknownHash) return;
-  notes_.send(peer, NodeNotes::kHash, text + ' ' + std::to_string(origin_log->running_hash()));
+  links_.send(peer, Note{HashFound{channel, origin, seq, origin_log->running_hash()}});
 }
 
-void RunningHashes::on_answer(const std::string& text) {
-  std::istringstream words(text);
-  Channel channel;
-  Origin origin;
-  Seq seq = 0;
-  std::uint64_t hash = 0;
-  if (!(words >> channel >> origin >> seq >> hash)) return;
+void RunningHashes::on_answer(const HashFound& found) {
+  const auto& [channel, origin, seq, hash] = found;
   ChannelLog* const log = logs_.find(channel);
   OriginLog* const origin_log = log == nullptr ? nullptr : log->find(origin);
   if (origin_log != nullptr && origin_log->committed() == seq) logs_.learn_hash(*log, *origin_log, hash);

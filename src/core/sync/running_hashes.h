@@ -3,23 +3,19 @@
 // is asked as soon as both have the same head.
 #pragma once
 
-#include <string>
 #include <vector>
 
-#include "core/cluster/node_notes.h"
 #include "core/log/basics.h"
 
 namespace inkmesh::core {
 
 class RunningHashes : Basics {
  public:
-  RunningHashes(const Basics& basics, NodeNotes& notes) : Basics(basics), notes_(notes) {}
+  explicit RunningHashes(const Basics& basics) : Basics(basics) {}
 
   void tick();
-  /// A peer wants a hash: `channel origin seq`.
-  void on_question(NodeIx peer, const std::string& text) const;
-  /// The answer: `channel origin seq hash`.
-  void on_answer(const std::string& text);
+  void on_question(NodeIx peer, const HashWanted& wanted) const;
+  void on_answer(const HashFound& found);
 
  private:
   struct Unknown {
@@ -31,7 +27,6 @@ class RunningHashes : Basics {
 
   bool ask(Unknown& unknown) const;
 
-  NodeNotes& notes_;
   std::vector<Unknown> unknown_;
 };
 

@@ -12,6 +12,7 @@
 #include "base/percent_encoding.h"
 #include "base/query.h"
 #include "base/reserved_names.h"
+#include "base/unicode_text.h"
 #include "inkmesh/core_status.h"
 #include "model/history_channel.h"
 #include "node/status/status_json.h"
@@ -137,6 +138,7 @@ Asked<DeleteChannel> read_deletion(HttpRequest& request, const ChannelAddress& a
 }
 
 Asked<Publish> read_publish(HttpRequest& request, const ChannelAddress& address) {
+  request.body = as_utf8(request.body);  // .NET and PowerShell send a byte order mark, or UTF-16
   auto parsed = wire::parse_http_publish(address.channel(), request.body);
   if (const auto* error = std::get_if<SendError>(&parsed)) return response_to(*error);
   auto& publish = std::get<Publish>(parsed);
@@ -318,6 +320,7 @@ constexpr ReportRoute kReportRoutes[] = {
     {"/status", "GET", Right::admin, Report::status, Report::nodes},
     {"/verify", "GET", Right::admin, Report::verify, std::nullopt},
     {"/verify", "POST", Right::admin, Report::begin_verify, std::nullopt},
+    {"/give-up", "POST", Right::admin, Report::give_up, std::nullopt},
 };
 
 HttpAction route_report(const HttpRequest& request, std::string_view path) {
@@ -349,12 +352,32 @@ HttpAction route(HttpRequest&& request) {
   return route_report(request, path);
 }
 
-std::string channel_of(std::string_view target) {
+std::string parameter_of(std::string_view target, std::string_view name) {
   for (std::string_view query = split_target(target).second; !query.empty();) {
     QueryParameter parameter = take_parameter(query);
-    if (parameter.name == "channel") return parameter.value.value_or(std::string());
+    if (parameter.name == name) return parameter.value.value_or(std::string());
   }
   return {};
+}
+
+std::variant<HttpResponse, GiveUpNodes> read_give_up(std::string_view target, const CoreStatus& core) {
+  const std::string names = parameter_of(target, "nodes");
+  GiveUpNodes event;
+  for (std::size_t at = 0; at <= names.size();) {
+    const NodeId& node = event.nodes.emplace_back(names.substr(at, names.find(',', at) - at));
+    at += node.size() + 1;
+    if (!valid_node_id(node))
+      return refusal(ErrorCode::bad_message, "name the lost nodes, as in /give-up?nodes=ws4,ws5");
+    const std::vector<NodeId>& missing = core.list_change.missing;
+    const auto is_it = [&node](const GivenUpNode& one) { return one.node == node; };
+    if (std::count(missing.begin(), missing.end(), node) != 0 ||
+        std::any_of(core.given_up.begin(), core.given_up.end(), is_it))
+      continue;
+    return server::http_error(
+        409, core.self + " does not wait for " + node +
+                 ". A node can be given up when it is down, and the other nodes have a cluster file without it");
+  }
+  return event;
 }
 
 HttpResponse response_to(const SendDeleted& deleted) {

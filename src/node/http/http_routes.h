@@ -19,9 +19,10 @@ enum class Report {
   ready,
   metrics,
   status,
-  nodes,        ///< what clients need of the status, for those without the right to see it
-  verify,       ///< the progress of the store's check
-  begin_verify  ///< the same, after the order to check now
+  nodes,         ///< what clients need of the status, for those without the right to see it
+  verify,        ///< the progress of the store's check
+  begin_verify,  ///< the same, after the order to check now
+  give_up        ///< the status, after read_give_up()
 };
 
 struct StoreFile {
@@ -70,8 +71,11 @@ using HttpAnswer = std::variant<SendAck, SendDeleted, SendError, HistoryPage>;
 /// The server itself answers /healthz and the pages, see server/http.h.
 HttpAction route(server::HttpRequest&& request);
 
-/// The channel that a target such as `/status?channel=drawing_demo` names; empty: none.
-std::string channel_of(std::string_view target);
+/// The decoded value of a parameter in a target such as `/status?channel=drawing_demo`; empty: there is none.
+std::string parameter_of(std::string_view target, std::string_view name);
+
+/// The event for `/give-up?nodes=ws4,ws5`, or the refusal if one of these is neither missing nor given up already.
+std::variant<server::HttpResponse, GiveUpNodes> read_give_up(std::string_view target, const CoreStatus& core);
 
 server::HttpResponse response_to(const SendAck& ack);
 server::HttpResponse response_to(const SendDeleted& deleted);

@@ -1,6 +1,7 @@
 #include "node/process/process.h"
 
 #include <dirent.h>
+#include <sched.h>
 #include <sys/random.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
@@ -11,7 +12,9 @@
 #include <chrono>
 #include <memory>
 #include <system_error>
+#include <thread>
 
+#include "node/process/cgroup.h"
 #include "node/process/memory.h"
 
 namespace inkmesh::node {
@@ -96,6 +99,13 @@ std::optional<LimitSettings> limits_within(std::uint64_t descriptors_max, const 
         static_cast<std::uint32_t>(std::min<std::uint64_t>(wanted.connections, left - fitting.handshakes));
   }
   return fitting;
+}
+
+unsigned usable_cores() {
+  cpu_set_t allowed{};
+  const bool has_mask = sched_getaffinity(0, sizeof allowed, &allowed) == 0;
+  const unsigned cores = has_mask ? static_cast<unsigned>(CPU_COUNT(&allowed)) : std::thread::hardware_concurrency();
+  return static_cast<unsigned>(std::max<std::uint64_t>(std::min<std::uint64_t>(cores, cgroup_limits().cores), 1));
 }
 
 std::uint64_t random_bits() {

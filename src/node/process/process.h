@@ -30,6 +30,9 @@ std::uint64_t descriptors_needed(const LimitSettings& limits, std::size_t nodes)
 std::optional<LimitSettings> limits_within(std::uint64_t descriptors_max, const LimitSettings& wanted,
                                            std::size_t nodes);
 
+/// The cores that the process can keep busy: those of its affinity mask, or fewer if a cgroup has a CPU quota. At least 1.
+unsigned usable_cores();
+
 /// Random bits from the kernel. Throws std::system_error if it fails.
 std::uint64_t random_bits();
 

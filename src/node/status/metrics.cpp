@@ -75,6 +75,9 @@ void add_node(Text& text, const CoreStatus& core) {
   text.gauge("ready", "1 while the node takes clients.", core.ready);
   text.gauge("superseded", "1 while another process runs under this node's id and the peers use that one.",
              !core.superseded_by.empty());
+  text.gauge("refused_processes",
+             "Processes of other clusters, at wrong addresses, or of removed nodes, which this node refuses.",
+             core.refused.size());
   text.gauge("cluster_files_differ", "1 while a reachable node runs with other nodes, replicas or ack.",
              core.lists_differ);
   text.gauge("list_changes", "1 while the node list changes, and at a node that has left it.",

@@ -6,8 +6,9 @@
 
 #include "base/cluster_config.h"
 #include "base/text.h"
-#include "config/unfinished_change.h"
 #include "inkmesh/cursor.h"
+#include "node/status/member_problems.h"
+#include "node/status/readiness.h"
 #include "node/status/warnings.h"
 #include "wire/mesh_codec.h"
 
@@ -18,6 +19,16 @@ using Problems = std::vector<std::string>;
 
 bool is_reachable(const PeerStatus& peer) {
   return peer.state == "up" || peer.state == "suspect";
+}
+
+/// "ws2, ws3".
+template <typename Condition>
+std::string peers_that(const CoreStatus& core, Condition holds) {
+  std::vector<std::string> ids;
+  for (const PeerStatus& peer : core.peers) {
+    if (holds(peer)) ids.push_back(peer.id);
+  }
+  return joined(ids);
 }
 
 /// A node may have the only copy of some strokes.
@@ -47,79 +58,16 @@ void add_resync(const CoreStatus& core, Problems& out) {
   out.push_back(std::move(text));
 }
 
-/// Empty: the change waits for no removed node that is down.
-std::string removed_nodes_text(const ClusterConfig& config, const CoreStatus& core) {
-  const std::vector<NodeId>& awaited = core.list_change.waits_for;
-  std::vector<std::string> down;
-  for (const PeerStatus& peer : core.peers) {
-    const bool is_awaited = std::find(awaited.begin(), awaited.end(), peer.id) != awaited.end();
-    if (is_awaited && !is_reachable(peer) && find_node(config.nodes, peer.id) == nullptr) down.push_back(peer.id);
-  }
-  if (down.empty()) return {};
-  return "The change of the node list waits for removed nodes that are down: " + joined(down) +
-         ". They may have the only copies of strokes. Start them, if need be with the old cluster file and a reload "
-         "of the new one. If their disks are lost for good, delete " +
-         config::UnfinishedChange::kFileName + " in the store's folder of a node that stays, and restart that node.";
-}
-
-/// Empty: the list does not change.
-std::string list_change_text(const ClusterConfig& config, const CoreStatus& core) {
-  if (std::string text = removed_nodes_text(config, core); !text.empty()) return text;
-  using Stage = ListChangeStatus::Stage;
-  const ListChangeStatus& change = core.list_change;
-  const std::string& self = core.self;
-  const std::string others = joined(change.waits_for);
-  const std::string keep = change.leaves ? " Keep " + self + " running." : "";
-  const auto is_here_or_new = [](const PeerStatus& peer) { return peer.state != "down"; };
-  switch (change.stage) {
-    case Stage::waiting:
-      return "The node list changes once " + others + " can take part. Until then the old list is in force" +
-             (std::all_of(core.peers.begin(), core.peers.end(), is_here_or_new) ? ", and nothing changes for users."
-                                                                                : ".") +
-             " Put the cluster file on each server and reload its node, start new nodes, and upgrade those of an older "
-             "release. If a node is lost for good, remove its line in the same file.";
-    case Stage::moving:
-      return "The node list changes: " + self + " has given " + std::to_string(change.percent) +
-             " % of its drawings to their new homes" + (others.empty() ? "." : ", and is sending to " + others + ".") +
-             keep;
-    case Stage::moved:
-      return "The node list changes: " + self + " has given all drawings to their new homes" +
-             (others.empty() ? "." : ", and waits for " + others + ".") + keep;
-    case Stage::joining:
-      return self + " joins the cluster. It takes clients once the other nodes have given it its drawings.";
-    case Stage::left:
-      if (find_node(config.nodes, self) != nullptr)
-        return self + " has left the cluster, and is in the cluster file again. Restart it.";
-      return self + " has handed over its drawings and left the cluster. Its server may be switched off.";
-    case Stage::dropped:
-      return "The other nodes go on without " + self +
-             ", which has not handed over its drawings. It may have the only copies of strokes: keep its disk. Put its "
-             "line into the cluster file, reload all nodes, and remove it when that change is finished. If it is new "
-             "and has never had clients, stop it.";
-    case Stage::none:
-      break;
-  }
-  return {};
-}
-
-/// The lists differ although no listed peer has another one.
-void add_stranger(const CoreStatus& core, Problems& out) {
-  const auto differs = [](const PeerStatus& peer) { return is_reachable(peer) && !peer.same_list; };
-  const bool is_changing = core.list_change.stage != ListChangeStatus::Stage::none;
-  if (!core.lists_differ || is_changing || std::any_of(core.peers.begin(), core.peers.end(), differs)) return;
-  out.push_back("A node that is not in the cluster file connects to " + core.self +
-                ", whose log names it. Until this ends, no history is reported as complete. Ask that node with inkmesh "
-                "status before you stop it: it may have the only copies of strokes.");
-}
-
 void add_acknowledgements(const ClusterConfig& config, const CoreStatus& core, Problems& out) {
   if (core.lacks_quorum.empty()) return;
   const auto reachable = 1 + std::count_if(core.peers.begin(), core.peers.end(), is_reachable);
+  const std::string missing = peers_that(core, [](const PeerStatus& peer) { return !is_reachable(peer); });
   out.push_back(core.self + " acknowledges no strokes: each must be on the disks of " + core.lacks_quorum +
                 " (ack), but " + core.self + " reaches " + counted(static_cast<std::uint64_t>(reachable), "node") +
                 ", itself included" + (reachable < config.ack ? "" : ", and these are too few machines or zones") +
                 ". People can draw, and their strokes are acknowledged later (" + std::to_string(core.pending_acks) +
-                " waiting). Start the missing nodes, or repair the network." +
+                " waiting). Start the missing nodes" + (missing.empty() ? "" : " (" + missing + ")") +
+                ", or repair the network." +
                 (config.ack_zones > 1 ? " If a zone is lost, see 'Change the cluster' in docs/operations.md." : ""));
 }
 
@@ -138,10 +86,11 @@ void add_store(const Snapshot& now, Problems& out) {
                   "or continue in a new channel.");
   }
   if (core.standins != 0) {
-    out.push_back(
-        "For " + counted(core.standins, "channel") + ", " + core.self +
-        " uses another node in place of a home that is down or slow. No stroke is lost. Check the peers with a "
-        "high LAG.");
+    const std::string behind =
+        peers_that(core, [](const PeerStatus& peer) { return !is_reachable(peer) || peer.lag_strokes != 0; });
+    out.push_back("For " + counted(core.standins, "channel") + ", " + core.self +
+                  " uses another node in place of a home that is down or slow. No stroke is lost." +
+                  (behind.empty() ? "" : " It waits for " + behind + " to confirm strokes."));
   }
 }
 
@@ -182,10 +131,29 @@ std::string first_line(const std::string& reason) {
   return reason.substr(0, end) + " (and " + counted(more, "more mistake") + ")";
 }
 
+/// The cluster file has keys for the links and the process has none, or the other way round.
+bool awaits_other_encryption(const Snapshot& now) {
+  const std::vector<std::string>& keys = now.reload.needs_restart;
+  return std::find(keys.begin(), keys.end(), "encryption of links") != keys.end();
+}
+
+void add_restart(const Snapshot& now, Problems& out) {
+  std::vector<std::string> keys = now.reload.needs_restart;
+  if (keys.empty()) return;
+  const std::string& self = now.core.self;
+  const std::string begin = self + " needs a restart to apply these changes of its cluster file: ";
+  if (awaits_other_encryption(now)) {
+    // `inkmesh restart` would wait for nodes that cannot become ready without this one.
+    out.push_back(begin + joined(keys) + ". Nodes with keys and nodes without keys do not talk to each other. Run " +
+                  "systemctl restart inkmesh@" + self + " on its server.");
+    return;
+  }
+  std::replace(keys.begin(), keys.end(), std::string("nodes"), std::string("the addresses at which it listens"));
+  out.push_back(begin + joined(keys) + ". Until then it uses the old values. Run inkmesh restart " + self +
+                " on its server.");
+}
+
 void add_reload(const Snapshot& now, Problems& out) {
-  const std::vector<std::string>& waiting = now.reload.needs_restart;
-  if (std::find(waiting.begin(), waiting.end(), "nodes") != waiting.end())
-    out.push_back(now.core.self + " listens at other addresses than its cluster file has. Restart it.");
   const std::string& self = now.core.self;
   if (!now.reload.failure.empty()) {
     out.push_back(self + " could not take the changed settings when it was reloaded, and goes on with the old ones: " +
@@ -205,14 +173,21 @@ const mesh::MeshStats::Peer* link_to(const Snapshot& now, const PeerStatus& peer
   return link == now.mesh.peers.end() ? nullptr : &*link;
 }
 
+/// What to check if a peer runs and is not reached. Empty if another problem of this node names the cause.
+std::string advice_for_running_peer(const ClusterConfig& config, const Snapshot& now, const NodeId& peer) {
+  if (awaits_other_encryption(now) || loopback_keeps_peers_out(config, now)) return {};
+  return " If it runs, run inkmesh check --node " + peer + " on its server, and compare " +
+         (is_encrypted(config) ? "its key with the other nodes' cluster files" : "its cluster file with this node's") +
+         ": all nodes have keys, or none.";
+}
+
 void add_peer(const ClusterConfig& config, const Snapshot& now, const PeerStatus& peer, Problems& out) {
   const CoreStatus& core = now.core;
   const std::string keys =
       is_encrypted(config) ? " If it runs, compare its key with the other nodes' cluster files." : "";
-  const std::string files =
-      std::string(" If it runs, compare ") +
-      (is_encrypted(config) ? "its key with the other nodes' cluster files" : "its cluster file with this node's") +
-      ": all nodes have keys, or none.";
+  // Another problem says why it is no peer.
+  if (!is_reachable(peer) && is_refused(core, peer.id)) return;
+  const std::string files = is_reachable(peer) ? "" : advice_for_running_peer(config, now, peer.id);
   const mesh::MeshStats::Peer* const link = link_to(now, peer);
   const bool is_linked = link != nullptr && link->is_linked;
   if (is_linked && !link->is_heard) {
@@ -226,7 +201,8 @@ void add_peer(const ClusterConfig& config, const Snapshot& now, const PeerStatus
   }
   if (peer.state == "unknown") {
     out.push_back(peer.id + " has not been reached by other nodes since they started. Start " + peer.id +
-                  " if it does not run." + files + std::string(kRemoveLostNodes));
+                  " if it does not run." + files +
+                  std::string(find_node(config.nodes, peer.id) == nullptr ? "" : kRemoveLostNodes));
   }
   if (!is_reachable(peer) && peer.deletions_missing != 0) {
     out.push_back(
@@ -254,13 +230,14 @@ void add_peer(const ClusterConfig& config, const Snapshot& now, const PeerStatus
   if (const auto& duplicate = peer.duplicate) {
     out.push_back("Two processes run as " + peer.id + ". The other nodes ignore the one with epoch " +
                   duplicate->epoch + (duplicate->address.empty() ? "" : " at " + duplicate->address) +
-                  ", which takes no clients. Stop the process that should not run.");
+                  ", which takes no clients. Stop the process that should not run. If it belongs to another cluster, "
+                  "correct the addresses in its cluster file.");
   }
 }
 
 }  // namespace
 
-std::vector<std::string> access_problems(const ClusterConfig& config) {
+std::vector<std::string> access_notes(const ClusterConfig& config) {
   Problems out;
   if (config.open_to_all) {
     out.push_back(
@@ -274,20 +251,32 @@ std::vector<std::string> access_problems(const ClusterConfig& config) {
   return out;
 }
 
+std::vector<std::string> notes(const ClusterConfig& config, const Snapshot& now) {
+  std::vector<std::string> out = access_notes(config);
+  if (!now.loopback.for_clients.empty())
+    out.push_back(unreachable_for_clients(now.core.self, now.loopback.for_clients));
+  for (std::string& text : member_notes(now))
+    out.push_back(std::move(text));
+  return out;
+}
+
 std::vector<std::string> problems(const ClusterConfig& config, const Snapshot& now) {
   const CoreStatus& core = now.core;
-  Problems out;
-  if (std::string text = list_change_text(config, core); !text.empty()) out.push_back(std::move(text));
+  Problems out = member_problems(config, core);
   // It knows nothing of the cluster any more.
-  if (core.list_change.has_left()) return out;
+  if (core.list_change.has_left() || !core.removed_by.empty()) return out;
   const std::string impairment = certificate_impairment(now.server, now.time_us);
   for (const std::string& reason : core.not_ready_reasons) {
     // The warning about the certificate says more.
-    if (reason != impairment) out.push_back(core.self + " takes no clients: " + reason);
+    if (reason != impairment) out.push_back(core.self + " takes no clients: " + explained_reason(core, reason));
   }
+  if (!now.list_failure.empty()) {
+    out.push_back(core.self + " could not store its node list (" + now.list_failure +
+                  "), and tries again each minute. Do not change the node list until then.");
+  }
+  add_restart(now, out);
   add_reload(now, out);
   add_resync(core, out);
-  add_stranger(core, out);
   add_acknowledgements(config, core, out);
   add_store(now, out);
   for (Warning& warning : warnings(config, now))
@@ -297,8 +286,6 @@ std::vector<std::string> problems(const ClusterConfig& config, const Snapshot& n
   for (const PeerStatus& peer : core.peers)
     add_peer(config, now, peer, out);
   add_future_strokes(core, out);
-  for (std::string& text : access_problems(config))
-    out.push_back(std::move(text));
   // Several peers can show one and the same problem.
   Problems distinct;
   for (std::string& text : out) {

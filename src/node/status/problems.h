@@ -13,7 +13,10 @@ namespace inkmesh::node {
 /// describe it with the same text, so that a reader of several nodes can leave out repetitions. Empty: all is well.
 std::vector<std::string> problems(const ClusterConfig& config, const Snapshot& now);
 
-/// Those of them that the cluster file alone causes: strangers can read and write drawings, as the file allows.
-std::vector<std::string> access_problems(const ClusterConfig& config);
+/// The `notes` of GET /status: what operators should know, and may have chosen. A healthy cluster can have notes.
+std::vector<std::string> notes(const ClusterConfig& config, const Snapshot& now);
+
+/// The notes that the cluster file alone causes: strangers can read and write drawings, as the file allows.
+std::vector<std::string> access_notes(const ClusterConfig& config);
 
 }  // namespace inkmesh::node

@@ -14,6 +14,7 @@
 #include "inkmesh/config.h"
 #include "inkmesh/core_status.h"
 #include "mesh/mesh.h"
+#include "node/process/host_names.h"
 #include "node/process/process.h"
 #include "server/server.h"
 #include "store/common/store.h"
@@ -52,9 +53,11 @@ struct Snapshot {
   DocumentStats documents;
   ProcessUsage process;
   ReloadState reload;
+  LoopbackListening loopback;                    ///< as the names resolved when the node began to listen
   std::optional<std::uint64_t> store_full_in_s;  ///< see Trends
   std::uint64_t repairs_in_week = 0;             ///< of damaged strokes
   TimeUs time_us = 0;                            ///< of the snapshot
+  std::string list_failure;                      ///< why the node list in force is not on the disk; empty: it is
   std::string rewrite_failure;                   ///< see Rewriter
   std::string dev_controls;                      ///< see RunOptions
 };

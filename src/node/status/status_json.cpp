@@ -11,17 +11,11 @@
 #include "base/json_writer.h"
 #include "node/process/version.h"
 #include "node/status/problems.h"
+#include "node/status/readiness.h"
 #include "wire/mesh_codec.h"
 
 namespace inkmesh::node {
 namespace {
-
-void add_list(JsonWriter& json, std::string_view name, const std::vector<std::string>& texts) {
-  json.key(name).begin_array();
-  for (const std::string& text : texts)
-    json.value(text);
-  json.end_array();
-}
 
 void add_nodes(JsonWriter& json, const ClusterConfig& config) {
   json.key("nodes").begin_array();
@@ -41,7 +35,7 @@ void add_resync(JsonWriter& json, const CoreStatus& core) {
   for (const PeerStatus& peer : core.peers) {
     if (peer.resync_waits) missing.push_back(peer.id);
   }
-  add_list(json, "resync_waits_for", missing);
+  json.member("resync_waits_for", missing);
 }
 
 void add_list_change(JsonWriter& json, const ListChangeStatus& change) {
@@ -50,8 +44,29 @@ void add_list_change(JsonWriter& json, const ListChangeStatus& change) {
   json.member("stage", stages.at(static_cast<std::size_t>(change.stage)));
   json.member("leaves", change.leaves);
   json.member("percent", change.percent);
-  add_list(json, "waits_for", change.waits_for);
+  json.member("waits_for", change.waits_for);
+  json.member("missing", change.missing);
+  json.member("at_risk_percent", change.at_risk_percent);
   json.end_object();
+}
+
+void add_members(JsonWriter& json, const CoreStatus& core) {
+  constexpr std::array<const char*, 5> reasons = {"other_cluster", "wrong_address", "does_not_call", "other_addresses",
+                                                  "removed"};
+  json.member("cluster_id", core.cluster_id);
+  json.member("removed_by", core.removed_by);
+  json.key("refused").begin_array();
+  for (const RefusedProcess& process : core.refused) {
+    json.begin_object().member("node", process.node).member("address", process.address);
+    json.member("reason", reasons.at(static_cast<std::size_t>(process.reason))).end_object();
+  }
+  json.end_array();
+  json.key("given_up").begin_array();
+  for (const GivenUpNode& lost : core.given_up) {
+    json.begin_object().member("node", lost.node).member("since", lost.since_us / 1'000'000);
+    json.member("drawings_percent", lost.drawings_percent).end_object();
+  }
+  json.end_array();
 }
 
 void add_forwarded(JsonWriter& json, const PeerStatus& peer) {
@@ -71,9 +86,9 @@ void add_channel(JsonWriter& json, const ChannelStatus& channel) {
   json.member("subscribers", channel.subscribers);
   json.member("strokes", channel.strokes);
   json.member("signals", channel.signals);
-  add_list(json, "homes", channel.homes);
-  add_list(json, "standins", channel.standins);
-  add_list(json, "interested", channel.interested);
+  json.member("homes", channel.homes);
+  json.member("standins", channel.standins);
+  json.member("interested", channel.interested);
   json.end_object();
 }
 
@@ -158,6 +173,7 @@ void add_verify(JsonWriter& json, const Snapshot& now) {
   json.member("repaired", now.core.repairs);
   json.member("waiting", now.core.damaged_records);
   json.member("lost", lost_strokes(now));
+  json.member("node", now.core.self);
   json.end_object();
 }
 
@@ -166,7 +182,7 @@ void add_damage(JsonWriter& json, const Snapshot& now) {
   json.key("damaged_channels").begin_array();
   for (const DamagedChannel& damaged : now.core.damaged_channels) {
     json.begin_object().member("channel", damaged.name).member("strokes", damaged.strokes);
-    add_list(json, "waits_for", damaged.waits_for);
+    json.member("waits_for", damaged.waits_for);
     json.end_object();
   }
   json.end_array();
@@ -187,7 +203,7 @@ void add_files(JsonWriter& json, const Snapshot& now) {
     json.member("end", now.server.certificate_end_s * second_us).end_object();
   }
   json.member("reload_failure", now.reload.failure.empty() ? now.reload.renewal_failure : now.reload.failure);
-  add_list(json, "needs_restart", now.reload.needs_restart);
+  json.member("needs_restart", now.reload.needs_restart);
 }
 
 void add_strokes(JsonWriter& json, const CoreStatus& core) {
@@ -210,8 +226,8 @@ void add_documents(JsonWriter& json, const DocumentStats& documents) {
   json.member("people", documents.people);
   json.member("bytes", documents.bytes);
   json.member("merges", documents.merges);
-  add_list(json, "too_large", documents.too_large);
-  add_list(json, "nearly_full", documents.nearly_full);
+  json.member("too_large", documents.too_large);
+  json.member("nearly_full", documents.nearly_full);
   json.key("dropped").begin_object();
   for (const auto& [reason, count] : by_reason(documents.dropped))
     json.member(reason, count);
@@ -240,14 +256,16 @@ std::string status_json(const ClusterConfig& config, const Snapshot& now, std::s
   json.member("version", version());
   json.member("mesh_version", wire::kMeshVersion);
   json.member("ready", core.ready);
-  add_list(json, "reasons", core.not_ready_reasons);
-  add_list(json, "problems", problems(config, now));
+  json.member("reasons", explained_reasons(core));
+  json.member("problems", problems(config, now));
+  json.member("notes", notes(config, now));
   add_nodes(json, config);
   json.member("replicas", config.replicas);
   json.member("ack", config.ack);
   json.member("ack_zones", config.ack_zones);
   json.member("cluster_files_differ", core.lists_differ);
   add_list_change(json, core.list_change);
+  add_members(json, core);
   json.member("superseded_by", core.superseded_by);
   json.member("full", core.full);
   add_resync(json, core);
@@ -301,7 +319,7 @@ std::string nodes_json(const ClusterConfig& config, const CoreStatus& core) {
 std::string ready_json(const CoreStatus& core) {
   JsonWriter json;
   json.begin_object().member("ready", core.ready);
-  add_list(json, "reasons", core.not_ready_reasons);
+  json.member("reasons", explained_reasons(core));
   return json.end_object().take();
 }
 

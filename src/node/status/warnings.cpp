@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <iterator>
 
+#include "base/cluster_config.h"
 #include "base/text.h"
 #include "config/config_values.h"
 
@@ -20,7 +21,7 @@ constexpr std::int64_t kCertificateWarningS = 14 * kDayS;
 /// Publishes are refused from 60 s on.
 constexpr std::int64_t kClockWarningMs = 30'000;
 constexpr std::uint64_t kFillingWarningS = 604'800;
-constexpr std::uint64_t kVerifyMaxS = 7 * 86'400;
+constexpr std::uint64_t kVerifyMaxS = 7 * kDayS;
 /// One failed page of a disk has about ten strokes. A disk that fails has more of them.
 constexpr std::uint64_t kRepairsInWeekMany = 10;
 
@@ -135,7 +136,7 @@ void add_lost(const Snapshot& now, Warnings& out) {
   std::vector<std::string> drawings;
   for (const LostStrokes& lost : now.core.lost_strokes) {
     if (!is_shown(lost, now.time_us)) continue;
-    drawings.push_back(lost.channel + " (" + counted(lost.strokes, "stroke") + ")");
+    drawings.push_back(lost.channel + (lost.strokes == 1 ? " (" : " (up to ") + counted(lost.strokes, "stroke") + ")");
   }
   if (drawings.empty()) return;
   constexpr std::size_t kNamedMax = 24;
@@ -146,7 +147,8 @@ void add_lost(const Snapshot& now, Warnings& out) {
   out.push_back(
       {"loss",
        "Strokes of these drawings are lost: " + joined(drawings) +
-           ". They were damaged on the disk, and no node has a copy. All other strokes are there. A document of Yjs "
+           ". They were damaged on the disk, and no node has a copy. The numbers include strokes that were already "
+           "erased, if their record was damaged. All other strokes are there. A document of Yjs "
            "also lacks the text that builds on a lost edit. If you "
            "have an exported copy, inkmesh import puts it into a drawing with another name. Before you restore a "
            "backup, read 'Damaged disks' in docs/monitoring.md. This problem ends when a "
@@ -208,6 +210,8 @@ void add_nearly_full_documents(const ClusterConfig& config, const Snapshot& now,
 
 std::vector<Warning> warnings(const ClusterConfig& config, const Snapshot& now) {
   Warnings out;
+  if (loopback_keeps_peers_out(config, now))
+    out.push_back({"loopback", unreachable_for_peers(now.core.self, now.loopback.for_peers)});
   add_certificate(config, now, out);
   add_clock(now.core, out);
   add_room(now, out);
@@ -219,6 +223,19 @@ std::vector<Warning> warnings(const ClusterConfig& config, const Snapshot& now) 
   add_index(now, out);
   add_nearly_full_documents(config, now, out);
   return out;
+}
+
+bool loopback_keeps_peers_out(const ClusterConfig& config, const Snapshot& now) {
+  const NodeSettings* const own = find_node(config.nodes, now.core.self);
+  if (now.loopback.for_peers.empty() || own == nullptr) return false;
+  bool has_remote_peer = false;
+  for (const PeerStatus& peer : now.core.peers) {
+    const NodeSettings* const other = find_node(config.nodes, peer.id);
+    if (other == nullptr || is_loopback(other->mesh.advertise) || machine_of(*other) == machine_of(*own)) continue;
+    if (peer.handed_over) return false;
+    has_remote_peer = true;
+  }
+  return has_remote_peer;
 }
 
 std::string certificate_impairment(const server::ServerStats& server, TimeUs time_us) {

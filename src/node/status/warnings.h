@@ -22,6 +22,9 @@ std::vector<Warning> warnings(const ClusterConfig& config, const Snapshot& now);
 /// Why browsers refuse the certificate at this time, for Impaired: "certificate: it has expired". Empty: they do not.
 std::string certificate_impairment(const server::ServerStats& server, TimeUs time_us);
 
+/// The node listens for its peers only on a loopback address, and no peer on another machine has got through, as one would by a tunnel.
+bool loopback_keeps_peers_out(const ClusterConfig& config, const Snapshot& now);
+
 /// What an operator can do for a store without room. Text for a node that may be another one than this.
 std::string advice_for_room(const NodeId& node);
 

@@ -118,8 +118,13 @@ int write_all(int fd, std::string_view bytes, std::uint64_t offset) {
   return 0;
 }
 
-DiskFile::DiskFile(const std::string& path)
-    : direct_(open(path.c_str(), O_RDONLY | O_DIRECT | O_CLOEXEC)),
+PageCache PageCache::of_kernel() {
+  return {static_cast<std::size_t>(sysconf(_SC_PAGESIZE)), mincore};
+}
+
+DiskFile::DiskFile(const std::string& path, PageCache cache)
+    : cache_(cache),
+      direct_(open(path.c_str(), O_RDONLY | O_DIRECT | O_CLOEXEC)),
       cached_(open(path.c_str(), O_RDONLY | O_CLOEXEC)),
       has_direct_(direct_) {
   if (!cached_) throw_file_error(path, "cannot be opened", errno);
@@ -131,13 +136,13 @@ DiskFile::~DiskFile() {
   if (map_ != nullptr) munmap(map_, map_bytes_);
 }
 
-char* DiskFile::Buffer::with_room(std::size_t needed) {
-  if (needed <= size) return memory.get();
+char* BlockBuffer::with_room(std::size_t needed) {
+  if (needed <= size_) return memory_.get();
   void* fresh = nullptr;
   if (posix_memalign(&fresh, kDiskBlockBytes, needed) != 0) throw std::bad_alloc();
-  memory.reset(static_cast<char*>(fresh));
-  size = needed;
-  return memory.get();
+  memory_.reset(static_cast<char*>(fresh));
+  size_ = needed;
+  return memory_.get();
 }
 
 std::optional<std::string_view> DiskFile::read(std::uint64_t offset, std::size_t size) {
@@ -146,7 +151,13 @@ std::optional<std::string_view> DiskFile::read(std::uint64_t offset, std::size_t
   std::size_t done = 0;
   while (done < whole) {
     const auto at = static_cast<off_t>(offset + done);
-    if (!has_direct_) posix_fadvise(cached_.get(), at, static_cast<off_t>(whole - done), POSIX_FADV_DONTNEED);
+    if (!has_direct_) {
+      // The kernel drops only the pages that lie completely in the range.
+      const auto page = static_cast<off_t>(cache_.page_bytes);
+      const off_t begin = at / page * page;
+      const off_t end = (static_cast<off_t>(offset + whole) + page - 1) / page * page;
+      posix_fadvise(cached_.get(), begin, end - begin, POSIX_FADV_DONTNEED);
+    }
     const ssize_t got = pread((has_direct_ ? direct_ : cached_).get(), buffer + done, whole - done, at);
     if (got < 0 && errno == EINTR) continue;
     if (got < 0 && errno == EINVAL && has_direct_) {
@@ -173,13 +184,13 @@ void DiskFile::find_cached(std::uint64_t offset, std::vector<unsigned char>& blo
   std::fill(blocks.begin(), blocks.end(), 0);
   const std::uint64_t end = offset + blocks.size() * kDiskBlockBytes;
   if (!map(end) || offset >= map_bytes_) return;
-  const std::size_t size = std::min(end, map_bytes_) - offset;
-  if (mincore(static_cast<char*>(map_) + offset, size, blocks.data()) != 0) {
-    std::fill(blocks.begin(), blocks.end(), 0);
-    return;
-  }
-  for (unsigned char& block : blocks)
-    block &= 1U;
+  // mincore() begins at a page, and answers with one byte for each page.
+  const std::uint64_t begin = offset / cache_.page_bytes * cache_.page_bytes;
+  const std::uint64_t mapped_end = std::min(end, map_bytes_);
+  cached_pages_.resize((mapped_end - begin + cache_.page_bytes - 1) / cache_.page_bytes);
+  if (cache_.find(static_cast<char*>(map_) + begin, mapped_end - begin, cached_pages_.data()) != 0) return;
+  for (std::uint64_t at = offset; at < mapped_end; at += kDiskBlockBytes)
+    blocks[(at - offset) / kDiskBlockBytes] = cached_pages_[(at - begin) / cache_.page_bytes] & 1U;
 }
 
 /// Returns false when the file cannot be mapped. The map may end before `end`, with the file.

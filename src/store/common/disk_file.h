@@ -18,12 +18,38 @@ namespace inkmesh::store {
 /// The smallest part of a file that DiskFile reads.
 constexpr std::size_t kDiskBlockBytes = 4096;
 
+/// How the kernel tells which parts of a mapped file are in the page cache. Tests replace it.
+struct PageCache {
+  /// That of this machine.
+  static PageCache of_kernel();
+
+  std::size_t page_bytes;  ///< a multiple of kDiskBlockBytes: arm64 also has pages of 16 and 64 KiB
+  int (*find)(void* address, std::size_t size, unsigned char* pages);  ///< mincore()
+};
+
+/// Memory for reads and writes past the page cache: it starts at a multiple of kDiskBlockBytes.
+class BlockBuffer {
+ public:
+  /// The contents are lost when the buffer grows.
+  char* with_room(std::size_t needed);
+
+ private:
+  struct Free {
+    void operator()(char* memory) const {
+      std::free(memory);  // NOLINT: posix_memalign needs it
+    }
+  };
+
+  std::unique_ptr<char, Free> memory_;
+  std::size_t size_ = 0;
+};
+
 /// Reads a file past the page cache. On tmpfs memory is the disk. Where a file system has no such reads, the cached pages
 /// are dropped before each read. Not thread-safe.
 class DiskFile {
  public:
   /// Throws StoreError.
-  explicit DiskFile(const std::string& path);
+  explicit DiskFile(const std::string& path, PageCache cache = PageCache::of_kernel());
   ~DiskFile();
   DiskFile(const DiskFile&) = delete;
   DiskFile& operator=(const DiskFile&) = delete;
@@ -38,29 +64,19 @@ class DiskFile {
   void find_cached(std::uint64_t offset, std::vector<unsigned char>& blocks);
 
  private:
-  struct Free {
-    void operator()(char* memory) const {
-      std::free(memory);  // NOLINT: posix_memalign needs it
-    }
-  };
-  struct Buffer {
-    char* with_room(std::size_t size);
-
-    std::unique_ptr<char, Free> memory;
-    std::size_t size = 0;
-  };
-
   bool map(std::uint64_t end);
 
+  const PageCache cache_;
   Descriptor direct_;
   Descriptor cached_;
   bool has_direct_ = true;
-  Buffer of_disk_;
-  Buffer of_cache_;
+  BlockBuffer of_disk_;
+  BlockBuffer of_cache_;
   // The file in memory, never read: the kernel tells by it which blocks are cached.
   void* map_ = nullptr;
   std::uint64_t map_bytes_ = 0;
   std::vector<unsigned char> cached_blocks_;
+  std::vector<unsigned char> cached_pages_;
 };
 
 /// fdatasync(), again after a signal. Returns 0 or an errno.

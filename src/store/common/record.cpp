@@ -72,8 +72,7 @@ std::size_t whole_wal_blocks(std::size_t bytes) {
 
 template <typename Number>
 void append_number(std::string& out, Number number) {
-  out.resize(out.size() + sizeof number);
-  put(out.data() + out.size() - sizeof number, number);
+  out.append(reinterpret_cast<const char*>(&number), sizeof number);
 }
 
 void append_name(std::string& out, std::string_view name) {
@@ -256,9 +255,7 @@ void encode_stroke(std::string_view key, const Stroke& stroke, bool is_duplicate
   // All fields are named, here and below, so that a new one does not compile until it is stored.
   const auto& [channel, origin, seq, ts, client, op, data, duplicate, user, removes, gap] = stroke;
   out.clear();
-  append_number(out, std::uint64_t{0});
-  append_number(out, ts);
-  append_number(out, gap == nullptr ? op : gap->first);
+  append_number(out, std::array<std::uint64_t, 3>{0, ts, gap == nullptr ? op : gap->first});
   out.push_back(static_cast<char>((is_duplicate ? kDuplicateFlag : 0) | (user.empty() ? 0 : kUserFlag) |
                                   (removes == nullptr ? 0 : kRemovesFlag) | (gap == nullptr ? 0 : kGapFlag)));
   out.push_back(static_cast<char>(client.size()));
@@ -454,8 +451,7 @@ void WalEntryWriter::add(const Append::Item& item) {
   append_name(bytes_, client);
   bytes_.push_back(static_cast<char>(user.size()));
   bytes_.append(user);
-  for (const std::uint64_t number : {seq, ts, op, item.running_hash})
-    append_number(bytes_, number);
+  append_number(bytes_, std::array<std::uint64_t, 4>{seq, ts, op, item.running_hash});
   append_number(bytes_, static_cast<std::uint32_t>(data.size()) | (removes == nullptr ? 0 : kRemovesBit));
   bytes_.append(data);
   if (removes != nullptr) append_ranges(bytes_, *removes);

@@ -141,6 +141,7 @@ class Store {
   /// The last seq of an origin in a channel; 0 when nothing is stored.
   virtual Seq head(const Channel& channel, std::string_view origin) const = 0;
   virtual bool has_channel(const Channel& channel) const = 0;
+  /// Without Read::removed it has strokes that were removed permanently, until compaction: see model/withholding_reader.h.
   virtual ReadDone read(const Read& read) = 0;
   /// The first stroke that was stored with this (channel, client, op), or the news that it was removed.
   virtual std::optional<KnownOp> find_op(const Channel& channel, const ClientName& client, Op op) = 0;

@@ -1,12 +1,15 @@
 #include "store/lmdb/index_scan.h"
 
 #include <algorithm>
+#include <optional>
 
 #include "model/deleted_channels.h"
 #include "model/gaps.h"
+#include "model/removal_marks.h"
 #include "model/state_hash.h"
 #include "store/common/record.h"
 #include "store/lmdb/index_records.h"
+#include "store/lmdb/removed_strokes.h"
 
 namespace inkmesh::store {
 namespace {
@@ -15,22 +18,31 @@ bool is_in(HashRange range, std::uint64_t hash) {
   return hash >= range.first && hash <= range.last;
 }
 
+StoredHead stored_head(std::string_view key, const Head& head) {
+  const std::string_view channel = channel_in_head_key(key);
+  return {Channel(channel), Origin(key.substr(channel.size() + 1)), head.seq, head.running_hash, head.ts,
+          head.has_removals};
+}
+
 StoredHead head_in(const TablesView& view, const Record& record) {
-  const std::string_view channel = channel_in_head_key(record.key);
   const auto head = decode_head(record.key, record.value);
-  if (!head || channel.empty()) throw DamagedHead(view.folder, record.key);
-  return {Channel(channel),  Origin(record.key.substr(channel.size() + 1)), head->seq, head->running_hash, head->ts,
-          head->has_removals};
+  if (!head || channel_in_head_key(record.key).empty()) throw DamagedHead(view.folder, record.key);
+  return stored_head(record.key, *head);
 }
 
 /// Adds the entry of a channel with these heads, and empties them.
-void add_entry(std::vector<StoredHead>& heads, IndexRecords& records) {
+void add_entry(const TablesView& view, std::vector<StoredHead>& heads, IndexRecords& records) {
   if (heads.empty()) return;
   IndexEntry entry{core::state_hash_of(heads)};
   for (const StoredHead& head : heads) {
     entry.has_removals = entry.has_removals || head.has_removals;
     // The core asks its peers for such a hash when it wakes the channel.
     entry.is_changed = entry.is_changed || head.running_hash == core::kUnknownHash;
+  }
+  if (entry.has_removals && !entry.is_changed) {
+    // Strokes that a person has removed permanently may wait for their compaction.
+    const std::optional<RangeSet> forgotten = forgotten_in(view.txn, view.tables, heads.front().channel);
+    entry.is_changed = forgotten && core::removes_for_good(*forgotten, core::kExpunged);
   }
   std::string key = entry_key(heads.front().channel);
   std::string value = encode_entry(key, entry);
@@ -43,11 +55,11 @@ void add_entry(std::vector<StoredHead>& heads, IndexRecords& records) {
 std::vector<StoredHead> stored_heads(const TablesView& view, const Channel& channel) {
   std::vector<StoredHead> heads;
   const Key key = Key::of_heads(channel);
-  const std::string_view prefix = key.bytes();
   TableCursor cursor(view.txn, view.tables.heads);
-  for (auto record = cursor.find(MDB_SET_RANGE, prefix); record && record->key.substr(0, prefix.size()) == prefix;
-       record = cursor.find(MDB_NEXT))
-    heads.push_back(head_in(view, *record));
+  for_each_head(cursor, view.folder, key.bytes(), key.bytes(), [&heads](std::string_view found, const Head& head) {
+    heads.push_back(stored_head(found, head));
+    return true;
+  });
   return heads;
 }
 
@@ -61,11 +73,11 @@ IndexRecords scan_channels(const TablesView& view, HashRange range) {
     // With a damaged branch page LMDB skips heads or returns some twice. The strokes of a skipped head would be lost.
     if (std::exchange(last, record->key) >= record->key || left == 0) throw_damaged(view.folder, "the table heads");
     const std::string_view channel = channel_in_head_key(record->key);
-    if (!heads.empty() && heads.front().channel != channel) add_entry(heads, records);
+    if (!heads.empty() && heads.front().channel != channel) add_entry(view, heads, records);
     if (is_in(range, channel_hash(channel))) heads.push_back(head_in(view, *record));
   }
   if (left != 0) throw_damaged(view.folder, "the table heads");
-  add_entry(heads, records);
+  add_entry(view, heads, records);
   std::sort(records.begin(), records.end());
   return records;
 }

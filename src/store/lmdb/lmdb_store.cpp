@@ -224,10 +224,8 @@ WriteOutcome LmdbStore::commit_within_file(const Fill& fill, const LmdbError& no
 
 WriteOutcome LmdbStore::append(const std::vector<const Append*>& groups) {
   return write([&](WriteBatch& batch) {
-    for (const Append* group : groups) {
-      for (const Append::Item& item : group->items)
-        batch.append(item);
-    }
+    for (const Append* group : groups)
+      batch.append(group->items);
     batch.put_heads();
   });
 }
@@ -340,18 +338,39 @@ void LmdbStore::clear_dead_readers() {
 
 // ---- LmdbStore: reads -----------------------------------------------------------------------------------------------
 
+namespace {
+
+/// The search for `key` ends at the right place, and the keys of that page are in order. A damaged key can be out of order,
+/// and a split of its page copies it to the branch page.
+bool is_ordered_around(TableCursor& table, std::string_view key, std::uint64_t page_bytes) {
+  constexpr std::uint64_t record_bytes_min = 32;
+  const auto found = table.find(MDB_SET_RANGE, key);
+  const auto before = table.find(found ? MDB_PREV : MDB_LAST);
+  if ((found && found->key < key) || (before && before->key >= key)) return false;
+  for (const MDB_cursor_op step : {MDB_PREV, MDB_NEXT}) {
+    auto last = table.find(MDB_SET_RANGE, key);
+    if (!last) last = table.find(MDB_LAST);
+    for (std::uint64_t left = page_bytes / record_bytes_min; last && left > 0; --left) {
+      const auto record = table.find(step);
+      if (record && (step == MDB_NEXT ? record->key <= last->key : record->key >= last->key)) return false;
+      last = record;
+    }
+  }
+  return true;
+}
+
+}  // namespace
+
 /// Calls `visit` with the channel's logs in order of their origins, or with the log of `only`, until it returns false.
 template <typename Visit>
 void LmdbStore::for_each_log(Snapshot& snapshot, const Channel& channel, const Origin& only, const Visit& visit) {
   const Key prefix = Key::of_heads(channel);
   const Key first = only.empty() ? prefix : Key::of_head(channel, only);
-  auto record = snapshot.heads->find(only.empty() ? MDB_SET_RANGE : MDB_SET_KEY, first.bytes());
-  while (record && record->key.substr(0, prefix.bytes().size()) == prefix.bytes()) {
-    const auto head = decode_head(record->key, record->value);
-    if (!head) throw DamagedHead(env_.folder(), record->key);
-    if (!visit(Log{Origin(origin_in_head_key(record->key, prefix.bytes())), *head}) || !only.empty()) return;
-    record = snapshot.heads->find(MDB_NEXT);
-  }
+  for_each_head(*snapshot.heads, env_.folder(), prefix.bytes(), first.bytes(),
+                [&](std::string_view key, const Head& head) {
+                  if (!only.empty() && key != first.bytes()) return false;
+                  return visit(Log{Origin(origin_in_head_key(key, prefix.bytes())), head}) && only.empty();
+                });
 }
 
 ReadDone LmdbStore::read(const Read& read) {
@@ -375,6 +394,8 @@ ReadDone LmdbStore::read_once(const Read& read) {
   if (read.removed != Read::Removed::none) {
     removed.emplace(snapshot->txn, tables_, read);
     done.forgotten = removed->forgotten();
+  } else {
+    done.forgotten = forgotten_in(snapshot->txn, tables_, read.channel).value_or(RangeSet());
   }
   for_each_log(*snapshot, read.channel, read.only, [&](const Log& log) {
     done.more = read.removed == Read::Removed::alone
@@ -416,11 +437,14 @@ bool LmdbStore::read_log(Snapshot& snapshot, const Channel& channel, const Log& 
 }
 
 /// Lists damaged and missing strokes from this one on. The strokes behind it can be served only when all are repaired: so
-/// they are repaired at the same time.
+/// they are repaired at the same time. Lists at least the first one, or throws: a read never ends early without a reason.
 void LmdbStore::list_damaged(Snapshot& snapshot, const Channel& channel, const Log& log, Seq first, ReadDone& done) {
   constexpr std::size_t listed_max = 256;
   constexpr unsigned records_max = 4096;
   const Key expected = Key::of_stroke(channel, log.origin, first);
+  // Intact strokes that LMDB cannot find must not be reported: a node without peers would give them up.
+  if (!is_ordered_around(*snapshot.strokes, expected.bytes(), env_.page_bytes()))
+    throw_damaged("a page of the table strokes");
   MDB_cursor_op op = MDB_SET_RANGE;
   std::size_t listed = 0;
   Seq next = first;
@@ -436,6 +460,8 @@ void LmdbStore::list_damaged(Snapshot& snapshot, const Channel& channel, const L
     const Seq missing_end = seq == 0 ? log.head.seq + 1 : (intact ? *intact : next + 1);
     for (; next < missing_end && listed < listed_max; ++listed)
       done.damaged.push_back({log.origin, next++});
+    // The search finds the stroke that the scan has not reached.
+    if (listed == 0) throw_damaged("a page of the table strokes");
     if (seq == 0 || listed == listed_max) return;
     next = std::max(next, seq + 1);
   }
@@ -558,6 +584,7 @@ Compacted LmdbStore::compact(const Compact& compact) {
     return compact_origin(compact, entry.first, removed, forgotten, expiry, answer);
   });
   if (answer.done) expiry.finish(answer);
+  core::add_unnamed(forgotten, removed, compact.upto, answer.duplicates);
   answer.done = answer.done && history_.shorten(compact, forgotten, answer);
   return answer;
 }

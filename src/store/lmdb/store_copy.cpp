@@ -88,12 +88,16 @@ bool is_op(std::string_view key, std::string_view value) {
 
 /// The last commit of the file. Its page may be damaged: then it is the one before.
 std::optional<CommitPage> last_commit(const std::string& path) {
-  constexpr std::uint64_t usual_page_bytes = 4096;
+  // LMDB uses the page size of the machine that has made the file.
+  constexpr std::uint64_t page_bytes_min = 4096;
+  constexpr std::uint64_t page_bytes_max = 65'536;
   const auto read = [&](std::uint64_t page_bytes, PageNumber page) {
     return decode_commit_page(PageFile(path, page_bytes, PageFile::Access::fast).read(page, 1, {}));
   };
-  const auto first = read(usual_page_bytes, 0);
-  const auto second = read(first ? first->page_bytes : usual_page_bytes, 1);
+  const auto first = read(page_bytes_min, 0);
+  auto second = first ? read(first->page_bytes, 1) : std::nullopt;
+  for (std::uint64_t page_bytes = page_bytes_min; !first && !second && page_bytes <= page_bytes_max; page_bytes *= 2)
+    second = read(page_bytes, 1);
   if (!first || !second) return first ? first : second;
   return first->number > second->number ? first : second;
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <numeric>
 #include <optional>
 
 #include "base/clock.h"
@@ -10,10 +11,74 @@
 #include "model/gaps.h"
 #include "model/removal_marks.h"
 #include "store/lmdb/deleted_mark.h"
+#include "store/lmdb/page_tail.h"
 #include "store/lmdb/removed_strokes.h"
 
 namespace inkmesh::store {
-void WriteBatch::append(const Append::Item& item) {
+namespace {
+
+/// Shorter runs of strokes or ops fill less than a page or two. Moving other records out of their way does not pay.
+constexpr std::ptrdiff_t kRunRecordsMin = 24;
+
+}  // namespace
+
+void WriteBatch::append(const std::vector<Append::Item>& items) {
+  for (auto begin = items.begin(); begin != items.end();) {
+    const Stroke& first = *begin->stroke;
+    const auto end = std::find_if(begin + 1, items.end(), [&first](const Append::Item& item) {
+      const Stroke& stroke = *item.stroke;
+      return first.gap != nullptr || stroke.gap != nullptr || stroke.origin != first.origin ||
+             stroke.channel != first.channel;
+    });
+    if (end - begin >= kRunRecordsMin) {
+      append_run(std::exchange(begin, end), end);
+      continue;
+    }
+    for (; begin != end; ++begin) {
+      advance_head(*begin);
+      put_stroke(*begin->stroke);
+    }
+  }
+}
+
+void WriteBatch::append_run(Items begin, Items end) {
+  for (auto item = begin; item != end; ++item) {
+    __builtin_prefetch(item->stroke->data.data());  // a checkpoint's strokes have left the processor's cache
+    advance_head(*item);
+    forget_removed_by(*item->stroke);
+  }
+  const std::vector<bool> duplicates = put_ops(begin, end);
+  const Stroke& first = *begin->stroke;
+  PageTail tail(strokes_, Key::of_stroke(first.channel, first.origin, first.seq).bytes(), page_bytes_);
+  for (const bool duplicate : duplicates)
+    put_record(*(begin++)->stroke, duplicate);
+  tail.put_back();
+  stroke_bytes_ += page_bytes_;
+}
+
+std::vector<bool> WriteBatch::put_ops(Items begin, Items end) {
+  const auto stroke_at = [begin](std::size_t at) -> const Stroke& {
+    return *begin[static_cast<std::ptrdiff_t>(at)].stroke;
+  };
+  const auto by_client = [&](std::size_t a, std::size_t b) { return stroke_at(a).client < stroke_at(b).client; };
+  std::vector<std::size_t> order(static_cast<std::size_t>(end - begin));
+  std::iota(order.begin(), order.end(), 0);
+  if (!std::is_sorted(order.begin(), order.end(), by_client)) std::stable_sort(order.begin(), order.end(), by_client);
+  std::vector<bool> duplicates(order.size());
+  for (auto at = order.begin(); at != order.end();) {
+    const auto client_end = std::upper_bound(at, order.end(), *at, by_client);
+    const Stroke& first = stroke_at(*at);
+    std::optional<PageTail> tail;
+    if (client_end - at >= kRunRecordsMin)
+      tail.emplace(ops_, Key::of_op(first.channel, first.client, first.op).bytes(), page_bytes_);
+    for (; at != client_end; ++at)
+      duplicates[*at] = put_op(stroke_at(*at));
+    if (tail) tail->put_back();
+  }
+  return duplicates;
+}
+
+void WriteBatch::advance_head(const Append::Item& item) {
   const Stroke& stroke = *item.stroke;
   Head& head = head_of(stroke);
   if (first_seq(stroke) != head.seq + 1) {
@@ -21,7 +86,6 @@ void WriteBatch::append(const Append::Item& item) {
     require(false, ("append of " + place + " where the head is " + std::to_string(head.seq)).c_str());
   }
   if (head.seq == 0) count_channel(stroke.channel);
-  put_stroke(stroke);
   head = {stroke.seq, item.running_hash, stroke.ts, head.has_removals || stroke.removes != nullptr};
 }
 
@@ -121,6 +185,7 @@ void WriteBatch::put_heads() {
 }
 
 void WriteBatch::finish() {
+  std::string made;
   while (tables_.has_index() && !new_heads_.empty()) {
     const Channel& channel = *new_heads_.begin();
     try {
@@ -128,8 +193,10 @@ void WriteBatch::finish() {
       new_heads_.erase(new_heads_.begin());
     } catch (const DamagedHead& damaged) {
       const auto names = names_in_key(damaged.key, 0);
-      if (!names || !valid_origin(names->other) || !make_head(names->channel, names->other))
-        throw LmdbError(MDB_CORRUPTED, "a head of " + channel + " is damaged");
+      // A damaged key can be that of an intact head.
+      const bool is_again = std::exchange(made, damaged.key) == damaged.key;
+      if (is_again || !names || !valid_origin(names->other) || !make_head(names->channel, names->other))
+        throw LmdbError(MDB_CORRUPTED, "a head of " + channel + " or beside it is damaged");
     }
   }
   if (tables_.index_state != Tables::Index::missing) index_.finish();
@@ -187,7 +254,7 @@ void WriteBatch::learn_hash(const StoredHead& learned) {
 
 void WriteBatch::restore_ops(const Stroke& stroke) {
   if (stroke.gap == nullptr) {
-    if (has_op(stroke) && !stroke.duplicate) put_op(stroke);
+    if (!stroke.duplicate) put_op(stroke);
     return;
   }
   for (const auto& [client, ranges] : stroke.gap->ops.entries()) {
@@ -296,17 +363,17 @@ void WriteBatch::count_channel(const Channel& channel) {
 }
 
 void WriteBatch::put_stroke(const Stroke& stroke) {
+  forget_removed_by(stroke);
+  if (stroke.gap != nullptr) restore_ops(stroke);
+  put_record(stroke, put_op(stroke));
+}
+
+void WriteBatch::forget_removed_by(const Stroke& stroke) {
   if (stroke.removes != nullptr) forget(stroke.channel, *stroke.removes);
-  if (stroke.gap == nullptr) {
-    const bool duplicate = has_op(stroke) && put_op(stroke);
-    if (duplicate) duplicates_.push_back(stroke.channel);
-    return put_record(stroke, duplicate);
-  }
-  restore_ops(stroke);
-  put_record(stroke, false);
 }
 
 void WriteBatch::put_record(const Stroke& stroke, bool duplicate) {
+  if (duplicate) duplicates_.push_back(stroke.channel);
   const Key key = Key::of_stroke(stroke.channel, stroke.origin, stroke.seq);
   encode_stroke(key.bytes(), stroke, duplicate, value_);
   const std::size_t size = value_.size();
@@ -383,6 +450,7 @@ void WriteBatch::remove_ops(const Channel& channel, const ClientName& client, Nu
 }
 
 bool WriteBatch::put_op(const Stroke& stroke) {
+  if (!has_op(stroke)) return false;
   const Key key = Key::of_op(stroke.channel, stroke.client, stroke.op);
   std::array<char, kOpValueBytesMax> bytes;
   const KnownOp known{stroke.origin, stroke.seq, stroke.ts, data_hash(stroke.data, stroke.removes.get())};

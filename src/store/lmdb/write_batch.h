@@ -34,7 +34,7 @@ class WriteBatch {
         index_(txn.get(), tables),
         page_bytes_(page_bytes) {}
 
-  void append(const Append::Item& item);
+  void append(const std::vector<Append::Item>& items);
   /// Like append(), but strokes may be missing before this one. Known strokes are ignored.
   void append_after_loss(const Append::Item& item);
 
@@ -97,6 +97,15 @@ class WriteBatch {
   std::uint64_t pages_max() const;
 
  private:
+  using Items = std::vector<Append::Item>::const_iterator;
+
+  void advance_head(const Append::Item& item);
+  /// For strokes of one origin in a channel, without gaps. Takes each step of put_stroke() for all of them, which
+  /// fills the pages: see page_tail.h.
+  void append_run(Items begin, Items end);
+  /// Returns for each stroke whether its op is known from another one.
+  std::vector<bool> put_ops(Items begin, Items end);
+
   /// How many pages of a table LMDB copies or splits for writes at so many places, of so many bytes in sequence.
   std::uint64_t pages_touched(MDB_dbi table, std::uint64_t places, std::uint64_t bytes) const;
   Head& head_of(const Stroke& stroke);
@@ -105,6 +114,7 @@ class WriteBatch {
   /// The table has no heads of this batch yet.
   void count_channel(const Channel& channel);
   void put_stroke(const Stroke& stroke);
+  void forget_removed_by(const Stroke& stroke);
   void put_record(const Stroke& stroke, bool duplicate);
   void put_removed(const Stroke& stroke, std::uint64_t removed_at);
 
@@ -120,7 +130,7 @@ class WriteBatch {
   /// Notes that these ops of a client belong to removed strokes. Ranges that touch become one.
   void remove_ops(const Channel& channel, const ClientName& client, NumberRange ops);
 
-  /// Adds the op unless it is known. Returns true when it is known from another stroke.
+  /// Adds the stroke's op, if it has one that is not known. Returns true when it is known from another stroke.
   bool put_op(const Stroke& stroke);
 
   /// The op was just put at the place of ops_. If the next entry is a range of removed ops around it, it is taken back.

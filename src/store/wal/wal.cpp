@@ -34,6 +34,11 @@ std::string read_all(const std::string& path, int fd) {
   return bytes;
 }
 
+/// Otherwise each write past the page cache would have to drop its part.
+void drop_cached(int fd) {
+  posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+}
+
 /// A segment's entries from its begin, up to the first one that does not follow the one before.
 struct EntryChain {
   std::uint64_t generation = 0;
@@ -90,7 +95,9 @@ int Wal::open_file(File& file) const {
     if (const int code = create_file(file.path); code != 0) return code;
     file.fd = Descriptor(open(file.path.c_str(), O_RDWR | O_CLOEXEC));
   }
-  return file.fd ? lengthen(file.fd.get()) : errno;
+  if (!file.fd) return errno;
+  file.direct = Descriptor(open(file.path.c_str(), O_WRONLY | O_DIRECT | O_CLOEXEC));
+  return lengthen(file.fd.get());
 }
 
 /// Earlier releases have shorter segments. On a full disk they stay so, and entries past their end need new blocks.
@@ -139,6 +146,7 @@ void Wal::recover(std::uint64_t applied) {
 
 void Wal::recover(File& file, std::uint64_t applied) {
   const std::string all = read_all(file.path, file.fd.get());
+  drop_cached(file.fd.get());
   const std::string_view bytes = all;
   const EntryChain chain = entries_in(bytes);
   file.generation = chain.generation;
@@ -182,7 +190,7 @@ int Wal::append(WalEntryWriter& entry, bool& flush_failed) {
   }
   std::uint64_t checksum = 0;
   const std::string_view bytes = entry.finish(file.generation, previous_, checksum);
-  if (const int code = write_all(file.fd.get(), bytes, file.end); code != 0) return code;
+  if (const int code = write_entry(file, bytes); code != 0) return code;
   if (const int code = flush(file.fd.get()); code != 0) {
     flush_failed = true;
     return code;
@@ -190,6 +198,20 @@ int Wal::append(WalEntryWriter& entry, bool& flush_failed) {
   file.end += bytes.size();
   previous_ = checksum;
   return 0;
+}
+
+/// A write past the page cache takes less CPU. It needs its flush all the same.
+int Wal::write_entry(File& file, std::string_view bytes) {
+  if (file.direct) {
+    char* const aligned = buffer_.with_room(bytes.size());
+    bytes.copy(aligned, bytes.size());
+    const int code = write_all(file.direct.get(), {aligned, bytes.size()}, file.end);
+    // EINVAL: the file system wants larger blocks. Without room, only a write to the page cache tells a full file system from a
+    // full device below it.
+    if (code != EINVAL && !means_full(code)) return code;
+    if (code == EINVAL) file.direct = Descriptor();
+  }
+  return write_all(file.fd.get(), bytes, file.end);
 }
 
 void Wal::next_segment() {
@@ -208,6 +230,7 @@ int Wal::clear() {
     const std::string zeros(static_cast<std::size_t>(info.st_size), '\0');
     if (const int code = write_all(file.fd.get(), zeros, 0); code != 0) return code;
     if (const int code = flush(file.fd.get()); code != 0) return code;
+    drop_cached(file.fd.get());
   }
   return 0;
 }
@@ -221,6 +244,7 @@ int Wal::test_disk(bool& flush_failed) {
   const int code = flush(file.fd.get());
   flush_failed = code != 0;
   if (flush_failed) return code;
+  drop_cached(file.fd.get());
   return DiskFile(file.path).read(file.end, zeros.size()) == zeros ? 0 : EIO;
 }
 

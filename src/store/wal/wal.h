@@ -8,10 +8,12 @@
 #include <cstdint>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/descriptor.h"
 #include "inkmesh/effect.h"
+#include "store/common/disk_file.h"
 #include "store/common/record.h"
 
 namespace inkmesh::store {
@@ -84,6 +86,7 @@ class Wal {
   struct File {
     std::string path;
     Descriptor fd;                 ///< none: there was no room for the file
+    Descriptor direct;             ///< writes past the page cache; none: the file system cannot
     std::uint64_t generation = 0;  ///< of its entries
     std::size_t end = 0;           ///< of its last entry
   };
@@ -92,6 +95,7 @@ class Wal {
   int open_file(File& file) const;
   int create_file(const std::string& path) const;
   int lengthen(int fd) const;
+  int write_entry(File& file, std::string_view bytes);
   void recover(std::uint64_t applied);
   void recover(File& file, std::uint64_t applied);
 
@@ -101,6 +105,7 @@ class Wal {
   std::uint64_t previous_ = 0;           ///< the last entry's checksum; the generation before the first entry
   std::set<std::uint64_t> generations_;  ///< those that were found past the last checkpoint
   RecoveredWal recovered_;
+  BlockBuffer buffer_;
 };
 
 /// True if the disk returns these entries as they were written. Any thread.

@@ -7,13 +7,13 @@
 #include <charconv>
 #include <exception>
 #include <system_error>
+#include <unordered_map>
 #include <utility>
 
 #include "base/invariant.h"
+#include "base/random_seed.h"
 #include "base/timer_scale.h"
 #include "inkmesh/resync_reason.h"
-#include "model/gaps.h"
-#include "model/removal_marks.h"
 #include "store/common/disk_file.h"
 #include "store/wal/damaged_log.h"
 
@@ -26,9 +26,26 @@ constexpr std::size_t kChannelsPerCheckpoint = 8192;
 /// The meta entry with the last generation of the WAL that LMDB has completely, in decimal. Only WalStore sees it.
 constexpr const char* kCheckpointEntry = "journal";
 
-constexpr std::size_t kHighestOpsMax = 32'768;
+constexpr std::size_t kCachedAuthorsMax = 32'768;
+
 /// LMDB's pages take about twice the bytes of the strokes in them.
 constexpr std::uint64_t kPagesFactor = 2;
+
+/// Unlocks a locked mutex until the end of the scope, also if an exception ends it.
+class Unlocked {
+ public:
+  explicit Unlocked(Mutex& mutex) NO_THREAD_SAFETY_ANALYSIS : mutex_(mutex) {
+    mutex_.unlock();
+  }
+  ~Unlocked() NO_THREAD_SAFETY_ANALYSIS {
+    mutex_.lock();
+  }
+  Unlocked(const Unlocked&) = delete;
+  Unlocked& operator=(const Unlocked&) = delete;
+
+ private:
+  Mutex& mutex_;
+};
 
 /// False for what makes room, or will: removals, gaps and deletions of channels.
 bool needs_room(const Stroke& stroke) {
@@ -70,28 +87,6 @@ std::uint64_t last_checkpoint(const std::map<std::string, std::string>& meta) {
 
 }  // namespace
 
-// ---- the highest ops ------------------------------------------------------------------------------------------------
-
-Op* HighestOps::find(std::string_view channel, std::string_view client) {
-  key_.assign(channel).append(1, '\0').append(client);
-  if (const auto recent = recent_.find(key_); recent != recent_.end()) return &recent->second;
-  if (older_.empty()) return nullptr;
-  Ops::node_type older = older_.extract(key_);
-  if (older.empty()) return nullptr;
-  make_room();
-  return &recent_.insert(std::move(older)).position->second;
-}
-
-Op& HighestOps::insert(std::string_view channel, std::string_view client, Op highest) {
-  key_.assign(channel).append(1, '\0').append(client);
-  make_room();
-  return recent_.emplace(key_, highest).first->second;
-}
-
-void HighestOps::make_room() {
-  if (recent_.size() >= half_) older_ = std::exchange(recent_, {});
-}
-
 // ---- start and end --------------------------------------------------------------------------------------------------
 
 std::unique_ptr<WalStore> open_store(const LmdbSettings& settings) {
@@ -114,7 +109,7 @@ WalStore::WalStore(std::unique_ptr<Store> lmdb, const WalSettings& settings)
       checkpoint_after_(settings.checkpoint_after),
       wal_entry_bytes_max_(settings.segment_bytes / 2),
       wal_(settings.folder, settings.segment_bytes, last_checkpoint(lmdb_->meta())),
-      highest_ops_(kHighestOpsMax) {
+      authors_(kCachedAuthorsMax, random_seed()) {
   recover();
   checkpoint_thread_ = std::thread([this] { checkpoint_loop(); });
 }
@@ -167,7 +162,7 @@ void WalStore::recover(std::vector<RecoveredWal::Segment>&& segments) {
     if (!is_last) sealed_generation_ = segment.generation;
     for (const Append::Item& item : segment.items) {
       const bool is_next = item.stroke->seq == head(item.stroke->channel, item.stroke->origin) + 1;
-      if (is_next) add(is_last ? active_ : sealed_, item);
+      if (is_next) add(is_last ? active_ : sealed_, item, cached_author(item.stroke->channel, item.stroke->client));
     }
   }
   checkpoint_recovered();
@@ -219,7 +214,6 @@ void WalStore::count_stored() {
 
 WriteOutcome WalStore::append(const std::vector<const Append*>& groups) {
   if (WriteOutcome outcome = failure(); outcome.result != WriteResult::ok) return outcome;
-  check_seqs(groups);
   while (!has_room_for(groups, usage())) {
     if (shrink_history()) continue;
     return {WriteResult::full, "the store is full: the rest of its room is for deletions, removals and compaction."};
@@ -234,47 +228,63 @@ WriteOutcome WalStore::append(const std::vector<const Append*>& groups) {
   return entry_.bytes() > wal_entry_bytes_max_ ? append_to_lmdb(groups) : append_to_wal(groups);
 }
 
-/// After a wrong seq the core's numbering cannot be trusted: one seq could get two contents.
-void WalStore::check_seqs(const std::vector<const Append*>& groups) const {
-  std::unordered_map<NameInChannel, Seq, HashNameInChannel> heads;
+/// After a wrong seq the core's numbering cannot be trusted: one seq could get two contents. LMDB checks its appends itself. Also
+/// fills entry_authors_, and returns the version of authors_ for which they are valid.
+std::uint64_t WalStore::check_seqs(const std::vector<const Append*>& groups) {
+  std::unordered_map<NameInChannel, Seq, HashNameInChannel> other_heads;  // of origins that active_ lacks
+  entry_authors_.clear();
+  const MutexLock lock(mutex_);
+  const std::uint64_t version = authors_.version();
+  active_.begin_check();
   for (const Append* group : groups) {
     for (const Append::Item& item : group->items) {
       const Stroke& stroke = *item.stroke;
-      const auto [known, is_new] = heads.try_emplace({stroke.channel, stroke.origin}, 0);
-      if (is_new) known->second = head(stroke.channel, stroke.origin);
-      if (first_seq(stroke) != known->second + 1) {
-        const std::string place = stroke.channel + " " + stroke.origin + " " + std::to_string(stroke.seq);
-        require(false, ("append of " + place + " where the head is " + std::to_string(known->second)).c_str());
+      entry_authors_.push_back(&paged_in_author(stroke.channel, stroke.client));
+      Seq* last = active_.checked_head(stroke, entry_authors_.back()->hint);
+      if (last == nullptr) {
+        const auto [known, is_new] = other_heads.try_emplace({stroke.channel, stroke.origin}, 0);
+        last = &known->second;
+        if (is_new) {
+          const Unlocked unlocked(mutex_);
+          *last = head(stroke.channel, stroke.origin);
+        }
       }
-      known->second = stroke.seq;
+      if (stroke.seq != *last + 1) {
+        const std::string place = stroke.channel + " " + stroke.origin + " " + std::to_string(stroke.seq);
+        require(false, ("append of " + place + " where the head is " + std::to_string(*last)).c_str());
+      }
+      *last = stroke.seq;
     }
   }
+  return version;
 }
 
-WriteOutcome WalStore::append_to_wal(const std::vector<const Append*>& groups) {
-  for (const Append* group : groups) {
-    const Stroke* last = nullptr;
-    for (const Append::Item& item : group->items) {
-      const Stroke& stroke = *item.stroke;
-      if (last == nullptr || last->client != stroke.client || last->channel != stroke.channel)
-        page_in_ops(stroke.channel, stroke.client);
-      last = &stroke;
-    }
-  }
-  const MutexLock wal_lock(wal_mutex_);
+/// For entry_. Returns false when LMDB takes no strokes.
+bool WalStore::make_room_in_wal() {
   while (!wal_.fits(entry_)) {
-    if (!wait_for_checkpoint()) return failure();
+    if (!wait_for_checkpoint()) return false;
     const MutexLock lock(mutex_);
     if (sealed_generation_ == 0) seal();
   }
+  return true;
+}
+
+WriteOutcome WalStore::append_to_wal(const std::vector<const Append*>& groups) {
+  const MutexLock wal_lock(wal_mutex_);
+  if (!make_room_in_wal()) return failure();
+  const std::uint64_t version = check_seqs(groups);
   bool flush_failed = false;
   if (const int code = wal_.append(entry_, flush_failed); code != 0) return wal_failure(code, flush_failed);
   WriteOutcome outcome;
   const MutexLock lock(mutex_);
   if (active_.empty()) checkpoint_wake_.notify_one();
+  auto found = entry_authors_.begin();
   for (const Append* group : groups) {
     for (const Append::Item& item : group->items) {
-      if (add(active_, item)) outcome.duplicates.push_back(item.stroke->channel);
+      const Stroke& stroke = *item.stroke;
+      CachedAuthor& author = authors_.version() == version ? **found : cached_author(stroke.channel, stroke.client);
+      ++found;
+      if (add(active_, item, author)) outcome.duplicates.push_back(stroke.channel);
     }
   }
   if (active_.channels() >= kChannelsPerCheckpoint) checkpoint_wake_.notify_one();
@@ -312,58 +322,58 @@ WriteOutcome WalStore::put_meta(const std::vector<MetaEntry>& entries) {
 }
 
 /// Returns true if the store has another stroke with this op.
-bool WalStore::add(Memtable& memtable, const Append::Item& item) {
+bool WalStore::add(Memtable& memtable, const Append::Item& item, CachedAuthor& author) {
   const Stroke& stroke = *item.stroke;
   if (active_.empty()) active_since_ = Clock::now();
   const bool is_first = stroke.seq == 1 && !active_.has_channel(stroke.channel) &&
                         !sealed_.has_channel(stroke.channel) && !lmdb_->has_channel(stroke.channel);
   if (is_first) ++channels_;
   ++strokes_;
-  Op& highest = cached_highest_op(stroke.channel, stroke.client);
-  const bool duplicate = stroke.op <= highest && knows_op(stroke);
-  highest = std::max(highest, stroke.op);
+  const bool duplicate = stroke.op <= author.highest_op && knows_op(stroke);
+  author.highest_op = std::max(author.highest_op, stroke.op);
   if (duplicate == stroke.duplicate) {
-    memtable.add(item);
+    memtable.add(item, author.hint);
   } else {
     auto marked = std::make_shared<Stroke>(stroke);
     marked->duplicate = duplicate;
-    memtable.add({std::move(marked), item.running_hash});
+    memtable.add({std::move(marked), item.running_hash}, author.hint);
   }
   return duplicate;
 }
 
 bool WalStore::knows_op(const Stroke& stroke) const {
-  return sealed_.find_op(stroke.channel, stroke.client, stroke.op) ||
-         active_.find_op(stroke.channel, stroke.client, stroke.op) ||
+  return sealed_.find_op(stroke.channel, stroke.client, stroke.op) != nullptr ||
+         active_.find_op(stroke.channel, stroke.client, stroke.op) != nullptr ||
          lmdb_->find_op(stroke.channel, stroke.client, stroke.op);
 }
 
-/// Lets the disk work before cached_highest_op() holds the mutex, for which the node's loop may wait.
-void WalStore::page_in_ops(const Channel& channel, const ClientName& client) {
+/// Like cached_author(), but unlocks the mutex while the disk works, because the node's loop may wait for it.
+CachedAuthor& WalStore::paged_in_author(const Channel& channel, const ClientName& client) {
+  if (CachedAuthor* author = authors_.find(channel, client)) return *author;
   {
-    const MutexLock lock(mutex_);
-    if (highest_ops_.find(channel, client) != nullptr) return;
+    const Unlocked unlocked(mutex_);
+    lmdb_->highest_op(channel, client);
   }
-  lmdb_->highest_op(channel, client);
+  return cached_author(channel, client);
 }
 
-/// The mutex keeps strokes from moving to LMDB meanwhile. The reference is valid until the next call.
-Op& WalStore::cached_highest_op(const Channel& channel, const ClientName& client) {
-  if (Op* highest = highest_ops_.find(channel, client)) return *highest;
+/// The mutex keeps strokes from moving to LMDB meanwhile.
+CachedAuthor& WalStore::cached_author(const Channel& channel, const ClientName& client) {
+  if (CachedAuthor* author = authors_.find(channel, client)) return *author;
   const Op highest = std::max(
       {lmdb_->highest_op(channel, client), sealed_.highest_op(channel, client), active_.highest_op(channel, client)});
-  return highest_ops_.insert(channel, client, highest);
+  return authors_.insert(channel, client, {highest});
 }
 
 /// For a stroke that LMDB has.
 void WalStore::raise_highest_op(const Stroke& stroke) {
-  if (stroke.gap != nullptr) {
-    for (const auto& [client, ops] : stroke.gap->ops.entries()) {
-      if (Op* highest = highest_ops_.find(stroke.channel, client)) *highest = std::max(*highest, ops.back().last);
-    }
-    return;
-  }
-  if (Op* highest = highest_ops_.find(stroke.channel, stroke.client)) *highest = std::max(*highest, stroke.op);
+  const auto raise = [&](const ClientName& client, Op op) REQUIRES(mutex_) {
+    if (CachedAuthor* author = authors_.find(stroke.channel, client))
+      author->highest_op = std::max(author->highest_op, op);
+  };
+  if (stroke.gap == nullptr) return raise(stroke.client, stroke.op);
+  for (const auto& [client, ops] : stroke.gap->ops.entries())
+    raise(client, ops.back().last);
 }
 
 /// While the other segment is free.
@@ -507,16 +517,11 @@ bool WalStore::wait_for_sealed() {
   }
 }
 
-/// For checkpoint(). Nothing else changes a sealed memtable, so it is read without the mutex: publishes and reads do not wait.
-std::vector<Append::Item> WalStore::sealed_items() const {
-  return sealed_.by_channel();
-}
-
 /// The size of the next transaction of a checkpoint. Readers, meta entries and the flushes of the WAL wait for its flush, so it is
 /// short. Larger ones write fewer pages for each stroke: they are for times in which strokes arrive nearly as quickly as LMDB
 /// takes them, and for so many channels that each transaction would write much of the index again.
 std::size_t WalStore::transaction_strokes() const {
-  constexpr std::size_t usual = 512;
+  constexpr std::size_t usual = 2048;
   constexpr std::size_t hurried = 4096;
   const MutexLock lock(mutex_);
   const bool changes_much_of_index = sealed_.channels() > std::max<std::uint64_t>(hurried, channels_ / 16);
@@ -526,13 +531,40 @@ std::size_t WalStore::transaction_strokes() const {
 /// Writes the sealed memtable to LMDB and frees its segment. After a failure the next call goes on where this one
 /// ended.
 WriteOutcome WalStore::checkpoint() {
-  const std::vector<Append::Item> items = sealed_items();
+  std::uint64_t generation = 0;
+  {
+    const MutexLock lock(mutex_);
+    generation = sealed_generation_;
+  }
+  WriteOutcome outcome = write_to_tables();
+  if (outcome.result == WriteResult::ok) outcome = put_meta({{kCheckpointEntry, std::to_string(generation)}});
+  if (outcome.result != WriteResult::ok) return outcome;
+  std::optional<Memtable> freed;  // thousands of strokes: destroyed after the mutex is unlocked
+  {
+    const MutexLock lock(mutex_);
+    freed = std::exchange(sealed_, Memtable(++memtable_id_));
+    sealed_generation_ = 0;
+    checkpointed_ = 0;
+    if (failure_.result == WriteResult::full) failure_ = {};
+  }
+  checkpoint_done_.notify_all();
+  return {};
+}
+
+/// Nothing changes a sealed memtable, so it is read without the mutex: publishes and reads do not wait.
+std::vector<const Append::Item*> WalStore::sealed_items() const {
+  return sealed_.by_channel();
+}
+
+WriteOutcome WalStore::write_to_tables() {
+  const std::vector<const Append::Item*> items = sealed_items();
   std::size_t size = transaction_strokes();
   while (checkpointed_ < items.size()) {
     size = std::min(size, items.size() - checkpointed_);
-    const auto begin = items.begin() + static_cast<std::ptrdiff_t>(checkpointed_);
     Append chunk;
-    chunk.items.assign(begin, begin + static_cast<std::ptrdiff_t>(size));
+    chunk.items.reserve(size);
+    for (std::size_t at = checkpointed_; at < checkpointed_ + size; ++at)
+      chunk.items.push_back(*items[at]);
     WriteOutcome outcome = write_lmdb([&](Store& lmdb) { return lmdb.append({&chunk}); });
     if (outcome.result == WriteResult::full && shrink_history()) continue;
     if (outcome.result == WriteResult::full && size > 1) {
@@ -543,166 +575,14 @@ WriteOutcome WalStore::checkpoint() {
     checkpointed_ += size;
     size = transaction_strokes();
   }
-  std::uint64_t generation = 0;
-  {
-    const MutexLock lock(mutex_);
-    generation = sealed_generation_;
-  }
-  const MetaEntry entry{kCheckpointEntry, std::to_string(generation)};
-  WriteOutcome outcome = put_meta({entry});
-  if (outcome.result != WriteResult::ok) return outcome;
-
-  Memtable freed;  // thousands of strokes: destroyed after the mutex is unlocked
-  {
-    const MutexLock lock(mutex_);
-    std::swap(freed, sealed_);
-    sealed_generation_ = 0;
-    checkpointed_ = 0;
-    if (failure_.result == WriteResult::full) failure_ = {};
-  }
-  checkpoint_done_.notify_all();
   return {};
 }
 
-// ---- reads ----------------------------------------------------------------------------------------------------------
-// Each looks into the memtables first and into LMDB second. So it finds a stroke that moves from one to the other at
-// least once.
-
-/// After a fatal failure readers must notice it too: the process has to end.
-void WalStore::check_alive() const {
-  if (failure_.result == WriteResult::fatal) throw StoreError(failure_.detail);
-}
-
-ReadDone WalStore::read(const Read& read) {
-  // Before LMDB: a removal may move there.
-  const RangeSet forgotten = read.removed == Read::Removed::none ? RangeSet() : forgotten_in_memtables(read.channel);
-  const Strokes strokes = read.removed == Read::Removed::alone ? Strokes() : read_memtables(read);
-  ReadDone done = lmdb_->read(read);
-  done.forgotten.add(forgotten);
-  if (read.since) {
-    for (const StrokePtr& stroke : strokes) {
-      const bool follows = stroke->seq == done.after.at(stroke->origin) + 1;
-      if (follows && stroke->ts < *read.since) done.after.set(stroke->origin, stroke->seq);
-    }
-  }
-  if (!strokes.empty()) add_memtable_strokes(read, strokes, done);
-  // LMDB knows neither the latest removals nor the latest strokes.
-  for (StrokePtr& stroke : done.strokes) {
-    if (stroke->gap == nullptr && core::is_forgotten(done.forgotten, stroke->origin, stroke->seq))
-      stroke = core::part_of_gap(*stroke, stroke->seq, stroke->seq, stroke->removes);
-  }
-  return done;
-}
-
-/// The strokes that removals on their way to LMDB remove for good.
-RangeSet WalStore::forgotten_in_memtables(const Channel& channel) const {
-  Strokes strokes;
-  {
-    const MutexLock lock(mutex_);
-    sealed_.read(channel, {}, {}, SIZE_MAX, strokes);
-    active_.read(channel, {}, {}, SIZE_MAX, strokes);
-  }
-  RangeSet forgotten;
-  for (const StrokePtr& stroke : strokes) {
-    if (stroke->removes != nullptr) core::add_forgotten(*stroke->removes, forgotten);
-  }
-  return forgotten;
-}
-
-Strokes WalStore::read_memtables(const Read& read) const {
-  // One stroke more than fits shows that there is more. Where `since` lies is not known yet.
-  const bool all = read.since || read.limit_strokes == SIZE_MAX;
-  const std::size_t max = all ? SIZE_MAX : std::max<std::size_t>(read.limit_strokes, 1) + 1;
-  const Cursor start;
-  const Cursor& after = read.since ? start : read.after;
-  Strokes strokes;
-  const MutexLock lock(mutex_);
-  check_alive();
-  sealed_.read(read.channel, after, read.only, max, strokes);
-  active_.read(read.channel, after, read.only, max, strokes);
-  return strokes;
-}
-
-/// Adds what follows the strokes of LMDB, origin by origin, and applies the limits of the read again.
-void WalStore::add_memtable_strokes(const Read& read, const Strokes& strokes, ReadDone& done) const {
-  std::unordered_map<std::string_view, Seq> heads;
-  for (const StrokePtr& stroke : done.strokes)
-    heads[stroke->origin] = stroke->seq;
-  // An origin's strokes end before its damaged one.
-  for (const ReadDone::Damaged& record : done.damaged)
-    heads[record.origin] = kNumberMax;
-  Strokes all = std::move(done.strokes);
-  const std::size_t of_lmdb = all.size();
-  // With `more`, LMDB's answer ends within this origin or just before the next.
-  const Origin last_origin = done.more ? all.back()->origin : Origin();
-  for (const StrokePtr& stroke : strokes) {
-    if (done.more && stroke->origin >= last_origin) continue;
-    const auto [head, is_new] = heads.try_emplace(stroke->origin, 0);
-    if (is_new) head->second = done.after.at(stroke->origin);
-    if (stroke->seq != head->second + 1) continue;
-    head->second = stroke->seq;
-    all.push_back(stroke);
-  }
-  if (all.size() > of_lmdb) {
-    std::stable_sort(all.begin(), all.end(),
-                     [](const StrokePtr& a, const StrokePtr& b) { return a->origin < b->origin; });
-  }
-  done.strokes.clear();
-  Page page(read, done);
-  for (StrokePtr& stroke : all) {
-    if (page.add(std::move(stroke))) continue;
-    done.more = true;
-    return;
-  }
-}
-
-std::optional<KnownOp> WalStore::find_op(const Channel& channel, const ClientName& client, Op op) {
-  StrokePtr pending;
-  page_in_ops(channel, client);
-  {
-    const MutexLock lock(mutex_);
-    check_alive();
-    if (op > cached_highest_op(channel, client)) return std::nullopt;
-    pending = sealed_.find_op(channel, client, op);
-    if (!pending) pending = active_.find_op(channel, client, op);
-  }
-  if (auto stored = lmdb_->find_op(channel, client, op)) return stored;
-  if (!pending) return std::nullopt;
-  return KnownOp{pending->origin, pending->seq, pending->ts, data_hash(pending->data, pending->removes.get())};
-}
-
-bool WalStore::is_new_op(const Channel& channel, const ClientName& client, Op op) {
-  const MutexLock lock(mutex_);
-  const Op* const highest = highest_ops_.find(channel, client);
-  return highest != nullptr && op > *highest;
-}
-
-Op WalStore::highest_op(const Channel& channel, const ClientName& client) {
-  const MutexLock lock(mutex_);
-  check_alive();
-  return cached_highest_op(channel, client);
-}
-
-Seq WalStore::head(const Channel& channel, std::string_view origin) const {
-  {
-    const MutexLock lock(mutex_);
-    if (const Seq seq = active_.head(channel, origin); seq != 0) return seq;
-    if (const Seq seq = sealed_.head(channel, origin); seq != 0) return seq;
-  }
-  return lmdb_->head(channel, origin);
-}
-
-bool WalStore::has_channel(const Channel& channel) const {
-  {
-    const MutexLock lock(mutex_);
-    if (active_.has_channel(channel) || sealed_.has_channel(channel)) return true;
-  }
-  return lmdb_->has_channel(channel);
-}
+// ---- compaction, the check and the state ----------------------------------------------------------------------------
 
 Compacted WalStore::compact(const Compact& compact) {
   // Strokes that LMDB lacks could neither remove others nor be removed.
-  const bool all = checkpoint_stored();
+  const bool all = checkpoint_channels({compact.channel});
   {
     const MutexLock lock(mutex_);
     check_alive();

@@ -19,38 +19,16 @@
 #include <string>
 #include <string_view>
 #include <thread>
-#include <unordered_map>
 #include <vector>
 
 #include "base/mutex.h"
 #include "store/common/store.h"
 #include "store/lmdb/lmdb_store.h"
+#include "store/wal/author_cache.h"
 #include "store/wal/memtable.h"
 #include "store/wal/wal.h"
 
 namespace inkmesh::store {
-
-/// A cache of the highest op of each client in a channel, for the clients that published last. Not thread-safe.
-class HighestOps {
- public:
-  /// A full cache forgets the less recently used half.
-  explicit HighestOps(std::size_t entries_max) : half_(entries_max / 2) {}
-
-  /// Null when the cache does not know it. Valid until the next call.
-  Op* find(std::string_view channel, std::string_view client);
-  /// Adds one that find() has not found.
-  Op& insert(std::string_view channel, std::string_view client, Op highest);
-
- private:
-  using Ops = std::unordered_map<std::string, Op>;
-
-  void make_room();
-
-  const std::size_t half_;
-  std::string key_;  ///< a buffer: a look-up allocates nothing
-  Ops recent_;
-  Ops older_;
-};
 
 struct WalSettings {
   std::string folder;
@@ -106,10 +84,11 @@ class WalStore final : public Store {
   void test_disk() NO_THREAD_SAFETY_ANALYSIS;
 
   // The writer's thread.
-  void check_seqs(const std::vector<const Append*>& groups) const;
+  std::uint64_t check_seqs(const std::vector<const Append*>& groups) REQUIRES(wal_mutex_);
+  bool make_room_in_wal() REQUIRES(wal_mutex_);
   WriteOutcome append_to_wal(const std::vector<const Append*>& groups);
   WriteOutcome append_to_lmdb(const std::vector<const Append*>& groups);
-  bool add(Memtable& memtable, const Append::Item& item) REQUIRES(mutex_);
+  bool add(Memtable& memtable, const Append::Item& item, CachedAuthor& author) REQUIRES(mutex_);
   bool knows_op(const Stroke& stroke) const REQUIRES(mutex_);
   void raise_highest_op(const Stroke& stroke) REQUIRES(mutex_);
   void seal() REQUIRES(wal_mutex_, mutex_);
@@ -121,8 +100,9 @@ class WalStore final : public Store {
   void checkpoint_loop();
   bool wait_for_sealed();
   WriteOutcome checkpoint();
+  WriteOutcome write_to_tables();
+  std::vector<const Append::Item*> sealed_items() const NO_THREAD_SAFETY_ANALYSIS;
   std::size_t transaction_strokes() const;
-  std::vector<Append::Item> sealed_items() const NO_THREAD_SAFETY_ANALYSIS;
 
   // Any thread.
   WriteOutcome write_lmdb(const std::function<WriteOutcome(Store&)>& write);
@@ -134,10 +114,10 @@ class WalStore final : public Store {
   bool checkpoint_channels(const std::vector<Channel>& channels);
   NewerStrokes in_memtables(const IndexQuery& query) const;
   void count_erased(const GivenAway& gone);
-  void page_in_ops(const Channel& channel, const ClientName& client);
   bool is_log_intact();
   void check_alive() const REQUIRES(mutex_);
-  Op& cached_highest_op(const Channel& channel, const ClientName& client) REQUIRES(mutex_);
+  CachedAuthor& cached_author(const Channel& channel, const ClientName& client) REQUIRES(mutex_);
+  CachedAuthor& paged_in_author(const Channel& channel, const ClientName& client) REQUIRES(mutex_);
   Strokes read_memtables(const Read& read) const;
   RangeSet forgotten_in_memtables(const Channel& channel) const;
   void add_memtable_strokes(const Read& read, const Strokes& strokes, ReadDone& done) const;
@@ -146,7 +126,10 @@ class WalStore final : public Store {
   const std::chrono::milliseconds checkpoint_after_;
   const std::size_t wal_entry_bytes_max_;  ///< larger ones go to LMDB at once
   bool wal_damaged_ = false;
-  WalEntryWriter entry_;  ///< the writer's thread only
+
+  // The writer's thread only.
+  WalEntryWriter entry_;
+  std::vector<CachedAuthor*> entry_authors_;  ///< of each stroke in entry_
 
   /// Held while the WAL is written. Locked before mutex_.
   Mutex wal_mutex_;
@@ -155,13 +138,14 @@ class WalStore final : public Store {
   mutable Mutex mutex_;
   ConditionVariable checkpoint_wake_;
   ConditionVariable checkpoint_done_;
-  Memtable active_ GUARDED_BY(mutex_);                      ///< the strokes of the WAL's current segment
-  Memtable sealed_ GUARDED_BY(mutex_);                      ///< the strokes of the other segment, until LMDB has them
+  std::uint64_t memtable_id_ GUARDED_BY(mutex_) = 2;        ///< the last one in use
+  Memtable active_ GUARDED_BY(mutex_) = Memtable(1);        ///< the strokes of the WAL's current segment
+  Memtable sealed_ GUARDED_BY(mutex_) = Memtable(2);        ///< the strokes of the other segment, until LMDB has them
   std::uint64_t sealed_generation_ GUARDED_BY(mutex_) = 0;  ///< of that segment; 0: it is free
   Clock::time_point active_since_ GUARDED_BY(mutex_);       ///< when active_ got its first stroke
   std::uint64_t strokes_ GUARDED_BY(mutex_) = 0;            ///< stored, in all places
   std::uint64_t channels_ GUARDED_BY(mutex_) = 0;
-  HighestOps highest_ops_ GUARDED_BY(mutex_);
+  AuthorCache authors_ GUARDED_BY(mutex_);
   /// Why LMDB takes no strokes: full (tried again each second) or fatal (for good).
   WriteOutcome failure_ GUARDED_BY(mutex_);
   bool stopping_ GUARDED_BY(mutex_) = false;

@@ -84,7 +84,7 @@ TEST(VerifyCommand, LostStrokesAreAFailure) {
   arguments.quiet = true;
   const Outcome outcome = run(arguments);
   EXPECT_EQ(outcome.code, kFailed);
-  EXPECT_THAT(outcome.text, HasSubstr("1 stroke LOST: no node has a copy. `inkmesh status` names the drawings"));
+  EXPECT_THAT(outcome.text, HasSubstr("1 stroke is LOST: no node has a copy. `inkmesh status` names the drawings"));
 }
 
 TEST(VerifyCommand, StrokesThatWereLostBeforeAreAFailure) {
@@ -95,7 +95,34 @@ TEST(VerifyCommand, StrokesThatWereLostBeforeAreAFailure) {
   const Outcome outcome = run(node.arguments());
   EXPECT_EQ(outcome.code, kFailed);
   EXPECT_THAT(outcome.text,
-              HasSubstr("this check has found no damage. 2 strokes LOST in drawing_a, drawing_b: no node has a copy"));
+              HasSubstr("this check has found no new damage. Up to 2 strokes are LOST in drawing_a, drawing_b: no node "
+                        "has a copy. This loss was known before this check"));
+}
+
+TEST(VerifyCommand, OneDamagedRecordMayStandForManyErasedStrokes) {
+  const CheckedNode node(
+      {kBefore, state(R"("running":false,"asked":false,"whole":9,"damaged":1,"repaired":0,"waiting":0,"lost":3000)")});
+  EXPECT_THAT(
+      run(node.arguments()).text,
+      HasSubstr("1 damaged record. Up to 3000 strokes are LOST: no node has a copy. The number includes strokes "
+                "that were already erased"));
+}
+
+TEST(VerifyCommand, TheEarlierCheckOfAnotherNodeIsNoResult) {
+  const CheckedNode balancer(
+      {state(R"("node":"ws1","running":false,"whole":5)"), state(R"("node":"ws2","running":false,"whole":3)")});
+  EXPECT_THAT([&balancer] { run_verify(balancer.arguments()); },
+              ::testing::ThrowsMessage<std::runtime_error>(HasSubstr("ws1 and ws2 both answer at")));
+}
+
+TEST(VerifyCommand, TheErrorAboutALoadBalancerShowsNoSecretsOfItsAddress) {
+  const CheckedNode balancer(
+      {state(R"("node":"ws1","running":false,"whole":5)"), state(R"("node":"ws2","running":false,"whole":3)")});
+  VerifyArguments arguments = balancer.arguments();
+  const std::string expected = "both answer at http://" + arguments.url + "/, so";
+  arguments.url = "http://ops:secret@" + arguments.url + "/?token=secret";
+  EXPECT_THAT([&arguments] { run_verify(arguments); },
+              ::testing::ThrowsMessage<std::runtime_error>(HasSubstr(expected)));
 }
 
 TEST(RepairWatch, WaitsAsLongAsRepairsAreUnderWay) {

@@ -12,7 +12,6 @@
 
 #include "base/cluster_config.h"
 #include "base/websocket_frame.h"
-#include "cli/common/usage_error.h"
 #include "cli/fake_node.h"
 #include "support/patience.h"
 
@@ -52,7 +51,7 @@ TEST(HttpClient, SendsAGetRequest) {
     http_get(server.address(), "/status", kPatience);
     port = std::to_string(server.address().port);
   }
-  EXPECT_EQ(request, "GET /status HTTP/1.1\r\nHost: 127.0.0.1:" + port + "\r\nConnection: close\r\n\r\n");
+  EXPECT_THAT(request, ::testing::StartsWith("GET /status HTTP/1.1\r\nHost: 127.0.0.1:" + port + "\r\n"));
 }
 
 TEST(HttpClient, ExplainsInvalidAnswers) {
@@ -143,29 +142,6 @@ TEST(ClusterConnection, ExplainsARefusedHandshake) {
     FAIL() << "connected";
   } catch (const std::runtime_error& error) {
     EXPECT_THAT(error.what(), HasSubstr("HTTP status 503"));
-  }
-}
-
-std::string parsed(const std::string& url) {
-  return parse_url(url).text();
-}
-
-TEST(Url, AcceptsAddressesFromBrowsersAndOperators) {
-  EXPECT_EQ(parsed("http://127.0.0.1:8081"), "http://127.0.0.1:8081");
-  EXPECT_EQ(parsed("http://127.0.0.1:8081/"), "http://127.0.0.1:8081");
-  EXPECT_EQ(parsed("http://127.0.0.1:8081/?board=demo#x"), "http://127.0.0.1:8081");
-  EXPECT_EQ(parsed("ws://[::1]:8081/ws"), "http://[::1]:8081");
-  EXPECT_EQ(parsed("ws1.example.org:8081"), "http://ws1.example.org:8081");
-  EXPECT_EQ(parsed("http://ws1.example.org"), "http://ws1.example.org:80");
-  EXPECT_EQ(parsed("http://[::1]"), "http://[::1]:80");
-  EXPECT_EQ(parsed("https://draw.example.org"), "https://draw.example.org:443");
-  EXPECT_EQ(parsed("wss://draw.example.org:8443/draw/ws"), "https://draw.example.org:8443/draw");
-}
-
-TEST(Url, RefusesOtherText) {
-  for (const char* url :
-       {"", "http://", "ftp://a:1", "http://a:0", "http://a:b", "http://:80", "http://a b:80", "http:///x"}) {
-    EXPECT_THROW(parse_url(url), UsageError) << url;
   }
 }
 

@@ -1,5 +1,6 @@
 #include "cli/drawings/draw.h"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <unistd.h>
 
@@ -16,6 +17,7 @@ namespace {
 
 using Clock = Publisher::Clock;
 using std::chrono::milliseconds;
+using ::testing::StartsWith;
 
 const Clock::time_point kStart = Clock::time_point{} + std::chrono::hours(1);
 
@@ -185,7 +187,19 @@ TEST_F(StrokeSourceTest, ReadsLongFiles) {
 TEST_F(StrokeSourceTest, RefusalsHaveTheLineNumber) {
   EXPECT_EQ(refusal_of("1\n{\"a\":}\n"), ":2: not JSON: expected a value (byte 6)");
   EXPECT_EQ(refusal_of("1\n\"" + std::string(70'000, 'x') + "\"\n"), ":2: a stroke of 70002 bytes; at most 65536");
-  EXPECT_EQ(refusal_of("{\n\"n\": 1\n"), ":1: not JSON: expected a key in double quotes (byte 2)");
+  EXPECT_EQ(refusal_of("{\n\"n\": 1\n"),
+            ":2: not JSON: expected ',' or '}' (byte 7). The value is not finished: its end is missing");
+  EXPECT_THAT(refusal_of("\n[\n1,\n<<<<<<< HEAD\n2\n]"), StartsWith(":4: not JSON: a conflict marker"));
+  EXPECT_THAT(refusal_of("<<<<<<< HEAD\n1\n"), StartsWith(":1: not JSON: a conflict marker"));
+  EXPECT_THAT(refusal_of("{\"n\":\n{\"n\":2}\n{\"n\":3}\n"), StartsWith(":1: not JSON"));
+  EXPECT_THAT(refusal_of("\n[\n1,\n\"" + std::string(70'000, 'x') + "\"]"), StartsWith(":4: a stroke of 70002 bytes"));
+  EXPECT_THAT(refusal_of("1\n" + std::string(99, '[') + std::string(99, ']')), StartsWith(":2: expected at most"));
+}
+
+TEST_F(StrokeSourceTest, RefusesLibrariesOfExcalidraw) {
+  EXPECT_THAT(refusal_of("{\n\"type\": \"excalidrawlib\",\n\"libraryItems\": []\n}"), StartsWith(":1: a library of"));
+  EXPECT_THAT(refusal_of("1\n{\"type\":\"excalidrawlib\",\"library\":[]}"), StartsWith(":2: a library of"));
+  EXPECT_EQ(strokes_of(R"({"text":"excalidrawlib"})").size(), 1U);
 }
 
 TEST_F(StrokeSourceTest, RecognizesDrawingsOfExcalidraw) {
@@ -196,7 +210,7 @@ TEST_F(StrokeSourceTest, RecognizesDrawingsOfExcalidraw) {
       strokes_of(text);
       ADD_FAILURE() << "accepted as strokes: " << text;
     } catch (const OtherDrawing& found) {
-      EXPECT_EQ(found.bytes, text.front() == '\n' ? text.substr(1) : text);
+      EXPECT_EQ(found.bytes, text);
     }
   }
   EXPECT_EQ(refusal_of("1\n{\"type\":\"excalidraw\",\"elements\":[]}"),

@@ -35,6 +35,18 @@ class FanOutTest : public ::testing::Test {
     return std::get<DeliverStrokes>(effects_.at(at));
   }
 
+  void deliver(const Strokes& strokes) {
+    for (const StrokePtr& one : strokes)
+      fan_out_.deliver(log_, one);
+  }
+  /// Ends the turn, in which the channel must have got strokes.
+  std::vector<FanOut::Stopped> flush() {
+    std::vector<std::vector<FanOut::Stopped>> of_channels;
+    fan_out_.flush([&](const ChannelLog& /*log*/, const auto& stopped) { of_channels.push_back(stopped); });
+    EXPECT_EQ(of_channels.size(), 1U);
+    return of_channels.at(0);
+  }
+
   Effects effects_;
   Turn turn_;
   const ClusterMap cluster_{{{"ws1"}, 1, 1}, "ws1"};
@@ -50,10 +62,8 @@ TEST_F(FanOutTest, TheStrokesOfATurnAreOneFrameForAllThatFollow) {
   fan_out_.follow(3, log_);
   fan_out_.follow(1, log_);
   const Strokes strokes{stroke(), stroke()};
-  fan_out_.deliver(log_, {strokes[0]});
-  fan_out_.deliver(log_, {strokes[1]});
-  EXPECT_THAT(fan_out_.take_channels(), ElementsAre(&log_));
-  EXPECT_THAT(fan_out_.send(log_), IsEmpty());
+  deliver(strokes);
+  EXPECT_THAT(flush(), IsEmpty());
   ASSERT_EQ(effects_.size(), 1U);
   EXPECT_THAT(*frame(0).to, ElementsAre(1, 3));
   EXPECT_EQ(frame(0).strokes, strokes);
@@ -67,8 +77,8 @@ TEST_F(FanOutTest, ASubscriberWithoutRoomStopsFollowingAtTheFirstStrokeThatItMis
   fan_out_.follow(2, log_);
   ASSERT_TRUE(connections_.take_strokes(2, kUnsentBytesMax - kSentTogetherBytes * 3 / 2));
   const Strokes strokes{stroke(kSentTogetherBytes), stroke(kSentTogetherBytes), stroke()};
-  fan_out_.deliver(log_, strokes);
-  const std::vector<FanOut::Stopped> stopped = fan_out_.send(log_);
+  deliver(strokes);
+  const std::vector<FanOut::Stopped> stopped = flush();
   ASSERT_EQ(stopped.size(), 1U);
   EXPECT_THAT(stopped[0].conns, ElementsAre(2));
   EXPECT_THAT(stopped[0].missed, ElementsAre(strokes[1], strokes[2]));
@@ -79,14 +89,17 @@ TEST_F(FanOutTest, ASubscriberWithoutRoomStopsFollowingAtTheFirstStrokeThatItMis
 }
 
 TEST_F(FanOutTest, ALaterSubscriberIsNotSentStrokesThatNobodyTook) {
-  fan_out_.deliver(log_, {stroke()});
+  deliver({stroke()});
   for (const ConnId conn : {1U, 2U, 3U})
     fan_out_.remove(conn, log_);
-  EXPECT_THAT(fan_out_.take_channels(), ElementsAre(&log_));
+  EXPECT_THAT(flush(), IsEmpty());
   fan_out_.add(1, log_);
   fan_out_.follow(1, log_);
-  EXPECT_THAT(fan_out_.send(log_), IsEmpty());
-  EXPECT_THAT(effects_, IsEmpty());
+  const Strokes later{stroke()};
+  deliver(later);
+  flush();
+  ASSERT_EQ(effects_.size(), 1U);
+  EXPECT_EQ(frame(0).strokes, later);
 }
 
 }  // namespace

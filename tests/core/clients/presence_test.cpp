@@ -123,8 +123,7 @@ TEST(Presence, ARepeatedSetOfAPeerChangesNothing) {
     return present;
   };
   Effects ignored;
-  for (Event event : std::vector<Event>{ConnOpened{1, "ann"}, Subscribe{1, 1, "drawing", {}},
-                                        GossipReceived{GossipMessage{"ws1", "aaaaaaaa", Heartbeat{}}}}) {
+  for (Event event : std::vector<Event>{ConnOpened{1, "ann"}, Subscribe{1, 1, "drawing", {}}, answer_of("ws1")}) {
     core.step(std::move(event), now, ignored);
   }
   using Names = std::vector<ClientName>;

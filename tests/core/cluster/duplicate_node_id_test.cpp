@@ -248,10 +248,10 @@ TEST_F(DuplicateNodeId, TheOneAtTheAddressCountsAndTheOtherIsReportedAndTakesNoC
   Process& first = node(1);
   first.paused = true;
   Process& second = start("ws1", "10.0.0.9");
-  until(4'000, [&] { return node(2).peer("ws1").epoch == second.epoch && node(3).peer("ws1").epoch == second.epoch; });
-  run(2'000);
+  run(8'000);
   EXPECT_THAT(second.halts, testing::IsEmpty()) << "nobody answered at the address";
-  EXPECT_TRUE(second.status().ready);
+  EXPECT_EQ(node(2).peer("ws1").epoch, first.epoch);
+  EXPECT_THAT(node(2).log, HasSubstr("ws2 refuses a process that connects as ws1 at 10.0.0.9"));
 
   first.paused = false;
   const MonotonicMs reported = until(
@@ -269,13 +269,12 @@ TEST_F(DuplicateNodeId, TheOneAtTheAddressCountsAndTheOtherIsReportedAndTakesNoC
   run(30'000);
   EXPECT_TRUE(first.status().ready);
   EXPECT_FALSE(first.superseded());
-  EXPECT_THAT(first.log, HasSubstr("has met this node in epoch " + second.epoch + ", which was another process"));
 
   end(second);
   until(3'000, [&] { return !node(2).peer("ws1").duplicate && !node(3).peer("ws1").duplicate; });
   EXPECT_THAT(node(2).log, HasSubstr("one process runs as ws1 again"));
   run(5'000);
-  EXPECT_FALSE(first.status().needs_resync) << "strokes that the second process may have confirmed are here";
+  EXPECT_FALSE(first.status().needs_resync);
 }
 
 TEST_F(DuplicateNodeId, WhenTheAddressMovesTheEarlierProcessSendsItsClientsAwayUntilTheAddressReturns) {
@@ -305,6 +304,7 @@ TEST_F(DuplicateNodeId, WhenTheAddressMovesTheEarlierProcessSendsItsClientsAwayU
   at_address["ws1"] = &earlier;
   until(5'000, [&] { return earlier.status().ready && node(2).peer("ws1").epoch == earlier.epoch; });
   EXPECT_THAT(earlier.log, HasSubstr("the other nodes use this process again"));
+  EXPECT_THAT(earlier.log, HasSubstr("has met this node in epoch " + later.epoch + ", which was another process"));
   earlier.inbox.emplace_back(ConnOpened{9, "bob"});
   earlier.inbox.emplace_back(publish(9, 2));
   run(1'000);

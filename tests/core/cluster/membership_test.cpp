@@ -22,7 +22,8 @@ struct MembershipTest : testing::Test {
   Turn turn;
   Effects effects;
   ClusterMap cluster{{{"me", "you"}, 2, 1}, "me"};
-  Membership membership{turn, cluster, "mmmmmmmm"};
+  Identity identity{turn, {{kClusterEntry, "a 0 0"}}, false, {}};
+  Membership membership{turn, cluster, identity, "mmmmmmmm"};
   NodeIx you = *cluster.find("you");
 
   void at(MonotonicMs ms) {
@@ -41,9 +42,9 @@ struct MembershipTest : testing::Test {
     membership.note_call(you, {{"you", epoch, cluster.list_hash()}, {}, true});
     return membership.peer(you).epoch;
   }
-  Epoch answered(MonotonicMs ms, const Epoch& epoch) {
+  Epoch answered(MonotonicMs ms, const Epoch& epoch, const std::optional<Profile>& profile = Profile{}) {
     at(ms);
-    membership.note_answer(you, {"you", epoch, cluster.list_hash(), "mmmmmmmm"});
+    membership.note_answer(you, {"you", epoch, cluster.list_hash(), "mmmmmmmm", false, {}, profile});
     return membership.peer(you).epoch;
   }
   std::size_t probes() const {
@@ -54,19 +55,33 @@ struct MembershipTest : testing::Test {
 };
 
 TEST_F(MembershipTest, TheProcessThatAnswersAtTheAddressIsThePeer) {
-  EXPECT_EQ(dialled(1000, kOld), kOld);
+  EXPECT_EQ(answered(1000, kOld), kOld);
   EXPECT_EQ(answered(1010, kNew), kNew);
   EXPECT_EQ(dialled(1020, kOld), kNew);
   EXPECT_EQ(heard(1030, kNew), kNew);
   EXPECT_EQ(answered(1040, kOld), kOld) << "the address leads there by now";
 }
 
-TEST_F(MembershipTest, WhileNoneAnswersThereTheLatestConnectionCounts) {
-  EXPECT_EQ(dialled(1000, kNew), kNew);
-  EXPECT_EQ(heard(1010, kOld), kNew) << "a late frame";
-  EXPECT_EQ(dialled(1020, kOld), kOld);
-  EXPECT_EQ(heard(1030, kNew), kOld);
-  EXPECT_EQ(heard(1020 + kDownMs, kNew), kNew) << "the other one is down";
+TEST_F(MembershipTest, ACallerIsNoPeerWhileNobodyAnswersAtTheAddress) {
+  EXPECT_EQ(dialled(1000, kNew), "");
+  EXPECT_EQ(heard(1010, kNew), "");
+  EXPECT_EQ(answered(1020, kNew, std::nullopt), kNew);
+  membership.note_disconnected(you);
+  EXPECT_EQ(dialled(1020 + kDownMs, kOld), kNew) << "although the peer is down";
+}
+
+TEST_F(MembershipTest, ANodeOfRelease020IsNoPeerUntilItHasDialledThisOne) {
+  EXPECT_EQ(answered(1000, kOld, std::nullopt), "") << "it accepts any caller";
+  EXPECT_EQ(dialled(1010, kOld), kOld);
+  EXPECT_TRUE(membership.reachable(you));
+}
+
+TEST_F(MembershipTest, APeerThatAdoptsAnotherClusterIsRefused) {
+  EXPECT_EQ(answered(1000, kOld), kOld);
+  EXPECT_EQ(answered(1010, kOld, Profile{kCapabilities, {0xb}}), "");
+  EXPECT_FALSE(membership.up(you));
+  EXPECT_EQ(dialled(1020, kOld), "");
+  EXPECT_EQ(membership.foreign_peers(), 1U);
 }
 
 TEST_F(MembershipTest, TheAddressIsProbedOnceASecondWhileAnotherProcessIsHeard) {
@@ -79,7 +94,7 @@ TEST_F(MembershipTest, TheAddressIsProbedOnceASecondWhileAnotherProcessIsHeard) 
 }
 
 TEST_F(MembershipTest, ACallerWithAnotherListIsReportedWithOurs) {
-  dialled(1000, kNew);
+  answered(1000, kNew);
   effects.clear();
   membership.note_call(you, {{"you", kNew, cluster.list_hash() + 1}});
   turn.begin(Now{2000, 1'000'000}, effects);

@@ -35,7 +35,7 @@ TEST(OtherVersion, IsLoggedOnceAMinuteAndForgottenOnceThePeerIsUpgradedOrSilent)
     step(OtherVersion{"ws1", 7});
   EXPECT_EQ(logged, 2);
 
-  step(GossipReceived{GossipMessage{"ws1", "aaaaaaaa", Heartbeat{}}});
+  step(answer_of("ws1"));
   EXPECT_EQ(version(), 0) << "it was upgraded";
   step(OtherVersion{"ws1", 7});
   EXPECT_EQ(version(), 7);

@@ -14,7 +14,7 @@ TEST(PeerCopies, ACopyIsSpareIfTheOriginGetsEnoughFromEarlierHomes) {
   ThreeNodes nodes;
   nodes.run(1500);
   const auto is_spare = [&nodes](const std::vector<NodeId>& homes) {
-    return all<Append>(nodes.turn({stroke_from_ws1(nodes.channel_of(homes))})).at(0).spare;
+    return all<Append>(nodes.turn({stroke_from_ws1(nodes.channel_of(homes))})).at(0).awaited_by == AwaitedBy::nobody;
   };
   EXPECT_TRUE(is_spare({"ws1", "ws2"}));
   EXPECT_TRUE(is_spare({"ws2", "me"}));
@@ -30,7 +30,7 @@ TEST(PeerCopies, AnAppendIsSpareOnlyIfAllOfItsStrokesAre) {
   nodes.run(1500);
   const Effects effects = nodes.turn({stroke_from_ws1(nodes.channel_of({"ws2", "ws1"}), "ws9~cccccccc"),
                                       stroke_from_ws1(nodes.channel_of({"ws1", "ws2"}))});
-  EXPECT_FALSE(all<Append>(effects).at(0).spare);
+  EXPECT_NE(all<Append>(effects).at(0).awaited_by, AwaitedBy::nobody);
 }
 
 }  // namespace

@@ -244,6 +244,7 @@ TEST_F(CompactionTest, WhileHalfOfTheNodesAreAwayNothingIsTooOld) {
   Compacted answer{compact->ticket, kDrawing, true};
   answer.expired.add(kOwn, {1, 1});
   EXPECT_FALSE(first<Append>(turn({answer}))) << "ws1 has been silent for a minute";
+  EXPECT_TRUE(run(70'000)) << "it is back";
 }
 
 /// Time passes in which nobody does anything.
@@ -459,6 +460,143 @@ TEST_F(CompactionTest, AFullStoreForgetsADayAlsoWhereStrokesAreKeptForDays) {
     }
   }
   EXPECT_LT(asked, 3) << "the store is asked again and again";
+}
+
+// ---- strokes that readers must not get ------------------------------------------------------------------------------
+
+const RangeSet kFirstOfOtherForGood({{"cccccccc~expunged", {{1, 1}}}});
+
+class WithheldStrokesTest : public CompactionTest {
+ protected:
+  static StrokePtr of_other(Seq seq, RangeSet removes = {}) {
+    auto stroke = std::make_shared<Stroke>(Stroke{kDrawing, kOther, seq, seq, "bob", seq, "{}"});
+    if (!removes.empty()) stroke->removes = std::make_shared<const RangeSet>(std::move(removes));
+    return stroke;
+  }
+  /// Runs for 3 s. The store has these strokes, and answers with one at a time. Returns the numbers whose data clients get.
+  std::vector<Seq> served(std::vector<Event> events, const Strokes& stored = {}, const RangeSet& forgotten = {}) {
+    std::vector<Seq> seqs;
+    const auto note = [&seqs](const Strokes& strokes) {
+      for (const StrokePtr& stroke : strokes) {
+        if (!stroke->data.empty()) seqs.push_back(stroke->seq);
+      }
+    };
+    for (const MonotonicMs end = ms_ + 3000; ms_ < end; ms_ += 50) {
+      events.emplace_back(Tick{});
+      const Effects effects = turn(std::exchange(events, {}));
+      for (const Read& read : all<Read>(effects)) {
+        ReadDone done{read.ticket, {}, false, {}, read.after, forgotten};
+        const Seq after = read.after.at(kOther);
+        if (after < stored.size()) done.strokes = {stored[after]};
+        done.more = after + 1 < stored.size();
+        events.emplace_back(std::move(done));
+      }
+      for (const DeliverStrokes& delivered : all<DeliverStrokes>(effects))
+        note(delivered.strokes);
+      for (const HistoryPage& page : all<HistoryPage>(effects))
+        note(page.strokes);
+    }
+    return seqs;
+  }
+  /// The node starts with strokes of kOther up to `head`, among them a removal.
+  void restart(Seq head, const Origin& origin = kOther, bool is_changed = true) {
+    store::MemoryIndex index;
+    index.set_head({kDrawing, origin, head, 7, 1, true}, is_changed);
+    CoreSettings settings = two_nodes();
+    settings.keep = keep_;
+    core_ = std::make_unique<IndexedCore>(std::move(index), settings);
+  }
+  static Subscribe subscribe(StartAt start = {}) {
+    return {1, 9, kDrawing, std::move(start)};
+  }
+};
+
+TEST_F(WithheldStrokesTest, ASubscriberDoesNotGetThemFromMemory) {
+  start({"me"});
+  served({});
+  RangeSet named({{kOwn, {{1, 1}}}});
+  core::add_marked(named, core::kExpunged);
+  for (Op op = 1; op <= 2; ++op)
+    store({1, op, kDrawing, "ann", op, "{}", false, std::nullopt});
+  store(removal(3, named.entries()));
+  EXPECT_EQ(served({subscribe()}), std::vector<Seq>{2});
+}
+
+TEST_F(WithheldStrokesTest, ASubscriberDoesNotGetOneThatArrivesAfterItsRemovalAndARestart) {
+  restart(1, "ws8~dddddddd");
+  // The reads of compaction get no answer, so the subscription has to ask the store itself.
+  turn({ConnOpened{1, "ann"}, Tick{}});
+  run(6000);
+  served({subscribe({StartAt::Kind::live, {}, 0})}, {}, kFirstOfOtherForGood);
+  EXPECT_EQ(served({frame_of("ws1", {StrokeRun{{of_other(1), of_other(2)}}})}), std::vector<Seq>{2});
+}
+
+TEST_F(WithheldStrokesTest, WithoutAHistoryANewProcessFindsTheRemovalsBeforeItServesReaders) {
+  keep_ = {{"*", 0, 0, 0, 0}};
+  const Strokes stored = {of_other(1), of_other(2), of_other(3, RangeSet({{kOther, {{1, 1}}}}))};
+  // An index that was made again has no changed channels.
+  for (const bool is_changed : {true, false}) {
+    restart(3, kOther, is_changed);
+    served({ConnOpened{1, "ann"}}, stored);
+    served({}, stored);
+    EXPECT_EQ(served({subscribe()}, stored), (std::vector<Seq>{2, 3}));
+    EXPECT_EQ(served({HistoryRequest{kConnHttpBit, kDrawing, {}, true, true}}, stored), std::vector<Seq>{});
+  }
+}
+
+TEST_F(WithheldStrokesTest, ASubscriberDoesNotGetOneThatArrivesTogetherWithItsRemoval) {
+  keep_ = {{"*", 0, 0, 0, 0}};
+  start({"me", "ws1"});
+  run(6000);
+  served({subscribe()});
+  const StrokeRun pulled{{of_other(1), of_other(2, RangeSet({{kOther, {{1, 1}}}}))}};
+  EXPECT_EQ(served({frame_of("ws1", {pulled})}), std::vector<Seq>{2});
+}
+
+TEST_F(WithheldStrokesTest, ANewProcessCompactsThemSoon) {
+  restart(2);
+  served({}, {}, kFirstOfOtherForGood);
+  run(31'000);
+  EXPECT_GT(asked_, 0);
+}
+
+TEST_F(CompactionTest, WithoutAHistoryRemovedStrokesAreDeletedSoon) {
+  keep_ = {{"*", 0, 0, 0, 0}};
+  start({"me"});
+  draw_and_remove();
+  EXPECT_TRUE(run(31'000));
+}
+
+TEST_F(CompactionTest, EveryNodeRemovesWhatHasAMarkAndNoRemoval) {
+  int not_leading = 0;
+  for (const Channel& channel : {kDrawing, Channel("plan"), Channel("board"), Channel("sketch")}) {
+    start({"me", "ws1"}, {{channel, kOther, 5, 7, 1, true}}, 1000);
+    if (core_->homes(channel).front() == "me") continue;
+    ++not_leading;
+    std::optional<Compact> compact;
+    for (int i = 0; i < 2000 && !compact; ++i) {
+      compact = run(50);
+      turn({frame_of("ws1", {heads_of(channel, kOther, 5)})});
+    }
+    ASSERT_TRUE(compact);
+    Compacted answer{compact->ticket, channel, true};
+    answer.duplicates = kFirstOfOtherForGood;
+    answer.duplicates.add(kOther, {1, 1});
+    const auto append = first<Append>(turn({answer}));
+    ASSERT_TRUE(append);
+    EXPECT_EQ(*append->items.front().stroke->removes, outdated(answer.duplicates));
+  }
+  EXPECT_GT(not_leading, 0);
+}
+
+TEST_F(CompactionTest, ASmallLimitOfStrokesIsKeptToo) {
+  keep_ = {{"*", 0, 3, 0}};
+  start({"me"});
+  for (Op op = 1; op <= 4; ++op)
+    store({1, op, kDrawing, "ann", op, "{}", false, std::nullopt});
+  const auto compact = run(31'000);
+  ASSERT_TRUE(compact);
+  EXPECT_EQ(compact->keep_strokes, 3U);
 }
 
 // ---- removals that a node accepts -----------------------------------------------------------------------------------

@@ -19,8 +19,8 @@ void commit_removal(ThreeNodes& nodes, const Channel& channel, Seq seq, const Or
 }
 
 std::size_t notes_for(ThreeNodes& nodes, const NodeId& peer) {
-  const std::vector<SignalMessage> notes = nodes.take<SignalMessage>(peer);
-  const auto is_expunged = [](const SignalMessage& note) { return note.signal.key == "expunged"; };
+  const std::vector<Note> notes = nodes.take<Note>(peer);
+  const auto is_expunged = [](const Note& note) { return std::holds_alternative<Expunged>(note.body); };
   return static_cast<std::size_t>(std::count_if(notes.begin(), notes.end(), is_expunged));
 }
 
@@ -47,7 +47,7 @@ TEST(FormerReaders, OnlyANodeThatHoldsTheChannelCatchesUp) {
   ThreeNodes nodes({{held, kOrigin, 1, 7, 1000}});
   nodes.run(1500);
   for (const Channel& channel : {held, other})
-    nodes.turn({frame_of("ws1", {SignalMessage{kDeletionsChannel, Signal{"node", "expunged", '"' + channel + '"'}}})});
+    nodes.turn({frame_of("ws1", {Note{Expunged{channel}}})});
   std::vector<Channel> pulled;
   for (const char* const peer : {"ws1", "ws2"}) {
     for (const Pull& pull : nodes.take<Pull>(peer))

@@ -244,16 +244,16 @@ TEST_F(DamagedRecords, APeerWithTheSameDamageIsToldSo) {
   const auto sent = all<SendFrame>(effects);
   ASSERT_EQ(sent.size(), 1U);
   EXPECT_EQ(sent[0].peer, "ws2");
-  const auto* note = std::get_if<SignalMessage>(&sent[0].frame.messages.at(0));
-  ASSERT_NE(note, nullptr);
-  EXPECT_EQ(note->signal.key, "lacks");
-  EXPECT_EQ(note->signal.data, "\"drawing ws9~cccccccc 7\"");
+  const auto& lacks = std::get<LacksStroke>(std::get<Note>(sent[0].frame.messages.at(0)).body);
+  EXPECT_EQ(lacks.channel, "drawing");
+  EXPECT_EQ(lacks.origin, "ws9~cccccccc");
+  EXPECT_EQ(lacks.seq, 7U);
   EXPECT_TRUE(asked_.empty());
   EXPECT_EQ(reads_, reads);
 }
 
 TEST_F(DamagedRecords, PeersThatSayThatTheyHaveNoneAreBelieved) {
-  const LinkMessage lacks = SignalMessage{kDeletionsChannel, {"node", "lacks", "\"drawing ws9~cccccccc 7\""}};
+  const LinkMessage lacks = Note{LacksStroke{"drawing", "ws9~cccccccc", 7}};
   run(6000, {{"ws1", lacks}, {"ws2", lacks}});
   EXPECT_EQ(repairs_.size(), 1U);
 }

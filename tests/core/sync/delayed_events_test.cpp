@@ -85,7 +85,7 @@ TEST_F(DelayedEventsTest, ADeletionThatOvertakesTheAnswerHolds) {
 
 TEST_F(DelayedEventsTest, AMessageOfAProcessThatHasEndedIsDropped) {
   const Effects asked = turn({frame_of("ws1", {Pull{1, "resting", {}, false}})});
-  turn({PeerAnswered{{"ws1", "dddddddd", 0, "bbbbbbbb"}}});
+  turn({PeerAnswered{{"ws1", "dddddddd", 0, "bbbbbbbb", false, {}, Profile{}}}});
   EXPECT_TRUE(all<Read>(answer(asked)).empty());
 }
 

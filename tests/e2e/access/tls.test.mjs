@@ -178,13 +178,10 @@ it('a renewed certificate is taken without closing a connection', async () => {
 });
 
 it('status says that the certificate of a node is not accepted', async () => {
-  // The command waits only a second for other nodes.
-  const status = await until('the second node answers in time', async () => {
-    const found = await run(inkmesh, ['status', `https://127.0.0.1:${node.port}`], { env: { SSL_CERT_FILE: files.certificate } });
-    assert.match(found.stdout, /- ws2: .* certificate is not accepted: self-signed certificate/);
-    return found;
-  });
-  assert.doesNotMatch(status.stdout, /No problems/);
+  const env = { SSL_CERT_FILE: files.certificate };
+  const { code, stdout } = await run(inkmesh, ['status', `https://127.0.0.1:${cluster.nodes[1].port}`, '--check'], { env });
+  assert.equal(code, 5);
+  assert.match(stdout, /^Cannot tell\.[^]* certificate is not accepted: self-signed certificate/);
 });
 
 it('a trusted proxy names the client with the PROXY protocol', async () => {

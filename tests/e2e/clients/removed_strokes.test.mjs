@@ -4,7 +4,7 @@ import { after, before, it } from 'node:test';
 import { Client } from '../support/client.mjs';
 import { Cluster, httpGet } from '../support/cluster.mjs';
 import { PATIENCE_MS, until } from '../support/process.mjs';
-import { deleteChannel } from '../support/waits.mjs';
+import { completeHistory, deleteChannel } from '../support/waits.mjs';
 
 /** Asks a node for all pages of a channel with removed strokes. */
 async function historyOf(node, channel) {
@@ -139,6 +139,43 @@ it('a rule can end the history, and a deleted channel has none', async () => {
   for (const node of cluster.nodes) {
     await until(`${node.id} refuses it`, async () => (await httpGet(`${node.http}/channels/drawing_gone/strokes?removed=1`)).status === 410);
   }
+});
+
+it('no route gives out a stroke once its permanent removal is stored, also without a second node and after restarts', async (t) => {
+  // Compaction needs a second home, and none runs. So the store keeps the strokes all the time.
+  const pair = await Cluster.start({ nodes: 2, settings: { replicas: 2, ack: 1, keep: '[{channels: "short_*", history_days: 0}]' } });
+  t.after(() => pair.stop());
+  const [node, late] = pair.nodes;
+  await late.stop();
+  const writer = new Client({ urls: [node.ws] });
+  t.after(() => writer.close());
+  const cursors = {};
+  for (const channel of ['drawing_secret', 'short_erased']) {
+    const acks = await Promise.all(range(1, 3).map((i) => writer.publish(channel, { i })));
+    cursors[channel] = { [acks[0].origin]: 1 };
+    await writer.publish(channel, undefined, removesOf([acks[1]], channel === 'drawing_secret'));
+  }
+  const assertWithheld = async (at, when) => {
+    const reader = new Client({ urls: [at.ws] });
+    t.after(() => reader.close());
+    await Promise.all(Object.entries(cursors).map(async ([channel, cursor]) => {
+      const afterFirst = `?cursor=${encodeURIComponent(JSON.stringify(cursor))}`;
+      const reads = [reader.subscribe(channel), ...['', '?removed=1', '?since=1', afterFirst].map((query) => at.page(channel, query))];
+      const found = (await Promise.all(reads)).map(({ strokes }) => dataOf(strokes));
+      assert.deepEqual(found, [[1, 3], [1, 3], [1, 3], [1, 3], [3]], `${channel} ${when}`);
+    }));
+    await reader.close();
+  };
+  await assertWithheld(node, 'at once');
+  await writer.close();
+  await node.kill();
+  node.start();
+  await node.ready();
+  await assertWithheld(node, 'after a restart');
+  late.start();
+  await pair.ready();
+  for (const channel in cursors) await completeHistory(late, channel);
+  await assertWithheld(late, 'at the peer');
 });
 
 it('a wrong value of removed is refused', async () => {

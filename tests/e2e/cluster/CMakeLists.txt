@@ -1,6 +1,7 @@
 e2e_test(partitions)
 e2e_test(node_list)
 e2e_test(list_reload)
+e2e_test(members)
 e2e_test(machines)
 e2e_test(zones)
 e2e_test(duplicate_node_id LONG)

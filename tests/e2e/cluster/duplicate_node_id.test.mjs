@@ -65,8 +65,8 @@ describe('a second process on another machine, by mistake', () => {
 
   it('starts while the first one is paused, and takes no clients after that one resumes', async () => {
     await freeze(node);
-    await takeOver(second, cluster.nodes[1]);
-    node.resume();
+    const giveBack = await takeOver(second, cluster.nodes[1]);
+    await giveBack();
     await until('its peers report two processes', () => reportedByAll(cluster, node));
     await until('the second process is not ready because of the first', () => isSuperseded(second));
     const { epoch } = await node.status();

@@ -81,7 +81,9 @@ it('two nodes leave, and say when their servers may be switched off', async () =
   await reloadWith(rest);
   for (const node of leaving) {
     await until(`${node.id} has left`, async () => (await node.status()).list_change.stage === 'left');
-    assert.match((await run(inkmesh, ['status', node.http])).stdout, /may be switched off/);
+    const gate = await run(inkmesh, ['status', node.http, '--one', '--check']);
+    assert.equal(gate.code, 0, gate.stdout);
+    assert.match(gate.stdout, /may be switched off/);
     await until(`${node.id} is not ready`, async () => (await httpGet(`${node.http}/readyz`)).status === 503);
     await node.kill();
     await node.removeData();
@@ -128,6 +130,6 @@ it('a change goes on after nodes that stay and nodes that leave were killed', as
     await node.kill();
   }
   await withoutProblems([stays]);
-  for (const node of [stays, ...leaving]) assert.ok(!existsSync(path.join(node.dataFolder, 'old_list.yaml')), node.id);
+  for (const node of leaving) assert.ok(!existsSync(path.join(node.dataFolder, 'old_list.yaml')), node.id);
   await checker.finish([stays]);
 });

@@ -9,7 +9,7 @@ import { Client } from '../support/client.mjs';
 import { Cluster, httpGet, inkmesh } from '../support/cluster.mjs';
 import { BackgroundLoad } from '../support/background_load.mjs';
 import { run, until } from '../support/process.mjs';
-import { eventually, logged } from '../support/waits.mjs';
+import { completeHistory, eventually } from '../support/waits.mjs';
 
 const CHANNELS = Array.from({ length: 12 }, (_, i) => `copies_${i}`);
 const LONE = 24; // channels of one client at one node, without subscribers
@@ -34,28 +34,22 @@ async function restart(node, file) {
   await node.ready();
 }
 
-/** While the files of the nodes differ, each node reports it and calls no history complete. */
-async function reportedByAll() {
-  for (const node of cluster.nodes) {
-    await eventually(`${node.id} reports different files`, async () => {
-      assert.ok((await node.status()).cluster_files_differ);
-      assert.equal((await node.metrics()).find(({ name }) => name === 'inkmesh_cluster_files_differ').value, 1);
-      assert.match((await run(inkmesh, ['status', node.http])).stdout, /run with different cluster files/);
-      assert.equal((await node.page(CHANNELS[0])).complete, false);
-    });
-    await logged(node, /peer ws\d runs with another node list, replicas or ack \(here: \d nodes, replicas \d, ack of \d nodes?\).* give every node the same cluster\.yaml/);
-  }
+/** While only the first node has the new file, the old list stays in force. */
+async function waitsForOthers(node) {
+  await eventually(`${node.id} says what it waits for`, async () =>
+    assert.match((await run(inkmesh, ['status', node.http])).stdout, /The node list changes once ws2, ws3 can take part/));
+  await completeHistory(node, CHANNELS[0]);
 }
 
 async function roll(file) {
   const [first, ...others] = cluster.nodes;
   await restart(first, file);
-  await reportedByAll();
+  await waitsForOthers(first);
   for (const node of others) await restart(node, file);
-  await until('all nodes have resynced', async () => {
+  await until('all nodes have the new list in force', async () => {
     for (const node of cluster.nodes) {
       const status = await node.status();
-      if (status.needs_resync || status.cluster_files_differ) return false;
+      if (status.needs_resync || status.cluster_files_differ || status.list_change.stage !== 'none') return false;
     }
     return true;
   });

@@ -69,6 +69,15 @@ it('inkmesh status gives up on a node that stops within a TLS record', async (te
   assert.match(stderr, /no answer in time/);
 });
 
+it('commands refuse a trusted certificate for another name, also for a WebSocket', async () => {
+  const url = `https://other.localhost:${cluster.nodes[0].port}`;
+  for (const command of [['status', url], ['tail', url, 'tls', '--once']]) {
+    const { code, stderr } = await run(inkmesh, command, { env });
+    assert.equal(code, 1, stderr);
+    assert.match(stderr, /certificate is not accepted: .* Use an address that the certificate names/);
+  }
+});
+
 it('a command whose reader has ended ends as all programs do, without a message', async () => {
   const [node] = cluster.nodes;
   const piped = await run('bash', ['-c', 'set -o pipefail; "$0" tail "$1" tls --once --quiet | head -n 1', inkmesh, node.secure], { env });

@@ -202,6 +202,6 @@ it('a file with an element that no board can store is refused as a whole', async
   const elements = [shape('a', 'rectangle', 0, 0), shape('t', 'text', 0, 0, { text: randomBytes(40_000).toString('hex') })];
   const refused = await tool('import', cluster.nodes[0].http, channel, await save('long.excalidraw', drawing(elements)));
   assert.equal(refused.code, 2);
-  assert.match(refused.stderr, /long\.excalidraw: elements\[1\]: this text has \d+ bytes/);
+  assert.match(refused.stderr, /long\.excalidraw:\d+: elements\[1\]: this text has \d+ bytes/);
   assert.deepEqual((await cluster.nodes[0].history(channel)).strokes, []);
 });

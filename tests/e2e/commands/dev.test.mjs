@@ -263,7 +263,7 @@ describe('the tools', () => {
     // New nodes compare their stores first. Until then the table names that as a problem.
     let stdout;
     await until('the cluster has no problems', async () => {
-      const status = await tool('status', cluster.urls[1]);
+      const status = await tool('status', cluster.urls[1], '--details');
       assert.equal(status.code, 0, status.stderr);
       stdout = status.stdout;
       return /No problems\./.test(stdout);

@@ -124,7 +124,7 @@ it('inkmesh status says that a certificate has expired, and how to renew it', as
     const good = await until('both nodes answer', async () => {
       const found = await status(other.nodes[1]);
       assert.equal(found.code, 0, found.stderr);
-      assert.match(found.stdout, /Problems:\n(- .*\n)*- The certificate of ws1 has expired: browsers refuse it\. Renew it: /);
+      assert.match(found.stdout, /Problems:\n(- .*\n)*- The certificate of ws1 .* expired on .* Put a renewed certificate/);
       return found;
     });
     const bad = await status(other.nodes[0]);

@@ -33,7 +33,7 @@ it('an administrator starts the check of the disk and sees its progress', async 
   assert.equal((await ask('GET', '/verify', { '*': 'write' })).status, 403);
   const started = await ask('POST', '/verify', { '*': 'admin' });
   assert.equal(started.status, 202);
-  const members = ['running', 'asked', 'began', 'checked_bytes', 'all_bytes', 'whole', 'damaged', 'repaired', 'waiting', 'lost'];
+  const members = ['running', 'asked', 'began', 'checked_bytes', 'all_bytes', 'whole', 'damaged', 'repaired', 'waiting', 'lost', 'node'];
   assert.deepEqual(Object.keys(await started.json()), members);
   const ended = await until('the check has ended', async () => {
     const progress = await (await ask('GET', '/verify', { '*': 'admin' })).json();

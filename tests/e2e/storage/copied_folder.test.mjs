@@ -56,14 +56,14 @@ for (const [title, stopped] of [['while it runs', false], ['while it is stopped'
       // A second process starts only while the first one does not answer.
       await freeze(node);
       await cp(folder, second.dataFolder, { recursive: true });
-      await takeOver(second, cluster.nodes[1]);
+      const giveBack = await takeOver(second, cluster.nodes[1]);
       await second.ready();
       // Clients publish there before the process notices, and then move to the other nodes.
       const visitors = Array.from({ length: 3 }, (_, i) => new Client({ urls: [second.ws, ...cluster.urls], name: `v${i}`, watch: checker }));
       const drawn = visitors.flatMap((visitor) => CHANNELS.flatMap((channel) =>
         Array.from({ length: 4 }, (_, i) => visitor.publish(channel, { visit: i }))));
       await until('the second process has numbered strokes', async () => (await second.status()).strokes.accepted > 0);
-      node.resume();
+      await giveBack();
       await until('the other nodes report two processes', () => reportedByAll(cluster, node));
       await until('the second one takes no clients', () => isSuperseded(second));
       await node.ready();

@@ -4,6 +4,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { httpGet, Node } from './cluster.mjs';
 import { freePorts, PATIENCE_MS, sleep, until } from './process.mjs';
+import { reloadAll } from './waits.mjs';
 
 const ROLES = ['client', 'gossip', 'mesh'];
 /** A starting process ends if another one answers at its address within this time (kOwnAddressMs, and a margin). */
@@ -34,14 +35,29 @@ export async function secondProcessOf(cluster, node, { advertisesFirst = true } 
 
 export const peerOf = (status, id) => status.peers.find((peer) => peer.id === id);
 
-/** Starts the second process while the first one is paused. Waits until `peer` uses it, and the first one may be resumed. */
+/**
+ * Starts the second process while the first one is paused, and gives its addresses to the other nodes. Waits until `peer` uses it.
+ * Returns a function that resumes the first one, and gives it its addresses back.
+ */
 export async function takeOver(second, peer) {
+  const { cluster } = second;
+  const first = cluster.node(second.id);
+  const others = cluster.others(first).filter(({ running }) => running);
+  const file = await readFile(cluster.configFile, 'utf8');
   second.start();
+  await writeFile(cluster.configFile, ['gossip', 'mesh'].reduce((text, role) =>
+    text.replace(`${role}: 127.0.0.1:${first[`${role}Port`]}\n`, `${role}: 127.0.0.1:${second[`${role}Port`]}\n`), file));
+  await reloadAll(others);
   await until('the others use the second process', async () => {
     if (!second.running) throw new Error(`it ended: ${second.child.stderr.slice(-500)}`);
     return peerOf(await peer.status(), second.id).epoch === (await second.status()).epoch;
   });
   await sleep(OWN_ADDRESS_MS);
+  return async () => {
+    first.resume();
+    await writeFile(cluster.configFile, file);
+    await reloadAll(others);
+  };
 }
 
 /** Each other node reports that two processes run as that one. */

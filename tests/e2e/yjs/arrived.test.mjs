@@ -1,13 +1,13 @@
 // What has reached a node's machine is stored, also if the client is gone before the node reads it. Each client sends while the node's process
 // is stopped, and then resets its connection. tests/server/arrived_test.cpp has the other ways to end, and TLS.
 import assert from 'node:assert/strict';
-import { readFileSync, readdirSync } from 'node:fs';
 import { after, before, it } from 'node:test';
 import * as Y from 'yjs';
 import { Raw, frame, opcode } from '../support/attack.mjs';
 import { Cluster } from '../support/cluster.mjs';
 import { until } from '../support/process.mjs';
 import { resetSocket } from '../support/reset.mjs';
+import { freeze } from '../support/waits.mjs';
 import { Person, sameText } from '../support/yjs_people.mjs';
 
 /** More than the burst of ten seconds that `publish_per_s` allows, and few enough bytes for the first TCP window. */
@@ -22,18 +22,12 @@ before(async () => {
 });
 after(() => cluster.stop());
 
-/** On a busy machine, threads run on for a while after SIGSTOP. */
-function isStopped(pid) {
-  return readdirSync(`/proc/${pid}/task`).every((thread) => /\) T /.test(readFileSync(`/proc/${pid}/task/${thread}/stat`, 'utf8')));
-}
-
 /** Sends the parts and resets the connection. `path`: of a WebSocket; without one the parts are HTTP requests. */
 async function sendAndVanish(parts, path, node = cluster.nodes[0]) {
   const raw = await Raw.connect(Number(new URL(node.http).port));
   if (path !== undefined) await raw.upgrade({}, path);
-  node.pause();
   try {
-    await until('the node has stopped', () => isStopped(node.pid));
+    await freeze(node);
     assert.ok(await raw.write(Buffer.concat(parts)));
     resetSocket(raw.socket);
     await raw.ended;

@@ -55,10 +55,10 @@ void expect_error(HttpAction action, int status, std::string_view code) {
 }
 
 TEST(HttpRoutes, FindsTheChannelThatAStatusIsAskedFor) {
-  EXPECT_EQ(channel_of("/status?pretty&channel=drawing%5Fdemo&x=1"), "drawing_demo");
-  EXPECT_EQ(channel_of("/status?channel=%zz"), "");
-  EXPECT_EQ(channel_of("/status?channels=a"), "");
-  EXPECT_EQ(channel_of("/status"), "");
+  EXPECT_EQ(parameter_of("/status?pretty&channel=drawing%5Fdemo&x=1", "channel"), "drawing_demo");
+  EXPECT_EQ(parameter_of("/status?channel=%zz", "channel"), "");
+  EXPECT_EQ(parameter_of("/status?channels=a", "channel"), "");
+  EXPECT_EQ(parameter_of("/status", "channel"), "");
 }
 
 TEST(HttpRoutes, ReportsHaveTheirPaths) {
@@ -169,6 +169,17 @@ TEST(HttpRoutes, APostIsAPublish) {
   EXPECT_EQ(publish.data, R"({"x": [1,2]})");
 }
 
+TEST(HttpRoutes, APublishMayHaveAByteOrderMarkOrBeUtf16) {
+  const std::string json = R"({"client":"backend","op":1,"data":"a"})";
+  std::string utf16;
+  for (const char c : json)
+    utf16 += {c, '\0'};
+  for (const std::string& body : {"\xEF\xBB\xBF" + json, "\xFF\xFE" + utf16, utf16})
+    EXPECT_EQ(event<Publish>(ask("POST", "/channels/a/strokes", body)).data, R"("a")");
+  const std::string latin1 = R"({"client":"backend","op":1,"data":")" + std::string("\xFC\"}");
+  EXPECT_NE(response(ask("POST", "/channels/a/strokes", latin1)).body.find("not UTF-8"), std::string::npos);
+}
+
 TEST(HttpRoutes, AnInvalidPublishIsRefusedWithTheReason) {
   expect_error(ask("POST", "/channels/a/strokes", "nonsense"), 400, "bad_message");
   expect_error(ask("POST", "/channels/a/strokes", R"({"client":"backend","data":1})"), 400, "bad_message");
@@ -245,9 +256,9 @@ TEST(HttpRoutes, ReadinessIs200Or503WithReasons) {
   EXPECT_EQ(readiness(core).status, 200);
   EXPECT_EQ(readiness(core).body, R"({"ready":true,"reasons":[]})");
   core.ready = false;
-  core.not_ready_reasons = {"draining", "clock is 61 s \"off\""};
+  core.not_ready_reasons = {"stopping", "clock is 61 s \"off\""};
   EXPECT_EQ(readiness(core).status, 503);
-  EXPECT_EQ(readiness(core).body, R"({"ready":false,"reasons":["draining","clock is 61 s \"off\""]})");
+  EXPECT_EQ(readiness(core).body, R"({"ready":false,"reasons":["stopping","clock is 61 s \"off\""]})");
 }
 
 }  // namespace

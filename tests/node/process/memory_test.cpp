@@ -5,6 +5,7 @@
 #include <fstream>
 #include <string>
 
+#include "node/process/cgroup.h"
 #include "node/process/memory.h"
 
 namespace inkmesh::node::memory_test {
@@ -54,6 +55,36 @@ TEST_F(MemoryOfMachine, IsTheLimitOfAnOldCgroup) {
   write("/proc/self/cgroup", "5:cpu:/a\n4:memory:/docker/0123\n");
   write("/sys/fs/cgroup/memory/docker/0123/memory.limit_in_bytes", "134217728\n");
   EXPECT_EQ(memory_of_machine(root_), 128 * kMiB);
+}
+
+TEST_F(MemoryOfMachine, EndsWhereTheKernelBeginsToThrottle) {
+  write("/proc/self/cgroup", "0::/a/b\n");
+  write("/sys/fs/cgroup/a/b/memory.max", "268435456\n");
+  write("/sys/fs/cgroup/a/b/memory.high", "max\n");
+  EXPECT_EQ(memory_of_machine(root_), 256 * kMiB);
+  write("/sys/fs/cgroup/a/memory.high", "134217728\n");
+  EXPECT_EQ(memory_of_machine(root_), 128 * kMiB);
+}
+
+using CoresOfCgroup = MemoryOfMachine;
+
+TEST_F(CoresOfCgroup, AreTheLeastQuotaRoundedUp) {
+  write("/proc/self/cgroup", "0::/a/b\n");
+  write("/sys/fs/cgroup/a/b/cpu.max", "max 100000\n");
+  EXPECT_EQ(cgroup_limits(root_).cores, UINT64_MAX);
+  write("/sys/fs/cgroup/a/cpu.max", "250000 100000\n");
+  EXPECT_EQ(cgroup_limits(root_).cores, 3U);
+  write("/sys/fs/cgroup/a/b/cpu.max", "5000 10000\n");
+  EXPECT_EQ(cgroup_limits(root_).cores, 1U);
+}
+
+TEST_F(CoresOfCgroup, AreTheQuotaOfAnOldCgroup) {
+  write("/proc/self/cgroup", "5:cpu,cpuacct:/docker/0123\n1:name=systemd:/\n");
+  write("/sys/fs/cgroup/cpu,cpuacct/cpu.cfs_period_us", "100000\n");
+  write("/sys/fs/cgroup/cpu,cpuacct/cpu.cfs_quota_us", "-1\n");
+  EXPECT_EQ(cgroup_limits(root_).cores, UINT64_MAX);
+  write("/sys/fs/cgroup/cpu,cpuacct/cpu.cfs_quota_us", "200000\n");
+  EXPECT_EQ(cgroup_limits(root_).cores, 2U);
 }
 
 TEST(AnonymousBytes, GrowWithWhatIsAllocated) {

@@ -44,6 +44,7 @@ TEST(Metrics, EachNumberHasItsName) {
            "inkmesh_mesh_round_trip_seconds{peer=\"ws2\"} 0.000304\n",
            "inkmesh_mesh_malformed_total 305\n",
            "inkmesh_superseded 1\n",
+           "inkmesh_refused_processes 1\n",
            "inkmesh_peer_duplicate{peer=\"ws2\"} 0\n",
            "inkmesh_peer_duplicate{peer=\"ws3\"} 1\n",
            "inkmesh_peer_other_mesh_version{peer=\"ws2\"} 7\n",

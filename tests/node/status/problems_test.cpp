@@ -49,7 +49,49 @@ TEST(Problems, AHealthyNodeHasNone) {
 TEST(Problems, EachReasonOfNotBeingReady) {
   Snapshot now = healthy();
   now.core.not_ready_reasons = {"clock: 70 s off", "draining"};
-  EXPECT_THAT(problems_of(now), ElementsAre("ws1 takes no clients: clock: 70 s off", "ws1 takes no clients: draining"));
+  EXPECT_THAT(problems_of(now), ElementsAre(StartsWith("ws1 takes no clients: clock: 70 s off. It waits for"),
+                                            StartsWith("ws1 takes no clients: draining")));
+}
+
+TEST(Problems, ChosenSettingsAreNotes) {
+  ClusterConfig config;
+  config.open_to_all = config.insecure = true;
+  Snapshot now = healthy();
+  now.loopback.for_clients = "its name is wrong";
+  EXPECT_THAT(problems(config, now), IsEmpty());
+  EXPECT_THAT(notes(config, now),
+              ElementsAre(HasSubstr("auth: none"), HasSubstr("insecure: true"), HasSubstr("its name is wrong")));
+}
+
+TEST(Problems, EachChangeThatWaitsForARestart) {
+  Snapshot now = healthy();
+  now.reload.needs_restart = {"keep", "nodes", "storage.map_size"};
+  EXPECT_THAT(problems_of(now),
+              ElementsAre(AllOf(StartsWith("ws1 needs a restart"), HasSubstr("inkmesh restart ws1"),
+                                HasSubstr("keep, the addresses at which it listens, storage.map_size."))));
+  now.reload.needs_restart = {"encryption of links"};
+  now.core.peers[0].state = "unknown";
+  EXPECT_THAT(problems_of(now), ElementsAre(HasSubstr("systemctl restart inkmesh@ws1"), Not(HasSubstr("compare"))));
+}
+
+TEST(Problems, ANodeThatListensOnLoopbackNamesTheCause) {
+  ClusterConfig config;
+  for (const char* id : {"ws1", "ws2"}) {
+    NodeSettings& settings = config.nodes.emplace_back();
+    settings.id = settings.mesh.advertise.host = id;
+  }
+  Snapshot now = healthy();
+  now.loopback.for_peers = "its name resolves to 127.0.1.1";
+  now.core.peers[0].state = "unknown";
+  EXPECT_THAT(problems(config, now),
+              ElementsAre(HasSubstr("cannot connect to ws1, because its name resolves to 127.0.1.1"),
+                          Not(HasSubstr("compare"))));
+  EXPECT_EQ(warnings(config, now).size(), 1U) << "the node logs it";
+  now.core.peers[0].handed_over = true;
+  EXPECT_THAT(warnings(config, now), IsEmpty()) << "the peer has got through";
+  now.core.peers[0].handed_over = false;
+  config.nodes[1].mesh.advertise.host = "ws1";
+  EXPECT_THAT(warnings(config, now), IsEmpty()) << "both run on one machine";
 }
 
 TEST(Problems, PeersThatCannotBeReached) {
@@ -137,8 +179,24 @@ TEST(Problems, RemovedNodesThatAreDownOrStillCall) {
   EXPECT_THAT(problems_of(now), ElementsAre(StartsWith("A node that is not in the cluster file connects to ws1")));
   now.core.lists_differ = false;
   now.core.peers[0].state = "down";
-  now.core.list_change = {ListChangeStatus::Stage::waiting, false, 0, {"ws2"}};
-  EXPECT_THAT(problems_of(now)[0], AllOf(HasSubstr("removed nodes that are down: ws2"), HasSubstr("old_list.yaml")));
+  now.core.list_change = {ListChangeStatus::Stage::waiting, false, 0, {"ws2"}, {"ws2"}};
+  EXPECT_THAT(problems_of(now)[0],
+              AllOf(HasSubstr("removed nodes that are down: ws2"), HasSubstr("inkmesh give-up URL ws2")));
+  now.core.list_change.skipped = {"ws3"};
+  EXPECT_THAT(problems_of(now)[0], HasSubstr("Put the old cluster file back"));
+  now.core.removed_by = {"ws3"};
+  EXPECT_THAT(problems_of(now), ElementsAre(StartsWith("ws1 was removed from the cluster")));
+}
+
+TEST(Problems, ARetiredNodeIsANoteAndNodesThatWereGivenUpAreOneFor30Days) {
+  Snapshot now = healthy();
+  now.core.refused = {{"ws8", "", RefusedProcess::Reason::removed, "retired"},
+                      {"ws9", "", RefusedProcess::Reason::other_cluster, "foreign"}};
+  now.core.given_up = {{"ws7", now.time_us, 10}};
+  EXPECT_THAT(problems_of(now), ElementsAre("foreign"));
+  EXPECT_THAT(notes({}, now), ElementsAre("retired", HasSubstr("given up: ws7. About 10 % of the drawings")));
+  now.time_us += kLostShownUs;
+  EXPECT_THAT(notes({}, now), ElementsAre("retired"));
 }
 
 TEST(Problems, AStoreThatIsFullOrWillBe) {

@@ -25,6 +25,9 @@ inline Snapshot sample_snapshot() {
   now.core.resync_reason = ResyncReason::lost_records;
   now.core.strokes_ahead = {{"ws2", 112}, {"ws7", 113}};
   now.core.superseded_by = "bbbbbbbb";
+  now.core.cluster_id = "00000000000000ab";
+  now.core.refused = {{"ws9", "10.0.0.9", RefusedProcess::Reason::removed}};
+  now.core.given_up = {{"ws8", 5'000'000, 10}};
   PeerStatus peer;
   peer.id = "ws2";
   peer.state = "up";

@@ -76,7 +76,7 @@ TEST(StatusJson, HasWhatAnOperatorWatches) {
 TEST(StatusJson, TheCheckOfTheStoreHasItsProgressAndResults) {
   const std::string expected =
       R"({"running":true,"asked":true,"began":1000000905000000,"checked_bytes":906,"all_bytes":907,)"
-      R"("whole":1000000908000000,"damaged":909,"repaired":111,"waiting":110,"lost":905})";
+      R"("whole":1000000908000000,"damaged":909,"repaired":111,"waiting":110,"lost":905,"node":"ws1"})";
   EXPECT_EQ(verify_json(sample_snapshot()), expected);
   EXPECT_NE(status_json({}, sample_snapshot()).find("\"verify\":" + expected), std::string::npos);
 }
@@ -141,6 +141,9 @@ TEST(StatusJson, HasTheAddressOfControlsOnlyBelowInkmeshDev) {
 TEST(StatusJson, NamesProcessesThatShareANodeId) {
   const auto json = status();
   EXPECT_STREQ(json["superseded_by"].GetString(), "bbbbbbbb");
+  EXPECT_STREQ(json["cluster_id"].GetString(), "00000000000000ab");
+  EXPECT_STREQ(json["refused"][0]["reason"].GetString(), "removed");
+  EXPECT_EQ(json["given_up"][0]["since"].GetUint(), 5U);
   EXPECT_FALSE(json["peers"][0].HasMember("duplicate_epoch"));
   EXPECT_STREQ(json["peers"][1]["duplicate_epoch"].GetString(), "aaaaaaaa");
   EXPECT_STREQ(json["peers"][1]["duplicate_address"].GetString(), "10.0.0.9");
@@ -155,8 +158,9 @@ TEST(StatusJson, HasTheMeshProtocolsOfAllNodes) {
 
 TEST(StatusJson, ListsProblemsAsText) {
   const auto json = status();
-  ASSERT_GT(json["problems"].Size(), 1U);
-  EXPECT_NE(std::string(json["problems"][1].GetString()).find("ws1 is resyncing"), std::string::npos);
+  ASSERT_GT(json["problems"].Size(), 2U);
+  EXPECT_NE(std::string(json["problems"][2].GetString()).find("ws1 is resyncing"), std::string::npos);
+  EXPECT_EQ(json["notes"].Size(), 2U) << "the removed node, and the one that was given up";
 }
 
 TEST(StatusJson, DescribesTheResyncAndDamage) {

@@ -167,6 +167,21 @@ TYPED_TEST(HistoryContract, AGapTellsALateNodeWhatIsRemovedForGood) {
               ElementsAre("1", "2", "3", "4-4", "5", "6", "7", "8", "9"));
 }
 
+TYPED_TEST(HistoryContract, EveryReadTellsWhatIsRemovedForGood) {
+  ASSERT_EQ(write(this->store(), append_of({removal(2, {{7, 7}}, true)})).result, WriteResult::ok);
+  const Read nothing = read_of(kDrawing, Cursor(Cursor::Map{{kA, 9}, {kB, 2}}));
+  EXPECT_TRUE(core::is_forgotten(this->store().read(nothing).forgotten, kA, 7));
+  EXPECT_TRUE(core::is_forgotten(this->restarted().read(nothing).forgotten, kA, 7));
+}
+
+TYPED_TEST(HistoryContract, CompactionFindsAMarkWithoutARemoval) {
+  const RangeSet own_mark({{"00000000~expunged", {{10, 10}}}});
+  ASSERT_EQ(write(this->store(), append_of({make_gap(kDrawing, kA, 10, 10, own_mark)})).result, WriteResult::ok);
+  EXPECT_TRUE(compact(this->store(), 10, 1, 200).duplicates.has(kA, 10));
+  ASSERT_EQ(write(this->store(), append_of({removal(2, {{10, 10}}, true)})).result, WriteResult::ok);
+  EXPECT_TRUE(compact(this->store(), 10, 2, 200).duplicates.empty());
+}
+
 TYPED_TEST(HistoryContract, OldEntriesAreForgotten) {
   Store& store = this->store();
   ASSERT_EQ(write(store, append_of({removal(2, {{7, 8}})})).result, WriteResult::ok);

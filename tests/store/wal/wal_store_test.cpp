@@ -541,19 +541,59 @@ TEST(WalStore, ReadersMissNothingDuringCheckpoints) {
   EXPECT_EQ(store->usage().strokes, 400U);
 }
 
-TEST(HighestOps, AFullCacheForgetsTheLessRecentlyUsedHalf) {
-  HighestOps ops(4);
-  ops.insert("drawing", "ann", 1);
-  ops.insert("drawing", "bob", 2);
-  ops.insert("drawing", "cid", 3);
-  ASSERT_NE(ops.find("drawing", "ann"), nullptr) << "now the most recent one";
-  ops.insert("drawing", "dan", 4);
-  EXPECT_EQ(ops.find("drawing", "bob"), nullptr);
-  ASSERT_NE(ops.find("drawing", "ann"), nullptr);
-  EXPECT_EQ(*ops.find("drawing", "ann"), 1U);
-  ASSERT_NE(ops.find("drawing", "dan"), nullptr);
-  EXPECT_EQ(*ops.find("drawing", "dan"), 4U);
-  EXPECT_EQ(ops.find("drawin", "gann"), nullptr);
+TEST(AuthorCache, AFullCacheForgetsTheLessRecentlyUsedHalf) {
+  AuthorCache authors(4, 7);
+  authors.insert("drawing", "ann", {1});
+  authors.insert("drawing", "bob", {2});
+  authors.insert("drawing", "cid", {3});
+  ASSERT_NE(authors.find("drawing", "ann"), nullptr) << "now the most recent one";
+  authors.insert("drawing", "dan", {4});
+  EXPECT_EQ(authors.find("drawing", "bob"), nullptr);
+  ASSERT_NE(authors.find("drawing", "ann"), nullptr);
+  EXPECT_EQ(authors.find("drawing", "ann")->highest_op, 1U);
+  ASSERT_NE(authors.find("drawing", "dan"), nullptr);
+  EXPECT_EQ(authors.find("drawing", "dan")->highest_op, 4U);
+  EXPECT_EQ(authors.find("drawin", "gann"), nullptr);
+}
+
+TEST(AuthorCache, AnEntryStaysInPlaceWhileTheVersionIsTheSame) {
+  AuthorCache authors(400, 7);
+  const CachedAuthor* const first = &authors.insert("drawing", "ann", {1});
+  const std::uint64_t version = authors.version();
+  for (Op op = 2; op <= 200; ++op)
+    authors.insert("drawing", "client-" + std::to_string(op), {op});
+  EXPECT_EQ(authors.version(), version);
+  EXPECT_EQ(authors.find("drawing", "ann"), first);
+  authors.insert("drawing", "bob", {1});
+  EXPECT_NE(authors.version(), version);
+}
+
+/// The cache of clients begins a new half between the check of this group and its flush.
+TEST(WalStore, OpsInAnyOrderAndOfManyClientsAreKnown) {
+  WithFakeLmdb with(kNever);
+  constexpr int half_of_cache = 16'384;
+  for (int client = 0; client < half_of_cache - 25; ++client)
+    with.store->highest_op("other", std::to_string(client));
+  const auto client = [](Seq seq) { return "client-" + std::to_string(seq % 50); };
+  const auto op = [](Seq seq) -> Op { return seq * 37 % 211; };
+  Strokes strokes;
+  for (Seq seq = 1; seq <= 200; ++seq)
+    strokes.push_back(with_op(make_stroke("drawing", kA, seq), client(seq), op(seq)));
+  EXPECT_THAT(write(*with.store, append_of(strokes)).duplicates, IsEmpty());
+  for (Seq seq = 1; seq <= 200; ++seq) {
+    EXPECT_FALSE(with.store->is_new_op("drawing", client(seq), op(seq))) << seq;
+    EXPECT_EQ(with.store->find_op("drawing", client(seq), op(seq)).value_or(KnownOp()).seq, seq);
+    EXPECT_TRUE(with.store->is_new_op("drawing", client(seq), 211)) << seq;
+  }
+}
+
+TEST(WalStore, ACompactionWaitsForACheckpointOnlyIfItsChannelHasNewStrokes) {
+  WithFakeLmdb with(kNever);
+  ASSERT_EQ(write(*with.store, make_append("drawing", kA, 1, 3)).result, WriteResult::ok);
+  with.store->compact({1, "other", {}});
+  EXPECT_EQ(with.lmdb->usage().strokes, 0U);
+  with.store->compact({2, "drawing", {}});
+  EXPECT_EQ(with.lmdb->usage().strokes, 3U);
 }
 
 TEST(WalStore, OnlyTheFirstOpOfAClientIsLookedUp) {
@@ -636,6 +676,8 @@ TEST(WalStoreDeathTest, AWrongSeqAborts) {
   const auto store = open_wal_store(folder, kNever);
   ASSERT_EQ(write(*store, make_append("drawing", kA, 1, 2)).result, WriteResult::ok);
   EXPECT_DEATH(write(*store, make_append("drawing", kA, 4, 4)), "the head is 2");
+  const Append third = make_append("drawing", kA, 3, 3);
+  EXPECT_DEATH(store->append({&third, &third}), "the head is 3");
   ASSERT_EQ(store->repair({}).result, WriteResult::ok);
   EXPECT_DEATH(write(*store, make_append("drawing", kA, 2, 2)), "the head is 2");
 }

@@ -190,6 +190,17 @@ TEST_F(WalFiles, EachAppendIsOneFlush) {
   EXPECT_EQ(faults.fdatasync_calls - before, 2U);
 }
 
+TEST_F(WalFiles, AFileSystemThatRefusesDirectWritesGetsOthers) {
+  const FaultsEnd end;
+  {
+    Wal wal(folder_.path(), kSegmentBytes, 0);
+    faults.direct_write_errno = EINVAL;
+    ASSERT_EQ(put(wal, 1, 1), 0);
+    ASSERT_EQ(put(wal, 2, 2), 0);
+  }
+  EXPECT_THAT(seqs(recover().segments.at(0)), ElementsAre(1, 2));
+}
+
 TEST_F(WalFiles, ASegmentOfAnotherSizeIsRecovered) {
   {
     Wal wal(folder_.path(), kSegmentBytes, 0);

@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <map>
 
-#include "base/split_map.h"
+#include "model/split_map.h"
 
 namespace inkmesh::split_map_test {
 namespace {
@@ -13,21 +13,21 @@ std::uint64_t mixed(std::uint64_t key) {
 }
 
 TEST(SplitMap, HoldsWhatAMapHolds) {
-  SplitMap<std::uint64_t, int> split;
+  SplitMap<std::uint64_t, int> split(7);
   std::map<std::uint64_t, int> plain;
   for (std::uint64_t i = 0; i < 20'000; ++i) {
     const std::uint64_t key = mixed(i) % 5'000;
     if (i % 3 == 0) {
-      split.erase(mixed(key), key);
+      split.erase(key);
       plain.erase(key);
     } else {
-      ++split.at(mixed(key), key);
+      ++split.at(key);
       ++plain[key];
     }
   }
   ASSERT_EQ(split.size(), plain.size());
   for (std::uint64_t key = 0; key < 5'000; ++key) {
-    const int* found = split.find(mixed(key), key);
+    const int* found = split.find(key);
     const auto expected = plain.find(key);
     ASSERT_EQ(found != nullptr, expected != plain.end()) << key;
     EXPECT_TRUE(found == nullptr || *found == expected->second) << key;

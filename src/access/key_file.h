@@ -1,0 +1,44 @@
+// Finds keys and certificates in a file, in the forms that tools and identity providers write: PEM, DER, base64 or hex of
+// those, JWK, JWKS, and JSON objects of certificates. docs/access.md lists them. Tokens, TLS and node keys share this reader.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "access/openssl.h"
+
+namespace inkmesh::access {
+
+struct FoundKey {
+  KeyPtr key;
+  std::string id;         ///< the `kid` of a JWK, or the name of a certificate in JSON; empty: none
+  std::string algorithm;  ///< the `alg` of a JWK, or "encryption" if it is not for signatures; empty: not stated
+};
+
+struct KeyFile {
+  /// In the order of the file. Certificates in PEM count as one chain: only the key of the first is here, and only if the
+  /// file has no other public key.
+  std::vector<FoundKey> public_keys;
+  std::vector<FoundKey> private_keys;
+  std::vector<CertificatePtr> certificates;
+  std::vector<std::string> secrets;  ///< of JWKs of the type `oct`
+
+  /// A part that was recognized and cannot be used, with the remedy: "a PKCS#12 archive. Extract ...". Empty: none.
+  std::string unusable;
+  bool has_unusable_public_key = false;
+  bool has_damaged_certificate = false;
+
+  /// True if the file has a public key, usable or not, and nothing that is secret.
+  bool is_public() const;
+  /// What the file has, for the end of "expected X, found ": "a certificate", or `unusable`.
+  std::string description() const;
+};
+
+/// Reads at most 100 keys and 100 certificates. Does not throw for any contents.
+KeyFile parse_key_file(std::string_view contents);
+
+/// "a 2048-bit RSA key".
+std::string describe(const EVP_PKEY* key);
+
+}  // namespace inkmesh::access

@@ -1,0 +1,125 @@
+#include "access/token_keys.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <optional>
+#include <stdexcept>
+#include <utility>
+
+#include "access/encoding.h"
+#include "access/key_file.h"
+#include "base/unicode_text.h"
+
+namespace inkmesh::access {
+namespace {
+
+constexpr std::size_t kSecretBytesMin = 32;
+
+/// Nothing if tokens cannot use the key.
+std::optional<TokenAlgorithm> algorithm_of(const FoundKey& found) {
+  const int kind = EVP_PKEY_get_id(found.key.get());
+  const int bits = EVP_PKEY_get_bits(found.key.get());
+  if (!(kind == EVP_PKEY_EC && bits == 256) && !(kind == EVP_PKEY_RSA && bits >= 2048)) return std::nullopt;
+  const TokenAlgorithm algorithm = kind == EVP_PKEY_EC ? TokenAlgorithm::es256 : TokenAlgorithm::rs256;
+  return found.algorithm.empty() || found.algorithm == name_of(algorithm) ? std::optional(algorithm) : std::nullopt;
+}
+
+std::runtime_error unsuitable(const FoundKey& found) {
+  constexpr std::size_t shown_bytes_max = 20;
+  const std::string purpose = found.algorithm.empty() ? "" : " for " + found.algorithm.substr(0, shown_bytes_max);
+  return std::runtime_error(
+      "expected a key of the curve P-256 (ES256), or an RSA key of at least 2048 bits (RS256), found " +
+      describe(found.key.get()) + purpose);
+}
+
+/// The remedy for public keys that do not suit the configured algorithm.
+std::runtime_error other_algorithm(const std::vector<FoundKey>& keys, TokenAlgorithm configured) {
+  const auto usable = std::find_if(keys.begin(), keys.end(), [](const FoundKey& key) { return algorithm_of(key); });
+  if (usable == keys.end()) return unsuitable(keys.front());
+  const std::string name(name_of(*algorithm_of(*usable)));
+  return std::runtime_error("this key is for " + name + ", and not for " + std::string(name_of(configured)) +
+                            ". Write algorithm: " + name + ", and name the file as public_key_file");
+}
+
+bool has_pem(const std::string& contents) {
+  return contents.find("-----BEGIN") != std::string::npos;
+}
+
+/// The bytes of the file without its line break come first. A back end may also have the same text without the byte order
+/// mark, UTF-16, spaces and quotes that a shell has added, or the secret inside a JWK.
+std::vector<std::string> secrets_in(const std::string& contents, const KeyFile& file) {
+  std::vector<std::string> secrets = {secret_in(contents)};
+  if (secrets.front().size() < kSecretBytesMin) {
+    throw std::runtime_error("a secret needs at least 32 bytes. Make one with: openssl rand -hex 32");
+  }
+  std::string text = as_utf8(contents);
+  text.erase(text.find_last_not_of(" \t\r\n") + 1);
+  text.erase(0, text.find_first_not_of(" \t\r\n"));
+  const bool is_ascii = std::all_of(text.begin(), text.end(), [](char c) { return c >= ' ' && c <= '~'; });
+  const bool is_quoted =
+      text.size() > 2 && text.front() == text.back() && (text.front() == '"' || text.front() == '\'');
+  std::vector<std::string> others = file.secrets;
+  if (is_ascii) others.push_back(text);
+  if (is_ascii && is_quoted) others.push_back(text.substr(1, text.size() - 2));
+  for (std::string& other : others) {
+    if (other.size() >= kSecretBytesMin && other != secrets.front()) secrets.push_back(std::move(other));
+  }
+  return secrets;
+}
+
+std::vector<TokenKey> checking_secrets(const std::string& contents, const KeyFile& file) {
+  if (file.is_public()) {
+    const std::string remedy = file.public_keys.empty()
+                                   ? "the file has " + file.description()
+                                   : other_algorithm(file.public_keys, TokenAlgorithm::hs256).what();
+    throw std::runtime_error("a public key is no secret, because everybody could sign tokens with it: " + remedy);
+  }
+  if (has_pem(contents)) {
+    throw std::runtime_error("expected a secret, which openssl rand -hex 32 makes, found " + file.description());
+  }
+  std::vector<TokenKey> keys;
+  for (std::string& secret : secrets_in(contents, file))
+    keys.push_back({SignatureKey(std::move(secret)), {}});
+  return keys;
+}
+
+}  // namespace
+
+std::vector<TokenKey> checking_keys(TokenAlgorithm algorithm, const std::string& contents) {
+  KeyFile file = parse_key_file(contents);
+  if (algorithm == TokenAlgorithm::hs256) return checking_secrets(contents, file);
+  if (!file.private_keys.empty() || contents.find("PRIVATE KEY") != std::string::npos) {
+    throw std::runtime_error(
+        "expected a public key: nodes must not have the private one. From PEM or DER, openssl pkey -pubout -in FILE "
+        "prints it");
+  }
+  if (!file.secrets.empty())
+    throw std::runtime_error("expected only public keys, found a secret for HS256. Put it in a file of its own");
+  if (file.public_keys.empty()) {
+    throw std::runtime_error("expected a public key or a certificate in PEM, DER, base64, JWK or JWKS, found " +
+                             file.description());
+  }
+  std::vector<TokenKey> keys;
+  for (FoundKey& found : file.public_keys) {
+    if (algorithm_of(found) == algorithm) keys.push_back({SignatureKey(algorithm, std::move(found.key)), found.id});
+  }
+  if (!keys.empty()) return keys;
+  const std::string more = file.unusable.empty() ? "" : ". The file also has " + file.unusable;
+  throw std::runtime_error(other_algorithm(file.public_keys, algorithm).what() + more);
+}
+
+TokenKey signing_key(const std::string& contents) {
+  KeyFile file = parse_key_file(contents);
+  if (!file.private_keys.empty() && decode_any_base64(secret_in(contents)))
+    return {SignatureKey(secret_in(contents)), {}};
+  for (FoundKey& found : file.private_keys) {
+    if (const auto algorithm = algorithm_of(found)) return {SignatureKey(*algorithm, std::move(found.key)), found.id};
+  }
+  if (!file.private_keys.empty()) throw unsuitable(file.private_keys.front());
+  if (file.is_public() || !file.unusable.empty() || has_pem(contents)) {
+    throw std::runtime_error("expected a secret or a private key, found " + file.description());
+  }
+  return {SignatureKey(std::move(secrets_in(contents, file).front())), {}};
+}
+
+}  // namespace inkmesh::access

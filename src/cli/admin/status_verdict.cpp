@@ -1,0 +1,180 @@
+#include "cli/admin/status_verdict.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string_view>
+#include <utility>
+
+#include "base/text.h"
+
+namespace inkmesh::cli {
+namespace {
+
+/// While people draw, some strokes are always on their way to a peer.
+constexpr std::uint64_t kLagStrokesMax = 1'000;
+
+/// The nodes for each text.
+using NodesByText = std::map<std::string, std::vector<std::string>>;
+
+void add_once(std::vector<std::string>& texts, std::string text) {
+  if (std::find(texts.begin(), texts.end(), text) == texts.end()) texts.push_back(std::move(text));
+}
+
+/// Releases up to 0.2.0 have no `notes`. Their `problems` include chosen settings, and lack most pending restarts.
+bool has_notes(const NodeStatus& status) {
+  return !status.raw("notes").empty();
+}
+
+bool is_chosen_setting(std::string_view text) {
+  return starts_with(text, "Everybody who reaches a client port can read and write all drawings (auth: none).") ||
+         starts_with(text, "Links between nodes are not encrypted (insecure: true):");
+}
+
+/// The cluster files differ or the node list changes, and the node's own problems say so.
+bool reports_other_list(const NodeStatus& status) {
+  const std::string stage = status.object("list_change").text("stage");
+  return status.flag("cluster_files_differ") || (!stage.empty() && stage != "none");
+}
+
+std::uint64_t deletions_known_to(const NodeStatus& status) {
+  return status.object("deletions").number("channels").value_or(0);
+}
+
+/// "ws1, ws2 (replicas 2, ack 2)".
+std::string node_list_text(const NodeStatus& status) {
+  std::vector<std::string> ids;
+  for (const JsonObject& node : status.objects("nodes"))
+    ids.push_back(node.text("id"));
+  std::sort(ids.begin(), ids.end());
+  return joined(ids) + " (replicas " + std::to_string(status.number("replicas").value_or(0)) + ", ack " +
+         std::to_string(status.number("ack").value_or(0)) + ")";
+}
+
+class Judge {
+ public:
+  explicit Judge(const std::vector<NodeAnswer>& nodes) : nodes_(nodes) {
+    for (const NodeAnswer& node : nodes) {
+      if (node.status) statuses_[node.id] = &*node.status;
+    }
+  }
+
+  Verdict run() {
+    NodesByText missing;
+    std::vector<const NodeStatus*> members;
+    for (const NodeAnswer& node : nodes_) {
+      if (!node.status) {
+        missing[node.reason].push_back(node.id);
+        if (!node.problem.empty()) add_once(verdict_.problems, node.problem);
+      } else if (node.status->has_left()) {
+        for (std::string& text : node.status->texts("problems"))
+          add_once(verdict_.notes, std::move(text));
+      } else {
+        members.push_back(&*node.status);
+        add_member(*node.status);
+      }
+    }
+    for (const auto& [text, observers] : of_peers_)
+      verdict_.problems.push_back(text + " Seen by " + joined(observers) + ".");
+    compare_lists(members);
+    add_notes(members);
+    for (const auto& [reason, ids] : missing)
+      verdict_.unknown.push_back(joined(ids) + ": " + reason);
+    return std::move(verdict_);
+  }
+
+ private:
+  void add_member(const NodeStatus& status) {
+    const std::string id = status.id();
+    bool reports_problem = false;
+    for (std::string& text : status.texts("problems")) {
+      const bool is_note = !has_notes(status) && is_chosen_setting(text);
+      reports_problem = reports_problem || !is_note;
+      add_once(is_note ? verdict_.notes : verdict_.problems, std::move(text));
+    }
+    for (std::string& text : status.texts("notes"))
+      add_once(verdict_.notes, std::move(text));
+    if (!reports_problem && !status.flag("ready")) verdict_.problems.push_back(id + " takes no clients.");
+    if (!reports_problem && reports_other_list(status))
+      verdict_.problems.push_back(id + " has another node list in force than other nodes, or than its cluster file.");
+    if (const auto keys = status.texts("needs_restart"); !keys.empty() && !has_notes(status)) {
+      verdict_.problems.push_back(id + " needs a restart to apply these changes of its cluster file: " + joined(keys) +
+                                  ".");
+    }
+    if (status.object("deletions").number("channels_unfinished").value_or(0) != 0)
+      verdict_.problems.push_back(id + " is still erasing the strokes of deleted channels. This ends by itself.");
+    for (const JsonObject& peer : status.objects("peers")) {
+      if (std::string text = peer_problem(status, peer, reports_problem); !text.empty()) of_peers_[text].push_back(id);
+    }
+  }
+
+  /// Empty: all is well between the two nodes, or the node's own problems say what is not.
+  std::string peer_problem(const NodeStatus& status, const JsonObject& peer, bool reports_problem) const {
+    const std::string id = peer.text("id");
+    const std::string state = peer.text("state");
+    if (state == "suspect") return "The heartbeats of " + id + " are late. If this lasts, check its load and network.";
+    if (state != "up") return reports_problem ? "" : id + " is not up.";
+    const auto own = statuses_.find(id);
+    const bool has_answered = own != statuses_.end();
+    if (has_answered && own->second->text("epoch") != peer.text("epoch")) {
+      return "The process that answers as " + id + " is not the one that its peers know. This ends by itself after a " +
+             "restart. If it lasts, a second process or a node of another cluster has this id.";
+    }
+    if (!peer.flag("handed_over") && !status.flag("needs_resync") && !reports_other_list(status)) {
+      return "The comparison of stores with " + id + " is not finished, so histories may be incomplete. This ends by " +
+             "itself if " + id + " can connect to the mesh addresses of its peers.";
+    }
+    if (peer.number("lag_strokes").value_or(0) > kLagStrokesMax) {
+      return id + " lags by more than " + counted(kLagStrokesMax, "stroke") +
+             ", which have fewer copies meanwhile. If this lasts, check its disk and network.";
+    }
+    // After a restart, nodes ask each other for their confirmations again only some seconds later.
+    const bool knows_deletions = has_answered && deletions_known_to(*own->second) >= deletions_known_to(status);
+    if (peer.number("deletions_missing").value_or(0) != 0 && !knows_deletions)
+      return id + " has not yet confirmed the deletion of channels. This ends by itself.";
+    return {};
+  }
+
+  /// Nodes notice different lists only if they reach each other.
+  void compare_lists(const std::vector<const NodeStatus*>& members) {
+    NodesByText lists;
+    for (const NodeStatus* const status : members) {
+      if (reports_other_list(*status)) return;
+      lists[node_list_text(*status)].push_back(status->id());
+    }
+    if (lists.size() < 2) return;
+    std::string text = "The nodes have different node lists.";
+    for (const auto& [list, ids] : lists)
+      text += " At " + joined(ids) + ": " + list + ".";
+    verdict_.problems.push_back(text + " Put the same file on every server, and reload each node.");
+  }
+
+  void add_notes(const std::vector<const NodeStatus*>& members) {
+    std::set<std::string> releases;
+    std::vector<std::string> with_deleted_bytes;
+    for (const NodeStatus* const status : members) {
+      releases.insert(status->text("version"));
+      if (status->object("store").number("deleted_since").value_or(0) != 0) with_deleted_bytes.push_back(status->id());
+    }
+    if (releases.size() > 1)
+      verdict_.notes.push_back("The nodes run different releases: " + joined({releases.begin(), releases.end()}) + ".");
+    if (!with_deleted_bytes.empty()) {
+      verdict_.notes.push_back("Bytes of deleted strokes stay on the disk of " + joined(with_deleted_bytes) +
+                               " until the next rewrite of the store.");
+    }
+  }
+
+  const std::vector<NodeAnswer>& nodes_;
+  std::map<std::string, const NodeStatus*> statuses_;  ///< by id
+  NodesByText of_peers_;                               ///< with the nodes that see the problem
+  Verdict verdict_;
+};
+
+}  // namespace
+
+Verdict judge(const std::vector<NodeAnswer>& nodes) {
+  return Judge(nodes).run();
+}
+
+}  // namespace inkmesh::cli

@@ -1,0 +1,33 @@
+// Judges a cluster by the answers of its nodes.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cli/admin/status_answers.h"
+
+namespace inkmesh::cli {
+
+/// Each text is for operators, and is there once, however many nodes report it.
+struct Verdict {
+  enum class Kind {
+    ok,        ///< every node has answered, and nothing is wrong or unfinished
+    problems,  ///< at least one is known, whether or not every node has answered
+    unknown,   ///< no problem is known, but a status is missing
+  };
+
+  std::vector<std::string> problems;  ///< what is wrong or unfinished
+  std::vector<std::string> unknown;   ///< whose status is missing, and why
+  std::vector<std::string> notes;     ///< chosen settings and normal states. They never change the kind
+
+  Kind kind() const {
+    if (!problems.empty()) return Kind::problems;
+    return unknown.empty() ? Kind::ok : Kind::unknown;
+  }
+};
+
+/// Besides the `problems` that the nodes report, it finds states that normally end within seconds. Nodes do not report those,
+/// because monitoring would alert on each of them, but a script must not take its next step before they have ended.
+Verdict judge(const std::vector<NodeAnswer>& nodes);
+
+}  // namespace inkmesh::cli

@@ -1,0 +1,64 @@
+#include "core/log/withheld.h"
+
+#include <map>
+#include <string_view>
+#include <utility>
+
+#include "base/reserved_names.h"
+#include "core/log/channel_log.h"
+#include "model/gaps.h"
+#include "model/removal_marks.h"
+
+namespace inkmesh::core {
+namespace {
+
+/// The memory of a channel's set: about 4000 ranges until the next compaction, and 1000 after it.
+constexpr std::size_t kWithheldBytesMax = std::size_t{64} << 10;
+constexpr std::size_t kTrimmedBytesMax = std::size_t{16} << 10;
+
+}  // namespace
+
+void Withheld::add(const ChannelLog& log, const RangeSet& removes) {
+  for (const auto& [name, ranges] : removes.entries()) {
+    std::string_view epoch = forgotten_epoch(name);
+    if (epoch.empty() && has_no_history && !is_replacement_mark(name)) epoch = epoch_of(name);
+    if (epoch.empty()) continue;
+    for (const NumberRange& range : ranges)
+      by_epoch_.add(epoch, range);
+  }
+  if (by_epoch_.memory_bytes() > kWithheldBytesMax) trim(log);
+}
+
+void Withheld::add_stored(const ChannelLog& log, const RangeSet& forgotten) {
+  lacks_stored = false;
+  Withheld stored;
+  stored.add(log, forgotten);
+  stored.trim(log);
+  by_epoch_.add(stored.by_epoch_);
+}
+
+void Withheld::trim(const ChannelLog& log) {
+  if (empty()) return;
+  std::map<std::string_view, Seq> first_recent;
+  for (const auto& [origin, origin_log] : log.origins)
+    first_recent.emplace(epoch_of(origin), origin_log.first_recent());
+  RangeSet kept;
+  for (const auto& [epoch, ranges] : by_epoch_.entries()) {
+    const Seq first = first_recent[epoch];
+    for (const NumberRange& range : ranges) {
+      if (range.last >= first) kept.add(epoch, range);
+    }
+  }
+  // Only removals of strokes that do not exist take that much.
+  by_epoch_ = kept.memory_bytes() <= kTrimmedBytesMax ? std::move(kept) : RangeSet();
+}
+
+bool Withheld::has(const Stroke& stroke) const {
+  return !empty() && stroke.gap == nullptr && by_epoch_.has(epoch_of(stroke.origin), stroke.seq);
+}
+
+StrokePtr Withheld::for_client(const StrokePtr& stroke) const {
+  return has(*stroke) ? part_of_gap(*stroke, stroke->seq, stroke->seq, stroke->removes) : stroke;
+}
+
+}  // namespace inkmesh::core

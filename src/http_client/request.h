@@ -1,0 +1,38 @@
+// One HTTP request on a connection of its own.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "http_client/site.h"
+
+namespace inkmesh::http_client {
+
+struct Request {
+  std::string method = "GET";
+  std::string target = "/";              ///< the path and the query, percent-encoded
+  std::vector<std::string> headers;      ///< such as "Content-Type: image/png"
+  std::optional<std::string_view> body;  ///< is not copied
+  std::chrono::milliseconds timeout{10'000};
+  /// 0: `timeout` is for the whole request. Otherwise the request fails when it has been slower than this for `timeout`.
+  std::size_t bytes_per_s_min = 0;
+  std::size_t answer_mib_max = 1;  ///< the limit for the answer's body
+};
+
+struct Response {
+  int status = 0;
+  std::map<std::string, std::string> headers;  ///< names are in lower case
+  std::string body;
+  std::string redirect;  ///< the whole URL to which the answer redirects; empty: none
+};
+
+/// Blocks until the answer is whole, and follows no redirect. Several threads may call it at once. The process must ignore SIGPIPE.
+/// Throws Failure, and std::runtime_error if libcurl is missing.
+Response perform(const Site& site, const Request& request);
+
+}  // namespace inkmesh::http_client

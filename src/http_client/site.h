@@ -1,0 +1,37 @@
+// A server to which this program connects, and why that can fail.
+#pragma once
+
+#include <stdexcept>
+#include <string>
+
+#include "inkmesh/config.h"
+
+namespace inkmesh::http_client {
+
+/// Its certificate is checked against the authorities that OpenSSL finds: the system's, SSL_CERT_FILE and SSL_CERT_DIR.
+struct Site {
+  Address address;
+  bool tls = false;
+  /// The certificate is not checked. Only for questions whose answer need not be believed.
+  bool any_certificate = false;
+  /// True: http_proxy, https_proxy, all_proxy and no_proxy apply, as for curl. False: the connection is direct.
+  bool may_use_proxy = false;
+};
+
+/// A connection or a request has failed. what() has the address and the reason.
+class Failure : public std::runtime_error {
+ public:
+  /// Dates are compared with this machine's clock.
+  enum class Cause { other, certificate_expired, certificate_not_yet_valid };
+
+  explicit Failure(const std::string& text, Cause cause = Cause::other) : std::runtime_error(text), cause_(cause) {}
+
+  Cause cause() const {
+    return cause_;
+  }
+
+ private:
+  Cause cause_;
+};
+
+}  // namespace inkmesh::http_client

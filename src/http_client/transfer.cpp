@@ -1,0 +1,135 @@
+#include "http_client/transfer.h"
+
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <cstring>
+#include <utility>
+
+#include "access/openssl.h"
+#include "base/cluster_config.h"
+
+namespace inkmesh::http_client {
+namespace {
+
+using std::chrono::milliseconds;
+
+/// libcurl waits half of this time for a silent address of a name, before it tries the next one of the same family.
+constexpr milliseconds kConnectTimeoutMax{10'000};
+
+/// libcurl would ignore SSL_CERT_FILE and SSL_CERT_DIR, and parse the system's file again for each request.
+X509_STORE* authorities() {
+  static X509_STORE* const store = [] {
+    X509_STORE* const made = X509_STORE_new();
+    if (made != nullptr) X509_STORE_set_default_paths(made);
+    return made;
+  }();
+  return store;
+}
+
+CURLcode set_up_tls(CURL* /*handle*/, void* given, void* /*data*/) {
+  auto* const context = static_cast<SSL_CTX*>(given);
+  if (authorities() == nullptr) return CURLE_OUT_OF_MEMORY;
+  SSL_CTX_set1_cert_store(context, authorities());
+  // The unsent bytes of a stream grow and move between two attempts to send them.
+  SSL_CTX_set_mode(context, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
+  return CURLE_OK;
+}
+
+/// Child processes must not inherit the socket.
+curl_socket_t open_socket(void* /*data*/, curlsocktype /*purpose*/, curl_sockaddr* address) {
+  return ::socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
+}
+
+/// A remark for failures that a proxy may have caused; empty if none is set for the site.
+std::string proxy_remark(const Site& site) {
+  if (!site.may_use_proxy) return {};
+  const char* const own = site.tls ? "https_proxy" : "http_proxy";
+  // libcurl ignores HTTP_PROXY.
+  for (const char* name : {own, site.tls ? "HTTPS_PROXY" : own, "all_proxy", "ALL_PROXY"}) {
+    const char* const value = std::getenv(name);
+    if (value != nullptr && *value != '\0') return std::string(" (") + name + " is set: no_proxy can exempt a host)";
+  }
+  return {};
+}
+
+}  // namespace
+
+Transfer::Transfer(Site site, const std::string& target, milliseconds timeout)
+    : site_(std::move(site)), handle_(libcurl().easy_init(), libcurl().easy_cleanup) {
+  if (!handle_) fail("libcurl cannot start a transfer");
+  set(CURLOPT_ERRORBUFFER, detail_.data());
+  set(CURLOPT_URL, ((site_.tls ? "https://" : "http://") + format_address(site_.address) + target).c_str());
+  set(CURLOPT_PATH_AS_IS, 1L);  // ".." is a valid name of a channel
+  set(CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_1_1});
+  set(CURLOPT_NOSIGNAL, 1L);
+  set(CURLOPT_OPENSOCKETFUNCTION, &open_socket);
+  set(CURLOPT_CONNECTTIMEOUT_MS, static_cast<long>(std::clamp(timeout, milliseconds(1), kConnectTimeoutMax).count()));
+  if (!site_.may_use_proxy) set(CURLOPT_PROXY, "");
+  set(CURLOPT_CAINFO, static_cast<const char*>(nullptr));
+  set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
+  set(CURLOPT_SSL_CTX_FUNCTION, &set_up_tls);
+  if (site_.any_certificate) {
+    set(CURLOPT_SSL_VERIFYPEER, 0L);
+    set(CURLOPT_SSL_VERIFYHOST, 0L);
+  }
+}
+
+void Transfer::check(CURLcode code) const {
+  if (code == CURLE_OK) return;
+  if (code == CURLE_PEER_FAILED_VERIFICATION) refuse_certificate();
+  fail(reason_for(code) + proxy_remark(site_));
+}
+
+void Transfer::fail(const std::string& reason, Failure::Cause cause) const {
+  throw Failure(format_address(site_.address) + ": " + reason, cause);
+}
+
+std::string Transfer::reason_for(CURLcode code) const {
+  std::string detail = detail_[0] != '\0' ? detail_.data() : libcurl().easy_strerror(code);
+  switch (code) {
+    case CURLE_COULDNT_CONNECT: {
+      const auto error = static_cast<int>(get<long>(CURLINFO_OS_ERRNO));
+      return error != 0 ? std::strerror(error) : detail;
+    }
+    case CURLE_OPERATION_TIMEDOUT:
+      return "no answer in time";
+    case CURLE_GOT_NOTHING:
+      return "the connection closed before an answer";
+    case CURLE_PARTIAL_FILE:
+      return "the connection closed within the answer";
+    case CURLE_UNSUPPORTED_PROTOCOL:
+    case CURLE_WEIRD_SERVER_REPLY:
+      return "this is not an HTTP server";
+    case CURLE_SSL_CONNECT_ERROR:
+      return "no TLS connection: " + detail;
+    default:
+      return detail;
+  }
+}
+
+void Transfer::refuse_certificate() const {
+  const auto verdict = get<long>(CURLINFO_SSL_VERIFYRESULT);
+  const std::string refused = "its certificate is not accepted: ";
+  const std::string reason = refused + X509_verify_cert_error_string(verdict);
+  switch (verdict) {
+    case X509_V_OK:
+    case X509_V_ERR_UNSPECIFIED:  // libcurl compares the names itself
+      fail(refused + detail_.data() + ". Use an address that the certificate names");
+    case X509_V_ERR_CERT_HAS_EXPIRED:
+      fail(reason, Failure::Cause::certificate_expired);
+    case X509_V_ERR_CERT_NOT_YET_VALID:
+      fail(reason, Failure::Cause::certificate_not_yet_valid);
+    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
+    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
+    case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
+    case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
+    case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
+      fail(reason + ". SSL_CERT_FILE can name a file with more authorities");
+    default:
+      fail(reason);
+  }
+}
+
+}  // namespace inkmesh::http_client

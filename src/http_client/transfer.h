@@ -1,0 +1,53 @@
+// What requests and streams share: a handle of libcurl that is set up for a site, and its errors as text for people.
+#pragma once
+
+#include <array>
+#include <chrono>
+#include <memory>
+#include <string>
+
+#include "http_client/libcurl.h"
+#include "http_client/site.h"
+
+namespace inkmesh::http_client {
+
+class Transfer {
+ public:
+  /// `target`: the path and the query, percent-encoded. `timeout`: for the connection; more than 10 s count as 10 s.
+  Transfer(Site site, const std::string& target, std::chrono::milliseconds timeout);
+  Transfer(const Transfer&) = delete;
+  Transfer& operator=(const Transfer&) = delete;
+  ~Transfer() = default;
+
+  CURL* handle() const {
+    return handle_.get();
+  }
+
+  template <typename Value>
+  void set(CURLoption option, Value value) {
+    check(libcurl().easy_setopt(handle(), option, value));
+  }
+
+  /// `Value` is the type that libcurl documents for `info`.
+  template <typename Value>
+  Value get(CURLINFO info) const {
+    Value value{};
+    libcurl().easy_getinfo(handle(), info, &value);
+    return value;
+  }
+
+  /// Throws Failure unless the code is CURLE_OK.
+  void check(CURLcode code) const;
+  /// Throws Failure with the site's address and the reason.
+  [[noreturn]] void fail(const std::string& reason, Failure::Cause cause = Failure::Cause::other) const;
+
+ private:
+  std::string reason_for(CURLcode code) const;
+  [[noreturn]] void refuse_certificate() const;
+
+  Site site_;
+  std::array<char, CURL_ERROR_SIZE> detail_{};  ///< libcurl's text for the last error
+  std::unique_ptr<CURL, void (*)(CURL*)> handle_;
+};
+
+}  // namespace inkmesh::http_client

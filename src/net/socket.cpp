@@ -1,0 +1,140 @@
+#include "net/socket.h"
+
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/epoll.h>
+#include <sys/socket.h>
+
+#include <array>
+#include <cerrno>
+#include <cstring>
+#include <new>
+#include <utility>
+
+#include <asio/execution/context.hpp>
+#include <asio/query.hpp>
+
+namespace inkmesh::net {
+namespace {
+
+using asio::detail::operation;
+using asio::detail::reactor;
+using asio::detail::reactor_op;
+
+/// After this result Asio starts the next wait without any call, unless epoll has reported the socket in between.
+reactor_op::status end_wait(reactor_op* /*wait*/) {
+  return reactor_op::done_and_exhausted;
+}
+
+/// Asio keeps what epoll has last reported for a socket in a protected member of a private base class.
+struct EpollEvents : operation {
+  static unsigned of(reactor::per_descriptor_data state) {
+    return reinterpret_cast<operation*>(state)->*&EpollEvents::task_result_;
+  }
+};
+
+/// True if the kernel reports that neither bytes nor a FIN follow those of the message.
+bool nothing_follows(const msghdr& message) {
+  const cmsghdr* const control = CMSG_FIRSTHDR(&message);
+  if (control == nullptr || control->cmsg_level != IPPROTO_TCP || control->cmsg_type != TCP_CM_INQ) return false;
+  int rest = 0;
+  std::memcpy(&rest, CMSG_DATA(control), sizeof rest);
+  return rest == 0;
+}
+
+/// `direction`: BIO_FLAGS_READ or BIO_FLAGS_WRITE.
+int bio_result(BIO* bio, ssize_t result, int direction) {
+  BIO_clear_retry_flags(bio);
+  if (result < 0 && errno == EAGAIN) BIO_set_flags(bio, direction | BIO_FLAGS_SHOULD_RETRY);
+  return static_cast<int>(result);
+}
+
+int bio_read(BIO* bio, char* into, int size) {
+  auto& socket = *static_cast<Socket*>(BIO_get_data(bio));
+  return bio_result(bio, socket.read_now(into, static_cast<std::size_t>(size)), BIO_FLAGS_READ);
+}
+
+int bio_write(BIO* bio, const char* bytes, int size) {
+  auto& socket = *static_cast<Socket*>(BIO_get_data(bio));
+  return bio_result(bio, socket.write_now(bytes, static_cast<std::size_t>(size)), BIO_FLAGS_WRITE);
+}
+
+long bio_control(BIO* /*bio*/, int command, long /*number*/, void* /*pointer*/) {
+  return command == BIO_CTRL_FLUSH ? 1 : 0;
+}
+
+BIO_METHOD* make_bio_method() {
+  BIO_METHOD* const method = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "inkmesh socket");
+  if (method == nullptr) throw std::bad_alloc();
+  BIO_meth_set_read(method, bio_read);
+  BIO_meth_set_write(method, bio_write);
+  BIO_meth_set_ctrl(method, bio_control);
+  return method;
+}
+
+}  // namespace
+
+Socket::Wait::Wait() : reactor_op(asio::error_code(), end_wait, on_complete) {}
+
+/// Without a `scheduler` the io_context is being destroyed.
+void Socket::Wait::on_complete(void* scheduler, operation* base, const asio::error_code&, std::size_t) {
+  auto& wait = *static_cast<Wait*>(base);
+  const std::shared_ptr<Reader> waiting = std::move(wait.reader);
+  if (scheduler == nullptr) return;
+  const asio::error_code error = wait.ec_;
+  if (error) wait.ec_.clear();
+  waiting->on_readable(error);
+}
+
+Socket::Socket(asio::ip::tcp::socket&& socket)
+    : asio::ip::tcp::socket(std::move(socket)),
+      reactor_(asio::use_service<reactor>(asio::query(get_executor(), asio::execution::context))) {}
+
+void Socket::await_input(std::shared_ptr<Reader> reader, bool at_once) {
+  wait_.reader = std::move(reader);
+  if (at_once || !empty_) return reactor_.post_immediate_completion(&wait_, false);
+  empty_ = false;
+  reactor_.start_op(reactor::read_op, native_handle(), impl_.get_implementation().reactor_data_, &wait_, false, true);
+}
+
+ssize_t Socket::read_now(char* into, std::size_t size) {
+  if (empty_) {
+    errno = EAGAIN;
+    return -1;
+  }
+  if (!std::exchange(asked_for_rest_, true)) {
+    // Without this option the socket is read until a read fails.
+    const int on = 1;
+    static_cast<void>(setsockopt(native_handle(), IPPROTO_TCP, TCP_INQ, &on, sizeof on));
+  }
+  iovec part{into, size};
+  alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(int))> control;
+  msghdr message{};
+  message.msg_iov = &part;
+  message.msg_iovlen = 1;
+  message.msg_control = control.data();
+  message.msg_controllen = control.size();
+  const ssize_t got = recvmsg(native_handle(), &message, MSG_DONTWAIT);
+  empty_ = got < 0 ? errno == EAGAIN : got > 0 && nothing_follows(message) && !has_hung_up();
+  return got;
+}
+
+/// TCP_INQ does not tell of a reset, and epoll reports a reset only once, possibly together with the last bytes.
+bool Socket::has_hung_up() {
+  return (EpollEvents::of(impl_.get_implementation().reactor_data_) & (EPOLLERR | EPOLLHUP)) != 0;
+}
+
+ssize_t Socket::write_now(const char* bytes, std::size_t size) {
+  return ::send(native_handle(), bytes, size, MSG_NOSIGNAL | MSG_DONTWAIT);
+}
+
+access::BioPtr Socket::make_bio() {
+  static const BIO_METHOD* const method = make_bio_method();
+  access::BioPtr bio(BIO_new(method));
+  if (bio == nullptr) throw std::bad_alloc();
+  BIO_set_data(bio.get(), this);
+  BIO_set_init(bio.get(), 1);
+  return bio;
+}
+
+}  // namespace inkmesh::net

@@ -1,0 +1,68 @@
+// A TCP socket that is read only when it has something to read.
+//
+// Asio's async_read_some() first tries to read, which fails after nearly every message, and its async_wait() calls epoll_ctl() each
+// time. Here the kernel reports with each read whether more bytes wait (TCP_INQ), and the wait for further bytes costs no system call.
+// Asio has no public interface for such a wait, so this class alone uses its reactor.
+#pragma once
+
+#include <sys/types.h>
+
+#include <cstddef>
+#include <memory>
+
+#include <asio/io_context.hpp>
+#include <asio/ip/tcp.hpp>
+
+// These compile only after Asio's public headers.
+#include <asio/detail/reactor.hpp>
+#include <asio/detail/reactor_op.hpp>
+
+#include "access/openssl.h"
+
+namespace inkmesh::net {
+
+/// All functions run on the one thread that runs the io_context.
+class Socket : public asio::ip::tcp::socket {
+ public:
+  class Reader {
+   public:
+    /// read_now() may have something now. `error`: the socket was closed, or its operations were cancelled.
+    virtual void on_readable(const asio::error_code& error) = 0;
+
+   protected:
+    ~Reader() = default;
+  };
+
+  explicit Socket(asio::ip::tcp::socket&& socket);
+  Socket(const Socket&) = delete;
+  Socket& operator=(const Socket&) = delete;
+
+  /// Calls the reader once, from the event loop, when there may be bytes or the end of the stream. One wait at a time.
+  /// `reader` must own the socket. `at_once`: the reader has input of its own, and waits only for the handlers that are ready.
+  void await_input(std::shared_ptr<Reader> reader, bool at_once = false);
+  /// Like recv() without blocking. Fails with EAGAIN, and without a system call, if the socket was empty after the last read and
+  /// await_input() has not ended since. A new socket counts as empty.
+  ssize_t read_now(char* into, std::size_t size);
+  /// Like send() without blocking, and without SIGPIPE.
+  ssize_t write_now(const char* bytes, std::size_t size);
+
+  /// For OpenSSL: it uses read_now() and write_now(), and must not outlive the socket. Throws std::bad_alloc.
+  access::BioPtr make_bio();
+
+ private:
+  struct Wait : asio::detail::reactor_op {
+    Wait();
+    static void on_complete(void* scheduler, asio::detail::operation* base, const asio::error_code&, std::size_t);
+
+    std::shared_ptr<Reader> reader;  ///< null: nobody waits
+  };
+
+  bool has_hung_up();
+
+  asio::detail::reactor& reactor_;
+  Wait wait_;
+  bool empty_ = true;
+  bool asked_for_rest_ = false;  ///< TCP_INQ is set
+};
+
+}  // namespace inkmesh::net

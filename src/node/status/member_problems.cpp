@@ -1,0 +1,151 @@
+#include "node/status/member_problems.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/cluster_config.h"
+#include "base/text.h"
+
+namespace inkmesh::node {
+namespace {
+
+bool was_given_up(const CoreStatus& core, const NodeId& node) {
+  return std::any_of(core.given_up.begin(), core.given_up.end(),
+                     [&node](const GivenUpNode& one) { return one.node == node; });
+}
+
+/// Empty: the change waits for nothing that needs a decision of the operator.
+std::string stalled_change_text(const CoreStatus& core) {
+  const ListChangeStatus& change = core.list_change;
+  const auto is_awaited = [&change](const NodeId& node) {
+    return std::count(change.waits_for.begin(), change.waits_for.end(), node) != 0;
+  };
+  std::string command = "inkmesh give-up URL";
+  for (const NodeId& node : change.missing)
+    command += ' ' + node;
+  const std::string way_out = " If their disks are lost, run: " + command;
+  if (!change.skipped.empty()) {
+    return "The change of the node list cannot go on, because these nodes have started without the old list, and "
+           "cannot "
+           "take strokes from the removed nodes: " +
+           joined(change.skipped) +
+           ". Put the old cluster file back on all servers, reload, and wait until there is no problem. Then change "
+           "the "
+           "file again." +
+           (change.missing.empty() ? "" : " Removed nodes that are down: " + joined(change.missing) + "." + way_out);
+  }
+  if (std::none_of(change.missing.begin(), change.missing.end(), is_awaited)) return {};
+  return "The change of the node list waits for removed nodes that are down: " + joined(change.missing) +
+         ". They may have the only copies of strokes. Start them with the new cluster file." + way_out;
+}
+
+/// Empty: the list does not change.
+std::string list_change_text(const ClusterConfig& config, const CoreStatus& core) {
+  if (std::string text = stalled_change_text(core); !text.empty()) return text;
+  using Stage = ListChangeStatus::Stage;
+  const ListChangeStatus& change = core.list_change;
+  const std::string& self = core.self;
+  const std::string others = joined(change.waits_for);
+  const std::string keep = change.leaves ? " Keep " + self + " running." : "";
+  const auto is_here_or_new = [](const PeerStatus& peer) { return peer.state != "down"; };
+  switch (change.stage) {
+    case Stage::waiting:
+      return "The node list changes once " + others + " can take part. Until then the old list is in force" +
+             (std::all_of(core.peers.begin(), core.peers.end(), is_here_or_new) ? ", and nothing changes for users."
+                                                                                : ".") +
+             " Put the cluster file on each server and reload its node, also on servers that it removes. Start new "
+             "nodes, and upgrade those of an older "
+             "release. If a node is lost for good, remove its line in the same file.";
+    case Stage::moving:
+      return "The node list changes: " + self + " has given " + std::to_string(change.percent) +
+             " % of its drawings to their new homes" + (others.empty() ? "." : ", and is sending to " + others + ".") +
+             keep;
+    case Stage::moved:
+      return "The node list changes: " + self + " has given all drawings to their new homes" +
+             (others.empty() ? "." : ", and waits for " + others + ".") + keep;
+    case Stage::joining:
+      return self + " joins the cluster. It takes clients once the other nodes have given it its drawings.";
+    case Stage::left:
+      if (find_node(config.nodes, self) != nullptr)
+        return self + " has left the cluster, and is in the cluster file again. Restart it.";
+      return self + " has handed over its drawings and left the cluster. Its server may be switched off.";
+    case Stage::dropped:
+      return "The other nodes go on without " + self +
+             ", which was away and has not handed over its drawings. If it was given up, it may have the only copies "
+             "of strokes: "
+             "keep its disk. To bring these back, add it to the cluster file on all servers, and reload. Otherwise "
+             "stop it.";
+    case Stage::none:
+      break;
+  }
+  return {};
+}
+
+/// The lists differ although no listed peer has another one.
+void add_stranger(const CoreStatus& core, std::vector<std::string>& out) {
+  const auto differs = [](const PeerStatus& peer) {
+    return (peer.state == "up" || peer.state == "suspect") && !peer.same_list;
+  };
+  const bool is_changing = core.list_change.stage != ListChangeStatus::Stage::none;
+  if (!core.lists_differ || is_changing || std::any_of(core.peers.begin(), core.peers.end(), differs)) return;
+  out.push_back("A node that is not in the cluster file connects to " + core.self +
+                ", whose log names it. Until this ends, no history is reported as complete. Ask that node with inkmesh "
+                "status before you stop it: it may have the only copies of strokes.");
+}
+
+}  // namespace
+
+std::vector<std::string> member_problems(const ClusterConfig& config, const CoreStatus& core) {
+  if (!core.removed_by.empty() && core.list_change.stage != ListChangeStatus::Stage::left) {
+    return {
+        core.self + " was removed from the cluster and takes no clients: it is not in the cluster file of " +
+        joined(core.removed_by) +
+        ". Stop it. If it was given up, or has had clients since, its disk may have strokes that the cluster lacks. To "
+        "bring these back, add it to the cluster file on all servers, and reload."};
+  }
+  std::vector<std::string> out;
+  if (std::string text = list_change_text(config, core); !text.empty()) out.push_back(std::move(text));
+  if (core.list_change.has_left()) return out;
+  for (const RefusedProcess& process : core.refused) {
+    if (process.reason != RefusedProcess::Reason::removed) {
+      out.push_back(process.text);
+    } else if (was_given_up(core, process.node)) {
+      out.push_back(
+          process.node +
+          " was given up and is running again. It takes no clients, and may have acknowledged strokes that the "
+          "cluster lacks. To get them back, add it to the cluster file on all servers, and reload.");
+    }
+  }
+  // A store of another cluster makes the lists differ, too.
+  const auto is_foreign = [](const RefusedProcess& one) { return one.reason == RefusedProcess::Reason::other_cluster; };
+  if (std::none_of(core.refused.begin(), core.refused.end(), is_foreign)) add_stranger(core, out);
+  return out;
+}
+
+std::vector<std::string> member_notes(const Snapshot& now) {
+  std::vector<std::string> out;
+  for (const RefusedProcess& process : now.core.refused) {
+    if (process.reason == RefusedProcess::Reason::removed && !was_given_up(now.core, process.node))
+      out.push_back(process.text);
+  }
+  std::vector<NodeId> lost;
+  unsigned percent = 0;
+  for (const GivenUpNode& node : now.core.given_up) {
+    if (now.time_us >= node.since_us + kLostShownUs) continue;
+    lost.push_back(node.node);
+    percent = std::max(percent, node.drawings_percent);
+  }
+  if (lost.empty()) return out;
+  out.push_back("Strokes may be missing, because these nodes were given up: " + joined(lost) + "." +
+                (percent == 0 ? "" : " About " + std::to_string(percent) + " % of the drawings had no other home.") +
+                " If a disk turns up, add its node to the cluster file again.");
+  return out;
+}
+
+bool is_refused(const CoreStatus& core, const NodeId& peer) {
+  return std::any_of(core.refused.begin(), core.refused.end(), [&peer](const RefusedProcess& process) {
+    return process.node == peer && process.reason != RefusedProcess::Reason::wrong_address;
+  });
+}
+
+}  // namespace inkmesh::node

@@ -1,0 +1,431 @@
+// Keys, certificates and secrets in the forms that tools and identity providers write.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <fstream>
+#include <map>
+#include <regex>
+#include <stdexcept>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <openssl/bn.h>
+#include <openssl/pem.h>
+#include <openssl/pkcs12.h>
+#include <openssl/rand.h>
+
+#include "access/encoding.h"
+#include "access/key_file.h"
+#include "access/tls.h"
+#include "access/token.h"
+#include "access/token_keys.h"
+
+namespace inkmesh::access::key_forms_test {
+namespace {
+
+using ::testing::HasSubstr;
+using Forms = std::map<std::string, std::string>;
+
+constexpr std::int64_t kNow = 1'800'000'000;
+const std::string kClaims = R"({"aud":"inkmesh","exp":1800000060,"channels":{}})";
+const std::string kMark = "\xEF\xBB\xBF";
+
+template <typename Write>
+std::string written(const Write& write) {
+  const BioPtr bio(BIO_new(BIO_s_mem()));
+  write(bio.get());
+  char* text = nullptr;
+  const long size = BIO_get_mem_data(bio.get(), &text);
+  return {text, static_cast<std::size_t>(size)};
+}
+
+std::string replaced(const std::string& text, const char* pattern, const char* replacement) {
+  return std::regex_replace(text, std::regex(pattern), replacement);
+}
+
+std::string base64(const std::string& bytes) {
+  std::string text;
+  append_base64(text, bytes);
+  return text;
+}
+
+std::string base64url(const std::string& bytes) {
+  return replaced(replaced(replaced(base64(bytes), "\\+", "-"), "/", "_"), "=", "");
+}
+
+std::string hex(const std::string& bytes) {
+  std::string text;
+  for (const char byte : bytes)
+    text += {"0123456789abcdef"[(byte >> 4) & 15], "0123456789abcdef"[byte & 15]};
+  return text;
+}
+
+std::string utf16(const std::string& ascii) {
+  std::string bytes = "\xFF\xFE";
+  for (const char c : ascii)
+    bytes += {c, '\0'};
+  return bytes;
+}
+
+std::string in_quotes(const std::string& text) {
+  return '"' + replaced(text, "\n", "\\n") + '"';
+}
+
+/// A key pair with a certificate that it has signed itself.
+struct Pair {
+  explicit Pair(EVP_PKEY* made) : key(made), is_rsa(EVP_PKEY_get_id(made) == EVP_PKEY_RSA) {
+    X509_gmtime_adj(X509_getm_notBefore(certificate.get()), 0);
+    X509_gmtime_adj(X509_getm_notAfter(certificate.get()), 3'600);
+    X509_set_pubkey(certificate.get(), made);
+    X509_sign(certificate.get(), made, EVP_sha256());
+  }
+
+  TokenAlgorithm algorithm() const {
+    return is_rsa ? TokenAlgorithm::rs256 : TokenAlgorithm::es256;
+  }
+  std::string public_der() const {
+    return written([this](BIO* out) { i2d_PUBKEY_bio(out, key.get()); });
+  }
+  std::string public_pem() const {
+    return written([this](BIO* out) { PEM_write_bio_PUBKEY(out, key.get()); });
+  }
+  std::string certificate_der() const {
+    return written([this](BIO* out) { i2d_X509_bio(out, certificate.get()); });
+  }
+  std::string certificate_pem() const {
+    return written([this](BIO* out) { PEM_write_bio_X509(out, certificate.get()); });
+  }
+  std::string private_der() const {
+    return written([this](BIO* out) { i2d_PrivateKey_bio(out, key.get()); });
+  }
+  std::string private_pem(const EVP_CIPHER* cipher = nullptr) const {
+    return written(
+        [&](BIO* out) { PEM_write_bio_PKCS8PrivateKey(out, key.get(), cipher, "secret", 6, nullptr, nullptr); });
+  }
+  std::string number(const char* name) const {
+    BIGNUM* value = nullptr;
+    EVP_PKEY_get_bn_param(key.get(), name, &value);
+    std::string bytes(static_cast<std::size_t>(BN_num_bytes(value)), '\0');
+    BN_bn2bin(value, reinterpret_cast<unsigned char*>(bytes.data()));
+    BN_free(value);
+    return '"' + base64url(bytes) + '"';
+  }
+  /// `more`: members, each with a comma before it.
+  std::string jwk(const std::string& more = "") const {
+    return is_rsa ? R"({"kty":"RSA","n":)" + number("n") + R"(,"e":)" + number("e") + more + "}"
+                  : R"({"kty":"EC","crv":"P-256","x":)" + number("qx") + R"(,"y":)" + number("qy") + more + "}";
+  }
+  std::string private_jwk() const {
+    return jwk(R"(,"kid":"own","d":)" + number(is_rsa ? "d" : "priv"));
+  }
+  std::string token(const std::string& id = "") const {
+    return sign_token(kClaims, algorithm(), private_pem(), id);
+  }
+
+  KeyPtr key;
+  CertificatePtr certificate{X509_new()};
+  bool is_rsa;
+};
+
+const Pair& rsa() {
+  static const Pair pair(EVP_PKEY_Q_keygen(nullptr, nullptr, "RSA", std::size_t{2048}));
+  return pair;
+}
+
+Pair curve(const char* name = "P-256") {
+  return Pair(EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", name));
+}
+
+/// What editors, shells and environment variables make of a text in PEM.
+Forms as_saved(const std::string& pem) {
+  return {{"PEM", pem},
+          {"byte order mark", kMark + pem},
+          {"CRLF", replaced(pem, "\n", "\r\n")},
+          {"UTF-16", utf16(pem)},
+          {"no last line break", pem.substr(0, pem.size() - 1)},
+          {"literal \\n in quotes", in_quotes(pem)},
+          {"one line", replaced(pem, "\n", " ")},
+          {"indented", "key: |\n  " + replaced(pem, "\n", "\n  ")},
+          {"text before it", "Bag Attributes\n    friendlyName: a\n" + pem},
+          {"base64 of PEM", base64(pem) + "\n"}};
+}
+
+Forms public_forms(const Pair& pair) {
+  const std::string der = pair.public_der();
+  Forms forms = as_saved(pair.public_pem());
+  forms.insert({{"DER", der},
+                {"certificate", pair.certificate_pem()},
+                {"certificate in DER", pair.certificate_der()},
+                {"Keycloak's line", base64(der) + "\n"},
+                {"Keycloak's realm", R"({"realm":"a","public_key":")" + base64(der) + R"(","tokens-not-before":0})"},
+                {"base64url", base64url(der)},
+                {"base64 in UTF-16", utf16(base64(der) + "\r\n")},
+                {"variable", "PUBLIC_KEY='" + base64(der) + "'\n"},
+                {"title", "Public key\n" + base64(der)},
+                {"a dash is missing", pair.public_pem().substr(1)},
+                {"hex", hex(der)},
+                {"SAML", "<X509Certificate>" + base64(pair.certificate_der()) + "</X509Certificate>"},
+                {"JWK", pair.jwk()},
+                {"JWKS", kMark + R"({"keys":[)" + pair.jwk(R"(,"use":"sig")") + "]}\r\n"},
+                {"JWKS in a string", '"' + replaced(R"({"keys":[)" + pair.jwk() + "]}", "\"", "\\\"") + '"'},
+                {"base64 of JWK", base64(pair.jwk())},
+                {"only x5c", R"({"kty":"RSA","x5c":[")" + base64(pair.certificate_der()) + R"("]})"},
+                {"Firebase", R"({"a1":)" + in_quotes(pair.certificate_pem()) + "}"}});
+  if (pair.is_rsa) {
+    const std::string pkcs1 = der.substr(24);  // behind the algorithm and the head of the bit string
+    forms["PKCS#1"] = "-----BEGIN RSA PUBLIC KEY-----\n" + base64(pkcs1) + "\n-----END RSA PUBLIC KEY-----\n";
+    forms["base64 of PKCS#1"] = base64(pkcs1);
+  } else {
+    forms["point"] = hex(der.substr(der.size() - 65));
+  }
+  return forms;
+}
+
+template <typename Call>
+std::string outcome(const Call& call) {
+  try {
+    call();
+  } catch (const std::runtime_error& error) {
+    return error.what();
+  }
+  return "accepted";
+}
+
+class KeyForms : public ::testing::Test {
+ protected:
+  KeyForms() {
+    std::string name = std::filesystem::temp_directory_path() / "inkmesh-forms-XXXXXX";
+    folder_ = mkdtemp(name.data());
+  }
+  ~KeyForms() override {
+    std::filesystem::remove_all(folder_);
+  }
+
+  std::string file(const std::string& contents, const char* name = "key") const {
+    std::string path = folder_ / name;
+    std::ofstream(path) << contents;
+    chmod(path.c_str(), 0600);
+    return path;
+  }
+  TokenChecker checker(TokenAlgorithm algorithm, const std::string& contents) const {
+    AuthSettings settings;
+    settings.keys = {{"k1", algorithm, file(contents)}};
+    return TokenChecker(settings);
+  }
+  /// Why the file or the token is refused, or "accepted".
+  std::string verdict(TokenAlgorithm algorithm, const std::string& contents, const std::string& token = "") const {
+    return outcome([&] {
+      const auto checked = checker(algorithm, contents).check(token, kNow);
+      if (const auto* reason = std::get_if<std::string>(&checked)) throw std::runtime_error(*reason);
+    });
+  }
+  std::string tls_verdict(const std::string& certificate, const std::string& key) const {
+    return outcome([&] { client_context({file(certificate, "certificate"), file(key)}); });
+  }
+
+  const Pair ec = curve();
+
+ private:
+  std::filesystem::path folder_;
+};
+
+TEST_F(KeyForms, APublicKeyIsTakenInEachFormAndIsNeverASecret) {
+  for (const Pair* pair : {&rsa(), &ec}) {
+    const std::string token = pair->token("k1");
+    for (const auto& [name, form] : public_forms(*pair)) {
+      SCOPED_TRACE(name);
+      EXPECT_EQ(verdict(pair->algorithm(), form, token), "accepted");
+      EXPECT_THAT(verdict(TokenAlgorithm::hs256, form), HasSubstr("a public key is no secret"));
+      EXPECT_THAT(outcome([&contents = form] { signing_key(contents); }),
+                  HasSubstr("expected a secret or a private key"));
+      EXPECT_EQ(ERR_peek_error(), 0U);
+    }
+  }
+}
+
+TEST_F(KeyForms, APublicKeyThatCannotBeUsedIsNamedAndIsNoSecret) {
+  const std::string ssh = "AAAAB3NzaC1yc2EAAAADAQABAAABAQC7vbqajDhA";
+  const std::string jwks = R"({"keys":[)" + rsa().jwk() + "]}";
+  const Pair small(EVP_PKEY_Q_keygen(nullptr, nullptr, "RSA", std::size_t{1024}));
+  const std::vector<std::pair<std::string, std::string>> cases = {
+      {"ssh-rsa " + ssh + " ann@host\n", "ssh-keygen -e -m PKCS8"},
+      {"---- BEGIN SSH2 PUBLIC KEY ----\n" + ssh + "\n---- END SSH2 PUBLIC KEY ----\n", "ssh-keygen -i"},
+      {"<RSAKeyValue><Modulus>" + rsa().number("n") + "</Modulus></RSAKeyValue>", "XML of .NET"},
+      {"key: \"" + NodeKey::generate().public_text() + "\"\n", "public key of a node"},
+      {base64(rsa().public_der()).substr(0, 101), "cut off"},
+      {rsa().public_pem().substr(0, 200), "cut off"},
+      {"Public-Key: (2048 bit)\nModulus:\n    00:bb:bd:ba:9a:8c:38:40\n", "without -text"},
+      {R"({"a": )" + in_quotes(rsa().certificate_pem()) + ",}", "not valid JSON"},
+      {"[" + ec.jwk() + R"(,{"kty":"RSA"}])", "also has a JSON Web Key with a member that is missing"},
+      {jwks.substr(0, 200), "not valid JSON"},
+      {replaced(jwks, "\"", "'"), "not valid JSON"},
+      {replaced(jwks, "\"e\"", "\"f\""), "member that is missing"},
+      {R"({"kty":"OKP","crv":"Ed25519","x":"11qYAYKxCrfVS_7TyWQHOg7hcvPapiMlrwIaaPcHURo"})", "neither RSA nor EC"},
+      {R"({"issuer":"https://id.example.org","jwks_uri":"https://id.example.org/certs"})", "jwks_uri names"},
+      {rsa().jwk(R"(,"alg":"PS256")"), "RSA key for PS256"},
+      {small.jwk(), "found a 1024-bit RSA key"},
+      {base64(curve("P-384").public_der()), "found a 384-bit EC key"},
+      {ec.jwk(), "Write algorithm: ES256"}};
+  for (const auto& [contents, cause] : cases) {
+    EXPECT_THAT(verdict(TokenAlgorithm::rs256, contents), HasSubstr(cause));
+    EXPECT_THAT(verdict(TokenAlgorithm::hs256, contents), HasSubstr("a public key is no secret")) << cause;
+  }
+  EXPECT_THAT(verdict(TokenAlgorithm::rs256, std::string(64, 'a')), HasSubstr("neither a key nor a certificate"));
+}
+
+TEST_F(KeyForms, TheKeysOfASetAreChosenByTheirIdsAndPurposes) {
+  const Pair second = curve();
+  const Pair for_encryption = curve();
+  const std::string jwks = R"({"keys":[)" + for_encryption.jwk(R"(,"kid":"c","use":"enc")") + "," + rsa().jwk() + "," +
+                           ec.jwk(R"(,"kid":"a")") + R"(,{"kty":"OKP"},)" + second.jwk(R"(,"kid":"b","alg":"ES256")") +
+                           "]}";
+  const std::string firebase =
+      R"({"a":)" + in_quotes(ec.certificate_pem()) + R"(,"b":)" + in_quotes(second.certificate_pem()) + "}";
+  for (const std::string& set : {jwks, firebase}) {
+    for (const std::string& token : {ec.token("a"), second.token("b"), second.token(), second.token("k1")})
+      EXPECT_EQ(verdict(TokenAlgorithm::es256, set, token), "accepted");
+    EXPECT_THAT(verdict(TokenAlgorithm::es256, set, ec.token("b")), HasSubstr("signature does not fit"));
+    EXPECT_THAT(verdict(TokenAlgorithm::es256, set, for_encryption.token()), HasSubstr("signature does not fit"));
+    EXPECT_THAT(verdict(TokenAlgorithm::es256, set, rsa().token()), HasSubstr("no RS256 key"));
+  }
+  const auto token = std::get<TokenPtr>(checker(TokenAlgorithm::es256, jwks).check(ec.token("a"), kNow));
+  EXPECT_EQ(checker(TokenAlgorithm::es256, ec.jwk()).refusal(*token, kNow), nullptr) << "another key has left the set";
+  EXPECT_NE(checker(TokenAlgorithm::es256, second.jwk()).refusal(*token, kNow), nullptr);
+}
+
+TEST_F(KeyForms, NeitherAnIssuerNorAKeyInACommentSignsTokens) {
+  const Pair other = curve();
+  const std::string x5c =
+      R"({"kty":"EC","x5c":[")" + base64(ec.certificate_der()) + R"(",")" + base64(other.certificate_der()) + R"("]})";
+  for (const std::string& contents :
+       {ec.certificate_pem() + other.certificate_pem(), other.certificate_pem() + ec.public_pem(), x5c,
+        "# " + replaced(other.public_pem(), "\n", " ") + "\n" + ec.public_pem()}) {
+    EXPECT_EQ(verdict(TokenAlgorithm::es256, contents, ec.token()), "accepted");
+    EXPECT_THAT(verdict(TokenAlgorithm::es256, contents, other.token()), HasSubstr("signature does not fit"));
+  }
+}
+
+TEST_F(KeyForms, APrivateKeySignsInEachFormAndIsNotForNodes) {
+  for (const Pair* pair : {&rsa(), &ec}) {
+    Forms forms = as_saved(pair->private_pem());
+    EXPECT_EQ(signing_key(forms.extract("base64 of PEM").mapped()).signature.algorithm(), TokenAlgorithm::hs256);
+    forms.insert(
+        {{"DER", pair->private_der()},
+         {"JWK", pair->private_jwk()},
+         {"service account", R"({"type":"service_account","private_key":)" + in_quotes(pair->private_pem()) + "}"}});
+    for (const auto& [name, form] : forms) {
+      const std::string token = sign_token(kClaims, signing_key(form).signature, "");
+      EXPECT_EQ(verdict(pair->algorithm(), pair->public_pem(), token), "accepted") << name;
+      EXPECT_THAT(verdict(pair->algorithm(), form), HasSubstr("must not have the private one")) << name;
+    }
+  }
+  EXPECT_EQ(signing_key(ec.private_jwk()).id, "own");
+  EXPECT_THAT(outcome([&] { signing_key(ec.private_pem(EVP_aes_128_cbc())); }), HasSubstr("with a password"));
+}
+
+TEST_F(KeyForms, SecretsOfEarlierReleasesKeepTheirBytes) {
+  const std::string text(32, 's');
+  std::vector<std::string> secrets = {kMark + text,
+                                      utf16("sixteen letters!"),
+                                      ' ' + text + ' ',
+                                      '"' + text + '"',
+                                      text + "\nsecond line",
+                                      R"({"secret":")" + text + R"("})",
+                                      "MII" + text + text,
+                                      "ed25519:" + base64(text + text),
+                                      base64(rsa().private_der()),
+                                      base64(rsa().private_der()).substr(0, 64),
+                                      ec.private_jwk()};
+  for (int n = 0; n < 20; ++n) {
+    std::string bytes(48, '\0');
+    RAND_bytes(reinterpret_cast<unsigned char*>(bytes.data()), static_cast<int>(bytes.size()));
+    bytes.front() = '\x30';  // as DER begins
+    secrets.insert(secrets.end(), {bytes + 'x', hex(bytes), base64(bytes)});
+  }
+  for (const std::string& secret : secrets)
+    EXPECT_EQ(verdict(TokenAlgorithm::hs256, secret + "\r\n", sign_token(kClaims, SignatureKey(secret), "")),
+              "accepted")
+        << hex(secret);
+}
+
+TEST_F(KeyForms, ASecretAlsoCountsWithoutWhatAShellHasAdded) {
+  const std::string secret = "0123456789abcdef0123456789abcdef";
+  const std::string token = sign_token(kClaims, SignatureKey(secret), "k1");
+  for (const std::string& contents : {kMark + secret + "\r\n", utf16(secret + "\r\n"), '"' + secret + "\" \r\n",
+                                      R"({"kty":"oct","k":")" + base64url(secret) + R"("})"}) {
+    EXPECT_EQ(verdict(TokenAlgorithm::hs256, contents, token), "accepted") << contents;
+  }
+  const std::string weak = "sixteen letters!";
+  EXPECT_THAT(verdict(TokenAlgorithm::hs256, utf16(weak), sign_token(kClaims, SignatureKey(weak), "")),
+              HasSubstr("does not fit"));
+}
+
+TEST_F(KeyForms, MistakesAroundATokenAreNamed) {
+  const std::string token = ec.token();
+  const Forms causes = {{"Bearer " + token, "word Bearer"},
+                        {'"' + token + '"', "quotes"},
+                        {"b'" + token + "'", "quotes"},
+                        {token + "\r\n", "line breaks"},
+                        {kMark + token, "byte order mark"},
+                        {"token=" + token, "text before"},
+                        {R"({"access_token":")" + token + R"("})", "JSON. Send only"},
+                        {"[object Promise]", "an object as text"},
+                        {token + "==", "without padding"},
+                        {token + ".YQ.YQ", "encrypted"},
+                        {token.substr(0, 60), "cut off"}};
+  for (const auto& [text, cause] : causes)
+    EXPECT_THAT(verdict(TokenAlgorithm::es256, ec.public_pem(), text), HasSubstr(cause));
+}
+
+TEST_F(KeyForms, TlsTakesItsFilesInEachForm) {
+  const Forms keys = as_saved(ec.private_pem());
+  for (const auto& [name, chain] : as_saved(ec.certificate_pem() + rsa().certificate_pem())) {
+    EXPECT_EQ(tls_verdict(chain, keys.at(name)), "accepted") << name;
+    EXPECT_EQ(parse_key_file(chain).certificates.size(), 2U) << name;
+  }
+  EXPECT_EQ(tls_verdict(ec.certificate_der(), ec.private_der()), "accepted");
+  const std::string both = ec.private_pem() + ec.certificate_pem();
+  EXPECT_EQ(tls_verdict(both, both), "accepted");
+}
+
+TEST_F(KeyForms, TlsNamesWhatItFindsInsteadOfItsFiles) {
+  const std::string certificate = ec.certificate_pem();
+  const std::string key = ec.private_pem();
+  const std::string archive = written([this](BIO* out) {
+    PKCS12* const made = PKCS12_create("secret", "a", ec.key.get(), ec.certificate.get(), nullptr, 0, 0, 1, 1, 0);
+    i2d_PKCS12_bio(out, made);
+    PKCS12_free(made);
+  });
+  const std::string request = written([this](BIO* out) {
+    X509_REQ* const made = X509_to_X509_REQ(ec.certificate.get(), ec.key.get(), EVP_sha256());
+    PEM_write_bio_X509_REQ(out, made);
+    X509_REQ_free(made);
+  });
+  EXPECT_THAT(tls_verdict(key, certificate), HasSubstr("found a private key"));
+  EXPECT_THAT(tls_verdict(archive, archive), HasSubstr("openssl pkcs12"));
+  EXPECT_THAT(tls_verdict(request, key), HasSubstr("a certificate request"));
+  EXPECT_THAT(tls_verdict(certificate + certificate.substr(0, 100), key), HasSubstr("cut off"));
+  EXPECT_THAT(tls_verdict(rsa().certificate_pem() + certificate, key), HasSubstr("own certificate first"));
+  EXPECT_THAT(tls_verdict(certificate, ec.private_pem(EVP_aes_128_cbc())), HasSubstr("with a password"));
+}
+
+TEST_F(KeyForms, ANodeTakesItsKeyInEachForm) {
+  const NodeKey key = NodeKey::generate();
+  const std::string pem =
+      written([&](BIO* out) { PEM_write_bio_PrivateKey(out, key.get(), nullptr, nullptr, 0, nullptr, nullptr); });
+  for (const auto& [name, form] : as_saved(pem))
+    EXPECT_EQ(NodeKey::load(file(form)).public_text(), key.public_text()) << name;
+  const auto why = [this](const std::string& contents) { return outcome([&] { NodeKey::load(file(contents)); }); };
+  EXPECT_THAT(why(key.public_text()), HasSubstr("found the public key of a node"));
+  EXPECT_THAT(why(ec.private_pem()), HasSubstr("found a 256-bit EC key"));
+  EXPECT_THAT(why("-----BEGIN OPENSSH PRIVATE KEY-----\nb3BlbnNzaC1rZXktdjEA\n-----END OPENSSH PRIVATE KEY-----\n"),
+              HasSubstr("format of SSH"));
+}
+
+}  // namespace
+}  // namespace inkmesh::access::key_forms_test

@@ -1,0 +1,106 @@
+// The states in which a script must not go on, although no node reports a problem.
+#include "cli/admin/status_verdict.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+
+namespace inkmesh::cli::status_verdict_test {
+namespace {
+
+using ::testing::AllOf;
+using ::testing::ElementsAre;
+using ::testing::EndsWith;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+
+/// A healthy node of two, as release 0.2.0 answers. `members` and `of_peer` replace members of the status and of its peer.
+NodeAnswer answer(const std::string& id, const std::string& members = {}, const std::string& of_peer = {}) {
+  const std::string other = id == "ws1" ? "ws2" : "ws1";
+  const auto more = [](const std::string& text) { return text.empty() ? "" : "," + text; };
+  NodeAnswer node;
+  node.id = id;
+  node.status = NodeStatus::parse(
+      R"({"node":")" + id + R"(","epoch":"e)" + id + R"(","version":"0.2.0","ready":true,"problems":[],"ack":2,)" +
+      R"("nodes":[{"id":"ws1"},{"id":"ws2"}],"list_change":{"stage":"none"},"peers":[{"id":")" + other +
+      R"(","epoch":"e)" + other + R"(","state":"up","handed_over":true)" + more(of_peer) + "}]" + more(members) + "}");
+  EXPECT_TRUE(node.status);
+  return node;
+}
+
+Verdict verdict_with(const std::string& members, const std::string& of_peer = {}) {
+  return judge({answer("ws1", members, of_peer), answer("ws2")});
+}
+
+TEST(Verdict, AHealthyClusterPassesAlsoWhilePeopleDraw) {
+  EXPECT_EQ(verdict_with(R"("strokes":{"acks_waiting":40})", R"("lag_strokes":1000)").kind(), Verdict::Kind::ok);
+}
+
+TEST(Verdict, UnfinishedStatesOfAPeerAreProblems) {
+  for (const auto& [of_peer, text] : {std::pair(R"("state":"suspect")", "heartbeats of ws2 are late"),
+                                      std::pair(R"("state":"unknown")", "ws2 is not up"),
+                                      std::pair(R"("epoch":"earlier")", "answers as ws2 is not the one"),
+                                      std::pair(R"("handed_over":false)", "comparison of stores with ws2"),
+                                      std::pair(R"("lag_strokes":1001)", "ws2 lags")}) {
+    EXPECT_THAT(verdict_with({}, of_peer).problems, ElementsAre(AllOf(HasSubstr(text), EndsWith("Seen by ws1."))));
+  }
+}
+
+TEST(Verdict, ADeletionIsUnfinishedUntilThePeerConfirmsOrShowsIt) {
+  const NodeAnswer first = answer("ws1", R"("deletions":{"channels":2})", R"("deletions_missing":1)");
+  EXPECT_THAT(judge({first}).problems, ElementsAre(HasSubstr("ws2 has not yet confirmed")));
+  EXPECT_THAT(judge({first, answer("ws2", R"("deletions":{"channels":1})")}).problems,
+              ElementsAre(HasSubstr("ws2 has")));
+  EXPECT_THAT(judge({first, answer("ws2", R"("deletions":{"channels":2})")}).problems, IsEmpty());
+}
+
+TEST(Verdict, UnfinishedStatesOfANodeAreProblems) {
+  for (const auto& [members, text] :
+       {std::pair(R"("ready":false)", "ws1 takes no clients"),
+        std::pair(R"("needs_restart":["keep"])",
+                  "ws1 needs a restart to apply these changes of its cluster file: keep"),
+        std::pair(R"("deletions":{"channels_unfinished":1})", "ws1 is still erasing"),
+        std::pair(R"("cluster_files_differ":true)", "ws1 has another node list"),
+        std::pair(R"("list_change":{"stage":"moved"})", "ws1 has another node list"),
+        std::pair(R"("ack":1)", "At ws1: ws1, ws2 (replicas 0, ack 1). At ws2: ws1, ws2 (replicas 0, ack 2).")}) {
+    EXPECT_THAT(verdict_with(members).problems, ElementsAre(HasSubstr(text)));
+  }
+}
+
+TEST(Verdict, AProblemThatTheNodeExplainsIsNotRepeated) {
+  const std::string own = R"("problems":["own"],"notes":[],)";
+  EXPECT_THAT(verdict_with(own + R"("needs_restart":["keep"])", R"("state":"down")").problems, ElementsAre("own"));
+  EXPECT_THAT(verdict_with(own + R"("needs_resync":true)", R"("handed_over":false)").problems, ElementsAre("own"));
+}
+
+TEST(Verdict, ChosenSettingsAndNormalStatesAreNotes) {
+  const std::string open =
+      R"("Everybody who reaches a client port can read and write all drawings (auth: none). See docs/access.md.",)"
+      R"("Links between nodes are not encrypted (insecure: true): everybody who reaches the gossip and mesh ports")";
+  const Verdict verdict =
+      judge({answer("ws1", R"("problems":[)" + open + "]"),
+             answer("ws2", R"("version":"0.3.0","store":{"deleted_since":7},"notes":[)" + open + "]")});
+  EXPECT_EQ(verdict.kind(), Verdict::Kind::ok);
+  EXPECT_THAT(verdict.notes, ElementsAre(HasSubstr("auth: none"), HasSubstr("insecure: true"),
+                                         HasSubstr("releases: 0.2.0, 0.3.0"), HasSubstr("on the disk of ws2")));
+  EXPECT_THAT(verdict_with(R"("ready":false,"problems":[)" + open + "]").problems,
+              ElementsAre(HasSubstr("no clients")));
+}
+
+TEST(Verdict, OnlyANodeThatMayBeSwitchedOffPassesAfterItsRemoval) {
+  const auto removed = [](const std::string& stage, const std::string& listed) {
+    return judge({answer("ws1",
+                         R"("ready":false,"problems":["own"],"list_change":{"stage":")" + stage +
+                             R"("},"nodes":[{"id":")" + listed + "\"}]",
+                         R"("state":"down")")});
+  };
+  EXPECT_THAT(removed("left", "ws2").problems, IsEmpty());
+  EXPECT_THAT(removed("left", "ws2").notes, ElementsAre("own"));
+  EXPECT_THAT(removed("left", "ws1").problems, ElementsAre("own")) << "it is in its cluster file again";
+  EXPECT_THAT(removed("dropped", "ws2").problems, ElementsAre("own"));
+  EXPECT_THAT(removed("moved", "ws2").problems, ElementsAre("own"));
+}
+
+}  // namespace
+}  // namespace inkmesh::cli::status_verdict_test

@@ -1,0 +1,198 @@
+// The ordinary mistakes of operators lose no stroke: a copied cluster file, a shorter file with a restart, a retired server that boots, a reused
+// address, and the store of another cluster. The simulator has many more of their kinds (tests/sim/members_test.cpp).
+import assert from 'node:assert/strict';
+import { cp, readFile, rename, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { Client } from '../support/client.mjs';
+import { Cluster, httpGet, inkmesh } from '../support/cluster.mjs';
+import { run, until } from '../support/process.mjs';
+import { completeHistory, deleteChannel, eventually, reloadAll } from '../support/waits.mjs';
+
+const CHANNELS = Array.from({ length: 40 }, (_, i) => `drawing_${i}`);
+
+async function draw(node, channels = CHANNELS) {
+  const author = new Client({ urls: [node.ws] });
+  await Promise.all(channels.map((channel) => author.publish(channel, { at: node.id })));
+  await author.close();
+}
+
+async function assertStrokes(node, count) {
+  for (const channel of CHANNELS) assert.equal((await completeHistory(node, channel)).strokes.length, count, `${node.id} ${channel}`);
+}
+
+/** Waits until `inkmesh status` is content, and returns what it prints. */
+async function healthy(node) {
+  const { code, stdout } = await run(inkmesh, ['status', node.http, '--wait', '55']);
+  assert.equal(code, 0, stdout);
+  return stdout;
+}
+
+const reports = (node, pattern) => eventually(`${node.id} reports ${pattern}`, async () => assert.match((await node.status()).problems.join('\n'), pattern));
+
+async function restart(nodes) {
+  await Promise.all(nodes.map((node) => node.child.stop()));
+  for (const node of nodes) node.start();
+}
+
+describe('a test cluster beside the live one', () => {
+  let live;
+  let test;
+  before(async () => {
+    live = await Cluster.start();
+    test = await Cluster.create();
+    await draw(live.nodes[0]);
+  });
+  after(() => Promise.all([live?.stop(), test?.stop()]));
+
+  it('deletes nothing through a live address in its file, while a live node is off', async () => {
+    await live.nodes[0].kill();
+    await live.nodes[1].kill();
+    await test.writeList([test.nodes[0], test.nodes[1], live.nodes[2]]);
+    for (const node of test.nodes.slice(0, 2)) node.start();
+    await test.nodes[0].ready();
+    await draw(test.nodes[0]);
+    for (const channel of CHANNELS.slice(0, 6)) await deleteChannel(test.nodes[0], channel);
+    await reports(live.nodes[2], /ws3 refuses a process that connects as ws1/);
+    await reports(test.nodes[0], /exchanges nothing with the process at the mesh address of ws3/);
+    await test.writeConfig();
+    await reloadAll(test.nodes.slice(0, 2));
+    for (const node of [live.nodes[0], live.nodes[1], test.nodes[2]]) node.start();
+    await Promise.all([healthy(live.nodes[2]), healthy(test.nodes[0])]);
+    await assertStrokes(live.nodes[2], 1);
+  });
+
+  it('deletes nothing through its store on a live server', async () => {
+    const [node, peer] = live.nodes;
+    await Promise.all([node, ...test.nodes].map((each) => each.stop()));
+    await rename(node.dataFolder, `${node.dataFolder}.right`);
+    await cp(test.nodes[0].dataFolder, node.dataFolder, { recursive: true });
+    node.start();
+    await reports(peer, /refuses a process that runs as ws1.*belongs to another cluster/);
+    await reports(node, /takes no clients: other cluster/);
+    await assertStrokes(peer, 1);
+    await node.stop();
+    await node.removeData();
+    await rename(`${node.dataFolder}.right`, node.dataFolder);
+  });
+
+  it('may begin as a copy of one live store', async () => {
+    const [copy] = test.nodes;
+    await copy.removeData();
+    await cp(live.nodes[0].dataFolder, copy.dataFolder, { recursive: true });
+    await test.writeList([copy]);
+    copy.start();
+    assert.match(await healthy(copy), /Strokes may be missing.*ws2, ws3/);
+    await assertStrokes(copy, 1);
+    assert.notEqual((await copy.status()).cluster_id, (await live.nodes[1].status()).cluster_id);
+  });
+});
+
+it('a node that was tried out alone joins the cluster, and one with drawings only on purpose', async (t) => {
+  const cluster = await Cluster.create();
+  t.after(() => cluster.stop());
+  for (const node of cluster.nodes) {
+    await cluster.writeList([node]);
+    node.start();
+    await node.ready();
+    if (node.id !== 'ws3') await draw(node);
+    await node.stop();
+  }
+  await cluster.writeConfig();
+  const [first, second, third] = cluster.nodes;
+  for (const node of [first, second]) node.start();
+  await reports(second, /belongs to another cluster.*--forget-cluster/);
+  await second.stop();
+  second.start(['--forget-cluster']);
+  third.start();
+  await healthy(first);
+  await assertStrokes(third, 2);
+});
+
+describe('a file with three of five nodes, applied by restarts', () => {
+  let cluster;
+  let staying;
+  let removed;
+  let oldFile;
+  before(async () => {
+    cluster = await Cluster.start({ nodes: 5 });
+    [staying, removed] = [cluster.nodes.slice(0, 3), cluster.nodes.slice(3)];
+    oldFile = await cluster.writeList(cluster.nodes, path.join(cluster.folder, 'old.yaml'));
+    await draw(removed[0]);
+    await healthy(staying[0]);
+    await Promise.all(removed.map((node) => node.kill()));
+    await cluster.writeList(staying);
+    await restart(staying);
+  });
+  after(() => cluster?.stop());
+
+  it('waits for the removed nodes, and calls nothing complete', async () => {
+    await reports(staying[0], /waits for removed nodes that are down: ws4, ws5.*inkmesh give-up URL ws4 ws5/);
+    await staying[0].ready();
+    assert.equal((await run(inkmesh, ['status', staying[0].http, '--check'])).code, 4);
+    const pages = await Promise.all(CHANNELS.map((channel) => staying[0].page(channel)));
+    assert.deepEqual(pages.filter(({ complete }) => complete), []);
+  });
+
+  it('gives nodes up only when asked for exactly these, and says what may be missing', async () => {
+    const giveUp = (...words) => run(inkmesh, ['give-up', staying[1].http, ...words]);
+    await reports(staying[1], /waits for removed nodes/);
+    assert.match((await giveUp('ws3', 'ws4', 'ws5', '--yes')).stderr, /ws2 does not wait for ws3/);
+    assert.match((await giveUp('ws4', '--yes')).stderr, /ws5 is down too/);
+    assert.equal((await giveUp('ws4', 'ws5')).code, 2, 'there is no terminal to ask at');
+    assert.equal((await fetch(`${staying[1].http}/give-up?nodes=ws1`, { method: 'POST' })).status, 409);
+    assert.match((await giveUp('ws4', 'ws5', '--yes')).stdout, /about \d+ % of all drawings[^]*Given up: ws4, ws5/);
+    assert.match(await healthy(staying[0]), /Strokes may be missing, because these nodes were given up: ws4, ws5/);
+  });
+
+  it('tells these nodes when they boot with the old file, and is not disturbed', async () => {
+    for (const node of removed) {
+      node.configFile = oldFile;
+      node.start();
+    }
+    for (const node of removed) {
+      await reports(node, /was removed from the cluster/);
+      await until(`${node.id} serves no reader`, async () => (await httpGet(`${node.http}/channels/${CHANNELS[0]}/strokes`)).status === 503);
+    }
+    await reports(staying[0], /ws4 was given up and is running again/);
+    await completeHistory(staying[0], CHANNELS[0]);
+  });
+
+  it('gets their strokes back when they are listed again', async () => {
+    await cluster.writeConfig();
+    await reloadAll(staying);
+    assert.doesNotMatch(await healthy(staying[0]), /given up/);
+    await assertStrokes(staying[0], 1);
+  });
+
+  it('lets removed nodes hand over when all restart with the shorter file', async () => {
+    await cluster.writeList(staying);
+    for (const node of removed) node.configFile = undefined;
+    await restart(cluster.nodes);
+    for (const node of removed) {
+      await until(`${node.id} has left, or the other one had all its strokes`, async () => (await node.status()).removed_by.length > 0);
+      await node.kill();
+    }
+    await healthy(staying[0]);
+    await assertStrokes(staying[2], 1);
+  });
+
+  it('takes a new node at the addresses of a dead one', async () => {
+    const [first, second, dead] = staying;
+    await dead.kill();
+    dead.id = 'ws6';
+    await cluster.writeList(staying);
+    const remembered = path.join(first.dataFolder, 'old_list.yaml');
+    const outdated = await readFile(remembered);
+    await reloadAll([first, second]);
+    dead.start();
+    await healthy(first);
+    await assertStrokes(dead, 1);
+
+    // As if the disk had refused the new list.
+    await first.stop();
+    await writeFile(remembered, outdated);
+    first.start();
+    await healthy(first);
+  });
+});

@@ -1,0 +1,1 @@
+inkmesh_test(test_net LABELS net LINKS inkmesh_net)

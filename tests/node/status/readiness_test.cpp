@@ -1,0 +1,57 @@
+// Each reason for taking no clients says what the node waits for.
+#include "node/status/readiness.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+namespace inkmesh::node::readiness_test {
+namespace {
+
+using ::testing::EndsWith;
+using ::testing::StartsWith;
+
+void add_peer(CoreStatus& core, const std::string& state, bool same_list, bool handed_over) {
+  PeerStatus& peer = core.peers.emplace_back();
+  peer.id = "ws" + std::to_string(core.peers.size() + 1);
+  peer.state = state;
+  peer.same_list = same_list;
+  peer.handed_over = handed_over;
+}
+
+TEST(Readiness, AStartingOrJoiningNodeNamesItsPeers) {
+  CoreStatus core;
+  add_peer(core, "up", true, true);
+  EXPECT_EQ(explained_reason(core, "starting: a"),
+            "starting: a. It waits for the last answers of its peers and its store");
+  add_peer(core, "unknown", false, false);
+  add_peer(core, "up", true, false);
+  add_peer(core, "up", false, false);
+  for (const char* reason : {"starting: a", "joining: a"}) {
+    EXPECT_THAT(explained_reason(core, reason),
+                EndsWith("a. It waits for ws3 (not reached yet), ws4 (comparing stores), "
+                         "ws5 (another node list is in force there)"));
+  }
+  while (core.peers.size() < 100)
+    add_peer(core, "down", false, false);
+  EXPECT_THAT(explained_reason(core, "starting: a"), EndsWith("ws12 (down) and 89 more"));
+}
+
+TEST(Readiness, ALeavingNodeSaysWhetherItMayBeSwitchedOff) {
+  using Stage = ListChangeStatus::Stage;
+  CoreStatus core;
+  core.list_change = {Stage::moved, true, 100, {"ws2"}};
+  EXPECT_THAT(explained_reason(core, "leaving: a"), EndsWith("It waits for ws2"));
+  core.list_change.stage = Stage::left;
+  EXPECT_THAT(explained_reason(core, "leaving: a"), EndsWith("who may switch it off"));
+  core.list_change.stage = Stage::dropped;
+  EXPECT_THAT(explained_reason(core, "leaving: a"), EndsWith("inkmesh status says what to do"));
+}
+
+TEST(Readiness, HealthProblemsNameTheirRemedy) {
+  for (const std::string reason : {"draining: a", "full: a", "clock: a", "certificate: a"})
+    EXPECT_THAT(explained_reason({}, reason), StartsWith(reason + ". It waits for "));
+  EXPECT_EQ(explained_reason({}, "superseded: stop one of the two"), "superseded: stop one of the two");
+}
+
+}  // namespace
+}  // namespace inkmesh::node::readiness_test
