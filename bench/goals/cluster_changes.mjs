@@ -62,8 +62,8 @@ try {
   doubled.pause();
   await until('it counts as down', async () => peerOf(await observer.status(), doubled.id).state === 'down');
   figure('until a silent node counts as down', Date.now() - pausedMs, 'ms', { atMost: 3_300 });
-  await takeOver(second, observer);
-  doubled.resume();
+  const giveBack = await takeOver(second, observer);
+  await giveBack();
   const resumedMs = Date.now();
   await until('the second process is superseded', () => isSuperseded(second));
   figure('until a second process of a node takes no clients', Date.now() - resumedMs, 'ms', { atMost: 4_000 });

@@ -1,16 +1,26 @@
-"""Runs bench_disk: the speed of LMDB alone, on the disk of the servers' stores."""
+"""The disk of the servers' stores: what a run writes to it, and the speed of LMDB alone on it (bench_disk)."""
 from __future__ import annotations
 
 import json
-import re
+import os
+import shutil
 import subprocess
-import urllib.request
 from pathlib import Path
 from typing import Any
 
 from processes import die_with_parent, placed
+from servers import metric_sum
 
 RUN_WITHIN_S = 60
+NO_DEVICE = ("The stores are on no device of /proc/diskstats. Bytes written are those of /proc/PID/io, which counts a large "
+             "folio whole and so may overstate them.")
+
+
+def make_empty(folder: Path) -> None:
+    """Also writes out all dirty pages, which the device would otherwise write during the next run."""
+    shutil.rmtree(folder, ignore_errors=True)
+    folder.mkdir(parents=True)
+    os.sync()
 
 
 def measure(binary: Path, folder: Path, seconds: float, cpus: set[int] | None) -> dict[str, Any]:
@@ -38,9 +48,13 @@ def count_flushes(result: dict[str, Any], urls: list[str]) -> None:
     figures = result["figures"]
     if not figures.get("all_strokes") or "acks_per_s" not in figures:
         return
-    commits = 0
-    for url in urls:
-        with urllib.request.urlopen(f"http{url.removeprefix('ws')}/metrics", timeout=5) as answer:
-            found = re.search(r"^inkmesh_commits_total (\d+)", answer.read().decode(), re.M)
-        commits += int(found[1]) if found else 0
-    figures["flushes_per_s"] = commits / figures["all_strokes"] * figures["acks_per_s"]
+    figures["flushes_per_s"] = metric_sum(urls, "commits_total") / figures["all_strokes"] * figures["acks_per_s"]
+
+
+def compare_with_data(result: dict[str, Any], running: Any) -> None:
+    """For servers that store strokes, adds the bytes written for a stroke, and their ratio to the JSON of all its copies."""
+    figures = result["figures"]
+    copies = running.copies if running.homes is None else 1 + figures.get("copies_per_stroke", 0)
+    if copies and "stroke_bytes" in figures:
+        figures["written_bytes_per_stroke"] = figures["written_kib_per_s"] * 1024 / figures["strokes_per_s"]
+        figures["written_to_data"] = figures["written_bytes_per_stroke"] / (copies * figures["stroke_bytes"])

@@ -3,7 +3,9 @@ from __future__ import annotations
 
 import json
 import subprocess
-from collections.abc import Callable
+import threading
+import time
+from collections.abc import Callable, Mapping
 from typing import Any
 
 from processes import die_with_parent, is_alive, placed
@@ -17,22 +19,43 @@ def command_line(generator: list[str], running: Any, options: list[str]) -> list
     return [*generator, *urls, *pids, *options]
 
 
+def _output(command: list[str], cpus: set[int] | None, timeout_s: float, steps: Mapping[str, Callable[[], object]]) -> list[str]:
+    """The lines that the command prints, errors included. Raises subprocess.TimeoutExpired."""
+    with placed(cpus):
+        process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                                   text=True, preexec_fn=die_with_parent)
+    deadline = time.monotonic() + timeout_s
+    watchdog = threading.Timer(timeout_s, process.kill)
+    lines = []
+    with process:
+        try:
+            watchdog.start()
+            for line in process.stdout or ():
+                lines.append(line.strip())
+                if lines[-1] in steps:
+                    steps[lines[-1]]()
+        finally:
+            watchdog.cancel()
+            process.kill()
+    if time.monotonic() > deadline:
+        raise subprocess.TimeoutExpired(command, timeout_s)
+    return lines
+
+
 def run(generator: list[str], running: Any, options: list[str], cpus: set[int] | None,
         timeout_s: float, kills: bool = False,
-        check: Callable[[dict[str, Any]], None] | None = None) -> dict[str, Any]:
+        check: Callable[[dict[str, Any]], None] | None = None,
+        steps: Mapping[str, Callable[[], object]] | None = None) -> dict[str, Any]:
     """Returns the result. It is valid only if `failures` is empty. `kills`: the run kills the first process. `check` may
-    add failures and figures afterwards."""
+    add failures and figures afterwards. `steps` are called when bench_load announces "ready", "begin" or "end"."""
 
     try:
-        with placed(cpus):
-            done = subprocess.run(command_line(generator, running, options), stdin=subprocess.DEVNULL,
-                                  capture_output=True, text=True, timeout=timeout_s, check=False, preexec_fn=die_with_parent)
-        result = json.loads(done.stdout.strip().splitlines()[-1])
+        lines = _output(command_line(generator, running, options), cpus, timeout_s, steps or {})
+        result = json.loads([line for line in lines if line.startswith("{")][-1])
     except subprocess.TimeoutExpired:
         return {"ok": False, "failures": [f"the load generator did not end within {timeout_s:.0f} s"], "figures": {}}
     except (IndexError, json.JSONDecodeError):
-        return {"ok": False, "failures": [f"the load generator failed: {(done.stderr or done.stdout).strip()[-300:]}"],
-                "figures": {}}
+        return {"ok": False, "failures": [f"the load generator failed: {' '.join(lines)[-300:]}"], "figures": {}}
     for label, pid in list(running.pids.items())[1 if kills else 0:]:
         if not is_alive(pid):
             result["failures"].append(f"{label} ended during the run")

@@ -154,6 +154,7 @@ class Running:
     link_ports: list[int] = []
     gossip_ports: list[int] = []
     homes: int | None = None
+    copies = 0  # of a stroke on disks, for servers without homes
 
     def __init__(self, urls: list[str], processes: list[Process]) -> None:
         self.urls = urls
@@ -166,3 +167,8 @@ class Running:
     def stop(self) -> None:
         for process in self.processes:
             process.stop()
+
+    def kill(self) -> None:
+        """Faster than stop(), for servers whose stores are not needed."""
+        for process in self.processes:
+            process.kill()

@@ -4,12 +4,14 @@ from __future__ import annotations
 from html import escape
 from typing import Any
 
+import counts
+import disk
 import goals
 import micro
 import plots
 import recovery
 import scale
-from summary import METRICS, Cell, Spread, builds, cells, compared, number, spoken, value  # noqa: F401 (spoken and value: for run.py)
+from summary import METRICS, Cell, Spread, builds, cells, compared, number, ratios_of_medians, spoken, value  # noqa: F401 (spoken and value: for run.py)
 
 STYLE = """
 :root{color-scheme:light dark;--bg:#fdfdfc;--fg:#1d2328;--soft:#68727b;--line:#dfe3e6;--card:#fff;--bad:#b3261e;
@@ -32,7 +34,8 @@ th,td{text-align:right;padding:4px 8px;border-bottom:1px solid var(--line);white
 th:first-child,td:first-child,.name{text-align:left}th{font-weight:600}code{font-size:12.5px}
 """
 
-COLUMNS = ("cpu_us_per_delivery", "memory_mib", "cpu_us_per_stroke", "deliveries_per_s", "acks_per_s", "flushes_per_s", "written_kib_per_s", "disk_share",
+COLUMNS = ("cpu_us_per_delivery", "memory_mib", "cpu_us_per_stroke", "loop_us_per_stroke", "machine_us_per_stroke",
+           "deliveries_per_s", "acks_per_s", "flushes_per_s", "written_kib_per_s", "written_bytes_per_stroke", "written_to_data", "disk_share",
            "disk_share_scattered", "disk_grouped", "disk_scattered", "disk_single", "latency_p50", "latency_p99",
            "latency_p999", "drawings_per_s", "cpu_us_per_drawing", "caught_up_per_s", "catchup_p50", "slow_caught_up_ms", "all_live_ms",
            "link_bytes_per_stroke", "copies_per_stroke", "link_bytes_per_copy", "stroke_bytes", "gossip_bytes_per_s",
@@ -40,6 +43,8 @@ COLUMNS = ("cpu_us_per_delivery", "memory_mib", "cpu_us_per_stroke", "deliveries
            "other_latency_p99", "other_ack_p99", "signal_p50", "signal_p99", "bytes_per_connection", "cpu_us_per_open", "cpu_us_per_connection_s",
            "send_late_p50", "send_late_p99", "servers_busy", "generator_busy")
 RARE = ("memory_mib", "rss_growth_mib")  # shown only if it is plotted
+ONLY_IN_REPORT = ("latency_p999", "stroke_bytes", "gossip_bytes_per_s", "link_bytes_per_copy", "send_late_p50", "send_late_p99")
+RATIOS = ("cpu_us_per_delivery", "machine_us_per_stroke", "latency_p50")  # the metrics with ratios of medians, beside the headline
 
 # Titles of the percentile plots, by the name of the histogram without "_us".
 CURVES = {
@@ -88,8 +93,8 @@ def _table(head: list[str], rows: str) -> str:
     return f'<div class="scroll"><table><tr><th></th>{heads}</tr>{rows}</table></div>'
 
 
-def _label(key: str) -> str:
-    return f'<td class="name">{METRICS[key].title} <span class="soft">{METRICS[key].unit}</span></td>'
+def _label(key: str, unit: bool = True) -> str:
+    return f'<td class="name">{METRICS[key].title} <span class="soft">{METRICS[key].unit if unit else ""}</span></td>'
 
 
 def _figures(parts: dict[str, Cell], workload: dict[str, Any]) -> str:
@@ -141,6 +146,18 @@ def _comparisons(results: dict[str, Any], workload: dict[str, Any]) -> list[str]
     return ratios
 
 
+def _ratios(results: dict[str, Any], workload: dict[str, Any]) -> tuple[list[str], dict[str, list[str]]]:
+    """The metrics with ratios of medians, and these ratios for each pair of contestants."""
+    keys = [key for key in _columns(cells(results, workload["name"]), workload) if key in (workload["headline"], *RATIOS)]
+    return keys, {pair: ["-" if ratio is None else number(ratio) for ratio in ratios]
+                  for pair, ratios in ratios_of_medians(results, workload["name"], keys).items()}
+
+
+def _without_device(results: dict[str, Any]) -> bool:
+    """True if the bytes written are those of the processes, and not of the device."""
+    return any(run["figures"].get("written_by_device") is False for run in results["runs"])
+
+
 def _settings(workload: dict[str, Any]) -> str:
     """The settings that differ from the defaults."""
     text = ", ".join(f"{key}: {value}" for key, value in workload["settings"].items())
@@ -182,6 +199,11 @@ def _section(results: dict[str, Any], workload: dict[str, Any]) -> str:
             body += f'<h3>{metric.title} <span class="soft">({better} is better)</span></h3>'
             body += plots.bars(rows, metric.unit)
     body += "<h3>Medians, with the lowest and the highest round</h3>" + _figures(parts, workload)
+    keys, pairs = _ratios(results, workload)
+    if keys and pairs:
+        body += "<h3>Ratios of medians</h3>" + _table(list(pairs), "".join(
+            f"<tr>{_label(key, unit=False)}" + "".join(f"<td>{texts[i]}</td>" for texts in pairs.values()) + "</tr>"
+            for i, key in enumerate(keys)))
     if ratios := _comparisons(results, workload):
         lines = "<br>".join(map(escape, ratios))
         body += f"<h3>Ratios within each round: the median, with the lowest and the highest</h3><p>{lines}</p>"
@@ -271,7 +293,8 @@ Every delivery was checked. A run failed, and is in no figure, if a stroke was l
 generator used more than 80 % of a core. A stroke is about 200 bytes of JSON. Latency counts from the scheduled send time.</p>
 <p>Unless stated otherwise, inkmesh writes each stroke to disk before it is sent to subscribers, stores it on at least two
 nodes, and acknowledges it when two nodes have it. A cluster of one node acknowledges after one. The floor only copies frames
-and stores nothing: it is a lower bound. Kernel threads, such as those that write to the disk, are not counted.</p>"""
+and stores nothing: it is a lower bound, except that it sends every stroke to every node. Kernel threads, such as those that write to the disk, are counted only in the CPU of the
+machine. {disk.NO_DEVICE if _without_device(results) else "Bytes written are those of the stores' whole device."}</p>"""
 
 
 def page(results: dict[str, Any]) -> str:
@@ -290,6 +313,8 @@ and every subscriber received every stroke once and in order.</p>"
     if results.get("goals"):
         sections += ("<h1>Figures with goals</h1><p>Medians of the valid runs, with the lowest and the highest round. The builds took "
                      "turns, and their ratios are those within each round.</p>" + "".join(map(goals.section, results["goals"])))
+    if "counts" in results:
+        sections += counts.section(results["counts"])
     if "scale" in results:
         sections += scale.section(results["scale"])
     if "micro" in results:
@@ -306,6 +331,27 @@ and every subscriber received every stroke once and in order.</p>"
 """
 
 
+def _aligned(rows: list[list[str]]) -> list[str]:
+    """Lines with the first column at the left, and the others at the right."""
+    first, *widths = (max(map(len, column)) for column in zip(*rows))
+    return [f"  {label:<{first}}" + "".join(f"{text:>{width + 3}}" for text, width in zip(texts, widths)) for label, *texts in rows]
+
+
+def _medians_text(parts: dict[str, Cell], workload: dict[str, Any]) -> list[str]:
+    """A row for each metric, and a column for each contestant."""
+    rows = [["", *parts]]
+    for key in _columns(parts, workload):
+        if key not in ONLY_IN_REPORT:
+            spreads = [cell.spread(key) for cell in parts.values()]
+            rows.append([f"{key} [{METRICS[key].unit}]".removesuffix(" []"),
+                         *("-" if spread is None else f"{number(spread.median)} ±{spread.relative / 2:.0%}" for spread in spreads)])
+    if any(cell.failures for cell in parts.values()):
+        rows.append(["FAILED", *(f"{len(cell.failures)} of {len(cell.runs)}" for cell in parts.values())])
+    if any(cell.disturbed for cell in parts.values()):
+        rows.append(["disturbed", *(f"{cell.disturbed} of {len(cell.good)}" for cell in parts.values())])
+    return _aligned(rows)
+
+
 def table(results: dict[str, Any]) -> str:
     """The table for the terminal: medians, and the spread of the rounds."""
     lines = []
@@ -313,22 +359,17 @@ def table(results: dict[str, Any]) -> str:
         parts = cells(results, workload["name"])
         if not parts:
             continue
-        keys = _columns(parts, workload)[:7]
-        lines.append(f"{workload['name']}: {workload['title']}")
-        heads = [f"{key} [{METRICS[key].unit}]" for key in keys]
-        lines.append(f"  {'':<14}" + "".join(f"{head:>{max(len(head), 14) + 2}}" for head in heads))
-        for name, cell in parts.items():
-            line = f"  {name:<14}"
-            for key, head in zip(keys, heads):
-                spread = cell.spread(key)
-                text = "-" if spread is None else f"{number(spread.median)} ±{spread.relative / 2:.0%}"
-                line += f"{text:>{max(len(head), 14) + 2}}"
-            if cell.failures:
-                line += f"   {len(cell.failures)} of {len(cell.runs)} FAILED"
-            if cell.disturbed:
-                line += f"   {cell.disturbed} disturbed"
-            lines.append(line)
-        lines += [f"  {ratio}" for ratio in _comparisons(results, workload)[:6]]
+        lines += [f"{workload['name']}: {workload['title']}", *_medians_text(parts, workload)]
+        keys, ratios = _ratios(results, workload)
+        if keys and ratios:
+            lines += _aligned([["ratios of medians", *keys], *([pair, *texts] for pair, texts in ratios.items())])
+        if ratios_by_round := _comparisons(results, workload)[:6]:
+            lines += ["  ratios within each round", *(f"    {ratio}" for ratio in ratios_by_round)]
+        lines.append("")
+    if _without_device(results):
+        lines.append(disk.NO_DEVICE)
+    if "counts" in results:
+        lines.append(counts.table(results["counts"]))
     lines += map(goals.table, results.get("goals", []))
     if "scale" in results:
         lines.append(scale.table(results["scale"]))

@@ -8,6 +8,7 @@ import argparse
 import contextlib
 import json
 import os
+import platform
 import shutil
 import signal
 import socket
@@ -18,10 +19,12 @@ import time
 import urllib.request
 from pathlib import Path
 
+import jetstream
 from processes import die_with_parent
 
 ROOT = Path(__file__).resolve().parents[2]
 RIVALS = ROOT / 'bench' / 'rivals'
+BUN = RIVALS / 'bun'
 HOST = '127.0.0.1'
 START_S = 20
 STOP_S = 10
@@ -42,6 +45,20 @@ def prepare():
     # Without bufferutil, ws would work, but slowly. Fail instead.
     native = "require('node-gyp-build')(require('path').dirname(require.resolve('bufferutil')))"
     subprocess.run(['node', '-e', native], cwd=RIVALS, check=True)
+    _install_bun()
+
+
+def _bun_program() -> Path:
+    """The binary in Bun's optional dependency. Bun's install script would only move it."""
+    processor = {'x86_64': 'x64'}.get(platform.machine(), platform.machine())
+    return BUN / 'node_modules' / '@oven' / f'bun-linux-{processor}' / 'bin' / 'bun'
+
+
+def _install_bun() -> None:
+    wanted = json.loads((BUN / 'package.json').read_text())['dependencies']['bun']
+    installed = _bun_program().parents[1] / 'package.json'
+    if not installed.exists() or json.loads(installed.read_text())['version'] != wanted:
+        subprocess.run(['npm', 'ci', '--ignore-scripts', '--no-audit', '--no-fund'], cwd=BUN, check=True)
 
 
 @contextlib.contextmanager
@@ -68,6 +85,11 @@ def _program(name):
 
 class Running:
     """Running servers: `urls`, one for each node, and `pids` of all processes by their label."""
+
+    link_ports: list[int] = []  # on which the processes reach each other: those of Redis, or of the routes of NATS
+    gossip_ports: list[int] = []
+    homes = None
+    copies = 0  # of a stroke on disks
 
     def __init__(self, folder):
         self.folder = Path(folder).resolve()
@@ -120,13 +142,23 @@ class Running:
                 process.kill()
                 process.wait()
 
+    def kill(self) -> None:
+        """Faster than stop(), for servers whose stores are not needed."""
+        while self._processes:
+            _, process = self._processes.popitem()
+            process.kill()
+            process.wait()
+
 
 class Servers:
-    """A kind of server: its name, its dialect in the load generator, and the function that starts it."""
+    """A kind of server: its name, its dialect in the load generator, and the function that starts it. `acks`: a run is valid
+    only if every publish is acknowledged. `clusters`: it can have more than one node."""
 
-    def __init__(self, name, dialect, launch):
+    def __init__(self, name, dialect, launch, acks=False, clusters=True):
         self.name = name
         self.dialect = dialect
+        self.acks = acks
+        self.clusters = clusters
         self._launch = launch
 
     def start(self, nodes, folder, **settings):
@@ -160,17 +192,25 @@ def _redis(running, appendonly=False):
     running.spawn('redis', [_program('redis-server'), '--bind', HOST, '--port', port, '--dir', running.folder,
                             '--appendonly', 'yes' if appendonly else 'no', '--appendfsync', 'everysec'])
     running.wait('redis', lambda: _talk(port, b'PING\r\n').startswith(b'+PONG'))
+    running.link_ports = [port]
+    running.copies = 1 if appendonly else 0
     return ['--redis', port]
 
 
-def _node_servers(running, nodes, name, options, path):
+def _node_servers(running, nodes, name, options, path, runtime='node'):
     ports = _free_ports(nodes)
     program = RIVALS / name / 'server.mjs'
     for number, port in enumerate(ports, 1):
-        running.spawn(f'node{number}', ['node', program, '--port', port, *options])
+        running.spawn(f'node{number}', [runtime, program, '--port', port, *options])
     for number, port in enumerate(ports, 1):
         running.wait(f'node{number}', lambda port=port: _takes_websockets(port, path))
     running.urls = [f'ws://{HOST}:{port}' for port in ports]
+
+
+def _bun(running: Running, nodes: int) -> None:
+    if nodes != 1:
+        raise RuntimeError("Bun's publish and subscribe works within one process: use one node")
+    _node_servers(running, 1, 'bun', [], path='/', runtime=_bun_program())
 
 
 def _y_websocket(running, _nodes):
@@ -182,18 +222,27 @@ def _hocuspocus(running, nodes):
     _node_servers(running, nodes, 'hocuspocus', _redis(running), path='/')
 
 
-def _nats(running, nodes):
-    """A full mesh of NATS servers with WebSockets."""
+def _nats(running, nodes, stores=False):
+    """A full mesh of NATS servers with WebSockets. `stores`: with JetStream. Returns their ports for plain clients."""
     own, websocket, route, monitor = (_free_ports(4 * nodes)[kind::4] for kind in range(4))
     routes = [f'nats://{HOST}:{port}' for port in route] if nodes > 1 else []
     for i in range(nodes):
         config = running.folder / f'node{i + 1}.conf'
-        config.write_text(_nats_config(f'node{i + 1}', own[i], websocket[i], route[i], monitor[i], routes))
+        storage = f'jetstream {{ store_dir: "{running.folder}/node{i + 1}" }}\n' if stores else ''
+        config.write_text(_nats_config(f'node{i + 1}', own[i], websocket[i], route[i], monitor[i], routes) + storage)
         running.spawn(f'node{i + 1}', [_program('nats-server'), '--config', config])
     for i in range(nodes):
         running.wait(f'node{i + 1}', lambda i=i: _takes_websockets(websocket[i], '/')
                      and _get(monitor[i], '/routez')['num_routes'] == nodes - 1)
     running.urls = [f'ws://{HOST}:{port}' for port in websocket]
+    running.link_ports = route
+    return own
+
+
+def _jetstream(running: Running, nodes: int) -> None:
+    port = _nats(running, nodes, stores=True)[0]
+    running.copies = min(jetstream.REPLICAS, nodes)
+    running.wait('node1', lambda: jetstream.create_stream((HOST, port), running.copies))
 
 
 def _nats_config(name, own, websocket, route, monitor, routes):
@@ -236,6 +285,8 @@ ALL = {servers.name: servers for servers in (
     Servers('ws-redis-stream', 'ws-redis', _ws_redis_stream),
     Servers('socketio', 'socketio', _socketio),
     Servers('nats', 'nats', _nats),
+    Servers('jetstream', 'jetstream', _jetstream, acks=True),
+    Servers('bun', 'ws-redis', _bun, clusters=False),
     Servers('y-websocket', 'y-websocket', _y_websocket),
     Servers('hocuspocus', 'hocuspocus', _hocuspocus),
 )}

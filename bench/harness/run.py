@@ -14,6 +14,7 @@ from dataclasses import asdict
 from pathlib import Path
 from typing import Any
 
+import counts
 import disk
 import goals
 import load
@@ -48,6 +49,7 @@ def parse(arguments: list[str]) -> argparse.Namespace:
         epilog=f"""\
 workloads (those with * are part of --short):
 {chr(10).join(f'  {w.name:<15}{"*" if w.short else " "} {w.title}' for w in WORKLOADS)}
+  {counts.NAME:<15}  {counts.TITLE} (only with --only)
   {scale.NAME:<15}  {scale.TITLE} (only with --only)
   {micro.NAME:<15}  {micro.TITLE} (only with --only)
 
@@ -61,7 +63,7 @@ examples:
   scripts/bench --only mesh --hold                            starts the servers, for profiling by hand
   scripts/bench --short                                       a check in two minutes
   scripts/bench --only scale                                  larger clusters, and the speed of the simulator
-  scripts/bench --against floor,ws-redis,ws-redis-stream,socketio,nats
+  scripts/bench --against floor,ws-redis,ws-redis-stream,socketio,nats,jetstream,bun
                                                               all comparisons, more than an hour
   scripts/bench --only documents --only documents-saved --against y-websocket,hocuspocus
                                                               documents of Yjs
@@ -76,7 +78,7 @@ Exit codes: 0 all runs are valid, also if goals are missed, 1 a run failed, 2 th
     parser.add_argument("--against", default="floor", metavar="LIST",
                         help=f"other servers: {', '.join(KNOWN)}, or none [floor]")
     parser.add_argument("--rounds", type=int, metavar="N", help="number of rounds [5, short: 3; for goals 3, short: 1]; for recovery, number of faults [30, 30, 30, 5 and 10, short: 6, 6, 6, 1 and 2]")
-    parser.add_argument("--seconds", type=float, metavar="S", help="length of the measured window [5, short: 2]")
+    parser.add_argument("--seconds", type=float, metavar="S", help="length of the measured window [5, short: 2; for counts 15, short: 5]")
     parser.add_argument("--encrypted", action="store_true", help="measure each build with encrypted links as well")
     parser.add_argument("--inkmesh", action="append", metavar="[NAME=]PATH", help="the binary; repeat the option to compare builds")
     parser.add_argument("--tools", type=Path, default=ROOT / "build/release",
@@ -88,7 +90,7 @@ Exit codes: 0 all runs are valid, also if goals are missed, 1 a run failed, 2 th
     parser.add_argument("--hold", action="store_true",
                         help="start the servers of --only WORKLOAD and wait, for profiling by hand")
     options = parser.parse_args(arguments)
-    names = [*(w.name for w in WORKLOADS), "recovery", *(r.name for r in RECOVERIES), scale.NAME, micro.NAME,
+    names = [*(w.name for w in WORKLOADS), "recovery", *(r.name for r in RECOVERIES), counts.NAME, scale.NAME, micro.NAME,
              goals.NAME, *(g.name for g in GOALS)]
     for name in options.only or []:
         if name not in names:
@@ -96,7 +98,7 @@ Exit codes: 0 all runs are valid, also if goals are missed, 1 a run failed, 2 th
     if options.hold and len(options.only or []) != 1:
         parser.error("--hold needs one --only WORKLOAD")
     if options.hold and options.only[0] not in [w.name for w in WORKLOADS]:
-        parser.error("--hold does not work with scale, micro, recovery or goals")
+        parser.error("--hold does not work with counts, scale, micro, recovery or goals")
     if options.rounds is not None and options.rounds < 1:
         parser.error("--rounds: at least 1")
     options.against = [] if options.against == "none" else options.against.split(",")
@@ -135,8 +137,7 @@ def cores(workload: Workload) -> tuple[set[int] | None, set[int] | None]:
 
 def start(servers: Servers, workload: Workload, folder: Path) -> Any:
     """Starts the servers of a run with an empty folder."""
-    shutil.rmtree(folder, ignore_errors=True)
-    folder.mkdir(parents=True)
+    disk.make_empty(folder)
     settings = workload.settings if getattr(servers, "configurable", False) else {}
     with placed(cores(workload)[0]):
         return servers.start(workload.nodes, folder, **settings)
@@ -153,22 +154,23 @@ def generator(servers: Servers, workload: Workload, options: argparse.Namespace)
     return [str(options.tools / "bench_load"), "--dialect", servers.dialect]
 
 
-def load_options(servers: Servers, workload: Workload, options: argparse.Namespace, running: Any) -> list[str]:
+def load_options(servers: Servers, workload: Workload, options: argparse.Namespace, running: Any, folder: Path) -> list[str]:
     """The options of the load generator for a run."""
-    seconds = options.seconds or (2 if options.short else workload.seconds)
+    seconds = workload.seconds if workload.long else options.seconds or (2 if options.short else workload.seconds)
     warm = min(workload.warm, 1) if options.short else workload.warm
-    times = ["--seconds", str(seconds), "--warm", str(warm), "--settle", str(workload.settle)]
+    times = ["--seconds", str(seconds), "--warm", str(warm), "--settle", str(workload.settle_s())]
     own = workload_options(workload, options.short)
     if workload.documents:
         return [*times, *own]
-    acks = ["--acks"] if getattr(servers, "acks", False) else []
-    return [*times, *acks, *traffic.options(running, workload), *own]
+    acks = ["--acks"] if servers.acks else []
+    return [*times, *acks, "--stores", str(folder), *traffic.options(running), *own]
 
 
 def check(result: dict[str, Any], running: Any, workload: Workload) -> None:
     """Adds what only the servers know. Other servers than inkmesh have no homes."""
     traffic.check(result, running, workload)
-    if getattr(running, "homes", None) is not None:
+    disk.compare_with_data(result, running)
+    if running.homes is not None:
         disk.count_flushes(result, running.urls)
 
 
@@ -181,23 +183,26 @@ def one_run(servers: Servers, workload: Workload, options: argparse.Namespace, f
         return {"ok": False, "failures": [str(failed)], "figures": {}}
     try:
         result = load.run(generator(servers, workload, options), running,
-                        load_options(servers, workload, options, running), cores(workload)[1], RUN_WITHIN_S,
+                        load_options(servers, workload, options, running, folder), cores(workload)[1], RUN_WITHIN_S,
                         workload.kills, lambda result: check(result, running, workload))
         if alone is not None:
             disk.compare(result, alone)
         return result
     finally:
-        running.stop()
-        if not options.keep:
+        if options.keep:
+            running.stop()
+        else:
+            running.kill()
             shutil.rmtree(folder, ignore_errors=True)
 
 
 def hold(servers: Servers, workload: Workload, options: argparse.Namespace) -> int:
     """Starts the servers of a run, prints a command that loads them, and waits for Ctrl-C."""
-    running = start(servers, workload, options.out / "data" / f"hold-{servers.name}")
+    folder = options.out / "data" / f"hold-{servers.name}"
+    running = start(servers, workload, folder)
     try:
         words = load.command_line(generator(servers, workload, options), running,
-                                  load_options(servers, workload, options, running))
+                                  load_options(servers, workload, options, running, folder))
         own = cores(workload)[1]
         pinned = ["taskset", "-c", ",".join(map(str, own))] if own else []
         print("\n".join(f"{label:<8} pid {pid}" for label, pid in running.pids.items()))
@@ -240,7 +245,7 @@ def run_goals(chosen: list[goals.Workload], builds: list[Inkmesh], options: argp
 def main(arguments: list[str]) -> int:
     options = parse(arguments)
     raise_descriptor_limit()
-    chosen = [w for w in WORKLOADS if (w.name in options.only if options.only else not options.short or w.short)]
+    chosen = [w for w in WORKLOADS if (w.name in options.only if options.only else not w.long and (w.short or not options.short))]
     wanted = [r for r in RECOVERIES
               if (r.name in options.only or "recovery" in options.only if options.only else not options.short)]
     with_goals = [g for g in GOALS if {g.name, goals.NAME} & set(options.only or [])]
@@ -250,7 +255,7 @@ def main(arguments: list[str]) -> int:
     if options.hold:
         return hold(everyone[0], chosen[0], options)
     plan = [(r, w, s) for r in range(rounds) for w in chosen
-            for s in (everyone if r % 2 == 0 else everyone[::-1]) if w.takes(s.dialect)]
+            for s in (everyone if r % 2 == 0 else everyone[::-1]) if w.takes(s)]
     options.out.mkdir(parents=True, exist_ok=True)
     runs: list[dict[str, Any]] = []
     begun = time.monotonic()
@@ -287,6 +292,12 @@ def main(arguments: list[str]) -> int:
         "goals": [goals.summarise(g, own, [build.name for build in builds]) for g in with_goals
                   if (own := [run for run in goal_runs if run["workload"] == g.name])],
     }
+    if counts.NAME in (options.only or []) and not stopped:
+        print(f"{counts.NAME}: ", end="", flush=True)
+        results["counts"] = counts.run(options.tools, [s for s in everyone if isinstance(s, (Inkmesh, Floor))],
+                                       options.out.resolve() / "data" / counts.NAME,
+                                       options.seconds or (counts.SHORT_SECONDS if options.short else counts.SECONDS), options.keep)
+        print()
     if scale.NAME in (options.only or []) and not stopped:
         print(f"{scale.NAME}: ", end="", flush=True)
         results["scale"] = scale.run(options.tools, options.short, options.rounds or (1 if options.short else 3),
@@ -302,7 +313,7 @@ def main(arguments: list[str]) -> int:
     print(f"\n{options.out / 'report.html'}\n{options.out / 'results.json'}")
     good = all(run["ok"] for run in runs) and not any(run["failures"] for one in recoveries for run in one["runs"])
     good = good and results.get("scale", {"ok": True})["ok"] and not results.get("micro", {"failures": []})["failures"]
-    good = good and not any(run["failures"] for run in goal_runs)
+    good = good and not any(run["failures"] for run in goal_runs) and not results.get("counts", {"failures": []})["failures"]
     if stopped:
         return 130
     return 0 if good else 1

@@ -1,6 +1,7 @@
 """Starts inkmesh and the floor. The other servers are in rivals.py."""
 from __future__ import annotations
 
+import re
 import subprocess
 import urllib.error
 import urllib.request
@@ -17,10 +18,12 @@ class Servers:
     dialect = ""  # in bench_load
     acks = False  # a run is valid only if every publish is acknowledged
     configurable = False  # supports the settings of workloads
+    clusters = True  # can have more than one node
 
     def start(self, nodes: int, folder: Path, **settings: Any) -> Running:
         """Starts the nodes with data and logs in the empty `folder`, and returns when they accept clients. Configurable
-        servers support the settings `replicas`, `ack`, `durability` and `outbox` of cluster.yaml."""
+        servers support the settings `replicas`, `ack`, `durability` and `outbox` of cluster.yaml, and `threads` for the
+        option --threads. The setting `under` is a prefix of the command line of each node."""
         raise NotImplementedError
 
 
@@ -35,6 +38,15 @@ def start_all(commands: list[tuple[str, list[str]]], folder: Path) -> list[Proce
             process.stop()
         raise
     return processes
+
+
+def metric_sum(urls: list[str], name: str) -> int:
+    """The sum of the counter inkmesh_NAME over these nodes and over all its labels."""
+    total = 0
+    for url in urls:
+        with urllib.request.urlopen(f"http{url.removeprefix('ws')}/metrics", timeout=5) as answer:
+            total += sum(map(int, re.findall(rf"^inkmesh_{name}(?:{{.*}})? (\d+)", answer.read().decode(), re.M)))
+    return total
 
 
 class Floor(Servers):
@@ -52,8 +64,8 @@ class Floor(Servers):
         commands = []
         for i in range(nodes):
             peers = [f"127.0.0.1:{port}" for port in meshes if port != meshes[i]]
-            commands.append((f"floor{i + 1}", [str(self._binary), f"127.0.0.1:{clients[i]}", f"127.0.0.1:{meshes[i]}",
-                                               *peers]))
+            commands.append((f"floor{i + 1}", [*settings.get("under", []), str(self._binary), f"127.0.0.1:{clients[i]}",
+                                               f"127.0.0.1:{meshes[i]}", *peers]))
         processes = start_all(commands, folder)
         running = Running([f"ws://127.0.0.1:{port}" for port in clients], processes)
         running.link_ports = meshes
@@ -115,7 +127,7 @@ class Inkmesh(Servers):
         return "\n".join(lines) + "\n"
 
     def start(self, nodes: int, folder: Path, **settings: Any) -> Running:
-        return self.start_at([("127.0.0.1", [])] * nodes, folder, settings)
+        return self.start_at([("127.0.0.1", settings.get("under", []))] * nodes, folder, settings)
 
     def start_at(self, places: list[tuple[str, list[str]]], folder: Path, settings: dict[str, Any]) -> Running:
         """Starts a node at each place: its address, and the prefix of a command line that runs there."""
@@ -123,7 +135,8 @@ class Inkmesh(Servers):
         ports = free_ports(3 * len(places))
         config = folder / "cluster.yaml"
         config.write_text(self.config(hosts, ports, folder, settings))
-        commands = [(f"ws{i + 1}", [*inside, str(self.binary), "node", "--config", str(config), "--node", f"ws{i + 1}"])
+        threads = ["--threads", str(settings["threads"])] if "threads" in settings else []
+        commands = [(f"ws{i + 1}", [*inside, str(self.binary), "node", "--config", str(config), "--node", f"ws{i + 1}", *threads])
                     for i, (_, inside) in enumerate(places)]
         processes = start_all(commands, folder)
         running = Running([f"ws://{host}:{port}" for host, port in zip(hosts, ports)], processes)

@@ -22,10 +22,14 @@ class Metric:
 METRICS = {
     "cpu_us_per_delivery": Metric("CPU of all servers, per delivery", "µs", ("cpu_us_per_delivery",)),
     "cpu_us_per_stroke": Metric("CPU of all servers, per stroke", "µs", ("cpu_us_per_stroke",)),
+    "loop_us_per_stroke": Metric("CPU of the nodes' loops, per stroke", "µs", ("loop_us_per_stroke",)),
+    "machine_us_per_stroke": Metric("CPU of the machine less the generator, per stroke", "µs", ("machine_us_per_stroke",)),
     "deliveries_per_s": Metric("Deliveries", "/s", ("deliveries_per_s",), False),
     "acks_per_s": Metric("Strokes stored and acknowledged", "/s", ("acks_per_s",), False),
     "flushes_per_s": Metric("Flushes of the disk, all nodes", "/s", ("flushes_per_s",)),
-    "written_kib_per_s": Metric("Written to the disk by all servers", "KiB/s", ("written_kib_per_s",)),
+    "written_kib_per_s": Metric("Written to the disk", "KiB/s", ("written_kib_per_s",)),
+    "written_bytes_per_stroke": Metric("Written to the disk, per stroke", "bytes", ("written_bytes_per_stroke",)),
+    "written_to_data": Metric("Written to the disk, relative to the data of all copies", "times", ("written_to_data",)),
     "disk_share": Metric("Relative to LMDB alone, groups of 256", "%", ("disk_share",), False),
     "disk_share_scattered": Metric("Relative to LMDB alone, 200 drawings in turn", "%", ("disk_share_scattered",), False),
     "disk_grouped": Metric("LMDB alone, groups of 256", "strokes/s", ("disk", "grouped_strokes_per_s"), False),
@@ -163,6 +167,20 @@ def builds(results: dict[str, Any]) -> tuple[str, list[str]]:
     """The first contestant, and the other builds of the same server."""
     first, *others = results["contestants"]
     return first["name"], [other["name"] for other in others if other["dialect"] == first["dialect"]]
+
+
+def ratios_of_medians(results: dict[str, Any], workload: str, keys: list[str]) -> dict[str, list[float | None]]:
+    """For "BUILD / OTHER": the ratio of their medians of each metric. The others are the first build and all other servers."""
+    parts = cells(results, workload)
+    first, later = builds(results)
+    ours = [name for name in (first, *later) if name in parts]
+    bases = [name for name in parts if name not in later]
+
+    def ratio(name: str, base: str, key: str) -> float | None:
+        above, below = parts[name].spread(key), parts[base].spread(key)
+        return above.median / below.median if above and below and below.median else None
+
+    return {f"{name} / {base}": [ratio(name, base, key) for key in keys] for name in ours for base in bases if base != name}
 
 
 def cells(results: dict[str, Any], workload: str) -> dict[str, Cell]:

@@ -55,5 +55,7 @@ async function measure(encrypted) {
 process.env.NODE_TLS_REJECT_UNAUTHORIZED = '0';
 process.removeAllListeners('warning');
 tls.DEFAULT_MAX_VERSION = 'TLSv1.3';
+// As browsers. The default depends on the machine's settings of OpenSSL, and P-384 costs a node several times as much.
+tls.DEFAULT_ECDH_CURVE = 'X25519';
 await measure(false);
 await measure(true);

@@ -6,17 +6,15 @@ import time
 import urllib.request
 from typing import Any
 
-from processes import Running
-
 # If no other node needs a stroke, the traffic must be below this share of its size. The rest is for heartbeats and the like.
 NOTHING = 0.01
 # The traffic for a copy must be below this multiple of the stroke's JSON. It includes names, numbers and a confirmation.
 ONCE = 2.0
 
 
-def options(running: Any, workload: Any) -> list[str]:
-    """The options of bench_load that measure traffic, for servers with known ports."""
-    if not isinstance(running, Running) or workload.nodes == 1:
+def options(running: Any) -> list[str]:
+    """The options of bench_load that measure traffic between the processes of a cluster."""
+    if len(running.urls) == 1:
         return []
     found: list[str] = []
     for option, ports in (("--link-port", running.link_ports), ("--gossip-port", running.gossip_ports)):

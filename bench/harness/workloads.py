@@ -34,7 +34,7 @@ class Workload:
     documents: bool = False  # the load generator is documents.mjs, and not bench_load
     seconds: float = 5
     warm: float = 1.5
-    settle: float = 1
+    settle: float | None = None  # seconds before the first stroke, if not those of settle_s()
     # pinned: the servers run on core 1, the generator on core 0. free: all run on all cores, which is better for three nodes on
     # two cores, because a pinned generator would share its core.
     servers_cpus: str = "pinned"
@@ -43,9 +43,16 @@ class Workload:
     counts_bytes: bool = False  # check the traffic between nodes
     kills: bool = False  # the run kills the first node; "{first_pid}" in `options` is its PID
     smaller: tuple[str, ...] = ()  # further options with --short, for workloads that are large by default
+    long: bool = False  # runs only with --only, and --seconds does not shorten its window
 
-    def takes(self, dialect: str) -> bool:
-        return dialect in self.only if self.only else dialect not in DOCUMENTS
+    def settle_s(self) -> float:
+        """If a warm-up with strokes follows, the pause only has to let subscriptions reach the other nodes."""
+        return self.settle or (0.25 if self.options[0] in ("fanout", "mesh", "latency") else 1)
+
+    def takes(self, servers: Any) -> bool:
+        if self.nodes > 1 and not servers.clusters:
+            return False
+        return servers.dialect in self.only if self.only else servers.dialect not in DOCUMENTS
 
 
 NODES = Series("The same 900 people and 4,500 strokes/s on more nodes", "nodes", ("cpu_us_per_delivery",))
@@ -69,7 +76,26 @@ WORKLOADS = [
              ["mesh", "--drawings", "300", "--rate", "5"], nodes=3, servers_cpus="free", series=((NODES, 3), (LOAD, 300))),
     *(Workload(f"mesh-{drawings}", f"The same with {drawings:,} drawings", ["mesh", "--drawings", str(drawings), "--rate", "5"],
                nodes=3, servers_cpus="free", series=((LOAD, drawings),), short=False) for drawings in (100, 600, 1000)),
-    Workload("mesh-5", "The same on 5 nodes",
+    Workload("mesh-async", "The same 300 drawings, inkmesh with durability async",
+             ["mesh", "--drawings", "300", "--rate", "5"], nodes=3, servers_cpus="free", settings={"durability": "async"},
+             short=False),
+    Workload("mesh-threads", "The same 300 drawings, with a thread for the clients of each node",
+             ["mesh", "--drawings", "300", "--rate", "5"], nodes=3, servers_cpus="free", settings={"threads": 1},
+             headline="loop_us_per_stroke", plots=("loop_us_per_stroke", "cpu_us_per_stroke", "latency"), short=False,
+             only=("inkmesh",)),
+    Workload("mesh-threads-closed", "The same, as fast as possible: what stays on the loop's thread bounds a node",
+             ["mesh", "--drawings", "300", "--rate", "0"], nodes=3, servers_cpus="free", settings={"threads": 1},
+             headline="loop_us_per_stroke", plots=("loop_us_per_stroke", "cpu_us_per_stroke", "deliveries_per_s"), short=False,
+             only=("inkmesh",)),
+    # The kernel writes unflushed pages after 30 s, so the window also has the writes of servers that never flush.
+    Workload("mesh-long", "The same 300 drawings for 40 s, with checkpoints (only with --only)",
+             ["mesh", "--drawings", "300", "--rate", "5"], nodes=3, servers_cpus="free", headline="written_to_data",
+             plots=("written_to_data", "cpu_us_per_delivery", "latency"), short=False, seconds=40, warm=5, long=True),
+    # Each process gets few strokes, so the compilers of Node.js need a longer warm-up.
+    Workload("pairs-9", "9 nodes, 54 drawings with 2 people each at 2 of the nodes, 5 strokes/s per person",
+             ["mesh", "--drawings", "54", "--people", "2", "--rate", "5"], nodes=9, servers_cpus="free",
+             plots=("link_bytes_per_stroke", "cpu_us_per_delivery", "latency"), short=False, warm=4),
+    Workload("mesh-5", "The same 300 drawings on 5 nodes",
              ["mesh", "--drawings", "300", "--rate", "5"], nodes=5, servers_cpus="free", short=False, series=((NODES, 5),)),
     Workload("mesh-9", "The same on 9 nodes",
              ["mesh", "--drawings", "300", "--rate", "5"], nodes=9, servers_cpus="free", short=False, series=((NODES, 9),)),

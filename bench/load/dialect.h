@@ -45,13 +45,14 @@ class Dialect {
       acked,       ///< a publish is accepted; what that means depends on the server
       failed,      ///< the server refused a request, so the run has failed
     } kind = Kind::other;
-    std::string reply;  ///< a message to send at once, such as the answer to a ping; empty if there is none
+    std::string reply;       ///< a message to send at once, such as the answer to a ping; empty if there is none
+    std::uint32_t acks = 1;  ///< with Kind::acked: the number of publishes that the message acknowledges
   };
   /// Called for every received message, so it must be fast.
   virtual Answer read(std::string_view message) const = 0;
 };
 
-/// `name`: inkmesh, floor, ws-redis, socketio or nats. Returns nullptr for other names.
+/// `name`: inkmesh, floor, ws-redis, socketio, nats or jetstream. Returns nullptr for other names.
 std::unique_ptr<Dialect> make_dialect(std::string_view name);
 
 }  // namespace inkmesh::bench

@@ -13,5 +13,6 @@ std::unique_ptr<Dialect> make_floor_dialect();
 std::unique_ptr<Dialect> make_ws_redis_dialect();
 std::unique_ptr<Dialect> make_socketio_dialect();
 std::unique_ptr<Dialect> make_nats_dialect();
+std::unique_ptr<Dialect> make_jetstream_dialect();
 
 }  // namespace inkmesh::bench

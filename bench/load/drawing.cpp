@@ -228,7 +228,6 @@ void Drawing::add_traffic(std::uint64_t link_bytes, std::uint64_t gossip_bytes, 
                           JsonObject& figures) const {
   if (setting_.links.empty() || strokes_measured_ == 0) return;
   const auto strokes = static_cast<double>(strokes_measured_);
-  figures.add("stroke_bytes", static_cast<double>(stroke_bytes_measured_) / strokes);
   figures.add("link_bytes_per_stroke", static_cast<double>(link_bytes) / strokes);
   if (!setting_.gossip.empty()) figures.add("gossip_bytes_per_s", static_cast<double>(gossip_bytes) / seconds);
   if (copies_.empty()) return;
@@ -248,7 +247,10 @@ Result Drawing::result(const Moment& begin, const Moment& end, std::uint64_t del
   figures.add("acks", acks_measured_).add("acks_per_s", static_cast<double>(acks_measured_) / seconds);
   if (!setting_.processes.empty()) {
     if (delivered != 0) figures.add("cpu_us_per_delivery", cpu_us / static_cast<double>(delivered));
-    if (strokes_measured_ != 0) figures.add("cpu_us_per_stroke", cpu_us / static_cast<double>(strokes_measured_));
+    if (strokes_measured_ != 0) add_cpu_per_stroke(begin, end, strokes_measured_, figures);
+  }
+  if (strokes_measured_ != 0) {
+    figures.add("stroke_bytes", static_cast<double>(stroke_bytes_measured_) / static_cast<double>(strokes_measured_));
   }
   add_usage(begin, end, outcome);
   if (latency_.count() != 0) figures.add("latency_us", latency_);

@@ -317,7 +317,8 @@ void Fleet::read_message(Connection& connection, std::string_view message, std::
       listener_.subscribed(connection, now);
       break;
     case Dialect::Answer::Kind::acked:
-      listener_.acked(connection, now);
+      for (std::uint32_t i = 0; i < answer.acks; ++i)
+        listener_.acked(connection, now);
       break;
     case Dialect::Answer::Kind::failed:
       throw RunFailed("the server refused a request of " + connection.client + ": " +

@@ -54,12 +54,13 @@ class Program {
     setting_.dialect = make_dialect(setting_.dialect_name);
     if (!setting_.dialect) {
       std::cerr << "bench_load: unknown dialect " << setting_.dialect_name
-                << "; expected inkmesh, floor, ws-redis, socketio or nats\n";
+                << "; expected inkmesh, floor, ws-redis, socketio, nats or jetstream\n";
       return 2;
     }
     try {
       for (const auto& pid : pids_)
         setting_.processes.add(pid);
+      if (!stores_.empty()) setting_.processes.set_stores(stores_);
       for (const auto port : link_ports_)
         setting_.links.add(port);
       for (const auto port : gossip_ports_)
@@ -85,10 +86,12 @@ class Program {
  private:
   void common_options() {
     app_.add_option("--url", setting_.urls, "The nodes, such as ws://127.0.0.1:8081")->required()->expected(1, -1);
-    app_.add_option("--dialect", setting_.dialect_name, "The protocol: inkmesh, floor, ws-redis, socketio, nats")
+    app_.add_option("--dialect", setting_.dialect_name,
+                    "The protocol: inkmesh, floor, ws-redis, socketio, nats, jetstream")
         ->capture_default_str();
     app_.add_option("--pid", pids_, "label=PID of a server process, to measure its CPU time and memory")
         ->expected(1, -1);
+    app_.add_option("--stores", stores_, "The folder of the servers' stores, to measure what its device writes");
     app_.add_option("--link-port", link_ports_, "The mesh ports of the nodes, to measure the traffic between them")
         ->expected(1, -1);
     app_.add_option("--gossip-port", gossip_ports_, "The gossip ports of the nodes")->expected(1, -1);
@@ -233,6 +236,7 @@ class Program {
   CLI::App app_;
   Setting setting_;
   std::vector<std::string> pids_;
+  std::string stores_;
   std::vector<std::uint16_t> link_ports_;
   std::vector<std::uint16_t> gossip_ports_;
   FanoutCase fanout_;

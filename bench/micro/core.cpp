@@ -24,7 +24,9 @@ class Node {
   Node() : core_(settings(), {}) {
     for (const char* peer : {"ws2", "ws3"}) {
       peers_[peer] = {};
-      events_.emplace_back(PeerAnswered{{peer, kPeerEpoch, core_.hello().list_hash, core_.hello().epoch}});
+      const Hello hello{peer, kPeerEpoch, core_.hello().list_hash, core_.hello().epoch};
+      events_.emplace_back(PeerAnswered{hello});
+      events_.emplace_back(PeerDialled{hello, {}, true});
     }
     std::vector<std::uint64_t> open;
     for (std::uint32_t drawing = 0; drawing < kDrawings; ++drawing)

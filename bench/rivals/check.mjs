@@ -1,4 +1,4 @@
-// Checks that each of the other servers works: with three nodes and thirty subscribers, every subscriber receives every
+// Checks that each of the other servers works: with three nodes (Bun: one) and thirty subscribers, every subscriber receives every
 // stroke of its channel once and in order, and no other strokes.
 //
 //   node check.mjs [RIVAL…]      after python3 bench/harness/rivals.py --prepare
@@ -10,7 +10,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { Client } from './clients.mjs';
 
-const RIVALS = ['ws-redis', 'ws-redis-stream', 'socketio', 'nats'];
+const RIVALS = ['ws-redis', 'ws-redis-stream', 'socketio', 'nats', 'jetstream', 'bun'];
+const NATS = ['nats', 'jetstream'];
 const LAUNCHER = fileURLToPath(new URL('../harness/rivals.py', import.meta.url));
 const SUBSCRIBERS = 30;
 const PUBLISHERS = 6;
@@ -18,7 +19,8 @@ const STROKES_EACH = 50;
 const PATIENCE_MS = 10_000;
 
 async function launched(rival, use) {
-  const launcher = spawn('python3', [LAUNCHER, rival, '--nodes', '3'], { stdio: ['pipe', 'pipe', 'inherit'] });
+  const nodes = rival === 'bun' ? '1' : '3';
+  const launcher = spawn('python3', [LAUNCHER, rival, '--nodes', nodes], { stdio: ['pipe', 'pipe', 'inherit'] });
   const exit = once(launcher, 'exit');
   try {
     for await (const line of createInterface(launcher.stdout)) return await use(JSON.parse(line).urls);
@@ -64,14 +66,14 @@ async function check(rival, urls) {
   const channel = 'drawing';
   const subscribers = await openAll(rival, urls, 'subscriber', SUBSCRIBERS);
   const publishers = await openAll(rival, urls, 'publisher', PUBLISHERS);
-  const elsewhere = await Client.open(rival, urls[1], 'elsewhere');
+  const elsewhere = await Client.open(rival, urls.at(-1), 'elsewhere');
   elsewhere.onStroke = () => assert.fail('a stroke of another channel');
   for (const each of subscribers) {
     each.strokes = [];
     each.onStroke = (stroke) => each.strokes.push(stroke);
   }
   await Promise.all([...subscribers.map((each) => each.subscribe(channel)), elsewhere.subscribe('another')]);
-  if (rival === 'nats') await warmUp(publishers, subscribers, channel);
+  if (NATS.includes(rival)) await warmUp(publishers, subscribers, channel);
 
   const start = performance.now();
   const acks = [];
@@ -94,7 +96,7 @@ async function check(rival, urls) {
       assert.deepEqual(own, Array.from({ length: STROKES_EACH }, (_, i) => i + 1));
     }
     assert.ok(strokes.every((stroke) => stroke.channel === channel));
-    if (rival !== 'nats') assert.ok(strokes.every(({ client, op, data }) => client === data.by && op > 0));
+    if (!NATS.includes(rival)) assert.ok(strokes.every(({ client, op, data }) => client === data.by && op > 0));
     if (rival === 'ws-redis-stream') assertRising(strokes.map(({ id }) => id));
   }
   for (const each of [...subscribers, ...publishers, elsewhere]) each.close();

@@ -53,8 +53,26 @@ const dialects = {
       }
     },
   },
+
+  // Without the option `headers`, the server sends republished strokes as plain MSG.
+  jetstream: {
+    path: '/',
+    hello: (client) => `${dialects.nats.hello(client)}SUB _INBOX.${client}.* 0\r\n`,
+    subscribe: (id, channel) => dialects.nats.subscribe(id, `live.${channel}`),
+    publish: (id, client, channel, data) => dialects.nats.publish(id, client, `store.${channel} _INBOX.${client}.${id}`, data),
+    *read(text) {
+      for (const event of dialects.nats.read(text)) {
+        const [prefix, name, id] = event.stroke?.channel.split('.') ?? [];
+        if (prefix === undefined) yield event;
+        else if (prefix === 'live') yield { stroke: { ...event.stroke, channel: name } };
+        else if (event.stroke.data.error) throw new Error(text);
+        else yield { done: Number(id) };
+      }
+    },
+  },
 };
 dialects['ws-redis-stream'] = dialects['ws-redis'];
+dialects.bun = dialects['ws-redis'];
 
 export class Client {
   static open(rival, url, name) {
