@@ -342,8 +342,10 @@ namespace {
 
 /// The search for `key` ends at the right place, and the keys of that page are in order. A damaged key can be out of order,
 /// and a split of its page copies it to the branch page.
-bool is_ordered_around(TableCursor& table, std::string_view key, std::uint64_t page_bytes) {
+bool is_ordered_around(MDB_txn* txn, MDB_dbi dbi, std::string_view key, std::uint64_t page_bytes) {
   constexpr std::uint64_t record_bytes_min = 32;
+  // A cursor that is on the right leaf already would not pass the damaged branch page.
+  TableCursor table(txn, dbi);
   const auto found = table.find(MDB_SET_RANGE, key);
   const auto before = table.find(found ? MDB_PREV : MDB_LAST);
   if ((found && found->key < key) || (before && before->key >= key)) return false;
@@ -443,7 +445,7 @@ void LmdbStore::list_damaged(Snapshot& snapshot, const Channel& channel, const L
   constexpr unsigned records_max = 4096;
   const Key expected = Key::of_stroke(channel, log.origin, first);
   // Intact strokes that LMDB cannot find must not be reported: a node without peers would give them up.
-  if (!is_ordered_around(*snapshot.strokes, expected.bytes(), env_.page_bytes()))
+  if (!is_ordered_around(snapshot.txn, tables_.strokes, expected.bytes(), env_.page_bytes()))
     throw_damaged("a page of the table strokes");
   MDB_cursor_op op = MDB_SET_RANGE;
   std::size_t listed = 0;
