@@ -35,7 +35,7 @@ endif()
 
 # Each of these depends only on those before it. tests/house/rules.py has the details.
 add_subdirectory(web)
-set(INKMESH_FOLDERS model core wire access net http_client yjs store mesh server config documents node cli)
+set(INKMESH_FOLDERS model core wire access net http_client yjs store mesh server config documents surveys node cli)
 foreach(folder ${INKMESH_FOLDERS})
   add_subdirectory(src/${folder})
 endforeach()

@@ -116,6 +116,19 @@ class Core {
   /// That part of status(), which takes much less time.
   ListChangeStatus list_change() const;
 
+  // For surveys (inkmesh/survey.h).
+
+  /// The other nodes on the list in force and on the next one.
+  std::vector<NodeId> contacts() const;
+  /// False while a starting node has not asked its peers what was deleted.
+  bool knows_deletions() const;
+  /// True while the store may lack strokes that this node has helped to acknowledge.
+  bool may_lack_strokes() const;
+  /// True if each acknowledged stroke is on this node or on one of these peers, provided that none of them may_lack_strokes().
+  bool is_covered_by(const std::vector<NodeId>& peers) const;
+  /// Adds those connections of clients that match and that `is_wanted`, in the order of their ids. Looks at each connection.
+  void list_connections(const ConnectionsWanted& wanted, bool (*is_wanted)(ConnId), ConnectionPage& page) const;
+
   // For checkers.
 
   /// The channel's homes, in the channel's order.

@@ -21,6 +21,7 @@
 #include "inkmesh/mesh_note.h"
 #include "inkmesh/signal.h"
 #include "inkmesh/stroke.h"
+#include "inkmesh/survey.h"
 #include "inkmesh/types.h"
 
 namespace inkmesh {
@@ -59,9 +60,10 @@ enum class Capability : std::uint64_t {
   none = 0,
   status_relay = 1,  ///< StatusWanted and StatusReport
   give_up = 2,       ///< NodesGivenUp
+  surveys = 4,       ///< SurveyQuestion and SurveyAnswer
 };
 /// Those of this release.
-constexpr std::uint64_t kCapabilities = 3;
+constexpr std::uint64_t kCapabilities = 7;
 
 /// Tells the stores of one cluster from those of another. See core/cluster/identity.h.
 struct ClusterId {
@@ -296,7 +298,7 @@ struct StatusReport {
 constexpr std::size_t kStatusBytesMax = std::size_t{2} << 20;
 
 /// Messages between the processes around two cores. The cores only pass them on.
-using RelayedMessage = std::variant<StatusWanted, StatusReport>;
+using RelayedMessage = std::variant<StatusWanted, StatusReport, SurveyQuestion, SurveyAnswer>;
 
 /// The operator has declared these nodes lost: the change to that list does not wait for them.
 struct NodesGivenUp {
@@ -307,12 +309,14 @@ struct NodesGivenUp {
 using LinkMessage =
     std::variant<InterestWant, InterestFull, StrokeRun, Pull, PullDone, Heads, Fetch, StoreFull, Digest, DigestReply,
                  HandoverQuery, HandoverDone, OpQuery, OpAnswer, SignalMessage, PresenceFull, PresenceDelta,
-                 PresenceWant, Note, StatusWanted, StatusReport, NodesGivenUp>;
+                 PresenceWant, Note, StatusWanted, StatusReport, NodesGivenUp, SurveyQuestion, SurveyAnswer>;
 
 /// What a peer must have announced to be sent the message.
 inline Capability capability_for(const LinkMessage& message) {
   if (std::holds_alternative<StatusWanted>(message) || std::holds_alternative<StatusReport>(message))
     return Capability::status_relay;
+  if (std::holds_alternative<SurveyQuestion>(message) || std::holds_alternative<SurveyAnswer>(message))
+    return Capability::surveys;
   return std::holds_alternative<NodesGivenUp>(message) ? Capability::give_up : Capability::none;
 }
 

@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "core/parts.h"
+#include "model/feed.h"
 #include "model/gaps.h"
 #include "model/history_channel.h"
 #include "model/removal_marks.h"
@@ -105,6 +106,7 @@ void Core::Parts::on(FrameReceived& event) {
 }
 
 void Core::Parts::take(NodeIx peer, LinkMessage& message) {
+  const auto relay = [&](RelayedMessage&& one) { turn.emit(RelayFromPeer{cluster.id(peer), std::move(one)}); };
   std::visit(Cases{
                  [&](StoreFull&) { membership.set_full(peer, true); },
                  [&](InterestFull& one) { on_interest(peer, interest.apply(peer, one)); },
@@ -118,12 +120,10 @@ void Core::Parts::take(NodeIx peer, LinkMessage& message) {
                  [&](PresenceDelta& one) { presence.on_delta(peer, one); },
                  [&](PresenceWant& one) { presence.on_want(peer, one); },
                  [&](SignalMessage& one) { signals.on_peer(peer, one); },
-                 [&](StatusWanted& one) {
-                   turn.emit(RelayFromPeer{cluster.id(peer), std::move(one)});
-                 },
-                 [&](StatusReport& one) {
-                   turn.emit(RelayFromPeer{cluster.id(peer), std::move(one)});
-                 },
+                 [&](StatusWanted& one) { relay(std::move(one)); },
+                 [&](StatusReport& one) { relay(std::move(one)); },
+                 [&](SurveyQuestion& one) { relay(std::move(one)); },
+                 [&](SurveyAnswer& one) { relay(std::move(one)); },
                  [&](NodesGivenUp& one) { list_change.on_given_up(one); },
                  [&](auto& other) { on(peer, other); },
              },
@@ -322,7 +322,9 @@ void Core::Parts::on(RelayToPeer& event) {
   const auto peer = cluster.find(event.peer);
   if (!peer || !membership.reachable(*peer)) return;
   const auto* const report = std::get_if<StatusReport>(&event.message);
-  const std::size_t bytes = kChannelBytesMax + (report == nullptr ? 0 : report->json.size());
+  const auto* const answer = std::get_if<SurveyAnswer>(&event.message);
+  const std::size_t bytes = 4 * kChannelBytesMax + (report == nullptr ? 0 : report->json.size()) +
+                            (answer == nullptr ? 0 : core::bytes_max_of(answer->findings));
   std::visit([&](auto& message) { links.send(*peer, std::move(message), bytes); }, event.message);
 }
 

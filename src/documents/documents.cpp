@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "documents/person.h"
+#include "model/feed.h"
 
 namespace inkmesh::node {
 namespace {
@@ -95,6 +96,24 @@ class Documents::Parts {
   MonotonicMs next_ms() const {
     if (!context.output.answers.empty()) return context.now_ms;
     return std::min({context.due.next_ms(), uploads.next_ms(), clients.next_ms(), awareness.next_ms()});
+  }
+
+  void list_connections(const ConnectionsWanted& wanted, ConnectionPage& page) const {
+    for (auto name = names_.begin(); name != names_.end();) {
+      const DocumentClient& client = name->second->addressee().client;
+      std::map<std::string_view, std::vector<Channel>> by_user;
+      for (; name != names_.end() && name->first.first == client.conn; ++name) {
+        const Person& person = *name->second;
+        if (client.dialect == server::Dialect::request || person.document() == nullptr) continue;
+        if (wanted.user.empty() || person.user() == wanted.user)
+          by_user[person.user()].push_back(person.document()->channel());
+      }
+      for (auto& [user, open] : by_user) {
+        const bool matches = wanted.channel.empty() || std::count(open.begin(), open.end(), wanted.channel) != 0;
+        if (matches && core::count_connection(page))
+          page.entries.push_back(core::connection_entry(client.name, user, std::move(open)));
+      }
+    }
   }
 
   DocumentContext context;
@@ -267,6 +286,10 @@ DocumentStats Documents::stats() const {
 std::size_t Documents::people(const Channel& drawing) const {
   const Document* const document = parts_->documents.find(drawing);
   return document == nullptr ? 0 : document->people();
+}
+
+void Documents::list_connections(const ConnectionsWanted& wanted, ConnectionPage& page) const {
+  parts_->list_connections(wanted, page);
 }
 
 bool Documents::has(const Channel& drawing, const Cursor& strokes) const {

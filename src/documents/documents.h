@@ -21,6 +21,7 @@
 #include "inkmesh/cursor.h"
 #include "inkmesh/effect.h"
 #include "inkmesh/event.h"
+#include "inkmesh/survey.h"
 #include "inkmesh/types.h"
 #include "server/document_requests.h"
 
@@ -78,6 +79,8 @@ class Documents {
   DocumentStats stats() const;
   /// Clients at the drawing's document.
   std::size_t people(const Channel& drawing) const;
+  /// Adds the WebSockets that match and are in a room. One that has tokens of several users counts for each of them.
+  void list_connections(const ConnectionsWanted& wanted, ConnectionPage& page) const;
   /// True when the drawing's document is open and has all these strokes.
   bool has(const Channel& drawing, const Cursor& strokes) const;
 

@@ -67,6 +67,13 @@ class Person final : public Participant {
   const Addressee& addressee() const override {
     return to_;
   }
+  /// Null while it is outside.
+  const Document* document() const {
+    return state_ == State::outside ? nullptr : document_;
+  }
+  const std::string& user() const {
+    return user_;
+  }
 
   // ---- from the server ----------------------------------------------------------------------------------------------
 

@@ -15,6 +15,7 @@
 #include "node/mailbox.h"
 #include "node/status/snapshot.h"
 #include "server/server.h"
+#include "surveys/surveys.h"
 
 namespace inkmesh::node {
 
@@ -30,7 +31,7 @@ struct NewSettings {
 };
 
 using Mail = std::variant<Event, std::vector<SendCredit>, server::HttpRequest, server::DocumentRequest, DocumentResult,
-                          NewSettings, ReloadState, StopLoop>;
+                          surveys::LookupDone, NewSettings, ReloadState, StopLoop>;
 
 class Inbox {
  public:

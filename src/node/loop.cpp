@@ -14,9 +14,11 @@
 
 #include "base/clock.h"
 #include "base/cluster_config.h"
+#include "base/random_seed.h"
 #include "base/timer_scale.h"
 #include "config/remembered_list.h"
 #include "node/http/http_routes.h"
+#include "node/http/listing_routes.h"
 #include "node/node.h"
 #include "node/process/logging.h"
 #include "node/process/memory.h"
@@ -80,7 +82,9 @@ Loop::Loop(Parts parts)
       document_transfers_(
           documents_, "http-" + parts_.core.hello().epoch,
           [this](ConnId conn, server::HttpResponse&& response) { parts_.server.answer(conn, std::move(response)); },
-          [this](Event&& event) { step(std::move(event)); }) {
+          [this](Event&& event) { step(std::move(event)); }),
+      surveys_(parts_.core, random_seed()),
+      survey_lookups_(parts_.core, documents_, parts_.store, parts_.inbox) {
   documents_.apply({parts_.config.limits, parts_.config.documents});
 }
 
@@ -108,7 +112,7 @@ void Loop::delay_turn() {
 
 bool Loop::events_wait() const {
   const bool taken = !received_.empty() || !answers_.empty() || !mail_.empty() || files_.waits() ||
-                     documents_.has_events() || !status_wanted_.empty();
+                     documents_.has_events() || !status_wanted_.empty() || surveys_.has_output();
   return taken || parts_.mesh.waits() || parts_.inbox.waiting() > 0 || parts_.server.clients_wait();
 }
 
@@ -157,6 +161,7 @@ void Loop::turn() {
   take_events();
   report_to_peers();
   status_relay_.expire(now_.monotonic_ms);
+  advance_surveys();
   drain_when_stored();
   if (now_.monotonic_ms >= memory_checked_ms_ + kCheckMemoryMs) check_memory();
   if (now_.monotonic_ms >= next_health_ms_) check_health();
@@ -365,6 +370,8 @@ void Loop::handle(Mail&& mail) {
     documents_.take(*result, now_.monotonic_ms);
   } else if (auto* request = std::get_if<server::HttpRequest>(&mail)) {
     serve(std::move(*request));
+  } else if (auto* done = std::get_if<surveys::LookupDone>(&mail)) {
+    surveys_.take(std::move(*done));
   } else if (const auto* settings = std::get_if<NewSettings>(&mail)) {
     apply(*settings);
   } else if (auto* reload = std::get_if<ReloadState>(&mail)) {
@@ -410,6 +417,10 @@ void Loop::serve(server::HttpRequest&& request) {
   if (const auto* kind = std::get_if<Report>(&action);
       kind != nullptr && *kind == Report::status && relay_status(request))
     return;
+  if (auto* survey = std::get_if<surveys::Request>(&action)) {
+    if (!surveys_.begin(conn, std::move(*survey), now_.monotonic_ms)) parts_.server.answer(conn, too_many_listings());
+    return;
+  }
   if (auto* file = std::get_if<server::Allowed<StoreFile>>(&action))
     return files_.begin(std::move(*file), now_.monotonic_ms);
   if (auto* file = std::get_if<server::Allowed<LoadFile>>(&action))
@@ -472,6 +483,18 @@ void Loop::report_to_peers() {
     if (json.size() > kStatusBytesMax) json.clear();
     step(RelayToPeer{peer, StatusReport{wanted.request, std::move(json)}});
   }
+}
+
+void Loop::advance_surveys() {
+  surveys_.advance(now_.monotonic_ms);
+  if (!surveys_.has_output()) return;
+  surveys::Output output = surveys_.take_output();
+  for (RelayToPeer& message : output.messages)
+    step(std::move(message));
+  for (surveys::Lookup& lookup : output.lookups)
+    survey_lookups_.begin(std::move(lookup));
+  for (const surveys::Result& result : output.results)
+    parts_.server.answer(result.conn, response_to(result));
 }
 
 /// A core that drains takes no more strokes. So it gets Drain only after StopLoop, which follows the last request of a client.
@@ -559,6 +582,10 @@ void Loop::submit(MeshRequest&& request) {
 
 /// The core takes no event while its effects are applied, so a question waits for the next turn.
 void Loop::take_relayed(RelayFromPeer&& relayed) {
+  if (auto* question = std::get_if<SurveyQuestion>(&relayed.message))
+    return surveys_.take(relayed.peer, std::move(*question));
+  if (auto* answer = std::get_if<SurveyAnswer>(&relayed.message))
+    return surveys_.take(relayed.peer, std::move(*answer));
   if (auto* report = std::get_if<StatusReport>(&relayed.message))
     return status_relay_.take(relayed.peer, std::move(*report));
   if (status_wanted_.size() < StatusRelay::kWaitingMax)

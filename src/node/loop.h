@@ -26,10 +26,12 @@
 #include "node/rewriter.h"
 #include "node/status/snapshot.h"
 #include "node/status/trends.h"
+#include "node/survey_lookups.h"
 #include "server/fair_thread.h"
 #include "server/server.h"
 #include "store/common/store.h"
 #include "store/store_threads.h"
+#include "surveys/surveys.h"
 
 namespace inkmesh::node {
 
@@ -115,6 +117,7 @@ class Loop : private EffectSink {
   server::HttpResponse report(Report kind, std::string_view target);
   bool relay_status(const server::HttpRequest& request);
   void report_to_peers();
+  void advance_surveys();
   void drain_when_stored();
   bool stopped() const;
   Snapshot snapshot() const;
@@ -148,7 +151,9 @@ class Loop : private EffectSink {
   Documents documents_;
   DocumentTransfers document_transfers_;
   server::FairThread document_jobs_{"documents", 5};  ///< ends before the documents
-  MonotonicMs drain_by_ms_ = 0;                       ///< the core gets Drain by then. 0: none is held back
+  surveys::Surveys surveys_;
+  SurveyLookups survey_lookups_;
+  MonotonicMs drain_by_ms_ = 0;  ///< the core gets Drain by then. 0: none is held back
   bool stopping_ = false;
   MonotonicMs stop_by_ms_ = 0;
   LoopStats stats_;

@@ -83,6 +83,7 @@ void Connection::read_proxy_header() {
   if (size > header.size()) return cut();
   if (size > bytes.size()) return await_bytes(size, [this] { guarded([this] { read_proxy_header(); }); });
   static_cast<void>(recv(socket_fd(), header.data(), size, MSG_DONTWAIT));
+  has_proxy_header_ = true;
   const auto client = proxied_client(bytes.substr(0, size));
   if (client && !count_address(*client)) {
     shard_->stats_.refused.add(1);

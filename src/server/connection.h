@@ -27,6 +27,7 @@
 #include "server/frame_walk.h"
 #include "server/http.h"
 #include "server/http_reader.h"
+#include "server/listing_gate.h"
 #include "server/outbox.h"
 #include "server/server.h"
 #include "server/transport.h"
@@ -190,6 +191,7 @@ class Connection : public Transport, public FairQueue::Member {
   void continue_request();
   std::optional<HttpResponse> begin_request();
   void ask_node();
+  ListingCaller listing_caller();
   MonotonicMs answer_due_ms() const;
   void answer_for_late_node();
   void send_answer(const SharedBytes& bytes);
@@ -258,7 +260,8 @@ class Connection : public Transport, public FairQueue::Member {
   bool answers_waiting_ = false;  // not read until its answers are sent
   bool held_up_ = false;          // not read until the node has finished what it sent
   bool address_counted_ = false;  // AddressCounts has `address_`
-  bool holds_place_ = false;      // counts towards limits.connections
+  bool has_proxy_header_ = false;
+  bool holds_place_ = false;  // counts towards limits.connections
   bool admin_ = false;
   bool started_ = false;   // websocketpp has, with a timer for its handshake
   bool pong_due_ = false;  // a ping came during a stalled write; only the last one is answered

@@ -1,4 +1,5 @@
 // The HTTP requests of a connection.
+#include <sys/socket.h>
 #include <sys/uio.h>
 
 #include <algorithm>
@@ -10,10 +11,12 @@
 #include <utility>
 #include <variant>
 
+#include <asio/ip/tcp.hpp>
 #include <asio/post.hpp>
 
 #include "server/connection.h"
 #include "server/limits.h"
+#include "server/listing_gate.h"
 #include "server/shard.h"
 
 namespace inkmesh::server {
@@ -44,7 +47,7 @@ HttpResponse preflight_answer() {
   HttpResponse answer;
   answer.status = 204;
   answer.headers = {{"Access-Control-Allow-Methods", kMethods},
-                    {"Access-Control-Allow-Headers", "Authorization, Content-Type"},
+                    {"Access-Control-Allow-Headers", "Authorization, Content-Type, If-None-Match"},
                     {"Access-Control-Max-Age", "86400"}};
   return answer;
 }
@@ -54,6 +57,14 @@ std::string misplaced_token(const HttpReader::Request& request) {
   const std::string& header = request.get_header("Authorization");
   const bool has_other = !header.empty() || request.get_uri().find("token=") != std::string::npos;
   return has_other && !bearer_token(header) ? ": send it in the header Authorization: Bearer TOKEN" : "";
+}
+
+/// `get_name`: getsockname or getpeername. Nothing: the connection has ended.
+std::optional<IpAddress> address_of_end(int socket, int (*get_name)(int, sockaddr*, socklen_t*)) {
+  asio::ip::tcp::endpoint end;
+  auto size = static_cast<socklen_t>(end.capacity());
+  if (get_name(socket, end.data(), &size) != 0) return std::nullopt;
+  return parse_ip(end.address().to_string());
 }
 
 /// Histories, metrics and the like. Images are compressed already.
@@ -130,17 +141,21 @@ std::optional<HttpResponse> Connection::begin_request() {
   }
   if (!allows_page(request)) return http_error(403, kForeignPage);
   if (!is_method(request.get_method())) return http_error(501, "the node does not know this method");
-  if (admin_ && !probe && path_of(request.get_uri()) != "/verify") {
+  const bool is_open_listing = shard_->tokens_ == nullptr && is_listing_path(path_of(request.get_uri()));
+  if (admin_ && !probe && !is_open_listing && path_of(request.get_uri()) != "/verify") {
     return http_error(404, "this address is for operators: /healthz, /readyz, /status, /metrics and /verify");
   }
   // The address is open to everybody who reaches it, but not to any page in an operator's browser.
   if (admin_ && !request.get_header("Origin").empty()) return http_error(403, "pages may not use this address");
+  if (const char* refusal = is_open_listing ? refusal_of_listing(listing_caller()) : nullptr)
+    return http_error(403, refusal);
   HttpRequest& asked = http_->asked;
   asked.conn = id() | kConnHttpBit;
   asked.method = request.get_method();
   asked.target = origin_form(request.get_uri());
   asked.content_type = request.get_header("Content-Type");
   asked.share = client_.share;
+  asked.if_none_match = request.get_header("If-None-Match");
   if (asked.method == "OPTIONS") {
     if (!request.get_header("Access-Control-Request-Method").empty()) return preflight_answer();
     // Load balancers ask so whether the node takes clients.
@@ -160,12 +175,25 @@ std::optional<HttpResponse> Connection::begin_request() {
   } else {
     return http_error(401, std::get<std::string>(access) + misplaced_token(request));
   }
+  asked.may_list = is_open_listing || (tokens != nullptr && asked.access.may(Right::admin, {}));
   if (reader.state() == HttpReader::State::body && awaits_continue(request)) {
     constexpr std::string_view answer = "HTTP/1.1 100 Continue\r\n\r\n";
     const iovec part{const_cast<char*>(answer.data()), answer.size()};
     static_cast<void>(send_now(&part, 1));
   }
   return std::nullopt;
+}
+
+/// Valid until the next request is read. The addresses are read from the socket, because `address_` may be a proxy's client.
+ListingCaller Connection::listing_caller() {
+  const HttpReader::Request& request = http_->reader.request();
+  return {admin_,
+          address_of_end(socket_fd(), getpeername),
+          address_of_end(socket_fd(), getsockname),
+          has_proxy_header_,
+          request.get_version(),
+          host_of(request.get_uri(), request.get_header("Host")),
+          [&request](const char* name) { return std::string_view(request.get_header(name)); }};
 }
 
 void Connection::ask_node() {

@@ -102,7 +102,7 @@ HttpResponse unless_known(const HttpResponse& file, std::string_view if_none_mat
   const auto tag =
       std::find_if(file.headers.begin(), file.headers.end(), [](const auto& header) { return header.first == "ETag"; });
   if (tag == file.headers.end()) return file;
-  if (if_none_match.find(tag->second) == std::string_view::npos && trim(if_none_match) != "*") return file;
+  if (!names_tag(if_none_match, tag->second)) return file;
   HttpResponse unchanged;
   unchanged.status = 304;
   unchanged.headers = file.headers;
@@ -208,6 +208,10 @@ SizeLimit body_limit(std::string_view path, std::size_t document_bytes_max) {
   constexpr std::string_view channels = "/channels/";
   const bool file = path.substr(0, channels.size()) == channels && path.find("/files") != std::string_view::npos;
   return file ? SizeLimit{kFileBytesMax, "the limit for a file"} : SizeLimit{kFrameBytesMax, "the limit for a request"};
+}
+
+bool names_tag(std::string_view if_none_match, std::string_view tag) {
+  return if_none_match.find(tag) != std::string_view::npos || trim(if_none_match) == "*";
 }
 
 bool accepts_gzip(std::string_view accept_encoding) {

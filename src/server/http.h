@@ -53,6 +53,9 @@ std::string http_date(std::int64_t seconds);
 /// connection within kHttpIdleMs.
 std::string head_of(const HttpResponse& response, bool keep);
 
+/// True if a request's If-None-Match has this ETag, weak or strong. `tag`: with its quotes.
+bool names_tag(std::string_view if_none_match, std::string_view tag);
+
 /// `accept_encoding`: the header of a request.
 bool accepts_gzip(std::string_view accept_encoding);
 

@@ -65,7 +65,7 @@ extern const Endpoint kHocuspocusEndpoint;
 struct ServerSettings : ServerPolicy {
   NodeId node;
   Address listen;
-  /// Only for /healthz, /readyz, /status, /metrics and /verify, without tokens and without TLS.
+  /// Only for /healthz, /readyz, /status, /metrics and /verify, without tokens and without TLS. Without `auth` also for listings.
   std::optional<Address> admin;
   /// Threads, 1 to 64. Each has its own io_context, acceptor and connections. 0: the caller's io_context serves all.
   unsigned shards = 1;
@@ -95,6 +95,9 @@ struct HttpRequest {
   access::Access access = {nullptr, std::make_shared<const Rights>()};  ///< nothing, until the server has set it
   std::string content_type = {};
   std::uint64_t share = 0;  ///< see ConnOpened
+  std::string if_none_match = {};
+  /// It may ask for the names of all drawings: it has `admin` on `*`, or has passed listing_gate.h on a cluster without `auth`.
+  bool may_list = false;
 
   /// For a client without the right to it.
   HttpResponse denied(std::string_view what, std::string_view on) const;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/json_writer.h"
+#include "model/feed.h"
 #include "wire/client_codec.h"
 #include "wire/readable.h"
 
@@ -303,7 +304,8 @@ void append(std::string& out, const HistoryPage& page) {
   put_strokes(out, page.strokes, 0, page.strokes.size());
   put(out, R"(],"cursor":)");
   put_cursor(out, page.cursor);
-  put(out, R"(,"more":)", boolean(page.more), R"(,"complete":)", boolean(page.complete), "}");
+  put(out, R"(,"more":)", boolean(page.more), R"(,"complete":)", boolean(page.complete));
+  put(out, R"(,"version":")", core::version_text(core::version_of(page.cursor)), R"("})");
 }
 
 std::size_t append_strokes(std::string& out, const Strokes& strokes, std::size_t from) {

@@ -69,6 +69,18 @@
 //   status_wanted  := request:u64 (channel | 0x00)
 //   status_report  := request:u64 length:number byte...                              0 to 2 MiB of JSON, not parsed
 //   nodes_given_up := list_hash:u64 node*
+//
+//   survey_question := request:u64 (0x72 changes_wanted | 0x73 names_wanted | 0x74 connections_wanted)
+//   changes_wanted  := position prefix limit:number                                  limit: 1 to 1,000
+//   names_wanted    := of_documents:flag prefix after:(channel | 0x00) limit:number
+//   connections_wanted := (channel | 0x00) user
+//   position        := epoch number | 0x00
+//   prefix          := length:byte byte...                                           up to 128 bytes
+//   survey_answer   := request:u64 quality:byte list_hash:u64 (0x72 change_page | 0x73 name_page | 0x74 connection_page)
+//   change_page     := drawing* reached:position more:flag is_reset:flag
+//   name_page       := drawing* reached:(channel | 0x00)
+//   drawing         := channel version:u64 ts | 0x00 0x10 deleted_id:byte{16}
+//   connection_page := (client:text user open:channel* open_count:number)* total:number
 #include "wire/mesh_codec.h"
 
 #include <type_traits>

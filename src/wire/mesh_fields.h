@@ -12,6 +12,7 @@
 #include "wire/byte_archive.h"
 #include "wire/mesh_values.h"
 #include "wire/note_codec.h"
+#include "wire/survey_fields.h"
 
 namespace inkmesh::wire {
 
@@ -216,7 +217,7 @@ inline void CEREAL_SAVE_FUNCTION_NAME(ByteWriter& ar, const Note& m) {
 template <class Archive>
 void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, StatusWanted& m) {
   auto& [request, channel] = m;
-  ar(Bits64{request}, Name{channel, [](std::string_view name) { return name.empty() || valid_channel(name); }});
+  ar(Bits64{request}, channel_or_none(channel));
 }
 
 template <class Archive>
@@ -268,6 +269,11 @@ constexpr std::uint8_t tag_of() {
   if (std::is_same_v<Message, StatusWanted>) return 0x60;
   if (std::is_same_v<Message, StatusReport>) return 0x61;
   if (std::is_same_v<Message, NodesGivenUp>) return 0x62;
+  if (std::is_same_v<Message, SurveyQuestion>) return 0x70;
+  if (std::is_same_v<Message, SurveyAnswer>) return 0x71;
+  if (std::is_same_v<Message, ChangesWanted> || std::is_same_v<Message, ChangePage>) return 0x72;
+  if (std::is_same_v<Message, NamesWanted> || std::is_same_v<Message, NamePage>) return 0x73;
+  if (std::is_same_v<Message, ConnectionsWanted> || std::is_same_v<Message, ConnectionPage>) return 0x74;
   return 0;
 }
 template <class Message>

@@ -40,8 +40,9 @@ LAYERS: dict[str, tuple[str, ...]] = {
     'config': (),
     'documents': ('yjs', 'access/encoding.h', 'server/byte_shares.h', 'server/close_codes.h', 'server/document_requests.h',
                   'server/limits.h', 'server/outgoing.h', 'core/cluster/rate_budget.h'),
+    'surveys': (),
     'node/process': ('config',),
-    'node/status': ('node/process', 'server', 'documents', 'store', 'mesh'),
+    'node/status': ('node/process', 'server', 'documents', 'surveys', 'store', 'mesh'),
     'node/http': ('node/status', 'web/embedded_files.h'),
     'node': ('node/http', 'http_client'),
     'cli/common': ('access', 'http_client', 'yjs', 'config', 'node/node.h', 'node/process/process.h', 'node/process/version.h'),
@@ -69,7 +70,7 @@ LIBRARIES = {
 
 # The core has no clocks, random numbers, threads, sockets or files. (The simulator checks that it does not depend on the
 # order of hash tables: the same seed gives the same trace.)
-PURE_FOLDERS = ('core/', 'model/')
+PURE_FOLDERS = ('core/', 'model/', 'surveys/')
 IMPURE_HEADERS = re.compile(
     r'<(chrono|ctime|time\.h|random|thread|mutex|shared_mutex|condition_variable|future|atomic|stop_token|semaphore|'
     r'barrier|latch|fstream|filesystem|iostream|unistd\.h|fcntl\.h|pthread\.h|sys/.*|netinet/.*|arpa/.*|poll\.h)>')

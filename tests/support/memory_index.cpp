@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "base/text.h"
 #include "core/cluster/cluster_map.h"
 #include "model/gaps.h"
 #include "model/state_hash.h"
@@ -12,7 +13,9 @@ namespace inkmesh::store {
 using core::DeletedChannels;
 
 void MemoryIndex::set_head(const StoredHead& head, bool is_changed) {
-  StoredChannel& stored = entries_[key_of(head.channel)].stored;
+  Entry& entry = entries_[key_of(head.channel)];
+  if (core::is_listed(head.channel)) entry.number = numbers_.next(process_);
+  StoredChannel& stored = entry.stored;
   auto place = std::partition_point(stored.heads.begin(), stored.heads.end(),
                                     [&head](const StoredHead& other) { return other.origin < head.origin; });
   if (place == stored.heads.end() || place->origin != head.origin) place = stored.heads.insert(place, head);
@@ -24,7 +27,9 @@ void MemoryIndex::set_head(const StoredHead& head, bool is_changed) {
 
 void MemoryIndex::add_deletion(const Stroke& stroke) {
   if (stroke.channel != kDeletionsChannel) return;
-  if (const auto name = DeletedChannels::name_in(stroke)) deletions_[*name] = {stroke.origin, stroke.seq};
+  const auto name = DeletedChannels::name_in(stroke);
+  if (name && deletions_.insert_or_assign(*name, DeletionPlace{stroke.origin, stroke.seq}).second)
+    deletion_numbers_[*name] = numbers_.next(process_);
 }
 
 void MemoryIndex::erase(const Channel& channel) {
@@ -166,6 +171,43 @@ GivenAway MemoryIndex::answer(const GiveAway& query) {
     ++gone.channels;
   }
   return gone;
+}
+
+ChangePage MemoryIndex::answer(const ChangesWanted& wanted) const {
+  ChangePage page;
+  page.reached = numbers_.last();
+  page.is_reset = !numbers_.has_passed(wanted.after);
+  std::uint64_t reached = page.is_reset ? 0 : wanted.after.number;
+  std::map<std::uint64_t, DrawingEntry> changes;
+  for (const auto& [key, entry] : entries_) {
+    if (entry.number > reached && !deletion_of(key.second)) changes[entry.number] = core::entry_of(entry.stored.heads);
+  }
+  for (const auto& [name, number] : deletion_numbers_) {
+    if (number > reached) changes[number] = core::entry_of_deletion(name);
+  }
+  for (const auto& [number, entry] : changes) {
+    page.more = page.entries.size() == wanted.limit;
+    if (page.more) break;
+    reached = number;
+    if (entry.channel.empty() || core::passes_filter(entry.channel, wanted.prefix)) page.entries.push_back(entry);
+  }
+  if (page.more) page.reached.number = reached;
+  return page;
+}
+
+NamePage MemoryIndex::answer(const NamesWanted& wanted) const {
+  std::map<Channel, DrawingEntry> found;
+  for (const auto& [key, entry] : entries_) {
+    const Channel& channel = key.second;
+    if (channel > wanted.after && starts_with(channel, core::channel_prefix_of(wanted)) &&
+        core::is_kind_of(wanted, channel) && !deletion_of(channel))
+      found[channel] = core::entry_of(entry.stored.heads);
+  }
+  NamePage page;
+  for (auto next = found.begin(); next != found.end() && page.entries.size() < wanted.limit; ++next)
+    page.entries.push_back(next->second);
+  if (found.size() > wanted.limit) page.reached = page.entries.back().channel;
+  return page;
 }
 
 }  // namespace inkmesh::store

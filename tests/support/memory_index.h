@@ -10,13 +10,19 @@
 
 #include "inkmesh/index.h"
 #include "inkmesh/stroke.h"
+#include "inkmesh/survey.h"
 #include "model/deleted_channels.h"
+#include "model/feed.h"
 
 namespace inkmesh::store {
 
 /// Not thread-safe.
 class MemoryIndex {
  public:
+  /// Names the numbers of later changes.
+  void begin_process(Epoch process) {
+    process_ = std::move(process);
+  }
   /// The origin's head is this one now. Its channel counts as changed, if `is_changed`.
   void set_head(const StoredHead& head, bool is_changed = true);
   /// Does nothing for other strokes than deletions.
@@ -33,12 +39,15 @@ class MemoryIndex {
   RangesSummed answer(const SumRanges& query);
   PutToRestDone answer(const PutToRest& query);
   GivenAway answer(const GiveAway& query);
+  ChangePage answer(const ChangesWanted& wanted) const;
+  NamePage answer(const NamesWanted& wanted) const;
 
  private:
   using Key = std::pair<std::uint64_t, Channel>;
   struct Entry {
     StoredChannel stored;
     std::vector<NodeId> homes;  ///< on the list with `summed_list_`; empty: not computed
+    std::uint64_t number = 0;   ///< of its last change
   };
 
   static Key key_of(const Channel& channel) {
@@ -50,6 +59,9 @@ class MemoryIndex {
   std::map<Key, Entry> entries_;
   std::map<core::DeletedName, DeletionPlace> deletions_;
   std::map<Channel, Cursor> given_;
+  std::map<core::DeletedName, std::uint64_t> deletion_numbers_;
+  core::FeedNumbers numbers_;
+  Epoch process_ = epoch_from_bits(0);
   std::uint64_t summed_list_ = 0;
 };
 

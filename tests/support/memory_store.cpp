@@ -187,6 +187,21 @@ IndexAnswer MemoryStore::ask(const IndexQuery& query, const NewerStrokes& /*newe
   return std::visit([this](const auto& one) -> IndexAnswer { return index_.answer(one); }, query);
 }
 
+std::optional<ChangePage> MemoryStore::changes(const ChangesWanted& wanted) {
+  const Lock lock(mutex_);
+  return index_.answer(wanted);
+}
+
+std::optional<NamePage> MemoryStore::names(const NamesWanted& wanted) {
+  const Lock lock(mutex_);
+  return index_.answer(wanted);
+}
+
+void MemoryStore::begin_process(const Epoch& process) {
+  const Lock lock(mutex_);
+  index_.begin_process(process);
+}
+
 GivenAway MemoryStore::give_away(const GiveAway& query) {
   GiveAway possible;
   std::uint64_t strokes = 0;

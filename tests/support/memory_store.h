@@ -30,6 +30,8 @@ class MemoryStore : public Store {
   using Store::ask;
   /// Leaves the `newer` strokes out.
   IndexAnswer ask(const IndexQuery& query, const NewerStrokes& newer) override;
+  std::optional<ChangePage> changes(const ChangesWanted& wanted) override;
+  std::optional<NamePage> names(const NamesWanted& wanted) override;
   Seq head(const Channel& channel, std::string_view origin) const override;
   bool has_channel(const Channel& channel) const override;
   ReadDone read(const Read& read) override;
@@ -38,6 +40,9 @@ class MemoryStore : public Store {
   StoreUsage usage() override;
   Compacted compact(const Compact& compact) override;
   Erased erase(const Channel& channel) override;
+
+  /// A new process uses the store, as if it were opened again.
+  void begin_process(const Epoch& process);
 
   // ---- faults ---------------------------------------------------------------------------------------------------
 

@@ -71,6 +71,15 @@ Subscriptions::Client& Subscriptions::client_of(ConnId conn, Connection& connect
   return client;
 }
 
+std::vector<Channel> Subscriptions::channels_of(ConnId conn) const {
+  std::vector<Channel> channels;
+  if (const auto client = clients_.find(conn); client != clients_.end()) {
+    for (const auto& [log, subscriber] : client->second.subscribers)
+      channels.push_back(log->name);
+  }
+  return channels;
+}
+
 std::vector<ChannelLog*> Subscriptions::forbidden(ConnId conn, const Rights& rights) const {
   std::vector<ChannelLog*> forbidden;
   const auto it = clients_.find(conn);

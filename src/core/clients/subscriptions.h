@@ -50,6 +50,8 @@ class Subscriptions : Basics {
   /// False when the connection does not have the channel open.
   bool unsubscribe(ConnId conn, ChannelLog& log);
   bool subscribed(ConnId conn, const ChannelLog& log) const;
+  /// In any order.
+  std::vector<Channel> channels_of(ConnId conn) const;
 
   /// FanOut has sent new strokes to the subscribers that follow. The others get them from here.
   void on_sent(ChannelLog& log, const std::vector<FanOut::Stopped>& stopped);

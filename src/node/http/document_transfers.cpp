@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "base/json_writer.h"
+#include "model/feed.h"
 #include "server/http.h"
 #include "server/limits.h"
 #include "yjs/update.h"
@@ -40,13 +41,19 @@ server::HttpResponse saved_response(const Channel& drawing) {
   return response;
 }
 
-server::HttpResponse document_response(std::string update, bool complete) {
+std::string tag_of(const Cursor& strokes) {
+  return '"' + core::version_text(core::version_of(strokes)) + '"';
+}
+
+/// The document has at least these strokes. Its ETag is weak, because their bytes change when they are merged.
+server::HttpResponse document_response(std::string update, const Cursor& strokes, bool complete) {
   server::HttpResponse response;
   response.content_type = "application/octet-stream";
   response.headers = {{"Cache-Control", "no-store"},
                       {"X-Content-Type-Options", "nosniff"},
                       {std::string(kCompleteHeader), complete ? "true" : "false"},
-                      {"Access-Control-Expose-Headers", std::string(kCompleteHeader)}};
+                      {"ETag", "W/" + tag_of(strokes)},
+                      {"Access-Control-Expose-Headers", std::string(kCompleteHeader) + ", ETag"}};
   response.body = std::move(update);
   return response;
 }
@@ -70,7 +77,9 @@ void DocumentTransfers::begin(server::Allowed<StoreDocument>&& request, Monotoni
 void DocumentTransfers::begin(server::Allowed<LoadDocument>&& request, MonotonicMs now_ms) {
   now_ms_ = now_ms;
   LoadDocument asked = request.take();
-  begin(Transfer{asked.conn, std::move(asked.drawing), asked.share}, std::move(asked.room), {});
+  Transfer transfer{asked.conn, std::move(asked.drawing), asked.share};
+  transfer.if_none_match = std::move(asked.if_none_match);
+  begin(std::move(transfer), std::move(asked.room), {});
 }
 
 void DocumentTransfers::begin(Transfer&& transfer, std::string room, std::string user) {
@@ -90,7 +99,11 @@ void DocumentTransfers::begin(Transfer&& transfer, std::string room, std::string
   transfers_.emplace(conn, std::move(transfer));
   make_room();
   if (transfers_.count(conn) == 0) return;
-  ask(conn, std::move(admit));
+  if (Transfer& begun = transfers_.at(conn); !begun.if_none_match.empty()) {
+    begun.postponed = std::move(admit);
+  } else {
+    ask(conn, std::move(admit));
+  }
   look(conn);
 }
 
@@ -118,8 +131,8 @@ void DocumentTransfers::on_message(ConnId conn, const DocumentMessage& message) 
   } else if (const auto* const content = std::get_if<told::Content>(&message)) {
     // An app may write a template into an empty document, so it must be empty for sure.
     const bool is_doubtful = !transfer.complete && *content->update == yjs::write({});
-    finish(conn,
-           is_doubtful ? server::http_error(503, kNodesAway) : document_response(*content->update, transfer.complete));
+    finish(conn, is_doubtful ? server::http_error(503, kNodesAway)
+                             : document_response(*content->update, transfer.strokes, transfer.complete));
   } else if (const auto* const rejection = std::get_if<told::Rejected>(&message)) {
     finish(conn, server::http_error(status_for(*rejection), rejection->reason));
   }
@@ -153,6 +166,15 @@ void DocumentTransfers::read_on(ConnId conn) {
     request.start.kind = StartAt::Kind::since;
     request.start.since = kNumberMax;
     return step_(std::move(request));
+  }
+  if (transfer.phase == Transfer::Phase::known && transfer.postponed) {
+    const bool exists = !transfer.strokes.empty();
+    if (transfer.complete && exists && server::names_tag(transfer.if_none_match, tag_of(transfer.strokes))) {
+      server::HttpResponse unchanged = document_response({}, transfer.strokes, true);
+      unchanged.status = 304;
+      return finish(conn, std::move(unchanged));
+    }
+    return ask(conn, *std::exchange(transfer.postponed, std::nullopt));
   }
   if (transfer.phase == Transfer::Phase::known && documents_.has(transfer.drawing, transfer.strokes)) {
     transfer.phase = Transfer::Phase::read;

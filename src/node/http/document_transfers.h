@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -56,6 +57,9 @@ class DocumentTransfers {
     Cursor strokes = {};     ///< of the document
     bool complete = false;   ///< other nodes cannot have more
     std::size_t bytes = 0;   ///< of memory
+    std::string if_none_match = {};
+    /// The document is not loaded while the client may have it already.
+    std::optional<server::Admit> postponed = {};
   };
 
   void begin(Transfer&& transfer, std::string room, std::string user);

@@ -15,8 +15,10 @@
 #include "base/unicode_text.h"
 #include "inkmesh/core_status.h"
 #include "model/history_channel.h"
+#include "node/http/listing_routes.h"
 #include "node/status/status_json.h"
 #include "server/http.h"
+#include "server/listing_gate.h"
 #include "wire/client_codec.h"
 #include "yjs/room_name.h"
 
@@ -272,7 +274,7 @@ HttpAction route_document(HttpRequest& request, std::string_view encoded_room) {
   };
   if (is_read(request.method)) {
     return allow(LoadDocument(), [&] {
-      return Asked<LoadDocument>(LoadDocument{request.conn, drawing, request.share, *room});
+      return Asked<LoadDocument>(LoadDocument{request.conn, drawing, request.share, *room, request.if_none_match});
     });
   }
   if (request.method == "DELETE") {
@@ -349,6 +351,10 @@ HttpAction route(HttpRequest&& request) {
   }
   constexpr std::string_view documents = "/documents/";
   if (path.substr(0, documents.size()) == documents) return route_document(request, path.substr(documents.size()));
+  if (server::is_listing_path(path)) {
+    return std::visit([](auto&& action) { return HttpAction(std::forward<decltype(action)>(action)); },
+                      read_listing(request, path, query));
+  }
   return route_report(request, path);
 }
 

@@ -11,6 +11,7 @@
 #include "inkmesh/status_values.h"
 #include "server/document_requests.h"
 #include "server/server.h"
+#include "surveys/survey_pages.h"
 
 namespace inkmesh::node {
 
@@ -57,15 +58,17 @@ struct LoadDocument {
   Channel drawing;
   std::uint64_t share = 0;
   std::string room = {};
+  std::string if_none_match = {};  ///< the request's header
 };
 
 /// Of the answer to LoadDocument: `false` if nodes that do not answer may have more.
 inline constexpr std::string_view kCompleteHeader = "Inkmesh-Complete";
 
-/// A finished response, a report to write, a file or document to store or load, or an event for the core. The core answers
+/// A finished response, a report to write, a survey, a file or document to store or load, or an event for the core. The core answers
 /// the event with an HttpAnswer for the same `conn`.
-using HttpAction = std::variant<server::HttpResponse, Report, server::Allowed<StoreFile>, server::Allowed<LoadFile>,
-                                server::Allowed<StoreDocument>, server::Allowed<LoadDocument>, server::Allowed<Event>>;
+using HttpAction =
+    std::variant<server::HttpResponse, Report, surveys::Request, server::Allowed<StoreFile>, server::Allowed<LoadFile>,
+                 server::Allowed<StoreDocument>, server::Allowed<LoadDocument>, server::Allowed<Event>>;
 using HttpAnswer = std::variant<SendAck, SendDeleted, SendError, HistoryPage>;
 
 /// The server itself answers /healthz and the pages, see server/http.h.

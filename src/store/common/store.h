@@ -24,6 +24,7 @@
 #include "inkmesh/effect.h"
 #include "inkmesh/event.h"
 #include "inkmesh/stroke.h"
+#include "inkmesh/survey.h"
 
 namespace inkmesh::store {
 
@@ -133,6 +134,17 @@ class Store {
   }
   /// All heads, by channel and origin. For small stores.
   std::vector<StoredHead> heads();
+
+  // ---- the change feed and lists: any thread ---------------------------------------------------------------------
+  // They have the strokes in the tables, and not yet those in a write-ahead log. Nothing: the store has no index.
+
+  virtual std::optional<ChangePage> changes(const ChangesWanted& wanted) = 0;
+  virtual std::optional<NamePage> names(const NamesWanted& wanted) = 0;
+  /// Waits until the tables have all strokes that were stored at `asked_ms`: up to half a second, and for a checkpoint. False: they
+  /// have no room.
+  virtual bool await_tables(MonotonicMs /*asked_ms*/) {
+    return true;
+  }
 
   // ---- reads: any thread ------------------------------------------------------------------------------------------
   // Each call reads a snapshot of its own. A damaged stroke is part of the answer. A StoreError means that more than

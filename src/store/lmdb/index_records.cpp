@@ -12,7 +12,7 @@ namespace inkmesh::store {
 namespace {
 
 /// Of the index alone. A start makes an index of another version anew.
-constexpr std::uint64_t kIndexVersion = 1;
+constexpr std::uint64_t kIndexVersion = 2;
 constexpr std::size_t kKeyHeadBytes = 1 + sizeof(std::uint64_t);
 
 enum EntryFlag : std::uint64_t { removals = 1, changed = 2, leaving = 4, deleted = 8, duplicates = 16 };
@@ -129,6 +129,7 @@ std::string encode_entry(std::string_view key, const IndexEntry& entry) {
   return BodyWriter()
       .numbers(
           {entry.state_hash, flags, upkeep.expiry_ms, upkeep.history_ms, upkeep.history_from, upkeep.added_recently})
+      .numbers({entry.number})
       .value(key);
 }
 
@@ -142,7 +143,8 @@ IndexEntry decode_entry(const Record& record) {
           has(EntryFlag::changed),
           has(EntryFlag::leaving),
           has(EntryFlag::deleted),
-          {has(EntryFlag::duplicates), body.number(), body.number(), body.number(), body.number()}};
+          {has(EntryFlag::duplicates), body.number(), body.number(), body.number(), body.number()},
+          body.number()};
 }
 
 std::string encode_due(std::string_view key, bool has_history) {
@@ -187,6 +189,38 @@ GivenRecord decode_given(const Record& record) {
     given.own.set(origin, body.number());
   }
   return given;
+}
+
+// ---- the change feed ------------------------------------------------------------------------------------------------
+
+std::string encode_change(std::string_view key, const ChangeRecord& change) {
+  return BodyWriter().text(change.name).numbers({change.is_deletion ? 1U : 0U}).value(key);
+}
+
+ChangeRecord decode_change(const Record& record) {
+  BodyReader body(record);
+  return {body.text(), body.number() != 0};
+}
+
+void write_feed_numbers(MDB_txn* txn, MDB_dbi meta, const core::FeedNumbers& numbers) {
+  BodyWriter body;
+  for (const FeedPosition& end : numbers.ends())
+    body.text(end.process).numbers({end.number});
+  put(txn, meta, kFeedKey, body.value(kFeedKey));
+}
+
+core::FeedNumbers read_feed_numbers(MDB_txn* txn, MDB_dbi meta) {
+  std::string_view value;
+  get(txn, meta, kFeedKey, value);
+  std::vector<FeedPosition> ends;
+  for (BodyReader body({kFeedKey, value}); !body.at_end();)
+    ends.push_back({body.text(), body.number()});
+  return core::FeedNumbers(std::move(ends));
+}
+
+bool has_feed_numbers(MDB_txn* txn, MDB_dbi meta) {
+  std::string_view value;
+  return get(txn, meta, kFeedKey, value) && is_index_intact(kFeedKey, value);
 }
 
 // ---- sums -----------------------------------------------------------------------------------------------------------
@@ -289,7 +323,7 @@ bool is_stamp_valid(MDB_txn* txn, MDB_dbi meta, std::uint64_t last_commit) {
   std::string_view value;
   if (!get(txn, meta, kStampKey, value) || !is_index_intact(kStampKey, value)) return false;
   BodyReader body({kStampKey, value});
-  if (body.number() != kIndexVersion) return false;
+  if (body.number() != kIndexVersion || !has_feed_numbers(txn, meta)) return false;
   body.number();
   body.number();
   return body.number() == last_commit && body.text() == file_identity(txn, meta);

@@ -13,13 +13,14 @@
 #include <vector>
 
 #include "inkmesh/index.h"
+#include "model/feed.h"
 #include "model/layout.h"
 #include "store/lmdb/lmdb_env.h"
 
 namespace inkmesh::store {
 
 /// The first byte of a key.
-enum class IndexKind : char { channel = 'c', deletion = 'd', list = 'l', sum = 's', due = 't' };
+enum class IndexKind : char { channel = 'c', deletion = 'd', list = 'l', change = 'n', sum = 's', due = 't' };
 std::string index_key(IndexKind kind, std::string_view rest = {});
 /// `number` is big-endian in the key.
 std::string index_key(IndexKind kind, std::uint64_t number, std::string_view rest = {});
@@ -37,6 +38,7 @@ struct IndexEntry {
   bool is_leaving = false;
   bool is_deleted = false;
   Upkeep upkeep = {};
+  std::uint64_t number = 0;  ///< of its last change in the feed. 0: it is not in the feed
 
   /// See ListDue. Nothing: never.
   std::optional<std::uint64_t> due_ms() const;
@@ -62,6 +64,22 @@ struct GivenRecord {
 };
 std::string encode_given(std::string_view key, const GivenRecord& given);
 GivenRecord decode_given(const Record& record);
+
+// ---- the change feed ------------------------------------------------------------------------------------------------
+
+/// What has changed, under the number of the change.
+struct ChangeRecord {
+  std::string name;  ///< a channel, or a core::DeletedName
+  bool is_deletion = false;
+};
+std::string encode_change(std::string_view key, const ChangeRecord& change);
+ChangeRecord decode_change(const Record& record);
+
+/// In the table meta, so that the numbers outlive an index.
+inline constexpr std::string_view kFeedKey = "feed";
+void write_feed_numbers(MDB_txn* txn, MDB_dbi meta, const core::FeedNumbers& numbers);
+core::FeedNumbers read_feed_numbers(MDB_txn* txn, MDB_dbi meta);
+bool has_feed_numbers(MDB_txn* txn, MDB_dbi meta);
 
 // ---- sums -----------------------------------------------------------------------------------------------------------
 

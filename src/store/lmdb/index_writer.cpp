@@ -43,6 +43,7 @@ void IndexWriter::finish() {
     add_to(sum, change);
     sum.channels == 0 ? remove(tables_.index, key) : write(tables_.index, key, encode_sum(key, sum));
   }
+  if (numbers_) write_feed_numbers(txn_, tables_.meta, *numbers_);
   const IndexStamp before = read_stamp(txn_, tables_.meta);
   write_stamp(txn_, tables_.meta,
               {tables_.has_index(), before.channels + more_channels_, before.deletions + more_deletions_});
@@ -58,12 +59,13 @@ std::optional<IndexEntry> IndexWriter::entry(const Channel& channel) const {
 
 /// Nothing: the channel has no entry.
 void IndexWriter::replace(const Channel& channel, const std::optional<IndexEntry>& before,
-                          const std::optional<IndexEntry>& after) {
+                          std::optional<IndexEntry> after) {
   const std::string key = entry_key(channel);
+  const IndexEntry was = before.value_or(IndexEntry());
+  renumber(channel, was, after ? &*after : nullptr);
   after ? write(tables_.index, key, encode_entry(key, *after)) : remove(tables_.index, key);
   more_channels_ += std::uint64_t{after.has_value()} - std::uint64_t{before.has_value()};
 
-  const IndexEntry was = before.value_or(IndexEntry());
   const IndexEntry is = after.value_or(IndexEntry());
   if (was.due_ms() != is.due_ms() || was.upkeep.history_ms != is.upkeep.history_ms) {
     if (const auto due_ms = was.due_ms()) remove(tables_.index, index_key(IndexKind::due, *due_ms, channel));
@@ -111,7 +113,10 @@ void IndexWriter::set_heads(const Channel& channel, const std::vector<StoredHead
 void IndexWriter::add_deletion(std::string_view name, const DeletionPlace& place) {
   const std::string key = index_key(IndexKind::deletion, name);
   std::string_view known;
-  if (!get(txn_, tables_.index, key, known)) ++more_deletions_;
+  if (!get(txn_, tables_.index, key, known)) {
+    ++more_deletions_;
+    add_change({std::string(name), true});
+  }
   write(tables_.index, key, encode_deletion(key, place));
   const std::string same_hash = index_key(IndexKind::channel, core::DeletedChannels::hash_in(name));
   for (const std::string& found : keys_with(tables_.index, same_hash, SIZE_MAX)) {
@@ -148,6 +153,28 @@ bool IndexWriter::begin_to_give(const GiveAway::Item& item) {
   write(tables_.given, key, encode_given(key, {item.own, before->state_hash}));
   if (before->is_deleted) mark_deleted(txn_, tables_.meta, wall_us());
   return true;
+}
+
+// ---- the change feed ------------------------------------------------------------------------------------------------
+
+/// A channel has at most one record in the feed. A deleted one has none, and neither has a copy that is being dropped.
+void IndexWriter::renumber(const Channel& channel, const IndexEntry& was, IndexEntry* is) {
+  const bool is_in_feed = is != nullptr && !is->is_deleted && !is->is_leaving && core::is_listed(channel);
+  if (is_in_feed && was.number != 0 && was.state_hash == is->state_hash) return;
+  if (was.number != 0) remove(tables_.index, index_key(IndexKind::change, was.number));
+  if (is != nullptr) is->number = is_in_feed ? add_change({channel}) : 0;
+}
+
+std::uint64_t IndexWriter::add_change(const ChangeRecord& change) {
+  const std::uint64_t number = next_number();
+  const std::string key = index_key(IndexKind::change, number);
+  write(tables_.index, key, encode_change(key, change));
+  return number;
+}
+
+std::uint64_t IndexWriter::next_number() {
+  if (!numbers_) numbers_ = read_feed_numbers(txn_, tables_.meta);
+  return numbers_->next(tables_.process);
 }
 
 // ---- sums -----------------------------------------------------------------------------------------------------------
@@ -218,13 +245,39 @@ void IndexWriter::clear() {
   if (!keys_with(tables_.index, index_key(IndexKind::channel), 1).empty()) mark_deleted(txn_, tables_.meta, wall_us());
   check(mdb_drop(txn_, tables_.index, 0), "cannot empty the index");
   write_stamp(txn_, tables_.meta, {});
+  // Otherwise the new numbers follow the old ones, so readers get each drawing again and keep their cursors.
+  if (!has_feed_numbers(txn_, tables_.meta)) write_feed_numbers(txn_, tables_.meta, {});
+}
+
+void IndexWriter::append(const std::string& key, const std::string& value) {
+  MDB_val bytes = to_val(value);
+  check(TableCursor(txn_, tables_.index).put(key, bytes, MDB_APPEND), "cannot write the index");
+  bytes_ += key.size() + value.size();
 }
 
 void IndexWriter::append_entry(const Record& record) {
-  MDB_val value = to_val(record.value);
-  check(TableCursor(txn_, tables_.index).put(record.key, value, MDB_APPEND), "cannot write the index");
+  IndexEntry numbered = decode_entry(record);
+  if (core::is_listed(name_in_index_key(record.key))) numbered.number = next_number();
+  append(std::string(record.key), encode_entry(record.key, numbered));
   ++more_channels_;
-  bytes_ += record.key.size() + record.value.size();
+}
+
+std::string IndexWriter::append_changes(const std::string& from, std::size_t max) {
+  IndexRecords changes;
+  std::string next;
+  {
+    TableCursor index(txn_, tables_.index);
+    auto record = index.find(MDB_SET_RANGE, from);
+    for (; record && record->key.front() == from.front() && max > 0; record = index.find(MDB_NEXT), --max) {
+      const std::uint64_t number = decode_entry(*record).number;
+      const std::string key = index_key(IndexKind::change, number);
+      if (number != 0) changes.emplace_back(key, encode_change(key, {Channel(name_in_index_key(record->key))}));
+    }
+    if (record && record->key.front() == from.front()) next = record->key;
+  }
+  for (const auto& [key, value] : changes)
+    append(key, value);
+  return next;
 }
 
 void IndexWriter::list_as_changed(const Channel& channel) {

@@ -35,7 +35,9 @@ class IndexWriter {
   void clear();
   /// A record of scan_channels(). It follows all records so far, so the pages get full.
   void append_entry(const Record& record);
-  /// After all of these: for each one that is changed.
+  /// After all of these: puts up to `max` entries from that key on into the feed. Returns the next key; empty: there is none.
+  std::string append_changes(const std::string& from, std::size_t max);
+  /// After that: for each one that is changed.
   void list_as_changed(const Channel& channel);
 
   /// At the end of each transaction.
@@ -58,7 +60,11 @@ class IndexWriter {
   void remove(MDB_dbi table, std::string_view key);
   std::vector<std::string> keys_with(MDB_dbi table, const std::string& prefix, std::size_t max) const;
   std::optional<IndexEntry> entry(const Channel& channel) const;
-  void replace(const Channel& channel, const std::optional<IndexEntry>& before, const std::optional<IndexEntry>& after);
+  void replace(const Channel& channel, const std::optional<IndexEntry>& before, std::optional<IndexEntry> after);
+  void renumber(const Channel& channel, const IndexEntry& was, IndexEntry* is);
+  std::uint64_t add_change(const ChangeRecord& change);
+  std::uint64_t next_number();
+  void append(const std::string& key, const std::string& value);
   void add_to_sums(const KeptSums& kept, std::uint64_t hash, const RangeSum& change);
   bool delete_some_sums(SummedList stale);
   void compute_some_sums(SummedList summed);
@@ -68,7 +74,8 @@ class IndexWriter {
   const Tables& tables_;
   std::optional<std::vector<KeptSums>> kept_;  ///< read when a channel changes
   std::map<std::string, RangeSum> sum_changes_;
-  std::uint64_t more_channels_ = 0;  ///< also less
+  std::optional<core::FeedNumbers> numbers_;  ///< read when one is given out
+  std::uint64_t more_channels_ = 0;           ///< also less
   std::uint64_t more_deletions_ = 0;
   std::uint64_t writes_ = 0;
   std::uint64_t bytes_ = 0;

@@ -55,6 +55,8 @@ struct Tables {
   MDB_dbi index = 0;    ///< see index_records.h. For this and the next one, 0: the same
   MDB_dbi given = 0;
   enum class Index { missing, building, complete } index_state = Index::missing;
+  Epoch process =
+      {};  ///< random. It names the numbers of changes that are given out while the store is open, see model/feed.h
 
   bool has_index() const {
     return index_state == Index::complete;

@@ -3,6 +3,7 @@
 #include <type_traits>
 #include <variant>
 
+#include "store/lmdb/index_pages.h"
 #include "store/lmdb/index_reader.h"
 #include "store/lmdb/index_scan.h"
 #include "store/lmdb/lmdb_store_class.h"
@@ -67,11 +68,10 @@ bool LmdbStore::build_index(const LmdbSettings& settings) {
   const auto scan = [this](const auto& read) {
     return with_heads_mended([&] { return read(TablesView{snapshots_.take()->txn, tables_, env_.folder()}); });
   };
-  // It takes up to half as much as the table heads, and some more while it is made.
+  // It takes up to as much as the table heads.
   const std::uint64_t heads_pages =
       scan([](const TablesView& view) { return page_count(view.txn, view.tables.heads); });
-  if (cleared.result != WriteResult::ok ||
-      room.used_bytes + heads_pages * 2 / 3 * env_.page_bytes() > room.capacity_bytes)
+  if (cleared.result != WriteResult::ok || room.used_bytes + heads_pages * env_.page_bytes() > room.capacity_bytes)
     return false;
   tables_.index_state = Tables::Index::building;
 
@@ -85,6 +85,10 @@ bool LmdbStore::build_index(const LmdbSettings& settings) {
     for (const auto& [key, value] : entries) {
       if (decode_entry({key, value}).is_changed) changed.emplace_back(name_in_index_key(key));
     }
+  }
+  for (std::string from = index_key(IndexKind::channel), next; !from.empty(); from = next) {
+    const auto append = [&](WriteBatch& batch) { next = batch.index().append_changes(from, kIndexedPerWrite); };
+    if (write(append).result != WriteResult::ok) return false;
   }
   const WriteOutcome listed = write([&](WriteBatch& batch) {
     for (const Channel& channel : changed)
@@ -136,6 +140,16 @@ IndexAnswer LmdbStore::ask(const IndexQuery& query, const NewerStrokes& newer) {
         }
       },
       query);
+}
+
+std::optional<ChangePage> LmdbStore::changes(const ChangesWanted& wanted) {
+  if (!tables_.has_index()) return std::nullopt;
+  return with_heads_mended([&] { return page_of_changes({snapshots_.take()->txn, tables_, env_.folder()}, wanted); });
+}
+
+std::optional<NamePage> LmdbStore::names(const NamesWanted& wanted) {
+  if (!tables_.has_index()) return std::nullopt;
+  return with_heads_mended([&] { return page_of_names({snapshots_.take()->txn, tables_, env_.folder()}, wanted); });
 }
 
 RangesSummed LmdbStore::sum_ranges(const SumRanges& query, const NewerStrokes& newer) {

@@ -20,6 +20,7 @@
 #include "base/clock.h"
 #include "base/invariant.h"
 #include "base/mutex.h"
+#include "base/random_seed.h"
 #include "model/gaps.h"
 #include "model/removal_marks.h"
 #include "store/common/disk_file.h"
@@ -73,6 +74,7 @@ void LmdbStore::open_tables(bool has_room) {
   const std::uint64_t last_commit = env_.info().me_last_txnid;
   Tables tables;
   WriteTxn txn(env_);
+  tables.process = epoch_from_bits(random_seed());
   MDB_dbi root = 0;
   check(mdb_dbi_open(txn.get(), nullptr, 0, &root), "cannot open the root table");
   const bool is_new = entry_count(txn.get(), root) == 0;

@@ -37,6 +37,8 @@ class LmdbStore final : public Store {
   std::map<std::string, std::string> meta() override;
   using Store::ask;
   IndexAnswer ask(const IndexQuery& query, const NewerStrokes& newer) override;
+  std::optional<ChangePage> changes(const ChangesWanted& wanted) override;
+  std::optional<NamePage> names(const NamesWanted& wanted) override;
   Seq head(const Channel& channel, std::string_view origin) const override;
   bool has_channel(const Channel& channel) const override;
   ReadDone read(const Read& read) override;

@@ -1,9 +1,13 @@
 // The operations of a WalStore on whole channels: queries to the index, erasures, the rewrite.
 #include <algorithm>
+#include <chrono>
 #include <set>
+#include <thread>
 #include <utility>
 #include <variant>
 
+#include "base/clock.h"
+#include "base/timer_scale.h"
 #include "store/wal/wal_store.h"
 
 namespace inkmesh::store {
@@ -51,6 +55,34 @@ IndexAnswer WalStore::ask(const IndexQuery& query, const NewerStrokes& /*newer*/
   }
   // The memtables first: so the answer has a stroke that moves to LMDB meanwhile.
   return lmdb_->ask(query, in_memtables(query));
+}
+
+// Strokes in the memtables have no numbers in the feed yet: after a crash, recovery could number them differently.
+
+std::optional<ChangePage> WalStore::changes(const ChangesWanted& wanted) {
+  return lmdb_->changes(wanted);
+}
+
+std::optional<NamePage> WalStore::names(const NamesWanted& wanted) {
+  return lmdb_->names(wanted);
+}
+
+bool WalStore::await_tables(MonotonicMs asked_ms) {
+  // Readers that poll share checkpoints, each of which writes at least a page for every drawing in use.
+  const MonotonicMs pause_ms = 500 / timer_scale();
+  const MutexLock awaiting(awaiting_mutex_);
+  if (awaited_ms_ > asked_ms) return true;
+  {
+    const MutexLock lock(mutex_);
+    check_alive();
+    if (active_.empty() && sealed_generation_ == 0) return true;
+  }
+  if (const MonotonicMs now_ms = monotonic_ms(); now_ms < awaited_ms_ + pause_ms)
+    std::this_thread::sleep_for(std::chrono::milliseconds(awaited_ms_ + pause_ms - now_ms));
+  const MonotonicMs began_ms = monotonic_ms();
+  if (!checkpoint_stored()) return false;
+  awaited_ms_ = began_ms;
+  return true;
 }
 
 /// The strokes that may matter for a query that reads.

@@ -50,6 +50,9 @@ class WalStore final : public Store {
   std::map<std::string, std::string> meta() override;
   using Store::ask;
   IndexAnswer ask(const IndexQuery& query, const NewerStrokes& newer) override;
+  std::optional<ChangePage> changes(const ChangesWanted& wanted) override;
+  std::optional<NamePage> names(const NamesWanted& wanted) override;
+  bool await_tables(MonotonicMs asked_ms) override;
   Seq head(const Channel& channel, std::string_view origin) const override;
   bool has_channel(const Channel& channel) const override;
   ReadDone read(const Read& read) override;
@@ -155,6 +158,10 @@ class WalStore final : public Store {
   std::vector<MetaEntry> waiting_meta_ GUARDED_BY(waiting_mutex_);
 
   std::size_t checkpointed_ = 0;  ///< strokes of sealed_ that LMDB has; the checkpoint thread only
+
+  /// Held during await_tables(). Locked before all others.
+  Mutex awaiting_mutex_;
+  MonotonicMs awaited_ms_ GUARDED_BY(awaiting_mutex_) = 0;  ///< when its last checkpoint began
 
   Mutex usage_mutex_;
   std::optional<StoreUsage> lmdb_usage_ GUARDED_BY(usage_mutex_);  ///< a copy, as of usage_at_

@@ -1,0 +1,95 @@
+#include "model/feed.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/room_escape.h"
+#include "base/text.h"
+#include "inkmesh/access.h"
+#include "model/deleted_channels.h"
+#include "model/state_hash.h"
+
+namespace inkmesh::core {
+
+std::uint64_t FeedNumbers::next(const Epoch& process) {
+  if (ends_.empty() || ends_.back().process != process) ends_.push_back({process, last().number});
+  if (ends_.size() > kProcessesMax) ends_.erase(ends_.begin());
+  return ++ends_.back().number;
+}
+
+bool FeedNumbers::has_passed(const FeedPosition& position) const {
+  if (position.number == 0) return true;
+  return std::any_of(ends_.begin(), ends_.end(), [&position](const FeedPosition& end) {
+    return end.process == position.process && position.number <= end.number;
+  });
+}
+
+bool is_listed(std::string_view channel) {
+  return is_document(channel) || (channel != kDeletionsChannel && drawing_of(channel) == channel);
+}
+
+std::uint64_t version_of(const Cursor& cursor) {
+  std::uint64_t version = 0;
+  for (const auto& [origin, seq] : cursor.seqs())
+    version ^= head_hash(origin, seq, 0);
+  return version;
+}
+
+std::string version_text(std::uint64_t version) {
+  std::string text(2 * sizeof version, '0');
+  for (auto digit = text.rbegin(); version != 0; version >>= 4U)
+    *digit++ = "0123456789abcdef"[version & 15U];
+  return text;
+}
+
+DrawingEntry entry_of(const std::vector<StoredHead>& heads) {
+  DrawingEntry entry{heads.front().channel};
+  Cursor cursor;
+  for (const StoredHead& head : heads) {
+    cursor.set(head.origin, head.seq);
+    entry.ts = std::max(entry.ts, head.ts);
+  }
+  entry.version = version_of(cursor);
+  return entry;
+}
+
+DrawingEntry entry_of_deletion(std::string_view name) {
+  return {{}, 0, 0, std::string(name.substr(name.size() - kDrawingIdBytes))};
+}
+
+std::string id_text(const DrawingEntry& entry) {
+  const std::string id =
+      entry.channel.empty() ? entry.deleted_id : entry_of_deletion(DeletedChannels::name_of(entry.channel)).deleted_id;
+  return DeletedChannels::deletion_with(id).substr(1, 2 * kDrawingIdBytes);
+}
+
+bool passes_filter(std::string_view channel, std::string_view prefix) {
+  if (prefix.empty() || !is_document(channel)) return starts_with(channel, prefix);
+  const std::optional<std::string> room = room_in(drawing_of(channel));
+  return !room || starts_with(*room, prefix);
+}
+
+std::string channel_prefix_of(const NamesWanted& wanted) {
+  return wanted.of_documents ? escaped_room(wanted.prefix) : wanted.prefix;
+}
+
+bool is_kind_of(const NamesWanted& wanted, std::string_view channel) {
+  return is_listed(channel) && is_document(channel) == wanted.of_documents;
+}
+
+ConnectionEntry connection_entry(const ClientName& client, std::string_view user, std::vector<Channel> open) {
+  const std::size_t count = open.size();
+  std::sort(open.begin(), open.end());
+  open.resize(std::min(count, kOpenChannelsListedMax));
+  return {client, std::string(user), std::move(open), count};
+}
+
+std::size_t bytes_max_of(const Findings& findings) {
+  constexpr std::size_t numbers_bytes = 32;
+  constexpr std::size_t entry_bytes = kFileChannelBytesMax + numbers_bytes;
+  constexpr std::size_t connection_bytes = kClientBytesMax + kUserBytesMax + kOpenChannelsListedMax * entry_bytes;
+  const std::size_t entries = std::visit([](const auto& page) { return page.entries.size(); }, findings);
+  return entries * (std::holds_alternative<ConnectionPage>(findings) ? connection_bytes : entry_bytes);
+}
+
+}  // namespace inkmesh::core

@@ -1,0 +1,53 @@
+#include "node/survey_lookups.h"
+
+#include <exception>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "base/clock.h"
+#include "node/node.h"
+#include "node/process/logging.h"
+#include "server/outgoing.h"
+#include "store/common/listings.h"
+
+namespace inkmesh::node {
+namespace {
+
+/// The core also has a connection for each open document, and those of Yjs clients without their rooms.
+bool is_json_client(ConnId conn) {
+  return (conn & (kConnDocumentBit | server::kConnBinaryBit)) == 0;
+}
+
+template <typename Page>
+surveys::LookupDone done_with(Ticket ticket, store::Listing<Page>&& listing) {
+  return {ticket, std::move(listing.page), listing.is_behind};
+}
+
+}  // namespace
+
+void SurveyLookups::begin(surveys::Lookup&& lookup) {
+  if (const auto* const wanted = std::get_if<ConnectionsWanted>(&lookup.question)) {
+    ConnectionPage page;
+    core_.list_connections(*wanted, is_json_client, page);
+    documents_.list_connections(*wanted, page);
+    return inbox_.put(surveys::LookupDone{lookup.ticket, std::move(page)});
+  }
+  thread_.run(0, [this, lookup = std::move(lookup), asked_ms = monotonic_ms()] {
+    try {
+      inbox_.put(read_store(lookup, asked_ms));
+    } catch (const std::exception& error) {
+      end_process(kExitHalted, std::string("the store failed: ") + error.what());
+    }
+  });
+}
+
+surveys::LookupDone SurveyLookups::read_store(const surveys::Lookup& lookup, MonotonicMs asked_ms) {
+  // Nobody waits for the answer any more, and later lookups should be in time.
+  if (monotonic_ms() > asked_ms + surveys::Surveys::kWaitMs) return {lookup.ticket};
+  if (const auto* const changes = std::get_if<ChangesWanted>(&lookup.question))
+    return done_with(lookup.ticket, store::list_changes(store_, *changes, asked_ms));
+  return done_with(lookup.ticket, store::list_names(store_, std::get<NamesWanted>(lookup.question), asked_ms));
+}
+
+}  // namespace inkmesh::node

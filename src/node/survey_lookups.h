@@ -1,0 +1,33 @@
+// Answers the lookups of surveys: from the connections at once, and from the store on a thread of its own.
+#pragma once
+
+#include "documents/documents.h"
+#include "inkmesh/core.h"
+#include "node/inbox.h"
+#include "server/fair_thread.h"
+#include "store/common/store.h"
+#include "surveys/surveys.h"
+
+namespace inkmesh::node {
+
+/// For the loop's thread.
+class SurveyLookups {
+ public:
+  /// All must outlive the object.
+  SurveyLookups(const Core& core, const Documents& documents, store::Store& store, Inbox& inbox)
+      : core_(core), documents_(documents), store_(store), inbox_(inbox) {}
+
+  /// The inbox gets the LookupDone. A damaged store ends the process.
+  void begin(surveys::Lookup&& lookup);
+
+ private:
+  surveys::LookupDone read_store(const surveys::Lookup& lookup, MonotonicMs asked_ms);
+
+  const Core& core_;
+  const Documents& documents_;
+  store::Store& store_;
+  Inbox& inbox_;
+  server::FairThread thread_{"surveys", 5};
+};
+
+}  // namespace inkmesh::node

@@ -1,0 +1,14 @@
+// Reads pages of the change feed and of lists (inkmesh/survey.h) from one transaction of a store that has an index.
+#pragma once
+
+#include "inkmesh/survey.h"
+#include "store/lmdb/index_scan.h"
+
+namespace inkmesh::store {
+
+// Both throw DamagedHead, and another StoreError for other damage.
+
+ChangePage page_of_changes(const TablesView& view, const ChangesWanted& wanted);
+NamePage page_of_names(const TablesView& view, const NamesWanted& wanted);
+
+}  // namespace inkmesh::store

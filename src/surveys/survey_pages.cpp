@@ -1,0 +1,96 @@
+#include "surveys/survey_pages.h"
+
+#include <algorithm>
+#include <set>
+#include <string>
+#include <tuple>
+
+namespace inkmesh::surveys {
+namespace {
+
+FeedPosition position_of(const Cursor& cursor, const NodeId& node) {
+  for (const auto& [origin, number] : cursor.seqs()) {
+    if (node_of(origin) == node) return {origin.substr(node.size() + 1), number};
+  }
+  return {};
+}
+
+/// A node's answer replaces its position, so restarts do not lengthen the cursor. A silent node keeps its position.
+FeedPage join_changes(const Cursor& cursor, const std::vector<NodeId>& listed,
+                      const std::map<NodeId, Findings>& found) {
+  FeedPage page;
+  std::set<std::tuple<Channel, std::uint64_t, std::string>> seen;
+  for (const NodeId& node : listed) {
+    FeedPosition position = position_of(cursor, node);
+    if (const auto answer = found.find(node); answer != found.end()) {
+      const auto& part = std::get<ChangePage>(answer->second);
+      position = part.reached;
+      page.more = page.more || part.more;
+      page.is_reset = page.is_reset || part.is_reset;
+      // Each version stays: the reader skips the one that it has, and versions have no order.
+      for (const DrawingEntry& entry : part.entries) {
+        if (seen.emplace(entry.channel, entry.version, entry.deleted_id).second) page.changes.push_back(entry);
+      }
+    }
+    page.cursor.set(make_origin(node, position.process), position.number);
+  }
+  return page;
+}
+
+/// Behind the lowest name that a node has reached, the channels of that node are not known yet.
+ListPage join_names(const NamesWanted& wanted, const std::map<NodeId, Findings>& found) {
+  ListPage page;
+  std::map<Channel, DrawingEntry> newest;
+  for (const auto& [node, findings] : found) {
+    const auto& part = std::get<NamePage>(findings);
+    if (!part.reached.empty() && (page.after.empty() || part.reached < page.after)) page.after = part.reached;
+    for (const DrawingEntry& entry : part.entries) {
+      DrawingEntry& kept = newest.emplace(entry.channel, entry).first->second;
+      if (entry.ts > kept.ts) kept = entry;
+    }
+  }
+  for (const auto& [channel, entry] : newest) {
+    if (!page.after.empty() && channel > page.after) break;
+    if (page.entries.size() == wanted.limit) {
+      page.after = page.entries.back().channel;
+      break;
+    }
+    page.entries.push_back(entry);
+  }
+  return page;
+}
+
+ConnectionList join_connections(const std::map<NodeId, Findings>& found) {
+  ConnectionList list;
+  for (const auto& [node, findings] : found) {
+    const auto& part = std::get<ConnectionPage>(findings);
+    list.total += part.total;
+    for (const ConnectionEntry& entry : part.entries) {
+      if (list.connections.size() < kConnectionsListedMax) list.connections.emplace_back(node, entry);
+    }
+  }
+  return list;
+}
+
+}  // namespace
+
+Question question_for(const Request& request, const NodeId& node, std::size_t nodes) {
+  // A channel of a list comes from each of its homes, and the page ends with the node that has got least far.
+  constexpr std::uint64_t names_of_all_nodes_max = 4 * kEntriesMax;
+  Question question = request.question;
+  if (auto* const changes = std::get_if<ChangesWanted>(&question)) {
+    changes->after = position_of(request.cursor, node);
+    changes->limit = std::max<std::uint64_t>(changes->limit / nodes, 1);
+  } else if (auto* const names = std::get_if<NamesWanted>(&question)) {
+    names->limit = std::clamp<std::uint64_t>(names_of_all_nodes_max / nodes, 1, names->limit);
+  }
+  return question;
+}
+
+Page join(const Request& request, const std::vector<NodeId>& listed, const std::map<NodeId, Findings>& found) {
+  if (std::holds_alternative<ChangesWanted>(request.question)) return join_changes(request.cursor, listed, found);
+  if (const auto* const names = std::get_if<NamesWanted>(&request.question)) return join_names(*names, found);
+  return join_connections(found);
+}
+
+}  // namespace inkmesh::surveys

@@ -1,0 +1,98 @@
+#include "surveys/surveys.h"
+
+#include <algorithm>
+#include <iterator>
+
+namespace inkmesh::surveys {
+
+using Quality = SurveyAnswer::Quality;
+
+// ---- asking ---------------------------------------------------------------------------------------------------------
+
+bool Surveys::begin(ConnId conn, Request request, MonotonicMs now_ms) {
+  if (running_.size() >= kRunningMax) return false;
+  const std::uint64_t number = ++last_request_;
+  Survey& survey = running_[number] = Survey{conn, std::move(request), now_ms + kWaitMs, core_.hello().list_hash};
+  survey.listed = core_.contacts();
+  const std::size_t nodes = survey.listed.size() + 1;
+  for (const NodeId& peer : survey.listed) {
+    if (core_.can_send(peer, Capability::surveys) != true) continue;
+    survey.awaited.insert(peer);
+    output_.messages.push_back({peer, SurveyQuestion{number, question_for(survey.request, peer, nodes)}});
+  }
+  survey.listed.push_back(self_);
+  survey.awaited.insert(self_);
+  take(self_, SurveyQuestion{number, question_for(survey.request, self_, nodes)});
+  return true;
+}
+
+void Surveys::take(const NodeId& node, SurveyAnswer&& answer) {
+  const auto running = running_.find(answer.request);
+  if (running == running_.end() || running->second.awaited.erase(node) == 0) return;
+  Survey& survey = running->second;
+  if (answer.quality != Quality::none && answer.findings.index() == survey.request.question.index()) {
+    survey.found.emplace(node, std::move(answer.findings));
+    if (answer.quality == Quality::whole && answer.list_hash == survey.list_hash) survey.whole.push_back(node);
+  }
+  if (survey.awaited.empty()) finish(running);
+}
+
+void Surveys::advance(MonotonicMs now_ms) {
+  const auto may_answer = [this](const NodeId& node) {
+    return node == self_ || core_.can_send(node, Capability::surveys) == true;
+  };
+  for (auto next = running_.begin(); next != running_.end();) {
+    const auto running = next++;
+    const Survey& survey = running->second;
+    if (now_ms >= survey.deadline_ms || std::none_of(survey.awaited.begin(), survey.awaited.end(), may_answer))
+      finish(running);
+  }
+}
+
+void Surveys::finish(Running::iterator ended) {
+  const Survey& survey = ended->second;
+  Result result{survey.conn};
+  if (!survey.found.empty()) result.page = join(survey.request, survey.listed, survey.found);
+  result.complete = is_complete(survey);
+  output_.results.push_back(std::move(result));
+  running_.erase(ended);
+}
+
+bool Surveys::is_complete(const Survey& survey) const {
+  if (std::holds_alternative<ConnectionsWanted>(survey.request.question))
+    return survey.found.size() == survey.listed.size();
+  const bool has_own_answer = std::count(survey.whole.begin(), survey.whole.end(), self_) != 0;
+  return has_own_answer && survey.list_hash == core_.hello().list_hash && core_.is_covered_by(survey.whole);
+}
+
+// ---- answering ------------------------------------------------------------------------------------------------------
+
+void Surveys::take(const NodeId& peer, SurveyQuestion&& asked) {
+  SurveyAnswer answer{asked.request, Quality::none, core_.hello().list_hash};
+  // A node that was away would list drawings that were deleted meanwhile.
+  const bool is_ready = core_.knows_deletions() || std::holds_alternative<ConnectionsWanted>(asked.question);
+  if (!is_ready || lookups_.size() >= kLookupsMax) return reply(peer, std::move(answer));
+  // Decided before the store is read, because a resync may end meanwhile.
+  answer.quality = core_.may_lack_strokes() ? Quality::partial : Quality::whole;
+  lookups_.emplace(++last_ticket_, Asker{peer, std::move(answer)});
+  output_.lookups.push_back({last_ticket_, std::move(asked.question)});
+}
+
+void Surveys::take(LookupDone&& done) {
+  Asker asker = std::move(lookups_.at(done.ticket));
+  lookups_.erase(done.ticket);
+  if (done.is_behind) asker.answer.quality = Quality::partial;
+  if (done.findings) {
+    asker.answer.findings = std::move(*done.findings);
+  } else {
+    asker.answer.quality = Quality::none;
+  }
+  reply(asker.node, std::move(asker.answer));
+}
+
+void Surveys::reply(const NodeId& node, SurveyAnswer&& answer) {
+  if (node == self_) return take(node, std::move(answer));
+  output_.messages.push_back({node, std::move(answer)});
+}
+
+}  // namespace inkmesh::surveys

@@ -1,0 +1,118 @@
+// The fields of the messages of surveys, for mesh_fields.h.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "inkmesh/survey.h"
+#include "wire/byte_archive.h"
+#include "wire/mesh_values.h"
+
+namespace inkmesh::wire {
+
+inline Name channel_or_none(Channel& value) {
+  return {value, [](std::string_view name) { return name.empty() || valid_channel(name); }};
+}
+inline Name prefix_text(std::string& value) {
+  return {value, [](std::string_view prefix) { return prefix.size() <= kPrefixBytesMax; }};
+}
+inline Number entries_limit(std::uint64_t& value) {
+  return {value, 1, kEntriesMax};
+}
+
+template <class Archive>
+void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, FeedPosition& m) {
+  auto& [process, number] = m;
+  ar(Name{process, valid_epoch_or_none});
+  if (!process.empty()) ar(Number{number, 1});
+}
+
+template <class Archive>
+void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, DrawingEntry& m) {
+  auto& [channel, version, ts, deleted_id] = m;
+  ar(channel_or_none(channel));
+  if (channel.empty()) {
+    ar(Name{deleted_id, [](std::string_view id) { return id.size() == kDrawingIdBytes; }});
+  } else {
+    ar(Bits64{version}, Number{ts});
+  }
+}
+constexpr std::size_t kDrawingEntryBytesMin = kNameBytesMin + sizeof(std::uint64_t) + 1;
+
+template <class Archive>
+void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, ChangesWanted& m) {
+  auto& [after, prefix, limit] = m;
+  ar(after, prefix_text(prefix), entries_limit(limit));
+}
+
+template <class Archive>
+void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, NamesWanted& m) {
+  auto& [of_documents, prefix, after, limit] = m;
+  ar(of_documents, prefix_text(prefix), channel_or_none(after), entries_limit(limit));
+}
+
+template <class Archive>
+void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, ConnectionsWanted& m) {
+  auto& [channel, user] = m;
+  ar(channel_or_none(channel), user_id(user));
+}
+
+template <class Archive>
+void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, ChangePage& m) {
+  auto& [entries, reached, more, is_reset] = m;
+  ar(List{entries, kDrawingEntryBytesMin, kEntriesMax}, reached, more, is_reset);
+}
+
+template <class Archive>
+void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, NamePage& m) {
+  auto& [entries, reached] = m;
+  ar(List{entries, kDrawingEntryBytesMin, kEntriesMax}, channel_or_none(reached));
+}
+
+inline void CEREAL_SAVE_FUNCTION_NAME(ByteWriter& ar, const ConnectionEntry& m) {
+  const auto& [client, user, open, open_count] = m;
+  put_name(ar, client);
+  put_name(ar, user);
+  ar.varint(open.size());
+  for (const Channel& channel : open)
+    put_name(ar, channel);
+  ar.varint(open_count);
+}
+inline void CEREAL_LOAD_FUNCTION_NAME(BoundedReader& ar, ConnectionEntry& m) {
+  auto& [client, user, open, open_count] = m;
+  ar(Name{client, [](std::string_view name) { return valid_text(name, kClientBytesMax); }}, user_id(user));
+  open.resize(ar.count(kNameBytesMin, kOpenChannelsListedMax, sizeof(Channel)));
+  for (Channel& channel : open)
+    ar(channel_name(channel));
+  ar(Number{open_count, open.size()});
+}
+
+template <class Archive>
+void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, ConnectionPage& m) {
+  constexpr std::size_t entry_bytes_min = 4;
+  auto& [entries, total] = m;
+  ar(List{entries, entry_bytes_min, kConnectionsListedMax}, Number{total});
+}
+
+template <class Archive>
+void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, SurveyQuestion& m) {
+  auto& [request, question] = m;
+  ar(Bits64{request}, question);
+}
+
+inline void CEREAL_SAVE_FUNCTION_NAME(ByteWriter& ar, const SurveyAnswer& m) {
+  const auto& [request, quality, list_hash, findings] = m;
+  ar.fixed64(request);
+  ar.byte(static_cast<std::uint8_t>(quality));
+  ar.fixed64(list_hash);
+  ar(findings);
+}
+inline void CEREAL_LOAD_FUNCTION_NAME(BoundedReader& ar, SurveyAnswer& m) {
+  using Quality = SurveyAnswer::Quality;
+  auto& [request, quality, list_hash, findings] = m;
+  request = ar.fixed64();
+  quality = static_cast<Quality>(checked_number(ar.byte(), 0, static_cast<std::uint8_t>(Quality::whole)));
+  ar(Bits64{list_hash}, findings);
+}
+
+}  // namespace inkmesh::wire
