@@ -19,11 +19,6 @@ bool is_json_client(ConnId conn) {
   return (conn & (kConnDocumentBit | server::kConnBinaryBit)) == 0;
 }
 
-template <typename Page>
-surveys::LookupDone done_with(Ticket ticket, store::Listing<Page>&& listing) {
-  return {ticket, std::move(listing.page), listing.is_behind};
-}
-
 }  // namespace
 
 void SurveyLookups::begin(surveys::Lookup&& lookup) {
@@ -45,9 +40,10 @@ void SurveyLookups::begin(surveys::Lookup&& lookup) {
 surveys::LookupDone SurveyLookups::read_store(const surveys::Lookup& lookup, MonotonicMs asked_ms) {
   // Nobody waits for the answer any more, and later lookups should be in time.
   if (monotonic_ms() > asked_ms + surveys::Surveys::kWaitMs) return {lookup.ticket};
-  if (const auto* const changes = std::get_if<ChangesWanted>(&lookup.question))
-    return done_with(lookup.ticket, store::list_changes(store_, *changes, asked_ms));
-  return done_with(lookup.ticket, store::list_names(store_, std::get<NamesWanted>(lookup.question), asked_ms));
+  if (const auto* const names = std::get_if<NamesWanted>(&lookup.question))
+    return {lookup.ticket, store_.names(*names)};
+  store::ListedChanges listed = store::list_changes(store_, std::get<ChangesWanted>(lookup.question), asked_ms);
+  return {lookup.ticket, std::move(listed.page), listed.is_behind};
 }
 
 }  // namespace inkmesh::node

@@ -326,7 +326,6 @@ export async function writeStores(program) {
     if (hasHistory) {
       await scene.noteHistories();
       await scene.edit('recent', 3, (person, i) => person.write(`edit ${i} `));
-      seen.hasIndex = true;
     }
     await scene.drawMany('drawing_pen', 'ann', 6);
     await scene.draw(2, 'drawing_last', 'ida', '"only in the log"');

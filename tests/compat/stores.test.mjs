@@ -5,6 +5,7 @@ import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { Client } from '../e2e/support/client.mjs';
 import { Cluster, inkmesh } from '../e2e/support/cluster.mjs';
+import { followFeed } from '../e2e/support/listings.mjs';
 import { run, until } from '../e2e/support/process.mjs';
 import { releases, unpack } from './released.mjs';
 import { call, fileName, metric, read, readDocument, readHistory, request, STORAGE } from './scene.mjs';
@@ -76,9 +77,9 @@ for (const release of releases) {
       }
     });
 
-    it(seen.hasIndex ? 'keep their index, and all records are intact' : 'get an index, and all records are intact', async () => {
+    it('get a new index, and all records are intact', async () => {
       await Promise.all(cluster.nodes.map(async (node) => {
-        assert.equal(/makes the index of its store/.test(await node.log()), !seen.hasIndex, node.id);
+        assert.match(await node.log(), /makes the index of its store/, node.id);
         await request(`${node.http}/verify`, 'POST');
         const { damaged, lost } = await until(`${node.id} has checked its store`, async () => {
           const { verify } = await node.status();
@@ -89,6 +90,15 @@ for (const release of releases) {
     });
 
     it('have every stroke once and in order, with its author, time and text', assertSeen);
+
+    it('have all their drawings, documents and deletions in the change feed', async () => {
+      const { changes } = await followFeed(cluster.nodes[0], {});
+      const drawnOn = drawings().filter(([, { cursor }]) => Object.keys(cursor).length > 0).map(([channel]) => channel);
+      assert.deepEqual(drawnOn.filter((channel) => !changes.some((entry) => entry.channel === channel)), []);
+      assert.deepEqual(Object.keys(seen.documents ?? {}).filter((room) => !changes.some((entry) => entry.room === room)), []);
+      const deletions = new Set(changes.filter(({ deleted }) => deleted).map(({ id }) => id));
+      assert.ok(deletions.size >= seen.deleted.length + (seen.deletedRooms ?? []).length);
+    });
 
     it('give readers of then exactly the rest', async () => {
       for (const [i, { channel, cursor }] of seen.cursors.entries()) {

@@ -7,6 +7,7 @@
 #include "server/http.h"
 #include "target.h"
 #include "wire/client_codec.h"
+#include "wire/mesh_codec.h"
 
 namespace {
 
@@ -29,6 +30,12 @@ void check(const server::HttpResponse& response) {
 }
 
 void check(node::Report /*report*/) {}
+
+/// Peers must be able to decode the question, or they would end their links.
+void check(const surveys::Request& request) {
+  const Frame frame{{SurveyQuestion{1, surveys::question_for(request, "ws1", 3)}}};
+  expect(wire::decode_frame(wire::encode(frame)).has_value());
+}
 
 void check(const Publish& publish) {
   expect(publish.conn == kConn && valid_client_channel(publish.channel) && valid_client(publish.client));
@@ -92,6 +99,7 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
   server::HttpRequest request;
   request.conn = kConn;
   request.access = {};  // everything
+  request.may_list = true;
   request.method = fuzz::cut(line, ' ');
   request.target = line;
   request.body = rest;

@@ -1,6 +1,7 @@
 # The simulated cluster: the shipped core, a store in memory and virtual time.
 set(simulation_sources
   ack_watch.cpp
+  back_end.cpp
   bounds.cpp
   checker.cpp
   describe.cpp
@@ -27,7 +28,7 @@ set_source_files_properties(disk.cpp PROPERTIES UNITY_GROUP disk)
 # It reads constants from the headers of the core's parts, which change often.
 set_source_files_properties(bounds.cpp PROPERTIES UNITY_GROUP bounds)
 inkmesh_library(inkmesh_simulation ${simulation_sources})
-target_link_libraries(inkmesh_simulation PUBLIC inkmesh_memory_store inkmesh_core inkmesh_documents inkmesh_jemalloc)
+target_link_libraries(inkmesh_simulation PUBLIC inkmesh_memory_store inkmesh_core inkmesh_documents inkmesh_surveys inkmesh_jemalloc)
 
 add_executable(inkmesh_sim main.cpp)
 target_link_libraries(inkmesh_sim PRIVATE inkmesh_simulation)
@@ -81,6 +82,7 @@ sim_run(sim seeds_3 201 400)
 sim_run(sim partitions 1 100 --partitions)
 sim_run(sim list_changes 1 300 --list-changes)
 sim_run(sim mistakes 1 150 --mistakes)
+sim_run(sim back_end 1 60 --back-end)
 sim_run(sim fifty_nodes 1 1 ${fifty_nodes})
 sim_run(sim many_clients 1 1 ${many_clients})
 
@@ -90,6 +92,8 @@ sim_run(ci long_runs 1 200 ${long_runs})
 sim_run(ci partitions 101 50 --partitions)
 sim_run(ci list_changes 301 400 --list-changes)
 sim_run(ci mistakes 151 350 --mistakes)
+sim_run(ci back_end 61 150 --back-end)
+sim_run(ci back_end_list_changes 1 100 --back-end --list-changes)
 sim_run(ci fifty_nodes 2 2 ${fifty_nodes})
 sim_run(ci many_clients 2 1 ${many_clients})
 
@@ -98,6 +102,8 @@ sim_run(soak long_runs 201 1800 ${long_runs})
 sim_run(soak partitions 151 450 --partitions)
 sim_run(soak list_changes 701 5600 --list-changes)
 sim_run(soak mistakes 501 5500 --mistakes)
+sim_run(soak back_end 211 3000 --back-end)
+sim_run(soak back_end_list_changes 101 2000 --back-end --list-changes)
 sim_run(soak fifty_nodes 4 30 ${fifty_nodes})
 sim_run(soak many_clients 3 5 ${many_clients})
 sim_run(soak two_hundred_nodes 2 1 --nodes 200 --clients 1000 --ops 500)

@@ -64,6 +64,7 @@ constexpr std::string_view kHelp =
     "                in each run the node list changes by reloads; in most, nodes share machines\n"
     "  --mistakes    in each run an operator mixes up two clusters, restarts with another file, or boots a retired "
     "node\n"
+    "  --back-end    in each run a back end follows the change feed and reads the lists\n"
     "  --verbose     print the whole history of a single seed\n"
     "  --shrink      simplify a failing run before printing its history\n"
     "  --keep-going  continue after a failing seed, and print one line for each\n"
@@ -89,6 +90,8 @@ bool parse(int argc, char** argv, Arguments& arguments) {
       ok = number(arguments.lines);
     } else if (name == "--mistakes") {
       arguments.overrides.mistakes = true;
+    } else if (name == "--back-end") {
+      arguments.overrides.back_end = true;
     } else if (name == "--list-changes") {
       arguments.overrides.list_changes = true;
     } else if (name == "--partitions") {
@@ -120,6 +123,7 @@ std::string again(std::uint64_t seed, const inkmesh::sim::Overrides& overrides) 
   if (overrides.clients != 0) command += " --clients " + std::to_string(overrides.clients);
   if (overrides.partitions) command += " --partitions";
   if (overrides.mistakes) command += " --mistakes";
+  if (overrides.back_end) command += " --back-end";
   if (overrides.list_changes) command += " --list-changes";
   return command;
 }

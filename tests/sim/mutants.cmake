@@ -28,7 +28,7 @@ target_link_libraries(inkmesh_mutant_tests PRIVATE inkmesh_simulation GTest::gmo
 # One object of a library has a whole batch of sources. So the programs get a copy of each batch that has a changed source, and the
 # linker takes these copies instead of the library's objects.
 add_library(inkmesh_mutated OBJECT)
-foreach(library inkmesh_model inkmesh_core inkmesh_documents inkmesh_simulation)
+foreach(library inkmesh_model inkmesh_core inkmesh_documents inkmesh_surveys inkmesh_simulation)
   get_target_property(sources ${library} SOURCES)
   set(changed_groups "")
   foreach(source ${sources})
@@ -96,6 +96,13 @@ foreach(pair
     wait_for_retired=Retired.ANodeThatBootsIsToldAndDisturbsNobody
     forget_removal=Retired.ItRemembersThatWhenItReachesNobody
     remove_by_backup=RetiredNodes.ABackupWithAShorterFileRemovesNobody
+    feed_of_one_node=Feed.HasEachChangeOnceAtAnyNodeAlsoAfterRestarts
+    feed_by_bare_number=Feed.ADiskThatIsSetBackUsesItsNumbersAgain
+    feed_forgets_silent_nodes=Feed.ASilentNodeKeepsItsPositionAndTooManyMakeAPageIncomplete
+    feed_with_one_version=Feed.HasBothVersionsIfTheCopiesDiffer
+    survey_counts_empty_disks=Feed.ANodeWithAnEmptyDiskMakesNoPageComplete
+    list_past_slowest_node=Lists.APageEndsWhereTheSlowestNodeHasStopped
+    list_before_deletions=Lists.ANodeThatReturnsNamesNoDrawingThatWasDeletedMeanwhile
     take_distant_peers_for_near=Zones.TimeLimitsFollowTheRoundTrip)
   string(REPLACE "=" ";" pair ${pair})
   list(POP_FRONT pair bug test)

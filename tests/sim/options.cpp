@@ -288,6 +288,7 @@ Options draw_options(std::uint64_t seed, const Overrides& overrides) {
   draw_places(Random(seed ^ kPlacesStream), options, overrides.list_changes);
   draw_reload(Random(seed ^ kReloadStream), options, overrides.list_changes || (overrides.mistakes && seed % 2 == 0));
   draw_mistakes(Random(seed ^ kMistakesStream), options, overrides.mistakes);
+  options.has_back_end = overrides.back_end;
   Random compaction(seed ^ kCompactionStream);
   if (compaction.chance(400)) options.compact_after_ms = compaction.between(50, 2000);
   Random deletes(seed ^ kDeletesStream);
@@ -416,6 +417,7 @@ std::string describe(const Options& options) {
   if (options.list_change != ListChange::none && !options.remembers_list) out << " forgets-list";
   if (options.list_change == ListChange::leave && options.retired_returns) out << " retired-returns";
   if (options.has_other_cluster) out << " other-cluster";
+  if (options.has_back_end) out << " back-end";
   if (options.list_change == ListChange::copies) {
     out << " becomes replicas " << options.next_replicas << ", ack " << options.next_ack;
   }

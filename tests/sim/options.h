@@ -98,6 +98,7 @@ struct Options {
   unsigned restart_per_mille = 0;  ///< of reloads: the operator restarts the node instead
   bool retired_returns = false;    ///< a node that was switched off boots again, with its disk and the old file
   bool has_other_cluster = false;  ///< see other_cluster.h
+  bool has_back_end = false;       ///< see back_end.h
   unsigned changed_nodes = 1;      ///< that join or leave. Several only by reload
   unsigned next_replicas = 2;      ///< with ListChange::copies
   unsigned next_ack = 2;
@@ -126,6 +127,8 @@ struct Overrides {
   bool list_changes = false;
   /// Each run has mistakes of an operator.
   bool mistakes = false;
+  /// In each run a back end follows the change feed.
+  bool back_end = false;
 };
 Options draw_options(std::uint64_t seed, const Overrides& overrides = {});
 

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "back_end.h"
 #include "faults.h"
 #include "list_change.h"
 #include "model/removal_marks.h"
@@ -308,6 +309,8 @@ Result run(const Options& options, bool record) {
   Faults faults(world, world.random().split());
   std::optional<OtherCluster> other;
   if (options.has_other_cluster) other.emplace(world, world.random().split()).act_at_random();
+  std::optional<BackEnd> back_end;
+  if (options.has_back_end) back_end.emplace(world, world.random().split());
   const AdmissionWatch admission(world);
   world.run_until(options.faults_us);
   if (!world.failed()) {
@@ -323,6 +326,8 @@ Result run(const Options& options, bool record) {
       world.checker().violation(difference.channel, std::to_string(options.converge_us / 1'000'000) +
                                                         " s after the faults: " + difference.text);
     } else {
+      // Before new strokes put every drawing into the feed again.
+      if (back_end) back_end->finish();
       check_promptness(world);
       world.check_end();
       world.run_for(kQuietUs);

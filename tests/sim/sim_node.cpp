@@ -94,6 +94,8 @@ void SimNode::start() {
                                                wiring_.checker.violation({}, id() + "'s store is broken: " + reason);
                                              }});
   core_ = std::make_unique<Core>(std::move(settings), store_.at_start());
+  store_.begin_process(epoch_);
+  surveys_ = std::make_unique<surveys::Surveys>(*core_, std::uint64_t{starts_} << 32U);
   inbox_.clear();
   fed_at_.clear();
   turn_set_ = false;
@@ -164,6 +166,8 @@ void SimNode::crash(bool machine) {
       core_->status().list_change.stage != ListChangeStatus::Stage::left)
     old_list_ = in_force();
   disk_->crash();
+  surveys_.reset();
+  survey_sinks_.clear();
   core_.reset();
   documents_.reset();
   ++starts_;
@@ -312,6 +316,7 @@ void SimNode::take_turn() {
   apply(effects);
   if (up() && documents_ != nullptr) documents_->turn(moment.monotonic_ms, core_->node_is_away());
   if (!up()) return;
+  advance_surveys();
   check_bounds();
   schedule_tick();
 }
@@ -332,6 +337,45 @@ bool SimNode::step_all(std::vector<Event>&& events, const Now& moment, Effects& 
     wiring_.checker.violation(channel, id() + " breaks an invariant of the core: " + broken.what);
     return false;
   }
+}
+
+// ---- surveys
+
+void SimNode::survey(surveys::Request request, SurveySink sink) {
+  if (!up() || !surveys_->begin(++last_survey_, std::move(request), now().monotonic_ms)) return;
+  survey_sinks_.emplace(last_survey_, std::move(sink));
+  schedule_turn();
+}
+
+void SimNode::advance_surveys() {
+  surveys_->advance(now().monotonic_ms);
+  surveys::Output output = surveys_->take_output();
+  for (RelayToPeer& message : output.messages)
+    feed(std::move(message));
+  for (const surveys::Lookup& lookup : output.lookups) {
+    // A lookup may wait for a checkpoint.
+    wiring_.agenda.after(random_.below(random_.chance(100) ? 500_ms : 2_ms), [this, starts = starts_, lookup] {
+      if (starts == starts_) look_up(lookup);
+    });
+  }
+  for (const surveys::Result& result : output.results)
+    survey_sinks_.extract(result.conn).mapped()(result);
+}
+
+void SimNode::look_up(const surveys::Lookup& lookup) {
+  surveys::LookupDone done{lookup.ticket};
+  if (const auto* changes = std::get_if<ChangesWanted>(&lookup.question)) {
+    done.findings = store_.changes(*changes);
+  } else if (const auto* names = std::get_if<NamesWanted>(&lookup.question)) {
+    done.findings = store_.names(*names);
+  } else {
+    ConnectionPage page;
+    core_->list_connections(
+        std::get<ConnectionsWanted>(lookup.question), [](ConnId) { return true; }, page);
+    done.findings = std::move(page);
+  }
+  surveys_->take(std::move(done));
+  schedule_turn();
 }
 
 // ---- effects
@@ -386,6 +430,10 @@ void SimNode::apply(Effect& effect) {
   } else if (const auto* probe = std::get_if<ProbePeer>(&effect)) {
     const auto peer = std::find(wiring_.ids.begin(), wiring_.ids.end(), probe->peer);
     wiring_.network.probe(index_, static_cast<NodeIndex>(peer - wiring_.ids.begin()));
+  } else if (auto* relayed = std::get_if<RelayFromPeer>(&effect)) {
+    if (auto* question = std::get_if<SurveyQuestion>(&relayed->message))
+      surveys_->take(relayed->peer, std::move(*question));
+    if (auto* answer = std::get_if<SurveyAnswer>(&relayed->message)) surveys_->take(relayed->peer, std::move(*answer));
   } else if (const auto* halt = std::get_if<Halt>(&effect)) {
     const bool full = wiring_.options.full_every_us != 0 || wiring_.options.refuse_every_us != 0;
     // An asynchronous node must halt when it cannot store strokes that subscribers have received.

@@ -23,6 +23,7 @@
 #include "server.h"
 #include "sim_documents.h"
 #include "support/memory_store.h"
+#include "surveys/surveys.h"
 #include "trace.h"
 
 namespace inkmesh::sim {
@@ -172,6 +173,10 @@ class SimNode {
   /// Queues an event for the next turn. Drops it when the node is down.
   void feed(Event&& event);
 
+  using SurveySink = std::function<void(const surveys::Result&)>;
+  /// A back end's request. The sink is not called if the node is down or busy, or crashes first.
+  void survey(surveys::Request request, SurveySink sink);
+
   // ---- health -----------------------------------------------------------------------------------------------------
 
   /// True when one process has run without trouble since then (see AckWatch).
@@ -234,6 +239,8 @@ class SimNode {
   void schedule_turn();
   void schedule_tick();
   void take_turn();
+  void advance_surveys();
+  void look_up(const surveys::Lookup& lookup);
   void note_health(const Event& event, SimUs fed_at);
   void note_answer(const Event& event);
   /// Returns false when an invariant of the core is broken.
@@ -264,6 +271,9 @@ class SimNode {
   std::unique_ptr<Core> core_;
   std::unique_ptr<Disk> disk_;
   std::unique_ptr<SimDocuments> documents_;  ///< null: there are no people
+  std::unique_ptr<surveys::Surveys> surveys_;
+  std::map<ConnId, SurveySink> survey_sinks_;
+  ConnId last_survey_ = 0;
   /// Scheduled actions compare it, so that those of an ended process do nothing.
   unsigned starts_ = 0;
   Epoch epoch_;

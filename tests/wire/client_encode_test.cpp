@@ -144,9 +144,9 @@ TEST(ClientEncode, HistoryPage) {
   EXPECT_EQ(encode(page), R"({"strokes":[{)" + kFields43 +
                               R"(},{"origin":"ws1~5k2m9x1q","seq":44,"ts":1763890000000123,"client":"ann","op":17,)"
                               R"("data":[]}],"cursor":{"ws1~5k2m9x1q":42,"ws2~h80c3jzt":7},"more":true,)"
-                              R"("complete":false})");
+                              R"("complete":false,"version":"15ab9f588610f205"})");
   EXPECT_EQ(encode(HistoryPage{1, "c", {}, {}, false, true}),
-            R"({"strokes":[],"cursor":{},"more":false,"complete":true})");
+            R"({"strokes":[],"cursor":{},"more":false,"complete":true,"version":"0000000000000000"})");
 }
 
 // ---- removals and gaps ----------------------------------------------------------------------------------------------
@@ -204,7 +204,8 @@ TEST(ClientEncode, AGapBecomesAPartOfTheStrokeAfterIt) {
   EXPECT_EQ(batch_of({gap(40, 42), stroke(43), gap(44, 45)}),
             with_first + R"(,{"origin":"ws1~5k2m9x1q","first":44,"seq":45})");
   const HistoryPage page{1, "drawing_abc123", {gap(40, 42), stroke(43)}, {}, false, true};
-  EXPECT_EQ(encode(page), R"({"strokes":[)" + with_first + R"(],"cursor":{},"more":false,"complete":true})");
+  EXPECT_EQ(encode(page), R"({"strokes":[)" + with_first +
+                              R"(],"cursor":{},"more":false,"complete":true,"version":"0000000000000000"})");
 }
 
 TEST(ClientEncode, AGapStaysAloneWhereItMust) {

@@ -107,6 +107,34 @@ Note note(Random& r) {
   return {kinds.at(r.between(0, std::variant_size_v<Note::Body> - 1))};
 }
 
+FeedPosition feed_position(Random& r) {
+  return r.chance(3) ? FeedPosition() : FeedPosition{r.epoch(), r.number(1)};
+}
+
+SurveyQuestion survey_question(Random& r) {
+  const std::vector<Question> kinds{
+      ChangesWanted{feed_position(r), r.chance(2) ? "team 7/" : "", r.between(1, kEntriesMax)},
+      NamesWanted{r.chance(2), r.channel().substr(0, 3), r.chance(2) ? r.channel() : "", r.between(1, kEntriesMax)},
+      ConnectionsWanted{r.chance(2) ? r.channel() : "", user_id(r)}};
+  return {r.bits(), kinds.at(r.between(0, kinds.size() - 1))};
+}
+
+SurveyAnswer survey_answer(Random& r) {
+  const auto entry = [&r] {
+    if (r.chance(4)) return DrawingEntry{{}, 0, 0, std::string(kDrawingIdBytes, static_cast<char>(r.bits()))};
+    return DrawingEntry{r.channel(), r.bits(), r.number()};
+  };
+  const auto connection = [&r] {
+    return ConnectionEntry{r.client(), user_id(r), some<Channel>(r, 3, [&r] { return r.channel(); }), r.number(3)};
+  };
+  const std::vector<Findings> kinds{
+      ChangePage{some<DrawingEntry>(r, 4, entry), feed_position(r), r.chance(2), r.chance(2)},
+      NamePage{some<DrawingEntry>(r, 4, entry), r.chance(2) ? r.channel() : ""},
+      ConnectionPage{some<ConnectionEntry>(r, 3, connection), r.number()}};
+  return {r.bits(), static_cast<SurveyAnswer::Quality>(r.between(0, 2)), r.bits(),
+          kinds.at(r.between(0, kinds.size() - 1))};
+}
+
 // Every field, by name: a struct that gains one does not compile until it is compared.
 
 #define INKMESH_FIELDS(Type, ...)      \
@@ -159,6 +187,17 @@ INKMESH_FIELDS(Note, body)
 INKMESH_FIELDS(StatusWanted, request, channel)
 INKMESH_FIELDS(StatusReport, request, json)
 INKMESH_FIELDS(NodesGivenUp, list_hash, nodes)
+INKMESH_FIELDS(FeedPosition, process, number)
+INKMESH_FIELDS(DrawingEntry, channel, version, ts, deleted_id)
+INKMESH_FIELDS(ChangesWanted, after, prefix, limit)
+INKMESH_FIELDS(NamesWanted, of_documents, prefix, after, limit)
+INKMESH_FIELDS(ConnectionsWanted, channel, user)
+INKMESH_FIELDS(ChangePage, entries, reached, more, is_reset)
+INKMESH_FIELDS(NamePage, entries, reached)
+INKMESH_FIELDS(ConnectionEntry, client, user, open, open_count)
+INKMESH_FIELDS(ConnectionPage, entries, total)
+INKMESH_FIELDS(SurveyQuestion, request, question)
+INKMESH_FIELDS(SurveyAnswer, request, quality, list_hash, findings)
 INKMESH_FIELDS(Frame, messages)
 #undef INKMESH_FIELDS
 
@@ -268,6 +307,8 @@ std::vector<LinkMessage> one_of_each(Random& r) {
   all.push_back(StatusWanted{r.bits(), r.chance(2) ? r.channel() : Channel{}});
   all.push_back(StatusReport{r.bits(), r.chance(4) ? std::string() : r.json(3)});
   all.push_back(NodesGivenUp{r.bits(), some<NodeId>(r, 4, [&r] { return r.node(); })});
+  all.push_back(survey_question(r));
+  all.push_back(survey_answer(r));
   return all;
 }
 

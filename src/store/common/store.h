@@ -136,8 +136,9 @@ class Store {
   std::vector<StoredHead> heads();
 
   // ---- the change feed and lists: any thread ---------------------------------------------------------------------
-  // They have the strokes in the tables, and not yet those in a write-ahead log. Nothing: the store has no index.
+  // Nothing: the store has no index.
 
+  /// Without the strokes that only a write-ahead log has so far: see list_changes().
   virtual std::optional<ChangePage> changes(const ChangesWanted& wanted) = 0;
   virtual std::optional<NamePage> names(const NamesWanted& wanted) = 0;
   /// Waits until the tables have all strokes that were stored at `asked_ms`: up to half a second, and for a checkpoint. False: they

@@ -7,7 +7,9 @@
 #include <variant>
 
 #include "base/clock.h"
+#include "base/text.h"
 #include "base/timer_scale.h"
+#include "model/feed.h"
 #include "store/wal/wal_store.h"
 
 namespace inkmesh::store {
@@ -57,14 +59,35 @@ IndexAnswer WalStore::ask(const IndexQuery& query, const NewerStrokes& /*newer*/
   return lmdb_->ask(query, in_memtables(query));
 }
 
-// Strokes in the memtables have no numbers in the feed yet: after a crash, recovery could number them differently.
-
+/// Strokes in the memtables have no numbers in the feed yet: after a crash, recovery could number them differently.
 std::optional<ChangePage> WalStore::changes(const ChangesWanted& wanted) {
   return lmdb_->changes(wanted);
 }
 
 std::optional<NamePage> WalStore::names(const NamesWanted& wanted) {
-  return lmdb_->names(wanted);
+  const NewerStrokes newer = in_memtables(ListChannels{});
+  std::optional<NamePage> page = lmdb_->names(wanted);
+  if (!page || newer.heads.empty()) return page;
+  std::set<Channel> channels;
+  for (const DrawingEntry& entry : std::exchange(page->entries, {}))
+    channels.insert(entry.channel);
+  const std::string prefix = core::channel_prefix_of(wanted);
+  for (const StoredHead& head : newer.heads) {
+    const bool is_on_page = head.channel > wanted.after && (page->reached.empty() || head.channel <= page->reached);
+    if (is_on_page && starts_with(head.channel, prefix) && core::is_kind_of(wanted, head.channel))
+      channels.insert(head.channel);
+  }
+  LookUp look_up{{channels.begin(), channels.end()}};
+  if (look_up.channels.size() > wanted.limit) {
+    look_up.channels.resize(wanted.limit);
+    page->reached = look_up.channels.back();
+  }
+  const auto found = std::get<LookedUp>(lmdb_->ask(look_up, newer));
+  for (const StoredChannel& stored : found.channels) {
+    if (!stored.heads.empty() && !stored.deletion && !stored.is_leaving)
+      page->entries.push_back(core::entry_of(stored.heads));
+  }
+  return page;
 }
 
 bool WalStore::await_tables(MonotonicMs asked_ms) {
