@@ -97,8 +97,9 @@ std::string BackEnd::lack(const std::map<Channel, Cursor>& stored) const {
     const bool knows_deletion = deleted_.count(core::id_text({channel})) != 0;
     const Checker::ChannelRecord& record = world_.checker().channels().at(channel);
     if (record.deleted && !knows_deletion) return "the deletion of " + channel;
+    if (knows_deletion || work_.count(channel) != 0) continue;
     const auto row = rows_.find(channel);
-    if (!knows_deletion && !(row == rows_.end() ? Cursor() : row->second).covers(heads)) return "strokes of " + channel;
+    if (!(row == rows_.end() ? Cursor() : row->second).covers(heads)) return "strokes of " + channel;
   }
   return {};
 }
@@ -109,7 +110,11 @@ void BackEnd::finish() {
     if (core::is_listed(channel)) stored[channel] = world_.checker().stored(channel);
   }
   const SimUs begun = world_.now();
-  const auto is_done = [&] { return complete_since_ >= begun && work_.empty() && lack(stored).empty(); };
+  // While a listed node is lost, no read may be complete. Then it is enough that the drawing waits for one.
+  const bool can_complete = !world_.options().lose_one_for_good;
+  const auto is_done = [&] {
+    return (!can_complete || (complete_since_ >= begun && work_.empty())) && lack(stored).empty();
+  };
   while (!world_.failed() && !is_done() && world_.now() < begun + 60_s)
     world_.run_for(100_ms);
   if (!world_.failed() && !is_done()) {
