@@ -111,11 +111,11 @@ struct TokenKeySettings {
   std::string file;  ///< the secret, or the public key as PEM
 };
 
-/// Tokens that are not valid any more: those with `token_id`, or those of `user` that were issued before `before_s`.
+/// Tokens that are not valid any more: those with `token_id` or of `user` that were issued before `before_s`.
 struct RevokedTokens {
   std::string token_id;       ///< `jti`
   std::string user;           ///< `sub`
-  std::int64_t before_s = 0;  ///< seconds since 1970; 0: all tokens of the user
+  std::int64_t before_s = 0;  ///< seconds since 1970; 0: whenever they were issued
 };
 
 /// Rights to channels. See docs/access.md.

@@ -107,6 +107,8 @@ class Core {
   bool behind() const;
   /// True while a listed node does not answer: it may have strokes that this one lacks.
   bool node_is_away() const;
+  /// False while a starting node has not learned of the deletions and revocations of the time when it was down.
+  bool knows_deletions() const;
   /// True if the peer is reachable, and has announced that capability. Nothing: there is no such peer.
   std::optional<bool> can_send(const NodeId& peer, Capability capability) const;
   /// The strokes of a channel with a subscriber that are visible here. A subscriber whose connection was full may not have got them yet.

@@ -153,6 +153,12 @@ struct TakeClients {
   std::string reason;  ///< for people, if it takes none
 };
 
+/// Refuse these tokens from now on, and close their connections. It may come several times. Revocations that were stored before the
+/// start need not come: the caller gets them with ListRevocations, and takes no token before Core::knows_deletions().
+struct TokensRevoked {
+  Revocation revocation;
+};
+
 // ---- to the store ---------------------------------------------------------------------------------------------------
 
 /// Who waits until a stroke is on this node's disk, from the least urgent to the most urgent.
@@ -309,10 +315,11 @@ struct Halt {
   bool cannot_start = false;  ///< another process already runs as this node
 };
 
-using Effect = std::variant<SendSubscribed, SendLive, SendUnsubscribed, DeliverStrokes, DeliverSignals, SendAck,
-                            SendDeleted, SendError, SendPresence, SendPresenceChange, HistoryPage, SendGoAway,
-                            TakeClients, Append, Repair, Compact, Erase, MetaEntry, Read, FindOp, SendGossip, SendFrame,
-                            SendHello, Redial, ProbePeer, LogLine, Halt, SetPeers, AskIndex, RelayFromPeer>;
+using Effect =
+    std::variant<SendSubscribed, SendLive, SendUnsubscribed, DeliverStrokes, DeliverSignals, SendAck, SendDeleted,
+                 SendError, SendPresence, SendPresenceChange, HistoryPage, SendGoAway, TakeClients, Append, Repair,
+                 Compact, Erase, MetaEntry, Read, FindOp, SendGossip, SendFrame, SendHello, Redial, ProbePeer, LogLine,
+                 Halt, SetPeers, AskIndex, RelayFromPeer, TokensRevoked>;
 
 using Effects = std::vector<Effect>;
 

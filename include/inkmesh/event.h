@@ -13,6 +13,7 @@
 #include "inkmesh/index.h"
 #include "inkmesh/mesh_message.h"
 #include "inkmesh/node_list.h"
+#include "inkmesh/revocation.h"
 #include "inkmesh/signal.h"
 #include "inkmesh/stroke.h"
 #include "inkmesh/types.h"
@@ -100,6 +101,12 @@ struct DeleteChannel {
   ConnId conn = 0;
   RequestId id = 0;
   Channel channel;
+};
+
+/// Revokes tokens at all nodes. Answered by a SendAck for kDeletionsChannel, which follows this node's TokensRevoked.
+struct Revoke {
+  ConnId conn = 0;
+  Revocation revocation;
 };
 
 struct SignalSent {
@@ -315,6 +322,6 @@ using Event =
                  SignalSent, PresenceRequest, HistoryRequest, Committed, AppendFailed, ReadDone, OpFound, Compacted,
                  Erased, DamageFound, StoreFill, FreeMemory, Impaired, GossipReceived, FrameReceived, PeerAnswered,
                  PeerDisconnected, PeerDialled, OtherVersion, StrangerRefused, LimitsChanged, Tick, Drain, ListChanged,
-                 IndexAnswered, RelayToPeer, GiveUpNodes>;
+                 IndexAnswered, RelayToPeer, GiveUpNodes, Revoke>;
 
 }  // namespace inkmesh

@@ -17,6 +17,7 @@
 #include "inkmesh/cursor.h"
 #include "inkmesh/drawing_filter.h"
 #include "inkmesh/node_list.h"
+#include "inkmesh/revocation.h"
 #include "inkmesh/types.h"
 
 namespace inkmesh {
@@ -122,6 +123,14 @@ struct DrawingsFiltered {
   std::optional<DrawingFilter> filter;  ///< nothing: the store has too many drawings, or no index
 };
 
+/// Lists the revocations that end last, each once.
+struct ListRevocations {
+  std::size_t limit = kRevocationsKept;  ///< at least 1
+};
+struct RevocationsListed {
+  std::vector<Revocation> revocations;  ///< by `until_s`, the latest first
+};
+
 /// A changed channel is due at this time, whatever its Upkeep says.
 constexpr std::uint64_t kChangedDueMs = 0;
 /// The same for a deleted channel of which the store still has strokes. All plans are later.
@@ -203,9 +212,10 @@ struct GivenAway {
   std::uint64_t strokes = 0;
 };
 
-using IndexQuery = std::variant<LookUp, ListChannels, FilterDrawings, ListDue, SumRanges, PutToRest, GiveAway>;
+using IndexQuery =
+    std::variant<LookUp, ListChannels, FilterDrawings, ListDue, SumRanges, PutToRest, GiveAway, ListRevocations>;
 /// In the order of IndexQuery.
-using IndexAnswer =
-    std::variant<LookedUp, ChannelsListed, DrawingsFiltered, DueListed, RangesSummed, PutToRestDone, GivenAway>;
+using IndexAnswer = std::variant<LookedUp, ChannelsListed, DrawingsFiltered, DueListed, RangesSummed, PutToRestDone,
+                                 GivenAway, RevocationsListed>;
 
 }  // namespace inkmesh

@@ -9,6 +9,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include "access/revocations.h"
 #include "access/token_keys.h"
 #include "base/json_writer.h"
 #include "base/utf8.h"
@@ -227,10 +228,11 @@ Access Access::to_room(std::string_view room, const Channel& drawing) const {
   return {token, std::move(both)};
 }
 
-TokenChecker::TokenChecker(const AuthSettings& settings)
+TokenChecker::TokenChecker(const AuthSettings& settings, std::shared_ptr<const Revocations> revocations)
     : audience_(settings.audience),
       anonymous_(std::make_shared<const Rights>(settings.anonymous)),
-      revoked_(settings.revoked) {
+      revoked_(settings.revoked),
+      revocations_(std::move(revocations)) {
   for (const TokenKeySettings& key : settings.keys) {
     const bool is_secret = key.algorithm == TokenAlgorithm::hs256;
     const std::string contents = is_secret ? read_secret(key.file) : read_file(key.file);
@@ -285,6 +287,8 @@ std::variant<TokenPtr, std::string> TokenChecker::check_claims(std::string_view 
   token->rights = claims.rights();
   token->rooms = claims.rooms();
   token->key = signed_by;
+  if (!token->id.empty()) token->id_digest = id_digest(token->id);
+  if (token->user != nullptr) token->user_digest = user_digest(token->user->id);
   const std::int64_t valid_from_s = claims.seconds("nbf");
   const bool is_for_us = claims.is_for(audience_);
   if (!claims.error().empty()) return claims.error();
@@ -297,14 +301,29 @@ std::variant<TokenPtr, std::string> TokenChecker::check_claims(std::string_view 
 
 const char* TokenChecker::refusal(const Token& token, std::int64_t now_s) const {
   if (now_s > token.expires_s + kClockToleranceS) return kExpired.data();
-  const auto names = [&token](const RevokedTokens& revoked) {
-    if (!revoked.token_id.empty()) return revoked.token_id == token.id;
-    const bool issued_before = revoked.before_s == 0 || token.issued_s < revoked.before_s;
-    return token.user != nullptr && token.user->id == revoked.user && issued_before;
-  };
-  if (std::any_of(revoked_.begin(), revoked_.end(), names)) return "the token was revoked";
+  if (is_revoked(token, now_s)) return "the token was revoked";
   const bool has_key = std::any_of(keys_.begin(), keys_.end(), [&](const Key& key) { return key.hash == token.key; });
   return has_key ? nullptr : "the key that signed the token is not in use any more";
+}
+
+bool TokenChecker::is_revoked(const Token& token, std::int64_t now_s) const {
+  const auto names = [&token](const RevokedTokens& revoked) {
+    if (revoked.before_s != 0 && token.issued_s >= revoked.before_s) return false;
+    if (!revoked.token_id.empty()) return revoked.token_id == token.id;
+    return token.user != nullptr && token.user->id == revoked.user;
+  };
+  if (std::any_of(revoked_.begin(), revoked_.end(), names)) return true;
+  if (revocations_version() == 0) return false;
+  return (!token.id.empty() && revocations_->revokes(token.id_digest, token.issued_s, now_s)) ||
+         (token.user != nullptr && revocations_->revokes(token.user_digest, token.issued_s, now_s));
+}
+
+bool TokenChecker::knows_revocations() const {
+  return revocations_ == nullptr || revocations_->is_complete();
+}
+
+std::uint64_t TokenChecker::revocations_version() const {
+  return revocations_ == nullptr ? 0 : revocations_->version();
 }
 
 std::string sign_token(const std::string& claims, const SignatureKey& key, const std::string& id) {

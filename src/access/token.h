@@ -13,12 +13,15 @@
 #include "access/jws.h"
 #include "inkmesh/access.h"
 #include "inkmesh/config.h"
+#include "inkmesh/revocation.h"
 #include "inkmesh/types.h"
 
 namespace inkmesh::access {
 
 /// Why a token is refused that may be replaced by a new one.
 inline constexpr std::string_view kExpired = "the token has expired";
+/// Why a client has to try again later, or at another node.
+inline constexpr const char* kRevocationsUnknown = "starting: the node does not know yet which tokens were revoked";
 
 /// The content of a valid token.
 struct Token {
@@ -29,6 +32,8 @@ struct Token {
   std::int64_t issued_s = 0;            ///< seconds since 1970; 0: not given
   std::int64_t expires_s = 0;           ///< seconds since 1970
   std::uint64_t key = 0;                ///< a hash of the key that signed it
+  TokenDigest id_digest = {};           ///< of `id`, if it has one
+  TokenDigest user_digest = {};         ///< of `user`, if it has one
 };
 using TokenPtr = std::shared_ptr<const Token>;
 
@@ -53,11 +58,13 @@ struct Access {
 /// The clocks of the nodes and of the back end may differ by this much.
 constexpr std::int64_t kClockToleranceS = 60;
 
-/// Checks tokens with the keys of cluster.yaml. It does not change, so that threads may share it.
+class Revocations;
+
+/// Checks tokens with the keys of cluster.yaml. Threads may share it.
 class TokenChecker {
  public:
-  /// Reads the keys. Throws std::runtime_error with the file and the reason.
-  explicit TokenChecker(const AuthSettings& settings);
+  /// Reads the keys. Throws std::runtime_error with the file and the reason. `revocations`: null outside a node.
+  explicit TokenChecker(const AuthSettings& settings, std::shared_ptr<const Revocations> revocations = nullptr);
 
   /// The token, or the reason why it is refused, as a sentence for developers.
   std::variant<TokenPtr, std::string> check(const std::string& text, std::int64_t now_s) const;
@@ -72,6 +79,11 @@ class TokenChecker {
   /// The reason why a token that was valid is not valid any more: it has expired, was revoked, or its key is gone. Null:
   /// it is valid.
   const char* refusal(const Token& token, std::int64_t now_s) const;
+
+  /// False while the node starts and may not know of a revocation. The caller must take no token then: see kRevocationsUnknown.
+  bool knows_revocations() const;
+  /// When it changes, refusal() may have another result for open connections.
+  std::uint64_t revocations_version() const;
 
   std::size_t keys() const {
     return keys_.size();
@@ -89,10 +101,13 @@ class TokenChecker {
     std::uint64_t hash;
   };
 
+  bool is_revoked(const Token& token, std::int64_t now_s) const;
+
   const std::string audience_;
   std::vector<Key> keys_;
   const std::shared_ptr<const Rights> anonymous_;
   const std::vector<RevokedTokens> revoked_;
+  const std::shared_ptr<const Revocations> revocations_;
 };
 
 /// Signs `claims`, a JSON object. `id`: the `kid`; empty: none. Throws std::runtime_error.

@@ -122,6 +122,18 @@ Before the = stands a channel, the beginning of its name with *, the name of a b
 its page. The board plan is the channel drawing_plan.
 )";
 
+constexpr const char* kRevokeHelp = R"(Revoke the tokens of a user, or those with one id
+
+All nodes refuse these tokens, and close their connections within a second. Tokens that are signed after the command has
+ended are valid. --until says when the last of the revoked tokens expires: one that lasts longer is valid again then. The
+command needs a token with the right admin on *. A revocation cannot be undone.
+
+  inkmesh revoke http://127.0.0.1:8081 --user ann --until 1h
+  inkmesh revoke http://127.0.0.1:8081 --jti links:drawing_7 --until 30d
+
+Give all links of a drawing one id, with 'inkmesh token --jti'. Then one command ends all of them.
+)";
+
 constexpr const char* kGiveUpHelp = R"(Go on without removed nodes whose disks are lost
 
 A change of the node list waits for removed nodes that are down if they may have the only copies of strokes. This command
@@ -384,6 +396,7 @@ void describe_token(CLI::App& command, TokenArguments& arguments) {
   add(command, "--kid", arguments.id, "Id of the key in the cluster file", "ID");
   add(command, "--audience", arguments.audience, "auth.audience of the cluster file", "NAME")->capture_default_str();
   add(command, "--user", arguments.user, "The user's id (sub)", "ID");
+  add(command, "--jti", arguments.token_id, "The token's id, for 'inkmesh revoke'. Tokens may share one", "ID");
   add(command, "--name", arguments.name, "The user's name, for other people", "NAME");
   add(command, "--color", arguments.color, "The user's color, for other people", "COLOR");
   add(command, "--channel", arguments.channels,
@@ -393,6 +406,22 @@ void describe_token(CLI::App& command, TokenArguments& arguments) {
   CLI::Option* check = add(command, "--check", arguments.check, "Explain whether nodes accept this token", "TOKEN");
   add(command, "-c,--config", arguments.config, "The cluster file, for --check", "FILE")->needs(check);
   arguments.config = "cluster.yaml";
+}
+
+void describe_revoke(CLI::App& command, RevokeArguments& arguments) {
+  add(command, "URL", arguments.url, "Address of a node or of a load balancer", "")->required();
+  add_token(command, arguments.token);
+  add(command, "--user", arguments.user, "Revoke the tokens of this user (sub)", "ID");
+  CLI::Option* id = add(command, "--jti", arguments.token_id, "Revoke the tokens with this id", "ID");
+  CLI::Option* before =
+      add(command, "--before", arguments.before, "Only tokens that were issued before this time", "TIME")
+          ->capture_default_str();
+  command.add_flag("--all", arguments.all, "With --jti: also tokens that are issued later")
+      ->needs(id)
+      ->excludes(before);
+  add(command, "--until", arguments.until, "When the last of them expires: 1h, 30d, 2027-01-31T18:30:00Z", "TIME")
+      ->required();
+  command.add_flag("--json", arguments.json, "Print the node's answer as JSON");
 }
 
 void describe_status(CLI::App& command, StatusArguments& arguments) {
@@ -548,6 +577,7 @@ int run_program(int argc, char** argv) {
   add_command(program, chosen, "keygen", kKeygenHelp, describe_keygen, run_keygen);
   add_command(program, chosen, "restart", kRestartHelp, describe_restart, run_restart);
   add_command(program, chosen, "token", kTokenHelp, describe_token, run_token);
+  add_command(program, chosen, "revoke", kRevokeHelp, describe_revoke, run_revoke);
   add_command(program, chosen, "status", kStatusHelp, describe_status, run_status);
   add_command(program, chosen, "verify", kVerifyHelp, describe_verify, run_verify);
   add_command(program, chosen, "give-up", kGiveUpHelp, describe_give_up, run_give_up);

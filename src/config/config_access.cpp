@@ -46,9 +46,8 @@ RevokedTokens read_revoked(const Entry& entry, Mistakes& mistakes) {
   if (const Entry* before = section.find("before")) {
     const auto time = before->value.IsScalar() ? parse_time(before->value.Scalar()) : std::nullopt;
     if (!time) refuse(*before, "a time such as 2026-12-31T18:30:00Z or 2026-12-31T19:30:00+01:00", mistakes);
-    // 0 would mean all tokens of the user.
+    // 0 would mean all tokens.
     revoked.before_s = std::max<std::int64_t>(time.value_or(1), 1);
-    if (revoked.user.empty()) mistakes.push_back({before->line, before->key, "expected only beside a sub"});
   }
   if (revoked.token_id.empty() == revoked.user.empty()) {
     mistakes.push_back({entry.line, entry.key, "expected either jti or sub"});

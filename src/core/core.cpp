@@ -125,6 +125,7 @@ void Core::Parts::take(Event& event, ChannelLog* log) {
                  [&](HistoryRequest& one) { on(one, *log); },
                  [&](DamageFound& one) { on(one, *log); },
                  [&](DeleteChannel& one) { deletions.request(one); },
+                 [&](Revoke& one) { deletions.request(one); },
                  [&](Erased& one) { deletions.on_erased(one); },
                  [&](Impaired& one) { impairments = one.reasons; },
                  [&](GiveUpNodes& one) { list_change.give_up(one.nodes); },
@@ -193,6 +194,10 @@ bool Core::node_is_away() const {
   return std::any_of(parts.cluster.peers().begin(), parts.cluster.peers().end(), [&parts](NodeIx peer) {
     return !parts.membership.up(peer) || parts.turn.ms() >= parts.membership.peer(peer).heard_ms + silent_ms;
   });
+}
+
+bool Core::knows_deletions() const {
+  return parts_->deletions.known();
 }
 
 ListChangeStatus Core::list_change() const {

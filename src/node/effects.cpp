@@ -71,6 +71,9 @@ class EffectVisitor {
   void operator()(TakeClients& take) {
     sink_.take_clients(take);
   }
+  void operator()(TokensRevoked& revoked) {
+    sink_.revoke_tokens(revoked.revocation);
+  }
   void operator()(RelayFromPeer& relayed) {
     sink_.take_relayed(std::move(relayed));
   }

@@ -27,6 +27,7 @@ class EffectSink {
   /// Closes the connection once it has sent all earlier frames.
   virtual void close_client(ConnId conn, const std::string& reason) = 0;
   virtual void take_clients(const TakeClients& take) = 0;
+  virtual void revoke_tokens(const Revocation& revocation) = 0;
   virtual void submit(StoreRequest&& request) = 0;
   virtual void submit(MeshRequest&& request) = 0;
   virtual void take_relayed(RelayFromPeer&& relayed) = 0;

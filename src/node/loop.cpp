@@ -72,6 +72,9 @@ Loop::Loop(Parts parts)
     : parts_(std::move(parts)),
       work_(parts_.io.get_executor()),
       files_([this](ConnId conn, server::HttpResponse&& response) { parts_.server.answer(conn, std::move(response)); }),
+      revocation_calls_(
+          parts_.revocations,
+          [this](ConnId conn, server::HttpResponse&& response) { parts_.server.answer(conn, std::move(response)); }),
       status_relay_(
           [this](ConnId conn, server::HttpResponse&& response) { parts_.server.answer(conn, std::move(response)); }),
       documents_(
@@ -163,6 +166,8 @@ void Loop::turn() {
   if (now_.monotonic_ms >= parts_.core.next_wakeup()) step(Tick{});
   parts_.core.end_turn(now_, effects_);
   apply_effects(effects_, frames_, *this);
+  // After the effects, which may have the last of the revocations that this node has missed.
+  if (!parts_.revocations.is_complete() && parts_.core.knows_deletions()) parts_.revocations.mark_complete();
   documents_.advance(now_.monotonic_ms, parts_.core.node_is_away());
   parts_.server.set_may_be_behind(documents_.may_be_behind());
   send_documents();
@@ -418,6 +423,10 @@ void Loop::serve(server::HttpRequest&& request) {
     return document_transfers_.begin(std::move(*document), now_.monotonic_ms);
   if (auto* document = std::get_if<server::Allowed<LoadDocument>>(&action))
     return document_transfers_.begin(std::move(*document), now_.monotonic_ms);
+  if (auto* call = std::get_if<RevocationCall>(&action)) {
+    if (const auto revoke = revocation_calls_.begin(std::move(*call), wall_s())) step(*revoke);
+    return;
+  }
   if (auto* event = std::get_if<server::Allowed<Event>>(&action)) return step(event->take());
 
   auto* ready_made = std::get_if<server::HttpResponse>(&action);
@@ -504,6 +513,7 @@ Snapshot Loop::snapshot() const {
   now.loop.waiting = parts_.inbox.waiting() + answers_.size() + mail_.size();
   now.loop.refused = parts_.inbox.refused();
   now.documents = documents_.stats();
+  now.revocations = parts_.revocations.count_in_force(wall_s());
   count_people(now.core);
   now.process = process_usage();
   now.reload = reload_;
@@ -533,6 +543,8 @@ void Loop::send_to_clients(std::vector<server::Outgoing>&& frames) {
 
 void Loop::answer_http(HttpAnswer&& answer) {
   if (files_.take(answer) || document_transfers_.take(answer)) return;
+  if (const auto* ack = std::get_if<SendAck>(&answer); ack != nullptr && revocation_calls_.take(*ack)) return;
+  if (const auto* error = std::get_if<SendError>(&answer)) revocation_calls_.forget(error->conn);
   std::visit([this](const auto& any) { parts_.server.answer(any.conn, response_to(any)); }, answer);
 }
 
@@ -546,6 +558,11 @@ void Loop::close_client(ConnId conn, const std::string& reason) {
 
 void Loop::take_clients(const TakeClients& take) {
   parts_.server.refuse_clients(take.takes ? std::string() : take.reason);
+}
+
+/// The server sees the new version of the table, and checks its connections.
+void Loop::revoke_tokens(const Revocation& revocation) {
+  parts_.revocations.add(revocation, wall_s());
 }
 
 void Loop::submit(StoreRequest&& request) {

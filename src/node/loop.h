@@ -75,6 +75,7 @@ class Loop : private EffectSink {
     Rewriter& rewriter;
     std::string dev_controls;  ///< see RunOptions
     LoopbackListening loopback;
+    access::Revocations& revocations;  ///< those of the store are in it
   };
 
   explicit Loop(Parts parts);
@@ -125,6 +126,7 @@ class Loop : private EffectSink {
   void tell_documents(DocumentNews&& news) override;
   void close_client(ConnId conn, const std::string& reason) override;
   void take_clients(const TakeClients& take) override;
+  void revoke_tokens(const Revocation& revocation) override;
   void submit(StoreRequest&& request) override;
   void submit(MeshRequest&& request) override;
   void take_relayed(RelayFromPeer&& relayed) override;
@@ -143,6 +145,7 @@ class Loop : private EffectSink {
   Batch<Event> answers_;                  ///< of the store
   Batch<Mail> mail_;                      ///< from clients
   FileTransfers files_;
+  RevocationCalls revocation_calls_;
   StatusRelay status_relay_;
   std::vector<std::pair<NodeId, StatusWanted>> status_wanted_;  ///< by peers, in the last turn
   Documents documents_;

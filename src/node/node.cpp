@@ -18,6 +18,7 @@
 #include <asio/io_context.hpp>
 
 #include "access/node_key.h"
+#include "access/revocations.h"
 #include "access/tls.h"
 #include "access/token.h"
 #include "base/clock.h"
@@ -120,7 +121,8 @@ std::shared_ptr<const access::NodeKey> own_key(const ClusterConfig& config, cons
 }
 
 /// Reads all keys and certificates. Throws std::runtime_error with the file and the reason.
-server::ServerPolicy server_policy(const ClusterConfig& config) {
+server::ServerPolicy server_policy(const ClusterConfig& config,
+                                   const std::shared_ptr<access::Revocations>& revocations) {
   server::ServerPolicy policy;
   policy.limits = checked_limits(config);
   policy.origins = config.origins;
@@ -128,14 +130,14 @@ server::ServerPolicy server_policy(const ClusterConfig& config) {
     policy.own_addresses.push_back(client_address(node));
   policy.trusted_proxies = config.trusted_proxies;
   if (config.tls) policy.tls = access::client_context(*config.tls);
-  if (config.auth) policy.tokens = std::make_shared<const access::TokenChecker>(*config.auth);
+  if (config.auth) policy.tokens = std::make_shared<const access::TokenChecker>(*config.auth, revocations);
   return policy;
 }
 
-server::ServerSettings server_settings(const ClusterConfig& config, const NodeSettings& self,
-                                       const RunOptions& options) {
+server::ServerSettings server_settings(const ClusterConfig& config, const NodeSettings& self, const RunOptions& options,
+                                       const std::shared_ptr<access::Revocations>& revocations) {
   server::ServerSettings settings;
-  static_cast<server::ServerPolicy&>(settings) = server_policy(config);
+  static_cast<server::ServerPolicy&>(settings) = server_policy(config, revocations);
   settings.admin = self.admin;
   settings.node = self.id;
   settings.listen = self.client.listen;
@@ -206,6 +208,12 @@ store::OpenedStore open_store(store::LmdbSettings settings, const ProcessSignals
   return opened;
 }
 
+void load_revocations(store::Store& store, access::Revocations& revocations) {
+  const auto listed = std::get<RevocationsListed>(store.ask(ListRevocations{}));
+  for (const Revocation& revocation : listed.revocations)
+    revocations.add(revocation, wall_s());
+}
+
 void run_loop(Loop& loop) {
   try {
     loop.run();
@@ -237,6 +245,7 @@ struct Running {
   NodeId self;
   RunOptions options;
   access::Validity certificate;  ///< in use
+  std::shared_ptr<access::Revocations> revocations;
   ReloadState state = {};
   /// The last reload failed only because of the certificate.
   bool reload_waits = false;
@@ -272,7 +281,7 @@ void take_settings(Running& node, const ClusterConfig& next, Inbox& inbox) {
                         next, node.self);
   NewSettings settings;
   settings.config = in_use(node.used, next, node.self);
-  settings.server = server_policy(next);
+  settings.server = server_policy(next, node.revocations);
   const access::Validity certificate = access::validity_of(settings.server.tls.get());
   require_no_worse(node.certificate, certificate, next);
   settings.memory_max_bytes = memory_max_bytes(next);
@@ -359,7 +368,8 @@ void run_until_signal(const ClusterConfig& file, const NodeId& self, const RunOp
   const config::RememberedList remembered(file.storage, self);
   ClusterConfig config = find_node(file.nodes, self) != nullptr ? file : remembered.resume(file).value_or(file);
   const NodeSettings own = node_settings(config, self);
-  const server::ServerSettings server_options = server_settings(config, own, options);
+  const auto revocations = std::make_shared<access::Revocations>();
+  const server::ServerSettings server_options = server_settings(config, own, options, revocations);
   const access::Validity certificate = access::validity_of(server_options.tls.get());
 
   const LoopbackListening loopback = loopback_listening(own);
@@ -390,6 +400,8 @@ void run_until_signal(const ClusterConfig& file, const NodeId& self, const RunOp
   const CoreSettings settings = core_settings(config, self, *store);
   const Epoch epoch = settings.epoch;
   Core core(settings, stored);
+  load_revocations(*store, *revocations);
+  if (core.knows_deletions()) revocations->mark_complete();
   Rewriter rewriter(*store, path, config.storage.rewrite_within_days, opened.rewrite_failure);
 
   asio::io_context io(1);
@@ -404,7 +416,7 @@ void run_until_signal(const ClusterConfig& file, const NodeId& self, const RunOp
   server::Server server(server_options, inbox.sink(server_options.shards > 0 ? Woken::yes : Woken::no),
                         embedded_files(), io);
   Loop loop({config, memory_max_bytes(config), inbox, core, io, mesh, *store, store_threads, server, rewriter,
-             options.dev_controls, loopback});
+             options.dev_controls, loopback, *revocations});
 
   log(Severity::info, "node started",
       {{"version", version()},
@@ -415,7 +427,7 @@ void run_until_signal(const ClusterConfig& file, const NodeId& self, const RunOp
        {"store", path},
        {"threads", server_options.shards},
        {"nodes", config.nodes.size()}});
-  Running running{config, config, self, options, certificate};
+  Running running{config, config, self, options, certificate, revocations};
   if (former) {
     reload(running, inbox);
   } else {

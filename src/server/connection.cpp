@@ -161,6 +161,8 @@ std::optional<Connection::Refusal> Connection::upgrade_refusal() {
     return Refusal{400, "the node speaks the subprotocol " + subprotocol};
   }
   if (const auto reason = std::atomic_load(&shard_->shared_.refusal)) return Refusal{503, *reason};
+  if (shard_->tokens_ != nullptr && !shard_->tokens_->knows_revocations())
+    return Refusal{503, access::kRevocationsUnknown};
   if (!count_forwarded_address(request)) return Refusal{429, kManyOfAddress, true};
   if (!take_place()) return Refusal{503, "too many connections", true};
   return std::nullopt;
@@ -620,13 +622,21 @@ void Connection::check_deadlines(std::uint64_t tick, MonotonicMs now_ms) {
   check_again(now_ms + kLastInputCheckMs);
 }
 
+void Connection::check_tokens(MonotonicMs now_ms) {
+  if (phase_ == Phase::open && client_.access.token != nullptr) guarded([&] { refresh_access(now_ms); });
+}
+
+void Connection::refresh_access(MonotonicMs now_ms) {
+  if (const char* reason = protocol_->refresh(client_, now_ms - phase_since_ms_)) {
+    close(protocol_->refusal_code(reason), reason);
+  }
+}
+
 void Connection::check_open(MonotonicMs now_ms) {
   if (closing_since_ms_ != 0 && !shard_->draining_ && now_ms >= closing_since_ms_ + kCloseMs) return cut();
   if (planned_close_ != nullptr && now_ms >= planned_close_->due_ms)
     close(planned_close_->code, planned_close_->reason);
-  if (const char* reason = protocol_->refresh(client_, now_ms - phase_since_ms_)) {
-    close(protocol_->refusal_code(reason), reason);
-  }
+  refresh_access(now_ms);
   if (over_rate_ && now_ms >= read_again_ms_ && walk_.may_go_on(now_ms, protocol_->frame_limits())) {
     over_rate_ = false;
     update_reading();

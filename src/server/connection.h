@@ -123,6 +123,8 @@ class Connection : public Transport, public FairQueue::Member {
   void report_credit();
   /// Closes the connection after a missed deadline, and pings a silent client. `tick`: its entry in the timer wheel.
   void check_deadlines(std::uint64_t tick, MonotonicMs now_ms);
+  /// After a revocation: closes the connection, or its rooms, if their tokens are not valid any more.
+  void check_tokens(MonotonicMs now_ms);
 
   /// Loads the memory that flush() needs into the CPU's cache.
   void prefetch() const {
@@ -238,6 +240,7 @@ class Connection : public Transport, public FairQueue::Member {
   void discount_stall();
   MonotonicMs silent_since_ms() const;
   void check_open(MonotonicMs now_ms);
+  void refresh_access(MonotonicMs now_ms);
   MonotonicMs check_activity(MonotonicMs now_ms);
 
   // Each frame to the client needs these, and the last members of Transport.

@@ -152,7 +152,12 @@ std::optional<HttpResponse> Connection::begin_request() {
   if (auto own = route_http(asked.method, asked.target, headers, shard_->shared_.files)) return own;
 
   const auto* tokens = admin_ ? nullptr : shard_->tokens_.get();
-  auto access = access::access_with(tokens, bearer_token(request.get_header("Authorization")), wall_s());
+  std::optional<std::string> token = bearer_token(request.get_header("Authorization"));
+  if (token && tokens != nullptr && !tokens->knows_revocations()) {
+    if (path_of(asked.target) != "/readyz") return http_error(503, access::kRevocationsUnknown);
+    token.reset();
+  }
+  auto access = access::access_with(tokens, token, wall_s());
   if (auto* allowed = std::get_if<access::Access>(&access)) {
     asked.access = std::move(*allowed);
   } else if (probe) {

@@ -17,6 +17,7 @@ namespace {
 
 constexpr std::chrono::milliseconds kAcceptRetry{100};  // while file descriptors have run out
 constexpr MonotonicMs kApplyMs = 800;                   // until all connections have checked themselves
+constexpr MonotonicMs kRevocationsMs = 400;             // at least between two checks of all tokens
 constexpr std::chrono::milliseconds kReportDelay{100};  // of credit that is too little to report at once
 constexpr std::size_t kManyRecipients = 16;             // lists of so many are looked up once
 constexpr std::size_t kCrowdRecipients = 1'000;         // so many are flushed after all others
@@ -385,9 +386,20 @@ void Shard::on_tick() {
   wheel_.advance(now_ms, [&](ConnId conn, std::uint64_t tick) {
     if (Connection* connection = find(conn)) connection->check_deadlines(tick, now_ms);
   });
+  apply_revocations(now_ms);
   if (!draining_) return;
   for (const auto& connection : all_connections())
     connection->stop_if_read();
+}
+
+/// Revocations that follow each other closely share one pass over the connections.
+void Shard::apply_revocations(MonotonicMs now_ms) {
+  if (tokens_ == nullptr || now_ms < revocations_checked_ms_ + kRevocationsMs) return;
+  const std::uint64_t version = tokens_->revocations_version();
+  if (std::exchange(revocations_version_, version) == version) return;
+  revocations_checked_ms_ = now_ms;
+  for (const auto& connection : all_connections())
+    connection->check_tokens(now_ms);
 }
 
 std::vector<std::shared_ptr<Connection>> Shard::all_connections() const {

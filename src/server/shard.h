@@ -171,6 +171,7 @@ class Shard {
 
   void start_ticks();
   void on_tick();
+  void apply_revocations(MonotonicMs now_ms);
   void await_grace(std::uint32_t grace_ms);
   void close_all();
   void finish_if_drained();
@@ -200,6 +201,9 @@ class Shard {
   TrustedProxies proxies_;
   std::shared_ptr<SSL_CTX> tls_;
   std::shared_ptr<const access::TokenChecker> tokens_;
+
+  std::uint64_t revocations_version_ = 0;   // with which all connections were checked,
+  MonotonicMs revocations_checked_ms_ = 0;  // and when
 
   ShardStats stats_;
 

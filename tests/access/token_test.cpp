@@ -196,6 +196,12 @@ TEST_F(TokenTest, RevokedTokensAreRefused) {
   EXPECT_EQ(verdict(token), "accepted");
 }
 
+TEST_F(TokenTest, LinksWithOneIdAreRevokedUpToATime) {
+  settings.revoked = {{"links:7", "", 1'799'999'001}};
+  refuses(hs256(claims(R"(,"jti":"links:7","iat":1799999000)")), "revoked");
+  EXPECT_EQ(verdict(hs256(claims(R"(,"jti":"links:7","iat":1799999001)"))), "accepted");
+}
+
 TEST_F(TokenTest, ATokenEndsWithItsKey) {
   const auto checked = TokenChecker(settings).check(hs256(claims()), kNow);
   const TokenPtr token = std::get<TokenPtr>(checked);

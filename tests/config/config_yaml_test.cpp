@@ -197,8 +197,7 @@ TEST(ConfigYaml, RevokedTokensHaveTheTimesOfRfc3339) {
   EXPECT_EQ(mistakes_in(auth("{sub: u42, before: \"2026-12-22T12:30\"}")),
             "cluster.yaml:8: auth.revoked[0].before: expected a time such as 2026-12-31T18:30:00Z or "
             "2026-12-31T19:30:00+01:00, found \"2026-12-22T12:30\"");
-  EXPECT_EQ(mistakes_in(auth("{jti: a, before: 2026-12-22}")),
-            "cluster.yaml:8: auth.revoked[0].before: expected only beside a sub");
+  EXPECT_EQ(parse(auth("{jti: a, before: 2026-12-22}")).auth->revoked.at(0).before_s, 1'797'897'600);
 }
 
 TEST(ConfigYaml, TheNameOrAddressOfABoardStandsForItsChannel) {

@@ -1,8 +1,10 @@
 // An HTTP request: `METHOD target`, a line break, the body. It is answered, refused with a JSON error, or becomes an
 // event within the limits of the protocol.
+#include <memory>
 #include <string>
 #include <utility>
 
+#include "model/revocation_stroke.h"
 #include "node/http/http_routes.h"
 #include "server/http.h"
 #include "target.h"
@@ -58,6 +60,22 @@ void check(const DeleteChannel& request) {
   expect(request.conn == kConn && valid_client_channel(request.channel));
 }
 
+void check(const node::RevocationCall& call) {
+  const RevokedTokens& tokens = call.tokens;
+  expect(call.conn == kConn && call.until_s > 0 && tokens.before_s >= 0);
+  expect(tokens.token_id.empty() ? valid_user(tokens.user) && tokens.before_s > 0 : tokens.user.empty());
+}
+
+/// Without `auth` the body of a revocation is not read. The same bytes also stand for the data of a peer's stroke.
+void check_as_revocation(server::HttpRequest request) {
+  auto rights = std::make_shared<Rights>();
+  rights->add("*", Right::admin);
+  request.access.rights = std::move(rights);
+  std::visit([](const auto& read) { check(read); }, node::read_revocation(request));
+  if (const auto revocation = core::revocation_in(request.body))
+    expect(core::revocation_data(*revocation) == request.body);
+}
+
 void check(const HistoryRequest& ask) {
   expect(ask.conn == kConn && valid_client_channel(ask.channel) && ask.start.since <= kNumberMax);
   for (const auto& [origin, seq] : ask.start.cursor.seqs())
@@ -96,6 +114,7 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
   request.target = line;
   request.body = rest;
   if (const auto own = server::route_http(request.method, request.target, {line, rest}, files)) check(*own);
+  check_as_revocation(request);
   auto action = fuzz::within(kGrowth, size, [&] { return node::route(std::move(request)); });
   std::visit([](auto& what) { check(what); }, action);
 

@@ -37,6 +37,9 @@ struct Noted : EffectSink {
   void take_clients(const TakeClients& take) override {
     order.emplace_back(take.takes ? "take clients" : "take no clients: " + take.reason);
   }
+  void revoke_tokens(const Revocation& revocation) override {
+    order.emplace_back("revoke until " + std::to_string(revocation.until_s));
+  }
   void submit(StoreRequest&& request) override {
     constexpr std::array<const char*, 7> names = {"append", "repair", "mark", "read", "op", "compact", "erase"};
     order.emplace_back(names.at(request.index()));

@@ -2,6 +2,7 @@
 // line in ServerSettings::endpoints.
 #include <gmock/gmock.h>
 
+#include "access/revocations.h"
 #include "base/websocket_frame.h"
 #include "server/client_protocol.h"
 #include "server_fixture.h"
@@ -76,6 +77,24 @@ TEST_F(Endpoints, EachTakesItsOwnKindOfFramesUpToItsLimit) {
   EXPECT_EQ(json.read_text(), R"({"type":"pong"})");
   json.send_raw(client_frame(kFin | kBinary, "plan"));
   EXPECT_EQ(json.read_close(), 1003U);
+}
+
+TEST_F(Endpoints, NoneTakesATokenBeforeTheRevocationsAreKnown) {
+  const auto revocations = std::make_shared<access::Revocations>();
+  settings.tokens = std::make_shared<const access::TokenChecker>(AuthSettings(), revocations);
+  settings.endpoints = {kJsonEndpoint, kYjsEndpoint, kHocuspocusEndpoint};
+  start();
+  const auto answer_to_token = [this] {
+    RawClient http = client();
+    http.send_raw("GET /documents/plan HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer wrong\r\n\r\n");
+    return http.read_head();
+  };
+  for (const char* path : {"/ws", "/yjs/plan", "/yjs"})
+    EXPECT_THAT(client().upgrade(path), testing::StartsWith("HTTP/1.1 503")) << path;
+  EXPECT_THAT(answer_to_token(), testing::StartsWith("HTTP/1.1 503"));
+  revocations->mark_complete();
+  EXPECT_THAT(client().upgrade(), testing::StartsWith("HTTP/1.1 101"));
+  EXPECT_THAT(answer_to_token(), testing::StartsWith("HTTP/1.1 401"));
 }
 
 TEST_F(Endpoints, RightsAndRatesCountForAll) {

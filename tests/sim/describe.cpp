@@ -66,7 +66,8 @@ Channel member_channel(const Variant& variant) {
 }
 
 std::string query_text(const IndexQuery& query) {
-  constexpr std::array names = {"look-up", "list", "filter", "list-due", "sum", "put-to-rest", "give-away"};
+  constexpr std::array names = {"look-up", "list",        "filter",    "list-due",
+                                "sum",     "put-to-rest", "give-away", "revocations"};
   static_assert(names.size() == std::variant_size_v<IndexQuery>);
   std::string text = names.at(query.index());
   if (const auto* const look_up = std::get_if<LookUp>(&query)) {

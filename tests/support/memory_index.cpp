@@ -5,6 +5,7 @@
 
 #include "core/cluster/cluster_map.h"
 #include "model/gaps.h"
+#include "model/revocation_stroke.h"
 #include "model/state_hash.h"
 
 namespace inkmesh::store {
@@ -25,6 +26,7 @@ void MemoryIndex::set_head(const StoredHead& head, bool is_changed) {
 void MemoryIndex::add_deletion(const Stroke& stroke) {
   if (stroke.channel != kDeletionsChannel) return;
   if (const auto name = DeletedChannels::name_in(stroke)) deletions_[*name] = {stroke.origin, stroke.seq};
+  if (const auto revocation = core::revocation_in(stroke.data)) revocations_[*revocation] = {stroke.origin, stroke.seq};
 }
 
 void MemoryIndex::erase(const Channel& channel) {
@@ -41,6 +43,10 @@ std::vector<std::string> MemoryIndex::deletions_in(const Stroke& gap) const {
   for (const auto& [name, place] : deletions_) {
     if (place.origin == gap.origin && place.seq >= first_seq(gap) && place.seq <= gap.seq)
       found.push_back(DeletedChannels::deletion_with(name));
+  }
+  for (const auto& [revocation, place] : revocations_) {
+    if (place.origin == gap.origin && place.seq >= first_seq(gap) && place.seq <= gap.seq)
+      found.push_back(core::revocation_data(revocation));
   }
   return found;
 }
@@ -107,6 +113,16 @@ DueListed MemoryIndex::answer(const ListDue& query) const {
   }
   std::sort(listed.channels.begin(), listed.channels.end(), is_before);
   listed.channels.resize(std::min(listed.channels.size(), query.limit));
+  return listed;
+}
+
+RevocationsListed MemoryIndex::answer(const ListRevocations& query) const {
+  RevocationsListed listed;
+  for (const auto& [revocation, place] : revocations_)
+    listed.revocations.push_back(revocation);
+  std::stable_sort(listed.revocations.begin(), listed.revocations.end(),
+                   [](const Revocation& a, const Revocation& b) { return a.until_s > b.until_s; });
+  listed.revocations.resize(std::min(listed.revocations.size(), query.limit));
   return listed;
 }
 

@@ -19,7 +19,7 @@ class MemoryIndex {
  public:
   /// The origin's head is this one now. Its channel counts as changed, if `is_changed`.
   void set_head(const StoredHead& head, bool is_changed = true);
-  /// Does nothing for other strokes than deletions.
+  /// Does nothing for other strokes than deletions and revocations.
   void add_deletion(const Stroke& stroke);
   void erase(const Channel& channel);
   /// The data of the deletions that a gap stands for.
@@ -30,6 +30,7 @@ class MemoryIndex {
   ChannelsListed answer(const ListChannels& query) const;
   DrawingsFiltered answer(const FilterDrawings& query) const;
   DueListed answer(const ListDue& query) const;
+  RevocationsListed answer(const ListRevocations& query) const;
   RangesSummed answer(const SumRanges& query);
   PutToRestDone answer(const PutToRest& query);
   GivenAway answer(const GiveAway& query);
@@ -49,6 +50,7 @@ class MemoryIndex {
 
   std::map<Key, Entry> entries_;
   std::map<core::DeletedName, DeletionPlace> deletions_;
+  std::map<Revocation, DeletionPlace> revocations_;
   std::map<Channel, Cursor> given_;
   std::uint64_t summed_list_ = 0;
 };

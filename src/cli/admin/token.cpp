@@ -16,25 +16,14 @@
 
 #include "base/clock.h"
 #include "base/json_writer.h"
+#include "cli/admin/duration.h"
 #include "cli/common/channel_name.h"
 #include "cli/common/commands.h"
 #include "cli/common/usage_error.h"
-#include "config/config_values.h"
 #include "config/config_yaml.h"
 
 namespace inkmesh::cli {
 namespace {
-
-/// `90s`, `15m`, `1h`, `30d` in seconds.
-std::optional<std::uint64_t> parse_duration(const std::string& text) {
-  const std::string units = "smhd";
-  constexpr std::uint64_t unit_s[] = {1, 60, 3'600, 86'400};
-  const std::size_t unit = text.empty() ? std::string::npos : units.find(text.back());
-  const auto number = config::parse_whole(text.substr(0, text.empty() ? 0 : text.size() - 1));
-  constexpr std::uint64_t number_max = 100'000;
-  if (unit == std::string::npos || !number || *number == 0 || *number > number_max) return std::nullopt;
-  return *number * unit_s[unit];
-}
 
 /// A pattern as it is, or the channel of a board.
 std::string pattern_of(const std::string& text) {
@@ -61,6 +50,7 @@ std::string claims_of(const TokenArguments& arguments) {
   JsonWriter json;
   json.begin_object().member("aud", arguments.audience).member("iat", now).member("exp", now + *ttl);
   if (!arguments.user.empty()) json.member("sub", arguments.user);
+  if (!arguments.token_id.empty()) json.member("jti", arguments.token_id);
   if (!arguments.name.empty()) json.member("name", arguments.name);
   if (!arguments.color.empty()) json.member("color", arguments.color);
   std::vector<std::pair<std::string, std::string>> channels;
@@ -119,6 +109,7 @@ int explain(const TokenArguments& arguments) {
   const access::Token& token = *std::get<access::TokenPtr>(checked);
   std::cout << "Accepted. It expires in " << std::max<std::int64_t>(0, token.expires_s - wall_s()) << " s.\n";
   if (token.user != nullptr) std::cout << "User: " << token.user->id << '\n';
+  if (!token.id.empty()) std::cout << "Id (jti): " << json_string(token.id) << '\n';
   for (const auto& [pattern, right] : token.rights->patterns())
     std::cout << name_of(right) << ": " << pattern << '\n';
   for (const auto& [pattern, right] : token.rooms->patterns())

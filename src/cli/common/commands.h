@@ -58,11 +58,23 @@ struct TokenArguments {
   std::string config;  ///< the cluster file, for `check`
   std::string id;      ///< `kid`
   std::string audience = "inkmesh";
+  std::string token_id;  ///< `jti`
   std::string user;
   std::string name;
   std::string color;
   std::vector<std::string> channels;  ///< `drawing_*=write`
   std::string ttl = "1h";
+};
+
+struct RevokeArguments {
+  std::string url;
+  std::string token;
+  std::string user;            ///< `sub`
+  std::string token_id;        ///< `jti`
+  std::string before = "now";  ///< or a time
+  bool all = false;            ///< with `token_id`, in place of `before`
+  std::string until;           ///< a time, or a duration from now
+  bool json = false;
 };
 
 struct RestartArguments {
@@ -144,6 +156,7 @@ int run_dev(const DevArguments& arguments);
 int run_check(const CheckArguments& arguments);
 int run_keygen(const KeygenArguments& arguments);
 int run_token(const TokenArguments& arguments);
+int run_revoke(const RevokeArguments& arguments);
 int run_restart(const RestartArguments& arguments);
 int run_status(const StatusArguments& arguments);
 int run_verify(const VerifyArguments& arguments);

@@ -23,6 +23,8 @@ namespace {
 /// A link in an application's settings works as long as somebody develops it.
 constexpr std::uint64_t kValidDays = 365;
 constexpr std::uint64_t kSecondsPerDay = 86'400;
+/// The links of the board share a `jti`, so that one revocation ends both.
+constexpr const char* kBoardLinksId = "links:drawing_demo";
 
 std::string token_for(const TokenKeySettings& key, const std::string& secret, const std::string& right) {
   const auto now = static_cast<std::uint64_t>(wall_s());
@@ -31,6 +33,7 @@ std::string token_for(const TokenKeySettings& key, const std::string& secret, co
       .member("aud", AuthSettings().audience)
       .member("iat", now)
       .member("exp", now + kValidDays * kSecondsPerDay);
+  if (right != "admin") claims.member("jti", kBoardLinksId);
   claims.key("channels").begin_object().member("*", right).end_object().end_object();
   return access::sign_token(claims.take(), key.algorithm, secret, key.id);
 }

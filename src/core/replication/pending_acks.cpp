@@ -74,9 +74,9 @@ void PendingAcks::check(ChannelLog& log, OriginLog& origin_log) {
     if (!enough) return false;
     has_acknowledged_ = true;
     const auto& [conn, id] = ack.asker;
+    // This node acts on a deletion or a revocation when it has committed it.
+    if (origin_log.committed() < ack.seq && log.name == kDeletionsChannel) return false;
     if (ack.deletes != nullptr) {
-      // This node acts on a deletion when it has committed it.
-      if (origin_log.committed() < ack.seq) return false;
       turn_.emit(SendDeleted{conn, id, *ack.deletes});
       return true;
     }

@@ -6,6 +6,7 @@
 
 #include "base/sorted.h"
 #include "core/cluster/timing.h"
+#include "model/revocation_stroke.h"
 
 namespace inkmesh::core {
 namespace {
@@ -38,17 +39,25 @@ void Deletions::request(const DeleteChannel& request) {
   }
 }
 
+void Deletions::request(const Revoke& request) {
+  const Asker asker{request.conn, 0};
+  if (std::optional<Refusal> refused = refusal("a revocation"))
+    return turn_.emit(error_for(asker, std::move(*refused)));
+  const StrokePtr stroke = append(revocation_data(request.revocation));
+  acks_.add(logs_.at(kDeletionsChannel), stroke->origin, {stroke->seq, asker, stroke->ts});
+}
+
 void Deletions::delete_channel(const Channel& channel) {
   if (!refusal()) append(DeletedChannels::deletion_of(channel));
 }
 
-std::optional<Refusal> Deletions::refusal() const {
+std::optional<Refusal> Deletions::refusal(const char* what) const {
   // A deletion makes room. With durability async it would have to be stored for certain.
   const bool no_room = logs_.durability() == Durability::async && publisher_.out_of_space();
   if (auto refused = publisher_.refusal(no_room)) return refused;
   if (membership_.has_quorum()) return std::nullopt;
   // Otherwise a deletion that its client has given up could still happen much later.
-  return Refusal{ErrorCode::unavailable, "a deletion needs " + cluster_.layout().quorum_text() + ", and fewer are up",
+  return Refusal{ErrorCode::unavailable, what + (" needs " + cluster_.layout().quorum_text()) + ", and fewer are up",
                  1000};
 }
 
@@ -62,6 +71,7 @@ StrokePtr Deletions::append(std::string deletion) {
 
 std::vector<ChannelLog*> Deletions::learn(const Stroke& deletion, bool is_stored) {
   std::vector<ChannelLog*> deleted;
+  if (const auto revocation = revocation_in(deletion.data)) turn_.emit(TokensRevoked{*revocation});
   const std::optional<DeletedName> name = DeletedChannels::name_in(deletion);
   if (!name) return deleted;
   is_stored ? names_.erase(*name) : names_.add(*name, {deletion.origin, deletion.seq});

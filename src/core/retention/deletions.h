@@ -4,6 +4,8 @@
 //   learn() --> the other parts forget the channel --> its last Append is answered --> Erase --> Erased
 //                                                                                        ^         |
 //                                                                                        +---------+ not done: again later
+//
+// Revocations of tokens are strokes of the same channel (model/revocation_stroke.h). The core only reports them, with TokensRevoked.
 #pragma once
 
 #include <algorithm>
@@ -36,6 +38,8 @@ class Deletions : Basics {
   void start(const StoreAtStart& stored, bool is_doubted);
   /// A client deletes a channel.
   void request(const DeleteChannel& request);
+  /// A client revokes tokens.
+  void request(const Revoke& request);
   /// This node deletes a channel by itself, unless it takes no strokes now.
   void delete_channel(const Channel& channel);
   /// That deletion was lost with damaged records. The channel stays deleted, also for nodes that start later.
@@ -85,7 +89,8 @@ class Deletions : Basics {
     bool asked = false;
   };
 
-  std::optional<Refusal> refusal() const;
+  /// `what`: "a deletion".
+  std::optional<Refusal> refusal(const char* what = "a deletion") const;
   StrokePtr append(std::string deletion);
   void read();
   void ask_for_earlier_ones(MonotonicMs up_ms);

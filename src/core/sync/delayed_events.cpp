@@ -38,7 +38,7 @@ Sender sender_of(const Event& event) {
           static_assert(kIsAmong<One, ConnOpened, SendCredit, Committed, AppendFailed, ReadDone, OpFound, Compacted,
                                  Erased, StoreFill, FreeMemory, Impaired, GossipReceived, FrameReceived, PeerAnswered,
                                  PeerDisconnected, PeerDialled, OtherVersion, StrangerRefused, LimitsChanged, Tick,
-                                 Drain, ListChanged, IndexAnswered, RelayToPeer, GiveUpNodes>,
+                                 Drain, ListChanged, IndexAnswered, RelayToPeer, GiveUpNodes, Revoke>,
                         "list a new event in one of these branches: it waits for its channel, behind its client's "
                         "events, or never");
           return {};

@@ -349,6 +349,9 @@ HttpAction route(HttpRequest&& request) {
   }
   constexpr std::string_view documents = "/documents/";
   if (path.substr(0, documents.size()) == documents) return route_document(request, path.substr(documents.size()));
+  if (path == "/revocations")
+    return std::visit([](auto&& read) { return HttpAction(std::forward<decltype(read)>(read)); },
+                      read_revocation(request));
   return route_report(request, path);
 }
 

@@ -9,6 +9,7 @@
 #include "inkmesh/effect.h"
 #include "inkmesh/event.h"
 #include "inkmesh/status_values.h"
+#include "node/http/revocation_calls.h"
 #include "server/document_requests.h"
 #include "server/server.h"
 
@@ -64,8 +65,9 @@ inline constexpr std::string_view kCompleteHeader = "Inkmesh-Complete";
 
 /// A finished response, a report to write, a file or document to store or load, or an event for the core. The core answers
 /// the event with an HttpAnswer for the same `conn`.
-using HttpAction = std::variant<server::HttpResponse, Report, server::Allowed<StoreFile>, server::Allowed<LoadFile>,
-                                server::Allowed<StoreDocument>, server::Allowed<LoadDocument>, server::Allowed<Event>>;
+using HttpAction =
+    std::variant<server::HttpResponse, Report, server::Allowed<StoreFile>, server::Allowed<LoadFile>,
+                 server::Allowed<StoreDocument>, server::Allowed<LoadDocument>, server::Allowed<Event>, RevocationCall>;
 using HttpAnswer = std::variant<SendAck, SendDeleted, SendError, HistoryPage>;
 
 /// The server itself answers /healthz and the pages, see server/http.h.

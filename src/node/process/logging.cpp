@@ -45,6 +45,12 @@ class Writer {
     changed_.notify_all();
   }
 
+  void put_uncounted(std::string line) {
+    const MutexLock lock(mutex_);
+    push(std::move(line));
+    changed_.notify_all();
+  }
+
   void flush() {
     MutexLock lock(mutex_);
     push_counts(true);
@@ -234,6 +240,12 @@ void log(Severity severity, std::string_view text, Fields fields) {
   Log* log = current.load(std::memory_order_acquire);
   if (log == nullptr || static_cast<int>(severity) < log->least_severity) return;
   log->writer.put(severity, text, log->line(severity, text, fields));
+}
+
+void log_each(Severity severity, std::string_view text, Fields fields) {
+  Log* log = current.load(std::memory_order_acquire);
+  if (log == nullptr || static_cast<int>(severity) < log->least_severity) return;
+  log->writer.put_uncounted(log->line(severity, text, fields));
 }
 
 void finish_logging() {

@@ -33,6 +33,8 @@ void set_log_level(const std::string& level);
 void set_log_format(bool json);
 
 void log(Severity severity, std::string_view text, Fields fields = {});
+/// For lines that record what somebody did: each is written, however often its text comes.
+void log_each(Severity severity, std::string_view text, Fields fields);
 
 /// Writes the waiting lines and counts, for at most 0.5 s.
 void finish_logging();

@@ -51,6 +51,7 @@ struct Snapshot {
   store::VerifyProgress verify;
   LoopStats loop;
   DocumentStats documents;
+  std::uint64_t revocations = 0;  ///< of POST /revocations, in force
   ProcessUsage process;
   ReloadState reload;
   LoopbackListening loopback;                    ///< as the names resolved when the node began to listen

@@ -287,6 +287,7 @@ std::string status_json(const ClusterConfig& config, const Snapshot& now, std::s
   add_documents(json, now.documents);
   add_store(json, now);
   add_deletions(json, core);
+  json.member("revocations", now.revocations);
   json.member("standins", core.standins);
   json.member("forks", core.forks);
   json.member("damaged_records", core.damaged_records);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "model/revocation_stroke.h"
 #include "model/state_hash.h"
 #include "store/common/record.h"
 
@@ -21,6 +22,7 @@ IndexReader::IndexReader(const TablesView& view, const NewerStrokes& newer) : vi
     newer_heads_.emplace(entry_key(head.channel), &head);
   for (const StrokePtr& stroke : newer.deletions) {
     if (const auto name = DeletedChannels::name_in(*stroke)) newer_deletions_[*name] = {stroke->origin, stroke->seq};
+    if (const auto revocation = core::revocation_in(stroke->data)) newer_revocations_.push_back(*revocation);
   }
 }
 
@@ -45,6 +47,7 @@ const IndexRecords& IndexReader::scanned(IndexKind kind) {
   const auto [records, is_new] = scanned_.try_emplace(kind);
   if (is_new && kind == IndexKind::channel) records->second = scan_channels(view_, {});
   if (is_new && kind == IndexKind::deletion) records->second = scan_deletions(view_, {});
+  if (is_new && kind == IndexKind::revocation) records->second = scan_revocations(view_, {});
   return records->second;
 }
 
@@ -147,13 +150,33 @@ std::uint64_t IndexReader::count_deletions() {
 
 std::vector<std::string> IndexReader::deletions_in(const Stroke& gap) {
   std::vector<std::string> deletions;
-  for_each(index_key(IndexKind::deletion), index_key(IndexKind::deletion, kPastNames), [&](const Record& record) {
+  const auto is_lost = [&gap](const Record& record) {
     const DeletionPlace place = decode_deletion(record);
-    if (place.origin == gap.origin && place.seq >= first_seq(gap) && place.seq <= gap.seq)
-      deletions.push_back(DeletedChannels::deletion_with(record.key.substr(1)));
+    return place.origin == gap.origin && place.seq >= first_seq(gap) && place.seq <= gap.seq;
+  };
+  for_each(index_key(IndexKind::deletion), index_key(IndexKind::deletion, kPastNames), [&](const Record& record) {
+    if (is_lost(record)) deletions.push_back(DeletedChannels::deletion_with(record.key.substr(1)));
+    return true;
+  });
+  for_each(index_key(IndexKind::revocation), index_key(IndexKind::revocation, kPastNames), [&](const Record& record) {
+    if (is_lost(record)) deletions.push_back(core::revocation_data(decode_revocation(record)));
     return true;
   });
   return deletions;
+}
+
+RevocationsListed IndexReader::answer(const ListRevocations& query) {
+  std::map<std::string, Revocation> found;  // by key
+  for_each(index_key(IndexKind::revocation), index_key(IndexKind::revocation, kPastNames), [&](const Record& record) {
+    found.emplace_hint(found.end(), record.key, decode_revocation(record));
+    return found.size() < query.limit;
+  });
+  for (const Revocation& newer : newer_revocations_)
+    found.emplace(revocation_key(newer), newer);
+  RevocationsListed listed;
+  for (auto next = found.begin(); next != found.end() && listed.revocations.size() < query.limit; ++next)
+    listed.revocations.push_back(next->second);
+  return listed;
 }
 
 // ---- lists ----------------------------------------------------------------------------------------------------------

@@ -26,9 +26,10 @@ class IndexReader {
   ChannelsListed answer(const ListChannels& query);
   DrawingsFiltered answer(const FilterDrawings& query);
   DueListed answer(const ListDue& query);
+  RevocationsListed answer(const ListRevocations& query);
   /// `has_sums`: the index has all sums of the list. Otherwise each channel is read.
   RangesSummed answer(const SumRanges& query, bool has_sums);
-  /// The data of the deletions that a gap stands for. Reads all deletions.
+  /// The data of the deletions and revocations that a gap stands for. Reads all of them.
   std::vector<std::string> deletions_in(const Stroke& gap);
   std::uint64_t channels();
 
@@ -51,6 +52,7 @@ class IndexReader {
   const TablesView view_;
   std::multimap<std::string, const StoredHead*> newer_heads_;  ///< by the key of their entry
   std::map<core::DeletedName, DeletionPlace> newer_deletions_;
+  std::vector<Revocation> newer_revocations_;
   std::map<IndexKind, IndexRecords> scanned_;  ///< without an index
 };
 

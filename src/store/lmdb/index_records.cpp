@@ -165,6 +165,25 @@ DeletionPlace decode_deletion(const Record& record) {
   return {body.text(), body.number()};
 }
 
+std::string revocation_key(const Revocation& revocation) {
+  std::string key = index_key(IndexKind::revocation, ~static_cast<std::uint64_t>(revocation.until_s));
+  key.append(revocation.digest.begin(), revocation.digest.end());
+  append_big_endian(key, static_cast<std::uint64_t>(revocation.before_s), sizeof(std::uint64_t));
+  return key;
+}
+
+Revocation decode_revocation(const Record& record) {
+  constexpr std::size_t before_at = kKeyHeadBytes + sizeof(TokenDigest);
+  if (record.key.size() != before_at + sizeof(std::uint64_t) || !is_index_intact(record.key, record.value))
+    throw LmdbError(MDB_CORRUPTED, "cannot read the index");
+  Revocation revocation;
+  revocation.until_s = static_cast<std::int64_t>(~number_in_index_key(record.key));
+  std::copy_n(record.key.begin() + kKeyHeadBytes, revocation.digest.size(), revocation.digest.begin());
+  // The number of a key follows its first byte.
+  revocation.before_s = static_cast<std::int64_t>(number_in_index_key(record.key.substr(before_at - 1)));
+  return revocation;
+}
+
 std::string given_key(std::string_view deleted_name, std::string_view channel) {
   std::string key(deleted_name);
   append_big_endian(key, data_hash(channel, nullptr), sizeof(std::uint64_t));

@@ -19,7 +19,7 @@
 namespace inkmesh::store {
 
 /// The first byte of a key.
-enum class IndexKind : char { channel = 'c', deletion = 'd', list = 'l', sum = 's', due = 't' };
+enum class IndexKind : char { channel = 'c', deletion = 'd', list = 'l', revocation = 'r', sum = 's', due = 't' };
 std::string index_key(IndexKind kind, std::string_view rest = {});
 /// `number` is big-endian in the key.
 std::string index_key(IndexKind kind, std::uint64_t number, std::string_view rest = {});
@@ -52,6 +52,10 @@ DueChannel decode_due(const Record& record);
 
 std::string encode_deletion(std::string_view key, const DeletionPlace& place);
 DeletionPlace decode_deletion(const Record& record);
+
+/// The key has all of a revocation, and those that end last come first. The value is that of a deletion.
+std::string revocation_key(const Revocation& revocation);
+Revocation decode_revocation(const Record& record);
 
 /// In the table given. It begins with `deleted_name`, the channel's core::DeletedName, and does not show the channel's name.
 std::string given_key(std::string_view deleted_name, std::string_view channel);

@@ -6,6 +6,7 @@
 #include "model/deleted_channels.h"
 #include "model/gaps.h"
 #include "model/removal_marks.h"
+#include "model/revocation_stroke.h"
 #include "model/state_hash.h"
 #include "store/common/record.h"
 #include "store/lmdb/index_records.h"
@@ -82,7 +83,11 @@ IndexRecords scan_channels(const TablesView& view, HashRange range) {
   return records;
 }
 
-IndexRecords scan_deletions(const TablesView& view, HashRange range) {
+namespace {
+
+/// A record for each stroke of kDeletionsChannel for which `key_of(stroke)` is not empty.
+template <typename KeyOf>
+IndexRecords scan_deletions_channel(const TablesView& view, const KeyOf& key_of) {
   IndexRecords records;
   const Key first = Key::of_heads(kDeletionsChannel);
   const std::string_view prefix = first.bytes();
@@ -93,15 +98,32 @@ IndexRecords scan_deletions(const TablesView& view, HashRange range) {
     const StrokePtr stroke = names ? decode_stroke(record->key, record->value, kDeletionsChannel, Origin(names->other),
                                                    seq_in_key(record->key))
                                    : nullptr;
-    const auto name = stroke == nullptr ? std::nullopt : core::DeletedChannels::name_in(*stroke);
-    if (!name || !is_in(range, core::DeletedChannels::hash_in(*name))) continue;
-    const std::string key = index_key(IndexKind::deletion, *name);
-    records.emplace_back(key, encode_deletion(key, {stroke->origin, stroke->seq}));
+    const std::string key = stroke == nullptr ? std::string() : key_of(*stroke);
+    if (!key.empty()) records.emplace_back(key, encode_deletion(key, {stroke->origin, stroke->seq}));
   }
   std::sort(records.begin(), records.end());
   const auto is_same = [](const auto& a, const auto& b) { return a.first == b.first; };
   records.erase(std::unique(records.begin(), records.end(), is_same), records.end());
   return records;
+}
+
+}  // namespace
+
+IndexRecords scan_deletions(const TablesView& view, HashRange range) {
+  return scan_deletions_channel(view, [range](const Stroke& stroke) {
+    const auto name = core::DeletedChannels::name_in(stroke);
+    const bool is_wanted = name && is_in(range, core::DeletedChannels::hash_in(*name));
+    return is_wanted ? index_key(IndexKind::deletion, *name) : std::string();
+  });
+}
+
+IndexRecords scan_revocations(const TablesView& view, HashRange range) {
+  return scan_deletions_channel(view, [range](const Stroke& stroke) {
+    const auto revocation = core::revocation_in(stroke.data);
+    if (!revocation) return std::string();
+    const std::string digest(revocation->digest.begin(), revocation->digest.end());
+    return is_in(range, core::DeletedChannels::hash_in(digest)) ? revocation_key(*revocation) : std::string();
+  });
 }
 
 }  // namespace inkmesh::store

@@ -53,5 +53,7 @@ using IndexRecords = std::vector<std::pair<std::string, std::string>>;
 IndexRecords scan_channels(const TablesView& view, HashRange range);
 /// The deletions of drawings in that range. Reads all of kDeletionsChannel, and leaves damaged strokes out.
 IndexRecords scan_deletions(const TablesView& view, HashRange range);
+/// The same for revocations, by the first 8 bytes of their digests.
+IndexRecords scan_revocations(const TablesView& view, HashRange range);
 
 }  // namespace inkmesh::store

@@ -129,6 +129,11 @@ void IndexWriter::add_deletion(std::string_view name, const DeletionPlace& place
   }
 }
 
+void IndexWriter::add_revocation(const Revocation& revocation, const DeletionPlace& place) {
+  const std::string key = revocation_key(revocation);
+  write(tables_.index, key, encode_deletion(key, place));
+}
+
 void IndexWriter::put_to_rest(const PutToRest::Item& item) {
   const std::optional<IndexEntry> before = entry(item.channel);
   if (!before || before->state_hash != item.state_hash) return;

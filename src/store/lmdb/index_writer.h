@@ -23,6 +23,7 @@ class IndexWriter {
   void set_heads(const Channel& channel, const std::vector<StoredHead>& heads);
   /// `name`: a core::DeletedName.
   void add_deletion(std::string_view name, const DeletionPlace& place);
+  void add_revocation(const Revocation& revocation, const DeletionPlace& place);
   void put_to_rest(const PutToRest::Item& item);
   /// Notes that the channel's strokes are about to be erased. False: it has none.
   bool begin_to_give(const GiveAway::Item& item);

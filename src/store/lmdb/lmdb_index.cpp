@@ -98,8 +98,13 @@ bool LmdbStore::build_index(const LmdbSettings& settings) {
   const auto add_deletion = [](IndexWriter& index, const Record& record) {
     index.add_deletion(record.key.substr(1), decode_deletion(record));
   };
+  const auto add_revocation = [](IndexWriter& index, const Record& record) {
+    index.add_revocation(decode_revocation(record), decode_deletion(record));
+  };
   for (const HashRange range : parts_for(deletions)) {
     if (!write_records(scan([range](const TablesView& view) { return scan_deletions(view, range); }), add_deletion))
+      return false;
+    if (!write_records(scan([range](const TablesView& view) { return scan_revocations(view, range); }), add_revocation))
       return false;
   }
   tables_.index_state = Tables::Index::complete;

@@ -10,6 +10,7 @@
 #include "model/deleted_channels.h"
 #include "model/gaps.h"
 #include "model/removal_marks.h"
+#include "model/revocation_stroke.h"
 #include "store/lmdb/deleted_mark.h"
 #include "store/lmdb/page_tail.h"
 #include "store/lmdb/removed_strokes.h"
@@ -382,6 +383,8 @@ void WriteBatch::put_record(const Stroke& stroke, bool duplicate) {
   if (tables_.has_index() && stroke.channel == kDeletionsChannel) {
     if (const auto name = core::DeletedChannels::name_in(stroke))
       index_.add_deletion(*name, {stroke.origin, stroke.seq});
+    if (const auto revocation = core::revocation_in(stroke.data))
+      index_.add_revocation(*revocation, {stroke.origin, stroke.seq});
   }
   ++puts_;
   // LMDB stores a value of half a page or more in pages of its own.

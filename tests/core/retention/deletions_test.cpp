@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -11,6 +12,7 @@
 #include "inkmesh/core.h"
 #include "inkmesh/core_status.h"
 #include "model/deleted_channels.h"
+#include "model/revocation_stroke.h"
 
 namespace inkmesh::deletions_test {
 namespace {
@@ -222,6 +224,76 @@ TEST_F(DeletionsTest, ARestartedNodeAsksItsPeersWhatTheyHaveDeleted) {
   EXPECT_EQ(core_->status().peers[0].deletions_missing, 1U);
   turn({frame_of("ws1", {heads_of(kDeletionsChannel, kBefore, 1)})});
   EXPECT_EQ(core_->status().peers[0].deletions_missing, 0U);
+}
+
+// ---- revocations ----------------------------------------------------------------------------------------------------
+
+const Revocation kRevocation{{7}, 1000, 2000};
+
+StrokeRun revocation_of_peer() {
+  const Origin origin = "ws1~aaaaaaaa";
+  const Stroke stroke{kDeletionsChannel, origin, 1, 1, origin, 1, core::revocation_data(kRevocation), false};
+  return {{std::make_shared<Stroke>(stroke)}, false};
+}
+
+TEST_F(DeletionsTest, ARevocationIsAnsweredOnceItIsStoredAndInForce) {
+  start(0);
+  const Effects asked = turn({Tick{}, Revoke{2, kRevocation}});
+  const auto append = first<Append>(asked);
+  ASSERT_TRUE(append);
+  EXPECT_FALSE(first<SendAck>(asked));
+  const Effects stored = turn({Committed{append->ticket}});
+  ASSERT_TRUE(first<TokensRevoked>(stored));
+  EXPECT_EQ(first<TokensRevoked>(stored)->revocation, kRevocation);
+  EXPECT_TRUE(first<SendAck>(stored));
+  EXPECT_EQ(core_->status().deleted_channels, 0U);
+}
+
+TEST_F(DeletionsTest, WithoutEnoughNodesNothingIsRevoked) {
+  CoreSettings settings = two_nodes();
+  settings.ack = 2;
+  core_ = std::make_unique<IndexedCore>(settings, std::vector<StoredHead>{});
+  const Effects effects = turn({Tick{}, Revoke{2, kRevocation}});
+  EXPECT_FALSE(first<Append>(effects));
+  ASSERT_TRUE(first<SendError>(effects));
+  EXPECT_EQ(first<SendError>(effects)->code, ErrorCode::unavailable);
+}
+
+TEST_F(DeletionsTest, AStartingNodeReportsTheRevocationsOfItsPeerBeforeItKnowsTheDeletions) {
+  core_ = std::make_unique<IndexedCore>(two_nodes(), std::vector<StoredHead>{});
+  const auto tick = [this] {
+    return turn({GossipReceived{GossipMessage{"ws1", "aaaaaaaa", Heartbeat{}}}, answer_of("ws1"), Tick{}});
+  };
+  std::optional<Pull> pull;
+  for (int ticks = 0; ticks < 30; ++ticks) {
+    for (const SendFrame& sent : all<SendFrame>(tick())) {
+      for (const LinkMessage& message : sent.frame.messages) {
+        if (const auto* const one = std::get_if<Pull>(&message)) pull = *one;
+      }
+    }
+    ASSERT_FALSE(core_->knows_deletions()) << "the peer has not answered";
+  }
+  ASSERT_TRUE(pull);
+  PullDone done;
+  done.request = pull->request;
+  done.channel = kDeletionsChannel;
+  done.heads.raise("ws1~aaaaaaaa", 1);
+  const auto append = first<Append>(turn({frame_of("ws1", {revocation_of_peer(), done})}));
+  ASSERT_TRUE(append);
+  tick();
+  EXPECT_FALSE(core_->knows_deletions()) << "the revocation is not reported yet";
+  EXPECT_TRUE(first<TokensRevoked>(turn({Committed{append->ticket}})));
+  tick();
+  EXPECT_TRUE(core_->knows_deletions());
+}
+
+TEST_F(DeletionsTest, APeersRevocationHoldsAlthoughTheStoreHasNoRoomForIt) {
+  core_ = std::make_unique<IndexedCore>(two_nodes(), std::vector<StoredHead>{});
+  while (ms_ < 7000)
+    turn({GossipReceived{GossipMessage{"ws1", "aaaaaaaa", Heartbeat{}}}, answer_of("ws1"), Tick{}});
+  const auto append = first<Append>(turn({frame_of("ws1", {revocation_of_peer()})}));
+  ASSERT_TRUE(append);
+  EXPECT_TRUE(first<TokensRevoked>(turn({AppendFailed{append->ticket, AppendError::full}})));
 }
 
 }  // namespace

@@ -30,6 +30,7 @@ TEST(Metrics, EachNumberHasItsName) {
            "inkmesh_channel_origins_max 109\n",
            "inkmesh_damaged_records 110\n",
            "inkmesh_repairs_total 111\n",
+           "inkmesh_revocations 731\n",
            "inkmesh_peer_same_cluster_file{peer=\"ws2\"} 1\n",
            "inkmesh_peer_same_cluster_file{peer=\"ws3\"} 0\n",
            "inkmesh_peer_resync_pending{peer=\"ws2\"} 0\n",

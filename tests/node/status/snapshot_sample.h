@@ -81,6 +81,7 @@ inline Snapshot sample_snapshot() {
   now.reload.needs_restart = {"storage.map_size"};
   now.store_full_in_s = 910;
   now.repairs_in_week = 911;
+  now.revocations = 731;
   return now;
 }
 

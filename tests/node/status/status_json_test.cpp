@@ -172,6 +172,7 @@ TEST(StatusJson, DescribesTheResyncAndDamage) {
   EXPECT_EQ(json["forks"].GetUint64(), 108U);
   EXPECT_EQ(json["damaged_records"].GetUint64(), 110U);
   EXPECT_EQ(json["repairs"].GetUint64(), 111U);
+  EXPECT_EQ(json["revocations"].GetUint64(), 731U);
   ASSERT_EQ(json["strokes_ahead"].Size(), 2U);
   EXPECT_STREQ(json["strokes_ahead"][0]["node"].GetString(), "ws2");
   EXPECT_EQ(json["strokes_ahead"][0]["ahead_ms"].GetUint64(), 112U);

@@ -13,6 +13,7 @@
 #include "core/cluster/cluster_map.h"
 #include "model/deleted_channels.h"
 #include "model/gaps.h"
+#include "model/revocation_stroke.h"
 #include "model/state_hash.h"
 #include "store/common/record.h"
 #include "store/disk.h"
@@ -52,6 +53,17 @@ void draw(Store& store, const Origin& origin, unsigned first, unsigned end) {
 
 StrokePtr deletion(Seq seq, const Channel& channel) {
   return make_stroke(kDeletionsChannel, kA, seq, core::DeletedChannels::deletion_of(channel));
+}
+
+const Revocation kEndsFirst{{9}, Revocation::kAllTokens, 1000};
+const Revocation kEndsLast{{9}, 500, 2000};
+
+StrokePtr revocation(Seq seq, const Revocation& revoked) {
+  return make_stroke(kDeletionsChannel, kA, seq, core::revocation_data(revoked));
+}
+
+std::vector<Revocation> revocations(Store& store, std::size_t limit = 10) {
+  return std::get<RevocationsListed>(store.ask(ListRevocations{limit})).revocations;
 }
 
 StoredChannel look_up(Store& store, const Channel& channel) {
@@ -187,6 +199,19 @@ TYPED_TEST(IndexContract, ADeletedDrawingStaysDeletedAndIsDueUntilItIsErased) {
               ElementsAre(core::DeletedChannels::deletion_of("unknown")));
 }
 
+TYPED_TEST(IndexContract, RevocationsAreListedByTheirEndAndReplaceLostStrokes) {
+  must_write(this->store(),
+             append_of({revocation(1, kEndsFirst), revocation(2, kEndsFirst), revocation(3, kEndsLast)}));
+  EXPECT_THAT(revocations(this->store()), ElementsAre(kEndsLast, kEndsFirst));
+  EXPECT_THAT(revocations(this->store(), 1), ElementsAre(kEndsLast));
+  Store& store = this->restarted();
+  EXPECT_THAT(revocations(store), ElementsAre(kEndsLast, kEndsFirst));
+  EXPECT_EQ(store.at_start().deletions, 0U);
+  EXPECT_TRUE(std::get<DrawingsFiltered>(store.ask(FilterDrawings{10})).filter);
+  EXPECT_THAT(store.repair({1, {make_gap(kDeletionsChannel, kA, 3, 3)}}).lost_deletions,
+              ElementsAre(core::revocation_data(kEndsLast)));
+}
+
 TYPED_TEST(IndexContract, ACopyThatIsGivenAwayLeavesARecordAndCanComeBack) {
   const Append strokes = make_append("long", kA, 1, 5000);
   must_write(this->store(), strokes);
@@ -232,7 +257,7 @@ TEST(IndexOnDisk, IsMadeAnewOnlyAfterAnotherProgramHasWritten) {
   {
     const auto store = open();
     draw(*store, kA, 0, 100);
-    must_write(*store, append_of({deletion(1, drawing(5))}));
+    must_write(*store, append_of({deletion(1, drawing(5)), revocation(2, kEndsLast)}));
     expect_right_sums(*store, kThree);
     ASSERT_EQ(store->put_meta({{kSearchedMark, "7"}, {kPlannedMark, "7 7"}}).result, WriteResult::ok);
   }
@@ -245,6 +270,7 @@ TEST(IndexOnDisk, IsMadeAnewOnlyAfterAnotherProgramHasWritten) {
   EXPECT_THAT(store->meta(), ElementsAre(testing::Key(kDeletedEntry)))
       << "the core looks at all channels again, and the old index had the name";
   EXPECT_EQ(store->usage().channels, 100U);
+  EXPECT_THAT(revocations(*store), ElementsAre(kEndsLast));
   EXPECT_THAT(due(*store, UINT64_MAX), ElementsAre(std::pair(kDeletedDueMs, drawing(5))));
   expect_right_sums(*store, kThree);
 }
@@ -255,7 +281,7 @@ TEST(IndexOnDisk, AStoreWithoutRoomForItGivesTheSameAnswers) {
   {
     const auto store = open_lmdb(folder);
     draw(*store, kA, 0, 5000);
-    must_write(*store, append_of({deletion(1, drawing(5))}));
+    must_write(*store, append_of({deletion(1, drawing(5)), revocation(2, kEndsLast)}));
     used_bytes = store->usage().used_bytes;
   }
   erase_behind_the_index(folder, drawing(1));
@@ -264,6 +290,7 @@ TEST(IndexOnDisk, AStoreWithoutRoomForItGivesTheSameAnswers) {
     ASSERT_FALSE(store->usage().has_index);
     EXPECT_EQ(store->at_start().channels, 5000U);
     EXPECT_EQ(store->at_start().deletions, 1U);
+    EXPECT_THAT(revocations(*store), ElementsAre(kEndsLast));
     EXPECT_EQ(look_up(*store, drawing(4999)).heads.size(), 1U);
     EXPECT_TRUE(look_up(*store, drawing(5)).deletion);
     EXPECT_FALSE(put_to_rest(*store, drawing(2), {}));

@@ -1,0 +1,63 @@
+// The revocations that a node knows from POST /revocations, for TokenChecker. The loop adds them, and the server's threads read them.
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string_view>
+
+#include "base/mutex.h"
+#include "inkmesh/revocation.h"
+
+namespace inkmesh::access {
+
+/// The first bytes of the SHA-256 of `sub:` and the user's id.
+TokenDigest user_digest(std::string_view sub);
+/// The same of `jti:` and the token's id.
+TokenDigest id_digest(std::string_view jti);
+
+/// A revocation ends as late as a token that expires at its `until_s`.
+bool is_in_force(const Revocation& revocation, std::int64_t now_s);
+
+/// Any thread. Revocations of one digest are not merged: each applies to its own tokens, for its own time.
+class Revocations {
+ public:
+  /// Above `kept` revocations, those that have ended are dropped.
+  explicit Revocations(std::size_t kept = kRevocationsKept) : kept_(kept) {}
+
+  void add(const Revocation& revocation, std::int64_t now_s);
+  bool has(const Revocation& revocation) const;
+  /// True if a revocation in force applies to a token with this digest and this `iat`.
+  bool revokes(const TokenDigest& digest, std::int64_t issued_s, std::int64_t now_s) const;
+  std::size_t count_in_force(std::int64_t now_s);
+
+  /// Rises with each new revocation.
+  std::uint64_t version() const {
+    return version_;
+  }
+  /// False while a starting node may lack revocations of the time when it was down. It must take no token then.
+  bool is_complete() const {
+    return is_complete_;
+  }
+  void mark_complete() {
+    is_complete_ = true;
+  }
+
+ private:
+  using ByEnd = std::multimap<std::int64_t, std::set<Revocation>::const_iterator>;
+
+  void sort_by_clock(std::int64_t now_s) REQUIRES(mutex_);
+
+  const std::size_t kept_;
+  std::atomic<std::uint64_t> version_{0};
+  std::atomic<bool> is_complete_{false};
+  mutable Mutex mutex_;
+  std::set<Revocation> all_ GUARDED_BY(mutex_);
+  // Each of all_ is in one of these, by its `until_s`.
+  ByEnd in_force_ GUARDED_BY(mutex_);
+  ByEnd ended_ GUARDED_BY(mutex_);
+};
+
+}  // namespace inkmesh::access

@@ -1,0 +1,23 @@
+// Durations on the command line.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "config/config_values.h"
+
+namespace inkmesh::cli {
+
+/// `90s`, `15m`, `1h`, `30d` in seconds.
+inline std::optional<std::uint64_t> parse_duration(const std::string& text) {
+  const std::string units = "smhd";
+  constexpr std::uint64_t unit_s[] = {1, 60, 3'600, 86'400};
+  const std::size_t unit = text.empty() ? std::string::npos : units.find(text.back());
+  const auto number = config::parse_whole(text.substr(0, text.empty() ? 0 : text.size() - 1));
+  constexpr std::uint64_t number_max = 100'000;
+  if (unit == std::string::npos || !number || *number == 0 || *number > number_max) return std::nullopt;
+  return *number * unit_s[unit];
+}
+
+}  // namespace inkmesh::cli

@@ -1,0 +1,78 @@
+// inkmesh revoke: revokes the tokens of a user, or those with one id, at all nodes.
+#include <chrono>
+#include <cstdint>
+#include <iostream>
+#include <stdexcept>
+#include <string>
+#include <thread>
+
+#include "base/clock.h"
+#include "base/json_writer.h"
+#include "cli/admin/duration.h"
+#include "cli/common/commands.h"
+#include "cli/common/json_slice.h"
+#include "cli/common/node_http.h"
+#include "cli/common/usage_error.h"
+#include "config/config_values.h"
+
+namespace inkmesh::cli {
+namespace {
+
+/// For one request, and for asking a node again that answers 503.
+constexpr std::chrono::seconds kRevokeTimeout{30};
+constexpr std::chrono::milliseconds kRevokeAgain{500};
+
+std::int64_t before_of(const RevokeArguments& arguments, std::int64_t now_s) {
+  // `iat` has whole seconds, so tokens of this second are revoked only by the next one.
+  if (arguments.before == "now") return now_s + 1;
+  if (const auto time_s = config::parse_time(arguments.before)) return *time_s;
+  throw UsageError("--before: expected now, or a time such as 2026-12-31T18:30:00Z, found " + arguments.before);
+}
+
+std::int64_t until_of(const RevokeArguments& arguments, std::int64_t now_s) {
+  if (const auto seconds = parse_duration(arguments.until)) return now_s + 1 + static_cast<std::int64_t>(*seconds);
+  if (const auto time_s = config::parse_time(arguments.until)) return *time_s;
+  throw UsageError("--until: expected a duration such as 1h or 30d, or a time such as 2026-12-31T18:30:00Z, found " +
+                   arguments.until);
+}
+
+/// Returns the body of the answer.
+std::string post_revocation(const RevokeArguments& arguments, const std::string& body) {
+  const NodeUrl url = parse_url(arguments.url);
+  const auto deadline = std::chrono::steady_clock::now() + kRevokeTimeout;
+  for (;; std::this_thread::sleep_for(kRevokeAgain)) {
+    HttpAnswer answer = http_post(url, "/revocations", "application/json", body, kRevokeTimeout, arguments.token);
+    if (answer.status == 201 && slice_object(answer.body)) return std::move(answer.body);
+    if (answer.status == 503 && std::chrono::steady_clock::now() < deadline) continue;
+    throw std::runtime_error(refusal_of(answer, arguments.url, "revoke tokens",
+                                        "this token may not revoke tokens: it needs the right admin on *"));
+  }
+}
+
+}  // namespace
+
+int run_revoke(const RevokeArguments& arguments) {
+  const bool of_user = !arguments.user.empty();
+  if (of_user == !arguments.token_id.empty()) throw UsageError("expected either --user ID or --jti ID");
+  const std::string& name = of_user ? arguments.user : arguments.token_id;
+  const std::int64_t now_s = wall_s();
+  const std::int64_t before_s = before_of(arguments, now_s);
+  const std::string before = config::format_time(before_s);
+  const std::string until = config::format_time(until_of(arguments, now_s));
+  JsonWriter body;
+  body.begin_object().member(of_user ? "sub" : "jti", name);
+  if (!arguments.all) body.member("before", before);
+  const std::string answer = post_revocation(arguments, body.member("until", until).end_object().take());
+  // Tokens that are signed after the command has ended must be valid.
+  while (!arguments.all && arguments.before == "now" && wall_s() == now_s)
+    std::this_thread::sleep_for(std::chrono::milliseconds(10));
+  if (arguments.json) {
+    std::cout << on_one_line(answer) << '\n';
+  } else {
+    std::cout << "Revoked until " << until << ": all tokens " << (of_user ? "of the user " : "with the id ")
+              << json_string(name) << (arguments.all ? "" : " that were issued before " + before) << ".\n";
+  }
+  return kOk;
+}
+
+}  // namespace inkmesh::cli

@@ -1,0 +1,56 @@
+// POST /revocations: reads the request, passes it on to the core, and answers and logs it when enough nodes have stored it.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <variant>
+
+#include "access/revocations.h"
+#include "inkmesh/config.h"
+#include "inkmesh/effect.h"
+#include "server/server.h"
+
+namespace inkmesh::node {
+
+/// The request of a client with the right admin on all channels.
+struct RevocationCall {
+  ConnId conn = 0;
+  RevokedTokens tokens;
+  std::int64_t until_s = 0;  ///< see Revocation
+  std::string caller;        ///< the `sub` of the client's token; empty: it has none
+};
+
+/// Checks the method, the client's right and the body.
+server::Asked<RevocationCall> read_revocation(const server::HttpRequest& request);
+
+class RevocationCalls {
+ public:
+  using Answer = std::function<void(ConnId, server::HttpResponse&&)>;
+
+  /// `known` must outlive the object.
+  RevocationCalls(access::Revocations& known, Answer answer, std::size_t in_force_max = kRevocationsInForceMax)
+      : known_(known), answer_(std::move(answer)), in_force_max_(in_force_max) {}
+
+  /// The event for the core. Nothing: the call was refused, and has its answer.
+  std::optional<Revoke> begin(RevocationCall&& call, std::int64_t now_s);
+  /// False if the core's answer is for another request.
+  bool take(const SendAck& ack);
+  /// The core has refused a request, perhaps one of these. The caller answers it.
+  void forget(ConnId conn) {
+    waiting_.erase(conn);
+  }
+
+ private:
+  access::Revocations& known_;
+  const Answer answer_;
+  const std::size_t in_force_max_;
+  std::map<ConnId, RevocationCall> waiting_;  ///< bounded by CoreLimits::pending_acks
+};
+
+}  // namespace inkmesh::node
