@@ -13,10 +13,6 @@ std::vector<NodeId> Core::contacts() const {
   return ids;
 }
 
-bool Core::knows_deletions() const {
-  return parts_->deletions.known();
-}
-
 bool Core::may_lack_strokes() const {
   const Parts& parts = *parts_;
   return parts.anti_entropy.needs_resync() || parts.membership.superseded() || parts.cluster.has_left() ||
