@@ -1,4 +1,4 @@
-// node pack.mjs client|excalidraw FOLDER   writes an npm package, such as inkmesh-client-0.2.0.tgz, into FOLDER and prints its path
+// node pack.mjs NAME FOLDER                writes an npm package, such as inkmesh-client-0.2.0.tgz, into FOLDER and prints its path
 // node pack.mjs built                      renews client/built, which `npm install` of the git address needs. Then commit it
 // node pack.mjs release                    lets the version of ../package.json stand for the packages as they are
 //
@@ -12,6 +12,7 @@ import { build } from 'esbuild';
 import { gzipSync } from 'fflate'; // the output of Node's own zlib depends on the processor
 import { Header } from 'tar';
 import { smallScript } from './small_script.mjs';
+import { socketioFiles } from './pack_socketio.mjs';
 
 /** @type {typeof import('typescript')} `import` would first search its 9 MB for the names of exports. */
 const ts = createRequire(import.meta.url)('typescript');
@@ -45,6 +46,7 @@ const PACKAGES = {
     const read = async (name) => /** @type {[string, Buffer]} */ ([name, await readFile(path.join(folder, name))]);
     return new Map([...(await Promise.all(scripts.map(read))), ...types().excalidraw]);
   },
+  socketio: () => socketioFiles(ts),
 };
 
 /** An entry as one file. */
@@ -127,7 +129,8 @@ async function packPlain(name) {
   const manifest = await readJson(path.join(web, name, 'package.json'));
   const withVersion = (as) => {
     const { name: title, ...rest } = manifest;
-    const peers = rest.peerDependencies && { ...rest.peerDependencies, 'inkmesh-client': `^${version}-0` };
+    const peers = rest.peerDependencies && { ...rest.peerDependencies };
+    if (peers?.['inkmesh-client']) peers['inkmesh-client'] = `^${version}-0`;
     const text = JSON.stringify({ name: title, version: as, ...rest, peerDependencies: peers }, undefined, 2);
     return archive(new Map(files).set('package.json', `${text}\n`));
   };
@@ -140,7 +143,7 @@ async function packPlain(name) {
  * Makes an npm package. A version stands for the same bytes for ever, so only what was released has the plain version. Other states of
  * the sources have versions such as `0.2.0-dev-5f3a9c1e`, with a hash of the content.
  *
- * @param {string} name `client` or `excalidraw`
+ * @param {string} name `client`, `excalidraw` or `socketio`
  * @returns {Promise<{file: string, plain: string, bytes: Uint8Array}>} `plain`: the file's name once this version is released.
  */
 export async function pack(name) {

@@ -11,7 +11,7 @@ import { succeed } from './command.mjs';
 import { npmInstall } from './project.mjs';
 
 const web = path.join(projectRoot, 'web');
-const NAMES = ['inkmesh-client', 'inkmesh-excalidraw'];
+const NAMES = ['inkmesh-client', 'inkmesh-excalidraw', 'inkmesh-socketio'];
 
 let folder;
 let cluster;
@@ -51,7 +51,7 @@ describe('a node that needs tokens', () => {
     assert.equal((await fetch(`${cluster.nodes[0].http}/inkmesh-client-0.0.1.tgz`)).status, 404);
   });
 
-  it('installs both with one command, also below a path', async () => {
+  it('installs all with one command, also below a path', async () => {
     const { port } = cluster.nodes[0];
     const proxy = http.createServer((request, response) => {
       if (!request.url.startsWith('/draw/')) return response.writeHead(404).end();
@@ -92,14 +92,14 @@ it('a package has the same bytes in any folder, at any time and with any umask',
   const hashes = [];
   for (const [home, mask] of [[projectRoot, '022'], [copy, '077']]) {
     const target = path.join(folder, `packed-${mask}`);
-    for (const name of ['client', 'excalidraw']) {
+    for (const name of ['client', 'excalidraw', 'socketio']) {
       await succeed(home, 'sh', ['-c', `umask ${mask} && TZ=Asia/Tokyo exec "$0" web/pack.mjs ${name} "$1"`, process.execPath, target]);
     }
     const files = (await readdir(target)).sort();
     hashes.push(await Promise.all(files.map(async (file) =>
       `${file} ${createHash('sha256').update(await readFile(path.join(target, file))).digest('hex')}`)));
   }
-  assert.equal(hashes[0].length, 2);
+  assert.equal(hashes[0].length, 3);
   assert.deepEqual(hashes[0], hashes[1]);
 });
 

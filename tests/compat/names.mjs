@@ -66,7 +66,7 @@ const UPDATE = Buffer.from([1, 1, 7, 0, 4, 1, 1, 116, 1, 97, 0]);
 
 const CALLS = [
   ...['/healthz', '/readyz', '/metrics', '/', '/?board=abc', '/mesh', '/pad', '/text', '/inkmesh.js', '/licenses.txt', '/inkmesh-client.tgz',
-    '/inkmesh-excalidraw.tgz'].map((target) => ['GET', target]),
+    '/inkmesh-excalidraw.tgz', '/inkmesh-socketio.tgz'].map((target) => ['GET', target]),
   ['POST', '/channels/drawing_http/strokes', '{"client":"backend","op":1,"data":{"n":1}}'],
   ['POST', '/channels/drawing_http/strokes', '{"client":"backend","op":1,"data":{"n":1},"retry":true}'],
   ['POST', '/channels/drawing_http/strokes', '{"client":"backend","op":1,"data":{"n":2}}'],

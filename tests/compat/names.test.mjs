@@ -14,6 +14,7 @@ const web = path.join(projectRoot, 'web');
 const SOURCES = {
   client: { '.': 'client/inkmesh.js', './encrypted': 'encrypted/index.js', './history': 'history/index.js' },
   excalidraw: { '.': 'excalidraw/index.js', './binding': 'excalidraw/binding.js' },
+  socketio: { '.': 'socketio/index.js' },
 };
 
 const readJson = async (file) => JSON.parse(await readFile(file, 'utf8'));

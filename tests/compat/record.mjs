@@ -4,13 +4,14 @@
 // build/release. See README.md.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { copyFile, mkdir, readFile, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { temporaryFolder } from '../e2e/support/cluster.mjs';
 import { check, missingKeys } from './cluster_file.mjs';
 import { namesOf } from './names.mjs';
-import { releasesFolder } from './released.mjs';
+import { PACKAGE_NAMES, releasesFolder } from './released.mjs';
 import { writeStores } from './scene.mjs';
 
 /** The packages of libraries whose names change with each release of Debian. The program's other libraries keep their names. */
@@ -62,7 +63,7 @@ async function recordProgram(checkout, folder) {
 }
 
 async function recordNpmPackages(checkout, folder) {
-  for (const name of ['client', 'excalidraw']) {
+  for (const name of PACKAGE_NAMES.filter((one) => existsSync(path.join(checkout, 'web', one)))) {
     const file = show(process.execPath, path.join(checkout, 'web/pack.mjs'), name, folder);
     await rename(file, path.join(folder, `inkmesh-${name}.tgz`));
   }

@@ -38,12 +38,17 @@ export async function change(node, program) {
   await node.ready();
 }
 
+/** The npm packages that a release keeps, without `inkmesh-`. */
+export const PACKAGE_NAMES = ['client', 'excalidraw', 'socketio'];
+
 /** Unpacks the npm packages of a release as an application in `folder` has them. Returns the folder of each. */
 export async function installPackages(release, folder) {
   const homes = {};
-  for (const name of ['client', 'excalidraw']) {
+  for (const name of PACKAGE_NAMES) {
+    const archive = path.join(release.folder, `inkmesh-${name}.tgz`);
+    if (name === 'socketio' && !existsSync(archive)) continue; // 0.1.0 and 0.2.0
     homes[name] = path.join(folder, 'node_modules', `inkmesh-${name}`);
-    await unpack(path.join(release.folder, `inkmesh-${name}.tgz`), homes[name], '--strip-components=1');
+    await unpack(archive, homes[name], '--strip-components=1');
   }
   return homes;
 }

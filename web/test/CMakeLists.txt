@@ -16,3 +16,8 @@ foreach(file ${browser_tests})
   endif()
   inkmesh_js_test(web.browser.${name} ${file} ${kind} LABELS web FIXTURES e2e_packages)
 endforeach()
+
+# With real nodes, but without a browser.
+foreach(name adapter package)
+  inkmesh_js_test(web.socketio.${name} socketio/${name}.test.js LABELS web FIXTURES e2e_packages)
+endforeach()

@@ -88,9 +88,10 @@ class Files {
   std::map<std::string_view, server::HttpResponse> redirects_;
   /// A cache between browser and nodes must not keep it: the node of another release may have the file.
   server::HttpResponse missing_ = server::http_error(404, "this release has no such file: load the page again");
-  server::HttpResponse missing_package_ = server::http_error(
-      404,
-      "this release has no such package: /inkmesh-client.tgz and /inkmesh-excalidraw.tgz lead to those that it has");
+  server::HttpResponse missing_package_ =
+      server::http_error(404,
+                         "this release has no such package: /inkmesh-client.tgz, /inkmesh-excalidraw.tgz and "
+                         "/inkmesh-socketio.tgz lead to those that it has");
   Mutex mutex_;
   std::map<std::pair<std::string_view, bool>, std::unique_ptr<server::HttpResponse>> responses_ GUARDED_BY(mutex_);
 };

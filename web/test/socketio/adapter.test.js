@@ -1,0 +1,264 @@
+// inkmesh-socketio on real nodes.
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { after, before, test } from 'node:test';
+import { Cluster } from '../../../tests/e2e/support/cluster.mjs';
+import { until } from '../../../tests/e2e/support/process.mjs';
+import { startWithTokens } from '../../../tests/e2e/support/tokens.mjs';
+import { Emitter } from '../../socketio/index.js';
+import { Application, arrived } from './application.mjs';
+import { sendDuringKills } from './kills.mjs';
+
+let cluster;
+before(async () => {
+  cluster = await Cluster.start({ timerScale: 10 });
+});
+after(() => cluster?.stop());
+
+/** A test with a server at each node, and a client at each server. */
+function withServers(title, options, run) {
+  test(title, async () => {
+    const application = new Application(options);
+    try {
+      const servers = await application.serveAll(cluster.nodes);
+      const clients = await Promise.all(servers.map((io) => application.connect(io)));
+      await run({ application, servers, clients });
+    } finally {
+      await application.stop();
+    }
+    assert.deepEqual(application.errors, []);
+  });
+}
+
+withServers('rooms, exceptions and local events', {}, async ({ servers: [a], clients }) => {
+  a.in([clients[0].id, clients[1].id]).socketsJoin('room');
+  a.to('room').emit('event', 'room');
+  a.except('room').emit('event', 'others');
+  a.local.emit('event', 'local');
+  a.to(clients[2].id).compress(false).emit('event', 'one');
+  a.socketsLeave('room');
+  a.to('room').emit('event', 'empty');
+  a.emit('event', 'end');
+  await arrived(clients, 'end');
+  assert.deepEqual(
+    clients.map(({ got }) => got.join()),
+    ['room,local,end', 'room,end', 'others,one,end'],
+  );
+  a.in(clients[1].id).disconnectSockets();
+  await until('the client is disconnected', () => !clients[1].connected);
+  assert.equal((await a.fetchSockets()).length, 2);
+});
+
+withServers('values and bursts arrive unchanged', {}, async ({ servers: [a], clients: [own, other] }) => {
+  const values = [
+    { files: [randomBytes(200_000), new Uint16Array([1, 2, 3]).subarray(1), new ArrayBuffer(2)], at: new Date(0) },
+    `half \ud83d, a line\nbreak, ${'😀"'.repeat(40_000)}`,
+    Array.from({ length: 100 }).reduce((inner) => [inner], 'deep'),
+    ...Array.from({ length: 1_000 }, (_, i) => i),
+    'end',
+  ];
+  for (const value of values) a.emit('event', value);
+  await arrived([own, other], 'end');
+  assert.equal(other.got.length, values.length);
+  assert.deepEqual(other.got, own.got);
+});
+
+withServers('acknowledgements of clients and servers', {}, async ({ servers, clients }) => {
+  const [a, b, c] = servers;
+  clients.forEach((client, i) => client.on('ask', (answer) => answer(Buffer.from([i]))));
+  const numbers = (answers) => answers.map(([number]) => number).sort();
+  assert.deepEqual(numbers(await a.timeout(60_000).emitWithAck('ask')), [0, 1, 2]);
+  assert.deepEqual(numbers(await a.local.timeout(60_000).emitWithAck('ask')), [0]);
+  assert.deepEqual(await a.to('empty').timeout(60_000).emitWithAck('ask'), []);
+  await assert.rejects(a.timeout(50).emitWithAck('ignored'), /timed out/);
+
+  b.sockets.sockets.get(clients[1].id).data = { name: 'Ann' };
+  const [remote] = await a.in(clients[1].id).fetchSockets();
+  assert.deepEqual([remote.data, [...remote.rooms]], [{ name: 'Ann' }, [clients[1].id]]);
+  assert.equal(remote.handshake.address, '127.0.0.1');
+  assert.deepEqual(await remote.timeout(60_000).emitWithAck('ask'), Buffer.from([1]));
+
+  const told = [];
+  servers.forEach((io, i) => io.on('tell', (text) => told.push(text + i)).on('add', (n, answer) => answer(n + i)));
+  a.serverSideEmit('tell', 'server ');
+  assert.deepEqual((await a.serverSideEmitWithAck('add', 10)).sort(), [11, 12]);
+  assert.deepEqual(told.sort(), ['server 1', 'server 2']);
+
+  await c.close();
+  assert.deepEqual(await a.serverSideEmitWithAck('add', 10), [11]);
+});
+
+test('a new server finds all sockets at once, also at a node where the channel is not open', async (t) => {
+  const application = new Application();
+  t.after(() => application.stop());
+  const servers = await application.serveAll(cluster.nodes.slice(0, 2));
+  const clients = await Promise.all(servers.map((io) => application.connect(io)));
+  const sockets = await (await application.serve(cluster.nodes[2])).fetchSockets();
+  assert.deepEqual(sockets.map(({ id }) => id).sort(), clients.map(({ id }) => id).sort());
+});
+
+withServers(
+  'dynamic namespaces, which some servers do not have',
+  { server: { cleanupEmptyChildNamespaces: true } },
+  async ({ application, servers, clients }) => {
+    const [a, b] = servers;
+    for (const io of servers) io.of(/^\/team-\d$/);
+    const [first, other] = await Promise.all(['/team-1', '/team-2'].map((name) => application.connect(b, name)));
+    first.on('ask', (answer) => answer('here'));
+    assert.deepEqual(await a.of('/team-1').timeout(60_000).emitWithAck('ask'), ['here']);
+    first.disconnect();
+    await until('the namespace is closed', () => !b._nsps.has('/team-1'));
+    assert.deepEqual(await a.of('/team-1').fetchSockets(), []);
+
+    const second = await application.connect(b, '/team-1');
+    a.of('/team-1').emit('event', 'team');
+    for (const name of ['/team-2', '/']) a.of(name).emit('event', 'end');
+    await arrived([other, clients[1]], 'end');
+    await arrived([second], 'team');
+    assert.deepEqual([other.got, clients[1].got], [['end'], ['end']]);
+  },
+);
+
+/** Breaks a client's connection, and waits until its server has noticed. */
+async function interrupt(client, io) {
+  const { id } = client;
+  client.io.engine.close();
+  await until('the socket is gone', () => !io.sockets.sockets.has(id) && !client.connected);
+}
+
+async function reconnect(client, io) {
+  client.io.uri = io.url;
+  client.connect();
+  await until('the client is connected again', () => client.connected);
+}
+
+withServers(
+  'connection state recovery at another server, and at one that starts after all others have stopped',
+  { server: { connectionStateRecovery: { skipMiddlewares: false } } },
+  async ({ application, servers, clients: [client, witness] }) => {
+    const [a, b, c] = servers;
+    const { id } = client;
+    const socket = a.sockets.sockets.get(id);
+    socket.join('room');
+    socket.data.name = 'Ann';
+    client.on('ask', (answer) => answer('here'));
+    assert.equal(await socket.emitWithAck('ask'), 'here');
+    await until('the client has an offset', () => {
+      c.emit('event', 'before');
+      return client._lastOffset?.includes('.');
+    });
+    c.emit('event', 'last');
+    await arrived([client], 'last');
+    client.got.length = 0;
+
+    await interrupt(client, a);
+    a.to('room').emit('event', Buffer.from('a'));
+    a.to('other room').emit('event', 'other room');
+    a.except('room').emit('event', 'except');
+    a.volatile.emit('event', 'volatile');
+    a.of('/other').emit('event', 'other namespace');
+    a.emit('event', 'a');
+    await arrived([witness], 'a');
+    b.to(id).emit('event', 'b');
+    b.use((_, next) => {
+      b.emit('event', 'middleware');
+      setImmediate(next);
+    });
+    await reconnect(client, b);
+    assert.deepEqual([client.recovered, client.id, b.sockets.sockets.get(id).data], [true, id, { name: 'Ann' }]);
+    c.to('room').emit('event', 'after');
+    await arrived([client], 'after');
+    assert.deepEqual(client.got.splice(0), [Buffer.from('a'), 'a', 'b', 'middleware', 'after']);
+
+    // A session that is in use cannot be taken a second time.
+    const copy = await application.connect(b, '/', { pid: client._pid, offset: client._lastOffset });
+    assert.notEqual(copy.id, id);
+    await arrived([client], 'middleware');
+    client.got.length = 0;
+
+    await Promise.all(servers.map((io) => io.close()));
+    const emitter = new Emitter({ discover: cluster.nodes[0].http, ...application.options });
+    emitter.to('room').emit('event', 'while all were down');
+    emitter.disconnectSockets();
+    await emitter.close();
+    const late = await application.serve(cluster.nodes[2]);
+    await until('the client has noticed', () => !client.connected);
+    await reconnect(client, late);
+    late.emit('event', 'end');
+    await arrived([client], 'end');
+    assert.deepEqual([client.recovered, client.got], [true, ['while all were down', 'end']]);
+  },
+);
+
+withServers('an emitter', {}, async ({ application, servers, clients }) => {
+  const told = new Promise((resolve) => servers[2].on('tell', resolve));
+  servers[0].of('/admin');
+  const admin = await application.connect(servers[0], '/admin');
+  const emitter = new Emitter({ urls: cluster.urls, ...application.options });
+  emitter.in(clients[0].id).in(clients[1].id).socketsJoin('room');
+  emitter.to('room').except(clients[0].id).emit('event', 'room');
+  emitter.of('admin').emit('event', 'admin');
+  emitter.serverSideEmit('tell', 'servers');
+  emitter.emit('event', 'end');
+  assert.throws(() => emitter.emit('event', () => {}), /no acknowledgements/);
+  await emitter.close();
+  assert.throws(() => emitter.emit('event'), /closed/);
+  await arrived(clients, 'end');
+  await arrived([admin], 'admin');
+  assert.deepEqual([await told, ...clients.map(({ got }) => got.join())], ['servers', 'end', 'room,end', 'end']);
+});
+
+test('old events leave the nodes and their history, also those of a process that is gone, without a rewrite', async (t) => {
+  const { channel, options, errors } = new Application();
+  const [node] = cluster.nodes;
+  const stored = async () => JSON.stringify((await node.page(channel, '?removed=1')).strokes);
+  const emit = async (text, retention) => {
+    const emitter = new Emitter({ discover: node.http, ...options, retention });
+    emitter.emit('event', text);
+    await emitter.flush();
+    return emitter;
+  };
+  await (await emit('apple', 300_000)).close();
+  await (await emit('banana', 300_000)).close();
+  assert.match(await stored(), /apple.*banana/);
+
+  const emitter = await emit('cherry', 1_000);
+  t.after(() => emitter.close());
+  await until('the events are gone', async () => !/apple|banana|cherry/.test(await stored()));
+  await until('the store has deleted them', async () => (await node.status()).deletions.strokes >= 3);
+  assert.doesNotMatch(await stored(), /apple|banana|cherry/);
+  for (const one of cluster.nodes) assert.equal((await one.status()).store.deleted_since, 0);
+  assert.deepEqual(errors, []);
+});
+
+test("while nodes are killed, each client gets each event once, in its sender's order", async () => {
+  const { events } = await sendDuringKills(cluster, { kills: 2, everyMs: 20 });
+  assert.ok(events > 0);
+});
+
+test('a cluster with tokens', async (t) => {
+  const { cluster: guarded, issuer } = await startWithTokens('{}');
+  const application = new Application();
+  t.after(() => application.stop().finally(() => guarded.stop()));
+  const token = (right) => issuer.token({ [application.channel]: right });
+  const a = await application.serve(guarded.nodes[0], { token: token('write') });
+  const b = await application.serve(guarded.nodes[1], { token: async () => token('write') });
+  await application.acquainted([a, b]);
+  const client = await application.connect(b);
+  a.emit('event', 'hello');
+  await arrived([client], 'hello');
+  assert.equal((await a.fetchSockets()).length, 1);
+  assert.deepEqual(application.errors, []);
+
+  const reported = (pattern) => until(`${pattern}`, () => application.errors.some((text) => pattern.test(text)));
+  const reader = await application.serve(guarded.nodes[0], { token: token('read'), requestsTimeout: 50 });
+  reader.emit('event', 'forbidden');
+  await reported(/refuse events for the channel.*forbidden/);
+
+  const stranger = await application.serve(guarded.nodes[0], { requestsTimeout: 50 });
+  const own = await application.connect(stranger);
+  stranger.emit('event', 'own');
+  await arrived([own], 'own');
+  await reported(/refuse the option `token`/);
+  await assert.rejects(stranger.fetchSockets(), /no inkmesh node answers/);
+});

@@ -1,0 +1,192 @@
+// The parts of inkmesh-socketio that need no cluster.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { decode, encode } from '../socketio/codec.js';
+import { Reader, isPart } from '../socketio/reader.js';
+import { RecoveryLog, positionOf } from '../socketio/recovery.js';
+import { Requests } from '../socketio/requests.js';
+import { settingsOf } from '../socketio/settings.js';
+import { Writer } from '../socketio/writer.js';
+
+const [A, B] = ['sender_a', 'sender_b'];
+const MINUTE = 60_000;
+
+/** A reader, and a function that gives it part `n` of sender A as a stroke with this place. */
+function reading(cursor = {}) {
+  const got = [];
+  const reader = new Reader(5 * MINUTE, { line: (_, line) => got.push(line), lost: () => got.push('lost') });
+  const take = ([origin, seq], n, after, text = `${n}\n`, more = {}) => {
+    cursor[origin] = seq;
+    reader.take([{ from: A, n, after, text, ts: 1e9, ...more }], () => cursor, 1e9);
+  };
+  return { got, take, tick: (ms) => reader.tick(ms, () => cursor) };
+}
+
+test('parts that overtake each other after a failover are sorted, and second copies are dropped', () => {
+  const { got, take } = reading();
+  take(['y', 1], 2, ['x', 1]);
+  take(['y', 2], 3, ['y', 1]);
+  assert.deepEqual(got, []);
+  take(['x', 1], 1);
+  take(['x', 2], 2, ['x', 1]);
+  assert.deepEqual(got, ['1', '2', '3']);
+});
+
+test('a reader that begins within a line begins with the next one', () => {
+  const { got, take } = reading({ x: 6 });
+  take(['x', 7], 7, ['x', 6], 'middle', { continues: true });
+  take(['x', 8], 8, ['x', 7], 'end\nwho', { continues: true });
+  take(['x', 9], 9, ['x', 8], 'le\n', { continues: true });
+  assert.deepEqual(got, ['whole']);
+});
+
+test('parts that were removed, or do not come for a minute, are reported', () => {
+  const { got, take, tick } = reading();
+  take(['x', 1], 1, undefined, 'begin');
+  take(['x', 3], 3, ['x', 2]);
+  take(['y', 1], 5, ['x', 4]);
+  tick(MINUTE - 1);
+  assert.deepEqual(got, ['lost', '3']);
+  tick(1);
+  assert.deepEqual(got, ['lost', '3', 'lost', '5']);
+});
+
+test('an old copy from a forgotten sender is not delivered again', () => {
+  const { got, take, tick } = reading();
+  take(['x', 1], 1);
+  tick(11 * MINUTE);
+  take(['y', 1], 1, undefined, '1\n', { ts: 1e9 - 11_000 * MINUTE });
+  take(['x', 2], 2, ['x', 1]);
+  assert.deepEqual(got, ['1', '2']);
+});
+
+test('a writer without a node keeps 64 MiB, and reports once that it drops more', () => {
+  const reports = [];
+  const writer = new Writer(A, { on() {} }, { report: (text) => reports.push(text) }, assert.fail);
+  const line = 'x'.repeat(1 << 20);
+  assert.equal(Array.from({ length: 70 }, () => writer.write(line)).filter(Boolean).length, 63);
+  assert.equal(reports.length, 1);
+  writer.stop();
+});
+
+test('a request ends when a silent server is gone, and ignores servers that it has not asked', async () => {
+  const requests = new Requests();
+  const got = [];
+  const listener = { answer: (result) => got.push(result), end: (missing) => got.push(missing) };
+  const request = requests.open(Promise.resolve(new Set([A, B])), MINUTE, listener);
+  for (const from of [A, A, 'stranger']) await requests.answered(from, { request, result: 'done' });
+  await requests.left(B);
+  assert.deepEqual(got, ['done', 'absent', 0]);
+});
+
+function recovering() {
+  const clock = { now: 1e12 };
+  const log = new RecoveryLog({ retentionMs: 5 * MINUTE, disconnectionMs: 2 * MINUTE }, () => clock.now);
+  log.isComplete = true;
+  const add = (from, count, line) => {
+    const event = { type: 'event', nsp: '/', data: [`${from.at(-1)}${count}`], count };
+    log.addEvent(from, event, line ?? encode(event), clock.now);
+  };
+  const pass = (ms) => {
+    clock.now += ms;
+    log.tick();
+  };
+  return { log, add, pass, missed: (offset) => log.advance(positionOf(offset), '/', []) };
+}
+
+test('an offset is right at a server where the events came in another order, and so are those of repeated events', () => {
+  const [first, second] = [recovering(), recovering()];
+  first.add(A, 1);
+  first.add(A, 2);
+  const { offset } = first.log;
+  second.add(B, 1);
+  second.add(A, 1);
+  assert.equal(second.log.hasReached(positionOf(offset), { seen: [] }), false);
+  second.add(A, 2);
+  second.add(A, 3);
+  assert.equal(second.log.hasReached(positionOf(offset), { seen: [] }), true);
+  const [[b1, between], [a3, last], ...rest] = second.missed(offset);
+  assert.deepEqual([b1, a3, rest], ['b1', 'a3', []]);
+  assert.deepEqual([second.missed(between), second.missed(last)], [[['a3', last]], []]);
+});
+
+test('no session is recovered if events after its offset are gone', () => {
+  for (const lose of [
+    ({ pass }) => pass(5 * MINUTE),
+    ({ log }) => log.lost(),
+    ({ add }) => [2, 3].forEach((count) => add(A, count, 'x'.repeat(40 << 20))),
+    ({ add }) => [1, 2].forEach((count) => add(B, count, 'x'.repeat(40 << 20))),
+  ]) {
+    const server = recovering();
+    server.add(A, 1);
+    const position = positionOf(server.log.offset);
+    assert.equal(server.log.covers(position), true);
+    lose(server);
+    assert.equal(server.log.covers(position), false, `${lose}`);
+  }
+});
+
+test('an idle sender leaves the offsets, and its next event is recovered', () => {
+  const { log, add, pass, missed } = recovering();
+  add(A, 1);
+  pass(6 * MINUTE);
+  const { offset } = log;
+  assert.equal(positionOf(offset).counts.size, 0);
+  add(A, 2);
+  assert.equal(log.covers(positionOf(offset)), true);
+  assert.equal(missed(offset)[0][0], 'a2');
+});
+
+test('a session belongs to its namespace, expires, and is not brought back by a late copy', () => {
+  const { log, pass } = recovering();
+  const add = (data) => log.addSession({ nsp: '/', data }, encode({ type: 'session', data }));
+  add({ pid: 'used', at: 1e12 + 1 });
+  for (const pid of ['used', 'free']) add({ pid, at: 1e12, state: { sid: pid } });
+  assert.deepEqual([log.session('/', 'used'), log.session('/admin', 'free')], [undefined, undefined]);
+  assert.equal(log.session('/', 'free').state.sid, 'free');
+  pass(2 * MINUTE + 1);
+  assert.equal(log.session('/', 'free'), undefined);
+});
+
+test('wrong options are named', () => {
+  const discover = 'http://127.0.0.1:8081';
+  assert.throws(() => settingsOf(), /address of a node/);
+  assert.throws(() => settingsOf({ discover, channel: 'a b' }), /bad_channel/);
+  assert.throws(() => settingsOf({ discover, requestsTimeout: '5' }), /requestsTimeout is 5; expected 1 to/);
+  assert.throws(() => settingsOf({ discover, retention: 3 * MINUTE }, 2 * MINUTE), /retention .* expected 240000/);
+  assert.equal(settingsOf({ discover }, 60 * MINUTE).retentionMs, 63 * MINUTE);
+});
+
+test('mutated lines, parts and offsets are refused or well-formed, and reach no prototype', () => {
+  let seed = 1;
+  const random = (below) => (seed = (seed * 48_271) % 0x7fffffff) % below;
+  const WORDS = ['', '"__proto__"', '"constructor"', 'null', '[]', '{}', '-1', '1e999', '.', ',', '"', '[', ']'];
+  const mutated = (text) => {
+    const tokens = text.match(/"[^"]*"|\w+|./g);
+    for (let i = random(3); i >= 0; --i) tokens[random(tokens.length)] = WORDS[random(WORDS.length)];
+    return tokens.join('');
+  };
+  const attempt = (parse) => {
+    try {
+      return parse();
+    } catch (error) {
+      return void assert.ok(error instanceof SyntaxError || error instanceof TypeError, error);
+    }
+  };
+  const line = encode({ type: 'event', rooms: ['room'], data: ['event', { file: Buffer.from('bytes') }] });
+  const part = JSON.stringify({ from: A, n: 2, after: ['x', 1], text: 'line\n' });
+  const names = Object.getOwnPropertyNames(Object.prototype);
+  const { log, add } = recovering();
+  add(A, 1);
+  const reader = new Reader(MINUTE, { line() {}, lost() {} });
+  for (let i = 0; i < 3_000; ++i) {
+    const message = attempt(() => decode(mutated(line)));
+    if (message) assert.ok(typeof message.type === 'string' && Array.isArray(message.rooms ?? []));
+    const data = attempt(() => JSON.parse(mutated(part)));
+    if (isPart(data)) reader.take([{ ...data, ts: 0 }], () => ({ x: i % 2 }), 0);
+    const position = positionOf(mutated(log.offset));
+    if (position) assert.ok([position.at, ...position.counts.values()].every(Number.isSafeInteger));
+  }
+  assert.throws(() => decode('[{"type":"event"},[[["__proto__","__proto__"],""]]]'), /no place/);
+  assert.deepEqual(Object.getOwnPropertyNames(Object.prototype), names);
+});
