@@ -6,6 +6,7 @@
 
 import argparse
 import contextlib
+import functools
 import json
 import os
 import platform
@@ -21,11 +22,13 @@ from pathlib import Path
 
 import jetstream
 from processes import die_with_parent
+from servers import Inkmesh
 
 ROOT = Path(__file__).resolve().parents[2]
 RIVALS = ROOT / 'bench' / 'rivals'
 BUN = RIVALS / 'bun'
 HOST = '127.0.0.1'
+SOCKETIO_PATH = '/socket.io/?EIO=4&transport=websocket'
 START_S = 20
 STOP_S = 10
 
@@ -106,7 +109,7 @@ class Running:
     @property
     def pids(self):
         # The process of urls[0] comes first, because workloads kill the first one.
-        nodes_first = sorted(self._processes.items(), key=lambda item: item[0] == 'redis')
+        nodes_first = sorted(self._processes.items(), key=lambda item: not item[0].startswith('node'))
         return {label: process.pid for label, process in nodes_first}
 
     def spawn(self, label, command):
@@ -182,7 +185,26 @@ def _ws_redis_stream(running, nodes):
 
 
 def _socketio(running, nodes):
-    _node_servers(running, nodes, 'socketio', _redis(running), path='/socket.io/?EIO=4&transport=websocket')
+    _node_servers(running, nodes, 'socketio', _redis(running), path=SOCKETIO_PATH)
+
+
+def socketio_on_inkmesh(binary: Path) -> Servers:
+    """Socket.IO with the adapter of web/socketio. Each server has an inkmesh node of its own, with the default rate of publishes."""
+    return Servers('socketio-inkmesh', 'socketio', functools.partial(_socketio_inkmesh, Inkmesh(binary)))
+
+
+def _socketio_inkmesh(inkmesh: Inkmesh, running: Running, nodes: int) -> None:
+    ports = _free_ports(3 * nodes)
+    config = running.folder / 'cluster.yaml'
+    config.write_text(inkmesh.config([HOST] * nodes, ports, running.folder, {'publish_per_s': 200}))
+    for i in range(nodes):
+        running.spawn(f'ws{i + 1}', [inkmesh.binary, 'node', '--config', config, '--node', f'ws{i + 1}'])
+    for i in range(nodes):
+        running.wait(f'ws{i + 1}', lambda i=i: Inkmesh.ready(f'ws://{HOST}:{ports[i]}'))
+    running.link_ports = ports[:nodes] + ports[2 * nodes:]
+    running.copies = nodes
+    _node_servers(running, nodes, 'socketio', [], path=SOCKETIO_PATH,
+                  own=[['--inkmesh', f'http://{HOST}:{port}'] for port in ports[:nodes]])
 
 
 def _redis(running, appendonly=False):
@@ -197,11 +219,12 @@ def _redis(running, appendonly=False):
     return ['--redis', port]
 
 
-def _node_servers(running, nodes, name, options, path, runtime='node'):
+def _node_servers(running, nodes, name, options, path, runtime='node', own=None):
+    """`own`: further options for each node."""
     ports = _free_ports(nodes)
     program = RIVALS / name / 'server.mjs'
     for number, port in enumerate(ports, 1):
-        running.spawn(f'node{number}', [runtime, program, '--port', port, *options])
+        running.spawn(f'node{number}', [runtime, program, '--port', port, *options, *(own[number - 1] if own else [])])
     for number, port in enumerate(ports, 1):
         running.wait(f'node{number}', lambda port=port: _takes_websockets(port, path))
     running.urls = [f'ws://{HOST}:{port}' for port in ports]
@@ -284,6 +307,7 @@ ALL = {servers.name: servers for servers in (
     Servers('ws-redis', 'ws-redis', _ws_redis),
     Servers('ws-redis-stream', 'ws-redis', _ws_redis_stream),
     Servers('socketio', 'socketio', _socketio),
+    socketio_on_inkmesh(ROOT / 'build/release/inkmesh'),
     Servers('nats', 'nats', _nats),
     Servers('jetstream', 'jetstream', _jetstream, acks=True),
     Servers('bun', 'ws-redis', _bun, clusters=False),

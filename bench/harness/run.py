@@ -118,6 +118,8 @@ def contestants(options: argparse.Namespace) -> list[Servers]:
     for name in options.against:
         if name == "floor":
             chosen.append(Floor(options.tools / "bench_floor"))
+        elif name == "socketio-inkmesh":
+            chosen.append(rivals.socketio_on_inkmesh(chosen[0].binary))
         else:
             chosen.append(rivals.ALL[name])
     if len({servers.name for servers in chosen}) < len(chosen):

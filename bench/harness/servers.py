@@ -121,7 +121,7 @@ class Inkmesh(Servers):
             "  connections: 100000",
             "  connections_per_address: 100000",
             "  handshakes: 10000",
-            "  publish_per_s: 1000000",
+            f"  publish_per_s: {settings.get('publish_per_s', 1000000)}",
             f"  outbox: {settings.get('outbox', '1MiB')}",
         ]
         return "\n".join(lines) + "\n"
