@@ -52,6 +52,10 @@ storage:
 # documents:
 #   - {rooms: "notes/*", keep_deleted: true, stateless: true, readers_present: true}
 
+# Back ends that each node tells which drawings have changed. Release 0.2.0 does not know this key. docs/configuration.md#webhooks
+# webhooks:
+#   - {id: search, url: "https://app.example.org/inkmesh", secret_file: /etc/inkmesh/search.secret}
+
 # Limits of each node.
 limits:
   connections: 20000

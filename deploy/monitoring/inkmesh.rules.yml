@@ -187,3 +187,11 @@ groups:
         annotations:
           summary: "The clock of {{ $labels.instance }} is {{ $value }} s off"
           description: "At 60 s the node refuses new strokes. Repair NTP."
+
+      # ---- back ends
+      - alert: InkmeshWebhookFails
+        expr: inkmesh_webhook_failing_seconds >= 300
+        labels: {severity: warning}
+        annotations:
+          summary: "The webhook {{ $labels.webhook }} of {{ $labels.instance }} has failed for {{ $value | humanizeDuration }}"
+          description: "No change is lost. inkmesh status names the error. Repair the receiver, or correct the webhook and reload."

@@ -158,3 +158,14 @@ tests:
         eval_time: 8m
         exp_samples:
           - {labels: '{alertname="InkmeshProcessRefused",instance="bad"}', value: 1}
+
+  - name: a failing webhook
+    interval: 1m
+    input_series:
+      - {series: 'inkmesh_webhook_failing_seconds{instance="bad",webhook="search"}', values: "0+60x10"}
+      - {series: 'inkmesh_webhook_failing_seconds{instance="good",webhook="search"}', values: "0x5 0+60x4"}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="InkmeshWebhookFails",instance="bad"}', value: 1}

@@ -126,6 +126,19 @@ struct AuthSettings {
   std::vector<RevokedTokens> revoked;
 };
 
+/// A back end that each node calls with the changes of its store. See docs/back_ends.md.
+struct WebhookSettings {
+  std::string id;              ///< 1 to 32 of A-Z a-z 0-9 _ -; unique
+  bool tls = true;             ///< the URL begins with https
+  Address address;             ///< of the URL
+  std::string target = "/";    ///< its path and query, in ASCII. May contain a secret, so it is never shown
+  std::string secret_file;     ///< one or two secrets of the form `whsec_...`
+  std::string ca_file;         ///< the only authorities that may sign the certificate, as PEM. Empty: the system's
+  std::string prefix;          ///< of the channels and rooms that are reported; up to kChannelBytesMax
+  std::uint32_t every_s = 10;  ///< how often a node looks for changes; 1 to 3'600
+  bool insecure = false;       ///< calls may go to another machine without TLS
+};
+
 struct ClusterConfig {
   std::vector<NodeSettings> nodes;  ///< 1 to 1000, sorted by id; ids and addresses are unique
   std::uint32_t replicas = 2;       ///< homes of each channel, 0 to 16; more than there are nodes means all nodes
@@ -135,6 +148,7 @@ struct ClusterConfig {
   std::vector<KeepRule> keep;  ///< for each channel the first rule that matches counts; none: it is kept for ever
   std::vector<DocumentRule> documents;  ///< for each room the first rule that matches counts
   LimitSettings limits;
+  std::vector<WebhookSettings> webhooks;  ///< up to 8
   /// Pages at these origins, such as `https://app.example.org`, may use the node. Empty: pages at any origin.
   std::vector<std::string> origins;
   /// IP addresses and networks (`172.16.0.0/12`) whose X-Forwarded-For header is believed.

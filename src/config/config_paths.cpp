@@ -57,6 +57,11 @@ void check_paths(const ClusterConfig& config, std::vector<ConfigMistake>& mistak
     const char* const name = key.algorithm == TokenAlgorithm::hs256 ? "secret_file" : "public_key_file";
     check_path(config, "auth.keys[" + std::to_string(i) + "]." + name, key.file, mistakes);
   }
+  for (std::size_t i = 0; i < config.webhooks.size(); ++i) {
+    const std::string key = "webhooks[" + std::to_string(i) + "].";
+    check_path(config, key + "secret_file", config.webhooks[i].secret_file, mistakes);
+    check_path(config, key + "ca_file", config.webhooks[i].ca_file, mistakes);
+  }
 }
 
 }  // namespace inkmesh::config

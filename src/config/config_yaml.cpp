@@ -26,6 +26,7 @@
 #include "config/config_section.h"
 #include "config/config_text.h"
 #include "config/config_values.h"
+#include "config/config_webhooks.h"
 
 namespace inkmesh::config {
 namespace {
@@ -482,6 +483,7 @@ ClusterConfig read_cluster(const YAML::Node& root, std::string_view text, Mistak
   if (const Entry* list = file.find("documents")) config.documents = read_document_rules(*list, mistakes);
   if (const Entry* list = file.find("origins")) config.origins = read_origins(*list, text, mistakes);
   if (const Entry* list = file.find("trusted_proxies")) config.trusted_proxies = read_proxies(*list, mistakes);
+  if (const Entry* list = file.find("webhooks")) config.webhooks = read_webhooks(*list, mistakes);
   file.finish();
   std::sort(config.nodes.begin(), config.nodes.end(),
             [](const NodeSettings& a, const NodeSettings& b) { return a.id < b.id; });
@@ -607,7 +609,7 @@ std::string to_yaml(const ClusterConfig& config) {
   add_numbers("limits");
   out += access_yaml(config);
   return out + keep_yaml(config.keep) + documents_yaml(config.documents) + list_yaml("origins", config.origins) +
-         list_yaml("trusted_proxies", config.trusted_proxies);
+         list_yaml("trusted_proxies", config.trusted_proxies) + webhooks_yaml(config.webhooks);
 }
 
 }  // namespace inkmesh::config

@@ -17,8 +17,10 @@ constexpr std::size_t kHeadBytesMax = std::size_t{64} << 10;
 struct Arrival {
   const Transfer& transfer;
   std::size_t body_bytes_max = 0;
+  std::size_t cut_after_bytes = 0;
   std::size_t head_bytes = 0;
   bool is_too_large = false;
+  bool is_cut = false;
   std::string body = {};
 };
 
@@ -33,17 +35,19 @@ std::size_t count_head(char* /*bytes*/, std::size_t /*one*/, std::size_t count, 
 std::size_t take_body(char* bytes, std::size_t /*one*/, std::size_t count, void* given) {
   Arrival& arrival = *static_cast<Arrival*>(given);
   const auto announced = std::max<curl_off_t>(arrival.transfer.get<curl_off_t>(CURLINFO_CONTENT_LENGTH_DOWNLOAD_T), 0);
-  const std::size_t size = std::max(static_cast<std::size_t>(announced), arrival.body.size() + count);
+  std::size_t size = std::max(static_cast<std::size_t>(announced), arrival.body.size() + count);
+  if (arrival.cut_after_bytes != 0) size = std::min(size, arrival.cut_after_bytes);
+  arrival.is_cut = arrival.body.size() + count > size;
   arrival.is_too_large = size > arrival.body_bytes_max;
   if (arrival.is_too_large) return 0;
   try {
     // A string that grows by doubling would need twice the memory.
     if (arrival.body.empty()) arrival.body.reserve(size);
-    arrival.body.append(bytes, count);
+    arrival.body.append(bytes, std::min(count, size - arrival.body.size()));
   } catch (const std::bad_alloc&) {  // must not pass through libcurl
     return 0;
   }
-  return count;
+  return arrival.is_cut ? 0 : count;
 }
 
 using HeaderList = std::unique_ptr<curl_slist, void (*)(curl_slist*)>;
@@ -68,6 +72,29 @@ void set_time_limit(Transfer& transfer, const Request& request) {
   }
   transfer.set(CURLOPT_LOW_SPEED_LIMIT, static_cast<long>(request.bytes_per_s_min));
   transfer.set(CURLOPT_LOW_SPEED_TIME, static_cast<long>(std::chrono::ceil<std::chrono::seconds>(timeout).count()));
+}
+
+/// curl_easy_perform() would notice a cancellation only once a second.
+CURLcode perform_until(const Transfer& transfer, const std::atomic<bool>& cancelled) {
+  constexpr int poll_ms = 50;
+  const Libcurl& curl = libcurl();
+#if LIBCURL_VERSION_NUM >= 0x075700
+  // Otherwise the end of a transfer waits for a silent name server. A library before 7.87 refuses the option, and does wait.
+  curl.easy_setopt(transfer.handle(), CURLOPT_QUICK_EXIT, 1L);
+#endif
+  const auto end = [&](CURLM* ended) {
+    curl.multi_remove_handle(ended, transfer.handle());
+    curl.multi_cleanup(ended);
+  };
+  const std::unique_ptr<CURLM, decltype(end)> multi(curl.multi_init(), end);
+  if (!multi || curl.multi_add_handle(multi.get(), transfer.handle()) != CURLM_OK) return CURLE_FAILED_INIT;
+  while (!cancelled) {
+    int count = 0;
+    if (curl.multi_perform(multi.get(), &count) != CURLM_OK) return CURLE_FAILED_INIT;
+    if (const CURLMsg* const done = curl.multi_info_read(multi.get(), &count)) return done->data.result;
+    if (curl.multi_poll(multi.get(), nullptr, 0, poll_ms, nullptr) != CURLM_OK) return CURLE_FAILED_INIT;
+  }
+  return CURLE_ABORTED_BY_CALLBACK;
 }
 
 Response response_of(const Transfer& transfer, std::string body) {
@@ -99,19 +126,24 @@ Response perform(const Site& site, const Request& request) {
     transfer.set(CURLOPT_POSTFIELDS, request.body->empty() ? "" : request.body->data());
   }
   set_time_limit(transfer, request);
-  Arrival arrival{transfer, request.answer_mib_max << 20U};
+  Arrival arrival{transfer, request.answer_mib_max << 20U, request.cut_after_bytes};
   transfer.set(CURLOPT_HEADERFUNCTION, &count_head);
   transfer.set(CURLOPT_HEADERDATA, &arrival);
   transfer.set(CURLOPT_WRITEFUNCTION, &take_body);
   transfer.set(CURLOPT_WRITEDATA, &arrival);
 
-  const CURLcode code = libcurl().easy_perform(transfer.handle());
+  const CURLcode code = request.cancelled != nullptr ? perform_until(transfer, *request.cancelled)
+                                                     : libcurl().easy_perform(transfer.handle());
   if (arrival.is_too_large)
     transfer.fail("the answer is larger than " + std::to_string(request.answer_mib_max) + " MiB");
   // libcurl reports a single header of more than 100 KiB as a lack of memory.
   const bool is_head_too_large = arrival.head_bytes > kHeadBytesMax || code == CURLE_OUT_OF_MEMORY;
-  transfer.check(is_head_too_large ? CURLE_WEIRD_SERVER_REPLY : code);
+  if (!arrival.is_cut) transfer.check(is_head_too_large ? CURLE_WEIRD_SERVER_REPLY : code);
   return response_of(transfer, std::move(arrival.body));
+}
+
+void require_libcurl() {
+  libcurl();
 }
 
 }  // namespace inkmesh::http_client

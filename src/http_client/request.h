@@ -1,6 +1,7 @@
 // One HTTP request on a connection of its own.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstddef>
 #include <map>
@@ -22,6 +23,10 @@ struct Request {
   /// 0: `timeout` is for the whole request. Otherwise the request fails when it has been slower than this for `timeout`.
   std::size_t bytes_per_s_min = 0;
   std::size_t answer_mib_max = 1;  ///< the limit for the answer's body
+  /// Not 0: the connection is closed after so many bytes of the answer's body, which is no failure.
+  std::size_t cut_after_bytes = 0;
+  /// Another thread sets it to make the request fail within 50 ms. Null: it cannot be cancelled.
+  const std::atomic<bool>* cancelled = nullptr;
 };
 
 struct Response {
@@ -34,5 +39,8 @@ struct Response {
 /// Blocks until the answer is whole, and follows no redirect. Several threads may call it at once. The process must ignore SIGPIPE.
 /// Throws Failure, and std::runtime_error if libcurl is missing.
 Response perform(const Site& site, const Request& request);
+
+/// Loads libcurl before the first request. Throws std::runtime_error that says what to install.
+void require_libcurl();
 
 }  // namespace inkmesh::http_client

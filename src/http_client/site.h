@@ -1,10 +1,13 @@
 // A server to which this program connects, and why that can fail.
 #pragma once
 
+#include <memory>
 #include <stdexcept>
 #include <string>
 
 #include "inkmesh/config.h"
+
+struct x509_store_st;  // OpenSSL's X509_STORE
 
 namespace inkmesh::http_client {
 
@@ -16,6 +19,8 @@ struct Site {
   bool any_certificate = false;
   /// True: http_proxy, https_proxy, all_proxy and no_proxy apply, as for curl. False: the connection is direct.
   bool may_use_proxy = false;
+  /// Only these authorities are accepted. Null: those that OpenSSL finds.
+  std::shared_ptr<x509_store_st> authorities = {};
 };
 
 /// A connection or a request has failed. what() has the address and the reason.

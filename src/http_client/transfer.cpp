@@ -28,10 +28,12 @@ X509_STORE* authorities() {
   return store;
 }
 
-CURLcode set_up_tls(CURL* /*handle*/, void* given, void* /*data*/) {
+/// `own`: Site::authorities.
+CURLcode set_up_tls(CURL* /*handle*/, void* given, void* own) {
   auto* const context = static_cast<SSL_CTX*>(given);
-  if (authorities() == nullptr) return CURLE_OUT_OF_MEMORY;
-  SSL_CTX_set1_cert_store(context, authorities());
+  X509_STORE* const accepted = own != nullptr ? static_cast<X509_STORE*>(own) : authorities();
+  if (accepted == nullptr) return CURLE_OUT_OF_MEMORY;
+  SSL_CTX_set1_cert_store(context, accepted);
   // The unsent bytes of a stream grow and move between two attempts to send them.
   SSL_CTX_set_mode(context, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
   return CURLE_OK;
@@ -70,6 +72,7 @@ Transfer::Transfer(Site site, const std::string& target, milliseconds timeout)
   set(CURLOPT_CAINFO, static_cast<const char*>(nullptr));
   set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
   set(CURLOPT_SSL_CTX_FUNCTION, &set_up_tls);
+  set(CURLOPT_SSL_CTX_DATA, site_.authorities.get());
   if (site_.any_certificate) {
     set(CURLOPT_SSL_VERIFYPEER, 0L);
     set(CURLOPT_SSL_VERIFYHOST, 0L);
@@ -126,7 +129,7 @@ void Transfer::refuse_certificate() const {
     case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
     case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
     case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
-      fail(reason + ". SSL_CERT_FILE can name a file with more authorities");
+      fail(site_.authorities ? reason : reason + ". SSL_CERT_FILE can name a file with more authorities");
     default:
       fail(reason);
   }

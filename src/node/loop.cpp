@@ -54,6 +54,7 @@ constexpr std::size_t kLargeAudience = 16;
 constexpr std::uint64_t kMeasureLoadUs = 1'000'000;
 constexpr MonotonicMs kCheckMemoryMs = 100;
 constexpr MonotonicMs kCheckHealthMs = 60'000;
+constexpr MonotonicMs kCheckWebhooksMs = 1'000;
 constexpr MonotonicMs kLogWarningsMs = 86'400'000;
 constexpr std::uint64_t kMemoryMin = std::uint64_t{64} << 20;
 
@@ -168,6 +169,7 @@ void Loop::turn() {
   drain_when_stored();
   if (now_.monotonic_ms >= memory_checked_ms_ + kCheckMemoryMs) check_memory();
   if (now_.monotonic_ms >= next_health_ms_) check_health();
+  if (!parts_.config.webhooks.empty() && now_.monotonic_ms >= next_webhooks_ms_) check_webhooks();
   if (now_.monotonic_ms >= parts_.core.next_wakeup()) step(Tick{});
   parts_.core.end_turn(now_, effects_);
   apply_effects(effects_, frames_, *this);
@@ -251,6 +253,11 @@ void Loop::check_certificate() {
   Impaired impaired;
   if (!certificate_impairment_.empty()) impaired.reasons.push_back(certificate_impairment_);
   step(std::move(impaired));
+}
+
+void Loop::check_webhooks() {
+  next_webhooks_ms_ = now_.monotonic_ms + kCheckWebhooksMs / timer_scale();
+  parts_.webhooks.set_paused(webhook_pause(parts_.core.status(), parts_.core.knows_deletions()));
 }
 
 void Loop::log_warnings() {
@@ -546,6 +553,7 @@ Snapshot Loop::snapshot() const {
   now.time_us = now_.wall_us;
   now.list_failure = list_failure_;
   now.rewrite_failure = parts_.rewriter.failure();
+  now.webhooks = parts_.webhooks.status();
   now.dev_controls = parts_.dev_controls;
   return now;
 }

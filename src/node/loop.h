@@ -27,6 +27,7 @@
 #include "node/status/snapshot.h"
 #include "node/status/trends.h"
 #include "node/survey_lookups.h"
+#include "node/webhooks/webhooks.h"
 #include "server/fair_thread.h"
 #include "server/server.h"
 #include "store/common/store.h"
@@ -75,6 +76,7 @@ class Loop : private EffectSink {
     store::StoreThreads& store_threads;
     server::Server& server;
     Rewriter& rewriter;
+    Webhooks& webhooks;
     std::string dev_controls;  ///< see RunOptions
     LoopbackListening loopback;
     access::Revocations& revocations;  ///< those of the store are in it
@@ -102,6 +104,7 @@ class Loop : private EffectSink {
   void check_memory();
   void check_health();
   void check_certificate();
+  void check_webhooks();
   void log_warnings();
   template <typename Item, typename Handle>
   static void take(Batch<Item>& batch, std::uint64_t until_us, Handle&& handle);
@@ -165,6 +168,7 @@ class Loop : private EffectSink {
   MonotonicMs memory_checked_ms_ = 0;
   bool memory_nearly_full_ = false;
   MonotonicMs next_health_ms_ = 0;
+  MonotonicMs next_webhooks_ms_ = 0;
   std::string certificate_impairment_;                       ///< that the core knows
   std::map<std::string_view, MonotonicMs> logged_warnings_;  ///< by their subjects
   ReloadState reload_;

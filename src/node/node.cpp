@@ -40,6 +40,7 @@
 #include "node/process/service_manager.h"
 #include "node/process/version.h"
 #include "node/status/problems.h"
+#include "node/webhooks/webhooks.h"
 #include "server/server.h"
 #include "store/rewrite.h"
 #include "store/store_threads.h"
@@ -246,6 +247,7 @@ struct Running {
   RunOptions options;
   access::Validity certificate;  ///< in use
   std::shared_ptr<access::Revocations> revocations;
+  Webhooks& webhooks;
   ReloadState state = {};
   /// The last reload failed only because of the certificate.
   bool reload_waits = false;
@@ -287,6 +289,7 @@ void take_settings(Running& node, const ClusterConfig& next, Inbox& inbox) {
   settings.memory_max_bytes = memory_max_bytes(next);
   const NodeSettings* const own = find_node(next.nodes, node.self);
   if (is_encrypted(node.used) && own != nullptr) settings.key = own_key(next, *own);
+  node.webhooks.apply(load_webhooks(next));
   node.used = settings.config;
   inbox.put(std::move(settings));
   node.certificate = certificate;
@@ -376,6 +379,7 @@ void run_until_signal(const ClusterConfig& file, const NodeId& self, const RunOp
   if (!loopback.for_clients.empty()) log(Severity::warning, unreachable_for_clients(self, loopback.for_clients));
 
   const auto key = own_key(config, own);
+  std::vector<Webhook> hooks = load_webhooks(config);
   const std::string path = path_of(config.storage.path, self);
   const store::OpenedStore opened = open_store({path, config.storage.map_size_bytes, self}, signals);
   const auto& store = opened.store;
@@ -403,6 +407,8 @@ void run_until_signal(const ClusterConfig& file, const NodeId& self, const RunOp
   load_revocations(*store, *revocations);
   if (core.knows_deletions()) revocations->mark_complete();
   Rewriter rewriter(*store, path, config.storage.rewrite_within_days, opened.rewrite_failure);
+  Webhooks webhooks(self, *store);
+  webhooks.apply(std::move(hooks));
 
   asio::io_context io(1);
   Inbox inbox(io);
@@ -415,7 +421,7 @@ void run_until_signal(const ClusterConfig& file, const NodeId& self, const RunOp
   mesh::Mesh mesh(io, config, core.hello(), key.get());
   server::Server server(server_options, inbox.sink(server_options.shards > 0 ? Woken::yes : Woken::no),
                         embedded_files(), io);
-  Loop loop({config, memory_max_bytes(config), inbox, core, io, mesh, *store, store_threads, server, rewriter,
+  Loop loop({config, memory_max_bytes(config), inbox, core, io, mesh, *store, store_threads, server, rewriter, webhooks,
              options.dev_controls, loopback, *revocations});
 
   log(Severity::info, "node started",
@@ -427,7 +433,7 @@ void run_until_signal(const ClusterConfig& file, const NodeId& self, const RunOp
        {"store", path},
        {"threads", server_options.shards},
        {"nodes", config.nodes.size()}});
-  Running running{config, config, self, options, certificate, revocations};
+  Running running{config, config, self, options, certificate, revocations, webhooks};
   if (former) {
     reload(running, inbox);
   } else {
@@ -445,6 +451,7 @@ void run_until_signal(const ClusterConfig& file, const NodeId& self, const RunOp
   inbox.put(Event{Drain{}});
   server.stop(kGoodbyeMs, retry_ms());
   inbox.put(StopLoop{});
+  webhooks.apply({});
   loop_thread.join();
 }
 

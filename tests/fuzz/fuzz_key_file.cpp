@@ -5,6 +5,7 @@
 
 #include "access/key_file.h"
 #include "access/token_keys.h"
+#include "access/webhook_keys.h"
 #include "target.h"
 
 namespace {
@@ -22,6 +23,15 @@ bool is_taken(TokenAlgorithm algorithm, const std::string& contents) {
   }
 }
 
+void check_as_webhook_secrets(const std::string& contents) {
+  try {
+    const std::size_t bytes = access::WebhookSecrets(contents).sign("id", 1, "body").size();
+    expect(bytes == 47 || bytes == 47 + 1 + 47);
+  } catch (const std::runtime_error& error) {
+    expect(*error.what() != '\0');
+  }
+}
+
 }  // namespace
 
 int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
@@ -30,6 +40,7 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
   expect(file.public_keys.size() <= 100 && file.certificates.size() <= 100 && !file.description().empty());
   const bool is_public = is_taken(TokenAlgorithm::rs256, contents) || is_taken(TokenAlgorithm::es256, contents);
   expect(!(is_public && is_taken(TokenAlgorithm::hs256, contents)));
+  check_as_webhook_secrets(contents);
   expect(ERR_peek_error() == 0);
   return 0;
 }

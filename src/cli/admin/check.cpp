@@ -74,6 +74,10 @@ std::string explain_access(const ClusterConfig& cluster) {
                   "read and write all drawings (insecure: true).\n"
                 : "Links between nodes stay on this machine, without keys.\n";
   }
+  for (const WebhookSettings& hook : cluster.webhooks) {
+    text += "Each node sends the names of changed drawings to " + format_address(hook.address) +
+            (hook.tls ? "" : " without TLS") + " (webhook " + hook.id + ").\n";
+  }
   return text;
 }
 

@@ -19,12 +19,14 @@
 #include "access/openssl.h"
 #include "access/tls.h"
 #include "access/token.h"
+#include "access/webhook_keys.h"
 #include "base/clock.h"
 #include "base/cluster_config.h"
 #include "base/network_file_system.h"
 #include "base/reserved_names.h"
 #include "base/text.h"
 #include "config/config_values.h"
+#include "http_client/request.h"
 
 namespace inkmesh::cli {
 namespace {
@@ -84,6 +86,12 @@ class Checks {
         files.push_back(key.file);
       read(files, [this] { static_cast<void>(access::TokenChecker(*cluster_.auth)); });
     }
+    for (const WebhookSettings& hook : cluster_.webhooks) {
+      std::vector<std::string> files = {hook.secret_file};
+      if (!hook.ca_file.empty()) files.push_back(hook.ca_file);
+      read(files, [&hook] { access::load_webhook_keys(hook); });
+    }
+    if (!node_.empty() && !cluster_.webhooks.empty()) read({}, http_client::require_libcurl);
     for (const KeepRule& rule : cluster_.keep) {
       if (!has_room_prefix(rule.channels) || rule.days + rule.strokes == 0) continue;
       found_.warnings.push_back("keep: days and strokes do not count for the Yjs documents of " + rule.channels +

@@ -279,6 +279,22 @@ void add_warnings(Text& text, const Snapshot& now) {
       lost_strokes(now));
 }
 
+void add_webhooks(Text& text, const std::vector<WebhookStatus>& hooks) {
+  if (hooks.empty()) return;
+  const auto add = [&](const char* name, const char* type, const char* help, std::uint64_t WebhookStatus::*value) {
+    text.family(name, type, help);
+    for (const WebhookStatus& hook : hooks)
+      text.sample(name, "webhook=\"" + hook.id + "\"", hook.*value);
+  };
+  add("webhook_deliveries_total", "counter", "Calls that the receiver has answered with 2xx.",
+      &WebhookStatus::delivered);
+  add("webhook_failures_total", "counter", "Attempts that have failed. Each is repeated.", &WebhookStatus::failures);
+  add("webhook_failing_seconds", "gauge", "For how long all attempts have failed; 0 after a success.",
+      &WebhookStatus::failing_s);
+  add("webhook_lag_seconds", "gauge", "For how long the node has had changes to deliver; 0 when it has delivered all.",
+      &WebhookStatus::lag_s);
+}
+
 void add_process(Text& text, const LoopStats& loop, const ProcessUsage& process) {
   text.counter("loop_turns_total", "Turns of the node's main loop.", loop.turns);
   text.counter("loop_events_total", "Events that the main loop has handled.", loop.events);
@@ -316,6 +332,7 @@ std::string metrics_text(const Snapshot& now) {
   add_documents(text, now.documents);
   add_store(text, now.store_threads, now.store);
   add_warnings(text, now);
+  add_webhooks(text, now.webhooks);
   add_process(text, now.loop, now.process);
   return text.take();
 }

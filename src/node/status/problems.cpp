@@ -113,6 +113,16 @@ void add_documents(const ClusterConfig& config, const Snapshot& now, Problems& o
                 joined(full) + ". Edits that do not fit are refused. " + std::string(kAdviceForDocuments));
 }
 
+void add_failing_webhooks(const Snapshot& now, Problems& out) {
+  for (const WebhookStatus& hook : now.webhooks) {
+    if (hook.failing_s < kWebhookProblemS || !hook.paused.empty()) continue;
+    out.push_back("The webhook " + hook.id + " has failed for more than " + counted(kWebhookProblemS / 60, "minute") +
+                  " (" + hook.error +
+                  "). Its receiver gets the changes when it answers again: none is lost. Repair the receiver, or "
+                  "correct the webhook in the cluster file and reload.");
+  }
+}
+
 void add_future_strokes(const CoreStatus& core, Problems& out) {
   for (const StrokesAhead& ahead : core.strokes_ahead) {
     const std::uint64_t days = ahead.ahead_ms / 86'400'000;
@@ -283,6 +293,7 @@ std::vector<std::string> problems(const ClusterConfig& config, const Snapshot& n
     out.push_back(std::move(warning.text));
   add_memory(now, out);
   add_documents(config, now, out);
+  add_failing_webhooks(now, out);
   for (const PeerStatus& peer : core.peers)
     add_peer(config, now, peer, out);
   add_future_strokes(core, out);

@@ -235,6 +235,17 @@ void add_documents(JsonWriter& json, const DocumentStats& documents) {
   json.end_object();
 }
 
+void add_webhooks(JsonWriter& json, const std::vector<WebhookStatus>& hooks) {
+  json.key("webhooks").begin_array();
+  for (const WebhookStatus& hook : hooks) {
+    json.begin_object().member("id", hook.id).member("address", hook.address);
+    json.member("paused", hook.paused).member("error", hook.error);
+    json.member("failing_s", hook.failing_s).member("lag_s", hook.lag_s);
+    json.member("delivered", hook.delivered).member("failures", hook.failures).end_object();
+  }
+  json.end_array();
+}
+
 void add_deletions(JsonWriter& json, const CoreStatus& core) {
   json.key("deletions").begin_object();
   json.member("channels", core.deleted_channels);
@@ -296,6 +307,7 @@ std::string status_json(const ClusterConfig& config, const Snapshot& now, std::s
   add_damage(json, now);
   add_verify(json.key("verify"), now);
   add_files(json, now);
+  add_webhooks(json, now.webhooks);
   json.member("clock_lead_ms", core.clock_lead_ms);
   json.member("resident_bytes", now.process.resident_bytes);
   json.member("memory_bytes", now.loop.memory_bytes);

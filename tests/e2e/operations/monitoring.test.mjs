@@ -88,6 +88,8 @@ it('each metric of the alerts and of the dashboard is one that nodes have', asyn
   const known = new Set((await cluster.nodes[0].metrics()).map(({ name }) => name));
   // This one is there only while a store fills up.
   known.add('inkmesh_store_full_in_seconds');
+  // This one only with webhooks: webhooks.test.mjs reads it.
+  known.add('inkmesh_webhook_failing_seconds');
   for (const file of ['inkmesh.rules.yml', 'grafana.json']) {
     const text = await readFile(path.join(folder, file), 'utf8');
     const used = new Set([...text.matchAll(/\binkmesh_\w+/g)].map(([name]) => name));

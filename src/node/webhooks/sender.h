@@ -1,0 +1,84 @@
+// The thread of one webhook. It posts one page of the change feed at a time, repeats it until the receiver answers with 2xx, and then
+// moves the mark. So an outage needs no queue.
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <thread>
+
+#include "access/webhook_keys.h"
+#include "base/mutex.h"
+#include "inkmesh/config.h"
+#include "node/status/webhook_status.h"
+#include "node/webhooks/delivery.h"
+#include "node/webhooks/marks.h"
+#include "store/common/store.h"
+
+namespace inkmesh::node {
+
+/// A webhook with the contents of its files.
+struct Webhook {
+  WebhookSettings settings;
+  access::WebhookKeys keys;
+};
+
+/// Any thread may call its functions. It ends the process if the store fails.
+class WebhookSender {
+ public:
+  /// It begins paused. `store` and `marks` must outlive the object.
+  WebhookSender(Webhook hook, NodeId node, store::Store& store, Marks& marks);
+  /// Cancels a call that is under way.
+  ~WebhookSender();
+  WebhookSender(const WebhookSender&) = delete;
+  WebhookSender& operator=(const WebhookSender&) = delete;
+
+  /// See mark_key().
+  const std::string& key() const {
+    return key_;
+  }
+  /// `hook` has the same key. The next attempt begins without a pause, because the operator may have repaired something.
+  void update(Webhook hook);
+  /// No call begins while there is a reason. Empty: there is none.
+  void set_paused(const std::string& reason);
+  /// Lets the thread end, without waiting for it.
+  void cancel();
+  WebhookStatus status() const;
+
+ private:
+  using Pause = std::chrono::milliseconds;
+
+  void run();
+  /// The settings for the next attempt. Nothing: the object ends.
+  std::optional<Webhook> await_turn(Pause pause);
+  /// These two return the pause before the next attempt.
+  Pause attempt(const Webhook& hook);
+  Pause note_failure(const std::string& id, const std::string& error);
+  void note_success(const std::string& id, const Delivery& delivery);
+  /// Returns why the call has failed; empty: it has not.
+  std::string post(const Webhook& hook, const Delivery& delivery) const;
+
+  const std::string key_;
+  const NodeId node_;
+  store::Store& store_;
+  Marks& marks_;
+  std::atomic<bool> cancelled_{false};  ///< set while mutex_ is locked
+
+  // Only for the thread.
+  std::optional<Delivery> pending_;
+  std::uint64_t failures_in_row_ = 0;
+
+  mutable Mutex mutex_;
+  ConditionVariable wake_;
+  Webhook hook_ GUARDED_BY(mutex_);
+  bool is_updated_ GUARDED_BY(mutex_) = false;
+  WebhookStatus status_ GUARDED_BY(mutex_);
+  std::optional<MonotonicMs> failing_since_ms_ GUARDED_BY(mutex_);
+  std::optional<MonotonicMs> lagging_since_ms_ GUARDED_BY(mutex_);
+
+  std::thread thread_;
+};
+
+}  // namespace inkmesh::node

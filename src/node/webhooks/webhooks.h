@@ -1,0 +1,46 @@
+// The webhooks of a node. Each node sends the changes of its own store, so nodes need not agree on anything. Each webhook has a
+// thread, so that a receiver that hangs delays nothing else.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/mutex.h"
+#include "inkmesh/config.h"
+#include "inkmesh/core_status.h"
+#include "node/status/webhook_status.h"
+#include "node/webhooks/marks.h"
+#include "node/webhooks/sender.h"
+#include "store/common/store.h"
+
+namespace inkmesh::node {
+
+/// Reads the files of the webhooks, and loads libcurl if there are any. Throws std::runtime_error with the reason.
+std::vector<Webhook> load_webhooks(const ClusterConfig& config);
+
+/// Why the node's store does not speak for the cluster, so that its changes could mislead a receiver. Empty: it does.
+std::string webhook_pause(const CoreStatus& core, bool knows_deletions);
+
+class Webhooks {
+ public:
+  /// Call it before the core runs. `store` must outlive the object. Throws StoreError.
+  Webhooks(NodeId node, store::Store& store) : node_(std::move(node)), store_(store), marks_(store) {}
+
+  /// Starts, updates and ends senders. New ones are paused until set_paused(). For one thread, which may wait for a checkpoint.
+  void apply(std::vector<Webhook> hooks);
+  /// `reason`: of webhook_pause(). Any thread.
+  void set_paused(const std::string& reason);
+  /// In the order of the cluster file. Any thread.
+  std::vector<WebhookStatus> status() const;
+
+ private:
+  const NodeId node_;
+  store::Store& store_;
+  Marks marks_;
+  mutable Mutex mutex_;
+  std::vector<std::unique_ptr<WebhookSender>> senders_ GUARDED_BY(mutex_);
+};
+
+}  // namespace inkmesh::node

@@ -1,0 +1,153 @@
+// What webhooks send, their marks, their pauses, and what operators see of them. tests/e2e/operations/webhooks.test.mjs has real calls.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <memory>
+#include <string>
+
+#include "inkmesh/resync_reason.h"
+#include "node/status/metrics.h"
+#include "node/status/problems.h"
+#include "node/status/status_json.h"
+#include "node/webhooks/webhooks.h"
+#include "support/memory_store.h"
+
+namespace inkmesh::node::webhooks_test {
+namespace {
+
+using ::testing::AllOf;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+using ::testing::Not;
+
+constexpr const char* kReset = "\"reset\":true";
+
+void draw(store::Store& store, const Channel& channel) {
+  Append append;
+  append.items.push_back({std::make_shared<Stroke>(Stroke{channel, "ws1~aaaaaaaa", 1, 5, "anna", 1, "{}"}), 1});
+  ASSERT_EQ(store.append({&append}).result, store::WriteResult::ok);
+}
+
+Delivery after(store::Store& store, const std::optional<FeedPosition>& mark, const std::string& prefix = {}) {
+  return next_delivery(store, "ws1", mark, prefix).value();
+}
+
+TEST(WebhookDelivery, PagesFollowTheMarkAndOnlyTheFirstIsAReset) {
+  store::MemoryStore store;
+  for (std::size_t i = 0; i <= kChangesPerDeliveryMax; ++i)
+    draw(store, "d" + std::to_string(i));
+  const Delivery first = after(store, std::nullopt);
+  EXPECT_THAT(first.body, AllOf(HasSubstr("\"d99\""), Not(HasSubstr("\"d100\"")), HasSubstr(kReset)));
+  EXPECT_TRUE(first.more);
+  EXPECT_NE(after(store, std::nullopt).id, first.id);
+  const Delivery second = after(store, first.reached);
+  EXPECT_THAT(second.body, AllOf(Not(HasSubstr("\"d99\"")), HasSubstr("\"d100\""), Not(HasSubstr(kReset))));
+  EXPECT_FALSE(second.more);
+  EXPECT_THAT(after(store, second.reached).body, IsEmpty());
+}
+
+TEST(WebhookDelivery, AnUnknownMarkIsAResetAlsoWithoutChanges) {
+  store::MemoryStore store;
+  const Delivery empty = after(store, FeedPosition{"zzzzzzzz", 7});
+  EXPECT_THAT(empty.body, AllOf(HasSubstr("\"changes\":[]"), HasSubstr(kReset)));
+  EXPECT_THAT(after(store, empty.reached).body, IsEmpty());
+}
+
+TEST(WebhookDelivery, ChangesOutsideThePrefixOnlyMoveTheMark) {
+  store::MemoryStore store;
+  draw(store, "chat");
+  const Delivery skipped = after(store, FeedPosition(), "drawing_");
+  EXPECT_THAT(skipped.body, IsEmpty());
+  EXPECT_EQ(skipped.reached.number, 1U);
+}
+
+TEST(WebhookDelivery, PausesDoubleUpToFiveMinutes) {
+  EXPECT_EQ(retry_pause(1, 0).count(), 1'000);
+  EXPECT_EQ(retry_pause(1, 250).count(), 750);
+  EXPECT_EQ(retry_pause(4, 0).count(), 8'000);
+  EXPECT_EQ(retry_pause(UINT64_MAX, 0).count(), 300'000);
+}
+
+TEST(WebhookMarks, BelongToAnIdAUrlAndAPrefix) {
+  const WebhookSettings hook;
+  const auto keeps_mark = [&hook](void (*change)(WebhookSettings&)) {
+    WebhookSettings changed = hook;
+    change(changed);
+    return mark_key(changed) == mark_key(hook);
+  };
+  EXPECT_FALSE(keeps_mark([](WebhookSettings& to) { to.id = "a"; }));
+  EXPECT_FALSE(keeps_mark([](WebhookSettings& to) { to.address.port = 1; }));
+  EXPECT_FALSE(keeps_mark([](WebhookSettings& to) { to.target = "/a"; }));
+  EXPECT_FALSE(keeps_mark([](WebhookSettings& to) { to.prefix = "a"; }));
+  EXPECT_TRUE(keeps_mark([](WebhookSettings& to) { to.secret_file = to.ca_file = "a"; }));
+  EXPECT_TRUE(keeps_mark([](WebhookSettings& to) { to.every_s = 1; }));
+}
+
+TEST(WebhookMarks, TheNewestSurviveARestart) {
+  store::MemoryStore store;
+  Marks marks(store);
+  for (std::size_t i = 0; i < Marks::kMarksMax; ++i)
+    marks.put(std::string(15, 'k') + static_cast<char>('a' + i), {"aaaaaaaa", UINT64_MAX - i});
+  marks.put("empty", {});
+  EXPECT_LE(store.meta().at(Marks::kEntry).size(), kMetaBytesMax);
+  const Marks again(store);
+  EXPECT_FALSE(again.find("kkkkkkkkkkkkkkka"));
+  EXPECT_EQ(again.find("kkkkkkkkkkkkkkkb").value().number, UINT64_MAX - 1);
+  EXPECT_EQ(again.find("kkkkkkkkkkkkkkkb").value().process, "aaaaaaaa");
+  EXPECT_EQ(again.find("empty").value().process, "");
+}
+
+TEST(WebhookMarks, AStoreThatWasPutBackLosesThem) {
+  for (const ResyncReason reason : {ResyncReason::restored, ResyncReason::copied}) {
+    store::MemoryStore store;
+    Marks(store).put("key", {"aaaaaaaa", 1});
+    store.set_meta({kCompleteMark, std::string(name_of(reason))});
+    EXPECT_FALSE(Marks(store).find("key"));
+    store.set_meta({kCompleteMark, "123"});
+    EXPECT_FALSE(Marks(store).find("key"));
+  }
+}
+
+TEST(WebhookMarks, MoveOnAFullStoreAndReportABrokenOne) {
+  store::MemoryStore store;
+  Marks marks(store);
+  store.refuse_next(store::WriteResult::full);
+  marks.put("key", {"aaaaaaaa", 1});
+  EXPECT_EQ(marks.find("key").value().number, 1U);
+  store.refuse_next(store::WriteResult::fatal);
+  EXPECT_THROW(marks.put("key", {"aaaaaaaa", 2}), store::StoreError);
+}
+
+TEST(Webhooks, PauseWhileTheStoreDoesNotSpeakForTheCluster) {
+  CoreStatus core;
+  core.refused.emplace_back();
+  EXPECT_EQ(webhook_pause(core, true), "");
+  EXPECT_THAT(webhook_pause(core, false), HasSubstr("deleted"));
+  core.peers.emplace_back().state = "unknown";
+  EXPECT_THAT(webhook_pause(core, true), HasSubstr("another cluster"));
+  core.peers[0].state = "up";
+  EXPECT_EQ(webhook_pause(core, true), "");
+  core.superseded_by = "aaaaaaaa";
+  EXPECT_THAT(webhook_pause(core, true), HasSubstr("another process"));
+  core.list_change.stage = ListChangeStatus::Stage::left;
+  EXPECT_THAT(webhook_pause(core, true), HasSubstr("removed"));
+}
+
+TEST(Webhooks, AFailingOneIsReportedAndAProblemAfterFiveMinutes) {
+  Snapshot now;
+  now.webhooks = {{"search", "example.org:443", "", "no answer", 299, 310, 4, 9}};
+  EXPECT_THAT(problems(ClusterConfig(), now), IsEmpty());
+  now.webhooks[0].failing_s = 300;
+  EXPECT_THAT(problems(ClusterConfig(), now), ElementsAre(AllOf(HasSubstr("webhook search"), HasSubstr("no answer"))));
+  EXPECT_THAT(status_json(ClusterConfig(), now, {}),
+              HasSubstr(R"("webhooks":[{"id":"search","address":"example.org:443","paused":"","error":"no answer",)"
+                        R"("failing_s":300,"lag_s":310,"delivered":4,"failures":9}])"));
+  EXPECT_THAT(metrics_text(now), AllOf(HasSubstr("inkmesh_webhook_failing_seconds{webhook=\"search\"} 300\n"),
+                                       HasSubstr("inkmesh_webhook_lag_seconds{webhook=\"search\"} 310\n"),
+                                       HasSubstr("inkmesh_webhook_deliveries_total{webhook=\"search\"} 4\n"),
+                                       HasSubstr("inkmesh_webhook_failures_total{webhook=\"search\"} 9\n")));
+}
+
+}  // namespace
+}  // namespace inkmesh::node::webhooks_test
