@@ -36,6 +36,7 @@ Try it on this machine:
   inkmesh tail http://127.0.0.1:8082 drawing_demo        print the strokes of a drawing
   inkmesh draw http://127.0.0.1:8083 drawing_demo FILE   draw the strokes of a file
   inkmesh export http://127.0.0.1:8081 drawing_demo      copy a drawing, for 'inkmesh import'
+  inkmesh list http://127.0.0.1:8081                     list the drawings and documents
 
 Run it on servers:
   inkmesh check cluster.yaml                             find mistakes in the cluster file and its certificates
@@ -53,6 +54,7 @@ constexpr const char* kFooter =
     "Exit codes: 0 success, 1 failure, 2 a mistake in the command line or in the cluster file,\n"
     "3 nobody has ever drawn on this channel, so probably its name is wrong ('inkmesh delete' ends with 1),\n"
     "4 and 5 'inkmesh status --check' has found problems, or cannot tell,\n"
+    "5 also: the output of 'inkmesh list' or 'inkmesh changes' may be incomplete,\n"
     "70 a node stopped at once, because going on could have lost or duplicated strokes.";
 
 constexpr const char* kNodeHelp = R"(Run one node of a cluster
@@ -251,6 +253,32 @@ All nodes delete the strokes, and the name can never be used again. To empty a d
 
 yjs/ROOM names the Yjs document of a room. The exit code is 1 if nothing was deleted, also if nobody has ever drawn on the
 channel.
+)";
+
+constexpr const char* kListHelp = R"(List the drawings and documents of a cluster, or its connections
+
+Prints a line for each drawing, then for each Yjs document (yjs/ROOM): the time of its last change, and its name.
+
+  inkmesh list http://127.0.0.1:8081
+  inkmesh list http://127.0.0.1:8081 --documents --prefix 'team 7/' --json | jq -r .room
+  inkmesh list http://127.0.0.1:8081 --connections --channel drawing_demo
+
+In a cluster with tokens this needs the right admin on *. Without tokens, names are secrets: run the command on the node's
+own machine, or give it the node's admin address. The exit code is 5 if the list may be incomplete, because nodes do not
+answer, or because there are more than 200 connections.
+)";
+
+constexpr const char* kChangesHelp = R"(Print which drawings and documents have changed
+
+Prints a line for each that has changed since the cursor: its id, the time of its last change, and its name. Without a
+cursor it prints all. A deletion has only the id, and passes every --prefix. Lines may repeat, and have no order.
+
+  inkmesh changes http://127.0.0.1:8081 --cursor-file backup.cursor
+  inkmesh changes http://127.0.0.1:8081 --prefix drawing_ --follow --json
+
+The cursor file is updated after each page is printed. A line with "reset" means that a node's store does not know the
+cursor, and lists its drawings again. The command needs the same rights as 'inkmesh list'. The exit code is 5 if changes
+may be missing, because nodes do not answer: a later run with the new cursor prints them.
 )";
 
 /// Shortens CLI11's help: for a command, the first line of its text; for an option, its name, value and default.
@@ -466,6 +494,34 @@ void describe_delete(CLI::App& command, DeleteArguments& arguments) {
       "Make a copy just before, as 'inkmesh export' does. Strokes drawn while it is made may be lost", "FILE");
 }
 
+CLI::Option* add_listing(CLI::App& command, ListingArguments& arguments) {
+  add(command, "URL", arguments.url, "Address of a node or of a load balancer, or a node's admin address", "")
+      ->required();
+  add_token(command, arguments.token);
+  command.add_flag("--json", arguments.json, "Print a line of JSON for each entry");
+  return add(command, "--prefix", arguments.prefix, "Only channels and rooms that begin so; yjs/TEXT: only rooms",
+             "TEXT");
+}
+
+void describe_list(CLI::App& command, ListArguments& arguments) {
+  CLI::Option* prefix = add_listing(command, arguments);
+  CLI::Option* drawings = command.add_flag("--drawings", arguments.drawings, "Only drawings");
+  CLI::Option* documents = command.add_flag("--documents", arguments.documents, "Only documents")->excludes(drawings);
+  CLI::Option* connections = command.add_flag("--connections", arguments.connections, "List connections instead")
+                                 ->excludes(prefix, drawings, documents);
+  add(command, "--channel", arguments.channel, "Only connections that have this open", "CHANNEL")->needs(connections);
+  add(command, "--user", arguments.user, "Only connections of this user (sub)", "ID")->needs(connections);
+}
+
+void describe_changes(CLI::App& command, ChangesArguments& arguments) {
+  add_listing(command, arguments);
+  CLI::Option* cursor =
+      add(command, "--cursor", arguments.cursor, "Start after this cursor, which an earlier run has printed", "JSON");
+  add(command, "--cursor-file", arguments.cursor_file, "Start after the cursor in this file, and keep it there", "FILE")
+      ->excludes(cursor);
+  command.add_flag("-f,--follow", arguments.follow, "Ask for new changes each second, until Ctrl-C");
+}
+
 /// The message for a missing or unknown command; empty for other mistakes.
 std::string command_mistake(const CLI::App& program, const std::string& word) {
   std::vector<std::string> known;
@@ -557,6 +613,8 @@ int run_program(int argc, char** argv) {
   add_command(program, chosen, "import", kImportHelp, describe_import, run_import);
   add_command(program, chosen, "clear", kClearHelp, describe_clear, run_clear);
   add_command(program, chosen, "delete", kDeleteHelp, describe_delete, run_delete);
+  add_command(program, chosen, "list", kListHelp, describe_list, run_list);
+  add_command(program, chosen, "changes", kChangesHelp, describe_changes, run_changes);
   // Commands that are added later would inherit the footer.
   program.footer(kFooter);
 

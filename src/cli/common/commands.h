@@ -17,7 +17,8 @@ constexpr int kUsage = 2;   ///< a mistake in the command line or in the cluster
 constexpr int kUnused = 3;  ///< nobody has ever drawn on the channel, so the command had nothing to do
 /// Of `inkmesh status --check`: something is wrong or unfinished.
 constexpr int kHasProblems = 4;
-/// Of `inkmesh status --check`: no problem is known, but not every node gave its status.
+/// Of `inkmesh status --check`: no problem is known, but not every node gave its status. Of `inkmesh list` and `inkmesh changes`: the
+/// output may be incomplete.
 constexpr int kCannotTell = 5;
 
 struct NodeArguments {
@@ -133,6 +134,28 @@ struct DeleteArguments : ChannelArguments {
   std::string copy;  ///< the file for a copy; empty: none
 };
 
+/// Of the commands that ask all nodes for names.
+struct ListingArguments {
+  std::string url;
+  std::string token;
+  std::string prefix;  ///< of channels and rooms; with yjs/ in front, only of rooms
+  bool json = false;
+};
+
+struct ListArguments : ListingArguments {
+  bool drawings = false;   ///< and no documents
+  bool documents = false;  ///< and no drawings
+  bool connections = false;
+  std::string channel;  ///< that the connections have open, in any form of CHANNEL; empty: any or none
+  std::string user;     ///< of the connections; empty: any or none
+};
+
+struct ChangesArguments : ListingArguments {
+  std::string cursor = "{}";
+  std::string cursor_file;  ///< in place of `cursor`; empty: none
+  bool follow = false;
+};
+
 /// Throws UsageError with the known nodes if the cluster file, which is at `path`, does not list `node`.
 void require_node(const ClusterConfig& cluster, const std::string& path, const NodeId& node);
 
@@ -154,6 +177,8 @@ int run_export(const ExportArguments& arguments);
 int run_import(const DrawArguments& arguments);
 int run_clear(const ClearArguments& arguments);
 int run_delete(const DeleteArguments& arguments);
+int run_list(const ListArguments& arguments);
+int run_changes(const ChangesArguments& arguments);
 
 /// The part of run_delete() that changes something. Sends the request again while the node is busy. Throws
 /// std::runtime_error that says what to do.

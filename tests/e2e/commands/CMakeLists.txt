@@ -1,6 +1,7 @@
 e2e_test(command_connections)
 e2e_test(command_excalidraw BROWSER)
 e2e_test(command_files)
+e2e_test(command_lists)
 e2e_test(command_names)
 e2e_test(command_restart)
 e2e_test(command_status)
