@@ -4,6 +4,7 @@
 
 #include "base/json_writer.h"
 #include "cli/common/json_slice.h"
+#include "cli/common/printable.h"
 #include "target.h"
 
 namespace {
@@ -42,6 +43,13 @@ void check(const std::vector<std::string_view>& elements) {
   expect(again && *again == elements);
 }
 
+void check_printable(const std::string& text) {
+  for (const char c : text)
+    expect(static_cast<unsigned char>(c) >= 0x20 && c != 0x7f);
+  for (const char* control : {"\xC2\x9B", "\xE2\x80\x8F", "\xE2\x80\xA8"})  // U+009B, U+200F, U+2028
+    expect(text.find(control) == std::string::npos);
+}
+
 }  // namespace
 
 int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
@@ -56,5 +64,10 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
   if (array) check(*array);
   const std::string read = fuzz::within(kGrowth, size, [&] { return cli::text_of(text); });
   if (kind == '"') expect(cli::text_of(json_string(read)) == read);
+  check_printable(cli::printable(text));
+  if (!mistake.empty()) return 0;
+  const std::string shown = cli::printable_json(text);
+  check_printable(shown);
+  expect(cli::json_mistake(shown).empty() && cli::text_of(shown) == read);
   return 0;
 }
