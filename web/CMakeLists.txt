@@ -17,6 +17,8 @@ add_custom_command(
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS board/* client/* common/*.js encrypted/* excalidraw/* history/* mesh/* pad/*
      released/* text/*)
 list(FILTER sources EXCLUDE REGEX /client/built/)
+file(GLOB for_back_ends CONFIGURE_DEPENDS python/*.py server/*)
+list(APPEND sources ${for_back_ends})
 set(embedded ${CMAKE_CURRENT_BINARY_DIR}/embedded_files.cpp)
 add_custom_command(
   OUTPUT ${embedded}

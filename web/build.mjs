@@ -204,6 +204,7 @@ async function bundle(folder) {
   await writeFile(path.join(folder, 'licenses.txt'), `${await licensesOf(bundled, here)}\n\n${fonts}`);
   await cp(FONTS, path.join(folder, 'assets/fonts'), { recursive: true, filter: (file) => !LEFT_OUT.test(file) });
   await build({ ...common, entryPoints: { inkmesh: 'client/inkmesh.js' }, outdir: folder });
+  await cp(path.join(here, 'python/inkmesh.py'), path.join(folder, 'inkmesh.py'));
 }
 
 /**

@@ -15,6 +15,7 @@ const CONTENT_TYPES = {
   '.svg': 'image/svg+xml',
   '.woff2': 'font/woff2',
   '.txt': 'text/plain; charset=utf-8',
+  '.py': 'text/plain; charset=utf-8',
   '.tgz': 'application/gzip',
 };
 const COMPRESSED = new Set(['.woff2', '.tgz']);

@@ -27,8 +27,13 @@ const CHANGED_AT = new Date('1985-10-26T08:15:00Z');
 
 /** @typedef {Map<string, string | Uint8Array>} Files By their paths in a package. */
 
-/** What applications import from inkmesh-client: `inkmesh-client`, `inkmesh-client/encrypted` and `inkmesh-client/history`. */
-const ENTRIES = { inkmesh: 'client/inkmesh.js', encrypted: 'encrypted/index.js', history: 'history/index.js' };
+/** What applications import: `inkmesh-client`, `inkmesh-client/encrypted` and so on. */
+const ENTRIES = {
+  inkmesh: 'client/inkmesh.js',
+  encrypted: 'encrypted/index.js',
+  history: 'history/index.js',
+  server: 'server/index.js',
+};
 
 /** @type {Record<string, () => Promise<Files>>} The code and the types of each package. */
 const PACKAGES = {
@@ -54,6 +59,7 @@ async function bundle(entry, format) {
     absWorkingDir: web,
     bundle: true,
     format,
+    external: entry === 'server' ? ['node:*'] : [],
     target: 'es2022',
     charset: 'utf8',
     logLevel: 'warning',

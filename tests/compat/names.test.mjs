@@ -12,7 +12,7 @@ import { installPackages, latest, withPackages as kept } from './released.mjs';
 const web = path.join(projectRoot, 'web');
 /** The source of each address that applications import. */
 const SOURCES = {
-  client: { '.': 'client/inkmesh.js', './encrypted': 'encrypted/index.js', './history': 'history/index.js' },
+  client: { '.': 'client/inkmesh.js', './encrypted': 'encrypted/index.js', './history': 'history/index.js', './server': 'server/index.js' },
   excalidraw: { '.': 'excalidraw/index.js', './binding': 'excalidraw/binding.js' },
 };
 

@@ -1,0 +1,3 @@
+e2e_test(library_rules)
+e2e_test(library_calls)
+e2e_test(library_readers)

@@ -1,0 +1,52 @@
+// Makes the calls of inkmesh-client/server that libraries.mjs sends, one JSON line each.
+import { createInterface } from 'node:readline';
+import { JsonStore } from '../../../docs/examples/json_store.mjs';
+import { Client, addChanges, channelOfRoom } from '../../../web/server/index.js';
+
+function plain(value) {
+  if (value?.visible) return { ...value, visible: value.visible() };
+  return value?.update ? { ...value, update: Buffer.from(value.update).toString('base64') } : value;
+}
+
+async function all(entries) {
+  const list = [];
+  for await (const entry of entries) list.push(entry);
+  return list;
+}
+
+const { nodes, store: file, retry_s: retryS = 30, timeout_s: timeoutS = 20, ...settings } = JSON.parse(process.argv[2]);
+const client = new Client(nodes, { ...settings, retryMs: 1000 * retryS, timeoutMs: 1000 * timeoutS });
+const store = new JsonStore(file, (row, content) => {
+  if (row.channel === 'poison') throw new Error('the application cannot save this');
+  return plain(content);
+});
+const errors = [];
+
+/** The calls whose arguments differ from Python's. */
+const OWN = {
+  copies: () => store.read().copies,
+  errors: () => errors,
+  add_changes: (changes) => addChanges(store, changes),
+  channels: (prefix) => all(client.channels(prefix)),
+  documents: (prefix) => all(client.documents(prefix)),
+  token: (sub, claims) => client.token({ sub, ...claims }),
+  revoke: ({ until, ...tokens }) => client.revoke({ ...tokens, until: new Date(1000 * until) }),
+  follow: ({ rooms = [], until_idle: untilIdle, ...options }) => client.follow(store, {
+    ...options,
+    untilIdle,
+    everyMs: 100,
+    roomOf: (channel) => rooms.find((room) => channelOfRoom(room) === channel),
+    onError: (error, row) => errors.push(`${row?.channel ?? 'feed'} ${error.code ?? 'own'}`),
+  }),
+};
+
+async function answer([number, name, args, options]) {
+  try {
+    const value = await (OWN[name] ?? client[name].bind(client))(...args, options);
+    console.log(JSON.stringify({ number, value: plain(value) }));
+  } catch (error) {
+    console.log(JSON.stringify({ number, error: { ...error, message: error.message } }));
+  }
+}
+
+createInterface(process.stdin).on('line', (line) => answer(JSON.parse(line))).on('close', () => process.exit());

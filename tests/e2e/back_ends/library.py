@@ -1,0 +1,68 @@
+"""Makes the calls of inkmesh.py that libraries.mjs sends, one JSON line each, and each in a thread of its own."""
+
+import base64
+import json
+import ssl
+import sys
+import threading
+import types
+from pathlib import Path
+from typing import Any
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(Path(__file__).resolve().parents[3] / 'web/python'))
+import inkmesh  # noqa: E402
+
+
+def plain(value: Any) -> Any:
+    if isinstance(value, inkmesh.History):
+        return {**vars(value), 'visible': value.visible()}
+    if isinstance(value, inkmesh.Document):
+        return {**vars(value), 'update': value.update and base64.b64encode(value.update).decode()}
+    return list(value) if isinstance(value, types.GeneratorType) else value
+
+
+class Copies(inkmesh.SqliteStore):
+    def save(self, row: inkmesh.Row, content: Any) -> None:
+        self.db.execute('REPLACE INTO copies VALUES (?, ?)', (row.key, json.dumps(plain(content))))
+        if row.channel == 'poison':
+            raise RuntimeError('the application cannot save this')
+
+    def remove(self, row: inkmesh.Row) -> None:
+        self.db.execute('DELETE FROM copies WHERE key = ?', (row.key,))
+
+
+settings = json.loads(sys.argv[1])
+store = Copies(settings.pop('store'), 'CREATE TABLE IF NOT EXISTS copies (key TEXT PRIMARY KEY, copy TEXT)')
+if 'ca' in settings:
+    settings['tls'] = ssl.create_default_context(cadata=settings.pop('ca'))
+client = inkmesh.Client(**settings)
+errors: list[str] = []
+output = threading.Lock()
+
+
+def copies() -> dict[str, Any]:
+    with store.transaction():
+        return {key: json.loads(copy) for key, copy in store.db.execute('SELECT * FROM copies')}
+
+
+def follow(rooms: tuple[str, ...] = (), **options: Any) -> None:
+    client.follow(store, every_s=0.1, room_of={inkmesh.channel_of_room(room): room for room in rooms}.get, **options,
+                  on_error=lambda error, row: errors.append(f'{row.channel if row else "feed"} {getattr(error, "code", "own")}'))
+
+
+OWN: dict[str, Any] = {'copies': copies, 'follow': follow, 'errors': lambda: errors,
+                       'add_changes': lambda changes: inkmesh.add_changes(store, changes)}
+
+
+def answer(number: int, name: str, arguments: list[Any], options: dict[str, Any]) -> None:
+    try:
+        result = {'value': plain((OWN.get(name) or getattr(client, name))(*arguments, **options))}
+    except Exception as error:
+        result = {'error': {'message': repr(error), **vars(error)}}
+    with output:
+        print(json.dumps({'number': number, **result}), flush=True)
+
+
+for line in sys.stdin:
+    threading.Thread(target=answer, args=json.loads(line), daemon=True).start()

@@ -1,0 +1,153 @@
+// The examples of docs/back_ends.md, and each call of the libraries for back ends, against real nodes.
+import assert from 'node:assert/strict';
+import { cp, mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { shapeOf } from '../../../web/client/drawing.js';
+import { projectRoot } from '../support/cluster.mjs';
+import { run, until } from '../support/process.mjs';
+import { Wire } from '../support/wire.mjs';
+import { LANGUAGES, Library, ODD_ROOMS, addText, mockServer, startCluster, textOf } from './libraries.mjs';
+
+let cluster, issuer, nodes, admin;
+before(async () => {
+  ({ cluster, issuer, nodes } = await startCluster());
+  admin = issuer.token({ '*': 'admin' });
+});
+after(() => cluster.stop());
+
+/** Opens a WebSocket with a token. */
+async function connect(token, node = cluster.nodes[0]) {
+  const wire = await Wire.open(node.ws);
+  wire.send({ type: 'hello', client: 'page', token });
+  await wire.next('welcome');
+  return wire;
+}
+
+describe('docs/back_ends.md', () => {
+  let blocks;
+  before(async () => {
+    const page = await readFile(path.join(projectRoot, 'docs/back_ends.md'), 'utf8');
+    const local = page.replace(/http:\/\/127\.0\.0\.1:808([123])/g, (_, node) => nodes[node - 1]);
+    blocks = (language) => [...local.matchAll(/^```(\w+)\n(.*?)^```/gms)].filter((block) => block[1] === language).map((block) => block[2]);
+    await cp(issuer.file, path.join(cluster.folder, 'data/dev/token.secret'));
+    await addText(nodes[0], admin, 'plan', 'A plan');
+  });
+
+  /** The comment behind each statement that prints is its output. */
+  async function check(program, file, source) {
+    await writeFile(path.join(cluster.folder, file), source);
+    const { code, stdout, stderr } = await run(program, [file], { cwd: cluster.folder, env: { FORCE_COLOR: '0' } });
+    const expected = [...source.matchAll(/(?:print|console\.log)\(.* (?:#|\/\/) (.*)/g)].map(([, line]) => `${line}\n`);
+    assert.deepEqual({ code, stdout }, { code: 0, stdout: expected.join('') }, stderr);
+  }
+
+  it('downloads inkmesh.py from a node', async () => {
+    await check('sh', 'example.sh', blocks('sh')[0]);
+    const [served, source] = await Promise.all([cluster.folder, path.join(projectRoot, 'web/python')]
+      .map((folder) => readFile(path.join(folder, 'inkmesh.py'), 'utf8')));
+    assert.equal(served, source);
+  });
+
+  it('Python', () => check('python3', 'example.py', blocks('python').filter((block) => !block.includes('revoke')).join('')));
+
+  it('Python revokes', async () => {
+    const wire = await connect(issuer.token({ '*': 'read' }, { sub: 'u42' }));
+    const [client] = blocks('python')[0].split(/^token = /m);
+    await check('python3', 'example.py', client + blocks('python').find((block) => block.includes('revoke')));
+    assert.equal((await wire.closed).code, 4401);
+  });
+
+  it('Node, with the package that a node serves', async () => {
+    const home = path.join(cluster.folder, 'node_modules');
+    await mkdir(home);
+    await writeFile(path.join(home, 'client.tgz'), Buffer.from(await (await fetch(`${nodes[0]}/inkmesh-client.tgz`)).arrayBuffer()));
+    assert.equal((await run('tar', ['xzf', 'client.tgz'], { cwd: home })).code, 0);
+    await symlink('package', path.join(home, 'inkmesh-client'));
+    await cp(path.join(projectRoot, 'docs/examples/json_store.mjs'), path.join(cluster.folder, 'json_store.mjs'));
+    await check(process.execPath, 'example.mjs', blocks('js')[0]);
+  });
+});
+
+for (const language of LANGUAGES) {
+  describe(language, () => {
+    const open = (urls) => new Library(language, { nodes: urls, secret: `${issuer.secret}\n`, store: path.join(cluster.folder, language) });
+    let library;
+    before(() => {
+      library = open(nodes);
+    });
+    after(() => library.kill());
+
+    it('draws a stroke once although its ack was lost', async (test) => {
+      const lossy = await mockServer(test, async (url, { target, headers: { authorization }, body }) => {
+        await until('the stroke is stored', async () => (await fetch(nodes[0] + target, { method: 'POST', headers: { authorization }, body })).ok);
+      });
+      const publisher = open([lossy.url, nodes[1]]);
+      test.after(() => publisher.kill());
+      await publisher.call('publish', [`${language}_once`, { text: '墨 \ud83d' }]);
+      assert.equal(lossy.requests.length, 1);
+      const { visible } = await library.call('history', [`${language}_once`]);
+      assert.deepEqual(visible.map(({ data }) => data), [{ text: '墨 \ufffd' }]);
+    });
+
+    it('reads a history of several pages, and knows which strokes are visible', async () => {
+      const channel = `${language}_long`;
+      const acks = [];
+      for (let n = 0; n < 11; ++n) acks.push(await library.call('publish', [channel, { n, filler: 'x'.repeat(60_000) }]));
+      const { strokes, cursor } = await library.call('history', [channel]);
+      const removes = {};
+      for (const { origin, seq } of acks.slice(1, 9)) (removes[origin] ??= []).push([seq, seq]);
+      await library.call('publish', [channel, { n: 11 }], { removes });
+      const first = strokes.find(({ data }) => data.n === 9);
+      await library.call('publish', [channel, { n: 12 }], { removes: { [shapeOf(first)]: [[1, 1]] } });
+      assert.deepEqual((await library.call('history', [channel])).visible.map(({ data }) => data.n).sort((a, b) => a - b), [0, 10, 11, 12]);
+      assert.equal((await library.call('history', [channel], { cursor })).strokes.length, 2);
+    });
+
+    it('reads, lists and deletes documents with any name', async () => {
+      for (const room of ODD_ROOMS) {
+        await addText(nodes[0], admin, encodeURIComponent(room), language);
+        const { update, version } = await library.call('document', [room]);
+        assert.ok(textOf(update).includes(language), room);
+        assert.equal((await library.call('document', [room], { version })).update, null);
+      }
+      const room = `${language} /strokes/?`;
+      await addText(nodes[0], admin, encodeURIComponent(room), 'text');
+      assert.deepEqual((await library.call('documents', [`${language} /`])).map((entry) => entry.room), [room]);
+      await library.call('delete', [], { room });
+      await assert.rejects(library.call('document', [room]), { status: 410 });
+    });
+
+    it('lists and deletes drawings, and names a mistake', async () => {
+      const [kept, gone] = [`${language}:kept`, `${language}:gone`];
+      for (const channel of [kept, gone]) await library.call('publish', [channel, 1], { op: 7 });
+      await assert.rejects(library.call('publish', [kept, 2], { op: 7 }), { code: 'op_reused' });
+      await assert.rejects(library.call('publish', ['a/b', 2]), { code: 'bad_channel' });
+      await library.call('delete', [gone]);
+      await assert.rejects(library.call('history', [gone]), { code: 'deleted' });
+      await until('only one is listed', async () => (await library.call('channels', [`${language}:`])).map(({ channel }) => channel).join() === kept);
+    });
+
+    it('signs tokens that nodes accept, and finds their connections', async () => {
+      const user = `${language} ä&b`;
+      const wire = await connect(await library.call('token', [user], { channels: { a: 'read' } }));
+      const { connections } = await until('all nodes answer', async () => {
+        const answer = await library.call('connections', [], { user });
+        return answer.complete && answer;
+      });
+      assert.deepEqual(connections.map((one) => [one.node, one.user]), [['ws1', user]]);
+      wire.socket.close();
+    });
+
+    it('revokes the tokens of this very second, and not those after the call', async () => {
+      for (const tokens of [{ sub: language }, { jti: `links:${language}` }]) {
+        const sign = () => library.call('token', [language], { channels: { a: 'read' }, jti: tokens.jti });
+        const wire = await connect(await sign(), cluster.nodes[2]);
+        await library.call('revoke', [], { ...tokens, until: Date.now() / 1000 + 3600 });
+        const fresh = await sign();
+        assert.equal((await wire.closed).code, 4401);
+        (await connect(fresh, cluster.nodes[2])).socket.close();
+      }
+    });
+  });
+}

@@ -1,0 +1,748 @@
+var __create = Object.create;
+var __defProp = Object.defineProperty;
+var __getOwnPropDesc = Object.getOwnPropertyDescriptor;
+var __getOwnPropNames = Object.getOwnPropertyNames;
+var __getProtoOf = Object.getPrototypeOf;
+var __hasOwnProp = Object.prototype.hasOwnProperty;
+var __export = (target, all) => {
+  for (var name in all)
+    __defProp(target, name, { get: all[name], enumerable: true });
+};
+var __copyProps = (to, from, except, desc) => {
+  if (from && typeof from === "object" || typeof from === "function") {
+    for (let key of __getOwnPropNames(from))
+      if (!__hasOwnProp.call(to, key) && key !== except)
+        __defProp(to, key, { get: () => from[key], enumerable: !(desc = __getOwnPropDesc(from, key)) || desc.enumerable });
+  }
+  return to;
+};
+var __toESM = (mod, isNodeMode, target) => (target = mod != null ? __create(__getProtoOf(mod)) : {}, __copyProps(
+  // If the importer is in node compatibility mode or this is not an ESM
+  // file that has been converted to a CommonJS file using a Babel-
+  // compatible transform (i.e. "__esModule" has not been set), then set
+  // "default" to the CommonJS "module.exports" for node compatibility.
+  isNodeMode || !mod || !mod.__esModule ? __defProp(target, "default", { value: mod, enumerable: true }) : target,
+  mod
+));
+var __toCommonJS = (mod) => __copyProps(__defProp({}, "__esModule", { value: true }), mod);
+
+// server/index.js
+var index_exports = {};
+__export(index_exports, {
+  CallError: () => CallError,
+  Client: () => Client,
+  addChanges: () => addChanges,
+  channelOfRoom: () => channelOfRoom
+});
+module.exports = __toCommonJS(index_exports);
+
+// server/client.js
+var import_node_crypto2 = require("node:crypto");
+var import_promises3 = require("node:timers/promises");
+
+// server/names.js
+var import_node_crypto = require("node:crypto");
+var ROOM = "yjs:";
+var LONG_ROOM = "yjs:::";
+function channelOfRoom(room) {
+  const escaped = Buffer.from(room).toString("latin1").replace(/[^\w.-]/g, (byte) => `:${byte.charCodeAt(0).toString(16).padStart(2, "0")}`);
+  return escaped.length <= 124 ? ROOM + escaped : LONG_ROOM + (0, import_node_crypto.createHash)("sha256").update(room).digest("hex");
+}
+function part(name) {
+  if (typeof name !== "string" || !name) throw new TypeError("a channel or room must be a string that is not empty");
+  return encodeURIComponent(name);
+}
+var channelPath = (channel) => `/channels/${part(channel)}`;
+var documentPath = (room) => `/documents/${part(room)}`;
+var documentPathOfChannel = (channel) => channel.startsWith(LONG_ROOM) ? void 0 : `/documents/${channel.slice(ROOM.length).replaceAll(":", "%")}`;
+function withQuery(path, query) {
+  const given = Object.entries(query).filter(([, value]) => value).map(([name, value]) => `${name}=${encodeURIComponent(typeof value === "string" ? value : JSON.stringify(value))}`);
+  return given.length > 0 ? `${path}?${given.join("&")}` : path;
+}
+
+// server/nodes.js
+var import_node_http = __toESM(require("node:http"), 1);
+var import_node_https = __toESM(require("node:https"), 1);
+var import_promises = require("node:timers/promises");
+var AVOID_MS = 6e4;
+var CallError = class extends Error {
+  /**
+   * @param {string} code An error code of the protocol, or `unreachable`, `bad_answer`, `incomplete` or `unknown_room`.
+   * @param {string} message
+   * @param {number} [status] That of HTTP, or 0.
+   */
+  constructor(code, message, status = 0) {
+    super(`${code}: ${message}`);
+    this.name = "CallError";
+    this.code = code;
+    this.status = status;
+  }
+};
+var isRefusal = (error) => error instanceof CallError && error.code !== "bad_answer" && error.status >= 400 && error.status < 500 && ![408, 429].includes(error.status);
+function objectOf({ status, body }) {
+  const foreign = () => new CallError("bad_answer", `the answer with status ${status} is not from an inkmesh node`, status);
+  let value;
+  try {
+    value = JSON.parse(new TextDecoder().decode(body));
+  } catch {
+    throw foreign();
+  }
+  if (value && typeof value === "object" && status >= 200 && status < 300) return value;
+  throw value?.code ? new CallError(value.code, value.message, status) : foreign();
+}
+var Nodes = class {
+  /** @type {{url: URL, agent: http.Agent, avoidUntil: number}[]} */
+  #nodes;
+  #current = 0;
+  #token;
+  #timeoutMs;
+  /**
+   * @param {string[]} urls
+   * @param {{token: () => Promise<string | undefined>, timeoutMs: number, ca?: string}} options
+   */
+  constructor(urls, { token, timeoutMs, ca }) {
+    if (urls.length === 0 || !urls.every((url) => /^https?:\/\/[^?#@]+$/.test(url)))
+      throw new TypeError("nodes must be one or more addresses such as http://127.0.0.1:8081");
+    this.#nodes = urls.map((url) => ({
+      url: new URL(url),
+      agent: new (url.startsWith("https:") ? import_node_https.default : import_node_http.default).Agent({ keepAlive: true, ...ca && { ca } }),
+      avoidUntil: 0
+    }));
+    this.#token = token;
+    this.#timeoutMs = timeoutMs;
+  }
+  next() {
+    this.#current = (this.#current + 1) % this.#nodes.length;
+  }
+  close() {
+    for (const { agent } of this.#nodes) agent.destroy();
+  }
+  /**
+   * @param {string} target
+   * @param {Call} call
+   * @returns {Promise<any>}
+   */
+  async call(target, call) {
+    const { retryMs, read = objectOf } = call;
+    const deadline = performance.now() + retryMs;
+    let failure;
+    for (let pauseMs = 100; ; pauseMs = Math.min(2 * pauseMs, 2e3)) {
+      const nodes = this.#nodes.map((_, step) => (this.#current + step) % this.#nodes.length);
+      const responsive = nodes.filter((node) => this.#nodes[node].avoidUntil <= performance.now());
+      for (const node of failure || responsive.length === 0 ? nodes : responsive) {
+        try {
+          const result = read(await this.#send(node, target, call, Boolean(failure)));
+          this.#current = node;
+          return result;
+        } catch (error) {
+          if (!(error instanceof CallError) || isRefusal(error)) throw error;
+          failure = error;
+        }
+      }
+      if (performance.now() + pauseMs > deadline) throw failure;
+      await (0, import_promises.setTimeout)(pauseMs * (0.5 + Math.random() / 2));
+    }
+  }
+  /**
+   * @param {number} index
+   * @param {string} target
+   * @param {Call} call
+   * @param {boolean} isRepeat
+   * @returns {Promise<Answer>}
+   */
+  async #send(index, target, call, isRepeat) {
+    const node = this.#nodes[index];
+    const token = await this.#token();
+    const body = call.body?.(isRepeat);
+    const request = (node.url.protocol === "https:" ? import_node_https.default : import_node_http.default).request(node.url, {
+      agent: node.agent,
+      method: call.method,
+      path: node.url.pathname.replace(/\/+$/, "") + target,
+      timeout: this.#timeoutMs,
+      headers: {
+        ...call.headers,
+        ...token && { authorization: `Bearer ${token}` },
+        ...body && { "content-type": "application/json", "content-length": Buffer.byteLength(body) }
+      }
+    });
+    request.on("timeout", () => {
+      node.avoidUntil = performance.now() + AVOID_MS;
+      request.destroy(new Error(`no answer for ${this.#timeoutMs} ms`));
+    });
+    try {
+      const response = await new Promise((resolve, reject) => {
+        request.on("response", resolve).on("error", reject).end(body);
+      });
+      const chunks = [];
+      for await (const chunk of response) chunks.push(chunk);
+      return { status: response.statusCode, headers: response.headers, body: Buffer.concat(chunks) };
+    } catch (error) {
+      if (request.reusedSocket && ["ECONNRESET", "EPIPE"].includes(error.code))
+        return this.#send(index, target, call, true);
+      throw new CallError("unreachable", `${node.url.host}: ${error.message || error.code}`);
+    }
+  }
+};
+
+// server/reader.js
+var import_promises2 = require("node:timers/promises");
+
+// client/number_ranges.js
+var REMOVES_BYTES_MAX = 48 * 1024;
+var NumberRanges = class {
+  /** @type {Removes} Sorted, and neither overlapping nor adjacent. */
+  all = {};
+  /** @param {Removes} [removes] */
+  constructor(removes = {}) {
+    this.add(removes);
+  }
+  /** @param {{origin: string, seq: number}} stroke */
+  has({ origin, seq }) {
+    const ranges = this.all[origin] ?? [];
+    return ranges[countWhile(ranges, ([, last]) => last < seq)]?.[0] <= seq;
+  }
+  /** @param {Removes} removes Ranges in any order. */
+  add(removes) {
+    for (const origin in removes) this.all[origin] = joined([...this.all[origin] ?? [], ...removes[origin]]);
+  }
+};
+function countWhile(list, isBefore) {
+  let low = 0;
+  let high = list.length;
+  while (low < high) {
+    const middle = low + high >>> 1;
+    if (isBefore(list[middle])) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+function joined(ranges) {
+  const result = [];
+  let last;
+  for (const range of ranges.sort((a, b) => a[0] - b[0])) {
+    if (last && range[0] <= last[1] + 1) last[1] = Math.max(last[1], range[1]);
+    else result.push(last = [...range]);
+  }
+  return result;
+}
+
+// client/drawing.js
+function compareStrokes(a, b) {
+  return a.ts - b.ts || (a.origin === b.origin ? a.seq - b.seq : a.origin < b.origin ? -1 : 1);
+}
+var comparePlaces = (a, b) => compareStrokes(a.place ?? a, b.place ?? b) || compareStrokes(a, b);
+var opKey = ({ client, op }) => `${client} ${op}`;
+var VERSION = "~replaced";
+function shapeOf({ client = "", op, removes }) {
+  for (const name in removes) if (name.endsWith(VERSION)) return name;
+  let hash = 0;
+  for (const character of client) hash = (131 * hash + character.charCodeAt(0)) % 1e9;
+  return `${op}-${hash}${VERSION}`;
+}
+var Drawing = class {
+  /** As that of Emitter. */
+  [Symbol.toStringTag] = "inkmesh";
+  /** @type {Map<string, string>} By the (client, op) of all strokes: the shape. Empty if the stroke is removed. */
+  #ops = /* @__PURE__ */ new Map();
+  /** The numbers that removals have named, also of strokes that have not arrived. */
+  #removed = new NumberRanges();
+  /** @type {DrawnStroke<T>[]} */
+  #strokes = [];
+  /** @type {Map<string, DrawnStroke<T>[]>} By shape: all received copies of all its versions that are not removed, the lowest first. */
+  #shapes = /* @__PURE__ */ new Map();
+  /** @type {Map<string, DrawnStroke<T> | undefined>} The shapes that the current call changes, and what was shown of them. */
+  #before = /* @__PURE__ */ new Map();
+  /** @type {Map<string, object>} By shape: its next version, which no node has sent yet. */
+  #next = /* @__PURE__ */ new Map();
+  /** In painting order. Do not change it. @returns {readonly DrawnStroke<T>[]} */
+  get strokes() {
+    return this.#strokes;
+  }
+  /** All received copies of a stroke in the drawing. A removal must name each of them. @returns {readonly DrawnStroke<T>[]} */
+  copies(client, op) {
+    const key = opKey({ client, op });
+    return this.versions(this.#ops.get(key)).filter((stroke) => opKey(stroke) === key);
+  }
+  /**
+   * Strokes that make an equal drawing, as JSON: a removal of all removed strokes, and all copies of the others.
+   *
+   * @returns {Stroke[]}
+   */
+  get content() {
+    return [
+      { removes: { ...this.#removed.all } },
+      ...[...this.#shapes.values()].flat().map((stroke) => ({ ...stroke, removes: stroke.removes && { [shapeOf(stroke)]: [[1, 1]] } }))
+    ];
+  }
+  clear() {
+    this.#strokes = [];
+    this.#shapes.clear();
+    this.#removed = new NumberRanges();
+    this.#ops.clear();
+  }
+  /**
+   * Takes strokes, removals and gaps, in any order. If a stroke is already in the drawing, a lower copy moves it, and a
+   * higher one changes nothing.
+   *
+   * @param {Iterable<Stroke>} strokes
+   * @returns {number} How many strokes at the beginning of the drawing are unchanged and need no repainting.
+   */
+  add(strokes) {
+    const list = [...strokes];
+    const named = namedBy(list);
+    this.#removed.add(named);
+    const numbers = new NumberRanges(named);
+    const isGone = (copy) => numbers.has(copy);
+    for (const [shape, copies] of Object.keys(named).length ? this.#shapes : []) {
+      if (copies.some(isGone)) this.#change(shape, copies, copies.filter(isGone));
+    }
+    for (const stroke of list) {
+      if (!("data" in stroke)) continue;
+      const shape = shapeOf(stroke);
+      const copies = this.versions(shape);
+      if (!this.#ops.has(opKey(stroke))) this.#ops.set(opKey(stroke), shape);
+      if (copies.some((copy) => compareStrokes(copy, stroke) === 0)) continue;
+      this.#change(shape, [...copies, stroke].sort(compareStrokes), this.#removed.has(stroke) ? [stroke] : []);
+    }
+    return this.#update();
+  }
+  /** All received copies of all versions of a shape. @returns {readonly DrawnStroke<T>[]} */
+  versions(shape) {
+    return this.#shapes.get(shape) ?? [];
+  }
+  /** What people see of a shape: its last version, which may still be on its way to the nodes. */
+  latest(shape) {
+    const copies = this.versions(shape);
+    return this.#next.get(shape) ?? copies.filter((copy) => copies.find((one) => opKey(one) === opKey(copy)) === copy).pop();
+  }
+  /**
+   * While the next version of a shape is on its way, the drawing does not show the shape.
+   *
+   * @param {string} shape
+   * @param {object} [next] Undefined: no version is on its way.
+   * @returns {number} As for add().
+   */
+  setNext(shape, next) {
+    this.#change(shape, this.versions(shape));
+    if (next) this.#next.set(shape, next);
+    else this.#next.delete(shape);
+    return this.#update();
+  }
+  #shown(shape) {
+    return this.#next.has(shape) ? void 0 : this.latest(shape);
+  }
+  /** `removed`: with each of these strokes, all its copies go. */
+  #change(shape, copies, removed = []) {
+    if (!this.#before.has(shape)) this.#before.set(shape, this.#shown(shape));
+    for (const stroke of removed) this.#ops.set(opKey(stroke), "");
+    const left = copies.filter((copy) => this.#ops.get(opKey(copy)));
+    if (left.length) this.#shapes.set(shape, left);
+    else this.#shapes.delete(shape);
+  }
+  /** Puts what is new into its place, and takes out what is not shown any more. */
+  #update() {
+    const gone = /* @__PURE__ */ new Set();
+    const fresh = [];
+    for (const [shape, before] of this.#before) {
+      const stroke = this.#shown(shape);
+      if (stroke === before) continue;
+      if (before) gone.add(before);
+      if (stroke) fresh.push(stroke);
+    }
+    this.#before.clear();
+    const [lowest] = [...gone, ...fresh].sort(comparePlaces);
+    if (!lowest) return this.#strokes.length;
+    const same = countWhile(this.#strokes, (stroke) => comparePlaces(stroke, lowest) < 0);
+    const changed = [...this.#strokes.splice(same), ...fresh].filter((stroke) => !gone.has(stroke));
+    for (const stroke of changed.sort(comparePlaces)) this.#strokes.push(stroke);
+    return same;
+  }
+};
+function namedBy(strokes) {
+  const named = {};
+  for (const stroke of strokes) {
+    const { origin, seq, first = seq, removes } = stroke;
+    const last = "data" in stroke ? seq - 1 : seq;
+    addNumbers(named, removes);
+    if (first <= last) addNumbers(named, { [origin]: [[first, last]] });
+  }
+  return named;
+}
+function addNumbers(removes, more) {
+  for (const from in more) if (!from.endsWith(VERSION)) (removes[from] ??= []).push(...more[from]);
+}
+
+// server/reads.js
+var incomplete = () => new CallError("incomplete", "nodes that may have more do not answer");
+var withoutVersion = () => new CallError("bad_answer", "the answer has no version: it needs release 0.3.0");
+async function readHistory(nodes, channel, { cursor, partial, retryMs }) {
+  const read = (answer) => {
+    const page = objectOf(answer);
+    if (!page.version) throw withoutVersion();
+    if (!(page.more || page.complete || partial)) throw incomplete();
+    return page;
+  };
+  const strokes = [];
+  const visible = () => {
+    const drawing = new Drawing();
+    drawing.add(strokes);
+    return [...drawing.strokes];
+  };
+  for (; ; ) {
+    const page = await nodes.call(withQuery(`${channelPath(channel)}/strokes`, { cursor }), { retryMs, read });
+    strokes.push(...page.strokes);
+    cursor = page.cursor;
+    if (!page.more) return { strokes, visible, cursor, version: page.version, complete: page.complete };
+  }
+}
+function readDocument(nodes, path, { version, partial, retryMs }) {
+  const read = (answer) => {
+    if (answer.status !== 200 && answer.status !== 304) objectOf(answer);
+    const tag = /^(?:W\/)?"(\w+)"$/.exec(String(answer.headers.etag));
+    if (!tag || !answer.headers["inkmesh-complete"]) throw withoutVersion();
+    const complete = answer.headers["inkmesh-complete"] === "true";
+    if (!(complete || partial)) throw incomplete();
+    return { update: answer.status === 200 ? answer.body : null, version: tag[1], complete };
+  };
+  return nodes.call(path, { retryMs, read, headers: version ? { "if-none-match": `W/"${version}"` } : {} });
+}
+async function* readList(nodes, path, { prefix, retryMs }) {
+  const read = (answer) => {
+    const page = objectOf(answer);
+    if (!page.complete) throw incomplete();
+    return page;
+  };
+  for (let page = { more: true, after: null, entries: [] }; page.more; yield* page.entries)
+    page = await nodes.call(withQuery(path, { prefix, after: page.after }), { retryMs, read });
+}
+
+// server/rows.js
+var DOCUMENT_KEY = "-doc";
+var isDocument = ({ key }) => key.endsWith(DOCUMENT_KEY);
+var keyOf = (entry) => entry.id + ("room" in entry ? DOCUMENT_KEY : "");
+var newRow = (key) => ({ key, channel: "", room: null, version: null, listed: 0, done: 0, deleted: false });
+async function stateOf(transaction) {
+  return { cursor: null, prefix: "", resets: 0, compared: 0, ...JSON.parse(await transaction.getState() ?? "{}") };
+}
+async function addPage(transaction, { changes, reset }, position) {
+  for (const entry of changes) {
+    if ("deleted" in entry) {
+      for (const key2 of [entry.id, entry.id + DOCUMENT_KEY]) {
+        const row2 = await transaction.get(key2) ?? newRow(key2);
+        if (!row2.deleted) await transaction.put({ ...row2, deleted: true, listed: row2.channel ? row2.listed + 1 : 0 });
+      }
+      continue;
+    }
+    const key = keyOf(entry);
+    const row = await transaction.get(key) ?? { ...newRow(key), channel: entry.channel, room: entry.room ?? null };
+    if (!row.deleted && (row.done < row.listed || row.version !== entry.version))
+      await transaction.put({ ...row, listed: row.listed + 1 });
+  }
+  const state = await stateOf(transaction);
+  const changed = JSON.stringify({ ...state, ...position, resets: state.resets + (reset ? 1 : 0) });
+  if (changed !== JSON.stringify(state)) await transaction.putState(changed);
+}
+var addChanges = (store, changes, { reset } = {}) => store.transaction((transaction) => addPage(transaction, { changes, reset }));
+
+// server/reader.js
+var EMPTY_VERSION = "0".repeat(16);
+var ROWS_AT_ONCE = 200;
+var WORK_SLICE_MS = 2e3;
+var PAUSE_MAX_MS = 3e5;
+function logFailure(error, row) {
+  const task = row ? `copy ${row.channel}` : "read the feed or the lists";
+  console.warn("inkmesh: could not %s:", task, error instanceof CallError ? error.message : error);
+}
+var Reader = class {
+  #nodes;
+  #store;
+  #options;
+  /** Where the pass over the work goes on. */
+  #after = "";
+  /** @type {Map<string, {pauseMs: number, retryAt: number}>} By key: the rows that failed or waited in this pass. */
+  #failed = /* @__PURE__ */ new Map();
+  /** @type {Map<string, {pauseMs: number, retryAt: number}>} The same for the pass before. */
+  #failedBefore = /* @__PURE__ */ new Map();
+  /**
+   * @param {import('./nodes.js').Nodes} nodes
+   * @param {import('./rows.js').Store} store
+   * @param {FollowOptions} options
+   */
+  constructor(nodes, store, { prefix = "", feed = true, everyMs = 1e3, onError = logFailure, ...others }) {
+    this.#nodes = nodes;
+    this.#store = store;
+    this.#options = { prefix, feed, everyMs, onError, ...others };
+  }
+  async run() {
+    const { feed, untilIdle, everyMs, signal, onError } = this.#options;
+    while (!signal?.aborted) {
+      let page = { more: false, complete: true };
+      try {
+        if (feed) page = await this.#takePage();
+        if (!page.more) await this.#compare();
+      } catch (error) {
+        if (!(error instanceof CallError) || isRefusal(error) && [400, 401, 403].includes(error.status)) throw error;
+        page.complete = false;
+        onError(error);
+      }
+      if (await this.#work() || page.more) continue;
+      if (untilIdle && page.complete && (await this.#rowsWithWork("")).length === 0) return;
+      await (0, import_promises2.setTimeout)(everyMs, void 0, { signal }).catch((error) => {
+        if (!signal?.aborted) throw error;
+      });
+    }
+  }
+  /** @param {string} after */
+  #rowsWithWork(after) {
+    return this.#store.transaction(async (transaction) => transaction.rows(after, ROWS_AT_ONCE, true));
+  }
+  async #takePage() {
+    const { prefix } = this.#options;
+    const state = await this.#store.transaction(stateOf);
+    const cursor = state.prefix === prefix ? state.cursor : null;
+    const page = await this.#nodes.call(withQuery("/changes", { cursor, prefix }), { retryMs: 0 });
+    await this.#store.transaction((transaction) => addPage(transaction, page, { cursor: page.cursor, prefix }));
+    if (!page.complete) this.#nodes.next();
+    return page;
+  }
+  /** After a reset the store may have what the cluster has lost. Rows that differ from the lists are read again. */
+  async #compare() {
+    const { prefix } = this.#options;
+    const { resets, compared } = await this.#store.transaction(stateOf);
+    if (compared === resets) return;
+    const versions = /* @__PURE__ */ new Map();
+    for (const path of /^[\w.:-]*$/.test(prefix) ? ["/documents", "/channels"] : ["/documents"]) {
+      for await (const entry of readList(this.#nodes, path, { prefix, retryMs: 0 }))
+        versions.set(keyOf(entry), entry.version);
+    }
+    let after = "";
+    while (after !== void 0) {
+      after = await this.#store.transaction(async (transaction) => {
+        const rows = await transaction.rows(after, ROWS_AT_ONCE, false);
+        for (const row of rows) {
+          if (!row.deleted && row.version !== (versions.get(row.key) ?? null))
+            await transaction.put({ ...row, listed: row.listed + 1 });
+        }
+        if (rows.length === 0)
+          await transaction.putState(JSON.stringify({ ...await stateOf(transaction), compared: resets }));
+        return rows.at(-1)?.key;
+      });
+    }
+  }
+  /** Goes on with the pass over all rows with work. True: it was interrupted. */
+  async #work() {
+    const deadline = performance.now() + WORK_SLICE_MS;
+    for (; ; ) {
+      const rows = await this.#rowsWithWork(this.#after);
+      if (rows.length === 0) break;
+      for (const row of rows) {
+        if (this.#options.signal?.aborted || performance.now() > deadline) return true;
+        this.#after = row.key;
+        await this.#try(row);
+      }
+    }
+    [this.#after, this.#failedBefore, this.#failed] = ["", this.#failed, /* @__PURE__ */ new Map()];
+    return false;
+  }
+  /** @param {Row} row */
+  async #try(row) {
+    const last = this.#failedBefore.get(row.key) ?? { pauseMs: 500, retryAt: 0 };
+    if (performance.now() < last.retryAt) {
+      this.#failed.set(row.key, last);
+      return;
+    }
+    try {
+      await this.#copy(row);
+    } catch (error) {
+      const pauseMs = Math.min(2 * last.pauseMs, PAUSE_MAX_MS);
+      this.#failed.set(row.key, { pauseMs, retryAt: performance.now() + pauseMs });
+      this.#options.onError(error, row);
+    }
+  }
+  /** @param {Row} before */
+  async #copy(before) {
+    let { deleted } = before;
+    let content;
+    try {
+      if (!deleted) content = await this.#read(before);
+    } catch (error) {
+      if (error.code === "unknown_room") this.#options.onError(error, before);
+      else if (isRefusal(error) && error.status === 410) deleted = true;
+      else throw error;
+    }
+    await this.#store.transaction(async (transaction) => {
+      const row = { ...await transaction.get(before.key) };
+      if (row.done !== before.done) return;
+      row.deleted ||= deleted;
+      if (row.deleted || content?.version === EMPTY_VERSION) {
+        if (row.version !== null) await transaction.remove(row);
+        row.version = null;
+      } else if (content && content.version !== row.version) {
+        row.version = content.version;
+        await transaction.save(row, content);
+      }
+      await transaction.put({ ...row, done: row.deleted ? row.listed : before.listed });
+    });
+  }
+  /** @param {Row} row */
+  async #read(row) {
+    if (!isDocument(row)) return readHistory(this.#nodes, row.channel, { retryMs: 0 });
+    let path = documentPathOfChannel(row.channel);
+    if (!path) {
+      const room = await this.#options.roomOf?.(row.channel);
+      const reason = "the room's name is too long for the feed, so it is left out: pass roomOf to follow()";
+      if (!room) throw new CallError("unknown_room", reason);
+      path = documentPath(room);
+    }
+    return readDocument(this.#nodes, path, { version: row.version, retryMs: 0 });
+  }
+};
+
+// server/client.js
+var Client = class {
+  #nodes;
+  #secret;
+  #keyId;
+  #audience;
+  #retryMs;
+  /**
+   * @param {string | string[]} nodes The client addresses of some nodes, or of a load balancer.
+   * @param {Options} [options]
+   */
+  constructor(nodes, { secret, keyId, audience = "inkmesh", token, timeoutMs = 2e4, retryMs = 3e4, ca } = {}) {
+    this.#secret = secret?.trim();
+    if (this.#secret !== void 0 && Buffer.byteLength(this.#secret) < 32)
+      throw new TypeError("the secret must have at least 32 bytes: pass the text of the file, not its name");
+    this.#keyId = keyId;
+    this.#audience = audience;
+    this.#retryMs = retryMs;
+    const ownToken = async () => {
+      if (token !== void 0) return typeof token === "function" ? token() : token.trim();
+      return this.#secret && this.token({ sub: "inkmesh:backend", channels: { "*": "admin" }, ttlS: 600 });
+    };
+    this.#nodes = new Nodes([nodes].flat(), { token: ownToken, timeoutMs, ca });
+  }
+  /** Closes the connections. A later call opens another one. */
+  close() {
+    this.#nodes.close();
+  }
+  /**
+   * Signs a token for a user or a link. `ttlS`: how long it is valid, by default an hour.
+   *
+   * @param {{sub?: string, channels?: Rights, rooms?: Rights, ttlS?: number, name?: string, color?: string, jti?: string}} claims
+   * @returns {string}
+   */
+  token({ ttlS = 3600, ...claims }) {
+    if (!this.#secret) throw new TypeError("token() needs a client with a secret");
+    if (!claims.channels && !claims.rooms) throw new TypeError("a token needs channels or rooms");
+    const now = Math.floor(Date.now() / 1e3);
+    const signed = [
+      { alg: "HS256", typ: "JWT", kid: this.#keyId },
+      { aud: this.#audience, iat: now, exp: now + ttlS, ...claims }
+    ].map((part2) => Buffer.from(JSON.stringify(part2)).toString("base64url")).join(".");
+    return `${signed}.${(0, import_node_crypto2.createHmac)("sha256", this.#secret).update(signed).digest("base64url")}`;
+  }
+  /**
+   * Adds a stroke, and returns its ack. All attempts have the same op, so the stroke is drawn once.
+   *
+   * @param {string} channel
+   * @param {unknown} data Any JSON value. Undefined for a stroke that only removes others.
+   * @param {{removes?: Record<string, number[][]>, client?: string, op?: number}} [options] Without `op` it is random. Pass your
+   *   own to repeat a publish safely after an error or a crash.
+   * @returns {Promise<{channel: string, origin: string, seq: number, ts: number, copies: number, duplicate?: true}
+   *   | {channel: string, removed: true, origin?: undefined, seq?: undefined}>}
+   */
+  async publish(channel, data, { removes, client = "backend", op } = {}) {
+    const drawn = op ?? (Number((0, import_node_crypto2.randomBytes)(8).readBigUInt64BE() >> 11n) || 1);
+    const members = JSON.stringify({ client, op: drawn, data, removes }).slice(1);
+    return this.#nodes.call(`${channelPath(channel)}/strokes`, {
+      method: "POST",
+      retryMs: this.#retryMs,
+      body: (isRepeat) => `{"retry":${isRepeat || op !== void 0},${members}`
+    });
+  }
+  /**
+   * All strokes of a drawing, or those after a cursor.
+   *
+   * @param {string} channel
+   * @param {{cursor?: Record<string, number>, partial?: boolean}} [options] `partial`: an incomplete read is no error.
+   * @returns {Promise<import('./reads.js').History>}
+   */
+  history(channel, options) {
+    return readHistory(this.#nodes, channel, { ...options, retryMs: this.#retryMs });
+  }
+  /**
+   * A document of Yjs.
+   *
+   * @param {string} room
+   * @param {{version?: string, partial?: boolean}} [options] `version`: that of the caller's copy. `partial`: as for `history()`.
+   * @returns {Promise<import('./reads.js').Document>}
+   */
+  async document(room, options) {
+    return readDocument(this.#nodes, documentPath(room), { ...options, retryMs: this.#retryMs });
+  }
+  /**
+   * All drawings, by name.
+   *
+   * @param {string} [prefix]
+   * @returns {AsyncGenerator<import('./reads.js').Entry, void>}
+   */
+  channels(prefix = "") {
+    return readList(this.#nodes, "/channels", { prefix, retryMs: this.#retryMs });
+  }
+  /**
+   * All documents.
+   *
+   * @param {string} [prefix]
+   * @returns {AsyncGenerator<import('./reads.js').Entry, void>}
+   */
+  documents(prefix = "") {
+    return readList(this.#nodes, "/documents", { prefix, retryMs: this.#retryMs });
+  }
+  /**
+   * @param {{channel?: string, room?: string, user?: string}} [filter]
+   * @returns {Promise<{connections: Connection[], total: number, complete: boolean}>} With up to 200 connections.
+   */
+  async connections(filter = {}) {
+    if (Object.values(filter).includes("")) throw new TypeError("a filter of connections must not be empty");
+    return this.#nodes.call(withQuery("/connections", filter), { retryMs: this.#retryMs });
+  }
+  /**
+   * Ends the tokens of a user, or those with an id, that were issued before `before`. `until`: when the last of them expires.
+   *
+   * `iat` has whole seconds. So without `before` it is the next whole second, and the call returns when that has begun: all earlier
+   * tokens are revoked, and new ones are valid.
+   *
+   * @param {{sub?: string, jti?: string, until: Date, before?: Date}} tokens
+   * @returns {Promise<{sub?: string, jti?: string, before: string, until: string, copies: number}>}
+   */
+  async revoke({ sub, jti, until, before }) {
+    if (sub === void 0 === (jti === void 0)) throw new TypeError("revoke() needs either sub or jti");
+    const nextSecond = (Math.floor(Date.now() / 1e3) + 1) * 1e3;
+    const body = JSON.stringify({ sub, jti, before: before ?? new Date(nextSecond), until });
+    const answer = await this.#nodes.call("/revocations", { method: "POST", retryMs: this.#retryMs, body: () => body });
+    while (!before && Date.now() < nextSecond) await (0, import_promises3.setTimeout)(nextSecond - Date.now());
+    return answer;
+  }
+  /**
+   * Deletes a drawing or a document permanently. Its name can never be used again.
+   *
+   * @param {string | {room: string}} name A channel, or a room.
+   * @returns {Promise<void>}
+   */
+  async delete(name) {
+    const path = typeof name === "string" ? channelPath(name) : documentPath(name.room);
+    await this.#nodes.call(path, { method: "DELETE", retryMs: this.#retryMs });
+  }
+  /**
+   * Keeps a store equal to the cluster. The process may be killed at any moment. Rejects if the nodes refuse the feed, for example
+   * for a wrong token.
+   *
+   * @param {import('./rows.js').Store} store
+   * @param {import('./reader.js').FollowOptions} [options]
+   * @returns {Promise<void>}
+   */
+  follow(store, options = {}) {
+    return new Reader(this.#nodes, store, options).run();
+  }
+};

@@ -1,0 +1,13 @@
+export { Client } from "./client.js";
+export { channelOfRoom } from "./names.js";
+export { CallError } from "./nodes.js";
+export { addChanges } from "./rows.js";
+export type Options = import("./client.js").Options;
+export type Entry = import("./reads.js").Entry;
+export type History = import("./reads.js").History;
+export type Document = import("./reads.js").Document;
+export type FollowOptions = import("./reader.js").FollowOptions;
+export type Change = import("./rows.js").Change;
+export type Row = import("./rows.js").Row;
+export type Store = import("./rows.js").Store;
+export type Transaction = import("./rows.js").Transaction;

@@ -1,0 +1,658 @@
+"""inkmesh for back ends. One file for Python 3.9 or later, on the standard library. Every node serves it at /inkmesh.py.
+
+    mesh = inkmesh.Client(["http://10.0.0.7:8081", "http://10.0.0.8:8081"], secret=open("token.secret").read())
+    mesh.publish("drawing_7", {"text": "Hello"})
+
+docs/back_ends.md in inkmesh's repository has the guide. MIT license.
+"""
+
+from __future__ import annotations
+
+import base64
+import bisect
+import contextlib
+import dataclasses
+import datetime
+import hashlib
+import hmac
+import http.client
+import json
+import logging
+import math
+import os
+import random
+import re
+import secrets
+import socket
+import ssl
+import threading
+import time
+import urllib.parse
+from typing import Any, Callable, ContextManager, Iterable, Iterator, Protocol
+
+__all__ = ["Client", "Document", "Error", "History", "Row", "SqliteStore", "Store", "add_changes", "channel_of_room"]
+
+_log = logging.getLogger("inkmesh")
+
+_NOTHING: Any = object()
+_EMPTY_VERSION = "0" * 16  # of a drawing or document without strokes
+_DOCUMENT_KEY = "-doc"
+_ROWS_AT_ONCE = 200
+_WORK_SLICE_S = 2  # then the feed has its turn
+_PAUSE_MAX_S = 300
+_AVOID_S = 60  # a node that let a request time out, while others are left
+
+
+class Error(Exception):
+    """A call failed. `code` is an error code of the protocol, or `unreachable`, `bad_answer`, `incomplete` or `unknown_room`.
+    `status` is that of HTTP, or 0."""
+
+    def __init__(self, code: str, message: str, status: int = 0) -> None:
+        super().__init__(code, message, status)
+        self.code, self.message, self.status = code, message, status
+
+    def __str__(self) -> str:
+        return f"{self.code}: {self.message}"
+
+
+@dataclasses.dataclass(frozen=True)
+class History:
+    """`strokes` is the log of a drawing, with removals and gaps."""
+
+    strokes: list[dict[str, Any]]
+    cursor: dict[str, int]
+    version: str
+    complete: bool
+
+    def visible(self) -> list[dict[str, Any]]:
+        """The strokes that people see, in painting order: without removed and replaced ones, and second copies. Needs the whole log."""
+        removed: dict[str, list[list[int]]] = {}  # by origin: sorted ranges that do not overlap
+        ranges = ((origin, *one) for stroke in self.strokes for origin, some in stroke.get("removes", {}).items() for one in some)
+        for origin, first, last in sorted(ranges):
+            joined = removed.setdefault(origin, [])
+            if joined and first <= joined[-1][1]:
+                joined[-1][1] = max(joined[-1][1], last)
+            else:
+                joined.append([first, last])
+
+        def is_removed(stroke: dict[str, Any]) -> bool:
+            joined = removed.get(stroke["origin"], [])
+            after = bisect.bisect_left(joined, [stroke["seq"] + 1])
+            return after > 0 and joined[after - 1][1] >= stroke["seq"]
+
+        drawn = sorted((one for one in self.strokes if "data" in one), key=lambda one: (one["ts"], one["origin"], one["seq"]))
+        skipped_ops = {(one["client"], one["op"]) for one in drawn if is_removed(one)}
+        shown: dict[str, dict[str, Any]] = {}
+        for stroke in drawn:
+            if (stroke["client"], stroke["op"]) not in skipped_ops:
+                skipped_ops.add((stroke["client"], stroke["op"]))
+                shape = _shape_of(stroke)
+                shown.pop(shape, None)
+                shown[shape] = stroke
+        return list(shown.values())
+
+
+def _shape_of(stroke: dict[str, Any]) -> str:
+    """The name that strokes share which replace one another, as the JavaScript library makes it."""
+    number = 0
+    for character in stroke["client"]:
+        number = (131 * number + ord(character)) % 10**9
+    return next((name for name in stroke.get("removes", {}) if name.endswith("~replaced")), f"{stroke['op']}-{number}~replaced")
+
+
+@dataclasses.dataclass(frozen=True)
+class Document:
+    """`update` is the whole document as one update of Yjs, or None if it still has the version that the caller named."""
+
+    update: bytes | None
+    version: str
+    complete: bool
+
+
+def channel_of_room(room: str) -> str:
+    """The `channel` that lists and the feed give a document. For a long name it is all that they have."""
+    name = room.encode()
+    escaped = re.sub(rb"[^\w.-]", lambda byte: b":%02x" % byte[0][0], name).decode()
+    return f"yjs:{escaped}" if len(escaped) <= 124 else f"yjs:::{hashlib.sha256(name).hexdigest()}"
+
+
+def _json(value: Any) -> str:
+    return json.dumps(value, separators=(",", ":"), allow_nan=False, ensure_ascii=False)
+
+
+def _part(name: str | bytes) -> str:
+    if not name:
+        raise ValueError("the name of a channel or room must not be empty")
+    return urllib.parse.quote(name, safe="")
+
+
+def _target(path: str, **query: Any) -> str:
+    given = {name: _json(value) if isinstance(value, dict) else value for name, value in query.items() if value}
+    return f"{path}?{urllib.parse.urlencode(given, quote_via=urllib.parse.quote)}" if given else path
+
+
+def _rfc3339(moment: datetime.datetime | float) -> str:
+    seconds = moment.timestamp() if isinstance(moment, datetime.datetime) else moment
+    return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(math.ceil(seconds)))
+
+
+def _object_of(response: http.client.HTTPResponse, body: bytes) -> dict[str, Any]:
+    """The JSON of a successful answer. Raises Error for every other answer."""
+    try:
+        value = json.loads(body)
+    except ValueError:
+        value = None
+    if isinstance(value, dict) and 200 <= response.status < 300:
+        return value
+    if isinstance(value, dict) and "code" in value:
+        raise Error(value["code"], value.get("message", ""), response.status)
+    raise Error("bad_answer", f"the answer with status {response.status} is not from an inkmesh node", response.status)
+
+
+def _document_of(response: http.client.HTTPResponse, body: bytes) -> Document:
+    if response.status not in (200, 304):
+        _object_of(response, body)
+    tag = re.fullmatch(r'(?:W/)?"(\w+)"', response.getheader("ETag", ""))
+    complete = response.getheader("Inkmesh-Complete")
+    if not tag or not complete:
+        raise Error("bad_answer", "the document has no ETag or Inkmesh-Complete: it needs release 0.3.0", response.status)
+    return Document(body if response.status == 200 else None, tag[1], complete == "true")
+
+
+def _incomplete() -> Error:
+    return Error("incomplete", "nodes that may have more do not answer")
+
+
+class _Nodes:
+    """HTTP with failover. http.client, unlike urllib, gives the token neither to proxies of the environment nor to redirects."""
+
+    def __init__(self, urls: Iterable[str], token: Callable[[], str | None], timeout_s: float, tls: ssl.SSLContext | None) -> None:
+        self._urls = [urllib.parse.urlsplit(url) for url in urls]
+        if not self._urls or any(url.scheme not in ("http", "https") or not url.hostname or url.port == 0 or url.query
+                                 or url.username for url in self._urls):
+            raise ValueError("nodes must be one or more addresses such as http://127.0.0.1:8081")
+        self._token, self._timeout_s, self._tls = token, timeout_s, tls
+        self._current = 0
+        self._avoid_until = [0.0] * len(self._urls)
+        self._kept = threading.local()
+
+    def next(self) -> None:
+        self._current = (self._current + 1) % len(self._urls)
+
+    def close(self) -> None:
+        if getattr(self._kept, "owner", None):
+            self._kept.connection.close()
+            self._kept.owner = None
+
+    def call(self, method: str, target: str, retry_s: float, read: Callable[[http.client.HTTPResponse, bytes], Any] = _object_of,
+             body: Callable[[bool], Any] | None = None, headers: dict[str, str] | None = None) -> Any:
+        """Asks each node once, and goes on for `retry_s`. `body` is told whether an earlier attempt may have arrived."""
+        deadline = time.monotonic() + retry_s
+        pause_s, is_repeat = 0.1, False
+        while True:
+            first = self._current
+            nodes = [(first + step) % len(self._urls) for step in range(len(self._urls))]
+            responsive = [node for node in nodes if self._avoid_until[node] <= time.monotonic()]
+            for node in nodes if is_repeat or not responsive else responsive:
+                try:
+                    answer = read(*self._send(node, method, target, body, is_repeat, headers or {}))
+                    self._current = node
+                    return answer
+                except Error as error:
+                    if error.code != "bad_answer" and 400 <= error.status < 500 and error.status not in (408, 429):
+                        raise
+                    failure, is_repeat = error, True
+            if time.monotonic() + pause_s > deadline:
+                raise failure
+            time.sleep(pause_s * random.uniform(0.5, 1))
+            pause_s = min(pause_s * 2, 2)
+
+    def _send(self, node: int, method: str, target: str, body: Callable[[bool], Any] | None, is_repeat: bool,
+              headers: dict[str, str]) -> tuple[http.client.HTTPResponse, bytes]:
+        url = self._urls[node]
+        owner = (os.getpid(), node)  # a forked process must not share its parent's connection
+        was_open = getattr(self._kept, "owner", None) == owner
+        if not was_open:
+            self.close()
+            self._kept.connection = (http.client.HTTPSConnection(url.netloc, timeout=self._timeout_s, context=self._tls)
+                                     if url.scheme == "https" else http.client.HTTPConnection(url.netloc, timeout=self._timeout_s))
+        token = self._token()
+        sent = {**headers, **({"Authorization": f"Bearer {token}"} if token else {})}
+        # Half of a surrogate pair has no UTF-8, so it becomes an escape of JSON.
+        content = _json(body(is_repeat)).encode(errors="backslashreplace") if body else None
+        if content:
+            sent["Content-Type"] = "application/json"
+        self._kept.owner = None
+        try:
+            self._kept.connection.request(method, url.path.rstrip("/") + target, content, sent)
+            response = self._kept.connection.getresponse()
+            answer = response.read()
+        except (OSError, http.client.HTTPException) as error:
+            self._kept.connection.close()
+            if was_open and isinstance(error, (ConnectionError, ssl.SSLError)):  # nodes close idle connections
+                return self._send(node, method, target, body, True, headers)
+            if isinstance(error, (socket.timeout, TimeoutError)):
+                self._avoid_until[node] = time.monotonic() + _AVOID_S
+            raise Error("unreachable", f"{url.netloc}: {error!r}") from error
+        self._kept.owner = owner
+        return response, answer
+
+
+class Client:
+    """The calls of a back end. Threads may share one client. A call that fails at one node is repeated at the others.
+
+    nodes      the client addresses of some nodes, or of a load balancer
+    secret     the text of an HS256 `secret_file`. The client signs its own tokens with it, and those of token()
+    key_id     the `id` of that key
+    audience   `auth.audience` of the cluster
+    token      in place of `secret`: a token with `admin` on `*`, or a function that returns a valid one
+    timeout_s  how long a node may be silent
+    retry_s    no further round of attempts begins after this time
+    tls        for https with a certificate authority of your own
+    """
+
+    def __init__(self, nodes: str | Iterable[str], *, secret: str | None = None, key_id: str | None = None,
+                 audience: str = "inkmesh", token: str | Callable[[], str] | None = None, timeout_s: float = 20,
+                 retry_s: float = 30, tls: ssl.SSLContext | None = None) -> None:
+        self._secret = None if secret is None else secret.strip().encode()
+        if self._secret is not None and len(self._secret) < 32:
+            raise ValueError("the secret must have at least 32 bytes: pass the text of the file, not its name")
+        self._key_id, self._audience, self._given_token, self._retry_s = key_id, audience, token, retry_s
+        self._nodes = _Nodes([nodes] if isinstance(nodes, str) else nodes, self._own_token, timeout_s, tls)
+
+    def close(self) -> None:
+        """Closes the connection of this thread. A later call opens another one."""
+        self._nodes.close()
+
+    def _own_token(self) -> str | None:
+        if self._given_token is not None:
+            return self._given_token() if callable(self._given_token) else self._given_token.strip()
+        return self.token("inkmesh:backend", channels={"*": "admin"}, ttl_s=600) if self._secret else None
+
+    def token(self, sub: str | None = None, *, channels: dict[str, str] | None = None, rooms: dict[str, str] | None = None,
+              ttl_s: int = 3600, **claims: Any) -> str:
+        """Signs a token for a user or a link. Rights are `read`, `write` and `admin`. Further claims: `name`, `color`, `jti`."""
+        if self._secret is None:
+            raise ValueError("token() needs a client with a secret")
+        if channels is None and rooms is None:
+            raise ValueError("a token needs channels or rooms")
+
+        def encoded(data: bytes) -> str:
+            return base64.urlsafe_b64encode(data).rstrip(b"=").decode()
+
+        now = int(time.time())
+        parts = ({"alg": "HS256", "typ": "JWT", "kid": self._key_id},
+                 {"aud": self._audience, "iat": now, "exp": now + ttl_s, "sub": sub, "channels": channels, "rooms": rooms, **claims})
+        signed = ".".join(encoded(_json({name: value for name, value in part.items() if value is not None}).encode())
+                          for part in parts)
+        return f"{signed}.{encoded(hmac.digest(self._secret, signed.encode(), 'sha256'))}"
+
+    def publish(self, channel: str, data: Any = _NOTHING, *, removes: dict[str, list[list[int]]] | None = None,
+                client: str = "backend", op: int | None = None) -> dict[str, Any]:
+        """Adds a stroke, and returns its ack. All attempts have the same op, so the stroke is drawn once.
+        Without `op` it is random. Pass your own to repeat a publish safely after an Error or a crash."""
+        stroke: dict[str, Any] = {"client": client, "op": secrets.randbelow(2**53 - 1) + 1 if op is None else op}
+        if data is not _NOTHING:
+            stroke["data"] = data
+        if removes:
+            stroke["removes"] = removes
+        return self._nodes.call("POST", f"/channels/{_part(channel)}/strokes", self._retry_s,
+                                body=lambda is_repeat: {**stroke, "retry": is_repeat or op is not None})
+
+    def history(self, channel: str, *, cursor: dict[str, int] | None = None, partial: bool = False) -> History:
+        """All strokes of a drawing, or those after a cursor. With `partial`, an incomplete read is no Error."""
+        return self._history(channel, cursor, partial, self._retry_s)
+
+    def _history(self, channel: str, cursor: dict[str, int] | None, partial: bool, retry_s: float) -> History:
+        def read(response: http.client.HTTPResponse, body: bytes) -> dict[str, Any]:
+            page = _object_of(response, body)
+            if "version" not in page:
+                raise Error("bad_answer", "the history has no version: it needs release 0.3.0", response.status)
+            if not (page["more"] or page["complete"] or partial):
+                raise _incomplete()
+            return page
+
+        strokes: list[dict[str, Any]] = []
+        while True:
+            page = self._nodes.call("GET", _target(f"/channels/{_part(channel)}/strokes", cursor=cursor), retry_s, read)
+            strokes += page["strokes"]
+            cursor = page["cursor"]
+            if not page["more"]:
+                return History(strokes, page["cursor"], page["version"], page["complete"])
+
+    def document(self, room: str, *, version: str | None = None, partial: bool = False) -> Document:
+        """A document of Yjs. `version`: that of the caller's copy. With `partial`, an incomplete read is no Error."""
+        return self._document(room, version, partial, self._retry_s)
+
+    def _document(self, room: str | bytes, version: str | None, partial: bool, retry_s: float) -> Document:
+        def read(response: http.client.HTTPResponse, body: bytes) -> Document:
+            document = _document_of(response, body)
+            if not (document.complete or partial):
+                raise _incomplete()
+            return document
+
+        headers = {"If-None-Match": f'W/"{version}"'} if version else {}
+        return self._nodes.call("GET", f"/documents/{_part(room)}", retry_s, read, headers=headers)
+
+    def channels(self, prefix: str = "") -> Iterator[dict[str, Any]]:
+        """All drawings, by name: {id, channel, version, ts}."""
+        return self._list("/channels", prefix, self._retry_s)
+
+    def documents(self, prefix: str = "") -> Iterator[dict[str, Any]]:
+        """All documents: {id, channel, room, version, ts}. `room` is None for a name that is too long or not UTF-8."""
+        return self._list("/documents", prefix, self._retry_s)
+
+    def _list(self, path: str, prefix: str, retry_s: float) -> Iterator[dict[str, Any]]:
+        def read(response: http.client.HTTPResponse, body: bytes) -> dict[str, Any]:
+            page = _object_of(response, body)
+            if not page.get("complete"):
+                raise _incomplete()
+            return page
+
+        page: dict[str, Any] = {"more": True, "after": None}
+        while page["more"]:
+            page = self._nodes.call("GET", _target(path, prefix=prefix, after=page["after"]), retry_s, read)
+            yield from page["entries"]
+
+    def connections(self, *, channel: str | None = None, room: str | None = None, user: str | None = None) -> dict[str, Any]:
+        """{connections, total, complete}, with up to 200 connections."""
+        if "" in (channel, room, user):
+            raise ValueError("a filter of connections must not be empty")
+        return self._nodes.call("GET", _target("/connections", channel=channel, room=room, user=user), self._retry_s)
+
+    def revoke(self, *, sub: str | None = None, jti: str | None = None, until: datetime.datetime | float,
+               before: datetime.datetime | float | None = None) -> dict[str, Any]:
+        """Ends the tokens of a user, or those with an id, that were issued before `before`. `until`: when the last of them expires.
+
+        `iat` has whole seconds. So without `before` it is the next whole second, and the call returns when that has begun: all
+        earlier tokens are revoked, and new ones are valid."""
+        if (sub is None) == (jti is None):
+            raise ValueError("revoke() needs either sub or jti")
+        next_second = int(time.time()) + 1
+        body = {**({"jti": jti} if sub is None else {"sub": sub}),
+                "before": _rfc3339(next_second if before is None else before), "until": _rfc3339(until)}
+        answer = self._nodes.call("POST", "/revocations", self._retry_s, body=lambda _: body)
+        while before is None and (left_s := next_second - time.time()) > 0:
+            time.sleep(left_s)
+        return answer
+
+    def delete(self, channel: str | None = None, *, room: str | None = None) -> None:
+        """Deletes a drawing or a document permanently. Its name can never be used again."""
+        if (channel is None) == (room is None):
+            raise ValueError("delete() needs either a channel or a room")
+        target = f"/documents/{_part(room or '')}" if channel is None else f"/channels/{_part(channel)}"
+        self._nodes.call("DELETE", target, self._retry_s)
+
+    def follow(self, store: Store, *, prefix: str = "", feed: bool = True, until_idle: bool = False, every_s: float = 1,
+               stop: threading.Event | None = None, room_of: Callable[[str], str | None] | None = None,
+               on_error: Callable[[Exception, Row | None], None] | None = None) -> None:
+        """Keeps a store equal to the cluster. The process may be killed at any moment.
+
+        prefix      only channels and rooms that begin so
+        feed        False: only does the work that add_changes() has stored, for example in a receiver of webhooks
+        until_idle  returns when the store has all that was acknowledged before the call, and no work is left
+        every_s     the pause while there is nothing to do
+        stop        set it to make the call return
+        room_of     returns the room for a channel_of_room() whose name is too long for the feed
+        on_error    is told of each failure that will be tried again, and of each unknown room. By default they are logged
+
+        Raises Error if the nodes refuse the feed, for example for a wrong token."""
+        _Reader(self, store, prefix, room_of, on_error or _log_failure, stop or threading.Event()).run(feed, until_idle, every_s)
+
+
+# ---- the reader of the feed -----------------------------------------------------------------------------------------------
+
+
+@dataclasses.dataclass
+class Row:
+    """What a reader knows of one drawing or document."""
+
+    key: str  # the feed's id, with "-doc" behind it for a document: a drawing can have the same id
+    channel: str = ""  # empty if only the deletion is known
+    room: str | None = None  # of a document, if the feed has its name
+    version: str | None = None  # of the last read. None: the application has no copy
+    listed: int = 0  # counts the entries that were taken as work
+    done: int = 0  # `listed` as it was before the last read. Work is left while it is lower
+    deleted: bool = False
+
+    @property
+    def is_document(self) -> bool:
+        return self.key.endswith(_DOCUMENT_KEY)
+
+
+class Store(Protocol):
+    """The database of a reader. All other methods are called within transaction()."""
+
+    def transaction(self) -> ContextManager[Any]:
+        """Commits at its end, rolls back after an exception, and excludes other transactions of the store."""
+
+    def get_state(self) -> str | None:
+        """The text of the last put_state()."""
+
+    def put_state(self, state: str) -> None:
+        """Keeps a text with the cursor."""
+
+    def get(self, key: str) -> Row | None:
+        """The row with this key."""
+
+    def put(self, row: Row) -> None:
+        """Adds or replaces a row."""
+
+    def rows(self, after: str, limit: int, only_work: bool) -> list[Row]:
+        """The first rows with a key above `after`, by key. `only_work`: those with done < listed."""
+
+    def save(self, row: Row, content: History | Document) -> None:
+        """Adds or replaces the application's copy."""
+
+    def remove(self, row: Row) -> None:
+        """Removes the application's copy."""
+
+
+class SqliteStore:
+    """A Store in a file that threads and processes may share. A subclass adds save() and remove(), which write to `db` and do
+    not commit. `schema`: SQL for the application's tables, which runs at each start."""
+
+    def __init__(self, path: str | os.PathLike[str], schema: str = "") -> None:
+        import sqlite3  # some builds of Python lack it, and only this class needs it
+
+        self._lock = threading.Lock()
+        self.db = sqlite3.connect(path, timeout=60, isolation_level=None, check_same_thread=False)
+        self.db.executescript("""
+            PRAGMA journal_mode = WAL;
+            CREATE TABLE IF NOT EXISTS inkmesh_state (one INTEGER PRIMARY KEY, state TEXT);
+            CREATE TABLE IF NOT EXISTS inkmesh_rows (
+                key TEXT PRIMARY KEY, channel TEXT, room TEXT, version TEXT, listed INTEGER, done INTEGER, deleted INTEGER);
+            CREATE INDEX IF NOT EXISTS inkmesh_work ON inkmesh_rows (key) WHERE done < listed;
+        """ + schema)
+
+    @contextlib.contextmanager
+    def transaction(self) -> Iterator[None]:
+        with self._lock, self.db:
+            self.db.execute("BEGIN IMMEDIATE")
+            yield
+
+    def get_state(self) -> str | None:
+        return self.db.execute("SELECT max(state) FROM inkmesh_state").fetchone()[0]
+
+    def put_state(self, state: str) -> None:
+        self.db.execute("REPLACE INTO inkmesh_state VALUES (1, ?)", (state,))
+
+    def get(self, key: str) -> Row | None:
+        return next(iter(self._select("key = ?", key)), None)
+
+    def put(self, row: Row) -> None:
+        self.db.execute("REPLACE INTO inkmesh_rows VALUES (?, ?, ?, ?, ?, ?, ?)", dataclasses.astuple(row))
+
+    def rows(self, after: str, limit: int, only_work: bool) -> list[Row]:
+        return self._select(f"{'done < listed AND' if only_work else ''} key > ? ORDER BY key LIMIT ?", after, limit)
+
+    def _select(self, condition: str, *values: Any) -> list[Row]:
+        return [Row(key, channel, room, version, listed, done, bool(deleted)) for key, channel, room, version, listed, done, deleted
+                in self.db.execute(f"SELECT * FROM inkmesh_rows WHERE {condition}", values)]
+
+
+def add_changes(store: Store, changes: Iterable[dict[str, Any]], *, reset: bool = False) -> None:
+    """Stores entries, such as those of a webhook, as work for follow(). `reset`: also has it compare all rows with the lists."""
+    with store.transaction():
+        _add(store, changes, reset)
+
+
+def _state_of(store: Store) -> dict[str, Any]:
+    """`resets` and `compared` are for the comparison with the lists what `listed` and `done` are for a row."""
+    return {"cursor": None, "prefix": "", "resets": 0, "compared": 0, **json.loads(store.get_state() or "{}")}
+
+
+def _key_of(entry: dict[str, Any]) -> str:
+    return entry["id"] + (_DOCUMENT_KEY if "room" in entry else "")
+
+
+def _add(store: Store, changes: Iterable[dict[str, Any]], reset: bool, **position: Any) -> None:
+    for entry in changes:
+        if entry.get("deleted"):
+            for key in (entry["id"], entry["id"] + _DOCUMENT_KEY):
+                row = store.get(key) or Row(key)
+                if not row.deleted:
+                    store.put(dataclasses.replace(row, deleted=True, listed=row.listed + 1 if row.channel else 0))
+            continue
+        row = store.get(_key_of(entry)) or Row(_key_of(entry), entry["channel"], entry.get("room"))
+        # While work is left, a read may be under way that will replace the row's version. So no entry is skipped then.
+        if not row.deleted and (row.done < row.listed or row.version != entry["version"]):
+            store.put(dataclasses.replace(row, listed=row.listed + 1))
+    state = _state_of(store)
+    changed = {**state, **position, "resets": state["resets"] + reset}
+    if changed != state:
+        store.put_state(_json(changed))
+
+
+def _log_failure(error: Exception, row: Row | None) -> None:
+    _log.warning("%s: %r", f"could not copy {row.channel}" if row else "could not read the feed or the lists", error,
+                 exc_info=None if isinstance(error, Error) else error)
+
+
+class _Reader:
+    """One call of follow(). Each request gets one round of attempts, so that a failure delays the other work only briefly."""
+
+    def __init__(self, client: Client, store: Store, prefix: str, room_of: Callable[[str], str | None] | None,
+                 on_error: Callable[[Exception, Row | None], None], stop: threading.Event) -> None:
+        self._client, self._store, self._prefix = client, store, prefix
+        self._room_of, self._on_error, self._stop = room_of, on_error, stop
+        self._after = ""  # where the pass over the work goes on
+        self._failed: dict[str, tuple[float, float]] = {}  # by key, for rows with work: the last pause, and its end
+        self._seen: set[str] = set()  # the keys of _failed that still had work in this pass
+
+    def run(self, feed: bool, until_idle: bool, every_s: float) -> None:
+        while not self._stop.is_set():
+            more, is_current = False, False
+            try:
+                more, complete = self._take_page() if feed else (False, True)
+                if not more:
+                    self._compare()
+                    is_current = complete
+            except Error as error:
+                if error.status in (400, 401, 403) and error.code != "bad_answer":
+                    raise
+                self._on_error(error, None)
+            if self._work() or more:
+                continue
+            if until_idle and is_current and not self._rows("", True):
+                return
+            self._stop.wait(every_s)
+
+    def _rows(self, after: str, only_work: bool) -> list[Row]:
+        with self._store.transaction():
+            return self._store.rows(after, _ROWS_AT_ONCE, only_work)
+
+    def _take_page(self) -> tuple[bool, bool]:
+        with self._store.transaction():
+            state = _state_of(self._store)
+        cursor = state["cursor"] if state["prefix"] == self._prefix else None  # it has passed the entries of other prefixes
+        page = self._client._nodes.call("GET", _target("/changes", cursor=cursor, prefix=self._prefix), 0)
+        with self._store.transaction():
+            _add(self._store, page["changes"], page.get("reset", False), cursor=page["cursor"], prefix=self._prefix)
+        if not page["complete"]:
+            self._client._nodes.next()  # this node may be cut off
+        return page["more"], page["complete"]
+
+    def _compare(self) -> None:
+        """After a reset the store may have what the cluster has lost. Rows that differ from the lists are read again."""
+        with self._store.transaction():
+            state = _state_of(self._store)
+        if state["compared"] == state["resets"]:
+            return
+        can_be_channel = re.fullmatch(r"[\w.:-]*", self._prefix, re.ASCII)
+        versions = {_key_of(entry): entry["version"] for path in ["/documents"] + ["/channels"] * bool(can_be_channel)
+                    for entry in self._client._list(path, self._prefix, 0)}
+        after = ""
+        while True:
+            with self._store.transaction():
+                rows = self._store.rows(after, _ROWS_AT_ONCE, False)
+                for row in rows:
+                    if not row.deleted and row.version != versions.get(row.key):
+                        self._store.put(dataclasses.replace(row, listed=row.listed + 1))
+                if not rows:
+                    self._store.put_state(_json({**_state_of(self._store), "compared": state["resets"]}))
+                    return
+            after = rows[-1].key
+
+    def _work(self) -> bool:
+        """Goes on with the pass over all rows with work. True: it was interrupted."""
+        deadline = time.monotonic() + _WORK_SLICE_S
+        while rows := self._rows(self._after, True):
+            for row in rows:
+                if self._stop.is_set() or time.monotonic() > deadline:
+                    return True
+                self._after = row.key
+                self._try(row)
+        self._failed = {key: self._failed[key] for key in self._seen}
+        self._after, self._seen = "", set()
+        return False
+
+    def _try(self, row: Row) -> None:
+        pause_s, retry_at = self._failed.get(row.key, (0.5, 0))
+        if time.monotonic() >= retry_at:
+            try:
+                self._copy(row)
+                return
+            except Exception as error:  # also of the application's save(): one drawing must not stop the others
+                pause_s = min(pause_s * 2, _PAUSE_MAX_S)
+                self._failed[row.key] = (pause_s, time.monotonic() + pause_s)
+                self._on_error(error, row)
+        self._seen.add(row.key)
+
+    def _copy(self, before: Row) -> None:
+        content, deleted = None, before.deleted
+        try:
+            content = None if deleted else self._read(before)
+        except Error as error:
+            if error.code == "unknown_room":
+                self._on_error(error, before)
+            elif error.status == 410 and error.code != "bad_answer":
+                deleted = True
+            else:
+                raise
+        with self._store.transaction():
+            row = self._store.get(before.key)
+            if row is None or row.done != before.done:  # another process has read it meanwhile
+                return
+            row.deleted = row.deleted or deleted
+            if row.deleted or (content and content.version == _EMPTY_VERSION):
+                if row.version is not None:
+                    self._store.remove(row)
+                row.version = None
+            elif content and content.version != row.version:
+                row.version = content.version
+                self._store.save(row, content)
+            row.done = row.listed if row.deleted else before.listed
+            self._store.put(row)
+
+    def _read(self, row: Row) -> History | Document:
+        if not row.is_document:
+            return self._client._history(row.channel, None, False, 0)
+        room: str | bytes | None = row.room
+        if room is None and not row.channel.startswith("yjs:::"):  # the name is not UTF-8
+            room = urllib.parse.unquote_to_bytes(row.channel[len("yjs:"):].replace(":", "%"))
+        elif room is None and self._room_of:
+            room = self._room_of(row.channel)
+        if room is None:
+            raise Error("unknown_room", "the room's name is too long for the feed, so it is left out: pass room_of to follow()")
+        return self._client._document(room, row.version, False, 0)

@@ -1,0 +1,15 @@
+// inkmesh-client/server: the calls of a back end in Node. docs/back_ends.md has the guide.
+export { Client } from './client.js';
+export { channelOfRoom } from './names.js';
+export { CallError } from './nodes.js';
+export { addChanges } from './rows.js';
+
+/** @typedef {import('./client.js').Options} Options */
+/** @typedef {import('./reads.js').Entry} Entry */
+/** @typedef {import('./reads.js').History} History */
+/** @typedef {import('./reads.js').Document} Document */
+/** @typedef {import('./reader.js').FollowOptions} FollowOptions */
+/** @typedef {import('./rows.js').Change} Change */
+/** @typedef {import('./rows.js').Row} Row */
+/** @typedef {import('./rows.js').Store} Store */
+/** @typedef {import('./rows.js').Transaction} Transaction */

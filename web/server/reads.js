@@ -1,0 +1,99 @@
+// Histories, documents and lists. An incomplete answer counts as a failure of its node.
+import { Drawing } from '../client/drawing.js';
+import { channelPath, withQuery } from './names.js';
+import { CallError, objectOf } from './nodes.js';
+
+/** @typedef {import('./nodes.js').Nodes} Nodes */
+/** @typedef {{origin: string, seq: number, ts: number, client: string, op: number, user?: string, data: any}} Stroke */
+
+/**
+ * @typedef {object} History
+ * @property {Record<string, any>[]} strokes The log of the drawing, with removals and gaps.
+ * @property {() => Stroke[]} visible The strokes that people see, in painting order. Needs the whole log.
+ * @property {Record<string, number>} cursor
+ * @property {string} version
+ * @property {boolean} complete
+ */
+
+/**
+ * @typedef {object} Document
+ * @property {Uint8Array | null} update The whole document for `Y.applyUpdate()`. Null: it has the version that the caller named.
+ * @property {string} version
+ * @property {boolean} complete
+ */
+
+/**
+ * @typedef {object} Entry
+ * @property {string} id
+ * @property {string} channel
+ * @property {string | null} [room] Only documents have it. Null: the name is too long, or not UTF-8.
+ * @property {string} version
+ * @property {number} ts Of the last stroke, in microseconds since 1970.
+ */
+
+const incomplete = () => new CallError('incomplete', 'nodes that may have more do not answer');
+const withoutVersion = () => new CallError('bad_answer', 'the answer has no version: it needs release 0.3.0');
+
+/**
+ * @param {Nodes} nodes
+ * @param {string} channel
+ * @param {{cursor?: Record<string, number>, partial?: boolean, retryMs: number}} options
+ * @returns {Promise<History>}
+ */
+export async function readHistory(nodes, channel, { cursor, partial, retryMs }) {
+  /** @param {import('./nodes.js').Answer} answer */
+  const read = (answer) => {
+    const page = objectOf(answer);
+    if (!page.version) throw withoutVersion();
+    if (!(page.more || page.complete || partial)) throw incomplete();
+    return page;
+  };
+  const strokes = [];
+  const visible = () => {
+    const drawing = new Drawing();
+    drawing.add(strokes);
+    return [...drawing.strokes];
+  };
+  for (;;) {
+    const page = await nodes.call(withQuery(`${channelPath(channel)}/strokes`, { cursor }), { retryMs, read });
+    strokes.push(...page.strokes);
+    cursor = page.cursor;
+    if (!page.more) return { strokes, visible, cursor, version: page.version, complete: page.complete };
+  }
+}
+
+/**
+ * @param {Nodes} nodes
+ * @param {string} path
+ * @param {{version?: string | null, partial?: boolean, retryMs: number}} options
+ * @returns {Promise<Document>}
+ */
+export function readDocument(nodes, path, { version, partial, retryMs }) {
+  /** @param {import('./nodes.js').Answer} answer */
+  const read = (answer) => {
+    if (answer.status !== 200 && answer.status !== 304) objectOf(answer);
+    const tag = /^(?:W\/)?"(\w+)"$/.exec(String(answer.headers.etag));
+    if (!tag || !answer.headers['inkmesh-complete']) throw withoutVersion();
+    const complete = answer.headers['inkmesh-complete'] === 'true';
+    if (!(complete || partial)) throw incomplete();
+    return { update: answer.status === 200 ? answer.body : null, version: tag[1], complete };
+  };
+  return nodes.call(path, { retryMs, read, headers: version ? { 'if-none-match': `W/"${version}"` } : {} });
+}
+
+/**
+ * @param {Nodes} nodes
+ * @param {string} path
+ * @param {{prefix: string, retryMs: number}} options
+ * @returns {AsyncGenerator<Entry, void>}
+ */
+export async function* readList(nodes, path, { prefix, retryMs }) {
+  /** @param {import('./nodes.js').Answer} answer */
+  const read = (answer) => {
+    const page = objectOf(answer);
+    if (!page.complete) throw incomplete();
+    return page;
+  };
+  for (let page = { more: true, after: null, entries: [] }; page.more; yield* page.entries)
+    page = await nodes.call(withQuery(path, { prefix, after: page.after }), { retryMs, read });
+}
