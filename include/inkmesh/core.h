@@ -107,6 +107,8 @@ class Core {
   bool behind() const;
   /// True while a listed node does not answer: it may have strokes that this one lacks.
   bool node_is_away() const;
+  /// False while a starting node has not learned of the deletions and revocations of the time when it was down.
+  bool knows_deletions() const;
   /// True if the peer is reachable, and has announced that capability. Nothing: there is no such peer.
   std::optional<bool> can_send(const NodeId& peer, Capability capability) const;
   /// The strokes of a channel with a subscriber that are visible here. A subscriber whose connection was full may not have got them yet.
@@ -120,8 +122,6 @@ class Core {
 
   /// The other nodes on the list in force and on the next one.
   std::vector<NodeId> contacts() const;
-  /// False while a starting node has not asked its peers what was deleted.
-  bool knows_deletions() const;
   /// True while the store may lack strokes that this node has helped to acknowledge.
   bool may_lack_strokes() const;
   /// True if each acknowledged stroke is on this node or on one of these peers, provided that none of them may_lack_strokes().

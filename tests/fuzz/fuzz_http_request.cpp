@@ -1,12 +1,15 @@
 // An HTTP request: `METHOD target`, a line break, the body. It is answered, refused with a JSON error, or becomes an
 // event within the limits of the protocol.
+#include <memory>
 #include <string>
 #include <utility>
 
+#include "model/revocation_stroke.h"
 #include "node/http/http_routes.h"
 #include "server/http.h"
 #include "target.h"
 #include "wire/client_codec.h"
+#include "wire/mesh_codec.h"
 
 namespace {
 
@@ -29,6 +32,12 @@ void check(const server::HttpResponse& response) {
 }
 
 void check(node::Report /*report*/) {}
+
+/// Peers must be able to decode the question, or they would end their links.
+void check(const surveys::Request& request) {
+  const Frame frame{{SurveyQuestion{1, surveys::question_for(request, "ws1", 3)}}};
+  expect(wire::decode_frame(wire::encode(frame)).has_value());
+}
 
 void check(const Publish& publish) {
   expect(publish.conn == kConn && valid_client_channel(publish.channel) && valid_client(publish.client));
@@ -56,6 +65,22 @@ void check(const node::LoadDocument& document) {
 
 void check(const DeleteChannel& request) {
   expect(request.conn == kConn && valid_client_channel(request.channel));
+}
+
+void check(const node::RevocationCall& call) {
+  const RevokedTokens& tokens = call.tokens;
+  expect(call.conn == kConn && call.until_s > 0 && tokens.before_s >= 0);
+  expect(tokens.token_id.empty() ? valid_user(tokens.user) && tokens.before_s > 0 : tokens.user.empty());
+}
+
+/// Without `auth` the body of a revocation is not read. The same bytes also stand for the data of a peer's stroke.
+void check_as_revocation(server::HttpRequest request) {
+  auto rights = std::make_shared<Rights>();
+  rights->add("*", Right::admin);
+  request.access.rights = std::move(rights);
+  std::visit([](const auto& read) { check(read); }, node::read_revocation(request));
+  if (const auto revocation = core::revocation_in(request.body))
+    expect(core::revocation_data(*revocation) == request.body);
 }
 
 void check(const HistoryRequest& ask) {
@@ -92,10 +117,12 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
   server::HttpRequest request;
   request.conn = kConn;
   request.access = {};  // everything
+  request.may_list = true;
   request.method = fuzz::cut(line, ' ');
   request.target = line;
   request.body = rest;
   if (const auto own = server::route_http(request.method, request.target, {line, rest}, files)) check(*own);
+  check_as_revocation(request);
   auto action = fuzz::within(kGrowth, size, [&] { return node::route(std::move(request)); });
   std::visit([](auto& what) { check(what); }, action);
 

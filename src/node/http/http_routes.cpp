@@ -207,11 +207,15 @@ Asked<StoreFile> read_store(HttpRequest& request, const ChannelAddress& address)
                    std::move(type), std::move(request.body), request.access.user_id()};
 }
 
+template <typename Request>
+HttpAction as_action(Asked<Request>&& asked) {
+  return std::visit([](auto&& action) { return HttpAction(std::forward<decltype(action)>(action)); }, std::move(asked));
+}
+
 /// Checks the client's right, and then reads the request. `Kept`: see HttpRequest::allow().
 template <typename Kept, auto read>
 HttpAction take(HttpRequest& request, const ChannelAddress& address) {
-  return std::visit([](auto&& action) { return HttpAction(std::forward<decltype(action)>(action)); },
-                    request.allow<Kept>(address.channel(), [&] { return read(request, address); }));
+  return as_action(request.allow<Kept>(address.channel(), [&] { return read(request, address); }));
 }
 
 /// A method of the addresses with so many parts, and with this one behind the channel.
@@ -269,8 +273,7 @@ HttpAction route_document(HttpRequest& request, std::string_view encoded_room) {
   const Channel drawing = yjs::drawing_of_room(*room);
   request.access = request.access.to_room(*room, drawing);
   const auto allow = [&](auto kept, const auto& read) {
-    return std::visit([](auto&& action) { return HttpAction(std::forward<decltype(action)>(action)); },
-                      request.allow<decltype(kept)>(drawing, read));
+    return as_action(request.allow<decltype(kept)>(drawing, read));
   };
   if (is_read(request.method)) {
     return allow(LoadDocument(), [&] {
@@ -351,10 +354,8 @@ HttpAction route(HttpRequest&& request) {
   }
   constexpr std::string_view documents = "/documents/";
   if (path.substr(0, documents.size()) == documents) return route_document(request, path.substr(documents.size()));
-  if (server::is_listing_path(path)) {
-    return std::visit([](auto&& action) { return HttpAction(std::forward<decltype(action)>(action)); },
-                      read_listing(request, path, query));
-  }
+  if (server::is_listing_path(path)) return as_action(read_listing(request, path, query));
+  if (path == "/revocations") return as_action(read_revocation(request));
   return route_report(request, path);
 }
 
