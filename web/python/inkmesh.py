@@ -281,8 +281,9 @@ class Client:
             return base64.urlsafe_b64encode(data).rstrip(b"=").decode()
 
         now = int(time.time())
-        parts = ({"alg": "HS256", "typ": "JWT", "kid": self._key_id},
-                 {"aud": self._audience, "iat": now, "exp": now + ttl_s, "sub": sub, "channels": channels, "rooms": rooms, **claims})
+        parts: list[dict[str, Any]] = [
+            {"alg": "HS256", "typ": "JWT", "kid": self._key_id},
+            {"aud": self._audience, "iat": now, "exp": now + ttl_s, "sub": sub, "channels": channels, "rooms": rooms, **claims}]
         signed = ".".join(encoded(_json({name: value for name, value in part.items() if value is not None}).encode())
                           for part in parts)
         return f"{signed}.{encoded(hmac.digest(self._secret, signed.encode(), 'sha256'))}"
@@ -369,7 +370,7 @@ class Client:
         if (sub is None) == (jti is None):
             raise ValueError("revoke() needs either sub or jti")
         next_second = int(time.time()) + 1
-        body = {**({"jti": jti} if sub is None else {"sub": sub}),
+        body = {"jti" if sub is None else "sub": jti if sub is None else sub,
                 "before": _rfc3339(next_second if before is None else before), "until": _rfc3339(until)}
         answer = self._nodes.call("POST", "/revocations", self._retry_s, body=lambda _: body)
         while before is None and (left_s := next_second - time.time()) > 0:
@@ -537,7 +538,7 @@ class _Reader:
         self._client, self._store, self._prefix = client, store, prefix
         self._room_of, self._on_error, self._stop = room_of, on_error, stop
         self._after = ""  # where the pass over the work goes on
-        self._failed: dict[str, tuple[float, float]] = {}  # by key, for rows with work: the last pause, and its end
+        self._failed: dict[str, tuple[float, float]] = {}  # for rows with work: the last pause, and its end
         self._seen: set[str] = set()  # the keys of _failed that still had work in this pass
 
     def run(self, feed: bool, until_idle: bool, every_s: float) -> None:
@@ -608,16 +609,17 @@ class _Reader:
         return False
 
     def _try(self, row: Row) -> None:
-        pause_s, retry_at = self._failed.get(row.key, (0.5, 0))
+        task = f"{row.key} {row.deleted}"  # a deletion does not wait for the pause after a failed read
+        pause_s, retry_at = self._failed.get(task, (0.5, 0))
         if time.monotonic() >= retry_at:
             try:
                 self._copy(row)
                 return
             except Exception as error:  # also of the application's save(): one drawing must not stop the others
                 pause_s = min(pause_s * 2, _PAUSE_MAX_S)
-                self._failed[row.key] = (pause_s, time.monotonic() + pause_s)
+                self._failed[task] = (pause_s, time.monotonic() + pause_s)
                 self._on_error(error, row)
-        self._seen.add(row.key)
+        self._seen.add(task)
 
     def _copy(self, before: Row) -> None:
         content, deleted = None, before.deleted

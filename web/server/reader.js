@@ -39,7 +39,7 @@ export class Reader {
   #options;
   /** Where the pass over the work goes on. */
   #after = '';
-  /** @type {Map<string, {pauseMs: number, retryAt: number}>} By key: the rows that failed or waited in this pass. */
+  /** @type {Map<string, {pauseMs: number, retryAt: number}>} The rows that failed or waited in this pass. */
   #failed = new Map();
   /** @type {Map<string, {pauseMs: number, retryAt: number}>} The same for the pass before. */
   #failedBefore = new Map();
@@ -133,9 +133,10 @@ export class Reader {
 
   /** @param {Row} row */
   async #try(row) {
-    const last = this.#failedBefore.get(row.key) ?? { pauseMs: 500, retryAt: 0 };
+    const task = `${row.key} ${row.deleted}`; // a deletion does not wait for the pause after a failed read
+    const last = this.#failedBefore.get(task) ?? { pauseMs: 500, retryAt: 0 };
     if (performance.now() < last.retryAt) {
-      this.#failed.set(row.key, last);
+      this.#failed.set(task, last);
       return;
     }
     try {
@@ -143,7 +144,7 @@ export class Reader {
     } catch (error) {
       // Also of the application's save(): one drawing must not stop the others.
       const pauseMs = Math.min(2 * last.pauseMs, PAUSE_MAX_MS);
-      this.#failed.set(row.key, { pauseMs, retryAt: performance.now() + pauseMs });
+      this.#failed.set(task, { pauseMs, retryAt: performance.now() + pauseMs });
       this.#options.onError(error, row);
     }
   }

@@ -459,7 +459,7 @@ var Reader = class {
   #options;
   /** Where the pass over the work goes on. */
   #after = "";
-  /** @type {Map<string, {pauseMs: number, retryAt: number}>} By key: the rows that failed or waited in this pass. */
+  /** @type {Map<string, {pauseMs: number, retryAt: number}>} The rows that failed or waited in this pass. */
   #failed = /* @__PURE__ */ new Map();
   /** @type {Map<string, {pauseMs: number, retryAt: number}>} The same for the pass before. */
   #failedBefore = /* @__PURE__ */ new Map();
@@ -546,16 +546,17 @@ var Reader = class {
   }
   /** @param {Row} row */
   async #try(row) {
-    const last = this.#failedBefore.get(row.key) ?? { pauseMs: 500, retryAt: 0 };
+    const task = `${row.key} ${row.deleted}`;
+    const last = this.#failedBefore.get(task) ?? { pauseMs: 500, retryAt: 0 };
     if (performance.now() < last.retryAt) {
-      this.#failed.set(row.key, last);
+      this.#failed.set(task, last);
       return;
     }
     try {
       await this.#copy(row);
     } catch (error) {
       const pauseMs = Math.min(2 * last.pauseMs, PAUSE_MAX_MS);
-      this.#failed.set(row.key, { pauseMs, retryAt: performance.now() + pauseMs });
+      this.#failed.set(task, { pauseMs, retryAt: performance.now() + pauseMs });
       this.#options.onError(error, row);
     }
   }

@@ -135,7 +135,19 @@ export async function main(names: string[]): Promise<unknown[]> {
   const bad = `import { open } from 'inkmesh-client';
 open('drawing_x', { discover: 8081 });
 `;
-  const sources = { 'good.ts': good, 'released.ts': released, 'bad.ts': bad };
+  const server = `import { CallError, Client, addChanges, type Row, type Store } from 'inkmesh-client/server';
+export async function main(store: Store): Promise<string> {
+  const mesh = new Client(['http://localhost:8081'], { secret: 'secret' });
+  for await (const { version } of mesh.channels()) version.trim();
+  (await mesh.history('drawing_x')).visible().map(({ op }) => op.toFixed());
+  await addChanges(store, [{ id: 'id', deleted: true }]);
+  await mesh.follow(store, { onError: (error, row?: Row) => error instanceof CallError && error.code + row?.key });
+  // @ts-expect-error
+  await mesh.revoke({ sub: 'ann' });
+  return mesh.token({ channels: { drawing_x: 'read' } });
+}
+`;
+  const sources = { 'good.ts': good, 'released.ts': released, 'server.ts': server, 'bad.ts': bad };
   const files = [];
   for (const type of ['commonjs', 'module']) {
     await project(`client/typed-${type}`, sources, type);
