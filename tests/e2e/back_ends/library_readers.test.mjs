@@ -45,7 +45,7 @@ function libraryReader(language) {
 async function goReader() {
   const [program, folder] = ['mirror', 'Go'].map((name) => path.join(cluster.folder, name));
   const built = await run('go', ['build', '-o', program, path.join(projectRoot, 'docs/examples/mirror.go')],
-    { timeoutMs: 300_000, env: { GOTOOLCHAIN: 'local' } });
+    { timeoutMs: 300_000, env: { GOTOOLCHAIN: 'local', GOCACHE: path.join(process.env.INKMESH_BUILD ?? cluster.folder, 'go-cache') } });
   assert.equal(built.code, 0, built.stderr);
   let child;
   return {
