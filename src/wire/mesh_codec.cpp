@@ -22,7 +22,7 @@
 //                                                  the last bytes are for later releases, and are ignored
 //   frame     := message*
 //   version   := byte                              kMeshVersion
-//   message   := tag:byte body                     the tags: kTag in mesh_fields.h
+//   message   := tag:byte body                     the tags: kTag in mesh_tags.h
 //
 //   node, epoch, origin, channel, client := length:byte character...
 //   known_epoch    := epoch | 0x00                 0x00: none

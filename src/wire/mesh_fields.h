@@ -10,6 +10,7 @@
 
 #include "inkmesh/mesh_message.h"
 #include "wire/byte_archive.h"
+#include "wire/mesh_tags.h"
 #include "wire/mesh_values.h"
 #include "wire/note_codec.h"
 #include "wire/survey_fields.h"
@@ -242,72 +243,6 @@ inline void CEREAL_LOAD_FUNCTION_NAME(BoundedReader& ar, NodesGivenUp& m) {
 }
 
 // ---- whole messages -------------------------------------------------------------------------------------------------
-
-/// The tag of each alternative; 0: there is none. Never reused for anything else within one version.
-template <class Message>
-constexpr std::uint8_t tag_of() {
-  if (std::is_same_v<Message, Heartbeat>) return 0x01;
-  if (std::is_same_v<Message, InterestDelta>) return 0x02;
-  if (std::is_same_v<Message, InterestWant>) return 0x10;
-  if (std::is_same_v<Message, InterestFull>) return 0x11;
-  if (std::is_same_v<Message, StrokeRun>) return 0x20;
-  if (std::is_same_v<Message, Pull>) return 0x22;
-  if (std::is_same_v<Message, PullDone>) return 0x23;
-  if (std::is_same_v<Message, Heads>) return 0x24;
-  if (std::is_same_v<Message, Fetch>) return 0x25;
-  if (std::is_same_v<Message, StoreFull>) return 0x27;
-  if (std::is_same_v<Message, Digest>) return 0x30;
-  if (std::is_same_v<Message, DigestReply>) return 0x31;
-  if (std::is_same_v<Message, HandoverQuery>) return 0x33;
-  if (std::is_same_v<Message, HandoverDone>) return 0x34;
-  if (std::is_same_v<Message, OpQuery>) return 0x40;
-  if (std::is_same_v<Message, OpAnswer>) return 0x41;
-  if (std::is_same_v<Message, SignalMessage> || std::is_same_v<Message, Note>) return 0x50;
-  if (std::is_same_v<Message, PresenceFull>) return 0x51;
-  if (std::is_same_v<Message, PresenceDelta>) return 0x52;
-  if (std::is_same_v<Message, PresenceWant>) return 0x53;
-  if (std::is_same_v<Message, StatusWanted>) return 0x60;
-  if (std::is_same_v<Message, StatusReport>) return 0x61;
-  if (std::is_same_v<Message, NodesGivenUp>) return 0x62;
-  if (std::is_same_v<Message, SurveyQuestion>) return 0x70;
-  if (std::is_same_v<Message, SurveyAnswer>) return 0x71;
-  if (std::is_same_v<Message, ChangesWanted> || std::is_same_v<Message, ChangePage>) return 0x72;
-  if (std::is_same_v<Message, NamesWanted> || std::is_same_v<Message, NamePage>) return 0x73;
-  if (std::is_same_v<Message, ConnectionsWanted> || std::is_same_v<Message, ConnectionPage>) return 0x74;
-  return 0;
-}
-template <class Message>
-inline constexpr std::uint8_t kTag = tag_of<Message>();
-
-/// A variant is its alternative's tag and body.
-template <class... Messages>
-void CEREAL_SAVE_FUNCTION_NAME(ByteWriter& ar, const std::variant<Messages...>& any) {
-  static_assert(((kTag<Messages> != 0) && ...), "a message without a tag");
-  const auto write = [&ar](const auto& message) {
-    ar.byte(kTag<std::decay_t<decltype(message)>>);
-    ar(message);
-  };
-  std::visit(write, any);
-}
-
-/// Reads a `Message` if the tag is its own. Otherwise reads nothing and returns false.
-template <class Message, class Any>
-bool load_if_tagged(BoundedReader& ar, std::uint8_t tag, Any& any) {
-  // A note is read as a signal first: see read_notes().
-  if constexpr (std::is_same_v<Message, Note>) {
-    return false;
-  } else {
-    if (tag != kTag<Message>) return false;
-    ar(any.template emplace<Message>());
-    return true;
-  }
-}
-
-template <class... Messages>
-void CEREAL_LOAD_FUNCTION_NAME(BoundedReader& ar, std::variant<Messages...>& any) {
-  const std::uint8_t tag = ar.byte();
-  if (!(load_if_tagged<Messages>(ar, tag, any) || ...)) throw Malformed("an unknown tag");
-}
 
 template <class Archive>
 void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, GossipMessage& m) {

@@ -6,6 +6,7 @@
 
 #include "inkmesh/survey.h"
 #include "wire/byte_archive.h"
+#include "wire/mesh_tags.h"
 #include "wire/mesh_values.h"
 
 namespace inkmesh::wire {

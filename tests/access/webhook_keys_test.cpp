@@ -32,12 +32,13 @@ TEST(WebhookKeys, TwoSecretsGiveTwoSignatures) {
 }
 
 TEST(WebhookKeys, AWrongFileIsExplainedAndNotRepeated) {
+  const std::string three = kSecret + " " + kSecret + " " + kSecret;
   for (const auto& [contents, told] : {std::pair(std::string(" \n"), "found nothing"),
                                        {kSecret.substr(6), "does not begin with whsec_"},
                                        {kSecret + "!", "not base64"},
                                        {"whsec_MfKQ", "a secret of 3 bytes"},
                                        {kSecret + std::string(56, 'A'), "a secret of 66 bytes"},
-                                       {kSecret + " " + kSecret + " " + kSecret, "more than two"}}) {
+                                       {three, "more than two"}}) {
     const std::string& file = contents;
     EXPECT_THAT([&file] { signature_by(file); },
                 ThrowsMessage<std::runtime_error>(AllOf(HasSubstr(told), Not(HasSubstr("MfKQ")))));

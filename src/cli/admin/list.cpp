@@ -49,7 +49,7 @@ int list_names(const ListArguments& arguments, Console& console) {
 }
 
 std::string connections_target(const ListArguments& arguments) {
-  const std::string target = "/connections?user=" + percent_encoded(arguments.user);
+  std::string target = "/connections?user=" + percent_encoded(arguments.user);
   if (arguments.channel.empty()) return target;
   const std::string room = room_named(arguments.channel);
   return target + (room.empty() ? "&channel=" + channel_named(arguments.channel) : "&room=" + percent_encoded(room));

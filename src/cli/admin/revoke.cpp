@@ -30,7 +30,7 @@ std::int64_t before_of(const RevokeArguments& arguments, std::int64_t now_s) {
 }
 
 std::int64_t until_of(const RevokeArguments& arguments, std::int64_t now_s) {
-  if (const auto seconds = parse_duration(arguments.until)) return now_s + 1 + static_cast<std::int64_t>(*seconds);
+  if (const auto span_s = parse_duration(arguments.until)) return now_s + 1 + static_cast<std::int64_t>(*span_s);
   if (const auto time_s = config::parse_time(arguments.until)) return *time_s;
   throw UsageError("--until: expected a duration such as 1h or 30d, or a time such as 2026-12-31T18:30:00Z, found " +
                    arguments.until);
