@@ -62,7 +62,7 @@ std::map<std::string, Records> records_of(const TemporaryFolder& folder) {
     for (const auto& [name, ignored] : names)
       read(name.c_str(), tables[name]);
   });
-  for (const char* changed : {"index", "inode", "note:deleted", "note:journal"})
+  for (const char* changed : {"feed", "index", "inode", "note:deleted", "note:journal"})
     tables["meta"].erase(changed);
   return tables;
 }

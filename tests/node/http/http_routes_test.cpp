@@ -143,7 +143,7 @@ TEST(HttpRoutes, HeadIsAllowedWhereverGetIs) {
 
 TEST(HttpRoutes, AnUnknownPathIs404) {
   for (const char* target :
-       {"/nothing", "/channels", "/channels/a/strokes/x", "/channels/a/b/strokes", "/strokes", "", "/status/"}) {
+       {"/nothing", "/channel", "/channels/a/strokes/x", "/channels/a/b/strokes", "/strokes", "", "/status/"}) {
     EXPECT_EQ(response(ask("GET", target)).status, 404) << target;
   }
 }
