@@ -1,4 +1,4 @@
-# The cluster file for three nodes on one machine. docs/configuration.md explains every key.
+# The cluster file for three nodes on one machine. docs/reference/configuration.md explains every key.
 #
 # All servers use the same file, and each node is told which entry it is:
 #
@@ -43,16 +43,16 @@ storage:
   # A node that is no home of a drawing keeps its copy for so long after the last stroke. Release 0.1.0 does not know this key.
   # extra_copies_minutes: 1440
 
-# How long drawings are kept: for ever, without rules. docs/configuration.md#keep
+# How long drawings are kept: for ever, without rules. docs/reference/configuration.md#keep
 # keep:
 #   - {channels: "chat_*", days: 30}
 #   - {channels: "*", history_days: 30}     # people can bring removed strokes back for so long; without a rule 7 days
 
-# Options for Yjs documents, by room. The first rule that matches counts. docs/configuration.md#documents
+# Options for Yjs documents, by room. The first rule that matches counts. docs/reference/configuration.md#documents
 # documents:
 #   - {rooms: "notes/*", keep_deleted: true, stateless: true, readers_present: true}
 
-# Back ends that each node tells which drawings have changed. Release 0.2.0 does not know this key. docs/configuration.md#webhooks
+# Back ends that each node tells which drawings have changed. Release 0.2.0 does not know this key. docs/reference/configuration.md#webhooks
 # webhooks:
 #   - {id: search, url: "https://app.example.org/inkmesh", secret_file: /etc/inkmesh/search.secret}
 
@@ -72,7 +72,7 @@ limits:
   # document_message: 32MiB
   # documents_per_connection: 5000
 
-# Who may use the cluster: docs/access.md. On this machine alone nothing is needed.
+# Who may use the cluster: docs/operating/access.md. On this machine alone nothing is needed.
 # auth:
 #   keys:
 #     - {id: k1, algorithm: HS256, secret_file: /etc/inkmesh/token.secret}

@@ -1,5 +1,5 @@
 # Three servers of 8 cores, with two nodes each. A larger server gets one more node for every 4 cores, on the next ports.
-# docs/operations.md has the steps, under "Use large servers". `inkmesh keygen` prints the keys.
+# docs/operating/operations.md has the steps, under "Use large servers". `inkmesh keygen` prints the keys.
 
 nodes:
   - {id: a1, machine: a, client: {listen: "10.0.0.7:8081", advertise: "https://draw.example.org"}, gossip: 10.0.0.7:9081, mesh: 10.0.0.7:10081, key: "ed25519:..."}
@@ -12,7 +12,7 @@ nodes:
 key_file: /etc/inkmesh/{node}.key
 # The load balancer, which ends TLS.
 trusted_proxies: [10.0.0.2]
-# Everybody who knows a drawing's name may use it. docs/access.md explains tokens.
+# Everybody who knows a drawing's name may use it. docs/operating/access.md explains tokens.
 auth: none
 
 # These limits are for each node, so the nodes of a server add up. By default each would take half of the memory.

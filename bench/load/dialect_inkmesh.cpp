@@ -1,4 +1,4 @@
-// The protocol of inkmesh (docs/protocol.md).
+// The protocol of inkmesh (docs/reference/protocol.md).
 #include "load/dialects.h"
 
 namespace inkmesh::bench {

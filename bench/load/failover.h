@@ -1,5 +1,5 @@
 // Measures how long clients need to recover after a node is killed or a partition ends. Each client keeps a cursor and
-// an outbox, as docs/protocol.md describes, and connects to the next node when it loses its own.
+// an outbox, as docs/reference/protocol.md describes, and connects to the next node when it loses its own.
 #pragma once
 
 #include <sys/types.h>

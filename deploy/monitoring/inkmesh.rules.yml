@@ -93,13 +93,13 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The disk of {{ $labels.instance }} damages strokes again and again"
-          description: "They were repaired with copies from other nodes. docs/operations.md says how to move the store to another disk."
+          description: "They were repaired with copies from other nodes. docs/operating/operations.md says how to move the store to another disk."
       - alert: InkmeshFork
         expr: increase(inkmesh_forks_total[1h]) > 0
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} and another node have different strokes under one number"
-          description: "Clients see different drawings. docs/monitoring.md explains the repair of a fork."
+          description: "Clients see different drawings. docs/operating/monitoring.md explains the repair of a fork."
       - alert: InkmeshDocumentTooLarge
         expr: inkmesh_documents_too_large > 0
         labels: {severity: warning}
@@ -118,7 +118,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} keeps refusing edits of Yjs clients: {{ $labels.reason }}"
-          description: "The clients were told, and their edits are not saved. docs/monitoring.md explains each reason."
+          description: "The clients were told, and their edits are not saved. docs/operating/monitoring.md explains each reason."
       - alert: InkmeshResyncTakesLong
         expr: inkmesh_needs_resync == 1
         for: 1h

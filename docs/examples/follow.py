@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Follows a drawing and draws into it, as docs/protocol.md describes.
+"""Follows a drawing and draws into it, as docs/reference/protocol.md describes.
 
 Each line that you type becomes a stroke. `undo` removes your last one, `clear` removes all. The program prints `+` for a
 stroke that appears and `-` for one that was removed. It keeps a cursor and an outbox: when its node is lost, it goes on at

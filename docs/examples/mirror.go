@@ -1,5 +1,5 @@
 // Copies all drawings and documents of a cluster into a folder, and keeps the copies exact. It may be killed at any moment.
-// docs/back_ends.md has the rules that it follows. With auth, INKMESH_TOKEN has a token with admin on *.
+// docs/apps/back_ends.md has the rules that it follows. With auth, INKMESH_TOKEN has a token with admin on *.
 //
 //	go run mirror.go FOLDER http://127.0.0.1:8081 http://127.0.0.1:8082
 //

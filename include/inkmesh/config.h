@@ -1,4 +1,4 @@
-// The settings of cluster.yaml after validation. docs/configuration.md explains them; src/node/config reads them and
+// The settings of cluster.yaml after validation. docs/reference/configuration.md explains them; src/node/config reads them and
 // guarantees the ranges that are named here. Sizes and times have their unit in the name.
 #pragma once
 
@@ -118,7 +118,7 @@ struct RevokedTokens {
   std::int64_t before_s = 0;  ///< seconds since 1970; 0: whenever they were issued
 };
 
-/// Rights to channels. See docs/access.md.
+/// Rights to channels. See docs/operating/access.md.
 struct AuthSettings {
   std::string audience = "inkmesh";  ///< the `aud` of tokens
   std::vector<TokenKeySettings> keys;
@@ -126,7 +126,7 @@ struct AuthSettings {
   std::vector<RevokedTokens> revoked;
 };
 
-/// A back end that each node calls with the changes of its store. See docs/back_ends.md.
+/// A back end that each node calls with the changes of its store. See docs/apps/back_ends.md.
 struct WebhookSettings {
   std::string id;              ///< 1 to 32 of A-Z a-z 0-9 _ -; unique
   bool tls = true;             ///< the URL begins with https

@@ -99,7 +99,7 @@ bool valid_file_type(std::string_view type);
 /// `drawing/file`. The channel is stored at the same nodes as the drawing, and deleted with it.
 Channel file_channel(std::string_view drawing, std::string_view file);
 /// The channel of the document that Yjs clients edit together. It is stored and deleted with the drawing, as its files are, and
-/// has a name that no file can have. So clients cannot name it, and only nodes read and write it (docs/decisions.md).
+/// has a name that no file can have. So clients cannot name it, and only nodes read and write it (docs/internals/decisions.md).
 Channel document_channel(std::string_view drawing);
 bool is_document(std::string_view channel);
 /// The drawing that a file's channel belongs to. Other channels belong to themselves.

@@ -1,4 +1,4 @@
-// The tokens of clients: JSON Web Tokens (RFC 7519), which any JWT library can sign. docs/access.md has their members.
+// The tokens of clients: JSON Web Tokens (RFC 7519), which any JWT library can sign. docs/operating/access.md has their members.
 #pragma once
 
 #include <cstddef>

@@ -50,7 +50,7 @@ constexpr const char* kFooter =
     "'inkmesh help COMMAND' and 'inkmesh COMMAND --help' explain a command and its options.\n"
     "A CHANNEL is the name of a channel (drawing_demo), the name of a board with other characters ('class 7b'), or "
     "the\n"
-    "address of a board's page. yjs/ROOM is the Yjs document of a room (docs/yjs.md).\n"
+    "address of a board's page. yjs/ROOM is the Yjs document of a room (docs/apps/yjs.md).\n"
     "Exit codes: 0 success, 1 failure, 2 a mistake in the command line or in the cluster file,\n"
     "3 nobody has ever drawn on this channel, so probably its name is wrong ('inkmesh delete' ends with 1),\n"
     "4 and 5 'inkmesh status --check' has found problems, or cannot tell,\n"

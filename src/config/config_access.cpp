@@ -146,10 +146,11 @@ Mistakes unprotected(const ClusterConfig& config) {
                ". In a closed network, insecure: true allows links without keys"});
     }
     if (!config.auth && !config.open_to_all && !is_loopback(node.client.listen)) {
-      mistakes.push_back({0, "auth",
-                          "missing: everybody who reaches " + format_address(node.client.listen) + " of " + node.id +
-                              " could read and write all drawings. See docs/access.md, or write auth: none if that is "
-                              "meant"});
+      mistakes.push_back(
+          {0, "auth",
+           "missing: everybody who reaches " + format_address(node.client.listen) + " of " + node.id +
+               " could read and write all drawings. See docs/operating/access.md, or write auth: none if that is "
+               "meant"});
       break;
     }
   }

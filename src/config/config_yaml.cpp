@@ -44,7 +44,7 @@ constexpr std::uint64_t kTiB = kGiB << 10;
 /// The longest time of a KeepRule: 100 years.
 constexpr std::uint64_t kKeepDaysMax = 36'500;
 
-/// Every number of the file and its range, but for `ack` and `ack_zones`, whose ranges depend on others. docs/configuration.md has the
+/// Every number of the file and its range, but for `ack` and `ack_zones`, whose ranges depend on others. docs/reference/configuration.md has the
 /// same table.
 std::vector<Number> numbers_of(ClusterConfig& config) {
   StorageSettings& storage = config.storage;

@@ -1,4 +1,4 @@
-// Reads and writes cluster.yaml. docs/configuration.md explains its keys.
+// Reads and writes cluster.yaml. docs/reference/configuration.md explains its keys.
 #pragma once
 
 #include <stdexcept>

@@ -233,7 +233,7 @@ void Core::Parts::on(NodeIx peer, const Offer& offer) {
                     "fork: channel " + log.name + " has the same heads but different strokes at peer " +
                         cluster.id(peer) +
                         ": clients of the two nodes see different drawings. A machine was "
-                        "copied or set back, or a disk is damaged: see 'A fork' in docs/monitoring.md");
+                        "copied or set back, or a disk is damaged: see 'A fork' in docs/operating/monitoring.md");
 }
 
 void Core::Parts::on(NodeIx peer, const HeadsWanted& wanted) {

@@ -1,5 +1,5 @@
 // The functions of libcurl. It is loaded at its first use, so that a node without outgoing requests does not pay for it and its
-// thirty libraries (docs/decisions.md).
+// thirty libraries (docs/internals/decisions.md).
 #pragma once
 
 #include <curl/curl.h>

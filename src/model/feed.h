@@ -1,4 +1,4 @@
-// The rules of the change feed and of lists that stores and nodes share. docs/decisions.md has the reasoning.
+// The rules of the change feed and of lists that stores and nodes share. docs/internals/decisions.md has the reasoning.
 //
 // A store gives a rising number to each drawing that changes in it, and keeps only its last one. A reader's position names the number
 // together with the process that gave it out, because a disk that is set back gives out the same numbers again.

@@ -1,4 +1,4 @@
-// Replaces the removed strokes of an origin by gaps. docs/storage_format.md describes the stored records.
+// Replaces the removed strokes of an origin by gaps. docs/internals/storage_format.md describes the stored records.
 #pragma once
 
 #include <algorithm>

@@ -47,11 +47,11 @@ std::optional<ClusterConfig> former_config(const ClusterConfig& file, const Core
   }
   const std::vector<NodeId> dropped = dropped_nodes(settings);
   if (dropped.empty()) return std::nullopt;
-  throw std::runtime_error("the node list has changed since this node ran last, and the cluster file lacks " +
-                           joined(dropped) +
-                           ", which may have the only copies of strokes. The store does not have their addresses. "
-                           "Start once with the former "
-                           "cluster file, and then remove them as in 'Change the cluster' in docs/operations.md");
+  throw std::runtime_error(
+      "the node list has changed since this node ran last, and the cluster file lacks " + joined(dropped) +
+      ", which may have the only copies of strokes. The store does not have their addresses. "
+      "Start once with the former "
+      "cluster file, and then remove them as in 'Change the cluster' in docs/operating/operations.md");
 }
 
 }  // namespace inkmesh::node

@@ -1,4 +1,4 @@
-// The messages of docs/protocol.md: JSON in text frames.
+// The messages of docs/reference/protocol.md: JSON in text frames.
 #include <algorithm>
 #include <optional>
 #include <string>

@@ -172,7 +172,7 @@ struct ServerStats {
 
 struct ServerShared;
 
-/// Limits beyond LimitSettings and docs/protocol.md (limits.h has the numbers):
+/// Limits beyond LimitSettings and docs/reference/protocol.md (limits.h has the numbers):
 ///   - A client that is silent for `limits.idle_ms` gets a ping, and is cut off after twice that time. Received bytes
 ///     and progress of a stalled write count as activity. So a slow reader stays, and a client that neither reads
 ///     nor answers pings goes, even if its kernel still acknowledges packets. Time in which the node does not read is no silence.

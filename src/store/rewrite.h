@@ -2,7 +2,7 @@
 // without clearing them, and its file never shrinks. So all records are copied into a new file, which then replaces
 // data.mdb. A small store is rewritten when a node starts, before it is used. A damaged file is repaired in the same way. Larger
 // stores are rewritten while they are in use (Store::rewrite(), live_copy.h).
-// docs/storage_format.md describes the steps.
+// docs/internals/storage_format.md describes the steps.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// The JSON of the change feed, of lists and of connections. docs/back_ends.md describes it.
+// The JSON of the change feed, of lists and of connections. docs/apps/back_ends.md describes it.
 #pragma once
 
 #include <string>

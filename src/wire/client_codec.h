@@ -1,4 +1,4 @@
-// The client protocol (docs/protocol.md): JSON text to requests, and answers to JSON text.
+// The client protocol (docs/reference/protocol.md): JSON text to requests, and answers to JSON text.
 #pragma once
 
 #include <optional>

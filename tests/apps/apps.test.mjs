@@ -17,7 +17,7 @@ const OPEN_MS = 300_000; // a page with Excalidraw, on a busy machine
 const ONLY_HERE = '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1';
 
 const textOf = (file) => readFile(fileURLToPath(new URL(file, import.meta.url)), 'utf8');
-const manual = await textOf('../../docs/web_apps.md');
+const manual = await textOf('../../docs/apps/web_apps.md');
 /** The policies of the manual: for the client library, and for the board. */
 const [forClient, forBoard] = manual.match(/^default-src .*$/gm);
 

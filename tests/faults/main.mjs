@@ -12,7 +12,7 @@ const HELP = `Real faults on real processes
 
 Starts a cluster of inkmesh nodes, each in its own network namespace and on its own small disk. Clients draw while faults
 come and go by a schedule from the seed. Then all faults end, all nodes must converge, and the run is checked against the
-promises in docs/protocol.md. Needs root.
+promises in docs/reference/protocol.md. Needs root.
 
   scripts/faults                              one run of 60 s, seed 1, five nodes
   scripts/faults --seed 7 --seconds 30        another seed, 30 s

@@ -73,7 +73,7 @@ void try_removed_ops(std::string_view value) {
   expect(std::string_view(again, sizeof again) == value);
 }
 
-/// The body with its checksum before it, as in docs/storage_format.md.
+/// The body with its checksum before it, as in docs/internals/storage_format.md.
 std::string sealed(std::string_view key, std::string_view body) {
   const std::uint64_t checksum = XXH3_64bits_withSeed(key.data(), key.size(), XXH3_64bits(body.data(), body.size()));
   std::string value(kChecksumBytes, '\0');

@@ -82,7 +82,7 @@ IMPURE_CALLS = re.compile(
 MARKS = re.compile(r'\b(TO' r'DO|FIX' r'ME|XX' r'X|HA' r'CK)\b')
 EMPTY_NAMES = re.compile(r'\b(class|struct)\s+\w*(Manager|Handler|Utils?|Helpers?)\b')
 OTHER_WORDS = re.compile(r'\b(topics?|topic_\w+|\w+_topic|room_id|chat_room|message_bus)\b')
-# Words that readers had to learn before they could read the code. docs/architecture.md has the glossary.
+# Words that readers had to learn before they could read the code. docs/internals/architecture.md has the glossary.
 PRIVATE_WORDS = re.compile(
     r'\b(whoever|who is there|twins?|life|hollow|settled|reborn|at home|said|heard of|gone quiet)\b', re.I)
 PLAIN_FOLDERS = ('src/', 'include/', 'web/', 'docs/', 'tests/', 'scripts/', 'README.md')

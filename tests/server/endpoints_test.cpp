@@ -1,4 +1,4 @@
-// A second kind of client beside that of docs/protocol.md. It gets no messages of the core: so this class is enough, with a
+// A second kind of client beside that of docs/reference/protocol.md. It gets no messages of the core: so this class is enough, with a
 // line in ServerSettings::endpoints.
 #include <gmock/gmock.h>
 

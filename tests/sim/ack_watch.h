@@ -10,7 +10,7 @@
 //   - all these nodes have the same node list in force.
 // The other nodes may be down, cut off, slow or full, whether homes or not.
 // One case is exempt: a repeated publish whose stroke is stored, after half of the time, only on nodes that cannot be
-// reached. No reachable node can confirm it, and it must not get a second number. See docs/reliability.md.
+// reached. No reachable node can confirm it, and it must not get a second number. See docs/reference/reliability.md.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// A back end that keeps an index of all drawings by the rules of docs/back_ends.md. It asks any node, loses answers, and reads
+// A back end that keeps an index of all drawings by the rules of docs/apps/back_ends.md. It asks any node, loses answers, and reads
 // the lists now and then. It reports to the checker when a page that is called complete lacks an acknowledged stroke.
 #pragma once
 

@@ -1,4 +1,4 @@
-// Checks the promises of docs/protocol.md. It knows what clients published, what nodes sent to them, and what is on the
+// Checks the promises of docs/reference/protocol.md. It knows what clients published, what nodes sent to them, and what is on the
 // disks, but nothing of the core's state.
 #pragma once
 

@@ -53,7 +53,7 @@ struct Arguments {
 
 constexpr std::string_view kHelp =
     "usage: inkmesh_sim [options]\n"
-    "Runs simulated clusters with random faults and checks the promises of docs/protocol.md.\n"
+    "Runs simulated clusters with random faults and checks the promises of docs/reference/protocol.md.\n"
     "  --seed N      the first seed (default 1)\n"
     "  --seeds K     the number of seeds (default 1)\n"
     "  --nodes N     number of nodes, 1 to 200 (default: by the seed)\n"

@@ -163,7 +163,7 @@ void draw_reload(Random random, Options& options, bool is_wanted) {
   if (leaves) options.disk_loss_per_mille = options.swap_per_mille = 0;
   options.damage_every_us = 0;
   if (options.changed_nodes < options.ack) return;
-  // As docs/operations.md says: a node that stays must not forget such nodes before they have moved their strokes.
+  // As docs/operating/operations.md says: a node that stays must not forget such nodes before they have moved their strokes.
   options.backup_every_us = 0;
   if (leaves) return;
   // New nodes that could acknowledge a stroke by themselves must hear from the others that they are joining.
@@ -184,7 +184,7 @@ void draw_mistakes(Random random, Options& options, bool are_wanted) {
   // With `ack` 1 it would acknowledge strokes by itself before anybody has told it, if it was given up.
   options.retired_returns = options.ack > 1 && random.chance(600);
   if (options.list_change == ListChange::join && options.by_reload) {
-    // See draw_reload(), and "What is not covered" in docs/reliability.md.
+    // See draw_reload(), and "What is not covered" in docs/reference/reliability.md.
     if (options.changed_nodes >= options.ack) options.restart_per_mille = 0;
     options.disk_loss_per_mille = options.swap_per_mille = 0;
   }

@@ -49,7 +49,7 @@ inline Spread spread_of(const NodeList& list, const std::vector<NodeId>& nodes) 
   return spread;
 }
 
-/// Copies at these nodes are enough for an acknowledgement, as docs/configuration.md says.
+/// Copies at these nodes are enough for an acknowledgement, as docs/reference/configuration.md says.
 inline bool is_quorum(const NodeList& list, const std::vector<NodeId>& nodes) {
   const Spread copies = spread_of(list, nodes);
   const bool counts_machines = spread_of(list, list.nodes).machines >= list.ack;

@@ -1,4 +1,4 @@
-// The promises of docs/protocol.md, one after the other.
+// The promises of docs/reference/protocol.md, one after the other.
 #include <gtest/gtest.h>
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-// A client that follows docs/protocol.md: it derives its cursor from the strokes that it receives, repeats publishes
+// A client that follows docs/reference/protocol.md: it derives its cursor from the strokes that it receives, repeats publishes
 // until they are acknowledged, and connects to another node when its connection ends. It checks everything that it
 // receives.
 #pragma once

@@ -1,5 +1,5 @@
 /**
- * The client library of inkmesh, for browsers and for Node. docs/javascript.md explains it.
+ * The client library of inkmesh, for browsers and for Node. docs/apps/javascript.md explains it.
  *
  * It keeps one connection to the cluster and changes nodes when one fails. Subscriptions receive each stroke once and in
  * order. Publishes are kept and repeated until a node acknowledges them.

@@ -1,5 +1,5 @@
 /**
- * Encrypted drawings: strokes, signals and files are encrypted in the browser, and nodes never have the key. docs/encryption.md says what
+ * Encrypted drawings: strokes, signals and files are encrypted in the browser, and nodes never have the key. docs/apps/encryption.md says what
  * nodes still see.
  *
  *     const key = await newKey(); // for everybody who may read the drawing. Never send it to a server

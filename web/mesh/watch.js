@@ -9,7 +9,7 @@ const SHARED_MS = 15_000;
 /**
  * @typedef {object} Answer
  * @property {number} at When it came, in ms.
- * @property {object} status As docs/protocol.md has it.
+ * @property {object} status As docs/reference/protocol.md has it.
  */
 
 /**

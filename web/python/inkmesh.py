@@ -3,7 +3,7 @@
     mesh = inkmesh.Client(["http://10.0.0.7:8081", "http://10.0.0.8:8081"], secret=open("token.secret").read())
     mesh.publish("drawing_7", {"text": "Hello"})
 
-docs/back_ends.md in inkmesh's repository has the guide. MIT license.
+docs/apps/back_ends.md in inkmesh's repository has the guide. MIT license.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-// inkmesh-client/server: the calls of a back end in Node. docs/back_ends.md has the guide.
+// inkmesh-client/server: the calls of a back end in Node. docs/apps/back_ends.md has the guide.
 export { Client } from './client.js';
 export { channelOfRoom } from './names.js';
 export { CallError } from './nodes.js';

@@ -1,4 +1,4 @@
-// inkmesh-socketio: connects Socket.IO servers through an inkmesh cluster. docs/socketio.md explains it.
+// inkmesh-socketio: connects Socket.IO servers through an inkmesh cluster. docs/apps/socketio.md explains it.
 //
 //   adapter.js   one for each namespace: Socket.IO's calls as messages, and back
 //   member.js    one for each server: routes messages, and owns the parts below

@@ -24,7 +24,7 @@ function timelineOf(...strokes) {
   return timeline;
 }
 
-/** The drawing at a time, by the rules of docs/protocol.md: read what was there then, in the order of its times. */
+/** The drawing at a time, by the rules of docs/reference/protocol.md: read what was there then, in the order of its times. */
 function model(log, ts) {
   const there = log.filter((stroke) => stroke.ts === undefined || stroke.ts <= ts);
   const covers = ([first, last], seq) => first <= seq && seq <= last;

@@ -1,4 +1,4 @@
-// The component for Vue in docs/web_apps.md.
+// The component for Vue in docs/apps/web_apps.md.
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { after, before, test } from 'node:test';
@@ -15,7 +15,7 @@ after(() => cluster.stop());
 
 /** The component, with this function in place of open(). */
 async function component(opens) {
-  const manual = await readFile(new URL('../../docs/web_apps.md', import.meta.url), 'utf8');
+  const manual = await readFile(new URL('../../docs/apps/web_apps.md', import.meta.url), 'utf8');
   const { descriptor } = parse(manual.match(/```vue\n(.*?)```/s)[1]);
   const { content } = compileScript(descriptor, { id: 'dots', inlineTemplate: true });
   const define = { 'import.meta.env.VITE_INKMESH': JSON.stringify(`http://${cluster.nodes[0].address}`) };

@@ -1,4 +1,4 @@
-// A text that people write together: Tiptap on Yjs, with the clients from npm. docs/yjs.md shows the same in a few lines.
+// A text that people write together: Tiptap on Yjs, with the clients from npm. docs/apps/yjs.md shows the same in a few lines.
 import { Editor } from '@tiptap/core';
 import Collaboration from '@tiptap/extension-collaboration';
 import CollaborationCaret from '@tiptap/extension-collaboration-caret';

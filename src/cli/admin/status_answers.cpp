@@ -47,7 +47,8 @@ NodeAnswer request_status(const NodeUrl& url, const std::string& target, std::ch
                                      (message.empty() ? "" : " (" + message + ")"));
     }
     if (!is_whole(*status))
-      return failed("needs a token", "the status needs a token with the right admin on *. See docs/access.md");
+      return failed("needs a token",
+                    "the status needs a token with the right admin on *. See docs/operating/access.md");
     result.status = std::move(status);
     return result;
   } catch (const CertificateOutOfDate& error) {
@@ -208,7 +209,7 @@ NodeStatus ask_one_node(const NodeUrl& url, const std::string& token) {
   if (!is_whole(*status)) {
     throw StatusNeedsToken(url.text() +
                            " shows its status only with a token that has the right admin on *, and at the "
-                           "node's admin address. See docs/access.md");
+                           "node's admin address. See docs/operating/access.md");
   }
   return std::move(*status);
 }

@@ -241,7 +241,7 @@ Strokes Repairs::on_committed(Ticket ticket) {
           Severity::error, "lost stroke",
           place_text(stroke->channel, stroke->origin, stroke->seq) +
               " is lost: it is damaged on this node's disk, and no node has a copy. The rest of the "
-              "drawing is served. Before you restore a backup, read 'Damaged disks' in docs/monitoring.md");
+              "drawing is served. Before you restore a backup, read 'Damaged disks' in docs/operating/monitoring.md");
     } else if (lost_.has(stroke->channel, stroke->origin, stroke->seq)) {
       lost_.remove(stroke->channel, stroke->origin, stroke->seq);
       turn_.log_repeated(Severity::info, "stroke is back",

@@ -62,23 +62,24 @@ void add_acknowledgements(const ClusterConfig& config, const CoreStatus& core, P
   if (core.lacks_quorum.empty()) return;
   const auto reachable = 1 + std::count_if(core.peers.begin(), core.peers.end(), is_reachable);
   const std::string missing = peers_that(core, [](const PeerStatus& peer) { return !is_reachable(peer); });
-  out.push_back(core.self + " acknowledges no strokes: each must be on the disks of " + core.lacks_quorum +
-                " (ack), but " + core.self + " reaches " + counted(static_cast<std::uint64_t>(reachable), "node") +
-                ", itself included" + (reachable < config.ack ? "" : ", and these are too few machines or zones") +
-                ". People can draw, and their strokes are acknowledged later (" + std::to_string(core.pending_acks) +
-                " waiting). Start the missing nodes" + (missing.empty() ? "" : " (" + missing + ")") +
-                ", or repair the network." +
-                (config.ack_zones > 1 ? " If a zone is lost, see 'Change the cluster' in docs/operations.md." : ""));
+  out.push_back(
+      core.self + " acknowledges no strokes: each must be on the disks of " + core.lacks_quorum + " (ack), but " +
+      core.self + " reaches " + counted(static_cast<std::uint64_t>(reachable), "node") + ", itself included" +
+      (reachable < config.ack ? "" : ", and these are too few machines or zones") +
+      ". People can draw, and their strokes are acknowledged later (" + std::to_string(core.pending_acks) +
+      " waiting). Start the missing nodes" + (missing.empty() ? "" : " (" + missing + ")") +
+      ", or repair the network." +
+      (config.ack_zones > 1 ? " If a zone is lost, see 'Change the cluster' in docs/operating/operations.md." : ""));
 }
 
 void add_store(const Snapshot& now, Problems& out) {
   const CoreStatus& core = now.core;
   if (refuses_strokes(now)) out.push_back(full_store(core.self));
   if (core.forks != 0) {
-    out.push_back(core.self + " and another node store different data for the same strokes (seen " +
-                  counted(core.forks, "time") +
-                  "), so clients see different drawings. The log names them after the word fork; docs/monitoring.md "
-                  "explains the repair.");
+    out.push_back(
+        core.self + " and another node store different data for the same strokes (seen " + counted(core.forks, "time") +
+        "), so clients see different drawings. The log names them after the word fork; docs/operating/monitoring.md "
+        "explains the repair.");
   }
   if (core.channel_origins_max > kOriginsMany) {
     out.push_back("A channel on " + core.self + " has strokes of " + std::to_string(core.channel_origins_max) +
@@ -251,12 +252,13 @@ std::vector<std::string> access_notes(const ClusterConfig& config) {
   Problems out;
   if (config.open_to_all) {
     out.push_back(
-        "Everybody who reaches a client port can read and write all drawings (auth: none). See docs/access.md.");
+        "Everybody who reaches a client port can read and write all drawings (auth: none). See "
+        "docs/operating/access.md.");
   }
   if (config.insecure && !is_encrypted(config)) {
     out.push_back(
         "Links between nodes are not encrypted (insecure: true): everybody who reaches the gossip and mesh ports can "
-        "read and write all drawings. See docs/access.md.");
+        "read and write all drawings. See docs/operating/access.md.");
   }
   return out;
 }

@@ -9,7 +9,7 @@
 
 namespace inkmesh::node {
 
-/// Clients rely on `node`, `epoch` and `nodes`. docs/monitoring.md explains the rest. `channel`: the person knows this one;
+/// Clients rely on `node`, `epoch` and `nodes`. docs/operating/monitoring.md explains the rest. `channel`: the person knows this one;
 /// empty: none.
 std::string status_json(const ClusterConfig& config, const Snapshot& now, std::string_view channel = {});
 

@@ -151,7 +151,7 @@ void add_lost(const Snapshot& now, Warnings& out) {
            "erased, if their record was damaged. All other strokes are there. A document of Yjs "
            "also lacks the text that builds on a lost edit. If you "
            "have an exported copy, inkmesh import puts it into a drawing with another name. Before you restore a "
-           "backup, read 'Damaged disks' in docs/monitoring.md. This problem ends when a "
+           "backup, read 'Damaged disks' in docs/operating/monitoring.md. This problem ends when a "
            "backup brings the strokes back, when they are erased, or after 30 days. If an image is missing, add it "
            "again: its loss is reported for the 30 days."});
 }

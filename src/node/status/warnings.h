@@ -35,6 +35,6 @@ std::string document_limit(const ClusterConfig& config);
 constexpr std::string_view kAdviceForDocuments =
     "Raise limits.document and reload all nodes, or delete content. Or copy the content into a new Y.Doc in a new "
     "room, "
-    "which drops the history of overwritten values: see 'A full document' in docs/yjs_recipes.md.";
+    "which drops the history of overwritten values: see 'A full document' in docs/apps/yjs_recipes.md.";
 
 }  // namespace inkmesh::node

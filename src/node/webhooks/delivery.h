@@ -1,4 +1,4 @@
-// One page of a store's change feed as the call of a webhook. docs/back_ends.md describes its body.
+// One page of a store's change feed as the call of a webhook. docs/apps/back_ends.md describes its body.
 #pragma once
 
 #include <chrono>

@@ -1,5 +1,5 @@
 // The bytes of the store: keys and values of its LMDB tables, and the entries of its write-ahead log (WAL).
-// docs/storage_format.md has their layout.
+// docs/internals/storage_format.md has their layout.
 #pragma once
 
 #include <array>

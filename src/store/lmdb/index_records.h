@@ -1,4 +1,4 @@
-// The bytes of the tables index and given. docs/storage_format.md has their layout.
+// The bytes of the tables index and given. docs/internals/storage_format.md has their layout.
 //
 // The index follows from the tables heads and strokes, and is written in the same transactions. Each transaction renews its stamp. So a
 // start sees when another program has written since, such as an older release, and makes the index anew.

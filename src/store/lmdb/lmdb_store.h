@@ -1,4 +1,4 @@
-// All strokes of a node in LMDB tables. docs/storage_format.md describes them.
+// All strokes of a node in LMDB tables. docs/internals/storage_format.md describes them.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
 // The write-ahead log (WAL): two files of fixed size beside data.mdb, the segments, written in turns. A group of
 // strokes is one entry: one write and one flush of blocks that the file already has. LMDB alone would write about three
-// pages for each stroke. docs/storage_format.md says what survives which failure.
+// pages for each stroke. docs/internals/storage_format.md says what survives which failure.
 #pragma once
 
 #include <array>

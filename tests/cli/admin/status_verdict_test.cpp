@@ -76,7 +76,7 @@ TEST(Verdict, AProblemThatTheNodeExplainsIsNotRepeated) {
 
 TEST(Verdict, ChosenSettingsAndNormalStatesAreNotes) {
   const std::string open =
-      R"("Everybody who reaches a client port can read and write all drawings (auth: none). See docs/access.md.",)"
+      R"("Everybody who reaches a client port can read and write all drawings (auth: none). See docs/operating/access.md.",)"
       R"("Links between nodes are not encrypted (insecure: true): everybody who reaches the gossip and mesh ports")";
   const Verdict verdict =
       judge({answer("ws1", R"("problems":[)" + open + "]"),

@@ -1,4 +1,4 @@
-// inkmesh delete, against a server that gives the answers of docs/protocol.md.
+// inkmesh delete, against a server that gives the answers of docs/reference/protocol.md.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

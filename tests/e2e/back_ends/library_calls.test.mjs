@@ -1,4 +1,4 @@
-// The examples of docs/back_ends.md, and each call of the libraries for back ends, against real nodes.
+// The examples of docs/apps/back_ends.md, and each call of the libraries for back ends, against real nodes.
 import assert from 'node:assert/strict';
 import { cp, mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -24,10 +24,10 @@ async function connect(token, node = cluster.nodes[0]) {
   return wire;
 }
 
-describe('docs/back_ends.md', () => {
+describe('docs/apps/back_ends.md', () => {
   let blocks;
   before(async () => {
-    const page = await readFile(path.join(projectRoot, 'docs/back_ends.md'), 'utf8');
+    const page = await readFile(path.join(projectRoot, 'docs/apps/back_ends.md'), 'utf8');
     const local = page.replace(/http:\/\/127\.0\.0\.1:808([123])/g, (_, node) => nodes[node - 1]);
     blocks = (language) => [...local.matchAll(/^```(\w+)\n(.*?)^```/gms)].filter((block) => block[1] === language).map((block) => block[2]);
     await cp(issuer.file, path.join(cluster.folder, 'data/dev/token.secret'));

@@ -1,4 +1,4 @@
-// docs/examples/follow.py knows nothing but docs/protocol.md. It shows the right drawing while strokes are removed, nodes
+// docs/examples/follow.py knows nothing but docs/reference/protocol.md. It shows the right drawing while strokes are removed, nodes
 // delete them, and its node is killed.
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
@@ -48,7 +48,7 @@ after(async () => {
 });
 
 it('the functions on the page are those of the program', async () => {
-  const page = await readFile(path.join(projectRoot, 'docs/protocol.md'), 'utf8');
+  const page = await readFile(path.join(projectRoot, 'docs/reference/protocol.md'), 'utf8');
   const program = await readFile(path.join(projectRoot, 'docs/examples/follow.py'), 'utf8');
   const [, example] = /```python\n(cursor, removals, drawing = [^`]*)```/.exec(page);
   const lines = new Set(program.split('\n'));

@@ -1,4 +1,4 @@
-// The HTTP interface of docs/protocol.md, on a running cluster of three nodes.
+// The HTTP interface of docs/reference/protocol.md, on a running cluster of three nodes.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import http from 'node:http';
@@ -13,7 +13,7 @@ let channels = 0;
 const freshChannel = () => `http_${++channels}`;
 const strokesUrl = (node, channel, query = '') => `${cluster.nodes[node].http}/channels/${channel}/strokes${query}`;
 
-/** Sends the request again after a 503, as docs/protocol.md asks. */
+/** Sends the request again after a 503, as docs/reference/protocol.md asks. */
 function post(node, channel, body, headers = {}) {
   return until('an answer other than 503', async () => {
     const response = await fetch(strokesUrl(node, channel), {

@@ -1,4 +1,4 @@
-// The promises of docs/protocol.md while each node in turn is killed and restarted under load.
+// The promises of docs/reference/protocol.md while each node in turn is killed and restarted under load.
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import { Checker } from '../support/checker.mjs';

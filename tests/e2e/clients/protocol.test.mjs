@@ -1,4 +1,4 @@
-// The requests, answers and errors of docs/protocol.md over WebSocket, on a running cluster of three nodes.
+// The requests, answers and errors of docs/reference/protocol.md over WebSocket, on a running cluster of three nodes.
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { Cluster } from '../support/cluster.mjs';

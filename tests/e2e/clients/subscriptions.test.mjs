@@ -1,4 +1,4 @@
-// Subscriptions, signals and presence of docs/protocol.md, on a running cluster of three nodes.
+// Subscriptions, signals and presence of docs/reference/protocol.md, on a running cluster of three nodes.
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { Cluster } from '../support/cluster.mjs';

@@ -1,4 +1,4 @@
-// Checks the promises of docs/protocol.md from the clients' view: clients report every message (option `watch`), and at the
+// Checks the promises of docs/reference/protocol.md from the clients' view: clients report every message (option `watch`), and at the
 // end the checker reads the history of each node over HTTP.
 import { PATIENCE_MS, until } from './process.mjs';
 

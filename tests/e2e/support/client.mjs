@@ -1,4 +1,4 @@
-// An independent implementation of docs/protocol.md: a cursor for each channel, an outbox that survives lost connections,
+// An independent implementation of docs/reference/protocol.md: a cursor for each channel, an outbox that survives lost connections,
 // retries with the same op, and fail-over between nodes.
 import { EventEmitter } from 'node:events';
 import WebSocket from 'ws';

@@ -215,7 +215,7 @@ class WebsocketPage extends Page {
     this.provider.on('sync', (/** @type {boolean} */ state) => state && this.claims.push(this.text.toString()));
     this.provider.on('connection-close', (/** @type {any} */ event) => {
       this.noteClose(event);
-      // Release 3.1 does this by itself, and docs/yjs.md recommends it for 2.1.
+      // Release 3.1 does this by itself, and docs/apps/yjs.md recommends it for 2.1.
       if (event?.code >= 4400 && event.code < 4500) this.provider.shouldConnect = false;
     });
   }

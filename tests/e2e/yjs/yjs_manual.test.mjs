@@ -1,4 +1,4 @@
-// The examples of docs/yjs.md and docs/yjs_recipes.md, as they stand there: only the addresses are those of this test.
+// The examples of docs/apps/yjs.md and docs/apps/yjs_recipes.md, as they stand there: only the addresses are those of this test.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { createServer } from 'node:http';
@@ -14,7 +14,7 @@ import { Cluster, inkmesh, projectRoot } from '../support/cluster.mjs';
 import { Child, freePort, run, until } from '../support/process.mjs';
 import { Person, sameText } from '../support/yjs_people.mjs';
 
-const pages = await Promise.all(['yjs.md', 'yjs_recipes.md'].map((page) => readFile(path.join(projectRoot, 'docs', page), 'utf8')));
+const pages = await Promise.all(['yjs.md', 'yjs_recipes.md'].map((page) => readFile(path.join(projectRoot, 'docs/apps', page), 'utf8')));
 const manual = pages.join('\n');
 const packages = path.join(projectRoot, 'tests/e2e/node_modules');
 let cluster;

@@ -282,8 +282,8 @@ test('a notice is visible while a part of the drawing is missing', async () => {
   await notice.waitFor({ state: 'detached' });
 });
 
-test('the first examples of docs/javascript.md work', async () => {
-  const text = await readFile(new URL('../../../docs/javascript.md', import.meta.url), 'utf8');
+test('the first examples of docs/apps/javascript.md work', async () => {
+  const text = await readFile(new URL('../../../docs/apps/javascript.md', import.meta.url), 'utf8');
   const [, app] = /```html\n(.*?)```/s.exec(text);
   const [, editing] = /```js\n(const editor.*?)```/s.exec(text);
   const [node] = fixture.cluster.nodes;
