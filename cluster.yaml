@@ -5,10 +5,10 @@
 #     inkmesh check cluster.yaml
 #     inkmesh node --config cluster.yaml --node ws1
 #
-# Only `nodes` is required. The other keys are here with their defaults, except trusted_proxies, which is empty by default.
+# Only `nodes` is required. The other keys show their defaults, except trusted_proxies, which is empty by default.
 
 nodes:
-  # client: for browsers and the load balancer. gossip, mesh: open them to the other nodes only.
+  # client: for browsers and the load balancer. gossip and mesh: open these only to other nodes.
   - id: ws1
     client: 127.0.0.1:8081
     gossip: 127.0.0.1:9081
@@ -22,57 +22,57 @@ nodes:
     gossip: 127.0.0.1:9083
     mesh: 127.0.0.1:10083
 
-# The number of nodes that always store a channel.
+# The number of homes: nodes that always store a channel.
 replicas: 2
 
-# A stroke is acknowledged when it is on this many machines, or nodes if there are fewer machines. 2 survives the loss of any one.
+# A stroke is acknowledged once this many machines have stored it (or nodes, if there are too few machines). 2 survives the loss of any one.
 ack: 2
 
 storage:
-  # The folder of a node's store on a local disk. {node} stands for the node's id.
+  # The store's folder, on a local disk. {node} expands to the node's id.
   path: data/{node}
-  # The largest size of the store. Disk space is used only as strokes are stored.
+  # The maximum size of the store. The file is sparse, so it takes only the space in use.
   map_size: 64GiB
-  # sync: a stroke is on the disk before anybody sees it. async: it is shown at once and stored within commit_interval_ms.
+  # sync: a stroke is on disk before anyone sees it. async: it is shown immediately and stored within commit_interval_ms.
   durability: sync
   commit_interval_ms: 100
-  # Removed strokes are deleted so long after their removal.
+  # The delay before removed strokes are compacted.
   compact_after_minutes: 60
-  # A node removes the bytes of deleted strokes from its disk within this time.
+  # The bytes of deleted strokes are erased from the disk within this time.
   rewrite_within_days: 7
-  # A node that is no home of a drawing keeps its copy for so long after the last stroke. Release 0.1.0 does not know this key.
+  # How long after a drawing's last stroke a node keeps its copy, if it is not one of the drawing's homes.
   # extra_copies_minutes: 1440
 
-# How long drawings are kept: for ever, without rules. docs/reference/configuration.md#keep
+# Retention rules. By default, drawings are kept forever. docs/reference/configuration.md#keep
 # keep:
 #   - {channels: "chat_*", days: 30}
-#   - {channels: "*", history_days: 30}     # people can bring removed strokes back for so long; without a rule 7 days
+#   - {channels: "*", history_days: 30}     # how long removed strokes can be restored (default: 7 days)
 
-# Options for Yjs documents, by room. The first rule that matches counts. docs/reference/configuration.md#documents
+# Options for Yjs documents, by room. The first matching rule applies. docs/reference/configuration.md#documents
 # documents:
 #   - {rooms: "notes/*", keep_deleted: true, stateless: true, readers_present: true}
 
-# Back ends that each node tells which drawings have changed. Release 0.2.0 does not know this key. docs/reference/configuration.md#webhooks
+# Back ends that each node notifies of changed drawings. docs/reference/configuration.md#webhooks
 # webhooks:
 #   - {id: search, url: "https://app.example.org/inkmesh", secret_file: /etc/inkmesh/search.secret}
 
-# Limits of each node.
+# Limits per node.
 limits:
   connections: 20000
   connections_per_address: 10000
   handshakes: 2000
-  # channels_per_connection: 256    # if set, it is also the default of documents_per_connection
+  # channels_per_connection: 256    # if set, also the default for documents_per_connection
   publish_per_s: 200
   signal_per_s: 200
-  # memory: 4GiB        # by default half of what the machine has
+  # memory: 4GiB        # default: half of the machine's memory
   outbox: 1MiB
   idle_ms: 30000
-  # For Yjs documents. Release 0.2.0 does not know these keys.
+  # For Yjs documents:
   # document: 64MiB
   # document_message: 32MiB
   # documents_per_connection: 5000
 
-# Who may use the cluster: docs/operating/access.md. On this machine alone nothing is needed.
+# Access control, which a cluster on loopback addresses does not need. docs/operating/access.md
 # auth:
 #   keys:
 #     - {id: k1, algorithm: HS256, secret_file: /etc/inkmesh/token.secret}
@@ -82,8 +82,8 @@ limits:
 log_level: info
 log_format: text        # or json
 
-# Pages that may use the cluster from a browser. Without this key, pages at any address may.
+# The web origins that may use the cluster. By default, all are allowed.
 # origins: ["https://app.example.org"]
 
-# Load balancers, whose X-Forwarded-For header names the client's address.
+# Load balancers whose X-Forwarded-For header is trusted to give the client's address.
 trusted_proxies: [127.0.0.1, "::1"]
