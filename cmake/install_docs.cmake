@@ -2,12 +2,17 @@
 
 set(share $ENV{DESTDIR}${CMAKE_INSTALL_PREFIX}/share)
 
-file(GLOB pages ${share}/doc/inkmesh/*.md)
-foreach(page ${pages})
-  file(READ ${page} text)
-  string(REGEX REPLACE "\\[([^][]*)\\]\\(\\.\\./([^)#]*)[^)]*\\)" "\\1 (`\\2` in the source code)" text "${text}")
-  file(WRITE ${page} "${text}")
-endforeach()
+# `root`: a regular expression for the way from these pages to the root of the repository.
+function(unlink_sources pattern root)
+  file(GLOB pages ${share}/doc/inkmesh/${pattern})
+  foreach(page ${pages})
+    file(READ ${page} text)
+    string(REGEX REPLACE "\\[([^][]*)\\]\\(${root}([^)#]*)[^)]*\\)" "\\1 (`\\2` in the source code)" text "${text}")
+    file(WRITE ${page} "${text}")
+  endforeach()
+endfunction()
+unlink_sources(*.md "\\.\\./")
+unlink_sources(*/*.md "\\.\\./\\.\\./")
 
 file(READ ${share}/doc/inkmesh/changelog text)
 string(REPLACE "](docs/" "](" text "${text}")

@@ -220,6 +220,10 @@ constexpr std::size_t kMetaBytesMax = 2000;
 /// The entry that marks a complete store. Its value is ClusterMap::list_hash() in decimal. With any other value the
 /// store needs a resync: the value is name_of(ResyncReason).
 inline const std::string kCompleteMark = "whole";
+/// Each node that was given up has an entry whose name is this text and its id.
+inline constexpr std::string_view kGivenUpEntry = "given up ";
+/// The entry that gets a random value whenever a node starts with a store that was restored, copied or damaged.
+inline constexpr std::string_view kSetBackEntry = "set back";
 /// The entry with the store's cluster: the fields of ClusterId in hexadecimal digits, and the node's address. Empty or missing: it has none.
 inline constexpr const char* kClusterEntry = "cluster";
 /// The entry that says since when the store's files have bytes of deleted strokes: microseconds since 1970, in decimal. Empty or

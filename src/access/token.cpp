@@ -301,7 +301,7 @@ std::variant<TokenPtr, std::string> TokenChecker::check_claims(std::string_view 
 
 const char* TokenChecker::refusal(const Token& token, std::int64_t now_s) const {
   if (now_s > token.expires_s + kClockToleranceS) return kExpired.data();
-  if (is_revoked(token, now_s)) return "the token was revoked";
+  if (is_revoked(token, now_s)) return kRevoked;
   const bool has_key = std::any_of(keys_.begin(), keys_.end(), [&](const Key& key) { return key.hash == token.key; });
   return has_key ? nullptr : "the key that signed the token is not in use any more";
 }

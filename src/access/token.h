@@ -20,6 +20,7 @@ namespace inkmesh::access {
 
 /// Why a token is refused that may be replaced by a new one.
 inline constexpr std::string_view kExpired = "the token has expired";
+inline constexpr const char* kRevoked = "the token was revoked";
 /// Why a client has to try again later, or at another node.
 inline constexpr const char* kRevocationsUnknown = "starting: the node does not know yet which tokens were revoked";
 
@@ -79,6 +80,8 @@ class TokenChecker {
   /// The reason why a token that was valid is not valid any more: it has expired, was revoked, or its key is gone. Null:
   /// it is valid.
   const char* refusal(const Token& token, std::int64_t now_s) const;
+  /// By the cluster file, or by a call.
+  bool is_revoked(const Token& token, std::int64_t now_s) const;
 
   /// False while the node starts and may not know of a revocation. The caller must take no token then: see kRevocationsUnknown.
   bool knows_revocations() const;
@@ -100,8 +103,6 @@ class TokenChecker {
     SignatureKey signature;
     std::uint64_t hash;
   };
-
-  bool is_revoked(const Token& token, std::int64_t now_s) const;
 
   const std::string audience_;
   std::vector<Key> keys_;

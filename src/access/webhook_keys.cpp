@@ -12,6 +12,7 @@
 #include "access/encoding.h"
 #include "access/key_file.h"
 #include "base/text.h"
+#include "base/unicode_text.h"
 
 namespace inkmesh::access {
 namespace {
@@ -33,7 +34,7 @@ std::string webhook_key_of(std::string_view secret) {
 WebhookSecrets load_webhook_secrets(const std::string& path) {
   const std::string contents = read_secret(path);
   try {
-    return WebhookSecrets(contents);
+    return WebhookSecrets(as_utf8(contents));
   } catch (const std::runtime_error& error) {
     throw std::runtime_error(path + ": " + error.what());
   }

@@ -24,6 +24,14 @@ bool FeedNumbers::has_passed(const FeedPosition& position) const {
   });
 }
 
+FeedNumbers FeedNumbers::after(std::uint64_t losses) const {
+  if (losses == 0) return *this;
+  std::vector<FeedPosition> renamed = ends_;
+  for (FeedPosition& end : renamed)
+    end.process = epoch_from_bits(mix(channel_hash(end.process) ^ losses));
+  return FeedNumbers(std::move(renamed));
+}
+
 bool is_listed(std::string_view channel) {
   return is_document(channel) || (channel != kDeletionsChannel && drawing_of(channel) == channel);
 }

@@ -37,6 +37,9 @@ class FeedNumbers {
   }
   /// True if the position lies on this store's own past. All that the store has taken since then has a higher number.
   bool has_passed(const FeedPosition& position) const;
+  /// The same numbers under other names of their processes, which follow from `losses`. So no position from a time with other
+  /// losses has passed. 0 changes nothing.
+  FeedNumbers after(std::uint64_t losses) const;
   /// The last number of each process that has given out some, oldest first.
   const std::vector<FeedPosition>& ends() const {
     return ends_;

@@ -167,6 +167,17 @@ void mark_restored(store::Store& store) {
   }
 }
 
+/// Resets the readers of the feed, which may have strokes that this store has lost.
+void note_set_back(store::Store& store) {
+  const ResyncReason reason = resync_reason(store.meta()[kCompleteMark]);
+  if (reason != ResyncReason::restored && reason != ResyncReason::copied && reason != ResyncReason::lost_records)
+    return;
+  const store::WriteOutcome outcome = store.put_meta({{std::string(kSetBackEntry), epoch_from_bits(random_bits())}});
+  if (outcome.result == store::WriteResult::fatal) throw store::StoreError(outcome.detail);
+  if (outcome.result != store::WriteResult::ok)
+    log(Severity::warning, "the store is full, so readers of the change feed may get no reset for what it has lost");
+}
+
 /// The store resyncs for that reason, because its mark may be that of an equal node list in the other cluster.
 void forget_cluster(store::Store& store, const config::RememberedList& list, ResyncReason reason) {
   const store::WriteOutcome outcome =
@@ -394,6 +405,7 @@ void run_until_signal(const ClusterConfig& file, const NodeId& self, const RunOp
     if (past.was_alone && !past.is_unused) forget_cluster(*store, remembered, ResyncReason::new_or_lost);
   }
   if (options.restored) mark_restored(*store);
+  note_set_back(*store);
   if (store->wal_damaged()) {
     log(Severity::warning, "the store's write-ahead log has lost records: the node resyncs from its peers",
         {{"store", path}});

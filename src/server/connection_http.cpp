@@ -202,6 +202,10 @@ ListingCaller Connection::listing_caller() {
 }
 
 void Connection::ask_node() {
+  // The token was checked with the head, and a body can take minutes.
+  const access::TokenPtr& token = http_->asked.access.token;
+  if (token != nullptr && shard_->tokens_ != nullptr && shard_->tokens_->is_revoked(*token, wall_s()))
+    return respond(http_error(401, access::kRevoked));
   set_phase(Phase::waiting);
   check_again(answer_due_ms());
   http_->asked.body = http_->reader.take_body();
@@ -285,7 +289,7 @@ void Connection::respond(HttpResponse&& response) {
     if (reader.request().get_method() == "OPTIONS") response.headers.emplace_back("Allow", kMethods);
     const bool memory_short = shard_->shared_.memory_short.load(std::memory_order_relaxed);
     const bool complete = reader.state() == HttpReader::State::complete;
-    if (reader.body_left() > 0) linger_for_upload();
+    if (reader.body_left() > 0) linger_for_upload(reader.body_left());
     // A client that has gone cannot repeat the requests that it has pipelined.
     http_->keep = http_->keep && complete && !shard_->draining_ && (!memory_short || input_is_complete());
     std::string text = head_of(response, http_->keep);

@@ -498,8 +498,14 @@ void Transport::drop_read(const asio::error_code& error, std::size_t size) {
   const ssize_t more = ::recv(fd_, unused.data(), unused.size(), MSG_TRUNC | MSG_DONTWAIT);
   linger_bytes_ += size + static_cast<std::size_t>(std::max<ssize_t>(more, 0));
   alive_ms_ = monotonic_ms();
-  if (linger_bytes_ > (lingers_for_upload_ ? kLingerUploadBytes : kLingerBytes)) return close_socket();
+  if (linger_bytes_ > kLingerBytes + upload_bytes_) return close_socket();
   start_read();
+}
+
+void Transport::linger_for_upload(std::size_t bytes) {
+  // What is dropped is not decrypted, and the records of TLS make an upload longer.
+  const std::size_t announced = std::min(bytes, kLingerUploadBytes);
+  upload_bytes_ = announced + (tls_ ? announced / 8 : 0);
 }
 
 MonotonicMs Transport::linger_until_ms() const {

@@ -114,11 +114,9 @@ class Transport : public net::Socket::Reader, public std::enable_shared_from_thi
   /// When to close a socket that is only read to avoid a reset. It is later while the client keeps sending. 0: there is no
   /// such socket.
   MonotonicMs linger_until_ms() const;
-  /// The client may be in the middle of a long upload, and may read its refusal only afterwards. So up to 1 GiB is read and
-  /// dropped after the shutdown, instead of 256 KiB.
-  void linger_for_upload() {
-    lingers_for_upload_ = true;
-  }
+  /// The client may be in the middle of a long upload, and may read its refusal only afterwards. So after the shutdown, the
+  /// `bytes` that it has announced are read and dropped, up to 1 GiB, in addition to the usual 256 KiB.
+  void linger_for_upload(std::size_t bytes = SIZE_MAX);
   /// The next shutdown closes the socket at once.
   void forget_lingering() {
     abrupt_ = true;
@@ -248,6 +246,7 @@ class Transport : public net::Socket::Reader, public std::enable_shared_from_thi
   MonotonicMs input_complete_since_ms_ = 0;
   MonotonicMs linger_since_ms_ = 0;
   std::size_t linger_bytes_ = 0;
+  std::size_t upload_bytes_ = 0;  // see linger_for_upload()
 
   bool read_pending_ = false;       // the socket is awaited
   bool read_wanted_ = false;        // websocketpp waits for bytes
@@ -257,7 +256,6 @@ class Transport : public net::Socket::Reader, public std::enable_shared_from_thi
   bool frames_ = false;
   bool peer_gone_ = false;
   bool abrupt_ = false;
-  bool lingers_for_upload_ = false;
   bool wrote_ = false;
   bool shut_down_ = false;
   bool closed_ = false;

@@ -3,8 +3,8 @@
 #include <vector>
 
 #include "base/json_writer.h"
+#include "base/printable.h"
 #include "cli/common/json_slice.h"
-#include "cli/common/printable.h"
 #include "target.h"
 
 namespace {
@@ -64,9 +64,9 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
   if (array) check(*array);
   const std::string read = fuzz::within(kGrowth, size, [&] { return cli::text_of(text); });
   if (kind == '"') expect(cli::text_of(json_string(read)) == read);
-  check_printable(cli::printable(text));
+  check_printable(printable(text));
   if (!mistake.empty()) return 0;
-  const std::string shown = cli::printable_json(text);
+  const std::string shown = printable_json(text);
   check_printable(shown);
   expect(cli::json_mistake(shown).empty() && cli::text_of(shown) == read);
   return 0;

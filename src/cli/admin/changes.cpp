@@ -9,11 +9,11 @@
 #include <utility>
 
 #include "base/percent_encoding.h"
+#include "base/printable.h"
 #include "cli/admin/cursor_file.h"
 #include "cli/admin/listing.h"
 #include "cli/common/commands.h"
 #include "cli/common/node_url.h"
-#include "cli/common/printable.h"
 #include "cli/common/usage_error.h"
 
 namespace inkmesh::cli {

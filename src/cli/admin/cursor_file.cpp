@@ -12,8 +12,8 @@
 
 #include "base/flush_folder.h"
 #include "base/json_writer.h"
+#include "base/printable.h"
 #include "cli/common/json_slice.h"
-#include "cli/common/printable.h"
 #include "cli/common/text_input.h"
 #include "cli/common/usage_error.h"
 

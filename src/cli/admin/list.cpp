@@ -5,11 +5,11 @@
 #include <vector>
 
 #include "base/percent_encoding.h"
+#include "base/printable.h"
 #include "base/text.h"
 #include "cli/admin/listing.h"
 #include "cli/common/channel_name.h"
 #include "cli/common/commands.h"
-#include "cli/common/printable.h"
 #include "cli/common/usage_error.h"
 
 namespace inkmesh::cli {

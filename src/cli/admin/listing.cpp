@@ -6,10 +6,10 @@
 #include <thread>
 #include <utility>
 
+#include "base/printable.h"
 #include "base/reserved_names.h"
 #include "base/text.h"
 #include "cli/common/node_http.h"
-#include "cli/common/printable.h"
 #include "cli/common/usage_error.h"
 #include "config/config_values.h"
 #include "inkmesh/survey.h"

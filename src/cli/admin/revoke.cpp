@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "base/json_writer.h"
+#include "base/printable.h"
 #include "cli/admin/duration.h"
 #include "cli/common/commands.h"
 #include "cli/common/json_slice.h"
@@ -44,8 +45,10 @@ std::string post_revocation(const RevokeArguments& arguments, const std::string&
     HttpAnswer answer = http_post(url, "/revocations", "application/json", body, kRevokeTimeout, arguments.token);
     if (answer.status == 201 && slice_object(answer.body)) return std::move(answer.body);
     if (answer.status == 503 && std::chrono::steady_clock::now() < deadline) continue;
-    throw std::runtime_error(refusal_of(answer, arguments.url, "revoke tokens",
-                                        "this token may not revoke tokens: it needs the right admin on *"));
+    std::string reason = refusal_of(answer, arguments.url, "revoke tokens",
+                                    "this token may not revoke tokens: it needs the right admin on *");
+    if (answer.status == 503) reason += ". The revocation may still take effect: repeat the command to be sure";
+    throw std::runtime_error(reason);
   }
 }
 
@@ -67,10 +70,11 @@ int run_revoke(const RevokeArguments& arguments) {
   while (!arguments.all && arguments.before == "now" && wall_s() == now_s)
     std::this_thread::sleep_for(std::chrono::milliseconds(10));
   if (arguments.json) {
-    std::cout << on_one_line(answer) << '\n';
+    std::cout << printable_json(answer) << '\n';
   } else {
     std::cout << "Revoked until " << until << ": all tokens " << (of_user ? "of the user " : "with the id ")
-              << json_string(name) << (arguments.all ? "" : " that were issued before " + before) << ".\n";
+              << printable_json(json_string(name)) << (arguments.all ? "" : " that were issued before " + before)
+              << ".\n";
   }
   return kOk;
 }

@@ -16,6 +16,7 @@
 
 #include "base/clock.h"
 #include "base/json_writer.h"
+#include "base/printable.h"
 #include "cli/admin/duration.h"
 #include "cli/common/channel_name.h"
 #include "cli/common/commands.h"
@@ -108,12 +109,13 @@ int explain(const TokenArguments& arguments) {
   }
   const access::Token& token = *std::get<access::TokenPtr>(checked);
   std::cout << "Accepted. It expires in " << std::max<std::int64_t>(0, token.expires_s - wall_s()) << " s.\n";
-  if (token.user != nullptr) std::cout << "User: " << token.user->id << '\n';
-  if (!token.id.empty()) std::cout << "Id (jti): " << json_string(token.id) << '\n';
+  if (token.user != nullptr) std::cout << "User: " << printable(token.user->id) << '\n';
+  if (!token.id.empty()) std::cout << "Id (jti): " << printable_json(json_string(token.id)) << '\n';
   for (const auto& [pattern, right] : token.rights->patterns())
     std::cout << name_of(right) << ": " << pattern << '\n';
   for (const auto& [pattern, right] : token.rooms->patterns())
     std::cout << name_of(right) << ": yjs/" << pattern << '\n';
+  std::cerr << "This checks the cluster file only. Nodes may know a revocation from `inkmesh revoke`.\n";
   return kOk;
 }
 

@@ -86,8 +86,8 @@ std::string refusal_of(const HttpAnswer& answer, const std::string& url, const s
   if (answer.status != 404 && answer.status != 405) {
     return "the node answers with HTTP status " + std::to_string(answer.status) + reason;
   }
-  return without_secrets(url) + " cannot " + action + ": its release of inkmesh is too old, or it is not a node" +
-         reason;
+  return without_secrets(url) + " cannot " + action +
+         ": it is not the client address of a node, or its release of inkmesh is too old" + reason;
 }
 
 HttpAnswer http_get(const NodeUrl& url, const std::string& target, milliseconds timeout, const std::string& token,

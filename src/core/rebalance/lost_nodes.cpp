@@ -13,8 +13,6 @@
 namespace inkmesh::core {
 namespace {
 
-/// The value is `since_us drawings_percent is_replaced`.
-constexpr std::string_view kGivenUp = "given up ";
 constexpr std::string_view kLeft = "left ";
 constexpr unsigned kSampledDrawings = 1000;
 
@@ -22,7 +20,7 @@ constexpr unsigned kSampledDrawings = 1000;
 
 LostNodes::LostNodes(Turn& turn, const ClusterMap& cluster, const Meta& meta)
     : turn_(turn), cluster_(cluster), unaccounted_(unaccounted(meta, cluster.layout().list()->nodes)) {
-  for (const auto& [node, value] : node_entries(meta, kGivenUp)) {
+  for (const auto& [node, value] : node_entries(meta, kGivenUpEntry)) {
     Record& record = records_[node];
     record.node = node;
     std::istringstream(value) >> record.since_us >> record.drawings_percent >> record.is_replaced;
@@ -33,7 +31,7 @@ LostNodes::LostNodes(Turn& turn, const ClusterMap& cluster, const Meta& meta)
 
 std::vector<NodeId> LostNodes::unaccounted(const Meta& meta, const std::vector<NodeId>& listed) {
   const auto left = node_entries(meta, kLeft);
-  const auto given_up = node_entries(meta, kGivenUp);
+  const auto given_up = node_entries(meta, kGivenUpEntry);
   std::vector<NodeId> nodes = EpochHistory::met_nodes(meta);
   const auto is_known = [&](const NodeId& node) {
     return left.count(node) + given_up.count(node) != 0 || std::count(listed.begin(), listed.end(), node) != 0;
@@ -66,10 +64,11 @@ void LostNodes::add(const NodeId& node, unsigned percent) {
   turn_.log(Severity::warning, node + " was given up: strokes that only lost nodes have stored are missing");
 }
 
+/// The value is `since_us drawings_percent is_replaced`.
 void LostNodes::store(const Record& record) {
-  turn_.emit(MetaEntry{std::string(kGivenUp) + record.node, std::to_string(record.since_us) + ' ' +
-                                                                std::to_string(record.drawings_percent) +
-                                                                (record.is_replaced ? " 1" : " 0")});
+  turn_.emit(MetaEntry{std::string(kGivenUpEntry) + record.node, std::to_string(record.since_us) + ' ' +
+                                                                     std::to_string(record.drawings_percent) +
+                                                                     (record.is_replaced ? " 1" : " 0")});
 }
 
 void LostNodes::note_returned(NodeIx node, bool has_its_store) {
@@ -78,7 +77,7 @@ void LostNodes::note_returned(NodeIx node, bool has_its_store) {
   if (!has(node)) return;
   if (has_its_store) {
     records_.erase(id);
-    turn_.emit(MetaEntry{std::string(kGivenUp) + id, {}});
+    turn_.emit(MetaEntry{std::string(kGivenUpEntry) + id, {}});
   } else {
     records_.at(id).is_replaced = true;
     store(records_.at(id));

@@ -14,6 +14,8 @@ namespace {
 constexpr std::size_t kTokenIdBytesMax = 8192;
 /// The end of the year 9999.
 constexpr std::int64_t kRevocationTimeMaxS = 253'402'300'799;
+/// More than clocks differ, and less than time zones do.
+constexpr std::int64_t kBeforeAheadMaxS = 900;
 
 struct RevocationBody {
   std::optional<std::string> sub;
@@ -96,6 +98,14 @@ std::optional<Revoke> RevocationCalls::begin(RevocationCall&& call, std::int64_t
     answer_(call.conn,
             server::http_error(400, "until is in the past, so this would revoke nothing: the node's clock says " +
                                         config::format_time(now_s)));
+    return std::nullopt;
+  }
+  if (call.tokens.before_s > now_s + kBeforeAheadMaxS) {
+    answer_(call.conn,
+            server::http_error(400,
+                               "before is more than 15 minutes ahead, so tokens that are not signed yet would "
+                               "be refused, and a revocation cannot be undone: the node's clock says " +
+                                   config::format_time(now_s)));
     return std::nullopt;
   }
   // A call whose answer was lost can be repeated also at the limit.

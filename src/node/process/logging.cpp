@@ -18,6 +18,7 @@
 #include "base/journal.h"
 #include "base/json_writer.h"
 #include "base/mutex.h"
+#include "base/printable.h"
 #include "config/config_values.h"
 #include "node/process/repeated_lines.h"
 
@@ -154,14 +155,14 @@ std::string timestamp(std::size_t digits) {
 /// Control characters are escaped: a client's text must not add lines to the log.
 void append_escaped(std::string& line, std::string_view text) {
   constexpr std::string_view kHex = "0123456789abcdef";
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (byte >= 0x20 && byte != 0x7f) {
-      line += c;
+  while (!text.empty()) {
+    const char32_t character = take_character(text);
+    if (character >= 0x20 && character != 0x7f) {
+      append_printable(line, character);
     } else {
       line += "\\x";
-      line += kHex[byte >> 4];
-      line += kHex[byte & 15];
+      line += kHex[character >> 4U];
+      line += kHex[character & 15U];
     }
   }
 }
@@ -206,7 +207,7 @@ std::string json_members(std::string_view text, Fields fields) {
       append_json_string(line, field.value);
     }
   }
-  return line;
+  return printable_json(line);
 }
 
 std::string Log::line(Severity severity, std::string_view text, Fields fields) const {

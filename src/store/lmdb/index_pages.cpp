@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <optional>
 
+#include "base/text.h"
+#include "inkmesh/effect.h"
 #include "model/feed.h"
 #include "model/state_hash.h"
 #include "store/lmdb/index_records.h"
@@ -31,10 +33,24 @@ Channel first_channel(const TablesView& view, const std::string& prefix, const s
   return channel;
 }
 
+/// A hash of the meta entries which say that the cluster may have lost strokes; 0: there are none. A reader may have read those
+/// strokes, however old its position is, so each new loss must reset it.
+std::uint64_t known_losses(const TablesView& view) {
+  std::uint64_t hash = 0;
+  TableCursor meta(view.txn, view.tables.meta);
+  for (const std::string_view name : {kGivenUpEntry, kSetBackEntry}) {
+    const std::string prefix = std::string(kEntryPrefix).append(name);
+    for (auto entry = meta.find(MDB_SET_RANGE, prefix); entry && starts_with(entry->key, prefix);
+         entry = meta.find(MDB_NEXT))
+      hash = core::mix(hash ^ channel_hash(std::string(entry->key).append(entry->value)));
+  }
+  return hash;
+}
+
 }  // namespace
 
 ChangePage page_of_changes(const TablesView& view, const ChangesWanted& wanted) {
-  const core::FeedNumbers numbers = read_feed_numbers(view.txn, view.tables.meta);
+  const core::FeedNumbers numbers = read_feed_numbers(view.txn, view.tables.meta).after(known_losses(view));
   ChangePage page;
   page.reached = numbers.last();
   page.is_reset = !numbers.has_passed(wanted.after);

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { appendFile } from 'node:fs/promises';
 import { after, before, it } from 'node:test';
+import { Raw } from '../support/attack.mjs';
 import { Cluster, inkmesh } from '../support/cluster.mjs';
 import { run, until } from '../support/process.mjs';
 import { ask, inSeconds, refuses, send, takes } from '../support/revocations.mjs';
@@ -69,6 +70,18 @@ it("one call ends a user's connections and documents at all nodes, and nobody el
   assert.match((await ask(ws3, '/metrics', admin)).text, /^inkmesh_revocations 1$/m);
   await reloadAll([ws3]);
   assert.equal(await takes(ws3, token), false);
+});
+
+it('a request whose body arrives after the revocation is refused', async () => {
+  const body = '{"client":"slow","op":1,"data":1}';
+  const raw = await Raw.connect(ws1.port);
+  await raw.write(`POST /channels/slow/strokes HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer ${tokenOf('slow')}\r\n` +
+    `Expect: 100-continue\r\nContent-Length: ${body.length}\r\n\r\n`);
+  assert.equal((await raw.httpHead()).status, 100);
+  await revoke(ws1, ofUser('slow'));
+  await raw.write(body);
+  assert.equal((await raw.httpHead()).status, 401);
+  raw.destroy();
 });
 
 it('each revocation is a line of the log, with its caller', async () => {

@@ -88,6 +88,12 @@ TEST_F(RevocationCallsTest, OneThatHasEndedIsRefused) {
   EXPECT_EQ(answers_.at(0).status, 400);
 }
 
+TEST_F(RevocationCallsTest, OneThatWouldRefuseFutureTokensIsRefused) {
+  EXPECT_TRUE(begin(R"({"sub":"a","before":"2027-01-01T00:15:00Z","until":"2028-01-01"})"));
+  EXPECT_FALSE(begin(R"({"sub":"a","before":"2027-01-01T01:00:00Z","until":"2028-01-01"})"));
+  EXPECT_THAT(answers_.at(0).body, HasSubstr("15 minutes ahead"));
+}
+
 TEST_F(RevocationCallsTest, AtTheLimitOnlyRepeatsAreTaken) {
   const auto event = begin(R"({"jti":"a","until":"2028-01-01"})");
   ASSERT_TRUE(event);

@@ -25,6 +25,9 @@ TEST(Logging, TextHasKeysAndValues) {
 TEST(Logging, ControlCharactersAreEscaped) {
   EXPECT_EQ(text_line("a\nb\x1b[31m", {{"k", "v\r\n2026 error forged"}}),
             R"(a\x0ab\x1b[31m k="v\x0d\x0a2026 error forged")");
+  const std::string csi_and_override = "\xc2\x9b\xe2\x80\xaeü";  // NOLINT(misc-misleading-bidirectional)
+  EXPECT_EQ(text_line("x", {{"sub", csi_and_override}}), "x sub=\\u009b\\u202eü");
+  EXPECT_EQ(json_members(csi_and_override, {}), "\"msg\":\"\\u009b\\u202eü\"");
 }
 
 TEST(Logging, JsonLinesAreValidForAnyBytes) {

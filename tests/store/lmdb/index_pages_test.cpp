@@ -223,6 +223,26 @@ TEST(FeedOnDisk, AFileThatIsSetBackResetsReadersThatAreAhead) {
   EXPECT_TRUE(ahead.was_reset);
 }
 
+TEST(FeedOnDisk, EachKnownLossResetsEveryReaderOnce) {
+  const TemporaryFolder folder;
+  const auto store = open_lmdb(folder);
+  draw(*store, {"a", "b", "c"});
+  Reader reader;
+  reader.follow(*store);
+  const std::string given_up(kGivenUpEntry);
+  const std::string set_back(kSetBackEntry);
+  for (const MetaEntry& loss :
+       std::vector<MetaEntry>{{given_up + "ws3", "1"}, {given_up + "ws4", "1"}, {set_back, "a"}, {set_back, "b"}}) {
+    ASSERT_EQ(store->put_meta({loss}).result, WriteResult::ok);
+    EXPECT_THAT(reader.follow(*store), UnorderedElementsAre("a", "b", "c")) << loss.name;
+    EXPECT_TRUE(std::exchange(reader.was_reset, false));
+    ASSERT_EQ(store->put_meta({{"other", loss.name}}).result, WriteResult::ok);
+    draw(*store, {"b"});
+    EXPECT_THAT(reader.follow(*store), ElementsAre("b"));
+    EXPECT_FALSE(reader.was_reset);
+  }
+}
+
 TEST(FeedOnDisk, DamagedNumbersResetAllReaders) {
   const TemporaryFolder folder;
   Reader reader;

@@ -1,20 +1,23 @@
-#include "cli/common/printable.h"
+// Other people's text, such as the names of rooms and users, in a form that cannot control a terminal or reorder a line.
+#pragma once
 
 #include <cstddef>
+#include <string>
+#include <string_view>
 
 #include "base/utf8.h"
 
-namespace inkmesh::cli {
-namespace {
+namespace inkmesh {
 
-/// The joiners U+200C and U+200D are not among them, because Persian text and emoji need them.
-bool needs_escape(char32_t c) {
+/// True for control characters, bidirectional controls and invisible separators. The joiners U+200C and U+200D are not among them,
+/// because Persian text and emoji need them.
+inline bool is_unprintable(char32_t c) {
   return c < 0x20 || (c >= 0x7f && c <= 0x9f) || c == 0x61c || c == 0x200b || c == 0x200e || c == 0x200f ||
          (c >= 0x2028 && c <= 0x202e) || (c >= 0x2060 && c <= 0x206f) || c == 0xfeff;
 }
 
-/// Takes the first character off a text that is not empty.
-char32_t take_character(std::string_view& text) {
+/// Takes the first character off a text that is not empty. A byte that is not UTF-8 becomes '?'.
+inline char32_t take_character(std::string_view& text) {
   const auto lead = static_cast<unsigned char>(text.front());
   const std::size_t size = lead < 0x80 ? 1 : utf8_multibyte(text.data(), text.data() + text.size());
   char32_t character = size == 0 ? U'?' : size == 1 ? char32_t{lead} : char32_t{lead} & (0x7fU >> size);
@@ -24,17 +27,17 @@ char32_t take_character(std::string_view& text) {
   return character;
 }
 
-void append_printable(std::string& out, char32_t character) {
+/// Appends the character, or an escape such as `\u001b` if it is unprintable.
+inline void append_printable(std::string& out, char32_t character) {
   constexpr std::string_view digits = "0123456789abcdef";
-  if (!needs_escape(character)) return append_utf8(out, character);
+  if (!is_unprintable(character)) return append_utf8(out, character);
   out += "\\u";
   for (const unsigned shift : {12U, 8U, 4U, 0U})
     out += digits[character >> shift & 15U];
 }
 
-}  // namespace
-
-std::string printable(std::string_view text) {
+/// The text with unprintable characters as escapes, and each backslash doubled.
+inline std::string printable(std::string_view text) {
   std::string out;
   while (!text.empty()) {
     const char32_t character = take_character(text);
@@ -44,7 +47,8 @@ std::string printable(std::string_view text) {
   return out;
 }
 
-std::string printable_json(std::string_view json) {
+/// The same JSON on one line, with unprintable characters as escapes. `json` must be valid.
+inline std::string printable_json(std::string_view json) {
   std::string out;
   while (!json.empty()) {
     // JSON has characters below the space only between its tokens, and those above ASCII only in strings.
@@ -53,4 +57,4 @@ std::string printable_json(std::string_view json) {
   return out;
 }
 
-}  // namespace inkmesh::cli
+}  // namespace inkmesh
