@@ -1161,7 +1161,7 @@ components:
           description: If `more` is false, all strokes and deletions that were acknowledged before the call have been listed.
         reset:
           type: boolean
-          description: A node's store does not know the cursor, and lists everything again. Compare your copy with the lists.
+          description: The cluster may have lost strokes or deletions, and a node lists everything again. Compare your copy with the lists.
     ListPage:
       type: object
       required: [entries, after, more, complete]
@@ -1213,7 +1213,7 @@ components:
             changes: {type: array, maxItems: 100, items: {$ref: "#/components/schemas/Change"}}
             reset:
               type: boolean
-              description: The node starts at the beginning of its feed, because the hook is new or the store was restored.
+              description: The node starts at the beginning of its feed, because the hook is new or the cluster may have lost data.
 
     NewRevocation:
       type: object
@@ -1225,7 +1225,7 @@ components:
         jti: {type: string, minLength: 1, maxLength: 8192, description: The id of a token. Many tokens may share one.}
         before:
           $ref: "#/components/schemas/Time"
-          description: Only tokens whose `iat` is before this time. Use the clock that signs the tokens.
+          description: Only tokens whose `iat` is before this time. Use the clock that signs the tokens. At most 15 minutes ahead.
         until:
           $ref: "#/components/schemas/Time"
           description: When the last of these tokens expires. The revocation ends then.

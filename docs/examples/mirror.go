@@ -191,9 +191,9 @@ func (m *mirror) takePage() (more bool) {
 		log.Printf("could not read the feed: %v", err)
 		return false
 	}
-	if page.Reset { // The cluster may have lost strokes. A large mirror would read only the rows that differ from the lists.
+	if page.Reset { // The cluster may have lost strokes and deletions. A large mirror would read only the rows that differ from the lists.
 		for _, r := range m.Rows {
-			r.Work = r.Work || !r.Deleted
+			r.Deleted, r.Work = false, r.Channel != ""
 		}
 	}
 	for _, entry := range page.Changes {
@@ -201,7 +201,7 @@ func (m *mirror) takePage() (more bool) {
 		if entry.Room != nil {
 			name = entry.ID + ".yjs"
 		}
-		if entry.Deleted { // Rule 4: final. A drawing and a document can have the same id.
+		if entry.Deleted { // Rule 4: final until a reset. A drawing and a document can have the same id.
 			for _, r := range []*row{m.row(entry.ID + ".json"), m.row(entry.ID + ".yjs")} {
 				r.Deleted, r.Work = true, r.Channel != ""
 			}

@@ -139,7 +139,8 @@ def _rfc3339(moment: datetime.datetime | float) -> str:
 def _object_of(response: http.client.HTTPResponse, body: bytes) -> dict[str, Any]:
     """The JSON of a successful answer. Raises Error for every other answer."""
     try:
-        value = json.loads(body)
+        # A stroke may have an integer with more digits than Python converts. It becomes a float, as in JavaScript.
+        value = json.loads(body, parse_int=lambda digits: int(digits) if len(digits) <= 640 else float(digits))
     except ValueError:
         value = None
     if isinstance(value, dict) and 200 <= response.status < 300:
@@ -251,10 +252,10 @@ class Client:
     tls        for https with a certificate authority of your own
     """
 
-    def __init__(self, nodes: str | Iterable[str], *, secret: str | None = None, key_id: str | None = None,
+    def __init__(self, nodes: str | Iterable[str], *, secret: str | bytes | None = None, key_id: str | None = None,
                  audience: str = "inkmesh", token: str | Callable[[], str] | None = None, timeout_s: float = 20,
                  retry_s: float = 30, tls: ssl.SSLContext | None = None) -> None:
-        self._secret = None if secret is None else secret.strip().encode()
+        self._secret = secret.strip().encode() if isinstance(secret, str) else secret and secret.strip()
         if self._secret is not None and len(self._secret) < 32:
             raise ValueError("the secret must have at least 32 bytes: pass the text of the file, not its name")
         self._key_id, self._audience, self._given_token, self._retry_s = key_id, audience, token, retry_s
@@ -276,6 +277,11 @@ class Client:
             raise ValueError("token() needs a client with a secret")
         if channels is None and rooms is None:
             raise ValueError("a token needs channels or rooms")
+        for rights in (channels or {}, rooms or {}):
+            if not isinstance(rights, dict) or any(right not in ("read", "write", "admin") for right in rights.values()):
+                raise ValueError(f"expected rights such as {{'drawing_7': 'write'}}, with read, write or admin, found {rights!r}")
+        if not isinstance(sub, (str, type(None))):
+            raise ValueError(f"sub must be a string, found {sub!r}")
 
         def encoded(data: bytes) -> str:
             return base64.urlsafe_b64encode(data).rstrip(b"=").decode()
@@ -414,7 +420,7 @@ class Row:
     version: str | None = None  # of the last read. None: the application has no copy
     listed: int = 0  # counts the entries that were taken as work
     done: int = 0  # `listed` as it was before the last read. Work is left while it is lower
-    deleted: bool = False
+    deleted: bool = False  # until the next reset
 
     @property
     def is_document(self) -> bool:
@@ -507,6 +513,10 @@ def _key_of(entry: dict[str, Any]) -> str:
     return entry["id"] + (_DOCUMENT_KEY if "room" in entry else "")
 
 
+def _named(row: Row, entry: dict[str, Any]) -> Row:
+    return dataclasses.replace(row, channel=entry["channel"], room=entry.get("room"))
+
+
 def _add(store: Store, changes: Iterable[dict[str, Any]], reset: bool, **position: Any) -> None:
     for entry in changes:
         if entry.get("deleted"):
@@ -515,7 +525,7 @@ def _add(store: Store, changes: Iterable[dict[str, Any]], reset: bool, **positio
                 if not row.deleted:
                     store.put(dataclasses.replace(row, deleted=True, listed=row.listed + 1 if row.channel else 0))
             continue
-        row = store.get(_key_of(entry)) or Row(_key_of(entry), entry["channel"], entry.get("room"))
+        row = _named(store.get(_key_of(entry)) or Row(_key_of(entry)), entry)
         # While work is left, a read may be under way that will replace the row's version. So no entry is skipped then.
         if not row.deleted and (row.done < row.listed or row.version != entry["version"]):
             store.put(dataclasses.replace(row, listed=row.listed + 1))
@@ -575,21 +585,25 @@ class _Reader:
         return page["more"], page["complete"]
 
     def _compare(self) -> None:
-        """After a reset the store may have what the cluster has lost. Rows that differ from the lists are read again."""
+        """After a reset the store may have strokes and deletions that the cluster has lost. So rows that differ from the lists are
+        read again, and deletions are forgotten: one that still holds makes the next read fail with 410."""
         with self._store.transaction():
             state = _state_of(self._store)
         if state["compared"] == state["resets"]:
             return
         can_be_channel = re.fullmatch(r"[\w.:-]*", self._prefix, re.ASCII)
-        versions = {_key_of(entry): entry["version"] for path in ["/documents"] + ["/channels"] * bool(can_be_channel)
-                    for entry in self._client._list(path, self._prefix, 0)}
+        entries = {_key_of(entry): entry for path in ["/documents"] + ["/channels"] * bool(can_be_channel)
+                   for entry in self._client._list(path, self._prefix, 0)}
         after = ""
         while True:
             with self._store.transaction():
                 rows = self._store.rows(after, _ROWS_AT_ONCE, False)
                 for row in rows:
-                    if not row.deleted and row.version != versions.get(row.key):
-                        self._store.put(dataclasses.replace(row, listed=row.listed + 1))
+                    entry = entries.get(row.key)
+                    differs = row.version != (entry["version"] if entry else None)
+                    if differs or row.deleted:
+                        known = _named(row, entry) if entry else row
+                        self._store.put(dataclasses.replace(known, listed=row.listed + differs, deleted=False))
                 if not rows:
                     self._store.put_state(_json({**_state_of(self._store), "compared": state["resets"]}))
                     return
@@ -622,9 +636,9 @@ class _Reader:
         self._seen.add(task)
 
     def _copy(self, before: Row) -> None:
-        content, deleted = None, before.deleted
+        content, deleted = None, False
         try:
-            content = None if deleted else self._read(before)
+            content = None if before.deleted else self._read(before)
         except Error as error:
             if error.code == "unknown_room":
                 self._on_error(error, before)
@@ -634,7 +648,8 @@ class _Reader:
                 raise
         with self._store.transaction():
             row = self._store.get(before.key)
-            if row is None or row.done != before.done:  # another process has read it meanwhile
+            # Meanwhile another process may have read it, or forgotten its deletion.
+            if row is None or row.done != before.done or (before.deleted and not row.deleted):
                 return
             row.deleted = row.deleted or deleted
             if row.deleted or (content and content.version == _EMPTY_VERSION):

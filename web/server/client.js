@@ -20,6 +20,13 @@ import { readDocument, readHistory, readList } from './reads.js';
 /** @typedef {Record<string, 'read' | 'write' | 'admin'>} Rights */
 /** @typedef {{node: string, client: string, user?: string, open: {channel: string, room?: string | null}[], open_count: number}} Connection */
 
+/** @param {string} name @param {Date | number} value */
+function timeOf(name, value) {
+  const time = new Date(value);
+  if (Number.isNaN(time.getTime())) throw new TypeError(`${name} must be a Date, or milliseconds since 1970`);
+  return time.toISOString();
+}
+
 /** The calls of a back end. A call that fails at one node is repeated at the others, and at last rejects with a CallError. */
 export class Client {
   #nodes;
@@ -59,7 +66,8 @@ export class Client {
    */
   token({ ttlS = 3600, ...claims }) {
     if (!this.#secret) throw new TypeError('token() needs a client with a secret');
-    if (!claims.channels && !claims.rooms) throw new TypeError('a token needs channels or rooms');
+    if (!claims.channels && !claims.rooms)
+      throw new TypeError("a token needs channels or rooms, as in token({ sub: 'u42', channels: { a: 'write' } })");
     const now = Math.floor(Date.now() / 1000);
     const signed = [
       { alg: 'HS256', typ: 'JWT', kid: this.#keyId },
@@ -148,13 +156,19 @@ export class Client {
    * `iat` has whole seconds. So without `before` it is the next whole second, and the call returns when that has begun: all earlier
    * tokens are revoked, and new ones are valid.
    *
-   * @param {{sub?: string, jti?: string, until: Date, before?: Date}} tokens
+   * @param {{sub?: string, jti?: string, until: Date | number, before?: Date | number}} tokens A number is in
+   *   milliseconds since 1970.
    * @returns {Promise<{sub?: string, jti?: string, before: string, until: string, copies: number}>}
    */
   async revoke({ sub, jti, until, before }) {
     if ((sub === undefined) === (jti === undefined)) throw new TypeError('revoke() needs either sub or jti');
     const nextSecond = (Math.floor(Date.now() / 1000) + 1) * 1000;
-    const body = JSON.stringify({ sub, jti, before: before ?? new Date(nextSecond), until });
+    const body = JSON.stringify({
+      sub,
+      jti,
+      before: timeOf('before', before ?? nextSecond),
+      until: timeOf('until', until),
+    });
     const answer = await this.#nodes.call('/revocations', { method: 'POST', retryMs: this.#retryMs, body: () => body });
     while (!before && Date.now() < nextSecond) await sleep(nextSecond - Date.now());
     return answer;

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { documentPath, documentPathOfChannel, withQuery } from './names.js';
 import { CallError, isRefusal } from './nodes.js';
 import { readDocument, readHistory, readList } from './reads.js';
-import { addPage, isDocument, keyOf, stateOf } from './rows.js';
+import { addPage, isDocument, keyOf, namesOf, stateOf } from './rows.js';
 
 /** @typedef {import('./rows.js').Row} Row */
 
@@ -90,23 +90,29 @@ export class Reader {
     return page;
   }
 
-  /** After a reset the store may have what the cluster has lost. Rows that differ from the lists are read again. */
+  /**
+   * After a reset the store may have strokes and deletions that the cluster has lost. So rows that differ from the lists are read
+   * again, and deletions are forgotten: one that still holds makes the next read fail with 410.
+   */
   async #compare() {
     const { prefix } = this.#options;
     const { resets, compared } = await this.#store.transaction(stateOf);
     if (compared === resets) return;
-    const versions = new Map();
+    /** @type {Map<string, import('./reads.js').Entry>} */
+    const entries = new Map();
     for (const path of /^[\w.:-]*$/.test(prefix) ? ['/documents', '/channels'] : ['/documents']) {
-      for await (const entry of readList(this.#nodes, path, { prefix, retryMs: 0 }))
-        versions.set(keyOf(entry), entry.version);
+      for await (const entry of readList(this.#nodes, path, { prefix, retryMs: 0 })) entries.set(keyOf(entry), entry);
     }
     let after = '';
     while (after !== undefined) {
       after = await this.#store.transaction(async (transaction) => {
         const rows = await transaction.rows(after, ROWS_AT_ONCE, false);
         for (const row of rows) {
-          if (!row.deleted && row.version !== (versions.get(row.key) ?? null))
-            await transaction.put({ ...row, listed: row.listed + 1 });
+          const entry = entries.get(row.key);
+          const differs = row.version !== (entry?.version ?? null);
+          if (!differs && !row.deleted) continue;
+          const listed = row.listed + (differs ? 1 : 0);
+          await transaction.put({ ...row, ...(entry && namesOf(entry)), listed, deleted: false });
         }
         if (rows.length === 0)
           await transaction.putState(JSON.stringify({ ...(await stateOf(transaction)), compared: resets }));
@@ -151,10 +157,10 @@ export class Reader {
 
   /** @param {Row} before */
   async #copy(before) {
-    let { deleted } = before;
+    let deleted = false;
     let content;
     try {
-      if (!deleted) content = await this.#read(before);
+      if (!before.deleted) content = await this.#read(before);
     } catch (error) {
       if (error.code === 'unknown_room') this.#options.onError(error, before);
       else if (isRefusal(error) && error.status === 410) deleted = true;
@@ -162,7 +168,8 @@ export class Reader {
     }
     await this.#store.transaction(async (transaction) => {
       const row = { ...(await transaction.get(before.key)) };
-      if (row.done !== before.done) return; // another process has read it meanwhile
+      // Meanwhile another process may have read it, or forgotten its deletion.
+      if (row.done !== before.done || (before.deleted && !row.deleted)) return;
       row.deleted ||= deleted;
       if (row.deleted || content?.version === EMPTY_VERSION) {
         if (row.version !== null) await transaction.remove(row);

@@ -12,7 +12,7 @@
  * @property {string | null} version Of the last read. Null: the application has no copy.
  * @property {number} listed Counts the entries that were taken as work.
  * @property {number} done `listed` as it was before the last read. Work is left while it is lower.
- * @property {boolean} deleted
+ * @property {boolean} deleted Until the next reset.
  */
 
 /**
@@ -55,6 +55,9 @@ export const isDocument = ({ key }) => key.endsWith(DOCUMENT_KEY);
 /** @param {import('./reads.js').Entry} entry */
 export const keyOf = (entry) => entry.id + ('room' in entry ? DOCUMENT_KEY : '');
 
+/** @param {import('./reads.js').Entry} entry */
+export const namesOf = ({ channel, room = null }) => ({ channel, room });
+
 /** @param {string} key @returns {Row} */
 const newRow = (key) => ({ key, channel: '', room: null, version: null, listed: 0, done: 0, deleted: false });
 
@@ -78,7 +81,7 @@ export async function addPage(transaction, { changes, reset }, position) {
       continue;
     }
     const key = keyOf(entry);
-    const row = (await transaction.get(key)) ?? { ...newRow(key), channel: entry.channel, room: entry.room ?? null };
+    const row = { ...((await transaction.get(key)) ?? newRow(key)), ...namesOf(entry) };
     // While work is left, a read may be under way that will replace the row's version. So no entry is skipped then.
     if (!row.deleted && (row.done < row.listed || row.version !== entry.version))
       await transaction.put({ ...row, listed: row.listed + 1 });

@@ -161,8 +161,9 @@ export class Member {
         if (result === 'done') answers.push(data);
         else if (result === 'failed') error = new Error(`another server cannot answer: ${data}`);
       },
-      end(missing) {
-        const reason = missing === undefined ? 'no inkmesh node answers' : `missing ${missing} responses`;
+      end: (missing) => {
+        let reason = missing === undefined ? 'no inkmesh node answers' : `missing ${missing} responses`;
+        if (this.#client.state.phase === 'refused') reason = 'the inkmesh nodes refuse the option `token`';
         done(missing === 0 ? error : new Error(`timeout reached: ${reason}`), answers);
       },
     });
@@ -210,6 +211,11 @@ export class Member {
           `another program writes to ${this.#settings.channel}, whose strokes this adapter removes`,
         );
       }
+    }
+    // Only a gap has no timestamp. The reader alone would miss the loss of a sender's last events.
+    if (this.#isComplete && strokes.some(({ ts }) => ts === undefined)) {
+      this.log?.lost();
+      this.#settings.report('this server was cut off for longer than `retention`, and may have missed events');
     }
     this.#reader.take(parts, () => this.#subscription.cursor, this.#expiry.now);
     if (newest > 0) this.#expiry.note(newest);

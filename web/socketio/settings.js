@@ -30,7 +30,15 @@ export function settingsOf(options, disconnectionMs) {
     requestsTimeout = 5_000,
     retention = Math.max(RETENTION_MS, (disconnectionMs ?? 0) + 3 * CLOCK_ERROR_MS),
     onError = (/** @type {Error} */ error) => console.error(error.message),
+    ...others
   } = options ?? {};
+  const [unknown] = Object.keys(others);
+  if (unknown !== undefined) {
+    const hint = ['key', 'channelPrefix', 'streamName'].includes(unknown) ? '. `channel` keeps applications apart' : '';
+    throw new TypeError(`inkmesh-socketio: there is no option \`${unknown}\`${hint}`);
+  }
+  if (Array.isArray(discover))
+    throw new TypeError('inkmesh-socketio: `discover` is one address, and `urls` takes several');
   if (!discover && !urls?.length) {
     throw new TypeError('inkmesh-socketio: give the address of a node, such as { discover: "http://127.0.0.1:8081" }');
   }

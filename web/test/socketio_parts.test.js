@@ -190,3 +190,9 @@ test('mutated lines, parts and offsets are refused or well-formed, and reach no 
   assert.throws(() => decode('[{"type":"event"},[[["__proto__","__proto__"],""]]]'), /no place/);
   assert.deepEqual(Object.getOwnPropertyNames(Object.prototype), names);
 });
+
+test('options of the Redis adapters are refused, because two applications could end up on one channel', () => {
+  assert.throws(() => settingsOf({ discover: 'http://a', key: 'shop' }), /no option `key`. `channel` keeps/);
+  assert.throws(() => settingsOf({ discover: 'http://a', retension: 1 }), /no option `retension`$/);
+  assert.throws(() => settingsOf({ discover: ['http://a', 'http://b'] }), /`urls` takes several/);
+});

@@ -140,7 +140,7 @@ test('a string that is refused is not tried again, until the application gives a
   assert.equal(clock.timers, 0);
 });
 
-test('a function is asked once more after a refusal, then the client stops', async () => {
+test('a function is asked twice more after a refusal, then the client stops', async () => {
   const issue = issuer();
   let valid = (token) => token === 't1';
   const { network, clock, client, events } = await open(issue, (token) => (valid(token) ? HOUR_S : 'revoked'));
@@ -154,10 +154,26 @@ test('a function is asked once more after a refusal, then the client stops', asy
   valid = () => false;
   network.last.refuse('revoked');
   await clock.advance(9 * 60_000);
-  assert.deepEqual(tokens(network), ['t1', 't2', 't3']);
+  assert.deepEqual(tokens(network), ['t1', 't2', 't3', 't4']);
   assert.deepEqual(events, ['unauthorized: revoked']);
   await clock.advance(3 * HOUR_S * 1_000);
   assert.ok(issue.calls < 25, `${issue.calls} tokens in 3 hours`);
+  client.close();
+});
+
+test('a client returns after a revocation that covers all tokens of its second', async () => {
+  let validFrom = 0;
+  let now = () => 0;
+  const issue = () => `${Math.floor(now() / 1_000)}`;
+  const { network, clock, client, events } = await open(issue, (iat) =>
+    Number(iat) >= validFrom ? HOUR_S : 'revoked',
+  );
+  now = () => clock.now();
+  await clock.advance(11_000 - (clock.now() % 1_000));
+  validFrom = clock.now() / 1_000 + 1;
+  network.last.refuse('revoked');
+  await clock.advance(2_000);
+  assert.deepEqual([client.state.phase, tokens(network).length, events], ['connected', 3, []]);
   client.close();
 });
 
@@ -181,7 +197,7 @@ test('a token that is accepted and refused at once ends in the same way', async 
     network.open.forEach((socket) => socket.refuse('too old'));
     await clock.advance(100);
   }
-  assert.equal(issue.calls, 2);
+  assert.equal(issue.calls, 3);
   assert.equal(client.state.phase, 'refused');
   assert.deepEqual(events, ['unauthorized: too old']);
   client.close();

@@ -30,7 +30,7 @@ const OWN = {
   channels: (prefix) => all(client.channels(prefix)),
   documents: (prefix) => all(client.documents(prefix)),
   token: (sub, claims) => client.token({ sub, ...claims }),
-  revoke: ({ until, ...tokens }) => client.revoke({ ...tokens, until: new Date(1000 * until) }),
+  revoke: ({ until, ...tokens }) => client.revoke({ ...tokens, until: 1000 * until }),
   follow: ({ rooms = [], until_idle: untilIdle, ...options }) => client.follow(store, {
     ...options,
     untilIdle,

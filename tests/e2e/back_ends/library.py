@@ -61,7 +61,7 @@ def answer(number: int, name: str, arguments: list[Any], options: dict[str, Any]
     except Exception as error:
         result = {'error': {'message': repr(error), **vars(error)}}
     with output:
-        print(json.dumps({'number': number, **result}), flush=True)
+        print(json.dumps({'number': number, **result}).replace('Infinity', '1e999'), flush=True)
 
 
 for line in sys.stdin:

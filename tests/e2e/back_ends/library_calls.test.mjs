@@ -118,6 +118,14 @@ for (const language of LANGUAGES) {
       await assert.rejects(library.call('document', [room]), { status: 410 });
     });
 
+    it('reads a drawing with an integer of 5,000 digits', async () => {
+      const channel = `${language}_digits`;
+      const body = `{"client":"c","op":1,"data":[7,${'9'.repeat(5_000)}]}`;
+      const answer = await fetch(`${nodes[0]}/channels/${channel}/strokes`, { method: 'POST', body, headers: { authorization: `Bearer ${admin}` } });
+      assert.equal(answer.status, 201);
+      assert.equal((await library.call('history', [channel])).strokes[0].data[0], 7);
+    });
+
     it('lists and deletes drawings, and names a mistake', async () => {
       const [kept, gone] = [`${language}:kept`, `${language}:gone`];
       for (const channel of [kept, gone]) await library.call('publish', [channel, 1], { op: 7 });

@@ -140,5 +140,6 @@ it('and after the cluster has lost all its disks', async () => {
   await Promise.all(cluster.nodes.map((node) => node.ready()));
   expected = {};
   await draw('drawing_0');
+  await draw('drawing_1'); // its deletion is lost, too
   await allTablesAreExact();
 });

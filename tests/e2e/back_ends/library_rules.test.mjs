@@ -138,6 +138,25 @@ for (const language of LANGUAGES) {
       await until('a is copied', async () => (await library.versions()).a);
     });
 
+    it('forgets deletions after a reset, because a restore can undo them', async (test) => {
+      const node = await scriptedNode(test);
+      const library = await open(test, [node.url]);
+      const follow = async (page) => {
+        node.pages.push(page);
+        await library.call('follow', [], { until_idle: true });
+        return library.versions();
+      };
+      const names = ['back', 'gone', 'later', 'unread'];
+      node.versions = { back: '1', gone: '1', later: '1', unread: '1' };
+      await follow({ changes: [entry('back', '1'), entry('gone', '1')] });
+      assert.deepEqual(await follow({ changes: names.map((id) => ({ id, deleted: true })) }), {});
+      // A node that does not know of the deletion yet lists `gone`.
+      node.versions.gone = () => refusal(410, 'deleted');
+      node.list.entries = [entry('back', '1'), entry('gone', '1'), entry('unread', '1')];
+      assert.deepEqual(await follow({ reset: true }), { back: '1', unread: '1' });
+      assert.deepEqual(await follow({ changes: names.map((id) => entry(id, '1')) }), { back: '1', later: '1', unread: '1' });
+    });
+
     it('compares its rows with complete lists after a reset', async (test) => {
       const node = await scriptedNode(test);
       const library = await open(test, [node.url]);

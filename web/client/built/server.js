@@ -420,6 +420,7 @@ async function* readList(nodes, path, { prefix, retryMs }) {
 var DOCUMENT_KEY = "-doc";
 var isDocument = ({ key }) => key.endsWith(DOCUMENT_KEY);
 var keyOf = (entry) => entry.id + ("room" in entry ? DOCUMENT_KEY : "");
+var namesOf = ({ channel, room = null }) => ({ channel, room });
 var newRow = (key) => ({ key, channel: "", room: null, version: null, listed: 0, done: 0, deleted: false });
 async function stateOf(transaction) {
   return { cursor: null, prefix: "", resets: 0, compared: 0, ...JSON.parse(await transaction.getState() ?? "{}") };
@@ -434,7 +435,7 @@ async function addPage(transaction, { changes, reset }, position) {
       continue;
     }
     const key = keyOf(entry);
-    const row = await transaction.get(key) ?? { ...newRow(key), channel: entry.channel, room: entry.room ?? null };
+    const row = { ...await transaction.get(key) ?? newRow(key), ...namesOf(entry) };
     if (!row.deleted && (row.done < row.listed || row.version !== entry.version))
       await transaction.put({ ...row, listed: row.listed + 1 });
   }
@@ -505,23 +506,28 @@ var Reader = class {
     if (!page.complete) this.#nodes.next();
     return page;
   }
-  /** After a reset the store may have what the cluster has lost. Rows that differ from the lists are read again. */
+  /**
+   * After a reset the store may have strokes and deletions that the cluster has lost. So rows that differ from the lists are read
+   * again, and deletions are forgotten: one that still holds makes the next read fail with 410.
+   */
   async #compare() {
     const { prefix } = this.#options;
     const { resets, compared } = await this.#store.transaction(stateOf);
     if (compared === resets) return;
-    const versions = /* @__PURE__ */ new Map();
+    const entries = /* @__PURE__ */ new Map();
     for (const path of /^[\w.:-]*$/.test(prefix) ? ["/documents", "/channels"] : ["/documents"]) {
-      for await (const entry of readList(this.#nodes, path, { prefix, retryMs: 0 }))
-        versions.set(keyOf(entry), entry.version);
+      for await (const entry of readList(this.#nodes, path, { prefix, retryMs: 0 })) entries.set(keyOf(entry), entry);
     }
     let after = "";
     while (after !== void 0) {
       after = await this.#store.transaction(async (transaction) => {
         const rows = await transaction.rows(after, ROWS_AT_ONCE, false);
         for (const row of rows) {
-          if (!row.deleted && row.version !== (versions.get(row.key) ?? null))
-            await transaction.put({ ...row, listed: row.listed + 1 });
+          const entry = entries.get(row.key);
+          const differs = row.version !== (entry?.version ?? null);
+          if (!differs && !row.deleted) continue;
+          const listed = row.listed + (differs ? 1 : 0);
+          await transaction.put({ ...row, ...entry && namesOf(entry), listed, deleted: false });
         }
         if (rows.length === 0)
           await transaction.putState(JSON.stringify({ ...await stateOf(transaction), compared: resets }));
@@ -562,10 +568,10 @@ var Reader = class {
   }
   /** @param {Row} before */
   async #copy(before) {
-    let { deleted } = before;
+    let deleted = false;
     let content;
     try {
-      if (!deleted) content = await this.#read(before);
+      if (!before.deleted) content = await this.#read(before);
     } catch (error) {
       if (error.code === "unknown_room") this.#options.onError(error, before);
       else if (isRefusal(error) && error.status === 410) deleted = true;
@@ -573,7 +579,7 @@ var Reader = class {
     }
     await this.#store.transaction(async (transaction) => {
       const row = { ...await transaction.get(before.key) };
-      if (row.done !== before.done) return;
+      if (row.done !== before.done || before.deleted && !row.deleted) return;
       row.deleted ||= deleted;
       if (row.deleted || content?.version === EMPTY_VERSION) {
         if (row.version !== null) await transaction.remove(row);
@@ -600,6 +606,11 @@ var Reader = class {
 };
 
 // server/client.js
+function timeOf(name, value) {
+  const time = new Date(value);
+  if (Number.isNaN(time.getTime())) throw new TypeError(`${name} must be a Date, or milliseconds since 1970`);
+  return time.toISOString();
+}
 var Client = class {
   #nodes;
   #secret;
@@ -635,7 +646,8 @@ var Client = class {
    */
   token({ ttlS = 3600, ...claims }) {
     if (!this.#secret) throw new TypeError("token() needs a client with a secret");
-    if (!claims.channels && !claims.rooms) throw new TypeError("a token needs channels or rooms");
+    if (!claims.channels && !claims.rooms)
+      throw new TypeError("a token needs channels or rooms, as in token({ sub: 'u42', channels: { a: 'write' } })");
     const now = Math.floor(Date.now() / 1e3);
     const signed = [
       { alg: "HS256", typ: "JWT", kid: this.#keyId },
@@ -714,13 +726,19 @@ var Client = class {
    * `iat` has whole seconds. So without `before` it is the next whole second, and the call returns when that has begun: all earlier
    * tokens are revoked, and new ones are valid.
    *
-   * @param {{sub?: string, jti?: string, until: Date, before?: Date}} tokens
+   * @param {{sub?: string, jti?: string, until: Date | number, before?: Date | number}} tokens A number is in
+   *   milliseconds since 1970.
    * @returns {Promise<{sub?: string, jti?: string, before: string, until: string, copies: number}>}
    */
   async revoke({ sub, jti, until, before }) {
     if (sub === void 0 === (jti === void 0)) throw new TypeError("revoke() needs either sub or jti");
     const nextSecond = (Math.floor(Date.now() / 1e3) + 1) * 1e3;
-    const body = JSON.stringify({ sub, jti, before: before ?? new Date(nextSecond), until });
+    const body = JSON.stringify({
+      sub,
+      jti,
+      before: timeOf("before", before ?? nextSecond),
+      until: timeOf("until", until)
+    });
     const answer = await this.#nodes.call("/revocations", { method: "POST", retryMs: this.#retryMs, body: () => body });
     while (!before && Date.now() < nextSecond) await (0, import_promises3.setTimeout)(nextSecond - Date.now());
     return answer;

@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, before, test } from 'node:test';
 import { Cluster } from '../../../tests/e2e/support/cluster.mjs';
-import { until } from '../../../tests/e2e/support/process.mjs';
+import { freePort, until } from '../../../tests/e2e/support/process.mjs';
+import { Relay } from '../../../tests/e2e/support/relay.mjs';
 import { startWithTokens } from '../../../tests/e2e/support/tokens.mjs';
 import { Emitter } from '../../socketio/index.js';
 import { Application, arrived } from './application.mjs';
@@ -231,6 +232,24 @@ test('old events leave the nodes and their history, also those of a process that
   assert.deepEqual(errors, []);
 });
 
+test('a server that was cut off for longer than the retention reports it', async (t) => {
+  const [node] = cluster.nodes;
+  const application = new Application({ adapter: { retention: 1_000 } });
+  const port = await freePort();
+  const relay = await Relay.listen(port, node.port);
+  t.after(() => application.stop().finally(() => relay.close()));
+  const io = await application.serve({ http: `http://127.0.0.1:${port}` }, { stay: true });
+  await application.acquainted([io]);
+  relay.cut();
+  const emitter = new Emitter({ discover: node.http, ...application.options });
+  t.after(() => emitter.close());
+  emitter.emit('event', 'missed');
+  await emitter.flush();
+  await until('it is gone', async () => !JSON.stringify(await node.page(application.channel)).includes('missed'));
+  relay.heal();
+  await until('the loss is reported', () => application.errors.some((text) => text.includes('cut off for longer')));
+});
+
 test("while nodes are killed, each client gets each event once, in its sender's order", async () => {
   const { events } = await sendDuringKills(cluster, { kills: 2, everyMs: 20 });
   assert.ok(events > 0);
@@ -260,5 +279,12 @@ test('a cluster with tokens', async (t) => {
   stranger.emit('event', 'own');
   await arrived([own], 'own');
   await reported(/refuse the option `token`/);
-  await assert.rejects(stranger.fetchSockets(), /no inkmesh node answers/);
+  await assert.rejects(stranger.fetchSockets(), /nodes refuse the option `token`/);
+
+  let isValid = false;
+  const late = await application.serve(guarded.nodes[0], { token: () => (isValid ? token('write') : 'invalid') });
+  await until('its token is refused', () => application.errors.filter((text) => text.includes('`token`')).length === 2);
+  isValid = true;
+  late.emit('event', 'with a later token');
+  await arrived([client], 'with a later token');
 });

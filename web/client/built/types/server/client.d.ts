@@ -1,16 +1,3 @@
-/**
- * @typedef {object} Options
- * @property {string} [secret] The text of an HS256 `secret_file`. The client signs its own tokens with it, and those of `token()`.
- * @property {string} [keyId] The `id` of that key.
- * @property {string} [audience] `auth.audience` of the cluster.
- * @property {string | (() => string | Promise<string>)} [token] In place of `secret`: a token with `admin` on `*`, or a function
- *   that returns a valid one.
- * @property {number} [timeoutMs] How long a node may be silent: 20,000.
- * @property {number} [retryMs] No further round of attempts begins after this time: 30,000.
- * @property {string} [ca] For https: the PEM of a certificate authority of your own.
- */
-/** @typedef {Record<string, 'read' | 'write' | 'admin'>} Rights */
-/** @typedef {{node: string, client: string, user?: string, open: {channel: string, room?: string | null}[], open_count: number}} Connection */
 /** The calls of a back end. A call that fails at one node is repeated at the others, and at last rejects with a CallError. */
 export class Client {
     /**
@@ -117,14 +104,15 @@ export class Client {
      * `iat` has whole seconds. So without `before` it is the next whole second, and the call returns when that has begun: all earlier
      * tokens are revoked, and new ones are valid.
      *
-     * @param {{sub?: string, jti?: string, until: Date, before?: Date}} tokens
+     * @param {{sub?: string, jti?: string, until: Date | number, before?: Date | number}} tokens A number is in
+     *   milliseconds since 1970.
      * @returns {Promise<{sub?: string, jti?: string, before: string, until: string, copies: number}>}
      */
     revoke({ sub, jti, until, before }: {
         sub?: string;
         jti?: string;
-        until: Date;
-        before?: Date;
+        until: Date | number;
+        before?: Date | number;
     }): Promise<{
         sub?: string;
         jti?: string;

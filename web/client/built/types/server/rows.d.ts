@@ -11,6 +11,10 @@ export function addPage(transaction: Transaction, { changes, reset }: {
 }, position?: Partial<State>): Promise<void>;
 export function isDocument({ key }: Row): boolean;
 export function keyOf(entry: import("./reads.js").Entry): string;
+export function namesOf({ channel, room }: import("./reads.js").Entry): {
+    channel: string;
+    room: string;
+};
 export function addChanges(store: Store, changes: Change[], { reset }?: {
     reset?: boolean;
 }): Promise<void>;
@@ -46,6 +50,9 @@ export type Row = {
      * `listed` as it was before the last read. Work is left while it is lower.
      */
     done: number;
+    /**
+     * Until the next reset.
+     */
     deleted: boolean;
 };
 export type Awaitable<T> = T | Promise<T>;
