@@ -78,6 +78,32 @@ describe('a node with low limits', () => {
     owner.leave();
   });
 
+  // These block the process for seconds. Beside them, the clients of other tests would take their node for silent.
+  itWith(LATEST, 'dragged shapes are saved although their edits together are more than a document may have', async (client) => {
+    const room = `dragged-${client}`;
+    const page = await openPage(client, node, room).saved();
+    let bytes = 0;
+    page.doc.on('update', (update, origin) => (bytes += origin === null ? update.length : 0));
+    for (let frame = 0; bytes < 300_000; ++frame) dragShapes(page.doc, frame);
+    page.write('dropped');
+    const watcher = openPage('y-websocket-3.1', node, room);
+    await until('the last edit, or a refusal', () => watcher.text.length > 0 || page.refusals.length > 0);
+    assert.deepEqual(page.refusals, []);
+    await page.saved();
+    assert.deepEqual(watcher.doc.getMap('shapes').toJSON(), page.doc.getMap('shapes').toJSON());
+    leave(page, watcher);
+  });
+
+  itWith(LATEST, 'dragging ends with a final refusal when the overwritten values alone fill the document', async (client) => {
+    // With this client number, Yjs keeps about 10 bytes of each overwritten value.
+    const doc = docWith('kind', 'board');
+    doc.clientID = 2 ** 31;
+    const page = await openPage(client, node, `dragged-on-${client}`, { doc }).saved();
+    for (let frame = 0; frame < 150; ++frame) dragShapes(doc, frame);
+    await page.refused(FULL);
+    page.leave();
+  });
+
   describe('while they stay', { concurrency: true }, () => {
     itWith(ALL_CLIENTS, 'a page at a full document goes on after it has deleted its image again', async (client) => {
       const room = await refusedPage(client, `undone-${client}`);
@@ -117,31 +143,6 @@ describe('a node with low limits', () => {
       assert.deepEqual([...docOf(await fetchUpdate(node, 'posted')).getMap('values').keys()], ['archive']);
       doc.getMap('values').delete('archive');
       for (const one of [doc, image]) assert.equal((await postUpdate(node, 'posted', updateOf(one))).status, 201);
-    });
-
-    itWith(LATEST, 'dragged shapes are saved although their edits together are more than a document may have', async (client) => {
-      const room = `dragged-${client}`;
-      const page = await openPage(client, node, room).saved();
-      let bytes = 0;
-      page.doc.on('update', (update, origin) => (bytes += origin === null ? update.length : 0));
-      for (let frame = 0; bytes < 300_000; ++frame) dragShapes(page.doc, frame);
-      page.write('dropped');
-      const watcher = openPage('y-websocket-3.1', node, room);
-      await until('the last edit, or a refusal', () => watcher.text.length > 0 || page.refusals.length > 0);
-      assert.deepEqual(page.refusals, []);
-      await page.saved();
-      assert.deepEqual(watcher.doc.getMap('shapes').toJSON(), page.doc.getMap('shapes').toJSON());
-      leave(page, watcher);
-    });
-
-    itWith(LATEST, 'dragging ends with a final refusal when the overwritten values alone fill the document', async (client) => {
-      // With this client number, Yjs keeps about 10 bytes of each overwritten value.
-      const doc = docWith('kind', 'board');
-      doc.clientID = 2 ** 31;
-      const page = await openPage(client, node, `dragged-on-${client}`, { doc }).saved();
-      for (let frame = 0; frame < 150; ++frame) dragShapes(doc, frame);
-      await page.refused(FULL);
-      page.leave();
     });
 
     itWith(ALL_CLIENTS, 'a page whose photo is too long for a message goes on after it has deleted the photo', async (client) => {
