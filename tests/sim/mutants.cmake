@@ -121,7 +121,7 @@ foreach(rare
     give_up_at_once=67
     ignore_lost_disk=101
     keep_inflight_bytes=397
-    keep_mark_of_old_list=970
+    keep_mark_of_old_list=1536
     miss_sessions=307
     number_again_after_giving=68
     resync_own_channels_only=4470
