@@ -15,7 +15,7 @@ const PONG_MS = 750; // time limit for the answer to a ping, if nothing else is 
 const LOADING_MS = 16_000; // more time for the answer if large messages may arrive before it
 const GOOD_MS = 1_000; // a connection that lasted this long resets the count of failures
 const LATER_MS = 5_000; // the shortest wait if there is no token, or after `CLOSE_TRY_LATER`
-const NEXT_IAT_MS = 1_500; // a revocation covers the tokens of its whole second, also new ones
+const NEW_TOKEN_MS = 2_000; // after a refusal. A revocation covers all tokens of its second, also new ones
 const REFUSED_MS = 10 * 60_000; // the shortest wait in the phase `refused`
 const CLOSE_UNAUTHORIZED = 4401;
 const CLOSE_TRY_LATER = 1013; // from a node that got too many requests, or from a load balancer
@@ -39,12 +39,12 @@ export class Connection {
   /** The number of failed attempts since the last good connection. */
   failures = 0;
   /** Why a node refused the last token. */
-  reason = '';
+  reason;
   #entry;
   #inkmesh;
   #pings = 0; // since the last message
   #watch;
-  #refusals = 0; // since the last good connection
+  #wasRefused = false; // since the last good connection
   #next; // opens a socket, or ends an attempt that takes too long
   #socket;
   #silenceMs = SILENCE_MS;
@@ -62,7 +62,7 @@ export class Connection {
 
   /** Connects now, with a new socket, also after a refusal. */
   connect() {
-    this.#refusals = 0;
+    this.#wasRefused = false;
     this.#end('connecting');
     this.#open();
   }
@@ -157,20 +157,20 @@ export class Connection {
   #lost(leastMs = 0, awayMs = 0) {
     if (this.#entry)
       this.#inkmesh._nodes.failed(this.#entry, this.#inkmesh._clock.now() + awayMs, this.phase === 'connecting');
-    if (this.#wasGood) this.#refusals = 0;
+    if (this.#wasGood) this.#wasRefused = false;
     this.failures = this.#wasGood ? 0 : this.failures + !awayMs; // a node that restarts is no failure
     const longest = Math.min(QUICK_MS * 3 ** this.#rounds, WAIT_MS_MAX);
     const waitMs = longest * (0.5 + 0.5 * this.#inkmesh._clock.random()); // the clients of a dead node do not come all at once
     this.#end('waiting', leastMs + waitMs);
   }
 
-  /** Two new tokens are tried. If they are refused too, the next attempt is far away. */
+  /** One new token is tried. If that is refused too, the next attempt is far away. */
   #refused(reason) {
     this.reason = reason;
-    if (this.#wasGood) this.#refusals = 0;
-    const waitMs = this.#inkmesh._token.refused() && [QUICK_MS, NEXT_IAT_MS][this.#refusals++];
-    if (waitMs) this.#end('waiting', waitMs);
-    else this.#end('refused', REFUSED_MS * (1 + this.#inkmesh._clock.random()));
+    const isLast = !this.#inkmesh._token.refused() || (this.#wasRefused && !this.#wasGood);
+    this.#wasRefused = true;
+    if (isLast) this.#end('refused', REFUSED_MS * (1 + this.#inkmesh._clock.random()));
+    else this.#end('waiting', NEW_TOKEN_MS);
   }
 
   get #wasGood() {

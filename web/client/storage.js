@@ -96,7 +96,7 @@ export class IndexedDbStorage {
     const request = indexedDB.open('inkmesh', 3);
     request.onupgradeneeded = () => {
       const db = request.result;
-      for (const old of [...db.objectStoreNames]) db.deleteObjectStore(old);
+      for (const old of db.objectStoreNames) db.deleteObjectStore(old);
       db.createObjectStore(OUTBOX); // [user, client, op] -> Entry
       db.createObjectStore(COPIES).createIndex('savedAt', 'savedAt'); // [user, channel] -> {text, savedAt}
     };

@@ -140,21 +140,21 @@ test('a string that is refused is not tried again, until the application gives a
   assert.equal(clock.timers, 0);
 });
 
-test('a function is asked twice more after a refusal, then the client stops', async () => {
+test('a function is asked once more after a refusal, then the client stops', async () => {
   const issue = issuer();
   let valid = (token) => token === 't1';
   const { network, clock, client, events } = await open(issue, (token) => (valid(token) ? HOUR_S : 'revoked'));
   await clock.advance(10_000);
   valid = (token) => token === 't2';
   network.last.refuse('revoked');
-  await clock.advance(200);
+  await clock.advance(2_100);
   assert.equal(client.state.phase, 'connected');
   assert.deepEqual(tokens(network), ['t1', 't2']);
   await clock.advance(10_000);
   valid = () => false;
   network.last.refuse('revoked');
   await clock.advance(9 * 60_000);
-  assert.deepEqual(tokens(network), ['t1', 't2', 't3', 't4']);
+  assert.deepEqual(tokens(network), ['t1', 't2', 't3']);
   assert.deepEqual(events, ['unauthorized: revoked']);
   await clock.advance(3 * HOUR_S * 1_000);
   assert.ok(issue.calls < 25, `${issue.calls} tokens in 3 hours`);
@@ -172,8 +172,8 @@ test('a client returns after a revocation that covers all tokens of its second',
   await clock.advance(11_000 - (clock.now() % 1_000));
   validFrom = clock.now() / 1_000 + 1;
   network.last.refuse('revoked');
-  await clock.advance(2_000);
-  assert.deepEqual([client.state.phase, tokens(network).length, events], ['connected', 3, []]);
+  await clock.advance(2_100);
+  assert.deepEqual([client.state.phase, tokens(network).length, events], ['connected', 2, []]);
   client.close();
 });
 
@@ -197,7 +197,7 @@ test('a token that is accepted and refused at once ends in the same way', async 
     network.open.forEach((socket) => socket.refuse('too old'));
     await clock.advance(100);
   }
-  assert.equal(issue.calls, 3);
+  assert.equal(issue.calls, 2);
   assert.equal(client.state.phase, 'refused');
   assert.deepEqual(events, ['unauthorized: too old']);
   client.close();

@@ -19,7 +19,7 @@ export class Connection {
     /** The number of failed attempts since the last good connection. */
     failures: number;
     /** Why a node refused the last token. */
-    reason: string;
+    reason: any;
     /** Connects now, with a new socket, also after a refusal. */
     connect(): void;
     stop(): void;
