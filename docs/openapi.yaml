@@ -663,10 +663,10 @@ paths:
           in: path
           required: true
           description: |
-            - Pages: `pad`, `text`, `encrypted`, `mesh`.
+            - Pages: `boards`, `pad`, `text`, `encrypted`, `mesh`.
             - Libraries: `inkmesh.js`, `inkmesh.py`.
             - npm packages: `inkmesh-client.tgz`, `inkmesh-excalidraw.tgz`, `inkmesh-socketio.tgz`, and the same with a version.
-            - `licenses.txt`.
+            - `offline.js`, the pages' service worker, and `licenses.txt`.
           schema: {type: string}
         - {$ref: "#/components/parameters/Whole"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
@@ -891,7 +891,7 @@ components:
         application/json:
           schema: {$ref: "#/components/schemas/Error"}
     NotFound:
-      description: There is no such stroke, file or node.
+      description: There is no such stroke, file or node. A browser that navigates here gets a page instead.
       content:
         application/json:
           schema: {$ref: "#/components/schemas/Error"}

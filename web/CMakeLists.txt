@@ -14,7 +14,7 @@ add_custom_command(
   COMMENT "Installing web/'s npm packages"
   VERBATIM)
 
-file(GLOB_RECURSE sources CONFIGURE_DEPENDS board/* client/* common/*.js encrypted/* excalidraw/* history/* mesh/* pad/*
+file(GLOB_RECURSE sources CONFIGURE_DEPENDS board/* boards/* client/* common/* encrypted/* excalidraw/* history/* mesh/* pad/*
      released/* socketio/* text/*)
 list(FILTER sources EXCLUDE REGEX /client/built/)
 file(GLOB for_back_ends CONFIGURE_DEPENDS python/*.py server/*)

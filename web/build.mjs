@@ -15,7 +15,7 @@ import { PACKAGE_NAMES, pack } from './pack.mjs';
 const here = path.dirname(fileURLToPath(import.meta.url));
 
 /** Each page is a folder with an index.html, which refers to the page's other files by their names in that folder. */
-const PAGES = { board: 'index.html', mesh: 'mesh.html', pad: 'pad.html', text: 'text.html' };
+const PAGES = { board: 'index.html', boards: 'boards.html', mesh: 'mesh.html', pad: 'pad.html', text: 'text.html' };
 /** The page of encrypted boards is the same as that of others. */
 const ENCRYPTED = 'encrypted.html';
 
@@ -43,8 +43,26 @@ const ownFonts = {
           /new URL\(([\w$]+),([\w$]+\.ASSETS_FALLBACK_URL)\)/,
           '...["","?2","?3"].map((again)=>new URL($1+again,$2))',
         )
-        .replace(/https:\/\/esm\.sh\/.*?\/dist\/prod\//, '${new URL("assets/",document.baseURI)}');
+        .replace(/https:\/\/esm\.sh\/.*?\/dist\/prod\//, '${new URL("assets/",location.origin+location.pathname)}');
       return { contents: withLaterParts(contents), loader: 'js' };
+    });
+  },
+};
+
+/** Excalidraw makes up the colours of pointers and selections. Here they are the colours that people have on all pages. */
+const ownColors = {
+  name: 'own-colors',
+  setup({ onLoad }) {
+    onLoad({ filter: /@excalidraw\/excalidraw\/dist\/prod\/index\.js$/ }, async ({ path: file }) => {
+      let text = await readFile(file, 'utf8');
+      for (const [pattern, replacement] of [
+        [/=\(([\w$]+),([\w$]+)\)=>(?=`hsl\(\$\{Math\.abs\()/, '=($1,$2)=>$2?.color?.background??'],
+        [/fillStyle=[\w$]+(?=,[\w$]+\.fillText\([^()]*actualBoundingBoxAscent)/, 'fillStyle="#fff"'], // the name at a pointer
+      ]) {
+        if (!pattern.test(text)) throw new Error(`${file} has changed: adapt ${pattern}`);
+        text = text.replace(pattern, replacement);
+      }
+      return { contents: withLaterParts(text), loader: 'js' };
     });
   },
 };
@@ -84,7 +102,7 @@ const ofPages = {
   jsx: 'automatic',
   define: { 'process.env.NODE_ENV': '"production"' },
   alias: { 'inkmesh-client': './client/inkmesh.js' },
-  plugins: [ownFonts, laterParts],
+  plugins: [ownFonts, ownColors, laterParts],
 };
 
 /**
@@ -204,6 +222,8 @@ async function bundle(folder) {
   await writeFile(path.join(folder, 'licenses.txt'), `${await licensesOf(bundled, here)}\n\n${fonts}`);
   await cp(FONTS, path.join(folder, 'assets/fonts'), { recursive: true, filter: (file) => !LEFT_OUT.test(file) });
   await build({ ...common, entryPoints: { inkmesh: 'client/inkmesh.js' }, outdir: folder });
+  const worker = { entryPoints: { offline: 'common/offline_worker.js' }, format: 'iife', minify: true };
+  await build({ ...common, ...worker, outdir: folder });
   await cp(path.join(here, 'python/inkmesh.py'), path.join(folder, 'inkmesh.py'));
 }
 

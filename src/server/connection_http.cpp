@@ -17,6 +17,7 @@
 #include "server/connection.h"
 #include "server/limits.h"
 #include "server/listing_gate.h"
+#include "server/missing_page.h"
 #include "server/shard.h"
 
 namespace inkmesh::server {
@@ -65,6 +66,12 @@ std::optional<IpAddress> address_of_end(int socket, int (*get_name)(int, sockadd
   auto size = static_cast<socklen_t>(end.capacity());
   if (get_name(socket, end.data(), &size) != 0) return std::nullopt;
   return parse_ip(end.address().to_string());
+}
+
+/// True if a person has opened an address at which the node has nothing for them.
+bool is_mistyped(const HttpReader::Request& request, int status) {
+  return (status == 404 || status == 401) && request.get_method() == "GET" &&
+         asks_for_page(request.get_header("Accept"));
 }
 
 /// Histories, metrics and the like. Images are compressed already.
@@ -277,6 +284,8 @@ void Connection::respond(HttpResponse&& response) {
   check_again(phase_since_ms_ + kHttpWriteMs);
   guarded([&] {
     const HttpReader& reader = http_->reader;
+    if (!admin_ && is_mistyped(reader.request(), response.status))
+      response = missing_page(response.status, path_of(reader.request().get_uri()));
     // Pages elsewhere may read the answer. It depends on nothing that only a browser knows.
     const std::string& origin = reader.request().get_header("Origin");
     if (!origin.empty() && !admin_ && allows_page(reader.request())) {

@@ -2,7 +2,8 @@
 // browser is read by the page of today.
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
-import { BoardWindow, sameScene } from '../e2e/support/board.mjs';
+import { titleData } from '../../web/common/title.js';
+import { BoardWindow, post, sameScene } from '../e2e/support/board.mjs';
 import { launch } from '../e2e/support/browser.mjs';
 import { Cluster, inkmesh } from '../e2e/support/cluster.mjs';
 import { until } from '../e2e/support/process.mjs';
@@ -31,6 +32,13 @@ after(async () => {
 });
 
 const bothShow = (count) => until(`${count} shapes`, async () => (await sameScene([old, today])).length === count);
+
+it('a title does not disturb a page of the last release, also on an empty board', options, async () => {
+  await post(cluster.nodes[0], 'drawing_weeks', { data: titleData('A title') });
+  await until('it has arrived', () => old.page.evaluate(() => Object.keys(globalThis.inkmesh.client.subscribe('drawing_weeks').cursor).length));
+  await old.handedOver();
+  assert.deepEqual([(await old.state()).handwritten, await old.scene(), old.errors], [false, [], []]);
+});
 
 it('a page of the last release goes on while all nodes are upgraded', options, async () => {
   await old.draw('r', [500, 300], [700, 450]);

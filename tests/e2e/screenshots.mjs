@@ -6,6 +6,7 @@ import path from 'node:path';
 import { launch } from './support/browser.mjs';
 import { temporaryFolder } from './support/cluster.mjs';
 import { startDev } from './support/dev.mjs';
+import { goHome, rename, saved } from './support/pages.mjs';
 import { sleep } from './support/process.mjs';
 
 const SIZE = { width: 1280, height: 720 };
@@ -71,11 +72,30 @@ async function takeBoard(browser, urls, file) {
   const ann = await person(browser, urls[0], 'garden', { name: 'Ann' });
   const bob = await person(browser, urls[1], 'garden', { name: 'Bob' });
   const cleo = await person(browser, urls[2], 'garden', { name: 'Cleo' });
+  await rename(ann, 'Garden plan');
   await sleep(1_000);
   await bob.mouse.move(935, 385);
   await cleo.mouse.move(640, 540);
   await sleep(1_000);
   await ann.screenshot({ path: file });
+}
+
+/** One person has opened a board, a pad and a text. */
+async function takeStartPage(browser, [url], file) {
+  await drawScene(url);
+  for (const [i, color] of ['#2667ff', '#2a9d5c', '#e5383b'].entries())
+    await publish(url, 'waves', i + 1, { t: 'pen', c: color, w: 6, p: wave.map(([x, y]) => [x, y * (i + 1) + 70 * i]) });
+  const page = await browser.newPage({ viewport: { width: 1040, height: 360 } });
+  for (const [address, title] of [['text?room=minutes', 'Minutes'], ['pad?board=waves', 'Pond sketch'], ['?board=garden', 'Garden plan']]) {
+    await page.goto(`${url}/${address}`);
+    await saved(page);
+    if (title === 'Minutes') await page.getByRole('textbox', { name: 'Text' }).fill('We plant the roses in March, and dig the pond once the ground is dry.');
+    await rename(page, title);
+    await sleep(1_000);
+    await goHome(page);
+  }
+  await sleep(500);
+  await page.screenshot({ path: file });
 }
 
 /** One drawing is open at two of five nodes, another one at a third. */
@@ -94,7 +114,7 @@ async function takeCluster(browser, urls, file) {
 
 const folder = path.resolve(process.argv[2] ?? '.');
 await mkdir(folder, { recursive: true });
-for (const [take, nodes, file] of [[takeBoard, 3, 'board.png'], [takeCluster, 5, 'cluster.png']]) {
+for (const [take, nodes, file] of [[takeBoard, 3, 'board.png'], [takeStartPage, 1, 'boards.png'], [takeCluster, 5, 'cluster.png']]) {
   const browser = await launch();
   const { dev, urls } = await startDev(await temporaryFolder(), 'pictures', { nodes });
   try {

@@ -18,6 +18,7 @@ inkmesh_test(test_server
     held_frames_test.cpp
     http_reader_test.cpp
     http_test.cpp
+    missing_page_test.cpp
     limits_test.cpp
     long_messages_test.cpp
     outbox_test.cpp

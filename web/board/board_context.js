@@ -9,7 +9,8 @@ import { createContext, useContext } from 'react';
  * @property {import('inkmesh-client').InkmeshClient} [client] Undefined until the board is open, as `drawing`.
  * @property {import('inkmesh-client').Editor} [drawing]
  * @property {import('@excalidraw/excalidraw/types').ExcalidrawImperativeAPI} [excalidraw] Undefined until the editor is there.
- * @property {typeof import('./languages/en.json')} texts
+ * @property {import('../common/texts.js').Texts} texts
+ * @property {import('../common/frame.js').Frame} frame
  * @property {string} language Such as "de-DE".
  * @property {'light' | 'dark'} theme
  * @property {boolean} readOnly

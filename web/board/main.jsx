@@ -2,48 +2,52 @@
 import { get, set } from 'idb-keyval';
 import { useEffect, useMemo, useRef, useState } from 'react';
 import { createRoot } from 'react-dom/client';
-import { randomClient } from 'inkmesh-client';
-import {
-  Excalidraw,
-  Footer,
-  LiveCollaborationTrigger,
-  MainMenu,
-  WelcomeScreen,
-  languages,
-  useDevice,
-} from '@excalidraw/excalidraw';
-import { addressOf, atNode, readAddress } from '../common/address.js';
-import { cleanName, ownLook } from '../common/look.js';
+import { Excalidraw, Footer, MainMenu, WelcomeScreen } from '@excalidraw/excalidraw';
+import { addressOf, atNode, homeAddress, newName, pageAddress, readAddress, showAddress } from '../common/address.js';
+import { Frame } from '../common/frame.js';
 import { recall, remember } from '../common/memory.js';
-import { readClaims, readToken } from '../common/token.js';
+import { language, loadTexts } from '../common/texts.js';
+import { isPersonal, readClaims, readToken } from '../common/token.js';
 import { Context } from './board_context.js';
 import { Cover } from './cover.jsx';
-import { EncryptedBoard, EncryptionMark, Explanation, NewEncryptedBoard } from '../encrypted/board.jsx';
+import { EncryptedBoard, Explanation, NewEncryptedBoard } from '../encrypted/board.jsx';
 import { encryption } from '../encrypted/page.js';
+import { Icon } from './icon.jsx';
 import { drawByKeyboard } from './keyboard.js';
 import { Nodes } from './nodes.jsx';
 import { useInkmesh } from '../excalidraw/index.js';
 import { HistoryEntry } from '../history/menu.jsx';
-import { describe } from './status.js';
-import { useTexts } from './texts.js';
+import { previewOf } from './preview.js';
 import { keepView, recallView } from './view.js';
 
-const BOARD_NAME_LENGTH = 10;
 const LIBRARY = 'excalidraw library';
-const SLOW_MS = 5_000;
-const MESSAGE_MS = 4_000;
 const FONTS_MS = 3_000; // after the board has opened
 
-const home = new URL('.', location.href).href;
+const home = homeAddress();
 const address = readAddressOrExplain();
 const token = readToken(location.hash);
 const claims = readClaims(token);
 const pad = addressOf(`${home}pad${location.search}`, address.board, token);
-const look = ownLook();
 const linkedElement = new URLSearchParams(location.search).get('element');
-history.replaceState(null, '', addressOf(location.href, address.board, token, linkedElement));
-document.title = `${address.board} · inkmesh`;
+showAddress(addressOf(pageAddress().href, address.board, token, linkedElement));
 addEventListener('hashchange', () => location.reload()); // another token or key
+// Only iPhones and iPads zoom into a small text when it is edited, and only they still let people zoom with this.
+if (navigator.standalone !== undefined) document.querySelector('[name=viewport]').content += ', maximum-scale=1';
+
+/** The WebSocket address of the node to which the board is connected. */
+let connected;
+/** The page's own node may be gone, so links lead to that one. */
+const reachable = (href) => atNode(href, home, connected);
+const linkWith = (shared, element) => addressOf(reachable(pageAddress().href), address.board, shared, element);
+
+const texts = await loadTexts();
+const kind = encryption ? 'encrypted' : 'board';
+const frame = new Frame(
+  texts,
+  { kind, name: address.board, token, key: encryption?.layer?.key, stay: address.stay },
+  linkWith,
+);
+document.body.prepend(frame.header.element);
 
 function readAddressOrExplain() {
   try {
@@ -52,17 +56,6 @@ function readAddressOrExplain() {
     document.getElementById('board').textContent = error.message;
     throw error;
   }
-}
-
-/** The browser's language, if Excalidraw has it. */
-function languageCode() {
-  for (const wanted of navigator.languages) {
-    const found =
-      languages.find(({ code }) => code.toLowerCase() === wanted.toLowerCase()) ??
-      languages.find(({ code }) => code.split('-')[0] === wanted.split('-')[0]);
-    if (found) return found.code;
-  }
-  return 'en';
 }
 
 function useTheme() {
@@ -79,6 +72,7 @@ function useTheme() {
     setChoice(next);
   };
   const theme = choice === 'system' ? (isDark ? 'dark' : 'light') : choice;
+  useEffect(() => void (document.documentElement.style.colorScheme = theme), [theme]);
   return { choice, choose, theme };
 }
 
@@ -97,6 +91,8 @@ const loadLibrary = async () => {
  * @param {Parameters<typeof useInkmesh>[1]['layer']} [properties.layer] As for `open()` of inkmesh-client.
  */
 function Board({ replace, layer }) {
+  const [look, setLook] = useState(frame.look);
+  useEffect(() => frame.on('look', setLook), []);
   const { props, state, client, drawing, error } = useInkmesh(address.channel, {
     discover: home,
     stay: address.stay,
@@ -107,8 +103,6 @@ function Board({ replace, layer }) {
     ...look,
   });
   const { choice, choose, theme } = useTheme();
-  const language = useMemo(languageCode, []);
-  const texts = useTexts(language);
   const api = useRef();
   const [excalidraw, setExcalidraw] = useState();
   const [covering, cover] = useState();
@@ -120,7 +114,7 @@ function Board({ replace, layer }) {
       excalidraw.setToast({ message: texts.storageFailed });
       setIsStorageBroken(true);
     });
-  }, [client, excalidraw, texts]);
+  }, [client, excalidraw]);
   useEffect(() => {
     if (!isStorageBroken && !state.overdue) return undefined;
     const warn = (event) => (state.overdue || client.state.unkept) && event.preventDefault();
@@ -131,42 +125,16 @@ function Board({ replace, layer }) {
     window.inkmesh = { client, state, excalidraw }; // for tests, see web/README.md
   }, [client, state, excalidraw]);
 
-  /** The page's own node may be gone, so links lead to the one to which the client is connected. */
-  const reachable = (href) => atNode(href, home, isLive ? client.state.url : undefined);
-  /** Without the token of a person. */
-  const linkTo = (element) =>
-    addressOf(reachable(location.href), address.board, claims.sub ? undefined : token, element);
-  const share = async () => {
-    const url = linkTo();
-    try {
-      await navigator.clipboard.writeText(url);
-      excalidraw.setToast({ message: `${texts.linkCopied} ${texts.share}` });
-      setTimeout(() => excalidraw.setToast(null), MESSAGE_MS); // the editor's own timer begins anew when others move
-    } catch {
-      prompt(texts.share, url);
-    }
-  };
-
-  const rename = () => {
-    const name = cleanName(prompt(texts.yourName, recall('look').name) ?? '');
-    if (!name) return;
-    const changed = { ...recall('look'), name };
-    remember('look', changed);
-    client.rename(changed);
-  };
-
+  connected = isLive ? client.state.url : undefined;
+  const readOnly = props.viewModeEnabled === true;
+  useFrame({ drawing, excalidraw, state, readOnly, error });
   useFonts(isLive);
   const isPartMissing = usePartMissing();
-  const isSlow = useIsLong(state.waiting > 0, SLOW_MS);
-  const mark = (
-    <>
-      <Mark {...describe(state, texts, error, isSlow)} />
-      <EncryptionMark />
-    </>
-  );
+  const hasHandwriting = useHandwriting(drawing) || state.handwritten;
+  const [isHandwritingKnown, setIsHandwritingKnown] = useState(false);
   const context = {
     ...{ name: address.board, channel: address.channel, client, drawing, excalidraw, state, texts, language, theme },
-    ...{ readOnly: props.viewModeEnabled === true, cover, replace },
+    ...{ frame, readOnly, cover, replace },
   };
   return (
     <Context.Provider value={context}>
@@ -187,45 +155,34 @@ function Board({ replace, layer }) {
             const appState = { ...recallView(address.board, before), activeTool: before.activeTool };
             return { appState, libraryItems: loadLibrary() };
           }}
-          generateLinkForSelection={linkTo}
+          generateLinkForSelection={(element) => linkWith(isPersonal(claims) ? undefined : token, element)}
           onLibraryChange={(items) =>
             set(LIBRARY, items).catch((failure) => console.warn('inkmesh: the library:', failure))
           }
           theme={theme}
           langCode={language}
-          name={address.board}
+          name={frame.title || address.board}
           autoFocus
           handleKeyboardGlobally
           validateEmbeddable={false}
           aiEnabled={false}
           UIOptions={UI_OPTIONS}
-          renderTopRightUI={(isMobile) =>
-            !isMobile && <LiveCollaborationTrigger isCollaborating={state.people.length > 1} onSelect={share} />
-          }
         >
           <MainMenu>
-            <MainMenu.Group title={address.board}>
-              <MainMenu.DefaultItems.LiveCollaborationTrigger
-                isCollaborating={state.people.length > 1}
-                onSelect={share}
-              />
-              <MainMenu.DefaultItems.Export />
-              <MainMenu.DefaultItems.SaveAsImage />
-              <MainMenu.DefaultItems.SearchMenu />
-              <MainMenu.DefaultItems.ClearCanvas />
-              <MainMenu.DefaultItems.Help />
-            </MainMenu.Group>
-            <MainMenu.Separator />
-            <MainMenu.ItemLink
-              href={addressOf(reachable(home + location.search), randomClient().slice(0, BOARD_NAME_LENGTH), token)}
-            >
-              {texts.newBoard}
-            </MainMenu.ItemLink>
-            <NewEncryptedBoard home={reachable(home)} token={token} />
-            {!encryption && <MainMenu.ItemLink href={reachable(pad)}>{texts.pad}</MainMenu.ItemLink>}
-            {/* Entries of other folders: components that call useBoard(). */}
+            <MainMenu.DefaultItems.Export />
+            <MainMenu.DefaultItems.SaveAsImage />
+            <MainMenu.DefaultItems.SearchMenu />
             <HistoryEntry />
-            {!claims.name && client && <MainMenu.Item onSelect={rename}>{texts.yourName}</MainMenu.Item>}
+            <MainMenu.DefaultItems.ClearCanvas />
+            <MainMenu.DefaultItems.Help />
+            <MainMenu.Separator />
+            <NewBoard href={() => addressOf(reachable(home + location.search), newName(), token)} />
+            <NewEncryptedBoard home={reachable(home)} token={token} />
+            {!encryption && (
+              <MainMenu.ItemLink icon={<Icon name="pad" />} href={reachable(pad)}>
+                {texts.pad}
+              </MainMenu.ItemLink>
+            )}
             <MainMenu.Separator />
             <MainMenu.DefaultItems.ToggleTheme allowSystemTheme theme={choice} onSelect={choose} />
             <MainMenu.DefaultItems.ChangeCanvasBackground />
@@ -234,20 +191,19 @@ function Board({ replace, layer }) {
             <WelcomeScreen.Hints.MenuHint />
             <WelcomeScreen.Hints.ToolbarHint />
           </WelcomeScreen>
-          <OnPhone>{mark}</OnPhone>
           <Footer>
             <Nodes connected={state.node} />
-            {mark}
           </Footer>
           <EncryptedBoard />
           {isPartMissing && isLive && (
             <p className="notice" role="alert">
-              {texts.partMissing} <button onClick={() => reload(reachable(location.href))}>{texts.reload}</button>
+              {texts.partMissing} <button onClick={() => reload(reachable(pageAddress().href))}>{texts.reload}</button>
             </p>
           )}
-          {state.handwritten && !isPartMissing && (
-            <p className="notice">
-              {texts.hasHandwriting} <a href={reachable(pad)}>{texts.pad}</a>
+          {hasHandwriting && !isHandwritingKnown && !isPartMissing && (
+            <p className="notice" role="status">
+              {texts.hasHandwriting} <a href={reachable(pad)}>{texts.pad}</a>{' '}
+              <button onClick={() => setIsHandwritingKnown(true)}>{texts.close}</button>
             </p>
           )}
         </Excalidraw>
@@ -259,7 +215,7 @@ function Board({ replace, layer }) {
 
 /** Loads this page again, maybe from another node. */
 function reload(href) {
-  if (href === location.href) location.reload();
+  if (href === pageAddress().href) location.reload();
   else location.assign(href);
 }
 
@@ -289,35 +245,59 @@ function usePartMissing() {
   return isMissing;
 }
 
-/** Whether something has been true for so many ms. */
-function useIsLong(isTrue, ms) {
-  const [isLong, setIsLong] = useState(false);
+/** Whether the pad of the same name has lines, which the board does not show. */
+function useHandwriting(drawing) {
+  const [hasLines, setHasLines] = useState(false);
   useEffect(() => {
-    setIsLong(false);
-    const timer = isTrue && setTimeout(() => setIsLong(true), ms);
-    return () => clearTimeout(timer);
-  }, [isTrue, ms]);
-  return isLong;
+    const look = () => setHasLines(drawing.strokes.some(({ data }) => data?.t === 'pen'));
+    if (drawing) look();
+    return drawing?.on('changed', look);
+  }, [drawing]);
+  return hasLines && !encryption;
 }
 
-/** Phones have no room for it at the top. */
-function OnPhone({ children }) {
-  return useDevice().editor.isMobile && <div className="on-phone">{children}</div>;
+/** Connects the board with the header, and with its entry on the start page. */
+function useFrame({ drawing, excalidraw, state, readOnly, error }) {
+  const [isComplete, setIsComplete] = useState(true);
+  const [, setTitle] = useState(); // saved files have it as their name
+  useEffect(() => {
+    if (!drawing) return;
+    frame.follow(drawing);
+    frame.on('rename', setTitle);
+    drawing.on('changed', () => setTitle(frame.title));
+    drawing.subscription.on('live', ({ complete }) => setIsComplete(complete));
+  }, [drawing]);
+  useEffect(() => {
+    frame.showState({ ...state, readOnly, isIncomplete: !isComplete }, error);
+    if (state.waiting > 0) frame.visit.changed(Date.now());
+  }, [state, readOnly, isComplete, error]);
+  useEffect(() => {
+    if (!excalidraw) return;
+    frame.visit.preview = () => previewOf(excalidraw, !encryption);
+    const focus = () => document.querySelector('#board .excalidraw').focus();
+    frame.on('done', focus);
+    frame.on('goTo', ({ client, name }) => {
+      excalidraw.updateScene({ appState: { userToFollow: { socketId: client, username: name ?? texts.someone } } });
+      focus();
+    });
+  }, [excalidraw]);
 }
 
-function Mark({ tone, text, detail }) {
+/** It is made anew whenever the menu opens, so each use leads to another board. */
+function NewBoard({ href }) {
   return (
-    <output className="mark" data-tone={tone} title={detail} aria-live={tone === 'bad' ? 'polite' : 'off'}>
-      {text}
-    </output>
+    <MainMenu.ItemLink icon={<Icon name="new" />} href={href()}>
+      {texts.newBoard}
+    </MainMenu.ItemLink>
   );
 }
 
 /** The board, or what a part of it shows in its place. */
 function Page() {
   const { layer, problem } = encryption ?? {};
-  const [instead, replace] = useState(problem && <Explanation problem={problem} language={languageCode()} />);
+  const [instead, replace] = useState(problem && <Explanation problem={problem} texts={texts} />);
   return instead ?? <Board replace={replace} layer={layer} />;
 }
 
+if (encryption?.problem) frame.showState({ connection: 'opening', waiting: 0, readOnly: true }, new Error());
 createRoot(document.getElementById('board')).render(<Page />);

@@ -1,6 +1,6 @@
 import { httpUrl } from '../client/node_list.js';
 
-const PREFIX = 'drawing_';
+export const BOARD_PREFIX = 'drawing_';
 const ENCRYPTED = 'u::'; // follows the prefix for encrypted boards. No name of another board leads to such a channel
 const CHANNEL_MAX = 128;
 const DEFAULT = 'demo';
@@ -21,11 +21,54 @@ export function readAddress(search, isEncrypted = false) {
 }
 
 /** Two names never have the same channel. */
-function channelOf(board, isEncrypted) {
+export function channelOf(board, isEncrypted) {
   const plain = /^[A-Za-z0-9_.:-]+$/.test(board) && !board.startsWith(ENCODED);
-  const channel = PREFIX + (isEncrypted ? ENCRYPTED : '') + (plain ? board : ENCODED + base64Url(board));
+  const channel = BOARD_PREFIX + (isEncrypted ? ENCRYPTED : '') + (plain ? board : ENCODED + base64Url(board));
   if (channel.length > CHANNEL_MAX) throw new Error("The board's name is too long.");
   return channel;
+}
+
+/**
+ * The board that has a channel.
+ *
+ * @param {string} channel
+ * @returns {{kind: 'board' | 'encrypted', name: string} | undefined} Undefined if no address leads to it.
+ */
+export function boardOf(channel) {
+  const isEncrypted = channel.startsWith(BOARD_PREFIX + ENCRYPTED);
+  const rest = channel.slice(BOARD_PREFIX.length + (isEncrypted ? ENCRYPTED.length : 0));
+  try {
+    const base64 = rest.slice(ENCODED.length).replaceAll('-', '+').replaceAll('_', '/');
+    const decoded = () => new TextDecoder().decode(Uint8Array.from(atob(base64), (byte) => byte.charCodeAt(0)));
+    const query = new URLSearchParams({ board: rest.startsWith(ENCODED) ? decoded() : rest });
+    const found = readAddress(`${query}`, isEncrypted);
+    return found.channel === channel ? { kind: isEncrypted ? 'encrypted' : 'board', name: found.board } : undefined;
+  } catch {
+    return undefined; // it is not base64
+  }
+}
+
+/** A name for a new board or room: 78 random bits. Without tokens, it is all that keeps others out. */
+export function newName() {
+  const digitOf = (byte, i) => (byte % (i === 0 ? 8 : 32)).toString(32);
+  return [...crypto.getRandomValues(new Uint8Array(16))].map(digitOf).join('');
+}
+
+/** Whether a name has the form of newName(), and so means nothing to people. */
+export const isGenerated = (name) => /^[0-7][0-9a-v]{15}$/.test(name);
+
+/** The page's address without the user and the password for a proxy, which fetch() refuses and nobody else may get. */
+export function pageAddress() {
+  return Object.assign(new URL(location.href), { username: '', password: '' });
+}
+
+/** The address below which this page's node has its pages. It ends with a slash. */
+export const homeAddress = () => new URL('.', pageAddress()).href;
+
+/** Changes the query and the fragment that the browser shows. A whole address would have to repeat the user and the password. */
+export function showAddress(href) {
+  const { search, hash } = new URL(href);
+  history.replaceState(history.state, '', search + hash);
 }
 
 function base64Url(text) {

@@ -16,27 +16,52 @@ const FIRST = [
   'Swift',
 ];
 const SECOND = ['Badger', 'Crane', 'Deer', 'Falcon', 'Fox', 'Heron', 'Lynx', 'Otter', 'Owl', 'Panda', 'Robin', 'Seal'];
-const COLORS = ['#d6336c', '#ae3ec9', '#7048e8', '#1c7ed6', '#0c8599', '#2f9e44', '#b35c00', '#c92a2a'];
+/** White letters can be read on each. */
+const COLORS = '#c2255c #9c36b5 #6741d9 #3b5bdb #1971c2 #0b7285 #087f5b #2b7a34 #5c740d #a85a00 #c2410c #c92a2a'.split(
+  ' ',
+);
 
 const oneOf = (list) => list[Math.floor(Math.random() * list.length)];
 
-/** A name and a colour for somebody who is here for the first time. @returns {{name: string, color: string}} */
-export function newLook() {
-  return { name: `${oneOf(FIRST)} ${oneOf(SECOND)}`, color: oneOf(COLORS) };
+/**
+ * A person's colour on all pages: the one that a token or a program has given, else one that follows from the name. So the history
+ * knows it, although strokes have only names.
+ *
+ * @param {{name?: unknown, color?: unknown}} person
+ * @returns {string} `#rrggbb`
+ */
+export function colorOf({ name, color }) {
+  if (typeof color === 'string' && /^#[0-9a-f]{6}$/i.test(color)) return color;
+  let hash = 0;
+  for (const letter of typeof name === 'string' ? name : '') hash = (hash * 131 + letter.codePointAt(0)) % 65_521;
+  return COLORS[hash % COLORS.length];
 }
 
 /**
- * The person's name and colour from the last visit, or new ones. Nodes refuse connections with others than these.
+ * The person's name and colour. A token's come first, then those of the last visit, then new ones.
  *
+ * @param {{name?: string, color?: string}} claims
  * @returns {{name: string, color: string}}
  */
-export function ownLook() {
-  const { name, color } = recall('look');
-  const look = newLook();
-  if (typeof name === 'string') look.name = cleanName(name) || look.name;
-  if (COLORS.includes(color)) look.color = color;
-  remember('look', look);
-  return look;
+export function ownLook(claims) {
+  const { name } = recall('look');
+  return renameSelf(typeof name === 'string' ? name : '', claims);
+}
+
+/** Remembers a name, or a new one if it is empty. @returns As ownLook(). */
+export function renameSelf(wanted, claims) {
+  const own = cleanName(wanted) || `${oneOf(FIRST)} ${oneOf(SECOND)}`;
+  remember('look', { name: own, color: colorOf({ name: own }) }); // pages of release 0.2.0 read the colour
+  const name = typeof claims.name === 'string' && claims.name ? claims.name : own;
+  return { name: cleanName(name), color: colorOf({ name, color: claims.color }) };
+}
+
+/** One or two letters for an avatar, in any script. */
+export function initials(name) {
+  const words = name.split(/\s+/u).filter(Boolean);
+  const letters = words.length > 1 ? [words[0], words[words.length - 1]] : words;
+  const firstOf = (word) => new Intl.Segmenter().segment(word)[Symbol.iterator]().next().value.segment;
+  return letters.map((word) => firstOf(word).toLocaleUpperCase()).join('');
 }
 
 /** A name as nodes accept it: up to 100 bytes, without control characters and halves of characters. */

@@ -1,4 +1,5 @@
 // Buttons for nodes that `inkmesh dev` has started. Other nodes have none.
+import { homeAddress } from './address.js';
 
 /**
  * A node as `inkmesh dev` sees it.
@@ -63,7 +64,7 @@ export class NodeControls {
  * @param {string} [page] The address of the page.
  * @returns {Promise<NodeControls | undefined>}
  */
-export async function findControls(page = location.href) {
+export async function findControls(page = homeAddress()) {
   const status = await fetch(new URL('status', page), { signal: AbortSignal.timeout(5_000) });
   const { dev_controls: address } = await status.json();
   return address && NodeControls.open(address);

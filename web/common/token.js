@@ -1,9 +1,9 @@
 // The token behind the `#` of the page's address: `/?board=abc123#token=…`. Browsers do not send that part, so it is in no
 // server's log.
 
-import { hasRight } from '../excalidraw/rights.js';
+import { hasRight, readClaims } from '../excalidraw/rights.js';
 
-export { readClaims } from '../excalidraw/rights.js';
+export { readClaims };
 
 /** @returns {string | undefined} */
 export function readToken(hash) {
@@ -19,3 +19,17 @@ export function mayWrite(claims, channel) {
 export function mayDelete(claims, channel) {
   return hasRight(claims.channels ?? {}, channel, ['admin']);
 }
+
+/** Whether a token with these claims allows writing in a room of Yjs whose name is also valid in a channel. */
+export function mayWriteRoom(claims, room) {
+  return hasRight(claims.rooms ?? {}, room, ['write', 'admin']) || mayWrite(claims, `yjs:${room}`);
+}
+
+/** Whether a token with these claims allows listing all drawings. */
+export const mayList = (claims) => claims.channels?.['*'] === 'admin';
+
+/** Whether a link for others must leave out a token with these claims: it names a user, or is an administrator's. */
+export const isPersonal = (claims) => Boolean(claims.sub) || mayList(claims);
+
+/** False without a token. @param {string | undefined} token */
+export const hasExpired = (token) => readClaims(token).exp * 1_000 < Date.now();

@@ -14,7 +14,8 @@ if (wasWhole) history.replaceState(null, '', location.pathname + shown + locatio
 let isLoading = false;
 async function load() {
   const address = wholeAddress();
-  const answer = await fetch(address, { method: 'HEAD' }).catch(() => ({ ok: false }));
+  const withoutPassword = location.origin + location.pathname + address; // fetch() refuses one
+  const answer = await fetch(withoutPassword, { method: 'HEAD' }).catch(() => ({ ok: false }));
   if (answer.ok) location.replace(address);
   else setTimeout(load, AGAIN_MS);
 }

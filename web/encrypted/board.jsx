@@ -1,8 +1,8 @@
 // Encrypted boards on the board's page: entries of the menu, and what people must know.
 import { useEffect, useRef, useState, useSyncExternalStore } from 'react';
-import { MainMenu, useI18n } from '@excalidraw/excalidraw';
+import { MainMenu } from '@excalidraw/excalidraw';
 import { useBoard } from '../board/board_context.js';
-import { useTexts } from '../board/texts.js';
+import { Icon } from '../board/icon.jsx';
 import { readAddress } from '../common/address.js';
 import { mayWrite, readClaims } from '../common/token.js';
 import { offer, takeOver } from './copy.js';
@@ -10,58 +10,53 @@ import { encryption, newBoardAddress, reading } from './page.js';
 
 /** @param {{home: string, token?: string}} properties `home`: the address of the node's pages. */
 export function NewEncryptedBoard({ home, token }) {
-  const { excalidraw, texts, readOnly } = useBoard();
+  const { excalidraw, frame, texts, readOnly } = useBoard();
   // The copy is another board: without the right to draw there, it would stay empty.
   const mayCopy = token ? mayWrite(readClaims(token), readAddress('?board=new', true).channel) : !readOnly;
   const copy = () => {
-    offer(excalidraw);
+    offer(excalidraw, frame.title);
     window.open(newBoardAddress(home, token, true));
   };
   return (
     <>
-      <MainMenu.ItemLink href={newBoardAddress(home, token)}>{texts.newEncryptedBoard}</MainMenu.ItemLink>
-      {mayCopy && <MainMenu.Item onSelect={copy}>{texts.encryptedCopy}</MainMenu.Item>}
+      <MainMenu.ItemLink icon={<Icon name="encrypted" />} href={newBoardAddress(home, token)}>
+        {texts.newEncryptedBoard}
+      </MainMenu.ItemLink>
+      {mayCopy && (
+        <MainMenu.Item icon={<Icon name="copy" />} onSelect={copy}>
+          {texts.encryptedCopy}
+        </MainMenu.Item>
+      )}
     </>
   );
 }
 
 /** What people must know of an encrypted board. Shows nothing on others. */
 export function EncryptedBoard() {
-  const { cover, texts, language, excalidraw, state } = useBoard();
+  const { cover, texts, frame, excalidraw, state } = useBoard();
   const { wrongKey, otherKey, sealed, plain } = useSyncExternalStore(reading.subscribe, reading.get);
-  const { t } = useI18n();
   const [known, setKnown] = useState(0); // so many unread changes the person has taken note of
   const isCopied = useRef(false);
   const isOpen = ['live', 'offline'].includes(state.connection);
   useEffect(() => {
     if (!wrongKey) return undefined;
-    cover(<Explanation problem="wrong_key" language={language} />);
+    cover(<Explanation problem="wrong_key" texts={texts} />);
     return () => cover();
-  }, [wrongKey, language]);
+  }, [wrongKey]);
   useEffect(() => {
     if (!encryption?.isCopy || isCopied.current || !isOpen || !excalidraw) return;
     isCopied.current = true;
-    takeOver(excalidraw).then((isWhole) => isWhole || excalidraw.setToast({ message: texts.copyIncomplete }));
+    takeOver(excalidraw, (title) => frame.rename(title)).then(
+      (isWhole) => isWhole || excalidraw.setToast({ message: texts.copyIncomplete }),
+    );
   }, [isOpen, excalidraw, texts]);
   const unread = sealed + plain;
   return (
     unread > known && (
       <p className="notice" role="alert">
         {otherKey && texts.wrongKey} {texts.unread.replace('{n}', String(unread))}{' '}
-        <button onClick={() => setKnown(unread)}>{t('buttons.close')}</button>
+        <button onClick={() => setKnown(unread)}>{texts.close}</button>
       </p>
-    )
-  );
-}
-
-/** Stands beside the mark of a board. */
-export function EncryptionMark() {
-  const { texts } = useBoard();
-  return (
-    encryption && (
-      <output className="mark" data-tone="good" title={texts.encryptedDetail}>
-        {texts.encrypted}
-      </output>
     )
   );
 }
@@ -69,10 +64,9 @@ export function EncryptionMark() {
 /**
  * Why an encrypted board cannot be shown.
  *
- * @param {{problem: 'no_crypto' | 'bad_key' | 'wrong_key', language: string}} properties `language`: such as "de-DE".
+ * @param {{problem: 'no_crypto' | 'bad_key' | 'wrong_key', texts: import('../common/texts.js').Texts}} properties
  */
-export function Explanation({ problem, language }) {
-  const texts = useTexts(language);
+export function Explanation({ problem, texts }) {
   const text = { no_crypto: texts.noEncryption, bad_key: texts.noKey, wrong_key: texts.wrongKey }[problem];
   return (
     <p className="explanation" role="alert">

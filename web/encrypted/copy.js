@@ -6,12 +6,13 @@ const PAUSE_MS = 200;
  * Lets the page that is opened next have this board.
  *
  * @param {import('@excalidraw/excalidraw/types').ExcalidrawImperativeAPI} excalidraw
+ * @param {string} title
  */
-export function offer(excalidraw) {
+export function offer(excalidraw, title) {
   Object.assign(window, {
     offeredBoard: () => {
       const { viewBackgroundColor } = excalidraw.getAppState();
-      return { elements: excalidraw.getSceneElements(), files: excalidraw.getFiles(), viewBackgroundColor };
+      return { elements: excalidraw.getSceneElements(), files: excalidraw.getFiles(), viewBackgroundColor, title };
     },
   });
 }
@@ -31,9 +32,10 @@ const hasImages = ({ elements, files }) => elements.every(({ fileId }) => !fileI
  * Takes over the board of the page that has opened this one.
  *
  * @param {import('@excalidraw/excalidraw/types').ExcalidrawImperativeAPI} excalidraw
+ * @param {(title: string) => void} rename
  * @returns {Promise<boolean>} False if something is missing, because the other page is closed or cannot load an image.
  */
-export async function takeOver(excalidraw) {
+export async function takeOver(excalidraw, rename) {
   const end = Date.now() + IMAGES_MS;
   let offered = read();
   while (excalidraw.getAppState().isLoading || (offered && !hasImages(offered) && Date.now() < end)) {
@@ -41,7 +43,8 @@ export async function takeOver(excalidraw) {
     offered = read() ?? offered;
   }
   if (!offered) return false;
-  const { elements, files, viewBackgroundColor } = structuredClone(offered);
+  const { elements, files, viewBackgroundColor, title } = structuredClone(offered);
+  if (title) rename(title);
   excalidraw.addFiles(Object.values(files));
   excalidraw.updateScene({ elements, appState: { viewBackgroundColor }, captureUpdate: 'NEVER' });
   excalidraw.scrollToContent(undefined, { animate: false });

@@ -1,9 +1,8 @@
 // The key of the page's board. `/encrypted` is the page of encrypted boards, and their key stands behind the `#` of its address, which
 // browsers do not send: `/encrypted?board=abc123#key=…`.
-import { randomClient } from 'inkmesh-client';
+import { newName, pageAddress, showAddress } from '../common/address.js';
 import { encrypted, newKey } from './index.js';
 
-const NAME_LENGTH = 10;
 const PAGE = 'encrypted';
 
 /**
@@ -66,10 +65,10 @@ async function readEncryption() {
 async function nameBoard(secrets) {
   secrets.set('key', await newKey());
   secrets.delete('new');
-  const url = new URL(location.href);
-  url.searchParams.set('board', randomClient().slice(0, NAME_LENGTH));
+  const url = pageAddress();
+  url.searchParams.set('board', newName());
   url.hash = secrets.toString();
-  history.replaceState(null, '', url);
+  showAddress(url);
 }
 
 export const encryption = await readEncryption();

@@ -33,7 +33,7 @@ const PLACE_AND_TOOLS = /^(scroll[XY]|zoom|currentItem.*)$/;
  * @property {boolean} readOnly
  * @property {boolean} handwritten The channel has strokes of another application, and no elements.
  * @property {string} [error] Why a node refused the last change, or why something that the editor shows cannot be stored.
- * @property {{client: string, id: string, name: string, isSelf: boolean}[]} people With this board open. One person can have
+ * @property {{client: string, id: string, name: string, color?: string, isSelf: boolean}[]} people With this board open. One person can have
  *     several clients; `id` is the user of their tokens, or the client.
  */
 

@@ -69,10 +69,11 @@ export class People {
 
   /** Everybody with this board open. */
   get list() {
-    return this.#editor.subscription.present.map(({ client, user, name }) => ({
+    return this.#editor.subscription.present.map(({ client, user, name, color }) => ({
       client,
       id: user ?? client,
       name: name || 'Guest',
+      color,
       isSelf: client === this.#self,
     }));
   }
@@ -167,12 +168,13 @@ export class People {
     this.#isStale = false;
     const collaborators = new Map();
     const { list } = this;
-    for (const { client, id, name, isSelf } of list.length > 1 ? list : []) {
+    for (const { client, id, name, color, isSelf } of list.length > 1 ? list : []) {
       const { pointer, tool = 'pointer', button = 'up', selected } = this.#signals.get(client) ?? {};
       collaborators.set(client, {
         id,
         socketId: client,
         username: name,
+        color: /^#[0-9a-f]{6}$/i.test(color) ? { background: color, stroke: color } : undefined,
         isCurrentUser: isSelf,
         button,
         pointer: isPlace(pointer) ? { x: pointer[0], y: pointer[1], tool } : undefined,

@@ -15,7 +15,8 @@ export function mayWrite(token, channel) {
  * The content of a token, for the page only: nodes check it.
  *
  * @param {string | undefined} token
- * @returns {{sub?: string, name?: string, color?: string, channels?: Record<string, string>}}
+ * @returns {{sub?: string, name?: string, color?: string, exp?: number, channels?: Record<string, string>,
+ *     rooms?: Record<string, string>}}
  */
 export function readClaims(token) {
   try {

@@ -3,6 +3,8 @@ import { changedNames, isEmpty, isPaintable, isSameVersion, isSlowToFill, shorte
 import { componentOf, keepElements } from './undo.js';
 
 const DATA_BYTES_MAX = 65_536; // of a stroke, if the client does not say it
+const [PHONE_PX, PHONE_MARGIN_PX, PHONE_BARS_PX] = [730, 16, 140]; // below this width, the editor has bars above and below
+const ZOOM_MIN = 0.1; // the editor's
 const LINE_BYTES_LEFT = 5_000; // for all that a stroke has beside a handwritten line
 
 /**
@@ -252,12 +254,20 @@ export class Scene {
   /** Moves the editor to the element that the page's address names, or to where the application or the last elements are. */
   scroll() {
     const api = this.#api;
-    const { scrollX, scrollY } = api.getAppState();
+    const { scrollX, scrollY, width, height } = api.getAppState();
     if (this.#board.excalidraw.isElementLink(location.href)) {
       api.setToast(null); // the editor has looked for the element too early
       api.scrollToContent(location.href, { animate: false });
     } else if (scrollX === 0 && scrollY === 0) {
-      api.scrollToContent(undefined, { animate: false });
+      const [left, top, right, bottom] = this.#board.excalidraw.getCommonBounds(api.getSceneElements());
+      const free = width < PHONE_PX ? [width - 2 * PHONE_MARGIN_PX, height - 2 * PHONE_BARS_PX] : [width, height];
+      const value = Math.min(free[0] / (right - left), free[1] / (bottom - top));
+      // What is too large for the smallest zoom may be empty in its middle. Then the editor goes to the nearest element.
+      if (value >= 1 || !(value >= ZOOM_MIN)) api.scrollToContent(undefined, { animate: false });
+      else {
+        const centred = { scrollX: (width / value - left - right) / 2, scrollY: (height / value - top - bottom) / 2 };
+        api.updateScene({ appState: { ...centred, zoom: /** @type {any} */ ({ value }) } });
+      }
     }
   }
 

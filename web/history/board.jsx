@@ -1,10 +1,9 @@
 // The history of a board: an old scene in the same editor, and the bar with the time line below it.
-import { CaptureUpdateAction, Excalidraw, getDataURL } from '@excalidraw/excalidraw';
+import { CaptureUpdateAction, Excalidraw, getCommonBounds, getDataURL } from '@excalidraw/excalidraw';
 import { createRoot } from 'react-dom/client';
 import { randomClient } from '../client/identity.js';
 import { componentOf } from '../excalidraw/undo.js';
 import { bringBack, compareWithToday } from './bring_back.js';
-import { colorOf } from './colors.js';
 import { publishGone } from './gone.js';
 import { Marks } from './marks.js';
 import { HistoryPage } from './page.js';
@@ -13,6 +12,7 @@ import { deletedBy, kindOf, sceneOf, strokesOf } from './scene.js';
 import { restore, showable } from './showable.js';
 
 const TOAST_MS = 6_000;
+const ZOOM_MIN = 0.1; // the editor's
 /** The editor's keys that move and zoom. Others open dialogs. */
 const VIEW_KEYS = /^(Arrow|Page|Space|Equal|Minus|Numpad|Digit[0-2]|Escape|Tab|Shift|Control|Meta|Alt)/;
 
@@ -56,7 +56,7 @@ class BoardHistory extends HistoryPage {
   #requested = new Set();
 
   constructor(options, api) {
-    super(options, { today: [document.getElementById('board')], colorOf, kindOf });
+    super(options, { today: document.querySelectorAll('#board, .page-header'), kindOf });
     this.#api = api;
     const filter = (event) => {
       if (!VIEW_KEYS.test(event.code) && event.target !== this.#marks?.canvas) event.stopPropagation();
@@ -120,8 +120,19 @@ class BoardHistory extends HistoryPage {
     this.#near = [...elements, ...this.#deleted.map(showable).filter(Boolean)];
     const appState = { viewBackgroundColor };
     this.#viewer.updateScene({ elements, appState, captureUpdate: CaptureUpdateAction.NEVER });
-    this.#marks.show(this.#near, this.#known, this.#marksOf(step, elements));
+    const marks = this.#marksOf(step, elements);
+    this.#marks.show(this.#near, this.#known, marks);
+    if (marks?.elements.length > 0) this.#reveal(step, marks.elements);
     for (const one of elements) if (one.fileId) this.#loadImage(one.fileId);
+  }
+
+  #reveal(step, changed) {
+    const [left, top, right, bottom] = getCommonBounds(changed);
+    const { scrollX, scrollY, zoom } = this.#viewer.getAppState();
+    const now = { x: -scrollX, y: -scrollY, scale: zoom.value };
+    const view = this.viewFor(step, { left, top, right, bottom }, now, ZOOM_MIN);
+    if (view)
+      this.#viewer.updateScene({ appState: { scrollX: -view.x, scrollY: -view.y, zoom: { value: view.scale } } });
   }
 
   /** Somebody who chooses the moment of a deletion means what was deleted, too. */

@@ -207,8 +207,7 @@ export class Marks {
       return [left, top, (x2 - x1) * zoom.value + 2 * GAP_PX, (y2 - y1) * zoom.value + 2 * GAP_PX];
     };
     if (this.#step) this.#paintStep(context, frame);
-    const style = getComputedStyle(canvas);
-    context.strokeStyle = context.fillStyle = style.getPropertyValue('--accent');
+    context.strokeStyle = context.fillStyle = getComputedStyle(canvas).color;
     context.lineWidth = 2;
     for (const element of this.#elements) {
       if (this.selected.has(element.id)) context.strokeRect(...frame(boxOf(element)));
@@ -245,7 +244,7 @@ export class Marks {
     context.beginPath();
     context.roundRect(left, top - 22, width, 18, 9);
     context.fill();
-    context.fillStyle = '#1b1b1f';
+    context.fillStyle = '#fff';
     context.fillText(name, left + width / 2, top - 9);
   }
 

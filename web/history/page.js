@@ -1,5 +1,8 @@
+import { element } from '../common/dom.js';
+import { colorOf } from '../common/look.js';
 import { readHistory } from './load.js';
-import { Panel, element } from './panel.js';
+import { Panel } from './panel.js';
+import { reveal } from './reveal.js';
 import { readSteps } from './steps.js';
 import { Timeline } from './timeline.js';
 
@@ -9,6 +12,7 @@ const NEWS_MS = 1_000; // how often changes of others reach an open history
  * @typedef {object} PageOptions
  * @property {import('../client/inkmesh_client.js').InkmeshClient} client Its `channel` is open.
  * @property {string} channel
+ * @property {string} title Empty if the drawing has none.
  * @property {import('./panel.js').Texts} texts
  * @property {string} language Such as "de-DE".
  * @property {'light' | 'dark'} theme
@@ -18,8 +22,6 @@ const NEWS_MS = 1_000; // how often changes of others reach an open history
  *
  * @typedef {object} KindOptions
  * @property {Iterable<HTMLElement>} today The page's own elements. Nobody can reach them while the history is open.
- * @property {(person: import('./steps.js').Person, taken: string[]) => string} colorOf A CSS colour, if possible none that other people
- *     have. Called once for each person, the most active one first.
  * @property {Parameters<typeof readSteps>[1]} [kindOf]
  * @property {(stroke: import('./timeline.js').Stroke) => void} [prepare] As for Timeline.
  */
@@ -36,9 +38,8 @@ export class HistoryPage {
   /** @type {import('./steps.js').Step[]} */
   #steps = [];
   #kindOf;
-  #chooseColor;
-  /** By the `key` of each person. @type {Map<string, string>} */
-  #colors = new Map();
+  /** The time of the step that reveal() has shown last. */
+  #revealed;
   #page;
   #isRead = false;
   #isPainting = false;
@@ -51,15 +52,14 @@ export class HistoryPage {
    * @param {PageOptions} options
    * @param {KindOptions} kind
    */
-  constructor(options, { today, colorOf, kindOf, prepare }) {
-    const { texts, language, theme, readOnly } = options;
+  constructor(options, { today, kindOf, prepare }) {
+    const { title, texts, language, theme, readOnly } = options;
     this.options = options;
     this.timeline = new Timeline({ prepare });
     this.#kindOf = kindOf;
-    this.#chooseColor = colorOf;
-    this.panel = new Panel({ texts, language, colorOf: (person) => this.colorOf(person), readOnly });
-    this.#page = element('div', { className: 'history' }, this.picture, this.panel.element);
-    this.#page.dataset.theme = theme;
+    this.panel = new Panel({ title, texts, language, colorOf: (person) => this.colorOf(person), readOnly });
+    this.#page = element('div', { className: 'history' }, this.panel.heading, this.picture, this.panel.element);
+    this.#page.style.colorScheme = theme;
     this.#page.setAttribute('role', 'dialog');
     this.#page.setAttribute('aria-modal', 'true');
     this.#page.setAttribute('aria-label', texts.history);
@@ -133,10 +133,27 @@ export class HistoryPage {
   }
 
   /** @param {import('./steps.js').Person} person */
-  colorOf(person) {
-    const color = this.#colors.get(person.key) ?? this.#chooseColor(person, [...this.#colors.values()]);
-    this.#colors.set(person.key, color);
-    return color;
+  colorOf({ client, user, name }) {
+    const { present } = this.options.client.subscribe(this.options.channel);
+    const isSame = (other) => (user ? other.user === user : name ? other.name === name : other.client === client);
+    return colorOf(present.find(isSame) ?? { name });
+  }
+
+  /**
+   * The view that shows what a step has changed. Undefined if the view can stay, also if the person has moved it since this step was
+   * chosen.
+   *
+   * @param {import('./steps.js').Step} step
+   * @param {import('./reveal.js').Box} box Around the changes.
+   * @param {Parameters<typeof reveal>[1]} view
+   * @param {number} scaleMin
+   */
+  viewFor(step, box, view, scaleMin) {
+    if (step.ts === this.#revealed) return undefined;
+    this.#revealed = step.ts;
+    const top = this.panel.heading.getBoundingClientRect().bottom;
+    const bottom = this.panel.element.getBoundingClientRect().top;
+    return reveal(box, view, { left: 0, top, right: innerWidth, bottom }, scaleMin);
   }
 
   /** The time that is shown. The last step is today, also if something invisible followed. */

@@ -1,21 +1,13 @@
 import { Emitter } from '../client/emitter.js';
+import { element, icon as iconOf, iconButton } from '../common/dom.js';
+import { count } from '../common/mark.js';
 import { TimeLine } from './time_line.js';
 
 const PLAY_MS = 30_000; // all steps at normal speed; fewer steps take less
 const STEP_MS = 600;
 const SPEEDS = [0.5, 1, 2, 4];
 
-const ICONS = {
-  play: 'M8 5l11 7-11 7z',
-  pause: 'M8 5v14M16 5v14',
-  close: 'M6 6l12 12M18 6L6 18',
-};
-
-/**
- * The page's texts for the history, as web/board/languages/ has them, and `close` and `cancel`.
- *
- * @typedef {Record<string, any>} Texts
- */
+/** @typedef {import('../common/texts.js').Texts} Texts */
 
 /**
  * The bar below an old drawing: time line, playing, and buttons. It knows nothing of what a drawing consists of.
@@ -39,12 +31,13 @@ export class Panel extends Emitter {
 
   /**
    * @param {object} options
+   * @param {string} options.title Of the drawing. Empty if it has none.
    * @param {Texts} options.texts
    * @param {string} options.language Such as "de-DE".
    * @param {(person: import('./steps.js').Person) => string} options.colorOf A CSS colour.
    * @param {boolean} options.readOnly The person may only look.
    */
-  constructor({ texts, language, colorOf, readOnly }) {
+  constructor({ title, texts, language, colorOf, readOnly }) {
     super();
     this.#texts = texts;
     this.#format = formatsOf(language);
@@ -82,6 +75,10 @@ export class Panel extends Emitter {
     const { back, remove, when, what, note, people, question, progress } = this.#parts;
     this.#line = new TimeLine(colorOf, this.#format);
     const changes = readOnly ? [] : [select, remove, back];
+    const heading = element('h2', {}, texts.history, ' ', element('bdi', {}, title));
+    /** The bar above the drawing. */
+    this.heading = element('div', { className: 'history-heading' }, iconOf('history'), heading);
+    this.heading.append(iconButton('close', texts.close, { onclick: () => this.emit('close') }));
     this.element = element('section', { className: 'history-panel' });
     this.element.append(
       element('div', { className: 'history-top' }, element('p', { className: 'history-when' }, when, what), people),
@@ -90,7 +87,7 @@ export class Panel extends Emitter {
         'div',
         { className: 'history-buttons' },
         element('div', {}, play, speed, note),
-        element('div', {}, ...changes, button('close', texts.close, 'close', 'close')),
+        element('div', {}, ...changes),
       ),
       question,
     );
@@ -157,13 +154,13 @@ export class Panel extends Emitter {
     this.#showStep();
   }
 
-  /** @param {number} count How many shapes are selected. */
-  set selected(count) {
+  /** @param {number} shapes How many are selected. */
+  set selected(shapes) {
     const { remove, back } = this.#parts;
-    remove.hidden = count === 0;
-    back.textContent = count > 0 ? `${this.#texts.bringBack} (${count})` : this.#texts.bringBack;
+    remove.hidden = shapes === 0;
+    back.textContent = shapes > 0 ? `${this.#texts.bringBack} (${shapes})` : this.#texts.bringBack;
     back.setAttribute('aria-label', back.textContent);
-    if (count > 0) this.hint = '';
+    if (shapes > 0) this.hint = '';
   }
 
   setSelecting(isSelecting) {
@@ -215,16 +212,16 @@ export class Panel extends Emitter {
 
   #play() {
     const { slider, speed, play } = this.#parts;
-    const count = this.#steps.length;
-    if (count < 2) return;
-    let at = this.chosen < count - 1 ? this.chosen : 0;
+    const steps = this.#steps.length;
+    if (steps < 2) return;
+    let at = this.chosen < steps - 1 ? this.chosen : 0;
     let last = performance.now();
     const go = (now) => {
-      const perStep = Math.min(STEP_MS, PLAY_MS / count) / Number(speed.value);
-      at = Math.min(at + (now - last) / perStep, count - 1);
+      const perStep = Math.min(STEP_MS, PLAY_MS / steps) / Number(speed.value);
+      at = Math.min(at + (now - last) / perStep, steps - 1);
       last = now;
       if (Math.floor(at) !== slider.valueAsNumber) this.#choose(Math.floor(at));
-      if (at >= count - 1) this.pause();
+      if (at >= steps - 1) this.pause();
       else this.#playing = requestAnimationFrame(go);
     };
     this.#playing = requestAnimationFrame(go);
@@ -256,11 +253,11 @@ export class Panel extends Emitter {
     slider.setAttribute('aria-valuetext', `${when.textContent}, ${what.textContent}`);
   }
 
-  /** "Ann · new: 3 · deleted: 12" */
+  /** "Ann: 3 shapes added, 1 shape deleted" */
   #describe({ person, counts }) {
     const texts = { drawn: this.#texts.countNew, changed: this.#texts.countChanged, removed: this.#texts.countDeleted };
     const parts = Object.entries(texts).filter(([kind]) => counts[kind] > 0);
-    return [nameOf(person, this.#texts), ...parts.map(([kind, text]) => text.replace('{n}', counts[kind]))].join(' · ');
+    return `${nameOf(person, this.#texts)}: ${parts.map(([kind, text]) => count(text, counts[kind])).join(', ')}`;
   }
 
   /** A person's name. Pressed, it shows only this person's changes on the time line. */
@@ -311,21 +308,4 @@ function formatsOf(language) {
       return unit ? relative.format(-Math.floor(us / US_PER[unit]), /** @type {any} */ (unit)) : '';
     },
   };
-}
-
-/** @returns {any} */
-export function element(tag, properties = {}, ...children) {
-  const made = Object.assign(document.createElement(tag), properties);
-  made.append(...children);
-  return made;
-}
-
-function iconOf(name) {
-  const svg = document.createElementNS('http://www.w3.org/2000/svg', 'svg');
-  const path = document.createElementNS('http://www.w3.org/2000/svg', 'path');
-  svg.setAttribute('viewBox', '0 0 24 24');
-  svg.setAttribute('aria-hidden', 'true');
-  path.setAttribute('d', ICONS[name]);
-  svg.append(path);
-  return svg;
 }

@@ -1,5 +1,5 @@
 import { NodeControls } from '../common/node_controls.js';
-import { readAddress } from '../common/address.js';
+import { pageAddress, readAddress } from '../common/address.js';
 import { readToken } from '../common/token.js';
 import { summarize } from './figures.js';
 import { Happenings } from './happenings.js';
@@ -21,7 +21,7 @@ function namedChannel() {
 }
 
 const named = namedChannel();
-const watch = new Watch(location.href, { token: readToken(location.hash), channel: named });
+const watch = new Watch(pageAddress().href, { token: readToken(location.hash), channel: named });
 const picture = new Picture($('picture'));
 const happenings = new Happenings();
 let controls;
@@ -93,5 +93,6 @@ $('access').addEventListener('submit', (event) => {
   watch.token = $('token').value.trim();
 });
 $('whiteboard').href = `./${location.search}${location.hash}`;
+$('boards').href = `boards${location.hash}`;
 await watch.poll(); // learns the other nodes, which are asked from then on
 run();

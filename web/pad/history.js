@@ -1,15 +1,15 @@
 // The history of a drawing on the pad. It reuses the pad's own parts: an old drawing is painted and moved as today's.
 import { Emitter } from '../client/emitter.js';
+import { element } from '../common/dom.js';
 import { publishGone } from '../history/gone.js';
 import { HistoryPage } from '../history/page.js';
-import { element, nameOf } from '../history/panel.js';
+import { nameOf } from '../history/panel.js';
 import { placeOf } from '../history/timeline.js';
-import { around, distance } from './ink.js';
+import { around, boxOf, distance } from './ink.js';
 import { Picture } from './picture.js';
 import { Pointers } from './pointers.js';
-import { View } from './view.js';
+import { SCALE_MIN, View } from './view.js';
 
-const COLORS = ['#d6336c', '#ae3ec9', '#7048e8', '#1c7ed6', '#0c8599', '#2f9e44', '#b35c00', '#c92a2a'];
 const CHOSEN = '#2667ff';
 const REACH_PX = 8; // how near a click must be to a line
 
@@ -45,9 +45,8 @@ class PadHistory extends HistoryPage {
   #step;
 
   constructor(options, { drawing, view, prepare, restore, say }) {
-    const colorOf = (person, taken) => colorOfPerson(person, drawing.subscription.present, taken);
     const today = /** @type {Iterable<HTMLElement>} */ (document.body.children);
-    super(options, { today, colorOf, kindOf, prepare });
+    super(options, { today, kindOf, prepare });
     this.#drawing = drawing;
     this.#restore = restore;
     this.#say = say;
@@ -71,13 +70,20 @@ class PadHistory extends HistoryPage {
     const present = new Set(this.#then.strokes.map(placeOf));
     this.#select([...this.#selected].filter((name) => present.has(name)));
     this.#changed();
+    const inks = this.#changedInks;
+    const view = inks.length > 0 && this.viewFor(step, around(inks.map(boxOf)), this.#view.place, SCALE_MIN);
+    if (view) this.#view.set(view);
     this.#showName();
+  }
+
+  get #changedInks() {
+    const changes = this.#step?.changes ?? [];
+    return changes.flatMap(({ drawn, removed }) => (drawn ? [drawn] : removed)).flatMap(({ ink }) => ink ?? []);
   }
 
   /** The name of the person who has changed something stands where that was. */
   #showName() {
-    const changes = this.#step?.changes ?? [];
-    const inks = changes.flatMap(({ drawn, removed }) => (drawn ? [drawn] : removed)).flatMap(({ ink }) => ink ?? []);
+    const inks = this.#changedInks;
     this.#name.hidden = inks.length === 0;
     if (inks.length === 0) return;
     const [x, y] = this.#view.toWindow(inks.at(-1).points.at(-1));
@@ -227,14 +233,4 @@ class Area extends Emitter {
 function kindOf({ drawn, removed }) {
   if (drawn) return drawn.ink ? 'drawn' : undefined;
   return removed.some(({ ink }) => ink) ? 'removed' : undefined;
-}
-
-/** The colour of the person's pointer, if the person is here now and nobody else has it. */
-function colorOfPerson({ key, client, name }, present, taken) {
-  const here = present.find((other) => other.client === client) ?? present.find((other) => name && other.name === name);
-  if (/^#[0-9a-f]{6}$/i.test(here?.color) && !taken.includes(here.color)) return here.color;
-  let hash = 0;
-  for (const letter of key) hash = (hash * 31 + letter.codePointAt(0)) % 65_521;
-  const colors = COLORS.map((_, i) => COLORS[(hash + i) % COLORS.length]);
-  return colors.find((color) => !taken.includes(color)) ?? colors[0];
 }

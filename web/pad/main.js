@@ -1,7 +1,9 @@
 // The handwriting pad: a small, complete application of the client library. Read this file first, then ink.js and hand.js.
-import { open, randomClient } from '../client/inkmesh.js';
-import { addressOf, readAddress } from '../common/address.js';
-import { ownLook } from '../common/look.js';
+import { open } from '../client/inkmesh.js';
+import { addressOf, atNode, homeAddress, pageAddress, readAddress, showAddress } from '../common/address.js';
+import { iconButton } from '../common/dom.js';
+import { Frame } from '../common/frame.js';
+import { language, loadTexts } from '../common/texts.js';
 import { mayWrite, readClaims, readToken } from '../common/token.js';
 import { installActions } from './actions.js';
 import { Gone } from './gone.js';
@@ -13,11 +15,16 @@ import { Live } from './live.js';
 import { People } from './people.js';
 import { Picture } from './picture.js';
 import { Pointers } from './pointers.js';
+import { previewOf } from './preview.js';
 import { Status } from './status.js';
 import { Tools } from './tools.js';
 import { View } from './view.js';
 
-const NEW_NAME_LENGTH = 10;
+/** In place of the history's words for shapes. */
+const LINES = {
+  countNew: ['1 line added', '{n} lines added'],
+  countDeleted: ['1 line deleted', '{n} lines deleted'],
+};
 
 const $ = (id) => document.getElementById(id);
 
@@ -47,25 +54,34 @@ async function start() {
   const { board, channel, stay } = readAddress(location.search);
   const token = readToken(location.hash);
   const claims = readClaims(token);
-  history.replaceState(history.state, '', addressOf(location.href, board, token));
+  showAddress(addressOf(pageAddress().href, board, token));
   addEventListener('hashchange', () => location.reload()); // another token
-  document.title = `${board} · inkmesh`;
-  $('board').textContent = board;
 
-  const look = ownLook();
-  const author = () => claims.name ?? look.name;
+  const texts = await loadTexts();
+  const home = homeAddress();
+  const linkWith = (shared) => {
+    const { node, url } = drawing.client.state;
+    return addressOf(atNode(pageAddress().href, home, node && url), board, shared);
+  };
+  const frame = new Frame(texts, { kind: 'pad', name: board, token, stay }, linkWith);
+  document.querySelector('main').after(frame.header.element);
   const options = {
-    discover: new URL('.', location.href).href,
+    discover: home,
     stay,
     token,
     user: token && `${channel} ${claims.sub ?? ''}`, // waiting strokes are sent only with a token of the same user
-    ...look,
+    ...frame.look,
   };
+  const author = () => claims.name ?? frame.look.name;
   const { drawing, gone, prepare, restore } = await openDrawing(channel, options, author);
 
   const readOnly = token !== undefined && !mayWrite(claims, channel);
-  const words = { chip: $('chip'), notice: $('notice'), elsewhere: $('elsewhere'), toast: $('toast') };
-  const status = new Status(words, drawing, readOnly);
+  const words = { notice: $('notice'), elsewhere: $('elsewhere'), toast: $('toast') };
+  const boardLink = Object.assign($('other-page'), { href: addressOf(home + location.search, board, token) });
+  boardLink.textContent = texts.board;
+  boardLink.before(`${texts.hasShapes} `);
+  boardLink.after(iconButton('close', texts.close));
+  const status = new Status(words, drawing, frame, readOnly);
   gone.watch(drawing, () => status.mayDraw);
   const view = new View();
   const tools = new Tools($('tools'));
@@ -75,43 +91,27 @@ async function start() {
   for (const source of [live, hand]) source.on('changed', () => picture.repaint());
   new Pointers($('stage'), hand, view, (place) => status.mayDraw && live.pointAt(place));
   drawWithKeys($('stage'), $('cross'), hand, view);
-  const panel = { avatars: $('avatars'), list: $('list'), pointers: $('pointers'), name: $('name') };
-  new People(panel, drawing, live, view, look);
+  const people = new People($('pointers'), drawing, live, view);
   installActions({ drawing, hand, view, tools, status });
 
-  $('other-page').href = addressOf(new URL(`./${location.search}`, location.href), board, token);
-  $('new').href = addressOf(location.href, randomClient().slice(0, NEW_NAME_LENGTH));
-  // A token is for some drawings, and has the person's name.
-  for (const id of ['new', 'own-name']) $(id).hidden = token !== undefined;
-  $('share').addEventListener('click', async () => {
-    const address = addressOf(location.href, board, claims.sub ? undefined : token);
-    try {
-      await navigator.clipboard.writeText(address);
-      status.say(
-        claims.sub ? 'Address copied, without your token.' : 'Address copied. Everyone who has it can come in.',
-      );
-    } catch {
-      prompt('The address of this drawing:', address); // without HTTPS, pages cannot copy
-    }
-  });
-  $('history').addEventListener('click', async () => {
-    const [{ openHistory }, { default: english }] = await Promise.all([
-      import('./history.js'),
-      import('../board/languages/en.json'),
-    ]);
+  frame.follow(drawing);
+  frame.visit.preview = () => previewOf(drawing);
+  frame.on('look', (look) => drawing.client.rename(look));
+  frame.on('goTo', (person) => people.goTo(person));
+  const showHistory = async () => {
+    const { openHistory } = await import('./history.js');
     const theme = matchMedia('(prefers-color-scheme: dark)').matches ? 'dark' : 'light';
-    const texts = { ...english, close: 'Close', cancel: 'Cancel' };
-    const { client } = drawing;
+    const inWords = { texts: language === 'en' ? { ...texts, ...LINES } : texts, language };
     openHistory(
-      { client, channel, texts, language: 'en', theme, readOnly: !status.mayDraw },
+      { client: drawing.client, channel, title: frame.title, ...inWords, theme, readOnly: !status.mayDraw },
       { drawing, view, prepare, restore, say: (text) => status.say(text) },
     );
-  });
+  };
+  frame.header.actions.append(iconButton('history', texts.history, { onclick: showHistory }));
   installHook({ drawing, picture, live, view });
 }
 
 start().catch((error) => {
   console.error('inkmesh:', error);
-  $('chip').dataset.tone = 'bad';
-  $('chip').textContent = `This page could not start: ${error.message}`;
+  $('notice').textContent = `This page could not start: ${error.message}`;
 });

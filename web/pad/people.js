@@ -1,23 +1,13 @@
-import { cleanName, newLook } from '../common/look.js';
-import { remember } from '../common/memory.js';
+import { element } from '../common/dom.js';
+import { colorOf } from '../common/look.js';
 import { clamp } from './ink.js';
 
-const AVATARS_MAX = 4;
 const NAME_PX = 180; // the longest name beside a pointer
+const HEADER_PX = 54;
 
-/** One or two letters for an avatar, in any script. */
-export function initials(name) {
-  const words = name.split(/\s+/u).filter(Boolean);
-  const letters = words.length > 1 ? [words[0], words[words.length - 1]] : words;
-  const firstOf = (word) => new Intl.Segmenter().segment(word)[Symbol.iterator]().next().value.segment;
-  return letters.map((word) => firstOf(word).toLocaleUpperCase()).join('');
-}
-
-/**
- * Shows the people who have the drawing open: as avatars, in a list, and with their pointers on the board.
- */
+/** Shows the pointers of the people who have the drawing open. */
 export class People {
-  #elements;
+  #place;
   #drawing;
   #live;
   #view;
@@ -25,50 +15,22 @@ export class People {
   #pointers = new Map();
 
   /**
-   * @param {Record<'avatars' | 'list' | 'pointers' | 'name', HTMLElement>} elements
+   * @param {HTMLElement} place
    * @param {import('../client/inkmesh.js').Editor} drawing
    * @param {import('./live.js').Live} live
    * @param {import('./view.js').View} view
-   * @param {{name: string, color: string}} look This person's.
    */
-  constructor(elements, drawing, live, view, look) {
-    this.#elements = elements;
+  constructor(place, drawing, live, view) {
+    this.#place = place;
     this.#drawing = drawing;
     this.#live = live;
     this.#view = view;
-    drawing.subscription.on('presence', () => this.#showList());
+    drawing.subscription.on('presence', () => this.#showPointers());
     for (const source of [live, view]) source.on('changed', () => this.#showPointers());
-    elements.name.value = look.name;
-    elements.name.addEventListener('change', ({ target }) => {
-      look.name = cleanName(target.value) || newLook().name;
-      target.value = look.name;
-      remember('look', look);
-      drawing.client.rename(look);
-    });
   }
 
-  #showList() {
-    const { avatars, list } = this.#elements;
-    const { client, subscription } = this.#drawing;
-    const { present, total } = subscription;
-    const isSelf = (person) => person.client === client.client;
-    const people = [...present.filter(isSelf), ...present.filter((person) => !isSelf(person))];
-    const others = (shown) => (total > shown ? [element('span', 'avatar', `+${total - shown}`)] : []);
-    const few = people.slice(0, AVATARS_MAX);
-    avatars.replaceChildren(...few.map(avatarOf), ...others(few.length));
-    avatars.setAttribute('aria-label', total > 1 ? `${total} people are here` : 'Only you are here');
-    const rows = people.map((person) => {
-      const name = element('bdi', '', nameOf(person));
-      const row = element('button', 'person', avatarOf(person), name, element('small', '', person.node));
-      row.title = 'Go there';
-      row.addEventListener('click', () => this.#goTo(person));
-      return element('li', '', row);
-    });
-    list.replaceChildren(...rows, ...others(people.length));
-    this.#showPointers();
-  }
-
-  #goTo({ client }) {
+  /** Moves the view to a person's pointer. */
+  goTo({ client }) {
     const place = this.#live.pointers.get(client);
     if (!place) return;
     const [x, y] = place;
@@ -85,15 +47,15 @@ export class People {
       this.#pointers.delete(client);
     }
     for (const [client, place] of places) {
-      const pointer = this.#pointers.get(client) ?? element('div', 'pointer', element('bdi', ''));
-      if (!pointer.isConnected) this.#elements.pointers.append(pointer);
+      const pointer = this.#pointers.get(client) ?? element('div', { className: 'pointer' }, element('bdi'));
+      if (!pointer.isConnected) this.#place.append(pointer);
       this.#pointers.set(client, pointer);
       const person = present.get(client) ?? {};
       pointer.style.setProperty('--person', colorOf(person));
       pointer.firstChild.textContent = nameOf(person);
       // At the edge of the window, a pointer shows where the person is.
       const [x, y] = this.#view.toWindow(place);
-      pointer.style.transform = `translate(${clamp(x, 0, innerWidth - 14)}px, ${clamp(y, 0, innerHeight - 36)}px)`;
+      pointer.style.transform = `translate(${clamp(x, 0, innerWidth - 14)}px, ${clamp(y, HEADER_PX, innerHeight - 36)}px)`;
       pointer.classList.toggle('at-end', x > innerWidth - NAME_PX);
     }
   }
@@ -102,22 +64,4 @@ export class People {
 /** The names of people are chosen by them or by their tokens. Other programs may have none. */
 function nameOf({ name }) {
   return typeof name === 'string' && name.trim() ? name : 'Guest';
-}
-
-function colorOf({ color }) {
-  return /^#[0-9a-f]{6}$/i.test(color) ? color : '#667085';
-}
-
-function avatarOf(person) {
-  const avatar = element('span', 'avatar', initials(nameOf(person)));
-  avatar.title = nameOf(person);
-  avatar.style.setProperty('--person', colorOf(person));
-  return avatar;
-}
-
-/** @returns {HTMLElement} */
-function element(tag, className, ...content) {
-  const made = Object.assign(document.createElement(tag), { className });
-  made.append(...content);
-  return made;
 }

@@ -1,7 +1,7 @@
 import { Emitter } from '../client/emitter.js';
 import { clamp } from './ink.js';
 
-const SCALE_MIN = 0.02;
+export const SCALE_MIN = 0.02;
 const SCALE_MAX = 8;
 const FLIGHT_MS = 300;
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { readFile, readdir } from 'node:fs/promises';
 import { test } from 'node:test';
-import { describe } from '../board/status.js';
+import { describe } from '../common/mark.js';
 
-const LANGUAGES = new URL('../board/languages/', import.meta.url);
+const LANGUAGES = new URL('../common/languages/', import.meta.url);
 const LOCALES = new URL('../node_modules/@excalidraw/excalidraw/dist/dev/locales/', import.meta.url);
 const COMPLETE_MIN = 85; // percent. Excalidraw offers no other languages
 
@@ -15,6 +15,8 @@ test('the board has all texts in each language that Excalidraw offers', async ()
   const offered = Object.keys(complete).filter((code) => complete[code] >= COMPLETE_MIN);
   assert.ok(offered.length > 20);
   const english = await read('en.json');
+  const [, listed] = /CODES =\s+'(.*)'/.exec(await readFile(new URL('../texts.js', LANGUAGES), 'utf8'));
+  assert.deepEqual(listed.split(' ').sort(), [...offered].sort());
   for (const code of offered) {
     const texts = await read(`${code}.json`);
     assert.deepEqual(Object.keys(texts), Object.keys(english), code);
@@ -34,7 +36,8 @@ test('the mark tells whether changes are safe', async () => {
   };
   assert.equal(mark({}), 'good: saved on 2 nodes');
   assert.equal(mark({ copies: 1 }), 'good: saved on 1 node');
-  assert.equal(mark({ copies: undefined }), 'good: live');
+  assert.equal(mark({ copies: undefined }), 'good: saved');
+  assert.equal(mark({ isIncomplete: true }), 'busy: parts are missing');
   assert.equal(mark({ waiting: 1 }), 'busy: saving');
   assert.equal(mark({ waiting: 1 }, true), 'busy: 1 change waiting');
   assert.equal(mark({ connection: 'offline', waiting: 12 }), 'bad: offline: 12 changes waiting');

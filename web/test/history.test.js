@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readStrokes, removesOf, withoutGone } from '../excalidraw/elements.js';
 import { bringBack, compareWithToday } from '../history/bring_back.js';
-import { colorOf } from '../history/colors.js';
 import { kindOf, sceneOf, strokesOf } from '../history/scene.js';
 import { readSteps } from '../history/steps.js';
 import { Timeline } from '../history/timeline.js';
@@ -84,18 +83,6 @@ test('what is deleted at once can still be seen: its deletion is another step', 
       [1.5, 0, 1],
     ],
   );
-});
-
-test('people have different colours, as long as there are some', () => {
-  for (let first = 0; first < 50; ++first) {
-    const taken = [];
-    for (let i = 0; i < 9; ++i) taken.push(colorOf({ client: `tab${first + i}` }, taken));
-    assert.equal(new Set(taken).size, 9);
-    const [a, b, c] = taken.slice(0, 3).map((color) => Number(/\d+/.exec(color)[0]));
-    const isFar = (one, other) => Math.abs(one - other) >= 80 && Math.abs(one - other) <= 280;
-    assert.ok(isFar(a, b) && isFar(b, c) && isFar(a, c), `${a}, ${b} and ${c} degrees`);
-    assert.ok(taken.includes(colorOf({ client: 'one more' }, taken)));
-  }
 });
 
 // ---- bringing back ------------------------------------------------------------------------------------------------------

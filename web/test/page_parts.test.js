@@ -1,9 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { addressOf, atNode, readAddress } from '../common/address.js';
-import { cleanName } from '../common/look.js';
-import { initials } from '../pad/people.js';
-import { describe } from '../pad/status.js';
+import { cleanName, initials } from '../common/look.js';
 import { mayDelete, mayWrite, readClaims, readToken } from '../common/token.js';
 
 test('the page address selects the board and the option stay', () => {
@@ -83,22 +81,6 @@ test('the page reads the rights from the token in its address', () => {
   for (const hash of ['', '#', '#token=', '#other=1']) assert.equal(readToken(hash), undefined);
   for (const token of [undefined, 'x', 'a.b.c', 'a.bnVsbA.c'])
     assert.equal(mayWrite(readClaims(token), 'drawing_a'), false);
-});
-
-test('the text for each state of the drawing', () => {
-  const seen = { phase: 'connected', waiting: 0, subscription: 'live', complete: true };
-  const words = (more) => Object.values(describe({ ...seen, ...more })).join(' | ');
-  assert.equal(words({}), 'good | Saved');
-  assert.equal(words({ readOnly: true }), 'good | Read only');
-  assert.equal(words({ subscription: 'replaying' }), 'busy | Loading…');
-  assert.equal(words({ complete: false }), 'busy | Lines are missing');
-  assert.equal(words({ waiting: 1 }), 'busy | Saving · 1 unsaved');
-  assert.equal(words({ waiting: 3, trouble: 'storage_full' }), 'busy | The node is full · 3 unsaved');
-  assert.equal(words({ phase: 'connecting', waiting: 3 }), 'bad | Offline · 3 unsaved');
-  assert.equal(words({ phase: 'waiting', subscription: 'waiting' }), 'bad | Offline');
-  assert.equal(words({ phase: 'refused', waiting: 2 }), 'bad | No access · 2 unsaved');
-  assert.equal(words({ subscription: 'refused' }), 'bad | No access');
-  assert.equal(words({ subscription: 'deleted', waiting: 2 }), 'bad | Deleted');
 });
 
 test('names of people have no halves of characters and no control characters, and up to 100 bytes', () => {

@@ -1,20 +1,32 @@
 // A text that people write together: Tiptap on Yjs, with the clients from npm. docs/apps/yjs.md shows the same in a few lines.
+import { HocuspocusProvider } from '@hocuspocus/provider';
 import { Editor } from '@tiptap/core';
 import Collaboration from '@tiptap/extension-collaboration';
 import CollaborationCaret from '@tiptap/extension-collaboration-caret';
+import { Markdown } from '@tiptap/markdown';
 import StarterKit from '@tiptap/starter-kit';
-import { WebsocketProvider } from 'y-websocket';
 import * as Y from 'yjs';
-import { cleanName, newLook, ownLook } from '../common/look.js';
-import { remember } from '../common/memory.js';
-import { readToken } from '../common/token.js';
+import { textDatabase } from '../boards/entries.js';
+import { linkTo } from '../boards/links.js';
+import { atNode, homeAddress } from '../common/address.js';
+import { Frame } from '../common/frame.js';
+import { loadTexts } from '../common/texts.js';
+import { cleanTitle } from '../common/title.js';
+import { readClaims, readToken } from '../common/token.js';
+import { download } from './download.js';
 import { showNodes } from './nodes.js';
 import { Route } from './route.js';
+import { openCopy, watchSaving } from './saving.js';
+
+const PREVIEW_LENGTH = 2_000;
+/** In milliseconds. Another node usually takes over at the first attempt. */
+const RECONNECT = { delay: 100, minDelay: 50, maxDelay: 4_000 };
 
 const query = new URLSearchParams(location.search);
 const room = query.get('room')?.trim() || 'demo';
 const token = readToken(location.hash);
-const look = ownLook();
+const stay = query.has('stay');
+addEventListener('hashchange', () => location.reload()); // another token
 
 /**
  * @param {string} id
@@ -22,66 +34,85 @@ const look = ownLook();
  */
 const $ = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
 
+const texts = await loadTexts();
+const route = new Route(homeAddress(), stay);
+/** @type {import('../boards/entries.js').Place} */
+const place = { kind: 'text', name: room, token, stay };
+const frame = new Frame(texts, place, (shared) =>
+  atNode(linkTo({ ...place, token: shared }), homeAddress(), route.socket),
+);
+document.body.prepend(frame.header.element);
+
 // ---- the document ---------------------------------------------------------------------------------------------------
 
 const doc = new Y.Doc();
-const route = new Route(location.href, query.has('stay'));
-const provider = new WebsocketProvider(route.url, encodeURIComponent(room), doc, {
-  params: token === undefined ? {} : { token },
-  disableBc: true, // windows of one browser show what the nodes do
-});
+const [copy, before] = await Promise.all([
+  openCopy(textDatabase(room, readClaims(token).sub), doc),
+  Promise.race([frame.visit.before, new Promise((resolve) => setTimeout(resolve, 3_000))]),
+]);
+const provider = new HocuspocusProvider({ url: route.url, name: room, document: doc, token, ...RECONNECT });
 route.follow(provider);
 
 const editor = new Editor({
   element: $('text'),
   injectCSS: false, // the page's policy forbids it
-  editorProps: { attributes: { 'aria-label': 'Text', dir: 'auto' } },
+  editorProps: { attributes: { role: 'textbox', 'aria-multiline': 'true', 'aria-label': texts.text, dir: 'auto' } },
   extensions: [
     StarterKit.configure({ undoRedo: false }), // Yjs undoes only this person's changes
     Collaboration.configure({ document: doc }),
-    CollaborationCaret.configure({ provider, user: look }),
+    CollaborationCaret.configure({ provider, user: frame.look }),
+    Markdown,
   ],
 });
 
-// ---- the page -------------------------------------------------------------------------------------------------------
-
-document.title = `${room} – inkmesh`;
-$('room').textContent = room;
-/** @type {HTMLAnchorElement} */ ($('board')).href = `./?${new URLSearchParams({ board: room })}${location.hash}`;
-
-provider.on('status', ({ status }) => {
-  $('status').textContent = status === 'connected' ? `Connected to ${route.node ?? 'a node'}` : 'Connecting…';
+watchSaving(provider, { copy, isUnsaved: before?.isUnsaved === true }, (state) => {
+  frame.showState(state);
+  frame.visit.note({ isUnsaved: state.waiting > 0 });
+  const isEditable = !state.readOnly && state.connection !== 'refused' && state.connection !== 'deleted';
+  if (editor.isEditable !== isEditable) editor.setEditable(isEditable);
+  $('formats').hidden = !isEditable;
 });
-provider.on('closed', ({ reason }) => {
-  $('status').textContent = `Not connected: ${reason}`;
-  editor.setEditable(false);
-});
-route.onNode = (node) => {
-  if (provider.wsconnected) $('status').textContent = `Connected to ${node}`;
-};
+
+// ---- the header, and the entry on the start page --------------------------------------------------------------------
+
+const facts = doc.getMap('inkmesh');
+const showTitle = () => frame.showTitle(cleanTitle(facts.get('title')), provider.synced);
+facts.observe(showTitle);
+provider.on('synced', showTitle);
+showTitle();
+frame.on('rename', (title) => facts.set('title', title));
+frame.on('look', (look) => editor.commands.updateUser(look));
+frame.on('done', () => editor.commands.focus());
 
 function showPeople() {
-  const others = [...provider.awareness.getStates()].filter(([client]) => client !== doc.clientID);
-  const people = others.flatMap(([, { user }]) => (user ? [user] : []));
-  $('people').replaceChildren(
-    ...people.map(({ name, color }) => {
-      const person = document.createElement('li');
-      person.textContent = name;
-      person.style.color = color;
-      return person;
-    }),
-  );
+  const people = [...provider.awareness.getStates()].filter(([, { user }]) => user);
+  const personOf = (/** @type {[number, any]} */ [id, { user }]) => ({
+    client: `${id}`,
+    name: user.name,
+    color: user.color,
+    isSelf: id === doc.clientID,
+  });
+  const present = people.map(personOf);
+  // Awareness changes with each move of a cursor.
+  const text = JSON.stringify(present);
+  if (text !== shownPeople) frame.people.show(present);
+  shownPeople = text;
 }
+let shownPeople = '';
 provider.awareness.on('change', showPeople);
-
-const name = /** @type {HTMLInputElement} */ ($('name'));
-name.value = look.name;
-name.addEventListener('change', () => {
-  look.name = cleanName(name.value) || newLook().name;
-  name.value = look.name;
-  remember('look', look);
-  editor.commands.updateUser({ ...look });
+showPeople();
+frame.on('goTo', ({ name }) => {
+  const labels = [...document.querySelectorAll('.collaboration-carets__label')];
+  labels.find((label) => label.textContent === name)?.scrollIntoView({ block: 'center' });
 });
+
+doc.on('update', () => frame.visit.changed(Date.now()));
+frame.visit.preview = () => {
+  const content = editor.state.doc;
+  return { words: content.textBetween(0, Math.min(content.content.size, PREVIEW_LENGTH), ' ') };
+};
+
+// ---- the tools ------------------------------------------------------------------------------------------------------
 
 /** @type {Record<string, () => void>} */
 const formats = {
@@ -92,14 +123,22 @@ const formats = {
   undo: () => editor.chain().focus().undo().run(),
   redo: () => editor.chain().focus().redo().run(),
 };
-const tools = /** @type {NodeListOf<HTMLButtonElement>} */ (document.querySelectorAll('#tools button'));
+const tools = [...$('formats').querySelectorAll('button')];
 for (const tool of tools) {
   tool.addEventListener('pointerdown', (event) => event.preventDefault()); // the selection stays
   tool.addEventListener('click', formats[tool.dataset.format ?? '']);
 }
 editor.on('transaction', () => {
-  for (const tool of tools) tool.setAttribute('aria-pressed', `${editor.isActive(tool.dataset.format ?? '')}`);
+  for (const tool of tools) if (tool.ariaPressed) tool.ariaPressed = `${editor.isActive(tool.dataset.format ?? '')}`;
 });
+
+$('download').title = $('download').ariaLabel = $('files').ariaLabel = texts.download;
+for (const button of $('files').querySelectorAll('button')) {
+  button.addEventListener('click', () => {
+    $('files').hidePopover();
+    download(editor, frame.title || room, button.value);
+  });
+}
 
 void showNodes($('nodes'), () => route.node);
 

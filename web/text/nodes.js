@@ -19,6 +19,7 @@ export async function showNodes(place, connected) {
   const buttons = controls.nodes.map(({ id }) => {
     const button = document.createElement('button');
     button.type = 'button';
+    button.className = 'control';
     button.value = id;
     button.addEventListener('click', () => {
       controls.act(id, isRunning(id) ? 'kill' : 'start').then(show, warn);

@@ -6,8 +6,7 @@ export class Route {
   #list;
   #current;
   #stays;
-  /** Is called when the id of the connected node is known. @type {(node: string) => void} */
-  onNode = () => {};
+  #isConnected = false;
 
   /**
    * @param {string} page The address of the page.
@@ -29,16 +28,23 @@ export class Route {
     return this.#current.id;
   }
 
-  /** @param {import('y-websocket').WebsocketProvider} provider */
+  /** The address of the connected node, as the client library names it. Undefined without a connection. */
+  get socket() {
+    return this.#isConnected ? this.#current.url : undefined;
+  }
+
+  /** @param {import('@hocuspocus/provider').HocuspocusProvider} provider */
   follow(provider) {
-    provider.on('status', ({ status }) => {
-      if (status === 'connected') void this.#learn();
+    provider.on('open', () => {
+      this.#isConnected = true;
+      void this.#learn();
     });
-    provider.on('connection-close', () => {
+    provider.on('close', () => {
+      this.#isConnected = false;
       if (this.#stays) return;
       this.#list.failed(this.#current, Date.now());
       this.#current = this.#list.ranked[0];
-      provider.serverUrl = this.url;
+      provider.configuration.websocketProvider.setConfiguration({ url: this.url });
     });
   }
 
@@ -51,7 +57,6 @@ export class Route {
       if (!this.#stays) this.#list.learn(nodes, httpUrl(url, ''));
       this.#current = this.#list.entries.find((entry) => entry.url === url) ?? this.#current;
       this.#current.id ??= node;
-      this.onNode(node);
     } catch (error) {
       console.warn('inkmesh: the other nodes are unknown:', error); // the next connection asks again
     }

@@ -18,8 +18,8 @@ namespace inkmesh::cli {
 namespace {
 
 /// What a node serves directly below its address.
-constexpr std::array<std::string_view, 11> kPages = {"ws",     "yjs",  "status", "readyz", "healthz",  "metrics",
-                                                     "verify", "mesh", "pad",    "text",   "encrypted"};
+constexpr std::array<std::string_view, 12> kPages = {"ws",     "yjs",  "status", "readyz", "healthz",   "metrics",
+                                                     "verify", "mesh", "pad",    "text",   "encrypted", "boards"};
 
 /// The pieces of an address, as they were written.
 struct UrlParts {

@@ -333,7 +333,8 @@ class Supervisor {
     if (cluster_.auth) {
       std::cout << token_links(cluster_.auth->keys.front(), address);
     } else {
-      std::cout << "A text to write together, beside the whiteboard:\n  " << address
+      std::cout << "Your boards, pads and texts, and new ones:\n  " << address
+                << "/boards\nA text to write together, beside the whiteboard:\n  " << address
                 << "/text\nThe cluster page shows what the nodes do, and has buttons to stop them:\n  " << address
                 << "/mesh\n";
     }

@@ -70,7 +70,7 @@ it('a link with the key and a token for reading shows an encrypted board without
   await ann.visit(`${http}/encrypted#new=empty&token=${issuer.token({ 'drawing_*': 'write' }, { sub: 'ann', name: 'Ann' })}`);
   await ann.add(shape('box'));
   await ann.saved();
-  await ann.page.click('[data-testid="collab-button"], .collab-button');
+  await ann.page.click('#share');
   const link = await copied(ann, '/encrypted');
   assert.match(link, /\/encrypted\?board=\w+#key=[\w-]{48}$/);
   await bob.visit(`${link}&token=${issuer.token({ 'drawing_*': 'read' }, { sub: 'bob', name: 'Bob' })}`);

@@ -86,9 +86,9 @@ it('a tool that is chosen while the board opens stays chosen', async () => {
 });
 
 it('a name that is too long is cut, and does not keep its person away', async () => {
-  ann.page.once('dialog', (dialog) => dialog.accept('王'.repeat(60)));
-  await ann.page.getByTestId('main-menu-trigger').click();
-  await ann.page.getByText('Your name').click();
+  await ann.page.click('#avatars');
+  await ann.page.getByLabel('Your name').fill('王'.repeat(60));
+  await ann.page.keyboard.press('Enter');
   const names = async () => (await ann.state()).people.map(({ name }) => name);
   await until('the new name', async () => (await names()).includes('王'.repeat(33)));
   await ann.reload();
@@ -110,10 +110,10 @@ it('opens with nonsense in the memory', async () => {
 it('everything has room from the width of a small tablet on, and nothing moves while people draw', async () => {
   const [bob] = await Promise.all([open('room'), ann.show(http, 'room')]);
   const boxes = async () => {
-    await until('both are shown', async () => (await bob.page.locator('.CollabButton-collaborators').textContent()) === '2');
-    await bob.painted(); // the editor measures how many faces have room
+    await until('both are shown', async () => (await bob.page.locator('#avatars .avatar').count()) === 2);
+    await bob.painted();
     return bob.page.evaluate(() => [
-      '.App-toolbar', '.collab-button', '.sidebar-trigger', '.mark',
+      '.App-toolbar', '#share', '.sidebar-trigger', '.mark',
     ].map((name) => document.querySelector(name).getBoundingClientRect()).map(({ left, right }) => [left, right]));
   };
   for (const width of [740, 801, 951, 1_280]) {
@@ -129,10 +129,8 @@ it('everything has room from the width of a small tablet on, and nothing moves w
   await Promise.all([ann.leave(), bob.close()]);
 });
 
-it('on a phone, the mark can be read above a drawing, and the page speaks the language of the browser', async () => {
+it('on a phone, the page speaks the language of the browser', async () => {
   const phone = await open('phone', { viewport: { width: 390, height: 800 }, hasTouch: true, isMobile: true, locale: 'de-AT' });
-  const background = await phone.page.locator('.on-phone').evaluate((place) => getComputedStyle(place).backgroundColor);
-  assert.equal(background, 'rgb(255, 255, 255)');
   await phone.add(shape('box'));
   await until('the mark', async () => (await phone.page.locator('.mark').textContent()) === 'auf 1 Knoten gespeichert');
   await phone.page.getByTestId('main-menu-trigger').click();

@@ -185,7 +185,7 @@ it("after the page's own node is gone, the menu works, and its links lead to ano
     return true;
   });
   await page.getByText('History', { exact: true }).click();
-  await page.getByRole('dialog', { name: 'History' }).getByText('new: 1').waitFor();
+  await page.getByRole('dialog', { name: 'History' }).getByText('1 shape added').waitFor();
   await page.keyboard.press('Escape');
   assert.equal(await page.locator('.notice').count(), 0);
   await page.evaluate(() => dispatchEvent(new Event('part_missing'))); // one that it could not load in time

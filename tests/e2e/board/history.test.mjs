@@ -62,10 +62,10 @@ async function goBackTo(dialog, wanted) {
 }
 
 /** Opens Ann's history at the last step with something new before a deletion. */
-async function beforeDeletion(deletion = /deleted: /) {
+async function beforeDeletion(deletion = / deleted/) {
   const dialog = await openHistory(ann);
   await goBackTo(dialog, deletion);
-  await goBackTo(dialog, /new: /);
+  await goBackTo(dialog, / added/);
   return dialog;
 }
 
@@ -122,7 +122,7 @@ it('the deleted half comes back, what others have drawn and changed since stays,
 it("of selected shapes, the old version comes back in its place, or beside today's", async () => {
   const moved = await deleteWrongHalf('selected');
   const choose = async () => {
-    const dialog = await beforeDeletion(/deleted: [2-4]/); // not the undo below
+    const dialog = await beforeDeletion(/[2-4] shapes? deleted/); // not the undo below
     await say(dialog, 'Select');
     await ann.drag([290, 380], [420, 500]); // around the shape that bob has moved since
     await say(dialog, 'Bring this back (1)');
@@ -157,8 +157,8 @@ const comesBackFrom = (board, moment) => async () => {
   await open(board, bob);
   for (const window of [ann, bob]) await showsImage(window, hash);
 };
-it('a deleted image comes back with its bytes', comesBackFrom('image', /new: 1/));
-it('also from the moment of its deletion', comesBackFrom('deleted_image', /deleted: 1/));
+it('a deleted image comes back with its bytes', comesBackFrom('image', /1 shape added/));
+it('also from the moment of its deletion', comesBackFrom('deleted_image', /1 shapes? deleted/));
 
 /** What the node still knows of a board, also of what was removed. */
 const stored = async (board) => (await httpGet(`${node.http}/channels/drawing_${board}/strokes?removed=1`)).text;
@@ -180,7 +180,7 @@ it('a pasted password is removed for good: from the board, the history and undo'
   const dialog = await openHistory(ann);
   const slider = dialog.getByRole('slider');
   await slider.press('ArrowLeft');
-  assert.match(await slider.getAttribute('aria-valuetext'), /:\d\d:\d\d .*new: 1/, 'steps of the same minute differ');
+  assert.match(await slider.getAttribute('aria-valuetext'), /:\d\d:\d\d .*1 shape added/, 'steps of the same minute differ');
   await ann.painted();
   await ann.page.mouse.click(620, 300);
   await say(dialog, 'Remove for good');
@@ -288,7 +288,7 @@ it('at the moment of a deletion, the deleted shapes come back', async () => {
   await ann.page.keyboard.press('Delete');
   await allHold([ann], 1);
   const dialog = await openHistory(ann);
-  await goBackTo(dialog, /deleted: 2/);
+  await goBackTo(dialog, /2 shapes? deleted/);
   await say(dialog, 'Bring this back');
   assert.deepEqual(xs(await allHold([ann], 3)), xs(all));
   assert.deepEqual(xs(await storedElements(node, 'moment')), xs(all));
@@ -304,7 +304,7 @@ it('who may only read can look, and not bring back', async (context) => {
   }
   await bob.show(guarded.nodes[0].http, 'read', { query: `#token=${token('read')}` });
   const dialog = await openHistory(bob);
-  await goBackTo(dialog, /new: 1/);
+  await goBackTo(dialog, /1 shape added/);
   assert.deepEqual(await dialog.getByRole('button', { name: /Select|Bring|Remove/ }).count(), 0);
   await bob.page.keyboard.press('Escape');
   await dialog.waitFor({ state: 'detached' });

@@ -139,8 +139,8 @@ describe('inkmesh dev --tokens', () => {
     children.push(cluster.dev);
     await until('the links are printed', () => cluster.output().includes('Ctrl-C'));
     const links = [...cluster.output().matchAll(/(http:\S+)#token=(\S+)/g)];
-    assert.deepEqual(links.map(([, link]) => link.replace(cluster.urls[0], '')), ['/?board=demo', '/?board=demo', '/mesh']);
-    const [write, read, admin] = links.map(([, , token]) => token);
+    assert.deepEqual(links.map(([, link]) => link.replace(cluster.urls[0], '')), ['/?board=demo', '/?board=demo', '/boards', '/mesh']);
+    const [write, read, , admin] = links.map(([, , token]) => token);
     return { ...cluster, write, read, admin };
   }
   const ask = async (url, token, options = {}) =>

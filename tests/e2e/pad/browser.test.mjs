@@ -137,12 +137,12 @@ describe('without a connection', () => {
     const offline = await left.when('three wait', (now) => now.waiting === 3 && now.notInDrawing === 3);
     assert.equal(offline.strokes, total);
     await until('the page shows that it is offline', async () =>
-      (await left.page.locator('#chip').getAttribute('data-tone')) === 'bad');
+      (await left.page.locator('.mark').getAttribute('data-tone')) === 'bad');
     for (const node of cluster.nodes) node.start();
     await cluster.ready();
     await same(total + 3);
     await until('the page shows that it is connected', async () =>
-      (await left.page.locator('#chip').getAttribute('data-tone')) === 'good');
+      (await left.page.locator('.mark').getAttribute('data-tone')) === 'good');
   });
 
   it('offline strokes survive a reload at the moment when the network returns', async () => {

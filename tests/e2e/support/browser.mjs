@@ -29,11 +29,19 @@ export async function launch(...flags) {
   const browser = await chromium.launch({ executablePath: process.env.CHROMIUM_BIN ?? findChromium(), args: [...FLAGS, ...flags] });
   const newContext = browser.newContext.bind(browser);
   browser.newContext = async (options) => {
-    const context = await newContext(options);
+    const context = await newContext({ serviceWorkers: 'block', ...options }); // a worker costs a thread, and hides requests
     context.setDefaultTimeout(PATIENCE_MS * patience);
     return context;
   };
   return browser;
+}
+
+/** A browser that keeps what its pages store in a folder, for its next start. */
+export async function launchWithProfile(folder) {
+  const options = { executablePath: process.env.CHROMIUM_BIN ?? findChromium(), args: FLAGS, deviceScaleFactor: 0.25 };
+  const context = await chromium.launchPersistentContext(folder, options);
+  context.setDefaultTimeout(PATIENCE_MS * patience);
+  return context;
 }
 
 /** Lists what must not happen in a page: requests to other hosts, and errors. Both lists grow. */

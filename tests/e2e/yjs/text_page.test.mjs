@@ -1,6 +1,6 @@
 // The text beside the board: people write at the nodes of `inkmesh dev`, and press the buttons that kill them.
 import assert from 'node:assert/strict';
-import { rm } from 'node:fs/promises';
+import { readFile, rm } from 'node:fs/promises';
 import { after, before, it } from 'node:test';
 import { launch, watch } from '../support/browser.mjs';
 import { temporaryFolder } from '../support/cluster.mjs';
@@ -43,8 +43,9 @@ class TextWindow {
     const context = await browser.newContext({ viewport });
     const window = new TextWindow(await context.newPage());
     await window.page.goto(`${cluster.urls[node]}/text?room=${encodeURIComponent(room)}`);
+    await window.page.click('#avatars');
     await window.page.getByLabel('Your name').fill(name);
-    await window.page.getByLabel('Your name').press('Enter');
+    for (const key of ['Enter', 'Escape']) await window.page.keyboard.press(key);
     await until('the text is there', () => window.page.evaluate(() => globalThis.inkmesh.provider.synced));
     return window;
   }
@@ -55,7 +56,7 @@ class TextWindow {
     return this.page.evaluate(() => globalThis.inkmesh.editor.getHTML());
   }
   async connectedTo(node) {
-    await this.page.getByText(`Connected to ${node}`, { exact: true }).waitFor();
+    await this.page.locator('[aria-current=true]', { hasText: node }).waitFor();
   }
   /** Presses a button of the editor, which takes the focus back in the next frame. @param {string} name */
   async press(name) {
@@ -87,7 +88,7 @@ it('two people at two nodes write on while a node is killed', async () => {
   await ann.page.keyboard.type('Apples ');
   await sameText([ann, bob], /Apples/);
   await bob.page.locator('.collaboration-carets__label', { hasText: 'Ann' }).waitFor();
-  await ann.page.getByRole('list', { name: 'Other people' }).getByText('Bob').waitFor();
+  await ann.page.locator('#avatars [title=Bob]').waitFor();
 
   await bob.page.getByRole('button', { name: 'Kill ws1' }).click();
   await bob.page.getByRole('button', { name: 'Start ws1' }).waitFor();
@@ -103,7 +104,7 @@ it('two people at two nodes write on while a node is killed', async () => {
   await bob.press('Bold');
   await bob.page.keyboard.type('Roses');
   await sameText([ann, bob], /Apples and pears .*<strong>Roses<\/strong>/);
-  await ann.page.getByText(/^Connected to ws[23]$/).waitFor();
+  await ann.connectedTo(/ws[23]/);
 
   await bob.page.getByRole('button', { name: 'Start ws1' }).click();
   await bob.page.getByRole('button', { name: 'Kill ws1' }).waitFor();
@@ -113,7 +114,7 @@ it('two people at two nodes write on while a node is killed', async () => {
   await Promise.all([ann, bob, late].map((window) => window.close()));
 });
 
-it('the page fits a phone, and leads to the board', async () => {
+it('the page fits a phone, and its text can be downloaded', async () => {
   const phone = await TextWindow.open(2, 'phone', 'Ann', { width: 360, height: 640 });
   const width = await phone.page.evaluate(() => document.documentElement.scrollWidth);
   assert.ok(width <= 360, `${width} px`);
@@ -122,6 +123,39 @@ it('the page fits a phone, and leads to the board', async () => {
   await phone.press('Undo');
   await phone.page.keyboard.type('milk');
   await sameText([phone], /milk/);
-  assert.match(await phone.page.getByRole('link', { name: 'Board' }).getAttribute('href'), /\?board=phone$/);
+  await phone.page.getByLabel('Title').fill('a <list>');
+  for (const [format, content] of [['Markdown', /milk\n$/], ['HTML', /<title>a &lt;list&gt;<\/title>\n<.*milk/]]) {
+    await phone.page.getByRole('button', { name: 'Download' }).click();
+    const [file] = await Promise.all([phone.page.waitForEvent('download'), phone.page.getByRole('button', { name: format }).click()]);
+    assert.match(file.suggestedFilename(), /^a .list.\.(md|html)$/);
+    assert.match(await readFile(await file.path(), 'utf8'), content);
+  }
   await phone.close();
+});
+
+it('says saved only when two nodes have the edit, and an edit without any node survives a reload', async () => {
+  const ann = await TextWindow.open(0, 'safe', 'Ann');
+  const mark = (text) => ann.page.locator('.mark', { hasText: text }).waitFor();
+  const press = async (action, ...nodes) => {
+    for (const node of nodes) {
+      await ann.page.getByRole('button', { name: `${action} ${node}` }).click();
+      await ann.page.getByRole('button', { name: `${action === 'Kill' ? 'Start' : 'Kill'} ${node}` }).waitFor();
+    }
+  };
+  await mark(/^saved$/);
+  await press('Kill', 'ws2', 'ws3');
+  await ann.editor.click();
+  await ann.page.keyboard.insertText('alone');
+  await mark('1 change waiting');
+  await ann.page.routeWebSocket(/\/yjs$/, (socket) => socket.close());
+  await ann.page.reload();
+  await mark('offline: 1 change waiting');
+  assert.match(await ann.html(), /alone/);
+  await press('Start', 'ws2', 'ws3');
+  const tab = new TextWindow(await ann.page.context().newPage());
+  await tab.page.goto(ann.page.url());
+  await tab.page.locator('.mark', { hasText: /^saved$/ }).waitFor();
+  const bob = await TextWindow.open(1, 'safe', 'Bob');
+  await sameText([bob], /alone/);
+  await Promise.all([ann.close(), bob.close()]);
 });

@@ -152,7 +152,7 @@ async function openLink(page, token) {
   await live(page);
 }
 
-const isReadOnly = (page) => page.locator('#chip', { hasText: 'Read only' }).waitFor();
+const isReadOnly = (page) => page.locator('.mark', { hasText: 'view only' }).waitFor();
 const canDraw = async (page) => {
   const { strokes, notInDrawing } = await state(page);
   await scribble(page, LINE);
@@ -210,7 +210,7 @@ test('a shared address contains a token only if that names nobody', async () => 
     const page = await open(0, board, issuer.token({ [`drawing_${board}`]: 'read' }, claims));
     await page.context().grantPermissions(['clipboard-read', 'clipboard-write']);
     await page.locator('#share').click();
-    await page.locator('#toast', { hasText: 'Address copied' }).waitFor();
+    await page.getByText('The link is copied.').waitFor();
     const address = await page.evaluate(() => navigator.clipboard.readText());
     assert.equal(address.includes(`?board=${board}#token=ey`), contains, address);
   }
@@ -302,12 +302,12 @@ test('refused access is shown with its reason, and a new link opens the board', 
   const page = await open(0, 'a3', issuer.token({ drawing_a3: 'write' }, { ttl: -61 }), {
     ready: shown('has expired'),
   });
-  await page.locator('#chip', { hasText: 'No access' }).waitFor();
+  await page.locator('.mark', { hasText: 'No access' }).waitFor();
   assert.equal(await page.locator('#pens').isVisible(), false);
   const fresh = issuer.token({ drawing_a3: 'write' });
   await openLink(page, fresh);
   assert.equal(await canDraw(page), true);
   const other = await open(1, 'a4', fresh, { ready: shown('may not read drawing_a4') });
-  await other.locator('#chip', { hasText: 'No access' }).waitFor();
+  await other.locator('.mark', { hasText: 'No access' }).waitFor();
   assert.deepEqual([...page.faults, ...other.faults], []);
 });

@@ -193,7 +193,7 @@ test('a deleted drawing closes for everybody', async () => {
     await page.locator('#notice', { hasText: 'deleted for ever' }).waitFor();
     assert.equal(await shown(page), 0);
     assert.equal(await page.locator('#pens').isVisible(), false);
-    await page.locator('#chip', { hasText: 'Deleted' }).waitFor();
+    await page.locator('.mark', { hasText: 'Deleted' }).waitFor();
     assert.deepEqual(page.faults, []);
   }
   await b.reload();

@@ -50,10 +50,8 @@ test('without HTTPS, strokes that wait need at most one more connection, however
     await sleep(3_000); // further senders would connect meanwhile, and stay
     await until('at most two connections', () => connections() <= 2);
   }
-  const address = page.waitForEvent('dialog');
-  const shared = page.locator('#share').click();
-  await (await address).accept();
-  await shared;
+  await page.locator('#share').click(); // without HTTPS, too
+  assert.equal(new URL(await page.getByLabel('Link').inputValue()).search, new URL(page.url()).search);
   fixture.cluster.acking = true;
   await showsAll(page, 1);
   await context.close();

@@ -171,7 +171,7 @@ test('strokes with invalid data are ignored', async () => {
   assert.deepEqual(page.faults, []);
 });
 
-test('a drawing with only shapes and texts of the other page says so, with a link', async () => {
+test('a drawing with shapes of the board says so, with a link, also when it has lines', async () => {
   const put = (op, data) =>
     fixture.cluster.append('drawing_shapes', { origin: 'ws1~00000001', client: 'eve', op, data });
   put(1, { e: { id: 'a', type: 'rectangle' } });
@@ -181,6 +181,9 @@ test('a drawing with only shapes and texts of the other page says so, with a lin
   await link.waitFor();
   assert.equal(await link.evaluate(({ href }) => href), `${new URL('/', page.url())}?board=shapes&stay=1`);
   await scribble(page, wave(300, 300));
+  await showsAll(page, 3);
+  assert.ok(await link.isVisible());
+  await page.locator('#elsewhere button').click();
   await link.waitFor({ state: 'hidden' });
 });
 
@@ -273,7 +276,7 @@ test('a very long line is published as several strokes', async () => {
 test('a notice is visible while a part of the drawing is missing', async () => {
   fixture.cluster.complete = false;
   const page = await fixture.show(0, 'part');
-  const notice = page.locator('#chip', { hasText: 'Lines are missing' });
+  const notice = page.locator('.mark', { hasText: 'parts are missing' });
   await notice.waitFor();
   fixture.cluster.complete = true;
   for (const node of fixture.cluster.nodes) {

@@ -1,0 +1,68 @@
+// One board, pad or text in a list of the start page.
+import { isGenerated } from '../common/address.js';
+import { element, icon } from '../common/dom.js';
+import { language } from '../common/texts.js';
+import { cleanTitle } from '../common/title.js';
+import { thumbnailOf } from './entries.js';
+import { linkTo } from './links.js';
+import { timeOf } from './search.js';
+
+/** @typedef {import('./entries.js').Entry} Entry */
+
+/** @type {[Intl.RelativeTimeFormatUnit, number][]} */
+const UNITS = [
+  ['day', 86_400_000],
+  ['hour', 3_600_000],
+  ['minute', 60_000],
+];
+const RELATIVE_MS_MAX = 14 * 86_400_000;
+const relative = new Intl.RelativeTimeFormat(language, { numeric: 'auto' });
+const date = new Intl.DateTimeFormat(language, { dateStyle: 'medium' });
+const exact = new Intl.DateTimeFormat(language, { dateStyle: 'full', timeStyle: 'short' });
+
+/** "3 hours ago", or a date. @param {number} at In milliseconds since 1970. */
+function timeInWords(at) {
+  const ms = Date.now() - at;
+  if (ms > RELATIVE_MS_MAX) return date.format(at);
+  const [unit, length] = UNITS.find(([, one]) => ms >= one) ?? ['second', Infinity];
+  return relative.format(-Math.floor(Math.max(ms, 0) / length), unit);
+}
+
+/** @param {Entry} entry @param {import('../common/texts.js').Texts} texts */
+export const headingOf = ({ title, name }, texts) => title || (isGenerated(name) ? texts.untitled : cleanTitle(name));
+
+/** @param {Entry} entry */
+function previewOf(entry) {
+  const preview = element('div', { className: 'preview', ariaHidden: 'true' });
+  preview.append(entry.kind === 'text' && entry.words ? element('p', { dir: 'auto' }, entry.words) : icon(entry.kind));
+  if (entry.kind === 'text') return preview;
+  thumbnailOf(entry).then(
+    (src) => src && preview.replaceChildren(element('img', { src, alt: '', decoding: 'async' })),
+    (error) => console.warn('inkmesh: no thumbnail:', error),
+  );
+  return preview;
+}
+
+/**
+ * @param {Entry} entry
+ * @param {import('../common/texts.js').Texts} texts
+ * @param {HTMLElement[]} [buttons]
+ */
+export function cardOf(entry, texts, buttons = []) {
+  const { kind, key } = entry;
+  const at = timeOf(entry);
+  const title = headingOf(entry, texts);
+  const time = element('time', { dateTime: new Date(at).toISOString(), title: exact.format(at) }, timeInWords(at));
+  const label = kind === 'encrypted' ? `${texts.board}, ${texts.encrypted}` : texts[kind];
+  const content = [
+    previewOf(entry),
+    element('bdi', { className: 'heading', title }, title),
+    element('span', { className: 'facts' }, icon(kind), element('span', { className: 'unseen' }, `${label}, `), time),
+  ];
+  content[2].title = label;
+  // The cluster lists encrypted boards, but has no keys.
+  const link = kind === 'encrypted' && !key ? element('div') : element('a', { href: linkTo(entry) });
+  link.className = 'open';
+  link.append(...content);
+  return element('li', { className: 'card' }, link, element('div', { className: 'buttons' }, ...buttons));
+}

@@ -1,0 +1,143 @@
+// The list of what this browser has opened. It has only as many cards as the person has scrolled to, so its length costs nothing.
+import { element, iconButton, setText } from '../common/dom.js';
+import { cardOf, headingOf } from './cards.js';
+import { allEntries, changeEntry, idOf, removeEntry } from './entries.js';
+import { hasUnsaved, removeCopies } from './local_copies.js';
+import { Search } from './search.js';
+
+const CARDS_AT_ONCE = 48;
+
+/** @typedef {import('./entries.js').Entry} Entry */
+
+export class OwnList {
+  /** @type {Entry[]} */
+  entries = [];
+  #list = element('ul', { className: 'cards' });
+  #note = element('p', { className: 'note', role: 'status' });
+  #more;
+  #texts;
+  #search = new Search([]);
+  #query = '';
+  /** @type {Entry[]} */
+  #found = [];
+  #read = '';
+
+  /**
+   * @param {HTMLElement} place
+   * @param {import('../common/texts.js').Texts} texts
+   */
+  constructor(place, texts) {
+    this.#texts = texts;
+    const showMore = () => this.#addCards(CARDS_AT_ONCE);
+    this.#more = element('button', { type: 'button', className: 'control more', hidden: true }, texts.more);
+    this.#more.addEventListener('click', showMore);
+    const watch = new IntersectionObserver(([{ isIntersecting }]) => isIntersecting && showMore(), {
+      rootMargin: '600px',
+    });
+    watch.observe(this.#more);
+    place.append(this.#note, this.#list, this.#more);
+  }
+
+  /** Reads the entries again: other tabs change them. */
+  async refresh() {
+    try {
+      this.entries = await allEntries();
+    } catch (error) {
+      console.warn('inkmesh: the list cannot be read:', error);
+      setText(this.#note, this.#texts.noList);
+      return;
+    }
+    // A click that brings the window to the front must not lose its card.
+    const read = JSON.stringify(this.entries);
+    if (read === this.#read) return;
+    this.#read = read;
+    this.#search = new Search(this.entries);
+    this.#show(Math.max(this.#list.childElementCount, CARDS_AT_ONCE));
+  }
+
+  /** @param {string} query */
+  filter(query) {
+    this.#query = query;
+    this.#show(CARDS_AT_ONCE);
+  }
+
+  /** @param {number} cards */
+  #show(cards) {
+    this.#found = this.#search.find(this.#query);
+    this.#list.replaceChildren();
+    this.#addCards(cards);
+    const empty = this.entries.length > 0 ? this.#texts.nothingFound : this.#texts.nothingYet;
+    setText(this.#note, this.#found.length > 0 ? '' : empty);
+  }
+
+  /** @param {number} count */
+  #addCards(count) {
+    const from = this.#list.childElementCount;
+    this.#list.append(...this.#found.slice(from, from + count).map((entry) => this.#cardOf(entry)));
+    this.#more.hidden = from + count >= this.#found.length;
+  }
+
+  /** @param {Entry} entry */
+  #cardOf(entry) {
+    const texts = this.#texts;
+    /** @param {'pin' | 'forget'} name @param {() => Promise<void>} action */
+    const button = (name, action) =>
+      iconButton(name, texts[name], {
+        ariaLabel: `${texts[name]}: ${headingOf(entry, texts)}`,
+        onclick: () => action().catch((error) => setText(this.#note, `${texts[name]}: ${error.message}`)),
+      });
+    const pin = button('pin', () => this.#pin(entry));
+    pin.ariaPressed = String(entry.isPinned === true);
+    return cardOf(entry, texts, [pin, button('forget', () => this.#forget(entry))]);
+  }
+
+  /** @param {Entry} entry */
+  async #pin(entry) {
+    await changeEntry(entry, (now) => now && { ...now, isPinned: !entry.isPinned });
+    await this.refresh();
+    const place = this.#found.findIndex((one) => idOf(one) === idOf(entry));
+    this.#list.children[place]?.querySelector('button').focus();
+  }
+
+  /** @param {Entry} entry */
+  async #forget(entry) {
+    // Board and pad of one name share their copy and their waiting changes.
+    const otherKind = { board: 'pad', pad: 'board' }[entry.kind];
+    const isShared = this.entries.some(({ kind, name }) => kind === otherKind && name === entry.name);
+    if (!(await this.#confirm(entry, !isShared && (await hasUnsaved(entry))))) return;
+    const place = this.#found.indexOf(entry);
+    if (!isShared) await removeCopies(entry);
+    await removeEntry(entry);
+    await this.refresh();
+    const next = this.#list.children[place] ?? this.#list.lastElementChild;
+    (next?.querySelector('a') ?? document.getElementById('search')).focus();
+  }
+
+  /** @param {Entry} entry @param {boolean} isUnsaved @returns {Promise<boolean>} */
+  #confirm(entry, isUnsaved) {
+    const texts = this.#texts;
+    const warnings = [isUnsaved && texts.forgetUnsaved, entry.key && texts.forgetKey].filter(Boolean);
+    const form = element(
+      'form',
+      { method: 'dialog' },
+      element('button', { className: 'control', autofocus: true }, texts.cancel),
+      element('button', { className: 'control danger', value: 'forget' }, texts.forget),
+    );
+    const dialog = element(
+      'dialog',
+      { className: 'panel', ariaLabel: texts.forget },
+      element('h2', { dir: 'auto' }, headingOf(entry, texts)),
+      element('p', {}, texts.forgetQuestion),
+      ...warnings.map((warning) => element('p', { className: 'warning', role: 'alert' }, warning)),
+      form,
+    );
+    document.body.append(dialog);
+    dialog.showModal();
+    return new Promise((resolve) => {
+      dialog.addEventListener('close', () => {
+        dialog.remove();
+        resolve(dialog.returnValue === 'forget');
+      });
+    });
+  }
+}

@@ -1,0 +1,118 @@
+// Keeps the start page's entry for an open board, pad or text up to date.
+import { hasExpired } from '../common/token.js';
+import { changeEntry, keepThumbnail, removeEntry } from './entries.js';
+
+/** The longest side of a thumbnail, in pixels. */
+export const THUMBNAIL_PX = 400;
+const WORDS_LENGTH_MAX = 500;
+const PREVIEW_MS = 5_000; // after a change. Painting takes time from the person who draws
+
+/**
+ * @typedef {import('./entries.js').Entry} Entry
+ * @typedef {{canvas?: HTMLCanvasElement, words?: string}} Preview
+ */
+
+export class Visit {
+  /** The entry as it was before this visit. @type {Promise<Entry | undefined>} */
+  before;
+  /** Makes a preview of the content. The page sets it. @type {() => Preview | Promise<Preview>} */
+  preview = () => ({});
+  #place;
+  /** What this visit has stored. @type {import('./entries.js').Facts} */
+  #noted = {};
+  #changedAt = 0;
+  #isShut = false; // what the page shows is not the drawing
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  #timer;
+  /** @type {Promise<unknown>} */
+  #writing = Promise.resolve();
+
+  /**
+   * Adds the entry at once, so that a board that is begun without a network is not lost with its tab.
+   *
+   * @param {import('./entries.js').Place} place
+   */
+  constructor(place) {
+    this.#place = place;
+    /** @type {Entry | undefined} */
+    let before;
+    const add = (/** @type {Entry | undefined} */ entry) => (before = entry) ?? { ...place, addedAt: Date.now() };
+    this.before = this.#write(() => changeEntry(place, add)).then(() => before);
+    document.addEventListener('visibilitychange', () => document.hidden && void this.flush());
+  }
+
+  /**
+   * A node has accepted the link, so its key and token replace older ones. A link for reading does not replace one for writing.
+   *
+   * @param {boolean} mayWrite
+   */
+  opened(mayWrite) {
+    if (this.#noted.mayWrite === mayWrite && !this.#isShut) return;
+    const isFirst = this.#noted.mayWrite === undefined;
+    this.#noted.mayWrite = mayWrite;
+    this.#isShut = false;
+    const { token } = this.#place;
+    this.#change((entry) => {
+      const isWorse = entry.mayWrite && !mayWrite && entry.token !== token && !hasExpired(entry.token);
+      return isWorse ? entry : { ...entry, ...this.#place, mayWrite };
+    });
+    if (isFirst) this.changed(0);
+  }
+
+  /** The link does not open the drawing. A link that never has leaves no entry, and does not spoil that of a better one. */
+  refused() {
+    if (this.#isShut) return;
+    this.#isShut = true;
+    if (this.#noted.mayWrite !== undefined || this.#changedAt > 0) return;
+    void this.#write(async () => (await this.before) ?? removeEntry(this.#place));
+  }
+
+  /** The drawing was deleted for everybody. */
+  deleted() {
+    if (!this.#isShut) void this.#write(() => removeEntry(this.#place));
+    this.#isShut = true;
+  }
+
+  /** @param {import('./entries.js').Facts} facts */
+  note(facts) {
+    if (this.#isShut || Object.entries(facts).every(([name, value]) => this.#noted[name] === value)) return;
+    Object.assign(this.#noted, facts);
+    this.#change((entry) => ({ ...entry, ...facts }));
+  }
+
+  /** @param {number} at When the content changed, in milliseconds since 1970. 0 if that is unknown. */
+  changed(at) {
+    this.#changedAt = Math.max(this.#changedAt, at);
+    this.#timer ??= setTimeout(() => this.flush(), PREVIEW_MS);
+  }
+
+  /** Stores the time and the preview of the last change now. Never rejects. */
+  flush() {
+    const isDue = this.#timer !== undefined && !this.#isShut;
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+    if (!isDue) return this.#writing;
+    const at = this.#changedAt;
+    if (at > 0) this.#change((entry) => ({ ...entry, changedAt: Math.max(entry.changedAt ?? 0, at) }));
+    // Without a connection the page may be empty only because this browser has no copy.
+    if (at === 0 && this.#noted.mayWrite === undefined) return this.#writing;
+    return this.#write(async () => {
+      const { canvas, words = '' } = await this.preview();
+      const picture = canvas?.toDataURL('image/webp', 0.7);
+      const line = words.replace(/\s+/g, ' ').trim().slice(0, WORDS_LENGTH_MAX);
+      await changeEntry(this.#place, (entry) => entry && { ...entry, words: line });
+      await keepThumbnail(this.#place, picture);
+    });
+  }
+
+  /** An entry that was forgotten in another tab stays forgotten. @param {(entry: Entry) => Entry} change */
+  #change(change) {
+    void this.#write(() => changeEntry(this.#place, (entry) => entry && change(entry)));
+  }
+
+  /** @param {() => Promise<unknown>} step Runs after the steps before it. */
+  #write(step) {
+    const warn = (/** @type {Error} */ error) => console.warn('inkmesh: the start page is not updated:', error);
+    return (this.#writing = this.#writing.then(step).catch(warn));
+  }
+}

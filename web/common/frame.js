@@ -1,0 +1,171 @@
+// What board, pad and text share around their editors: the header, the entry on the start page, and the person's name.
+import { Visit } from '../boards/visit.js';
+import { Emitter } from '../client/emitter.js';
+import { homeAddress, isGenerated } from './address.js';
+import { Header } from './header.js';
+import { useShortcutKeys } from './keys.js';
+import { ownLook, renameSelf } from './look.js';
+import { describe } from './mark.js';
+import { keepForOffline } from './offline.js';
+import { PeoplePanel } from './people_panel.js';
+import { SharePanel } from './share_panel.js';
+import { DrawingTitle, cleanTitle } from './title.js';
+import { isPersonal, readClaims } from './token.js';
+
+const SLOW_MS = 5_000; // then the mark tells how many changes wait
+const LEAVE_MS = 500; // how long the way to the start page waits for the last thumbnail
+
+/**
+ * @typedef {object} FrameEvents
+ * @property {[title: string]} rename The person wants another title. Call showTitle() with it.
+ * @property {[look: {name: string, color: string}]} look The person has another name.
+ * @property {[person: import('./people_panel.js').Person]} goTo The person wants to see where somebody is.
+ * @property {[]} done The editor should take the focus.
+ */
+
+export class Frame {
+  header;
+  people;
+  visit;
+  /** This person's name and colour. */
+  look;
+  /** Empty if there is none. */
+  title = '';
+  #texts;
+  #events = new Emitter();
+  /** @type {[import('./mark.js').PageState, Error | undefined]} */
+  #shown;
+  #isSlow = false;
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  #slowTimer;
+
+  /**
+   * @param {import('./texts.js').Texts} texts
+   * @param {import('../boards/entries.js').Place} place
+   * @param {(token?: string) => string} linkWith Returns the address of the page with this token.
+   */
+  constructor(texts, place, linkWith) {
+    const { kind, name, token, stay } = place;
+    const claims = readClaims(token);
+    this.#texts = texts;
+    this.look = ownLook(claims);
+    this.visit = new Visit(place);
+    this.people = new PeoplePanel(texts, {
+      name: claims.name ? undefined : this.look.name,
+      rename: (wanted) => {
+        this.look = renameSelf(wanted, claims);
+        this.#events.emit('look', this.look);
+        return this.look.name;
+      },
+      goTo: (person) => this.#events.emit('goTo', person),
+    });
+    const isEncrypted = kind === 'encrypted';
+    const allows = isEncrypted ? texts.encryptedDetail : texts.share;
+    const share = isPersonal(claims)
+      ? new SharePanel(texts, () => linkWith(), texts.sharePersonal)
+      : new SharePanel(texts, () => linkWith(token), allows);
+    this.header = new Header(texts, {
+      home: `${homeAddress()}boards${stay ? '?stay=1' : ''}${token ? `#token=${token}` : ''}`,
+      placeholder: isGenerated(name) ? texts.untitled : cleanTitle(name),
+      isEncrypted,
+      people: this.people,
+      share,
+      rename: (title) => this.rename(title),
+      done: () => this.#events.emit('done'),
+    });
+    this.header.home.addEventListener('click', (event) => this.#leave(event));
+    this.showState({ connection: 'opening', waiting: 0, readOnly: false });
+    useShortcutKeys();
+    void keepForOffline();
+  }
+
+  /**
+   * @template {keyof FrameEvents} Name
+   * @param {Name} name
+   * @param {(...values: FrameEvents[Name]) => void} listener
+   * @returns {() => void} Removes the listener.
+   */
+  on(name, listener) {
+    return this.#events.on(name, listener);
+  }
+
+  /** Asks the page to store another title. @param {string} title */
+  rename(title) {
+    this.#events.emit('rename', cleanTitle(title));
+  }
+
+  /**
+   * @param {import('./mark.js').PageState} state
+   * @param {Error} [error] Why the drawing cannot be opened.
+   */
+  showState(state, error) {
+    this.#shown = [state, error];
+    if (state.waiting === 0) {
+      clearTimeout(this.#slowTimer);
+      [this.#isSlow, this.#slowTimer] = [false, undefined];
+    } else {
+      this.#slowTimer ??= setTimeout(() => {
+        this.#isSlow = true;
+        this.showState(...this.#shown);
+      }, SLOW_MS);
+    }
+    const { connection, readOnly } = state;
+    const isLive = !error && connection === 'live';
+    const mayRename = !readOnly && (isLive || (!error && connection === 'offline'));
+    this.header.showState(describe(state, this.#texts, error, this.#isSlow), { mayRename, isLive });
+    if (connection === 'deleted') this.visit.deleted();
+    else if (error || connection === 'refused') this.visit.refused();
+    else if (isLive) this.visit.opened(!readOnly);
+  }
+
+  /**
+   * @param {string} title Cleaned; empty for none.
+   * @param {boolean} isCurrent False while the drawing may have a title that has not arrived.
+   */
+  showTitle(title, isCurrent) {
+    this.title = title;
+    this.header.showTitle(title);
+    if (title || isCurrent) this.visit.note({ title });
+  }
+
+  /**
+   * Shows the title and the people of a board or pad, and notes when it changes, until its client is closed.
+   *
+   * @param {import('../client/editor.js').Editor} drawing
+   */
+  follow(drawing) {
+    const { client, subscription } = drawing;
+    const title = new DrawingTitle(drawing);
+    const showTitle = () => this.showTitle(title.value, subscription.complete);
+    this.on('rename', (wanted) => {
+      title.rename(wanted);
+      showTitle();
+    });
+    drawing.on('changed', showTitle);
+    subscription.on('live', showTitle);
+    client.on('ack', showTitle);
+    client.on('refused', showTitle);
+    showTitle();
+
+    const showPeople = () => {
+      const present = subscription.present.map((person) => ({ ...person, isSelf: person.client === client.client }));
+      this.people.show(present, subscription.total);
+    };
+    subscription.on('presence', showPeople);
+    showPeople();
+
+    /** @param {readonly {ts?: number}[]} strokes */
+    const noteTime = (strokes) =>
+      this.visit.changed(strokes.reduce((last, { ts = 0 }) => Math.max(last, ts), 0) / 1_000);
+    subscription.on('strokes', noteTime);
+    noteTime(drawing.strokes);
+  }
+
+  /** @param {MouseEvent} event */
+  async #leave(event) {
+    if (event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return;
+    event.preventDefault();
+    await Promise.race([this.visit.flush(), new Promise((resolve) => setTimeout(resolve, LEAVE_MS))]);
+    location.assign(this.header.home.href);
+  }
+}

@@ -1,0 +1,88 @@
+// The header of board, pad and text: the way to the start page, the title, whether changes are saved, the people, and sharing.
+import { element, icon, setText } from './dom.js';
+import { direction, language } from './texts.js';
+import { TITLE_LENGTH_MAX } from './title.js';
+
+/** Editors listen to the whole document. */
+const KEYBOARD_EVENTS = ['keydown', 'keyup', 'copy', 'cut', 'paste'];
+
+export class Header {
+  element = element('header', { className: 'page-header', lang: language, dir: direction });
+  home;
+  /** For a page's own buttons. */
+  actions = element('div', { className: 'actions' });
+  #heading = element('h1', { className: 'unseen' });
+  #input;
+  #mark = element('output', { className: 'mark' });
+  #detail = element('span', { className: 'detail' });
+  #people;
+  #title = '';
+  #isEdited = false;
+
+  /**
+   * @param {import('./texts.js').Texts} texts
+   * @param {object} options
+   * @param {string} options.home The address of the start page.
+   * @param {string} options.placeholder Stands for a missing title.
+   * @param {boolean} options.isEncrypted
+   * @param {import('./people_panel.js').PeoplePanel} options.people
+   * @param {import('./share_panel.js').SharePanel} options.share
+   * @param {(title: string) => void} options.rename
+   * @param {() => void} options.done The person has finished with the title, and wants to go on in the editor.
+   */
+  constructor(texts, { home, placeholder, isEncrypted, people, share, rename, done }) {
+    this.#people = people;
+    const label = { title: texts.boards, ariaLabel: texts.boards };
+    this.home = element('a', { className: 'control', href: home, ...label }, icon('boards'));
+    const input = element('input', { id: 'title', type: 'text', dir: 'auto', ariaLabel: texts.title, placeholder });
+    this.#input = Object.assign(input, { maxLength: TITLE_LENGTH_MAX, readOnly: true, autocomplete: 'off' });
+    const finish = () => {
+      const { value } = input;
+      const isChanged = this.#isEdited && value !== this.#title && !input.readOnly;
+      this.#isEdited = false;
+      if (isChanged) rename(value);
+      input.value = this.#title;
+    };
+    input.addEventListener('input', () => (this.#isEdited = true));
+    input.addEventListener('blur', finish);
+    document.addEventListener('visibilitychange', () => document.hidden && finish());
+    input.addEventListener('keydown', (event) => {
+      if (event.isComposing || !['Enter', 'Escape'].includes(event.key)) return;
+      event.preventDefault();
+      if (event.key === 'Escape') this.#isEdited = false;
+      input.blur();
+      done();
+    });
+    for (const type of KEYBOARD_EVENTS) this.element.addEventListener(type, (event) => event.stopPropagation());
+
+    const state = element('p', { className: 'state' }, this.#mark, this.#detail);
+    const lock = { className: 'lock', title: texts.encryptedDetail };
+    if (isEncrypted) state.prepend(element('span', lock, icon('encrypted'), texts.encrypted));
+    const name = element('div', { className: 'name' }, this.#heading, input, state);
+    this.element.append(this.home, name, this.actions, people.button, people.panel, share.button, share.panel);
+    this.showTitle('');
+  }
+
+  /** @param {string} title Cleaned. It does not replace what the person is typing. */
+  showTitle(title) {
+    this.#title = title;
+    if (!this.#isEdited && this.#input.value !== title) this.#input.value = title;
+    const shown = title || this.#input.placeholder;
+    setText(this.#heading, shown);
+    document.title = `${shown} · inkmesh`;
+  }
+
+  /**
+   * @param {ReturnType<typeof import('./mark.js').describe>} mark
+   * @param {{mayRename: boolean, isLive: boolean}} options Without a connection, the people are unknown.
+   */
+  showState({ tone, text, detail = '' }, { mayRename, isLive }) {
+    this.#mark.dataset.tone = tone;
+    this.#mark.ariaLive = tone === 'bad' ? 'polite' : 'off';
+    this.#mark.title = this.#detail.title = detail;
+    setText(this.#mark, text);
+    setText(this.#detail, detail);
+    this.#input.readOnly = !mayRename;
+    this.#people.button.hidden = !isLive;
+  }
+}

@@ -1,0 +1,31 @@
+// Shortcuts on keyboards without Latin letters.
+
+/** @type {Record<string, string>} */
+const SIGNS = { BracketLeft: '[', BracketRight: ']', Minus: '-', Equal: '=' };
+
+/**
+ * The key that a shortcut means: the typed character if that is ASCII, else the one at its place on a US keyboard. The row of digits
+ * means digits also where they need Shift, as in France.
+ *
+ * @param {Pick<KeyboardEvent, 'key' | 'code' | 'shiftKey' | 'altKey'>} event
+ * @returns {string}
+ */
+export function shortcutKey({ key, code, shiftKey, altKey }) {
+  if (altKey) return key; // AltGr and Option type other characters on purpose
+  const [, letter, digit] = /^(?:Key(\w)|Digit(\d))$/.exec(code) ?? [];
+  if (digit && !shiftKey && !/^[-+=\d]$/.test(key)) return digit;
+  if (key !== 'Dead' && /^[ -~]+$/.test(key)) return key;
+  return (shiftKey ? letter : letter?.toLowerCase()) ?? SIGNS[code] ?? key;
+}
+
+/** From now on, all listeners of the page see shortcutKey() as the `key` of events, except where people type text. */
+export function useShortcutKeys() {
+  /** @param {KeyboardEvent} event */
+  const translate = (event) => {
+    const target = /** @type {Element} */ (event.target);
+    if (target.closest?.('textarea, [contenteditable], input:not([type=radio], [type=checkbox], [type=range])')) return;
+    Object.defineProperty(event, 'key', { value: shortcutKey(event) });
+  };
+  addEventListener('keydown', translate, true);
+  addEventListener('keyup', translate, true);
+}

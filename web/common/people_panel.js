@@ -1,0 +1,91 @@
+// The part of the header that shows who is present, and lets a person choose a name.
+import { element } from './dom.js';
+import { colorOf, initials } from './look.js';
+import { count } from './mark.js';
+
+const AVATARS_MAX = 3;
+
+/**
+ * @typedef {object} Person Other programs choose names and colours, so both may be anything.
+ * @property {string} client
+ * @property {unknown} [name]
+ * @property {unknown} [color]
+ * @property {boolean} isSelf
+ */
+
+/** @param {string} letters A style shows them: as text they would have to be part of the button's name. */
+function avatarWith(letters) {
+  const avatar = element('span', { className: 'avatar' });
+  avatar.dataset.letters = letters;
+  return avatar;
+}
+
+export class PeoplePanel {
+  button = element('button', { id: 'avatars', type: 'button', className: 'control', hidden: true });
+  panel = element('section', { id: 'people', className: 'panel', popover: 'auto' });
+  #list = element('ul', { id: 'list' });
+  #texts;
+  #goTo;
+
+  /**
+   * @param {import('./texts.js').Texts} texts
+   * @param {object} options
+   * @param {string} [options.name] This person's, if it can be changed.
+   * @param {(name: string) => string} options.rename Returns the name as it was taken.
+   * @param {(person: Person) => void} options.goTo
+   */
+  constructor(texts, { name, rename, goTo }) {
+    this.#texts = texts;
+    this.#goTo = goTo;
+    this.button.popoverTargetElement = this.panel;
+    if (name !== undefined) {
+      const input = element('input', { id: 'name', type: 'text', dir: 'auto', maxLength: 33, value: name });
+      input.addEventListener('change', () => (input.value = rename(input.value)));
+      this.panel.append(element('label', {}, texts.yourName, input));
+    }
+    this.panel.append(this.#list);
+  }
+
+  /**
+   * @param {Person[]} present
+   * @param {number} [total] With those who are not listed.
+   */
+  show(present, total = present.length) {
+    const people = [...present].sort((a, b) => Number(b.isSelf) - Number(a.isSelf));
+    const rest = (/** @type {number} */ shown) => (total > shown ? [avatarWith(`+${total - shown}`)] : []);
+    const few = people.slice(0, total > AVATARS_MAX ? AVATARS_MAX - 1 : AVATARS_MAX);
+    this.button.replaceChildren(...few.map((person) => this.#avatarOf(person)), ...rest(few.length));
+    this.button.ariaLabel = this.panel.ariaLabel = count(this.#texts.people, total);
+    const buttons = () => [...this.#list.querySelectorAll('button')];
+    const focused = buttons().find((button) => button === document.activeElement)?.value;
+    const rows = [...people.map((person) => this.#rowOf(person)), ...rest(people.length)];
+    this.#list.replaceChildren(...rows.map((row) => element('li', {}, row)));
+    for (const button of buttons()) if (button.value === focused) button.focus();
+  }
+
+  /** @param {Person} person */
+  #nameOf({ name }) {
+    return typeof name === 'string' && name.trim() ? name.slice(0, 100) : this.#texts.someone;
+  }
+
+  /** @param {Person} person */
+  #avatarOf(person) {
+    const title = this.#nameOf(person);
+    const avatar = Object.assign(avatarWith(initials(title)), { title });
+    avatar.style.setProperty('--person', colorOf(person));
+    return avatar;
+  }
+
+  /** @param {Person} person */
+  #rowOf(person) {
+    const content = [this.#avatarOf(person), element('bdi', {}, this.#nameOf(person))];
+    if (person.isSelf)
+      return element('div', { className: 'person' }, ...content, element('small', {}, this.#texts.you));
+    const onclick = () => {
+      this.panel.hidePopover();
+      this.#goTo(person);
+    };
+    const title = this.#texts.goThere;
+    return element('button', { type: 'button', className: 'person', value: person.client, title, onclick }, ...content);
+  }
+}

@@ -1,0 +1,80 @@
+// Whether the edits of a text are safe, by the board's rule: saved means on enough nodes, and what is not saved survives a reload.
+import { IndexeddbPersistence } from 'y-indexeddb';
+
+const OPEN_MS = 3_000; // some browsers never answer
+const OFFLINE_MS = 5_000; // a shorter time without a connection is no news
+
+/**
+ * Loads the browser's copy of a text, and keeps it up to date.
+ *
+ * @param {string} database
+ * @param {import('yjs').Doc} doc
+ * @returns {Promise<IndexeddbPersistence | undefined>} Undefined if the browser keeps nothing.
+ */
+export async function openCopy(database, doc) {
+  try {
+    const copy = new IndexeddbPersistence(database, doc);
+    const late = new Promise((_, reject) => setTimeout(reject, OPEN_MS, new Error('timeout')));
+    return await Promise.race([copy._db.then(() => copy.whenSynced), late]);
+  } catch (error) {
+    console.warn('inkmesh: this browser keeps no copy of the text:', error);
+    return undefined;
+  }
+}
+
+/**
+ * Reports the state of a text now and after each change.
+ *
+ * @param {import('@hocuspocus/provider').HocuspocusProvider} provider
+ * @param {object} local
+ * @param {IndexeddbPersistence | undefined} local.copy
+ * @param {boolean} local.isUnsaved The copy has edits of an earlier visit that no node has confirmed.
+ * @param {(state: import('../common/mark.js').PageState) => void} report
+ */
+export function watchSaving(provider, { copy, isUnsaved }, report) {
+  /** @type {import('../common/mark.js').PageState} */
+  const state = { connection: 'opening', waiting: isUnsaved ? 1 : 0, readOnly: false };
+  let isKept = copy !== undefined;
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  let timer;
+  /** @param {Partial<typeof state>} [change] */
+  const update = (change) => {
+    Object.assign(state, change);
+    // The provider's counter begins again with each connection, so it only says when all is saved.
+    if (provider.synced && provider.unsyncedChanges === 0) state.waiting = 0;
+    report({ ...state, overdue: !isKept && state.connection === 'offline' ? state.waiting : 0 });
+  };
+  const isOver = () => state.connection === 'refused' || state.connection === 'deleted';
+  const awaitConnection = () => {
+    timer ??= setTimeout(() => isOver() || update({ connection: 'offline' }), OFFLINE_MS);
+  };
+
+  provider.document.on('update', (_, origin) => {
+    if (origin !== provider && origin !== copy) update({ waiting: state.waiting + 1 });
+  });
+  provider.on('unsyncedChanges', () => update());
+  provider.on('close', awaitConnection);
+  provider.on('authenticated', ({ scope }) => update({ readOnly: scope === 'readonly', error: undefined }));
+  provider.on('synced', () => {
+    clearTimeout(timer);
+    timer = undefined;
+    update({ connection: 'live', reason: undefined });
+  });
+  // The protocol has one message for all refusals.
+  provider.on('authenticationFailed', ({ reason }) => {
+    provider.disconnect();
+    if (reason.includes('was deleted')) {
+      copy?.clearData().catch((error) => console.warn('inkmesh: the copy of the text stays:', error));
+      update({ connection: 'deleted' });
+    } else if (state.connection === 'live' && !/token|may not/.test(reason)) update({ error: reason, readOnly: true });
+    else update({ connection: 'refused', reason });
+  });
+  // "Forget" on the start page deletes the database. The next edit must not fail for it.
+  copy?.db.addEventListener('versionchange', () => {
+    isKept = false;
+    void copy.destroy();
+  });
+  addEventListener('beforeunload', (event) => state.waiting > 0 && !isKept && event.preventDefault());
+  awaitConnection();
+  update();
+}
