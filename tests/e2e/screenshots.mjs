@@ -9,7 +9,7 @@ import { startDev } from './support/dev.mjs';
 import { goHome, rename, saved } from './support/pages.mjs';
 import { sleep } from './support/process.mjs';
 
-const SIZE = { width: 1280, height: 720 };
+const SIZE = { width: 1280, height: 780 };
 
 const stroke = { strokeColor: '#1e1e1e', strokeWidth: 2, roughness: 1, fillStyle: 'hachure', opacity: 100 };
 const box = (type, x, y, width, height, backgroundColor, more) => ({
@@ -74,8 +74,8 @@ async function takeBoard(browser, urls, file) {
   const cleo = await person(browser, urls[2], 'garden', { name: 'Cleo' });
   await rename(ann, 'Garden plan');
   await sleep(1_000);
-  await bob.mouse.move(935, 385);
-  await cleo.mouse.move(640, 540);
+  await bob.mouse.move(935, 415);
+  await cleo.mouse.move(640, 570);
   await sleep(1_000);
   await ann.screenshot({ path: file });
 }
