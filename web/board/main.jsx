@@ -1,12 +1,12 @@
 // The board that every node serves at `/`: Excalidraw with the hook of inkmesh-excalidraw.
 import { get, set } from 'idb-keyval';
-import { useEffect, useMemo, useRef, useState } from 'react';
+import { useEffect, useRef, useState, useSyncExternalStore } from 'react';
 import { createRoot } from 'react-dom/client';
 import { Excalidraw, Footer, MainMenu, WelcomeScreen } from '@excalidraw/excalidraw';
 import { addressOf, atNode, homeAddress, newName, pageAddress, readAddress, showAddress } from '../common/address.js';
 import { Frame } from '../common/frame.js';
-import { recall, remember } from '../common/memory.js';
 import { language, loadTexts } from '../common/texts.js';
+import { chooseTheme, currentTheme, watchTheme } from '../common/theme.js';
 import { isPersonal, readClaims, readToken } from '../common/token.js';
 import { Context } from './board_context.js';
 import { Cover } from './cover.jsx';
@@ -40,6 +40,8 @@ let connected;
 const reachable = (href) => atNode(href, home, connected);
 const linkWith = (shared, element) => addressOf(reachable(pageAddress().href), address.board, shared, element);
 
+let wasPartMissing = false;
+addEventListener('part_missing', () => (wasPartMissing = true));
 const texts = await loadTexts();
 const kind = encryption ? 'encrypted' : 'board';
 const frame = new Frame(
@@ -58,23 +60,16 @@ function readAddressOrExplain() {
   }
 }
 
-function useTheme() {
-  const [choice, setChoice] = useState(() => recall('theme').choice ?? 'system');
-  const system = useMemo(() => matchMedia('(prefers-color-scheme: dark)'), []);
-  const [isDark, setIsDark] = useState(system.matches);
-  useEffect(() => {
-    const change = () => setIsDark(system.matches);
-    system.addEventListener('change', change);
-    return () => system.removeEventListener('change', change);
-  }, [system]);
-  const choose = (next) => {
-    remember('theme', { choice: next });
-    setChoice(next);
-  };
-  const theme = choice === 'system' ? (isDark ? 'dark' : 'light') : choice;
-  useEffect(() => void (document.documentElement.style.colorScheme = theme), [theme]);
-  return { choice, choose, theme };
-}
+// The editor's own shortcut would change only its canvas.
+addEventListener(
+  'keydown',
+  (event) => {
+    if (!event.altKey || !event.shiftKey || event.code !== 'KeyD' || event.target.matches('input, textarea')) return;
+    event.stopPropagation();
+    chooseTheme(currentTheme().shown === 'dark' ? 'light' : 'dark');
+  },
+  true,
+);
 
 /** "Open" would replace the drawing for everybody. */
 const UI_OPTIONS = { canvasActions: { loadScene: false, toggleTheme: true } };
@@ -102,7 +97,7 @@ function Board({ replace, layer }) {
     layer,
     ...look,
   });
-  const { choice, choose, theme } = useTheme();
+  const { choice, shown: theme } = useSyncExternalStore(watchTheme, currentTheme);
   const api = useRef();
   const [excalidraw, setExcalidraw] = useState();
   const [covering, cover] = useState();
@@ -184,7 +179,7 @@ function Board({ replace, layer }) {
               </MainMenu.ItemLink>
             )}
             <MainMenu.Separator />
-            <MainMenu.DefaultItems.ToggleTheme allowSystemTheme theme={choice} onSelect={choose} />
+            <MainMenu.DefaultItems.ToggleTheme allowSystemTheme theme={choice} onSelect={chooseTheme} />
             <MainMenu.DefaultItems.ChangeCanvasBackground />
           </MainMenu>
           <WelcomeScreen>
@@ -232,7 +227,7 @@ function useFonts(isOpen) {
 
 /** Whether the nodes no longer have a script or a font of this page, see common/later_part.js. */
 function usePartMissing() {
-  const [isMissing, setIsMissing] = useState(false);
+  const [isMissing, setIsMissing] = useState(wasPartMissing);
   useEffect(() => {
     const tell = () => setIsMissing(true);
     addEventListener('part_missing', tell);
@@ -268,9 +263,9 @@ function useFrame({ drawing, excalidraw, state, readOnly, error }) {
     drawing.subscription.on('live', ({ complete }) => setIsComplete(complete));
   }, [drawing]);
   useEffect(() => {
-    frame.showState({ ...state, readOnly, isIncomplete: !isComplete }, error);
+    frame.showState({ ...state, readOnly: readOnly || !drawing, isIncomplete: !isComplete }, error);
     if (state.waiting > 0) frame.visit.changed(Date.now());
-  }, [state, readOnly, isComplete, error]);
+  }, [drawing, state, readOnly, isComplete, error]);
   useEffect(() => {
     if (!excalidraw) return;
     frame.visit.preview = () => previewOf(excalidraw, !encryption);

@@ -13,9 +13,9 @@ import { createStore, del, get, promisifyRequest, set, values } from 'idb-keyval
  * @property {string} [title]
  * @property {string} [words] The beginning of its texts, for the search.
  * @property {number} [changedAt] The last change that this browser has seen, in milliseconds since 1970.
- * @property {boolean} [mayWrite] With the token of the entry.
+ * @property {boolean} [mayWrite] With the token of the entry. Undefined unless a node accepted it at its last use.
  * @property {boolean} [isPinned]
- * @property {boolean} [isUnsaved] Of a text: the local copy has edits that no node has confirmed.
+ * @property {Record<string, boolean>} [unsaved] Of a text, by textDatabase(): the copy has edits that no node has confirmed.
  *
  * @typedef {Place & Facts & {addedAt: number}} Entry
  */
@@ -40,11 +40,11 @@ export const allEntries = async () => values(ENTRIES);
 export async function changeEntry(place, change) {
   await ENTRIES('readwrite', (store) => {
     const request = store.get(idOf(place));
-    request.onsuccess = () => {
-      const next = change(request.result);
+    const changed = promisifyRequest(request).then((entry) => {
+      const next = change(entry);
       if (next) store.put(next, idOf(place));
-    };
-    return promisifyRequest(store.transaction);
+    });
+    return Promise.all([changed, promisifyRequest(store.transaction)]);
   });
 }
 

@@ -16,15 +16,14 @@ const STORES = [
 
 const databaseNames = async () => (await indexedDB.databases()).map(({ name }) => name);
 
+/** @param {Entry} entry Of a board or pad. */
+const channelOfEntry = ({ kind, name }) => channelOf(name, kind === 'encrypted');
+
 /**
- * Visits the records of a board or pad.
- *
- * @param {Entry} entry
  * @param {typeof STORES} stores
- * @param {(cursor: IDBCursorWithValue) => void} visit
+ * @param {(channel: string, cursor: IDBCursorWithValue) => void} visit Is called for each record.
  */
-async function forRecords({ kind, name }, stores, visit) {
-  const wanted = channelOf(name, kind === 'encrypted');
+async function forRecords(stores, visit) {
   const existing = await databaseNames(); // to open another one would create it without its stores
   for (const { database, store, channel } of stores.filter((one) => existing.includes(one.database))) {
     const connection = await promisifyRequest(indexedDB.open(database));
@@ -33,7 +32,7 @@ async function forRecords({ kind, name }, stores, visit) {
       const request = transaction.objectStore(store).openCursor();
       request.onsuccess = () => {
         const cursor = request.result;
-        if (cursor && channel(cursor.key, cursor.value) === wanted) visit(cursor);
+        if (cursor) visit(channel(cursor.key, cursor.value), cursor);
         cursor?.continue();
       };
       await promisifyRequest(transaction);
@@ -43,17 +42,13 @@ async function forRecords({ kind, name }, stores, visit) {
   }
 }
 
-/**
- * Whether removeCopies() would lose changes.
- *
- * @param {Entry} entry
- */
-export async function hasUnsaved(entry) {
-  if (entry.kind === 'text') return entry.isUnsaved === true;
-  let found = false;
+/** @returns {Promise<(entry: Entry) => boolean>} Tells whether removeCopies() would lose changes. */
+export async function findUnsaved() {
+  const channels = new Set();
   const stores = STORES.filter(({ isUnsaved }) => isUnsaved);
-  await forRecords(entry, stores, () => (found = true));
-  return found;
+  await forRecords(stores, (channel) => channels.add(channel));
+  return (entry) =>
+    entry.kind === 'text' ? Object.values(entry.unsaved ?? {}).includes(true) : channels.has(channelOfEntry(entry));
 }
 
 /**
@@ -67,7 +62,8 @@ export async function removeCopies(entry) {
     await Promise.all(names.map((name) => promisifyRequest(indexedDB.deleteDatabase(name))));
     return;
   }
-  await forRecords(entry, STORES, (cursor) => cursor.delete());
+  const wanted = channelOfEntry(entry);
+  await forRecords(STORES, (channel, cursor) => channel === wanted && cursor.delete());
   const { tools, place } = recall('view');
   if (place?.board === entry.name) remember('view', { tools });
 }

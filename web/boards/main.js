@@ -3,6 +3,7 @@ import { readAddress } from '../common/address.js';
 import { element, icon } from '../common/dom.js';
 import { keepForOffline } from '../common/offline.js';
 import { direction, language, loadTexts } from '../common/texts.js';
+import '../common/theme.js';
 import { mayList, readClaims, readToken } from '../common/token.js';
 import { ClusterList } from './cluster_list.js';
 import { linkToNew } from './links.js';

@@ -1,8 +1,9 @@
 // The list of what this browser has opened. It has only as many cards as the person has scrolled to, so its length costs nothing.
 import { element, iconButton, setText } from '../common/dom.js';
+import { readToken } from '../common/token.js';
 import { cardOf, headingOf } from './cards.js';
 import { allEntries, changeEntry, idOf, removeEntry } from './entries.js';
-import { hasUnsaved, removeCopies } from './local_copies.js';
+import { findUnsaved, removeCopies } from './local_copies.js';
 import { Search } from './search.js';
 
 const CARDS_AT_ONCE = 48;
@@ -21,6 +22,8 @@ export class OwnList {
   /** @type {Entry[]} */
   #found = [];
   #read = '';
+  /** @type {(entry: Entry) => boolean} */
+  #isUnsaved;
 
   /**
    * @param {HTMLElement} place
@@ -41,14 +44,14 @@ export class OwnList {
   /** Reads the entries again: other tabs change them. */
   async refresh() {
     try {
-      this.entries = await allEntries();
+      [this.entries, this.#isUnsaved] = await Promise.all([allEntries(), findUnsaved()]);
     } catch (error) {
       console.warn('inkmesh: the list cannot be read:', error);
       setText(this.#note, this.#texts.noList);
       return;
     }
     // A click that brings the window to the front must not lose its card.
-    const read = JSON.stringify(this.entries);
+    const read = JSON.stringify([this.entries, this.entries.map(this.#isUnsaved)]);
     if (read === this.#read) return;
     this.#read = read;
     this.#search = new Search(this.entries);
@@ -88,7 +91,10 @@ export class OwnList {
       });
     const pin = button('pin', () => this.#pin(entry));
     pin.ariaPressed = String(entry.isPinned === true);
-    return cardOf(entry, texts, [pin, button('forget', () => this.#forget(entry))]);
+    const card = cardOf(entry, texts, [pin, button('forget', () => this.#forget(entry))]);
+    if (this.#isUnsaved(entry))
+      card.querySelector('time').replaceWith(element('span', { className: 'warning' }, texts.notSaved));
+    return card;
   }
 
   /** @param {Entry} entry */
@@ -101,14 +107,16 @@ export class OwnList {
 
   /** @param {Entry} entry */
   async #forget(entry) {
-    // Board and pad of one name share their copy and their waiting changes.
-    const otherKind = { board: 'pad', pad: 'board' }[entry.kind];
-    const isShared = this.entries.some(({ kind, name }) => kind === otherKind && name === entry.name);
-    if (!(await this.#confirm(entry, !isShared && (await hasUnsaved(entry))))) return;
-    const place = this.#found.indexOf(entry);
-    if (!isShared) await removeCopies(entry);
-    await removeEntry(entry);
     await this.refresh();
+    const place = this.#found.findIndex((one) => idOf(one) === idOf(entry));
+    const now = this.entries.find((one) => idOf(one) === idOf(entry));
+    if (!now || !(await this.#confirm(now, this.#isUnsaved(now)))) return;
+    await removeCopies(now);
+    await removeEntry(now);
+    await this.refresh();
+    // The way here has put the token into this page's address.
+    const isLastUse = now.token && !this.entries.some(({ token }) => token === now.token);
+    if (isLastUse && readToken(location.hash) === now.token) location.replace('#');
     const next = this.#list.children[place] ?? this.#list.lastElementChild;
     (next?.querySelector('a') ?? document.getElementById('search')).focus();
   }
@@ -126,7 +134,7 @@ export class OwnList {
     const dialog = element(
       'dialog',
       { className: 'panel', ariaLabel: texts.forget },
-      element('h2', { dir: 'auto' }, headingOf(entry, texts)),
+      element('h2', {}, `${texts.forget}: `, element('bdi', {}, headingOf(entry, texts))),
       element('p', {}, texts.forgetQuestion),
       ...warnings.map((warning) => element('p', { className: 'warning', role: 'alert' }, warning)),
       form,

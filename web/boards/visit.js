@@ -1,16 +1,31 @@
 // Keeps the start page's entry for an open board, pad or text up to date.
-import { hasExpired } from '../common/token.js';
+import { hasExpired, readClaims } from '../common/token.js';
 import { changeEntry, keepThumbnail, removeEntry } from './entries.js';
 
 /** The longest side of a thumbnail, in pixels. */
 export const THUMBNAIL_PX = 400;
 const WORDS_LENGTH_MAX = 500;
-const PREVIEW_MS = 5_000; // after a change. Painting takes time from the person who draws
+const PREVIEW_MS = 700; // after a change. A tab that is closed has no time for it
+const PREVIEW_SHARE = 50; // painting takes time from the person who draws, so the next one is so many times later
 
 /**
  * @typedef {import('./entries.js').Entry} Entry
  * @typedef {{canvas?: HTMLCanvasElement, words?: string}} Preview
  */
+
+/**
+ * Whether an entry's token is better than that of a link: it still works, and allows more or lasts longer.
+ *
+ * @param {Entry} entry
+ * @param {string | undefined} token
+ * @param {boolean} mayWrite With that token.
+ */
+function hasBetterToken(entry, token, mayWrite) {
+  if (!entry.token || entry.token === token || entry.mayWrite === undefined || hasExpired(entry.token)) return false;
+  if (!token) return true;
+  const [kept, given] = [entry.token, token].map(readClaims);
+  return entry.mayWrite === mayWrite ? kept.sub === given.sub && kept.exp > given.exp : entry.mayWrite;
+}
 
 export class Visit {
   /** The entry as it was before this visit. @type {Promise<Entry | undefined>} */
@@ -21,6 +36,9 @@ export class Visit {
   /** What this visit has stored. @type {import('./entries.js').Facts} */
   #noted = {};
   #changedAt = 0;
+  #previewMs = PREVIEW_MS;
+  /** @type {boolean | undefined} */
+  #isUnsaved;
   #isShut = false; // what the page shows is not the drawing
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   #timer;
@@ -42,7 +60,7 @@ export class Visit {
   }
 
   /**
-   * A node has accepted the link, so its key and token replace older ones. A link for reading does not replace one for writing.
+   * A node has accepted the link, so its token replaces a worse one.
    *
    * @param {boolean} mayWrite
    */
@@ -51,11 +69,8 @@ export class Visit {
     const isFirst = this.#noted.mayWrite === undefined;
     this.#noted.mayWrite = mayWrite;
     this.#isShut = false;
-    const { token } = this.#place;
-    this.#change((entry) => {
-      const isWorse = entry.mayWrite && !mayWrite && entry.token !== token && !hasExpired(entry.token);
-      return isWorse ? entry : { ...entry, ...this.#place, mayWrite };
-    });
+    const { token, stay } = this.#place;
+    this.#change((entry) => (hasBetterToken(entry, token, mayWrite) ? entry : { ...entry, token, stay, mayWrite }));
     if (isFirst) this.changed(0);
   }
 
@@ -63,6 +78,7 @@ export class Visit {
   refused() {
     if (this.#isShut) return;
     this.#isShut = true;
+    this.#change((entry) => (entry.token === this.#place.token ? { ...entry, mayWrite: undefined } : entry));
     if (this.#noted.mayWrite !== undefined || this.#changedAt > 0) return;
     void this.#write(async () => (await this.before) ?? removeEntry(this.#place));
   }
@@ -80,10 +96,17 @@ export class Visit {
     this.#change((entry) => ({ ...entry, ...facts }));
   }
 
+  /** @param {string} database The copy of a text. @param {boolean} isUnsaved */
+  noteUnsaved(database, isUnsaved) {
+    if (this.#isUnsaved === isUnsaved) return;
+    this.#isUnsaved = isUnsaved;
+    this.#change((entry) => ({ ...entry, unsaved: { ...entry.unsaved, [database]: isUnsaved } }));
+  }
+
   /** @param {number} at When the content changed, in milliseconds since 1970. 0 if that is unknown. */
   changed(at) {
     this.#changedAt = Math.max(this.#changedAt, at);
-    this.#timer ??= setTimeout(() => this.flush(), PREVIEW_MS);
+    this.#timer ??= setTimeout(() => this.flush(), this.#previewMs);
   }
 
   /** Stores the time and the preview of the last change now. Never rejects. */
@@ -94,11 +117,15 @@ export class Visit {
     if (!isDue) return this.#writing;
     const at = this.#changedAt;
     if (at > 0) this.#change((entry) => ({ ...entry, changedAt: Math.max(entry.changedAt ?? 0, at) }));
+    // Every key opens an empty board. Only one that has read or written something replaces another.
+    if (at > 0 && this.#noted.mayWrite !== undefined) this.#change((entry) => ({ ...entry, key: this.#place.key }));
     // Without a connection the page may be empty only because this browser has no copy.
     if (at === 0 && this.#noted.mayWrite === undefined) return this.#writing;
     return this.#write(async () => {
+      const began = performance.now();
       const { canvas, words = '' } = await this.preview();
       const picture = canvas?.toDataURL('image/webp', 0.7);
+      this.#previewMs = Math.min(Math.max(PREVIEW_MS, PREVIEW_SHARE * (performance.now() - began)), 30_000);
       const line = words.replace(/\s+/g, ' ').trim().slice(0, WORDS_LENGTH_MAX);
       await changeEntry(this.#place, (entry) => entry && { ...entry, words: line });
       await keepThumbnail(this.#place, picture);

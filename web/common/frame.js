@@ -9,8 +9,9 @@ import { describe } from './mark.js';
 import { keepForOffline } from './offline.js';
 import { PeoplePanel } from './people_panel.js';
 import { SharePanel } from './share_panel.js';
+import './theme.js';
 import { DrawingTitle, cleanTitle } from './title.js';
-import { isPersonal, readClaims } from './token.js';
+import { isPersonal, readClaims, wideRights } from './token.js';
 
 const SLOW_MS = 5_000; // then the mark tells how many changes wait
 const LEAVE_MS = 500; // how long the way to the start page waits for the last thumbnail
@@ -60,7 +61,7 @@ export class Frame {
       goTo: (person) => this.#events.emit('goTo', person),
     });
     const isEncrypted = kind === 'encrypted';
-    const allows = isEncrypted ? texts.encryptedDetail : texts.share;
+    const allows = `${isEncrypted ? texts.encryptedDetail : texts.share} ${wideRights(claims).length > 0 ? texts.shareWide : ''}`;
     const share = isPersonal(claims)
       ? new SharePanel(texts, () => linkWith(), texts.sharePersonal)
       : new SharePanel(texts, () => linkWith(token), allows);
@@ -74,7 +75,7 @@ export class Frame {
       done: () => this.#events.emit('done'),
     });
     this.header.home.addEventListener('click', (event) => this.#leave(event));
-    this.showState({ connection: 'opening', waiting: 0, readOnly: false });
+    this.showState({ connection: 'opening', waiting: 0, readOnly: true });
     useShortcutKeys();
     void keepForOffline();
   }
@@ -110,11 +111,11 @@ export class Frame {
       }, SLOW_MS);
     }
     const { connection, readOnly } = state;
-    const isLive = !error && connection === 'live';
-    const mayRename = !readOnly && (isLive || (!error && connection === 'offline'));
-    this.header.showState(describe(state, this.#texts, error, this.#isSlow), { mayRename, isLive });
+    const isShut = Boolean(error) || connection === 'refused' || connection === 'deleted';
+    const isLive = !isShut && connection === 'live';
+    this.header.showState(describe(state, this.#texts, error, this.#isSlow), { isShut, isLive, readOnly });
     if (connection === 'deleted') this.visit.deleted();
-    else if (error || connection === 'refused') this.visit.refused();
+    else if (isShut) this.visit.refused();
     else if (isLive) this.visit.opened(!readOnly);
   }
 

@@ -16,6 +16,7 @@ export class Header {
   #mark = element('output', { className: 'mark' });
   #detail = element('span', { className: 'detail' });
   #people;
+  #share;
   #title = '';
   #isEdited = false;
 
@@ -32,6 +33,7 @@ export class Header {
    */
   constructor(texts, { home, placeholder, isEncrypted, people, share, rename, done }) {
     this.#people = people;
+    this.#share = share;
     const label = { title: texts.boards, ariaLabel: texts.boards };
     this.home = element('a', { className: 'control', href: home, ...label }, icon('boards'));
     const input = element('input', { id: 'title', type: 'text', dir: 'auto', ariaLabel: texts.title, placeholder });
@@ -58,7 +60,7 @@ export class Header {
     const state = element('p', { className: 'state' }, this.#mark, this.#detail);
     const lock = { className: 'lock', title: texts.encryptedDetail };
     if (isEncrypted) state.prepend(element('span', lock, icon('encrypted'), texts.encrypted));
-    const name = element('div', { className: 'name' }, this.#heading, input, state);
+    const name = element('div', { className: 'name' }, this.#heading, element('label', {}, input, icon('pad')), state);
     this.element.append(this.home, name, this.actions, people.button, people.panel, share.button, share.panel);
     this.showTitle('');
   }
@@ -74,15 +76,16 @@ export class Header {
 
   /**
    * @param {ReturnType<typeof import('./mark.js').describe>} mark
-   * @param {{mayRename: boolean, isLive: boolean}} options Without a connection, the people are unknown.
+   * @param {{isShut: boolean, isLive: boolean, readOnly: boolean}} options `isShut`: the link does not open the drawing.
    */
-  showState({ tone, text, detail = '' }, { mayRename, isLive }) {
+  showState({ tone, text, detail = '', advice = detail }, { isShut, isLive, readOnly }) {
     this.#mark.dataset.tone = tone;
     this.#mark.ariaLive = tone === 'bad' ? 'polite' : 'off';
     this.#mark.title = this.#detail.title = detail;
     setText(this.#mark, text);
-    setText(this.#detail, detail);
-    this.#input.readOnly = !mayRename;
+    setText(this.#detail, advice);
+    this.#input.readOnly = isShut || readOnly;
+    this.#share.button.hidden = isShut;
     this.#people.button.hidden = !isLive;
   }
 }

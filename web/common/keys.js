@@ -24,7 +24,8 @@ export function useShortcutKeys() {
   const translate = (event) => {
     const target = /** @type {Element} */ (event.target);
     if (target.closest?.('textarea, [contenteditable], input:not([type=radio], [type=checkbox], [type=range])')) return;
-    Object.defineProperty(event, 'key', { value: shortcutKey(event) });
+    // Configurable, because Excalidraw puts a proxy with yet another key around some events.
+    Object.defineProperty(event, 'key', { value: shortcutKey(event), configurable: true });
   };
   addEventListener('keydown', translate, true);
   addEventListener('keyup', translate, true);

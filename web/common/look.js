@@ -33,7 +33,7 @@ const oneOf = (list) => list[Math.floor(Math.random() * list.length)];
 export function colorOf({ name, color }) {
   if (typeof color === 'string' && /^#[0-9a-f]{6}$/i.test(color)) return color;
   let hash = 0;
-  for (const letter of typeof name === 'string' ? name : '') hash = (hash * 131 + letter.codePointAt(0)) % 65_521;
+  for (const letter of typeof name === 'string' ? name : '') hash = (hash * 67 + letter.codePointAt(0)) % 65_521;
   return COLORS[hash % COLORS.length];
 }
 

@@ -4,6 +4,7 @@
 const worker = /** @type {any} */ (globalThis);
 /** @type {string} */
 const home = worker.registration.scope;
+const ANSWER_MS = 3_000; // a bad network often gives no error
 const OURS = /^(|pad|text|encrypted|boards|assets\/.+)$/;
 
 /**
@@ -11,14 +12,13 @@ const OURS = /^(|pad|text|encrypted|boards|assets\/.+)$/;
  * @param {string} address Without its query.
  */
 async function answer(request, address) {
-  const kept = () => caches.match(address, { cacheName: `inkmesh ${home}`, ignoreVary: true });
-  try {
-    const response = await fetch(request);
-    // A load balancer without nodes, or a node of another release.
-    return response.status >= 500 || response.status === 404 ? ((await kept()) ?? response) : response;
-  } catch {
-    return (await kept()) ?? Response.error();
-  }
+  const kept = await caches.match(address, { cacheName: `inkmesh ${home}`, ignoreVary: true });
+  if (!kept) return fetch(request);
+  if (address.startsWith(`${home}assets/`)) return kept; // its name has a hash of its content
+  const late = new Promise((resolve) => setTimeout(resolve, ANSWER_MS));
+  const response = await Promise.race([fetch(request).catch(() => undefined), late]);
+  // 404 comes from a node of another release, and 5xx from a load balancer without nodes.
+  return response && response.status !== 404 && response.status < 500 ? response : kept;
 }
 
 worker.addEventListener('install', () => worker.skipWaiting());

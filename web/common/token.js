@@ -28,8 +28,14 @@ export function mayWriteRoom(claims, room) {
 /** Whether a token with these claims allows listing all drawings. */
 export const mayList = (claims) => claims.channels?.['*'] === 'admin';
 
+/** The rights that a token with these claims gives on more than one drawing. */
+export function wideRights({ channels, rooms }) {
+  const patterns = Object.entries({ ...channels }).concat(Object.entries({ ...rooms }));
+  return patterns.filter(([pattern]) => patterns.length > 1 || pattern.endsWith('*')).map(([, right]) => right);
+}
+
 /** Whether a link for others must leave out a token with these claims: it names a user, or is an administrator's. */
-export const isPersonal = (claims) => Boolean(claims.sub) || mayList(claims);
+export const isPersonal = (claims) => Boolean(claims.sub) || wideRights(claims).includes('admin');
 
 /** False without a token. @param {string | undefined} token */
 export const hasExpired = (token) => readClaims(token).exp * 1_000 < Date.now();

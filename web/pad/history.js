@@ -88,6 +88,7 @@ class PadHistory extends HistoryPage {
     if (inks.length === 0) return;
     const [x, y] = this.#view.toWindow(inks.at(-1).points.at(-1));
     this.#name.style.transform = `translate(${x}px, ${y}px)`;
+    this.#name.classList.toggle('at-end', x > innerWidth / 2);
     this.#name.style.setProperty('--person', this.colorOf(this.#step.person));
     this.#name.firstChild.textContent = nameOf(this.#step.person, this.options.texts);
   }

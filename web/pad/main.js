@@ -4,6 +4,7 @@ import { addressOf, atNode, homeAddress, pageAddress, readAddress, showAddress }
 import { iconButton } from '../common/dom.js';
 import { Frame } from '../common/frame.js';
 import { language, loadTexts } from '../common/texts.js';
+import { currentTheme } from '../common/theme.js';
 import { mayWrite, readClaims, readToken } from '../common/token.js';
 import { installActions } from './actions.js';
 import { Gone } from './gone.js';
@@ -97,10 +98,11 @@ async function start() {
   frame.follow(drawing);
   frame.visit.preview = () => previewOf(drawing);
   frame.on('look', (look) => drawing.client.rename(look));
+  frame.on('done', () => $('stage').focus({ focusVisible: false }));
   frame.on('goTo', (person) => people.goTo(person));
   const showHistory = async () => {
     const { openHistory } = await import('./history.js');
-    const theme = matchMedia('(prefers-color-scheme: dark)').matches ? 'dark' : 'light';
+    const theme = currentTheme().shown;
     const inWords = { texts: language === 'en' ? { ...texts, ...LINES } : texts, language };
     openHistory(
       { client: drawing.client, channel, title: frame.title, ...inWords, theme, readOnly: !status.mayDraw },

@@ -1,3 +1,4 @@
+import { currentTheme } from '../common/theme.js';
 import { boxOf, overlap, paint } from './ink.js';
 import { Tile } from './tile.js';
 
@@ -166,7 +167,7 @@ export class Picture {
   }
 
   #paintTiles(place) {
-    const dark = this.#theme.matches;
+    const dark = currentTheme().shown === 'dark';
     if (this.#level.scale !== place.scale || this.#level.dark !== dark) {
       if (this.#level.done || !this.#last) [this.#last, this.#level] = [this.#level, this.#last];
       this.#level?.keep(0);

@@ -72,7 +72,7 @@ test("a person's colour is that of the token, or follows from the name", () => {
 });
 
 test("a shared link has neither a user's nor an administrator's token", () => {
-  const claims = [{ sub: 'ann' }, { channels: { '*': 'admin' } }, { channels: { '*': 'write' } }, {}];
+  const claims = [{ sub: 'ann' }, { channels: { 'a*': 'admin' } }, { channels: { '*': 'write' } }, {}];
   assert.deepEqual(claims.map(isPersonal), [true, true, false, false]);
 });
 

@@ -10,7 +10,7 @@ import { textDatabase } from '../boards/entries.js';
 import { linkTo } from '../boards/links.js';
 import { atNode, homeAddress } from '../common/address.js';
 import { Frame } from '../common/frame.js';
-import { loadTexts } from '../common/texts.js';
+import { language, loadTexts } from '../common/texts.js';
 import { cleanTitle } from '../common/title.js';
 import { readClaims, readToken } from '../common/token.js';
 import { download } from './download.js';
@@ -19,6 +19,7 @@ import { Route } from './route.js';
 import { openCopy, watchSaving } from './saving.js';
 
 const PREVIEW_LENGTH = 2_000;
+const CHANGED_AT_MS = 60_000; // how exact the time of the last change is
 /** In milliseconds. Another node usually takes over at the first attempt. */
 const RECONNECT = { delay: 100, minDelay: 50, maxDelay: 4_000 };
 
@@ -34,7 +35,7 @@ addEventListener('hashchange', () => location.reload()); // another token
  */
 const $ = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
 
-const texts = await loadTexts();
+const texts = { ...(await loadTexts()), goOn: language === 'en' ? 'You can go on writing.' : '' };
 const route = new Route(homeAddress(), stay);
 /** @type {import('../boards/entries.js').Place} */
 const place = { kind: 'text', name: room, token, stay };
@@ -46,8 +47,9 @@ document.body.prepend(frame.header.element);
 // ---- the document ---------------------------------------------------------------------------------------------------
 
 const doc = new Y.Doc();
+const database = textDatabase(room, readClaims(token).sub);
 const [copy, before] = await Promise.all([
-  openCopy(textDatabase(room, readClaims(token).sub), doc),
+  openCopy(database, doc),
   Promise.race([frame.visit.before, new Promise((resolve) => setTimeout(resolve, 3_000))]),
 ]);
 const provider = new HocuspocusProvider({ url: route.url, name: room, document: doc, token, ...RECONNECT });
@@ -65,9 +67,18 @@ const editor = new Editor({
   ],
 });
 
-watchSaving(provider, { copy, isUnsaved: before?.isUnsaved === true }, (state) => {
+const noteUnsaved = (/** @type {boolean} */ isUnsaved) => frame.visit.noteUnsaved(database, isUnsaved);
+// A refused edit would be sent again at each visit, and all later ones depend on it.
+$('discard').textContent = texts.discard;
+$('discard').addEventListener('click', async () => {
+  await copy?.clearData();
+  noteUnsaved(false);
+  await frame.visit.flush();
+  location.reload();
+});
+watchSaving(provider, { copy, isUnsaved: before?.unsaved?.[database] === true, noteUnsaved }, (state) => {
   frame.showState(state);
-  frame.visit.note({ isUnsaved: state.waiting > 0 });
+  $('discard').hidden = state.error === undefined;
   const isEditable = !state.readOnly && state.connection !== 'refused' && state.connection !== 'deleted';
   if (editor.isEditable !== isEditable) editor.setEditable(isEditable);
   $('formats').hidden = !isEditable;
@@ -106,7 +117,13 @@ frame.on('goTo', ({ name }) => {
   labels.find((label) => label.textContent === name)?.scrollIntoView({ block: 'center' });
 });
 
-doc.on('update', () => frame.visit.changed(Date.now()));
+// Updates of Yjs have no time, so writers note it in the document.
+doc.on('update', (_, origin) => {
+  const [now, noted] = [Date.now(), Number(facts.get('changedAt')) || 0];
+  const isOwn = origin !== provider && origin !== copy;
+  if (isOwn && Math.abs(now - noted) > CHANGED_AT_MS) queueMicrotask(() => facts.set('changedAt', now));
+  frame.visit.changed(isOwn ? now : Math.min(noted, now));
+});
 frame.visit.preview = () => {
   const content = editor.state.doc;
   return { words: content.textBetween(0, Math.min(content.content.size, PREVIEW_LENGTH), ' ') };

@@ -1,5 +1,5 @@
 // Whether the edits of a text are safe, by the board's rule: saved means on enough nodes, and what is not saved survives a reload.
-import { IndexeddbPersistence } from 'y-indexeddb';
+import { IndexeddbPersistence, fetchUpdates } from 'y-indexeddb';
 
 const OPEN_MS = 3_000; // some browsers never answer
 const OFFLINE_MS = 5_000; // a shorter time without a connection is no news
@@ -29,22 +29,33 @@ export async function openCopy(database, doc) {
  * @param {object} local
  * @param {IndexeddbPersistence | undefined} local.copy
  * @param {boolean} local.isUnsaved The copy has edits of an earlier visit that no node has confirmed.
+ * @param {(isUnsaved: boolean) => void} local.noteUnsaved Keeps that for the next visit, and for the start page.
  * @param {(state: import('../common/mark.js').PageState) => void} report
  */
-export function watchSaving(provider, { copy, isUnsaved }, report) {
+export function watchSaving(provider, { copy, isUnsaved, noteUnsaved }, report) {
   /** @type {import('../common/mark.js').PageState} */
   const state = { connection: 'opening', waiting: isUnsaved ? 1 : 0, readOnly: false };
   let isKept = copy !== undefined;
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   let timer;
+  let isAdmitted = false;
+  const isSaved = () => provider.synced && provider.unsyncedChanges === 0;
+  /** Tabs share the copy. What a closed one has left in it is loaded, and so sent, before the copy counts as saved. */
+  const noteSaved = async () => {
+    if (isKept) await fetchUpdates(copy);
+    if (isSaved()) noteUnsaved(false);
+  };
   /** @param {Partial<typeof state>} [change] */
   const update = (change) => {
     Object.assign(state, change);
     // The provider's counter begins again with each connection, so it only says when all is saved.
-    if (provider.synced && provider.unsyncedChanges === 0) state.waiting = 0;
+    if (isSaved()) state.waiting = 0;
+    if (state.waiting > 0) noteUnsaved(true);
+    else if (isSaved())
+      noteSaved().catch((error) => console.warn('inkmesh: the copy of the text cannot be read:', error));
     report({ ...state, overdue: !isKept && state.connection === 'offline' ? state.waiting : 0 });
   };
-  const isOver = () => state.connection === 'refused' || state.connection === 'deleted';
+  const isOver = () => state.error || state.connection === 'refused' || state.connection === 'deleted';
   const awaitConnection = () => {
     timer ??= setTimeout(() => isOver() || update({ connection: 'offline' }), OFFLINE_MS);
   };
@@ -54,7 +65,10 @@ export function watchSaving(provider, { copy, isUnsaved }, report) {
   });
   provider.on('unsyncedChanges', () => update());
   provider.on('close', awaitConnection);
-  provider.on('authenticated', ({ scope }) => update({ readOnly: scope === 'readonly', error: undefined }));
+  provider.on('authenticated', ({ scope }) => {
+    isAdmitted = true;
+    update({ readOnly: scope === 'readonly' });
+  });
   provider.on('synced', () => {
     clearTimeout(timer);
     timer = undefined;
@@ -66,7 +80,8 @@ export function watchSaving(provider, { copy, isUnsaved }, report) {
     if (reason.includes('was deleted')) {
       copy?.clearData().catch((error) => console.warn('inkmesh: the copy of the text stays:', error));
       update({ connection: 'deleted' });
-    } else if (state.connection === 'live' && !/token|may not/.test(reason)) update({ error: reason, readOnly: true });
+    } else if (isAdmitted && !/token|may not/.test(reason))
+      update({ connection: 'live', error: reason, readOnly: true });
     else update({ connection: 'refused', reason });
   });
   // "Forget" on the start page deletes the database. The next edit must not fail for it.

@@ -64,7 +64,7 @@ async function filesWith(folder, texts) {
 
 it('two people draw with an image and undo, one node dies, and no node has anything that can be read', async () => {
   await begin();
-  assert.match(ann.page.url(), /\/encrypted\?board=\w{10}#key=[\w-]{48}$/);
+  assert.match(ann.page.url(), /\/encrypted\?board=\w{16}#key=[\w-]{48}$/);
   await bob.visit(linkOf(ann, 1));
   await ann.write(SECRET, [300, 300]);
   const image = await addImage();

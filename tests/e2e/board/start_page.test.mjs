@@ -31,7 +31,7 @@ async function forget(page, title, warning) {
   await dialog.waitFor();
   assert.match((await dialog.getByRole('alert').allTextContents()).join(), warning);
   await dialog.getByRole('button', { name: 'Forget' }).click();
-  await page.getByText(title).waitFor({ state: 'detached' });
+  await page.locator('.card', { hasText: title }).waitFor({ state: 'detached' });
 }
 
 it('a board, a pad and a text are found by a word of their titles after the browser was closed, also without a node', async (test) => {
@@ -82,6 +82,7 @@ it('a board, a pad and a text are found by a word of their titles after the brow
   assert.equal(await page.title(), 'Meeting minutes · inkmesh');
   await page.getByRole('textbox', { name: 'Text' }).fill('Only here');
   await goHome(page);
+  await page.getByText('not saved').waitFor();
   await forget(page, 'Meeting minutes', /not saved yet/);
   assert.doesNotMatch(await everythingKept(window), /inkmesh-text|Only here|Meeting/);
   assert.deepEqual((await page.evaluate(() => indexedDB.databases())).filter(({ name }) => name.includes('text')), []);
@@ -119,7 +120,7 @@ it('a wrong key spoils no entry, and forgetting removes key, copy and unsaved ch
 });
 
 it('only a token for the whole cluster lists all drawings, page by page', async (test) => {
-  const { cluster: guarded, issuer } = await startWithTokens('{}');
+  const { cluster: guarded, issuer } = await startWithTokens('{drawing_plan100: read}');
   test.after(() => guarded.stop());
   const [{ http }] = guarded.nodes;
   const admin = issuer.token({ '*': 'admin' });
@@ -128,7 +129,8 @@ it('only a token for the whole cluster lists all drawings, page by page', async 
   const window = await BoardWindow.lean(browser);
   const { page } = window;
   const writer = issuer.token({ drawing_plan100: 'write' });
-  for (const [name, token] of [['plan100', writer], ['plan100', issuer.token({ drawing_plan100: 'read' })], ['plan101', writer]]) {
+  const worse = [issuer.token({ drawing_plan100: 'read' }), issuer.token({ drawing_plan100: 'write' }, { ttl: 100 }), ''];
+  for (const [name, token] of [['plan100', writer], ...worse.map((one) => ['plan100', one]), ['plan101', writer]]) {
     await window.visit(`${http}/pad?board=${name}#token=${token}`, { wait: false });
     await page.locator('.mark', { hasText: /saved|view only|no access/ }).waitFor();
     await goHome(page);

@@ -49,7 +49,7 @@ after(async () => {
   await cluster?.stop();
 });
 
-const speaksGerman = (window) => until('German texts', () => window.page.evaluate(() => document.body.textContent.includes('verbunden')));
+const speaksGerman = (window) => until('German texts', () => window.page.evaluate(() => /verbunden|gespeichert/.test(document.querySelector('.mark')?.textContent)));
 
 /** Who answers a request, and whether the page must be loaded again as one file then. */
 const WAYS = {

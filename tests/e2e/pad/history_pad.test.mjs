@@ -80,9 +80,9 @@ it('a half that was erased by mistake comes back, and what others wrote since st
   for (const window of [ann, bob]) await window.holds(rest + later);
 
   const { dialog, slider, goBackTo } = await openHistory(ann);
-  await until('the last step is shown', async () => /Bob · new/.test(await slider.getAttribute('aria-valuetext')));
-  await goBackTo(/Ann · deleted/); // the eraser may have needed several seconds
-  await goBackTo(/new/);
+  await until('the last step is shown', async () => /Bob: .* added/.test(await slider.getAttribute('aria-valuetext')));
+  await goBackTo(/Ann: .* deleted/); // the eraser may have needed several seconds
+  await goBackTo(/added/);
   await dialog.getByRole('button', { name: 'Bring this back' }).click();
   await dialog.waitFor({ state: 'detached' });
   for (const window of [ann, bob]) await window.holds(left + right + later);
@@ -93,9 +93,9 @@ it('a half that was erased by mistake comes back, and what others wrote since st
   for (const window of [ann, bob]) await window.holds(left + right + later);
 
   const again = await openHistory(ann);
-  await again.goBackTo(/Bob · new/);
+  await again.goBackTo(/Bob: .* added/);
   await again.goBackTo(/deleted/);
-  await again.goBackTo(/new/);
+  await again.goBackTo(/added/);
   await again.dialog.getByRole('button', { name: 'Bring this back' }).click();
   await again.dialog.getByText('All of this is still there today.').waitFor();
   await ann.page.keyboard.press('Escape');

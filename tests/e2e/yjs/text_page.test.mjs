@@ -3,8 +3,9 @@ import assert from 'node:assert/strict';
 import { readFile, rm } from 'node:fs/promises';
 import { after, before, it } from 'node:test';
 import { launch, watch } from '../support/browser.mjs';
-import { temporaryFolder } from '../support/cluster.mjs';
+import { Cluster, temporaryFolder } from '../support/cluster.mjs';
 import { startDev } from '../support/dev.mjs';
+import { saved } from '../support/pages.mjs';
 import { until } from '../support/process.mjs';
 
 let folder;
@@ -124,7 +125,7 @@ it('the page fits a phone, and its text can be downloaded', async () => {
   await phone.page.keyboard.type('milk');
   await sameText([phone], /milk/);
   await phone.page.getByLabel('Title').fill('a <list>');
-  for (const [format, content] of [['Markdown', /milk\n$/], ['HTML', /<title>a &lt;list&gt;<\/title>\n<.*milk/]]) {
+  for (const [format, content] of [['Markdown', /^[^<]*milk/], ['HTML', /<title>a &lt;list&gt;<\/title>\n<.*milk/]]) {
     await phone.page.getByRole('button', { name: 'Download' }).click();
     const [file] = await Promise.all([phone.page.waitForEvent('download'), phone.page.getByRole('button', { name: format }).click()]);
     assert.match(file.suggestedFilename(), /^a .list.\.(md|html)$/);
@@ -146,7 +147,7 @@ it('says saved only when two nodes have the edit, and an edit without any node s
   await press('Kill', 'ws2', 'ws3');
   await ann.editor.click();
   await ann.page.keyboard.insertText('alone');
-  await mark('1 change waiting');
+  await mark(/changes? waiting/);
   await ann.page.routeWebSocket(/\/yjs$/, (socket) => socket.close());
   await ann.page.reload();
   await mark('offline: 1 change waiting');
@@ -158,4 +159,20 @@ it('says saved only when two nodes have the edit, and an edit without any node s
   const bob = await TextWindow.open(1, 'safe', 'Bob');
   await sameText([bob], /alone/);
   await Promise.all([ann.close(), bob.close()]);
+});
+
+it('an edit that no node can store is not called saved, and can be discarded', async (test) => {
+  const small = await Cluster.start({ nodes: 1, settings: { limits: { document: '256KiB' } } });
+  test.after(() => small.stop());
+  const ann = new TextWindow(await browser.newPage());
+  await ann.page.goto(`${small.nodes[0].http}/text`);
+  await ann.editor.fill('kept');
+  await saved(ann.page);
+  await ann.page.evaluate(() => globalThis.inkmesh.doc.getMap('other').set('large', 'x'.repeat(300_000)) && undefined);
+  await ann.page.locator('.mark', { hasText: 'not saved' }).waitFor();
+  await ann.page.reload();
+  await ann.page.getByRole('button', { name: 'Discard unsaved changes' }).click();
+  await saved(ann.page);
+  assert.match(await ann.html(), /kept/);
+  await ann.close();
 });

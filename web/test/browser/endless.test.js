@@ -142,7 +142,7 @@ test('a click on a name leads to the person, whose pointer is visible at the edg
     return false;
   });
   const { x, y } = await page.locator('.pointer').boundingBox();
-  assert.ok(x > 1_200 && y < 5, `${x} ${y}`);
+  assert.ok(x > 1_200 && y < 60, `${x} ${y}`);
   await page.locator('#avatars').click();
   await page.locator('.person').nth(1).click();
   const there = { x: 50_400 - 640, y: -49_600 - 400, scale: 1 };

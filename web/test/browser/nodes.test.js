@@ -109,8 +109,8 @@ test('strokes drawn offline are visible, survive a reload, and are sent later', 
   await Promise.all(fixture.cluster.nodes.map((node) => node.kill()));
   await when(page, () => window.inkmesh.board.state().phase !== 'connected');
   for (let i = 0; i < 3; ++i) await scribble(page, wave(300, 350 + i * 60));
-  await when(page, () => document.getElementById('chip').textContent.includes('4 unsaved'));
-  await when(page, () => document.getElementById('chip').dataset.tone === 'bad');
+  await when(page, () => document.querySelector('.mark').textContent.includes('4 changes waiting'));
+  await when(page, () => document.querySelector('.mark').dataset.tone === 'bad');
   const waiting = await shown(page);
   fixture.cluster.acking = true;
   for (const node of fixture.cluster.nodes) await node.start();
