@@ -55,7 +55,12 @@ export class Header {
       input.blur();
       done();
     });
-    for (const type of KEYBOARD_EVENTS) this.element.addEventListener(type, (event) => event.stopPropagation());
+    /** @param {KeyboardEvent} event At a button, the editor's shortcuts go on working. */
+    const keep = (event) => {
+      const isField = /** @type {Element} */ (event.target).closest('input, .panel');
+      if (isField || ['Enter', ' ', 'Tab'].includes(event.key)) event.stopPropagation();
+    };
+    for (const type of KEYBOARD_EVENTS) this.element.addEventListener(type, keep);
 
     const state = element('p', { className: 'state' }, this.#mark, this.#detail);
     const lock = { className: 'lock', title: texts.encryptedDetail };
