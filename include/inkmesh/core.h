@@ -35,8 +35,7 @@ struct CoreSettings : NodeList {
   std::string address;          ///< of the mesh, without spaces. It only tells whether a copied store has moved
   std::uint64_t addresses = 0;  ///< a hash of the ids and mesh addresses of all nodes in the cluster file
   Durability durability = Durability::sync;
-  std::uint32_t channels_per_connection = 256;
-  std::size_t outbox_bytes = std::size_t{1} << 20;  ///< what one connection may have unsent
+  LimitSettings client_limits;  ///< `limits` of the cluster file, until LimitsChanged
   std::vector<KeepRule> keep;                       ///< the first one that matches a channel counts
   MonotonicMs compact_after_ms =
       3'600'000;  ///< strokes are deleted so long after their removal, see core/retention/compaction.h
@@ -131,6 +130,8 @@ class Core {
 
   // For checkers.
 
+  /// After end_turn(): checks the invariants that are too costly for a real node. A broken one ends the process (base/invariant.h).
+  void check_invariants() const;
   /// The channel's homes, in the channel's order.
   std::vector<NodeId> homes(const Channel& channel) const;
   std::vector<Waiting> waiting() const;

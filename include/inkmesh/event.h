@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "inkmesh/access.h"
+#include "inkmesh/config.h"
 #include "inkmesh/cursor.h"
 #include "inkmesh/index.h"
 #include "inkmesh/mesh_message.h"
@@ -235,10 +236,9 @@ struct FreeMemory {
   bool full = false;
 };
 
-/// The operator has changed settings of CoreSettings.
+/// A reload has replaced CoreSettings::client_limits.
 struct LimitsChanged {
-  std::uint32_t channels_per_connection = 0;
-  std::size_t outbox_bytes = 0;
+  LimitSettings limits;
 };
 
 /// The operator has given the node another list, which may lack the node itself. See core/rebalance/list_change.h.

@@ -6,7 +6,6 @@
 #include <variant>
 
 #include "core/parts.h"
-#include "model/mix.h"
 
 namespace inkmesh {
 
@@ -23,11 +22,6 @@ constexpr std::size_t kClosedPerTurn = 300;
 /// Each stroke in the list of busy channels would take some percent of the core's time.
 constexpr Seq kStrokesOfUse = 8;
 
-/// Request numbers begin at a random place and stay below 2^53.
-std::uint64_t first_request(std::uint64_t seed, std::uint64_t of) {
-  return core::mix(seed ^ of) >> 16;
-}
-
 /// This process has numbered the stroke, and others may have it.
 bool is_shown_own(const ChannelLogs::Appended& appended) {
   return appended.from == core::kFromClient && appended.origin_log->visible() >= appended.stroke->seq;
@@ -36,51 +30,13 @@ bool is_shown_own(const ChannelLogs::Appended& appended) {
 }  // namespace
 
 Core::Parts::Parts(const CoreSettings& given)
-    : settings(given),
-      turn(given.timer_scale, given.hash_seed),
-      cluster(first_list(given), given.self),
-      witnessed(turn, given.meta),
-      logs(turn, cluster, deleted, witnessed, make_origin(given.self, given.epoch), given.durability, given.limits),
-      interest(turn, cluster, given.limits.provisional_interest),
-      epochs(turn, cluster, given.meta, given.epoch),
-      identity(turn, given.meta, past_of(given).is_copy, given.address),
-      removal(turn, given.meta),
-      refusals(turn, identity, given.self),
-      membership(turn, cluster, identity, given.epoch),
-      links(turn, cluster, membership),
-      basics{turn, cluster, logs, interest, membership, links},
-      hashes(basics),
-      connections(given.outbox_bytes),
-      fan_out(turn, logs, connections),
-      copies(basics),
-      in_flight(turn, cluster, given.limits.inflight_bytes),
-      standins(basics, copies),
-      replication(basics, copies, in_flight, standins, given.limits.owed_channels),
-      peer_sender(basics, copies, in_flight, replication),
-      forwarding(basics, standins, peer_sender),
-      due(basics, witnessed),
-      search(basics, replication, due),
-      anti_entropy(basics, epochs, replication, search, core::mix(given.seed)),
-      lost_nodes(turn, cluster, given.meta),
-      list_change(basics, lost_nodes, replication, anti_entropy),
-      catch_up(basics, replication, anti_entropy, given.limits, first_request(given.seed, 1)),
-      delayed(basics, catch_up, given.limits.run_bytes),
-      extra_copies(basics, copies, replication, anti_entropy, catch_up, delayed, turn.scaled(given.extra_copies_ms),
-                   first_request(given.seed, 3)),
-      pull_server(basics, anti_entropy, given.limits.waiting_pulls),
-      lost(turn, given.meta),
-      repairs(basics, copies, lost, given.limits.damaged_records),
-      compaction(basics, copies, witnessed, settings.keep, turn.scaled(given.compact_after_ms)),
-      former_readers(basics, catch_up),
-      history_pages(basics, catch_up, given.limits.history_pages),
-      subscriptions(basics, connections, fan_out, catch_up, given.channels_per_connection),
-      admission(basics, connections),
-      acks(basics, copies, replication, given.limits.pending_acks),
-      repeated(basics, membership, catch_up, connections, given.limits.held_publishes, first_request(given.seed, 2)),
-      publisher(basics, catch_up, forwarding, fan_out, lost, acks, repeated),
-      deletions(basics, deleted, catch_up, copies, acks, publisher),
-      signals(basics, connections, in_flight, fan_out),
-      presence(basics, connections) {}
+    : ClusterParts(given, first_list(given)),
+      LogParts(settings, *this, *this),
+      ReplicationParts(settings.limits, basics),
+      SyncParts(settings, epochs, *this, *this),
+      RebalanceParts(settings, basics, *this, *this),
+      ClientParts(settings, basics, membership, *this, *this),
+      RetentionParts(settings, *this, *this, *this, *this) {}
 
 Core::Core(CoreSettings settings, const StoreAtStart& stored) : parts_(std::make_unique<Parts>(settings)) {
   parts_->logs.start(stored);
@@ -127,15 +83,12 @@ void Core::Parts::take(Event& event, ChannelLog* log) {
                  [&](DeleteChannel& one) { deletions.request(one); },
                  [&](Revoke& one) { deletions.request(one); },
                  [&](Erased& one) { deletions.on_erased(one); },
+                 [&](OpFound& one) { logs.store().answer(std::move(one)); },
                  [&](Impaired& one) { impairments = one.reasons; },
                  [&](GiveUpNodes& one) { list_change.give_up(one.nodes); },
                  [&](auto& other) { on(other); },
              },
              event);
-}
-
-void Core::Parts::resume_clients() {
-  delayed.resume([this](Event& event, ChannelLog* log) { take(event, log); });
 }
 
 void Core::Parts::publish_all(std::vector<Publish>&& publishes) {
@@ -238,19 +191,10 @@ void Core::Parts::end_turn() {
   // After that Append, because it may have strokes of the deleted channel.
   deletions.flush();
   logs.flush_look_ups();
-  fan_out.flush([this](ChannelLog& log, const auto& stopped) { subscriptions.on_sent(log, stopped); });
-  // After the fan-out: a subscriber that begins to follow must not get this turn's strokes twice.
-  subscriptions.flush();
-  history_pages.flush();
-  // After the strokes: signals and presence get the room that those leave in the connections.
-  signals.flush();
-  presence.flush();
+  ClientParts::flush();
   // After all subscriptions of the turn: a channel that was closed and opened again is no change.
   if (auto delta = interest.flush()) gossip(std::move(*delta));
-  forwarding.flush();
-  // After the new strokes: a peer that is told a head first would ask for them.
-  replication.flush();
-  in_flight.end_turn();
+  ReplicationParts::flush();
   // After all parts that have messages for peers: one frame for each.
   links.flush();
   // After subscriptions and replication, which read the turn's strokes from memory.
@@ -330,12 +274,10 @@ void Core::Parts::forget_deleted(ChannelLog& log, const DeletionPlace& deletion)
     leave(conn, log);
     turn.emit(SendDeleted{conn, std::nullopt, log.name});
   }
-  acks.refuse_all(log);
   logs.mark_deleted(log, deletion);
-  replication.forget(log);
-  catch_up.forget(log);
-  compaction.forget(log);
-  repairs.forget(log.name);
+  ReplicationParts::forget(log);
+  SyncParts::forget(log);
+  RetentionParts::forget(log);
   note_busy(log);
 }
 
@@ -379,17 +321,13 @@ void Core::Parts::on(HistoryRequest& event, const ChannelLog& log) {
 // ---- the store ------------------------------------------------------------------------------------------------------
 
 void Core::Parts::on(const Committed& event) {
-  const std::vector<ChannelLogs::Appended> strokes = logs.committed(event.ticket);
-  pull_server.on_store_answered();
-  if (strokes.empty()) {
-    // The index lacks a deletion whose record was damaged when the index was made.
-    for (const StrokePtr& stroke : repairs.on_committed(event.ticket)) {
-      if (stroke->channel == kDeletionsChannel) on_deletion(*stroke, true);
-    }
+  if (logs.store().answer(core::RepairDone{event.ticket, true})) {
     for (const std::string& deletion : event.lost_deletions)
       deletions.replace(deletion);
     return;
   }
+  const std::vector<ChannelLogs::Appended> strokes = logs.committed(event.ticket);
+  pull_server.on_store_answered();
   delayed.on_committed(strokes);
   for (const ChannelLogs::Appended& stroke : strokes) {
     if (!stroke.became_visible) continue;
@@ -412,7 +350,7 @@ void Core::Parts::on(const Committed& event) {
 }
 
 void Core::Parts::on(const AppendFailed& event) {
-  if (repairs.on_failed(event.ticket)) return;
+  if (logs.store().answer(core::RepairDone{event.ticket, false})) return;
   const std::vector<ChannelLogs::Appended> strokes = logs.take_back(event.ticket);
   pull_server.on_store_answered();
   if (strokes.empty()) return;
@@ -452,18 +390,16 @@ void Core::Parts::on(const AppendFailed& event) {
     on_deletion(*deletion, false);
 }
 
-void Core::Parts::on(const ReadDone& event) {
-  std::optional<Channel> channel = subscriptions.on_read(event);
-  if (!channel) channel = history_pages.on_read(event);
-  if (!channel) channel = pull_server.on_read(event);
-  if (!channel) channel = repairs.on_read(event);
-  if (!channel) channel = compaction.on_read(event);
-  if (!channel && deletions.on_read(event)) {
-    channel = kDeletionsChannel;
-    for (const StrokePtr& stroke : event.strokes)
-      on_deletion(*stroke, true);
-  }
-  if (channel) want_repairs(*channel, event.damaged);
+void Core::Parts::on(ReadDone& event) {
+  const std::optional<Channel> channel = logs.store().channel_read(event.ticket);
+  const std::vector<ReadDone::Damaged> damaged = event.damaged;
+  logs.store().answer(std::move(event));
+  if (channel) want_repairs(*channel, damaged);
+}
+
+void Core::Parts::on(Compacted& event) {
+  want_repairs(event.channel, event.damaged);
+  logs.store().answer(std::move(event));
 }
 
 void Core::Parts::want_repairs(const Channel& channel, const std::vector<ReadDone::Damaged>& records) {
@@ -480,14 +416,14 @@ void Core::Parts::on(const DamageFound& event, const ChannelLog& log) {
 
 void Core::Parts::on(IndexAnswered& event) {
   if (const auto* const listed = std::get_if<ChannelsListed>(&event.answer)) deletions.on_counted(listed->deletions);
-  const bool is_urgent = logs.is_urgent(event.ticket);
+  logs.store().answer(std::move(event));
   // All of them before any event: an event may name another one.
-  const std::vector<ChannelLogs::Woken> woken = logs.on_answer(std::move(event));
+  const auto [woken, is_urgent] = logs.take_loaded();
   for (const auto& [log, is_changed] : woken)
     on_woken(*log, is_changed);
   for (const ChannelLogs::Woken& one : woken)
     delayed.resume(*one.log, [this](NodeIx peer, LinkMessage& message) { take(peer, message); });
-  if (!woken.empty()) resume_clients();
+  if (!woken.empty()) delayed.resume();
   // The passes wake channels in the background.
   if (is_urgent) return;
   advance_passes();
@@ -521,17 +457,6 @@ ChannelLogs::Need Core::Parts::review(ChannelLog& log) {
   return replication.is_owed(log) ? Need::owed : Need::none;
 }
 
-void Core::Parts::on(const OpFound& event) {
-  const auto resume = [this](Event& next, ChannelLog* log) { take(next, log); };
-  if (!pull_server.on_op_found(event) && !delayed.on_op_found(event, resume)) publish_all(repeated.on_found(event));
-}
-
-void Core::Parts::on(const Compacted& event) {
-  const auto [log, outdated] = compaction.on_compacted(event);
-  want_repairs(event.channel, event.damaged);
-  if (log != nullptr) publisher.remove(*log, outdated);
-}
-
 void Core::Parts::on(const StoreFill& event) {
   compaction.drop_history(event.drop_history);
   if (!publisher.set_store_fill(event)) return;
@@ -555,8 +480,8 @@ void Core::Parts::on(const FreeMemory& event) {
 }
 
 void Core::Parts::on(const LimitsChanged& event) {
-  subscriptions.set_channels_max(event.channels_per_connection);
-  connections.set_unsent_bytes_max(event.outbox_bytes);
+  client_limits = event.limits;
+  connections.set_unsent_bytes_max(client_limits.outbox_bytes);
 }
 
 // ---- the clock ------------------------------------------------------------------------------------------------------
@@ -588,29 +513,14 @@ void Core::Parts::on(const Tick&) {
   if (turn.ms() >= heartbeat_ms + core::kHeartbeatMs || news) send_heartbeat();
   // From here on the order does not matter.
   membership.report_lists(list_change.joins());
-  refusals.tick();
-  resume_clients();
-  in_flight.tick();
-  replication.tick();
-  forwarding.tick();
-  acks.tick();
-  repeated.tick();
-  subscriptions.tick();
-  history_pages.tick();
-  repairs.tick();
-  hashes.tick();
-  witnessed.tick();
-  former_readers.tick();
-  compaction.tick();
-  for (const core::ChannelRef& log : compaction.take_idle()) {
-    // Another node may have newer strokes.
-    if (membership.missing() == 0 && anti_entropy.compared()) deletions.delete_channel(Channel(drawing_of(log->name)));
-  }
-  presence.tick();
-  interest.tick();
-  logs.trim_quiet();
-  turn.log_left_out();
-  extra_copies.tick();
+  delayed.resume();
+  ReplicationParts::tick();
+  ClientParts::tick();
+  SyncParts::tick();
+  LogParts::tick();
+  RetentionParts::tick(membership.missing() == 0 && anti_entropy.compared());
+  ClusterParts::tick();
+  RebalanceParts::tick();
   // Last, and not while a search has yet to come to the channels whose offers a peer's restart has ended.
   if (!replication.pending()) logs.rest([this](ChannelLog& log) { return review(log); });
 }

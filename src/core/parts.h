@@ -1,4 +1,4 @@
-// The core's parts, in the order in which they depend on each other: each knows only those above it.
+// Routes events and messages to the core's parts. Each folder lists its own parts in a struct, and knows only the folders before it.
 #pragma once
 
 #include <optional>
@@ -6,51 +6,14 @@
 #include <variant>
 #include <vector>
 
-#include "core/clients/admission.h"
-#include "core/clients/busy_channels.h"
-#include "core/clients/connections.h"
-#include "core/clients/fan_out.h"
-#include "core/clients/history_pages.h"
-#include "core/clients/presence.h"
-#include "core/clients/publish.h"
-#include "core/clients/repeated_publishes.h"
-#include "core/clients/signals.h"
-#include "core/clients/subscriptions.h"
-#include "core/cluster/cluster_map.h"
-#include "core/cluster/epoch_history.h"
-#include "core/cluster/identity.h"
-#include "core/cluster/interest.h"
-#include "core/cluster/links.h"
-#include "core/cluster/membership.h"
-#include "core/cluster/refusals.h"
-#include "core/cluster/removal_notices.h"
+#include "core/clients/client_parts.h"
+#include "core/cluster/cluster_parts.h"
 #include "core/cluster/timing.h"
-#include "core/cluster/turn.h"
-#include "core/log/basics.h"
-#include "core/log/channel_log.h"
-#include "core/log/due_channels.h"
-#include "core/log/witnessed_time.h"
-#include "core/rebalance/extra_copies.h"
-#include "core/rebalance/list_change.h"
-#include "core/rebalance/lost_nodes.h"
-#include "core/replication/forwarding.h"
-#include "core/replication/in_flight.h"
-#include "core/replication/peer_copies.h"
-#include "core/replication/peer_sender.h"
-#include "core/replication/pending_acks.h"
-#include "core/replication/replication.h"
-#include "core/replication/standins.h"
-#include "core/retention/compaction.h"
-#include "core/retention/deletions.h"
-#include "core/retention/former_readers.h"
-#include "core/sync/anti_entropy.h"
-#include "core/sync/catch_up.h"
-#include "core/sync/delayed_events.h"
-#include "core/sync/home_search.h"
-#include "core/sync/lost_strokes.h"
-#include "core/sync/pull_server.h"
-#include "core/sync/repair.h"
-#include "core/sync/running_hashes.h"
+#include "core/log/log_parts.h"
+#include "core/rebalance/rebalance_parts.h"
+#include "core/replication/replication_parts.h"
+#include "core/retention/retention_parts.h"
+#include "core/sync/sync_parts.h"
 #include "inkmesh/core.h"
 
 namespace inkmesh {
@@ -63,16 +26,14 @@ struct Cases : Functions... {
 template <typename... Functions>
 Cases(Functions...) -> Cases<Functions...>;
 
-struct Core::Parts {
+struct Core::Parts final : core::Router, core::ClusterParts, core::LogParts, core::ReplicationParts, core::SyncParts, core::RebalanceParts, core::ClientParts, core::RetentionParts {
   explicit Parts(const CoreSettings& given);
 
   /// Takes an event to its part, now or once its channel is known.
   void admit(Event& event);
-  /// See DelayedEvents::TakeEvent.
-  void take(Event& event, core::ChannelLog* log);
-  /// Publishes that have waited for the peers or the store.
-  void publish_all(std::vector<Publish>&& publishes);
-  void resume_clients();
+  void take(Event& event, core::ChannelLog* log) override;
+  void publish_all(std::vector<Publish>&& publishes) override;
+  void on_deletion(const Stroke& deletion, bool is_stored) override;
 
   // Events from clients.
   void on(const ConnOpened& event);
@@ -85,9 +46,8 @@ struct Core::Parts {
   // From the store.
   void on(const Committed& event);
   void on(const AppendFailed& event);
-  void on(const ReadDone& event);
-  void on(const OpFound& event);
-  void on(const Compacted& event);
+  void on(ReadDone& event);
+  void on(Compacted& event);
   void on(const DamageFound& event, const core::ChannelLog& log);
   void on(IndexAnswered& event);
   void on(const StoreFill& event);
@@ -159,8 +119,6 @@ struct Core::Parts {
   void leave_list();
   void update_contacts(const std::vector<core::NodeIx>& before);
 
-  /// `deletion`: a stroke of kDeletionsChannel.
-  void on_deletion(const Stroke& deletion, bool is_stored);
   void forget_deleted(core::ChannelLog& log, const DeletionPlace& deletion);
   void on_woken(core::ChannelLog& log, bool is_changed);
   /// The passes over the store go on.
@@ -183,52 +141,7 @@ struct Core::Parts {
   CoreStatus status();
   std::vector<ChannelStatus> busy_channels();
   std::vector<Waiting> waiting() const;
-
-  const CoreSettings settings;
-  core::Turn turn;
-  core::ClusterMap cluster;
-  core::DeletedChannels deleted;
-  core::WitnessedTime witnessed;
-  core::ChannelLogs logs;
-  core::Interest interest;
-  core::EpochHistory epochs;
-  core::Identity identity;
-  core::RemovalNotices removal;
-  core::Refusals refusals;
-  core::Membership membership;
-  core::Links links;
-  core::Basics basics;
-  core::RunningHashes hashes;
-  core::Connections connections;
-  core::FanOut fan_out;
-  core::PeerCopies copies;
-  core::InFlight in_flight;
-  core::StandIns standins;
-  core::Replication replication;
-  core::PeerSender peer_sender;
-  core::Forwarding forwarding;
-  core::DueChannels due;
-  core::HomeSearch search;
-  core::AntiEntropy anti_entropy;
-  core::LostNodes lost_nodes;
-  core::ListChange list_change;
-  core::CatchUp catch_up;
-  core::DelayedEvents delayed;
-  core::ExtraCopies extra_copies;
-  core::PullServer pull_server;
-  core::LostStrokes lost;
-  core::Repairs repairs;
-  core::Compaction compaction;
-  core::FormerReaders former_readers;
-  core::HistoryPages history_pages;
-  core::Subscriptions subscriptions;
-  core::Admission admission;
-  core::PendingAcks acks;
-  core::RepeatedPublishes repeated;
-  core::Publisher publisher;
-  core::Deletions deletions;
-  core::Signals signals;
-  core::Presence presence;
+  void check_invariants() const;
 
   core::ByPeer<std::uint32_t> sessions;          ///< by peer: the last one that check_session() has seen
   core::ByPeer<std::uint64_t> received_strokes;  ///< by peer
@@ -238,8 +151,6 @@ struct Core::Parts {
   std::string moving_mark;         ///< as in the store: see list_steps.cpp
   bool has_agreed_list = false;    ///< see Profile
   Profile announced;               ///< to the mesh
-  core::BusyChannels busy;
-  std::uint64_t forks = 0;
   std::vector<std::string> impairments;  ///< see Impaired
   bool was_ready = false;
   MonotonicMs started_ms = 0;

@@ -148,25 +148,10 @@ void Core::Parts::on(NodeIx peer, StrokeRun& run) {
   const Stroke& last = *held;
   const Origin& origin = last.origin;
   OriginLog& origin_log = log.of(origin);
-  const bool missing = last.seq > log.last_had(origin);
-  if (origin == logs.own() && missing) {
-    ++forks;
-    turn.log_repeated(Severity::error, "strokes that this node never numbered",
-                      "peer " + cluster.id(peer) + " has strokes of " + origin + " in channel " + log.name +
-                          " that this node never numbered: another process uses its id and epoch");
-    return;
-  }
+  if (!divergence.admits(peer, log, last)) return;
   has_peer_strokes =
       has_peer_strokes || (membership.same_list(peer) && core::epoch_of(origin) == membership.peer(peer).epoch);
   if (last.ts > turn.now().wall_us + core::kTsLeadMaxUs) membership.ahead(origin, last.ts);
-  // With durability async a node may have sent strokes that it did not store.
-  if (missing && settings.durability == Durability::sync && epochs.set_back_within(origin)) {
-    turn.log(Severity::warning, "peer " + cluster.id(peer) +
-                                    " has strokes that this node numbered in its last epoch (" + origin +
-                                    "), and the store lacks them: it was restored from an earlier state. "
-                                    "They are fetched");
-    anti_entropy.require_resync(ResyncReason::set_back);
-  }
   using Accepted = ChannelLogs::Accepted;
   const AwaitedBy awaited_by = copies.is_spare(peer, log, origin) ? AwaitedBy::nobody : AwaitedBy::author;
   const Accepted accepted = logs.accept(log, origin_log, run.strokes, peer, awaited_by);
@@ -180,7 +165,7 @@ void Core::Parts::on(NodeIx peer, StrokeRun& run) {
   if (accepted == Accepted::ahead) catch_up.note_remote_head(peer, log, origin, last.seq, 0);
   if (accepted == Accepted::busy) catch_up.note_remote_head(peer, log, origin, last.seq, core::kRoundAgainMs);
   // Publishes may have waited for these strokes.
-  if (origin == logs.own() && log.own_back_by_ms != 0) resume_clients();
+  if (origin == logs.own() && log.own_back_by_ms != 0) delayed.resume();
 }
 
 void Core::Parts::on(NodeIx peer, const Fetch& fetch) {
@@ -217,23 +202,13 @@ void Core::Parts::on(NodeIx peer, const Offer& offer) {
   // The peer waits for an answer until it has the deletion. A node that joins does not compare deletions with it.
   if (known->deleted()) return replication.offer_all(peer, logs.at(kDeletionsChannel));
   ChannelLog& log = *known;
-  bool same = true;
-  std::uint64_t hash = 0;
   for (const auto& [origin, seq] : offer.heads.seqs()) {
     OriginLog& ours = log.of(origin);
     replication.on_confirmed(peer, log, ours, seq);
     if (ours.committed() >= seq) replication.tell_head(peer, log, ours);
     catch_up.note_remote_head(peer, log, origin, seq, 0);
-    same = same && ours.committed() == seq && ours.running_hash() != core::kUnknownHash;
-    hash ^= core::head_hash(origin, seq, ours.running_hash());
   }
-  if (!same || hash == offer.hash) return;
-  ++forks;
-  turn.log_repeated(Severity::error, "fork",
-                    "fork: channel " + log.name + " has the same heads but different strokes at peer " +
-                        cluster.id(peer) +
-                        ": clients of the two nodes see different drawings. A machine was "
-                        "copied or set back, or a disk is damaged: see 'A fork' in docs/operating/monitoring.md");
+  divergence.compare(peer, log, offer);
 }
 
 void Core::Parts::on(NodeIx peer, const HeadsWanted& wanted) {
@@ -273,15 +248,7 @@ void Core::Parts::on(NodeIx peer, const InterestWant&) {
 }
 
 void Core::Parts::on(NodeIx peer, const HandoverQuery& message) {
-  if (epochs.lacks(message.knew)) {
-    const bool other = membership.is_rival(message.knew);
-    turn.log(Severity::warning, "peer " + cluster.id(peer) + " has met this node in epoch " + message.knew +
-                                    (other ? ", which was another process: strokes that only that one may have "
-                                             "confirmed are fetched"
-                                           : ", which the store does not know: it was lost or restored, and "
-                                             "missing strokes are fetched"));
-    anti_entropy.require_resync(other ? ResyncReason::duplicate_node_id : ResyncReason::lost_epoch);
-  }
+  divergence.on_met(peer, message.knew);
   anti_entropy.on_handover_query(peer, message);
 }
 

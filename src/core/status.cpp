@@ -120,7 +120,7 @@ CoreStatus Core::Parts::status() {
   status.lost_strokes = lost.report();
   status.standins = standins.channels();
   status.pulls = catch_up.pulls();
-  status.forks = forks;
+  status.forks = divergence.forks();
   status.repairs = repairs.repaired();
   status.recent_bytes = logs.recent_bytes();
   status.deleted_channels = deletions.size();

@@ -67,8 +67,7 @@ CoreSettings core_settings(const ClusterConfig& config, const NodeId& self) {
   settings.keep = config.keep;
   settings.compact_after_ms = MonotonicMs{config.storage.compact_after_minutes} * 60'000;
   settings.extra_copies_ms = MonotonicMs{config.storage.extra_copies_minutes} * 60'000;
-  settings.channels_per_connection = config.limits.channels_per_connection;
-  settings.outbox_bytes = config.limits.outbox_bytes;
+  settings.client_limits = config.limits;
   settings.timer_scale = timer_scale();
   settings.seed = random_bits();
   settings.hash_seed = random_bits();

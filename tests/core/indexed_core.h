@@ -38,6 +38,8 @@ class IndexedCore : public IndexOfCore, public Core {
       Core::end_turn(now, effects);
       has_answered = answer(first, now, effects);
     }
+    // Tests with many channels make many turns.
+    if (++turns_ < 1000 || turns_ % 1000 == 0) check_invariants();
   }
 
   /// Queries stay among the effects, and get no answer.
@@ -84,6 +86,7 @@ class IndexedCore : public IndexOfCore, public Core {
   }
 
   std::map<Ticket, std::vector<Append::Item>> appends_;
+  std::size_t turns_ = 0;
 };
 
 }  // namespace inkmesh

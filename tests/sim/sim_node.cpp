@@ -14,6 +14,7 @@
 namespace inkmesh::sim {
 namespace {
 
+constexpr std::uint64_t kTurnsPerInvariantCheck = 16;
 constexpr TimeUs kWallBaseUs = 1'763'890'000'000'000;
 
 /// An event that waits this long for its turn is trouble.
@@ -71,7 +72,7 @@ void SimNode::start() {
   note_trouble();
   store_high_ = false;
   settings.durability = wiring_.options.durability;
-  settings.outbox_bytes = wiring_.options.outbox_bytes;
+  settings.client_limits.outbox_bytes = static_cast<std::uint32_t>(wiring_.options.outbox_bytes);
   settings.limits = wiring_.options.limits;
   settings.limits.filter_words = wiring_.options.filter_words;
   settings.compact_after_ms = wiring_.options.compact_after_ms;
@@ -331,6 +332,8 @@ bool SimNode::step_all(std::vector<Event>&& events, const Now& moment, Effects& 
     }
     last = nullptr;
     core_->end_turn(moment, effects);
+    // A broken invariant rarely heals, so a sample of turns is enough.
+    if (++turns_ % kTurnsPerInvariantCheck == 0) core_->check_invariants();
     return true;
   } catch (const BrokenInvariant& broken) {
     const Channel channel = last != nullptr ? channel_of(*last) : Channel{};

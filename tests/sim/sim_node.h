@@ -274,6 +274,7 @@ class SimNode {
   std::unique_ptr<surveys::Surveys> surveys_;
   std::map<ConnId, SurveySink> survey_sinks_;
   ConnId last_survey_ = 0;
+  std::uint64_t turns_ = 0;
   /// Scheduled actions compare it, so that those of an ended process do nothing.
   unsigned starts_ = 0;
   Epoch epoch_;

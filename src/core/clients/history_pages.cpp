@@ -69,13 +69,12 @@ void HistoryPages::read(PendingPage page) {
     removed_queue_.push_back(std::move(page));
     return;
   }
-  if (reads_.size() >= kPageReadsMax) {
+  if (reads_ >= kPageReadsMax) {
     (removed ? removed_queue_ : queue_).push_back(std::move(page));
     return;
   }
   page.complete = !page.request.stored_only && is_complete(*page.log, page);
   Read read;
-  read.ticket = turn_.next_ticket();
   read.channel = page.request.channel;
   if (page.request.start.kind == StartAt::Kind::since) {
     read.since = page.request.start.since;
@@ -88,24 +87,22 @@ void HistoryPages::read(PendingPage page) {
     read.removed = Read::Removed::in_place;
     ++removed_reads_;
   }
-  reads_.emplace(read.ticket, std::move(page));
-  turn_.emit(std::move(read));
+  ++reads_;
+  store_.send(std::move(read), [this, asked = std::move(page)](const ReadDone& done) { on_read(asked, done); });
 }
 
 /// The page that waits longest. One with removed strokes waits for the others: they open drawings.
 void HistoryPages::read_next() {
   std::deque<PendingPage>& next = queue_.empty() ? removed_queue_ : queue_;
-  if (next.empty() || reads_.size() >= kPageReadsMax) return;
+  if (next.empty() || reads_ >= kPageReadsMax) return;
   if (&next == &removed_queue_ && removed_reads_ + fillings_.size() >= kFillingsMax) return;
   PendingPage page = std::move(next.front());
   next.pop_front();
   read(std::move(page));
 }
 
-std::optional<Channel> HistoryPages::on_read(const ReadDone& done) {
-  const auto read = reads_.extract(done.ticket);
-  if (read.empty()) return std::nullopt;
-  const PendingPage& asked = read.mapped();
+void HistoryPages::on_read(const PendingPage& asked, const ReadDone& done) {
+  --reads_;
   if (asked.request.removed) --removed_reads_;
   HistoryPage page;
   page.conn = asked.request.conn;
@@ -120,7 +117,6 @@ std::optional<Channel> HistoryPages::on_read(const ReadDone& done) {
     answer(std::move(page));
   }
   read_next();
-  return asked.request.channel;
 }
 
 void HistoryPages::answer(HistoryPage page) {

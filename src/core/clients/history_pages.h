@@ -34,8 +34,6 @@ class HistoryPages : Basics {
 
   /// Answered by one HistoryPage.
   void request(HistoryRequest request);
-  /// The channel that was read; nothing when the ticket is not one of these.
-  std::optional<Channel> on_read(const ReadDone& done);
   /// A part of the answer to `question`: see history_channel().
   void on_run(NodeIx peer, std::uint64_t question, const StrokeRun& run);
   void on_pull_done(NodeIx peer, std::uint64_t question, const PullDone& done);
@@ -44,7 +42,7 @@ class HistoryPages : Basics {
   void tick();
 
   std::size_t pending() const {
-    return waiting_.size() + reads_.size() + queue_.size() + removed_queue_.size() + fillings_.size();
+    return waiting_.size() + reads_ + queue_.size() + removed_queue_.size() + fillings_.size();
   }
 
  private:
@@ -73,6 +71,7 @@ class HistoryPages : Basics {
   bool waits(const PendingPage& page) const;
   void start(PendingPage page);
   void read(PendingPage page);
+  void on_read(const PendingPage& asked, const ReadDone& done);
   void read_next();
   void fill(HistoryPage page, const ReadDone& done);
   void finish(Filling filling);
@@ -81,7 +80,7 @@ class HistoryPages : Basics {
   CatchUp& catch_up_;
   const std::size_t pages_max_;
   std::vector<PendingPage> waiting_;  ///< for their channel to be complete
-  std::map<Ticket, PendingPage> reads_;
+  std::size_t reads_ = 0;  ///< open at the store
   std::deque<PendingPage> queue_;          ///< for a read
   std::deque<PendingPage> removed_queue_;  ///< the same, with removed strokes
   std::size_t removed_reads_ = 0;

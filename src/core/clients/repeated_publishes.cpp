@@ -147,15 +147,10 @@ std::vector<Publish> RepeatedPublishes::take(Questions::iterator question) {
 
 void RepeatedPublishes::look_up(std::vector<Publish> publishes) {
   const Publish& first = publishes.front();
-  const Ticket ticket = turn_.next_ticket();
-  turn_.emit(FindOp{ticket, first.channel, first.client, first.op});
-  looked_up_.emplace(ticket, std::move(publishes));
-}
-
-std::vector<Publish> RepeatedPublishes::on_found(const OpFound& found) {
-  auto asked = looked_up_.extract(found.ticket);
-  if (asked.empty()) return {};
-  return with_answer(std::move(asked.mapped()), found.known);
+  FindOp find{0, first.channel, first.client, first.op};
+  store_.send(std::move(find), [this, publishes = std::move(publishes)](const OpFound& found) mutable {
+    router_.publish_all(with_answer(std::move(publishes), found.known));
+  });
 }
 
 }  // namespace inkmesh::core

@@ -47,10 +47,8 @@ class RepeatedPublishes : Basics {
   bool has_room(ConnId conn) const;
   void add(Publish publish);
 
-  // These return what is to be published again: with `known` as it was found, and without `retry`.
-
+  /// Returns what is to be published again: with `known` as it was found, and without `retry`.
   std::vector<Publish> on_answer(NodeIx peer, const OpAnswer& answer);
-  std::vector<Publish> on_found(const OpFound& found);
 
   /// Questions to the peer, or its answers, may be lost.
   void on_session(NodeIx peer);
@@ -107,7 +105,6 @@ class RepeatedPublishes : Basics {
   Questions questions_;                   ///< by request number
   std::map<OpKey, std::uint64_t> by_op_;  ///< to the number of the question
   std::uint64_t last_request_;
-  std::map<Ticket, std::vector<Publish>> looked_up_;  ///< in the store, at last
   std::multiset<ChannelRef> channels_;                ///< one for each publish that waits
 };
 

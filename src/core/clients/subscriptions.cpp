@@ -140,9 +140,9 @@ bool Subscriptions::subscribe(const Subscribe& event, ChannelLog& log) {
   if (connection == nullptr) return false;
   Client& client = client_of(event.conn, *connection);
   const bool again = client.subscribers.count(log) != 0;
-  if (!again && client.subscribers.size() >= channels_max_) {
+  if (!again && client.subscribers.size() >= client_limits_.channels_per_connection) {
     turn_.emit(SendError{event.conn, event.id, ErrorCode::too_many_channels,
-                         "at most " + std::to_string(channels_max_) + " channels on one connection", 0});
+                         "at most " + std::to_string(client_limits_.channels_per_connection) + " channels on one connection", 0});
     return false;
   }
   const std::size_t cursor_bytes = event.start.cursor.size() * kCursorEntryBytes;
@@ -343,7 +343,6 @@ void Subscriptions::request_read(Client& client, ChannelLog& log, Subscriber& su
 
 void Subscriptions::start_read(Client& client, ChannelLog& log, Subscriber& subscriber) {
   Read read;
-  read.ticket = turn_.next_ticket();
   read.channel = log.name;
   if (subscriber.cursor) {
     read.after = *subscriber.cursor;
@@ -354,12 +353,13 @@ void Subscriptions::start_read(Client& client, ChannelLog& log, Subscriber& subs
   read.limit_strokes = kReadStrokes;
   client.connection.reserved_bytes += read.limit_bytes;
   reads_waiting_.charge(client.reads, read.limit_bytes);
-  reads_.emplace(read.ticket, Asked{client.conn, &log, subscriber.generation, read.limit_bytes});
-  turn_.emit(std::move(read));
+  ++reads_;
+  const Asked asked{client.conn, &log, subscriber.generation, read.limit_bytes};
+  store_.send(std::move(read), [this, asked](const ReadDone& done) { on_read(asked, done); });
 }
 
 void Subscriptions::start_waiting_reads() {
-  while (reads_.size() < kReadsMax && !reads_waiting_.empty()) {
+  while (reads_ < kReadsMax && !reads_waiting_.empty()) {
     auto& waiting = static_cast<ClientQueue<Asked>&>(reads_waiting_.take());
     const Asked asked = std::move(waiting.items.front());
     waiting.items.pop_front();
@@ -376,20 +376,18 @@ void Subscriptions::start_waiting_reads() {
   }
 }
 
-std::optional<Channel> Subscriptions::on_read(const ReadDone& done) {
-  const auto read = reads_.extract(done.ticket);
-  if (read.empty()) return std::nullopt;
-  const Asked& asked = read.mapped();
+void Subscriptions::on_read(const Asked& asked, const ReadDone& done) {
+  --reads_;
   ChannelLog& log = *asked.log;
   const bool is_first_read = log.withheld.lacks_stored;
   if (is_first_read) log.withheld.add_stored(log, done.forgotten);
   Client* const client = find(asked.conn);
-  if (client == nullptr) return log.name;
+  if (client == nullptr) return;
   std::size_t& reserved_bytes = client->connection.reserved_bytes;
   reserved_bytes -= std::min(reserved_bytes, asked.reserved_bytes);
   resume(*client);
   Subscriber* const subscriber = find(*client, asked);
-  if (subscriber == nullptr) return log.name;
+  if (subscriber == nullptr) return;
   subscriber->reading = false;
   const bool begins = !subscriber->cursor;
   if (begins) begin_at(*client, log, *subscriber, done.after);
@@ -408,11 +406,10 @@ std::optional<Channel> Subscriptions::on_read(const ReadDone& done) {
     } else {
       wait_for_repair(*client, log, *subscriber);
     }
-    return log.name;
+    return;
   }
   if (!strokes.empty()) send(*client, *subscriber, std::move(strokes), bytes);
   queue(*client, log, *subscriber);
-  return log.name;
 }
 
 // ---- `live` and `complete` ------------------------------------------------------------------------------------------

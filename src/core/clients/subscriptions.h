@@ -36,13 +36,8 @@ namespace inkmesh::core {
 
 class Subscriptions : Basics {
  public:
-  Subscriptions(const Basics& basics, Connections& connections, FanOut& fan_out, CatchUp& catch_up,
-                std::size_t channels_per_connection)
-      : Basics(basics),
-        connections_(connections),
-        fan_out_(fan_out),
-        catch_up_(catch_up),
-        channels_max_(channels_per_connection) {}
+  Subscriptions(const Basics& basics, Connections& connections, FanOut& fan_out, CatchUp& catch_up)
+      : Basics(basics), connections_(connections), fan_out_(fan_out), catch_up_(catch_up) {}
 
   /// True when the connection has the channel open now and did not before. False as well when the subscription was
   /// refused: the client has been told.
@@ -72,15 +67,9 @@ class Subscriptions : Basics {
   /// Closes one channel of a connection that is gone. A thousand of them may go at once, with hundreds of channels each.
   /// `first`: the connection. Nothing: none is left.
   std::optional<std::pair<ConnId, ChannelLog*>> close_next();
-  /// As in the constructor. Open channels stay open.
-  void set_channels_max(std::size_t channels_per_connection) {
-    channels_max_ = channels_per_connection;
-  }
 
   // ---- the turn -----------------------------------------------------------------------------------------------------
 
-  /// The channel that was read; nothing when the ticket is not one of these.
-  std::optional<Channel> on_read(const ReadDone& done);
   void flush();
   void tick();
   /// Subscribers wait for the end of the next turn: it should come at once.
@@ -88,7 +77,7 @@ class Subscriptions : Basics {
     return ready_count_ > 0 || !closed_.empty();
   }
   bool reading() const {
-    return !reads_.empty();
+    return reads_ != 0;
   }
 
   /// Sets what this part knows.
@@ -173,6 +162,7 @@ class Subscriptions : Basics {
   /// It waits among all that want to read: what comes later must not be first.
   void request_read(Client& client, ChannelLog& log, Subscriber& subscriber);
   void start_read(Client& client, ChannelLog& log, Subscriber& subscriber);
+  void on_read(const Asked& asked, const ReadDone& done);
   void start_waiting_reads();
 
   bool awaits_complete(const ChannelLog& log, const Subscriber& subscriber) const;
@@ -185,7 +175,6 @@ class Subscriptions : Basics {
   Connections& connections_;
   FanOut& fan_out_;
   CatchUp& catch_up_;
-  std::size_t channels_max_;  ///< of one connection
   std::unordered_map<ConnId, Client> clients_;
   std::deque<ConnId> closed_;         ///< connections that are gone, and may have channels open
   FairQueue ready_;                   ///< clients with subscribers to be served
@@ -194,7 +183,7 @@ class Subscriptions : Basics {
   std::deque<Deadline> answer_by_;    ///< subscribers that are told `live` by then, complete or not
   std::vector<Deadline> read_again_;  ///< subscribers without an answer, and when they try again
   FairQueue reads_waiting_;           ///< clients that wait for a read
-  std::map<Ticket, Asked> reads_;
+  std::size_t reads_ = 0;  ///< open at the store
   /// Ascending. They are served again when their channel may have become complete.
   std::map<ChannelRef, std::vector<ConnId>, ByHash> awaiting_;
   std::uint64_t last_generation_ = 0;

@@ -15,11 +15,6 @@ constexpr std::size_t kUsualItems = 4;
 /// Channels that trim_quiet() looks at.
 constexpr std::size_t kTrimAtOnce = 3000;
 
-constexpr const char* kLongCursor =
-    "each restart of a node that draws in the channel adds an origin. A cursor of over 400 origins does not fit into "
-    "an HTTP request, one of over 3000 does not fit into a subscription: such clients load the channel from the start. "
-    "Restart nodes less often, or continue in a new channel";
-
 template <typename Head>
 Cursor cursor_of(const ChannelLog& log, Head head) {
   Cursor::Map seqs;
@@ -116,23 +111,11 @@ Cursor ChannelLog::appended() const {
 
 ChannelLogs::ChannelLogs(Turn& turn, const ClusterMap& cluster, const DeletedChannels& deleted,
                          WitnessedTime& witnessed, Origin own, Durability durability, const CoreLimits& limits)
-    : turn_(turn),
-      cluster_(cluster),
-      deleted_(deleted),
+    : ChannelCache(turn, cluster, deleted, std::move(own), limits),
       witnessed_(witnessed),
-      own_(std::move(own)),
       durability_(durability),
       publish_bytes_max_(limits.publish_bytes),
-      run_bytes_max_(limits.run_bytes),
-      rest_ms_(turn.scaled(limits.rest_ms)),
-      index_(turn),
-      uses_filter_(limits.filter_words != 0),
-      filter_(std::max<std::size_t>(limits.filter_words, 1)) {}
-
-std::size_t ChannelLogs::new_state_place() {
-  require(state_places_ < ChannelLog::kStates, "each part that keeps a state of channels has a place for it");
-  return state_places_++;
-}
+      run_bytes_max_(limits.run_bytes) {}
 
 void ChannelLogs::mark_deleted(ChannelLog& log, DeletionPlace deletion) {
   log.deletion_ = std::move(deletion);
@@ -146,52 +129,11 @@ void ChannelLogs::mark_deleted(ChannelLog& log, DeletionPlace deletion) {
   }
 }
 
-void ChannelLogs::count_origin(ChannelLog& log) {
-  channel_origins_max_ = std::max(channel_origins_max_, ++log.held_origins_);
-  if (log.held_origins_ == kOriginsMany + 1) warn_of_origins(log);
-}
-
-void ChannelLogs::warn_of_origins(const ChannelLog& log) {
-  turn_.log(Severity::warning,
-            "channel " + log.name + " has " + std::to_string(log.held_origins_) + " origins: " + kLongCursor);
-}
-
-void ChannelLogs::set_head(ChannelLog& log, OriginLog& origin_log, Seq seq, std::uint64_t running_hash) {
-  const bool held = log.held();
-  log.stored_upkeep_.reset();
-  if (origin_log.committed_ == 0 && seq != 0) count_origin(log);
-  if (running_hash == kUnknownHash && origin_log.hash_committed_ != kUnknownHash)
-    unknown_hashes_.push_back({&log, &origin_log});
-  log.state_hash_ ^= head_hash(origin_log.origin(), origin_log.committed_, origin_log.hash_committed_);
-  origin_log.committed_ = seq;
-  origin_log.hash_committed_ = running_hash;
-  log.state_hash_ ^= head_hash(origin_log.origin(), seq, running_hash);
-  held_channels_ += std::uint64_t{log.held()} - std::uint64_t{held};  // also one less
-}
-
 void ChannelLogs::learn_hash(ChannelLog& log, OriginLog& origin_log, std::uint64_t running_hash) {
   if (origin_log.hash_committed_ != kUnknownHash || origin_log.appended_ != origin_log.committed_) return;
   set_head(log, origin_log, origin_log.committed_, running_hash);
   origin_log.hash_appended_ = running_hash;
   log.has_learned_hash_ = true;
-}
-
-// ---- homes ----------------------------------------------------------------------------------------------------------
-
-void ChannelLogs::set_homes(ChannelLog& log) const {
-  log.homes = cluster_.homes(log.hash);
-  log.self_home = log.is_home(cluster_.self());
-  log.joint_homes.clear();
-  if (cluster_.moving_to() == nullptr) return;
-  log.joint_homes = log.homes;
-  for (const NodeIx home : cluster_.next()->homes(log.hash)) {
-    if (!log.is_home(home)) log.joint_homes.push_back(home);
-  }
-}
-
-void ChannelLogs::follow_lists() {
-  for (const auto& [key, log] : channels_)
-    set_homes(*log);
 }
 
 // ---- appending ------------------------------------------------------------------------------------------------------
@@ -285,7 +227,8 @@ Strokes ChannelLogs::take_own(ChannelLog& log, const OriginLog& own) {
 // ---- the store's answers --------------------------------------------------------------------------------------------
 
 std::vector<ChannelLogs::Appended> ChannelLogs::committed(Ticket ticket) {
-  if (waiting_.empty() || waiting_.front().ticket != ticket) return {};
+  if (waiting_.empty() || ticket < waiting_.front().ticket) return {};
+  require(ticket == waiting_.front().ticket, "the store answers Appends in order");
   std::vector<Appended> strokes = std::move(waiting_.front().strokes);
   waiting_.pop_front();
   for (Appended& appended : strokes) {
@@ -294,6 +237,7 @@ std::vector<ChannelLogs::Appended> ChannelLogs::committed(Ticket ticket) {
     waiting_bytes_ -= stroke_bytes(*appended.stroke);
     pending_ops_.erase(*appended.stroke);
     if (appended.log->deleted()) continue;
+    require(first_seq(*appended.stroke) == origin_log.committed_ + 1, "strokes are committed in order, without a hole");
     set_head(*appended.log, origin_log, seq, appended.running_hash);
     if (origin_log.visible_ < seq) {
       origin_log.visible_ = seq;
@@ -325,6 +269,7 @@ std::vector<ChannelLogs::Appended> ChannelLogs::take_back(Ticket ticket) {
   for (const Appended& appended : strokes) {
     OriginLog& origin_log = *appended.origin_log;
     while (origin_log.appended_ > origin_log.committed_) {
+      require(!origin_log.recent_.empty(), "strokes stay in memory until they are committed");
       recent_bytes_ -= stroke_bytes(*origin_log.recent_.back());
       origin_log.appended_ = first_seq(*origin_log.recent_.back()) - 1;
       origin_log.recent_.pop_back();

@@ -34,7 +34,7 @@ std::vector<ChannelRef> ChannelPass::advance(ChannelLogs& logs, std::size_t room
 
 void ChannelPass::ask(ChannelLogs& logs) {
   const auto end = ranges_.begin() + static_cast<std::ptrdiff_t>(std::min(ranges_.size(), kRangesPerPage));
-  page_ = logs.index().ask<ChannelsListed>(ListChannels{{ranges_.begin(), end}, kChannelsPerPage});
+  page_ = logs.store().ask<ChannelsListed>(ListChannels{{ranges_.begin(), end}, kChannelsPerPage});
   ranges_.erase(ranges_.begin(), end);
 }
 

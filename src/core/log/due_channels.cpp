@@ -42,7 +42,7 @@ bool DueChannels::advance(Walk& walk, std::uint64_t until_ms, std::size_t limit,
   if (walk.page.is_open() || !std::all_of(walk.waking.begin(), walk.waking.end(), is_known)) return false;
   walk.waking.clear();
   if (std::exchange(walk.is_at_end, false)) return true;
-  walk.page = logs_.index().ask<DueListed>(ListDue{walk.after, until_ms, limit});
+  walk.page = store_.ask<DueListed>(ListDue{walk.after, until_ms, limit});
   return false;
 }
 

@@ -92,7 +92,7 @@ bool ListChange::prepare_sums() {
   if (has_sums_ || cluster_.leaves()) return true;
   if (sums_.is_open()) return false;
   const Layout& next = *cluster_.next();
-  sums_ = logs_.index().ask<RangesSummed>(
+  sums_ = store_.ask<RangesSummed>(
       SumRanges{next.list(), next.hash(), cluster_.list_hash(), cluster_.id(cluster_.self()), {}, {}});
   return false;
 }

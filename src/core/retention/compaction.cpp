@@ -139,7 +139,7 @@ void Compaction::on_woken(ChannelLog& log, bool is_changed) {
 }
 
 void Compaction::search_next() {
-  for (; !unsearched_.empty() && searches_.size() < kSearchesMax; unsearched_.pop_front()) {
+  for (; !unsearched_.empty() && searches_ < kSearchesMax; unsearched_.pop_front()) {
     ChannelLog& log = *unsearched_.front();
     // Every answer tells the permanent removals. Ordinary ones are only in the log.
     search(log, log.withheld.is_searching ? Cursor() : log.committed());
@@ -147,15 +147,13 @@ void Compaction::search_next() {
 }
 
 void Compaction::search(ChannelLog& log, Cursor after) {
-  const Ticket ticket = turn_.next_ticket();
-  searches_.emplace(ticket, &log);
-  turn_.emit(Read{ticket, log.name, std::move(after), kSearchBytes, kSearchStrokes, {}});
+  ++searches_;
+  store_.send(Read{0, log.name, std::move(after), kSearchBytes, kSearchStrokes, {}},
+              [this, searched = ChannelRef(&log)](const ReadDone& done) { on_searched(*searched, done); });
 }
 
-std::optional<Channel> Compaction::on_read(const ReadDone& done) {
-  const auto ended = searches_.extract(done.ticket);
-  if (ended.empty()) return std::nullopt;
-  ChannelLog& log = *ended.mapped();
+void Compaction::on_searched(ChannelLog& log, const ReadDone& done) {
+  --searches_;
   if (log.withheld.lacks_stored) log.withheld.add_stored(log, done.forgotten);
   Cursor after = done.after;
   for (const StrokePtr& stroke : done.strokes) {
@@ -166,7 +164,6 @@ std::optional<Channel> Compaction::on_read(const ReadDone& done) {
   if (!log.deleted() && (log.withheld.has_no_history || !done.forgotten.empty())) plan_soon(log);
   if (log.withheld.is_searching) search(log, std::move(after));
   search_next();
-  return log.name;
 }
 
 void Compaction::plan_soon(ChannelLog& log) {
@@ -335,7 +332,7 @@ void Compaction::tick() {
     }
   }
   for (auto it = jobs_.begin(); it != jobs_.end();)
-    it = it->second.ticket != 0 || continue_job(*it->first, it->second) ? std::next(it) : jobs_.erase(it);
+    it = it->second.is_at_store || continue_job(*it->first, it->second) ? std::next(it) : jobs_.erase(it);
 }
 
 bool Compaction::continue_job(ChannelLog& log, Job& job) {
@@ -347,15 +344,15 @@ bool Compaction::continue_job(ChannelLog& log, Job& job) {
     if (is_late) plan(log, turn_.scaled(kCompactAgainMs));
     return !is_late;
   }
-  job.ticket = turn_.next_ticket();
+  job.is_at_store = true;
   log.removed_recently = log.upkeep.added_recently = 0;
-  Compact compact{job.ticket, log.name, job.upto};
+  Compact compact{0, log.name, job.upto};
   if (const KeepRule* const rule = rule_of(log.name)) {
     compact.keep_strokes = rule->strokes;
     if (rule->days != 0) compact.keep_since = witnessed_.older_than(rule->days);
   }
   if (history_days(log.name) != 0 && !drop_history_) compact.removed_at = witnessed_.minutes();
-  turn_.emit(std::move(compact));
+  store_.send(std::move(compact), [this, of = ChannelRef(&log)](const Compacted& event) { on_compacted(*of, event); });
   return true;
 }
 
@@ -381,12 +378,12 @@ bool Compaction::has_no_history(const Channel& channel) const {
 }
 
 void Compaction::forget_next() {
-  ChannelLog* const next = forgetting_ ? nullptr : history_.take_due(drop_history_ ? UINT64_MAX : witnessed_.ms());
+  ChannelLog* const next = is_forgetting_ ? nullptr : history_.take_due(drop_history_ ? UINT64_MAX : witnessed_.ms());
   if (next == nullptr || next->deleted()) return;
   ChannelLog& log = *next;
   const std::uint64_t now = witnessed_.minutes();
   const std::uint64_t days = history_days(log.name);
-  Compact compact{turn_.next_ticket(), log.name, {}};
+  Compact compact{0, log.name, {}};
   compact.forget_before = days == 0 ? UINT64_MAX : now - std::min(now, days * kDayMinutes);
   // Without room the oldest day goes. If that is not known, the store's answer tells it for the next time.
   if (drop_history_ && log.upkeep.history_from != 0) {
@@ -395,8 +392,12 @@ void Compaction::forget_next() {
   if (const KeepRule* const rule = rule_of(log.name); rule != nullptr && rule->days != 0) {
     compact.keep_since = witnessed_.older_than(rule->days);
   }
-  forgetting_ = Forgetting{compact.ticket, &log};
-  turn_.emit(std::move(compact));
+  is_forgetting_ = true;
+  store_.send(std::move(compact), [this, of = ChannelRef(&log)](const Compacted& event) {
+    is_forgetting_ = false;
+    on_forgotten(*of, event);
+    if (event.done) forget_next();
+  });
 }
 
 void Compaction::on_forgotten(ChannelLog& log, const Compacted& event) {
@@ -416,19 +417,10 @@ void Compaction::on_forgotten(ChannelLog& log, const Compacted& event) {
 
 // ---- the store's answers --------------------------------------------------------------------------------------------
 
-std::pair<ChannelLog*, RangeSet> Compaction::on_compacted(const Compacted& event) {
-  if (forgetting_ && event.ticket == forgetting_->ticket) {
-    on_forgotten(*std::exchange(forgetting_, std::nullopt)->log, event);
-    if (event.done) forget_next();
-    return {};
-  }
-  const auto it =
-      std::find_if(jobs_.begin(), jobs_.end(), [&](const auto& job) { return job.second.ticket == event.ticket; });
-  if (it == jobs_.end()) return {};
-  ChannelLog& log = *it->first;
-  jobs_.erase(it);
+void Compaction::on_compacted(ChannelLog& log, const Compacted& event) {
+  jobs_.erase(&log);
   removed_ += event.removed;
-  if (log.deleted()) return {};
+  if (log.deleted()) return;
   if (event.removed != 0 && history_days(log.name) != 0) {
     // Some of them may soon be older than the channel's KeepRule allows.
     const KeepRule* const rule = rule_of(log.name);
@@ -445,8 +437,8 @@ std::pair<ChannelLog*, RangeSet> Compaction::on_compacted(const Compacted& event
   const bool removes_for_all = log.homes.empty() || leads(log);
   if (may_expire && removes_for_all) removes.add(event.expired);
   // Perhaps no other node has a mark that lacks its removal: see add_unnamed().
-  if (removes.empty() || !(removes_for_all || removes_for_good(removes))) return {};
-  return {&log, std::move(removes)};
+  if (removes.empty() || !(removes_for_all || removes_for_good(removes))) return;
+  publisher_.remove(log, removes);
 }
 
 }  // namespace inkmesh::core

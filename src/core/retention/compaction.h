@@ -25,6 +25,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/clients/publish.h"
 #include "core/log/basics.h"
 #include "core/log/channel_pass.h"
 #include "core/log/looks.h"
@@ -38,9 +39,9 @@ namespace inkmesh::core {
 class Compaction : Basics {
  public:
   /// `after_ms`: how long after a removal a channel is due. Sooner if much was removed. `keep`: must outlive it.
-  Compaction(const Basics& basics, const PeerCopies& copies, const WitnessedTime& witnessed,
+  Compaction(const Basics& basics, const PeerCopies& copies, const WitnessedTime& witnessed, Publisher& publisher,
              const std::vector<KeepRule>& keep, MonotonicMs after_ms)
-      : Basics(basics), copies_(copies), witnessed_(witnessed), keep_(keep), after_ms_(after_ms) {}
+      : Basics(basics), copies_(copies), witnessed_(witnessed), publisher_(publisher), keep_(keep), after_ms_(after_ms) {}
 
   /// In the first turn. `meta`: see CoreSettings.
   void start(const std::map<std::string, std::string>& meta);
@@ -57,11 +58,6 @@ class Compaction : Basics {
   }
   /// `duplicates`: see Committed.
   void on_committed(const std::vector<ChannelLogs::Appended>& strokes, const std::vector<Channel>& duplicates);
-  /// The channel that was read; nothing when the ticket is not one of these.
-  std::optional<Channel> on_read(const ReadDone& done);
-  /// The strokes that this node has to remove: strokes with the same op were removed, they are too old, or they have a mark and no
-  /// removal. Null: none.
-  std::pair<ChannelLog*, RangeSet> on_compacted(const Compacted& event);
   void tick();
   /// The history makes room for strokes: its oldest part goes early, and nothing goes there.
   void drop_history(bool drop) {
@@ -84,7 +80,7 @@ class Compaction : Basics {
   struct Job {
     Cursor upto;  ///< what was committed when the job began
     MonotonicMs began_ms = 0;
-    Ticket ticket = 0;                       ///< 0: waits until another home has confirmed `upto`
+    bool is_at_store = false;  ///< false: waits until another home has confirmed `upto`
     std::optional<ChannelRef> partner = {};  ///< see partner_of(), if the drawing may be deleted for lack of use
     bool is_idle_checked = false;
   };
@@ -92,6 +88,7 @@ class Compaction : Basics {
   /// Starts the next reads for removals that an earlier process has stored.
   void search_next();
   void search(ChannelLog& log, Cursor after);
+  void on_searched(ChannelLog& log, const ReadDone& done);
   /// Strokes were removed permanently: they leave the log and the history soon.
   void plan_soon(ChannelLog& log);
   /// A KeepRule says `history_days: 0`.
@@ -104,6 +101,9 @@ class Compaction : Basics {
   std::uint64_t near_ms(const DistantLooks& looks) const;
   /// False: the job is given up for now.
   bool continue_job(ChannelLog& log, Job& job);
+  /// Ends the job, and removes the strokes that it has found: duplicates of removed ones, expired ones, and those with a mark and no
+  /// removal.
+  void on_compacted(ChannelLog& log, const Compacted& event);
   void plan(ChannelLog& log, MonotonicMs delay_ms);
   void begin(ChannelLog& log);
   const KeepRule* rule_for(std::string_view drawing) const;
@@ -129,6 +129,7 @@ class Compaction : Basics {
 
   const PeerCopies& copies_;
   const WitnessedTime& witnessed_;
+  Publisher& publisher_;
   const std::vector<KeepRule>& keep_;
   const MonotonicMs after_ms_;
   ChannelPass first_pass_;
@@ -140,12 +141,8 @@ class Compaction : Basics {
   DistantLooks history_{&Upkeep::history_ms};  ///< channels with a history: whether it is time to delete some of it
   std::map<ChannelRef, Job> jobs_;
   std::deque<ChannelRef> unsearched_;      ///< wait for search()
-  std::map<Ticket, ChannelRef> searches_;  ///< by their Read
-  struct Forgetting {
-    Ticket ticket = 0;
-    ChannelRef log;
-  };
-  std::optional<Forgetting> forgetting_;  ///< the channel whose history the store is shortening
+  std::size_t searches_ = 0;  ///< open at the store
+  bool is_forgetting_ = false;  ///< the store is shortening the history of a channel
   bool drop_history_ = false;
   std::vector<ChannelRef> idle_;
   std::uint64_t removed_ = 0;

@@ -108,19 +108,20 @@ void Deletions::tick(MonotonicMs up_ms) {
 }
 
 void Deletions::read() {
-  if (reading_ != 0 || turn_.ms() < read_again_ms_ || seen_.covers(doubted_)) return;
-  reading_ = turn_.next_ticket();
-  turn_.emit(Read{reading_, kDeletionsChannel, seen_, kDeletionsReadBytes, kDeletionsPerRead, {}});
+  if (is_reading_ || turn_.ms() < read_again_ms_ || seen_.covers(doubted_)) return;
+  is_reading_ = true;
+  store_.send(Read{0, kDeletionsChannel, seen_, kDeletionsReadBytes, kDeletionsPerRead, {}},
+              [this](const ReadDone& event) { on_read(event); });
 }
 
-bool Deletions::on_read(const ReadDone& event) {
-  if (event.ticket != reading_) return false;
-  reading_ = 0;
+void Deletions::on_read(const ReadDone& event) {
+  is_reading_ = false;
   for (const StrokePtr& stroke : event.strokes)
     seen_.raise(stroke->origin, stroke->seq);
   // A damaged record is read again once it is repaired.
   if (!event.damaged.empty()) read_again_ms_ = turn_.ms() + kRepairAgainMs;
-  return true;
+  for (const StrokePtr& stroke : event.strokes)
+    router_.on_deletion(*stroke, true);
 }
 
 void Deletions::on_heads(NodeIx peer, const Cursor& heads) {

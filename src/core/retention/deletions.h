@@ -59,8 +59,6 @@ class Deletions : Basics {
   void on_heads(NodeIx peer, const Cursor& heads);
   /// With each answer of the index.
   void advance();
-  /// False when the ticket is not one of these.
-  bool on_read(const ReadDone& event);
   void on_erased(const Erased& event);
   /// `up_ms`: since the node's first turn.
   void tick(MonotonicMs up_ms);
@@ -93,6 +91,7 @@ class Deletions : Basics {
   std::optional<Refusal> refusal(const char* what = "a deletion") const;
   StrokePtr append(std::string deletion);
   void read();
+  void on_read(const ReadDone& event);
   void ask_for_earlier_ones(MonotonicMs up_ms);
   void ask_for_confirmations();
   void erase();
@@ -108,7 +107,7 @@ class Deletions : Basics {
   std::uint64_t stored_ = 0;
   Cursor doubted_;      ///< the strokes of kDeletionsChannel that are to be read from the store,
   Cursor seen_;         ///< and those that were
-  Ticket reading_ = 0;  ///< 0: not now
+  bool is_reading_ = false;
   MonotonicMs read_again_ms_ = 0;
   CatchUp::Round round_ = 0;   ///< its end answers what was deleted while this node was away; 0: no peer was up yet
   std::vector<NodeIx> heard_;  ///< the peers that have told their heads since the start, ascending,

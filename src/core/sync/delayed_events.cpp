@@ -83,9 +83,9 @@ DelayedEvents::Admitted DelayedEvents::admit(Event& event) {
   if (publish == nullptr) return {true};
   publishes_.emplace(OpOfPublish(publish->channel, publish->client, publish->op), publish);
   if (!awaits_op) return {true};
-  const Ticket ticket = turn_.next_ticket();
-  op_queries_.emplace(ticket, &delayed);
-  turn_.emit(FindOp{ticket, publish->channel, publish->client, publish->op});
+  // The entry stays in its place until the answer: it blocks its client's queue.
+  store_.send(FindOp{0, publish->channel, publish->client, publish->op},
+              [this, &delayed](const OpFound& found) { on_op_found(delayed, found); });
   return {true};
 }
 
@@ -102,13 +102,13 @@ bool DelayedEvents::is_ready(const ChannelLog* log, const Event& event) const {
   return !std::holds_alternative<Publish>(event) || !logs_.lacks_own(*log) || turn_.ms() >= log->own_back_by_ms;
 }
 
-void DelayedEvents::resume(const TakeEvent& take) {
+void DelayedEvents::resume() {
   for (auto client = clients_.begin(); client != clients_.end();)
-    client = resume(client, take);
+    client = resume(client);
 }
 
 /// Returns the next client.
-DelayedEvents::Clients::iterator DelayedEvents::resume(Clients::iterator client, const TakeEvent& take) {
+DelayedEvents::Clients::iterator DelayedEvents::resume(Clients::iterator client) {
   for (std::deque<OfClient>& events = client->second; !events.empty(); events.pop_front()) {
     OfClient& next = events.front();
     ChannelLog* const log = next.log ? static_cast<ChannelLog*>(*next.log) : nullptr;
@@ -119,19 +119,16 @@ DelayedEvents::Clients::iterator DelayedEvents::resume(Clients::iterator client,
       publishes_.erase(std::find_if(first, end, [publish](const auto& entry) { return entry.second == publish; }));
     }
     client_bytes_ -= delayed_bytes(next.event);
-    take(next.event, log);
+    router_.take(next.event, log);
   }
   return clients_.erase(client);
 }
 
-bool DelayedEvents::on_op_found(const OpFound& found, const TakeEvent& take) {
-  const auto query = op_queries_.extract(found.ticket);
-  if (query.empty()) return false;
-  query.mapped()->awaits_op = false;
-  auto& publish = std::get<Publish>(query.mapped()->event);
+void DelayedEvents::on_op_found(OfClient& delayed, const OpFound& found) {
+  delayed.awaits_op = false;
+  auto& publish = std::get<Publish>(delayed.event);
   if (found.known) publish.known = found.known;
-  resume(clients_.find(publish.conn), take);
-  return true;
+  resume(clients_.find(publish.conn));
 }
 
 void DelayedEvents::on_committed(const std::vector<ChannelLogs::Appended>& strokes) {

@@ -29,20 +29,15 @@ class DelayedEvents : Basics {
 
   // ---- clients ------------------------------------------------------------------------------------------------------
 
-  /// Takes an event, and the channel that it names: known, or null if the event needs none.
-  using TakeEvent = std::function<void(Event&, ChannelLog*)>;
-
   struct Admitted {
     bool waits = false;         ///< the event was moved from, and comes back through resume()
-    ChannelLog* log = nullptr;  ///< otherwise: as for TakeEvent
+    ChannelLog* log = nullptr;  ///< otherwise: as for Router::take()
   };
   /// Every event passes here first.
   Admitted admit(Event& event);
 
   /// Passes on the events that need not wait any more. After channels have become known, and with each tick.
-  void resume(const TakeEvent& take);
-  /// False when the ticket is not one of these.
-  bool on_op_found(const OpFound& found, const TakeEvent& take);
+  void resume();
   /// A publish that waits may have the op of one of these.
   void on_committed(const std::vector<ChannelLogs::Appended>& strokes);
   bool clients_wait() const {
@@ -83,7 +78,8 @@ class DelayedEvents : Basics {
 
   bool is_ready(const ChannelLog* log, const Event& event) const;
   void fetch_own(ChannelLog& log);
-  Clients::iterator resume(Clients::iterator client, const TakeEvent& take);
+  Clients::iterator resume(Clients::iterator client);
+  void on_op_found(OfClient& delayed, const OpFound& found);
   void delay(NodeIx peer, ChannelLog& log, LinkMessage message);
 
   CatchUp& catch_up_;
@@ -91,7 +87,6 @@ class DelayedEvents : Basics {
   Clients clients_;
   std::uint64_t client_bytes_ = 0;
   std::multimap<OpOfPublish, Publish*> publishes_;
-  std::map<Ticket, OfClient*> op_queries_;
   std::map<Channel, std::vector<OfPeer>> messages_;
   std::uint64_t peer_bytes_ = 0;
 };

@@ -72,16 +72,13 @@ void PullServer::on_fetch(NodeIx node, const Fetch& fetch) {
 
 void PullServer::start_read(Reading reading, Read read) {
   ++peers_[reading.peer].reads;
-  read.ticket = turn_.next_ticket();
+  ++reads_;
   read.limit_bytes = kPullReadBytes;
-  reads_.emplace(read.ticket, std::move(reading));
-  turn_.emit(std::move(read));
+  store_.send(std::move(read), [this, reading = std::move(reading)](const ReadDone& done) { on_read(reading, done); });
 }
 
-std::optional<Channel> PullServer::on_read(const ReadDone& done) {
-  const auto ended = reads_.extract(done.ticket);
-  if (ended.empty()) return std::nullopt;
-  const Reading& reading = ended.mapped();
+void PullServer::on_read(const Reading& reading, const ReadDone& done) {
+  --reads_;
   Peer& peer = peers_[reading.peer];
   --peer.reads;
   answer(reading, done);
@@ -90,7 +87,6 @@ std::optional<Channel> PullServer::on_read(const ReadDone& done) {
     peer.waiting.pop_front();
     if (peer.pulls.count(next) != 0) read(reading.peer, next);
   }
-  return reading.channel;
 }
 
 void PullServer::answer(const Reading& reading, const ReadDone& done) {
@@ -128,9 +124,8 @@ void PullServer::send_done(NodeIx peer, const Pull& pull, Cursor heads, bool mor
 void PullServer::on_op_query(NodeIx peer, const OpQuery& query) {
   const std::optional<KnownOp> pending = logs_.pending_op(query.channel, query.client, query.op);
   if (!pending) {
-    const Ticket ticket = turn_.next_ticket();
-    op_queries_.emplace(ticket, std::pair(peer, query.request));
-    turn_.emit(FindOp{ticket, query.channel, query.client, query.op});
+    store_.send(FindOp{0, query.channel, query.client, query.op},
+                [this, peer, request = query.request](const OpFound& found) { on_op_found(peer, request, found); });
   } else if (pending->origin == logs_.own() && logs_.durability() == Durability::sync) {
     uncommitted_.emplace_back(peer, query);
   } else {
@@ -144,17 +139,13 @@ void PullServer::on_store_answered() {
     on_op_query(peer, query);
 }
 
-bool PullServer::on_op_found(const OpFound& found) {
-  const auto query = op_queries_.extract(found.ticket);
-  if (query.empty()) return false;
-  const auto& [peer, request] = query.mapped();
+void PullServer::on_op_found(NodeIx peer, std::uint64_t request, const OpFound& found) {
   OpAnswer answer;
   answer.request = request;
   if (const auto& known = found.known) {
     answer = OpAnswer{request, true, known->origin, known->seq, known->ts, known->data_hash, known->removed};
   }
   links_.send(peer, std::move(answer), 96);
-  return true;
 }
 
 void PullServer::forget(NodeIx node) {

@@ -29,17 +29,13 @@ class PullServer : Basics {
   void on_fetch(NodeIx peer, const Fetch& fetch);
   void on_op_query(NodeIx peer, const OpQuery& query);
 
-  /// The channel that was read; nothing when the ticket is not one of these.
-  std::optional<Channel> on_read(const ReadDone& done);
-  /// False when the ticket is not one of these.
-  bool on_op_found(const OpFound& found);
   /// Numbered strokes were committed or refused: the queries for them can be answered.
   void on_store_answered();
   /// Answers cannot reach the peer. It pulls again when a new connection of this node reaches it.
   void forget(NodeIx peer);
 
   bool reading() const {
-    return !reads_.empty();
+    return reads_ != 0;
   }
 
  private:
@@ -60,15 +56,16 @@ class PullServer : Basics {
 
   void read(NodeIx peer, const Channel& channel);
   void start_read(Reading reading, Read read);
+  void on_read(const Reading& reading, const ReadDone& done);
   void answer(const Reading& reading, const ReadDone& done);
+  void on_op_found(NodeIx peer, std::uint64_t request, const OpFound& found);
   void finish(NodeIx peer, const Channel& channel, bool more, bool complete);
   void send_done(NodeIx peer, const Pull& pull, Cursor heads, bool more, bool complete);
 
   const AntiEntropy& anti_entropy_;
   const std::size_t waiting_max_;
   ByPeer<Peer> peers_;
-  std::map<Ticket, Reading> reads_;
-  std::map<Ticket, std::pair<NodeIx, std::uint64_t>> op_queries_;  ///< peer and request
+  std::size_t reads_ = 0;  ///< open at the store, for all peers
   std::vector<std::pair<NodeIx, OpQuery>> uncommitted_;            ///< for strokes that the store may still refuse
 };
 

@@ -196,35 +196,36 @@ void Repairs::on_run(NodeIx peer, const StrokeRun& run) {
       if (lost_.has(stroke->channel, stroke->origin, stroke->seq) && !is_lost(*stroke)) strokes.push_back(stroke);
     } else if (is_lost(*stroke)) {
       note_lacks(peer, it, false);
-    } else if (it->second.busy == 0 || reading_.count(it->second.busy) != 0) {
+    } else if (it->second.busy == 0 || store_.channel_read(it->second.busy)) {
       const Seq seq = it->first.seq;
       strokes.push_back(first < seq ? rest_of_gap(*stroke, seq - 1) : stroke);
     }
   }
-  if (!strokes.empty()) write(std::move(strokes), false);
+  if (!strokes.empty()) write(strokes, false);
 }
 
-void Repairs::write(Strokes strokes, bool lost) {
+void Repairs::write(const Strokes& strokes, bool lost) {
   Repair repair;
-  repair.ticket = turn_.next_ticket();
+  repair.strokes = strokes;
+  const ChannelRef log = &logs_.at(strokes.front()->channel);
+  const Ticket ticket = store_.send(std::move(repair), [this, log, strokes, lost](const RepairDone& done) {
+    if (!done.is_stored) return on_write_failed(done.ticket, strokes);
+    on_written(*log, strokes, lost);
+    if (log->name != kDeletionsChannel) return;
+    // The index lacks a deletion whose record was damaged when the index was made.
+    for (const StrokePtr& deletion : strokes)
+      router_.on_deletion(*deletion, true);
+  });
   for (const StrokePtr& stroke : strokes) {
     const auto it = find(stroke->channel, stroke->origin, first_seq(*stroke), stroke->seq);
-    if (it != wanted_.end()) it->second.busy = repair.ticket;
+    if (it != wanted_.end()) it->second.busy = ticket;
   }
-  repair.strokes = strokes;
-  ChannelLog& log = logs_.at(strokes.front()->channel);
-  writing_.emplace(repair.ticket, Writing{&log, std::move(strokes), lost});
-  turn_.emit(std::move(repair));
 }
 
-Strokes Repairs::on_committed(Ticket ticket) {
-  const auto written = writing_.find(ticket);
-  if (written == writing_.end()) return {};
-  const auto [log, strokes, lost] = std::move(written->second);
-  writing_.erase(written);
+void Repairs::on_written(const ChannelLog& log, const Strokes& strokes, bool lost) {
   std::size_t repaired = 0;
   for (const StrokePtr& stroke : strokes) {
-    if (log->deleted()) continue;
+    if (log.deleted()) continue;
     const Seq first = first_seq(*stroke);
     Seq head = 0;
     for (auto it = find(stroke->channel, stroke->origin, first, stroke->seq); it != wanted_.end();
@@ -257,20 +258,15 @@ Strokes Repairs::on_committed(Ticket ticket) {
                        std::to_string(repaired) + " damaged records were repaired: " + std::to_string(repaired_) +
                            " since the start, " + std::to_string(wanted_.size()) + " are left");
   }
-  return strokes;
 }
 
-bool Repairs::on_failed(Ticket ticket) {
-  const auto written = writing_.find(ticket);
-  if (written == writing_.end()) return false;
-  for (const StrokePtr& stroke : written->second.strokes) {
+void Repairs::on_write_failed(Ticket ticket, const Strokes& strokes) {
+  for (const StrokePtr& stroke : strokes) {
     const auto it = find(stroke->channel, stroke->origin, first_seq(*stroke), stroke->seq);
     if (it == wanted_.end() || it->second.busy != ticket) continue;
     it->second.busy = 0;
     it->second.next_ms = turn_.ms() + kRepairAgainMs;
   }
-  writing_.erase(written);
-  return true;
 }
 
 // ---- no copy --------------------------------------------------------------------------------------------------------
@@ -278,31 +274,24 @@ bool Repairs::on_failed(Ticket ticket) {
 /// Reads the record and so many strokes before it.
 Ticket Repairs::read(const Record& record, Seq before) {
   Read read;
-  read.ticket = turn_.next_ticket();
   read.channel = record.channel;
   read.only = record.origin;
   read.after.set(record.origin, record.seq - 1 - std::min(before, record.seq - 1));
   read.limit_bytes = kPullBytesMax;
   read.limit_strokes = static_cast<std::size_t>(before + 1);
-  const Ticket ticket = read.ticket;
-  reading_.emplace(ticket, record);
-  turn_.emit(std::move(read));
-  return ticket;
+  return store_.send(std::move(read), [this, record](const ReadDone& done) { on_read(record, done); });
 }
 
-std::optional<Channel> Repairs::on_read(const ReadDone& done) {
-  const auto ended = reading_.extract(done.ticket);
-  if (ended.empty()) return std::nullopt;
-  const Record& record = ended.mapped();
+void Repairs::on_read(const Record& record, const ReadDone& done) {
   const auto& [channel, origin, seq] = record;
   const auto found = wanted_.find(record);
-  if (found == wanted_.end() || found->second.busy != done.ticket) return channel;
+  if (found == wanted_.end() || found->second.busy != done.ticket) return;
   found->second.busy = 0;
   if (!done.strokes.empty() && done.strokes.back()->seq >= seq) {
     turn_.log_repeated(Severity::warning, "readable again",
                        place_text(channel, origin, seq) + " is readable again: the disk had returned it wrongly");
     wanted_.erase(found);
-    return channel;
+    return;
   }
   if (seq != 1 && (done.strokes.empty() || done.strokes.back()->seq + 1 != seq)) {
     // The record before it is damaged as well. That one comes first.
@@ -312,7 +301,6 @@ std::optional<Channel> Repairs::on_read(const ReadDone& done) {
   } else {
     found->second.next_ms = turn_.ms() + kRepairAgainMs;
   }
-  return channel;
 }
 
 void Repairs::on_accepted(const Strokes& strokes) {

@@ -51,11 +51,6 @@ class Repairs : Basics {
 
   /// The channel was deleted.
   void forget(const Channel& channel);
-  /// The channel that was read; nothing when the ticket is not one of these.
-  std::optional<Channel> on_read(const ReadDone& done);
-  /// Returns the strokes that were written: none when the ticket is not a repair's.
-  Strokes on_committed(Ticket ticket);
-  bool on_failed(Ticket ticket);
   void tick();
 
   /// Since the start.
@@ -98,11 +93,6 @@ class Repairs : Basics {
     MonotonicMs next_ms = 0;
     LostStrokes::Place last = {};  ///< that was asked for in this pass
   };
-  struct Writing {
-    ChannelRef log;
-    Strokes strokes;
-    bool lost = false;  ///< the gap of a lost stroke
-  };
 
   Records::iterator find(const Channel& channel, const Origin& origin, Seq first, Seq last);
   void look(Records::iterator record);
@@ -112,15 +102,17 @@ class Repairs : Basics {
   bool lacks(NodeIx peer, const Record& record, const Wanted& wanted) const;
   bool nobody_has(const Record& record, const Wanted& wanted) const;
   Ticket read(const Record& record, Seq before);
-  void write(Strokes strokes, bool lost);
+  void on_read(const Record& record, const ReadDone& done);
+  /// `lost`: `strokes` is the gap of a lost stroke.
+  void write(const Strokes& strokes, bool lost);
+  void on_written(const ChannelLog& log, const Strokes& strokes, bool lost);
+  void on_write_failed(Ticket ticket, const Strokes& strokes);
   void ask_for_lost();
 
   const PeerCopies& copies_;
   LostStrokes& lost_;
   const std::size_t wanted_max_;
   Records wanted_;
-  std::map<Ticket, Record> reading_;
-  std::map<Ticket, Writing> writing_;
   std::size_t asked_in_tick_ = 0;
   Record last_lost_;  ///< the last stroke that was given up; `seq`: the head when its damage was noticed
   ByPeer<AskingForLost> asking_for_lost_;  ///< by peer

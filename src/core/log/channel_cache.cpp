@@ -1,9 +1,11 @@
-// How channels come into memory and leave it: a part of ChannelLogs.
+#include "core/log/channel_cache.h"
+
 #include <algorithm>
+#include <string>
 #include <utility>
 
 #include "base/invariant.h"
-#include "core/log/channel_log.h"
+#include "core/cluster/timing.h"
 #include "model/gaps.h"
 
 namespace inkmesh::core {
@@ -16,30 +18,50 @@ constexpr std::size_t kLooksForAll = 200;
 constexpr std::size_t kLooksForWoken = 4;
 constexpr std::size_t kPlansPerWrite = 2000;
 
+constexpr const char* kLongCursor =
+    "each restart of a node that draws in the channel adds an origin. A cursor of over 400 origins does not fit into "
+    "an HTTP request, one of over 3000 does not fit into a subscription: such clients load the channel from the start. "
+    "Restart nodes less often, or continue in a new channel";
+
 }  // namespace
 
-void ChannelLogs::start(const StoreAtStart& stored) {
+ChannelCache::ChannelCache(Turn& turn, const ClusterMap& cluster, const DeletedChannels& deleted, Origin own, const CoreLimits& limits)
+    : turn_(turn),
+      own_(std::move(own)),
+      cluster_(cluster),
+      deleted_(deleted),
+      rest_ms_(turn.scaled(limits.rest_ms)),
+      store_(turn),
+      uses_filter_(limits.filter_words != 0),
+      filter_(std::max<std::size_t>(limits.filter_words, 1)) {}
+
+std::size_t ChannelCache::new_state_place() {
+  require(state_places_ < ChannelLog::kStates, "each part that keeps a state of channels has a place for it");
+  return state_places_++;
+}
+
+void ChannelCache::start(const StoreAtStart& stored) {
   held_channels_ = stored.channels;
   has_index_ = stored.has_index;
   load(add(kDeletionsChannel, channel_hash(kDeletionsChannel)), stored.of_deletions);
 }
 
-ChannelLog* ChannelLogs::find(const Channel& channel) {
+ChannelLog* ChannelCache::find(const Channel& channel) {
   ChannelLog* const* found = by_name_.find(channel);
   return found != nullptr && (*found)->is_known() ? *found : nullptr;
 }
 
-ChannelLog& ChannelLogs::at(const Channel& channel) {
+ChannelLog& ChannelCache::at(const Channel& channel) {
   ChannelLog* const found = find(channel);
   require(found != nullptr, "a channel is used only while its heads are known");
   return *found;
 }
 
-bool ChannelLogs::is_in_memory(const Channel& channel) const {
+bool ChannelCache::is_in_memory(const Channel& channel) const {
   return by_name_.find(channel) != nullptr;
 }
 
-ChannelLog& ChannelLogs::add(Channel name, std::uint64_t hash) {
+ChannelLog& ChannelCache::add(Channel name, std::uint64_t hash) {
   auto log = std::make_unique<ChannelLog>();
   log->name = std::move(name);
   log->hash = hash;
@@ -53,20 +75,64 @@ ChannelLog& ChannelLogs::add(Channel name, std::uint64_t hash) {
   return added;
 }
 
+// ---- heads ---------------------------------------------------------------------------------------------------------
+
+void ChannelCache::count_origin(ChannelLog& log) {
+  channel_origins_max_ = std::max(channel_origins_max_, ++log.held_origins_);
+  if (log.held_origins_ == kOriginsMany + 1) warn_of_origins(log);
+}
+
+void ChannelCache::warn_of_origins(const ChannelLog& log) {
+  turn_.log(Severity::warning,
+            "channel " + log.name + " has " + std::to_string(log.held_origins_) + " origins: " + kLongCursor);
+}
+
+void ChannelCache::set_head(ChannelLog& log, OriginLog& origin_log, Seq seq, std::uint64_t running_hash) {
+  require(log.deleted() || seq >= origin_log.committed_, "a head never moves back");
+  require(seq <= origin_log.appended_, "committed <= appended");
+  const bool held = log.held();
+  log.stored_upkeep_.reset();
+  if (origin_log.committed_ == 0 && seq != 0) count_origin(log);
+  if (running_hash == kUnknownHash && origin_log.hash_committed_ != kUnknownHash)
+    unknown_hashes_.push_back({&log, &origin_log});
+  log.state_hash_ ^= head_hash(origin_log.origin(), origin_log.committed_, origin_log.hash_committed_);
+  origin_log.committed_ = seq;
+  origin_log.hash_committed_ = running_hash;
+  log.state_hash_ ^= head_hash(origin_log.origin(), seq, running_hash);
+  held_channels_ += std::uint64_t{log.held()} - std::uint64_t{held};  // also one less
+}
+
+// ---- homes ----------------------------------------------------------------------------------------------------------
+
+void ChannelCache::set_homes(ChannelLog& log) const {
+  log.homes = cluster_.homes(log.hash);
+  log.self_home = log.is_home(cluster_.self());
+  log.joint_homes.clear();
+  if (cluster_.moving_to() == nullptr) return;
+  log.joint_homes = log.homes;
+  for (const NodeIx home : cluster_.next()->homes(log.hash)) {
+    if (!log.is_home(home)) log.joint_homes.push_back(home);
+  }
+}
+
+void ChannelCache::follow_lists() {
+  for (const auto& [key, log] : channels_)
+    set_homes(*log);
+}
+
 // ---- from the store into memory -------------------------------------------------------------------------------------
 
-void ChannelLogs::ask_for_filter() {
-  if (uses_filter_) earlier_drawings_ = index_.ask<DrawingsFiltered>(FilterDrawings{filter_.words()});
+void ChannelCache::ask_for_filter() {
+  if (!uses_filter_) return;
+  store_.send(AskIndex{0, FilterDrawings{filter_.words()}}, [this](const IndexAnswered& event) {
+    const auto& earlier = std::get<DrawingsFiltered>(event.answer).filter;
+    if (!earlier) return;
+    filter_.add(*earlier);
+    is_filter_whole_ = true;
+  });
 }
 
-void ChannelLogs::on_filtered() {
-  const std::optional<DrawingsFiltered> earlier = earlier_drawings_.take();
-  if (!earlier || !earlier->filter) return;
-  filter_.add(*earlier->filter);
-  is_filter_whole_ = true;
-}
-
-ChannelLog& ChannelLogs::wake(const Channel& channel, Urgency urgency) {
+ChannelLog& ChannelCache::wake(const Channel& channel, Urgency urgency) {
   ChannelLog* const* const found = by_name_.find(channel);
   ChannelLog& log = found == nullptr ? add(channel, channel_hash(channel)) : **found;
   if (found == nullptr && has_nothing_at_rest(log.hash)) load(log, {});
@@ -76,7 +142,7 @@ ChannelLog& ChannelLogs::wake(const Channel& channel, Urgency urgency) {
 }
 
 /// An urgent query may overtake an earlier one. Both have the same answer, because the channel does not change before the first.
-void ChannelLogs::ask_for(ChannelLog& log, Urgency urgency) {
+void ChannelCache::ask_for(ChannelLog& log, Urgency urgency) {
   using Whereabouts = ChannelLog::Whereabouts;
   const Whereabouts asked = urgency == Urgency::urgent ? Whereabouts::asked_urgently : Whereabouts::asked;
   if (log.whereabouts_ >= asked) return;
@@ -84,30 +150,24 @@ void ChannelLogs::ask_for(ChannelLog& log, Urgency urgency) {
   unasked_.at(static_cast<std::size_t>(urgency)).emplace_back(&log);
 }
 
-void ChannelLogs::flush_look_ups() {
+void ChannelCache::flush_look_ups() {
   for (const Urgency urgency : {Urgency::urgent, Urgency::background}) {
     std::vector<ChannelRef>& logs = unasked_.at(static_cast<std::size_t>(urgency));
     if (logs.empty()) continue;
     LookUp look_up{{}, urgency == Urgency::urgent};
     for (const ChannelRef& log : logs)
       look_up.channels.push_back(log->name);
-    const Ticket ticket = turn_.next_ticket();
-    asked_.emplace(ticket, std::exchange(logs, {}));
-    turn_.emit(AskIndex{ticket, std::move(look_up)});
+    store_.send(AskIndex{0, std::move(look_up)}, [this, asked = std::exchange(logs, {})](const IndexAnswered& event) {
+      on_looked_up(asked, std::get<LookedUp>(event.answer));
+    });
   }
 }
 
-std::vector<ChannelLogs::Woken> ChannelLogs::on_answer(IndexAnswered event) {
-  std::vector<Woken> woken;
-  const auto asked = asked_.extract(event.ticket);
-  if (asked.empty()) {
-    index_.on_answer(std::move(event));
-    on_given_away();
-    on_filtered();
-    return woken;
-  }
-  auto stored = std::get<LookedUp>(event.answer).channels.begin();
-  for (auto next = asked.mapped().begin(); next != asked.mapped().end(); ++next, ++stored) {
+void ChannelCache::on_looked_up(const std::vector<ChannelRef>& logs, const LookedUp& answer) {
+  require(answer.channels.size() == logs.size(), "the index answers for each channel");
+  loaded_.is_urgent = logs.front()->whereabouts_ == ChannelLog::Whereabouts::asked_urgently;
+  auto stored = answer.channels.begin();
+  for (auto next = logs.begin(); next != logs.end(); ++next, ++stored) {
     ChannelLog& log = **next;
     if (log.whereabouts_ >= ChannelLog::Whereabouts::known) continue;
     if (stored->is_leaving) {
@@ -118,29 +178,22 @@ std::vector<ChannelLogs::Woken> ChannelLogs::on_answer(IndexAnswered event) {
     const std::uint32_t origins_max = channel_origins_max_;
     load(log, *stored);
     if (log.held_origins_ > std::max(origins_max, kOriginsMany)) warn_of_origins(log);
-    woken.push_back({&log, stored->is_changed});
+    loaded_.channels.push_back({&log, stored->is_changed});
   }
-  return woken;
-}
-
-bool ChannelLogs::is_urgent(Ticket query) const {
-  const auto asked = asked_.find(query);
-  return asked != asked_.end() && asked->second.front()->whereabouts_ == ChannelLog::Whereabouts::asked_urgently;
 }
 
 /// The store may have kept some of the channels.
-void ChannelLogs::on_given_away() {
-  const std::optional<GivenAway> gone = erasing_.answer.take();
-  if (!gone) return;
-  held_channels_ -= gone->channels;
-  given_away_ += gone->channels;
-  for (const ChannelRef& log : std::exchange(erasing_.logs, {})) {
+void ChannelCache::on_given_away(const std::vector<ChannelRef>& logs, const GivenAway& gone) {
+  is_erasing_ = false;
+  held_channels_ -= gone.channels;
+  given_away_ += gone.channels;
+  for (const ChannelRef& log : logs) {
     log->whereabouts_ = ChannelLog::Whereabouts::unasked;
     ask_for(*log, Urgency::urgent);
   }
 }
 
-void ChannelLogs::load(ChannelLog& log, const StoredChannel& stored) {
+void ChannelCache::load(ChannelLog& log, const StoredChannel& stored) {
   log.whereabouts_ = ChannelLog::Whereabouts::known;
   for (const StoredHead& head : stored.heads) {
     OriginLog& origin_log = log.of(head.origin);
@@ -166,7 +219,7 @@ void ChannelLogs::load(ChannelLog& log, const StoredChannel& stored) {
 // ---- from memory into the store -------------------------------------------------------------------------------------
 
 /// A part that refers to a channel may rely on more than its heads.
-bool ChannelLogs::is_unused(const ChannelLog& log, std::uint32_t references) {
+bool ChannelCache::is_unused(const ChannelLog& log, std::uint32_t references) {
   if (log.references_ != references || !log.is_known()) return false;
   const auto has_state = [](const auto& state) { return state != nullptr; };
   if (std::any_of(log.states_.begin(), log.states_.end(), has_state)) return false;
@@ -178,7 +231,7 @@ bool ChannelLogs::is_unused(const ChannelLog& log, std::uint32_t references) {
 }
 
 /// If only its plans keep the channel in memory, they are stored next.
-bool ChannelLogs::can_rest(ChannelLog& log, Need need) {
+bool ChannelCache::can_rest(ChannelLog& log, Need need) {
   if (need == Need::in_memory || !is_unused(log, 0) || log.name == kDeletionsChannel) return false;
   if (need == Need::owed) return has_index_;
   if (!log.held() || log.stored_upkeep_ == log.upkeep) return true;
@@ -186,7 +239,7 @@ bool ChannelLogs::can_rest(ChannelLog& log, Need need) {
   return false;
 }
 
-void ChannelLogs::rest(const Review& review) {
+void ChannelCache::rest(const Review& review) {
   store_plans(review);
   erase_leaving();
   const std::size_t some = kLookedAtOnce + awake_.size() / kLooksForAll + kLooksForWoken * std::exchange(woken_, 0);
@@ -204,16 +257,16 @@ void ChannelLogs::rest(const Review& review) {
 }
 
 /// One write at a time, for many channels.
-void ChannelLogs::store_plans(const Review& review) {
-  if (const std::optional<PutToRestDone> answer = resting_.answer.take()) {
-    for (std::size_t next = 0; answer->done && next < resting_.logs.size(); ++next) {
+void ChannelCache::store_plans(const Review& review) {
+  if (const std::optional<PutToRestDone> answer = rest_answer_.take()) {
+    for (std::size_t next = 0; answer->done && next < resting_.size(); ++next) {
       const PutToRest::Item& item = resting_items_.items[next];
-      if (resting_.logs[next]->state_hash_ == item.state_hash) resting_.logs[next]->stored_upkeep_ = item.upkeep;
+      if (resting_[next]->state_hash_ == item.state_hash) resting_[next]->stored_upkeep_ = item.upkeep;
     }
-    resting_.logs.clear();
+    resting_.clear();
   }
   const bool is_time = turn_.ms() >= store_plans_ms_ || to_rest_.size() == kPlansPerWrite;
-  if (resting_.answer.is_open() || to_rest_.empty() || !is_time) return;
+  if (rest_answer_.is_open() || to_rest_.empty() || !is_time) return;
   store_plans_ms_ = turn_.ms() + rest_ms_;
   resting_items_.items.clear();
   for (const ChannelRef& log : to_rest_) {
@@ -223,15 +276,16 @@ void ChannelLogs::store_plans(const Review& review) {
     for (const auto& [origin, of] : log->origins) {
       if (log->has_learned_hash_) item.learned.push_back({log->name, origin, of.committed(), of.running_hash()});
     }
-    resting_.logs.push_back(log);
+    resting_.push_back(log);
   }
   to_rest_.clear();
-  if (!resting_.logs.empty()) resting_.answer = index_.ask<PutToRestDone>(resting_items_);
+  if (!resting_.empty()) rest_answer_ = store_.ask<PutToRestDone>(resting_items_);
 }
 
-void ChannelLogs::give_away(ChannelLog& log) {
+void ChannelCache::give_away(ChannelLog& log) {
   Cursor own = log.given_.value_or(Cursor());
   for (const auto& [origin, origin_log] : log.origins) {
+    require(origin_log.appended() == origin_log.committed(), "a copy is dropped only when no write to it is open");
     if (node_of(origin) == node_of(own_)) own.raise(origin, origin_log.committed());
   }
   log.given_ = std::move(own);
@@ -241,12 +295,15 @@ void ChannelLogs::give_away(ChannelLog& log) {
   to_erase_.emplace_back(&log);
 }
 
-void ChannelLogs::erase_leaving() {
-  if (to_erase_.empty() || erasing_.answer.is_open()) return;
+void ChannelCache::erase_leaving() {
+  if (to_erase_.empty() || is_erasing_) return;
   GiveAway query;
   for (const ChannelRef& log : to_erase_)
     query.items.push_back({log->name, *log->given_});
-  erasing_ = {index_.ask<GivenAway>(std::move(query)), std::exchange(to_erase_, {})};
+  is_erasing_ = true;
+  store_.send(AskIndex{0, std::move(query)}, [this, logs = std::exchange(to_erase_, {})](const IndexAnswered& event) {
+    on_given_away(logs, std::get<GivenAway>(event.answer));
+  });
 }
 
 }  // namespace inkmesh::core

@@ -1,0 +1,33 @@
+#include "core/clients/client_parts.h"
+
+namespace inkmesh::core {
+
+ClientParts::ClientParts(const CoreSettings& given, const Basics& basics, Membership& membership, ReplicationParts& push, SyncParts& sync)
+    : connections(given.client_limits.outbox_bytes),
+      fan_out(basics.turn_, basics.logs_, connections),
+      history_pages(basics, sync.catch_up, given.limits.history_pages),
+      subscriptions(basics, connections, fan_out, sync.catch_up),
+      admission(basics, connections),
+      repeated(basics, membership, sync.catch_up, connections, given.limits.held_publishes, first_request(given.seed, 2)),
+      publisher(basics, sync.catch_up, push.forwarding, fan_out, sync.lost, push.acks, repeated),
+      signals(basics, connections, push.in_flight, fan_out),
+      presence(basics, connections) {}
+
+void ClientParts::tick() {
+  repeated.tick();
+  subscriptions.tick();
+  history_pages.tick();
+  presence.tick();
+}
+
+void ClientParts::flush() {
+  fan_out.flush([this](ChannelLog& log, const auto& stopped) { subscriptions.on_sent(log, stopped); });
+  // After the fan-out: a subscriber that begins to follow must not get this turn's strokes twice.
+  subscriptions.flush();
+  history_pages.flush();
+  // After the strokes: signals and presence get the space that those leave in the connections.
+  signals.flush();
+  presence.flush();
+}
+
+}  // namespace inkmesh::core

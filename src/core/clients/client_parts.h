@@ -1,0 +1,37 @@
+// The parts that serve clients.
+#pragma once
+
+#include "core/clients/admission.h"
+#include "core/clients/busy_channels.h"
+#include "core/clients/connections.h"
+#include "core/clients/fan_out.h"
+#include "core/clients/history_pages.h"
+#include "core/clients/presence.h"
+#include "core/clients/publish.h"
+#include "core/clients/repeated_publishes.h"
+#include "core/clients/signals.h"
+#include "core/clients/subscriptions.h"
+#include "core/sync/sync_parts.h"
+
+namespace inkmesh::core {
+
+struct ClientParts {
+  ClientParts(const CoreSettings& given, const Basics& basics, Membership& membership, ReplicationParts& push, SyncParts& sync);
+
+  void tick();
+  /// At the end of a turn: sends clients what the turn has made visible.
+  void flush();
+
+  Connections connections;
+  FanOut fan_out;
+  HistoryPages history_pages;
+  Subscriptions subscriptions;
+  Admission admission;
+  RepeatedPublishes repeated;
+  Publisher publisher;
+  Signals signals;
+  Presence presence;
+  BusyChannels busy;
+};
+
+}  // namespace inkmesh::core

@@ -1,0 +1,22 @@
+#include "core/retention/retention_parts.h"
+
+namespace inkmesh::core {
+
+RetentionParts::RetentionParts(const CoreSettings& given, LogParts& log, ReplicationParts& push, SyncParts& sync, ClientParts& clients)
+    : compaction(log.basics, push.copies, log.witnessed, clients.publisher, given.keep, log.basics.turn_.scaled(given.compact_after_ms)),
+      former_readers(log.basics, sync.catch_up),
+      deletions(log.basics, log.deleted, sync.catch_up, push.copies, push.acks, clients.publisher) {}
+
+void RetentionParts::tick(bool is_up_to_date) {
+  former_readers.tick();
+  compaction.tick();
+  for (const ChannelRef& log : compaction.take_idle()) {
+    if (is_up_to_date) deletions.delete_channel(Channel(drawing_of(log->name)));
+  }
+}
+
+void RetentionParts::forget(ChannelLog& log) {
+  compaction.forget(log);
+}
+
+}  // namespace inkmesh::core

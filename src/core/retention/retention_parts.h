@@ -1,0 +1,25 @@
+// The parts that delete strokes and drawings.
+#pragma once
+
+#include "core/clients/client_parts.h"
+#include "core/retention/compaction.h"
+#include "core/retention/deletions.h"
+#include "core/retention/former_readers.h"
+
+namespace inkmesh::core {
+
+struct RetentionParts {
+  /// `given` must outlive the object.
+  RetentionParts(const CoreSettings& given, LogParts& log, ReplicationParts& push, SyncParts& sync, ClientParts& clients);
+
+  /// `is_up_to_date`: no other node can have newer strokes, so idle drawings may be deleted.
+  void tick(bool is_up_to_date);
+  /// The channel was deleted.
+  void forget(ChannelLog& log);
+
+  Compaction compaction;
+  FormerReaders former_readers;
+  Deletions deletions;
+};
+
+}  // namespace inkmesh::core

@@ -1,0 +1,26 @@
+#include "core/sync/sync_parts.h"
+
+namespace inkmesh::core {
+
+SyncParts::SyncParts(const CoreSettings& given, EpochHistory& epochs, LogParts& log, ReplicationParts& push)
+    : hashes(log.basics),
+      search(log.basics, push.replication, log.due),
+      anti_entropy(log.basics, epochs, push.replication, search, mix(given.seed)),
+      divergence(log.basics, epochs, anti_entropy),
+      catch_up(log.basics, push.replication, anti_entropy, given.limits, first_request(given.seed, 1)),
+      delayed(log.basics, catch_up, given.limits.run_bytes),
+      pull_server(log.basics, anti_entropy, given.limits.waiting_pulls),
+      lost(log.basics.turn_, given.meta),
+      repairs(log.basics, push.copies, lost, given.limits.damaged_records) {}
+
+void SyncParts::tick() {
+  repairs.tick();
+  hashes.tick();
+}
+
+void SyncParts::forget(ChannelLog& log) {
+  catch_up.forget(log);
+  repairs.forget(log.name);
+}
+
+}  // namespace inkmesh::core
