@@ -1,4 +1,4 @@
-// The settings of cluster.yaml after validation. docs/reference/configuration.md explains them; src/node/config reads them and
+// The settings of cluster.yaml after validation. docs/reference/configuration.md explains them; src/config reads them and
 // guarantees the ranges that are named here. Sizes and times have their unit in the name.
 #pragma once
 
@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "inkmesh/access.h"
+#include "inkmesh/numeric_settings.h"
 #include "inkmesh/types.h"
 
 namespace inkmesh {
@@ -65,35 +66,14 @@ struct DocumentRule {
 };
 
 struct StorageSettings {
-  std::string path = "data/{node}";                        ///< folder of the store; `{node}` stands for the node's id
-  std::uint64_t map_size_bytes = std::uint64_t{64} << 30;  ///< largest size of the store; 1 MiB to 16 TiB
+  std::string path = "data/{node}";  ///< folder of the store; `{node}` stands for the node's id
   Durability durability = Durability::sync;
-  std::uint32_t commit_interval_ms = 100;    ///< with Durability::async; 1 to 10'000
-  std::uint32_t compact_after_minutes = 60;  ///< how long after their removal strokes are deleted; 0 to 10'080
-  /// How long the disk may have bytes of deleted strokes before the node reports a problem; 1 to 365.
-  std::uint32_t rewrite_within_days = 7;
-  std::uint32_t extra_copies_minutes =
-      1440;  ///< how long a node keeps an unused drawing of which it is no home; 1 to 5'256'000
+  INKMESH_STORAGE_SETTINGS(INKMESH_SETTING_FIELD)
 };
 
 /// Limits of one node.
 struct LimitSettings {
-  std::uint32_t connections = 20'000;              ///< 1 to 1'000'000
-  std::uint32_t connections_per_address = 10'000;  ///< from one client address; 1 to 1'000'000
-  std::uint32_t handshakes = 2'000;                ///< connections whose handshake is not finished; 1 to 1'000'000
-  std::uint32_t channels_per_connection = 256;     ///< open at the same time; 1 to 100'000
-  std::uint32_t publish_per_s = 200;               ///< of one connection; 1 to 1'000'000
-  std::uint32_t signal_per_s = 200;                ///< of one connection; 1 to 1'000'000
-  /// Memory of the process without the pages of its store's file; 64 MiB to 16 TiB. 0: half of what the machine or its
-  /// cgroup has.
-  std::uint64_t memory_bytes = 0;
-  std::uint32_t outbox_bytes = 1U << 20;  ///< unsent data of one connection; 512 KiB to 1 GiB
-  /// The node pings a connection after this much silence and closes it after twice as much. 1'000 to 3'600'000.
-  std::uint32_t idle_ms = 30'000;
-  std::uint32_t documents_per_connection = 5'000;  ///< of Yjs, open at the same time; 1 to 100'000
-  std::uint32_t document_bytes = 64U << 20;        ///< memory of one open document; 256 KiB to 1 GiB
-  /// One message of a Yjs client, or the body of POST /documents; 64 KiB to 48 MiB.
-  std::uint32_t document_message_bytes = 32U << 20;
+  INKMESH_LIMIT_SETTINGS(INKMESH_SETTING_FIELD)
 };
 
 /// Encrypts the connections of clients.

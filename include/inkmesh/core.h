@@ -36,7 +36,7 @@ struct CoreSettings : NodeList {
   std::uint64_t addresses = 0;  ///< a hash of the ids and mesh addresses of all nodes in the cluster file
   Durability durability = Durability::sync;
   LimitSettings client_limits;  ///< `limits` of the cluster file, until LimitsChanged
-  std::vector<KeepRule> keep;                       ///< the first one that matches a channel counts
+  std::vector<KeepRule> keep;   ///< the first one that matches a channel counts
   MonotonicMs compact_after_ms =
       3'600'000;  ///< strokes are deleted so long after their removal, see core/retention/compaction.h
   MonotonicMs extra_copies_ms =

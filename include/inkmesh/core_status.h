@@ -53,6 +53,39 @@ struct ChannelStatus {
   std::vector<NodeId> interested;  ///< nodes whose clients have it open, maybe this one
 };
 
+// clang-format off
+
+/// The core's plain numbers. Each row declares a field of CoreStatus and the metric `inkmesh_NAME` that shows it: METRIC(field, name, help).
+/// A name that ends in `_total` is a counter since this process began. Any other is a gauge.
+#define INKMESH_CORE_METRICS(METRIC) \
+  METRIC(channels, "channels", "Channels in this node's store.") \
+  METRIC(interest_channels, "interest_channels", "Channels that clients of this node have open.") \
+  METRIC(subscriptions, "subscriptions", "Open subscriptions of this node's clients.") \
+  METRIC(paused_subscriptions, "paused_subscriptions", \
+         "Subscriptions that get no strokes until their client reads what was sent.") \
+  METRIC(channel_origins_max, "channel_origins_max", \
+         "Node processes that wrote to one channel, for the channel with the most: the length of its cursor.") \
+  METRIC(strokes_accepted, "strokes_accepted_total", "New strokes from this node's clients.") \
+  METRIC(strokes_delivered, "strokes_delivered_total", "Strokes sent to clients, counted for each recipient.") \
+  METRIC(signals_delivered, "signals_delivered_total", "Signals sent to clients, counted for each recipient.") \
+  METRIC(duplicates, "duplicates_total", "Publishes that were known already and not stored again.") \
+  METRIC(pending_acks, "acks_waiting", "Strokes that are not yet on enough disks to be acknowledged.") \
+  METRIC(standins, "standins", "Channels that another node stores in place of a home that is down or slow.") \
+  METRIC(pulls, "pulls_total", "Ranges of strokes that this node asked its peers for.") \
+  METRIC(forks, "forks_total", "Times that a peer had different data for the same stroke. Alert on any increase.") \
+  METRIC(damaged_records, "damaged_records", \
+         "Records that failed their checksum and that no peer has replaced yet.") \
+  METRIC(repairs, "repairs_total", "Damaged records replaced with copies from peers.") \
+  METRIC(compactions_due, "compactions_due", \
+         "Channels with removed strokes that are still to be deleted from the disk.") \
+  METRIC(strokes_compacted, "strokes_deleted_total", "Removed strokes that were deleted from the disk.") \
+  METRIC(deleted_channels, "deleted_channels", "Channels that were deleted for good.") \
+  METRIC(erasing_channels, "deleted_channels_unfinished", "Deleted channels of which the store still has strokes.") \
+  METRIC(recent_bytes, "recent_strokes_bytes", \
+         "Memory for recent strokes and for strokes that are not on the disk yet.")
+
+// clang-format on
+
 /// Gauges, and counters since this process began.
 struct CoreStatus {
   NodeId self;
@@ -77,32 +110,19 @@ struct CoreStatus {
   std::int64_t clock_lead_ms = 0;                ///< this node's clock minus the median of all clocks
   std::vector<DamagedChannel> damaged_channels;  ///< at most 24, in no order
   std::vector<LostStrokes> lost_strokes;         ///< at most 1,000, also of earlier processes; the latest first
-  std::uint64_t connections = 0;
-  std::uint64_t subscriptions = 0;
-  std::uint64_t paused_subscriptions = 0;
-  std::uint64_t channels = 0;  ///< in the store
+#define INKMESH_METRIC_FIELD(field, name, help) std::uint64_t field = 0;
+  INKMESH_CORE_METRICS(INKMESH_METRIC_FIELD)
+#undef INKMESH_METRIC_FIELD
+
+  // Only in /status.
   std::uint64_t channels_in_memory = 0;
   std::uint64_t copies_given_away = 0;
-  std::uint64_t interest_channels = 0;
-  std::uint32_t channel_origins_max = 0;  ///< the length of the longest cursor, of the channels that were used
-  std::uint64_t strokes_accepted = 0;     ///< numbered by this node
-  std::uint64_t strokes_delivered = 0;    ///< counted for each subscriber
-  std::uint64_t signals_delivered = 0;
-  std::uint64_t duplicates = 0;  ///< publishes of known ops
-  std::uint64_t pending_acks = 0;
+
+  // For checkers.
+  std::uint64_t connections = 0;
   std::uint64_t held_publishes = 0;
   std::uint64_t pulls_in_flight = 0;
-  std::uint64_t history_pages = 0;    ///< requested and not answered
-  std::uint64_t damaged_records = 0;  ///< being fetched from peers
-  std::uint64_t standins = 0;         ///< channels that have one
-  std::uint64_t pulls = 0;
-  std::uint64_t forks = 0;  ///< times that a peer had other contents under the same numbers
-  std::uint64_t repairs = 0;
-  std::uint64_t recent_bytes = 0;  ///< of strokes in memory
-  std::uint64_t deleted_channels = 0;
-  std::uint64_t erasing_channels = 0;  ///< deleted ones of which the store still has something
-  std::uint64_t compactions_due = 0;   ///< channels that may have removed strokes on the disk
-  std::uint64_t strokes_compacted = 0;
+  std::uint64_t history_pages = 0;  ///< requested and not answered
 };
 
 }  // namespace inkmesh

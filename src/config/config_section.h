@@ -18,6 +18,7 @@
 #include <variant>
 #include <vector>
 
+#include "config/config_numbers.h"
 #include "config/config_values.h"
 #include "config/config_yaml.h"
 
@@ -25,22 +26,11 @@ namespace inkmesh::config {
 
 using Mistakes = std::vector<ConfigMistake>;
 
-enum class Unit { count, bytes };
-
 /// Sizes are multiples of this. The machine's pages may be larger.
 constexpr std::uint64_t kPageBytes = 4096;
 
 /// Text for which parse_pattern() has a result.
 constexpr const char* kPatternExpected = "a channel, or its beginning with * behind it";
-
-struct Number {
-  std::string section;  ///< empty: the file's outermost map
-  std::string key;
-  Unit unit;
-  std::uint64_t min;
-  std::uint64_t max;
-  std::variant<std::uint32_t*, std::uint64_t*> value;
-};
 
 /// A value, with what a mistake in it is reported under.
 struct Entry {

@@ -22,6 +22,7 @@
 #include "base/json_writer.h"
 #include "config/config_access.h"
 #include "config/config_documents.h"
+#include "config/config_numbers.h"
 #include "config/config_paths.h"
 #include "config/config_section.h"
 #include "config/config_text.h"
@@ -36,40 +37,8 @@ constexpr std::size_t kMistakesMax = 100;
 constexpr std::size_t kNodesMax = 1000;
 constexpr std::uint64_t kAckMax = 16;
 
-constexpr std::uint64_t kKiB = std::uint64_t{1} << 10;
-constexpr std::uint64_t kMiB = kKiB << 10;
-constexpr std::uint64_t kGiB = kMiB << 10;
-constexpr std::uint64_t kTiB = kGiB << 10;
-
 /// The longest time of a KeepRule: 100 years.
 constexpr std::uint64_t kKeepDaysMax = 36'500;
-
-/// Every number of the file and its range, but for `ack` and `ack_zones`, whose ranges depend on others. docs/reference/configuration.md has the
-/// same table.
-std::vector<Number> numbers_of(ClusterConfig& config) {
-  StorageSettings& storage = config.storage;
-  LimitSettings& limits = config.limits;
-  return {
-      {"", "replicas", Unit::count, 0, 16, &config.replicas},
-      {"storage", "map_size", Unit::bytes, 1 * kMiB, 16 * kTiB, &storage.map_size_bytes},
-      {"storage", "commit_interval_ms", Unit::count, 1, 10'000, &storage.commit_interval_ms},
-      {"storage", "compact_after_minutes", Unit::count, 0, 10'080, &storage.compact_after_minutes},
-      {"storage", "rewrite_within_days", Unit::count, 1, 365, &storage.rewrite_within_days},
-      {"storage", "extra_copies_minutes", Unit::count, 1, 5'256'000, &storage.extra_copies_minutes},
-      {"limits", "connections", Unit::count, 1, 1'000'000, &limits.connections},
-      {"limits", "connections_per_address", Unit::count, 1, 1'000'000, &limits.connections_per_address},
-      {"limits", "handshakes", Unit::count, 1, 1'000'000, &limits.handshakes},
-      {"limits", "channels_per_connection", Unit::count, 1, 100'000, &limits.channels_per_connection},
-      {"limits", "publish_per_s", Unit::count, 1, 1'000'000, &limits.publish_per_s},
-      {"limits", "signal_per_s", Unit::count, 1, 1'000'000, &limits.signal_per_s},
-      {"limits", "memory", Unit::bytes, 64 * kMiB, 16 * kTiB, &limits.memory_bytes},
-      {"limits", "outbox", Unit::bytes, 512 * kKiB, 1 * kGiB, &limits.outbox_bytes},
-      {"limits", "idle_ms", Unit::count, 1'000, 3'600'000, &limits.idle_ms},
-      {"limits", "document", Unit::bytes, 256 * kKiB, 1 * kGiB, &limits.document_bytes},
-      {"limits", "document_message", Unit::bytes, 64 * kKiB, 48 * kMiB, &limits.document_message_bytes},
-      {"limits", "documents_per_connection", Unit::count, 1, 100'000, &limits.documents_per_connection},
-  };
-}
 
 // ---- nodes ----------------------------------------------------------------------------------------------------------
 
@@ -520,20 +489,6 @@ std::string service_yaml(const ServiceAddress& service, const std::string& url) 
   return listen == advertise ? listen : "{listen: " + listen + ", advertise: " + advertise + "}";
 }
 
-/// True if a file without this key of `limits` means the same. Release 0.2.0 refuses the keys for documents, and has to read
-/// what to_yaml() has written into a store's folder. So they are written only where they are needed.
-bool is_implied(const std::string& key, const LimitSettings& limits) {
-  const LimitSettings defaults;
-  const bool are_counts_default = limits.channels_per_connection == defaults.channels_per_connection &&
-                                  limits.documents_per_connection == defaults.documents_per_connection;
-  if (key == "channels_per_connection") return are_counts_default;
-  if (key == "documents_per_connection") {
-    return are_counts_default || limits.documents_per_connection == limits.channels_per_connection;
-  }
-  if (key == "document") return limits.document_bytes == defaults.document_bytes;
-  return key == "document_message" && limits.document_message_bytes == defaults.document_message_bytes;
-}
-
 std::string list_yaml(const char* key, const std::vector<std::string>& values) {
   std::string out = std::string(key) + ": [";
   for (const std::string& value : values)
@@ -592,11 +547,8 @@ std::string to_yaml(const ClusterConfig& config) {
   }
   const auto add_numbers = [&](const std::string& section) {
     for (const Number& number : numbers) {
-      if (number.section != section || is_implied(number.key, config.limits)) continue;
-      const std::uint64_t value = std::visit([](const auto* held) { return std::uint64_t{*held}; }, number.value);
-      if (value < number.min) continue;  // chosen when the node starts
-      out += (section.empty() ? "" : "  ") + number.key + ": " +
-             (number.unit == Unit::bytes ? format_size(value) : std::to_string(value)) + "\n";
+      if (number.section != section || is_implied(number, config.limits)) continue;
+      out += (section.empty() ? "" : "  ") + number.key + ": " + number.text_of(number.get()) + "\n";
     }
   };
   add_numbers("");

@@ -16,7 +16,8 @@ void Core::Parts::check_invariants() const {
   std::size_t pending_acks = 0;
   core::ByPeer<std::uint64_t> sent_bytes;
   for (const auto& [key, log] : logs.channels()) {
-    require(!log->is_known() || log->homes == cluster.homes(log->hash), "a channel's homes follow the node list in force");
+    require(!log->is_known() || log->homes == cluster.homes(log->hash),
+            "a channel's homes follow the node list in force");
     std::size_t retried_acks = 0;
     for (const auto& [origin, origin_log] : log->origins) {
       const std::vector<core::PendingAck>& waiting_acks = origin_log.pending_acks;

@@ -26,7 +26,14 @@ struct Cases : Functions... {
 template <typename... Functions>
 Cases(Functions...) -> Cases<Functions...>;
 
-struct Core::Parts final : core::Router, core::ClusterParts, core::LogParts, core::ReplicationParts, core::SyncParts, core::RebalanceParts, core::ClientParts, core::RetentionParts {
+struct Core::Parts final : core::Router,
+                           core::ClusterParts,
+                           core::LogParts,
+                           core::ReplicationParts,
+                           core::SyncParts,
+                           core::RebalanceParts,
+                           core::ClientParts,
+                           core::RetentionParts {
   explicit Parts(const CoreSettings& given);
 
   /// Takes an event to its part, now or once its channel is known.
@@ -147,10 +154,10 @@ struct Core::Parts final : core::Router, core::ClusterParts, core::LogParts, cor
   core::ByPeer<std::uint64_t> received_strokes;  ///< by peer
   /// A peer with this node's list has sent strokes of its own, or an earlier process has left the mark.
   bool has_peer_strokes = false;
-  bool has_own_list_mark = false;  ///< as in the store: see note_own_list()
-  std::string moving_mark;         ///< as in the store: see list_steps.cpp
-  bool has_agreed_list = false;    ///< see Profile
-  Profile announced;               ///< to the mesh
+  bool has_own_list_mark = false;        ///< as in the store: see note_own_list()
+  std::string moving_mark;               ///< as in the store: see list_steps.cpp
+  bool has_agreed_list = false;          ///< see Profile
+  Profile announced;                     ///< to the mesh
   std::vector<std::string> impairments;  ///< see Impaired
   bool was_ready = false;
   MonotonicMs started_ms = 0;

@@ -10,8 +10,7 @@ namespace inkmesh::node {
 namespace {
 
 /// Writes of awareness. Other signals have a budget of their own (core/clients/signals.cpp).
-constexpr std::int64_t kAwarenessWritesPerMs = 20;
-constexpr std::int64_t kAwarenessWritesSavedMax = 500;
+constexpr Rate kAwarenessWrites{20'000, 500};
 /// So much costs another write, also because clients of Yjs send back what they are told.
 constexpr std::size_t kAwarenessBytesPerWrite = 1'024;
 
@@ -46,17 +45,19 @@ void Seat::overhear(const yjs::AwarenessEntries& entries) {
   if (std::exchange(sender_.is_new, false) && !entries.front().state.empty()) sender_.own = entries.front().client;
 }
 
-AwarenessQueue::AwarenessQueue(DocumentContext& context)
-    : context_(context), writes_(kAwarenessWritesPerMs, kAwarenessWritesSavedMax) {}
+AwarenessQueue::AwarenessQueue(DocumentContext& context) : context_(context) {}
+
+MonotonicMs AwarenessQueue::next_ms() const {
+  return untold_.empty() ? kNoDeadline : writes_.ready_ms(kAwarenessWrites);
+}
 
 void AwarenessQueue::tell_some() {
-  writes_.advance(context_.now_ms);
-  while (writes_.has_some() && !untold_.empty()) {
+  while (writes_.ready(kAwarenessWrites, context_.now_ms) && !untold_.empty()) {
     auto& seat = static_cast<Seat&>(untold_.take());
     const std::size_t bytes = seat.presence_->tell(seat);
     if (bytes == 0) continue;
     const std::size_t writes = 1 + bytes / kAwarenessBytesPerWrite;
-    writes_.spend(static_cast<std::int64_t>(writes));
+    writes_.overdraw(kAwarenessWrites, writes, context_.now_ms);
     untold_.charge(seat, writes);
   }
 }

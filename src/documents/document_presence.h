@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/fair_queue.h"
-#include "core/cluster/rate_budget.h"
+#include "base/token_bucket.h"
 #include "documents/document_clients.h"
 #include "documents/document_context.h"
 #include "inkmesh/effect.h"
@@ -64,16 +64,14 @@ class AwarenessQueue {
 
   void tell_some();
   /// When tell_some() has something to do next.
-  MonotonicMs next_ms() const {
-    return untold_.empty() ? kNoDeadline : writes_.next_ms();
-  }
+  MonotonicMs next_ms() const;
 
  private:
   friend class DocumentPresence;
 
   DocumentContext& context_;
   FairQueue untold_;
-  core::RateBudget writes_;
+  TokenBucket writes_;
 };
 
 class DocumentPresence {

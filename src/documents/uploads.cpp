@@ -78,7 +78,7 @@ void Uploads::advance() {
 void Uploads::pump(ConnId conn) {
   Queue& queue = queues_.at(conn);
   const std::uint32_t per_s = context_.settings.limits.publish_per_s;
-  const server::Rate rate{per_s, server::kPublishBurstS * per_s};
+  const Rate rate{per_s, server::kPublishBurstS * per_s};
   while (!queue.waiting.empty() && queue.invisible < kInvisibleMax && queue.invisible_bytes < kInvisibleBytesMax) {
     const MonotonicMs allowed_ms =
         std::max(queue.retry_ms, context_.now_ms + (hurries_ ? 0 : queue.rate.wait_ms(rate, context_.now_ms)));

@@ -101,7 +101,7 @@ class Uploads {
     std::size_t waiting_bytes = 0;
     std::size_t invisible = 0;  ///< published strokes
     std::size_t invisible_bytes = 0;
-    server::TokenBucket rate;
+    TokenBucket rate;
     MonotonicMs retry_ms = 0;  ///< nothing is published before
     bool is_paused = false;
     bool has_ended = false;

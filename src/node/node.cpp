@@ -42,7 +42,7 @@
 #include "node/status/problems.h"
 #include "node/webhooks/webhooks.h"
 #include "server/server.h"
-#include "store/rewrite.h"
+#include "store/file_repair.h"
 #include "store/store_threads.h"
 #include "store/wal/wal_store.h"
 
@@ -189,8 +189,7 @@ void forget_cluster(store::Store& store, const config::RememberedList& list, Res
 /// Opens the store. A repair takes minutes for many GB, and a new index some seconds for each million drawings.
 store::OpenedStore open_store(store::LmdbSettings settings, const ProcessSignals& signals) {
   constexpr MonotonicMs log_every_ms = 10'000;
-  const MonotonicMs begin_ms = monotonic_ms();
-  MonotonicMs logged_ms = begin_ms;
+  MonotonicMs logged_ms = monotonic_ms();
   settings.on_indexing = [&signals](unsigned percent) {
     if (percent != 0 && signals.stop_waits())
       throw std::runtime_error(
@@ -198,7 +197,7 @@ store::OpenedStore open_store(store::LmdbSettings settings, const ProcessSignals
     log(percent == 0 ? Severity::debug : Severity::info,
         "the node makes the index of its store, and then takes clients", {{"percent", percent}});
   };
-  store::OpenedStore opened = store::open_rewritten_store(settings, [&](const store::RewriteProgress& progress) {
+  store::OpenedStore opened = store::open_repaired_store(settings, [&](const store::RewriteProgress& progress) {
     if (monotonic_ms() >= logged_ms + log_every_ms) {
       logged_ms = monotonic_ms();
       log(Severity::info, "the node copies its store into a new file, and then takes clients",
@@ -210,11 +209,6 @@ store::OpenedStore open_store(store::LmdbSettings settings, const ProcessSignals
     log(Severity::warning,
         "data.mdb was damaged. A new file has all intact strokes, and the node gets the others from its peers",
         {{"store", settings.path}});
-  } else if (opened.is_rewritten) {
-    log(Severity::info, "the bytes of deleted strokes were removed from the disk",
-        {{"ms", monotonic_ms() - begin_ms},
-         {"file_bytes_before", opened.file_bytes_before},
-         {"file_bytes", opened.store->usage().file_bytes}});
   }
   return opened;
 }
@@ -417,7 +411,7 @@ void run_until_signal(const ClusterConfig& file, const NodeId& self, const RunOp
   Core core(settings, stored);
   load_revocations(*store, *revocations);
   if (core.knows_deletions()) revocations->mark_complete();
-  Rewriter rewriter(*store, path, config.storage.rewrite_within_days, opened.rewrite_failure);
+  Rewriter rewriter(*store, path, config.storage.rewrite_within_days);
   Webhooks webhooks(self, *store);
   webhooks.apply(std::move(hooks));
 

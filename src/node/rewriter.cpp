@@ -1,7 +1,6 @@
 #include "node/rewriter.h"
 
 #include <fcntl.h>
-#include <pthread.h>
 #include <sys/file.h>
 
 #include <cerrno>
@@ -30,21 +29,9 @@ bool is_unwritten(const store::StoreUsage& usage) {
 
 }  // namespace
 
-Rewriter::Rewriter(store::Store& store, std::string folder, std::uint32_t within_days, std::string failure)
-    : store_(store),
-      folder_(std::move(folder)),
-      is_store_new_(is_unwritten(store.usage())),
-      within_days_(within_days),
-      failure_(std::move(failure)),
-      thread_([this] { run(); }) {}
-
-Rewriter::~Rewriter() {
-  {
-    const MutexLock lock(mutex_);
-    stopping_ = true;
-  }
-  wake_.notify_all();
-  thread_.join();
+Rewriter::Rewriter(store::Store& store, std::string folder, std::uint32_t within_days)
+    : store_(store), folder_(std::move(folder)), is_store_new_(is_unwritten(store.usage())), within_days_(within_days) {
+  worker_.start([this] { run(); });
 }
 
 void Rewriter::set_within_days(std::uint32_t days) {
@@ -59,16 +46,14 @@ std::string Rewriter::failure() const {
 
 bool Rewriter::pause(Clock::duration time) {
   MutexLock lock(mutex_);
-  return !wake_.wait_for(lock, time, [this]() REQUIRES(mutex_) { return stopping_; });
+  return worker_.sleep(lock, time);
 }
 
 void Rewriter::run() {
-  pthread_setname_np(pthread_self(), "store-rewrite");
   try {
     if (!pause(scaled(kLookAtStore))) return;
     // By now the node has finished deletions that its stop has interrupted, and has learned of those that it has missed.
     const TimeUs deleted_at_start_us = is_store_new_ ? 0 : store_.usage().deleted_since_us;
-    if (!failure().empty() && !pause(kRewriteAgain)) return;
     do {
       if (is_due(deleted_at_start_us)) rewrite();
     } while (pause(failure().empty() ? Clock::duration(scaled(kLookAtStore)) : kRewriteAgain));

@@ -1,4 +1,4 @@
-// The thread that removes the bytes of deleted strokes from the disk while the node runs (store/rewrite.h). It does so soon after a start,
+// The thread that removes the bytes of deleted strokes from the disk while the node runs (Store::rewrite()). It does so soon after a start,
 // and when half of storage.rewrite_within_days has passed since a deletion. Nodes whose folders lie side by side take turns, because each
 // needs free space on their disk.
 #pragma once
@@ -6,9 +6,9 @@
 #include <chrono>
 #include <cstdint>
 #include <string>
-#include <thread>
 
 #include "base/mutex.h"
+#include "base/worker.h"
 #include "store/common/store.h"
 
 namespace inkmesh::node {
@@ -16,12 +16,8 @@ namespace inkmesh::node {
 /// Any thread may call its functions. It ends the process if the store turns out to be damaged.
 class Rewriter {
  public:
-  /// `store` must outlive the object. `folder`: its folder. `failure`: of the rewrite at the start; empty: none has failed.
-  Rewriter(store::Store& store, std::string folder, std::uint32_t within_days, std::string failure);
-  /// Gives up a rewrite that is running.
-  ~Rewriter();
-  Rewriter(const Rewriter&) = delete;
-  Rewriter& operator=(const Rewriter&) = delete;
+  /// `store` must outlive the object. `folder`: its folder. Destroying the object abandons a rewrite that is running.
+  Rewriter(store::Store& store, std::string folder, std::uint32_t within_days);
 
   void set_within_days(std::uint32_t days);
   /// Why the last rewrite was given up, and the remedy. Empty: it was not.
@@ -42,12 +38,10 @@ class Rewriter {
   const bool is_store_new_;  ///< it has no bytes from before the start
 
   mutable Mutex mutex_;
-  ConditionVariable wake_;
-  bool stopping_ GUARDED_BY(mutex_) = false;
   std::uint32_t within_days_ GUARDED_BY(mutex_);
   std::string failure_ GUARDED_BY(mutex_);
 
-  std::thread thread_;
+  Worker worker_{"store-rewrite", mutex_};
 };
 
 }  // namespace inkmesh::node

@@ -1,6 +1,5 @@
 #include "server/fair_thread.h"
 
-#include <pthread.h>
 #include <unistd.h>
 
 #include <memory>
@@ -19,21 +18,22 @@ void FairThread::run(std::uint64_t share, std::function<void()> step) {
   auto task = std::make_unique<Task>();
   task->step = std::move(step);
   const MutexLock lock(mutex_);
-  if (stopped_) return;
-  if (!thread_.joinable()) thread_ = std::thread([this] { work(); });
+  if (worker_.stopping()) return;
+  if (!worker_.is_started()) worker_.start([this] { work(); });
   waiting_.enter(*task, share);
   waiting_.add(*task.release());
-  added_.notify_one();
+  worker_.wake();
 }
 
 void FairThread::work() {
-  pthread_setname_np(pthread_self(), name_);
   // On Linux this is the priority of the calling thread alone. It never fails for a lower one.
   static_cast<void>(nice(niceness_));
   MutexLock lock(mutex_);
-  for (;;) {
-    added_.wait(lock, [this]() REQUIRES(mutex_) { return stopped_ || !waiting_.empty(); });
-    if (stopped_) return;
+  while (!worker_.stopping()) {
+    if (waiting_.empty()) {
+      worker_.wait(lock);
+      continue;
+    }
     const std::unique_ptr<Task> task(static_cast<Task*>(&waiting_.take()));
     lock.unlock();
     const std::uint64_t began_us = monotonic_us();
@@ -46,12 +46,7 @@ void FairThread::work() {
 }
 
 void FairThread::stop() {
-  {
-    const MutexLock lock(mutex_);
-    stopped_ = true;
-  }
-  added_.notify_one();
-  if (thread_.joinable()) thread_.join();
+  worker_.join();
   std::vector<std::unique_ptr<Task>> dropped;  // destroyed after the mutex is unlocked
   const MutexLock lock(mutex_);
   while (!waiting_.empty()) {

@@ -4,17 +4,17 @@
 
 #include <cstdint>
 #include <functional>
-#include <thread>
 
 #include "base/fair_queue.h"
 #include "base/mutex.h"
+#include "base/worker.h"
 
 namespace inkmesh::server {
 
 class FairThread {
  public:
   /// `name`: as tools show it, up to 15 characters. `niceness`: how far its priority is below that of the process.
-  explicit FairThread(const char* name, int niceness = 0) : name_(name), niceness_(niceness) {}
+  explicit FairThread(const char* name, int niceness = 0) : niceness_(niceness), worker_(name, mutex_) {}
   ~FairThread();
   FairThread(const FairThread&) = delete;
   FairThread& operator=(const FairThread&) = delete;
@@ -33,13 +33,10 @@ class FairThread {
 
   void work();
 
-  const char* const name_;
   const int niceness_;
   Mutex mutex_;
-  ConditionVariable added_;
   FairQueue waiting_ GUARDED_BY(mutex_);
-  bool stopped_ GUARDED_BY(mutex_) = false;
-  std::thread thread_;  ///< begins with the first step
+  Worker worker_;  ///< begins with the first step
 };
 
 }  // namespace inkmesh::server

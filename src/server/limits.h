@@ -1,19 +1,13 @@
-// The server's limits that no operator sets (those are in LimitSettings), and the token buckets that count rates.
+// The server's limits that no operator sets (those are in LimitSettings).
 #pragma once
 
-#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 
+#include "base/token_bucket.h"
 #include "inkmesh/types.h"
 
 namespace inkmesh::server {
-
-/// `per_s` a second on average, and up to `burst` at once.
-struct Rate {
-  std::uint32_t per_s = 1;  ///< at least 1
-  std::uint32_t burst = 1;  ///< at least 1
-};
 
 // Rates of one connection. Past them it is closed with 1013.
 constexpr Rate kErrorRate{10, 100};  ///< messages in error
@@ -64,54 +58,5 @@ constexpr std::size_t kSkippedBytesMax = std::size_t{1}
 constexpr std::size_t kLongMessageStartBytes = 2'048;          ///< of such a message are kept: enough for a room's name
 constexpr std::size_t kReadBytes = 1'024;                      ///< read buffer of each connection
 constexpr std::size_t kBodyReadBytes = std::size_t{64} << 10;  ///< the same while the body of an HTTP request arrives
-
-/// Counts one connection against one rate. Starts with a whole burst.
-class TokenBucket {
- public:
-  /// Counts one; false when the rate is used up. `now_ms` never goes back.
-  bool take(const Rate& rate, MonotonicMs now_ms) {
-    if (!ready(rate, now_ms) && !lends_) return false;
-    used_milli_ += 1000;
-    return true;
-  }
-
-  /// From now on take() also succeeds past the rate. The caller keeps to the rate by waiting for wait_ms().
-  void lend() {
-    lends_ = true;
-  }
-  bool lends() const {
-    return lends_;
-  }
-
-  /// Counts so many, also past the rate. Later ones wait for longer then.
-  void overdraw(const Rate& rate, std::size_t count, MonotonicMs now_ms) {
-    refill(rate, now_ms);
-    used_milli_ += std::uint64_t{count} * 1000;
-  }
-
-  /// True while the rate is not used up.
-  bool ready(const Rate& rate, MonotonicMs now_ms) {
-    refill(rate, now_ms);
-    return used_milli_ + 1000 <= std::uint64_t{rate.burst} * 1000;
-  }
-
-  /// Milliseconds until ready(); 0: now.
-  std::uint32_t wait_ms(const Rate& rate, MonotonicMs now_ms) {
-    if (ready(rate, now_ms)) return 0;
-    const std::uint64_t missing = used_milli_ + 1000 - std::uint64_t{rate.burst} * 1000;
-    return static_cast<std::uint32_t>((missing + rate.per_s - 1) / rate.per_s);
-  }
-
- private:
-  void refill(const Rate& rate, MonotonicMs now_ms) {
-    if (now_ms <= last_ms_) return;
-    used_milli_ -= std::min(used_milli_, (now_ms - last_ms_) * rate.per_s);
-    last_ms_ = now_ms;
-  }
-
-  std::uint64_t used_milli_ = 0;  // thousandths of a token
-  MonotonicMs last_ms_ = 0;
-  bool lends_ = false;
-};
 
 }  // namespace inkmesh::server

@@ -1,7 +1,5 @@
 #include "store/store_threads.h"
 
-#include <pthread.h>
-
 #include <algorithm>
 #include <exception>
 #include <utility>
@@ -50,25 +48,17 @@ StoreThreads::StoreThreads(Store& store, Durability durability, std::uint32_t co
       answer_(std::move(answer)),
       fatal_(std::move(fatal)),
       schedule_(std::chrono::milliseconds(durability == Durability::async ? commit_interval_ms : 0)),
-      writer_([this] { write_loop(); }),
-      reader_([this] { answer_loop(reads_, "store-reader"); }),
-      compactor_([this] { answer_loop(compactions_, "store-compact"); }),
-      looker_([this] { answer_loop(look_ups_, "store-look-up"); }),
-      surveyor_([this] { answer_loop(surveys_, "store-survey"); }),
       verifier_(
           store, [this](DamageFound&& found) { answer_(std::move(found), false); },
-          [this](const std::string& reason) { end_by_reader(reason); }) {}
+          [this](const std::string& reason) { end_by_reader(reason); }) {
+  writer_.start([this] { write_loop(); });
+  for (Queue* const queue : {&reads_, &compactions_, &look_ups_, &surveys_})
+    queue->worker.start([this, queue] { answer_loop(*queue); });
+}
 
 StoreThreads::~StoreThreads() {
-  {
-    const MutexLock lock(write_mutex_);
-    stopping_writes_ = true;
-  }
-  write_wake_.notify_all();
-  for (Queue* const queue : {&reads_, &compactions_, &look_ups_, &surveys_})
-    stop(*queue);
-  for (std::thread* const thread : {&writer_, &reader_, &compactor_, &looker_, &surveyor_})
-    thread->join();
+  // The last commit need not wait for the other threads.
+  writer_.stop();
 }
 
 // ---- requests -------------------------------------------------------------------------------------------------------
@@ -127,7 +117,7 @@ void StoreThreads::enqueue(Write&& write) {
     wake = due < writer_wakes_at_;
     writer_wakes_at_ = std::min(writer_wakes_at_, due);
   }
-  if (wake) write_wake_.notify_one();
+  if (wake) writer_.wake();
 }
 
 void StoreThreads::enqueue(Queue& queue, Query&& query) {
@@ -135,15 +125,7 @@ void StoreThreads::enqueue(Queue& queue, Query&& query) {
     const MutexLock lock(queue.mutex);
     queue.queries.push_back(std::move(query));
   }
-  queue.wake.notify_one();
-}
-
-void StoreThreads::stop(Queue& queue) {
-  {
-    const MutexLock lock(queue.mutex);
-    queue.stopping = true;
-  }
-  queue.wake.notify_all();
+  queue.worker.wake();
 }
 
 /// True when the waiting writes are committed without a pause.
@@ -176,7 +158,6 @@ StoreThreadStats StoreThreads::stats() const {
 // ---- the writer -----------------------------------------------------------------------------------------------------
 
 void StoreThreads::write_loop() {
-  pthread_setname_np(pthread_self(), "store-writer");
   try {
     check_fill();
     std::vector<Write> group;
@@ -197,14 +178,10 @@ bool StoreThreads::next_group(std::vector<Write>& group) {
   MutexLock lock(write_mutex_);
   const bool checks_fill = fill_.refuse_publishes || fill_.drop_history;
   const Clock::time_point check_at = checks_fill ? Clock::now() + kFillCheckInterval : Clock::time_point::max();
-  for (auto now = Clock::now(); now < group_due() && !stopping_writes_ && read_error_.empty(); now = Clock::now()) {
+  for (auto now = Clock::now(); now < group_due() && !writer_.stopping() && read_error_.empty(); now = Clock::now()) {
     if (now >= check_at) return true;
     writer_wakes_at_ = std::min(schedule_.wake_at(now), check_at);
-    if (writer_wakes_at_ == Clock::time_point::max()) {
-      write_wake_.wait(lock);
-    } else {
-      write_wake_.wait_until(lock, writer_wakes_at_);
-    }
+    writer_.wait(lock, writer_wakes_at_);
     writer_wakes_at_ = Clock::time_point::min();
   }
   if (!read_error_.empty()) fatal_error_ = read_error_;
@@ -321,8 +298,7 @@ void StoreThreads::check_fill() {
 
 // ---- the reader -----------------------------------------------------------------------------------------------------
 
-void StoreThreads::answer_loop(Queue& queue, const char* name) {
-  pthread_setname_np(pthread_self(), name);
+void StoreThreads::answer_loop(Queue& queue) {
   try {
     while (const auto query = next_query(queue)) {
       Event answer = look_up(*query);
@@ -343,13 +319,14 @@ void StoreThreads::end_by_reader(const std::string& reason) {
     const MutexLock lock(write_mutex_);
     read_error_ = reason;
   }
-  write_wake_.notify_one();
+  writer_.wake();
 }
 
 /// Returns nothing at the end.
 std::optional<StoreThreads::Query> StoreThreads::next_query(Queue& queue) {
   MutexLock lock(queue.mutex);
-  queue.wake.wait(lock, [&queue]() REQUIRES(queue.mutex) { return !queue.queries.empty() || queue.stopping; });
+  while (queue.queries.empty() && !queue.worker.stopping())
+    queue.worker.wait(lock);
   if (queue.queries.empty()) return std::nullopt;
   std::optional<Query> query(std::move(queue.queries.front()));
   queue.queries.pop_front();

@@ -9,11 +9,11 @@
 #include <functional>
 #include <optional>
 #include <string>
-#include <thread>
 #include <variant>
 #include <vector>
 
 #include "base/mutex.h"
+#include "base/worker.h"
 #include "inkmesh/config.h"
 #include "inkmesh/effect.h"
 #include "inkmesh/event.h"
@@ -74,10 +74,11 @@ class StoreThreads {
   using Query = std::variant<Read, FindOp, Compact, Erase, AskIndex>;
   /// Queries that one thread answers in order.
   struct Queue {
+    explicit Queue(const char* name) : worker(name, mutex) {}
+
     mutable Mutex mutex;
-    ConditionVariable wake;
     std::deque<Query> queries GUARDED_BY(mutex);
-    bool stopping GUARDED_BY(mutex) = false;
+    Worker worker;
   };
 
   struct Write {
@@ -94,7 +95,6 @@ class StoreThreads {
   // Any thread.
   void enqueue(Write&& write);
   static void enqueue(Queue& queue, Query&& query);
-  static void stop(Queue& queue);
   bool is_group_large() const REQUIRES(write_mutex_);
   Clock::time_point group_due() const REQUIRES(write_mutex_);
 
@@ -110,7 +110,7 @@ class StoreThreads {
   void check_fill();
 
   // The threads with a Queue.
-  void answer_loop(Queue& queue, const char* name);
+  void answer_loop(Queue& queue);
   void end_by_reader(const std::string& reason);
   static std::optional<Query> next_query(Queue& queue);
   Event look_up(const Query& query);
@@ -120,20 +120,13 @@ class StoreThreads {
   const Fatal fatal_;
 
   mutable Mutex write_mutex_;
-  ConditionVariable write_wake_;
   std::deque<Write> writes_ GUARDED_BY(write_mutex_);
   std::size_t waiting_bytes_ GUARDED_BY(write_mutex_) = 0;    ///< of writes_
   std::size_t waiting_strokes_ GUARDED_BY(write_mutex_) = 0;  ///< of writes_
   CommitSchedule schedule_ GUARDED_BY(write_mutex_);
   /// When the writer wakes by itself; the earliest time while it is awake.
   Clock::time_point writer_wakes_at_ GUARDED_BY(write_mutex_) = Clock::time_point::min();
-  bool stopping_writes_ GUARDED_BY(write_mutex_) = false;
   std::string read_error_ GUARDED_BY(write_mutex_);  ///< not empty: a thread that reads has ended
-
-  Queue reads_;
-  Queue compactions_;
-  Queue look_ups_;
-  Queue surveys_;
 
   mutable Mutex stats_mutex_;
   StoreThreadStats stats_ GUARDED_BY(stats_mutex_);
@@ -146,11 +139,12 @@ class StoreThreads {
   std::string fatal_error_;         ///< not empty: the writer ends
   StoreFill fill_;                  ///< what was last reported
 
-  std::thread writer_;
-  std::thread reader_;
-  std::thread compactor_;
-  std::thread looker_;
-  std::thread surveyor_;
+  // The writer ends last, because the others report their failures through it.
+  Worker writer_{"store-writer", write_mutex_};
+  Queue reads_{"store-reader"};
+  Queue compactions_{"store-compact"};
+  Queue look_ups_{"store-look-up"};
+  Queue surveys_{"store-survey"};
   Verifier verifier_;
 };
 

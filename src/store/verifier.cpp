@@ -1,7 +1,5 @@
 #include "store/verifier.h"
 
-#include <pthread.h>
-
 #include <algorithm>
 #include <charconv>
 #include <exception>
@@ -54,23 +52,14 @@ std::string from_hex(const std::string& hex) {
 Verifier::Verifier(Store& store, Found found, Failed failed)
     : store_(store), found_(std::move(found)), failed_(std::move(failed)) {
   load();
-  thread_ = std::thread([this] { run(); });
-}
-
-Verifier::~Verifier() {
-  {
-    const MutexLock lock(mutex_);
-    stopping_ = true;
-  }
-  wake_.notify_all();
-  thread_.join();
+  worker_.start([this] { run(); });
 }
 
 void Verifier::verify() {
   const MutexLock lock(mutex_);
   if (progress_.asked) return;
   begin_pass(true);
-  wake_.notify_all();
+  worker_.wake();
 }
 
 VerifyProgress Verifier::progress() const {
@@ -104,7 +93,6 @@ void Verifier::save() {
 }
 
 void Verifier::run() {
-  pthread_setname_np(pthread_self(), "store-verify");
   try {
     auto saved_at = Clock::now();
     Clock::duration part_time{0};
@@ -142,12 +130,12 @@ bool Verifier::wait_for_turn(Clock::duration last_part) {
   MutexLock lock(mutex_);
   const auto rested_at = Clock::now() + last_part * kRestFactor;
   const auto rested_at_if_asked = Clock::now() + last_part * kRestFactorAsked;
-  while (!stopping_) {
+  while (!worker_.stopping()) {
     const auto now = Clock::now();
     const auto rest = (progress_.asked ? rested_at_if_asked : rested_at) - now;
     const Clock::duration wait = std::max(rest, progress_.asked ? Clock::duration(0) : time_until_due());
     if (wait <= Clock::duration(0)) return true;
-    wake_.wait_for(lock, std::min<Clock::duration>(wait, kWaitMax));
+    worker_.wait(lock, now + std::min<Clock::duration>(wait, kWaitMax));
   }
   return false;
 }

@@ -6,9 +6,9 @@
 #include <cstdint>
 #include <functional>
 #include <string>
-#include <thread>
 
 #include "base/mutex.h"
+#include "base/worker.h"
 #include "inkmesh/event.h"
 #include "store/common/store.h"
 
@@ -21,11 +21,8 @@ class Verifier {
   using Failed = std::function<void(const std::string& reason)>;
 
   /// `store` must outlive the object. `failed`: the store can no longer be trusted, and the check has ended.
+  /// Destroying the object ends the check, and the next process continues it.
   Verifier(Store& store, Found found, Failed failed);
-  /// Ends the check. The next process goes on with it.
-  ~Verifier();
-  Verifier(const Verifier&) = delete;
-  Verifier& operator=(const Verifier&) = delete;
 
   /// See StoreThreads.
   void verify();
@@ -47,14 +44,12 @@ class Verifier {
   const Failed failed_;
 
   mutable Mutex mutex_;
-  ConditionVariable wake_;
-  bool stopping_ GUARDED_BY(mutex_) = false;
   VerifyProgress progress_ GUARDED_BY(mutex_);
   std::string place_ GUARDED_BY(mutex_);       ///< where the pass goes on, see Checked::next
   std::uint64_t pass_ GUARDED_BY(mutex_) = 0;  ///< counts the passes of this process
   bool is_saved_ GUARDED_BY(mutex_) = true;
 
-  std::thread thread_;
+  Worker worker_{"store-verify", mutex_};
 };
 
 }  // namespace inkmesh::store

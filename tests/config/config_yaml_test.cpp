@@ -27,21 +27,7 @@ TEST(ConfigYaml, TheRepositorysFileHasTheDefaults) {
   EXPECT_EQ(config.replicas, defaults.replicas);
   EXPECT_EQ(config.ack, defaults.ack);
   EXPECT_EQ(config.storage.path, defaults.storage.path);
-  EXPECT_EQ(config.storage.map_size_bytes, defaults.storage.map_size_bytes);
   EXPECT_EQ(config.storage.durability, defaults.storage.durability);
-  EXPECT_EQ(config.storage.commit_interval_ms, defaults.storage.commit_interval_ms);
-  EXPECT_EQ(config.storage.rewrite_within_days, defaults.storage.rewrite_within_days);
-  EXPECT_EQ(config.limits.connections, defaults.limits.connections);
-  EXPECT_EQ(config.limits.connections_per_address, defaults.limits.connections_per_address);
-  EXPECT_EQ(config.limits.handshakes, defaults.limits.handshakes);
-  EXPECT_EQ(config.limits.channels_per_connection, defaults.limits.channels_per_connection);
-  EXPECT_EQ(config.limits.publish_per_s, defaults.limits.publish_per_s);
-  EXPECT_EQ(config.limits.signal_per_s, defaults.limits.signal_per_s);
-  EXPECT_EQ(config.limits.outbox_bytes, defaults.limits.outbox_bytes);
-  EXPECT_EQ(config.limits.idle_ms, defaults.limits.idle_ms);
-  EXPECT_EQ(config.limits.document_bytes, defaults.limits.document_bytes);
-  EXPECT_EQ(config.limits.document_message_bytes, defaults.limits.document_message_bytes);
-  EXPECT_EQ(config.limits.documents_per_connection, defaults.limits.documents_per_connection);
 }
 
 TEST(ConfigYaml, AckIsTwoByDefaultWherePossible) {

@@ -1,1 +1,1 @@
-inkmesh_test(test_core LABELS core LINKS inkmesh_memory_store inkmesh_core)
+inkmesh_test(test_core LABELS core LINKS inkmesh_memory_store inkmesh_core inkmesh_wire)

@@ -7,5 +7,7 @@ find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_test(NAME house.rules COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/house_test.py)
 add_test(NAME house.commands COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/commands_test.py)
 add_test(NAME house.links COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/links_test.py)
-set_tests_properties(house.rules house.commands house.links PROPERTIES LABELS house TIMEOUT ${INKMESH_TEST_TIMEOUT_S})
+add_test(NAME house.declarations COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/declarations_test.py)
+set_tests_properties(house.rules house.commands house.links house.declarations
+  PROPERTIES LABELS house TIMEOUT ${INKMESH_TEST_TIMEOUT_S})
 inkmesh_labels_need(house)

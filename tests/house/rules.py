@@ -39,7 +39,7 @@ LAYERS: dict[str, tuple[str, ...]] = {
     'server': ('net', 'yjs'),
     'config': (),
     'documents': ('yjs', 'access/encoding.h', 'server/byte_shares.h', 'server/close_codes.h', 'server/document_requests.h',
-                  'server/limits.h', 'server/outgoing.h', 'core/cluster/rate_budget.h'),
+                  'server/limits.h', 'server/outgoing.h'),
     'surveys': (),
     'node/process': ('config',),
     'node/status': ('node/process', 'server', 'documents', 'surveys', 'store', 'mesh'),

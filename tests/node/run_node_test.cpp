@@ -16,7 +16,7 @@
 #include <string>
 
 #include "node/node.h"
-#include "store/rewrite.h"
+#include "store/wal/wal_store.h"
 #include "support/held_port.h"
 
 namespace inkmesh::node::run_node_test {

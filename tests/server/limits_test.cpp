@@ -11,37 +11,6 @@
 namespace inkmesh::server::limits_test {
 namespace {
 
-TEST(TokenBucket, AllowsABurstThenTheRate) {
-  const Rate rate{10, 5};
-  TokenBucket bucket;
-  for (int i = 0; i < 5; ++i)
-    EXPECT_TRUE(bucket.take(rate, 1'000));
-  EXPECT_FALSE(bucket.take(rate, 1'000));
-  EXPECT_EQ(bucket.wait_ms(rate, 1'000), 100U);
-  EXPECT_FALSE(bucket.take(rate, 1'099));
-  EXPECT_TRUE(bucket.take(rate, 1'100));
-  EXPECT_FALSE(bucket.take(rate, 1'100));
-}
-
-TEST(TokenBucket, NeverAllowsMoreThanABurst) {
-  const Rate rate{1'000'000, 3};
-  TokenBucket bucket;
-  for (const MonotonicMs now : {5'000ULL, 50'000'000ULL}) {
-    for (int i = 0; i < 3; ++i)
-      EXPECT_TRUE(bucket.take(rate, now));
-    EXPECT_FALSE(bucket.take(rate, now));
-  }
-}
-
-TEST(TokenBucket, AllowsTheRateInTheLongRun) {
-  const Rate rate{7, 7};
-  TokenBucket bucket;
-  int given = 0;
-  for (MonotonicMs now = 1'000; now < 101'000; now += 3)
-    given += bucket.take(rate, now) ? 1 : 0;
-  EXPECT_NEAR(given, 700 + 7, 1);
-}
-
 TEST(TimerWheel, EachEntryIsDueOnceAtOrJustAfterItsTime) {
   TimerWheel wheel(10'000);
   std::vector<std::pair<ConnId, MonotonicMs>> up;

@@ -19,7 +19,6 @@ constexpr std::size_t kPromptAuthorsMax = 64;
 constexpr unsigned kPresenceRequestsMax = 64;
 /// Long enough for everything that is repeated or kept for a while to end.
 constexpr SimUs kQuietUs = 8_s;
-constexpr std::uint64_t kMiB = std::uint64_t{1} << 20;
 constexpr std::uint64_t kPlentyOfMemory = 2000 * kMiB;
 
 /// The work of the clients in the first phase.

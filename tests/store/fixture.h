@@ -162,8 +162,6 @@ class TemporaryFolder {
   std::string path_;
 };
 
-constexpr std::uint64_t kMiB = std::uint64_t{1} << 20;
-
 inline std::unique_ptr<Store> open_lmdb(const TemporaryFolder& folder, std::uint64_t map_size_bytes = 64 * kMiB) {
   return open_lmdb_store({folder.path(), map_size_bytes});
 }

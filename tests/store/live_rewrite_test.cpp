@@ -13,7 +13,6 @@
 #include "faults.h"
 #include "fixture.h"
 #include "store/lmdb/copy_folder.h"
-#include "store/rewrite.h"
 
 namespace inkmesh::store::live_rewrite_test {
 namespace {

@@ -1,6 +1,5 @@
-// The store rewrite: deleted bytes leave the disk, all other records stay, whatever interrupts it.
-#include "store/rewrite.h"
-
+// The two ways in which data.mdb gets replaced. A rewrite removes deleted bytes, and a repair drops damaged records. All other records stay,
+// whatever interrupts them.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <pthread.h>
@@ -25,8 +24,10 @@
 
 #include "disk.h"
 #include "faults.h"
+#include "store/file_repair.h"
 #include "store/lmdb/deleted_mark.h"
 #include "store/lmdb/lmdb_env.h"
+#include "store/lmdb/map_access.h"
 #include "support/patience.h"
 
 namespace inkmesh::store::rewrite_test {
@@ -104,8 +105,30 @@ unsigned random_seed() {
   return given != nullptr ? static_cast<unsigned>(std::stoul(given)) : 1;
 }
 
-OpenedStore open_rewritten(const TemporaryFolder& folder) {
-  return open_rewritten_store({folder.path(), 64 * kMiB}, [](const RewriteProgress&) { return true; });
+bool go_on(const RewriteProgress&) {
+  return true;
+}
+
+struct Rewritten {
+  std::unique_ptr<WalStore> store;
+  bool is_rewritten = false;
+  std::string rewrite_failure;
+};
+
+/// As a node does after its start.
+Rewritten open_rewritten(const TemporaryFolder& folder) {
+  Rewritten opened;
+  opened.store = open_repaired_store({folder.path(), 64 * kMiB}, go_on).store;
+  if (opened.store->usage().deleted_since_us == 0) return opened;
+  opened.rewrite_failure = opened.store->rewrite(go_on);
+  opened.is_rewritten = opened.rewrite_failure.empty();
+  return opened;
+}
+
+/// As a node does after its last process has found damage.
+OpenedStore open_repaired(const TemporaryFolder& folder, const ContinueRewrite& continues = go_on) {
+  mark_damaged(folder.path().c_str());
+  return open_repaired_store({folder.path(), 64 * kMiB}, continues);
 }
 
 class Rewrite : public testing::Test {
@@ -143,7 +166,7 @@ class Rewrite : public testing::Test {
     const auto before = records_of(folder_);
     const std::uint64_t file = inode();
     {
-      const OpenedStore opened = open_rewritten(folder_);
+      const Rewritten opened = open_rewritten(folder_);
       EXPECT_FALSE(opened.is_rewritten);
       EXPECT_THAT(opened.rewrite_failure, reason);
       EXPECT_EQ(opened.store->usage().deleted_since_us, kNow);
@@ -160,7 +183,7 @@ class Rewrite : public testing::Test {
 TEST_F(Rewrite, DeletedBytesLeaveAllFiles) {
   ASSERT_THAT(files_with(folder_, kSecret), testing::Contains("data.mdb"));
   ASSERT_THAT(files_with(folder_, kSecret), testing::Contains(testing::StartsWith("journal.")));
-  const OpenedStore opened = open_rewritten(folder_);
+  const Rewritten opened = open_rewritten(folder_);
   EXPECT_TRUE(opened.is_rewritten) << opened.rewrite_failure;
   EXPECT_THAT(files_with(folder_, kSecret), IsEmpty());
   EXPECT_THAT(files_with(folder_, kDeleted), IsEmpty());
@@ -168,6 +191,12 @@ TEST_F(Rewrite, DeletedBytesLeaveAllFiles) {
 }
 
 TEST_F(Rewrite, AllOtherRecordsStay) {
+  const auto before = records_of(folder_);
+  ASSERT_TRUE(open_rewritten(folder_).is_rewritten);
+  EXPECT_EQ(records_of(folder_), before);
+}
+
+TEST_F(Rewrite, ARepairKeepsAllRecordsAlsoThoseOfALaterRelease) {
   with_tables(folder_, [](MDB_txn* txn) {
     MDB_dbi table = 0;
     MDB_val key = to_val("name");
@@ -179,15 +208,14 @@ TEST_F(Rewrite, AllOtherRecordsStay) {
   ASSERT_EQ(before.at("strokes").size(), 1'000U);
   ASSERT_EQ(before.size(), 7U);
   ASSERT_THAT(before.at("given"), IsEmpty());
-  ASSERT_TRUE(open_rewritten(folder_).is_rewritten);
+  ASSERT_TRUE(open_repaired(folder_).is_repaired);
   EXPECT_EQ(records_of(folder_), before);
 }
 
 TEST_F(Rewrite, TheFileShrinks) {
   open_lmdb(folder_);  // makes the index anew, for which the file may grow
   const auto before = std::filesystem::file_size(folder_.file());
-  const OpenedStore opened = open_rewritten(folder_);
-  EXPECT_EQ(opened.file_bytes_before, before);
+  const Rewritten opened = open_rewritten(folder_);
   EXPECT_LT(opened.store->usage().used_bytes, before * 6 / 10);
   // The file grows in steps of a MiB, and has room for two more.
   EXPECT_LE(opened.store->usage().file_bytes, before * 6 / 10 / kMiB * kMiB + 3 * kMiB);
@@ -197,16 +225,15 @@ TEST_F(Rewrite, TheFileShrinks) {
 TEST_F(Rewrite, ItHappensOnceForEachDeletion) {
   const std::uint64_t first = inode();
   {
-    const OpenedStore opened = open_rewritten(folder_);
+    const Rewritten opened = open_rewritten(folder_);
     EXPECT_TRUE(opened.is_rewritten);
     EXPECT_EQ(opened.store->usage().deleted_since_us, 0U);
   }
   const std::uint64_t second = inode();
   EXPECT_NE(second, first);
   {
-    const OpenedStore opened = open_rewritten(folder_);
+    const Rewritten opened = open_rewritten(folder_);
     EXPECT_FALSE(opened.is_rewritten);
-    EXPECT_EQ(opened.file_bytes_before, 0U);
     EXPECT_THAT(opened.rewrite_failure, IsEmpty());
   }
   EXPECT_EQ(inode(), second);
@@ -215,12 +242,10 @@ TEST_F(Rewrite, ItHappensOnceForEachDeletion) {
   EXPECT_THAT(files_with(folder_, kKept), IsEmpty());
 }
 
-TEST_F(Rewrite, AStartDoesNotWaitForALargeOne) {
-  ASSERT_EQ(write(*open_lmdb(folder_), make_append("large", kA, 1, 400, std::string(50'000, 'x'))).result,
-            WriteResult::ok);
-  const OpenedStore opened = open_rewritten(folder_);
-  EXPECT_FALSE(opened.is_rewritten);
-  EXPECT_THAT(opened.rewrite_failure, IsEmpty());
+TEST_F(Rewrite, AStartDoesNotWaitForIt) {
+  const std::uint64_t file = inode();
+  const OpenedStore opened = open_repaired_store({folder_.path(), 64 * kMiB}, go_on);
+  EXPECT_EQ(inode(), file);
   EXPECT_EQ(opened.store->usage().deleted_since_us, kNow);
 }
 
@@ -247,7 +272,7 @@ TEST_F(Rewrite, TheNewFileIsNoCopyAndACopyOfItIsDetected) {
 TEST_F(Rewrite, ARestoredCopyIsDetectedBeforeItsRewrite) {
   const TemporaryFolder backup;
   std::filesystem::copy_file(folder_.file(), backup.file());
-  const OpenedStore opened = open_rewritten(backup);
+  const Rewritten opened = open_rewritten(backup);
   EXPECT_TRUE(opened.is_rewritten);
   EXPECT_EQ(opened.store->meta()[kCompleteMark], "copied");
 }
@@ -267,19 +292,19 @@ void append_and_die(const TemporaryFolder& folder, Seq first, Seq last) {
 TEST_F(Rewrite, StrokesInTheWalStay) {
   append_and_die(folder_, 1'001, 1'020);
   {
-    const OpenedStore opened = open_rewritten(folder_);
+    const Rewritten opened = open_rewritten(folder_);
     EXPECT_TRUE(opened.is_rewritten);
     EXPECT_FALSE(opened.store->wal_damaged());
     EXPECT_EQ(opened.store->read(read_of(kKept)).strokes.size(), 1'020U);
   }
   append_and_die(folder_, 1'021, 1'021);
-  const OpenedStore opened = open_rewritten(folder_);
+  const Rewritten opened = open_rewritten(folder_);
   EXPECT_FALSE(opened.store->wal_damaged()) << "the zeros in the WAL are no missing entries";
   EXPECT_EQ(opened.store->read(read_of(kKept)).strokes.size(), 1'021U);
 }
 
-/// A process that is killed while it starts the rewrite leaves a child, which holds the lock for another moment.
-OpenedStore open_when_free(const TemporaryFolder& folder) {
+/// A process that is killed while it starts a repair leaves a child, which holds the lock for another moment.
+Rewritten open_when_free(const TemporaryFolder& folder) {
   for (const auto end = RealClock::now() + kPatience; RealClock::now() < end;) {
     try {
       return open_rewritten(folder);
@@ -318,6 +343,7 @@ TEST(RewriteKilled, NothingIsLostAndTheNextStartCompletesIt) {
       if (i == 1)
         pthread_atfork(
             nullptr, [] { raise(SIGKILL); }, nullptr);
+      if (i % 2 == 1) open_repaired(folder);
       open_rewritten(folder);
       _exit(0);
     }
@@ -326,7 +352,7 @@ TEST(RewriteKilled, NothingIsLostAndTheNextStartCompletesIt) {
     int status = 0;
     waitpid(child, &status, 0);
 
-    const OpenedStore opened = open_when_free(folder);
+    const Rewritten opened = open_when_free(folder);
     EXPECT_THAT(opened.rewrite_failure, IsEmpty());
     if (opened.is_rewritten) ++unfinished;
     EXPECT_FALSE(opened.store->wal_damaged());
@@ -341,18 +367,18 @@ TEST(RewriteKilled, NothingIsLostAndTheNextStartCompletesIt) {
   RecordProperty("unfinished", unfinished);
 }
 
-TEST_F(Rewrite, AStopRequestGivesItUp) {
+TEST_F(Rewrite, AStopRequestPostponesARepair) {
   // The process that copies must not be done before it is asked to stop.
   static bool children_wait = false;
   pthread_atfork(nullptr, nullptr, [] {
     if (children_wait) std::this_thread::sleep_for(kPatience);
   });
   children_wait = true;
-  const OpenedStore opened =
-      open_rewritten_store({folder_.path(), 64 * kMiB}, [](const RewriteProgress&) { return false; });
+  EXPECT_THAT([this] { open_repaired(folder_, [](const RewriteProgress&) { return false; }); },
+              testing::ThrowsMessage<StoreError>(HasSubstr("asked to stop")));
   children_wait = false;
-  EXPECT_FALSE(opened.is_rewritten);
-  EXPECT_THAT(opened.rewrite_failure, HasSubstr("asked to stop"));
+  const OpenedStore opened = open_repaired_store({folder_.path(), 64 * kMiB}, go_on);
+  EXPECT_TRUE(opened.is_repaired);
   EXPECT_EQ(opened.store->read(read_of(kKept)).strokes.size(), 1'000U);
 }
 
@@ -378,7 +404,7 @@ TEST_F(Rewrite, ASmallDiskGivesItUp) {
     open_store({disk.path(), 64 * kMiB});
     const std::uint64_t free_bytes = std::filesystem::space(disk.path()).available;
     std::ofstream(disk.path() + "/other") << std::string(free_bytes - kMiB / 4, 'x');
-    const OpenedStore opened = open_rewritten(disk);
+    const Rewritten opened = open_rewritten(disk);
     const bool is_given_up = !opened.is_rewritten && opened.rewrite_failure.find("no room") != std::string::npos;
     const bool is_whole = opened.store->read(read_of(kKept)).strokes.size() == 1'000;
     _exit(is_given_up && is_whole ? 0 : 1);
@@ -394,9 +420,8 @@ TEST_F(Rewrite, ASmallDiskGivesItUp) {
 
 TEST_F(Rewrite, ADamagedStrokeStaysDamaged) {
   ASSERT_GE(flip(folder_.file(), "kept500x"), 1);
-  const OpenedStore opened = open_rewritten(folder_);
+  const Rewritten opened = open_rewritten(folder_);
   EXPECT_TRUE(opened.is_rewritten) << opened.rewrite_failure;
-  EXPECT_FALSE(opened.is_repaired);
   const ReadDone done = opened.store->read(read_of(kKept));
   EXPECT_EQ(done.strokes.size(), 499U);
   ASSERT_EQ(done.damaged.size(), 1U);
@@ -414,8 +439,7 @@ TEST_F(Rewrite, OnlyTheStrokesOfADamagedPageAreMissing) {
     ASSERT_EQ(pwrite(fd, garbage.data(), garbage.size(), page), static_cast<ssize_t>(page_bytes));
   }
   close(fd);
-  const OpenedStore opened = open_rewritten(folder_);
-  EXPECT_TRUE(opened.is_rewritten);
+  const OpenedStore opened = open_repaired(folder_);
   EXPECT_EQ(opened.store->meta()[kCompleteMark], "lost_records");
   const ReadDone done = opened.store->read(read_of(kKept));
   EXPECT_GT(done.strokes.size(), 450U);
@@ -440,8 +464,7 @@ TEST_F(Rewrite, ADamagedBranchPageLosesNoStrokeAndBringsNoneBack) {
   }
   ASSERT_GT(damaged, 0);
   std::ofstream(folder_.file(), std::ios::binary) << bytes;
-  const OpenedStore opened = open_rewritten(folder_);
-  EXPECT_TRUE(opened.is_repaired || opened.is_rewritten);
+  const OpenedStore opened = open_repaired(folder_);
   const ReadDone done = opened.store->read(read_of(kKept));
   EXPECT_EQ(done.strokes.size(), 1'000U);
   EXPECT_THAT(done.damaged, IsEmpty());
@@ -469,9 +492,9 @@ TEST_F(Rewrite, ARandomDamagedByteNeverChangesARecord) {
       alarm(kPatience.count());
       if (std::freopen("/dev/null", "w", stderr) == nullptr) _exit(3);
       try {
-        _exit(open_rewritten(folder).is_rewritten ? 0 : 1);
+        _exit(open_repaired(folder).is_repaired ? 0 : 1);
       } catch (const StoreError&) {
-        _exit(2);  // the store cannot be opened, with or without a rewrite
+        _exit(2);  // the store cannot be opened, with or without a repair
       }
     }
     int status = 0;

@@ -2,13 +2,15 @@
 
 namespace inkmesh::core {
 
-ClientParts::ClientParts(const CoreSettings& given, const Basics& basics, Membership& membership, ReplicationParts& push, SyncParts& sync)
+ClientParts::ClientParts(const CoreSettings& given, const Basics& basics, Membership& membership,
+                         ReplicationParts& push, SyncParts& sync)
     : connections(given.client_limits.outbox_bytes),
       fan_out(basics.turn_, basics.logs_, connections),
       history_pages(basics, sync.catch_up, given.limits.history_pages),
       subscriptions(basics, connections, fan_out, sync.catch_up),
       admission(basics, connections),
-      repeated(basics, membership, sync.catch_up, connections, given.limits.held_publishes, first_request(given.seed, 2)),
+      repeated(basics, membership, sync.catch_up, connections, given.limits.held_publishes,
+               first_request(given.seed, 2)),
       publisher(basics, sync.catch_up, push.forwarding, fan_out, sync.lost, push.acks, repeated),
       signals(basics, connections, push.in_flight, fan_out),
       presence(basics, connections) {}

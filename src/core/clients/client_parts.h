@@ -16,7 +16,8 @@
 namespace inkmesh::core {
 
 struct ClientParts {
-  ClientParts(const CoreSettings& given, const Basics& basics, Membership& membership, ReplicationParts& push, SyncParts& sync);
+  ClientParts(const CoreSettings& given, const Basics& basics, Membership& membership, ReplicationParts& push,
+              SyncParts& sync);
 
   void tick();
   /// At the end of a turn: sends clients what the turn has made visible.

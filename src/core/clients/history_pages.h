@@ -79,8 +79,8 @@ class HistoryPages : Basics {
 
   CatchUp& catch_up_;
   const std::size_t pages_max_;
-  std::vector<PendingPage> waiting_;  ///< for their channel to be complete
-  std::size_t reads_ = 0;  ///< open at the store
+  std::vector<PendingPage> waiting_;       ///< for their channel to be complete
+  std::size_t reads_ = 0;                  ///< open at the store
   std::deque<PendingPage> queue_;          ///< for a read
   std::deque<PendingPage> removed_queue_;  ///< the same, with removed strokes
   std::size_t removed_reads_ = 0;

@@ -54,9 +54,7 @@ void RepeatedPublishes::add(Publish publish) {
 }
 
 void RepeatedPublishes::flush() {
-  if (waiting_count_ == 0) return;
-  budget_.advance(turn_.ms());
-  for (; waiting_count_ > 0 && budget_.has_some(); budget_.spend(1))
+  while (waiting_count_ > 0 && budget_.take(kQuestionRate, turn_.ms()))
     ask(take_next());
 }
 
@@ -77,7 +75,7 @@ Publish RepeatedPublishes::take_next() {
 }
 
 MonotonicMs RepeatedPublishes::next_ms() const {
-  return waiting_count_ == 0 ? std::numeric_limits<MonotonicMs>::max() : budget_.next_ms();
+  return waiting_count_ == 0 ? std::numeric_limits<MonotonicMs>::max() : budget_.ready_ms(kQuestionRate);
 }
 
 // ---- peers are asked ------------------------------------------------------------------------------------------------

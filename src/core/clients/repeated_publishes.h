@@ -19,8 +19,8 @@
 #include <vector>
 
 #include "base/fair_queue.h"
+#include "base/token_bucket.h"
 #include "core/clients/connections.h"
-#include "core/cluster/rate_budget.h"
 #include "core/log/basics.h"
 #include "core/sync/catch_up.h"
 #include "inkmesh/event.h"
@@ -38,7 +38,6 @@ class RepeatedPublishes : Basics {
         catch_up_(catch_up),
         connections_(connections),
         max_(max),
-        budget_(kQuestionsPerMs, kQuestionsSavedMax),
         last_request_(first_request) {}
 
   /// The peers that may have strokes of the channel which this node lacks.
@@ -65,8 +64,7 @@ class RepeatedPublishes : Basics {
 
  private:
   /// A question takes some hundredths of a millisecond here and at each peer: this is a fifth of a processor.
-  static constexpr std::int64_t kQuestionsPerMs = 10;
-  static constexpr std::int64_t kQuestionsSavedMax = 2'000;
+  static constexpr Rate kQuestionRate{10'000, 2'000};
 
   using OpKey = std::tuple<Channel, ClientName, Op>;
   /// Those of a connection of which peers are not asked yet.
@@ -97,7 +95,7 @@ class RepeatedPublishes : Basics {
   const Connections& connections_;
   const std::size_t max_;
 
-  RateBudget budget_;  ///< of questions
+  TokenBucket budget_;  ///< of questions
   std::unordered_map<ConnId, ConnectionPublishes> by_connection_;
   FairQueue waiting_;  ///< the same, by publishes
   std::size_t waiting_count_ = 0;
@@ -105,7 +103,7 @@ class RepeatedPublishes : Basics {
   Questions questions_;                   ///< by request number
   std::map<OpKey, std::uint64_t> by_op_;  ///< to the number of the question
   std::uint64_t last_request_;
-  std::multiset<ChannelRef> channels_;                ///< one for each publish that waits
+  std::multiset<ChannelRef> channels_;  ///< one for each publish that waits
 };
 
 }  // namespace inkmesh::core

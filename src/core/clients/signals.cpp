@@ -7,10 +7,8 @@
 namespace inkmesh::core {
 namespace {
 
-/// A write takes some microseconds, so this is a sixth of one processor.
-constexpr std::int64_t kWritesPerMs = 40;
-/// Writes that an idle node has saved.
-constexpr std::int64_t kWritesSavedMax = 500;
+/// A write takes some microseconds, so this rate is a sixth of one processor.
+constexpr Rate kSignalWrites{40'000, 500};
 /// The share of one channel before the others are served.
 constexpr std::size_t kWritesAtOnce = 500;
 /// Signals of this size together cost another write. kWaitingBytesMax and one large signal are less than a turn.
@@ -25,11 +23,7 @@ std::size_t bytes_of(const Signal& signal) {
 }  // namespace
 
 Signals::Signals(const Basics& basics, Connections& connections, const InFlight& in_flight, const FanOut& fan_out)
-    : Basics(basics),
-      connections_(connections),
-      in_flight_(in_flight),
-      fan_out_(fan_out),
-      writes_(kWritesPerMs, kWritesSavedMax) {}
+    : Basics(basics), connections_(connections), in_flight_(in_flight), fan_out_(fan_out) {}
 
 void Signals::on_client(SignalSent& event) {
   add(event.channel, QueuedSignal{event.conn, std::move(event.signal)}, connections_.share(event.conn));
@@ -74,13 +68,12 @@ void Signals::drop(ChannelSignals& signals, std::size_t at) {
 }
 
 MonotonicMs Signals::next_ms() const {
-  return by_writes_.empty() ? std::numeric_limits<MonotonicMs>::max() : writes_.next_ms();
+  return by_writes_.empty() ? std::numeric_limits<MonotonicMs>::max() : writes_.ready_ms(kSignalWrites);
 }
 
 void Signals::flush() {
   if (by_writes_.empty()) return;
-  writes_.advance(turn_.ms());
-  while (writes_.has_some() && !by_writes_.empty()) {
+  while (writes_.ready(kSignalWrites, turn_.ms()) && !by_writes_.empty()) {
     auto& signals = static_cast<ChannelSignals&>(by_writes_.take());
     std::int64_t written = signals.sending.empty() ? start(signals) : 0;
     const ChannelLog* log = logs_.find(signals.channel);
@@ -89,7 +82,7 @@ void Signals::flush() {
     } else {
       signals.sending.clear();
     }
-    writes_.spend(written);
+    writes_.overdraw(kSignalWrites, static_cast<std::size_t>(written), turn_.ms());
     by_writes_.charge(signals, static_cast<std::uint64_t>(written));
     if (signals.sending.empty() && signals.waiting.empty()) {
       by_writes_.leave(signals);

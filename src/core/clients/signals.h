@@ -19,9 +19,9 @@
 #include <vector>
 
 #include "base/fair_queue.h"
+#include "base/token_bucket.h"
 #include "core/clients/connections.h"
 #include "core/clients/fan_out.h"
-#include "core/cluster/rate_budget.h"
 #include "core/log/basics.h"
 #include "core/replication/in_flight.h"
 #include "inkmesh/event.h"
@@ -85,7 +85,7 @@ class Signals : Basics {
   std::unordered_map<Channel, std::unique_ptr<ChannelSignals>> channels_;  ///< channels with signals
   FairQueue by_writes_;                                                    ///< the same, by writes
   std::size_t bytes_ = 0;                                                  ///< of all waiting signals
-  RateBudget writes_;
+  TokenBucket writes_;
   ByPeer<std::uint64_t> forwarded_;  ///< by peer
   std::uint64_t delivered_ = 0;
 };

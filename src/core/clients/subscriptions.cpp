@@ -141,8 +141,9 @@ bool Subscriptions::subscribe(const Subscribe& event, ChannelLog& log) {
   Client& client = client_of(event.conn, *connection);
   const bool again = client.subscribers.count(log) != 0;
   if (!again && client.subscribers.size() >= client_limits_.channels_per_connection) {
-    turn_.emit(SendError{event.conn, event.id, ErrorCode::too_many_channels,
-                         "at most " + std::to_string(client_limits_.channels_per_connection) + " channels on one connection", 0});
+    turn_.emit(SendError{
+        event.conn, event.id, ErrorCode::too_many_channels,
+        "at most " + std::to_string(client_limits_.channels_per_connection) + " channels on one connection", 0});
     return false;
   }
   const std::size_t cursor_bytes = event.start.cursor.size() * kCursorEntryBytes;

@@ -183,7 +183,7 @@ class Subscriptions : Basics {
   std::deque<Deadline> answer_by_;    ///< subscribers that are told `live` by then, complete or not
   std::vector<Deadline> read_again_;  ///< subscribers without an answer, and when they try again
   FairQueue reads_waiting_;           ///< clients that wait for a read
-  std::size_t reads_ = 0;  ///< open at the store
+  std::size_t reads_ = 0;             ///< open at the store
   /// Ascending. They are served again when their channel may have become complete.
   std::map<ChannelRef, std::vector<ConnId>, ByHash> awaiting_;
   std::uint64_t last_generation_ = 0;

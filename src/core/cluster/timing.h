@@ -171,7 +171,5 @@ constexpr MonotonicMs kHandoverQueryMs = 1000;
 constexpr MonotonicMs kQuietMs = 1000;
 /// A problem that goes on is logged again after this time.
 constexpr MonotonicMs kLogAgainMs = 60'000;
-/// Lines that a fault repeats are logged at this interval.
-constexpr MonotonicMs kLogRepeatedMs = 10'000;
 
 }  // namespace inkmesh::core

@@ -2,12 +2,12 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <string>
 #include <utility>
 
 #include "inkmesh/effect.h"
 #include "inkmesh/types.h"
+#include "model/repeated_lines.h"
 
 namespace inkmesh::core {
 
@@ -60,14 +60,9 @@ class Turn {
   Now now_;
   Effects* effects_ = nullptr;
   Ticket ticket_ = 0;
-
-  /// The lines of one cause since the last one that was logged.
-  struct Repeated {
-    MonotonicMs logged_ms = 0;
-    std::uint64_t left_out = 0;
-    LogLine latest;
-  };
-  std::map<std::string, Repeated> repeated_;
+  /// A few causes for each of up to 1,000 peers.
+  static constexpr std::size_t kCausesMax = 10'000;
+  RepeatedLines repeated_{1, kCausesMax};
 };
 
 }  // namespace inkmesh::core

@@ -25,7 +25,8 @@ constexpr const char* kLongCursor =
 
 }  // namespace
 
-ChannelCache::ChannelCache(Turn& turn, const ClusterMap& cluster, const DeletedChannels& deleted, Origin own, const CoreLimits& limits)
+ChannelCache::ChannelCache(Turn& turn, const ClusterMap& cluster, const DeletedChannels& deleted, Origin own,
+                           const CoreLimits& limits)
     : turn_(turn),
       own_(std::move(own)),
       cluster_(cluster),

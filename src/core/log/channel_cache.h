@@ -145,7 +145,8 @@ class ChannelCache {
   }
 
  protected:
-  ChannelCache(Turn& turn, const ClusterMap& cluster, const DeletedChannels& deleted, Origin own, const CoreLimits& limits);
+  ChannelCache(Turn& turn, const ClusterMap& cluster, const DeletedChannels& deleted, Origin own,
+               const CoreLimits& limits);
 
   /// Sets the origin's committed head, with the hash and the counts that depend on it.
   void set_head(ChannelLog& log, OriginLog& origin_log, Seq seq, std::uint64_t running_hash);
@@ -178,8 +179,8 @@ class ChannelCache {
   StoreRequests store_;            ///< after channels_, because its continuations refer to them
   bool has_index_ = true;          ///< see StoreAtStart
   const bool uses_filter_;
-  DrawingFilter filter_;          ///< of the drawings that were deleted or evicted since the start,
-  bool is_filter_whole_ = false;  ///< and of the earlier ones
+  DrawingFilter filter_;                            ///< of the drawings that were deleted or evicted since the start,
+  bool is_filter_whole_ = false;                    ///< and of the earlier ones
   std::array<std::vector<ChannelRef>, 2> unasked_;  ///< by Urgency
   Loaded loaded_;
   std::vector<ChannelRef> to_rest_;  ///< unused channels whose deadlines the store lacks

@@ -40,7 +40,8 @@ void ChannelLogs::check_invariants() const {
       require(origin_log.committed() <= origin_log.appended(), "committed <= appended");
       require(origin_log.committed() <= origin_log.visible(), "a committed stroke is visible");
       // Strokes that return from a home after the copy was dropped are visible at once, like those of any peer.
-      require(origin != own_ || durability_ == Durability::async || log->given() || origin_log.visible() == origin_log.committed(),
+      require(origin != own_ || durability_ == Durability::async || log->given() ||
+                  origin_log.visible() == origin_log.committed(),
               "with durability sync, nobody sees a client's stroke before it is on disk");
       require(!log->deleted() || origin_log.appended() == 0, "a deleted channel has no strokes");
       recent_bytes += checked_recent_bytes(origin_log);

@@ -5,7 +5,8 @@ namespace inkmesh::core {
 RebalanceParts::RebalanceParts(const CoreSettings& given, const Basics& basics, ReplicationParts& push, SyncParts& sync)
     : lost_nodes(basics.turn_, basics.cluster_, given.meta),
       list_change(basics, lost_nodes, push.replication, sync.anti_entropy),
-      extra_copies(basics, push.copies, push.replication, sync.anti_entropy, sync.catch_up, sync.delayed, basics.turn_.scaled(given.extra_copies_ms), first_request(given.seed, 3)) {}
+      extra_copies(basics, push.copies, push.replication, sync.anti_entropy, sync.catch_up, sync.delayed,
+                   basics.turn_.scaled(given.extra_copies_ms), first_request(given.seed, 3)) {}
 
 void RebalanceParts::tick() {
   extra_copies.tick();

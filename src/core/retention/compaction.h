@@ -41,7 +41,12 @@ class Compaction : Basics {
   /// `after_ms`: how long after a removal a channel is due. Sooner if much was removed. `keep`: must outlive it.
   Compaction(const Basics& basics, const PeerCopies& copies, const WitnessedTime& witnessed, Publisher& publisher,
              const std::vector<KeepRule>& keep, MonotonicMs after_ms)
-      : Basics(basics), copies_(copies), witnessed_(witnessed), publisher_(publisher), keep_(keep), after_ms_(after_ms) {}
+      : Basics(basics),
+        copies_(copies),
+        witnessed_(witnessed),
+        publisher_(publisher),
+        keep_(keep),
+        after_ms_(after_ms) {}
 
   /// In the first turn. `meta`: see CoreSettings.
   void start(const std::map<std::string, std::string>& meta);
@@ -80,7 +85,7 @@ class Compaction : Basics {
   struct Job {
     Cursor upto;  ///< what was committed when the job began
     MonotonicMs began_ms = 0;
-    bool is_at_store = false;  ///< false: waits until another home has confirmed `upto`
+    bool is_at_store = false;                ///< false: waits until another home has confirmed `upto`
     std::optional<ChannelRef> partner = {};  ///< see partner_of(), if the drawing may be deleted for lack of use
     bool is_idle_checked = false;
   };
@@ -140,9 +145,9 @@ class Compaction : Basics {
   DistantLooks expiry_{&Upkeep::expiry_ms};    ///< channels with a KeepRule: whether it is time to remove something
   DistantLooks history_{&Upkeep::history_ms};  ///< channels with a history: whether it is time to delete some of it
   std::map<ChannelRef, Job> jobs_;
-  std::deque<ChannelRef> unsearched_;      ///< wait for search()
-  std::size_t searches_ = 0;  ///< open at the store
-  bool is_forgetting_ = false;  ///< the store is shortening the history of a channel
+  std::deque<ChannelRef> unsearched_;  ///< wait for search()
+  std::size_t searches_ = 0;           ///< open at the store
+  bool is_forgetting_ = false;         ///< the store is shortening the history of a channel
   bool drop_history_ = false;
   std::vector<ChannelRef> idle_;
   std::uint64_t removed_ = 0;

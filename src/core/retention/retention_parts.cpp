@@ -2,8 +2,10 @@
 
 namespace inkmesh::core {
 
-RetentionParts::RetentionParts(const CoreSettings& given, LogParts& log, ReplicationParts& push, SyncParts& sync, ClientParts& clients)
-    : compaction(log.basics, push.copies, log.witnessed, clients.publisher, given.keep, log.basics.turn_.scaled(given.compact_after_ms)),
+RetentionParts::RetentionParts(const CoreSettings& given, LogParts& log, ReplicationParts& push, SyncParts& sync,
+                               ClientParts& clients)
+    : compaction(log.basics, push.copies, log.witnessed, clients.publisher, given.keep,
+                 log.basics.turn_.scaled(given.compact_after_ms)),
       former_readers(log.basics, sync.catch_up),
       deletions(log.basics, log.deleted, sync.catch_up, push.copies, push.acks, clients.publisher) {}
 

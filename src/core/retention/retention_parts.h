@@ -10,7 +10,8 @@ namespace inkmesh::core {
 
 struct RetentionParts {
   /// `given` must outlive the object.
-  RetentionParts(const CoreSettings& given, LogParts& log, ReplicationParts& push, SyncParts& sync, ClientParts& clients);
+  RetentionParts(const CoreSettings& given, LogParts& log, ReplicationParts& push, SyncParts& sync,
+                 ClientParts& clients);
 
   /// `is_up_to_date`: no other node can have newer strokes, so idle drawings may be deleted.
   void tick(bool is_up_to_date);

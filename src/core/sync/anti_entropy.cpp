@@ -28,9 +28,9 @@ std::vector<HashPrefix> parts_of(const DigestNode& whole) {
 
 void AntiEntropy::ask_store(NodeIx node, Question& question) {
   const Layout* const next = cluster_.next();
-  question.ours = store_.ask<RangesSummed>(
-      SumRanges{cluster_.layout().list(), cluster_.list_hash(), next == nullptr ? 0 : next->hash(),
-                cluster_.id(cluster_.self()), cluster_.id(node), question.ranges});
+  question.ours = store_.ask<RangesSummed>(SumRanges{cluster_.layout().list(), cluster_.list_hash(),
+                                                     next == nullptr ? 0 : next->hash(), cluster_.id(cluster_.self()),
+                                                     cluster_.id(node), question.ranges});
 }
 
 /// Of the channels of which this node and the peer are homes.

@@ -65,8 +65,8 @@ class PullServer : Basics {
   const AntiEntropy& anti_entropy_;
   const std::size_t waiting_max_;
   ByPeer<Peer> peers_;
-  std::size_t reads_ = 0;  ///< open at the store, for all peers
-  std::vector<std::pair<NodeIx, OpQuery>> uncommitted_;            ///< for strokes that the store may still refuse
+  std::size_t reads_ = 0;                                ///< open at the store, for all peers
+  std::vector<std::pair<NodeIx, OpQuery>> uncommitted_;  ///< for strokes that the store may still refuse
 };
 
 }  // namespace inkmesh::core

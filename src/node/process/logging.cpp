@@ -1,7 +1,6 @@
 #include "node/process/logging.h"
 
 #include <poll.h>
-#include <pthread.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -11,7 +10,6 @@
 #include <chrono>
 #include <deque>
 #include <functional>
-#include <thread>
 #include <utility>
 
 #include "base/clock.h"
@@ -19,13 +17,16 @@
 #include "base/json_writer.h"
 #include "base/mutex.h"
 #include "base/printable.h"
+#include "base/worker.h"
 #include "config/config_values.h"
-#include "node/process/repeated_lines.h"
+#include "model/repeated_lines.h"
 
 namespace inkmesh::node {
 namespace {
 
 constexpr std::size_t kWaitingLinesMax = 8192;
+constexpr unsigned kRepeatsWritten = 5;
+constexpr std::size_t kRepeatedTextsMax = 256;
 constexpr std::chrono::milliseconds kFlushTimeout{500};
 constexpr MonotonicMs kWaitMsMax = 3'600'000;
 
@@ -35,7 +36,9 @@ class Writer {
   /// The line for a text that was left out some times.
   using CountLine = std::function<std::string(const RepeatedLines::Counted&)>;
 
-  explicit Writer(CountLine count_line) : count_line_(std::move(count_line)), thread_([this] { run(); }) {}
+  explicit Writer(CountLine count_line) : count_line_(std::move(count_line)) {
+    worker_.start([this] { run(); });
+  }
 
   /// `text`: of the line, without what differs each time.
   void put(Severity severity, std::string_view text, std::string line) {
@@ -43,34 +46,32 @@ class Writer {
     // A person who asks for lines of this level wants all of them.
     if (severity != Severity::debug && !repeated_.take(severity, text, monotonic_ms())) return;
     push(std::move(line));
-    changed_.notify_all();
+    worker_.wake();
   }
 
   void put_uncounted(std::string line) {
     const MutexLock lock(mutex_);
     push(std::move(line));
-    changed_.notify_all();
+    worker_.wake();
   }
 
   void flush() {
     MutexLock lock(mutex_);
     push_counts(true);
-    changed_.notify_all();
-    changed_.wait_for(lock, kFlushTimeout, [this]() REQUIRES(mutex_) { return waiting_.empty() && !writing_; });
+    worker_.wake();
+    written_.wait_for(lock, kFlushTimeout, [this]() REQUIRES(mutex_) { return waiting_.empty() && !writing_; });
   }
 
  private:
-  [[noreturn]] void run() {
-    pthread_setname_np(pthread_self(), "log");
+  void run() {
     MutexLock lock(mutex_);
-    while (true) {
+    while (!worker_.stopping()) {
       push_counts(false);
       if (waiting_.empty()) {
         const auto due_ms = repeated_.due_ms();
         const MonotonicMs now_ms = monotonic_ms();
         const MonotonicMs wait_ms = due_ms ? *due_ms - std::min(*due_ms, now_ms) : kWaitMsMax;
-        changed_.wait_for(lock, std::chrono::milliseconds(wait_ms),
-                          [this]() REQUIRES(mutex_) { return !waiting_.empty(); });
+        worker_.wait(lock, Worker::Clock::now() + std::chrono::milliseconds(wait_ms));
         continue;
       }
       const std::string line = std::move(waiting_.front());
@@ -80,7 +81,7 @@ class Writer {
       write_all(line);
       lock.lock();
       writing_ = false;
-      changed_.notify_all();
+      written_.notify_all();
     }
   }
 
@@ -109,11 +110,11 @@ class Writer {
 
   const CountLine count_line_;
   Mutex mutex_;
-  ConditionVariable changed_;
+  ConditionVariable written_;
   std::deque<std::string> waiting_ GUARDED_BY(mutex_);
-  RepeatedLines repeated_ GUARDED_BY(mutex_);
+  RepeatedLines repeated_ GUARDED_BY(mutex_) = RepeatedLines(kRepeatsWritten, kRepeatedTextsMax);
   bool writing_ GUARDED_BY(mutex_) = false;
-  std::thread thread_;  ///< last, because it uses the others
+  Worker worker_{"log", mutex_};
 };
 
 constexpr std::array<std::string_view, 4> kSeverities = {"debug", "info", "warning", "error"};

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/text.h"
 #include "node/process/version.h"
 #include "wire/mesh_codec.h"
 
@@ -24,6 +25,12 @@ class Text {
   template <typename Number>
   void gauge(std::string_view name, std::string_view help, Number value) {
     family(name, "gauge", help);
+    sample(name, "", value);
+  }
+
+  /// By Prometheus' convention, the name of a counter ends in `_total`.
+  void counter_or_gauge(std::string_view name, std::string_view help, std::uint64_t value) {
+    family(name, ends_with(name, "_total") ? "counter" : "gauge", help);
     sample(name, "", value);
   }
 
@@ -90,36 +97,9 @@ void add_node(Text& text, const CoreStatus& core) {
 }
 
 void add_channels(Text& text, const CoreStatus& core) {
-  text.gauge("channels", "Channels in this node's store.", core.channels);
-  text.gauge("interest_channels", "Channels that clients of this node have open.", core.interest_channels);
-  text.gauge("subscriptions", "Open subscriptions of this node's clients.", core.subscriptions);
-  text.gauge("paused_subscriptions", "Subscriptions that get no strokes until their client reads what was sent.",
-             core.paused_subscriptions);
-  text.gauge("channel_origins_max",
-             "Node processes that wrote to one channel, for the channel with the most: the length of its cursor.",
-             core.channel_origins_max);
-  text.counter("strokes_accepted_total", "New strokes from this node's clients.", core.strokes_accepted);
-  text.counter("strokes_delivered_total", "Strokes sent to clients, counted for each recipient.",
-               core.strokes_delivered);
-  text.counter("signals_delivered_total", "Signals sent to clients, counted for each recipient.",
-               core.signals_delivered);
-  text.counter("duplicates_total", "Publishes that were known already and not stored again.", core.duplicates);
-  text.gauge("acks_waiting", "Strokes that are not yet on enough disks to be acknowledged.", core.pending_acks);
-  text.gauge("standins", "Channels that another node stores in place of a home that is down or slow.", core.standins);
-  text.counter("pulls_total", "Ranges of strokes that this node asked its peers for.", core.pulls);
-  text.counter("forks_total", "Times that a peer had different data for the same stroke. Alert on any increase.",
-               core.forks);
-  text.gauge("damaged_records", "Records that failed their checksum and that no peer has replaced yet.",
-             core.damaged_records);
-  text.counter("repairs_total", "Damaged records replaced with copies from peers.", core.repairs);
-  text.gauge("compactions_due", "Channels with removed strokes that are still to be deleted from the disk.",
-             core.compactions_due);
-  text.counter("strokes_deleted_total", "Removed strokes that were deleted from the disk.", core.strokes_compacted);
-  text.gauge("deleted_channels", "Channels that were deleted for good.", core.deleted_channels);
-  text.gauge("deleted_channels_unfinished", "Deleted channels of which the store still has strokes.",
-             core.erasing_channels);
-  text.gauge("recent_strokes_bytes", "Memory for recent strokes and for strokes that are not on the disk yet.",
-             core.recent_bytes);
+#define INKMESH_WRITE_METRIC(field, name, help) text.counter_or_gauge(name, help, core.field);
+  INKMESH_CORE_METRICS(INKMESH_WRITE_METRIC)
+#undef INKMESH_WRITE_METRIC
   if (core.strokes_ahead.empty()) return;
   text.family("strokes_ahead_seconds", "gauge",
               "How far the newest stroke of a node lies in the future. Only for nodes with more than a day.");

@@ -1,7 +1,5 @@
 #include "node/webhooks/sender.h"
 
-#include <pthread.h>
-
 #include <algorithm>
 #include <exception>
 #include <stdexcept>
@@ -44,30 +42,24 @@ WebhookSender::WebhookSender(Webhook hook, NodeId node, store::Store& store, Mar
       store_(store),
       marks_(marks),
       hook_(std::move(hook)),
-      status_{hook_.settings.id, format_address(hook_.settings.address), "the webhook is starting"},
-      thread_([this] { run(); }) {}
-
-WebhookSender::~WebhookSender() {
-  cancel();
-  thread_.join();
+      status_{hook_.settings.id, format_address(hook_.settings.address), "the webhook is starting"} {
+  worker_.start([this] { run(); });
 }
 
 void WebhookSender::update(Webhook hook) {
   const MutexLock lock(mutex_);
   hook_ = std::move(hook);
   is_updated_ = true;
-  wake_.notify_one();
+  worker_.wake();
 }
 
 void WebhookSender::set_paused(const std::string& reason) {
   const MutexLock lock(mutex_);
-  if (std::exchange(status_.paused, reason) != reason) wake_.notify_one();
+  if (std::exchange(status_.paused, reason) != reason) worker_.wake();
 }
 
 void WebhookSender::cancel() {
-  const MutexLock lock(mutex_);
-  cancelled_ = true;
-  wake_.notify_one();
+  worker_.stop();
 }
 
 WebhookStatus WebhookSender::status() const {
@@ -80,7 +72,6 @@ WebhookStatus WebhookSender::status() const {
 }
 
 void WebhookSender::run() {
-  pthread_setname_np(pthread_self(), "webhook");
   try {
     Pause pause{0};
     while (const std::optional<Webhook> hook = await_turn(pause))
@@ -92,9 +83,12 @@ void WebhookSender::run() {
 
 std::optional<Webhook> WebhookSender::await_turn(Pause pause) {
   MutexLock lock(mutex_);
-  wake_.wait_for(lock, scaled(pause), [this]() REQUIRES(mutex_) { return cancelled_ || is_updated_; });
-  wake_.wait(lock, [this]() REQUIRES(mutex_) { return cancelled_ || status_.paused.empty(); });
-  if (cancelled_) return std::nullopt;
+  const Worker::Clock::time_point due = Worker::Clock::now() + scaled(pause);
+  while (!worker_.stopping() && !is_updated_ && Worker::Clock::now() < due)
+    worker_.wait(lock, due);
+  while (!worker_.stopping() && !status_.paused.empty())
+    worker_.wait(lock);
+  if (worker_.stopping()) return std::nullopt;
   is_updated_ = false;
   return hook_;
 }
@@ -109,7 +103,7 @@ WebhookSender::Pause WebhookSender::attempt(const Webhook& hook) {
       if (!lagging_since_ms_) lagging_since_ms_ = monotonic_ms();
     }
     const std::string error = post(hook, *pending_);
-    if (!error.empty()) return cancelled_ ? Pause{0} : note_failure(settings.id, error);
+    if (!error.empty()) return worker_.stopping() ? Pause{0} : note_failure(settings.id, error);
   }
   marks_.put(key_, pending_->reached);
   note_success(settings.id, *pending_);
@@ -127,7 +121,7 @@ std::string WebhookSender::post(const Webhook& hook, const Delivery& delivery) c
   request.body = delivery.body;
   request.timeout = kCallTimeout;
   request.cut_after_bytes = kAnswerBytesMax;
-  request.cancelled = &cancelled_;
+  request.cancelled = &worker_.stopping();
   try {
     // Receivers refuse an old time, so each attempt is signed again.
     const std::int64_t now_s = wall_s();

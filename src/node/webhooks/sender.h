@@ -2,15 +2,14 @@
 // moves the mark. So an outage needs no queue.
 #pragma once
 
-#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <thread>
 
 #include "access/webhook_keys.h"
 #include "base/mutex.h"
+#include "base/worker.h"
 #include "inkmesh/config.h"
 #include "node/status/webhook_status.h"
 #include "node/webhooks/delivery.h"
@@ -28,12 +27,8 @@ struct Webhook {
 /// Any thread may call its functions. It ends the process if the store fails.
 class WebhookSender {
  public:
-  /// It begins paused. `store` and `marks` must outlive the object.
+  /// It begins paused. `store` and `marks` must outlive the object. Destroying it cancels a call that is under way.
   WebhookSender(Webhook hook, NodeId node, store::Store& store, Marks& marks);
-  /// Cancels a call that is under way.
-  ~WebhookSender();
-  WebhookSender(const WebhookSender&) = delete;
-  WebhookSender& operator=(const WebhookSender&) = delete;
 
   /// See mark_key().
   const std::string& key() const {
@@ -64,21 +59,19 @@ class WebhookSender {
   const NodeId node_;
   store::Store& store_;
   Marks& marks_;
-  std::atomic<bool> cancelled_{false};  ///< set while mutex_ is locked
 
   // Only for the thread.
   std::optional<Delivery> pending_;
   std::uint64_t failures_in_row_ = 0;
 
   mutable Mutex mutex_;
-  ConditionVariable wake_;
   Webhook hook_ GUARDED_BY(mutex_);
   bool is_updated_ GUARDED_BY(mutex_) = false;
   WebhookStatus status_ GUARDED_BY(mutex_);
   std::optional<MonotonicMs> failing_since_ms_ GUARDED_BY(mutex_);
   std::optional<MonotonicMs> lagging_since_ms_ GUARDED_BY(mutex_);
 
-  std::thread thread_;
+  Worker worker_{"webhook", mutex_};
 };
 
 }  // namespace inkmesh::node

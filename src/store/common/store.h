@@ -55,7 +55,7 @@ struct StoreUsage {
   std::uint64_t channels = 0;
   /// The most that used_bytes can become: the map's size, or the disk's room where that is less. 0: the map's size.
   std::uint64_t capacity_bytes = 0;
-  /// The files have had bytes of deleted strokes since then. 0: they have none. See rewrite.h.
+  /// The files have had bytes of deleted strokes since then. 0: they have none. See Store::rewrite().
   TimeUs deleted_since_us = 0;
   std::uint64_t history_strokes = 0;  ///< removed ones that can still be read
   std::uint64_t history_bytes = 0;    ///< their part of used_bytes
@@ -179,7 +179,7 @@ class Store {
 
   // ---- the rewrite: one thread ------------------------------------------------------------------------------------
 
-  /// Removes the bytes of deleted strokes from the disk while the store is in use (rewrite.h). Returns why it has not, for an
+  /// Removes the bytes of deleted strokes from the disk while the store is in use. Returns why it has not, for an
   /// operator; empty: it has. `go_on` may pause.
   virtual std::string rewrite(const ContinueRewrite& /*go_on*/) {
     return {};

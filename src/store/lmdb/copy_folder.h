@@ -1,4 +1,4 @@
-// The folder in which a rewrite makes the new data.mdb (store/rewrite.h). `folder` is always that of the store.
+// The folder in which a rewrite or a repair makes the new data.mdb. `folder` is always that of the store.
 #pragma once
 
 #include <cstdint>

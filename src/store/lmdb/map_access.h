@@ -1,6 +1,6 @@
 // Crashes in LMDB. It reads data.mdb and writes lock.mdb through memory maps, and it trusts the pages of data.mdb. So a damaged
 // page, a disk that cannot be read and a full one can end the process. The log then gets the reason. A damaged store is
-// marked, and the next start repairs it (rewrite.h).
+// marked, and the next start repairs it (file_repair.h).
 #pragma once
 
 #include <string>

@@ -6,7 +6,7 @@
 //   a damaged or missing stroke             is reported: another node has it
 //   a damaged removed stroke                is deleted: the history goes on without it
 //   a damaged record of the index,
-//   a page that is wrong everywhere         ends the process: the next start repairs the store (rewrite.h)
+//   a page that is wrong everywhere         ends the process: the next start repairs the store (file_repair.h)
 #pragma once
 
 #include <functional>

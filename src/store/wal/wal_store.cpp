@@ -1,7 +1,5 @@
 #include "store/wal/wal_store.h"
 
-#include <pthread.h>
-
 #include <algorithm>
 #include <cerrno>
 #include <charconv>
@@ -111,16 +109,11 @@ WalStore::WalStore(std::unique_ptr<Store> lmdb, const WalSettings& settings)
       wal_(settings.folder, settings.segment_bytes, last_checkpoint(lmdb_->meta())),
       authors_(kCachedAuthorsMax, random_seed()) {
   recover();
-  checkpoint_thread_ = std::thread([this] { checkpoint_loop(); });
+  checkpointer_.start([this] { checkpoint_loop(); });
 }
 
 WalStore::~WalStore() {
-  {
-    const MutexLock lock(mutex_);
-    stopping_ = true;
-  }
-  checkpoint_wake_.notify_all();
-  checkpoint_thread_.join();
+  checkpointer_.join();
 }
 
 /// All strokes of the WAL go to LMDB at once. If the last process has ended because the disk took no writes, they fail again
@@ -277,7 +270,7 @@ WriteOutcome WalStore::append_to_wal(const std::vector<const Append*>& groups) {
   if (const int code = wal_.append(entry_, flush_failed); code != 0) return wal_failure(code, flush_failed);
   WriteOutcome outcome;
   const MutexLock lock(mutex_);
-  if (active_.empty()) checkpoint_wake_.notify_one();
+  if (active_.empty()) checkpointer_.wake();
   auto found = entry_authors_.begin();
   for (const Append* group : groups) {
     for (const Append::Item& item : group->items) {
@@ -287,7 +280,7 @@ WriteOutcome WalStore::append_to_wal(const std::vector<const Append*>& groups) {
       if (add(active_, item, author)) outcome.duplicates.push_back(stroke.channel);
     }
   }
-  if (active_.channels() >= kChannelsPerCheckpoint) checkpoint_wake_.notify_one();
+  if (active_.channels() >= kChannelsPerCheckpoint) checkpointer_.wake();
   return outcome;
 }
 
@@ -381,7 +374,7 @@ void WalStore::seal() {
   std::swap(sealed_, active_);
   sealed_generation_ = wal_.generation();
   wal_.next_segment();
-  checkpoint_wake_.notify_one();
+  checkpointer_.wake();
 }
 
 /// Waits until the other segment is free. Returns false when LMDB takes no strokes. Unlocks the WAL meanwhile, because
@@ -477,7 +470,6 @@ WriteOutcome WalStore::write_waiting_meta() {
 // ---- checkpoints ----------------------------------------------------------------------------------------------------
 
 void WalStore::checkpoint_loop() {
-  pthread_setname_np(pthread_self(), "store-lmdb");
   try {
     while (wait_for_sealed()) {
       if (WriteOutcome outcome = checkpoint(); outcome.result != WriteResult::ok) set_failure(outcome);
@@ -496,18 +488,16 @@ bool WalStore::wait_for_sealed() {
       MutexLock lock(mutex_);
       if (failure_.result == WriteResult::fatal) return false;
       // At the end of the store the WAL keeps the strokes for which LMDB has no room.
-      if (failure_.result == WriteResult::full) {
-        return !checkpoint_wake_.wait_for(lock, retry_after, [this]() REQUIRES(mutex_) { return stopping_; });
-      }
+      if (failure_.result == WriteResult::full) return checkpointer_.sleep(lock, retry_after);
       if (sealed_generation_ != 0) return true;
       if (active_.empty()) {
-        if (stopping_) return false;
-        checkpoint_wake_.wait(lock);
+        if (checkpointer_.stopping()) return false;
+        checkpointer_.wait(lock);
         continue;
       }
       const auto due = active_since_ + checkpoint_after_;
-      if (!stopping_ && Clock::now() < due && active_.channels() < kChannelsPerCheckpoint) {
-        checkpoint_wake_.wait_until(lock, due);
+      if (!checkpointer_.stopping() && Clock::now() < due && active_.channels() < kChannelsPerCheckpoint) {
+        checkpointer_.wait(lock, due);
         continue;
       }
     }

@@ -18,10 +18,10 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <thread>
 #include <vector>
 
 #include "base/mutex.h"
+#include "base/worker.h"
 #include "store/common/store.h"
 #include "store/lmdb/lmdb_store.h"
 #include "store/wal/author_cache.h"
@@ -139,7 +139,6 @@ class WalStore final : public Store {
   Wal wal_ GUARDED_BY(wal_mutex_);
 
   mutable Mutex mutex_;
-  ConditionVariable checkpoint_wake_;
   ConditionVariable checkpoint_done_;
   std::uint64_t memtable_id_ GUARDED_BY(mutex_) = 2;        ///< the last one in use
   Memtable active_ GUARDED_BY(mutex_) = Memtable(1);        ///< the strokes of the WAL's current segment
@@ -151,7 +150,6 @@ class WalStore final : public Store {
   AuthorCache authors_ GUARDED_BY(mutex_);
   /// Why LMDB takes no strokes: full (tried again each second) or fatal (for good).
   WriteOutcome failure_ GUARDED_BY(mutex_);
-  bool stopping_ GUARDED_BY(mutex_) = false;
 
   Mutex waiting_mutex_;
   /// Entries for which LMDB has had no room since the start. They come before all later writes.
@@ -167,7 +165,7 @@ class WalStore final : public Store {
   std::optional<StoreUsage> lmdb_usage_ GUARDED_BY(usage_mutex_);  ///< a copy, as of usage_at_
   Clock::time_point usage_at_ GUARDED_BY(usage_mutex_);
 
-  std::thread checkpoint_thread_;
+  Worker checkpointer_{"store-lmdb", mutex_};
 };
 
 /// Opens or creates the store of a node. Throws StoreError.

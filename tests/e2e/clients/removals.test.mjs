@@ -133,8 +133,10 @@ it('after a deletion and a restart no file has a byte of the drawing', async () 
     await node.stop();
     node.start();
     await node.ready();
+  }
+  for (const node of cluster.nodes) {
+    await until(`${node.id} has rewritten its store`, async () => (await node.status()).store.deleted_since === 0);
     assert.deepEqual(await filesWith(node, marker), [], node.id);
-    assert.equal((await node.status()).store.deleted_since, 0);
   }
   await client.close();
 });

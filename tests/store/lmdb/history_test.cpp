@@ -12,7 +12,7 @@
 #include "store/disk.h"
 #include "store/each_store.h"
 #include "store/lmdb/lmdb_env.h"
-#include "store/rewrite.h"
+#include "store/wal/wal_store.h"
 
 namespace inkmesh::store::history_test {
 namespace {
@@ -363,10 +363,9 @@ TEST_F(HistoryOnDisk, ARewriteDoesNotShowTheHistoryOfADamagedEntry) {
     ASSERT_EQ(mdb_dbi_open(txn, "meta", 0, &meta), 0);
     put(txn, meta, "note:deleted", "1");
   });
-  const OpenedStore opened =
-      open_rewritten_store({folder_.path(), 64 * kMiB}, [](const RewriteProgress&) { return true; });
-  EXPECT_TRUE(opened.is_rewritten) << opened.rewrite_failure;
-  EXPECT_THAT(texts(read_removed(*opened.store, Removed::alone)), IsEmpty());
+  const auto store = open_store({folder_.path(), 64 * kMiB});
+  EXPECT_EQ(store->rewrite([](const RewriteProgress&) { return true; }), "");
+  EXPECT_THAT(texts(read_removed(*store, Removed::alone)), IsEmpty());
 }
 
 TEST_F(HistoryOnDisk, AfterAReleaseWithoutAHistoryWhatWasRemovedForGoodStaysHidden) {
@@ -387,11 +386,10 @@ TEST_F(HistoryOnDisk, ARewriteKeepsTheHistoryWithoutWhatWasRemovedForGood) {
   ASSERT_TRUE(forget(*store_, 0).done);
   EXPECT_NE(store_->usage().deleted_since_us, 0U) << "the bytes must leave the disk";
   store_.reset();
-  const OpenedStore opened =
-      open_rewritten_store({folder_.path(), 64 * kMiB}, [](const RewriteProgress&) { return true; });
-  EXPECT_TRUE(opened.is_rewritten) << opened.rewrite_failure;
+  const auto store = open_store({folder_.path(), 64 * kMiB});
+  EXPECT_EQ(store->rewrite([](const RewriteProgress&) { return true; }), "");
   EXPECT_EQ(file_bytes(folder_.file()).find("a-secret-of-ink"), std::string::npos);
-  EXPECT_THAT(texts(read_removed(*opened.store, Removed::alone, kB)), ElementsAre("1", "2")) << "the removals";
+  EXPECT_THAT(texts(read_removed(*store, Removed::alone, kB)), ElementsAre("1", "2")) << "the removals";
 }
 
 }  // namespace

@@ -7,9 +7,9 @@
 #include <fstream>
 
 #include "store/disk.h"
+#include "store/file_repair.h"
 #include "store/lmdb/lmdb_env.h"
 #include "store/loop_disk.h"
-#include "store/rewrite.h"
 
 namespace inkmesh::store::store_check_test {
 namespace {
@@ -97,7 +97,7 @@ class StoreCheckTest : public testing::Test {
   }
 
   OpenedStore open_rewritten() const {
-    return open_rewritten_store({folder_.path(), 64 * kMiB}, [](const RewriteProgress&) { return true; });
+    return open_repaired_store({folder_.path(), 64 * kMiB}, [](const RewriteProgress&) { return true; });
   }
 
   const TemporaryFolder folder_;

@@ -11,13 +11,11 @@
 #include "inkmesh/effect.h"
 #include "inkmesh/types.h"
 
-namespace inkmesh::node {
+namespace inkmesh {
 
-/// Texts that differ only in their numbers are the same. One thread at a time.
+/// One thread at a time.
 class RepeatedLines {
  public:
-  /// How often a text is written before the others are counted.
-  static constexpr unsigned kWritten = 5;
   static constexpr MonotonicMs kPeriodMs = 10'000;
 
   struct Counted {
@@ -26,7 +24,13 @@ class RepeatedLines {
     std::uint64_t lines = 0;  ///< that were not written
   };
 
+  /// `written_max`: how many lines of a cause are written before the others are counted. `causes_max`: with so many causes at once,
+  /// lines of further ones are all written.
+  RepeatedLines(unsigned written_max, std::size_t causes_max) : written_max_(written_max), causes_max_(causes_max) {}
+
   /// True: the line is to be written. False: it was counted.
+  bool take(const std::string& cause, Severity severity, std::string_view text, MonotonicMs now_ms);
+  /// For a line without a cause: texts that differ only in their numbers have the same.
   bool take(Severity severity, std::string_view text, MonotonicMs now_ms);
 
   /// What was counted in periods that have ended, and begins to count anew. `all`: also in the others.
@@ -42,7 +46,9 @@ class RepeatedLines {
     Counted counted;
   };
 
-  std::map<std::string, Period, std::less<>> periods_;  ///< by the text without its numbers
+  const unsigned written_max_;
+  const std::size_t causes_max_;
+  std::map<std::string, Period, std::less<>> periods_;  ///< by cause
 };
 
-}  // namespace inkmesh::node
+}  // namespace inkmesh

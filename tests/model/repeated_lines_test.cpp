@@ -1,8 +1,8 @@
 #include <gtest/gtest.h>
 
-#include "node/process/repeated_lines.h"
+#include "model/repeated_lines.h"
 
-namespace inkmesh::node::repeated_lines_test {
+namespace inkmesh::repeated_lines_test {
 namespace {
 
 constexpr MonotonicMs kPeriod = RepeatedLines::kPeriodMs;
@@ -15,7 +15,7 @@ unsigned written(RepeatedLines& lines, unsigned times, const std::string& text, 
 }
 
 TEST(RepeatedLines, TheFirstOnesAreWrittenAndTheOthersCounted) {
-  RepeatedLines lines;
+  RepeatedLines lines(5, 256);
   EXPECT_EQ(written(lines, 100, "full", 1'000), 5U);
   EXPECT_EQ(written(lines, 1, "other", 1'000), 1U);
   EXPECT_TRUE(lines.counted(1'000 + kPeriod - 1).empty());
@@ -33,7 +33,7 @@ TEST(RepeatedLines, TheFirstOnesAreWrittenAndTheOthersCounted) {
 }
 
 TEST(RepeatedLines, AfterAQuietPeriodATextIsNewAgain) {
-  RepeatedLines lines;
+  RepeatedLines lines(5, 256);
   EXPECT_EQ(written(lines, 4, "full", 0), 4U);
   EXPECT_EQ(written(lines, 4, "full", kPeriod), 4U);
   EXPECT_EQ(written(lines, 4, "full", kPeriod), 1U);
@@ -44,7 +44,7 @@ TEST(RepeatedLines, AfterAQuietPeriodATextIsNewAgain) {
 }
 
 TEST(RepeatedLines, TextsThatDifferInNumbersAreTheSameButNotThoseWithOtherNames) {
-  RepeatedLines lines;
+  RepeatedLines lines(5, 256);
   unsigned count = 0;
   for (unsigned i = 0; i < 20; ++i)
     count += lines.take(Severity::info, "refused " + std::to_string(i) + " strokes", 0) ? 1 : 0;
@@ -54,14 +54,14 @@ TEST(RepeatedLines, TextsThatDifferInNumbersAreTheSameButNotThoseWithOtherNames)
 }
 
 TEST(RepeatedLines, AtTheEndAllCountsAreTaken) {
-  RepeatedLines lines;
+  RepeatedLines lines(5, 256);
   written(lines, 6, "full", 0);
   EXPECT_TRUE(lines.counted(1).empty());
   ASSERT_EQ(lines.counted(1, true).size(), 1U);
 }
 
 TEST(RepeatedLines, SoManyTextsAtOnceAreWrittenThatNoneIsRemembered) {
-  RepeatedLines lines;
+  RepeatedLines lines(5, 256);
   for (unsigned i = 0; i < 256; ++i)
     EXPECT_EQ(written(lines, 1, "x" + std::to_string(i), 0), 1U);
   EXPECT_EQ(written(lines, 10, "one more", 0), 10U);
@@ -69,4 +69,4 @@ TEST(RepeatedLines, SoManyTextsAtOnceAreWrittenThatNoneIsRemembered) {
 }
 
 }  // namespace
-}  // namespace inkmesh::node::repeated_lines_test
+}  // namespace inkmesh::repeated_lines_test

@@ -1,16 +1,13 @@
-#include "node/process/repeated_lines.h"
+#include "model/repeated_lines.h"
 
 #include <algorithm>
 #include <cctype>
 #include <utility>
 
-namespace inkmesh::node {
+namespace inkmesh {
 namespace {
 
-/// With so many different texts at once, further ones are not counted.
-constexpr std::size_t kTextsMax = 256;
-
-bool is_digit(char c) {
+bool is_numeral(char c) {
   return c >= '0' && c <= '9';
 }
 
@@ -20,8 +17,8 @@ std::string kind_of(Severity severity, std::string_view text) {
   std::string kind(1, static_cast<char>('0' + static_cast<int>(severity)));
   bool in_word = false;
   for (const char c : text) {
-    if (!is_digit(c) || in_word) kind += c;
-    if (!is_digit(c)) in_word = std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_' || c == '~' || c == '-';
+    if (!is_numeral(c) || in_word) kind += c;
+    if (!is_numeral(c)) in_word = std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_' || c == '~' || c == '-';
   }
   return kind;
 }
@@ -29,15 +26,18 @@ std::string kind_of(Severity severity, std::string_view text) {
 }  // namespace
 
 bool RepeatedLines::take(Severity severity, std::string_view text, MonotonicMs now_ms) {
-  const std::string kind = kind_of(severity, text);
-  auto found = periods_.find(kind);
+  return take(kind_of(severity, text), severity, text, now_ms);
+}
+
+bool RepeatedLines::take(const std::string& cause, Severity severity, std::string_view text, MonotonicMs now_ms) {
+  auto found = periods_.find(cause);
   if (found == periods_.end()) {
-    if (periods_.size() >= kTextsMax) return true;
-    found = periods_.emplace(kind, Period{now_ms, 0, {}}).first;
+    if (periods_.size() >= causes_max_) return true;
+    found = periods_.emplace(cause, Period{now_ms, 0, {}}).first;
   }
   Period& period = found->second;
   if (period.counted.lines == 0 && now_ms >= period.began_ms + kPeriodMs) period = {now_ms, 0, {}};
-  if (period.counted.lines == 0 && period.written < kWritten) {
+  if (period.counted.lines == 0 && period.written < written_max_) {
     ++period.written;
     return true;
   }
@@ -71,4 +71,4 @@ std::optional<MonotonicMs> RepeatedLines::due_ms() const {
   return due;
 }
 
-}  // namespace inkmesh::node
+}  // namespace inkmesh

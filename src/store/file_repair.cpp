@@ -1,4 +1,4 @@
-#include "store/rewrite.h"
+#include "store/file_repair.h"
 
 #include <fcntl.h>
 #include <lmdb.h>
@@ -31,8 +31,6 @@
 
 namespace inkmesh::store {
 namespace {
-
-constexpr std::uint64_t kRewrittenAtStartBytesMax = std::uint64_t{16} << 20;
 
 // ---- the copy: in a child process -----------------------------------------------------------------------------------
 
@@ -164,9 +162,8 @@ void repair_file(const LmdbSettings& settings, const ContinueRewrite& go_on) {
 
 }  // namespace
 
-OpenedStore open_rewritten_store(const LmdbSettings& settings, const ContinueRewrite& go_on) {
+OpenedStore open_repaired_store(const LmdbSettings& settings, const ContinueRewrite& go_on) {
   OpenedStore opened;
-  // Checks the store as every start does. So the copy cannot hide that the file is another node's or from a backup.
   std::unique_ptr<Store> lmdb = open_unless_damaged(settings);
   if (lmdb == nullptr) {
     repair_file(settings, go_on);
@@ -174,21 +171,7 @@ OpenedStore open_rewritten_store(const LmdbSettings& settings, const ContinueRew
     lmdb = open_lmdb_store(settings);
   }
   remove_copy(settings.path);
-  const StoreUsage usage = lmdb->usage();
-  if (usage.deleted_since_us != 0 && usage.used_bytes <= kRewrittenAtStartBytesMax) {
-    opened.file_bytes_before = usage.file_bytes;
-    lmdb.reset();
-    opened.rewrite_failure = rewrite(settings, usage, go_on);
-    opened.is_rewritten = opened.rewrite_failure.empty();
-    lmdb = open_lmdb_store(settings);
-  }
   opened.store = open_store(std::move(lmdb), settings);
-  if (!opened.is_rewritten) return opened;
-  // The mark is cleared last: after a crash the next start does all of this again.
-  WriteOutcome outcome = opened.store->clear_wal();
-  if (outcome.result == WriteResult::ok) outcome = opened.store->put_meta({{kDeletedEntry, ""}});
-  if (outcome.result == WriteResult::fatal) throw StoreError(outcome.detail);
-  opened.rewrite_failure = outcome.detail;
   return opened;
 }
 

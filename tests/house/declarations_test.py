@@ -1,0 +1,64 @@
+"""What is declared is also used: the steps of CONTRIBUTING.md's recipes that the compiler does not ask for."""
+
+import glob
+import os
+import re
+import unittest
+
+from rules import ROOT
+
+
+def read(path):
+    with open(os.path.join(ROOT, path), encoding='utf-8') as file:
+        return file.read()
+
+
+def code_in(folder, but=None):
+    """All C++ below the folder, without comments."""
+    paths = [os.path.relpath(path, ROOT) for path in glob.glob(f'{ROOT}/{folder}/**/*', recursive=True)]
+    text = ''.join(read(path) for path in paths if path.endswith(('.h', '.cpp')) and not (but and path.startswith(but)))
+    return re.sub(r'//.*', '', text)
+
+
+def members(code, struct):
+    """The (type, name) of each data member."""
+    body = re.search(rf'^struct {struct} {{\n(.*?)^}};', code, re.M | re.S).group(1)
+    return re.findall(r'^  (?:const )?([\w:]+) (\w+)(?: = [^;]+)?;', body, re.M)
+
+
+class Declarations(unittest.TestCase):
+    def test_each_setting_is_read(self):
+        fields = re.findall(r'^  SETTING\(\w+, (\w+),', read('include/inkmesh/numeric_settings.h'), re.M)
+        self.assertIn('idle_ms', fields)
+        code = code_in('src', but='src/config/')
+        unread = [field for field in fields if not re.search(rf'(\.|->){field}\b', code)]
+        self.assertEqual(unread, [], 'operators can set these, but no code reads them')
+
+    def test_each_metric_of_the_core_is_filled(self):
+        fields = re.findall(r'^  METRIC\((\w+),', read('include/inkmesh/core_status.h'), re.M)
+        self.assertIn('forks', fields)
+        code = code_in('src/core')
+        unfilled = [field for field in fields if not re.search(rf'status\.{field} \+?= |\+\+status\.{field}\b', code)]
+        self.assertEqual(unfilled, [], 'these are always 0: fill them in Core::Parts::status()')
+
+    def test_each_counter_outside_the_core_is_shown(self):
+        code = code_in('src')
+        shown = code_in('src/node/status')
+        for struct in ('ServerStats', 'MeshStats', 'DocumentStats', 'StoreThreadStats', 'LoopStats'):
+            fields = [name for kind, name in members(code, struct) if kind.startswith('std::uint')]
+            self.assertNotEqual(fields, [], struct)
+            hidden = [field for field in fields if not re.search(rf'\.{field}\b', shown)]
+            self.assertEqual(hidden, [], f'{struct} counts these, but nothing shows them: add them to src/node/status/metrics.cpp')
+
+    def test_each_part_of_the_core_gets_its_ticks_and_flushes(self):
+        code = code_in('src/core')
+        parts = [member for group in re.findall(r'^struct (\w+Parts) {', code, re.M) for member in members(code, group)]
+        self.assertIn(('PendingAcks', 'acks'), parts)
+        for kind, name in parts:
+            body = re.search(rf'^class {kind}\b[^;]*?{{\n(.*?)^}};', code, re.M | re.S)
+            for function in re.findall(r'^  \S+ (tick|flush)\(', body.group(1), re.M) if body else []:
+                self.assertTrue(re.search(rf'\b{name}_?\.{function}\(', code), f'nothing calls {name}.{function}()')
+
+
+if __name__ == '__main__':
+    unittest.main()
