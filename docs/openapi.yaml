@@ -464,17 +464,17 @@ paths:
     get:
       operationId: checkReadiness
       tags: [operations]
-      summary: Check whether the node takes clients
+      summary: Check whether the node accepts clients
       description: For load balancers. A node with a health problem is ready while no other node is better off.
       security: []
       responses:
         "200":
-          description: The node takes clients.
+          description: The node accepts clients.
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Readiness"}
         "503":
-          description: The node takes no clients. A node that is stopping or overloaded answers with an error.
+          description: The node accepts no clients. A node that is stopping or overloaded answers with an error.
           headers:
             Retry-After: {$ref: "#/components/headers/RetryAfter"}
           content:

@@ -66,7 +66,7 @@ try {
   await giveBack();
   const resumedMs = Date.now();
   await until('the second process is superseded', () => isSuperseded(second));
-  figure('until a second process of a node takes no clients', Date.now() - resumedMs, 'ms', { atMost: 4_000 });
+  figure('until a second process of a node accepts no clients', Date.now() - resumedMs, 'ms', { atMost: 4_000 });
   await slowestAckWhile('a node runs twice', () => sleep(3_000));
   await second.stop();
   await load.stop();

@@ -22,7 +22,7 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} takes no clients"
+          summary: "{{ $labels.instance }} accepts no clients"
           description: "GET /readyz at the node says why."
       - alert: InkmeshPeerUnreachable
         expr: inkmesh_peer_up == 0
@@ -65,7 +65,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} could not take its changed settings or certificate"
-          description: "It goes on with the old ones, and may not start again after a stop."
+          description: "It continues with the old ones, and may not start again after a stop."
 
       # ---- strokes
       - alert: InkmeshAcknowledgementsWait

@@ -79,7 +79,7 @@ struct ChannelStatus {
   METRIC(compactions_due, "compactions_due", \
          "Channels with removed strokes that are still to be deleted from the disk.") \
   METRIC(strokes_compacted, "strokes_deleted_total", "Removed strokes that were deleted from the disk.") \
-  METRIC(deleted_channels, "deleted_channels", "Channels that were deleted for good.") \
+  METRIC(deleted_channels, "deleted_channels", "Channels that were permanently deleted.") \
   METRIC(erasing_channels, "deleted_channels_unfinished", "Deleted channels of which the store still has strokes.") \
   METRIC(recent_bytes, "recent_strokes_bytes", \
          "Memory for recent strokes and for strokes that are not on the disk yet.")

@@ -89,7 +89,7 @@ std::string_view why_no_jws(std::string_view text) {
     return "the app has sent a missing value or an object as text";
   }
   if (starts_with(text, "Bearer ") || starts_with(text, "bearer ")) return "remove the word Bearer before it";
-  if (starts_with(text, "{")) return "it is JSON. Send only the member that has the token";
+  if (starts_with(text, "{")) return "it is JSON. Send only the field that has the token";
   if (starts_with(text, "\"") || starts_with(text, "'") || starts_with(text, "b'"))
     return "remove the quotes around it";
   if (text.find("eyJ") == std::string_view::npos) return {};  // the base64 of {"

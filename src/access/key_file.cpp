@@ -328,7 +328,7 @@ class KeyReader {
     if (!key && !is_private) key = key_of_chain(members["x5c"]);
     if (!key) {
       const bool is_known = members["kty"] == "RSA" || members["kty"] == "EC";
-      return note(is_known ? "a JSON Web Key with a member that is missing or wrong. Download it again"
+      return note(is_known ? "a JSON Web Key with a field that is missing or wrong. Download it again"
                            : "a JSON Web Key that is neither RSA nor EC. Let the issuer sign with RS256 or ES256",
                   !is_private);
     }

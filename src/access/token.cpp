@@ -159,8 +159,7 @@ class Claims : public Members {
       return std::make_shared<Rights>();
     }
     return rights_in("channels", [](const std::string& pattern) {
-      return valid_pattern(pattern) ? std::string()
-                                    : '"' + pattern + "\" is no channel, nor its beginning with * behind it";
+      return valid_pattern(pattern) ? std::string() : '"' + pattern + "\" is no channel, nor a prefix followed by *";
     });
   }
 

@@ -51,11 +51,11 @@ constexpr const char* kFooter =
     "A CHANNEL is the name of a channel (drawing_demo), the name of a board with other characters ('class 7b'), or "
     "the\n"
     "address of a board's page. yjs/ROOM is the Yjs document of a room (docs/apps/yjs.md).\n"
-    "Exit codes: 0 success, 1 failure, 2 a mistake in the command line or in the cluster file,\n"
-    "3 nobody has ever drawn on this channel, so probably its name is wrong ('inkmesh delete' ends with 1),\n"
+    "Exit codes: 0 success, 1 failure, 2 an error in the command line or in the cluster file,\n"
+    "3 nobody has ever drawn on this channel, so probably its name is wrong ('inkmesh delete' exits with 1),\n"
     "4 and 5 'inkmesh status --check' has found problems, or cannot tell,\n"
     "5 also: the output of 'inkmesh list' or 'inkmesh changes' may be incomplete,\n"
-    "70 a node stopped at once, because going on could have lost or duplicated strokes.";
+    "70 a node stopped at once, because continuing could have lost or duplicated strokes.";
 
 constexpr const char* kNodeHelp = R"(Run one node of a cluster
 
@@ -79,7 +79,7 @@ To see how the cluster handles failures, open the address ending in /mesh: it sh
 has buttons that kill a node, cut it off from the others and start it again. Ctrl-C stops all nodes.
 )";
 
-constexpr const char* kCheckHelp = R"(Find mistakes in a cluster file
+constexpr const char* kCheckHelp = R"(Find errors in a cluster file
 
 Lists every mistake with its line, its key and the expected value:
 
@@ -95,7 +95,7 @@ server's own name does on Debian, keeps the other nodes out.
   sudo -u inkmesh inkmesh check /etc/inkmesh/cluster.yaml --node ws1
 )";
 
-constexpr const char* kKeygenHelp = R"(Make the key of a node
+constexpr const char* kKeygenHelp = R"(Generate the key of a node
 
 Writes the private key to a new file NODE.key and prints the public key as a line for the cluster file. With keys, links
 between nodes are encrypted, and no other process can join the cluster.
@@ -103,16 +103,16 @@ between nodes are encrypted, and no other process can join the cluster.
   inkmesh keygen ws1 --folder /etc/inkmesh
 )";
 
-constexpr const char* kRestartHelp = R"(Restart the node of this server when no other node is away
+constexpr const char* kRestartHelp = R"(Restart the node of this server when all other nodes are up
 
 For the service inkmesh@NODE, as root. Run it on all servers at once: their nodes restart one after the other. The command
-waits for the node's turn, and until all other nodes take clients. It restarts nothing if the cluster file has a mistake.
+waits for the node's turn, and until all other nodes accept clients. It restarts nothing if the cluster file has a mistake.
 An upgrade of the Debian package does the same in the background (systemctl status 'inkmesh-restart@*').
 
   inkmesh restart ws1
 )";
 
-constexpr const char* kTokenHelp = R"(Make a token for a client, or check one
+constexpr const char* kTokenHelp = R"(Create a token for a client, or check one
 
 A token says which channels a client may read or write. Any JWT library can make it: this command is for tests and
 scripts. --key names the secret (HS256) or the private key (ES256, RS256) whose other half is in the cluster file.
@@ -136,7 +136,7 @@ command needs a token with the right admin on *. A revocation cannot be undone.
 Give all links of a drawing one id, with 'inkmesh token --jti'. Then one command ends all of them.
 )";
 
-constexpr const char* kGiveUpHelp = R"(Go on without removed nodes whose disks are lost
+constexpr const char* kGiveUpHelp = R"(Continue without removed nodes whose disks are lost
 
 A change of the node list waits for removed nodes that are down if they may have the only copies of strokes. This command
 says what may be missing without them, asks, and lets the change go on. First remove their lines from the cluster file,
@@ -145,7 +145,7 @@ and reload the other nodes. In a cluster with tokens this needs the right admin.
   inkmesh give-up http://127.0.0.1:8081 ws4 ws5
 )";
 
-constexpr const char* kVerifyHelp = R"(Check the strokes on a node's disk
+constexpr const char* kVerifyHelp = R"(Scrub: check the strokes on a node's disk
 
 The node compares what its disk returns with the checksums of all strokes and images, and repairs damaged ones with the
 copies of other nodes. It does so by itself every few days; this command starts a check now, and shows how far it is. The
@@ -172,7 +172,7 @@ The exit code is 0 if the node at URL gives its status, whatever that says. With
   5   cannot tell: no problem is known, but nobody answers, the token is missing, or a node gave no status
 
 With --details, the first table has these columns, among others:
-  STATE           "ready" if the node takes clients
+  STATE           "ready" if the node accepts clients
   OPEN            channels that the node's clients have open
   CHANNELS        channels in the node's store
 The second table shows the other nodes as the asked node sees them:
@@ -256,7 +256,7 @@ for 7 days, or for the `history_days` of the cluster file. To keep them for long
   inkmesh clear http://127.0.0.1:8081 drawing_demo
 )";
 
-constexpr const char* kDeleteHelp = R"(Delete a drawing for good
+constexpr const char* kDeleteHelp = R"(Delete a drawing permanently
 
 All nodes delete the strokes, and the name can never be used again. To empty a drawing and keep its name, use
 'inkmesh clear'. In a cluster with tokens this needs the right admin.
@@ -400,7 +400,7 @@ void describe_check(CLI::App& command, CheckArguments& arguments) {
   add(command, "-n,--node", arguments.node, "Also check the key and the storage of this server's node", "ID");
   command.add_flag("--may-leave", arguments.may_leave,
                    "With --node: the file may lack the node, which then leaves the cluster");
-  command.add_flag("-q,--quiet", arguments.quiet, "Print only mistakes and warnings");
+  command.add_flag("-q,--quiet", arguments.quiet, "Print only errors and warnings");
 }
 
 void describe_keygen(CLI::App& command, KeygenArguments& arguments) {
@@ -428,7 +428,7 @@ void describe_token(CLI::App& command, TokenArguments& arguments) {
   add(command, "--name", arguments.name, "The user's name, for other people", "NAME");
   add(command, "--color", arguments.color, "The user's color, for other people", "COLOR");
   add(command, "--channel", arguments.channels,
-      "A channel, board or yjs/ROOM, or a beginning with *, and read, write or admin", "NAME=RIGHT")
+      "A channel, board or yjs/ROOM, or a prefix followed by *, and read, write or admin", "NAME=RIGHT")
       ->take_all();
   add(command, "--ttl", arguments.ttl, "How long it is valid: 90s, 15m, 1h, 30d", "TIME")->capture_default_str();
   CLI::Option* check = add(command, "--check", arguments.check, "Explain whether nodes accept this token", "TOKEN");
@@ -456,8 +456,8 @@ void describe_status(CLI::App& command, StatusArguments& arguments) {
   add(command, "URL", arguments.url, "Address of a node or of a load balancer", "")->required();
   add_token(command, arguments.token);
   command.add_flag("--details", arguments.details, "Print more columns, the peers of the asked node, and deletions");
-  command.add_flag("--check", arguments.check, "End with 0 only if all nodes answer and have no problem");
-  add(command, "--wait", arguments.wait_s, "As --check, but wait up to this time until that is so", "SECONDS")
+  command.add_flag("--check", arguments.check, "Exit with 0 only if all nodes answer and have no problem");
+  add(command, "--wait", arguments.wait_s, "As --check, but wait up to this long for it to pass", "SECONDS")
       ->check(CLI::Range(0U, 30U * 86'400U));
   command.add_flag("--json", arguments.json,
                    "Print the node's own status as JSON; with --check or --wait, the verdict and all nodes");
@@ -467,7 +467,7 @@ void describe_status(CLI::App& command, StatusArguments& arguments) {
 void describe_verify(CLI::App& command, VerifyArguments& arguments) {
   add(command, "URL", arguments.url, "Address of the node, and not of a load balancer", "")->required();
   add_token(command, arguments.token);
-  command.add_flag("--no-wait", arguments.no_wait, "Start the check, and do not wait for its end");
+  command.add_flag("--no-wait", arguments.no_wait, "Start the scrub, and do not wait for its end");
   command.add_flag("-q,--quiet", arguments.quiet, "Print only damage and failures");
 }
 
@@ -486,8 +486,9 @@ void describe_tail(CLI::App& command, TailArguments& arguments) {
       ->check(CLI::Range(std::uint64_t{0}, kNumberMax));
   start->add_flag("--live", arguments.live, "With new strokes");
   start->require_option(0, 1);
-  command.add_flag("--once", arguments.once,
-                   "End after the stored strokes; exit code 1 if no node can confirm within 10 s that none is missing");
+  command.add_flag(
+      "--once", arguments.once,
+      "Exit after the stored strokes; exit code 1 if no node can confirm within 10 s that none is missing");
 }
 
 void describe_draw(CLI::App& command, DrawArguments& arguments) {
@@ -507,7 +508,7 @@ void describe_import(CLI::App& command, DrawArguments& arguments) {
   arguments.client = "import";
   add_channel(command, arguments);
   add(command, "FILE", arguments.file, "The file; by default standard input", "");
-  add(command, "--client", arguments.client, "Beginning of the author's name; the rest belongs to the file", "NAME")
+  add(command, "--client", arguments.client, "Prefix of the author's name; the rest is derived from the file", "NAME")
       ->capture_default_str();
 }
 
@@ -528,7 +529,7 @@ CLI::Option* add_listing(CLI::App& command, ListingArguments& arguments) {
       ->required();
   add_token(command, arguments.token);
   command.add_flag("--json", arguments.json, "Print a line of JSON for each entry");
-  return add(command, "--prefix", arguments.prefix, "Only channels and rooms that begin so; yjs/TEXT: only rooms",
+  return add(command, "--prefix", arguments.prefix, "Only channels and rooms with this prefix; yjs/TEXT: only rooms",
              "TEXT");
 }
 

@@ -30,7 +30,7 @@ using Mistakes = std::vector<ConfigMistake>;
 constexpr std::uint64_t kPageBytes = 4096;
 
 /// Text for which parse_pattern() has a result.
-constexpr const char* kPatternExpected = "a channel, or its beginning with * behind it";
+constexpr const char* kPatternExpected = "a channel, or a prefix followed by *";
 
 /// A value, with what a mistake in it is reported under.
 struct Entry {

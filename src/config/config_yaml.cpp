@@ -478,7 +478,7 @@ Mistakes sorted(Mistakes mistakes) {
   if (mistakes.size() > kMistakesMax) {
     const std::size_t more = mistakes.size() - kMistakesMax;
     mistakes.resize(kMistakesMax);
-    mistakes.push_back({mistakes.back().line, "", "and " + std::to_string(more) + " more mistakes"});
+    mistakes.push_back({mistakes.back().line, "", "and " + std::to_string(more) + " more errors"});
   }
   return mistakes;
 }

@@ -90,7 +90,7 @@ std::optional<ClusterConfig> RememberedList::resume(const ClusterConfig& file) c
     } else if (node.keys.empty() == is_encrypted(file)) {
       throw std::runtime_error(
           "nodes: expected a change that removes nodes or turns keys on or off, found both: " + node.id +
-          " could not hand over its strokes. Keep its line until all nodes have restarted");
+          " could not hand off its strokes. Keep its entry until all nodes have restarted");
     }
   }
   return config;

@@ -233,7 +233,7 @@ void Core::Parts::on(const Subscribe& event, ChannelLog& log) {
   if (connections.channels_of_share(event.conn) >= left && !interest.ours(log.hash)) {
     turn.emit(SendError{
         event.conn, event.id, ErrorCode::unavailable,
-        "this node has " + std::to_string(interest.size()) + " channels open: it takes no more of your address",
+        "this node has " + std::to_string(interest.size()) + " channels open: it opens no more for your address",
         kTooManyChannelsRetryMs});
     return;
   }
@@ -463,12 +463,12 @@ void Core::Parts::on(const StoreFill& event) {
   const char* const cause = "room in the store";
   if (event.refuse_removals) {
     turn.log_repeated(Severity::error, cause,
-                      "the store is over 95 % full: publishes and removals are refused, deletions go on");
+                      "the store is over 95 % full: publishes and removals are refused, deletions continue");
   } else if (event.refuse_publishes) {
     turn.log_repeated(Severity::error, cause,
-                      "the store is over 90 % full: publishes are refused, removals and reads go on");
+                      "the store is over 90 % full: publishes are refused, removals and reads continue");
   } else {
-    turn.log_repeated(Severity::info, cause, "the store has room again: publishes are taken");
+    turn.log_repeated(Severity::info, cause, "the store has free space again: publishes are accepted");
   }
 }
 
@@ -552,7 +552,7 @@ void Core::Parts::admit_clients() {
   state.draining = publisher.draining();
   const std::string unlisted = why_unlisted();
   state.excluded = membership.superseded() ? "superseded: " + membership.why_superseded() : unlisted;
-  if (publisher.store_is_full()) state.faults.emplace_back("full: the disk has no room for new strokes");
+  if (publisher.store_is_full()) state.faults.emplace_back("full: the disk has no space for new strokes");
   if (membership.clock_wrong()) state.faults.push_back("clock: " + membership.clock_error());
   state.faults.insert(state.faults.end(), impairments.begin(), impairments.end());
   if (const char* const waits = was_ready ? nullptr : start_waits_for()) state.starting = waits;

@@ -222,7 +222,7 @@ void Core::Parts::leave_list() {
   logs.follow_lists();
   list_change.end();
   update_contacts(contacts);
-  turn.log(Severity::info, "this node has handed over its strokes and left the cluster: it may be switched off");
+  turn.log(Severity::info, "this node has handed off its strokes and left the cluster: it may be switched off");
 }
 
 /// `before`: the contacts until now.

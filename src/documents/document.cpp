@@ -143,7 +143,7 @@ std::optional<server::Rejection> Document::make_room_for(const yjs::Outline& new
   if (may_replace && content_.size() + bytes <= limit + content_.bytes_of(news.deletions)) return std::nullopt;
   // Before the content is loaded, what it has already cannot be told from what is new.
   if (!is_loaded_ || (bytes <= limit && (!use_updates() || merger_.make_room())))
-    return server::Rejection{server::kCloseTryAgainLater, "the document is full: the node tries to make room"};
+    return server::Rejection{server::kCloseTryAgainLater, "the document is full: the node tries to free space"};
   return too_large("the edit does not fit into");
 }
 

@@ -220,7 +220,7 @@ void Loop::check_memory() {
     log(nearly_full ? Severity::warning : Severity::info,
         nearly_full ? "memory is nearly used up: addresses with many clients get no more connections. Raise "
                       "limits.memory, or add a node"
-                    : "the node has memory again: it takes new clients",
+                    : "the node has memory again: it accepts new clients",
         {{"memory", stats_.memory_bytes}, {"limit", max}});
   }
   const std::uint64_t free_bytes = subscribers_max - std::min(subscribers_max, used);

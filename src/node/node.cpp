@@ -195,12 +195,12 @@ store::OpenedStore open_store(store::LmdbSettings settings, const ProcessSignals
       throw std::runtime_error(
           "the node was asked to stop. Its next start begins again to make the index of its store");
     log(percent == 0 ? Severity::debug : Severity::info,
-        "the node makes the index of its store, and then takes clients", {{"percent", percent}});
+        "the node builds the index of its store, and then accepts clients", {{"percent", percent}});
   };
   store::OpenedStore opened = store::open_repaired_store(settings, [&](const store::RewriteProgress& progress) {
     if (monotonic_ms() >= logged_ms + log_every_ms) {
       logged_ms = monotonic_ms();
-      log(Severity::info, "the node copies its store into a new file, and then takes clients",
+      log(Severity::info, "the node copies its store into a new file, and then accepts clients",
           {{"copied_records", progress.records}, {"all_records", progress.records_total}});
     }
     return !signals.stop_waits();
@@ -277,7 +277,7 @@ void require_one_direction(const ClusterConfig& in_force, const ClusterConfig& n
   }
   if (added.empty() || find_node(next.nodes, self) != nullptr) return;
   throw std::runtime_error("nodes: expected a change that adds nodes or removes running ones, found both: it adds " +
-                           joined(added) + " and removes " + self + ". Keep the line of " + self +
+                           joined(added) + " and removes " + self + ". Keep the entry of " + self +
                            " until the new nodes have joined");
 }
 

@@ -261,7 +261,7 @@ TEST_F(KeyForms, APublicKeyThatCannotBeUsedIsNamedAndIsNoSecret) {
       {rsa().public_pem().substr(0, 200), "cut off"},
       {"Public-Key: (2048 bit)\nModulus:\n    00:bb:bd:ba:9a:8c:38:40\n", "without -text"},
       {R"({"a": )" + in_quotes(rsa().certificate_pem()) + ",}", "not valid JSON"},
-      {"[" + ec.jwk() + R"(,{"kty":"RSA"}])", "also has a JSON Web Key with a member that is missing"},
+      {"[" + ec.jwk() + R"(,{"kty":"RSA"}])", "also has a JSON Web Key with a field that is missing"},
       {jwks.substr(0, 200), "not valid JSON"},
       {replaced(jwks, "\"", "'"), "not valid JSON"},
       {replaced(jwks, "\"e\"", "\"f\""), "member that is missing"},

@@ -195,9 +195,8 @@ TEST(ConfigYaml, TheNameOrAddressOfABoardStandsForItsChannel) {
   EXPECT_EQ(config.keep[0].channels, "drawing_u:Y2xhc3MgN2I");
   EXPECT_EQ(config.keep[1].channels, "drawing_plan");
   EXPECT_EQ(config.auth->anonymous.on("drawing_u:5Lya6K6u"), Right::write);
-  EXPECT_EQ(
-      mistakes_in(kOneNode + "auth:\n  anonymous:\n    class 7*: read\n"),
-      "cluster.yaml:8: auth.anonymous: expected a channel, or its beginning with * behind it, found \"class 7*\"");
+  EXPECT_EQ(mistakes_in(kOneNode + "auth:\n  anonymous:\n    class 7*: read\n"),
+            "cluster.yaml:8: auth.anonymous: expected a channel, or a prefix followed by *, found \"class 7*\"");
 }
 
 TEST(ConfigYaml, LogLinesAreTextOrJson) {
@@ -224,7 +223,7 @@ TEST(ConfigYaml, DrawingsAreKeptAsLongAsTheRulesSay) {
   EXPECT_EQ(parse(kOneNode + "keep: [{channels: chat, history_days: 0}]\n").keep.at(0).history_days, 0U);
   EXPECT_EQ(parse(kOneNode + "keep: [{channels: chat, days: 30}]\n").keep.at(0).history_days, 7U);
   EXPECT_EQ(mistakes_in(kOneNode + "keep:\n  - {channels: \"*chat\", days: 1}\n"),
-            "cluster.yaml:7: keep[0].channels: expected a channel, or its beginning with * behind it, found \"*chat\"");
+            "cluster.yaml:7: keep[0].channels: expected a channel, or a prefix followed by *, found \"*chat\"");
   EXPECT_EQ(mistakes_in(kOneNode + "keep:\n  - {channels: chat, days: 0, strokes: 1}\n"),
             "cluster.yaml:7: keep[0].days: expected a whole number from 1 to 36500, found \"0\"");
   EXPECT_THAT(mistakes_in(kOneNode + "keep:\n  - {days: 1}\n"), StartsWith("cluster.yaml:7: keep[0].channels: "));
@@ -290,7 +289,7 @@ TEST(ConfigYaml, ListsAtMostAHundredMistakes) {
     FAIL() << "accepted";
   } catch (const ConfigError& error) {
     EXPECT_EQ(error.mistakes().size(), 101U);
-    EXPECT_THAT(error.what(), HasSubstr("and 400 more mistakes"));
+    EXPECT_THAT(error.what(), HasSubstr("and 400 more errors"));
   }
 }
 

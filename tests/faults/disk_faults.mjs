@@ -14,7 +14,7 @@ open(sys.argv[2], "w").write("unsynced")
 fcntl.ioctl(disk, 0x8004587d, struct.pack("I", 2))`;
 
 const FLUSH_FAILED = /Input\/output error/g;
-const DISK_FULL = /over 90 % full|Make room on its disk/g;
+const DISK_FULL = /over 90 % full|Free space on its disk/g;
 
 const isThere = (file) => access(file).then(() => true, () => false);
 

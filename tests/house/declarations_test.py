@@ -57,7 +57,9 @@ class Declarations(unittest.TestCase):
         for kind, name in parts:
             body = re.search(rf'^class {kind}\b[^;]*?{{\n(.*?)^}};', code, re.M | re.S)
             for function in re.findall(r'^  \S+ (tick|flush)\(', body.group(1), re.M) if body else []:
-                self.assertTrue(re.search(rf'\b{name}_?\.{function}\(', code), f'nothing calls {name}.{function}()')
+                # A part above it may make the call, through a reference of another name.
+                names = '|'.join([name, *re.findall(rf'\b{kind}& (\w+_);', code)])
+                self.assertTrue(re.search(rf'\b({names})\.{function}\(', code), f'nothing calls {name}.{function}()')
 
 
 if __name__ == '__main__':

@@ -35,7 +35,7 @@ struct Noted : EffectSink {
     order.emplace_back("close " + std::to_string(conn) + " " + reason);
   }
   void take_clients(const TakeClients& take) override {
-    order.emplace_back(take.takes ? "take clients" : "take no clients: " + take.reason);
+    order.emplace_back(take.takes ? "accept clients" : "accept no clients: " + take.reason);
   }
   void revoke_tokens(const Revocation& revocation) override {
     order.emplace_back("revoke until " + std::to_string(revocation.until_s));

@@ -11,9 +11,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <chrono>
 #include <cstdlib>
 #include <filesystem>
 #include <string>
+#include <thread>
 
 #include "node/node.h"
 #include "store/wal/wal_store.h"
@@ -201,14 +203,19 @@ TEST_F(RunNode, KeepsWhatItAcknowledgedThroughSigkillUnderANewEpoch) {
   EXPECT_EQ(end(), kExitStopped);
 }
 
-TEST_F(RunNode, RemovesTheBytesOfDeletedStrokesFromItsDiskWhenItStarts) {
+TEST_F(RunNode, RemovesTheBytesOfDeletedStrokesFromItsDiskSoonAfterItsStart) {
   alone();
   const store::LmdbSettings settings{folder_ + "/ws1", config_.storage.map_size_bytes, "ws1"};
   const store::WriteOutcome marked = store::open_store(settings)->put_meta({{kDeletedEntry, "1700000000000000"}});
   ASSERT_EQ(marked.result, store::WriteResult::ok);
   ASSERT_EQ(store::open_store(settings)->usage().deleted_since_us, 1'700'000'000'000'000U);
   ASSERT_TRUE(start());
-  EXPECT_THAT(ask("GET", "/status"), HasSubstr(R"("deleted_since":0)"));
+  const auto is_rewritten = [this] { return ask("GET", "/status").find(R"("deleted_since":0)") != std::string::npos; };
+  for (const auto give_up = std::chrono::steady_clock::now() + std::chrono::milliseconds(kPatienceMs);
+       !is_rewritten();) {
+    ASSERT_LT(std::chrono::steady_clock::now(), give_up);
+    std::this_thread::sleep_for(std::chrono::milliseconds(20));
+  }
   kill(pid_, SIGTERM);
   EXPECT_EQ(end(), kExitStopped);
 }

@@ -23,7 +23,7 @@ async function podman(...args) {
 
 /** Draws a stroke with the program on this machine, and reads it from the node. */
 async function check() {
-  await until('the node takes clients', async () => (await httpGet(`${url}/readyz`)).status === 200);
+  await until('the node accepts clients', async () => (await httpGet(`${url}/readyz`)).status === 200);
   const drawn = await run('sh', ['-c', `echo '{"t":"pen"}' | ${build}/inkmesh draw ${url} drawing_test - -q`]);
   assert.equal(drawn.code, 0, drawn.stderr);
   const page = JSON.parse((await httpGet(`${url}/channels/drawing_test/strokes`)).text);

@@ -42,7 +42,7 @@ systemctl start inkmesh@ws1 inkmesh@ws2 inkmesh@ws3`);
 
   ready() {
     const asks = NODES.map((n) => `${AS_CLIENT} curl -skf --max-time 10 ${this.scheme}://127.0.0.1:808${n}/readyz`);
-    return until('all nodes take clients', () => this.inside(asks.join('&&')), undefined, LOOK_EVERY_MS);
+    return until('all nodes accept clients', () => this.inside(asks.join('&&')), undefined, LOOK_EVERY_MS);
   }
 
   /** A property of the service of each node. */
@@ -111,7 +111,7 @@ auth: {keys: [{id: k1, algorithm: HS256, secret_file: /etc/inkmesh/token.secret}
     await machine.install('next.deb');
     await until('both have had a turn', async () => {
       const status = await inside('systemctl status --full "inkmesh-restart@*"');
-      return [1, 3].every((n) => new RegExp(`ws${n} is not restarted now: ws2 takes no clients.*The next turn of ws${n} is at \\d\\d:`).test(status));
+      return [1, 3].every((n) => new RegExp(`ws${n} is not restarted now: ws2 accepts no clients.*The next turn of ws${n} is at \\d\\d:`).test(status));
     }, TURNS_MS, LOOK_EVERY_MS);
     const now = await servers.show('MainPID');
     assert.deepEqual([now[0], now[2]], [old[0], old[2]]);

@@ -103,7 +103,7 @@ TEST_F(LiveRewrite, AStopOrAFullDiskLeavesTheStoreAsItWas) {
     faults.fallocate_errno = ENOSPC;
     return true;
   };
-  EXPECT_THAT(store_->rewrite(fills_disk), testing::HasSubstr("no room"));
+  EXPECT_THAT(store_->rewrite(fills_disk), testing::HasSubstr("no space"));
   faults.fallocate_errno = 0;
   EXPECT_FALSE(std::filesystem::exists(folder_of_copy(folder_.path())));
   EXPECT_EQ(write(*store_, make_append("later", kA, 1, 1)).result, WriteResult::ok);

@@ -386,7 +386,7 @@ TEST_F(Rewrite, AStopRequestPostponesARepair) {
 
 TEST_F(Rewrite, AnExceededQuotaGivesItUp) {
   faults.fallocate_errno = EDQUOT;
-  expect_given_up(AllOf(HasSubstr("no room for the new file"), HasSubstr("Free "), HasSubstr("restart the node")));
+  expect_given_up(AllOf(HasSubstr("no space for the new file"), HasSubstr("Free "), HasSubstr("restart the node")));
   faults.fallocate_errno = 0;
   EXPECT_TRUE(open_rewritten(folder_).is_rewritten);
 }
@@ -405,7 +405,7 @@ TEST_F(Rewrite, ASmallDiskGivesItUp) {
     const std::uint64_t free_bytes = std::filesystem::space(disk.path()).available;
     std::ofstream(disk.path() + "/other") << std::string(free_bytes - kMiB / 4, 'x');
     const Rewritten opened = open_rewritten(disk);
-    const bool is_given_up = !opened.is_rewritten && opened.rewrite_failure.find("no room") != std::string::npos;
+    const bool is_given_up = !opened.is_rewritten && opened.rewrite_failure.find("no space") != std::string::npos;
     const bool is_whole = opened.store->read(read_of(kKept)).strokes.size() == 1'000;
     _exit(is_given_up && is_whole ? 0 : 1);
   }

@@ -37,7 +37,7 @@ std::vector<NodeId> still_missing(const NodeStatus& status, const std::vector<No
   for (const NodeId& node : missing) {
     if (std::count(named.begin(), named.end(), node) != 0) continue;
     throw std::runtime_error("nothing was given up: the removed node " + node +
-                             " is down too. Start it so that it hands over its strokes, or name it as well");
+                             " is down too. Start it so that it hands off its strokes, or name it as well");
   }
   return missing;
 }
@@ -76,7 +76,7 @@ int run_give_up(const GiveUpArguments& arguments) {
                                         "this token may not give up nodes: it needs the right admin on *"));
   }
   std::cout << "Given up: " << joined(missing)
-            << ". The change goes on: inkmesh status URL --wait 3600 waits for its end.\n";
+            << ". The change continues: inkmesh status URL --wait 3600 waits for its end.\n";
   return kOk;
 }
 

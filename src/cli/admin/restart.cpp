@@ -82,7 +82,7 @@ class Service {
   void restart() const {
     if (std::system(("systemctl try-restart " + unit_).c_str()) == 0) return;
     throw std::runtime_error(unit_ + " did not start again: its log has the reason (journalctl -u " + unit_ +
-                             "). The other nodes do not restart until it takes clients");
+                             "). The other nodes do not restart until it accepts clients");
   }
 
  private:
@@ -135,7 +135,7 @@ class Cluster {
   explicit Cluster(const Process& process) : config_(config::load_cluster(process.config)) {
     if (find_node(config_.nodes, process.node) == nullptr) {
       throw std::runtime_error(process.node +
-                               " is not in the cluster file any more, and was not restarted. Let it hand over its " +
+                               " is not in the cluster file any more, and was not restarted. Let it hand off its " +
                                "strokes before you stop it: systemctl reload inkmesh@" + process.node);
     }
     const NodeSettings& self = node_settings(config_, process.node);
@@ -187,7 +187,7 @@ class Cluster {
     if (answer && need_only_run) return {};
     // A firewall may keep other servers from the client address, but not from the mesh address.
     const std::string why = answer ? *answer : why_silent(node);
-    return why.empty() ? why : node.id + " takes no clients (" + why + ")";
+    return why.empty() ? why : node.id + " accepts no clients (" + why + ")";
   }
 
   /// A process listens at the mesh address once its store is open. It must have the node's key.
@@ -285,8 +285,8 @@ bool wait_for_turn(const Process& process, seconds turn, seconds patience) {
       if (std::chrono::steady_clock::now() > deadline) {
         throw std::runtime_error(
             process.node + " was not restarted and runs as before: " + why +
-            ". Repair that node. If it is gone for good, remove it from the cluster file. To restart " + process.node +
-            " all the same: systemctl restart inkmesh@" + process.node);
+            ". Repair that node. If it is permanently lost, remove it from the cluster file. To restart " +
+            process.node + " all the same: systemctl restart inkmesh@" + process.node);
       }
     }
     if (why != told) {
@@ -326,7 +326,7 @@ int run_restart(const RestartArguments& arguments) {
   for (seconds waited{0}; waited < kReadyWithin; ++waited) {
     why = cluster.why_self_away();
     if (why.empty()) {
-      say(process.node + " was restarted and takes clients");
+      say(process.node + " was restarted and accepts clients");
       return kOk;
     }
     std::this_thread::sleep_for(seconds(1));

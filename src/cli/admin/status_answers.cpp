@@ -202,7 +202,7 @@ NodeStatus ask_one_node(const NodeUrl& url, const std::string& token) {
     if (answer.status < 500) throw std::runtime_error(url.text() + ": this is not an inkmesh node (" + found + ")");
     const std::string message = answer.message();
     throw std::runtime_error(url.text() + ": " + found +
-                             (message.empty() ? ". If this is a load balancer, it reaches no node that takes "
+                             (message.empty() ? ". If this is a load balancer, it reaches no node that accepts "
                                                 "clients: ask a node at its own address"
                                               : " (" + message + ")"));
   }

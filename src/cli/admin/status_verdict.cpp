@@ -95,7 +95,7 @@ class Judge {
     }
     for (std::string& text : status.texts("notes"))
       add_once(verdict_.notes, std::move(text));
-    if (!reports_problem && !status.flag("ready")) verdict_.problems.push_back(id + " takes no clients.");
+    if (!reports_problem && !status.flag("ready")) verdict_.problems.push_back(id + " accepts no clients.");
     if (!reports_problem && reports_other_list(status))
       verdict_.problems.push_back(id + " has another node list in force than other nodes, or than its cluster file.");
     if (const auto keys = status.texts("needs_restart"); !keys.empty() && !has_notes(status)) {

@@ -71,13 +71,13 @@ class VerifyCommand {
     begin_ = asked_at_ = Clock::now();
     CheckState now = before;
     while (now.whole_us == before.whole_us) {
-      if (!pause()) return leave("The node goes on with the check, and the same command shows how far it is");
+      if (!pause()) return leave("The node continues with the check, and the same command shows how far it is");
       if (!update(now)) continue;
       show(now);
       if (!now.asked && Clock::now() >= asked_at_ + kAskAgainAfter) start();
     }
     if (!wait_for_repairs(now)) {
-      return leave("The check has ended, and the node goes on with the repairs: `inkmesh status` shows what is left");
+      return leave("The check has ended, and the node continues with the repairs: `inkmesh status` shows what is left");
     }
     console_.clear();
     return conclude(before, now);
@@ -219,7 +219,7 @@ class VerifyCommand {
       text += ". No other node has sent a copy of " + counted(now.waiting, "damaged stroke") + " yet";
     if (now.lost > 0) text += ". " + loss_text(before.lost, now.lost);
     const bool whole = now.waiting == 0 && now.lost == 0;
-    text += whole ? ". Everything is repaired, and nothing is lost. If the disk goes on damaging strokes, `inkmesh "
+    text += whole ? ". Everything is repaired, and nothing is lost. If the disk keeps damaging strokes, `inkmesh "
                     "status` says what to do"
                   : ". `inkmesh status` names the drawings, and says what to do";
     // Also with --quiet: this is what the command is for.

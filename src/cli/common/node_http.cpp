@@ -67,7 +67,7 @@ std::string CertificateOutOfDate::explain(const std::string& owner, bool has_exp
   return "The certificate of " + owner +
          (has_expired
               ? " has expired: browsers refuse it. Renew it: put the new certificate and its key in place of the "
-                "old files. A node takes them within 10 s, without a restart."
+                "old files. A node loads them within 10 s, without a restart."
               : " is not valid yet: browsers refuse it. Check the clock of this machine. If it is right, use "
                 "another certificate.");
 }

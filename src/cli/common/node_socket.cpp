@@ -48,7 +48,7 @@ WebSocket::WebSocket(NodeUrl url, milliseconds timeout, bool has_token) : url_(s
     status = shake_hands(timeout);
   }
   const std::string refusal = format_address(url_.address) + ": no WebSocket: HTTP status " + std::to_string(status);
-  if (status == 503) throw TakesNoClients(refusal + ". The node takes no clients: inkmesh status says why");
+  if (status == 503) throw TakesNoClients(refusal + ". The node accepts no clients: inkmesh status says why");
   if (status == 401) throw std::runtime_error(refusal + ". A proxy wants a valid password: https://USER:PASSWORD@HOST");
   if (status != 101) throw std::runtime_error(refusal);
   take_frames();

@@ -19,7 +19,7 @@ class Mistakes {
   }
 
   void throw_if_any() const {
-    if (count_ > kShownMax) throw UsageError(text_ + "\nand " + std::to_string(count_ - kShownMax) + " more mistakes");
+    if (count_ > kShownMax) throw UsageError(text_ + "\nand " + std::to_string(count_ - kShownMax) + " more errors");
     if (count_ > 0) throw UsageError(text_);
   }
 

@@ -476,7 +476,7 @@ class Supervisor {
       if (!is_removed || !config::RememberedList(cluster_.storage, id).exists()) continue;
       leaving_.emplace_back(node_arguments(config_path_, id, log_level_), folder_ + "/" + id + ".log");
       std::cout << id << " of an earlier start runs too (pid " << leaving_.back().pid()
-                << "), to hand over its drawings." << std::endl;
+                << "), to hand off its drawings." << std::endl;
     }
   }
 

@@ -61,7 +61,7 @@ std::string token_links(const TokenKeySettings& key, const std::string& address)
   const std::string secret = access::read_secret(key.file);
   const std::string board = address + "/?board=demo#token=";
   return "A link for people who draw:\n  " + board + token_for(key, secret, "write") +
-         "\nA link for people who only look:\n  " + board + token_for(key, secret, "read") +
+         "\nA link for people who may only read:\n  " + board + token_for(key, secret, "read") +
          "\nYour boards, pads and texts, and new ones:\n  " + address +
          "/boards#token=" + token_for(key, secret, "write") +
          "\nThe cluster page shows what the nodes do, and has buttons to stop them:\n  " + address +

@@ -80,7 +80,7 @@ int run_delete(const DeleteArguments& arguments) {
     const std::string question = "Delete " + arguments.channel + " with " + (drawing.complete ? "" : "at least ") +
                                  counted(drawing.strokes.size(), "stroke") +
                                  (may_have_document ? " and its Yjs document" : "") +
-                                 " for good? No drawing can ever have this name again." +
+                                 " permanently? No drawing can ever have this name again." +
                                  (file ? "" : " There is no copy: --export FILE makes one.");
     if (!agreed(question)) {
       console.warn("nothing was deleted");

@@ -323,7 +323,7 @@ int delete_document(const DeleteArguments& arguments) {
   if (!arguments.yes) {
     const std::string question = "Delete the document of the room " + arguments.room + " (" +
                                  size_text(document.update.size()) +
-                                 ") for good? No room can ever have this name again." +
+                                 ") permanently? No room can ever have this name again." +
                                  (file ? "" : " There is no copy: --export FILE makes one.");
     if (!agreed(question)) {
       console.warn("nothing was deleted");
@@ -344,7 +344,7 @@ int delete_document(const DeleteArguments& arguments) {
 }
 
 void refuse_document(const ChannelArguments& arguments, const std::string& instead) {
-  if (!arguments.room.empty()) throw UsageError("yjs/" + arguments.room + " is a document of Yjs. " + instead);
+  if (!arguments.room.empty()) throw UsageError("yjs/" + arguments.room + " is a Yjs document. " + instead);
 }
 
 bool is_document_file(const std::string& bytes) {

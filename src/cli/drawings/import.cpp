@@ -85,7 +85,7 @@ int run_import(const DrawArguments& arguments) {
   if (!arguments.room.empty()) return import_document(arguments, bytes);
   if (is_document_file(bytes)) {
     throw UsageError((arguments.file == "-" ? "standard input" : arguments.file) +
-                     ": this is a document of Yjs. Write yjs/ROOM in place of the channel");
+                     ": this is a Yjs document. Write yjs/ROOM in place of the channel");
   }
   return import_drawing(arguments, bytes);
 }

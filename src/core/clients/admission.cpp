@@ -114,11 +114,11 @@ void Admission::take(const std::string& refuse_because) {
   refused_because_ = refuse_because;
   turn_.emit(TakeClients{takes, refuse_because});
   if (takes) {
-    turn_.log_repeated(Severity::info, "takes clients", "this node takes clients again");
+    turn_.log_repeated(Severity::info, "accepts clients", "this node accepts clients again");
   } else if (took && !away_for_.empty()) {
     turn_.log_repeated(
         Severity::warning, "sends clients away",
-        "this node sends its clients to other nodes, and takes none until it is well: " + refuse_because);
+        "this node sends its clients to other nodes, and accepts none until it is healthy: " + refuse_because);
   }
 }
 

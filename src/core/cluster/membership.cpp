@@ -196,7 +196,7 @@ void Membership::note_heartbeat(NodeIx node, const Heartbeat& beat) {
   Peer& peer = peers_[node];
   if (peer.full != beat.full) {
     turn_.log_repeated(Severity::warning, "full " + cluster_.id(node),
-                       "the store of peer " + cluster_.id(node) + (beat.full ? " is full" : " has room again"));
+                       "the store of peer " + cluster_.id(node) + (beat.full ? " is full" : " has free space again"));
   }
   peer.full = beat.full;
   peer.needs_resync = beat.needs_resync;
@@ -286,10 +286,10 @@ void Membership::check_superseded() {
     if (superseded_ || turn_.ms() < accepts_other->accepts_other_since_ms + kDuplicateAfterMs) return;
     superseded_ = true;
     rival_ = accepts_other->accepts;
-    turn_.log(Severity::error, why_superseded() + ". Until then this process takes no clients");
+    turn_.log(Severity::error, why_superseded() + ". Until then this process accepts no clients");
   } else if (superseded_ && is_accepted) {
     superseded_ = false;
-    turn_.log(Severity::info, "the other nodes use this process again: it takes clients");
+    turn_.log(Severity::info, "the other nodes use this process again: it accepts clients");
   }
 }
 
@@ -388,9 +388,9 @@ void Membership::check_clock() {
   if (clock_logged_) {
     turn_.log_repeated(
         Severity::error, "clock",
-        "this node's clock is " + clock_error() + ": it takes no publishes until the clock is corrected");
+        "this node's clock is " + clock_error() + ": it accepts no publishes until the clock is corrected");
   } else {
-    turn_.log_repeated(Severity::info, "clock", "this node's clock is right again: publishes are taken");
+    turn_.log_repeated(Severity::info, "clock", "this node's clock is right again: publishes are accepted");
   }
 }
 

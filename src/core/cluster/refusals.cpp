@@ -75,7 +75,7 @@ std::string Refusals::explain(const RefusedProcess& process, const Hello& hello)
       break;
   }
   return node + " was removed from the cluster and is running again" + at +
-         ". It has been told so, and takes no clients. Stop it, or add it to the cluster file again.";
+         ". It has been told so, and accepts no clients. Stop it, or add it to the cluster file again.";
 }
 
 }  // namespace inkmesh::core

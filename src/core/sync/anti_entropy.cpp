@@ -236,7 +236,7 @@ void AntiEntropy::on_handover_done(NodeIx node, const HandoverDone& done) {
   Peer& peer = peers_[node];
   if (done.token != peer.own_token || peer.handed_over) return;
   peer.handed_over = true;
-  turn_.log(Severity::debug, "peer " + cluster_.id(node) + " has handed over everything that it holds for this node");
+  turn_.log(Severity::debug, "peer " + cluster_.id(node) + " has handed off everything that it holds for this node");
 }
 
 bool AntiEntropy::enough_vouch() const {

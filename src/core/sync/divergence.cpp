@@ -1,5 +1,7 @@
 #include "core/sync/divergence.h"
 
+#include "model/gaps.h"
+
 namespace inkmesh::core {
 
 bool Divergence::admits(NodeIx peer, const ChannelLog& log, const Stroke& last) {

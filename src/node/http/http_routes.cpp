@@ -300,7 +300,7 @@ HttpAction route_document(HttpRequest& request, std::string_view encoded_room) {
     const std::size_t end = request.body.size() - std::get<server::CheckedUpdatePtr>(checked)->outline.trailing_bytes;
     if (request.body.find_first_not_of(std::string_view("\0\r\n ", 4), end) != std::string::npos) {
       return refusal(ErrorCode::bad_message,
-                     "the body goes on behind its Yjs update: send one update in each request, or join them with "
+                     "the body continues after its Yjs update: send one update in each request, or join them with "
                      "Y.mergeUpdates()");
     }
     return StoreDocument{

@@ -127,7 +127,7 @@ server::Asked<surveys::Request> read_listing(const server::HttpRequest& request,
 server::HttpResponse response_to(const surveys::Result& result) {
   if (!result.page) {
     return retry_later(
-        "no node can list its drawings now, because it is starting or busy, or has no room for its index: try again");
+        "no node can list its drawings now, because it is starting or busy, or has no space for its index: try again");
   }
   server::HttpResponse response;
   response.headers = {{"Cache-Control", "no-store"}, {"X-Content-Type-Options", "nosniff"}};

@@ -41,7 +41,7 @@ std::string read_revocation_body(std::string_view json, RevocationBody& body) {
   for (wire::JsonSlice value; scanner.next_member(key) && scanner.value(value);) {
     const std::string name = wire::unescape(key).value_or(std::string());
     std::optional<std::string>* const member = body.member(name);
-    if (member == nullptr) return "the body may have only the members sub, jti, before and until";
+    if (member == nullptr) return "the body may have only the fields sub, jti, before and until";
     if (*member) return "the body has " + name + " twice";
     if (value.kind == wire::JsonKind::string) *member = wire::unescape(value.text);
     if (!*member) return name + " must be a string";
@@ -110,9 +110,10 @@ std::optional<Revoke> RevocationCalls::begin(RevocationCall&& call, std::int64_t
   }
   // A call whose answer was lost can be repeated also at the limit.
   if (known_.count_in_force(now_s) >= in_force_max_ && !known_.has(event.revocation)) {
-    answer_(call.conn, server::http_error(429, std::to_string(in_force_max_) +
-                                                   " revocations are in force, and no more are taken until some end. "
-                                                   "To end all tokens at once, replace the key that signs them"));
+    answer_(call.conn,
+            server::http_error(429, std::to_string(in_force_max_) +
+                                        " revocations are in force, and no more are accepted until some end. "
+                                        "To end all tokens at once, replace the key that signs them"));
     return std::nullopt;
   }
   waiting_.insert_or_assign(event.conn, std::move(call));

@@ -25,7 +25,7 @@ std::string stalled_change_text(const CoreStatus& core) {
     command += ' ' + node;
   const std::string way_out = " If their disks are lost, run: " + command;
   if (!change.skipped.empty()) {
-    return "The change of the node list cannot go on, because these nodes have started without the old list, and "
+    return "The change of the node list cannot continue, because these nodes have started without the old list, and "
            "cannot "
            "take strokes from the removed nodes: " +
            joined(change.skipped) +
@@ -55,7 +55,7 @@ std::string list_change_text(const ClusterConfig& config, const CoreStatus& core
                                                                                 : ".") +
              " Put the cluster file on each server and reload its node, also on servers that it removes. Start new "
              "nodes, and upgrade those of an older "
-             "release. If a node is lost for good, remove its line in the same file.";
+             "release. If a node is permanently lost, remove its entry in the same file.";
     case Stage::moving:
       return "The node list changes: " + self + " has given " + std::to_string(change.percent) +
              " % of its drawings to their new homes" + (others.empty() ? "." : ", and is sending to " + others + ".") +
@@ -64,14 +64,14 @@ std::string list_change_text(const ClusterConfig& config, const CoreStatus& core
       return "The node list changes: " + self + " has given all drawings to their new homes" +
              (others.empty() ? "." : ", and waits for " + others + ".") + keep;
     case Stage::joining:
-      return self + " joins the cluster. It takes clients once the other nodes have given it its drawings.";
+      return self + " joins the cluster. It accepts clients once the other nodes have given it its drawings.";
     case Stage::left:
       if (find_node(config.nodes, self) != nullptr)
         return self + " has left the cluster, and is in the cluster file again. Restart it.";
-      return self + " has handed over its drawings and left the cluster. Its server may be switched off.";
+      return self + " has handed off its drawings and left the cluster. Its server may be switched off.";
     case Stage::dropped:
-      return "The other nodes go on without " + self +
-             ", which was away and has not handed over its drawings. If it was given up, it may have the only copies "
+      return "The other nodes continue without " + self +
+             ", which was away and has not handed off its drawings. If it was given up, it may have the only copies "
              "of strokes: "
              "keep its disk. To bring these back, add it to the cluster file on all servers, and reload. Otherwise "
              "stop it.";
@@ -98,7 +98,7 @@ void add_stranger(const CoreStatus& core, std::vector<std::string>& out) {
 std::vector<std::string> member_problems(const ClusterConfig& config, const CoreStatus& core) {
   if (!core.removed_by.empty() && core.list_change.stage != ListChangeStatus::Stage::left) {
     return {
-        core.self + " was removed from the cluster and takes no clients: it is not in the cluster file of " +
+        core.self + " was removed from the cluster and accepts no clients: it is not in the cluster file of " +
         joined(core.removed_by) +
         ". Stop it. If it was given up, or has had clients since, its disk may have strokes that the cluster lacks. To "
         "bring these back, add it to the cluster file on all servers, and reload."};
@@ -112,7 +112,7 @@ std::vector<std::string> member_problems(const ClusterConfig& config, const Core
     } else if (was_given_up(core, process.node)) {
       out.push_back(
           process.node +
-          " was given up and is running again. It takes no clients, and may have acknowledged strokes that the "
+          " was given up and is running again. It accepts no clients, and may have acknowledged strokes that the "
           "cluster lacks. To get them back, add it to the cluster file on all servers, and reload.");
     }
   }

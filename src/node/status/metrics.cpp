@@ -79,7 +79,7 @@ void add_node(Text& text, const CoreStatus& core) {
   text.sample("build_info",
               std::string("version=\"") + version() + "\",node=\"" + core.self + "\",epoch=\"" + core.epoch + "\"", 1);
   text.gauge("mesh_version", "Version of the mesh protocol that this node uses.", unsigned{wire::kMeshVersion});
-  text.gauge("ready", "1 while the node takes clients.", core.ready);
+  text.gauge("ready", "1 while the node accepts clients.", core.ready);
   text.gauge("superseded", "1 while another process runs under this node's id and the peers use that one.",
              !core.superseded_by.empty());
   text.gauge("refused_processes",
@@ -188,7 +188,7 @@ void add_clients(Text& text, const server::ServerStats& server) {
 }
 
 void add_documents(Text& text, const DocumentStats& documents) {
-  text.gauge("documents", "Documents of Yjs that clients of this node have open.", documents.open);
+  text.gauge("documents", "Yjs documents that clients of this node have open.", documents.open);
   text.gauge("document_people", "Clients at these documents, counted for each document.", documents.people);
   text.gauge("document_bytes", "Memory of these documents.", documents.bytes);
   text.counter("document_merges_total", "Times that the node has put one stroke in place of many of a document.",
@@ -233,7 +233,7 @@ void add_warnings(Text& text, const Snapshot& now) {
   }
   text.gauge("clock_lead_seconds", "This node's clock minus the median of all nodes. At 60 the node refuses publishes.",
              static_cast<double>(now.core.clock_lead_ms) / 1e3);
-  text.gauge("reload_failed", "1 while changed settings or a changed certificate are not in use because of a mistake.",
+  text.gauge("reload_failed", "1 while changed settings or a changed certificate are not in use because of an error.",
              !now.reload.failure.empty() || !now.reload.renewal_failure.empty());
   if (now.store_full_in_s) {
     text.gauge("store_full_in_seconds",
@@ -242,13 +242,14 @@ void add_warnings(Text& text, const Snapshot& now) {
   }
   text.gauge("verify_running", "1 while the node checks all strokes on its disk.", now.verify.began_us != 0);
   text.gauge("verify_begin_time_seconds",
-             "When the present check of the disk began, in seconds since 1970; 0: none runs.",
+             "When the current scrub of the disk started, in seconds since 1970; 0: none runs.",
              seconds(now.verify.began_us));
-  text.gauge("verify_end_time_seconds", "When the last whole check of the disk ended, in seconds since 1970; 0: never.",
+  text.gauge("verify_end_time_seconds",
+             "When the last complete scrub of the disk ended, in seconds since 1970; 0: never.",
              seconds(now.verify.whole_us));
-  text.gauge("verify_checked_bytes", "What the present check has read.", now.verify.checked_bytes);
-  text.gauge("verify_all_bytes", "What the present check has to read, about.", now.verify.all_bytes);
-  text.gauge("verify_damaged_records", "Damaged records that the present check, or else the last one, has found.",
+  text.gauge("verify_checked_bytes", "What the current scrub has read.", now.verify.checked_bytes);
+  text.gauge("verify_all_bytes", "What the current scrub has to read, about.", now.verify.all_bytes);
+  text.gauge("verify_damaged_records", "Damaged records that the current scrub, or else the last one, has found.",
              now.verify.damaged);
   text.gauge("damaged_channels", "Channels with damaged strokes that no peer has replaced yet; at most 24.",
              now.core.damaged_channels.size());
@@ -308,7 +309,8 @@ std::string metrics_text(const Snapshot& now) {
   add_peers(text, now.core.peers);
   add_mesh(text, now.mesh);
   add_clients(text, now.server);
-  text.gauge("revocations", "Revocations of tokens that are in force. At 100,000 no more are taken.", now.revocations);
+  text.gauge("revocations", "Revocations of tokens that are in force. At 100,000 no more are accepted.",
+             now.revocations);
   add_documents(text, now.documents);
   add_store(text, now.store_threads, now.store);
   add_warnings(text, now);

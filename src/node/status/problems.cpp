@@ -33,7 +33,7 @@ std::string peers_that(const CoreStatus& core, Condition holds) {
 
 /// A node may have the only copy of some strokes.
 constexpr std::string_view kRemoveLostNodes =
-    " Remove a node from the cluster file only if it never had strokes, or if its disk is lost for good.";
+    " Remove a node from the cluster file only if it never had strokes, or if its disk is permanently lost.";
 
 std::string full_store(const NodeId& node) {
   return "The store of " + node + " is full: " + node +
@@ -139,7 +139,7 @@ std::string first_line(const std::string& reason) {
   const std::size_t end = reason.find('\n');
   if (end == std::string::npos) return reason;
   const auto more = static_cast<std::uint64_t>(std::count(reason.begin(), reason.end(), '\n'));
-  return reason.substr(0, end) + " (and " + counted(more, "more mistake") + ")";
+  return reason.substr(0, end) + " (and " + counted(more, "more error") + ")";
 }
 
 /// The cluster file has keys for the links and the process has none, or the other way round.
@@ -167,12 +167,13 @@ void add_restart(const Snapshot& now, Problems& out) {
 void add_reload(const Snapshot& now, Problems& out) {
   const std::string& self = now.core.self;
   if (!now.reload.failure.empty()) {
-    out.push_back(self + " could not take the changed settings when it was reloaded, and goes on with the old ones: " +
+    out.push_back(self +
+                  " could not apply the changed settings when it was reloaded, and continues with the old ones: " +
                   first_line(now.reload.failure) + ". Correct this and reload " + self +
                   " again. Until then it may not start again after a stop.");
   }
   if (!now.reload.renewal_failure.empty() && now.reload.renewal_failure != now.reload.failure) {
-    out.push_back(self + " could not take the changed certificate, and goes on with the old one: " +
+    out.push_back(self + " could not apply the changed certificate, and continues with the old one: " +
                   first_line(now.reload.renewal_failure) + ". Correct the files: " + self + " tries again by itself.");
   }
 }
@@ -216,10 +217,9 @@ void add_peer(const ClusterConfig& config, const Snapshot& now, const PeerStatus
                   std::string(find_node(config.nodes, peer.id) == nullptr ? "" : kRemoveLostNodes));
   }
   if (!is_reachable(peer) && peer.deletions_missing != 0) {
-    out.push_back(
-        peer.id + " has not confirmed the deletion of " + counted(peer.deletions_missing, "channel") +
-        ". Its disk may still have their strokes. It deletes them when it starts. If its machine is broken for "
-        "good, nobody else may get its disk.");
+    out.push_back(peer.id + " has not confirmed the deletion of " + counted(peer.deletions_missing, "channel") +
+                  ". Its disk may still have their strokes. It deletes them when it starts. If its machine is "
+                  "permanently broken, nobody else may get its disk.");
   }
   if (is_reachable(peer) && link != nullptr && !is_linked && peer.other_version == 0) {
     out.push_back(core.self + " cannot send strokes to " + peer.id + ", whose mesh address does not answer." + keys);
@@ -241,7 +241,7 @@ void add_peer(const ClusterConfig& config, const Snapshot& now, const PeerStatus
   if (const auto& duplicate = peer.duplicate) {
     out.push_back("Two processes run as " + peer.id + ". The other nodes ignore the one with epoch " +
                   duplicate->epoch + (duplicate->address.empty() ? "" : " at " + duplicate->address) +
-                  ", which takes no clients. Stop the process that should not run. If it belongs to another cluster, "
+                  ", which accepts no clients. Stop the process that should not run. If it belongs to another cluster, "
                   "correct the addresses in its cluster file.");
   }
 }
@@ -280,7 +280,7 @@ std::vector<std::string> problems(const ClusterConfig& config, const Snapshot& n
   const std::string impairment = certificate_impairment(now.server, now.time_us);
   for (const std::string& reason : core.not_ready_reasons) {
     // The warning about the certificate says more.
-    if (reason != impairment) out.push_back(core.self + " takes no clients: " + explained_reason(core, reason));
+    if (reason != impairment) out.push_back(core.self + " accepts no clients: " + explained_reason(core, reason));
   }
   if (!now.list_failure.empty()) {
     out.push_back(core.self + " could not store its node list (" + now.list_failure +

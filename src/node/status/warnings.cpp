@@ -51,7 +51,7 @@ void add_certificate(const ClusterConfig& config, const Snapshot& now, Warnings&
   const auto now_s = static_cast<std::int64_t>(now.time_us / kSecondUs);
   const std::string file = config.tls ? " (" + config.tls->certificate + ")" : "";
   const std::string renew = " Put a renewed certificate and its key in place of the old files: " + self +
-                            " takes them within 10 s, without a restart.";
+                            " loads them within 10 s, without a restart.";
   const std::int64_t left_s = end_s - now_s;
   if (now_s < begin_s) {
     out.push_back({"certificate", "The certificate of " + self + file + " is valid only from " + moment(begin_s) +
@@ -69,7 +69,8 @@ void add_certificate(const ClusterConfig& config, const Snapshot& now, Warnings&
 
 void add_clock(const CoreStatus& core, Warnings& out) {
   const std::string meaning =
-      " Strokes may be painted in a wrong order, and valid tokens and certificates be refused. At 60 s a node takes no "
+      " Strokes may be painted in a wrong order, and valid tokens and certificates be refused. At 60 s a node accepts "
+      "no "
       "strokes.";
   const std::int64_t lead_ms = core.clock_lead_ms;
   if (std::abs(lead_ms) >= kClockWarningMs) {
@@ -95,7 +96,7 @@ void add_room(const Snapshot& now, Warnings& out) {
   const bool fills = now.store_full_in_s && *now.store_full_in_s < kFillingWarningS;
   if (percent < kNearlyFullPercent && !fills) return;
   std::string text = "The store of " + self + " is " + std::to_string(percent) + " % full.";
-  if (fills) text += " If it goes on as in the last days, it has no room in " + span(*now.store_full_in_s) + ".";
+  if (fills) text += " At the rate of the last days, it will be out of space in " + span(*now.store_full_in_s) + ".";
   out.push_back({"room", text + " At 90 % it refuses new strokes. " + advice_for_room(self)});
 }
 
@@ -107,7 +108,7 @@ void add_verify(const Snapshot& now, Warnings& out) {
   const std::uint64_t passed_s = std::min((now.time_us - since) / kSecondUs, now.process.uptime_s);
   if (passed_s < kVerifyMaxS) return;
   out.push_back(
-      {"verify", "The check of all strokes on the disk of " + now.core.self + " has not ended for " + span(passed_s) +
+      {"verify", "The scrub of the disk of " + now.core.self + " has not ended for " + span(passed_s) +
                      ". Damaged strokes are found later, when fewer copies may be left. Run inkmesh verify for " +
                      now.core.self + " at a quiet time: it checks faster."});
 }
@@ -148,7 +149,7 @@ void add_lost(const Snapshot& now, Warnings& out) {
       {"loss",
        "Strokes of these drawings are lost: " + joined(drawings) +
            ". They were damaged on the disk, and no node has a copy. The numbers include strokes that were already "
-           "erased, if their record was damaged. All other strokes are there. A document of Yjs "
+           "erased, if their record was damaged. All other strokes are there. A Yjs document "
            "also lacks the text that builds on a lost edit. If you "
            "have an exported copy, inkmesh import puts it into a drawing with another name. Before you restore a "
            "backup, read 'Damaged disks' in docs/operating/monitoring.md. This problem ends when a "
@@ -170,8 +171,8 @@ void add_disk(const Snapshot& now, Warnings& out) {
 void add_index(const Snapshot& now, Warnings& out) {
   if (now.store.has_index) return;
   out.push_back({"index", now.core.self +
-                              " had no room for the index of its store when it started. It serves all drawings, "
-                              "but slowly, and needs more memory. Make room on its disk, or raise "
+                              " had no space for the index of its store when it started. It serves all drawings, "
+                              "but slowly, and needs more memory. Free space on its disk, or raise "
                               "storage.map_size, and restart it."});
 }
 
@@ -247,7 +248,7 @@ std::string certificate_impairment(const server::ServerStats& server, TimeUs tim
 
 std::string advice_for_room(const NodeId& node) {
   return "If the disk of " + node + " is full, free space on it, but not in the folder of a node: " + node +
-         " then goes on by itself. If storage.map_size is reached, raise it and restart " + node + ".";
+         " then continues by itself. If storage.map_size is reached, raise it and restart " + node + ".";
 }
 
 std::string document_limit(const ClusterConfig& config) {

@@ -96,7 +96,8 @@ std::optional<Webhook> WebhookSender::await_turn(Pause pause) {
 WebhookSender::Pause WebhookSender::attempt(const Webhook& hook) {
   const WebhookSettings& settings = hook.settings;
   if (!pending_) pending_ = next_delivery(store_, node_, marks_.find(key_), settings.prefix);
-  if (!pending_) return note_failure(settings.id, "the node's store has no index. Make room, and restart the node");
+  if (!pending_)
+    return note_failure(settings.id, "the node's store has no index. Free disk space, and restart the node");
   if (!pending_->body.empty()) {
     {
       const MutexLock lock(mutex_);

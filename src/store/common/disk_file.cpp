@@ -76,7 +76,7 @@ std::string own_user() {
 }
 
 std::string advice(int error, const std::string& path) {
-  if (means_full(error)) return ". Make room on its disk.";
+  if (means_full(error)) return ". Free space on its disk.";
   switch (error) {
     case EACCES:
     case EPERM: {

@@ -289,7 +289,8 @@ WriteOutcome LmdbStore::outcome_of(const LmdbError& error) {
       open_tables(false);
     });
   }
-  return {WriteResult::full, detail + ". Make room on its disk: the node then takes strokes again, without a restart."};
+  return {WriteResult::full,
+          detail + ". Free space on its disk: the node then accepts strokes again, without a restart."};
 }
 
 /// To LMDB a disk that fills up during a commit looks like a broken one. So the room for a commit is reserved before
@@ -306,8 +307,8 @@ void LmdbStore::reserve_disk(std::uint64_t pages) {
   const std::uint64_t ahead = std::min(map, (needed + step - 1) / step * step + 2 * step);
   if (reserves_ahead_ && grow_file(ahead) == 0) return;
   const int code = grow_file(needed);
-  if (means_full(code)) throw FileCannotGrow(code, "cannot reserve room on the disk");
-  if (code != 0) throw LmdbError(code, "cannot reserve room on the disk");
+  if (means_full(code)) throw FileCannotGrow(code, "cannot reserve space on the disk");
+  if (code != 0) throw LmdbError(code, "cannot reserve space on the disk");
 }
 
 /// Returns 0 or an errno.

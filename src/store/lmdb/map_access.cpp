@@ -36,8 +36,8 @@ void log_damage(const char* folder, const char* problem) {
 void log_no_room(const char* folder) {
   write_parts(
       {"inkmesh: store folder ", folder,
-       ": writing lock.mdb failed (SIGBUS): its disk has no room or fails. The store is intact, and nothing is lost. "
-       "Make room on the disk, and start the node again.\n"});
+       ": writing lock.mdb failed (SIGBUS): its disk is full or failing. The store is intact, and nothing is lost. "
+       "Free space on the disk, and start the node again.\n"});
 }
 
 /// True when a line of /proc/self/maps is that of the address and names lock.mdb.

@@ -254,7 +254,7 @@ void reserve_for_commit(const Env& env, std::uint64_t bytes) {
   do {
     code = fallocate(env.fd(), 0, used, static_cast<off_t>(slack_pages * env.page_bytes() + bytes)) == 0 ? 0 : errno;
   } while (code == EINTR);
-  if (code != EOPNOTSUPP && code != ENOSYS) check(code, "cannot reserve room on the disk");
+  if (code != EOPNOTSUPP && code != ENOSYS) check(code, "cannot reserve space on the disk");
 }
 
 void trim_file(const Env& env) {
@@ -265,7 +265,8 @@ void trim_file(const Env& env) {
 
 void copy_records(const std::string& from, const Env& to, CopyProgress& progress) {
   const auto commit = last_commit(from);
-  if (!commit) throw StoreError(from + " has no readable commit: it is not an inkmesh store, or its begin is damaged.");
+  if (!commit)
+    throw StoreError(from + " has no readable commit: it is not an inkmesh store, or its header is damaged.");
   PageFile file(from, commit->page_bytes, PageFile::Access::fast);
   RootTable root;
   TreeWalk walk(file, root);

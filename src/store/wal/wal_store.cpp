@@ -209,7 +209,7 @@ WriteOutcome WalStore::append(const std::vector<const Append*>& groups) {
   if (WriteOutcome outcome = failure(); outcome.result != WriteResult::ok) return outcome;
   while (!has_room_for(groups, usage())) {
     if (shrink_history()) continue;
-    return {WriteResult::full, "the store is full: the rest of its room is for deletions, removals and compaction."};
+    return {WriteResult::full, "the store is full: the remaining space is for deletions, removals and compaction."};
   }
   // The memtable numbers strokes by their position, so gaps cannot be there. They only come with catch-up.
   if (has_gap(groups)) return append_to_lmdb(groups);
@@ -429,12 +429,12 @@ WriteOutcome WalStore::wal_failure(int code, bool flush_failed) {
   const std::string detail = wal_.path() + ": " + std::generic_category().message(code);
   if (!flush_failed && means_full(code)) {
     return {WriteResult::full,
-            detail + ". Make room on its disk: the node then takes strokes again, without a restart."};
+            detail + ". Free space on its disk: the node then accepts strokes again, without a restart."};
   }
   // Without room a file system refuses a write. If a flush lacks it, the device below has none, like a thin volume.
   WriteOutcome outcome{
       WriteResult::fatal,
-      detail + (means_full(code) ? ". The device below its file system has no room." : advice(code, wal_.path()))};
+      detail + (means_full(code) ? ". The device below its file system has no space." : advice(code, wal_.path()))};
   set_failure(outcome);
   return outcome;
 }

@@ -57,7 +57,7 @@ TEST(Verdict, ADeletionIsUnfinishedUntilThePeerConfirmsOrShowsIt) {
 
 TEST(Verdict, UnfinishedStatesOfANodeAreProblems) {
   for (const auto& [members, text] :
-       {std::pair(R"("ready":false)", "ws1 takes no clients"),
+       {std::pair(R"("ready":false)", "ws1 accepts no clients"),
         std::pair(R"("needs_restart":["keep"])",
                   "ws1 needs a restart to apply these changes of its cluster file: keep"),
         std::pair(R"("deletions":{"channels_unfinished":1})", "ws1 is still erasing"),

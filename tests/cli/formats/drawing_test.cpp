@@ -223,7 +223,7 @@ TEST(ReadDrawingFile, ShowsTheFirstMistakesOfMany) {
   const std::string refusal = refusal_of(text);
   EXPECT_THAT(refusal, HasSubstr("f:11: data"));
   EXPECT_THAT(refusal, ::testing::Not(HasSubstr("f:12")));
-  EXPECT_THAT(refusal, HasSubstr("and 15 more mistakes"));
+  EXPECT_THAT(refusal, HasSubstr("and 15 more errors"));
 }
 
 TEST(ReadDrawingFile, RefusesOtherFilesAndCutOnes) {

@@ -133,7 +133,7 @@ class Admission : public testing::Test {
   MonotonicMs ms_ = 100'000;
 };
 
-const std::vector<std::string> kFull{"full: the disk has no room for new strokes"};
+const std::vector<std::string> kFull{"full: the disk has no space for new strokes"};
 
 TEST_F(Admission, AFullNodeSendsItsClientsToNodesWithRoom) {
   feed("ws1", ConnOpened{7, "ann"});

@@ -42,7 +42,7 @@ async function revoke(node, body) {
 }
 
 async function connect(node, token) {
-  const wire = await until(`${node.id} takes clients`, () => sayHello(node, token));
+  const wire = await until(`${node.id} accepts clients`, () => sayHello(node, token));
   await wire.next('welcome');
   return wire;
 }

@@ -69,7 +69,7 @@ describe('a test cluster beside the live one', () => {
     await cp(test.nodes[0].dataFolder, node.dataFolder, { recursive: true });
     node.start();
     await reports(peer, /refuses a process that runs as ws1.*belongs to another cluster/);
-    await reports(node, /takes no clients: other cluster/);
+    await reports(node, /accepts no clients: other cluster/);
     await assertStrokes(peer, 1);
     await node.stop();
     await node.removeData();

@@ -18,7 +18,7 @@ async function systemctl(cluster, pid) {
 it('a single node is restarted without a turn, unless it does not run', async (t) => {
   const cluster = await Cluster.start({ nodes: 1, settings: { replicas: 1, ack: 1 } });
   t.after(() => cluster.stop());
-  for (const [pid, text] of [[0, /nothing to restart/], [cluster.nodes[0].pid, /ws1 was restarted and takes clients/]]) {
+  for (const [pid, text] of [[0, /nothing to restart/], [cluster.nodes[0].pid, /ws1 was restarted and accepts clients/]]) {
     const { env, hasRestarted } = await systemctl(cluster, pid);
     const { code, stderr } = await run(inkmesh, ['restart', 'ws1'], { env });
     assert.equal(code, 0, stderr);

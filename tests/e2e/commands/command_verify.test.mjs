@@ -69,7 +69,7 @@ it('tells of a damaged stroke, waits for the other node, and ends when that has 
   };
   const left = await untilItWaits();
   assert.equal((await left.stop('SIGINT')).code, 1);
-  assert.match(left.stderr, /stopped watching\. The check has ended, and the node goes on with the repairs/);
+  assert.match(left.stderr, /stopped watching\. The check has ended, and the node continues with the repairs/);
 
   const found = await untilItWaits();
   for (const other of others) other.start();

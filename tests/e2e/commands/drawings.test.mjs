@@ -270,7 +270,7 @@ describe('delete', () => {
     const file = fileOf(channel);
     const no = await answered('n', 'delete', cluster.nodes[0].http, channel, '--export', file);
     assert.equal(no.code, 1);
-    assert.match(no.stdout, /with 4 strokes for good\? No drawing can ever have this name again\. \[y\/N\]/);
+    assert.match(no.stdout, /with 4 strokes permanently\? No drawing can ever have this name again\. \[y\/N\]/);
     assert.match(no.stdout, /nothing was deleted/);
     assert.deepEqual(await exported(channel), drawn);
     const yes = await answered('y', 'delete', cluster.nodes[0].http, channel, '--export', file);

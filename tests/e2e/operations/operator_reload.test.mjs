@@ -64,9 +64,9 @@ it('a mistake in the file is a problem until a reload succeeds', async () => {
   reload();
   await until('the metric says so', async () => await failed() === 1);
   const status = await node.status();
-  assert.match(status.problems.join('\n'), /ws1 could not take the changed settings.*cluster\.yaml:\d+: origins\[0\]: expected an origin/);
+  assert.match(status.problems.join('\n'), /ws1 could not apply the changed settings.*cluster\.yaml:\d+: origins\[0\]: expected an origin/);
   assert.match(status.reload_failure, /origins\[0\]/);
-  assert.match((await run(inkmesh, ['status', node.http])).stdout, /goes on with the old ones/);
+  assert.match((await run(inkmesh, ['status', node.http])).stdout, /continues with the old ones/);
 
   cluster.settings.origins = '["https://app.example.org", capacitor://localhost, null]';
   cluster.settings.storage.commit_interval_ms = 7;

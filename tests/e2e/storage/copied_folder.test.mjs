@@ -65,7 +65,7 @@ for (const [title, stopped] of [['while it runs', false], ['while it is stopped'
       await until('the second process has numbered strokes', async () => (await second.status()).strokes.accepted > 0);
       await giveBack();
       await until('the other nodes report two processes', () => reportedByAll(cluster, node));
-      await until('the second one takes no clients', () => isSuperseded(second));
+      await until('the second one accepts no clients', () => isSuperseded(second));
       await node.ready();
       await logged(second, /the store's files were copied.*: resyncing/); // it lacks strokes from after the copy
       for (const peer of cluster.others(node)) await logged(peer, /two processes run as ws1: .*Stop one of the two/);

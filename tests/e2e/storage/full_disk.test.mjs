@@ -81,7 +81,7 @@ describe('both homes of a drawing are full', () => {
     const channel = await until('the node names the homes', async () => JSON.parse((await httpGet(`${http}/status?channel=${CHANNEL}`)).text).channel);
     homes = channel.homes.map((id) => cluster.node(id));
     let op = 0;
-    await until('no home takes clients', async () => {
+    await until('no home accepts clients', async () => {
       for (const home of homes) {
         const body = JSON.stringify({ client: 'ann', op: ++op, data: 'x'.repeat(30_000) });
         const signal = AbortSignal.timeout(2_000);

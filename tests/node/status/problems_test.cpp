@@ -49,8 +49,8 @@ TEST(Problems, AHealthyNodeHasNone) {
 TEST(Problems, EachReasonOfNotBeingReady) {
   Snapshot now = healthy();
   now.core.not_ready_reasons = {"clock: 70 s off", "draining"};
-  EXPECT_THAT(problems_of(now), ElementsAre(StartsWith("ws1 takes no clients: clock: 70 s off. It waits for"),
-                                            StartsWith("ws1 takes no clients: draining")));
+  EXPECT_THAT(problems_of(now), ElementsAre(StartsWith("ws1 accepts no clients: clock: 70 s off. It waits for"),
+                                            StartsWith("ws1 accepts no clients: draining")));
 }
 
 TEST(Problems, ChosenSettingsAreNotes) {
@@ -207,17 +207,17 @@ TEST(Problems, AStoreThatIsFullOrWillBe) {
   now.store.used_bytes = 80;
   EXPECT_THAT(problems_of(now), ElementsAre(StartsWith("The store of ws1 is 80 % full. At 90 %")));
   now.store_full_in_s = 5 * 3'600 + 1;
-  EXPECT_THAT(problems_of(now), ElementsAre(HasSubstr("has no room in 5 hours")));
+  EXPECT_THAT(problems_of(now), ElementsAre(HasSubstr("out of space in 5 hours")));
   now.store.used_bytes = 10;
   now.store_full_in_s = 3 * kDayS;
-  EXPECT_THAT(problems_of(now), ElementsAre(AllOf(HasSubstr("10 % full"), HasSubstr("has no room in 3 days"))));
+  EXPECT_THAT(problems_of(now), ElementsAre(AllOf(HasSubstr("10 % full"), HasSubstr("out of space in 3 days"))));
   now.store_full_in_s = 7 * kDayS;
   EXPECT_THAT(problems_of(now), IsEmpty());
   now.core.full = true;
   EXPECT_THAT(problems_of(now),
               ElementsAre(AllOf(StartsWith("The store of ws1 is full"),
                                 HasSubstr("free space on it, but not in the folder of a node: ws1 then "
-                                          "goes on by itself"))));
+                                          "continues by itself"))));
 }
 
 TEST(Problems, AFullStoreIsDescribedAlikeByItsPeers) {
@@ -310,7 +310,7 @@ TEST(Problems, NoAdviceDestroysAStoreThatMayBeNeeded) {
       EXPECT_THAT(text, Not(HasSubstr(dangerous)));
     }
     if (text.find("emove a node from the cluster file") != std::string::npos) {
-      EXPECT_THAT(text, HasSubstr("only if it never had strokes, or if its disk is lost for good"));
+      EXPECT_THAT(text, HasSubstr("only if it never had strokes, or if its disk is permanently lost"));
     }
   }
 }
@@ -374,7 +374,7 @@ TEST(Problems, AFailedReload) {
   now.reload.failure = "cluster.yaml:3: ack: expected 1\ncluster.yaml:4: keep: expected a list\ncluster.yaml:9: x";
   EXPECT_THAT(
       problems_of(now),
-      ElementsAre(AllOf(HasSubstr("goes on with the old ones: cluster.yaml:3: ack: expected 1 (and 2 more mistakes)"),
+      ElementsAre(AllOf(HasSubstr("continues with the old ones: cluster.yaml:3: ack: expected 1 (and 2 more errors)"),
                         HasSubstr("may not start again after a stop"))));
   now.reload.failure.clear();
   now.reload.renewal_failure = "the key does not fit";
