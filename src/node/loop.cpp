@@ -402,7 +402,7 @@ void Loop::apply(const NewSettings& settings) {
   documents_.apply({settings.config.limits, settings.config.documents});
   parts_.rewriter.set_within_days(settings.config.storage.rewrite_within_days);
   next_health_ms_ = 0;  // the certificate may be another one
-  step(LimitsChanged{settings.server.limits});
+  step(LimitsChanged{settings.config.limits});
   step(ListChanged{node_list(settings.config), addresses_hash(settings.config)});
   remember_list();
 }

@@ -139,7 +139,7 @@ class StoreThreads {
   std::string fatal_error_;         ///< not empty: the writer ends
   StoreFill fill_;                  ///< what was last reported
 
-  // The writer ends last, because the others report their failures through it.
+  // The writer is destroyed last, because the others wake it when they fail.
   Worker writer_{"store-writer", write_mutex_};
   Queue reads_{"store-reader"};
   Queue compactions_{"store-compact"};

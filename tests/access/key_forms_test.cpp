@@ -264,7 +264,7 @@ TEST_F(KeyForms, APublicKeyThatCannotBeUsedIsNamedAndIsNoSecret) {
       {"[" + ec.jwk() + R"(,{"kty":"RSA"}])", "also has a JSON Web Key with a field that is missing"},
       {jwks.substr(0, 200), "not valid JSON"},
       {replaced(jwks, "\"", "'"), "not valid JSON"},
-      {replaced(jwks, "\"e\"", "\"f\""), "member that is missing"},
+      {replaced(jwks, "\"e\"", "\"f\""), "field that is missing"},
       {R"({"kty":"OKP","crv":"Ed25519","x":"11qYAYKxCrfVS_7TyWQHOg7hcvPapiMlrwIaaPcHURo"})", "neither RSA nor EC"},
       {R"({"issuer":"https://id.example.org","jwks_uri":"https://id.example.org/certs"})", "jwks_uri names"},
       {rsa().jwk(R"(,"alg":"PS256")"), "RSA key for PS256"},

@@ -13,6 +13,7 @@
 
 #include "base/invariant.h"
 #include "core/two_nodes.h"
+#include "inkmesh/core_status.h"
 #include "model/deleted_channels.h"
 #include "model/gaps.h"
 #include "model/history_channel.h"
@@ -185,10 +186,13 @@ class RandomInput {
   std::vector<std::uint64_t> requests_ = {1, 2, 3};
 };
 
-/// A core with a correct store, which answers a few turns late.
+/// A core with a correct store, which answers a few turns late and refuses some writes.
 class Node {
  public:
-  explicit Node(unsigned seed) : input_(seed), core_(settings(seed), store_.at_start()) {
+  explicit Node(unsigned seed)
+      : input_(seed),
+        is_sync_(settings(seed).durability == Durability::sync),
+        core_(settings(seed), store_.at_start()) {
     for (const char* const peer : {"ws1", "ws2"})
       turn(answer_of(peer, core_.hello().list_hash));
     for (ConnId conn = 1; conn <= 3; ++conn)
@@ -256,6 +260,9 @@ class Node {
 
   void serve(const Effect& effect) {
     if (const auto* const append = std::get_if<Append>(&effect)) {
+      // Later Appends of a failed one's generation fail too. With durability async a failure halts the node.
+      if (is_sync_ && input_.one_in(50)) failed_generation_ = std::max(failed_generation_, append->generation);
+      if (append->generation <= failed_generation_) return turn(AppendFailed{append->ticket, AppendError::failed});
       turn(Committed{append->ticket, store_.append({append}).duplicates});
     } else if (const auto* const repair = std::get_if<Repair>(&effect)) {
       store_.repair(*repair);
@@ -274,6 +281,8 @@ class Node {
   }
 
   RandomInput input_;
+  const bool is_sync_;
+  std::uint64_t failed_generation_ = 0;
   store::MemoryStore store_;
   Core core_;
   Now now_{1000, kStartUs};

@@ -31,7 +31,7 @@ class Declarations(unittest.TestCase):
         fields = re.findall(r'^  SETTING\(\w+, (\w+),', read('include/inkmesh/numeric_settings.h'), re.M)
         self.assertIn('idle_ms', fields)
         code = code_in('src', but='src/config/')
-        unread = [field for field in fields if not re.search(rf'(\.|->){field}\b', code)]
+        unread = [field for field in fields if not re.search(rf'(limits|storage)_?(\(\))?(\.|->){field}\b', code)]
         self.assertEqual(unread, [], 'operators can set these, but no code reads them')
 
     def test_each_metric_of_the_core_is_filled(self):

@@ -6,7 +6,7 @@ const $ = (id) => document.getElementById(id);
 
 const STATES = {
   ready: 'ready',
-  waits: 'takes no clients',
+  waits: 'accepts no clients',
   silent: 'does not answer',
   unseen: 'does not answer this page, but other nodes',
 };

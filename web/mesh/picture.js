@@ -140,7 +140,7 @@ function paintNode(node, { x, y }, { radius, hasNames }, drawing, isUpper) {
 
 function detailOf(node) {
   if (node.state === 'silent') return 'does not answer';
-  if (node.state === 'waits') return 'takes no clients';
+  if (node.state === 'waits') return 'accepts no clients';
   if (node.state === 'unseen') return 'not seen from here';
   return counted(node.connections, 'client');
 }

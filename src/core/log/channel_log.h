@@ -140,7 +140,6 @@ class ChannelLogs : public ChannelCache {
   };
 
   void append(ChannelLog& log, OriginLog& origin_log, const StrokePtr& stroke, NodeIx from, AwaitedBy awaited_by);
-  void set_head(ChannelLog& log, OriginLog& origin_log, Seq seq, std::uint64_t running_hash);
   static std::uint64_t checked_recent_bytes(const OriginLog& origin_log);
   void trim(ChannelLog& log, OriginLog& origin_log, std::size_t keep);
 

@@ -82,7 +82,7 @@ describe('a wrong name', () => {
   it('the help says how a deletion of an unknown name ends', async () => {
     assert.equal((await tool('delete', url, 'nothing', '--yes')).code, 1);
     assert.match((await tool('delete', '--help')).stdout, /exit code is 1 if nothing was deleted, also if nobody has ever drawn/);
-    assert.match((await tool('--help')).stdout, /'inkmesh delete' ends with 1/);
+    assert.match((await tool('--help')).stdout, /'inkmesh delete' exits with 1/);
   });
 
   it('what worked before still ends with 0', async () => {

@@ -74,7 +74,7 @@ it('a mistake in the file is a problem until a reload succeeds', async () => {
   reload();
   await until('the reload has succeeded', async () => await failed() === 0);
   const after = await node.status();
-  assert.doesNotMatch(after.problems.join('\n'), /could not take/);
+  assert.doesNotMatch(after.problems.join('\n'), /could not apply/);
   assert.equal(after.reload_failure, '');
   assert.deepEqual(after.needs_restart, ['storage.commit_interval_ms']);
   delete cluster.settings.storage.commit_interval_ms;
@@ -110,7 +110,7 @@ it('a reload that failed because of a key is made up for when the right pair is 
   await copyFile(right.certificate, files.certificate);
   await until('the problem has ended', async () => await failed() === 0);
   await until('the new certificate is shown', async () => await subject() === 'right');
-  assert.doesNotMatch((await node.status()).problems.join('\n'), /could not take/);
+  assert.doesNotMatch((await node.status()).problems.join('\n'), /could not apply/);
   await logs(/changed_settings=origins/); // the rest of the reload took place, too
 });
 

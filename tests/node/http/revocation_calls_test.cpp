@@ -60,7 +60,7 @@ TEST_F(RevocationCallsTest, MistakesOfTheBodyAreNamed) {
            {R"({"jti":""})", "jti must be 1 to"},
            {R"({"sub":"a","until":"2028-01-01"})", "before is missing"},
            {R"({"jti":"a"})", "until is missing"},
-           {R"({"jti":"a","befor":"2027-01-01","until":"2028-01-01"})", "only the members"},
+           {R"({"jti":"a","befor":"2027-01-01","until":"2028-01-01"})", "only the fields"},
            {R"({"jti":"a","before":"1970-01-01","until":"2028-01-01"})", "before must be a time"},
            {R"({"jti":"a","until":"2028-01-01T12:00:00"})", "until must be a time"},
        }) {
