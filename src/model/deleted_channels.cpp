@@ -35,6 +35,9 @@ std::optional<DeletedName> DeletedChannels::name_in(const Stroke& deletion) {
     if (std::from_chars(digits, digits + 2, byte, 16).ptr != digits + 2) return std::nullopt;
     name.push_back(static_cast<char>(byte));
   }
+  // No correct peer sends this. Without that channel, the node would forget every deletion.
+  static const DeletedName of_deletions = name_of(kDeletionsChannel);
+  if (name == of_deletions) return std::nullopt;
   return name;
 }
 

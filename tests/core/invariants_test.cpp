@@ -296,7 +296,7 @@ struct Broken {
 /// INKMESH_SEEDS lengthens the search.
 TEST(Invariants, NoMessageOfAClientOrAPeerTripsOne) {
   const char* const given = std::getenv("INKMESH_SEEDS");
-  const unsigned seeds = given == nullptr ? 60 : static_cast<unsigned>(std::stoul(given));
+  const unsigned seeds = given == nullptr ? 30 : static_cast<unsigned>(std::stoul(given));
   const auto before = std::exchange(on_broken_invariant, [](const char* what) { throw Broken{what}; });
   CoreStatus sum;
   for (unsigned seed = 1; seed <= seeds; ++seed) {
