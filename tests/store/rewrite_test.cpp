@@ -386,7 +386,7 @@ TEST_F(Rewrite, AStopRequestPostponesARepair) {
 
 TEST_F(Rewrite, AnExceededQuotaGivesItUp) {
   faults.fallocate_errno = EDQUOT;
-  expect_given_up(AllOf(HasSubstr("no space for the new file"), HasSubstr("Free "), HasSubstr("restart the node")));
+  expect_given_up(AllOf(HasSubstr("quota exceeded"), HasSubstr("Free space")));
   faults.fallocate_errno = 0;
   EXPECT_TRUE(open_rewritten(folder_).is_rewritten);
 }
