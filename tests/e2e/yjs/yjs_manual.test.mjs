@@ -64,7 +64,9 @@ it('an editor in fifteen lines', async () => {
   await writeFile(path.join(folder, 'index.html'), page);
   // Making the page small takes most of the time of a build.
   const build = { minify: false, reportCompressedSize: false, rollupOptions: { treeshake: false } };
-  await writeFile(path.join(folder, 'vite.config.mjs'), `export default ${JSON.stringify({ build })};`);
+  // The pages' packages have the editor, and those of the tests have the provider. Both must use one Yjs.
+  const resolve = { alias: { 'y-websocket': path.join(packages, 'y-websocket/src/y-websocket.js') }, dedupe: ['yjs'] };
+  await writeFile(path.join(folder, 'vite.config.mjs'), `export default ${JSON.stringify({ build, resolve })};`);
   const built = await run('node', ['node_modules/vite/bin/vite.js', 'build'], { cwd: folder, timeoutMs: 240_000 });
   assert.equal(built.code, 0, built.stderr);
   const server = createServer(async (request, response) => {
