@@ -287,6 +287,7 @@ void ChannelCache::give_away(ChannelLog& log) {
   Cursor own = log.given_.value_or(Cursor());
   for (const auto& [origin, origin_log] : log.origins) {
     require(origin_log.appended() == origin_log.committed(), "a copy is dropped only when no write to it is open");
+    require(origin_log.peers.empty(), "a dropped copy leaves no bytes in a peer's window");
     if (node_of(origin) == node_of(own_)) own.raise(origin, origin_log.committed());
   }
   log.given_ = std::move(own);

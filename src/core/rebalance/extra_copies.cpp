@@ -126,6 +126,8 @@ void ExtraCopies::give_away() {
     if (!log.is_touched && can_go(log)) {
       for (const auto& [origin, origin_log] : log.origins)
         strokes += origin_log.committed();
+      // The homes have confirmed everything, but a peer that only has readers may not have yet.
+      replication_.forget(log);
       logs_.give_away(log);
     }
     batch_.pop_back();

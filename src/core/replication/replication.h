@@ -96,7 +96,7 @@ class Replication : Basics {
   };
   std::vector<Due> due_of_home(NodeIx peer) const;
   bool confirmed(NodeIx peer, const Due& due) const;
-  /// The channel was deleted: no peer has to confirm anything of it.
+  /// The channel was deleted, or this node drops its copy: no peer has to confirm anything of it.
   void forget(ChannelLog& log);
   /// The node is no contact any more.
   void forget(NodeIx peer);
