@@ -1,8 +1,6 @@
 #include "core/log/channel_pass.h"
 
 #include <algorithm>
-#include <iterator>
-#include <utility>
 
 namespace inkmesh::core {
 namespace {
@@ -15,26 +13,22 @@ constexpr std::size_t kRangesPerPage = 1024;
 
 std::vector<ChannelRef> ChannelPass::advance(ChannelLogs& logs, std::size_t room, const IsWanted& is_wanted,
                                              std::uint64_t upto) {
-  if (std::optional<ChannelsListed> page = page_.take()) {
-    std::move(page->channels.begin(), page->channels.end(), std::back_inserter(listed_));
-    ranges_.insert(ranges_.begin(), page->rest.begin(), page->rest.end());
-  }
-  for (; !listed_.empty() && waking_.size() < room; listed_.pop_front()) {
-    const std::uint64_t hash = channel_hash(listed_.front().name);
-    if (hash > upto) break;
+  const auto on_page = [this](const ChannelsListed& page) {
+    ranges_.insert(ranges_.begin(), page.rest.begin(), page.rest.end());
+  };
+  std::vector<ChannelRef> known = pages_.advance(logs, room, on_page, [&](const ListedChannel& channel) {
+    const std::uint64_t hash = channel_hash(channel.name);
+    if (hash > upto) return PassStep::wait;
     place_ = hash;
-    if (is_wanted(hash, listed_.front())) waking_.emplace_back(&logs.wake(listed_.front().name, Urgency::background));
-  }
-  if (listed_.empty() && !page_.is_open() && !ranges_.empty()) ask(logs);
-  std::vector<ChannelRef> known;
-  for (const ChannelRef& log : std::exchange(waking_, {}))
-    (log->is_known() ? known : waking_).push_back(log);
+    return is_wanted(hash, channel) ? PassStep::wake : PassStep::skip;
+  });
+  if (!pages_.has_page() && !ranges_.empty()) ask(logs);
   return known;
 }
 
 void ChannelPass::ask(ChannelLogs& logs) {
   const auto end = ranges_.begin() + static_cast<std::ptrdiff_t>(std::min(ranges_.size(), kRangesPerPage));
-  page_ = logs.store().ask<ChannelsListed>(ListChannels{{ranges_.begin(), end}, kChannelsPerPage});
+  pages_.ask(logs, ListChannels{{ranges_.begin(), end}, kChannelsPerPage});
   ranges_.erase(ranges_.begin(), end);
 }
 

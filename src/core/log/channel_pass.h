@@ -1,4 +1,4 @@
-// A pass over the channels of the store, also those at rest. It lists them page by page, and wakes a few at a time.
+// A pass over the channels of the store, also those at rest, in the order of their hashes.
 #pragma once
 
 #include <cstddef>
@@ -7,7 +7,7 @@
 #include <functional>
 #include <vector>
 
-#include "core/log/channel_log.h"
+#include "core/log/paged_pass.h"
 
 namespace inkmesh::core {
 
@@ -18,7 +18,7 @@ class ChannelPass {
     ranges_.push_back(range);
   }
   bool running() const {
-    return !ranges_.empty() || page_.is_open() || !listed_.empty() || !waking_.empty();
+    return !ranges_.empty() || pages_.is_busy();
   }
   /// The hash of the last channel that the pass has come to.
   std::uint64_t place() const {
@@ -35,9 +35,7 @@ class ChannelPass {
   void ask(ChannelLogs& logs);
 
   std::deque<HashRange> ranges_;
-  Awaited<ChannelsListed> page_;
-  std::deque<ListedChannel> listed_;
-  std::vector<ChannelRef> waking_;
+  PagedPass<ChannelsListed> pages_;
   std::uint64_t place_ = 0;
 };
 

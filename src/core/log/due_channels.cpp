@@ -1,6 +1,5 @@
 #include "core/log/due_channels.h"
 
-#include <algorithm>
 #include <utility>
 
 namespace inkmesh::core {
@@ -30,19 +29,16 @@ void DueChannels::advance(Room room, bool drop_history) {
 
 /// Returns true once when the walk is at its end.
 bool DueChannels::advance(Walk& walk, std::uint64_t until_ms, std::size_t limit, bool only_history) {
-  if (const std::optional<DueListed> page = walk.page.take()) {
-    for (const DueChannel& channel : page->channels) {
-      if (channel.has_history || !only_history)
-        walk.waking.emplace_back(&logs_.wake(channel.name, Urgency::background));
-      walk.after = channel;
-    }
-    walk.is_at_end = page->channels.size() < limit;
-  }
-  const auto is_known = [](const ChannelRef& log) { return log->is_known(); };
-  if (walk.page.is_open() || !std::all_of(walk.waking.begin(), walk.waking.end(), is_known)) return false;
-  walk.waking.clear();
+  const auto on_page = [&](const DueListed& page) {
+    if (!page.channels.empty()) walk.after = page.channels.back();
+    walk.is_at_end = page.channels.size() < limit;
+  };
+  walk.pages.advance(logs_, limit, on_page, [only_history](const DueChannel& channel) {
+    return channel.has_history || !only_history ? PassStep::wake : PassStep::skip;
+  });
+  if (walk.pages.is_busy()) return false;
   if (std::exchange(walk.is_at_end, false)) return true;
-  walk.page = store_.ask<DueListed>(ListDue{walk.after, until_ms, limit});
+  walk.pages.ask(logs_, ListDue{walk.after, until_ms, limit});
   return false;
 }
 

@@ -4,10 +4,10 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <vector>
 
 #include "core/cluster/timing.h"
 #include "core/log/basics.h"
+#include "core/log/paged_pass.h"
 #include "core/log/witnessed_time.h"
 
 namespace inkmesh::core {
@@ -41,8 +41,7 @@ class DueChannels : Basics {
  private:
   struct Walk {
     DueChannel after;
-    Awaited<DueListed> page;
-    std::vector<ChannelRef> waking;
+    PagedPass<DueListed> pages;
     bool is_at_end = false;
     MonotonicMs next_ms = 0;  ///< when it goes on from its end
   };
