@@ -121,8 +121,12 @@ void Drawing::take(const JsonObject& entry) {
 }
 
 std::vector<DrawnStroke> Drawing::take_painted() {
+  // A removed stroke takes its duplicates with it.
+  std::set<std::pair<ClientName, Op>> known;
   for (const Range& range : removed_) {
-    strokes_.erase(strokes_.lower_bound({range.origin, range.first}), strokes_.upper_bound({range.origin, range.last}));
+    const auto end = strokes_.upper_bound({range.origin, range.last});
+    for (auto it = strokes_.lower_bound({range.origin, range.first}); it != end; it = strokes_.erase(it))
+      known.emplace(it->second.client, it->second.op);
   }
   std::vector<DrawnStroke> strokes;
   strokes.reserve(strokes_.size());
@@ -132,7 +136,6 @@ std::vector<DrawnStroke> Drawing::take_painted() {
   std::sort(strokes.begin(), strokes.end(), [](const DrawnStroke& a, const DrawnStroke& b) {
     return std::tie(a.ts, a.origin, a.seq) < std::tie(b.ts, b.origin, b.seq);
   });
-  std::set<std::pair<ClientName, Op>> known;
   const auto is_duplicate = [&known](const DrawnStroke& stroke) {
     return !known.emplace(stroke.client, stroke.op).second;
   };

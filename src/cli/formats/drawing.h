@@ -42,7 +42,7 @@ class Drawing {
   }
 
   /// The strokes that no removal names, in the order in which they are painted. Of duplicates there is only the first,
-  /// and of the versions of a shape only the last. The drawing is empty after this.
+  /// or none if one of them is removed, and of the versions of a shape only the last. The drawing is empty after this.
   std::vector<DrawnStroke> take_painted();
 
  private:

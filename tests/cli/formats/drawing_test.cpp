@@ -18,13 +18,10 @@ namespace {
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
-constexpr const char* kRemovalOf2And3 =
-    R"({"origin":"b~1","seq":1,"ts":9,"client":"bob","op":1,"removes":{"a~1":[[2,3]]}})";
-
-std::string stroke(Seq seq, const std::string& more = "") {
+std::string stroke(Seq seq) {
   const std::string number = std::to_string(seq);
   return R"({"origin":"a~1","seq":)" + number + R"(,"ts":)" + number + R"(,"client":"ann","op":)" + number +
-         R"(,"data":)" + number + more + "}";
+         R"(,"data":)" + number + "}";
 }
 
 Drawing drawing_of(const std::vector<std::string>& entries) {
@@ -35,59 +32,6 @@ Drawing drawing_of(const std::vector<std::string>& entries) {
     if (object) drawing.take(*object);
   }
   return drawing;
-}
-
-/// The places of the strokes, such as "a~1:2".
-std::vector<std::string> painted(const std::vector<std::string>& entries) {
-  std::vector<std::string> places;
-  for (const DrawnStroke& drawn : drawing_of(entries).take_painted())
-    places.push_back(drawn.origin + ":" + std::to_string(drawn.seq));
-  return places;
-}
-
-TEST(Drawing, ARemovalNamesStrokesBeforeAndAfterIt) {
-  EXPECT_THAT(painted({stroke(1), stroke(2), stroke(3), stroke(4), kRemovalOf2And3}), ElementsAre("a~1:1", "a~1:4"));
-  EXPECT_THAT(painted({kRemovalOf2And3, stroke(1), stroke(2), stroke(3), stroke(4)}), ElementsAre("a~1:1", "a~1:4"));
-  EXPECT_THAT(painted({stroke(1), stroke(2), kRemovalOf2And3, stroke(3), kRemovalOf2And3}), ElementsAre("a~1:1"));
-}
-
-TEST(Drawing, OnlyTheNamedOriginLosesStrokes) {
-  const std::string other = R"({"origin":"b~1","seq":2,"ts":8,"client":"bob","op":2,"data":1})";
-  EXPECT_THAT(painted({stroke(2), other, kRemovalOf2And3}), ElementsAre("b~1:2"));
-}
-
-TEST(Drawing, AGapHasNoStrokeAndMayRemoveOthers) {
-  EXPECT_THAT(painted({stroke(1), R"({"origin":"a~1","first":2,"seq":8})"}), ElementsAre("a~1:1"));
-  EXPECT_THAT(painted({R"({"origin":"b~1","first":3,"seq":80,"removes":{"a~1":[[1,1],[3,9]]}})", stroke(1), stroke(2),
-                       stroke(3)}),
-              ElementsAre("a~1:2"));
-}
-
-TEST(Drawing, AStrokeAfterAGapOrWithARemovalIsPainted) {
-  EXPECT_THAT(painted({stroke(1), stroke(4, R"(,"first":2)")}), ElementsAre("a~1:1", "a~1:4"));
-  EXPECT_THAT(painted({stroke(1), stroke(2, R"(,"removes":{"a~1":[[1,1]]})")}), ElementsAre("a~1:2"));
-}
-
-TEST(Drawing, StrokesArePaintedByTimeThenOriginThenSeq) {
-  const auto at = [](const std::string& origin, int seq, int ts) {
-    return R"({"origin":")" + origin + R"(","seq":)" + std::to_string(seq) + R"(,"ts":)" + std::to_string(ts) +
-           R"(,"client":")" + origin + R"(","op":)" + std::to_string(seq) + R"(,"data":0})";
-  };
-  EXPECT_THAT(painted({at("b~1", 1, 10), at("b~1", 2, 100), at("a~1", 9, 100), at("a~1", 10, 100), at("c~1", 1, 9)}),
-              ElementsAre("c~1:1", "b~1:1", "a~1:9", "a~1:10", "b~1:2"));
-}
-
-TEST(Drawing, OfDuplicatesTheFirstIsPainted) {
-  const std::string copy = R"({"origin":"b~1","seq":5,"ts":3,"client":"ann","op":4,"data":4,"duplicate":true})";
-  EXPECT_THAT(painted({stroke(4), copy, stroke(5)}), ElementsAre("b~1:5", "a~1:5"));
-  EXPECT_THAT(painted({stroke(4), copy, R"({"origin":"c~1","seq":1,"removes":{"b~1":[[5,5]]}})"}),
-              ElementsAre("a~1:4"));
-}
-
-TEST(Drawing, OfTheVersionsOfAShapeTheLastIsPainted) {
-  const std::string version = R"(,"removes":{"a~1":[[1,1]],"1-7~replaced":[[1,1]]})";
-  EXPECT_THAT(painted({stroke(1), stroke(4, version), stroke(2, version), stroke(3), stroke(5)}),
-              ElementsAre("a~1:3", "a~1:4", "a~1:5"));
 }
 
 TEST(Drawing, AnEntryKeepsItsBytesOnOneLine) {

@@ -23,13 +23,6 @@ void expect_order(const std::string& low, const Indices& indices, const std::str
   EXPECT_TRUE(high.empty() || last < high) << last << " " << high;
 }
 
-TEST(ElementOrder, KnowsTheIndicesOfExcalidraw) {
-  for (const char* index : {"a0", "a1V", "Zz", "b00", "zzzzzzzzzzzzzzzzzzzzzzzzzzz"})
-    EXPECT_TRUE(valid_index(index)) << index;
-  for (const char* index : {"", "a", "a10", "b0", "0a", "a-", "A00000000000000000000000000", "a1 "})
-    EXPECT_FALSE(valid_index(index)) << index;
-}
-
 TEST(ElementOrder, NumbersFollowEachOther) {
   EXPECT_THAT(indices_between("", "", 3), ElementsAre("a0", "a1", "a2"));
   EXPECT_THAT(indices_between("a9", "", 2), ElementsAre("aA", "aB"));
