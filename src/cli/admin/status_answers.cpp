@@ -29,7 +29,7 @@ bool is_whole(const NodeStatus& status) {
   return !status.raw("ready").empty();
 }
 
-/// The result of one request. `status` may be that of any node.
+/// The result of one request. `status` may be that of any node, and that of another node need not be whole.
 NodeAnswer request_status(const NodeUrl& url, const std::string& target, std::chrono::seconds timeout,
                           const std::string& token, const std::string& wanted) {
   NodeAnswer result;
@@ -46,7 +46,7 @@ NodeAnswer request_status(const NodeUrl& url, const std::string& target, std::ch
       return failed("no status", url.text() + " answers with HTTP status " + std::to_string(answer.status) +
                                      (message.empty() ? "" : " (" + message + ")"));
     }
-    if (!is_whole(*status))
+    if (!is_whole(*status) && status->id() == wanted)
       return failed("needs a token",
                     "the status needs a token with the right admin on *. See docs/operating/access.md");
     result.status = std::move(status);
@@ -124,7 +124,7 @@ class AnswerCollector {
     Places missed;
     for (std::size_t i = 0; i < places.size(); ++i) {
       NodeAnswer& result = results[i];
-      if (result.status) take(*result.status);
+      if (result.status && is_whole(*result.status)) take(*result.status);
       if (has_status(places[i])) continue;
       NodeAnswer& node = nodes_[places[i]];
       if (result.status) {

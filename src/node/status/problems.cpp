@@ -188,7 +188,7 @@ const mesh::MeshStats::Peer* link_to(const Snapshot& now, const PeerStatus& peer
 /// What to check if a peer runs and is not reached. Empty if another problem of this node names the cause.
 std::string advice_for_running_peer(const ClusterConfig& config, const Snapshot& now, const NodeId& peer) {
   if (awaits_other_encryption(now) || loopback_keeps_peers_out(config, now)) return {};
-  return " If it runs, run inkmesh check --node " + peer + " on its server, and compare " +
+  return " If it runs, run inkmesh check FILE --node " + peer + " on its server, and compare " +
          (is_encrypted(config) ? "its key with the other nodes' cluster files" : "its cluster file with this node's") +
          ": all nodes have keys, or none.";
 }

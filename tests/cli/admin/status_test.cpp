@@ -131,7 +131,7 @@ TEST_F(StatusCommand, CannotTellIfANodeGivesNoStatus) {
       {"SSH-2.0-OpenSSH\r\n\r\n", "127.0.0.1:[0-9]+: "},
       {kOkHead + R"({"node":"ws1","ready":true})", "only other nodes answer at 127.0.0.1:"},
       {kOkHead + R"({"node":"ws9","ready":true})", "only other nodes answer at 127.0.0.1:"},
-      {kOkHead + R"({"node":"ws2"})", "the status needs a token"},
+      {kOkHead + R"({"node":"ws1"})", "only other nodes answer at 127.0.0.1:"},
       {kOkHead + "{}", ".* answers with HTTP status 200"},
       {"HTTP/1.1 503 Unavailable\r\n\r\n", ".* answers with HTTP status 503"}};
   for (const auto& [answer, reason] : cases) {
@@ -144,6 +144,15 @@ TEST_F(StatusCommand, CannotTellIfANodeGivesNoStatus) {
     EXPECT_THAT(outcome.out,
                 AllOf(StartsWith("Cannot tell. 1 of 3 nodes answered."), ContainsRegex("\n- ws2, ws3: " + reason)));
   }
+}
+
+TEST_F(StatusCommand, BlamesTheTokenOnlyForANodeThatHasAnswered) {
+  const Server only_second(kOkHead + R"({"node":"ws2"})");
+  const Balancer first(3, [&only_second](const Balancer& self, int wanted, int /*count*/) {
+    return wanted == 0 ? self.status(1, {}, format_address(only_second.address())) : kNotPassedOn;
+  });
+  EXPECT_THAT(run(first.address()).out,
+              AllOf(HasSubstr("\n- ws2: the status needs a token"), HasSubstr("\n- ws3: only other nodes answer")));
 }
 
 TEST_F(StatusCommand, AsksNodesThatOnlyAnotherNodeLists) {
