@@ -17,6 +17,7 @@
 #include "model/deleted_channels.h"
 #include "model/gaps.h"
 #include "model/history_channel.h"
+#include "model/revocation_stroke.h"
 #include "support/memory_store.h"
 #include "wire/mesh_codec.h"
 
@@ -141,6 +142,18 @@ class RandomInput {
     return std::make_shared<const RangeSet>(std::move(ranges));
   }
 
+  /// Some are cut short, or have a letter that is no digit.
+  std::string revocation_text() {
+    Revocation revocation;
+    revocation.before_s = static_cast<std::int64_t>(random_() >> 1U);
+    revocation.until_s = static_cast<std::int64_t>(random_() >> 1U);
+    std::string text = core::revocation_data(revocation);
+    const std::size_t inside = 1 + below(text.size() - 2);
+    if (one_in(3)) return text.substr(0, inside) + '"';
+    if (one_in(3)) text[inside] = 'z';
+    return text;
+  }
+
   StrokeRun run() {
     StrokeRun made{{}, one_in(10)};
     const Channel name = channel();
@@ -148,6 +161,7 @@ class RandomInput {
     for (Seq next = number(); next <= kNumberMax && (made.strokes.empty() || !one_in(3));) {
       Stroke stroke{name, writer, next, random_() >> 12U, client(), 1 + below(40), "1"};
       if (name == kDeletionsChannel && one_in(10)) stroke.data = core::DeletedChannels::deletion_of(channel());
+      if (name == kDeletionsChannel && one_in(3)) stroke.data = revocation_text();
       if (one_in(4)) {
         stroke = Stroke{name, writer, std::min(kNumberMax, next + number() - 1), stroke.ts, {}, 0, {}};
         stroke.gap = std::make_shared<const Gap>(Gap{next, one_in(3) ? core::kUnknownHash : random_(), {}});
