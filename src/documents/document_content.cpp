@@ -15,7 +15,7 @@ constexpr std::size_t kLastDeletionsMax = 32;
 /// The bits of a seq in the number of a stroke.
 constexpr unsigned kSeqBits = 40;
 constexpr std::uint64_t kSeqMax = (std::uint64_t{1} << kSeqBits) - 1;
-/// See has_grown(): so many bytes at least, and this part of the document.
+/// See may_free_much(): so many bytes at least, and this part of the document.
 constexpr std::size_t kGrownBytes = std::size_t{4} << 20;
 constexpr std::size_t kGrownPart = 4;
 /// A node that publishes an update in parts has stopped if no further part came for so long, while all nodes were there.
@@ -118,7 +118,7 @@ DocumentContent::Updates DocumentContent::after(const Position& position) const 
 
 // ---- merging --------------------------------------------------------------------------------------------------------
 
-bool DocumentContent::has_grown() const {
+bool DocumentContent::may_free_much() const {
   return has_copy_ || grown_bytes_ >= std::max(kGrownBytes, stored_bytes_ / kGrownPart);
 }
 

@@ -95,9 +95,8 @@ class DocumentContent {
   }
   /// A merge may free many bytes. Megabytes have come since the last one, which may have replaced an image for example. Or two nodes have
   /// merged at once.
-  bool has_grown() const;
-  /// A merge begins.
-  void forget_growth() {
+  bool may_free_much() const;
+  void on_merge_begun() {
     grown_bytes_ = 0;
     has_copy_ = false;
   }
@@ -176,7 +175,7 @@ class DocumentContent {
   std::map<Origin, std::uint64_t> places_;
   std::vector<Stored> stored_;  ///< in the order of their arrival
   std::size_t stored_bytes_ = 0;
-  std::size_t grown_bytes_ = 0;  ///< see has_grown()
+  std::size_t grown_bytes_ = 0;  ///< see may_free_much()
   bool has_copy_ = false;        ///< the same
   std::uint64_t merges_ = 0;
   MonotonicMs merge_awaited_ms_ = 0;  ///< until then

@@ -24,7 +24,7 @@ constexpr std::size_t kFreedPart = 32;
 }  // namespace
 
 bool DocumentMerger::is_due(std::size_t edits) const {
-  return content_.recent() >= edits || content_.has_grown() || is_in_round_ || is_overfull_;
+  return content_.recent() >= edits || content_.may_free_much() || is_in_round_ || is_overfull_;
 }
 
 void DocumentMerger::check() {
@@ -50,7 +50,7 @@ bool DocumentMerger::make_room() {
   while (!rounds_ms_.empty() && rounds_ms_.front() + kRoundsMs <= context_.now_ms)
     rounds_ms_.pop_front();
   const bool has_deleted = !rule_.keep_deleted && content_.deletions() != deletions_at_round_;
-  const bool may_shrink = has_deleted || content_.recent() >= kRecentMin || content_.has_grown();
+  const bool may_shrink = has_deleted || content_.recent() >= kRecentMin || content_.may_free_much();
   if (!may_shrink || rounds_ms_.size() >= kRoundsMax) return false;
   is_in_round_ = true;
   deletions_at_round_ = content_.deletions();
@@ -75,7 +75,7 @@ void DocumentMerger::advance(bool is_loaded, std::uint64_t share) {
 }
 
 void DocumentMerger::merge(std::uint64_t share) {
-  content_.forget_growth();
+  content_.on_merge_begun();
   const auto input = std::make_shared<DocumentContent::Mergeable>(content_.mergeable());
   input->input.makes_room = std::exchange(is_overfull_, false) || is_in_round_;
   input->input.keeps_deleted = rule_.keep_deleted;

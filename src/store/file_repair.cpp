@@ -76,6 +76,11 @@ void copy_store(const LmdbSettings& settings, std::uint64_t file_bytes, Report& 
 
 // ---- the parent -----------------------------------------------------------------------------------------------------
 
+struct FileSize {
+  std::uint64_t bytes = 0;
+  std::uint64_t on_disk_bytes = 0;  ///< without its holes
+};
+
 struct UnmapReport {
   void operator()(Report* report) const {
     munmap(report, sizeof(Report));
@@ -102,8 +107,7 @@ bool wait_for(pid_t child, const Report& report, const ContinueRewrite& go_on) {
 }
 
 /// Returns why the copy was not made; empty: it was. It is made in a child process, which can be ended at any time.
-std::string copy_in_child(const LmdbSettings& settings, const StoreUsage& usage, Descriptor& lock,
-                          const ContinueRewrite& go_on) {
+std::string copy_in_child(const LmdbSettings& settings, FileSize size, Descriptor& lock, const ContinueRewrite& go_on) {
   const auto report = shared_report();
   const pid_t parent = getpid();
   const pid_t child = fork();
@@ -111,24 +115,24 @@ std::string copy_in_child(const LmdbSettings& settings, const StoreUsage& usage,
   if (child == 0) {
     // The lock ends with the parent: the next start need not wait for a child that is still ending.
     lock = Descriptor();
-    run_child(settings, usage.file_bytes, parent, *report);
+    run_child(settings, size.bytes, parent, *report);
   }
   const bool may_continue = wait_for(child, *report, go_on);
   if (report->is_complete) return {};
   if (!may_continue) return "the node was asked to stop.";
-  if (report->no_room) return no_room_for_rewrite(usage.used_bytes);
+  if (report->no_room) return no_room_for_rewrite(size.on_disk_bytes);
   if (report->failure[0] != 0) return report->failure.data();
   return "the process that copies the records has crashed.";
 }
 
-/// Returns why the store was not rewritten; empty: it was.
-std::string rewrite(const LmdbSettings& settings, const StoreUsage& usage, const ContinueRewrite& go_on) {
+/// Returns why the file was not replaced; empty: it was.
+std::string replace_with_copy(const LmdbSettings& settings, FileSize size, const ContinueRewrite& go_on) {
   Descriptor lock = lock_folder(settings.path);
   remove_copy(settings.path);
   std::error_code error;
   const std::uint64_t free_bytes = std::filesystem::space(settings.path, error).available;
-  if (!error && free_bytes < usage.used_bytes) return no_room_for_rewrite(usage.used_bytes);
-  std::string failure = copy_in_child(settings, usage, lock, go_on);
+  if (!error && free_bytes < size.on_disk_bytes) return no_room_for_rewrite(size.on_disk_bytes);
+  std::string failure = copy_in_child(settings, size, lock, go_on);
   if (failure.empty()) failure = replace_file(settings.path);
   if (failure.empty()) clear_damaged_mark(settings.path);
   remove_copy(settings.path);
@@ -150,11 +154,10 @@ std::unique_ptr<Store> open_unless_damaged(const LmdbSettings& settings) {
 void repair_file(const LmdbSettings& settings, const ContinueRewrite& go_on) {
   struct stat file {};
   if (stat((settings.path + "/data.mdb").c_str(), &file) != 0) return clear_damaged_mark(settings.path);
-  StoreUsage usage;
-  usage.file_bytes = static_cast<std::uint64_t>(file.st_size);
   constexpr std::uint64_t block_bytes = 512;
-  usage.used_bytes = std::min(usage.file_bytes, static_cast<std::uint64_t>(file.st_blocks) * block_bytes);
-  const std::string failure = rewrite(settings, usage, go_on);
+  const auto bytes = static_cast<std::uint64_t>(file.st_size);
+  const FileSize size{bytes, std::min(bytes, static_cast<std::uint64_t>(file.st_blocks) * block_bytes)};
+  const std::string failure = replace_with_copy(settings, size, go_on);
   if (failure.empty()) return;
   throw StoreError("store folder " + settings.path + ": data.mdb is damaged, and this start has not repaired it: " +
                    failure + " Keep the folder: it may have the only copy of some strokes.");

@@ -63,8 +63,10 @@ std::optional<Part> read_part(std::string_view data) {
   return part;
 }
 
+constexpr std::string_view kBeforeName = R"({"u":")";
+
 std::string part_data(std::string_view name, std::size_t index, std::size_t count, std::string_view bytes) {
-  std::string data = R"({"u":")";
+  std::string data(kBeforeName);
   data.append(name).append(R"(","i":)").append(std::to_string(index));
   data.append(R"(,"n":)").append(std::to_string(count)).append(R"(,"b":")");
   access::append_base64(data, bytes);
@@ -90,8 +92,7 @@ std::vector<std::string> to_stroke_data(std::string_view update, std::string_vie
 }
 
 bool is_part_named(std::string_view data, std::string_view prefix) {
-  const std::string begin = R"({"u":")" + std::string(prefix);
-  return data.substr(0, begin.size()) == begin;
+  return data.substr(0, kBeforeName.size()) == kBeforeName && data.substr(kBeforeName.size(), prefix.size()) == prefix;
 }
 
 UpdateCollector::Result UpdateCollector::take(std::string_view data, std::string_view origin, std::uint64_t stroke,

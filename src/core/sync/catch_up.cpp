@@ -73,14 +73,11 @@ bool CatchUp::home_vouches(const ChannelLog& log, const State& state) const {
 
 bool CatchUp::waits_for_distant(const ChannelLog& log) const {
   const State* state = find(log);
-  return state != nullptr && waits_for_distant(log, *state);
-}
-
-bool CatchUp::waits_for_distant(const ChannelLog& log, const State& state) const {
+  if (state == nullptr || !state->running || state->pulls.empty()) return false;
   const auto is_distant = [this](NodeIx peer) { return membership_.is_distant(peer); };
-  return state.running && !state.pulls.empty() &&
-         std::all_of(state.pulls.begin(), state.pulls.end(), [&](const auto& pull) { return is_distant(pull.peer); }) &&
-         std::all_of(state.holders.begin(), state.holders.end(), is_distant) && home_vouches(log, state);
+  const auto is_from_afar = [&](const auto& pull) { return is_distant(pull.peer); };
+  return std::all_of(state->pulls.begin(), state->pulls.end(), is_from_afar) &&
+         std::all_of(state->holders.begin(), state->holders.end(), is_distant) && home_vouches(log, *state);
 }
 
 std::vector<ChannelRef> CatchUp::take_finished() {
@@ -202,7 +199,7 @@ void CatchUp::start_queued() {
 
 void CatchUp::advance(ChannelLog& log, State& state) {
   pull_from_holders(log, state);
-  if (waits_for_distant(log, state)) note_finished(log, state);
+  if (waits_for_distant(log)) note_finished(log, state);
   if (state.pulls.empty()) {
     if (state.running) end_round(log, state);
     pull_remote_heads(log, state);

@@ -144,7 +144,6 @@ class CatchUp : Basics {
   bool stores(const ChannelLog& log) const;
   /// A home that has compared itself with all others has answered in this round, or is this node.
   bool home_vouches(const ChannelLog& log, const State& state) const;
-  bool waits_for_distant(const ChannelLog& log, const State& state) const;
 
   void start_round(ChannelLog& log, State& state);
   void end_round(ChannelLog& log, State& state);

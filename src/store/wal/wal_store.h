@@ -66,9 +66,6 @@ class WalStore final : public Store {
   std::optional<Checked> check_part(const std::string& from) override;
   std::string rewrite(const ContinueRewrite& go_on) override;
 
-  /// Moves all strokes to LMDB and overwrites the WAL with zeros: nothing is left in it of deleted strokes.
-  WriteOutcome clear_wal();
-
   /// True when entries of the WAL were missing at the start. The store's complete mark is then replaced.
   bool wal_damaged() const {
     return wal_damaged_;
@@ -76,6 +73,9 @@ class WalStore final : public Store {
 
  private:
   using Clock = std::chrono::steady_clock;
+
+  /// Moves all strokes to LMDB and overwrites the WAL with zeros: nothing is left in it of deleted strokes.
+  WriteOutcome clear_wal();
 
   // The start: no other thread uses the object yet.
   void recover() NO_THREAD_SAFETY_ANALYSIS;
