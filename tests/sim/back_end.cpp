@@ -60,12 +60,14 @@ void BackEnd::take(const surveys::FeedPage& page) {
     item = deleted_.count(core::id_text({item->first})) != 0 ? work_.erase(item) : std::next(item);
 }
 
-/// An entry that arrives during the read needs another read.
+/// One read of a channel at a time, as real back ends do. An entry that arrives during the read needs another read.
 void BackEnd::read(const Channel& channel, std::uint64_t entries) {
   SimNode& node = any_node();
-  if (!node.up()) return;
+  if (!node.up() || world_.now() < read_again_at_[channel]) return;
+  read_again_at_[channel] = world_.now() + 4_s;
   const StartAt past_all_strokes{StartAt::Kind::since, {}, kNumberMax};
   node.server().ask_history(channel, past_all_strokes, [this, channel, entries](const HistoryPage& page) {
+    read_again_at_.erase(channel);
     const auto item = work_.find(channel);
     if (!page.complete || item == work_.end() || item->second != entries) return;
     rows_[channel] = page.cursor;

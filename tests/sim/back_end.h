@@ -49,7 +49,8 @@ class BackEnd {
   SimUs ask_again_at_ = 0;
   SimUs complete_since_ = 0;        ///< when it asked for the last page that was complete, and had no more behind it
   std::map<Channel, Cursor> rows_;  ///< by the last complete read
-  std::map<Channel, std::uint64_t> work_;  ///< with the number of the last entry
+  std::map<Channel, std::uint64_t> work_;   ///< with the number of the last entry
+  std::map<Channel, SimUs> read_again_at_;  ///< for the open reads, whose answers may be lost
   std::uint64_t entries_ = 0;
   std::set<std::string> deleted_;  ///< ids
 };

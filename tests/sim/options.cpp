@@ -178,6 +178,9 @@ void draw_mistakes(Random random, Options& options, bool are_wanted) {
   // A remembered list makes the restart a reload. Then a new node that can acknowledge by itself must reach the others: see draw_reload().
   if (options.list_change == ListChange::join && !options.by_reload && options.changed_nodes >= options.ack)
     options.remembers_list = false;
+  // "What is not covered" in docs/reference/reliability.md: of two old nodes one is down, and the other has lost its disk.
+  if (options.list_change == ListChange::join && options.nodes <= options.changed_nodes + 2)
+    options.disk_loss_per_mille = 0;
   if (!are_wanted) return;
   options.has_other_cluster = options.nodes > 1 && (options.list_change == ListChange::none || random.chance(400));
   options.restart_per_mille = random.pick(std::vector<unsigned>{500, 1000});
