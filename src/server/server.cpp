@@ -371,16 +371,9 @@ ServerStats Server::stats() const {
   ServerStats sum;
   for (const auto& worker : workers_) {
     const ShardStats& one = worker->stats();
-    sum.connections += one.connections.value();
-    sum.handshakes += one.handshakes.value();
-    sum.accepted += one.accepted.value();
-    sum.refused += one.refused.value();
-    sum.closed_for_abuse += one.closed_for_abuse.value();
-    sum.messages_in += one.messages_in.value();
-    sum.frames_out += one.frames_out.value();
-    sum.bytes_out += one.bytes_out.value();
-    sum.bytes_saved += one.bytes_saved.value();
-    sum.outbox_bytes += one.outbox_bytes.value();
+#define INKMESH_ADD_METRIC(field, name, help) sum.field += one.field.value();
+    INKMESH_SERVER_METRICS(INKMESH_ADD_METRIC)
+#undef INKMESH_ADD_METRIC
     sum.outbox_bytes_max = std::max(sum.outbox_bytes_max, one.outbox_bytes_max.value());
   }
   sum.certificate_begin_s = shared_->certificate_begin_s;

@@ -20,6 +20,7 @@
 #include "server/close_codes.h"
 #include "server/document_requests.h"
 #include "server/outgoing.h"
+#include "server/server_stats.h"
 
 namespace asio {
 class io_context;
@@ -152,23 +153,6 @@ struct ServerSink {
 /// Finds the response for a path ("/index.html") in memory. The caller owns it, and it outlives the server. `gzip`: the client
 /// accepts compressed ones.
 using HttpFiles = std::function<const HttpResponse*(const std::string& path, bool gzip)>;
-
-struct ServerStats {
-  std::uint64_t connections = 0;  ///< open WebSockets
-  std::uint64_t handshakes = 0;   ///< connections without a complete request
-  std::uint64_t accepted = 0;
-  std::uint64_t refused = 0;  ///< over a limit
-  std::uint64_t closed_for_abuse = 0;
-  std::uint64_t messages_in = 0;
-  std::uint64_t frames_out = 0;
-  std::uint64_t bytes_out = 0;
-  std::uint64_t bytes_saved = 0;       ///< that compressed frames were shorter
-  std::uint64_t outbox_bytes = 0;      ///< unsent now, all connections
-  std::uint64_t outbox_bytes_max = 0;  ///< the most that one connection ever had unsent
-  /// When clients accept the certificate and its chain, in seconds since 1970. Both 0: there is none.
-  std::int64_t certificate_begin_s = 0;
-  std::int64_t certificate_end_s = 0;
-};
 
 struct ServerShared;
 

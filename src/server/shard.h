@@ -79,16 +79,9 @@ class Counter {
 
 /// One shard's part of ServerStats.
 struct ShardStats {
-  Counter connections;
-  Counter handshakes;
-  Counter accepted;
-  Counter refused;
-  Counter closed_for_abuse;
-  Counter messages_in;
-  Counter frames_out;
-  Counter bytes_out;
-  Counter bytes_saved;
-  Counter outbox_bytes;
+#define INKMESH_METRIC_COUNTER(field, name, help) Counter field;
+  INKMESH_SERVER_METRICS(INKMESH_METRIC_COUNTER)
+#undef INKMESH_METRIC_COUNTER
   Counter outbox_bytes_max;
 };
 

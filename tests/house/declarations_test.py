@@ -41,7 +41,14 @@ class Declarations(unittest.TestCase):
         unfilled = [field for field in fields if not re.search(rf'status\.{field} \+?= |\+\+status\.{field}\b', code)]
         self.assertEqual(unfilled, [], 'these are always 0: fill them in Core::Parts::status()')
 
-    def test_each_counter_outside_the_core_is_shown(self):
+    def test_each_metric_of_the_server_is_counted(self):
+        fields = re.findall(r'^  METRIC\((\w+),', read('src/server/server_stats.h'), re.M)
+        self.assertIn('refused', fields)
+        code = code_in('src/server')
+        uncounted = [field for field in fields if not re.search(rf'\b{field}\.add\(', code)]
+        self.assertEqual(uncounted, [], 'these are always 0: count them in ShardStats')
+
+    def test_each_other_counter_is_filled_and_shown(self):
         code = code_in('src')
         shown = code_in('src/node/status')
         for struct in ('ServerStats', 'MeshStats', 'DocumentStats', 'StoreThreadStats', 'LoopStats'):
@@ -49,6 +56,8 @@ class Declarations(unittest.TestCase):
             self.assertNotEqual(fields, [], struct)
             hidden = [field for field in fields if not re.search(rf'\.{field}\b', shown)]
             self.assertEqual(hidden, [], f'{struct} counts these, but nothing shows them: add them to src/node/status/metrics.cpp')
+            unfilled = [field for field in fields if not re.search(rf'\.{field} \+?= |\+\+[\w.]+\.{field}\b', code)]
+            self.assertEqual(unfilled, [], f'these fields of {struct} are always 0')
 
     def test_each_part_of_the_core_gets_its_ticks_and_flushes(self):
         code = code_in('src/core')

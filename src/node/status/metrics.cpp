@@ -173,17 +173,9 @@ void add_mesh(Text& text, const mesh::MeshStats& mesh) {
 }
 
 void add_clients(Text& text, const server::ServerStats& server) {
-  text.gauge("connections", "Open client connections.", server.connections);
-  text.gauge("handshakes", "Client connections whose handshake is not finished.", server.handshakes);
-  text.counter("connections_accepted_total", "Client connections accepted.", server.accepted);
-  text.counter("connections_refused_total", "Client connections refused because of a limit.", server.refused);
-  text.counter("connections_abuse_total", "Client connections closed because of abuse.", server.closed_for_abuse);
-  text.counter("client_messages_received_total", "Messages from clients.", server.messages_in);
-  text.counter("client_frames_sent_total", "WebSocket frames sent to clients.", server.frames_out);
-  text.counter("client_sent_bytes_total", "Bytes sent to clients.", server.bytes_out);
-  text.counter("client_saved_bytes_total", "Bytes that compressed messages to clients were shorter.",
-               server.bytes_saved);
-  text.gauge("outbox_bytes", "Unsent data of all client connections.", server.outbox_bytes);
+#define INKMESH_WRITE_METRIC(field, name, help) text.counter_or_gauge(name, help, server.field);
+  INKMESH_SERVER_METRICS(INKMESH_WRITE_METRIC)
+#undef INKMESH_WRITE_METRIC
   text.gauge("outbox_max_bytes", "The most unsent data that one client connection has had.", server.outbox_bytes_max);
 }
 
