@@ -207,9 +207,13 @@ NodeStatus ask_one_node(const NodeUrl& url, const std::string& token) {
                                               : " (" + message + ")"));
   }
   if (!is_whole(*status)) {
+    const std::string advice = token.empty() ? ""
+                                             : "The given token has expired, is invalid or lacks that right: "
+                                               "inkmesh token --check TOKEN --config FILE tells which. ";
     throw StatusNeedsToken(url.text() +
                            " shows its status only with a token that has the right admin on *, and at the "
-                           "node's admin address. See docs/operating/access.md");
+                           "node's admin address. " +
+                           advice + "See docs/operating/access.md");
   }
   return std::move(*status);
 }

@@ -207,5 +207,12 @@ TEST_F(StatusCommand, StopsWaitingWhenTheTimeIsOverOrTheTokenIsMissing) {
   EXPECT_THAT(outcome.out, AllOf(StartsWith("Cannot tell. No node gave its status."), HasSubstr("the right admin")));
 }
 
+TEST_F(StatusCommand, SaysHowToCheckATokenThatWasNotEnough) {
+  const Server closed(kOkHead + R"({"node":"ws1","nodes":[]})");
+  EXPECT_THAT(run(format_address(closed.address())).out, Not(HasSubstr("inkmesh token --check")));
+  arguments.token = "expired";
+  EXPECT_THAT(run(format_address(closed.address())).out, HasSubstr("inkmesh token --check"));
+}
+
 }  // namespace
 }  // namespace inkmesh::cli::status_test
