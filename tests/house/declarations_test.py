@@ -26,26 +26,36 @@ def members(code, struct):
     return re.findall(r'^  (?:const )?([\w:]+) (\w+)(?: = [^;]+)?;', body, re.M)
 
 
+def metric_fields(path):
+    """The field of each row METRIC(field, name, help) in the file."""
+    return re.findall(r'^  METRIC\((\w+),', read(path), re.M)
+
+
+def missing(fields, use, code):
+    """The fields for which the code has no match of `use`, a pattern with FIELD in place of the name."""
+    return [field for field in fields if not re.search(use.replace('FIELD', field), code)]
+
+
 class Declarations(unittest.TestCase):
     def test_each_setting_is_read(self):
         fields = re.findall(r'^  SETTING\(\w+, (\w+),', read('include/inkmesh/numeric_settings.h'), re.M)
         self.assertIn('idle_ms', fields)
         code = code_in('src', but='src/config/')
-        unread = [field for field in fields if not re.search(rf'(limits|storage)_?(\(\))?(\.|->){field}\b', code)]
+        unread = missing(fields, r'(limits|storage)_?(\(\))?(\.|->)FIELD\b', code)
         self.assertEqual(unread, [], 'operators can set these, but no code reads them')
 
     def test_each_metric_of_the_core_is_filled(self):
-        fields = re.findall(r'^  METRIC\((\w+),', read('include/inkmesh/core_status.h'), re.M)
+        fields = metric_fields('include/inkmesh/core_status.h')
         self.assertIn('forks', fields)
         code = code_in('src/core')
-        unfilled = [field for field in fields if not re.search(rf'status\.{field} \+?= |\+\+status\.{field}\b', code)]
+        unfilled = missing(fields, r'status\.FIELD \+?= |\+\+status\.FIELD\b', code)
         self.assertEqual(unfilled, [], 'these are always 0: fill them in Core::Parts::status()')
 
     def test_each_metric_of_the_server_is_counted(self):
-        fields = re.findall(r'^  METRIC\((\w+),', read('src/server/server_stats.h'), re.M)
+        fields = metric_fields('src/server/server_stats.h')
         self.assertIn('refused', fields)
         code = code_in('src/server')
-        uncounted = [field for field in fields if not re.search(rf'\b{field}\.add\(', code)]
+        uncounted = missing(fields, r'\bFIELD\.add\(', code)
         self.assertEqual(uncounted, [], 'these are always 0: count them in ShardStats')
 
     def test_each_other_counter_is_filled_and_shown(self):
@@ -54,9 +64,9 @@ class Declarations(unittest.TestCase):
         for struct in ('ServerStats', 'MeshStats', 'DocumentStats', 'StoreThreadStats', 'LoopStats'):
             fields = [name for kind, name in members(code, struct) if kind.startswith('std::uint')]
             self.assertNotEqual(fields, [], struct)
-            hidden = [field for field in fields if not re.search(rf'\.{field}\b', shown)]
+            hidden = missing(fields, r'\.FIELD\b', shown)
             self.assertEqual(hidden, [], f'{struct} counts these, but nothing shows them: add them to src/node/status/metrics.cpp')
-            unfilled = [field for field in fields if not re.search(rf'\.{field} \+?= |\+\+[\w.]+\.{field}\b', code)]
+            unfilled = missing(fields, r'\.FIELD \+?= |\+\+[\w.]+\.FIELD\b', code)
             self.assertEqual(unfilled, [], f'these fields of {struct} are always 0')
 
     def test_each_part_of_the_core_gets_its_ticks_and_flushes(self):
