@@ -160,8 +160,8 @@ class RandomInput {
     const Origin writer = origin();
     for (Seq next = number(); next <= kNumberMax && (made.strokes.empty() || !one_in(3));) {
       Stroke stroke{name, writer, next, random_() >> 12U, client(), 1 + below(40), "1"};
-      if (name == kDeletionsChannel && one_in(10)) stroke.data = core::DeletedChannels::deletion_of(channel());
       if (name == kDeletionsChannel && one_in(3)) stroke.data = revocation_text();
+      if (name == kDeletionsChannel && one_in(10)) stroke.data = core::DeletedChannels::deletion_of(channel());
       if (one_in(4)) {
         stroke = Stroke{name, writer, std::min(kNumberMax, next + number() - 1), stroke.ts, {}, 0, {}};
         stroke.gap = std::make_shared<const Gap>(Gap{next, one_in(3) ? core::kUnknownHash : random_(), {}});
