@@ -15,11 +15,13 @@ inline bool has_room_prefix(std::string_view channel) {
 /// Of a room's name, as the app writes it.
 constexpr std::size_t kRoomBytesMax = 1'000;
 
+constexpr std::string_view kReplacementMark = "~replaced";
+
 /// True for `NAME~replaced` in the `removes` of a stroke. Of all strokes with the same name, clients show the last one. Gaps do not keep
 /// these names.
 inline bool is_replacement_mark(std::string_view name) {
-  constexpr std::string_view mark = "~replaced";
-  return name.size() >= mark.size() && name.substr(name.size() - mark.size()) == mark;
+  const std::size_t size = kReplacementMark.size();
+  return name.size() >= size && name.substr(name.size() - size) == kReplacementMark;
 }
 
 }  // namespace inkmesh

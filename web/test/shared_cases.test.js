@@ -38,12 +38,12 @@ for (const { name, board, file, publishes, shown } of cases.imports) {
   test(`after an import: ${name}`, () => {
     const numbered = (entry, i) => ({ origin: 'a~1', seq: i + 1, ts: i + 1, client: 'ann', op: i + 1, ...entry });
     const entries = [...board.map((data) => ({ data })), ...publishes].map(numbered);
-    const { elements, backgrounds, others } = readStrokes(strokesOf(entries));
+    const { elements, backgrounds, others, gone } = readStrokes(strokesOf(entries));
     const scene = [...elements.values()].map((versions) => join(versions.map(({ data }) => data)));
     const visible = scene.filter((element) => !element.isDeleted && isPaintable(element));
     const ids = visible.sort((a, b) => (a.index < b.index ? -1 : 1)).map(({ id }) => id);
     assert.deepEqual(ids, shown);
-    for (const wanted of file.elements) {
+    for (const wanted of file.elements.filter(({ id }) => !gone.has(id))) {
       const element = visible.find(({ id }) => id === wanted.id);
       assert.deepEqual(element, { ...element, ...wanted });
     }

@@ -88,6 +88,9 @@ int import_scene(const DrawArguments& arguments, const std::string& text, const 
         " had been imported before, and people have changed the board since: their changes stay. To import the whole "
         "file again, use another --client");
   }
+  if (planned.gone > 0) {
+    console.say("left out " + counted(planned.gone, "element") + " that somebody removed from this board for good");
+  }
   if (scene.files_missing > 0) {
     console.say(
         counted(scene.files_missing, "image") +

@@ -61,6 +61,7 @@ struct Board {
   Versions backgrounds;
   std::string background;
   std::set<std::string> indices;
+  std::set<std::string> gone;  ///< the ids of elements that were removed for good
 };
 
 /// Excalidraw's rule.
@@ -74,7 +75,9 @@ Board read_board(const WholeDrawing& drawing, const ClientName& author) {
     const auto entry = slice_object(stroke.json);
     const auto data = entry ? slice_object(entry->raw("data")) : std::nullopt;
     if (!data) continue;
-    if (auto element = element_of(data->raw("e")); element && !element->id.empty()) {
+    if (const std::vector<std::string> ids = data->texts("gone"); !ids.empty()) {
+      board.gone.insert(ids.begin(), ids.end());
+    } else if (auto element = element_of(data->raw("e")); element && !element->id.empty()) {
       if (valid_index(element->index)) board.indices.insert(element->index);
       BoardElement& known = board.elements[element->id];
       const bool is_newest = known.newest == nullptr || is_newer(*element, known.element);
@@ -96,16 +99,24 @@ class Comparison {
       : scene_(scene), board_(read_board(board, author)) {}
 
   BoardChanges run() {
-    for (const SceneFile& file : scene_.files)
-      compare(file);
+    std::vector<const SceneElement*> wanted;
+    std::set<std::string> images;
     std::vector<std::string> present;
     for (const SceneElement& element : scene_.elements) {
+      if (board_.gone.count(element.id) > 0) continue;
+      wanted.push_back(&element);
+      if (const auto at = element.properties.find("fileId"); at != element.properties.end())
+        images.insert(text_of(at->second));
       const BoardElement* const known = find(element.id);
       present.push_back(known == nullptr || known->element.deleted ? std::string() : known->element.index);
     }
+    found_.gone = scene_.elements.size() - wanted.size();
+    for (const SceneFile& file : scene_.files) {
+      if (images.count(file.id) > 0) compare(file);
+    }
     const std::vector<std::string> indices = placed(present, board_.indices);
     for (std::size_t i = 0; i < indices.size(); ++i)
-      compare(scene_.elements[i], indices[i]);
+      compare(*wanted[i], indices[i]);
     remove_missing();
     compare_background();
     return std::move(found_);

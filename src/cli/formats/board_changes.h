@@ -1,6 +1,7 @@
 // The changes of an import on a board, so that it shows a drawing of Excalidraw. web/excalidraw/README.md has the format.
 #pragma once
 
+#include <cstddef>
 #include <string>
 #include <vector>
 
@@ -26,6 +27,7 @@ struct BoardChange {
 struct BoardChanges {
   std::vector<DrawnFile> files;  ///< to be stored before the changes are published
   std::vector<BoardChange> changes;
+  std::size_t gone = 0;  ///< elements of the file that are left out, because they were removed from the board for good
 };
 
 /// Compares a drawing with a board. `author`: the beginning of the client's name that all imports of this file have.

@@ -40,6 +40,14 @@ std::string shown(std::string_view value) {
   return std::string(value.substr(0, kShownMax)) + (value.size() > kShownMax ? "…" : "");
 }
 
+/// The name by which later versions of a shape refer to a first version that has none. Equals shapeOf() in web/client/drawing.js.
+std::string derived_shape(const DrawnStroke& stroke) {
+  std::uint64_t hash = 0;
+  for (const char character : stroke.client)
+    hash = (131 * hash + static_cast<unsigned char>(character)) % 1'000'000'000;
+  return std::to_string(stroke.op) + "-" + std::to_string(hash) + std::string(kReplacementMark);
+}
+
 /// Checks the line that describes the file. Returns the number of strokes that it names, if it names one.
 std::optional<std::uint64_t> read_first_line(std::string_view line, const std::string& place, Mistakes& mistakes) {
   const auto object = slice_object(line);
@@ -115,7 +123,7 @@ void Drawing::take(const JsonObject& entry) {
     // A message with a single stroke has these two as well.
     if (name != "type" && name != "channel") json.key(name).raw(raw);
   }
-  stroke.shape = std::move(shape);
+  stroke.shape = shape.empty() ? derived_shape(stroke) : std::move(shape);
   stroke.json = on_one_line(json.end_object().take());
   strokes_.insert_or_assign({stroke.origin, stroke.seq}, std::move(stroke));
 }
@@ -141,9 +149,7 @@ std::vector<DrawnStroke> Drawing::take_painted() {
   };
   strokes.erase(std::remove_if(strokes.begin(), strokes.end(), is_duplicate), strokes.end());
   std::set<std::string> shapes;
-  const auto is_replaced = [&shapes](const DrawnStroke& stroke) {
-    return !stroke.shape.empty() && !shapes.insert(stroke.shape).second;
-  };
+  const auto is_replaced = [&shapes](const DrawnStroke& stroke) { return !shapes.insert(stroke.shape).second; };
   strokes.erase(strokes.begin(), std::remove_if(strokes.rbegin(), strokes.rend(), is_replaced).base());
   return strokes;
 }

@@ -27,7 +27,7 @@ struct DrawnStroke {
   ClientName client;
   Op op = 0;
   std::string json;        ///< the stroke on one line, as a page of the history has it
-  std::string shape = {};  ///< the name `NAME~replaced` in its `removes`; empty: none
+  std::string shape = {};  ///< the name `NAME~replaced` that the versions of its shape share
 };
 
 /// Collects the entries of a history, in any order.

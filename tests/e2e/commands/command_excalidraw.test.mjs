@@ -191,6 +191,14 @@ it('an import that was interrupted continues, and adds nothing twice', async (te
   assert.deepEqual((await stored(channel)).map(({ id }) => id), names);
 });
 
+it('an import leaves out what was removed for good, and says so', async () => {
+  const channel = `drawing_${freshBoard()}`;
+  const published = await fetch(`${cluster.nodes[0].http}/channels/${channel}/strokes`, { method: 'POST', body: JSON.stringify({ client: 'ann', op: 1, data: { gone: ['m'] } }) });
+  assert.ok(published.ok, await published.text());
+  assert.match(await succeed('import', cluster.nodes[0].http, channel, await save('gone.excalidraw', old)), /added 2 elements[^]*left out 1 element/);
+  assert.deepEqual((await stored(channel)).map(({ id }) => id), ['z', 'a']);
+});
+
 it('a picture without a drawing is explained', async () => {
   const refused = await tool('import', cluster.nodes[0].http, 'drawing_x', await save('photo.png', Buffer.from(pixel, 'base64')));
   assert.equal(refused.code, 2);
