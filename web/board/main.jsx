@@ -106,7 +106,7 @@ function Board({ replace, layer }) {
   const [isStorageBroken, setIsStorageBroken] = useState(false);
   useEffect(() => {
     return client?.on('storage_failed', () => {
-      excalidraw.setToast({ message: texts.storageFailed });
+      if (client.state.unkept > 0) excalidraw?.setToast({ message: texts.storageFailed });
       setIsStorageBroken(true);
     });
   }, [client, excalidraw]);

@@ -70,7 +70,12 @@ export async function claimIdentity(locks = globalThis.navigator?.locks, session
  *     use the name. Call it when the client is closed.
  */
 export async function openIdentity(user) {
-  const storage = IndexedDbStorage.open(user).catch(() => undefined);
+  const database = new IndexedDbStorage(user);
+  // Some private windows refuse the database. A busy browser is only late: the client tries again until it answers.
+  const storage = database.clients().then(
+    () => database,
+    (error) => (error.message === 'timeout' ? database : undefined),
+  );
   // A browser may forbid its sessionStorage, or have no space.
   const identity = await claimIdentity().catch(() => ({ client: randomClient() }));
   return { ...identity, storage: await storage };

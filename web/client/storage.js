@@ -34,19 +34,9 @@ export class IndexedDbStorage {
   #db;
   #opening;
 
-  /** @param {string} user */
-  constructor(user) {
+  /** @param {string} [user] */
+  constructor(user = '') {
     this.#user = user;
-  }
-
-  /**
-   * @param {string} [user]
-   * @returns {Promise<IndexedDbStorage>} Rejects if the browser does not allow it (some private windows).
-   */
-  static async open(user = '') {
-    const storage = new IndexedDbStorage(user);
-    await storage.#open();
-    return storage;
   }
 
   onLost(run) {
@@ -85,7 +75,7 @@ export class IndexedDbStorage {
     return this.#write(COPIES, (store) => (text ? store.put({ text, savedAt: Date.now() }, key) : store.delete(key)));
   }
 
-  /** Opens the database, also again. */
+  /** Opens the database: at its first use, and after a failure. */
   #open() {
     this.#db?.close();
     this.#opening ??= resultOf(this.#request()).finally(() => (this.#opening = undefined));

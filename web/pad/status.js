@@ -1,6 +1,7 @@
 import { setText } from '../common/dom.js';
 
 const MESSAGE_MS = 6_000;
+const STORAGE_FAILED = 'This browser cannot store your lines. Keep the page open until all are saved.';
 const TROUBLE = { storage_full: 'the node is full', rate_limited: 'slowing down', unavailable: 'the node is busy' };
 
 /** Tells the header the state of the drawing, and shows why it cannot be opened, and short messages. */
@@ -34,11 +35,10 @@ export class Status {
       this.#readOnly ||= code === 'forbidden';
       this.say(`Your last change is lost: ${message}`);
     });
-    const warn = (event) => client.state.waiting > 0 && event.preventDefault();
     client.on('storage_failed', () => {
-      this.say('This browser cannot store your lines. Keep the page open until all are saved.');
-      addEventListener('beforeunload', warn);
+      if (client.state.unkept > 0) this.say(STORAGE_FAILED);
     });
+    addEventListener('beforeunload', (event) => client.state.unkept > 0 && event.preventDefault());
     client.on('ack', (_, { copies }) => (this.#copies = copies ?? this.#copies));
     client.on('offline', (isOffline) => (this.#isOffline = isOffline));
     drawing.on('steps', () => (elements.toast.hidden = true)); // it was about the change before

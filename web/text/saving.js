@@ -1,7 +1,7 @@
 // Whether the edits of a text are safe, by the board's rule: saved means on enough nodes, and what is not saved survives a reload.
 import { IndexeddbPersistence, fetchUpdates } from 'y-indexeddb';
 
-const OPEN_MS = 3_000; // some browsers never answer
+const OPEN_MS = 3_000; // a busy browser answers late, and some never do
 const OFFLINE_MS = 5_000; // a shorter time without a connection is no news
 
 /**
@@ -9,12 +9,13 @@ const OFFLINE_MS = 5_000; // a shorter time without a connection is no news
  *
  * @param {string} database
  * @param {import('yjs').Doc} doc
- * @returns {Promise<IndexeddbPersistence | undefined>} Undefined if the browser keeps nothing.
+ * @returns {Promise<IndexeddbPersistence | undefined>} Undefined if the browser keeps nothing. After 3 s the copy is returned even if
+ *     it is still loading: see its `synced`.
  */
 export async function openCopy(database, doc) {
   try {
     const copy = new IndexeddbPersistence(database, doc);
-    const late = new Promise((_, reject) => setTimeout(reject, OPEN_MS, new Error('timeout')));
+    const late = new Promise((resolve) => setTimeout(resolve, OPEN_MS, copy));
     return await Promise.race([copy._db.then(() => copy.whenSynced), late]);
   } catch (error) {
     console.warn('inkmesh: this browser keeps no copy of the text:', error);
@@ -35,13 +36,14 @@ export async function openCopy(database, doc) {
 export function watchSaving(provider, { copy, isUnsaved, noteUnsaved }, report) {
   /** @type {import('../common/mark.js').PageState} */
   const state = { connection: 'opening', waiting: isUnsaved ? 1 : 0, readOnly: false };
-  let isKept = copy !== undefined;
+  let isKept = false;
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   let timer;
   let isAdmitted = false;
   const isSaved = () => provider.synced && provider.unsyncedChanges === 0;
   /** Tabs share the copy. What a closed one has left in it is loaded, and so sent, before the copy counts as saved. */
   const noteSaved = async () => {
+    if (copy && !copy.synced) return;
     if (isKept) await fetchUpdates(copy);
     if (isSaved()) noteUnsaved(false);
   };
@@ -84,10 +86,14 @@ export function watchSaving(provider, { copy, isUnsaved, noteUnsaved }, report) 
       update({ connection: 'live', error: reason, readOnly: true });
     else update({ connection: 'refused', reason });
   });
-  // "Forget" on the start page deletes the database. The next edit must not fail for it.
-  copy?.db.addEventListener('versionchange', () => {
-    isKept = false;
-    void copy.destroy();
+  void copy?.whenSynced.then(() => {
+    isKept = true;
+    // "Forget" on the start page deletes the database. The next edit must not fail for it.
+    copy.db.addEventListener('versionchange', () => {
+      isKept = false;
+      void copy.destroy();
+    });
+    update({ waiting: Math.max(state.waiting, isUnsaved ? 1 : 0) }); // a late copy brings its unsaved edits only now
   });
   addEventListener('beforeunload', (event) => state.waiting > 0 && !isKept && event.preventDefault());
   awaitConnection();

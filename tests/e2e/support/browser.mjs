@@ -55,6 +55,23 @@ export function watch(page) {
   return { elsewhere, errors };
 }
 
+/**
+ * Makes every attempt to open an existing IndexedDB database wait, as on a busy machine. Returns a function that ends the wait.
+ * `page` must have the origin of the database and stay open.
+ */
+export async function stallDatabase(page, name) {
+  const holder = await page.evaluateHandle((wanted) => new Promise((resolve) => {
+    indexedDB.open(wanted).onsuccess = ({ target: { result: database } }) => {
+      // This upgrade waits for the connection above, and later requests queue behind it.
+      const upgrade = indexedDB.open(wanted, database.version + 1);
+      upgrade.onblocked = () => resolve(database);
+      upgrade.onupgradeneeded = () => upgrade.transaction.abort();
+      upgrade.onerror = (event) => event.preventDefault();
+    };
+  }), name);
+  return () => holder.evaluate((database) => database.close());
+}
+
 /** A window with its own browser profile that shows one drawing. */
 export class Window {
   static async open(browser, http, board, { query = '' } = {}) {

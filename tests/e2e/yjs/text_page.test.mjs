@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFile, rm } from 'node:fs/promises';
 import { after, before, it } from 'node:test';
-import { launch, watch } from '../support/browser.mjs';
+import { launch, stallDatabase, watch } from '../support/browser.mjs';
 import { Cluster, temporaryFolder } from '../support/cluster.mjs';
 import { startDev } from '../support/dev.mjs';
 import { saved } from '../support/pages.mjs';
@@ -159,6 +159,29 @@ it('says saved only when two nodes have the edit, and an edit without any node s
   const bob = await TextWindow.open(1, 'safe', 'Bob');
   await sameText([bob], /alone/);
   await Promise.all([ann.close(), bob.close()]);
+});
+
+it('a copy that the browser opens late gives back unsaved edits and keeps new ones', async () => {
+  const ann = await TextWindow.open(0, 'late', 'Ann');
+  const address = ann.page.url();
+  const offline = () => ann.page.locator('.mark', { hasText: /^offline: \d changes? waiting/ }).waitFor();
+  await ann.page.routeWebSocket(/\/yjs$/, (socket) => socket.close());
+  await ann.page.reload();
+  await ann.editor.fill('earlier');
+  await offline();
+  await ann.page.goto('about:blank');
+  const other = await ann.page.context().newPage();
+  await other.goto(`${cluster.urls[0]}/healthz`);
+  const answer = await stallDatabase(other, 'inkmesh-text "late" ');
+  await ann.page.goto(address);
+  await ann.editor.fill('later');
+  assert.doesNotMatch(await ann.html(), /earlier/);
+  await answer();
+  await sameText([ann], /^(?=.*earlier)(?=.*later)/);
+  await until('the page relies on its copy', () => ann.page.evaluate(() => dispatchEvent(new Event('beforeunload', { cancelable: true }))));
+  await ann.page.reload();
+  await sameText([ann], /^(?=.*earlier)(?=.*later)/);
+  await ann.close();
 });
 
 it('an edit that no node can store is not called saved, and can be discarded', async (test) => {

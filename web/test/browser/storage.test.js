@@ -1,7 +1,8 @@
 // Browsers whose storage is missing, slow, full or dies: people draw, and everything is saved in the cluster.
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import { Fixture, draw, scribble, showsAll, state, when } from './fixture.mjs';
+import { stallDatabase } from '../../../tests/e2e/support/browser.mjs';
+import { Fixture, allKept, draw, scribble, showsAll, state, when } from './fixture.mjs';
 
 const fixture = new Fixture();
 before(() => fixture.start());
@@ -48,7 +49,7 @@ const LATER = {
 };
 
 // These mostly wait for the library to give up on the storage.
-describe('with a faulty storage', { concurrency: true }, () => {
+describe('with a faulty storage', { concurrency: 3 }, () => {
   for (const [fault, install] of Object.entries(FAULTS)) {
     test(`the storage is ${fault}`, async () => {
       const context = await fixture.newContext();
@@ -73,10 +74,11 @@ describe('with a faulty storage', { concurrency: true }, () => {
       await showsAll(page, 1);
       await page.evaluate(install);
       await page.evaluate((line) => {
+        window.inkmesh.client.on('storage_failed', () => (window.hasFailed = true));
         // More than the 64 publishes that may be outstanding.
         for (let i = 0; i < 100; ++i) window.inkmesh.board.draw({}, line);
       }, LINE);
-      await page.locator('#toast', { hasText: 'cannot store' }).waitFor();
+      await when(page, () => window.hasFailed);
       await showsAll(page, 101);
       assert.deepEqual((await state(page)).violations, []);
       await page.context().close();
@@ -84,12 +86,8 @@ describe('with a faulty storage', { concurrency: true }, () => {
   }
 });
 
-test('the page asks before it loses what only it has', async () => {
-  const page = await fixture.open(0, 'asks');
-  await page.evaluate(LATER['closed by the browser']);
-  fixture.cluster.acking = false;
-  await scribble(page, LINE);
-  await page.locator('#toast', { hasText: 'cannot store' }).waitFor();
+/** Tries to close a page whose line no node has acknowledged. That must fail, and succeed after the acknowledgement. */
+async function asksUntilSaved(page) {
   const asked = page.waitForEvent('dialog');
   await page.close({ runBeforeUnload: true });
   const dialog = await asked;
@@ -97,9 +95,49 @@ test('the page asks before it loses what only it has', async () => {
   await dialog.dismiss();
   fixture.cluster.acking = true;
   await showsAll(page, 1);
+  page.on('dialog', () => assert.fail('the page asks although all is saved'));
   const closed = page.waitForEvent('close');
   await page.close({ runBeforeUnload: true });
   await closed;
+  await page.context().close();
+}
+
+test('the page asks before it loses what only it has: the storage has failed', async () => {
+  const page = await fixture.open(0, 'asks');
+  await page.evaluate(LATER['closed by the browser']);
+  fixture.cluster.acking = false;
+  await scribble(page, LINE);
+  await page.locator('#toast', { hasText: 'cannot store' }).waitFor();
+  await asksUntilSaved(page);
+});
+
+test('the page asks before it loses what only it has: there is no storage', async () => {
+  const context = await fixture.newContext();
+  await context.addInitScript(FAULTS.missing);
+  const page = await fixture.open(0, 'asks_too', { context });
+  fixture.cluster.acking = false;
+  await scribble(page, LINE);
+  await asksUntilSaved(page);
+});
+
+test('a storage that answers late gives back earlier lines and keeps new ones', async () => {
+  const page = await fixture.open(0, 'late');
+  fixture.cluster.acking = false;
+  await draw(page, LINE);
+  await allKept(page);
+  await page.goto('about:blank');
+  const answer = await stallDatabase(await fixture.openEmpty({ context: page.context() }), 'inkmesh');
+  await fixture.open(0, 'late', { page });
+  await draw(page, LINE);
+  assert.equal((await state(page)).unkept, 1);
+  await answer();
+  await when(page, () => {
+    const { waiting, unkept } = window.inkmesh.board.state();
+    return waiting === 2 && !unkept;
+  });
+  fixture.cluster.acking = true;
+  await showsAll(page, 2);
+  assert.deepEqual(page.faults, []);
   await page.context().close();
 });
 

@@ -1,12 +1,7 @@
 /** Keeps everything in IndexedDB, where it survives a restart of the browser. Each user has entries of their own. @implements {BrowserStorage} */
 export class IndexedDbStorage implements BrowserStorage {
-    /**
-     * @param {string} [user]
-     * @returns {Promise<IndexedDbStorage>} Rejects if the browser does not allow it (some private windows).
-     */
-    static open(user?: string): Promise<IndexedDbStorage>;
-    /** @param {string} user */
-    constructor(user: string);
+    /** @param {string} [user] */
+    constructor(user?: string);
     onLost(run: any): void;
     load(client: any): Promise<any>;
     put(client: any, entry: any): Promise<any>;
