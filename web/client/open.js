@@ -90,7 +90,7 @@ function keepCopy(subscription, client, storage, isOwn, copy) {
     drawing.add(strokes.map((stroke) => ({ ...stroke }))); // the editor adds properties to its own
     renewal.setAtMost(COPY_MS + COPY_MS_EACH * drawing.strokes.length);
   };
-  if (copy) take(copy.strokes); // a copy that could not be read must not be replaced by an empty one
+  if (copy?.strokes) take(copy.strokes); // a copy that is unread or encrypted must not be replaced by an empty one
   subscription.on('strokes', take);
   subscription.on('reset', () => drawing.clear());
   subscription.on('deleted', () => save(true));
