@@ -52,10 +52,11 @@ std::size_t take_body(char* bytes, std::size_t /*one*/, std::size_t count, void*
 
 using HeaderList = std::unique_ptr<curl_slist, void (*)(curl_slist*)>;
 
-HeaderList list_of(const std::vector<std::string>& headers, const Transfer& transfer) {
-  // Otherwise libcurl waits a second for a "100 Continue" before a large body.
-  HeaderList list(libcurl().slist_append(nullptr, "Expect:"), libcurl().slist_free_all);
-  for (const std::string& header : headers) {
+HeaderList headers_of(const Request& request, const Transfer& transfer) {
+  // An empty header is not sent. Without it, libcurl would decide by the size of the body.
+  const char* const expect = request.expects_continue ? "Expect: 100-continue" : "Expect:";
+  HeaderList list(libcurl().slist_append(nullptr, expect), libcurl().slist_free_all);
+  for (const std::string& header : request.headers) {
     if (header.find_first_of("\r\n") != std::string::npos) {
       transfer.fail("the value for the header " + header.substr(0, header.find(':')) + " has a line end");
     }
@@ -116,7 +117,7 @@ Response response_of(const Transfer& transfer, std::string body) {
 
 Response perform(const Site& site, const Request& request) {
   Transfer transfer(site, request.target, request.timeout);
-  const HeaderList headers = list_of(request.headers, transfer);
+  const HeaderList headers = headers_of(request, transfer);
   transfer.set(CURLOPT_HTTPHEADER, headers.get());
   transfer.set(CURLOPT_USERAGENT, "inkmesh");
   transfer.set(CURLOPT_CUSTOMREQUEST, request.method.c_str());

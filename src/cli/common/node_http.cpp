@@ -18,6 +18,9 @@ constexpr std::size_t kSmallBodyMiBMax = 64;
 constexpr std::size_t kLargeBodyMiBMax = 4'096;
 constexpr std::size_t kLargeBytesPerSMin = 4'000;
 constexpr unsigned kRedirectsMax = 5;
+// A server that refuses a body often closes the connection at once. If we are still sending then, we get a reset in place of its
+// answer. So a body that does not fit into a socket's buffer waits for "100 Continue".
+constexpr std::size_t kUnaskedBodyBytesMax = std::size_t{16} << 10U;
 
 Request request_for(const char* method, const std::string& target, milliseconds timeout, HttpSize size) {
   Request request;
@@ -104,6 +107,7 @@ HttpAnswer http_post(const NodeUrl& url, const std::string& target, const std::s
   Request request = request_for("POST", target, timeout, size);
   request.headers.push_back("Content-Type: " + content_type);
   request.body = body;
+  request.expects_continue = body.size() > kUnaskedBodyBytesMax;
   return answer_to(url, request, token);
 }
 

@@ -140,15 +140,20 @@ it('a value that is too large for a node ends an import at once, with the limit 
 
 /**
  * A proxy in front of the single node. It answers a POST with 413 and closes the connection, without reading the body, if
- * `refusal(bytes)` returns a text.
+ * `refusal(bytes)` returns a text. A client that is still sending may then see only a reset. Here it always does.
  */
 async function refusingProxy(context, refusal) {
   const { hostname, port } = new URL(single.nodes[0].http);
   const proxy = net.createServer((client) => {
     client.on('error', () => {});
     client.once('data', (first) => {
-      const length = /^POST .*?content-length: (\d+)/is.exec(first.toString('latin1'));
+      const head = first.toString('latin1');
+      const length = /^POST .*?content-length: (\d+)/is.exec(head);
       const text = length && refusal(Number(length[1]));
+      if (text && Number(length[1]) > 100_000 && !/^expect: 100-continue/im.test(head)) {
+        client.resetAndDestroy();
+        return;
+      }
       if (text) {
         client.pause();
         client.write(`HTTP/1.1 413 Too Large\r\nContent-Length: ${text.length}\r\n\r\n${text}`, () => client.destroy());
