@@ -5,14 +5,13 @@ import { webcrypto } from 'node:crypto';
 import { after, afterEach, before, it } from 'node:test';
 import { BoardWindow, allHold, post, sameScene, sameSceneWhen, shape, storedElements, textShape } from '../support/board.mjs';
 import { drop, inserted, png, showsImage } from '../support/board_files.mjs';
-import { launch } from '../support/browser.mjs';
+import { keepToasts, launch } from '../support/browser.mjs';
 import { Cluster, httpGet } from '../support/cluster.mjs';
 import { sleep, until } from '../support/process.mjs';
 import { startWithTokens } from '../support/tokens.mjs';
 import { newKey } from '../../../web/encrypted/index.js';
 
 const STEP_MS = 1_100; // changes that follow each other within a second are one step of the history
-const TOAST_MS = 6_000; // of web/history/board.jsx
 const RED = '#e03131';
 
 let cluster;
@@ -232,10 +231,7 @@ it("what is removed for good does not come back with another person's undo, nor 
 
 it('what is deleted at once can be reached in the history', async () => {
   await open('quick', ann);
-  await ann.page.evaluate((toastMs) => { // the message stays until something ends it
-    const { setTimeout: later } = globalThis;
-    globalThis.setTimeout = (run, ms, ...values) => later(run, ms === toastMs ? 1e9 : ms, ...values);
-  }, TOAST_MS);
+  await keepToasts(ann.page);
   await ann.add(...boxes([300, 450, 600]));
   await allHold([ann], 3);
   await deleteAll(ann);

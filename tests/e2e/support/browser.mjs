@@ -72,6 +72,14 @@ export async function stallDatabase(page, name) {
   return () => holder.evaluate((database) => database.close());
 }
 
+const TOAST_MS = 6_000; // of web/pad/status.js and web/history/board.jsx
+
+/** Keeps the page's toasts from timing out, so that a test on a busy machine cannot miss one. */
+export const keepToasts = (page) => page.evaluate((toastMs) => {
+  const { setTimeout: later } = globalThis;
+  globalThis.setTimeout = (run, ms, ...values) => later(run, ms === toastMs ? 1e9 : ms, ...values);
+}, TOAST_MS);
+
 /** A window with its own browser profile that shows one drawing. */
 export class Window {
   static async open(browser, http, board, { query = '' } = {}) {

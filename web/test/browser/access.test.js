@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import WebSocket from 'ws';
+import { keepToasts } from '../../../tests/e2e/support/browser.mjs';
 import { startWithTokens } from '../../../tests/e2e/support/tokens.mjs';
 import { sleep, until } from '../../../tests/e2e/support/process.mjs';
 import { InkmeshClient } from '../../client/inkmesh.js';
@@ -196,6 +197,7 @@ test('with a token that allows no drawing, the board is read-only', async () => 
   assert.equal((await state(page)).notInDrawing, 0);
   await draw(author, LINE);
   await showsAll(page, 1);
+  await keepToasts(page);
   await page.evaluate(() => window.inkmesh.board.draw({}, [[1, 1], [50, 50]])); // prettier-ignore
   await page.locator('#toast').filter({ hasText: 'may not write drawing_a2' }).waitFor();
   assert.equal((await state(page)).waiting, 0);

@@ -1,6 +1,7 @@
 // Undo, erasing, clearing and deleting on the page.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { keepToasts } from '../../../tests/e2e/support/browser.mjs';
 import { Fixture, allKept, draw, live, picture, scribble, showsAll, state, strokes, when } from './fixture.mjs';
 
 const fixture = new Fixture();
@@ -98,6 +99,7 @@ test('clear, and undo it, twice', async () => {
   for (const y of [200, 260, 320]) await scribble(y === 260 ? a : b, line(y));
   await samePicture(a, b, 3);
   const all = await picture(a);
+  await keepToasts(a);
   const clear = async () => {
     await a.locator('#clear').click();
     await a.locator('#toast', { hasText: 'Undo' }).waitFor();

@@ -1,7 +1,7 @@
 // Browsers whose storage is missing, slow, full or dies: people draw, and everything is saved in the cluster.
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import { stallDatabase } from '../../../tests/e2e/support/browser.mjs';
+import { keepToasts, stallDatabase } from '../../../tests/e2e/support/browser.mjs';
 import { Fixture, allKept, draw, scribble, showsAll, state, when } from './fixture.mjs';
 
 const fixture = new Fixture();
@@ -104,6 +104,7 @@ async function asksUntilSaved(page) {
 
 test('the page asks before it loses what only it has: the storage has failed', async () => {
   const page = await fixture.open(0, 'asks');
+  await keepToasts(page);
   await page.evaluate(LATER['closed by the browser']);
   fixture.cluster.acking = false;
   await scribble(page, LINE);
