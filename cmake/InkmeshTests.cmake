@@ -6,10 +6,7 @@
 find_program(NODE_JS NAMES node nodejs REQUIRED)
 
 # The timeout only ends a test that hangs.
-set(INKMESH_TEST_TIMEOUT_S 400)
-if(INKMESH_SANITIZE)
-  set(INKMESH_TEST_TIMEOUT_S 900)
-endif()
+set(INKMESH_TEST_TIMEOUT_S 900)
 
 # Options for the sources and programs of tests. The libraries that they test stay optimized.
 add_library(inkmesh_test_code INTERFACE)

@@ -124,10 +124,10 @@ describe('sizes', () => {
     const at = text.indexOf(0xe7) + 1;
     await raw.write(frame(opcode.text, text.subarray(0, at), { fin: false }));
     await raw.write(frame(opcode.ping, 'between'));
-    await raw.write(frame(opcode.continuation, text.subarray(at, at + 1), { fin: false }));
-    await raw.write(frame(opcode.continuation, text.subarray(at + 1)));
     const pong = await raw.nextFrame();
     assert.deepEqual([pong.op, pong.payload.toString()], [opcode.pong, 'between']);
+    await raw.write(frame(opcode.continuation, text.subarray(at, at + 1), { fin: false }));
+    await raw.write(frame(opcode.continuation, text.subarray(at + 1)));
     assert.equal((await raw.nextMessage()).client, 'split');
     raw.destroy();
   });
