@@ -25,6 +25,8 @@ constexpr std::uint64_t kHistoryPercent = 80;
 constexpr std::uint64_t kFreedPercent = 2;
 /// Without publishes there may be no commit after which the fill is checked.
 constexpr std::chrono::seconds kFillCheckInterval{1};
+/// For this long a node may confirm strokes to files that were deleted or replaced.
+constexpr std::chrono::milliseconds kFileCheckInterval{500};
 
 std::size_t bytes_of(const Append& append) {
   std::size_t bytes = 0;
@@ -54,6 +56,7 @@ StoreThreads::StoreThreads(Store& store, Durability durability, std::uint32_t co
   writer_.start([this] { write_loop(); });
   for (Queue* const queue : {&reads_, &compactions_, &look_ups_, &surveys_})
     queue->worker.start([this, queue] { answer_loop(*queue); });
+  watcher_.start([this] { watch_files(); });
 }
 
 StoreThreads::~StoreThreads() {
@@ -162,9 +165,14 @@ void StoreThreads::write_loop() {
     check_fill();
     std::vector<Write> group;
     while (fatal_error_.empty() && next_group(group)) {
-      if (!group.empty()) commit(group);
+      if (group.empty()) {
+        write_meta();
+      } else {
+        commit(group);
+      }
       if (fatal_error_.empty()) check_fill();
     }
+    if (fatal_error_.empty()) write_meta();
   } catch (const std::exception& error) {
     fatal_error_ = error.what();
   }
@@ -176,7 +184,7 @@ void StoreThreads::write_loop() {
 bool StoreThreads::next_group(std::vector<Write>& group) {
   group.clear();
   MutexLock lock(write_mutex_);
-  const bool checks_fill = fill_.refuse_publishes || fill_.drop_history;
+  const bool checks_fill = fill_.refuse_publishes || fill_.drop_history || !unwritten_meta_.empty();
   const Clock::time_point check_at = checks_fill ? Clock::now() + kFillCheckInterval : Clock::time_point::max();
   for (auto now = Clock::now(); now < group_due() && !writer_.stopping() && read_error_.empty(); now = Clock::now()) {
     if (now >= check_at) return true;
@@ -214,14 +222,25 @@ void StoreThreads::commit(std::vector<Write>& group) {
     const WriteOutcome outcome = timed(first.strokes, [&] { return store_.repair(*repair); });
     if (outcome.result != WriteResult::fatal) answer_write(repair->ticket, outcome.result, outcome);
   } else if (std::holds_alternative<MetaEntry>(first.request)) {
-    std::vector<MetaEntry> entries;
-    entries.reserve(group.size());
-    for (Write& write : group)
-      entries.push_back(std::move(std::get<MetaEntry>(write.request)));
-    timed(0, [&] { return store_.put_meta(entries); });
+    for (Write& write : group) {
+      auto& entry = std::get<MetaEntry>(write.request);
+      unwritten_meta_[entry.name] = std::move(entry.value);
+    }
+    write_meta();
   } else {
     commit_appends(group);
   }
+}
+
+WriteOutcome StoreThreads::write_meta() {
+  if (unwritten_meta_.empty()) return {};
+  std::vector<MetaEntry> entries;
+  entries.reserve(unwritten_meta_.size());
+  for (const auto& [name, value] : unwritten_meta_)
+    entries.push_back({name, value});
+  WriteOutcome outcome = timed(0, [&] { return store_.put_meta(entries); });
+  if (outcome.result == WriteResult::ok) unwritten_meta_.clear();
+  return outcome;
 }
 
 void StoreThreads::commit_appends(const std::vector<Write>& group) {
@@ -237,7 +256,9 @@ void StoreThreads::commit_appends(const std::vector<Write>& group) {
     generation_max = std::max(generation_max, append.generation);
   }
   WriteOutcome outcome;
-  if (!appends.empty()) outcome = timed(strokes, [&] { return store_.append(appends); });
+  if (!appends.empty()) outcome = write_meta();
+  if (!appends.empty() && outcome.result == WriteResult::ok)
+    outcome = timed(strokes, [&] { return store_.append(appends); });
   if (outcome.result == WriteResult::fatal) return;
   for (const Write& write : group) {
     const auto& append = std::get<Append>(write.request);
@@ -294,6 +315,20 @@ void StoreThreads::check_fill() {
   if (fill == fill_) return;
   fill_ = fill;
   answer_(fill_, false);
+}
+
+/// On a thread of its own, so that appends do not wait for the check, and long queries do not delay it.
+void StoreThreads::watch_files() {
+  const auto pause = [this] {
+    MutexLock lock(watch_mutex_);
+    return watcher_.sleep(lock, kFileCheckInterval);
+  };
+  try {
+    while (pause())
+      store_.check_files();
+  } catch (const std::exception& error) {
+    end_by_reader(error.what());
+  }
 }
 
 // ---- the reader -----------------------------------------------------------------------------------------------------

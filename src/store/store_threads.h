@@ -1,5 +1,5 @@
-// The threads of a store: a writer, a reader, one that compacts, one that checks (verifier.h), and two for the index: one answers
-// what clients wait for, the other one all else. Writes that arrive during a commit share the next one.
+// The threads of a store: a writer, a reader, one that compacts, one that checks (verifier.h), one that watches the files, and
+// two for the index: one answers what clients wait for, the other one all else. Writes that arrive during a commit share the next one.
 #pragma once
 
 #include <chrono>
@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <variant>
@@ -51,6 +52,7 @@ class StoreThreads {
   // Any thread. The queues have no bound of their own: CoreLimits bounds the strokes and reads under way.
   void submit(Append&& append);
   void submit(Repair&& repair);
+  /// A full store gets the entry when it has room again. Until then later appends fail as full.
   void submit(MetaEntry&& entry);
   void submit(Read&& read);
   void submit(FindOp&& find);
@@ -103,11 +105,14 @@ class StoreThreads {
   bool next_group(std::vector<Write>& group);
   void take_group(std::vector<Write>& group) REQUIRES(write_mutex_);
   void commit(std::vector<Write>& group);
+  WriteOutcome write_meta();
   void commit_appends(const std::vector<Write>& group);
   bool has_failed(const Append& append) const;
   WriteOutcome timed(std::size_t strokes, const std::function<WriteOutcome()>& write);
   void answer_write(Ticket ticket, WriteResult result, WriteOutcome news, bool more_follow = false);
   void check_fill();
+
+  void watch_files();
 
   // The threads with a Queue.
   void answer_loop(Queue& queue);
@@ -135,6 +140,8 @@ class StoreThreads {
   core::WithholdingReader withholding_{[this](const Read& read) { return store_.read(read); }};
 
   // The writer's thread only.
+  /// The latest value of each MetaEntry for which the store has had no room. No later append is stored before them.
+  std::map<std::string, std::string> unwritten_meta_;
   std::optional<Failure> failure_;  ///< appends up to its generation fail
   std::string fatal_error_;         ///< not empty: the writer ends
   StoreFill fill_;                  ///< what was last reported
@@ -145,6 +152,8 @@ class StoreThreads {
   Queue compactions_{"store-compact"};
   Queue look_ups_{"store-look-up"};
   Queue surveys_{"store-survey"};
+  Mutex watch_mutex_;
+  Worker watcher_{"store-watch", watch_mutex_};
   Verifier verifier_;
 };
 

@@ -183,6 +183,29 @@ TEST(StoreThreads, MetaEntriesInARowShareACommit) {
   EXPECT_EQ(store.meta().size(), 200U);
 }
 
+TEST(StoreThreads, AMetaEntryWaitsForRoomAndNoAppendOvertakesIt) {
+  struct NoRoomForMeta : MemoryStore {
+    WriteOutcome put_meta(const std::vector<MetaEntry>& entries) override {
+      return is_full ? WriteOutcome{WriteResult::full, "no room"} : MemoryStore::put_meta(entries);
+    }
+    std::atomic<bool> is_full{true};
+  } store;
+  Answers answers;
+  StoreThreads threads(store, Durability::sync, 100, answers.on_answer(), answers.on_fatal());
+  for (const Ticket ticket : {1U, 2U}) {
+    threads.submit(MetaEntry{"note", std::to_string(ticket)});
+    threads.submit(numbered(ticket, 1, ticket));
+    EXPECT_EQ(answers.next<AppendFailed>().ticket, ticket);
+  }
+  store.is_full = false;
+  for (const auto end = Clock::now() + kPatience; store.meta().empty() && Clock::now() < end;)
+    std::this_thread::sleep_for(std::chrono::milliseconds(10));
+  EXPECT_EQ(store.meta()["note"], "2");
+  threads.submit(numbered(3, 1, 3));
+  EXPECT_EQ(answers.next<Committed>().ticket, 3U);
+  EXPECT_EQ(store.position(), 1U);
+}
+
 TEST(StoreThreads, ASpareCopyWaitsForOtherWritesAndIsStoredWithoutThem) {
   GatedStore store;
   Answers answers;

@@ -80,6 +80,7 @@ WriteOutcome MemoryStore::append(const std::vector<const Append*>& groups) {
   const Lock lock(mutex_);
   if (const auto outcome = injected()) return *outcome;
   if (const auto outcome = refusal(groups)) return *outcome;
+  ++position_;
   WriteOutcome outcome;
   for (const Append* group : groups) {
     for (const Append::Item& item : group->items) {
@@ -87,6 +88,11 @@ WriteOutcome MemoryStore::append(const std::vector<const Append*>& groups) {
     }
   }
   return outcome;
+}
+
+std::uint64_t MemoryStore::position() const {
+  const Lock lock(mutex_);
+  return position_;
 }
 
 /// Gaps that lie partly under the numbers of the stroke keep the other part. An intact gap that begins earlier needs no
@@ -438,7 +444,7 @@ void MemoryStore::lose_disk() {
   const Lock lock(mutex_);
   channels_.clear();
   index_ = {};
-  used_bytes_ = strokes_ = damaged_ = 0;
+  used_bytes_ = strokes_ = damaged_ = position_ = 0;
   meta_.clear();
 }
 
@@ -449,11 +455,12 @@ struct MemoryStore::Backup {
   std::uint64_t damaged = 0;
   std::map<std::string, std::string> meta;
   MemoryIndex index;
+  std::uint64_t position = 0;
 };
 
 std::shared_ptr<const MemoryStore::Backup> MemoryStore::backup() const {
   const Lock lock(mutex_);
-  return std::make_shared<const Backup>(Backup{channels_, used_bytes_, strokes_, damaged_, meta_, index_});
+  return std::make_shared<const Backup>(Backup{channels_, used_bytes_, strokes_, damaged_, meta_, index_, position_});
 }
 
 void MemoryStore::set_meta(const MetaEntry& entry) {
@@ -468,6 +475,7 @@ void MemoryStore::restore(const Backup& backup) {
   strokes_ = backup.strokes;
   damaged_ = backup.damaged;
   meta_ = backup.meta;
+  position_ = backup.position;
   index_ = backup.index;
 }
 

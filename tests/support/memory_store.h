@@ -24,6 +24,7 @@ class MemoryStore : public Store {
   explicit MemoryStore(std::uint64_t map_bytes) : map_bytes_(map_bytes) {}
 
   WriteOutcome append(const std::vector<const Append*>& groups) override;
+  std::uint64_t position() const override;
   WriteOutcome repair(const Repair& repair) override;
   WriteOutcome put_meta(const std::vector<MetaEntry>& entries) override;
   std::map<std::string, std::string> meta() override;
@@ -112,6 +113,7 @@ class MemoryStore : public Store {
   std::uint64_t map_bytes_ = UINT64_MAX;
   std::uint64_t used_bytes_ = 0;
   std::uint64_t strokes_ = 0;
+  std::uint64_t position_ = 0;
   std::uint64_t damaged_ = 0;
   WriteResult refuse_with_ = WriteResult::ok;
   unsigned refuse_times_ = 0;

@@ -105,6 +105,22 @@ class Store {
   /// and find_op() keeps answering with the first one.
   virtual WriteOutcome append(const std::vector<const Append*>& groups) = 0;
 
+  /// Like append(), and stores `entries` too. An LmdbStore does both in one commit, which its WalStore relies on.
+  virtual WriteOutcome append_with_meta(const std::vector<const Append*>& groups,
+                                        const std::vector<MetaEntry>& entries) {
+    WriteOutcome appended = append(groups);
+    if (appended.result != WriteResult::ok) return appended;
+    const WriteOutcome noted = put_meta(entries);
+    return noted.result == WriteResult::ok ? appended : WriteOutcome{WriteResult::fatal, noted.detail};
+  }
+
+  /// The number of successful append() calls in the store's whole life; durable when append() returns. After a restart it is lower
+  /// than a value that it has returned only if the disk has lost writes. Releases up to 0.3.0 did not count. An LmdbStore leaves
+  /// the counting to its WalStore, and returns 0. Any thread.
+  virtual std::uint64_t position() const {
+    return 0;
+  }
+
   /// Puts these strokes in place of what is stored under their numbers. Strokes that end past their head are ignored.
   virtual WriteOutcome repair(const Repair& repair) = 0;
 
@@ -185,10 +201,14 @@ class Store {
     return {};
   }
 
-  // ---- the check: one thread --------------------------------------------------------------------------------------
+  // ---- the checks -------------------------------------------------------------------------------------------------
+
+  /// Throws StoreError if the open files are no longer those at the store's path, or have lost what was written to them. Takes a few
+  /// system calls, and may wait for a commit. Any thread.
+  virtual void check_files() {}
 
   /// Compares the next part of what the disk returns with what was stored, within some milliseconds. `from`: Checked::next of
-  /// the part before; empty: a pass begins. Nothing: the store has no disk.
+  /// the part before; empty: a pass begins. Nothing: the store has no disk. One thread.
   virtual std::optional<Checked> check_part(const std::string& /*from*/) {
     return std::nullopt;
   }

@@ -6,51 +6,11 @@
 #include <utility>
 #include <vector>
 
-#include "base/clock.h"
 #include "model/removal_marks.h"
 #include "store/common/record.h"
-#include "store/lmdb/deleted_mark.h"
 #include "store/lmdb/removed_strokes.h"
 
 namespace inkmesh::store {
-namespace {
-
-/// The records of what no history may show. The table strokes may still have these strokes.
-std::vector<std::pair<std::string, std::string>> all_forgotten(MDB_txn* txn, const Tables& tables) {
-  std::vector<std::pair<std::string, std::string>> all;
-  TableCursor removed(txn, tables.removed);
-  TableCursor heads(txn, tables.heads);
-  for (auto record = removed.find(MDB_FIRST); record; record = removed.find(MDB_NEXT)) {
-    // Of a channel that was deleted meanwhile nothing stays, not even its name.
-    if (!names_in_key(record->key, sizeof(Seq)) && heads.has_prefix(record->key))
-      all.emplace_back(record->key, record->value);
-  }
-  return all;
-}
-
-}  // namespace
-
-void open_history(MDB_txn* txn, unsigned flags, Tables& tables) {
-  const int code = mdb_dbi_open(txn, "removed", flags, &tables.removed);
-  if (code != MDB_NOTFOUND) check(code, "cannot open the table removed");
-  if (code == MDB_NOTFOUND) tables.removed = 0;
-  std::string_view lives;
-  std::string_view known;
-  get(txn, tables.meta, std::string(kEntryPrefix).append(kLivesEntry), lives);
-  get(txn, tables.meta, kHistoryKey, known);
-  if (lives == known || tables.removed == 0 || entry_count(txn, tables.removed) == 0) return;
-  if (flags == 0) {
-    tables.removed = 0;  // a full disk: the next start deletes it
-    return;
-  }
-  const auto forgotten = all_forgotten(txn, tables);
-  check(mdb_drop(txn, tables.removed, 0), "cannot empty the table removed");
-  for (const auto& [key, value] : forgotten)
-    put(txn, tables.removed, key, value);
-  mark_deleted(txn, tables.meta, wall_us());
-  const std::string now(lives);
-  put(txn, tables.meta, kHistoryKey, now);
-}
 
 void add_history(MDB_txn* txn, const Tables& tables, std::uint64_t page_bytes, StoreUsage& usage) {
   if (tables.removed == 0) return;

@@ -14,10 +14,7 @@
 
 namespace inkmesh::store {
 
-/// Opens the table with these flags. A release without a history may have run since, and have deleted channels, and strokes for good:
-/// then the table is emptied.
-void open_history(MDB_txn* txn, unsigned flags, Tables& tables);
-/// Adds its size to `usage`.
+/// Adds the table's size to `usage`.
 void add_history(MDB_txn* txn, const Tables& tables, std::uint64_t page_bytes, StoreUsage& usage);
 
 class HistoryTable {

@@ -227,7 +227,7 @@ void Env::set_map_bytes(std::uint64_t bytes) {
 }
 
 void Env::open_file() {
-  constexpr MDB_dbi tables_max = 8;  // also of release 0.1.0, which opens all tables for its rewrite
+  constexpr MDB_dbi tables_max = 8;
   constexpr unsigned readers_max = 256;
   check(mdb_env_set_mapsize(env_, map_size_bytes_), "cannot set the map's size");
   check(mdb_env_set_maxdbs(env_, tables_max), "cannot set the number of tables");

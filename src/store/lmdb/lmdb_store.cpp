@@ -91,10 +91,10 @@ void LmdbStore::open_tables(bool has_room) {
   check(mdb_dbi_open(txn.get(), "heads", flags, &tables.heads), "cannot open the table heads");
   check(mdb_dbi_open(txn.get(), "strokes", flags, &tables.strokes), "cannot open the table strokes");
   check(mdb_dbi_open(txn.get(), "ops", flags, &tables.ops), "cannot open the table ops");
-  open_history(txn.get(), flags, tables);
-  for (const auto& [name, table] : {std::pair("given", &tables.given), std::pair("index", &tables.index)}) {
+  for (const auto& [name, table] :
+       {std::pair("removed", &tables.removed), std::pair("given", &tables.given), std::pair("index", &tables.index)}) {
     if (const int found = mdb_dbi_open(txn.get(), name, flags, table); found != MDB_NOTFOUND)
-      check(found, "cannot open the index");
+      check(found, "cannot open a table");
   }
   if (is_stamped && tables.index != 0 && tables.given != 0) tables.index_state = Tables::Index::complete;
   txn.commit();
@@ -225,10 +225,17 @@ WriteOutcome LmdbStore::commit_within_file(const Fill& fill, const LmdbError& no
 }
 
 WriteOutcome LmdbStore::append(const std::vector<const Append*>& groups) {
+  return append_with_meta(groups, {});
+}
+
+WriteOutcome LmdbStore::append_with_meta(const std::vector<const Append*>& groups,
+                                         const std::vector<MetaEntry>& entries) {
   return write([&](WriteBatch& batch) {
     for (const Append* group : groups)
       batch.append(group->items);
     batch.put_heads();
+    for (const MetaEntry& entry : entries)
+      batch.put_meta(entry);
   });
 }
 

@@ -32,6 +32,8 @@ class LmdbStore final : public Store {
   explicit LmdbStore(const LmdbSettings& settings);
 
   WriteOutcome append(const std::vector<const Append*>& groups) override;
+  WriteOutcome append_with_meta(const std::vector<const Append*>& groups,
+                                const std::vector<MetaEntry>& entries) override;
   WriteOutcome repair(const Repair& repair) override;
   WriteOutcome put_meta(const std::vector<MetaEntry>& entries) override;
   std::map<std::string, std::string> meta() override;

@@ -172,8 +172,9 @@ void WriteBatch::put_meta(const MetaEntry& entry) {
     if (deleted_since(txn_, tables_.meta) != 0) return;
   }
   put(txn_, tables_.meta, std::string(kEntryPrefix) + entry.name, entry.value);
-  // Without its table this process cannot note what it removes for good. Then the next start empties the table.
-  if (entry.name == kLivesEntry && tables_.removed != 0) put(txn_, tables_.meta, kHistoryKey, entry.value);
+  long_pages_ += entry.value.size() / page_bytes_ + 1;
+  // Release 0.3.0 deletes the history at its start if these two records differ.
+  if (entry.name == "lives") put(txn_, tables_.meta, "history", entry.value);
 }
 
 void WriteBatch::put_heads() {

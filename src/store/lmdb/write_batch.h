@@ -18,11 +18,6 @@
 
 namespace inkmesh::store {
 
-/// The entry with the epochs of the node's processes (core/cluster/epoch_history.h).
-constexpr std::string_view kLivesEntry = "lives";
-/// In the table meta: what that entry was when a process of a release with a history wrote it last.
-constexpr std::string_view kHistoryKey = "history";
-
 /// Must be destroyed before the commit, because it has cursors. All functions throw LmdbError.
 class WriteBatch {
  public:

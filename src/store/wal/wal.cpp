@@ -153,7 +153,7 @@ void Wal::recover(File& file, std::uint64_t applied) {
   const bool is_applied = chain.generation <= applied;
   if (!is_applied) {
     generations_.insert(chain.generation);
-    RecoveredWal::Segment segment{chain.generation, {}};
+    RecoveredWal::Segment segment{chain.generation, {}, chain.entries.size()};
     if (!decode_entries(chain.entries, segment.items)) recovered_.damaged = true;
     recovered_.segments.push_back(std::move(segment));
     file.end = chain.end;

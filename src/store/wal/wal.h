@@ -23,6 +23,7 @@ struct RecoveredWal {
   struct Segment {
     std::uint64_t generation = 0;
     std::vector<Append::Item> items;
+    std::uint64_t entries = 0;  ///< that hold the items
   };
   /// Those that LMDB does not have yet, oldest first; at most two.
   std::vector<Segment> segments;

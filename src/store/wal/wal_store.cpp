@@ -23,6 +23,8 @@ constexpr std::size_t kChannelsPerCheckpoint = 8192;
 
 /// The meta entry with the last generation of the WAL that LMDB has completely, in decimal. Only WalStore sees it.
 constexpr const char* kCheckpointEntry = "journal";
+/// The meta entry with position(), in decimal, without the entries of later generations.
+constexpr const char* kPositionEntry = "appends";
 
 constexpr std::size_t kCachedAuthorsMax = 32'768;
 
@@ -74,13 +76,21 @@ bool has_gap(const std::vector<const Append*>& groups) {
   });
 }
 
-std::uint64_t last_checkpoint(const std::map<std::string, std::string>& meta) {
-  std::uint64_t generation = 0;
-  if (const auto entry = meta.find(kCheckpointEntry); entry != meta.end()) {
-    const std::string& text = entry->second;
-    std::from_chars(text.data(), text.data() + text.size(), generation);
-  }
-  return generation;
+bool has_strokes(const std::vector<const Append*>& groups) {
+  return std::any_of(groups.begin(), groups.end(), [](const Append* group) { return !group->items.empty(); });
+}
+
+/// 0 if the meta entry is missing.
+std::uint64_t stored_number(Store& lmdb, const char* name) {
+  const std::string text = lmdb.meta()[name];
+  std::uint64_t number = 0;
+  std::from_chars(text.data(), text.data() + text.size(), number);
+  return number;
+}
+
+/// The two entries must change in one commit, or recovery would count entries of the WAL twice or not at all.
+std::vector<MetaEntry> checkpoint_entries(std::uint64_t generation, std::uint64_t position) {
+  return {{kCheckpointEntry, std::to_string(generation)}, {kPositionEntry, std::to_string(position)}};
 }
 
 }  // namespace
@@ -106,7 +116,8 @@ WalStore::WalStore(std::unique_ptr<Store> lmdb, const WalSettings& settings)
     : lmdb_(std::move(lmdb)),
       checkpoint_after_(settings.checkpoint_after),
       wal_entry_bytes_max_(settings.segment_bytes / 2),
-      wal_(settings.folder, settings.segment_bytes, last_checkpoint(lmdb_->meta())),
+      wal_(settings.folder, settings.segment_bytes, stored_number(*lmdb_, kCheckpointEntry)),
+      position_(stored_number(*lmdb_, kPositionEntry)),
       authors_(kCachedAuthorsMax, random_seed()) {
   recover();
   checkpointer_.start([this] { checkpoint_loop(); });
@@ -121,6 +132,10 @@ WalStore::~WalStore() {
 void WalStore::recover() {
   count_stored();
   RecoveredWal recovered = wal_.take_recovered();
+  for (const RecoveredWal::Segment& segment : recovered.segments) {
+    sealed_position_ = position_;  // the last segment is the active one
+    position_ += segment.entries;
+  }
   const std::vector<StoredHead> stored = heads_before(recovered);
   wal_damaged_ = recovered.damaged || !follows_lmdb(recovered);
   if (wal_damaged_) waiting_meta_ = {{kCompleteMark, std::string(name_of(ResyncReason::lost_records))}};
@@ -163,7 +178,7 @@ void WalStore::recover(std::vector<RecoveredWal::Segment>&& segments) {
 
 /// Without room in LMDB the WAL keeps the strokes.
 void WalStore::checkpoint_recovered() {
-  while (failure_.result == WriteResult::ok && (sealed_generation_ != 0 || !active_.empty())) {
+  while (failure_.result == WriteResult::ok && (sealed_generation_ != 0 || wal_.has_entries())) {
     if (sealed_generation_ == 0) seal();
     failure_ = checkpoint();
   }
@@ -174,23 +189,23 @@ void WalStore::checkpoint_recovered() {
 void WalStore::recover_damaged(RecoveredWal&& recovered, const std::vector<StoredHead>& stored) {
   Append found;
   found.items = strokes_of_damaged_log(std::move(recovered), stored);
-  if (found.items.empty()) return;
-  const WriteOutcome outcome = write_lmdb([&](Store& lmdb) { return lmdb.append_after_loss(found); });
+  WriteOutcome outcome;
+  if (!found.items.empty()) outcome = write_lmdb([&](Store& lmdb) { return lmdb.append_after_loss(found); });
   // Without room the next entries would overwrite these strokes.
   if (outcome.result != WriteResult::ok) throw StoreError(outcome.detail);
   count_stored();
+  checkpoint_recovered();
 }
 
 /// A node whose disk takes no writes must not take clients.
 void WalStore::test_disk() {
   // A full device below the file system looks like a full disk to LMDB. Only the WAL's flush shows the difference.
   const bool has_lmdb_all = failure_.result == WriteResult::ok;
-  if (has_lmdb_all && wal_.has_entries()) wal_.next_segment();
   bool flush_failed = false;
   const int code = wal_.test_disk(flush_failed);
   WriteOutcome outcome = code == 0 ? WriteOutcome() : wal_failure(code, flush_failed);
   if (has_lmdb_all && outcome.result == WriteResult::ok) {
-    outcome = put_meta({{kCheckpointEntry, std::to_string(wal_.generation() - 1)}});
+    outcome = put_meta(checkpoint_entries(wal_.generation() - 1, position_));
   }
   if (outcome.result != WriteResult::fatal) return;
   throw StoreError(outcome.detail + " The node starts only when the disk takes a test write.");
@@ -212,7 +227,7 @@ WriteOutcome WalStore::append(const std::vector<const Append*>& groups) {
     return {WriteResult::full, "the store is full: the remaining space is for deletions, removals and compaction."};
   }
   // The memtable numbers strokes by their position, so gaps cannot be there. They only come with catch-up.
-  if (has_gap(groups)) return append_to_lmdb(groups);
+  if (has_gap(groups) || !has_strokes(groups)) return append_to_lmdb(groups);
   entry_.begin();
   for (const Append* group : groups) {
     for (const Append::Item& item : group->items)
@@ -268,6 +283,7 @@ WriteOutcome WalStore::append_to_wal(const std::vector<const Append*>& groups) {
   const std::uint64_t version = check_seqs(groups);
   bool flush_failed = false;
   if (const int code = wal_.append(entry_, flush_failed); code != 0) return wal_failure(code, flush_failed);
+  ++position_;
   WriteOutcome outcome;
   const MutexLock lock(mutex_);
   if (active_.empty()) checkpointer_.wake();
@@ -287,9 +303,11 @@ WriteOutcome WalStore::append_to_wal(const std::vector<const Append*>& groups) {
 WriteOutcome WalStore::append_to_lmdb(const std::vector<const Append*>& groups) {
   const MutexLock wal_lock(wal_mutex_);
   if (!checkpoint_all()) return failure();
-  WriteOutcome outcome = write_lmdb([&](Store& lmdb) { return lmdb.append(groups); });
+  const std::vector<MetaEntry> entries = checkpoint_entries(wal_.generation() - 1, position_ + 1);
+  WriteOutcome outcome = write_lmdb([&](Store& lmdb) { return lmdb.append_with_meta(groups, entries); });
   if (outcome.result == WriteResult::fatal) set_failure(outcome);
   if (outcome.result != WriteResult::ok) return outcome;
+  ++position_;
   const MutexLock lock(mutex_);
   count_stored();
   for (const Append* group : groups) {
@@ -373,6 +391,7 @@ void WalStore::raise_highest_op(const Stroke& stroke) {
 void WalStore::seal() {
   std::swap(sealed_, active_);
   sealed_generation_ = wal_.generation();
+  sealed_position_ = position_;
   wal_.next_segment();
   checkpointer_.wake();
 }
@@ -407,7 +426,7 @@ WriteOutcome WalStore::clear_wal() {
   const MutexLock wal_lock(wal_mutex_);
   if (!checkpoint_all()) return failure();
   // From here on recovery ignores all entries: a crash between the zeros is no damage.
-  WriteOutcome outcome = put_meta({{kCheckpointEntry, std::to_string(wal_.generation())}});
+  WriteOutcome outcome = put_meta(checkpoint_entries(wal_.generation(), position_));
   if (outcome.result != WriteResult::ok) return outcome;
   wal_.next_segment();
   const int code = wal_.clear();
@@ -521,13 +540,13 @@ std::size_t WalStore::transaction_strokes() const {
 /// Writes the sealed memtable to LMDB and frees its segment. After a failure the next call goes on where this one
 /// ended.
 WriteOutcome WalStore::checkpoint() {
-  std::uint64_t generation = 0;
+  std::vector<MetaEntry> entries;
   {
     const MutexLock lock(mutex_);
-    generation = sealed_generation_;
+    entries = checkpoint_entries(sealed_generation_, sealed_position_);
   }
   WriteOutcome outcome = write_to_tables();
-  if (outcome.result == WriteResult::ok) outcome = put_meta({{kCheckpointEntry, std::to_string(generation)}});
+  if (outcome.result == WriteResult::ok) outcome = put_meta(entries);
   if (outcome.result != WriteResult::ok) return outcome;
   std::optional<Memtable> freed;  // thousands of strokes: destroyed after the mutex is unlocked
   {
@@ -625,6 +644,7 @@ std::map<std::string, std::string> WalStore::meta() {
       entries[entry.name] = entry.value;
   }
   entries.erase(kCheckpointEntry);
+  entries.erase(kPositionEntry);
   entries.erase(kDeletedEntry);
   return entries;
 }

@@ -9,6 +9,7 @@
 // Readers see the memtables and LMDB as one. When LMDB is full, strokes stay in the WAL and appends are refused.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -45,6 +46,9 @@ class WalStore final : public Store {
   ~WalStore() override;
 
   WriteOutcome append(const std::vector<const Append*>& groups) override;
+  std::uint64_t position() const override {
+    return position_;
+  }
   WriteOutcome repair(const Repair& repair) override;
   WriteOutcome put_meta(const std::vector<MetaEntry>& entries) override;
   std::map<std::string, std::string> meta() override;
@@ -137,6 +141,7 @@ class WalStore final : public Store {
   /// Held while the WAL is written. Locked before mutex_.
   Mutex wal_mutex_;
   Wal wal_ GUARDED_BY(wal_mutex_);
+  std::atomic<std::uint64_t> position_{0};  ///< changed only with wal_mutex_
 
   mutable Mutex mutex_;
   ConditionVariable checkpoint_done_;
@@ -144,6 +149,7 @@ class WalStore final : public Store {
   Memtable active_ GUARDED_BY(mutex_) = Memtable(1);        ///< the strokes of the WAL's current segment
   Memtable sealed_ GUARDED_BY(mutex_) = Memtable(2);        ///< the strokes of the other segment, until LMDB has them
   std::uint64_t sealed_generation_ GUARDED_BY(mutex_) = 0;  ///< of that segment; 0: it is free
+  std::uint64_t sealed_position_ GUARDED_BY(mutex_) = 0;    ///< position() after its last entry
   Clock::time_point active_since_ GUARDED_BY(mutex_);       ///< when active_ got its first stroke
   std::uint64_t strokes_ GUARDED_BY(mutex_) = 0;            ///< stored, in all places
   std::uint64_t channels_ GUARDED_BY(mutex_) = 0;

@@ -330,20 +330,16 @@ TEST_F(HistoryOnDisk, ADamagedEntryIsLeftOutAndDeleted) {
   EXPECT_EQ(store_->usage().history_strokes, 3U);
 }
 
-TEST_F(HistoryOnDisk, AReleaseWithoutAHistoryEndsIt) {
-  ASSERT_EQ(store_->put_meta({{"lives", "aaaaaaaa"}}).result, WriteResult::ok);
-  reopen();
-  EXPECT_THAT(removed(), ElementsAre("3", "4", "5"));
+TEST_F(HistoryOnDisk, ThePreviousReleaseFindsNoReasonToDeleteIt) {
+  ASSERT_EQ(store_->put_meta({{"lives", "aaaaaaaa"}, {"lives", ""}}).result, WriteResult::ok);
   store_.reset();
   with_tables(folder_, [](MDB_txn* txn) {
     MDB_dbi meta = 0;
     ASSERT_EQ(mdb_dbi_open(txn, "meta", 0, &meta), 0);
-    put(txn, meta, "note:lives", "aaaaaaaabbbbbbbb");
+    std::string_view copy_of_lives;
+    get(txn, meta, "history", copy_of_lives);
+    EXPECT_EQ(copy_of_lives, "");
   });
-  store_ = open_lmdb(folder_);
-  EXPECT_THAT(removed(), IsEmpty());
-  EXPECT_NE(store_->usage().deleted_since_us, 0U);
-  EXPECT_THAT(texts(read_removed(*store_, Removed::none)), ElementsAre("1", "2", "3-5", "6", "7", "8", "9"));
 }
 
 TEST_F(HistoryOnDisk, ARewriteDoesNotShowTheHistoryOfADamagedEntry) {
@@ -366,18 +362,6 @@ TEST_F(HistoryOnDisk, ARewriteDoesNotShowTheHistoryOfADamagedEntry) {
   const auto store = open_store({folder_.path(), 64 * kMiB});
   EXPECT_EQ(store->rewrite([](const RewriteProgress&) { return true; }), "");
   EXPECT_THAT(texts(read_removed(*store, Removed::alone)), IsEmpty());
-}
-
-TEST_F(HistoryOnDisk, AfterAReleaseWithoutAHistoryWhatWasRemovedForGoodStaysHidden) {
-  ASSERT_EQ(write(*store_, append_of({removal(2, {{7, 7}}, true)})).result, WriteResult::ok);
-  store_.reset();
-  with_tables(folder_, [](MDB_txn* txn) {
-    MDB_dbi meta = 0;
-    ASSERT_EQ(mdb_dbi_open(txn, "meta", 0, &meta), 0);
-    put(txn, meta, "note:lives", "aaaaaaaabbbbbbbb");
-  });
-  store_ = open_lmdb(folder_);
-  EXPECT_THAT(texts(read_removed(*store_, Removed::in_place)), ElementsAre("1", "2", "3-5", "6", "7-7", "8", "9"));
 }
 
 TEST_F(HistoryOnDisk, ARewriteKeepsTheHistoryWithoutWhatWasRemovedForGood) {

@@ -10,6 +10,7 @@
 
 #include "store/disk.h"
 #include "store/faults.h"
+#include "store/file_repair.h"
 #include "store/wal/wal_store.h"
 #include "support/memory_store.h"
 #include "support/patience.h"
@@ -121,6 +122,46 @@ TEST(WalStore, ACrashLosesNoAcknowledgedStroke) {
   EXPECT_FALSE(store->wal_damaged());
   ASSERT_EQ(write(*store, make_append("drawing", kA, 6, 6)).result, WriteResult::ok);
   EXPECT_EQ(seqs_of(*store, "drawing", kA), up_to(6));
+}
+
+TEST(WalStore, ThePositionCountsAppendsAndNothingElse) {
+  const TemporaryFolder folder;
+  const auto open = [](const TemporaryFolder& at) { return open_wal_store(at, kNever, 16 * kWalBlockBytes); };
+  auto store = open(folder);
+  for (Seq seq = 1; seq <= 12; ++seq) {
+    const Append append =
+        seq % 4 == 0 ? append_of({make_gap("drawing", kA, seq, seq)}) : make_append("drawing", kA, seq, seq);
+    ASSERT_EQ(write(*store, append).result, WriteResult::ok);
+    if (seq == 2) store->repair({});  // waits for a checkpoint
+    if (seq == 6) {
+      ASSERT_EQ(store->rewrite([](const RewriteProgress&) { return true; }), "");
+    }
+    if (seq == 9) {
+      store.reset();
+      store = open(folder);
+    }
+    EXPECT_EQ(store->position(), seq);
+    const TemporaryFolder crashed;
+    copy_files(folder, crashed);
+    for (int start = 0; start < 2; ++start)
+      EXPECT_EQ(open(crashed)->position(), seq);
+  }
+  ASSERT_EQ(write(*store, make_append("drawing", kA, 13, 13)).result, WriteResult::ok);
+  const TemporaryFolder without_log;
+  std::filesystem::copy_file(folder.file(), without_log.file());
+  EXPECT_EQ(open(without_log)->position(), 12U);
+}
+
+TEST(WalStore, ALargeNoteSurvivesARewriteAndARepair) {
+  const TemporaryFolder folder;
+  const std::string note(std::size_t{256} << 10, 'n');
+  const auto go_on = [](const RewriteProgress&) { return true; };
+  ASSERT_EQ(open_wal_store(folder)->put_meta({{"large", note}}).result, WriteResult::ok);
+  ASSERT_EQ(open_wal_store(folder)->rewrite(go_on), "");
+  std::ofstream(folder.path() + "/damaged").close();
+  const OpenedStore opened = open_repaired_store({folder.path(), 64 * kMiB}, go_on);
+  EXPECT_TRUE(opened.is_repaired);
+  EXPECT_TRUE(opened.store->meta()["large"] == note);
 }
 
 TEST(WalStore, ACrashLosesNoRemoval) {
@@ -663,6 +704,7 @@ TEST(WalStore, ARestartWithBothSegmentsInUseLosesNothing) {
       std::filesystem::copy_file(with.folder.path() + "/" + name, crashed.path() + "/" + name);
     const auto store = open_wal_store(crashed, kNever, 8 * kWalBlockBytes);
     EXPECT_EQ(seqs_of(*store, "drawing", kA), up_to(seq));
+    EXPECT_EQ(store->position(), seq);
     for (int more = 0; more < 40; ++more, ++seq)
       ASSERT_EQ(write(*store, make_append("drawing", kA, seq + 1, seq + 1)).result, WriteResult::ok);
     EXPECT_EQ(seqs_of(*store, "drawing", kA), up_to(seq));
