@@ -31,7 +31,6 @@ async function slowestAckWhile(name, change) {
 }
 
 try {
-  await cluster.addKeys();
   await cluster.writeList(first);
   for (const node of first) node.start();
   await cluster.ready();

@@ -13,16 +13,6 @@ import { call, fileName, read, STORAGE } from './scene.mjs';
 
 const CHANNELS = Array.from({ length: 6 }, (_, i) => `rolling_${i}`);
 
-/** Gives each node a key, as real clusters have them: their links are encrypted. */
-async function addKeys(cluster) {
-  cluster.settings.key_file = `"${cluster.folder}/{node}.key"`;
-  for (const node of cluster.nodes) {
-    const { stdout } = await run(inkmeshReleased, ['keygen', node.id, '--folder', cluster.folder]);
-    node.settings.key = /^key: (".*")$/m.exec(stdout)[1];
-  }
-  await cluster.writeConfig();
-}
-
 /** All running nodes see each other, with one version of the mesh protocol. */
 async function assertOneCluster(nodes) {
   for (const node of nodes) {
@@ -52,7 +42,6 @@ describe(`a rolling upgrade from ${latest.name}, and the way back`, { skip: with
 
   before(async () => {
     cluster = await Cluster.create({ settings: { replicas: 2, ack: 2 } });
-    await addKeys(cluster);
     for (const node of cluster.nodes) {
       node.program = inkmeshReleased;
       node.start();

@@ -23,7 +23,8 @@ class Servers {
   /** Writes the cluster file and starts the nodes. `about(n)`: the keys of node n. `rest`: the other keys. */
   async start(scheme, about, rest = '') {
     this.scheme = scheme;
-    const nodes = NODES.map((n) => `  - {id: ws${n}, gossip: 127.0.0.1:908${n}, mesh: 127.0.0.1:1008${n}, ${about(n)}}`);
+    const keys = await Promise.all(NODES.map((n) => this.inside(`inkmesh keygen ws${n} --folder /etc/inkmesh >key${n} && cat key${n}`)));
+    const nodes = NODES.map((n) => `  - {id: ws${n}, gossip: 127.0.0.1:908${n}, mesh: 127.0.0.1:1008${n}, ${keys[n - 1]}, ${about(n)}}`);
     await this.inside(`mkdir /etc/systemd/system/inkmesh-restart@.service.d
 cat >/etc/systemd/system/inkmesh-restart@.service.d/turn.conf <<END
 [Service]
@@ -33,6 +34,7 @@ END
 cat >/etc/inkmesh/cluster.yaml <<'END'
 nodes:
 ${nodes.join('\n')}
+key_file: /etc/inkmesh/{node}.key
 storage: {path: "/var/lib/inkmesh/{node}"}
 ${rest}
 END
@@ -95,13 +97,10 @@ describe('an upgrade of all servers at once', { concurrency: true }, () => {
     await inside(`openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj /CN=draw.example.org \
         -keyout /etc/inkmesh/tls.key -out /etc/inkmesh/tls.pem 2>&1
       openssl rand -hex 32 >/etc/inkmesh/token.secret
-      for n in 1 2 3; do inkmesh keygen ws$n --folder /etc/inkmesh >key$n; done
       chmod 640 /etc/inkmesh/*.key /etc/inkmesh/token.secret
       nft 'table inet servers { chain output { type filter hook output priority 0; meta skuid 0 tcp dport { 8082, 8083 } reject; }; }'`);
-    const keys = await Promise.all(NODES.map((n) => inside(`cat key${n}`)));
-    await servers.start('https', (n) => `client: {listen: "0.0.0.0:808${n}", advertise: "https://draw.example.org"}, ${keys[n - 1]}`,
-      `key_file: /etc/inkmesh/{node}.key
-tls: {certificate: /etc/inkmesh/tls.pem, key: /etc/inkmesh/tls.key}
+    await servers.start('https', (n) => `client: {listen: "0.0.0.0:808${n}", advertise: "https://draw.example.org"}`,
+      `tls: {certificate: /etc/inkmesh/tls.pem, key: /etc/inkmesh/tls.key}
 auth: {keys: [{id: k1, algorithm: HS256, secret_file: /etc/inkmesh/token.secret}]}`);
     const old = await servers.show('MainPID');
 

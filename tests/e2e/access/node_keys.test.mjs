@@ -6,20 +6,18 @@ import { afterEach, it } from 'node:test';
 import { Client } from '../support/client.mjs';
 import { Cluster, httpGet, keygen } from '../support/cluster.mjs';
 import { sleep, until } from '../support/process.mjs';
-import { meetStrangers, metric, replaceKey, startWithKeys } from './scenarios.mjs';
+import { meetStrangers, metric, replaceKey } from './scenarios.mjs';
 
 let cluster;
 afterEach(() => cluster?.stop());
 
 it('nodes with keys form a cluster, and strangers stay outside', async () => {
-  cluster = await startWithKeys();
+  cluster = await Cluster.start();
   await meetStrangers(cluster);
 });
 
 it('a recorded connection cannot be played again', async () => {
-  cluster = await Cluster.create({ nodes: 2 });
-  await cluster.addKeys();
-  await cluster.relay();
+  cluster = await Cluster.create({ nodes: 2, relayed: true });
   const [a, b] = cluster.nodes;
   // The bytes that b sends to the mesh address of a.
   const recorded = [];
@@ -46,7 +44,6 @@ it('a recorded connection cannot be played again', async () => {
 
 it('a key that the cluster file does not list prevents the start', async () => {
   cluster = await Cluster.create();
-  await cluster.addKeys();
   const [node] = cluster.nodes;
   node.settings.key = await keygen('ws1', path.join(cluster.folder, 'other'));
   await cluster.writeConfig();
@@ -57,12 +54,12 @@ it('a key that the cluster file does not list prevents the start', async () => {
 });
 
 it('a key is replaced while the cluster runs', async () => {
-  cluster = await startWithKeys();
+  cluster = await Cluster.start();
   await replaceKey(cluster);
 });
 
 it('a cluster without keys gets keys without losing a stroke', async () => {
-  cluster = await Cluster.start();
+  cluster = await Cluster.start({ withoutKeys: 'it gets them while it runs' });
   const client = new Client({ urls: cluster.urls, name: 'author' });
   const published = [];
   let drawing = true;

@@ -6,7 +6,7 @@ import https from 'node:https';
 import net from 'node:net';
 import path from 'node:path';
 import { Canary } from '../support/canary.mjs';
-import { Cluster, keygen } from '../support/cluster.mjs';
+import { keygen } from '../support/cluster.mjs';
 import { sleep, until } from '../support/process.mjs';
 import { Wire } from '../support/wire.mjs';
 
@@ -117,20 +117,6 @@ export async function uploadSlowly(node, bytes) {
 
 // ---- keys of nodes --------------------------------------------------------------------------------------------------
 
-/** Starts three nodes with keys. The caller stops the cluster. */
-export async function startWithKeys() {
-  const cluster = await Cluster.create();
-  try {
-    await cluster.addKeys();
-    for (const node of cluster.nodes) node.start();
-    await cluster.ready();
-  } catch (error) {
-    await cluster.stop();
-    throw error;
-  }
-  return cluster;
-}
-
 /** Strangers call the mesh address of ws1, while people draw. Returns the summary of the canary. */
 export async function meetStrangers(cluster) {
   const [a, b, c] = cluster.nodes;
@@ -140,7 +126,7 @@ export async function meetStrangers(cluster) {
   await until('ws3 is down for the others', async () => !(await isUp()));
 
   // A process with another key under a listed id.
-  const listed = { key: c.settings.key, file: cluster.settings.key_file };
+  const listed = { key: cluster.keyOf(c.id), file: cluster.settings.key_file };
   const folder = path.join(cluster.folder, 'stranger');
   c.settings.key = await keygen(c.id, folder);
   cluster.settings.key_file = `"${folder}/{node}.key"`;
@@ -181,7 +167,7 @@ export async function replaceKey(cluster) {
   const [a, b, c] = cluster.nodes;
   const canary = await Canary.start(b, c, 'key_replaced');
   const next = path.join(cluster.folder, 'next');
-  const [before, after] = [a.settings.key, await keygen(a.id, next)];
+  const [before, after] = [cluster.keyOf(a.id), await keygen(a.id, next)];
   const list = async (keys) => {
     a.settings.key = keys;
     await cluster.writeConfig();

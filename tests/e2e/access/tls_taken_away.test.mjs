@@ -14,7 +14,7 @@ const MISTAKE_MS = 4_000;
 describe('gossip', { concurrency: true }, () => {
   for (const [right, wrong] of [['plain', 'keys'], ['keys', 'plain']]) {
     it(`of a node that had the file '${wrong}' once in place of '${right}' is heard again`, async (test) => {
-      const cluster = await Cluster.create({ nodes: 2 });
+      const cluster = await Cluster.create({ nodes: 2, withoutKeys: 'one of its two files has none' });
       test.after(() => cluster.stop());
       const plain = await cluster.writeList(cluster.nodes, path.join(cluster.folder, 'plain.yaml'));
       await cluster.addKeys();

@@ -33,7 +33,6 @@ async function reloadWith(listed) {
 before(async () => {
   cluster = await Cluster.create({ nodes: 6 });
   all = cluster.nodes;
-  await cluster.addKeys();
   const first = all.slice(0, 3);
   await cluster.writeList(first);
   for (const node of first) node.start();

@@ -41,6 +41,9 @@ describe('a test cluster beside the live one', () => {
   before(async () => {
     live = await Cluster.start();
     test = await Cluster.create();
+    // The keys were copied together with the file, so they do not keep the clusters apart.
+    test.settings.key_file = live.settings.key_file;
+    test.keyOf = (id) => live.keyOf(id);
     await draw(live.nodes[0]);
   });
   after(() => Promise.all([live?.stop(), test?.stop()]));

@@ -7,7 +7,7 @@ import { Checker } from '../support/checker.mjs';
 import { Client } from '../support/client.mjs';
 import { Cluster } from '../support/cluster.mjs';
 import { until } from '../support/process.mjs';
-import { completeHistory, eventually } from '../support/waits.mjs';
+import { completeHistory, eventually, logged } from '../support/waits.mjs';
 
 const CHANNELS = Array.from({ length: 12 }, (_, i) => `list_${i}`);
 
@@ -80,9 +80,7 @@ it('a new node becomes a home and gets the strokes of its channels', async () =>
   all[3].configFile = four;
   all[3].start();
   await all[3].ready();
-  await until('the others say that somebody is not on their list',
-    async () => (await all[0].status()).cluster_files_differ && (await all[0].log()).includes('is not on its node list'));
-  assert.equal((await all[0].page(CHANNELS[0])).complete, false, 'the unknown node may have further strokes');
+  await logged(all[0], /connection to the mesh address was refused/); // its key is not listed yet
   await roll(all.slice(0, 3), four);
   await resynced(all);
   assert.ok((await all[3].status()).store.strokes > 0, 'the node has no subscribers');
@@ -96,4 +94,18 @@ it('a node leaves with its disk: the new homes have its strokes', async () => {
   await roll(rest, await listOf('rest.yaml', rest));
   await resynced(rest);
   await checker.finish(rest);
+});
+
+it('no history is complete while an unlisted node connects', async (test) => {
+  const open = await Cluster.create({ withoutKeys: 'an unlisted key is refused before the node can say who it is' });
+  test.after(() => open.stop());
+  const [first, second, unlisted] = open.nodes;
+  unlisted.configFile = await open.writeList(open.nodes, path.join(open.folder, 'all.yaml'));
+  await open.writeList([first, second]);
+  for (const node of [first, second]) node.start();
+  await completeHistory(first, CHANNELS[0]);
+  unlisted.start();
+  await logged(first, /is not on its node list/);
+  await until('the unknown node may have further strokes', async () =>
+    (await first.status()).cluster_files_differ && !(await first.page(CHANNELS[0])).complete);
 });

@@ -7,7 +7,9 @@ import { deleteChannel, reloadAll } from '../support/waits.mjs';
 
 let cluster;
 before(async () => {
-  cluster = await Cluster.create({ nodes: 3, settings: { auth: 'none', insecure: 'true' }, timerScale: 10 });
+  cluster = await Cluster.create({
+    settings: { auth: 'none', insecure: 'true' }, timerScale: 10, withoutKeys: 'insecure: true must be a note, and no problem',
+  });
   // All nodes advertise an address at which only the first one answers, as behind a sticky load balancer.
   const yaml = cluster.yaml.bind(cluster);
   cluster.yaml = (...given) => yaml(...given).replace(/client: (\S+)/g, `client: {listen: "$1", advertise: "${cluster.nodes[0].http}"}`);

@@ -41,7 +41,8 @@ it('a reload before the node has read its file does not end it', async () => {
   const [client, gossip, mesh] = await freePorts(3);
   const pipe = path.join(cluster.folder, 'pipe.yaml');
   await run('mkfifo', [pipe]);
-  const text = `nodes: [{id: ws9, client: "127.0.0.1:${client}", gossip: "127.0.0.1:${gossip}", mesh: "127.0.0.1:${mesh}"}]\n`;
+  const text = `nodes: [{id: ws9, client: "127.0.0.1:${client}", gossip: "127.0.0.1:${gossip}", mesh: "127.0.0.1:${mesh}",
+    key: ${cluster.keyOf('ws9')}}]\nkey_file: ${cluster.settings.key_file}\n`;
   const child = new Child(inkmesh, ['node', '--config', pipe, '--node', 'ws9'], { cwd: cluster.folder, dieWithParent: false });
   try {
     const file = await open(pipe, 'w'); // returns when the node has opened it, too

@@ -26,7 +26,7 @@ function linkMessage(kind, body) {
 let cluster;
 let node;
 before(async () => {
-  cluster = await Cluster.start({ nodes: 2 });
+  cluster = await Cluster.start({ nodes: 2, withoutKeys: 'the test reads gossip, and its bytes must reach the parser of links' });
   [node] = cluster.nodes;
 });
 after(() => cluster?.stop());

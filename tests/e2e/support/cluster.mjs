@@ -1,4 +1,6 @@
 // A cluster of `inkmesh node` processes on loopback, with a cluster.yaml in a temporary folder.
+import { generateKeyPairSync } from 'node:crypto';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -78,7 +80,11 @@ export class Node {
   /** `options`: further command line options. */
   start(options = []) {
     if (this.running) throw new Error(`${this.id} is running`);
-    const args = ['node', '--config', this.configFile ?? this.cluster.configFile, '--node', this.id, ...options];
+    const file = this.configFile ?? this.cluster.configFile;
+    if (!this.cluster.withoutKeys && !/^key_file:/m.test(readFileSync(file, 'utf8'))) {
+      throw new Error(`${file} has no node keys. Add them, or give the cluster a reason as withoutKeys`);
+    }
+    const args = ['node', '--config', file, '--node', this.id, ...options];
     this.child = new Child(this.program ?? inkmesh, args, {
       logFile: this.logFile,
       cwd: this.cluster.folder,
@@ -144,13 +150,18 @@ export class Node {
 }
 
 export class Cluster {
+  #keys = new Map(); // node id -> public key
+
   /**
    * `settings`: the top-level keys of cluster.yaml except `nodes`, with YAML text as values.
    * `relayed`: all connections between nodes go through relays of this process, which can cut them.
    * `timerScale`: the nodes' background timers run this many times faster (src/base/timer_scale.h).
+   * `withoutKeys`: why this test cannot have node keys. Otherwise all nodes have keys, as in production.
    */
-  static async create({ nodes = 3, settings = {}, env = {}, relayed = false, timerScale = 1 } = {}) {
+  static async create({ nodes = 3, settings = {}, env = {}, relayed = false, timerScale = 1, withoutKeys } = {}) {
+    if (withoutKeys !== undefined && !/\w \w/.test(withoutKeys)) throw new Error('withoutKeys must be a reason, in words');
     const cluster = new Cluster();
+    cluster.withoutKeys = withoutKeys;
     cluster.folder = await temporaryFolder();
     cluster.configFile = path.join(cluster.folder, 'cluster.yaml');
     cluster.env = { INKMESH_TEST_TIMER_SCALE: String(timerScale), ...env };
@@ -163,7 +174,7 @@ export class Cluster {
       cluster.nodes.push(node);
     }
     cluster.settings = { ...settings, storage: { path: `"${path.join(cluster.folder, 'data', '{node}')}"`, ...settings.storage } };
-    await cluster.writeConfig();
+    await (withoutKeys ? cluster.writeConfig() : cluster.addKeys());
     if (relayed) await cluster.relay();
     return cluster;
   }
@@ -179,11 +190,23 @@ export class Cluster {
     return file;
   }
 
-  /** Makes a key for each node, in that folder. */
-  async addKeys(folder = path.join(this.folder, 'keys')) {
-    this.settings.key_file = `"${folder}/{node}.key"`;
-    for (const node of this.nodes) node.settings.key = await keygen(node.id, folder);
+  /** Turns node keys on. Only a cluster that was created `withoutKeys` needs this call. */
+  async addKeys() {
+    this.settings.key_file = `"${this.folder}/keys/{node}.key"`;
     await this.writeConfig();
+  }
+
+  /** The public key for a node id, as YAML. The first call writes the private key, without the cost of running `inkmesh keygen`. */
+  keyOf(id) {
+    if (!this.#keys.has(id)) {
+      const { publicKey, privateKey } = generateKeyPairSync('ed25519', {
+        publicKeyEncoding: { type: 'spki', format: 'der' }, privateKeyEncoding: { type: 'pkcs8', format: 'pem' },
+      });
+      mkdirSync(path.join(this.folder, 'keys'), { recursive: true });
+      writeFileSync(path.join(this.folder, 'keys', `${id}.key`), privateKey, { mode: 0o600 });
+      this.#keys.set(id, `"ed25519:${publicKey.subarray(-32).toString('base64')}"`); // SPKI ends with the raw key
+    }
+    return this.#keys.get(id);
   }
 
   /** The text of a cluster file. `portOf(node, role)` is the port where other nodes reach that node. */
@@ -197,7 +220,8 @@ export class Cluster {
         lines.push(listen === seen ? `    ${role}: 127.0.0.1:${listen}`
           : `    ${role}: { listen: "127.0.0.1:${listen}", advertise: "127.0.0.1:${seen}" }`);
       }
-      for (const [key, value] of Object.entries(node.settings)) lines.push(`    ${key}: ${value}`);
+      const settings = { ...(this.settings.key_file && { key: this.keyOf(node.id) }), ...node.settings };
+      for (const [key, value] of Object.entries(settings)) lines.push(`    ${key}: ${value}`);
     }
     for (const [key, value] of Object.entries(this.settings)) {
       if (typeof value !== 'object') {
