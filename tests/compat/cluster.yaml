@@ -24,7 +24,14 @@ keep:
   - {channels: "chat_*", days: 30}
   - {channels: "log_*", strokes: 10000}
   - {channels: "drawing_*", idle_days: 365, history_days: 30}
+documents:
+  - {rooms: "notes/*", keep_deleted: true, stateless: true, readers_present: true}
+webhooks:
+  - {id: search, url: "https://app.example.org/inkmesh", secret_file: hook.secret, prefix: drawing_, every_s: 5, ca_file: tls.pem, insecure: false}
 limits:
+  document: 32MiB
+  document_message: 8MiB
+  documents_per_connection: 500
   connections: 50000
   connections_per_address: 20000
   handshakes: 500
@@ -40,7 +47,7 @@ auth:
     - {id: k1, algorithm: HS256, secret_file: token.secret}
     - {id: k2, algorithm: ES256, public_key_file: token.pem}
   anonymous: {"demo_*": write}
-  revoked: [{jti: "5f0c"}, {sub: u42, before: "2026-12-01T00:00:00Z"}]
+  revoked: [{jti: "5f0c"}, {jti: links, before: "2026-12-01T00:00:00Z"}, {sub: u42, before: "2026-12-01T00:00:00Z"}]
 tls: {certificate: tls.pem, key: tls.key}
 key_file: "{node}.key"
 insecure: false

@@ -7,6 +7,8 @@ import { temporaryFolder } from '../e2e/support/cluster.mjs';
 import { run } from '../e2e/support/process.mjs';
 import { makeCertificate } from '../e2e/support/tokens.mjs';
 
+export const WEBHOOK_SECRET = `whsec_${randomBytes(32).toString('base64')}`;
+
 /** Runs `inkmesh check` on a copy of the file. Returns the exit code and what it prints. */
 export async function check(program, file) {
   const folder = await temporaryFolder();
@@ -18,6 +20,7 @@ export async function check(program, file) {
     }
     await writeFile(path.join(folder, 'cluster.yaml'), text);
     await writeFile(path.join(folder, 'token.secret'), randomBytes(32).toString('hex'), { mode: 0o600 });
+    await writeFile(path.join(folder, 'hook.secret'), WEBHOOK_SECRET, { mode: 0o600 });
     const { key } = await makeCertificate(folder);
     const { code } = await run('openssl', ['ec', '-in', key, '-pubout', '-out', path.join(folder, 'token.pem')]);
     assert.equal(code, 0);

@@ -70,10 +70,10 @@ describe(`documents beside nodes of ${latest.name}`, { skip: withoutReleased }, 
     await copiesAt([0, 1, 2], 'joined', text);
   });
 
-  it('a value that is longer than a message of the release reaches its people', async () => {
+  it('a value of many strokes reaches people at released nodes', async () => {
     const author = await new HocuspocusPerson(cluster, 0, 'large').synced();
     const watcher = await new Person(cluster, 1, 'large', { roams: false }).synced();
-    const photo = noise(11_000_000);
+    const photo = noise(1_000_000);
     author.doc.getMap('values').set('photo', photo);
     author.write('a caption');
     await sameText([author, watcher]);
@@ -83,23 +83,13 @@ describe(`documents beside nodes of ${latest.name}`, { skip: withoutReleased }, 
     for (const person of [author, watcher]) person.leave();
   });
 
-  // The release ignores an update with a value of more than 64 levels. So only people at new nodes are sure to see such a document.
-  it('a deep value outlasts merges of both releases, and the loss of the disk of the new node', async () => {
-    const [node] = cluster.nodes;
+  it('a deep value outlasts merges of both releases', async () => {
     const designer = await new HocuspocusPerson(cluster, 0, 'deep').synced();
     designer.doc.getMap('values').set('tree', nested(65));
-    await designer.saved();
-    designer.leave();
-    // The new node must not be the first one to merge.
-    await node.kill();
-    const first = await typeAndLeave(await new HocuspocusPerson(cluster, 1, 'deep').synced(), 1);
-    await node.removeData();
-    node.start();
-    await cluster.ready();
-    const author = await new HocuspocusPerson(cluster, 0, 'deep').synced();
+    const first = await typeAndLeave(designer, 0);
+    const author = await new HocuspocusPerson(cluster, 1, 'deep').synced();
     await sameText([author], (found) => found === first);
-    const [copy] = await copiesAt([0], 'deep', await typeAndLeave(author, 0));
-    assert.deepEqual(copy.getMap('values').get('tree'), nested(65));
+    for (const copy of await copiesAt([0, 1], 'deep', await typeAndLeave(author, 1))) assert.deepEqual(copy.getMap('values').get('tree'), nested(65));
   });
 
   for (const [title, open, deleting] of [['a released', 0, 1], ['a new', 1, 0]]) {

@@ -4,10 +4,12 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { Cluster } from '../e2e/support/cluster.mjs';
+import { getJson } from '../e2e/support/listings.mjs';
 import { run, sleep, until } from '../e2e/support/process.mjs';
 import { Issuer } from '../e2e/support/tokens.mjs';
 import { Wire } from '../e2e/support/wire.mjs';
 import { buildShim } from '../faults/host.mjs';
+import { WEBHOOK_SECRET } from './cluster_file.mjs';
 import { request } from './scene.mjs';
 
 const DAY_NS = 86_400_000_000_000n;
@@ -31,7 +33,7 @@ function* membersOf(value, name) {
 
 async function commandLine(program, lines) {
   const { stdout: help } = await run(program, ['--help']);
-  const commands = [.../\nCommands:\n((?: .*\n)+)/.exec(help)[1].matchAll(/^ {2}(\w+) /gm)].map(([, name]) => name);
+  const commands = [.../\nCommands:\n((?: .*\n)+)/.exec(help)[1].matchAll(/^ {2}([\w-]+) /gm)].map(([, name]) => name);
   for (const command of ['', ...commands]) {
     const { code, stdout } = await run(program, [...(command ? [command] : []), '--help']);
     assert.equal(code, 0);
@@ -50,7 +52,8 @@ async function clusterFileKeys(program, folder, lines) {
   const key = (algorithm) => `{id: ${algorithm}, algorithm: ${algorithm}, ${UNKNOWN}: 1}`;
   await writeFile(file, `nodes: [{id: ws1, client: {${UNKNOWN}: 1}, ${UNKNOWN}: 1}]
 auth: {keys: [${key('HS256')}, ${key('ES256')}, ${key('RS256')}], revoked: [{${UNKNOWN}: 1}], ${UNKNOWN}: 1}
-keep: [{${UNKNOWN}: 1}]\n${['storage', 'limits', 'tls'].map((name) => `${name}: {${UNKNOWN}: 1}\n`).join('')}${UNKNOWN}: 1\n`);
+${['keep', 'documents', 'webhooks'].map((name) => `${name}: [{${UNKNOWN}: 1}]`).join('\n')}
+${['storage', 'limits', 'tls'].map((name) => `${name}: {${UNKNOWN}: 1}\n`).join('')}${UNKNOWN}: 1\n`);
   const { stdout, stderr } = await run(program, ['check', file]);
   for (const [, place, known] of (stdout + stderr).matchAll(/: ([\w.[\]]*)zzqq: unknown key; expected one of (.*)/g)) {
     for (const name of known.split(', ')) lines.add(`key ${place.replace(/\d+/g, '')}${name}`);
@@ -66,7 +69,7 @@ const UPDATE = Buffer.from([1, 1, 7, 0, 4, 1, 1, 116, 1, 97, 0]);
 
 const CALLS = [
   ...['/healthz', '/readyz', '/metrics', '/', '/?board=abc', '/mesh', '/pad', '/text', '/inkmesh.js', '/licenses.txt', '/inkmesh-client.tgz',
-    '/inkmesh-excalidraw.tgz', '/inkmesh-socketio.tgz'].map((target) => ['GET', target]),
+    '/inkmesh-excalidraw.tgz', '/inkmesh-socketio.tgz', '/boards', '/encrypted', '/inkmesh.py', '/offline.js'].map((target) => ['GET', target]),
   ['POST', '/channels/drawing_http/strokes', '{"client":"backend","op":1,"data":{"n":1}}'],
   ['POST', '/channels/drawing_http/strokes', '{"client":"backend","op":1,"data":{"n":1},"retry":true}'],
   ['POST', '/channels/drawing_http/strokes', '{"client":"backend","op":1,"data":{"n":2}}'],
@@ -90,13 +93,18 @@ const CALLS = [
   ['GET', '/documents/room'],
   ['DELETE', '/documents/room'],
   ['GET', '/documents/room'],
+  ['POST', '/revocations', '{"sub":"eve","before":"2026-01-01T00:00:00Z","until":"2200-01-01T00:00:00Z"}'],
+  ['POST', '/revocations', '{"jti":"lost","until":"2200-01-01T00:00:00Z"}'],
+  ['POST', '/revocations', '{}'],
+  ['POST', '/give-up?nodes=ws2'],
+  ['GET', '/status?node=ws9'],
   ['POST', '/verify'],
   ['GET', '/verify'],
   ['GET', '/nothing'],
   ['GET', '/ws'],
   ['OPTIONS', '/channels/drawing_http/strokes'],
   ...['/status', '/healthz', '/channels/a', '/channels/a/strokes', '/channels/a/strokes/b/1', '/channels/a/files', `/channels/a/files/${FILE}`,
-    '/documents/a', '/verify'].map((target) => ['PATCH', target]),
+    '/documents/a', '/verify', '/changes', '/channels', '/documents', '/connections', '/revocations', '/give-up'].map((target) => ['PATCH', target]),
 ];
 
 async function http(node, lines) {
@@ -112,12 +120,25 @@ async function http(node, lines) {
       for (const allowed of answer.headers.get(header)?.split(/, ?/) ?? []) lines.add(`${name} ${header} ${allowed}`);
     }
     if (answer.headers.has('access-control-allow-origin')) lines.add(`${name} access-control-allow-origin`);
+    if (target.startsWith('/documents/') && answer.headers.has('etag')) lines.add(`${name} etag`);
     if (answer.headers.has('inkmesh-complete')) lines.add(`${name} inkmesh-complete`);
     if (!type.startsWith('application/json') || text === '') continue;
     const json = JSON.parse(text);
     author ??= json.strokes?.[0].client;
     if (json.type === 'error') lines.add(`${name} -> ${json.code}`);
     else for (const member of membersOf(json, '')) lines.add(`${name} -> ${member}`);
+  }
+}
+
+/** The feed and the lists, from pages that have all drawings, documents, deletions and connections. */
+async function listings(node, lines) {
+  assert.equal((await request(`${node.http}/documents/listed`, 'POST', { body: UPDATE })).status, 201);
+  for (const target of ['/changes', '/channels', '/documents', '/connections']) {
+    const page = await until(`${target} is complete`, async () => {
+      const answer = await getJson(node, target);
+      return answer.complete && !answer.more && answer;
+    });
+    for (const member of membersOf(page, '')) lines.add(`http GET ${target} -> ${member}`);
   }
 }
 
@@ -263,6 +284,9 @@ export async function namesOf(program) {
     await clusterFileKeys(program, cluster.folder, lines);
     const issuer = await Issuer.create(cluster.folder);
     cluster.settings.auth = { keys: `[${issuer.yaml}]`, anonymous: '{"*": admin}' };
+    // A webhook that fails has the same names as one that works.
+    await writeFile(path.join(cluster.folder, 'hook.secret'), WEBHOOK_SECRET, { mode: 0o600 });
+    cluster.settings.webhooks = `[{id: hook, url: "${cluster.nodes[0].http}/nothing", secret_file: hook.secret, every_s: 3600}]`;
     await cluster.writeConfig();
     const [first, second, third] = cluster.nodes;
     for (const node of cluster.nodes) node.program = program;
@@ -292,6 +316,7 @@ export async function namesOf(program) {
     await stateWith(['busy_channels[].interested[]', 'channel.interested[]', 'strokes_ahead[].node'], cluster.nodes, lines, () =>
       request(`${second.http}/channels/drawing_0/strokes`, 'POST', { body: `{"client":"busy","op":${++op},"data":1}` }));
     await http(first, lines);
+    await listings(first, lines);
     await troubles(cluster, open, lines);
     return [...lines].sort();
   } catch (error) {

@@ -50,7 +50,8 @@ async function recordProgram(checkout, folder) {
     const built = (await readdir(work)).find((name) => name.endsWith('.deb'));
     const content = path.join(work, 'content');
     show('dpkg-deb', '-R', path.join(work, built), content);
-    show('sh', '-ec', `cd '${content}' && rm -r usr/share/man usr/share/doc/inkmesh/*.md usr/share/doc/inkmesh/images
+    show('sh', '-ec', `cd '${content}' && rm -r usr/share/man
+      find usr/share/doc/inkmesh -mindepth 1 -maxdepth 1 ! -name examples ! -name copyright ! -name changelog.gz -exec rm -r {} +
       find usr etc -type f | sort | xargs md5sum > DEBIAN/md5sums`);
     show('dpkg-deb', '--root-owner-group', '-Zxz', '-z9', '-Sextreme', '-b', content, path.join(folder, 'inkmesh.deb'));
     const libraries = path.join(folder, 'libraries');

@@ -9,7 +9,7 @@ import { change, inkmeshReleased, withoutReleased } from './released.mjs';
 let cluster;
 after(() => cluster?.stop());
 
-it('the last release stores a revocation and ignores it, and it holds after the upgrade', { skip: withoutReleased }, async () => {
+it('a revocation holds at both releases, whichever took it, and after an upgrade or a downgrade', { skip: withoutReleased }, async () => {
   cluster = await Cluster.create({ nodes: 2, settings: { ack: 2 } });
   const [today, old] = cluster.nodes;
   const issuer = await Issuer.create(cluster.folder);
@@ -18,21 +18,25 @@ it('the last release stores a revocation and ignores it, and it holds after the 
   old.program = inkmeshReleased;
   for (const node of cluster.nodes) node.start();
   const admin = issuer.token({ '*': 'admin' });
-  const token = issuer.token({ '*': 'write' }, { sub: 'eve' });
-
-  const answer = await ask(today, '/revocations', admin, { sub: 'eve', before: inSeconds(1), until: inSeconds(3600) });
-  assert.equal(JSON.parse(answer.text).copies, 2, answer.text);
-  assert.equal(await takes(old, token), true);
-  assert.equal(JSON.parse((await ask(old, '/status', admin)).text).deletions.channels, 0);
+  const tokens = [];
+  for (const node of cluster.nodes) {
+    const sub = `revoked-at-${node.id}`;
+    tokens.push(issuer.token({ '*': 'write' }, { sub }));
+    const answer = await ask(node, '/revocations', admin, { sub, before: inSeconds(1), until: inSeconds(3600) });
+    assert.equal(JSON.parse(answer.text).copies, 2, answer.text);
+  }
+  const refusesAll = async (node) => {
+    for (const token of tokens) await refuses(node, token);
+    assert.equal(await takes(node, admin), true);
+  };
+  for (const node of cluster.nodes) await refusesAll(node);
 
   await today.stop();
   await today.removeData();
   today.start();
-  await refuses(today, token);
+  await refusesAll(today);
 
-  // With the stroke in its tables and its index up to date, and without a peer that could tell it.
-  await today.stop();
-  await change(old, inkmeshReleased);
   await change(old, inkmesh);
-  assert.equal(await takes(old, token), false);
+  await change(today, inkmeshReleased);
+  for (const node of cluster.nodes) await refusesAll(node);
 });

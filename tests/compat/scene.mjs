@@ -5,9 +5,11 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { Cluster } from '../e2e/support/cluster.mjs';
 import { rawMembers } from '../e2e/support/json_raw.mjs';
+import { followFeed } from '../e2e/support/listings.mjs';
 import { PATIENCE_MS, run, until } from '../e2e/support/process.mjs';
 import { Issuer } from '../e2e/support/tokens.mjs';
 import { Person, sameText } from '../e2e/support/yjs_people.mjs';
+import { fileIdOf } from './in_place.mjs';
 
 /** Small log files, so that stores stay small. */
 export const STORAGE = { map_size: '8MiB' };
@@ -261,6 +263,28 @@ class Scene {
     for (let i = 0; i < 4; ++i) await this.draw(i % 3, 'drawing_people', 'eve', `{"i":${i}}`, { token });
   }
 
+  /** Revokes tokens for longer than the stores will be kept. The nodes must run with `auth`. */
+  async revoke(at, tokens) {
+    const body = JSON.stringify({ ...tokens, until: '2200-01-01T00:00:00Z' });
+    const answer = await request(`${this.cluster.nodes[at].http}/revocations`, 'POST', { body });
+    assert.equal(answer.status, 201, answer.text);
+    (this.seen.revocations ??= []).push(tokens);
+  }
+
+  /** One revocation of each kind. */
+  async revocations() {
+    const before = new Date(Math.floor(Date.now() / 1000) * 1000).toISOString();
+    for (const [at, tokens] of [{ sub: 'banned', before }, { jti: 'lost-device' }, { jti: 'links:drawing_pen', before }].entries()) {
+      await this.revoke(at, tokens);
+    }
+  }
+
+  /** A reader of the change feed goes away. `unread`: the drawings that the scene changes afterwards. */
+  async leaveFeed(unread) {
+    const { cursor } = await followFeed(this.cluster.nodes[0], {});
+    (this.seen.feedReaders ??= []).push({ cursor, unread });
+  }
+
   /** Removals that are too new for a gap. */
   async laterRemovals() {
     const undone = await this.drawMany('drawing_undone_later', 'gil', 9);
@@ -294,6 +318,7 @@ export async function writeStores(program) {
   const { stdout } = await run(program, ['--help']);
   const hasRemovals = / delete /.test(stdout);
   const hasHistory = /yjs\/ROOM/.test(stdout); // 0.2.0 brought it, together with documents, the index and giving copies away
+  const hasFeed = /^ +changes /m.test(stdout); // 0.3.0 brought it, together with revocations and the cluster id
   const storage = { ...STORAGE, ...(hasRemovals && { compact_after_minutes: 0 }) };
   const cluster = await Cluster.create({ settings: { replicas: 2, ack: 2, storage } });
   try {
@@ -314,9 +339,11 @@ export async function writeStores(program) {
       await scene.removals();
       await scene.people();
     }
+    if (hasFeed) await scene.revocations();
     await scene.restart();
     await scene.drawMany('drawing_pen', 'ann', 9);
     await scene.leave('drawing_pen');
+    if (hasFeed) await scene.leaveFeed(['drawing_undone_later', 'drawing_exported', 'drawing_pen', 'drawing_last']);
     let exported;
     if (hasRemovals) {
       await scene.laterRemovals();
@@ -327,6 +354,10 @@ export async function writeStores(program) {
       await scene.noteHistories();
       await scene.edit('recent', 3, (person, i) => person.write(`edit ${i} `));
     }
+    if (hasFeed) {
+      seen.clusterId = (await cluster.nodes[0].status()).cluster_id;
+      await scene.leaveFeed(['drawing_pen', 'drawing_last']);
+    }
     await scene.drawMany('drawing_pen', 'ann', 6);
     await scene.draw(2, 'drawing_last', 'ida', '"only in the log"');
     // A reader would bring back the copy that was given away.
@@ -334,6 +365,7 @@ export async function writeStores(program) {
     await Promise.all(cluster.nodes.map((node) => node.kill()));
     assert.ok(await has(cluster.nodes[2], ['journal.0', 'journal.1'], 'only in the log'));
     assert.ok(!await has(cluster.nodes[2], ['data.mdb'], 'only in the log'), 'the last stroke has reached the tables');
+    if (hasFeed) seen.fileIds = await Promise.all(cluster.nodes.map(fileIdOf));
     return { cluster, seen, exported };
   } catch (error) {
     console.error(`logs: ${await cluster.keepLogs('write-stores')}`);

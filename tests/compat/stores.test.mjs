@@ -77,9 +77,9 @@ for (const release of releases) {
       }
     });
 
-    it('get a new index, and all records are intact', async () => {
+    it('get a new index if they are older than 0.3.0, and all records are intact', async () => {
       await Promise.all(cluster.nodes.map(async (node) => {
-        assert.match(await node.log(), /builds the index of its store/, node.id);
+        if (!seen.clusterId) assert.match(await node.log(), /builds the index of its store/, node.id);
         await request(`${node.http}/verify`, 'POST');
         const { damaged, lost } = await until(`${node.id} has checked its store`, async () => {
           const { verify } = await node.status();

@@ -7,11 +7,19 @@ import { BackgroundLoad } from '../e2e/support/background_load.mjs';
 import { Checker } from '../e2e/support/checker.mjs';
 import { Client } from '../e2e/support/client.mjs';
 import { Cluster, inkmesh } from '../e2e/support/cluster.mjs';
+import { followFeed } from '../e2e/support/listings.mjs';
 import { run, until } from '../e2e/support/process.mjs';
 import { change, inkmeshReleased, latest, releases, unpack, withoutReleased } from './released.mjs';
 import { call, fileName, read, STORAGE } from './scene.mjs';
 
 const CHANNELS = Array.from({ length: 6 }, (_, i) => `rolling_${i}`);
+const PICTURES = { prefix: 'picture_' };
+
+/** The manual's step between two servers. It also waits for the resync that follows a downgrade. */
+async function healthy(node) {
+  const { code, stdout } = await run(inkmesh, ['status', node.http, '--wait', '55']);
+  assert.equal(code, 0, stdout);
+}
 
 /** All running nodes see each other, with one version of the mesh protocol. */
 async function assertOneCluster(nodes) {
@@ -36,6 +44,7 @@ const complete = (nodes, channels) => until('histories are complete everywhere',
 describe(`a rolling upgrade from ${latest.name}, and the way back`, { skip: withoutReleased }, () => {
   let cluster;
   let drawing;
+  let clusterId;
   const readers = [];
   const checker = new Checker();
   const pictures = []; // of each step: a removal, a deletion and an image
@@ -47,6 +56,7 @@ describe(`a rolling upgrade from ${latest.name}, and the way back`, { skip: with
       node.start();
     }
     await cluster.ready();
+    clusterId = await until('the cluster has an id', async () => (await cluster.nodes[0].status()).cluster_id);
     drawing = new BackgroundLoad({ urls: cluster.urls, channels: CHANNELS, watch: checker });
     for (const start of [0, 1, 2]) {
       const reader = new Client({ urls: cluster.urls, name: `reader${start}`, start, watch: checker, keepStrokes: false });
@@ -92,18 +102,19 @@ describe(`a rolling upgrade from ${latest.name}, and the way back`, { skip: with
 
   for (const [title, program] of [['upgraded', inkmesh], ['set back', inkmeshReleased]]) {
     it(`each node is ${title} while people draw`, async () => {
+      const { cursor } = await followFeed(cluster.nodes[0], {}, PICTURES);
       for (const [at, node] of cluster.nodes.entries()) {
         await change(node, program);
         await assertOneCluster(cluster.nodes);
         await drawPicture(at);
+        await healthy(node);
       }
       await complete(cluster.nodes, CHANNELS);
       await assertPictures();
-      if (program !== inkmesh) return;
-      await until('the cluster has got an id', async () => {
-        const ids = await Promise.all(cluster.nodes.map(async (node) => (await node.status()).cluster_id));
-        return ids[0] !== '' && new Set(ids).size === 1;
-      });
+      for (const node of cluster.nodes) assert.equal((await node.status()).cluster_id, clusterId, node.id);
+      const { changes, reset } = await followFeed(cluster.nodes[0], cursor, PICTURES);
+      assert.deepEqual(pictures.slice(-3).filter(({ name }) => !changes.some(({ channel }) => channel === name)), []);
+      if (program === inkmesh) assert.equal(reset, false, 'the upgrade resets no reader of the feed');
     });
   }
 
@@ -119,7 +130,7 @@ describe(`a shorter file together with the upgrade from ${latest.name}`, { skip:
   let cluster;
   after(() => cluster?.stop());
 
-  it('is refused, because the store lacks the addresses of the removed nodes', async () => {
+  it('lets the removed nodes hand off their strokes, because the stores remember the former list', async () => {
     cluster = await Cluster.create({ nodes: 4 });
     for (const node of cluster.nodes) {
       node.program = inkmeshReleased;
@@ -127,12 +138,20 @@ describe(`a shorter file together with the upgrade from ${latest.name}`, { skip:
     }
     await cluster.ready();
     await complete(cluster.nodes, []);
-    const [node] = cluster.nodes;
-    await node.stop();
+    const channels = Array.from({ length: 30 }, (_, i) => `drawing_${i}`);
+    const author = new Client({ urls: [cluster.nodes[3].ws] });
+    await Promise.all(channels.map((channel) => author.publish(channel, 1)));
+    await author.close();
+    await Promise.all(cluster.nodes.map((node) => node.stop()));
     await cluster.writeList(cluster.nodes.slice(0, 2));
-    const { code, stderr } = await run(inkmesh, ['node', '--config', cluster.configFile, '--node', node.id]);
-    assert.equal(code, 1);
-    assert.match(stderr, /lacks ws3, ws4, which may have the only copies of strokes.*Start once with the former cluster file/);
+    for (const node of cluster.nodes) {
+      node.program = inkmesh;
+      node.start();
+    }
+    const [first] = cluster.nodes;
+    await healthy(first);
+    await Promise.all(cluster.nodes.slice(2).map((node) => node.kill()));
+    for (const channel of channels) assert.equal((await read(first, channel)).strokes.length, 1, channel);
   });
 });
 

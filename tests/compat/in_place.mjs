@@ -1,0 +1,33 @@
+// Lets nodes open kept stores as they do after an upgrade. A node recognizes an unpacked data.mdb as a copy by its inode and birth time, and
+// then resyncs, resets the readers of the feed and founds a new cluster. That would hide the loss of the feed or of the id.
+import assert from 'node:assert/strict';
+import { stat } from 'node:fs/promises';
+import path from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { run } from '../e2e/support/process.mjs';
+
+/** @typedef {{ inode: string, bornNs: string }} FileId */
+
+/**
+ * The identity of a node's data.mdb.
+ * @param {{ dataFolder: string }} node
+ * @returns {Promise<FileId>}
+ */
+export async function fileIdOf(node) {
+  const { ino, birthtimeNs } = await stat(path.join(node.dataFolder, 'data.mdb'), { bigint: true });
+  return { inode: String(ino), bornNs: String(birthtimeNs) };
+}
+
+/**
+ * From their next start on, the nodes take their files for the originals. No byte of a store changes.
+ * @param {import('../e2e/support/cluster.mjs').Cluster} cluster
+ * @param {FileId[]} originals one for each node
+ */
+export async function passAsOriginals(cluster, originals) {
+  const library = path.join(cluster.folder, 'in_place.so');
+  const { code, stderr } = await run('cc', ['-D_GNU_SOURCE', '-shared', '-fPIC', '-o', library, fileURLToPath(new URL('in_place.c', import.meta.url))]);
+  assert.equal(code, 0, stderr);
+  const copies = await Promise.all(cluster.nodes.map(fileIdOf));
+  cluster.env.LD_PRELOAD = library;
+  cluster.env.INKMESH_FILE_IDS = originals.map(({ inode, bornNs }, at) => `${copies[at].inode} ${inode} ${bornNs}`).join(' ');
+}
