@@ -1,31 +1,11 @@
 #include "config/config_numbers.h"
 
-#include <algorithm>
-#include <array>
 #include <limits>
-#include <string_view>
 
 #include "config/config_values.h"
 
 namespace inkmesh::config {
 namespace {
-
-/// Release 0.2.0 refuses all other keys, and after a downgrade it reads what to_yaml() has written into a store's folder. Never add one.
-constexpr std::array<std::string_view, 15> kNumbersOfRelease2 = {"replicas",
-                                                                 "map_size",
-                                                                 "commit_interval_ms",
-                                                                 "compact_after_minutes",
-                                                                 "rewrite_within_days",
-                                                                 "extra_copies_minutes",
-                                                                 "connections",
-                                                                 "connections_per_address",
-                                                                 "handshakes",
-                                                                 "channels_per_connection",
-                                                                 "publish_per_s",
-                                                                 "signal_per_s",
-                                                                 "memory",
-                                                                 "outbox",
-                                                                 "idle_ms"};
 
 /// `type_max`: of the setting's field.
 constexpr bool is_valid_row(std::uint64_t standard, std::uint64_t lowest, std::uint64_t highest,
@@ -76,10 +56,7 @@ bool is_implied(const Number& number, const LimitSettings& limits) {
   if (number.key == "channels_per_connection") return are_counts_default;
   if (number.key == "documents_per_connection")
     return are_counts_default || limits.documents_per_connection == limits.channels_per_connection;
-  if (number.get() < number.min) return true;  // chosen when the node starts
-  const bool is_new =
-      std::find(kNumbersOfRelease2.begin(), kNumbersOfRelease2.end(), number.key) == kNumbersOfRelease2.end();
-  return is_new && number.get() == number.standard;
+  return number.get() < number.min;  // chosen when the node starts
 }
 
 }  // namespace inkmesh::config

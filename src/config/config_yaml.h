@@ -37,7 +37,7 @@ ClusterConfig load_cluster(const std::string& path);
 /// Reads the text of a cluster file. Mistakes are reported with `file` as its name. Throws ConfigError.
 ClusterConfig parse_cluster(std::string_view text, const std::string& file);
 
-/// A cluster file with these settings. The release before can read it if they use nothing that is new.
+/// A cluster file with these settings.
 std::string to_yaml(const ClusterConfig& config);
 
 }  // namespace inkmesh::config

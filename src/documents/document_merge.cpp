@@ -71,7 +71,7 @@ class Merger {
   }
 
  private:
-  /// For nodes of 0.2.0, which would lose the updates that it replaces.
+  /// Later merges and readers hold at most kPartsMax parts of an update in memory.
   static bool is_readable(const std::string& update) {
     return parts_of(update) <= yjs::kPartsMax;
   }

@@ -22,7 +22,7 @@ constexpr std::size_t kLostAtOnce = 50;
 /// A renewal sends every entry to everybody. So renewals are this far apart for each person who is present.
 constexpr MonotonicMs kRenewalMsPerPerson = 15;
 
-/// A signal with this key asks other nodes for the entries of their people: as they are, or renewed. Nodes of 0.2.0 do not read its data.
+/// A signal with this key asks other nodes for the entries of their people: as they are, or renewed.
 constexpr const char* kAskKey = "ask";
 constexpr const char* kAskForEntries = R"("awareness")";
 constexpr const char* kAskForRenewal = R"("renewed")";

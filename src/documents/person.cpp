@@ -18,7 +18,7 @@ constexpr std::size_t kPersonBytes = 2'000;
 constexpr std::size_t kServeBytes = 1'000;
 /// Of a longer update only the news are stored. A client with a copy of its own, or a back end, may send the whole document.
 constexpr std::size_t kStoredWholeBytesMax = 1'000;
-/// What nodes of 0.2.0 read as one update, and what merges can work with.
+/// What merges can work with.
 constexpr yjs::PieceSize kStoredPiece{std::size_t{16} << 20, yjs::kPartsMax / 2};
 constexpr std::size_t kUnitedClientsMax = 10'000;
 /// About the memory that a range of clocks takes in an open document.

@@ -103,8 +103,8 @@ class ClockSet {
   Ranges ranges_;
 };
 
-/// The most structs and deleted ranges, together, that are in memory at once: a struct takes about 100 bytes. Nodes of 0.2.0 ignore a
-/// stored update with more. Also the most clients of a state vector.
+/// The most structs and deleted ranges, together, that are in memory at once: a struct takes about 100 bytes.
+/// Also the most clients of a state vector.
 constexpr std::size_t kPartsMax = 400'000;
 
 /// Why bytes are refused.

@@ -17,7 +17,7 @@ struct StoredUpdate {
   std::size_t parts = 0;        ///< Update::parts(), about as it is after a merge
   std::size_t waste_bytes = 0;  ///< about the part of `bytes` that a merge drops: deleted content, or all of a copy
   bool has_copies = false;      ///< others are copies of it. They go only if it is merged with them
-  bool is_oversized = false;    ///< it has more than kPartsMax parts before a merge too, so nodes of 0.2.0 ignore it
+  bool is_oversized = false;    ///< it has more than kPartsMax parts before a merge too
 };
 
 /// `deleted`: the deletions whose content a merge drops.
@@ -35,7 +35,7 @@ bool fits_one_merge(const StoredUpdate& sum);
 /// positions in `earlier`, ascending. `makes_room`: the document is full, so any waste is worth a merge.
 ///
 /// An update that needs several strokes counts as an earlier one from the begin. Otherwise an image would be rewritten
-/// because of the letters beside it. Before a merged update replaces others, make sure that nodes of 0.2.0 can read it: see kPartsMax.
+/// because of the letters beside it. Before a merged update replaces others, make sure that it has at most kPartsMax parts.
 std::vector<std::size_t> merge_with(const StoredUpdate& recent, const std::vector<StoredUpdate>& earlier,
                                     bool makes_room = false);
 

@@ -16,7 +16,6 @@ namespace {
 using ::testing::ElementsAre;
 using ::testing::FieldsAre;
 using ::testing::HasSubstr;
-using ::testing::Not;
 using ::testing::StartsWith;
 
 /// A file whose rules start in line 7.
@@ -60,12 +59,6 @@ TEST(ConfigDocuments, TheLimitOnChannelsCountsForDocumentsUnlessTheyHaveTheirOwn
       EXPECT_EQ(each.limits.documents_per_connection, documents) << limits;
     }
   }
-}
-
-/// Release 0.2.0 refuses unknown keys.
-TEST(ConfigDocuments, AWrittenFileHasNoKeyForDocumentsUnlessItNeedsOne) {
-  EXPECT_THAT(to_yaml(ClusterConfig()), Not(HasSubstr("document")));
-  EXPECT_THAT(to_yaml(parse(kOneNode + "limits: {channels_per_connection: 8}\n")), Not(HasSubstr("document")));
 }
 
 TEST(ConfigDocuments, RulesAreReadAndWrittenInTheirOrder) {

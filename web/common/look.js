@@ -51,7 +51,7 @@ export function ownLook(claims) {
 /** Remembers a name, or a new one if it is empty. @returns As ownLook(). */
 export function renameSelf(wanted, claims) {
   const own = cleanName(wanted) || `${oneOf(FIRST)} ${oneOf(SECOND)}`;
-  remember('look', { name: own, color: colorOf({ name: own }) }); // pages of release 0.2.0 read the colour
+  remember('look', { name: own });
   const name = typeof claims.name === 'string' && claims.name ? claims.name : own;
   return { name: cleanName(name), color: colorOf({ name, color: claims.color }) };
 }

@@ -10,7 +10,7 @@ export async function keepForOffline() {
     const [start, own] = await Promise.all(
       [`${home}boards`, location.origin + location.pathname].map((page) => fetch(page)),
     );
-    if (!start.ok || !own.ok) return; // a node of release 0.2.0 has answered
+    if (!start.ok || !own.ok) return; // an error page must not replace a kept page
     const names = (await start.clone().text()).matchAll(/"(assets\/[\w.-]+)"/g);
     const files = [...new Set([...names].map(([, name]) => home + name))];
     const kept = (await cache.keys()).map(({ url }) => url);

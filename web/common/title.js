@@ -17,7 +17,7 @@ export function cleanTitle(title) {
 }
 
 /**
- * The data of a title's stroke. Pages of release 0.2.0 skip one with `gone`. Any other unknown stroke would make them show a notice.
+ * The data of a title's stroke. Apps built with release 0.2.0 skip one with `gone`. Any other unknown stroke would make them show a notice.
  *
  * @param {string} title
  */

@@ -22,8 +22,6 @@ constexpr std::chrono::milliseconds kGiveUpTimeout{10'000};
 /// The nodes of `named` that are not given up yet. Throws std::runtime_error unless these are all that the change lacks: the
 /// estimate is for all of them together.
 std::vector<NodeId> still_missing(const NodeStatus& status, const std::vector<NodeId>& named) {
-  if (status.raw("given_up").empty())
-    throw std::runtime_error(status.id() + " runs release 0.2.0, which cannot give up nodes: finish the upgrade first");
   std::vector<NodeId> missing = status.object("list_change").texts("missing");
   const std::vector<JsonObject> given_up = status.objects("given_up");
   for (const NodeId& node : named) {

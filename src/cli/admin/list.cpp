@@ -83,8 +83,7 @@ int list_connections(const ListArguments& arguments, Console& console) {
   }
   const bool complete = page.fields().flag("complete");
   if (!complete) {
-    console.warn(
-        "connections may be missing, because nodes are down or running release 0.2.0. `inkmesh status` shows which");
+    console.warn("connections may be missing, because nodes are down. `inkmesh status` shows which");
   }
   return complete && !is_cut ? kOk : kCannotTell;
 }

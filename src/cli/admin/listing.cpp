@@ -32,17 +32,8 @@ HttpAnswer get_listing(const ListingArguments& arguments, const std::string& tar
   }
 }
 
-/// An admin address has no lists in a cluster with auth, and none in an old release. Both give the same answer.
-bool is_admin_address_with_auth(const ListingArguments& arguments, const HttpAnswer& answer) {
-  if (answer.status != 404 || !starts_with(answer.message(), "this address is for operators")) return false;
-  const HttpAnswer status = get_listing(arguments, "/status");
-  const auto fields = slice_object(status.body);
-  const std::string release = fields ? fields->text("version") : "";
-  return !release.empty() && !starts_with(release, "0.1.") && !starts_with(release, "0.2.");
-}
-
 std::string listing_refusal(const ListingArguments& arguments, const HttpAnswer& answer) {
-  if (is_admin_address_with_auth(arguments, answer)) {
+  if (answer.status == 404 && starts_with(answer.message(), "this address is for operators")) {
     return without_secrets(arguments.url) +
            " is an admin address, and the cluster has auth: use the node's client address, and --token with the right "
            "admin on *";

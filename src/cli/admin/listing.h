@@ -14,8 +14,7 @@ namespace inkmesh::cli {
 
 /// The end of a warning about a page without `complete`.
 inline constexpr const char* kWhyIncomplete =
-    ", because nodes are down, resyncing, changing their node list, or running release 0.2.0. `inkmesh status` shows "
-    "which";
+    ", because nodes are down, resyncing, or changing their node list. `inkmesh status` shows which";
 
 /// The node does not answer, or stays busy. A later request may succeed.
 class ListingUnavailable : public std::runtime_error {

@@ -58,7 +58,7 @@ struct StatusNeedsToken : std::runtime_error {
 NodeStatus ask_one_node(const NodeUrl& url, const std::string& token);
 
 /// An answer for `first`, which came from `url`, and for each node that any answering node lists. The node at `url` passes the
-/// questions on. Nodes that it does not reach, and nodes of release 0.2.0, are asked at their advertised addresses.
+/// questions on. Nodes that it does not reach are asked at their advertised addresses.
 std::vector<NodeAnswer> ask_all_nodes(const NodeUrl& url, const std::string& token, const NodeStatus& first);
 
 }  // namespace inkmesh::cli

@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <map>
 #include <set>
-#include <string_view>
 #include <utility>
 
 #include "base/text.h"
@@ -20,16 +19,6 @@ using NodesByText = std::map<std::string, std::vector<std::string>>;
 
 void add_once(std::vector<std::string>& texts, std::string text) {
   if (std::find(texts.begin(), texts.end(), text) == texts.end()) texts.push_back(std::move(text));
-}
-
-/// Releases up to 0.2.0 have no `notes`. Their `problems` include chosen settings, and lack most pending restarts.
-bool has_notes(const NodeStatus& status) {
-  return !status.raw("notes").empty();
-}
-
-bool is_chosen_setting(std::string_view text) {
-  return starts_with(text, "Everybody who reaches a client port can read and write all drawings (auth: none).") ||
-         starts_with(text, "Links between nodes are not encrypted (insecure: true):");
 }
 
 /// The cluster files differ or the node list changes, and the node's own problems say so.
@@ -87,21 +76,14 @@ class Judge {
  private:
   void add_member(const NodeStatus& status) {
     const std::string id = status.id();
-    bool reports_problem = false;
-    for (std::string& text : status.texts("problems")) {
-      const bool is_note = !has_notes(status) && is_chosen_setting(text);
-      reports_problem = reports_problem || !is_note;
-      add_once(is_note ? verdict_.notes : verdict_.problems, std::move(text));
-    }
+    const bool reports_problem = !status.texts("problems").empty();
+    for (std::string& text : status.texts("problems"))
+      add_once(verdict_.problems, std::move(text));
     for (std::string& text : status.texts("notes"))
       add_once(verdict_.notes, std::move(text));
     if (!reports_problem && !status.flag("ready")) verdict_.problems.push_back(id + " accepts no clients.");
     if (!reports_problem && reports_other_list(status))
       verdict_.problems.push_back(id + " has another node list in force than other nodes, or than its cluster file.");
-    if (const auto keys = status.texts("needs_restart"); !keys.empty() && !has_notes(status)) {
-      verdict_.problems.push_back(id + " needs a restart to apply these changes of its cluster file: " + joined(keys) +
-                                  ".");
-    }
     if (status.object("deletions").number("channels_unfinished").value_or(0) != 0)
       verdict_.problems.push_back(id + " is still erasing the strokes of deleted channels. This ends by itself.");
     for (const JsonObject& peer : status.objects("peers")) {

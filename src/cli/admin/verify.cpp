@@ -33,7 +33,7 @@ constexpr seconds kAskAgainAfter{10};
 
 /// The answer to `GET /verify`.
 struct CheckState {
-  std::string node;    ///< empty: release 0.2.0 does not say
+  std::string node;
   bool asked = false;  ///< somebody waits for this pass
   std::uint64_t checked_bytes = 0;
   std::uint64_t all_bytes = 0;
@@ -121,7 +121,7 @@ class VerifyCommand {
       silent_since_ = silent_since_.value_or(now);
       return false;
     }
-    if (state.node == node || node.empty() || state.node.empty()) return true;
+    if (state.node == node || node.empty()) return true;
     throw std::runtime_error(node + " and " + state.node + " both answer at " + without_secrets(arguments_.url) +
                              ", so the result of the check is unknown. Give the address of one node, not of a load "
                              "balancer");

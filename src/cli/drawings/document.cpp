@@ -33,7 +33,7 @@ namespace inkmesh::cli {
 namespace {
 
 constexpr std::chrono::milliseconds kDocumentTimeout{30'000};
-/// Nodes of 0.2.0 take 10 MiB and yjs::kPartsMax parts at once.
+/// Well below the default of limits.document_message, and small enough for nodes to merge.
 constexpr yjs::PieceSize kPieceSize{std::size_t{4} << 20, yjs::kPartsMax / 2};
 /// A server that refuses this little has another reason than the size.
 constexpr std::size_t kPieceBytesMin = 1'024;
@@ -145,8 +145,6 @@ const char* advice_on_body_limit(const HttpAnswer& answer) {
   const std::string message = answer.message();
   if (message.empty()) return "Raise the body limit of the proxy in front of the node";
   if (starts_with(message, "the body is over ")) return "Raise limits.document_message";
-  if (starts_with(message, "the body has more than "))
-    return "This node runs 0.2.0, whose limit is fixed: import through an upgraded node, with --stay";
   return nullptr;
 }
 

@@ -9,8 +9,7 @@ namespace inkmesh::node {
 std::optional<StatusWanted> StatusRelay::begin(ConnId conn, const NodeId& peer, bool can_ask, Channel channel,
                                                MonotonicMs now_ms) {
   if (!can_ask) {
-    answer_(conn, server::http_error(504, "this node has no link to " + peer + ", or " + peer +
-                                              " runs release 0.2.0: ask it at its own address"));
+    answer_(conn, server::http_error(504, "this node has no link to " + peer));
     return std::nullopt;
   }
   if (waiting_.size() >= kWaitingMax) {

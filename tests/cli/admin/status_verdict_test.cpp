@@ -15,14 +15,14 @@ using ::testing::EndsWith;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 
-/// A healthy node of two, as release 0.2.0 answers. `members` and `of_peer` replace members of the status and of its peer.
+/// A healthy node of two, as release 0.3.0 answers. `members` and `of_peer` replace members of the status and of its peer.
 NodeAnswer answer(const std::string& id, const std::string& members = {}, const std::string& of_peer = {}) {
   const std::string other = id == "ws1" ? "ws2" : "ws1";
   const auto more = [](const std::string& text) { return text.empty() ? "" : "," + text; };
   NodeAnswer node;
   node.id = id;
   node.status = NodeStatus::parse(
-      R"({"node":")" + id + R"(","epoch":"e)" + id + R"(","version":"0.2.0","ready":true,"problems":[],"ack":2,)" +
+      R"({"node":")" + id + R"(","epoch":"e)" + id + R"(","version":"0.3.0","ready":true,"problems":[],"ack":2,)" +
       R"("nodes":[{"id":"ws1"},{"id":"ws2"}],"list_change":{"stage":"none"},"peers":[{"id":")" + other +
       R"(","epoch":"e)" + other + R"(","state":"up","handed_over":true)" + more(of_peer) + "}]" + more(members) + "}");
   EXPECT_TRUE(node.status);
@@ -58,8 +58,6 @@ TEST(Verdict, ADeletionIsUnfinishedUntilThePeerConfirmsOrShowsIt) {
 TEST(Verdict, UnfinishedStatesOfANodeAreProblems) {
   for (const auto& [members, text] :
        {std::pair(R"("ready":false)", "ws1 accepts no clients"),
-        std::pair(R"("needs_restart":["keep"])",
-                  "ws1 needs a restart to apply these changes of its cluster file: keep"),
         std::pair(R"("deletions":{"channels_unfinished":1})", "ws1 is still erasing"),
         std::pair(R"("cluster_files_differ":true)", "ws1 has another node list"),
         std::pair(R"("list_change":{"stage":"moved"})", "ws1 has another node list"),
@@ -75,17 +73,14 @@ TEST(Verdict, AProblemThatTheNodeExplainsIsNotRepeated) {
 }
 
 TEST(Verdict, ChosenSettingsAndNormalStatesAreNotes) {
-  const std::string open =
-      R"("Everybody who reaches a client port can read and write all drawings (auth: none). See docs/operating/access.md.",)"
-      R"("Links between nodes are not encrypted (insecure: true): everybody who reaches the gossip and mesh ports")";
+  const std::string open = R"("auth: none","insecure: true")";
   const Verdict verdict =
-      judge({answer("ws1", R"("problems":[)" + open + "]"),
-             answer("ws2", R"("version":"0.3.0","store":{"deleted_since":7},"notes":[)" + open + "]")});
+      judge({answer("ws1", R"("notes":[)" + open + "]"),
+             answer("ws2", R"("version":"0.4.0","store":{"deleted_since":7},"notes":[)" + open + "]")});
   EXPECT_EQ(verdict.kind(), Verdict::Kind::ok);
   EXPECT_THAT(verdict.notes, ElementsAre(HasSubstr("auth: none"), HasSubstr("insecure: true"),
-                                         HasSubstr("releases: 0.2.0, 0.3.0"), HasSubstr("on the disk of ws2")));
-  EXPECT_THAT(verdict_with(R"("ready":false,"problems":[)" + open + "]").problems,
-              ElementsAre(HasSubstr("no clients")));
+                                         HasSubstr("releases: 0.3.0, 0.4.0"), HasSubstr("on the disk of ws2")));
+  EXPECT_THAT(verdict_with(R"("ready":false,"notes":[)" + open + "]").problems, ElementsAre(HasSubstr("no clients")));
 }
 
 TEST(Verdict, OnlyANodeThatMayBeSwitchedOffPassesAfterItsRemoval) {

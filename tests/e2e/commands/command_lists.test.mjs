@@ -7,7 +7,6 @@ import http from 'node:http';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import * as Y from 'yjs';
-import { inkmeshReleased, withoutReleased } from '../../compat/released.mjs';
 import { Cluster, inkmesh } from '../support/cluster.mjs';
 import { Child, freePorts, run, until } from '../support/process.mjs';
 import { Issuer } from '../support/tokens.mjs';
@@ -226,16 +225,6 @@ it('with auth, the commands need admin on * at a client address', async (test) =
   assert.match((await ends(0, ...connections, user)).stdout, / ann\\u202egnp\.exe\n/);
   assert.equal(entriesOf(await ends(0, ...connections, user, '--json'))[0].user, user);
   assert.equal((await ends(0, ...connections, 'bob', '--json')).stdout, '');
-});
-
-it('a node of the release before is named as too old', { skip: withoutReleased }, async (test) => {
-  const cluster = await Cluster.create({ nodes: 1 });
-  test.after(() => cluster.stop());
-  cluster.nodes[0].program = inkmeshReleased;
-  const admin = await startWithAdmin(cluster);
-  for (const address of [cluster.nodes[0].http, admin]) {
-    for (const command of ['list', 'changes']) assert.match((await ends(1, command, address)).stderr, /release of inkmesh is too old/);
-  }
 });
 
 it('a busy node is asked again, and a cut or foreign answer is no success', async (test) => {

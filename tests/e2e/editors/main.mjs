@@ -15,8 +15,7 @@ Runs random sessions of the Yjs providers from npm against three nodes: see test
   --failures N     starts no more seeds after N failures (3)
   --no-shrink      reports failures with all their steps
   --patience S     seconds after which a rule that has not come true counts as broken (60)
-  --ignore A,B     rules that are not checked
-  --released       runs the program of 0.2.0`;
+  --ignore A,B     rules that are not checked`;
 const PROGRESS_MS = 10_000;
 
 const text = { type: 'string' };
@@ -24,7 +23,7 @@ const flag = { type: 'boolean' };
 const { values: options } = parseArgs({
   options: {
     seeds: text, seed: text, replay: text, times: text, 'at-once': text, failures: text, patience: text, ignore: text,
-    print: flag, 'no-shrink': flag, released: flag, help: { ...flag, short: 'h' },
+    print: flag, 'no-shrink': flag, help: { ...flag, short: 'h' },
   },
 });
 
@@ -60,7 +59,7 @@ async function main() {
     patienceMs: options.patience && 1_000 * number('patience'),
     ignore: options.ignore?.split(','),
   };
-  const nodes = await Nodes.start({ released: options.released });
+  const nodes = await Nodes.start();
   const search = new Search(nodes, searchOptions);
   const progress = () => console.log(`${Math.round(process.uptime())} s: ${search.passed} passed, ${search.failed.length} failed`);
   const timer = setInterval(progress, PROGRESS_MS);

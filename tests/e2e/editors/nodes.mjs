@@ -1,8 +1,7 @@
 // The cluster that all seeds share: its limits, its tokens, what its nodes have stored, and kills.
 import http from 'node:http';
-import path from 'node:path';
 import * as Y from 'yjs';
-import { Cluster, projectRoot } from '../support/cluster.mjs';
+import { Cluster } from '../support/cluster.mjs';
 import { sleep } from '../support/process.mjs';
 import { Issuer } from '../support/tokens.mjs';
 
@@ -12,24 +11,17 @@ export const LIMITS = { documentBytes: 1 << 20, messageBytes: 128 << 10, publish
 export const ACK = 2;
 /** Nodes accept a token for this long after its `exp`. */
 const CLOCK_TOLERANCE_S = 60;
-const RELEASED = process.env.INKMESH_RELEASED_BIN ?? path.join(projectRoot, 'build/release/released/usr/bin/inkmesh');
 
 export class Nodes {
-  /** @param {{ released?: boolean }} options `released`: the program of 0.2.0, whose cluster file has no keys for documents */
-  static async start({ released = false } = {}) {
+  static async start() {
     const cluster = await Cluster.create({ settings: { limits: { publish_per_s: LIMITS.publishPerS } } });
-    const nodes = new Nodes(cluster, await Issuer.create(cluster.folder), released);
+    const nodes = new Nodes(cluster, await Issuer.create(cluster.folder));
     cluster.settings.auth = { keys: `[${nodes.issuer.yaml}]` };
-    if (!released) {
-      Object.assign(cluster.settings.limits, { document: `${LIMITS.documentBytes >> 10}KiB`, document_message: `${LIMITS.messageBytes >> 10}KiB` });
-      cluster.settings.documents = '[{rooms: "board*", stateless: true, readers_present: true}]';
-    }
+    Object.assign(cluster.settings.limits, { document: `${LIMITS.documentBytes >> 10}KiB`, document_message: `${LIMITS.messageBytes >> 10}KiB` });
+    cluster.settings.documents = '[{rooms: "board*", stateless: true, readers_present: true}]';
     await cluster.writeConfig();
     try {
-      for (const node of cluster.nodes) {
-        if (released) node.program = RELEASED;
-        node.start();
-      }
+      for (const node of cluster.nodes) node.start();
       await nodes.#ready();
     } catch (error) {
       await nodes.stop();
@@ -45,10 +37,9 @@ export class Nodes {
   down = null;
   killedMs = 0;
 
-  constructor(cluster, issuer, released) {
+  constructor(cluster, issuer) {
     this.cluster = cluster;
     this.issuer = issuer;
-    this.released = released;
     this.indexes = cluster.nodes.map((_, index) => index);
     /** How often each node was killed. */
     this.kills = cluster.nodes.map(() => 0);

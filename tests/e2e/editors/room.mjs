@@ -23,7 +23,7 @@ export class Room {
     this.nodes = run.nodes;
     this.name = `${key}/${run.id}`;
     /** The cluster file allows stateless messages and the presence of readers. */
-    this.hasRule = key.startsWith('board') && !run.nodes.released;
+    this.hasRule = key.startsWith('board');
   }
 
   get editors() {

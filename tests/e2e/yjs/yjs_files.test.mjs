@@ -172,7 +172,6 @@ async function refusingProxy(context, refusal) {
 /** How each kind of server refuses a body of over 100,000 bytes, and what helps if a single value is that large. */
 const BODY_LIMITS = {
   node: { refusal: '{"message":"the body is over limits.document_message (100000)"}', advice: /cut\. Raise limits.document_message\n$/ },
-  released: { refusal: '{"message":"the body has more than 100000 bytes"}', advice: /cut\. This node runs 0\.2\.0.*an upgraded node/ },
   proxy: { refusal: '<html>Too large</html>', advice: /cut\. Raise the body limit of the proxy/ },
 };
 
