@@ -36,6 +36,10 @@ std::string sha256(std::string_view bytes) {
   return hash.finish();
 }
 
+std::string short_digest(std::string_view bytes) {
+  return sha256(bytes).substr(0, 8);
+}
+
 void append_base64(std::string& out, std::string_view bytes) {
   const std::size_t at = out.size();
   out.resize(at + (bytes.size() + 2) / 3 * 4 + 1);  // OpenSSL adds a zero byte

@@ -25,6 +25,9 @@ class Sha256 {
 /// The same of bytes that are all there.
 std::string sha256(std::string_view bytes);
 
+/// The first 8 digits of sha256(): enough to notice an accidental difference, but no protection against a deliberate collision.
+std::string short_digest(std::string_view bytes);
+
 /// Appends `bytes` as base64 with padding.
 void append_base64(std::string& out, std::string_view bytes);
 

@@ -72,6 +72,13 @@ std::string numbers_of(const std::string& der) {
   return numbers;
 }
 
+std::string public_der(const EVP_PKEY* key) {
+  std::string der(static_cast<std::size_t>(std::max(i2d_PUBKEY(key, nullptr), 0)), '\0');
+  unsigned char* at = bytes_of(der);
+  if (!der.empty()) i2d_PUBKEY(key, &at);
+  return der;
+}
+
 }  // namespace
 
 std::string_view name_of(TokenAlgorithm algorithm) {
@@ -119,11 +126,12 @@ SignatureKey::SignatureKey(std::string secret) : algorithm_(TokenAlgorithm::hs25
 SignatureKey::SignatureKey(TokenAlgorithm algorithm, KeyPtr key) : algorithm_(algorithm), key_(std::move(key)) {}
 
 std::uint64_t SignatureKey::hash() const {
-  if (!key_) return std::hash<std::string>{}(secret_);
-  std::string der(static_cast<std::size_t>(std::max(i2d_PUBKEY(key_.get(), nullptr), 0)), '\0');
-  unsigned char* at = bytes_of(der);
-  if (!der.empty()) i2d_PUBKEY(key_.get(), &at);
-  return std::hash<std::string>{}(der);
+  return std::hash<std::string>{}(key_ ? public_der(key_.get()) : secret_);
+}
+
+std::string SignatureKey::fingerprint() const {
+  // No token has this text as its signed part, because it is not base64url.
+  return sha256(key_ ? public_der(key_.get()) : hs256(secret_, "inkmesh key fingerprint"));
 }
 
 bool SignatureKey::fits(const Jws& jws) const {

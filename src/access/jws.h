@@ -44,6 +44,9 @@ class SignatureKey {
   }
   /// The same for the same key, whatever the form of its file.
   std::uint64_t hash() const;
+  /// Like hash(), but equal on every machine and in every release, and safe to show. For a secret it is derived from a signature, so it
+  /// tells no more about the secret than any token does.
+  std::string fingerprint() const;
 
   bool fits(const Jws& jws) const;
   /// The compact form. Throws std::runtime_error without a private key.

@@ -9,9 +9,11 @@
 #include <stdexcept>
 #include <utility>
 
+#include "access/encoding.h"
 #include "access/revocations.h"
 #include "access/token_keys.h"
 #include "base/json_writer.h"
+#include "base/text.h"
 #include "base/utf8.h"
 #include "wire/json_scanner.h"
 
@@ -236,10 +238,13 @@ TokenChecker::TokenChecker(const AuthSettings& settings, std::shared_ptr<const R
     const bool is_secret = key.algorithm == TokenAlgorithm::hs256;
     const std::string contents = is_secret ? read_secret(key.file) : read_file(key.file);
     try {
+      std::set<std::string> in_file;
       for (TokenKey& found : checking_keys(key.algorithm, contents)) {
         const std::uint64_t hash = found.signature.hash();
         keys_.push_back({key.id, found.id.empty() ? key.id : found.id, std::move(found.signature), hash});
+        in_file.insert(keys_.back().signature.fingerprint() + keys_.back().id_in_file);
       }
+      fingerprints_[key.id] = short_digest(joined({in_file.begin(), in_file.end()}));
     } catch (const std::runtime_error& error) {
       throw std::runtime_error(key.file + ": " + error.what());
     }

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -91,6 +92,11 @@ class TokenChecker {
   std::size_t keys() const {
     return keys_.size();
   }
+  /// 8 hexadecimal digits for each id of `auth.keys`. They are equal at two nodes if that entry accepts the same signatures at both,
+  /// whatever the path and the format of its file.
+  const std::map<std::string, std::string>& fingerprints() const {
+    return fingerprints_;
+  }
   /// The rights of clients without a token.
   const std::shared_ptr<const Rights>& anonymous() const {
     return anonymous_;
@@ -106,6 +112,7 @@ class TokenChecker {
 
   const std::string audience_;
   std::vector<Key> keys_;
+  std::map<std::string, std::string> fingerprints_;
   const std::shared_ptr<const Rights> anonymous_;
   const std::vector<RevokedTokens> revoked_;
   const std::shared_ptr<const Revocations> revocations_;

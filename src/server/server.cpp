@@ -266,13 +266,15 @@ Server::Server(const ServerSettings& settings, ServerSink sink, HttpFiles files,
       workers_.push_back(std::make_unique<Worker>(i, *shared_, doors, settings.shards > 0 ? nullptr : &io));
     port_ = clients.port();
   });
-  note_certificate(settings);
+  note_credentials(settings);
 }
 
-void Server::note_certificate(const ServerPolicy& policy) {
+void Server::note_credentials(const ServerPolicy& policy) {
   const access::Validity validity = access::validity_of(policy.tls.get());
   shared_->certificate_begin_s = validity.begin_s;
   shared_->certificate_end_s = validity.end_s;
+  const MutexLock lock(tokens_mutex_);
+  tokens_ = policy.tokens;
 }
 
 void Server::apply(const ServerPolicy& policy) {
@@ -280,7 +282,7 @@ void Server::apply(const ServerPolicy& policy) {
   const auto shared = std::make_shared<const ServerPolicy>(policy);
   for (const auto& worker : workers_)
     worker->call([shared](Shard& shard) { shard.apply(*shared); });
-  note_certificate(policy);
+  note_credentials(policy);
 }
 
 Server::~Server() {
@@ -378,6 +380,8 @@ ServerStats Server::stats() const {
   }
   sum.certificate_begin_s = shared_->certificate_begin_s;
   sum.certificate_end_s = shared_->certificate_end_s;
+  const MutexLock lock(tokens_mutex_);
+  if (tokens_ != nullptr) sum.token_keys = tokens_->fingerprints();
   return sum;
 }
 

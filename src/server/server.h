@@ -233,11 +233,13 @@ class Server {
  private:
   class Worker;
 
-  void note_certificate(const ServerPolicy& policy);
+  void note_credentials(const ServerPolicy& policy);
 
   std::unique_ptr<ServerShared> shared_;
   std::vector<std::unique_ptr<Worker>> workers_;
   std::uint16_t port_ = 0;
+  mutable Mutex tokens_mutex_;
+  std::shared_ptr<const access::TokenChecker> tokens_ GUARDED_BY(tokens_mutex_);  ///< for stats(); null without `auth`
   Mutex stop_mutex_;
   bool stopped_ GUARDED_BY(stop_mutex_) = false;
 };

@@ -2,6 +2,8 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <string>
 
 // clang-format off
 
@@ -31,6 +33,7 @@ struct ServerStats {
   /// When clients accept the certificate and its chain, in seconds since 1970. Both 0: there is none.
   std::int64_t certificate_begin_s = 0;
   std::int64_t certificate_end_s = 0;
+  std::map<std::string, std::string> token_keys;  ///< in use: see TokenChecker::fingerprints()
 };
 
 }  // namespace inkmesh::server

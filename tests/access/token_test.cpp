@@ -88,6 +88,11 @@ TEST_F(TokenTest, TokensOfAllAlgorithmsAreAccepted) {
   EXPECT_EQ(verdict(sign_token(claims(), TokenAlgorithm::rs256, rsa_, "")), "accepted");
 }
 
+/// Nodes of different releases compare fingerprints.
+TEST_F(TokenTest, TheFingerprintOfASecretNeverChanges) {
+  EXPECT_EQ(TokenChecker(settings).fingerprints().at("k1"), "2e975f70");
+}
+
 TEST_F(TokenTest, ATokenTellsUserRightsAndTimes) {
   const std::string text =
       hs256(claims(R"(,"sub":"u42","name":"Ann","color":"#e5383b","jti":"5f0c","iat":1799999000.5)"));

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, it } from 'node:test';
 import { Cluster, inkmesh } from '../e2e/support/cluster.mjs';
+import { run } from '../e2e/support/process.mjs';
 import { ask, inSeconds, refuses, takes } from '../e2e/support/revocations.mjs';
 import { Issuer } from '../e2e/support/tokens.mjs';
 import { change, inkmeshReleased, withoutReleased } from './released.mjs';
@@ -30,6 +31,8 @@ it('a revocation holds at both releases, whichever took it, and after an upgrade
     assert.equal(await takes(node, admin), true);
   };
   for (const node of cluster.nodes) await refusesAll(node);
+  const { code, stdout } = await run(inkmesh, ['status', old.http, '--token', admin, '--wait', '55']);
+  assert.equal(code, 0, `the releases agree on the token keys: ${stdout}`);
 
   await today.stop();
   await today.removeData();

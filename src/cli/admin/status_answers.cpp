@@ -6,10 +6,12 @@
 #include <functional>
 #include <future>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "base/cluster_config.h"
 #include "base/percent_encoding.h"
+#include "base/text.h"
 
 namespace inkmesh::cli {
 namespace {
@@ -29,6 +31,31 @@ bool is_whole(const NodeStatus& status) {
   return !status.raw("ready").empty();
 }
 
+struct StatusResponse {
+  HttpAnswer answer;
+  std::optional<NodeStatus> status;  ///< nothing: the answer is an error, or not from a node
+  std::set<std::string> refusing;    ///< the nodes that have answered without their whole status
+};
+
+/// Repeats a request that a node refuses, because a load balancer may pass the next one to a node that has the token's key. Throws
+/// std::runtime_error if nothing answers.
+StatusResponse get_status(const NodeUrl& url, const std::string& target, std::chrono::seconds timeout,
+                          const std::string& token) {
+  const auto deadline = std::chrono::steady_clock::now() + kTriesWithin;
+  StatusResponse response;
+  for (std::size_t tries = 1;; ++tries) {
+    response.answer = http_get(url, target, timeout, token);
+    response.status = NodeStatus::parse(response.answer.body);
+    if (response.answer.status != 200 || (response.status && response.status->id().empty())) response.status.reset();
+    if (!response.status || is_whole(*response.status)) return response;
+    response.refusing.insert(response.status->id());
+    const std::size_t nodes = response.status->objects("nodes").size();
+    const bool have_all_refused = response.refusing.size() >= nodes;
+    if (have_all_refused || tries >= kTriesForEachNode * nodes || std::chrono::steady_clock::now() >= deadline)
+      return response;
+  }
+}
+
 /// The result of one request. `status` may be that of any node, and that of another node need not be whole.
 NodeAnswer request_status(const NodeUrl& url, const std::string& target, std::chrono::seconds timeout,
                           const std::string& token, const std::string& wanted) {
@@ -39,14 +66,13 @@ NodeAnswer request_status(const NodeUrl& url, const std::string& target, std::ch
     return result;
   };
   try {
-    const HttpAnswer answer = http_get(url, target, timeout, token);
-    auto status = NodeStatus::parse(answer.body);
-    if (answer.status != 200 || !status || status->id().empty()) {
+    auto [answer, status, refusing] = get_status(url, target, timeout, token);
+    if (!status) {
       const std::string message = answer.message();
       return failed("no status", url.text() + " answers with HTTP status " + std::to_string(answer.status) +
                                      (message.empty() ? "" : " (" + message + ")"));
     }
-    if (!is_whole(*status) && status->id() == wanted)
+    if (refusing.count(wanted) != 0 && !(is_whole(*status) && status->id() == wanted))
       return failed("needs a token",
                     "the status needs a token with the right admin on *. See docs/operating/access.md");
     result.status = std::move(status);
@@ -195,9 +221,8 @@ bool NodeStatus::has_left() const {
 }
 
 NodeStatus ask_one_node(const NodeUrl& url, const std::string& token) {
-  const HttpAnswer answer = http_get(url, "/status", kGivenUrlTimeout, token);
-  auto status = NodeStatus::parse(answer.body);
-  if (answer.status != 200 || !status || status->id().empty()) {
+  auto [answer, status, refusing] = get_status(url, "/status", kGivenUrlTimeout, token);
+  if (!status) {
     const std::string found = "/status answers with HTTP status " + std::to_string(answer.status);
     if (answer.status < 500) throw std::runtime_error(url.text() + ": this is not an inkmesh node (" + found + ")");
     const std::string message = answer.message();
@@ -207,9 +232,16 @@ NodeStatus ask_one_node(const NodeUrl& url, const std::string& token) {
                                               : " (" + message + ")"));
   }
   if (!is_whole(*status)) {
-    const std::string advice = token.empty() ? ""
-                                             : "The given token has expired, is invalid or lacks that right: "
-                                               "inkmesh token --check TOKEN --config FILE tells which. ";
+    std::string advice;
+    if (!token.empty()) {
+      const std::string ids = joined({refusing.begin(), refusing.end()});
+      advice = "The given token has expired, is invalid or lacks that right at " + ids +
+               ": inkmesh token --check TOKEN --config FILE tells which. ";
+      if (refusing.size() < status->objects("nodes").size()) {
+        advice += "If other nodes accept it, the token keys or auth settings of " + ids +
+                  " differ from theirs: inkmesh status shows how, at another node or at an admin address. ";
+      }
+    }
     throw StatusNeedsToken(url.text() +
                            " shows its status only with a token that has the right admin on *, and at the "
                            "node's admin address. " +

@@ -54,7 +54,8 @@ struct StatusNeedsToken : std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
-/// The status of the node that answers at `url`. Throws StatusNeedsToken, or std::runtime_error if no node answers.
+/// The status of the node that answers at `url`; behind a load balancer, of the first one that accepts the token.
+/// Throws StatusNeedsToken, or std::runtime_error if no node answers.
 NodeStatus ask_one_node(const NodeUrl& url, const std::string& token);
 
 /// An answer for `first`, which came from `url`, and for each node that any answering node lists. The node at `url` passes the

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "cli/admin/status_settings.h"
 
 namespace inkmesh::cli {
 namespace {
@@ -67,6 +68,8 @@ class Judge {
     for (const auto& [text, observers] : of_peers_)
       verdict_.problems.push_back(text + " Seen by " + joined(observers) + ".");
     compare_lists(members);
+    for (std::string& text : differing_settings(members))
+      verdict_.problems.push_back(std::move(text));
     add_notes(members);
     for (const auto& [reason, ids] : missing)
       verdict_.unknown.push_back(joined(ids) + ": " + reason);

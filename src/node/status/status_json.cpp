@@ -4,6 +4,7 @@
 #include <array>
 
 #include <algorithm>
+#include <map>
 #include <utility>
 #include <vector>
 
@@ -12,6 +13,7 @@
 #include "node/process/version.h"
 #include "node/status/problems.h"
 #include "node/status/readiness.h"
+#include "node/status/request_settings.h"
 #include "wire/mesh_codec.h"
 
 namespace inkmesh::node {
@@ -246,6 +248,13 @@ void add_webhooks(JsonWriter& json, const std::vector<WebhookStatus>& hooks) {
   json.end_array();
 }
 
+void add_texts_by_name(JsonWriter& json, const std::map<std::string, std::string>& texts) {
+  json.begin_object();
+  for (const auto& [name, text] : texts)
+    json.member(name, text);
+  json.end_object();
+}
+
 void add_deletions(JsonWriter& json, const CoreStatus& core) {
   json.key("deletions").begin_object();
   json.member("channels", core.deleted_channels);
@@ -307,6 +316,8 @@ std::string status_json(const ClusterConfig& config, const Snapshot& now, std::s
   add_damage(json, now);
   add_verify(json.key("verify"), now);
   add_files(json, now);
+  add_texts_by_name(json.key("request_settings"), request_settings(config));
+  if (config.auth) add_texts_by_name(json.key("token_keys"), now.server.token_keys);
   add_webhooks(json, now.webhooks);
   json.member("clock_lead_ms", core.clock_lead_ms);
   json.member("resident_bytes", now.process.resident_bytes);

@@ -83,6 +83,15 @@ TEST(Verdict, ChosenSettingsAndNormalStatesAreNotes) {
   EXPECT_THAT(verdict_with(R"("ready":false,"notes":[)" + open + "]").problems, ElementsAre(HasSubstr("no clients")));
 }
 
+TEST(Verdict, SettingsAreComparedOnlyBetweenNodesThatReportThem) {
+  const NodeAnswer first = answer("ws1", R"("request_settings":{"auth":"on","later":"1"},"token_keys":{"k1":"a"})");
+  const auto with = [&first](const std::string& members) { return judge({first, answer("ws2", members)}).problems; };
+  EXPECT_THAT(with({}), IsEmpty());
+  EXPECT_THAT(with(R"("request_settings":{"auth":"on"},"token_keys":{"k1":"a"})"), IsEmpty());
+  EXPECT_THAT(with(R"("request_settings":{"auth":"none"})"), ElementsAre(HasSubstr("ws2 has none; ws1 has on")));
+  EXPECT_THAT(with(R"("token_keys":{})"), ElementsAre(HasSubstr("ws1 has a; ws2 has none")));
+}
+
 TEST(Verdict, OnlyANodeThatMayBeSwitchedOffPassesAfterItsRemoval) {
   const auto removed = [](const std::string& stage, const std::string& listed) {
     return judge({answer("ws1",
