@@ -92,7 +92,7 @@ fit its key is a mistake, and one that expires soon is a warning. With --node it
 it on the node's server, as the node's user. Host names are looked up: a name that resolves to a loopback address, as a
 server's own name does on Debian, keeps the other nodes out.
 
-  sudo -u inkmesh inkmesh check /etc/inkmesh/cluster.yaml --node ws1
+  runuser -u inkmesh -- inkmesh check /etc/inkmesh/cluster.yaml --node ws1
 )";
 
 constexpr const char* kKeygenHelp = R"(Generate the key of a node

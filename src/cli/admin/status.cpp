@@ -49,8 +49,8 @@ class WaitDisplay {
   void show(const Verdict& verdict) {
     constexpr std::size_t shown_max = 5;
     constexpr std::chrono::seconds figures_every{10};
-    std::vector<std::string> all = verdict.problems;
-    all.insert(all.end(), verdict.unknown.begin(), verdict.unknown.end());
+    // The problems already name the nodes that are down, and the final report has everything.
+    const std::vector<std::string>& all = verdict.problems.empty() ? verdict.unknown : verdict.problems;
     std::string text = "waiting until this has ended:";
     for (std::size_t i = 0; i < std::min(all.size(), shown_max); ++i)
       text += "\n- " + all[i];

@@ -25,6 +25,10 @@ constexpr std::size_t kListedNodesMax = 1'000;
 /// A balancer that chooses at random misses a node in so many tries for each node with a probability of 0.03 %.
 constexpr std::size_t kTriesForEachNode = 8;
 constexpr std::chrono::seconds kTriesWithin{5};
+/// A firewall usually lets only the load balancer reach a node from another machine.
+constexpr const char* kAskOnItsServer =
+    "run inkmesh status URL --one on its own server, with its admin address or the client address at which it listens "
+    "as URL";
 
 /// Without the right admin, a node answers only with the list of nodes.
 bool is_whole(const NodeStatus& status) {
@@ -156,8 +160,7 @@ class AnswerCollector {
       if (result.status) {
         missed.push_back(places[i]);
         result.failure = "no answer";
-        result.reason =
-            "only other nodes answer at " + node.address + ". If the node runs, ask it at its own address, with --one";
+        result.reason = "only other nodes answer at " + node.address + ". If the node runs, " + kAskOnItsServer;
       }
       node = {node.id, node.address, std::nullopt, result.failure, result.reason, result.problem};
     }
@@ -228,7 +231,8 @@ NodeStatus ask_one_node(const NodeUrl& url, const std::string& token) {
     const std::string message = answer.message();
     throw std::runtime_error(url.text() + ": " + found +
                              (message.empty() ? ". If this is a load balancer, it reaches no node that accepts "
-                                                "clients: ask a node at its own address"
+                                                "clients. To ask a node, " +
+                                                    std::string(kAskOnItsServer)
                                               : " (" + message + ")"));
   }
   if (!is_whole(*status)) {

@@ -26,7 +26,7 @@ void StatusRelay::take(const NodeId& peer, StatusReport&& report) {
   const ConnId conn = waiting_.extract(request).mapped().conn;
   if (report.json.empty()) {
     return answer_(conn, server::http_error(
-                             504, "the status of " + peer + " is too large for the mesh: ask it at its own address"));
+                             504, "the status of " + peer + " is too large for the mesh: ask it on its own server"));
   }
   server::HttpResponse response;
   response.headers.emplace_back("Cache-Control", "no-store");

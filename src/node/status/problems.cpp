@@ -193,6 +193,26 @@ std::string advice_for_running_peer(const ClusterConfig& config, const Snapshot&
          ": all nodes have keys, or none.";
 }
 
+/// The store is empty and nothing has gone wrong so far: the node only waits for its peers, as at the first start of a cluster.
+bool is_first_start(const CoreStatus& core) {
+  const auto is_expected = [&core](const PeerStatus& peer) {
+    return peer.other_version == 0 && (is_reachable(peer) || (peer.state == "unknown" && core.cluster_id.empty()));
+  };
+  return core.needs_resync && core.resync_reason == ResyncReason::new_or_lost && core.channels == 0 &&
+         core.pending_acks == 0 && core.list_change.stage == ListChangeStatus::Stage::none && core.refused.empty() &&
+         std::all_of(core.peers.begin(), core.peers.end(), is_expected);
+}
+
+/// Stands for the resync, the missing quorum and the peers that were not reached. Nodes that wait for the same peers have the same text.
+std::string first_start_text(const ClusterConfig& config, const Snapshot& now) {
+  const std::string missing = peers_that(now.core, [](const PeerStatus& peer) { return !is_reachable(peer); });
+  if (missing.empty())
+    return now.core.self + " has started with an empty store, and is still comparing it with its peers.";
+  return "Nodes with an empty store are waiting for " + missing +
+         ", which is normal at the first start of a cluster. Start each missing node." +
+         advice_for_running_peer(config, now, "ID");
+}
+
 void add_peer(const ClusterConfig& config, const Snapshot& now, const PeerStatus& peer, Problems& out) {
   const CoreStatus& core = now.core;
   const std::string keys =
@@ -211,7 +231,7 @@ void add_peer(const ClusterConfig& config, const Snapshot& now, const PeerStatus
     out.push_back(peer.id + " does not answer other nodes. They store its channels meanwhile. Start " + peer.id +
                   " again if it has stopped, or repair the network." + files);
   }
-  if (peer.state == "unknown") {
+  if (peer.state == "unknown" && !is_first_start(core)) {
     out.push_back(peer.id + " has not been reached by other nodes since they started. Start " + peer.id +
                   " if it does not run." + files +
                   std::string(find_node(config.nodes, peer.id) == nullptr ? "" : kRemoveLostNodes));
@@ -278,7 +298,9 @@ std::vector<std::string> problems(const ClusterConfig& config, const Snapshot& n
   // It knows nothing of the cluster any more.
   if (core.list_change.has_left() || !core.removed_by.empty()) return out;
   const std::string impairment = certificate_impairment(now.server, now.time_us);
+  const bool is_first = is_first_start(core);
   for (const std::string& reason : core.not_ready_reasons) {
+    if (is_first && starts_with(reason, "starting:")) continue;
     // The warning about the certificate says more.
     if (reason != impairment) out.push_back(core.self + " accepts no clients: " + explained_reason(core, reason));
   }
@@ -288,8 +310,12 @@ std::vector<std::string> problems(const ClusterConfig& config, const Snapshot& n
   }
   add_restart(now, out);
   add_reload(now, out);
-  add_resync(core, out);
-  add_acknowledgements(config, core, out);
+  if (is_first) {
+    out.push_back(first_start_text(config, now));
+  } else {
+    add_resync(core, out);
+    add_acknowledgements(config, core, out);
+  }
   add_store(now, out);
   for (Warning& warning : warnings(config, now))
     out.push_back(std::move(warning.text));

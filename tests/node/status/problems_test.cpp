@@ -53,6 +53,25 @@ TEST(Problems, EachReasonOfNotBeingReady) {
                                             StartsWith("ws1 accepts no clients: draining")));
 }
 
+TEST(Problems, AFirstStartIsOneProblemUntilSomethingIsAtStake) {
+  Snapshot first = healthy();
+  first.core.needs_resync = true;
+  first.core.not_ready_reasons = {"starting: the node has not heard from every peer yet"};
+  EXPECT_THAT(problems_of(first), ElementsAre(StartsWith("ws1 has started with an empty store")));
+  first.core.peers = {peer("ws2", "unknown"), peer("ws3", "unknown")};
+  first.core.lacks_quorum = "2 nodes";
+  EXPECT_THAT(problems_of(first), ElementsAre(HasSubstr("waiting for ws2, ws3, which is normal")));
+
+  std::vector<Snapshot> others(5, first);
+  others[0].core.cluster_id = "0123456789abcdef";
+  others[1].core.channels = 1;
+  others[2].core.pending_acks = 1;
+  others[3].core.peers[0].state = "down";
+  others[4].core.resync_reason = ResyncReason::restored;
+  for (const Snapshot& now : others)
+    EXPECT_THAT(problems_of(now), ::testing::Contains(StartsWith("ws1 is resyncing")));
+}
+
 TEST(Problems, ChosenSettingsAreNotes) {
   ClusterConfig config;
   config.open_to_all = config.insecure = true;
