@@ -10,7 +10,7 @@ const NOT_ALLOWED = 77;
 
 const out = await temporaryFolder();
 try {
-  const faults = [path.join(projectRoot, 'tests/faults/main.mjs'), '--nodes', '3', '--seconds', '12', '--stay', 'isolated', '--out', out];
+  const faults = [path.join(projectRoot, 'tests/faults/main.mjs'), '--setup', 'plain', '--nodes', '3', '--seconds', '12', '--stay', 'isolated', '--out', out];
   const { code, stdout, stderr } = await run(process.execPath, faults, { timeoutMs: 600_000 });
   if (code === NOT_ALLOWED) {
     console.log(stderr);

@@ -5,26 +5,75 @@ import { sleep } from '../e2e/support/process.mjs';
 
 const NEVER_MS = 2 ** 31 - 1;
 const REFUSED_MS = 2_000; // a client that is refused for this long changes its node
+const SILENCE_MS = 5_000;
 const ROAM_MS = [2_000, 20_000];
 const OUTBOX_MAX = 200; // a client with this many publishes in its outbox pauses
 
 const key = (...parts) => parts.join(' ');
+/** With tokens, nodes append 12 characters to a client's name. */
+const withPlainClient = (stroke) => (stroke.client?.length > 12 ? { ...stroke, client: stroke.client.slice(0, -12) } : stroke);
 
 export class FaultChecker extends Checker {
   constructor({ ack, journal }) {
     super({ ack });
     this.journal = journal;
-    this.ackedTo = new Map(); // channel -> {origin: highest acknowledged seq}
     this.completes = 0;
+    this.ticks = 0;
+    this.excusedUntil = 0; // writes that were sent before this tick may be missing
+    this.forgetful = new Set(); // nodes that may have lost strokes which clients saw before any acknowledgement
+    this.writes = {}; // kind -> the number of acknowledged writes
   }
 
-  violation(text) {
+  /** `evidence` goes only to the history. */
+  violation(text, evidence = {}) {
     super.violation(`${(this.journal.nowMs / 1000).toFixed(3)} s: ${text}`);
-    this.journal.note('violation', { text });
+    this.journal.note('violation', { text, ...evidence });
+  }
+
+  /** A logical clock, which orders requests and acknowledgements. */
+  tick() {
+    return ++this.ticks;
+  }
+  /** Call before a write is first sent. */
+  newWrite(kind) {
+    return { kind, sentAt: this.tick(), ackedAt: Infinity };
+  }
+  acknowledge(write) {
+    if (write.ackedAt !== Infinity) return;
+    write.ackedAt = this.tick();
+    this.writes[write.kind] = (this.writes[write.kind] ?? 0) + 1;
+  }
+  /** Whether a complete answer to a request of the tick `asked` must reflect the write. */
+  isDue(write, asked = this.tick()) {
+    if (write === undefined || write.ackedAt > asked) return false;
+    return write.sentAt > this.excusedUntil || asked > this.recoveredAt;
+  }
+  /** Nodes are given up, so anything written until now may be missing, until requireAllWrites(). */
+  excuseEarlierWrites() {
+    this.excusedUntil = this.tick();
+    this.recoveredAt = Infinity;
+  }
+  requireAllWrites() {
+    this.recoveredAt = this.tick();
+  }
+  get excusesWrites() {
+    return this.recoveredAt === Infinity;
+  }
+  /** The node has lost its disk, or has crashed with `durability: async`. */
+  mayLoseUnacknowledged(node) {
+    this.forgetful.add(node);
+  }
+
+  content(channel, stroke, where) {
+    super.content(channel, withPlainClient(stroke), where);
+  }
+  history(channel, answer, copiesMax) {
+    super.history(channel, { ...answer, strokes: answer.strokes.map(withPlainClient) }, copiesMax);
   }
 
   published(client, channel, op, text) {
     super.published(client, channel, op, text);
+    this.publishes.get(key(channel, client.name, op)).write = this.newWrite('strokes');
     this.journal.published(key(channel, client.name, op));
     this.journal.note('publish', { client: client.name, channel, op });
   }
@@ -32,9 +81,8 @@ export class FaultChecker extends Checker {
   acked(client, ack) {
     super.acked(client, ack);
     const { channel, origin, seq } = ack;
-    const to = this.ackedTo.get(channel) ?? {};
-    to[origin] = Math.max(to[origin] ?? 0, seq);
-    this.ackedTo.set(channel, to);
+    const publish = this.publishes.get(key(channel, client.name, ack.id));
+    if (publish) this.acknowledge(publish.write);
     this.journal.acked(key(channel, client.name, ack.id));
     this.journal.note('ack', {
       client: client.name, channel, op: ack.id, origin, seq, copies: ack.copies, by: client.welcome?.node,
@@ -55,7 +103,11 @@ export class FaultChecker extends Checker {
 
   /** The acknowledged strokes of a channel so far: a complete history that is requested later must have them. */
   ackedSoFar(channel) {
-    return { ...this.ackedTo.get(channel) };
+    const to = {};
+    for (const { ack, write } of this.publishes.values()) {
+      if (ack?.channel === channel && this.isDue(write)) to[ack.origin] = Math.max(to[ack.origin] ?? 0, ack.seq);
+    }
+    return to;
   }
   complete(where, cursor, acked) {
     ++this.completes;
@@ -95,14 +147,15 @@ export class FaultChecker extends Checker {
   }
 
   /**
-   * With a permanent fault, clients may have seen strokes that only the lost node has. So the other nodes must agree, and
-   * each client must have at least their strokes.
+   * The nodes must agree, and each client must have their strokes. It may have seen more only from a node that may have lost
+   * unacknowledged strokes, or beside a permanent fault. history() finds any acknowledged stroke among those.
    */
   difference(channel, answers) {
-    if (!this.hasPermanentFault) return super.difference(channel, answers);
-    const amongNodes = super.difference.call({ ...this, followers: new Map() }, channel, answers);
-    if (amongNodes) return amongNodes;
-    return this.reached(new Map([[channel, answers[0].cursor]])) ? '' : `${channel}: a client lacks strokes that ${answers[0].node} has`;
+    const mayBeAhead = (origin) => this.hasPermanentFault || this.forgetful.has(origin.split('~')[0]);
+    const capped = ([origin, seq]) => [origin, mayBeAhead(origin) ? Math.min(seq, answers[0].cursor[origin] ?? 0) : seq];
+    const followers = new Map([...this.followers].map(([name, follower]) =>
+      [name, { ...follower, position: Object.fromEntries(Object.entries(follower.position).map(capped)) }]));
+    return super.difference.call({ ...this, followers }, channel, answers);
   }
 
   /** The acknowledged strokes with fewer than `homes` copies. `own`: node -> channel -> strokes of its own store. */
@@ -127,33 +180,66 @@ export class FaultChecker extends Checker {
   }
 }
 
-/** A client that publishes strokes, changes its node now and then, and leaves a node that refuses publishes. */
-export class Drawer extends Client {
-  constructor({ urls, name, start, checker, journal, channels, everyMs, bytes, random }) {
-    super({ urls, name, start, watch: checker, keepStrokes: false, ackMs: NEVER_MS });
-    Object.assign(this, { checker, journal, channels, everyMs, bytes, random });
-    this.ackedAtRequest = new Map(); // channel -> the acknowledged strokes at the time of the last subscribe
-    this.refused = 0;
-    this.ackCount = 0;
-    this.lastAckMs = Date.now();
-    this.gapMs = 0; // the longest wait for an ack
+/** A client with a token, which changes its node now and then, and leaves a node that refuses publishes. */
+export class RoamingClient extends Client {
+  constructor({ world, random, ...options }) {
+    super({ ...options, urls: world.urls, ackMs: NEVER_MS, silenceMs: SILENCE_MS });
+    const { checker, journal, access } = world;
+    Object.assign(this, { checker, journal, access, random });
+    world.clients.push(this);
     this.on('connected', ({ node }) => {
       this.refusedSinceMs = undefined;
-      journal.note('client', { client: name, state: 'connected', node });
+      journal.note('client', { client: this.name, state: 'connected', node });
     });
-    this.on('disconnected', (code) => journal.note('client', { client: name, state: 'disconnected', code }));
-    this.on('ack', () => this.#acked());
-    this.on('refused', (error) => checker.violation(`${name}: refused ${JSON.stringify(error)}`));
+    this.on('disconnected', (code) => journal.note('client', { client: this.name, state: 'disconnected', code }));
+    this.on('ack', () => { this.refusedSinceMs = undefined; });
+    this.on('refused', (error) => {
+      if (error.code === 'unavailable' && !this.connected) this.cut(); // the answer to `hello`
+      else checker.violation(`${this.name}: refused ${JSON.stringify(error)}`);
+    });
   }
 
   get node() {
     return this.welcome?.node;
   }
 
+  send(message) {
+    super.send(message.type === 'hello' ? { ...message, token: this.access.token('write') } : message);
+  }
+
+  /** Subscribes, and changes the node every few seconds, so that no node is without clients for long. */
+  async follow(channels) {
+    for (const channel of channels) this.subscribe(channel).catch(() => {}); // a partition may last longer than the timeout; the client keeps trying
+    while (this.wanted && !this.staying) {
+      await sleep(this.random.spread(...ROAM_MS));
+      if (!this.staying) this.cut();
+    }
+  }
+
+  takeError(error) {
+    this.journal.note('error', { client: this.name, node: this.node, code: error.code });
+    super.takeError(error);
+    if (!['unavailable', 'storage_full'].includes(error.code)) return;
+    this.refusedSinceMs ??= Date.now();
+    if (Date.now() - this.refusedSinceMs > REFUSED_MS) this.cut();
+  }
+}
+
+/** A client that publishes strokes, and reports every message to the checker. */
+export class Drawer extends RoamingClient {
+  constructor({ channels, everyMs, bytes, ...options }) {
+    super({ ...options, watch: options.world.checker, keepStrokes: false });
+    Object.assign(this, { channels, everyMs, bytes });
+    this.ackedAtRequest = new Map(); // channel -> the acknowledged strokes at the time of the last subscribe
+    this.ackCount = 0;
+    this.lastAckMs = Date.now();
+    this.gapMs = 0; // the longest wait for an ack
+    this.on('ack', () => this.#acked());
+  }
+
   async draw() {
-    for (const channel of this.channels) this.subscribe(channel).catch(() => {}); // a partition may last longer than the timeout; the client keeps trying
     this.drawing = this.everyMs > 0;
-    this.roam();
+    this.follow(this.channels);
     while (this.drawing && this.wanted) {
       await sleep(this.everyMs * this.random.between(0.5, 1.5));
       if (this.outbox.size >= OUTBOX_MAX || !this.drawing) continue;
@@ -163,13 +249,6 @@ export class Drawer extends Client {
       this.publish(channel, { color: '#246', points }).catch((error) => {
         if (this.wanted) this.checker.violation(`${this.name}: ${error.message}`);
       });
-    }
-  }
-  /** Changes the node every few seconds, so that no node is without clients for long. */
-  async roam() {
-    while (this.wanted && !this.staying) {
-      await sleep(this.random.spread(...ROAM_MS));
-      if (!this.staying) this.cut();
     }
   }
   /** Stops publishing and stays on its node. */
@@ -188,15 +267,6 @@ export class Drawer extends Client {
     super.sendSubscribe(subscription);
   }
 
-  takeError(error) {
-    ++this.refused;
-    this.journal.note('error', { client: this.name, node: this.node, code: error.code });
-    super.takeError(error);
-    if (!['unavailable', 'storage_full'].includes(error.code)) return;
-    this.refusedSinceMs ??= Date.now();
-    if (Date.now() - this.refusedSinceMs > REFUSED_MS) this.cut();
-  }
-
   /** Its node goes down. Measures the time until the next ack from another one. */
   nodeDown(node) {
     if (this.node !== node || this.everyMs === 0 || !this.drawing) return;
@@ -206,7 +276,6 @@ export class Drawer extends Client {
   #acked() {
     const now = Date.now();
     ++this.ackCount;
-    this.refusedSinceMs = undefined;
     this.gapMs = Math.max(this.gapMs, now - this.lastAckMs);
     this.lastAckMs = now;
     if (this.lostNode && this.node !== this.lostNode.node) {

@@ -1,9 +1,11 @@
 // Faults of disks and of their power supply.
+import { randomBytes } from 'node:crypto';
 import { access, open, readFile, rm, statfs } from 'node:fs/promises';
 import path from 'node:path';
 import { sleep } from '../e2e/support/process.mjs';
 import { sh } from './lab.mjs';
 import { onOne } from './one_host.mjs';
+import { PROCEDURES } from './procedures.mjs';
 import { Random } from './random.mjs';
 
 // FS_IOC_SHUTDOWN without a log flush drops all data that was not synced, as a power cut does. A file that is written right
@@ -13,6 +15,7 @@ disk = os.open(sys.argv[1], os.O_RDONLY)
 open(sys.argv[2], "w").write("unsynced")
 fcntl.ioctl(disk, 0x8004587d, struct.pack("I", 2))`;
 
+const UPLOAD_BYTES = 1_500_000;
 const FLUSH_FAILED = /Input\/output error/g;
 const DISK_FULL = /over 90 % full|Free space on its disk/g;
 
@@ -51,6 +54,8 @@ export const FULL = {
         const { bavail, bsize } = await statfs(host.disk);
         if (bavail > 0) await sh('fallocate', ['-l', String(bavail * bsize), file]).catch(() => fillUp(file));
       }
+      // Strokes alone would take long to use up the space that the store has reserved. The upload may fail.
+      host.call(`/channels/upload_${fault.id}/files`, { method: 'POST', body: randomBytes(UPLOAD_BYTES) });
     },
     async heal(world, fault) {
       const host = world.host(fault.node);
@@ -134,7 +139,9 @@ export const DISK = {
     async begin(world, { node, count, seed }) {
       const host = world.host(node);
       await world.announceDown(node);
+      await host.started();
       await host.kill();
+      host.wentBack = true;
       const dice = new Random(seed);
       await flipBytes(path.join(host.dataFolder, 'data.mdb'), count, dice);
       for (const journal of ['journal.0', 'journal.1']) await flipBytes(path.join(host.dataFolder, journal), 2, dice);
@@ -148,6 +155,14 @@ export const DISK = {
       const met = host.damaged.ended ? 'it ended and repaired its store' : `it has found ${host.logged(DAMAGED_RECORD) - before} damaged records`;
       return { hadEffect: count > 0, how: `${count} bytes flipped; ${met}` };
     },
+    // The status may demand another disk, which no other procedure's last command would get past.
+    needsIdleOperator: true,
+    async afterRound(world, { node }, operator) {
+      const host = world.host(node);
+      // Damage that nobody has found yet would add to the disk that the next round may lose.
+      await operator.repeat(() => ['verify', host.admin]);
+      await PROCEDURES.move_store.run(operator, [host]);
+    },
   }),
 
   lost_disk: onOne({
@@ -157,9 +172,7 @@ export const DISK = {
       const host = world.host(node);
       await world.announceDown(node);
       await host.kill();
-      await world.lab.unmount(node);
-      await world.lab.format(node);
-      await world.lab.mount(node);
+      await host.replaceDisk();
     },
     async heal(world, { node }) {
       const host = world.host(node);

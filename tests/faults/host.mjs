@@ -1,14 +1,16 @@
 // One node of the cluster: an `inkmesh node` process with its own network namespace and disk. fault_shim.c can change its clock
 // and its flushes.
 import { closeSync, existsSync, openSync, readFileSync, readSync, writeSync } from 'node:fs';
-import { rm, writeFile } from 'node:fs/promises';
+import { rm } from 'node:fs/promises';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { httpGet, inkmesh, Node } from '../e2e/support/cluster.mjs';
-import { Child, until } from '../e2e/support/process.mjs';
+import { Node } from '../e2e/support/cluster.mjs';
+import { Child, PATIENCE_MS, until } from '../e2e/support/process.mjs';
 import { sh } from './lab.mjs';
+import { PORTS } from './setup.mjs';
 
-export const PORTS = { client: 8080, gossip: 9080, mesh: 10080 };
+const STARTED = /node started/;
+const RELOADED = /read again/g;
 const ANSWER_MS = 5_000;
 const SHIM_BYTES = 64;
 const SHIM = { clockNs: 0, flushMode: 8, flushDelayMs: 12, flushes: 16, flushesAffected: 24, clockReads: 32 };
@@ -22,24 +24,14 @@ export async function buildShim(folder) {
   return library;
 }
 
-/** The line of each node's public key. The private keys are in the folder. */
-async function keysOf(folder, ids) {
-  const keys = new Map();
-  for (const id of ids) {
-    const file = path.join(folder, `${id}.public`);
-    if (!existsSync(file)) await writeFile(file, await sh(inkmesh, ['keygen', id, '--folder', folder]));
-    keys.set(id, readFileSync(file, 'utf8').trim());
-  }
-  return keys;
-}
-
 export class Host extends Node {
-  constructor(lab, id, { shim, journal }) {
+  constructor(lab, id, { shim, journal, checker, access, settings, program }) {
     super(lab, id, PORTS.client);
     const place = lab.places.get(id);
-    Object.assign(this, { lab, journal, shim, address: place.address, disk: place.disk });
-    this.http = `http://${this.address}:${this.port}`;
-    this.ws = `ws://${this.address}:${this.port}/ws`;
+    Object.assign(this, { lab, journal, checker, access, shim, program, setup: settings, addresses: place.addresses, disk: place.disk });
+    this.#setUrls();
+    this.enabled = false; // as for systemd: the operator wants it to run
+    this.wentBack = false; // its store was set back in this round
     this.dataFolder = path.join(place.disk, 'store');
     this.configFile = path.join(lab.folder, `${id}.yaml`);
     this.controlFile = path.join(lab.folder, `${id}.control`);
@@ -48,49 +40,75 @@ export class Host extends Node {
     this.starts = 0;
   }
 
-  async configure(ids, settings) {
-    this.ids = ids;
-    // Real clusters have keys, so the faults are tried on encrypted links.
-    this.keys = await keysOf(this.lab.folder, ids);
-    this.settings = settings;
-    await writeFile(this.configFile, this.clusterFile(this.dataFolder));
+  #setUrls() {
+    [this.address] = this.addresses;
+    this.http = `${this.setup.tls ? 'https' : 'http'}://${this.address}:${this.port}`;
+    this.ws = `${this.http.replace('http', 'ws')}/ws`;
+    this.admin = `http://${this.address}:${PORTS.admin}`;
+  }
+  async changeAddress() {
+    await this.lab.changeAddress(this.id);
+    this.#setUrls();
+  }
+  async replaceDisk() {
+    await this.lab.unmount(this.id);
+    await this.lab.format(this.id);
+    await this.lab.mount(this.id);
   }
 
-  /** The text of the cluster file. `anywhere`: this node listens on all addresses, to run on another machine. */
-  clusterFile(store, anywhere = false) {
-    const { replicas, ack } = this.settings;
-    const lines = ['nodes:'];
-    for (const id of this.ids) {
-      const { address } = this.lab.places.get(id);
-      const at = (port) => (anywhere && id === this.id ? `{listen: "0.0.0.0:${port}", advertise: "${address}:${port}"}` : `${address}:${port}`);
-      lines.push(`  - id: ${id}`, ...Object.entries(PORTS).map(([role, port]) => `    ${role}: ${at(port)}`), `    ${this.keys.get(id)}`);
-    }
-    lines.push(`key_file: "${this.lab.folder}/{node}.key"`, 'auth: none');
-    // A small map grows in small steps, so that a full disk has an effect within seconds.
-    lines.push(`replicas: ${replicas}`, `ack: ${ack}`, 'storage:', `  path: "${store}"`, '  map_size: 64MiB');
-    return `${lines.join('\n')}\n`;
-  }
-
-  start() {
+  start(options = []) {
     if (this.running) throw new Error(`${this.id} is running`);
     const start = ++this.starts;
     this.startedAtMs = Date.now();
     this.paused = false;
-    this.child = new Child('nsenter', [`--net=/run/netns/${this.lab.places.get(this.id).netns}`, '--', inkmesh, 'node',
-      '--config', this.configFile, '--node', this.id], {
+    const threads = this.setup.threads ? ['--threads', String(this.setup.threads)] : [];
+    const startsWithResync = options.includes('--restored') || !existsSync(this.dataFolder);
+    this.child = new Child('nsenter', [`--net=/run/netns/${this.lab.places.get(this.id).netns}`, '--', this.program, 'node',
+      '--config', this.configFile, '--node', this.id, ...threads, ...options], {
       logFile: this.logFile,
       cwd: this.lab.folder,
       env: { LD_PRELOAD: this.shim, INKMESH_FAULT_CONTROL: this.controlFile },
     });
     this.journal.note('node', { node: this.id, state: 'started', start, pid: this.child.pid });
-    this.child.exited.then(({ code, signal }) => this.journal.note('node', { node: this.id, state: 'ended', start, code, signal }));
+    Object.assign(this.child, { startedAt: this.checker.tick(), startsWithResync });
+    this.child.exited.then(({ code, signal }) => {
+      this.journal.note('node', { node: this.id, state: 'ended', start, code, signal });
+      if (code !== 0 && this.setup.durability === 'async') this.checker.mayLoseUnacknowledged(this.id);
+    });
   }
 
-  async isAlive() {
-    return (await httpGet(`${this.http}/healthz`, ANSWER_MS)).status === 200;
+  /** Waits until the process has opened its store and handles signals, or has ended. The log tells that even without a network. */
+  started(child = this.child) {
+    return until(`${this.id} has started`, () => !child.running || STARTED.test(child.stderr), 2 * PATIENCE_MS);
+  }
+  /** Sends SIGHUP, and waits for its effect. A node that is down reads the file at its next start. */
+  async reloaded() {
+    const { child } = this;
+    if (!this.running) return;
+    await this.started(child);
+    const reloads = () => child.stderr.match(RELOADED)?.length ?? 0;
+    const before = reloads();
+    child.process.kill('SIGHUP');
+    await until(`${this.id} has reloaded`, () => !child.running || reloads() > before, 2 * PATIENCE_MS);
+  }
+
+  /** See Access.call(). */
+  call(route, options) {
+    return this.access.call(this.http + route, options);
+  }
+  async #json(url) {
+    const { status, text } = await this.access.call(url);
+    if (status !== 200) throw new Error(`${url}: ${status} ${text}`);
+    return JSON.parse(text);
+  }
+  status() {
+    return this.#json(`${this.admin}/status`);
+  }
+  page(channel, query = '') {
+    return this.#json(`${this.http}/channels/${channel}/strokes${query}`);
   }
   async isReady() {
-    return (await httpGet(`${this.http}/readyz`, ANSWER_MS)).status === 200;
+    return (await this.access.call(`${this.admin}/readyz`, { timeoutMs: ANSWER_MS })).status === 200;
   }
 
   pause() {

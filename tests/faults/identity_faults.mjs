@@ -1,9 +1,9 @@
 // Faults of a node's identity: another node's store, and a second process under the same id.
 import { cp, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { inkmesh } from '../e2e/support/cluster.mjs';
 import { Child, PATIENCE_MS } from '../e2e/support/process.mjs';
 import { onOne } from './one_host.mjs';
+import { clusterFile } from './setup.mjs';
 
 const SECOND = 'second';
 const SECOND_PLACE = 30; // its address's last number, from 0
@@ -12,6 +12,7 @@ export const IDENTITY = {
   foreign_folder: onOne({
     summary: 'a node starts on a copy of another node\'s store, which it must refuse',
     canBePermanent: false,
+    usesOtherStore: true,
     plan(random, ids) {
       const [node, other] = random.shuffled(ids);
       return { node, other };
@@ -21,6 +22,7 @@ export const IDENTITY = {
     async begin(world, fault) {
       const host = world.host(fault.node);
       await world.announceDown(fault.node);
+      await Promise.all([host.started(), world.host(fault.other).started()]);
       await host.kill();
       fault.own = `${host.dataFolder}.own`;
       await rename(host.dataFolder, fault.own);
@@ -49,6 +51,7 @@ export const IDENTITY = {
     summary: 'a second process with the same node id starts on another machine, which it must refuse',
     claims: ({ node }) => [`host ${node}`, SECOND],
     canBePermanent: true,
+    usesOtherStore: true,
     shortestMs: 5_000,
     async begin(world, fault) {
       const { lab } = world;
@@ -56,8 +59,8 @@ export const IDENTITY = {
       await lab.place(SECOND, SECOND_PLACE);
       const { netns, disk } = lab.places.get(SECOND);
       const config = path.join(lab.folder, `${SECOND}.yaml`);
-      await writeFile(config, host.clusterFile(path.join(disk, 'store'), true));
-      fault.child = new Child('nsenter', [`--net=/run/netns/${netns}`, '--', inkmesh, 'node', '--config', config, '--node', fault.node], {
+      await writeFile(config, clusterFile(world, { anywhere: fault.node, store: path.join(disk, 'store') }));
+      fault.child = new Child('nsenter', [`--net=/run/netns/${netns}`, '--', host.program, 'node', '--config', config, '--node', fault.node], {
         logFile: path.join(lab.folder, `${SECOND}.log`), cwd: lab.folder,
       });
       const startedMs = Date.now();

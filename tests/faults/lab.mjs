@@ -11,6 +11,8 @@ import { Child, until } from '../e2e/support/process.mjs';
 
 const PREFIX = 'inkf';
 const DISK_MIB = 384;
+/** Without an address of its own, a bridge changes its address when links come and go. */
+const BRIDGE_MAC = '02:00:00:00:00:fe';
 
 /** Runs a program and returns its output. Rejects with its error output. */
 export function sh(command, args, { input, timeoutMs = 120_000 } = {}) {
@@ -31,10 +33,11 @@ const attempt = (...args) => sh(...args).catch(() => undefined);
  * Runs this program again in a mount namespace of its own, and exits with its status. Returns only in that second process.
  * A mount namespace that another program makes copies all mounts that it sees. Such a copy would keep one of our file systems alive
  * after its power cut, and the next mount would get the dead one.
+ * `more`: further options of unshare.
  */
-export async function enterOwnMountNamespace() {
+export async function enterOwnMountNamespace(...more) {
   if (process.env.INKMESH_OWN_MOUNTS) return;
-  const again = spawn('unshare', ['--mount', process.execPath, ...process.execArgv, ...process.argv.slice(1)],
+  const again = spawn('unshare', ['--mount', ...more, process.execPath, ...process.execArgv, ...process.argv.slice(1)],
     { stdio: 'inherit', env: { ...process.env, INKMESH_OWN_MOUNTS: '1' } });
   process.on('SIGINT', () => {}); // the terminal sends it to both processes
   process.on('SIGTERM', () => again.kill('SIGTERM'));
@@ -42,12 +45,22 @@ export async function enterOwnMountNamespace() {
   process.exit(status ?? 1);
 }
 
+/** Also leaves the machine's network, so that runs share no address, port or name, and reach nothing but their own lab. */
+export async function enterOwnNetwork() {
+  // The lab's certificate signs itself. The commands of inkmesh verify it, but the clients in this process do not.
+  Object.assign(process.env, { NODE_TLS_REJECT_UNAUTHORIZED: '0', NODE_NO_WARNINGS: '1' });
+  await enterOwnMountNamespace('--net');
+  await sh('mount', ['-t', 'tmpfs', 'tmpfs', '/run/netns']);
+  await sh('ip', ['link', 'set', 'lo', 'up']);
+}
+
 /** Why a lab is impossible on this machine, or undefined. */
 export async function obstacleToLab() {
   if (process.platform !== 'linux') return 'network namespaces need Linux';
   if (process.getuid() !== 0) return 'it must run as root: it makes network namespaces and mounts';
   for (const [tool, debian] of [['ip', 'iproute2'], ['ss', 'iproute2'], ['tc', 'iproute2'], ['nft', 'nftables'],
-    ['nsenter', 'util-linux'], ['mkfs.ext4', 'e2fsprogs'], ['losetup', 'mount'], ['python3', 'python3'], ['cc', 'gcc']]) {
+    ['nsenter', 'util-linux'], ['mkfs.ext4', 'e2fsprogs'], ['losetup', 'mount'], ['python3', 'python3'], ['cc', 'gcc'],
+    ['haproxy', 'haproxy'], ['openssl', 'openssl'], ['mdb_copy', 'lmdb-utils']]) {
     if (!(process.env.PATH ?? '').split(':').some((folder) => existsSync(path.join(folder, tool)))) {
       return `${tool} is missing (Debian: ${debian})`;
     }
@@ -86,21 +99,14 @@ export async function obstacleToDisks() {
   }
 }
 
-/** Removes namespaces, links and mounts of killed runs. Their names contain the id of an ended process. */
+/** Removes the folders of killed runs. Their names contain the id of an ended process. */
 export async function removeLeftovers() {
   const gone = (name) => {
     const pid = new RegExp(`^${PREFIX}-?(\\d+)`).exec(name)?.[1];
     return pid !== undefined && !existsSync(`/proc/${pid}`);
   };
-  for (const name of await readdir('/run/netns').catch(() => [])) if (gone(name)) await attempt('ip', ['netns', 'del', name]);
-  for (const { ifname } of JSON.parse((await attempt('ip', ['-j', 'link', 'show'])) || '[]')) {
-    if (ifname && gone(ifname)) await attempt('ip', ['link', 'del', ifname]);
-  }
   for (const name of await readdir(tmpdir())) {
-    if (!gone(name)) continue;
-    const folder = path.join(tmpdir(), name);
-    for (const inner of await readdir(folder)) await attempt('umount', ['-l', path.join(folder, inner)]);
-    await rm(folder, { recursive: true, force: true });
+    if (gone(name)) await rm(path.join(tmpdir(), name), { recursive: true, force: true });
   }
 }
 
@@ -110,11 +116,11 @@ export class Lab {
     lab.tag = `${PREFIX}${process.pid}`;
     lab.folder = await mkdtemp(path.join(tmpdir(), `${PREFIX}-${process.pid}-`));
     lab.bridge = `${lab.tag}b`;
-    lab.subnet = `10.${200 + (process.pid % 50)}.${Math.floor(process.pid / 50) % 250}`;
+    lab.subnet = '10.0.0';
     lab.outside = `${lab.subnet}.254`;
-    lab.places = new Map(); // id -> {netns, address, disk, image}
+    lab.places = new Map(); // id -> {netns, addresses, disk, image}
     try {
-      await sh('ip', ['link', 'add', lab.bridge, 'type', 'bridge']);
+      await sh('ip', ['link', 'add', lab.bridge, 'address', BRIDGE_MAC, 'type', 'bridge']);
       await sh('ip', ['addr', 'add', `${lab.outside}/24`, 'dev', lab.bridge]);
       await sh('ip', ['link', 'set', lab.bridge, 'up']);
       for (const [i, id] of ids.entries()) await lab.place(id, i);
@@ -129,14 +135,15 @@ export class Lab {
     const netns = `${this.tag}-${id}`;
     const outer = `${this.tag}v${i}`;
     const place = {
-      netns, outer, side: [`${this.tag}d${i}`, `${this.tag}e${i}`], address: `${this.subnet}.${i + 1}`,
+      netns, outer, side: [`${this.tag}d${i}`, `${this.tag}e${i}`],
+      addresses: [`${this.subnet}.${i + 1}`, `${this.subnet}.${i + 101}`], // the current one, and that of a replacement
       disk: path.join(this.folder, id), image: path.join(this.folder, `${id}.img`),
     };
     this.places.set(id, place);
     await sh('ip', ['netns', 'add', netns]);
     await sh('ip', ['link', 'add', outer, 'type', 'veth', 'peer', 'name', 'eth0', 'netns', netns]);
     await sh('ip', ['link', 'set', outer, 'master', this.bridge, 'up']);
-    await sh('ip', ['-n', netns, 'addr', 'add', `${place.address}/24`, 'dev', 'eth0']);
+    await sh('ip', ['-n', netns, 'addr', 'add', `${place.addresses[0]}/24`, 'dev', 'eth0']);
     await sh('ip', ['-n', netns, 'link', 'set', 'eth0', 'up']);
     await sh('ip', ['-n', netns, 'link', 'set', 'lo', 'up']);
     await mkdir(place.disk);
@@ -167,6 +174,12 @@ export class Lab {
   }
 
   // ---- the network ------------------------------------------------------------------------------------------------
+
+  async changeAddress(id) {
+    const [next, former] = this.places.get(id).addresses.reverse();
+    await this.inside(id, 'ip', ['addr', 'del', `${former}/24`, 'dev', 'eth0']);
+    await this.inside(id, 'ip', ['addr', 'add', `${next}/24`, 'dev', 'eth0']);
+  }
 
   /**
    * Sets a host's packet filter: drops all packets from the addresses in `drop`, and `loss` percent of the others.

@@ -7,7 +7,7 @@ const FLAP_MS = [150, 1_500];
 
 /** Drops packets from `right` at `left`, and unless `oneWay` also in the other direction. */
 function cutBetween(world, fault, left, right, oneWay = false) {
-  const addresses = (ids) => ids.map((id) => world.host(id).address);
+  const addresses = (ids) => ids.flatMap((id) => world.host(id).addresses);
   for (const id of left) world.net.set(fault, world.host(id), { drop: addresses(right) });
   if (!oneWay) for (const id of right) world.net.set(fault, world.host(id), { drop: addresses(left) });
 }
@@ -83,7 +83,7 @@ export const LINKS = {
     async begin(world, fault) {
       const host = world.host(fault.node);
       cutBetween(world, fault, [fault.node], world.ids.filter((id) => id !== fault.node));
-      world.net.set(fault, host, { drop: [world.lab.outside, ...world.hosts.filter((o) => o !== host).map((o) => o.address)] });
+      world.net.set(fault, host, { drop: [world.lab.outside, ...world.hosts.filter((o) => o !== host).flatMap((o) => o.addresses)] });
       await world.net.apply();
     },
     heal: (world, fault) => world.liftAndConverge(fault),

@@ -5,37 +5,44 @@ import { parseArgs } from 'node:util';
 import { projectRoot } from '../e2e/support/cluster.mjs';
 import { FAULTS } from './faults.mjs';
 import { distribution } from './journal.mjs';
-import { enterOwnMountNamespace, obstacleToLab, removeLeftovers } from './lab.mjs';
-import { permanentFault, schedule } from './schedule.mjs';
+import { enterOwnNetwork, obstacleToLab, removeLeftovers } from './lab.mjs';
+import { nodeIds, planRounds } from './plan.mjs';
+import { PROCEDURES } from './procedures.mjs';
+import { permanentFault } from './schedule.mjs';
+import { SETUPS, describeSetup, drawSetup } from './setup.mjs';
 
 const HELP = `Real faults on real processes
 
-Starts a cluster of inkmesh nodes, each in its own network namespace and on its own small disk. Clients draw while faults
-come and go by a schedule from the seed. Then all faults end, all nodes must converge, and the run is checked against the
-promises in docs/reference/protocol.md. Needs root.
+Starts a cluster of inkmesh nodes, each in its own network namespace and on its own small disk. Clients use it while an
+operator follows the procedures of the manual, and faults come and go. The seed decides the set-up, the procedures and the
+faults. Each procedure must end, and the promises in docs/reference/protocol.md must hold. Needs root.
 
-  scripts/faults                              one run of 60 s, seed 1, five nodes
+  scripts/faults                              one run with 60 s of faults, seed 1
   scripts/faults --seed 7 --seconds 30        another seed, 30 s
   scripts/faults --minutes 60                 one run after the other, each with the next seed
-  scripts/faults --only kill,partition --at-once 1 --longest 3 --nodes 3 --minutes 10
+  scripts/faults --setup production --procedures upgrade,replace
+  scripts/faults --setup plain --procedures none --only kill,partition --at-once 1 --longest 3 --nodes 3 --minutes 10
                                               recovery times with one fault at a time
   scripts/faults --stay clock                 one permanent fault: the other nodes must make progress
   scripts/faults --stay all --seconds 15      each fault that can be permanent, one run after the other
 
-  --seed N        decides the whole schedule (default 1)
+  --seed N        decides all that no other option sets (default 1)
   --seconds N     length of the faulty part of a run (default 60)
   --minutes N     repeat with the seeds N, N+1, ... for this time
-  --nodes N       2 to 9 (default 5)
-  --replicas N    homes of a channel (default 3)
+  --setup NAME    production: as in docs/operating/production.md; plain: five nodes without tokens or a balancer
+  --procedures A,B  what the operator does; none: only faults
+  --nodes N       at the start, 2 to 9
+  --replicas N    homes of a channel
   --at-once N     the most faults at a time, 1 to 3 (default 3)
   --longest N     the longest fault in seconds, 1 to 30 (default 30)
   --only A,B      use only these faults
   --stay FAULT    one permanent fault; all: each of them in turn
-  --list          print all faults
+  --list          print all faults and procedures
   --out FOLDER    for history.jsonl, verdict.json, timeline.html and the logs of the nodes (default build/faults)
   --help          print this text
 
-Several runs end with a table: how often each fault was tried, and how often it had an effect.
+Several runs end with a table: how often each fault was tried, and how often it had an effect. Commands with different
+seeds can run side by side.
 Exits with 0 when all promises held, 1 when one was broken, 2 for invalid options, 3 when the harness failed, and 77 when
 the machine does not allow network namespaces or mounts.
 `;
@@ -56,18 +63,20 @@ function options() {
   const text = (value) => ({ type: 'string', ...(value === undefined ? {} : { default: value }) });
   const { values } = parseArgs({
     options: {
-      seed: text('1'), seconds: text('60'), minutes: text(), nodes: text('5'), replicas: text('3'), 'at-once': text('3'), longest: text('30'),
-      only: text(), stay: text(), out: text(path.join(projectRoot, 'build/faults')),
+      seed: text('1'), seconds: text('60'), minutes: text(), nodes: text(), replicas: text(), 'at-once': text('3'), longest: text('30'),
+      setup: text(), procedures: text(), only: text(), stay: text(), out: text(path.join(projectRoot, 'build/faults')),
       list: { type: 'boolean' }, help: { type: 'boolean', short: 'h' },
     },
   });
+  if (values.setup !== undefined && !SETUPS[values.setup]) throw new UsageError(`--setup ${values.setup}: expected production or plain`);
+  const sizes = ['nodes', 'replicas'].filter((name) => values[name] !== undefined).map((name) => [name, whole(values, name, 2, 9)]);
   return {
     ...values,
     seed: whole(values, 'seed', 0, 2 ** 31),
     seconds: whole(values, 'seconds', 1, 300),
     minutes: values.minutes === undefined ? undefined : whole(values, 'minutes', 1, 10_000),
-    nodes: whole(values, 'nodes', 2, 9),
-    replicas: whole(values, 'replicas', 2, 9),
+    settings: { ...SETUPS[values.setup], ...Object.fromEntries(sizes) },
+    procedures: values.procedures?.split(',').map(procedureOf),
     longest: whole(values, 'longest', 1, 30),
     atOnce: whole(values, 'at-once', 1, 3),
     stay: values.stay === undefined ? undefined : permanentKinds(values.stay),
@@ -81,6 +90,11 @@ function kindsOf(names) {
     if (!FAULTS[name]) throw new UsageError(`unknown fault ${name}: scripts/faults --list prints all`);
   }
   return names;
+}
+
+function procedureOf(name) {
+  if (!PROCEDURES[name]) throw new UsageError(`unknown procedure ${name}: scripts/faults --list prints all`);
+  return name;
 }
 
 function permanentKinds(kind) {
@@ -105,15 +119,18 @@ function countKinds(evidence, kinds = new Map()) {
   return kinds;
 }
 
-function reportTotals({ runs, failed, published, acks, deliveries, violations, kinds }) {
+function reportTotals({ runs, failed, published, acks, deliveries, violations, kinds, procedures }) {
   print('\nfault             tried    with effect');
   for (const [kind, { times, withEffect }] of [...kinds].sort()) print(`${kind.padEnd(16)} ${String(times).padStart(6)} ${String(withEffect).padStart(14)}`);
-  print(`${runs} runs, ${runs - failed} passed: ${published} strokes published, ${acks} acknowledgements, ${deliveries} deliveries, ${violations} promises broken`);
+  print(`procedures that ended: ${[...new Set(procedures)].sort().map((name) => `${name} ${procedures.filter((other) => other === name).length}`).join(', ')}`);
+  if (failed.length > 0) print(`failed seeds: ${failed.join(', ')}`);
+  print(`${runs} runs, ${runs - failed.length} passed: ${published} strokes published, ${acks} acknowledgements, ${deliveries} deliveries, ${violations} promises broken`);
 }
 
 function report(verdict, folder) {
   print(`  ${verdict.published} strokes published, ${verdict.acks} acknowledgements, ${verdict.deliveries} deliveries, ` +
-    `${verdict.complete_answers} complete histories; converged ${(verdict.converged_ms / 1000).toFixed(1)} s after the last fault`);
+    `${verdict.complete_answers} complete histories`);
+  print(`  acknowledged: ${Object.entries(verdict.writes).map(([kind, count]) => `${count} ${kind}`).join(', ')}`);
   const kinds = countKinds(verdict.evidence);
   print(`  faults: ${[...kinds].map(([kind, { times, withEffect }]) => `${kind} ${withEffect}/${times}`).join(', ')} (with effect/tried)`);
   for (const text of verdict.violations) print(`  BROKEN  ${text}`);
@@ -148,6 +165,8 @@ async function main() {
   }
   if (wanted.list) {
     for (const [kind, { summary }] of Object.entries(FAULTS)) print(`${kind.padEnd(14)} ${summary}`);
+    print('\nProcedures:');
+    for (const [name, { summary }] of Object.entries(PROCEDURES)) print(`${name.padEnd(14)} ${summary}`);
     return 0;
   }
   const obstacle = await obstacleToLab();
@@ -155,13 +174,13 @@ async function main() {
     process.stderr.write(`scripts/faults: cannot run here: ${obstacle}\n`);
     return SKIPPED;
   }
-  await enterOwnMountNamespace();
+  await enterOwnNetwork();
   // Imported here because they need npm packages, which --help and --list do not.
   const [{ Run }, { PermanentFaultRun }] = await Promise.all([import('./run.mjs'), import('./permanent.mjs')]);
   await removeLeftovers();
   const untilMs = Date.now() + (wanted.minutes ?? 0) * 60_000;
   const samples = new Map();
-  const totals = { runs: 0, failed: 0, published: 0, acks: 0, deliveries: 0, violations: 0, kinds: new Map() };
+  const totals = { runs: 0, failed: [], procedures: [], published: 0, acks: 0, deliveries: 0, violations: 0, kinds: new Map() };
   let current;
   let interrupted = false;
   for (const signal of ['SIGINT', 'SIGTERM']) {
@@ -182,17 +201,16 @@ async function main() {
   for (let n = 0; ; ++n) {
     const seed = wanted.seed + n;
     const stays = wanted.stay?.[n % wanted.stay.length];
-    const ids = Array.from({ length: wanted.nodes }, (_, i) => `ws${i + 1}`);
+    const settings = { ...drawSetup(seed), ...wanted.settings };
+    const ids = nodeIds(settings.nodes);
     const lengthMs = wanted.seconds * 1000;
-    const settings = { replicas: wanted.replicas, ack: 2 };
-    const faults = stays ? [permanentFault({ seed, ids, kind: stays })] : schedule({
-      seed, ids, kinds: wanted.kinds, lengthMs, atOnce: wanted.atOnce, diskLosses: settings.ack - 1,
-      longestMs: wanted.longest * 1000,
+    const rounds = stays ? [{ ids, faults: [permanentFault({ seed, ids, kind: stays })] }] : planRounds({
+      seed, settings, procedures: wanted.procedures, kinds: wanted.kinds, lengthMs, atOnce: wanted.atOnce, longestMs: wanted.longest * 1000,
     });
     const folder = path.join(wanted.out, stays ? `stay-${stays}-${seed}` : `seed-${seed}`);
     await rm(folder, { recursive: true, force: true });
-    print(`seed ${seed}: ${ids.length} nodes, ${stays ? `${stays} permanently` : `${faults.length} faults`}, ${wanted.seconds} s`);
-    current = new (stays ? PermanentFaultRun : Run)({ seed, nodes: wanted.nodes, faults, settings, folder, lengthMs, print });
+    print(`seed ${seed}: ${describeSetup(settings)}; ${stays ? `${stays} permanently` : `${rounds.length} rounds`}, ${wanted.seconds} s`);
+    current = new (stays ? PermanentFaultRun : Run)({ seed, rounds, settings, folder, lengthMs, print });
     let verdict;
     try {
       verdict = await current.go();
@@ -203,7 +221,8 @@ async function main() {
     if (interrupted) return new Promise(() => {});
     report(verdict, folder);
     ++totals.runs;
-    if (!verdict.passed) ++totals.failed;
+    if (!verdict.passed) totals.failed.push(seed);
+    totals.procedures.push(...verdict.procedures);
     for (const count of ['published', 'acks', 'deliveries']) totals[count] += verdict[count];
     totals.violations += verdict.violations.length;
     countKinds(verdict.evidence, totals.kinds);
@@ -214,7 +233,7 @@ async function main() {
   }
   if (totals.runs > 1) reportTotals(totals);
   reportSamples(samples);
-  return totals.failed === 0 ? 0 : 1;
+  return totals.failed.length === 0 ? 0 : 1;
 }
 
 try {

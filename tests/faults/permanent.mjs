@@ -9,7 +9,7 @@ const ACKS_MIN = 20; // for each client after that
 
 export class PermanentFaultRun extends Run {
   get fault() {
-    return this.faults[0];
+    return this.rounds[0].faults[0];
   }
   /** The nodes without the fault. */
   get rest() {
@@ -30,7 +30,8 @@ export class PermanentFaultRun extends Run {
     for (const drawer of world.drawers) drawer.resetWaits();
     journal.lateMsMax = 0;
     const authors = new Map(unaffected.filter(({ everyMs }) => everyMs > 0).map((drawer) => [drawer, drawer.ackCount]));
-    await Promise.all([sleep(this.lengthMs), this.readHistories(Date.now())]);
+    this.readHistories();
+    await sleep(this.lengthMs);
     for (const drawer of authors.keys()) journal.measured('gap_with_a_fault_that_stays', drawer.waitedMs, { client: drawer.name });
     for (const [drawer, before] of authors) {
       await until(`${ACKS_MIN} acks`, () => drawer.ackCount >= before + ACKS_MIN)

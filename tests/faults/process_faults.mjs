@@ -1,6 +1,6 @@
 // Faults of processes: killed, paused, with a wrong clock, or restarted one after the other as in an upgrade.
 import { readFile } from 'node:fs/promises';
-import { PATIENCE_MS, sleep, until } from '../e2e/support/process.mjs';
+import { sleep, until } from '../e2e/support/process.mjs';
 import { onOne } from './one_host.mjs';
 
 const TWO_MINUTES_MS = 120_000;
@@ -60,27 +60,25 @@ export const PROCESSES = {
     hosts: ({ order }) => order,
     about: ({ order }) => order.join(', '),
     async begin(world, fault) {
-      fault.exits = [];
+      fault.restarts = 0;
       fault.rolled = (async () => {
         for (const id of fault.order) {
           if (fault.enough) break;
           const host = world.host(id);
-          // A process that has just started does not handle signals yet.
-          await until(`${id} answers`, () => host.running && host.isAlive());
+          if (!host.enabled) continue;
           host.down = true;
-          fault.exits.push(await host.child.stop('SIGTERM', PATIENCE_MS));
+          await world.stopGracefully(host);
           world.restart(id);
-          await until(`${id} ready again`, () => host.isReady());
+          ++fault.restarts;
+          // A node that joins or leaves may not become ready.
+          await until(`${id} ready again`, () => fault.enough || host.isReady());
         }
       })();
     },
     async heal(world, fault) {
       fault.enough = true;
       await fault.rolled;
-      for (const { code, signal } of fault.exits) {
-        if (code !== 0) world.checker.violation(`rolling restart: a node told to stop ended with ${code ?? signal}`);
-      }
-      return { hadEffect: fault.exits.length > 0, how: `${fault.exits.length} nodes restarted` };
+      return { hadEffect: fault.restarts > 0, how: `${fault.restarts} nodes restarted` };
     },
   },
 };
@@ -93,7 +91,7 @@ function watchReasons(host, pattern) {
     while (watching) {
       const { reasons = [] } = await host.status().catch(() => ({}));
       seen ||= reasons.some((reason) => pattern.test(reason));
-      await sleep(100);
+      await sleep(300);
     }
   })();
   return async () => {

@@ -1,27 +1,41 @@
-// One run: clients draw on a cluster while the faults of the seed come and go. Then all faults end, and the final checks run.
-import { mkdir, copyFile, writeFile } from 'node:fs/promises';
+// One run: clients use a cluster while the operator and the faults of each round act on it. Then the final checks run.
+import { mkdir, copyFile, readdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import { unpackProgram } from '../compat/released.mjs';
+import { inkmesh } from '../e2e/support/cluster.mjs';
 import { sleep, until } from '../e2e/support/process.mjs';
+import { Access } from './access.mjs';
 import { FaultChecker, Drawer } from './clients.mjs';
+import { FAULTS } from './faults.mjs';
 import { Journal } from './journal.mjs';
 import { Lab } from './lab.mjs';
 import { buildShim } from './host.mjs';
+import { Operator, Stuck } from './operator.mjs';
+import { PROCEDURES } from './procedures.mjs';
 import { Random } from './random.mjs';
 import { World } from './world.mjs';
 import { writeTimeline } from './timeline.mjs';
+import { Documents } from './workloads/documents.mjs';
+import { Feed } from './workloads/feed.mjs';
+import { Notes } from './workloads/notes.mjs';
+import { Removals } from './workloads/removals.mjs';
+import { Revocations } from './workloads/revocations.mjs';
 
 const WARM_UP_MS = 2_000;
 /** It only ends a run that has failed. */
 const CONVERGE_MS = 180_000;
 const ASK_MS = 1_000;
 const CHANNELS = 4;
+const DRAWERS = 5;
+const STROKE = { everyMs: 150, bytes: 8_000 };
+/** The operator's longest pause between two steps, as a share of the round. */
+const PAUSE_SHARE = 0.25;
 
 export class Run {
-  constructor({ seed, nodes, faults, settings, folder, lengthMs, print, drawers = 2 * nodes, stroke = {} }) {
-    Object.assign(this, { seed, faults, settings, folder, lengthMs, print });
-    this.ids = Array.from({ length: nodes }, (_, i) => `ws${i + 1}`);
-    this.drawerCount = drawers;
-    this.stroke = { everyMs: 70, bytes: 16_000, ...stroke };
+  constructor({ seed, rounds, settings, folder, lengthMs, print }) {
+    Object.assign(this, { seed, rounds, settings, folder, lengthMs, print });
+    this.ids = [...new Set(rounds.flatMap(({ ids }) => ids))];
+    this.procedures = []; // those that have ended
     this.channels = Array.from({ length: CHANNELS }, (_, i) => `drawing_${seed}_${i}`);
     this.evidence = [];
   }
@@ -30,20 +44,25 @@ export class Run {
     await mkdir(this.folder, { recursive: true });
     this.lab = await Lab.create(this.ids);
     this.journal = new Journal(path.join(this.folder, 'history.jsonl'));
-    this.journal.note('run', { seed: this.seed, nodes: this.ids, settings: this.settings, length_ms: this.lengthMs });
+    this.journal.note('run', { seed: this.seed, nodes: this.ids, settings: this.settings, length_ms: this.lengthMs, began: new Date() });
     this.checker = new FaultChecker({ ack: this.settings.ack, journal: this.journal });
     const shim = await buildShim(this.lab.folder);
+    const program = this.rounds[0].procedure !== 'upgrade' ? inkmesh
+      : process.env.INKMESH_RELEASED_BIN ?? await unpackProgram(path.join(this.lab.folder, 'released'));
     this.world = new World({
-      lab: this.lab, ids: this.ids, shim, journal: this.journal, checker: this.checker, settings: this.settings,
+      lab: this.lab, ids: this.ids, shim, journal: this.journal, checker: this.checker, settings: this.settings, program,
+      access: await Access.create(this.lab, this.settings),
     });
     await this.world.start();
+    this.operator = new Operator(this.world, new Random(this.seed ^ 0x09e7));
+    await this.operator.status();
     const random = new Random(this.seed ^ 0x5eed);
-    for (let i = 0; i < this.drawerCount; ++i) {
+    for (let i = 0; i < DRAWERS; ++i) {
       // One client in five only reads.
       const drawer = new Drawer({
-        urls: this.world.urls, name: `d${i}`, start: i, checker: this.checker, journal: this.journal,
-        channels: random.shuffled(this.channels).slice(0, 2), everyMs: i % 5 === 4 ? 0 : this.stroke.everyMs,
-        bytes: this.stroke.bytes, random: new Random(this.seed * 1000 + i),
+        world: this.world, name: `d${i}`, start: i,
+        channels: random.shuffled(this.channels).slice(0, 2), everyMs: i % 5 === 4 ? 0 : STROKE.everyMs,
+        bytes: STROKE.bytes, random: new Random(this.seed * 1000 + i),
       });
       drawer.draw();
       this.world.drawers.push(drawer);
@@ -51,14 +70,53 @@ export class Run {
     await sleep(WARM_UP_MS);
   }
 
-  /** Begins and ends each fault at its time. */
   async runFaults() {
-    const began = Date.now();
+    const { world } = this;
+    const random = new Random(this.seed ^ 0x10ad);
+    const notes = new Notes(world, random);
+    this.workloads = [notes, new Feed(world, random, notes.notes), new Removals(world, random), new Documents(world, random)];
+    if (this.settings.tokens) this.workloads.push(new Revocations(world, random));
+    for (const workload of this.workloads) workload.start();
+    this.readHistories();
+    for (const round of this.rounds) await this.runRound(round);
+    await Promise.all(this.workloads.map((workload) => workload.finish()));
+    await this.audit();
+  }
+
+  /** A round starts and ends with a healthy cluster, so each one may lose a disk. */
+  async runRound(round) {
+    const { world, operator, journal } = this;
+    const { procedure, nodes, faults } = round;
+    for (const fault of faults) await FAULTS[fault.kind].beforeRound?.(world, fault);
+    const bar = { kind: 'operator', about: [procedure, ...nodes].join(' '), hosts: nodes, fromMs: journal.nowMs };
+    journal.faults.push(bar);
+    journal.note('round', { procedure, nodes });
+    this.print(`  ${this.clock()}  PROCEDURE ${bar.about}`);
+    operator.isCalm = false;
+    operator.pauseMs = round.lengthMs * PAUSE_SHARE;
+    operator.calm = this.inject(round).finally(() => { operator.isCalm = true; });
+    const losesDisk = faults.some(({ kind }) => FAULTS[kind].losesDisk);
+    const steps = PROCEDURES[procedure].run(operator, nodes.map((id) => world.host(id)), { ...round, losesDisk });
+    for (const { reason } of await Promise.allSettled([operator.calm, steps])) if (reason) throw reason;
+    for (const fault of faults.filter(({ drawn }) => drawn)) await FAULTS[fault.kind].afterRound?.(world, fault, operator);
+    await operator.status();
+    bar.toMs = journal.nowMs;
+    this.procedures.push(procedure);
+    await this.audit();
+    for (const host of world.hosts) host.wentBack = false;
+  }
+
+  audit() {
+    return Promise.all(this.workloads.map((workload) => workload.audit(this.world.members)));
+  }
+
+  /** Begins and ends each fault at its time. */
+  async inject({ faults, lengthMs }) {
     const errors = [];
-    await Promise.all([this.readHistories(began), ...this.faults.map(async (fault) => {
+    await Promise.all([sleep(lengthMs), ...faults.map(async (fault) => {
       try {
-        await sleep(Math.max(0, began + fault.atMs - Date.now()));
-        await this.world.begin(fault);
+        await sleep(fault.atMs);
+        if (!(await this.world.begin(fault))) return;
         this.print(`  ${this.clock()}  ${fault.drawn.kind} ${fault.drawn.about} for ${(fault.forMs / 1000).toFixed(1)} s`);
         await sleep(fault.forMs);
         const evidence = await this.world.heal(fault);
@@ -68,30 +126,19 @@ export class Run {
       }
     })]);
     if (errors.length > 0) throw errors[0];
-    const left = began + this.lengthMs - Date.now();
-    if (left > 0) await sleep(left);
   }
 
   clock() {
     return `${(this.journal.nowMs / 1000).toFixed(1).padStart(6)} s`;
   }
 
-  /** Reads a history every second. A complete one must have all strokes that were acknowledged before. */
-  async readHistories(began) {
+  /** Reads a history every second, until the final checks. */
+  async readHistories() {
     const random = new Random(this.seed ^ 0xa5c);
-    while (Date.now() < began + this.lengthMs) {
+    while (this.faultsOverMs === undefined && !this.world.stopping) {
+      const host = random.pick(this.world.members);
+      if (host.running && !host.paused) await this.world.readHistory(host, random.pick(this.channels));
       await sleep(ASK_MS);
-      const host = random.pick(this.world.hosts);
-      const channel = random.pick(this.channels);
-      if (!host.running || host.paused) continue;
-      const acked = this.checker.ackedSoFar(channel);
-      try {
-        const { cursor, complete } = await host.history(channel);
-        this.journal.note('asked', { node: host.id, channel, complete });
-        if (complete) this.checker.complete(`GET at ${host.id} of ${channel}`, cursor, acked);
-      } catch (error) {
-        this.journal.note('asked', { node: host.id, channel, failed: error.message }); // the node may be killed at any moment
-      }
     }
   }
 
@@ -109,11 +156,11 @@ export class Run {
         checker.violation(`after all faults: ${error.message}`);
       }
     };
-    await attempt('every node ready', async () => (await Promise.all(world.hosts.map((host) => host.isReady()))).every(Boolean));
+    await attempt('every node ready', async () => (await Promise.all(world.members.map((host) => host.isReady()))).every(Boolean));
     await attempt('every stroke acknowledged', () => world.drawers.every((drawer) => drawer.outbox.size === 0));
-    await this.finish(world.hosts);
+    await this.finish(world.members);
     this.convergedMs = journal.nowMs - fromMs;
-    await this.checkStores(world.hosts, Math.min(this.settings.replicas, this.ids.length));
+    await this.checkStores(world.members, Math.min(this.settings.replicas, world.members.length));
   }
 
   async finish(hosts) {
@@ -157,6 +204,9 @@ export class Run {
     const { checker, journal } = this;
     return {
       seed: this.seed,
+      settings: this.settings,
+      procedures: this.procedures,
+      writes: checker.writes,
       passed: checker.violations.length === 0,
       violations: checker.violations,
       published: checker.publishes.size,
@@ -179,6 +229,11 @@ export class Run {
       await this.runFaults();
       await this.converge();
       return this.verdict();
+    } catch (error) {
+      if (!(error instanceof Stuck)) throw error;
+      const statuses = await Promise.all(this.world.hosts.map((host) => host.status().catch(({ message }) => message)));
+      this.checker.violation(error.message, { statuses });
+      return this.verdict();
     } finally {
       await this.clear();
     }
@@ -197,8 +252,8 @@ export class Run {
       await this.journal.end();
       await writeFile(path.join(this.folder, 'verdict.json'), `${JSON.stringify(this.verdict(), null, 1)}\n`);
     }
-    for (const host of this.world?.hosts ?? []) {
-      await copyFile(host.logFile, path.join(this.folder, `${host.id}.log`)).catch(() => {});
+    for (const name of this.lab ? await readdir(this.lab.folder) : []) {
+      if (/\.(log|yaml)$/.test(name)) await copyFile(path.join(this.lab.folder, name), path.join(this.folder, name));
     }
     await this.lab?.remove();
   }

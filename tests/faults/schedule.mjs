@@ -28,7 +28,7 @@ export function schedule({ seed, ids, kinds, lengthMs, atOnce = 3, diskLosses = 
   const collides = (claims, fromMs, toMs) => faults.some((other) => other.atMs < toMs + SHORTEST_MS &&
     fromMs < other.atMs + other.forMs + SHORTEST_MS && clash(claims, other.claims));
   const lanes = Array.from({ length: atOnce }, (_, lane) => ({ lane, atMs: 500 + lane * random.between(...pauseMs) }));
-  for (;;) {
+  while (kinds.length > 0) {
     lanes.sort((a, b) => a.atMs - b.atMs);
     const lane = lanes[0];
     if (lane.atMs + SHORTEST_MS > lengthMs) break;

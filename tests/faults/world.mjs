@@ -1,12 +1,15 @@
 // The cluster of a run: its hosts, the packet filters between them, and the active faults.
-import { readFile } from 'node:fs/promises';
+import { readFile, rename, writeFile } from 'node:fs/promises';
+import { inkmesh, keygen } from '../e2e/support/cluster.mjs';
 import { PATIENCE_MS, sleep, until } from '../e2e/support/process.mjs';
+import { Balancer } from './balancer.mjs';
 import { Host } from './host.mjs';
 import { FAULTS } from './faults.mjs';
 import { clash } from './schedule.mjs';
+import { clusterFile } from './setup.mjs';
 
 const SUPERVISOR_MS = 500;
-const WATCH_MS = 5;
+const WATCH_MS = 25;
 const DAMAGED = /Keep the folder/;
 
 /** The packet filters of all active faults. Each host's kernel gets their union. */
@@ -62,31 +65,51 @@ class Links {
 }
 
 export class World {
-  constructor({ lab, ids, shim, journal, checker, settings }) {
-    Object.assign(this, { lab, ids, journal, checker, settings });
-    this.hosts = ids.map((id) => new Host(lab, id, { shim, journal }));
+  /** `ids`: all machines, including those that join later. `program`: what the first members start with. */
+  constructor({ lab, ids, shim, journal, checker, settings, access, program }) {
+    Object.assign(this, { lab, ids, journal, checker, settings, access });
+    this.hosts = ids.map((id, i) => new Host(lab, id, { ...this, shim, program: i < settings.nodes ? program : inkmesh }));
+    this.members = this.hosts.slice(0, settings.nodes); // those in the operator's latest cluster file
+    if (settings.balancer) this.balancer = new Balancer(this);
+    this.entries = []; // where clients connect: the balancer, or nodes
+    this.urls = []; // their WebSocket addresses. The clients share this array
     this.net = new Links(lab);
+    this.clients = []; // all with a connection: {cut(), end()}
     this.drawers = [];
-    this.active = new Map();
+    this.active = new Set(); // {claims, over} of the faults and the operator
     this.mayEnd = new Map(); // host id -> function: whether a fault explains that its process has ended
   }
 
   host(id) {
     return this.hosts.find((host) => host.id === id);
   }
-  get urls() {
-    return this.hosts.map((host) => host.ws);
+  unlist(hosts) {
+    this.members = this.members.filter((host) => !hosts.includes(host));
+  }
+  /** Writes a host's cluster file atomically, because its node may start at any moment. */
+  async configure(host) {
+    await writeFile(`${host.configFile}.new`, clusterFile(this));
+    await rename(`${host.configFile}.new`, host.configFile);
+  }
+  /** Gives the current members to the balancer, or to the clients. */
+  async directClients() {
+    await this.balancer?.serve(this.members);
+    this.entries = this.balancer ? [this.balancer] : [...this.members];
+    this.urls.splice(0, Infinity, ...this.entries.map(({ ws }) => ws));
   }
 
   async start() {
-    for (const host of this.hosts) {
-      await host.configure(this.ids, this.settings);
+    for (const host of this.hosts) host.publicKeys = [await keygen(host.id, this.lab.folder)];
+    for (const host of this.members) {
+      await this.configure(host);
+      host.enabled = true;
       host.start();
     }
-    await Promise.all(this.hosts.map(async (host) => {
-      await host.ready();
+    await Promise.all(this.members.map(async (host) => {
+      await until(`${host.id} is ready`, () => host.isReady());
       this.journal.note('node', { node: host.id, state: 'ready', start: host.starts });
     }));
+    await this.directClients();
     this.supervising = this.#supervise();
     this.sampling = this.#sampleCpu();
   }
@@ -97,7 +120,7 @@ export class World {
     while (!this.stopping) {
       await sleep(1_000);
       const percent = {};
-      for (const [name, pid] of [...this.hosts.map((host) => [host.id, host.pid]), ['harness', process.pid]]) {
+      for (const [name, pid] of [...this.hosts.map((host) => [host.id, host.child?.pid]), ['harness', process.pid]]) {
         const stat = await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => undefined);
         if (stat === undefined) continue;
         const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
@@ -115,31 +138,51 @@ export class World {
   async #supervise() {
     while (!this.stopping) {
       for (const host of this.hosts) {
-        if (host.running || host.down) continue;
-        if (host.damaged && DAMAGED.test(host.child.stderr)) {
-          // The next start repairs the store.
-          host.damaged.ended = true;
-        } else if (!this.mayEnd.get(host.id)?.()) {
-          this.checker.violation(`${host.id} ended by itself: ${JSON.stringify(host.child.exit)} ${host.child.stderr.slice(-400)}`);
-        }
+        if (host.running || host.down || !host.enabled) continue;
+        this.#checkExit(host, 'ended by itself');
         this.restart(host.id);
       }
       await sleep(SUPERVISOR_MS);
     }
   }
 
+  #checkExit(host, what) {
+    if (host.damaged && DAMAGED.test(host.child.stderr)) {
+      // The next start repairs the store.
+      host.damaged.ended = true;
+    } else if (!this.mayEnd.get(host.id)?.()) {
+      this.checker.violation(`${host.id} ${what}: ${JSON.stringify(host.child.exit)} ${host.child.stderr.slice(-400)}`);
+    }
+  }
+
+  /** SIGTERM, after which a node must exit with 0. */
+  async stopGracefully(host) {
+    await host.started();
+    if ((await host.child.stop('SIGTERM', PATIENCE_MS)).code !== 0) this.#checkExit(host, 'was told to stop, and failed');
+  }
+
+  /** Returns a history, or {failed} without an answer. A complete one must have all strokes that were acknowledged to drawers before. */
+  async readHistory(host, channel) {
+    const acked = this.checker.ackedSoFar(channel);
+    const history = await host.history(channel).catch((error) => ({ failed: error.message })); // the node may be killed at any moment
+    const { cursor, complete, failed } = history;
+    this.journal.note('asked', { node: host.id, channel, complete, failed });
+    if (complete) this.checker.complete(`GET at ${host.id} of ${channel}`, cursor, acked);
+    return history;
+  }
+
   /** Starts a host's process and measures the time until it is ready, and until it has all strokes of the other nodes. */
-  restart(id) {
+  restart(id, options = []) {
     const host = this.host(id);
     host.down = false;
-    host.start();
+    host.start(options);
     const { starts, startedAtMs } = host;
     const others = this.hosts.filter((other) => other !== host && other.running && !other.paused);
     const held = Promise.all(others.map((other) => other.status().then(({ store }) => store.strokes, () => 0)));
     const measured = (measure, fields) => this.journal.measured(measure, Date.now() - startedAtMs, { node: id, ...fields });
     const watch = async () => {
       // Without a home on every node, the expected number of strokes is unknown.
-      const wanted = this.settings.replicas < this.ids.length ? undefined : Math.max(...(await held));
+      const wanted = this.settings.replicas < this.members.length ? undefined : Math.max(...(await held));
       let waits;
       let ready = false;
       let upToDate = wanted === undefined;
@@ -196,22 +239,36 @@ export class World {
     return true;
   }
 
+  /** Waits until no fault or step of the operator uses these resources, and takes them. Returns the function that releases them. */
+  async claim(claims) {
+    for (const other of this.active) if (clash(claims, other.claims)) await other.over;
+    let end;
+    const entry = { claims, over: new Promise((resolve) => { end = resolve; }) };
+    this.active.add(entry);
+    return () => {
+      this.active.delete(entry);
+      end();
+    };
+  }
+
+  /** Returns false, and does nothing, if the fault needs a node that the operator has stopped or not started yet. */
   async begin(fault) {
     // On a busy machine a fault may last longer than planned. The next one that conflicts with it waits.
-    for (const other of this.active.values()) if (clash(fault.claims, other.claims)) await other.over;
-    fault.over = new Promise((resolve) => {
-      fault.end = resolve;
-    });
-    this.active.set(fault.id, fault);
+    fault.end = await this.claim(fault.claims);
+    if (this.hosts.some((host) => !host.enabled && fault.claims.includes(`host ${host.id}`))) {
+      fault.end();
+      return false;
+    }
     const kind = FAULTS[fault.kind];
+    if (kind.losesDisk) this.checker.mayLoseUnacknowledged(fault.node);
     fault.drawn = { kind: fault.kind, about: kind.about(fault), hosts: kind.hosts(fault), fromMs: this.journal.nowMs };
     this.journal.faults.push(fault.drawn);
     this.journal.note('fault', { state: 'begins', id: fault.id, kind: fault.kind, about: fault.drawn.about });
     try {
       await kind.begin(this, fault);
+      return true;
     } catch (error) {
       // Another fault may wait for the end of this one.
-      this.active.delete(fault.id);
       fault.end();
       throw error;
     }
@@ -222,7 +279,6 @@ export class World {
     try {
       evidence = await FAULTS[fault.kind].heal(this, fault);
     } finally {
-      this.active.delete(fault.id);
       fault.end();
     }
     Object.assign(fault.drawn, { toMs: this.journal.nowMs, ...evidence });
@@ -239,7 +295,8 @@ export class World {
 
   async stop() {
     this.stopping = true;
-    for (const drawer of this.drawers) drawer.end();
+    for (const client of this.clients) client.end();
+    await this.balancer?.stop();
     for (const host of this.hosts) if (host.paused) host.resume();
     await Promise.all(this.hosts.map((host) => host.child?.stop('SIGKILL')));
     await this.supervising;

@@ -6,6 +6,8 @@ import { WebsocketProvider } from 'y-websocket';
 import { WebsocketProvider as WebsocketProvider2 } from 'y-websocket2';
 import { PATIENCE_MS, until, whileOpen } from './process.mjs';
 
+export { Y }; // for tests outside this folder's package
+
 /** Unmodified, and without the channel between tabs: everything goes through the nodes. */
 const options = { disableBc: true, WebSocketPolyfill: /** @type {any} */ (WebSocket) };
 

@@ -1,0 +1,186 @@
+// Each check of the workloads and of the operator accepts a right answer and finds a wrong one. The nodes here are mocks.
+import assert from 'node:assert/strict';
+import { beforeEach, it } from 'node:test';
+import { FaultChecker } from './clients.mjs';
+import { FAULTS } from './faults.mjs';
+import { Operator, Stuck } from './operator.mjs';
+import { stillServed } from './procedures.mjs';
+import { Ban } from './workloads/ban.mjs';
+import { Documents, agree, updateWith } from './workloads/documents.mjs';
+import { Feed, idOf } from './workloads/feed.mjs';
+import { Notes } from './workloads/notes.mjs';
+import { Removals } from './workloads/removals.mjs';
+import { Revocations } from './workloads/revocations.mjs';
+
+let checker;
+let world;
+beforeEach(() => {
+  const journal = { nowMs: 0, note() {} };
+  checker = new FaultChecker({ ack: 2, journal });
+  world = { checker, journal, access: { token() {} } };
+});
+
+const answer = (status, body) => async () => ({ status, text: JSON.stringify(body) });
+const startNode = (fields) => ({ id: 'ws1', child: { startedAt: checker.tick(), ...fields } });
+
+function acknowledged(write = checker.newWrite('test')) {
+  checker.acknowledge(write);
+  return write;
+}
+
+function acknowledgedBan() {
+  const ban = new Ban(checker, 'test');
+  acknowledged(ban.write);
+  return ban;
+}
+
+/** The violations that a check reports, as one text. */
+async function found(check) {
+  await check;
+  return checker.violations.splice(0).join('\n');
+}
+
+it('a write is due once it is acknowledged, except while nodes that may have it are given up', () => {
+  const write = checker.newWrite('test');
+  const early = checker.tick();
+  acknowledged(write);
+  assert.deepEqual([checker.isDue(write, early), checker.isDue(write)], [false, true]);
+  checker.excuseEarlierWrites();
+  assert.deepEqual([checker.isDue(write), checker.isDue(acknowledged())], [false, true]);
+  checker.requireAllWrites();
+  assert.ok(checker.isDue(write));
+});
+
+it('a client may have seen a stroke that vanishes only if its node may have lost it', () => {
+  checker.followers.set('ann c', { client: { name: 'ann', wanted: true }, channel: 'c', position: { 'ws1~a': 2 } });
+  const difference = (seq) => checker.difference('c', [{ complete: true, cursor: { 'ws1~a': seq } }]);
+  checker.mayLoseUnacknowledged('ws2');
+  assert.match(difference(1), /ann on c/);
+  checker.mayLoseUnacknowledged('ws1');
+  assert.equal(difference(1), '');
+  assert.match(difference(3), /ann on c/);
+});
+
+it('finds removed strokes that return or stay readable, lost strokes, and holes', () => {
+  const removals = new Removals(world);
+  removals.shapes = [
+    { data: 'kept', write: acknowledged() },
+    { data: 'erased', write: acknowledged(), removal: acknowledged() },
+  ];
+  const [kept, erased] = ['kept', 'erased'].map((data, i) => ({ origin: 'a', seq: i + 1, data }));
+  const removal = { origin: 'a', seq: 3, removes: { a: [[2, 2]] } };
+  const gap = { ...removal, first: 2 };
+  const copy = { ...erased, origin: 'b', seq: 1 };
+  const errors = (...strokes) => removals.errorsOfHistory(strokes, checker.tick()).join();
+  assert.equal(errors(kept, erased, copy, removal), '');
+  assert.match(errors(kept, erased), /promise 8/);
+  assert.match(errors(kept, gap, copy), /promise 8/);
+  assert.match(errors({ ...gap, first: 1 }), /kept is missing/);
+  assert.match(errors(kept, removal), /promise 1/);
+  assert.match(errors(kept, kept), /promise 1/);
+  removals.shapes[1].isPermanent = true;
+  assert.equal(errors(kept, gap), '');
+  assert.match(errors(kept, erased, removal), /readable/);
+});
+
+it('finds a note that has lost a stroke, or that nobody deleted', async () => {
+  const note = { channel: 'n', writes: [acknowledged(), checker.newWrite('test')] };
+  const read = (...reply) => found(new Notes(world).read({ ...startNode(), call: answer(...reply) }, note));
+  assert.equal(await read(200, { strokes: [{ data: 0 }], complete: true }), '');
+  assert.equal(await read(200, { strokes: [], complete: false }), '');
+  assert.match(await read(200, { strokes: [], complete: true }), /promise 3/);
+  assert.match(await read(410), /nobody has deleted it/);
+});
+
+it('finds a deleted drawing that is served', async () => {
+  const [first, second] = [startNode(), startNode()];
+  const note = { channel: 'n', deletion: acknowledgedBan() };
+  const read = (node, status) =>
+    found(new Notes(world).read({ ...node, call: answer(status, { strokes: [{}], complete: true }) }, note));
+  assert.equal(await read(first, 200), '');
+  assert.equal(await read(first, 410), '');
+  assert.match(await read(first, 200), /this process has refused it/);
+  assert.match(await read(startNode(), 200), /before this process started/);
+  note.deletion.everywhereAt = checker.tick();
+  assert.match(await read(second, 200), /all nodes have refused it/);
+});
+
+it('finds a revoked token that is accepted', async () => {
+  const entry = { claims: { sub: 'bob' }, ban: acknowledgedBan() };
+  const attempt = (node, ...reply) =>
+    found(new Revocations(world).tryToken({ ...node, call: answer(...reply) }, entry));
+  const node = startNode();
+  assert.equal(await attempt(node, 200), '');
+  assert.equal(await attempt(node, 401, 'revoked'), '');
+  assert.match(await attempt(node, 200), /this process has refused it/);
+  assert.equal(await attempt(startNode({ startsWithResync: true }), 503), '');
+  assert.match(await attempt(startNode({ startsWithResync: true }), 200), /before this process started/);
+});
+
+it('finds changes and deletions that a complete feed lacks', async () => {
+  const note = { channel: 'n', writes: [acknowledged()] };
+  const feed = new Feed(world, undefined, [note]);
+  const page = (changes, complete = true) => {
+    world.access.call = answer(200, { changes, complete, more: false });
+    return found(feed.readPage({}));
+  };
+  const id = idOf('n');
+  assert.equal(await page([], false), '');
+  assert.equal(await page([{ id }]), '');
+  note.writes.push(acknowledged());
+  assert.match(await page([]), /lacks a change/);
+  note.deletion = acknowledgedBan();
+  assert.match(await page([{ id }]), /lacks the deletion/);
+  assert.equal(await page([{ id, deleted: true }]), '');
+  delete note.deletion;
+  assert.match(await page([]), /lists n as deleted/);
+});
+
+it('finds documents that lack an edit or differ', async () => {
+  const documents = new Documents(world);
+  const read = (headers = {}) =>
+    found(documents.read({ call: async () => ({ status: 200, headers, bytes: updateWith(0) }) }));
+  documents.posted.push(acknowledged());
+  assert.equal(await read(), '');
+  documents.posted.push(acknowledged());
+  assert.equal(await read({ 'inkmesh-complete': 'false' }), '');
+  assert.match(await read(), /lacks the acknowledged edit 1/);
+  assert.ok(agree(['<1><0>', '<1><2><0>'], 2));
+  for (const texts of [['<0><1>', '<1><0>'], ['<0>', '<0>'], ['<0><0>'], [undefined]])
+    assert.ok(!agree(texts, 2), String(texts));
+});
+
+it('finds a former member that serves', async () => {
+  assert.deepEqual(await stillServed({ call: answer(503) }, 'c'), []);
+  const call = async (route) => ({ status: route === '/channels/c/strokes' ? 200 : 503 });
+  assert.deepEqual(await stillServed({ call }, 'c'), ['GET /channels/c/strokes']);
+});
+
+it('a last command may fail during faults, but not after them', async () => {
+  const operator = new Operator({ balancer: {} });
+  const status = (codes, options) => {
+    operator.inkmesh = async () => {
+      operator.isCalm = true;
+      return { code: codes.shift(), stdout: '{}' };
+    };
+    return operator.status(options);
+  };
+  operator.isCalm = false;
+  await status([4, 0]);
+  await assert.rejects(status([4, 0]), Stuck);
+  await assert.rejects(status([0], { jq: () => false }), Stuck);
+});
+
+it('finds a node that does not notice a snapshot, or crashes without its folder', async () => {
+  const snapshot = (lines) =>
+    FAULTS.snapshot.afterRound({ checker, host: () => ({ logged: () => lines }) }, { resyncs: 1 }, { status() {} });
+  assert.equal(await found(snapshot(2)), '');
+  assert.match(await found(snapshot(1)), /has not noticed/);
+  const folder = (exit) =>
+    FAULTS.lost_folder.heal(
+      { checker, host: () => ({ child: { exit }, kill() {} }), restart() {} },
+      { how: 'deleted' },
+    );
+  assert.equal(await found(folder({ code: 70 })), '');
+  assert.match(await found(folder({ signal: 'SIGBUS' })), /SIGBUS/);
+});

@@ -1,0 +1,146 @@
+// The steps of which the manual's procedures consist: what systemctl does, and the commands of inkmesh.
+import { inkmesh } from '../e2e/support/cluster.mjs';
+import { run, sleep, until } from '../e2e/support/process.mjs';
+
+/** It only ends a procedure that has failed. */
+const WAIT_S = 120;
+const WAIT_DURING_FAULTS_S = 20;
+
+/** The cluster has not reached a state that the manual promises, so the run cannot continue. */
+export class Stuck extends Error {}
+
+/** until(), for something that the cluster must do once the faults have stopped. */
+export async function eventually(what, probe) {
+  try {
+    return await until(what, probe, WAIT_S * 1000, 200);
+  } catch (error) {
+    throw new Stuck(error.message);
+  }
+}
+
+export class Operator {
+  /** Whether the faults of the round have stopped. */
+  isCalm = true;
+  /** Resolves when they have. */
+  calm = Promise.resolve();
+  /** The longest pause between two steps. */
+  pauseMs = 0;
+
+  constructor(world, random) {
+    Object.assign(this, { world, random });
+  }
+
+  /** The manual's URL: the balancer, or any node. */
+  get url() {
+    return (this.world.balancer ?? this.random.pick(this.world.members)).http;
+  }
+
+  /** Records a step, after a pause in which faults can begin and end. */
+  async step(text) {
+    const pauseMs = this.random.between(0, this.pauseMs);
+    if (!this.isCalm) await sleep(pauseMs);
+    this.world.journal.note('operator', { step: text });
+  }
+
+  /** Runs `action` once no fault holds the machine. */
+  async at(host, text, action) {
+    await this.step(`${host.id}: ${text}`);
+    const release = await this.world.claim([`host ${host.id}`]);
+    try {
+      await action();
+    } finally {
+      release();
+    }
+  }
+
+  /** systemctl start */
+  start(host, options = []) {
+    return this.at(host, ['start', ...options].join(' '), () => this.#start(host, options));
+  }
+  async #start(host, options) {
+    host.enabled = true;
+    this.world.restart(host.id, options);
+    await host.started();
+  }
+
+  /** systemctl stop */
+  stop(host) {
+    return this.at(host, 'stop', () => this.#stop(host));
+  }
+  async #stop(host) {
+    host.enabled = false;
+    await this.world.stopGracefully(host);
+  }
+
+  /** systemctl restart, right after `prepare`. */
+  restart(host, prepare) {
+    return this.at(host, 'restart', async () => {
+      await prepare?.();
+      await this.#stop(host);
+      await this.#start(host);
+    });
+  }
+
+  /** The machine dies, with the strokes that only it has. */
+  powerOff(host) {
+    return this.at(host, 'power off', async () => {
+      host.enabled = false;
+      this.world.checker.mayLoseUnacknowledged(host.id);
+      await host.kill();
+    });
+  }
+
+  /** Puts the current cluster file on these servers, and reloads the running nodes, each at its own time. */
+  async distribute(hosts = this.world.members) {
+    const reload = async (host) => {
+      await this.step(`${host.id}: new cluster file, reload`);
+      await this.world.configure(host);
+      await host.reloaded();
+    };
+    await Promise.all(hosts.map(reload));
+  }
+
+  /** Runs inkmesh with an administrator's token. */
+  async inkmesh(args) {
+    const { access, journal } = this.world;
+    const env = { INKMESH_TOKEN: access.token(), SSL_CERT_FILE: access.tls.certificate, no_proxy: '*' };
+    const result = await run(inkmesh, args, { env, timeoutMs: 2 * WAIT_S * 1000 });
+    const output = `${result.stdout.slice(0, 2000)}${result.stderr.slice(-500)}`;
+    journal.note('operator', { command: args.join(' '), code: result.code, output });
+    return { ...result, output };
+  }
+
+  /** Repeats a command that does not wait by itself, until it succeeds. `command()` returns the arguments. */
+  async repeat(command) {
+    const succeeds = async () => {
+      const { code, output } = await this.inkmesh(command());
+      if (code !== 0) await sleep(1_000);
+      if (code !== 0 && this.isCalm) throw new Error(output);
+      return code === 0;
+    };
+    while (!this.isCalm) if (await succeeds().catch(() => false)) return;
+    await eventually(`inkmesh ${command().join(' ')} succeeds`, succeeds);
+  }
+
+  /**
+   * inkmesh status URL --wait. It may fail during faults, but the first call after them must pass. `jq` stands for the manual's `jq -e`: it
+   * gets the output of --json, and decides in place of the exit code.
+   */
+  async status({ url, options = [], jq } = {}) {
+    for (;;) {
+      const { isCalm } = this;
+      const args = [
+        'status',
+        url ?? this.url,
+        ...options,
+        '--wait',
+        String(isCalm ? WAIT_S : WAIT_DURING_FAULTS_S),
+        ...(jq ? ['--json'] : []),
+      ];
+      const { code, stdout, output } = await this.inkmesh(args);
+      if (jq ? stdout !== '' && jq(JSON.parse(stdout)) : code === 0) return;
+      if (isCalm) throw new Stuck(`inkmesh ${args.join(' ')} failed without any fault (exit code ${code}): ${output}`);
+      await sleep(500);
+    }
+  }
+}

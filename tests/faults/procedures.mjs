@@ -1,0 +1,241 @@
+// The procedures of docs/operating, step by step. When the manual changes, change them too.
+import { mkdir, rename, rm } from 'node:fs/promises';
+import path from 'node:path';
+import { inkmesh, keygen } from '../e2e/support/cluster.mjs';
+import { Issuer } from '../e2e/support/tokens.mjs';
+import { sh } from './lab.mjs';
+import { eventually } from './operator.mjs';
+
+/** The calls that a former member has not refused. */
+export async function stillServed(host, channel) {
+  const calls = [
+    ['GET', '/readyz'],
+    ['GET', `/channels/${channel}/strokes`],
+    ['GET', '/documents/posted'],
+    ['POST', '/channels/former_member/strokes', { client: 'late', op: 1, data: 1 }],
+  ];
+  const served = [];
+  for (const [method, route, body] of calls) {
+    const { status } = await host.call(route, { method, body });
+    if (status >= 200 && status < 300) served.push(`${method} ${route}`);
+  }
+  return served;
+}
+
+/** Removed machines boot together, with the old or the new cluster file. Each must learn of its removal, and then serve nobody. */
+async function bootFormerMembers(operator, hosts) {
+  const { world, random } = operator;
+  // A node that reaches no member cannot know (docs/reference/reliability.md).
+  await operator.calm;
+  await operator.status();
+  for (const host of hosts) {
+    const file = random.pick(['old', 'new']);
+    await operator.step(`${host.id}: boots with the ${file} cluster file`);
+    if (file === 'new') await world.configure(host);
+    host.start();
+  }
+  for (const host of hosts) {
+    await eventually(`${host.id} learns that it was removed`, async () => (await host.status()).removed_by.length > 0);
+    const served = await stillServed(host, world.checker.channels[0]);
+    if (served.length > 0) world.checker.violation(`${host.id} was removed, but answers ${served.join(', ')}`);
+  }
+  for (const host of hosts) await operator.stop(host);
+}
+
+async function add(operator, [host]) {
+  const { world } = operator;
+  world.members.push(host);
+  await operator.distribute();
+  await operator.start(host);
+  await operator.status();
+  await world.directClients();
+}
+
+async function remove(operator, [host], { losesDisk }) {
+  const { world } = operator;
+  const before = world.members;
+  world.unlist([host]);
+  await operator.distribute(before);
+  if (losesDisk) {
+    // "If a node starts from an empty disk or a backup during a removal", the change may stop, and the operator starts over.
+    await operator.calm;
+    if ((await operator.inkmesh(['status', operator.url, '--wait', '30'])).code !== 0) {
+      world.members = before;
+      await operator.distribute();
+      if (['left', 'dropped'].includes((await host.status()).list_change.stage)) await operator.restart(host);
+      await operator.status();
+      return remove(operator, [host], { losesDisk: false });
+    }
+  }
+  await operator.status();
+  await world.directClients();
+  await operator.status({ url: host.admin, options: ['--one'], jq: ({ nodes }) => nodes[0]?.state === 'left' });
+  await operator.stop(host);
+  return host.removeData();
+}
+
+async function removeDead(operator, [host]) {
+  await operator.powerOff(host);
+  operator.world.unlist([host]);
+  await operator.distribute();
+  await operator.status();
+  await operator.world.directClients();
+  await bootFormerMembers(operator, [host]);
+}
+
+async function giveUp(operator, hosts) {
+  const { world } = operator;
+  await Promise.all(hosts.map((host) => operator.powerOff(host)));
+  world.unlist(hosts);
+  await operator.distribute();
+  world.checker.excuseEarlierWrites();
+  await operator.repeat(() => ['give-up', operator.url, ...hosts.map(({ id }) => id), '--yes']);
+  await operator.status();
+  await world.directClients();
+  await bootFormerMembers(operator, hosts);
+}
+
+async function takeBack(operator, hosts, { isLast }) {
+  await add(operator, hosts);
+  if (isLast) operator.world.checker.requireAllWrites();
+}
+
+/** Makes a new key for a node. Returns its public key, and a function that installs the private key. */
+async function newKey({ lab }, { id }) {
+  const folder = path.join(lab.folder, 'new');
+  return {
+    publicKey: await keygen(id, folder),
+    install: () => rename(path.join(folder, `${id}.key`), path.join(lab.folder, `${id}.key`)),
+  };
+}
+
+async function replace(operator, [host]) {
+  const { world, random } = operator;
+  await random.pick([operator.stop, operator.powerOff]).call(operator, host);
+  world.checker.mayLoseUnacknowledged(host.id);
+  await host.replaceDisk();
+  await host.changeAddress();
+  if (random.pick([true, false])) {
+    const { publicKey, install } = await newKey(world, host);
+    host.publicKeys = [publicKey];
+    await install();
+  }
+  await world.directClients();
+  await operator.distribute();
+  await operator.start(host);
+  await operator.status();
+}
+
+async function restore(operator, [host]) {
+  const backup = path.join(operator.world.lab.folder, 'backup');
+  const before = `${host.dataFolder}.before`;
+  await mkdir(backup);
+  await operator.at(host, 'back up', async () => {
+    await host.started();
+    await sh('mdb_copy', [host.dataFolder, backup]);
+  });
+  await operator.stop(host);
+  operator.world.checker.mayLoseUnacknowledged(host.id);
+  await rename(host.dataFolder, before);
+  await sh('cp', ['-r', backup, host.dataFolder]);
+  host.wentBack = true;
+  await operator.start(host, ['--restored']);
+  await operator.status();
+  await operator.at(host, 'delete the former store', () => sh('rm', ['-r', before, backup]));
+}
+
+async function moveStore(operator, [host]) {
+  const copy = path.join(operator.world.lab.folder, 'moved');
+  await operator.stop(host);
+  await sh('cp', ['-a', '--sparse=always', host.dataFolder, copy]);
+  await host.replaceDisk();
+  await sh('cp', ['-a', '--sparse=always', copy, host.dataFolder]);
+  await rm(copy, { recursive: true });
+  await operator.start(host);
+  await operator.status();
+  await operator.repeat(() => ['verify', host.admin]);
+}
+
+async function rotateNodeKey(operator, [host]) {
+  const { publicKey, install } = await newKey(operator.world, host);
+  host.publicKeys.push(publicKey);
+  await operator.distribute();
+  await operator.restart(host, install);
+  host.publicKeys = [publicKey];
+  await operator.distribute();
+  await operator.status();
+}
+
+async function rotateTokenKey(operator) {
+  const { world } = operator;
+  const { access } = world;
+  const token = access.token();
+  const next = await Issuer.create(world.lab.folder, `k${Number(access.signer.id.slice(1)) + 1}`);
+  access.issuers.push(next);
+  await operator.distribute();
+  access.signer = next;
+  // This stands for the expiry of the old tokens.
+  for (const client of world.clients) client.cut();
+  access.issuers = [next];
+  await operator.distribute();
+  await operator.calm;
+  await operator.status();
+  for (const host of world.members) {
+    await eventually(
+      `${host.id} refuses the old key`,
+      async () => (await host.call('/channels', { token })).status === 401,
+    );
+  }
+}
+
+async function upgrade(operator, [host]) {
+  await operator.step(`${host.id}: install the new release`);
+  host.program = inkmesh;
+  await operator.restart(host);
+  await operator.status();
+  if (operator.world.members.some(({ program }) => program !== inkmesh)) return;
+  const [version] = /\d+\.\d+\.\d+\S*/.exec(await sh(inkmesh, ['--version']));
+  await operator.status({
+    jq: ({ verdict, nodes }) => verdict === 'ok' && nodes.every(({ status }) => status.version === version),
+  });
+}
+
+/**
+ * summary: one line for --list. run(operator, hosts, round): the steps. isPossible(settings): whether a run can choose it. removes: its
+ * nodes leave the cluster. allowsDiskLoss: the promises still hold if a fault loses a disk meanwhile. They do not if the procedure itself
+ * takes a disk away, beside a node that joins (docs/reference/reliability.md), or for all such faults at the previous release.
+ */
+export const PROCEDURES = {
+  none: { summary: 'only faults', run: async () => {}, allowsDiskLoss: true, hasNoSubject: true },
+  add: { summary: 'add a node', run: add },
+  remove: { summary: 'remove a running node', run: remove, removes: true, allowsDiskLoss: true },
+  remove_dead: { summary: 'remove a dead node, which boots later', run: removeDead, removes: true },
+  give_up: { summary: 'give up two dead nodes, which boot later', run: giveUp, removes: true },
+  take_back: {
+    summary: 'add a given-up node again; only as the sequel of give_up',
+    run: takeBack,
+    isPossible: () => false,
+  },
+  replace: { summary: 'replace a machine: a new address, an empty disk, and perhaps a new key', run: replace },
+  restore: { summary: 'back up a running node, and restore it', run: restore },
+  move_store: { summary: 'move a store to another disk', run: moveStore },
+  node_key: {
+    summary: "replace a node's key",
+    run: rotateNodeKey,
+    isPossible: ({ keys }) => keys,
+    allowsDiskLoss: true,
+  },
+  token_key: {
+    summary: 'rotate the key that signs tokens',
+    run: rotateTokenKey,
+    isPossible: ({ tokens }) => tokens,
+    allowsDiskLoss: true,
+    hasNoSubject: true,
+  },
+  // The released program is kept only for amd64.
+  upgrade: {
+    summary: 'a rolling upgrade from the previous release',
+    run: upgrade,
+    isPossible: () => process.arch === 'x64',
+  },
+};

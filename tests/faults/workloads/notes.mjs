@@ -1,0 +1,91 @@
+// A back end that writes many small drawings and deletes some (promises 3 and 9). Nobody subscribes to them, so that few nodes have a copy.
+import { Ban } from './ban.mjs';
+import { Workload, everywhere } from './workload.mjs';
+
+export const PREFIX = 'note_';
+
+export class Notes extends Workload {
+  /** {channel, writes, deletion}. The data of a stroke is its index in `writes`. */
+  notes = [];
+
+  start() {
+    // Each loop has its own notes, so that no write races with a deletion.
+    for (const own of [[], []]) this.every(1_000, () => this.#edit(own));
+    this.probe(400, (host) => this.read(host, this.random.pick(this.notes.slice(this.random.pick([0, -8])))));
+  }
+
+  async #edit(own) {
+    const { checker, random } = this;
+    if (own.length === 0 || random.next() < 0.3) {
+      own.push({ channel: `${PREFIX}${this.notes.length}`, writes: [] });
+      this.notes.push(own.at(-1));
+    }
+    const note = own.find(({ writes }) => writes.length === 0) ?? random.pick(own);
+    if (note.writes.length > 0 && random.next() < 0.2) {
+      own.splice(own.indexOf(note), 1);
+      note.deletion = new Ban(checker, 'deletions');
+      await this.send(note.deletion.write, 'DELETE', `/channels/${note.channel}`);
+    } else {
+      const op = note.writes.push(checker.newWrite('notes'));
+      await this.send(note.writes.at(-1), 'POST', `/channels/${note.channel}/strokes`, (retry) => ({
+        client: 'notes',
+        op,
+        data: op - 1,
+        retry,
+      }));
+    }
+  }
+
+  /** Checks one answer. Returns 'deleted', 'complete' or undefined. */
+  async read(host, note) {
+    const { checker } = this;
+    const { child, wentBack } = host;
+    const asked = checker.tick();
+    const { status, text } = await host.call(`/channels/${note.channel}/strokes`);
+    const violation = (what) => checker.violation(`${note.channel} at ${host.id}: ${what}`, { answer: text });
+    if (host.child !== child) return undefined;
+    if (status === 410) {
+      if (note.deletion) note.deletion.refusedBy(child);
+      else violation('410, but nobody has deleted it');
+      return 'deleted';
+    }
+    if (status !== 200) return undefined;
+    const { strokes, complete } = JSON.parse(text);
+    if (note.deletion) {
+      const reason = note.deletion.reasonToRefuse(child, asked, {
+        hasCaughtUp: complete,
+        mayHaveForgotten: wentBack && !complete,
+      });
+      if (reason && (complete || strokes.length > 0))
+        violation(`served despite its deletion, although ${reason} (promise 9)`);
+    } else if (complete) {
+      const missing = note.writes.findIndex(
+        (write, i) => checker.isDue(write, asked) && !strokes.some(({ data }) => data === i),
+      );
+      if (missing >= 0) violation(`complete without the acknowledged op ${missing + 1} (promise 3)`);
+    }
+    return complete ? 'complete' : undefined;
+  }
+
+  async audit(hosts) {
+    const queue = [...this.notes];
+    const work = async () => {
+      while (queue.length > 0) await this.#auditNote(hosts, queue.pop());
+    };
+    await Promise.all(hosts.map(work));
+  }
+
+  async #auditNote(hosts, note) {
+    if (this.checker.isDue(note.deletion?.write)) {
+      await everywhere(
+        hosts,
+        `${note.channel} is deleted`,
+        async (host) => (await this.read(host, note)) === 'deleted',
+      );
+      note.deletion.everywhereAt = this.checker.tick();
+    } else {
+      // At one node only, because a read makes an extra copy, which would hide a later loss.
+      await everywhere([this.random.pick(hosts)], `${note.channel} is complete`, (host) => this.read(host, note));
+    }
+  }
+}

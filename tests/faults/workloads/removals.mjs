@@ -1,0 +1,117 @@
+// Clients that draw on one board and remove their strokes again, some permanently (promises 1, 3, 4 and 8).
+import { RoamingClient } from '../clients.mjs';
+import { eventually } from '../operator.mjs';
+import { Workload, everywhere } from './workload.mjs';
+
+const CHANNEL = 'board';
+const OUTBOX_MAX = 20;
+
+/** The data that a reader paints. A stroke is hidden if any of its copies is removed. Each stroke of this workload has unique data. */
+function painted(strokes) {
+  const removals = strokes.flatMap(({ removes }) => removes ?? []);
+  const isRemoved = ({ origin, seq }) =>
+    removals.some((removes) => removes[origin]?.some(([first, last]) => first <= seq && seq <= last));
+  const hidden = new Set(strokes.filter(isRemoved).map(({ data }) => data));
+  return new Set(strokes.map(({ data }) => data).filter((data) => data !== undefined && !hidden.has(data)));
+}
+
+export class Removals extends Workload {
+  /** {data, write, ack, removal, isPermanent} */
+  shapes = [];
+
+  start() {
+    this.clients = [0, 1].map(
+      (i) => new RoamingClient({ world: this.world, random: this.random, name: `e${i}`, start: i }),
+    );
+    for (const client of this.clients) {
+      client.follow([CHANNEL]);
+      this.every(500, () => this.#edit(client));
+    }
+    this.probe(1_000, (host) => this.#read(host));
+  }
+
+  #edit(client) {
+    if (client.outbox.size >= OUTBOX_MAX) return;
+    const { checker, random } = this;
+    const publish = async (write, data, removes) => {
+      const ack = await client
+        .publish(CHANNEL, data, removes)
+        .catch((error) => checker.violation(`${client.name}: ${error.message}`));
+      if (ack) checker.acknowledge(write);
+      this.world.journal.note('edit', { client: client.name, data, removes, ack });
+      return ack;
+    };
+    const target = random.pick(this.shapes.filter(({ ack, removal }) => ack && !removal).slice(-10));
+    if (target && random.next() < 0.4) {
+      const { origin, seq } = target.ack;
+      target.isPermanent = random.next() < 0.4;
+      target.removal = checker.newWrite(target.isPermanent ? 'permanent removals' : 'removals');
+      const keys = target.isPermanent ? [origin, `${origin.split('~')[1]}~expunged`] : [origin];
+      publish(target.removal, undefined, Object.fromEntries(keys.map((key) => [key, [[seq, seq]]])));
+    } else {
+      const shape = { data: `shape ${this.shapes.length}`, write: checker.newWrite('shapes') };
+      this.shapes.push(shape);
+      publish(shape.write, shape.data).then((ack) => Object.assign(shape, { ack }));
+    }
+  }
+
+  /** What is wrong with the strokes of a reader that must know all writes acknowledged before the tick `asked`. */
+  errorsOfPicture(strokes, asked) {
+    const errors = [];
+    const cursor = {};
+    for (const { origin, first, seq } of strokes) {
+      const next = (cursor[origin] ?? 0) + 1;
+      if ((first ?? seq) > next || seq < next)
+        errors.push(`${origin} ${first ?? seq} came, ${next} was expected (promise 1)`);
+      cursor[origin] = seq;
+    }
+    const picture = painted(strokes);
+    for (const { data, write, removal } of this.shapes) {
+      if (this.checker.isDue(removal, asked) && picture.has(data))
+        errors.push(`the removed ${data} is painted (promise 8)`);
+      if (this.checker.isDue(write, asked) && !removal && !picture.has(data))
+        errors.push(`${data} is missing (promise 3)`);
+    }
+    return errors;
+  }
+
+  /** A complete history must also lack the data of permanently removed strokes. */
+  errorsOfHistory(strokes, asked) {
+    const served = new Set(strokes.map(({ data }) => data));
+    const readable = this.shapes.filter(
+      ({ data, removal, isPermanent }) => isPermanent && this.checker.isDue(removal, asked) && served.has(data),
+    );
+    return [
+      ...this.errorsOfPicture(strokes, asked),
+      ...readable.map(({ data }) => `the permanently removed ${data} is readable`),
+    ];
+  }
+
+  async #read(host) {
+    const asked = this.checker.tick();
+    const { strokes, complete } = await this.world.readHistory(host, CHANNEL);
+    const errors = complete ? this.errorsOfHistory(strokes, asked) : [];
+    if (errors.length > 0)
+      this.checker.violation(`complete history of ${CHANNEL} at ${host.id}: ${errors.slice(0, 3).join('; ')}`, {
+        strokes,
+      });
+    return complete;
+  }
+
+  async audit(hosts) {
+    const asked = this.checker.tick();
+    await everywhere(hosts, `${CHANNEL} is complete`, (host) => this.#read(host));
+    for (const client of this.clients) {
+      await eventually(`${client.name} has the right picture`, () => {
+        const [error] = this.errorsOfPicture(client.subscriptions.get(CHANNEL).strokes, asked);
+        if (error) throw new Error(error);
+        return true;
+      });
+    }
+  }
+
+  async finish() {
+    await super.finish();
+    await eventually('every removal is acknowledged', () => this.clients.every(({ outbox }) => outbox.size === 0));
+  }
+}

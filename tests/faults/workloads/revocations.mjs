@@ -1,0 +1,54 @@
+// A back end that revokes tokens, and their owners, who keep trying them (docs/operating/access.md).
+import { TOKEN_TTL_S } from '../access.mjs';
+import { Ban } from './ban.mjs';
+import { Workload, everywhere } from './workload.mjs';
+
+export class Revocations extends Workload {
+  /** {claims, ban} */
+  revoked = [];
+
+  start() {
+    this.every(4_000, () => this.#revoke());
+    this.probe(500, (host) => this.tryToken(host, this.random.pick(this.revoked.slice(this.random.pick([0, -3])))));
+  }
+
+  async #revoke() {
+    const nowMs = Date.now();
+    const subject = { [this.random.pick(['sub', 'jti'])]: `banned${this.revoked.length}` };
+    const ban = new Ban(this.checker, 'revocations');
+    this.revoked.push({ claims: { ...subject, iat: Math.floor(nowMs / 1000) - 600 }, ban });
+    await this.send(ban.write, 'POST', '/revocations', () => ({
+      ...subject,
+      before: new Date(nowMs),
+      until: new Date(nowMs + 2_000 * TOKEN_TTL_S),
+    }));
+  }
+
+  /** Checks one answer. Returns whether the node has refused the token as revoked. */
+  async tryToken(host, { claims, ban }) {
+    const { child, wentBack } = host;
+    const asked = this.checker.tick();
+    const { status, text } = await host.call('/channels/empty/strokes', {
+      token: this.world.access.token('read', claims),
+    });
+    if (host.child !== child) return false;
+    const isRefused = status === 401 && /revoked/.test(text);
+    if (isRefused) ban.refusedBy(child);
+    // A node that knows of its resync takes no token before it has caught up. Any other node does when it reaches no peer.
+    const reason =
+      status === 200 &&
+      ban.reasonToRefuse(child, asked, { hasCaughtUp: child.startsWithResync, mayHaveForgotten: wentBack });
+    if (reason)
+      this.checker.violation(
+        `${host.id} accepts the token of ${claims.sub ?? claims.jti} despite its revocation, although ${reason}`,
+      );
+    return isRefused;
+  }
+
+  async audit(hosts) {
+    for (const entry of this.revoked.filter(({ ban }) => this.checker.isDue(ban.write))) {
+      await everywhere(hosts, `${JSON.stringify(entry.claims)} is refused`, (host) => this.tryToken(host, entry));
+      entry.ban.everywhereAt = this.checker.tick();
+    }
+  }
+}
