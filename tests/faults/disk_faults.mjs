@@ -15,11 +15,17 @@ disk = os.open(sys.argv[1], os.O_RDONLY)
 open(sys.argv[2], "w").write("unsynced")
 fcntl.ioctl(disk, 0x8004587d, struct.pack("I", 2))`;
 
-const UPLOAD_BYTES = 1_500_000;
+const UPLOAD_BYTES = 2_500_000;
 const FLUSH_FAILED = /Input\/output error/g;
-const DISK_FULL = /over 90 % full|Free space on its disk/g;
+const DISK_FULL = /over 90 % full|Free space on its disk|strokes: it is full/g;
+const SEEN_BUT_NOT_STORED = /a stroke that subscribers have seen could not be stored/;
 
 const isThere = (file) => access(file).then(() => true, () => false);
+
+/** Allows exits that `explains(child)`. The process that runs when the fault heals may have met it, and still be ending. */
+function mayEndDuring(world, fault, explains) {
+  world.mayEnd.push(({ id, child }) => id === fault.node && child.startedAt < (fault.healedAt ?? Infinity) && explains(child));
+}
 
 export const POWER = {
   power_cut: onOne({
@@ -48,6 +54,9 @@ export const FULL = {
     async begin(world, fault) {
       const host = world.host(fault.node);
       fault.before = host.logged(DISK_FULL);
+      // A start needs space. With `async`, a node must also end its epoch if it cannot store a stroke that it has delivered.
+      mayEndDuring(world, fault, ({ exit, stderr }) => (exit.code === 1 ? /No space left/.test(stderr) && !/node started/.test(stderr)
+        : world.settings.durability === 'async' && SEEN_BUT_NOT_STORED.test(stderr)));
       fault.ballast = path.join(host.disk, 'ballast');
       // Twice, because the file system frees reserved blocks only when it is nearly full.
       for (const file of [fault.ballast, `${fault.ballast}2`]) {
@@ -63,6 +72,7 @@ export const FULL = {
       const refused = host.logged(DISK_FULL) - fault.before;
       await rm(fault.ballast, { force: true });
       await rm(`${fault.ballast}2`, { force: true });
+      fault.healedAt = world.checker.tick();
       return { hadEffect: refused > 0, how: `the node reported a full disk ${refused} times, ${bavail * bsize} bytes were free at the end` };
     },
   }),
@@ -73,16 +83,14 @@ export const FULL = {
     async begin(world, fault) {
       const host = world.host(fault.node);
       Object.assign(fault, { before: host.counters().flushesAffected, starts: host.starts, logged: host.logged(FLUSH_FAILED) });
-      world.mayEnd.set(fault.node, () => true);
+      mayEndDuring(world, fault, ({ stderr }) => stderr.match(FLUSH_FAILED) !== null);
       host.flush('failing');
     },
     async heal(world, fault) {
       const host = world.host(fault.node);
       const failed = host.counters().flushesAffected - fault.before;
       host.flush('good');
-      // The present process may have met a failure, and still be ending.
-      const { child } = host;
-      world.mayEnd.set(fault.node, () => host.child === child && child.stderr.match(FLUSH_FAILED) !== null);
+      fault.healedAt = world.checker.tick();
       return {
         hadEffect: failed > 0,
         how: `${failed} flushes failed, the node reported it ${host.logged(FLUSH_FAILED) - fault.logged} times and was started ${host.starts - fault.starts} times`,

@@ -77,7 +77,7 @@ export class World {
     this.clients = []; // all with a connection: {cut(), end()}
     this.drawers = [];
     this.active = new Set(); // {claims, over} of the faults and the operator
-    this.mayEnd = new Map(); // host id -> function: whether a fault explains that its process has ended
+    this.mayEnd = []; // functions of a host: whether a fault explains that its process has ended
   }
 
   host(id) {
@@ -150,7 +150,7 @@ export class World {
     if (host.damaged && DAMAGED.test(host.child.stderr)) {
       // The next start repairs the store.
       host.damaged.ended = true;
-    } else if (!this.mayEnd.get(host.id)?.()) {
+    } else if (!this.mayEnd.some((explains) => explains(host))) {
       this.checker.violation(`${host.id} ${what}: ${JSON.stringify(host.child.exit)} ${host.child.stderr.slice(-400)}`);
     }
   }
