@@ -157,7 +157,7 @@ it('finds a former member that serves', async () => {
 });
 
 it('a last command may fail during faults, but not after them', async () => {
-  const operator = new Operator({ balancer: {} });
+  const operator = new Operator({ balancer: {}, hosts: [] });
   const status = (codes, options) => {
     operator.inkmesh = async () => {
       operator.isCalm = true;

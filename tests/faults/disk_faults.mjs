@@ -73,6 +73,7 @@ export const FULL = {
       await rm(fault.ballast, { force: true });
       await rm(`${fault.ballast}2`, { force: true });
       fault.healedAt = world.checker.tick();
+      host.child.hadFullDisk = true;
       return { hadEffect: refused > 0, how: `the node reported a full disk ${refused} times, ${bavail * bsize} bytes were free at the end` };
     },
   }),

@@ -5,6 +5,7 @@ import { run, sleep, until } from '../e2e/support/process.mjs';
 /** It only ends a procedure that has failed. */
 const WAIT_S = 120;
 const WAIT_DURING_FAULTS_S = 20;
+const NO_SPACE_FOR_REWRITE_OR_INDEX = /could not remove the bytes.*no space|needs more memory\. Free space/;
 
 /** The cluster has not reached a state that the manual promises, so the run cannot continue. */
 export class Stuck extends Error {}
@@ -122,6 +123,18 @@ export class Operator {
     await eventually(`inkmesh ${command().join(' ')} succeeds`, succeeds);
   }
 
+  /** The manual's remedy for two problems that outlast a full disk (monitoring.md). Returns whether a node needed it. */
+  async #restartAfterFullDisk() {
+    let isNeeded = false;
+    for (const host of this.world.hosts.filter(({ enabled, child }) => enabled && child.hadFullDisk)) {
+      const { text } = await this.world.access.call(`${host.admin}/status`);
+      if (!NO_SPACE_FOR_REWRITE_OR_INDEX.test(text)) continue;
+      isNeeded = true;
+      await this.restart(host);
+    }
+    return isNeeded;
+  }
+
   /**
    * inkmesh status URL --wait. It may fail during faults, but the first call after them must pass. `jq` stands for the manual's `jq -e`: it
    * gets the output of --json, and decides in place of the exit code.
@@ -129,6 +142,7 @@ export class Operator {
   async status({ url, options = [], jq } = {}) {
     for (;;) {
       const { isCalm } = this;
+      if (isCalm) await this.#restartAfterFullDisk();
       const args = [
         'status',
         url ?? this.url,
@@ -139,7 +153,8 @@ export class Operator {
       ];
       const { code, stdout, output } = await this.inkmesh(args);
       if (jq ? stdout !== '' && jq(JSON.parse(stdout)) : code === 0) return;
-      if (isCalm) throw new Stuck(`inkmesh ${args.join(' ')} failed without any fault (exit code ${code}): ${output}`);
+      if (isCalm && !(await this.#restartAfterFullDisk()))
+        throw new Stuck(`inkmesh ${args.join(' ')} failed without any fault (exit code ${code}): ${output}`);
       await sleep(500);
     }
   }

@@ -173,6 +173,7 @@ async function rotateTokenKey(operator) {
   const next = await Issuer.create(world.lab.folder, `k${Number(access.signer.id.slice(1)) + 1}`);
   access.issuers.push(next);
   await operator.distribute();
+  await operator.status();
   access.signer = next;
   // This stands for the expiry of the old tokens.
   for (const client of world.clients) client.cut();

@@ -54,9 +54,9 @@ export class Documents extends Workload {
     this.people = [0, 1].map((i) => new Person(cluster, i, 'typed', { params }));
     for (const person of this.people) {
       world.clients.push({ cut: () => person.provider.ws?.terminate(), end: () => person.leave() });
-      this.every(700, () => person.write(word(this.#typed++)));
+      void this.every(700, () => person.write(word(this.#typed++)));
     }
-    this.every(1_000, () => {
+    void this.every(1_000, () => {
       const update = updateWith(this.posted.length);
       this.posted.push(this.checker.newWrite('document edits'));
       return this.send(this.posted.at(-1), 'POST', '/documents/posted', () => update);

@@ -19,7 +19,7 @@ export class Feed extends Workload {
   }
 
   start() {
-    this.every(1_000, () => this.readPage(this.random.pick(this.world.entries)));
+    void this.every(1_000, () => this.readPage(this.random.pick(this.world.entries)));
   }
 
   /** Returns whether the page was complete and the last one. */

@@ -10,7 +10,7 @@ export class Notes extends Workload {
 
   start() {
     // Each loop has its own notes, so that no write races with a deletion.
-    for (const own of [[], []]) this.every(1_000, () => this.#edit(own));
+    for (const own of [[], []]) void this.every(1_000, () => this.#edit(own));
     this.probe(400, (host) => this.read(host, this.random.pick(this.notes.slice(this.random.pick([0, -8])))));
   }
 

@@ -24,8 +24,8 @@ export class Removals extends Workload {
       (i) => new RoamingClient({ world: this.world, random: this.random, name: `e${i}`, start: i }),
     );
     for (const client of this.clients) {
-      client.follow([CHANNEL]);
-      this.every(500, () => this.#edit(client));
+      void client.follow([CHANNEL]);
+      void this.every(500, () => this.#edit(client));
     }
     this.probe(1_000, (host) => this.#read(host));
   }
@@ -47,11 +47,11 @@ export class Removals extends Workload {
       target.isPermanent = random.next() < 0.4;
       target.removal = checker.newWrite(target.isPermanent ? 'permanent removals' : 'removals');
       const keys = target.isPermanent ? [origin, `${origin.split('~')[1]}~expunged`] : [origin];
-      publish(target.removal, undefined, Object.fromEntries(keys.map((key) => [key, [[seq, seq]]])));
+      void publish(target.removal, undefined, Object.fromEntries(keys.map((key) => [key, [[seq, seq]]])));
     } else {
       const shape = { data: `shape ${this.shapes.length}`, write: checker.newWrite('shapes') };
       this.shapes.push(shape);
-      publish(shape.write, shape.data).then((ack) => Object.assign(shape, { ack }));
+      void publish(shape.write, shape.data).then((ack) => Object.assign(shape, { ack }));
     }
   }
 

@@ -8,7 +8,7 @@ export class Revocations extends Workload {
   revoked = [];
 
   start() {
-    this.every(4_000, () => this.#revoke());
+    void this.every(4_000, () => this.#revoke());
     this.probe(500, (host) => this.tryToken(host, this.random.pick(this.revoked.slice(this.random.pick([0, -3])))));
   }
 

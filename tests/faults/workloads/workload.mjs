@@ -31,7 +31,7 @@ export class Workload {
 
   /** Repeats `read(host)` at random nodes. There are two loops, because a node that hangs holds one up. */
   probe(pauseMs, read) {
-    for (let i = 0; i < 2; ++i) this.every(2 * pauseMs, () => read(this.random.pick(this.world.members)));
+    for (let i = 0; i < 2; ++i) void this.every(2 * pauseMs, () => read(this.random.pick(this.world.members)));
   }
 
   /** Sends a request as a back end does, until it succeeds, and records that in `write`. `body(isRetry)` returns its body. */
