@@ -45,7 +45,9 @@ struct Report {
 /// Copies the store into `folder_of_copy(settings.path)`. The parent has the lock of the store's folder.
 void copy_store(const LmdbSettings& settings, std::uint64_t file_bytes, Report& report) {
   const std::string folder = folder_of_copy(settings.path);
-  const std::uint64_t map_bytes = std::max(settings.map_size_bytes, file_bytes);
+  // A write to a damaged page number can make the file longer than any map.
+  constexpr std::uint64_t file_bytes_max = std::uint64_t{1} << 44;
+  const std::uint64_t map_bytes = std::max(settings.map_size_bytes, std::min(file_bytes, file_bytes_max));
   {
     const Env to(folder, map_bytes);
     copy_records(settings.path + "/data.mdb", to, report.progress);

@@ -12,9 +12,12 @@ inkmesh_test(test_store_threads
   LINKS inkmesh_memory_store inkmesh_store
 )
 
-add_executable(damage_store EXCLUDE_FROM_ALL damage_store.cpp)
-target_link_libraries(damage_store PRIVATE inkmesh_test_code inkmesh_store GTest::gtest ${LMDB_LIBRARY})
-target_include_directories(damage_store SYSTEM PRIVATE ${LMDB_INCLUDE_DIR})
+inkmesh_test(test_store_damage
+  LABELS store
+  SOURCES any_damage_test.cpp changed_files_test.cpp
+  LINKS inkmesh_store ${LMDB_LIBRARY}
+)
+target_include_directories(test_store_damage SYSTEM PRIVATE ${LMDB_INCLUDE_DIR})
 
 add_executable(fill_store EXCLUDE_FROM_ALL fill_store.cpp)
 target_link_libraries(fill_store PRIVATE inkmesh_store)

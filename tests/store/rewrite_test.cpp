@@ -63,7 +63,7 @@ std::map<std::string, Records> records_of(const TemporaryFolder& folder) {
     for (const auto& [name, ignored] : names)
       read(name.c_str(), tables[name]);
   });
-  for (const char* changed : {"feed", "index", "inode", "note:deleted", "note:journal"})
+  for (const char* changed : {"checksums", "feed", "index", "inode", "note:deleted", "note:journal"})
     tables["meta"].erase(changed);
   return tables;
 }
@@ -204,7 +204,8 @@ TEST_F(Rewrite, ARepairKeepsAllRecordsAlsoThoseOfALaterRelease) {
     ASSERT_EQ(mdb_dbi_open(txn, "a table of a later release", MDB_CREATE, &table), 0);
     ASSERT_EQ(mdb_put(txn, table, &key, &value, 0), 0);
   });
-  const auto before = records_of(folder_);
+  auto before = records_of(folder_);
+  before["meta"]["note:whole"] = "lost_records";
   ASSERT_EQ(before.at("strokes").size(), 1'000U);
   ASSERT_EQ(before.size(), 7U);
   ASSERT_THAT(before.at("given"), IsEmpty());

@@ -97,6 +97,7 @@ void LiveCopy::finish(TimeUs deleted_since_us) {
     {
       // With a damaged branch page LMDB skips records.
       const auto snapshot = snapshots_.take();
+      check_meta_checksums(snapshot->txn, tables_.meta, mdb_txn_id(snapshot->txn));
       for (const Table& table : copied_) {
         if (entry_count(snapshot->txn, table.from) != entry_count(txn.get(), table.to))
           throw_damaged(from_.folder(), std::string("the table ") + table.name);
@@ -107,6 +108,7 @@ void LiveCopy::finish(TimeUs deleted_since_us) {
     erase(txn.get(), meta, kFileKey);
     StoreIdentity(to_->folder(), {}).check(txn.get(), meta, to_->fd(), false, true);
     if (tables_.has_index()) write_stamp(txn.get(), meta, read_stamp(txn.get(), meta));
+    write_meta_checksums(txn.get(), meta);
     commit(txn);
   }
   trim_file(*to_);

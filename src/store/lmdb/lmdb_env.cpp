@@ -3,8 +3,12 @@
 #include <fcntl.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/vfs.h>
 #include <unistd.h>
+
+#define XXH_INLINE_ALL
+#include <xxhash.h>
 
 #include <algorithm>
 #include <array>
@@ -15,6 +19,7 @@
 
 #include "base/network_file_system.h"
 #include "store/common/disk_file.h"
+#include "store/lmdb/file_outline.h"
 
 namespace inkmesh::store {
 
@@ -131,13 +136,50 @@ namespace {
 bool means_damage(int code) {
   // MDB_BAD_TXN: an earlier operation of the same transaction has failed on a damaged page.
   return code == MDB_BAD_TXN || code == MDB_CORRUPTED || code == MDB_PAGE_NOTFOUND || code == MDB_INVALID ||
-         code == MDB_CURSOR_FULL || code == MDB_BAD_VALSIZE;
+         code == MDB_CURSOR_FULL || code == MDB_BAD_VALSIZE || code == MDB_INCOMPATIBLE || code == MDB_PAGE_FULL ||
+         code == MDB_BAD_DBI || code == MDB_MAP_RESIZED;
 }
 
 std::string text_of(int code, const std::string& problem) {
+  if (code == MDB_BAD_RSLOT || code == MDB_READERS_FULL)
+    return problem + ": lock.mdb is damaged or has too many readers. " + kReaderTableRemedy;
   if (!means_damage(code)) return problem + ": " + mdb_strerror(code);
   mark_damaged();
   return problem + ": " + mdb_strerror(code) + ". data.mdb is damaged. " + kRemedy;
+}
+
+std::uint64_t size_of_data(int fd) {
+  struct stat file {};
+  if (fstat(fd, &file) != 0) throw LmdbError(errno, "cannot read data.mdb");
+  return static_cast<std::uint64_t>(file.st_size);
+}
+
+/// Only of its first 256 KiB, which bounds the cost for a commit. LMDB reuses the pages of the free list's first records first.
+std::uint64_t hash_of_table(MDB_txn* txn, MDB_dbi table) {
+  std::size_t bytes_left = std::size_t{256} << 10;
+  std::uint64_t hash = 0;
+  TableCursor cursor(txn, table);
+  for (auto record = cursor.find(MDB_FIRST); record && bytes_left != 0; record = cursor.find(MDB_NEXT)) {
+    for (const std::string_view part : {record->key, record->value}) {
+      const std::size_t bytes = std::min(part.size(), bytes_left);
+      hash = XXH3_64bits_withSeed(part.data(), bytes, hash + part.size());
+      bytes_left -= bytes;
+    }
+  }
+  return hash;
+}
+
+bool has_room_for_repair(MDB_env* env) {
+  int fd = -1;
+  struct statvfs disk {};
+  return mdb_env_get_fd(env, &fd) == 0 && fstatvfs(fd, &disk) == 0 && disk.f_bavail * disk.f_frsize > size_of_data(fd);
+}
+
+/// For the functions of LMDB that lock a mutex in lock.mdb: these errors come from the mutex.
+void check_locking(int code, const char* problem) {
+  const bool is_of_mutex =
+      code == EINVAL || code == EDEADLK || code == ENOTRECOVERABLE || code == EAGAIN || code == EPERM;
+  check(is_of_mutex ? MDB_BAD_RSLOT : code, problem);
 }
 
 void on_failed_assertion(MDB_env* /*env*/, const char* assertion) {
@@ -165,23 +207,37 @@ void throw_damaged(const std::string& folder, const std::string& part) {
   refuse(folder, part + " is damaged on disk. " + kRemedy);
 }
 
+void throw_file_damaged(const std::string& folder, const std::string& damage) {
+  mark_damaged(folder.c_str());
+  refuse(folder, "data.mdb is " + damage + ". " + kRemedy);
+}
+
 // ---- the environment ------------------------------------------------------------------------------------------------
 
 Env::Env(const std::string& folder, std::uint64_t map_size_bytes, Descriptor lock)
     : folder_(folder), map_size_bytes_(map_size_bytes), lock_(std::move(lock)), readers_(std::in_place, folder_) {
-  if (lock_) see_file();
+  if (lock_) {
+    watched_lock_ = WatchedFile(folder_ + "/inkmesh.lock");
+    see_file();
+  }
   open();
 }
 
 Env::~Env() {
+  const MapAccess access(folder_);
   mdb_env_close(env_);
 }
 
 void Env::see_file() const {
   const std::string path = folder_ + "/data.mdb";
   const Descriptor file(::open(path.c_str(), O_RDWR | O_CLOEXEC));
-  if (file) return see_disk(file.get(), path);
-  if (errno != ENOENT) refuse(folder_, "data.mdb cannot be opened: " + error_text(errno) + advice(errno, path));
+  if (!file && errno == ENOENT) return;
+  if (!file) refuse(folder_, "data.mdb cannot be opened: " + error_text(errno) + advice(errno, path));
+  see_disk(file.get(), path);
+  const std::uint64_t bytes = size_of_data(file.get());
+  if (bytes == 0) return;
+  PageFile pages(path, page_bytes_of(path), PageFile::Access::fast);
+  if (const std::string damage = outline_damage(pages, bytes); !damage.empty()) throw_file_damaged(folder_, damage);
 }
 
 void Env::open() {
@@ -189,8 +245,13 @@ void Env::open() {
   check(mdb_env_create(&env_), "cannot set up LMDB");
   try {
     open_file();
-    check_length();
-    check_commits();
+    watched_data_ = WatchedFile(folder_ + "/data.mdb");
+    known_ = fingerprint();
+    const Fingerprint hint = hint_.read();
+    if (hint[even_commit] == known_[even_commit] && hint[odd_commit] == known_[odd_commit] && hint != known_)
+      throw_file_damaged(folder_, "damaged in its root table or its list of free pages");
+    // A table in memory is no file of the folder, and systemd deletes such files when their user logs out.
+    watched_readers_ = readers_->folder() == folder_ ? WatchedFile(folder_ + "/lock.mdb") : WatchedFile();
   } catch (...) {
     mdb_env_close(std::exchange(env_, nullptr));
     throw;
@@ -199,7 +260,7 @@ void Env::open() {
 
 bool Env::has_given_up() const {
   MDB_txn* txn = nullptr;
-  const int code = mdb_txn_begin(env_, nullptr, MDB_RDONLY, &txn);
+  const int code = watchdog_.run([&] { return mdb_txn_begin(env_, nullptr, MDB_RDONLY, &txn); });
   if (code == MDB_SUCCESS) mdb_txn_abort(txn);
   return code == MDB_PANIC;
 }
@@ -246,60 +307,81 @@ void Env::open_file() {
 
 void Env::clear_dead_readers() const {
   int cleared = 0;
-  check(mdb_reader_check(env_, &cleared), "cannot check the table of readers");
+  const MapAccess access(folder_);
+  check_locking(watchdog_.run([&] { return mdb_reader_check(env_, &cleared); }), "cannot check the table of readers");
   readers_->link();
 }
 
 MDB_envinfo Env::info() const {
+  const MapAccess access(folder_);
   MDB_envinfo info{};
   check(mdb_env_info(env_, &info), "cannot get the state of data.mdb");
   return info;
 }
 
-/// LMDB maps the file without checking its length. Reading a missing page would end the process with SIGBUS.
-void Env::check_length() const {
-  struct stat file {};
-  if (fstat(fd_, &file) != 0) throw LmdbError(errno, "cannot read data.mdb");
-  const auto found = static_cast<std::uint64_t>(file.st_size);
-  const std::uint64_t pages = info().me_last_pgno + 1;
-  if (found / page_bytes_ >= pages) return;
-  mark_damaged();
-  refuse(folder_, "data.mdb is cut short: it has " + std::to_string(found) + " bytes where its last commit has " +
-                      std::to_string(pages) + " pages of " + std::to_string(page_bytes_) + " bytes. " + kRemedy);
+std::uint64_t Env::file_bytes() const {
+  return size_of_data(fd_);
 }
 
-/// The first two pages describe the last two commits, and LMDB uses the one with the higher number. With a damaged
-/// number it would silently return to the older commit, whose pages are partly overwritten.
-void Env::check_commits() const {
-  constexpr std::uint64_t commit_offset = 144;  // in LMDB's data format 1. LMDB has checked the format.
-  std::array<std::uint64_t, 2> commits{};
-  for (std::uint64_t page = 0; page < 2; ++page) {
-    const auto at = static_cast<off_t>(page * page_bytes_ + commit_offset);
-    if (pread(fd_, &commits[page], sizeof commits[page], at) != sizeof commits[page]) {
-      throw LmdbError(errno, "cannot read data.mdb");
-    }
-  }
-  const bool is_new = commits[0] == 0 && commits[1] == 0;
-  const bool alternate = commits[0] % 2 == 0 && commits[1] % 2 == 1;
-  const bool in_a_row = commits[0] + 1 == commits[1] || commits[1] + 1 == commits[0];
-  if (is_new || (alternate && in_a_row)) return;
-  mark_damaged();
-  refuse(folder_, "data.mdb is damaged: its last commits are numbered " + std::to_string(commits[0]) + " and " +
-                      std::to_string(commits[1]) + ". " + kRemedy);
+MDB_txn* Env::begin(unsigned flags) const {
+  MDB_txn* txn = nullptr;
+  check_locking(watchdog_.run([&] { return mdb_txn_begin(env_, nullptr, flags, &txn); }),
+                flags == 0 ? "cannot begin to write" : "cannot begin to read");
+  return txn;
+}
+
+std::uint64_t Env::hash_of_commit_page(std::uint64_t page) const {
+  std::array<char, kCommitBytes> bytes{};
+  if (pread(fd_, bytes.data(), bytes.size(), static_cast<off_t>(page * page_bytes_)) < 0)
+    throw_file_error(folder_ + "/data.mdb", "cannot be read", errno);
+  // With the inode, the hint of an earlier file never applies to a rewritten or restored file.
+  return XXH3_64bits_withSeed(bytes.data(), bytes.size(), watched_data_.inode());
+}
+
+Env::Fingerprint Env::fingerprint() const {
+  const MapAccess access(folder_);
+  const std::unique_ptr<MDB_txn, void (*)(MDB_txn*)> txn(begin(MDB_RDONLY), mdb_txn_abort);
+  // LMDB takes the number of the last commit from lock.mdb. With a wrong number it would continue from the commit before.
+  if (mdb_txn_id(txn.get()) != info().me_last_txnid) throw_file_changed(folder_ + "/lock.mdb", "was overwritten");
+  return {hash_of_commit_page(0), hash_of_commit_page(1), hash_of_table(txn.get(), 0), hash_of_table(txn.get(), 1)};
+}
+
+void Env::note_commit() {
+  // A commit writes one of the two pages. If both have changed, check_files() must still find the difference.
+  const Fingerprint now = fingerprint();
+  if (now[even_commit] == known_[even_commit] || now[odd_commit] == known_[odd_commit]) known_ = now;
+  hint_.write(known_);
+  watched_data_.note_size(file_bytes());
+}
+
+void Env::check_files() {
+  if (env_ == nullptr) refuse(folder_, "data.mdb could not be opened again. Check the disk, and start the node again.");
+  for (WatchedFile* const file : {&watched_data_, &watched_lock_, &watched_readers_})
+    file->check();
+  hint_.check_file();
+  // The commit pages come first, because LMDB must not follow damaged ones.
+  if (hash_of_commit_page(0) != known_[even_commit] || hash_of_commit_page(1) != known_[odd_commit] ||
+      fingerprint() != known_)
+    throw_file_damaged(folder_, "damaged, or was overwritten while the node was running");
 }
 
 // ---- transactions and cursors ---------------------------------------------------------------------------------------
 
-WriteTxn::WriteTxn(const Env& env) : access_(env.folder()) {
-  check(mdb_txn_begin(env.get(), nullptr, 0, &txn_), "cannot begin to write");
-}
+WriteTxn::WriteTxn(const Env& env) : access_(env.folder()), txn_(env.begin(0)) {}
 
 WriteTxn::~WriteTxn() {
   if (txn_ != nullptr) mdb_txn_abort(txn_);
 }
 
 void WriteTxn::commit() {
-  check(mdb_txn_commit(std::exchange(txn_, nullptr)), "cannot commit");
+  MDB_env* const env = mdb_txn_env(txn_);
+  errno = 0;
+  const int code = mdb_txn_commit(std::exchange(txn_, nullptr));
+  // With damaged flags a page looks like the first of many, and LMDB writes until its memory ends. It reports that short write as EIO,
+  // and would do so again after each start.
+  if (code == EIO && errno != EIO && has_room_for_repair(env))
+    throw LmdbError(MDB_CORRUPTED, "cannot commit: a write was incomplete");
+  check(code == EFAULT ? MDB_CORRUPTED : code, "cannot commit");
 }
 
 TableCursor::TableCursor(MDB_txn* txn, MDB_dbi table) {
@@ -335,8 +417,7 @@ void TableCursor::erase(std::string_view key) {
   check(mdb_cursor_del(cursor_, 0), "cannot delete from a table");
 }
 
-Snapshot::Snapshot(const Env& env, const Tables& tables) {
-  check(mdb_txn_begin(env.get(), nullptr, MDB_RDONLY, &txn), "cannot begin to read");
+Snapshot::Snapshot(const Env& env, const Tables& tables) : txn(env.begin(MDB_RDONLY)) {
   try {
     heads = std::make_unique<TableCursor>(txn, tables.heads);
     strokes = std::make_unique<TableCursor>(txn, tables.strokes);

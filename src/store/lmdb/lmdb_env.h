@@ -3,6 +3,7 @@
 
 #include <lmdb.h>
 
+#include <array>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -16,8 +17,11 @@
 
 #include "base/descriptor.h"
 #include "base/mutex.h"
+#include "store/common/hint_file.h"
 #include "store/common/store.h"
+#include "store/common/watched_file.h"
 #include "store/lmdb/deleted_mark.h"
+#include "store/lmdb/lock_watchdog.h"
 #include "store/lmdb/map_access.h"
 #include "store/lmdb/reader_table.h"
 
@@ -28,6 +32,8 @@ constexpr std::string_view kEntryPrefix = "note:";
 
 /// Marks the store as damaged, and throws a StoreError with the remedy.
 [[noreturn]] void throw_damaged(const std::string& folder, const std::string& part);
+/// Likewise. `damage`: follows "data.mdb is".
+[[noreturn]] void throw_file_damaged(const std::string& folder, const std::string& damage);
 
 struct LmdbError : StoreError {
   LmdbError(int code_, const std::string& problem);
@@ -118,6 +124,14 @@ class Env {
   }
   /// The map's size, the last page in use and the number of the last commit.
   MDB_envinfo info() const;
+  /// The size of data.mdb.
+  std::uint64_t file_bytes() const;
+  /// As mdb_txn_begin(). Throws LmdbError.
+  MDB_txn* begin(unsigned flags) const;
+
+  /// See Store::check_files(). No write transaction may exist, and note_commit() must have followed each commit.
+  void check_files();
+  void note_commit();
 
   /// The snapshots of a killed process keep LMDB from reusing pages. Call it every minute.
   void clear_dead_readers() const;
@@ -135,11 +149,16 @@ class Env {
   void set_map_bytes(std::uint64_t bytes);
 
  private:
+  /// Hashes of what every commit builds on. A damaged free list can name a page that is in use, which no other check would notice before
+  /// LMDB overwrites it, and a commit cannot contain a checksum of its own free list.
+  using Fingerprint = HintFile::Numbers;
+  enum Part { even_commit, odd_commit, free_list, root_table };
+
   void see_file() const;
   void open();
   void open_file();
-  void check_length() const;
-  void check_commits() const;
+  Fingerprint fingerprint() const;
+  std::uint64_t hash_of_commit_page(std::uint64_t page) const;
 
   const std::string folder_;
   const std::uint64_t map_size_bytes_;
@@ -149,6 +168,12 @@ class Env {
   MDB_env* env_ = nullptr;
   int fd_ = -1;
   std::uint64_t page_bytes_ = 0;
+  WatchedFile watched_data_;
+  WatchedFile watched_lock_;
+  WatchedFile watched_readers_;
+  Fingerprint known_{};                    ///< after the last commit
+  HintFile hint_{folder_ + "/data.hint"};  ///< known_, for the next start
+  mutable LockWatchdog watchdog_{folder_};
 };
 
 /// A write transaction. Aborts at the end of its scope unless it was committed.

@@ -36,22 +36,34 @@ Number number_at(std::string_view bytes, std::size_t offset) {
 
 Tree decode_tree(std::string_view bytes) {
   if (bytes.size() < kTreeBytes) return {};
-  return {number_at<std::uint64_t>(bytes, 40), number_at<std::uint16_t>(bytes, 6), number_at<std::uint64_t>(bytes, 32)};
+  const auto u64 = [&](std::size_t offset) { return number_at<std::uint64_t>(bytes, offset); };
+  return {u64(40), number_at<std::uint16_t>(bytes, 6), u64(32), u64(8) + u64(16) + u64(24),
+          number_at<std::uint16_t>(bytes, 4)};
 }
 
-std::optional<CommitPage> decode_commit_page(std::string_view bytes) {
-  constexpr std::size_t size = 152;
+std::optional<CommitPage> decode_damaged_commit_page(std::string_view bytes) {
   constexpr std::size_t trees = kPageHeaderBytes + 24;
-  if (bytes.size() < size || (number_at<std::uint16_t>(bytes, 10) & kCommit) == 0) return std::nullopt;
-  if (number_at<std::uint32_t>(bytes, 16) != kMagic || number_at<std::uint32_t>(bytes, 20) != 1) return std::nullopt;
+  if (bytes.size() < kCommitBytes) return std::nullopt;
+  if (number_at<std::uint16_t>(bytes, 10) != kCommit && number_at<std::uint32_t>(bytes, 16) != kMagic)
+    return std::nullopt;
   CommitPage commit;
   commit.page_bytes = number_at<std::uint32_t>(bytes, trees);
   commit.free_pages = decode_tree(bytes.substr(trees));
   commit.tables = decode_tree(bytes.substr(trees + kTreeBytes));
   commit.last_page = number_at<std::uint64_t>(bytes, trees + 2 * kTreeBytes);
   commit.number = number_at<std::uint64_t>(bytes, trees + 2 * kTreeBytes + 8);
-  const bool is_power_of_two = (commit.page_bytes & (commit.page_bytes - 1)) == 0;
-  if (commit.page_bytes < 256 || commit.page_bytes > 65'536 || !is_power_of_two) return std::nullopt;
+  return commit;
+}
+
+std::optional<CommitPage> decode_commit_page(std::string_view bytes) {
+  // LMDB never lowers the recorded size of the map, and mdb_copy fails if no process can map that much.
+  constexpr std::uint64_t map_bytes_max = std::uint64_t{1} << 47;
+  const auto commit = decode_damaged_commit_page(bytes);
+  if (!commit || number_at<std::uint16_t>(bytes, 10) != kCommit) return std::nullopt;
+  if (number_at<std::uint32_t>(bytes, 16) != kMagic || number_at<std::uint32_t>(bytes, 20) != 1) return std::nullopt;
+  if (number_at<std::uint64_t>(bytes, 32) >= map_bytes_max) return std::nullopt;
+  const bool is_power_of_two = (commit->page_bytes & (commit->page_bytes - 1)) == 0;
+  if (commit->page_bytes < 256 || commit->page_bytes > 65'536 || !is_power_of_two) return std::nullopt;
   return commit;
 }
 

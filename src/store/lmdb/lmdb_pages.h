@@ -23,6 +23,8 @@ struct Tree {
   PageNumber root = 0;
   unsigned depth = 0;  ///< levels of pages; 0: the tree is empty
   std::uint64_t records = 0;
+  std::uint64_t pages = 0;  ///< including those of long values
+  unsigned flags = 0;       ///< of mdb_dbi_open()
 };
 
 /// `bytes`: the value of a table's name in the root table.
@@ -36,6 +38,10 @@ struct CommitPage {
   Tree free_pages;
   Tree tables;
 };
+/// The rest of such a page is unused.
+constexpr std::size_t kCommitBytes = 152;
+/// The fields of such a page, whether or not it is damaged. Nothing if the bytes have no resemblance to such a page.
+std::optional<CommitPage> decode_damaged_commit_page(std::string_view bytes);
 /// Nothing if the bytes are not such a page.
 std::optional<CommitPage> decode_commit_page(std::string_view bytes);
 

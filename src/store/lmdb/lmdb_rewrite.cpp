@@ -78,7 +78,7 @@ std::string LmdbStore::copy_and_replace(const ContinueRewrite& go_on) {
 std::string LmdbStore::replace_by(LiveCopy& copy, TimeUs began_us) {
   const MutexLock check_lock(check_mutex_);
   const MutexLock lock(write_mutex_);
-  if (!fatal_error_.empty()) return fatal_error_;
+  if (!is_usable()) return fatal_error_;
   copy.step(changes_.keys);
   // Strokes that were deleted meanwhile may have been copied before.
   copy.finish(changes_.has_deleted ? began_us : 0);

@@ -98,6 +98,7 @@ void LmdbStore::open_tables(bool has_room) {
   }
   if (is_stamped && tables.index != 0 && tables.given != 0) tables.index_state = Tables::Index::complete;
   txn.commit();
+  env_.note_commit();
   const auto handles = [](const Tables& of) {
     return std::tie(of.meta, of.heads, of.strokes, of.ops, of.removed, of.given, of.index);
   };
@@ -117,6 +118,7 @@ void LmdbStore::mend_head(const std::string& key) {
 std::map<std::string, std::string> LmdbStore::meta() {
   const MutexLock lock(write_mutex_);
   const auto snapshot = snapshots_.take();
+  check_meta_checksums(snapshot->txn, tables_.meta, mdb_txn_id(snapshot->txn));
   std::map<std::string, std::string> entries;
   const auto add = [&](std::string_view name, std::string_view value) {
     if (name.substr(0, kEntryPrefix.size()) != kEntryPrefix) return;
@@ -143,9 +145,7 @@ StoreUsage LmdbStore::usage() {
     std::memcpy(&pages, record->value.data(), sizeof pages);
     free_pages += pages;
   }
-  struct stat file {};
   struct statvfs disk {};
-  if (fstat(env_.fd(), &file) != 0) throw LmdbError(errno, "cannot read data.mdb");
   if (fstatvfs(env_.fd(), &disk) != 0) throw LmdbError(errno, "cannot get the disk's free space");
   const std::uint64_t disk_free_bytes = static_cast<std::uint64_t>(disk.f_bavail) * disk.f_frsize;
   const std::uint64_t pages = info.me_last_pgno + 1;
@@ -153,7 +153,7 @@ StoreUsage LmdbStore::usage() {
   StoreUsage usage;
   usage.map_bytes = info.me_mapsize;
   usage.used_bytes = (pages - std::min(pages, free_pages)) * env_.page_bytes();
-  usage.file_bytes = static_cast<std::uint64_t>(file.st_size);
+  usage.file_bytes = env_.file_bytes();
   usage.capacity_bytes = std::min(usage.map_bytes, usage.file_bytes + disk_free_bytes);
   usage.strokes = entry_count(snapshot->txn, tables_.strokes);
   usage.channels = channels_;
@@ -165,9 +165,24 @@ StoreUsage LmdbStore::usage() {
 
 // ---- LmdbStore: writes ----------------------------------------------------------------------------------------------
 
+/// False: see fatal_error_. A commit to files that something else has changed would hide the change, or spread the damage.
+bool LmdbStore::is_usable() {
+  try {
+    if (fatal_error_.empty()) env_.check_files();
+  } catch (const StoreError& error) {
+    fatal_error_ = error.what();
+  }
+  return fatal_error_.empty();
+}
+
+void LmdbStore::check_files() {
+  const MutexLock lock(write_mutex_);
+  if (!is_usable()) throw StoreError(fatal_error_);
+}
+
 WriteOutcome LmdbStore::write(const Fill& fill) {
   const MutexLock lock(write_mutex_);
-  if (!fatal_error_.empty()) return {WriteResult::fatal, fatal_error_};
+  if (!is_usable()) return {WriteResult::fatal, fatal_error_};
   try {
     clear_dead_readers();
     try {
@@ -182,6 +197,7 @@ WriteOutcome LmdbStore::write(const Fill& fill) {
 
 WriteOutcome LmdbStore::commit(const Fill& fill, bool may_grow) {
   WriteTxn txn(env_);
+  check_meta_checksums(txn.get(), tables_.meta, mdb_txn_id(txn.get()) - 1);
   std::uint64_t new_channels = 0;
   std::vector<Channel> duplicates;
   {
@@ -190,11 +206,13 @@ WriteOutcome LmdbStore::commit(const Fill& fill, bool may_grow) {
       put(txn.get(), tables_.meta, name, waiting);
     fill(batch);
     batch.finish();
+    write_meta_checksums(txn.get(), tables_.meta);
     if (may_grow) reserve_disk(batch.pages_max());
     new_channels = batch.new_channels();
     duplicates = batch.take_duplicates();
   }
   txn.commit();
+  env_.note_commit();
   identity_.on_written();
   channels_ += new_channels;
   return {WriteResult::ok, {}, std::move(duplicates)};
@@ -202,11 +220,8 @@ WriteOutcome LmdbStore::commit(const Fill& fill, bool may_grow) {
 
 /// On a full disk LMDB can still use the free pages of its file. With a map of the file's size it uses no others.
 WriteOutcome LmdbStore::commit_within_file(const Fill& fill, const LmdbError& no_room) {
-  struct stat file {};
-  if (fstat(env_.fd(), &file) != 0) throw LmdbError(errno, "cannot read data.mdb");
   const std::uint64_t map_bytes = env_.info().me_mapsize;
-  const std::uint64_t bytes =
-      std::min(map_bytes, static_cast<std::uint64_t>(file.st_size) / env_.page_bytes() * env_.page_bytes());
+  const std::uint64_t bytes = std::min(map_bytes, env_.file_bytes() / env_.page_bytes() * env_.page_bytes());
   // A file that was copied may have holes.
   if (bytes > reserved_bytes_ && grow_file(bytes) != 0) throw LmdbError(no_room);
   WriteOutcome outcome;
@@ -302,7 +317,7 @@ WriteOutcome LmdbStore::outcome_of(const LmdbError& error) {
 
 /// To LMDB a disk that fills up during a commit looks like a broken one. So the room for a commit is reserved before
 /// it, and beside it room for the strokes in both segments of the WAL: a channel can be erased only when LMDB has them. LMDB may
-/// leave out the last page of a commit. The file gets its full length here, because Env::check_length()
+/// leave out the last page of a commit. The file gets its full length here, because outline_damage()
 /// expects it at the next start.
 void LmdbStore::reserve_disk(std::uint64_t pages) {
   constexpr std::uint64_t step_bytes_max = std::uint64_t{8} << 20;

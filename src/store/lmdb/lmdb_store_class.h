@@ -54,6 +54,7 @@ class LmdbStore final : public Store {
   }
   WriteOutcome append_after_loss(const Append& strokes) override;
   std::optional<Checked> check_part(const std::string& from) override;
+  void check_files() override;
   std::string rewrite(const ContinueRewrite& go_on) override;
 
  private:
@@ -84,6 +85,7 @@ class LmdbStore final : public Store {
 
   using Fill = std::function<void(WriteBatch&)>;
   WriteOutcome write(const Fill& fill);
+  bool is_usable() REQUIRES(write_mutex_);
   WriteOutcome commit(const Fill& fill, bool may_grow) REQUIRES(write_mutex_);
   WriteOutcome commit_within_file(const Fill& fill, const LmdbError& no_room) REQUIRES(write_mutex_);
   bool erase_channels(const std::vector<Channel>& channels, bool for_good, GivenAway& gone);

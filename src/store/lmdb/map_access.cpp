@@ -4,6 +4,7 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <charconv>
 #include <cstdint>
@@ -15,7 +16,11 @@ namespace inkmesh::store {
 namespace {
 
 constexpr const char* kMark = "damaged";
-constexpr std::array<int, 2> kSignals = {SIGBUS, SIGSEGV};
+/// SIGABRT: the C library has noticed that LMDB wrote past its copy of a damaged page, or that a mutex in lock.mdb is damaged.
+constexpr std::array<int, 4> kSignals = {SIGBUS, SIGSEGV, SIGFPE, SIGABRT};
+constexpr std::array<const char*, kSignals.size()> kSignalNames = {"SIGBUS", "SIGSEGV", "SIGFPE", "SIGABRT"};
+/// The exit code of a node whose store has failed.
+constexpr int kExitStoreFailed = 70;
 
 thread_local const char* accessed_folder = nullptr;
 std::array<struct sigaction, kSignals.size()> earlier_actions;
@@ -31,13 +36,6 @@ void write_parts(std::initializer_list<const char*> parts) {
 void log_damage(const char* folder, const char* problem) {
   write_parts({"inkmesh: store folder ", folder, ": reading data.mdb failed (", problem,
                "): the file is damaged or cut short, or its disk cannot be read. ", kRemedy, "\n"});
-}
-
-void log_no_room(const char* folder) {
-  write_parts(
-      {"inkmesh: store folder ", folder,
-       ": writing lock.mdb failed (SIGBUS): its disk is full or failing. The store is intact, and nothing is lost. "
-       "Free space on the disk, and start the node again.\n"});
 }
 
 /// True when a line of /proc/self/maps is that of the address and names lock.mdb.
@@ -72,18 +70,17 @@ bool is_in_table_of_readers(const void* address) {
 }
 
 void on_signal(int signal, siginfo_t* info, void* /*context*/) {
-  const bool bus = signal == SIGBUS;
+  const auto index = static_cast<std::size_t>(std::find(kSignals.begin(), kSignals.end(), signal) - kSignals.begin());
   const bool is_fault = info->si_code > 0;  // not sent by kill()
-  if (accessed_folder != nullptr && is_fault) {
-    if (bus && is_in_table_of_readers(info->si_addr)) {
-      log_no_room(accessed_folder);
-    } else {
-      log_damage(accessed_folder, bus ? "SIGBUS" : "SIGSEGV");
-      mark_damaged(accessed_folder);
+  if (accessed_folder != nullptr && (is_fault || (signal == SIGABRT && info->si_pid == getpid()))) {
+    if (signal == SIGBUS && is_in_table_of_readers(info->si_addr)) {
+      end_on_reader_table(accessed_folder,
+                          "writing lock.mdb failed (SIGBUS): it was cut short, or its disk is full or failing");
     }
+    end_on_damage(kSignalNames[index]);
   }
   // The earlier action takes over: the same instruction fails again after the return.
-  sigaction(signal, &earlier_actions[bus ? 0 : 1], nullptr);
+  sigaction(signal, &earlier_actions[index], nullptr);
   if (!is_fault) raise(signal);
 }
 
@@ -113,7 +110,12 @@ MapAccess::~MapAccess() {
 void end_on_damage(const char* problem) {
   log_damage(accessed_folder != nullptr ? accessed_folder : "(unknown)", problem);
   mark_damaged();
-  std::abort();
+  _exit(kExitStoreFailed);
+}
+
+void end_on_reader_table(const char* folder, const char* problem) {
+  write_parts({"inkmesh: store folder ", folder, ": ", problem, ". ", kReaderTableRemedy, "\n"});
+  _exit(kExitStoreFailed);
 }
 
 void mark_damaged() {

@@ -13,7 +13,11 @@ inline constexpr const char* kRemedy =
     "other "
     "nodes.";
 
-/// While a MapAccess exists, a crash of its thread first logs the folder and the reason, and marks a damaged store.
+/// Ends the messages about lock.mdb, which each start writes again.
+inline constexpr const char* kReaderTableRemedy =
+    "The store is intact, and nothing is lost. Make sure that the disk has free space, and start the node again.";
+
+/// While a MapAccess exists, a crash of its thread becomes a call of end_on_damage() or end_on_reader_table().
 class MapAccess {
  public:
   /// `folder` must outlive the object.
@@ -26,8 +30,10 @@ class MapAccess {
   const char* outer_;
 };
 
-/// For a failed check of LMDB itself: logs it, marks the store and ends the process.
+/// Logs the problem, marks the store and exits with code 70. Safe in a signal handler.
 [[noreturn]] void end_on_damage(const char* problem);
+/// Logs a problem of lock.mdb and exits with code 70. Safe in a signal handler.
+[[noreturn]] void end_on_reader_table(const char* folder, const char* problem);
 
 // The mark is an empty file in the folder.
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "store/common/record.h"
+#include "store/lmdb/file_outline.h"
 #include "store/lmdb/index_records.h"
 #include "store/lmdb/map_access.h"
 
@@ -133,23 +134,10 @@ Checked StoreCheck::run(const std::string& from) {
 
 /// No commit may change these pages meanwhile.
 void StoreCheck::check_root() {
-  TreeVisitor lost;
-  const WriteOutcome outcome = write_([&](WriteBatch&) {
-    std::optional<CommitPage> last;
-    for (PageNumber page = 0; page < 2; ++page) {
-      const std::string bytes =
-          file_.read(page, 1, [](std::string_view copy) { return decode_commit_page(copy).has_value(); });
-      const auto commit = decode_commit_page(bytes);
-      if (!commit) lost.has_lost = true;
-      if (commit && (!last || commit->number > last->number)) last = commit;
-    }
-    if (!last) return;
-    TreeWalk walk(file_, lost);
-    walk.run(last->free_pages);
-    walk.run(last->tables);
-  });
+  std::string damage;
+  const WriteOutcome outcome = write_([&](WriteBatch&) { damage = outline_damage(file_, env_.file_bytes()); });
   if (outcome.result == WriteResult::fatal) throw StoreError(outcome.detail);
-  if (lost.has_lost) throw_damaged(env_.folder(), "a page");
+  if (!damage.empty()) throw_file_damaged(env_.folder(), damage);
 }
 
 void StoreCheck::check_table(const std::string& table, const std::string& from, Checked& answer) {

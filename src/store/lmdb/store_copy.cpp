@@ -6,7 +6,7 @@
 
 #include <array>
 #include <cerrno>
-#include <cstring>
+#include <filesystem>
 #include <memory>
 #include <optional>
 #include <string_view>
@@ -16,6 +16,7 @@
 #include "inkmesh/resync_reason.h"
 #include "store/common/record.h"
 #include "store/lmdb/index_records.h"
+#include "store/lmdb/last_commit.h"
 #include "store/lmdb/lmdb_pages.h"
 #include "store/lmdb/store_identity.h"
 #include "store/lmdb/write_batch.h"
@@ -36,6 +37,7 @@ class TableWriter {
   void put(std::string_view key, std::string_view value) {
     constexpr std::uint64_t transaction_bytes = std::uint64_t{16} << 20;
     constexpr std::uint64_t header_bytes = 16;
+    if (key.empty() || key.size() > static_cast<std::size_t>(mdb_env_get_maxkeysize(env_.get()))) return;  // damaged
     MDB_val at = to_val(key);
     MDB_val bytes = to_val(value);
     int code = mdb_cursor_put(cursor_->get(), &at, &bytes, MDB_APPEND);
@@ -86,30 +88,6 @@ bool is_op(std::string_view key, std::string_view value) {
   return names_in_key(key, sizeof(Op)) && (decode_op(key, value) || decode_removed_ops(key, value));
 }
 
-/// The last commit of the file. Its page may be damaged: then it is the one before.
-std::optional<CommitPage> last_commit(const std::string& path) {
-  // LMDB uses the page size of the machine that has made the file.
-  constexpr std::uint64_t page_bytes_min = 4096;
-  constexpr std::uint64_t page_bytes_max = 65'536;
-  const auto read = [&](std::uint64_t page_bytes, PageNumber page) {
-    return decode_commit_page(PageFile(path, page_bytes, PageFile::Access::fast).read(page, 1, {}));
-  };
-  const auto first = read(page_bytes_min, 0);
-  auto second = first ? read(first->page_bytes, 1) : std::nullopt;
-  for (std::uint64_t page_bytes = page_bytes_min; !first && !second && page_bytes <= page_bytes_max; page_bytes *= 2)
-    second = read(page_bytes, 1);
-  if (!first || !second) return first ? first : second;
-  return first->number > second->number ? first : second;
-}
-
-class RootTable final : public TreeVisitor {
- public:
-  void on_table(std::string_view name, const Tree& tree) override {
-    found.emplace_back(name, tree);
-  }
-  std::vector<std::pair<std::string, Tree>> found;
-};
-
 class TableCopy final : public TreeVisitor {
  public:
   TableCopy(const std::string& table, TableWriter& target, CopyProgress& progress)
@@ -117,7 +95,6 @@ class TableCopy final : public TreeVisitor {
 
   void on_record(std::string_view key, std::string_view value) override {
     ++records;
-    if (table_ == "meta" && (key == kFileKey || key == kStampKey)) return;  // the new file gets its own
     if (table_ == "index" || (table_ == "given" && !is_index_intact(key, value))) return;
     if (table_ == kHistoryTable) {
       // Without an intact record of what it must not show, a channel has no history. So that one stays, also damaged.
@@ -126,7 +103,6 @@ class TableCopy final : public TreeVisitor {
       // A damaged one is left out: it counts as damaged also when it is missing.
       if (!is_stroke(key, value)) return;
     } else if ((table_ == "heads" && !is_head(key, value)) || (table_ == "ops" && !is_op(key, value))) {
-      has_lost = true;
       return;
     }
     target_.put(key, value);
@@ -140,21 +116,14 @@ class TableCopy final : public TreeVisitor {
   CopyProgress& progress_;
 };
 
-/// Notes the free pages: they have old records.
-class FreePages final : public TreeVisitor {
- public:
-  explicit FreePages(std::uint64_t pages) : free(pages) {}
-
-  /// The value: the number of pages, then the pages.
-  void on_record(std::string_view /*key*/, std::string_view value) override {
-    for (std::size_t at = sizeof(PageNumber); at + sizeof(PageNumber) <= value.size(); at += sizeof(PageNumber)) {
-      PageNumber page = 0;
-      std::memcpy(&page, value.data() + at, sizeof page);
-      if (page < free.size()) free[page] = true;
-    }
+void copy_meta(const MetaRecords& records, const Env& to) {
+  TableWriter writer(to, "meta");
+  for (const auto& [key, value] : records) {
+    // The new file gets these three of its own.
+    if (key != kFileKey && key != kStampKey && key != kChecksumsKey) writer.put(key, value);
   }
-  std::vector<bool> free;
-};
+  writer.commit();
+}
 
 /// Collects the records of pages that no tree has: a page above them is damaged.
 class StrandedRecords final : public TreeVisitor {
@@ -169,19 +138,16 @@ class StrandedRecords final : public TreeVisitor {
   std::array<std::vector<std::pair<std::string, std::string>>, 3> found;
 };
 
-void copy_stranded(PageFile& file, const CommitPage& commit, const std::vector<bool>& seen, const Env& to) {
+void copy_stranded(PageFile& file, const Outline& outline, const std::vector<bool>& seen, const Env& to) {
   constexpr std::size_t pages_at_once = 1024;
-  FreePages free_pages(commit.last_page + 1);
-  TreeWalk free_list(file, free_pages);
-  free_list.note_pages(commit.last_page + 1);
-  free_list.run(commit.free_pages);
-  if (free_pages.has_lost) return;  // deleted strokes could come back
+  if (!outline.has_free_list) return;  // deleted strokes could come back
+  const CommitPage& commit = outline.commit;
   PageNumber page = 2;
   while (page <= commit.last_page) {
     StrandedRecords records;
     TreeWalk walk(file, records);
     for (std::size_t read = 0; read < pages_at_once && page <= commit.last_page; ++page) {
-      if (seen[page] || free_pages.free[page] || free_list.seen()[page]) continue;
+      if (seen[page] || outline.is_free[page]) continue;
       walk.run({page, 1, 0});
       ++read;
     }
@@ -196,6 +162,17 @@ void copy_stranded(PageFile& file, const CommitPage& commit, const std::vector<b
 }
 
 // ---- heads and ops from the strokes ---------------------------------------------------------------------------------
+
+/// A damaged page number may have led the copy to the head of an earlier commit. `stroke`: any stroke of the origin.
+void erase_outdated_head(MDB_txn* txn, const Tables& tables, const Stroke& stroke) {
+  const Key key = Key::of_head(stroke.channel, stroke.origin);
+  std::string_view value;
+  const auto head = get(txn, tables.heads, key.bytes(), value) ? decode_head(key.bytes(), value) : std::nullopt;
+  if (!head) return;
+  const Key next = Key::of_stroke(stroke.channel, stroke.origin, head->seq + 1);
+  const auto later = TableCursor(txn, tables.strokes).find(MDB_SET_RANGE, next.bytes());
+  if (later && seq_in_key(later->key, next) != 0) erase(txn, tables.heads, key.bytes());
+}
 
 /// Adds the heads and ops that are missing, for some thousand strokes from a key on. Returns the key of the next ones; empty
 /// at the end.
@@ -229,6 +206,7 @@ std::string index_some(const Env& env, const std::string& from) {
       const std::string_view stroke_log = std::string_view(at).substr(0, at.size() - sizeof(Seq));
       if (stroke_log == log) continue;
       log = stroke_log;
+      erase_outdated_head(txn.get(), tables, *stroke);
       batch.make_head(names->channel, names->other);
     }
     note_format(txn.get(), tables.meta);
@@ -264,33 +242,35 @@ void trim_file(const Env& env) {
 }
 
 void copy_records(const std::string& from, const Env& to, CopyProgress& progress) {
-  const auto commit = last_commit(from);
-  if (!commit)
-    throw StoreError(from + " has no readable commit: it is not an inkmesh store, or its header is damaged.");
-  PageFile file(from, commit->page_bytes, PageFile::Access::fast);
-  RootTable root;
-  TreeWalk walk(file, root);
-  walk.note_pages(commit->last_page + 1);
-  walk.run(commit->tables);
-  for (const auto& [name, tree] : root.found)
+  PageFile file(from, page_bytes_of(from), PageFile::Access::fast);
+  const auto outline = find_last_commit(file, std::filesystem::file_size(from));
+  if (!outline) {
+    throw StoreError(from +
+                     " has no readable commit: its header is destroyed, or it is not an inkmesh store. Move the folder "
+                     "aside and start the node again: its peers refill it. Without peers, restore a backup.");
+  }
+  copy_meta(outline->meta, to);
+  for (const auto& [name, tree] : outline->tables)
     progress.records_total += tree.records;
-  bool has_lost = root.has_lost;
-  std::vector<bool> seen = walk.seen();
-  for (const auto& [name, tree] : root.found) {
+  std::vector<bool> seen(outline->commit.last_page + 1);
+  bool has_lost = false;
+  for (const char* name : StrandedRecords::kTables)
+    has_lost = has_lost || outline->tables.count(name) == 0;
+  for (const auto& [name, tree] : outline->tables) {
+    if (name == "meta") continue;
     TableWriter writer(to, name);
     TableCopy copy(name, writer, progress);
     TreeWalk records(file, copy);
-    records.note_pages(commit->last_page + 1);
+    records.note_pages(seen.size());
     records.run(tree);
     writer.commit();
-    // Lost records of the history are not made again. Only processes that have ended need the table given.
-    const bool is_needed = name != kHistoryTable && name != "index" && name != "given";
-    has_lost = has_lost || (is_needed && (copy.has_lost || copy.records != tree.records));
-    for (PageNumber page = 0; page < seen.size(); ++page)
+    // The walk of a damaged tree may have visited the pages of other tables.
+    const bool is_whole = !copy.has_lost && copy.records == tree.records && !outline->has_free_root(tree);
+    has_lost = has_lost || !is_whole;
+    for (PageNumber page = 0; page < seen.size() && is_whole; ++page)
       seen[page] = seen[page] || records.seen()[page];
   }
-  if (!has_lost) return;
-  copy_stranded(file, *commit, seen, to);
+  if (has_lost) copy_stranded(file, *outline, seen, to);
   make_indexes(to);
 }
 

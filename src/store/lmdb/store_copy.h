@@ -14,9 +14,9 @@ struct CopyProgress {
   std::atomic<std::uint64_t> records_total{0};
 };
 
-/// `from`: a data.mdb that no process changes. If it has damaged pages, heads or ops, the copy gets new heads and ops, made
-/// from the strokes, and is marked as incomplete: the node compares it with its peers. A damaged stroke alone is left out,
-/// and reads report it as damaged. The index is left out, too. Throws StoreError.
+/// `from`: a data.mdb that no process changes. The copy gets missing heads and ops from the strokes, and is marked as incomplete,
+/// so that the node compares it with its peers. A damaged stroke is left out, and reads report it as damaged.
+/// The index is left out, too. Throws StoreError.
 void copy_records(const std::string& from, const Env& to, CopyProgress& progress);
 
 /// To LMDB a disk that fills up during a commit looks like a broken one. So this reserves room for `bytes` more before it.

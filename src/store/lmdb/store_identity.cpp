@@ -42,7 +42,19 @@ std::string_view bytes_of_format() {
   return {reinterpret_cast<const char*>(&kFormat), sizeof kFormat};
 }
 
+/// 0 if the value is no format.
+std::uint32_t format_in(std::string_view value) {
+  std::uint32_t format = 0;
+  if (value.size() == sizeof format) std::memcpy(&format, value.data(), sizeof format);
+  return format;
+}
+
 }  // namespace
+
+bool is_newer_format(const MetaRecords& meta) {
+  const auto format = meta.find(kFormatKey);
+  return format != meta.end() && format_in(format->second) > kFormat;
+}
 
 void note_format(MDB_txn* txn, MDB_dbi meta) {
   std::string_view value;
@@ -61,11 +73,9 @@ void StoreIdentity::check(MDB_txn* txn, MDB_dbi meta, int fd, bool is_new, bool 
 }
 
 void StoreIdentity::check_format(MDB_txn* txn, MDB_dbi meta, bool is_new) {
-  std::uint32_t found = 0;
   std::string_view value;
-  if (get(txn, meta, kFormatKey, value) && value.size() == sizeof found) {
-    std::memcpy(&found, value.data(), sizeof found);
-  }
+  get(txn, meta, kFormatKey, value);
+  const std::uint32_t found = format_in(value);
   if (found == 0 && !is_new) {
     throw StoreError("store folder " + folder_ + ": data.mdb has no format version: it is not an inkmesh store, " +
                      "or damaged. Keep the folder, and give this node a storage.path of its own.");

@@ -10,12 +10,15 @@
 
 #include "inkmesh/types.h"
 #include "store/lmdb/lmdb_env.h"
+#include "store/lmdb/meta_checksums.h"
 
 namespace inkmesh::store {
 
 /// The key of the entry that identifies the file.
 inline constexpr std::string_view kFileKey = "inode";
 
+/// True if a later release has written the store in a format that this release does not know.
+bool is_newer_format(const MetaRecords& meta);
 /// Writes the format if the table has none.
 void note_format(MDB_txn* txn, MDB_dbi meta);
 

@@ -17,6 +17,10 @@
 namespace inkmesh::store {
 namespace {
 
+std::string segment_path(const std::string& folder, int number) {
+  return folder + "/journal." + std::to_string(number);
+}
+
 /// Blocks that the disk cannot read are zeros in the answer.
 std::string read_all(const std::string& path, int fd) {
   struct stat info {};
@@ -73,10 +77,10 @@ bool decode_entries(const std::vector<WalEntry>& entries, std::vector<Append::It
 
 }  // namespace
 
-Wal::Wal(const std::string& folder, std::size_t segment_bytes, std::uint64_t applied) : segment_bytes_(segment_bytes) {
-  // Stores of earlier releases have these names.
-  files_[0].path = folder + "/journal.0";
-  files_[1].path = folder + "/journal.1";
+Wal::Wal(const std::string& folder, std::size_t segment_bytes, std::uint64_t applied)
+    : segment_bytes_(segment_bytes), ends_(folder + "/wal.hint") {
+  files_[0].path = segment_path(folder, 0);
+  files_[1].path = segment_path(folder, 1);
   for (File& file : files_) {
     const int code = open_file(file);
     if (code != 0 && !means_full(code)) throw_file_error(file.path, "cannot be opened", code);
@@ -92,12 +96,14 @@ Wal::Wal(const std::string& folder, std::size_t segment_bytes, std::uint64_t app
 int Wal::open_file(File& file) const {
   file.fd = Descriptor(open(file.path.c_str(), O_RDWR | O_CLOEXEC));
   if (!file.fd && errno == ENOENT) {
-    if (const int code = create_file(file.path); code != 0) return code;
+    if (const int error = create_file(file.path); error != 0) return error;
     file.fd = Descriptor(open(file.path.c_str(), O_RDWR | O_CLOEXEC));
   }
   if (!file.fd) return errno;
   file.direct = Descriptor(open(file.path.c_str(), O_WRONLY | O_DIRECT | O_CLOEXEC));
-  return lengthen(file.fd.get());
+  const int code = lengthen(file.fd.get());
+  file.watched = WatchedFile(file.path);
+  return code;
 }
 
 /// Earlier releases have shorter segments. On a full disk they stay so, and entries past their end need new blocks.
@@ -127,6 +133,12 @@ void Wal::recover(std::uint64_t applied) {
   for (File& file : files_) {
     if (file.fd) recover(file, applied);
   }
+  const auto lacks = [&](std::uint64_t generation, std::uint64_t end) {
+    const auto has_it = [&](const File& file) { return file.generation == generation && file.end >= end; };
+    return generation > applied && end != 0 && std::none_of(files_.begin(), files_.end(), has_it);
+  };
+  const HintFile::Numbers flushed = ends_.read();
+  recovered_.is_cut = lacks(flushed[0], flushed[1]) || lacks(flushed[2], flushed[3]);
   auto& segments = recovered_.segments;
   std::sort(segments.begin(), segments.end(), [](const auto& a, const auto& b) { return a.generation < b.generation; });
   // Generations follow each other without a gap, and none is empty.
@@ -147,6 +159,7 @@ void Wal::recover(std::uint64_t applied) {
 void Wal::recover(File& file, std::uint64_t applied) {
   const std::string all = read_all(file.path, file.fd.get());
   drop_cached(file.fd.get());
+  posix_fadvise(file.fd.get(), 0, 0, POSIX_FADV_RANDOM);  // has_both_ends() must not read ahead
   const std::string_view bytes = all;
   const EntryChain chain = entries_in(bytes);
   file.generation = chain.generation;
@@ -157,6 +170,7 @@ void Wal::recover(File& file, std::uint64_t applied) {
     if (!decode_entries(chain.entries, segment.items)) recovered_.damaged = true;
     recovered_.segments.push_back(std::move(segment));
     file.end = chain.end;
+    file.last_at = chain.end - chain.entries.back().bytes();
     if (chain.generation >= std::max(files_[0].generation, files_[1].generation)) previous_ = chain.last;
   }
   // Behind a damaged entry there can be others. Entries up to `applied` are old.
@@ -195,9 +209,21 @@ int Wal::append(WalEntryWriter& entry, bool& flush_failed) {
     flush_failed = true;
     return code;
   }
+  file.last_at = file.end;
   file.end += bytes.size();
   previous_ = checksum;
+  record_ends();
   return 0;
+}
+
+void Wal::record_ends() {
+  ends_.write({files_[0].generation, files_[0].end, files_[1].generation, files_[1].end});
+}
+
+void Wal::check_files() {
+  for (File& file : files_)
+    file.watched.check();
+  ends_.check_file();
 }
 
 /// A write past the page cache takes less CPU. It needs its flush all the same.
@@ -249,8 +275,30 @@ int Wal::test_disk(bool& flush_failed) {
 }
 
 std::array<Wal::Written, 2> Wal::written() const {
-  return {
-      {{files_[0].path, files_[0].generation, files_[0].end}, {files_[1].path, files_[1].generation, files_[1].end}}};
+  const auto of = [](const File& file) {
+    return Written{file.path, file.generation, file.end, file.last_at, file.fd.get()};
+  };
+  return {of(files_[0]), of(files_[1])};
+}
+
+std::uint64_t shorter_segment_bytes(const std::string& folder) {
+  const auto bytes_of = [&](int number) {
+    struct stat file {};
+    return stat(segment_path(folder, number).c_str(), &file) == 0 ? static_cast<std::uint64_t>(file.st_size) : 0;
+  };
+  return std::min(bytes_of(0), bytes_of(1));
+}
+
+bool has_both_ends(const Wal::Written& written) {
+  const auto has_entry_at = [&](std::size_t at) {
+    constexpr std::size_t header_bytes = 32;
+    std::array<char, header_bytes> header{};
+    const ssize_t got = pread(written.fd, header.data(), header.size(), static_cast<off_t>(at));
+    if (got < 0) throw_file_error(written.path, "cannot be read", errno);
+    const auto entry = decode_damaged_wal_entry({header.data(), static_cast<std::size_t>(got)});
+    return entry && entry->generation == written.generation;
+  };
+  return written.bytes == 0 || (has_entry_at(0) && has_entry_at(written.last_at));
 }
 
 bool is_intact(const Wal::Written& written) {

@@ -14,7 +14,9 @@
 #include "base/descriptor.h"
 #include "inkmesh/effect.h"
 #include "store/common/disk_file.h"
+#include "store/common/hint_file.h"
 #include "store/common/record.h"
+#include "store/common/watched_file.h"
 
 namespace inkmesh::store {
 
@@ -29,6 +31,8 @@ struct RecoveredWal {
   std::vector<Segment> segments;
   /// Entries are missing that may have been acknowledged.
   bool damaged = false;
+  /// A segment ends before the last entry that was flushed to it.
+  bool is_cut = false;
   /// Whole generations are missing: a file was lost, or an older data.mdb was put back.
   bool is_newer = false;
   /// Strokes of intact entries behind a damaged one.
@@ -74,11 +78,18 @@ class Wal {
   /// errno, see append().
   int test_disk(bool& flush_failed);
 
+  /// Records how far the segments are flushed, which append() does by itself. The next start no longer finds an earlier `is_cut`.
+  void record_ends();
+  /// See WatchedFile.
+  void check_files();
+
   /// The entries that were written to a segment.
   struct Written {
     std::string path;
     std::uint64_t generation = 0;
     std::size_t bytes = 0;
+    std::size_t last_at = 0;  ///< where the last entry begins
+    int fd = -1;              ///< owned by the Wal. A node that has run out of descriptors could not open the file
   };
   /// Of both segments.
   std::array<Written, 2> written() const;
@@ -90,6 +101,8 @@ class Wal {
     Descriptor direct;             ///< writes past the page cache; none: the file system cannot
     std::uint64_t generation = 0;  ///< of its entries
     std::size_t end = 0;           ///< of its last entry
+    std::size_t last_at = 0;       ///< where that entry begins
+    WatchedFile watched;
   };
 
   /// Returns 0 or an errno.
@@ -102,6 +115,8 @@ class Wal {
 
   const std::size_t segment_bytes_;
   std::array<File, 2> files_;
+  /// The generation and the end of each segment. A segment cannot tell by itself that its last entries are gone.
+  HintFile ends_;
   std::size_t current_ = 0;
   std::uint64_t previous_ = 0;           ///< the last entry's checksum; the generation before the first entry
   std::set<std::uint64_t> generations_;  ///< those that were found past the last checkpoint
@@ -111,5 +126,10 @@ class Wal {
 
 /// True if the disk returns these entries as they were written. Any thread.
 bool is_intact(const Wal::Written& written);
+/// True if the file has the headers of the first and the last of these entries. Any thread.
+bool has_both_ends(const Wal::Written& written);
+
+/// The size of the shorter segment in a store's folder; 0 if a segment is missing.
+std::uint64_t shorter_segment_bytes(const std::string& folder);
 
 }  // namespace inkmesh::store

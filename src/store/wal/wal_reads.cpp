@@ -73,7 +73,7 @@ void WalStore::add_memtable_strokes(const Read& read, const Strokes& strokes, Re
   // With `more`, LMDB's answer ends within this origin or just before the next.
   const Origin last_origin = done.more ? all.back()->origin : Origin();
   for (const StrokePtr& stroke : strokes) {
-    if (done.more && stroke->origin >= last_origin) continue;
+    if (done.more && stroke->origin > last_origin) continue;
     const auto [head, is_new] = heads.try_emplace(stroke->origin, 0);
     if (is_new) head->second = done.after.at(stroke->origin);
     if (stroke->seq != head->second + 1) continue;

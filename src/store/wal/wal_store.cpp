@@ -25,6 +25,8 @@ constexpr std::size_t kChannelsPerCheckpoint = 8192;
 constexpr const char* kCheckpointEntry = "journal";
 /// The meta entry with position(), in decimal, without the entries of later generations.
 constexpr const char* kPositionEntry = "appends";
+/// The meta entry with shorter_segment_bytes(), in decimal. Empty after a shutdown that has left no stroke in the WAL.
+constexpr const char* kSegmentsEntry = "segments";
 
 constexpr std::size_t kCachedAuthorsMax = 32'768;
 
@@ -93,6 +95,24 @@ std::vector<MetaEntry> checkpoint_entries(std::uint64_t generation, std::uint64_
   return {{kCheckpointEntry, std::to_string(generation)}, {kPositionEntry, std::to_string(position)}};
 }
 
+MetaEntry lost_records_mark() {
+  return {kCompleteMark, std::string(name_of(ResyncReason::lost_records))};
+}
+
+/// A backup has no WAL, and resyncs for a reason of its own.
+bool is_copied(Store& lmdb) {
+  return resync_reason(lmdb.meta()[kCompleteMark]) == ResyncReason::copied;
+}
+
+/// Returns true if a segment that was in use is missing or shorter. It marks the store at once, because opening the WAL restores the
+/// size of the files.
+bool mark_if_segment_shrank(Store& lmdb, const std::string& folder) {
+  if (shorter_segment_bytes(folder) >= stored_number(lmdb, kSegmentsEntry) || is_copied(lmdb)) return false;
+  const WriteOutcome outcome = lmdb.put_meta({lost_records_mark()});
+  if (outcome.result == WriteResult::fatal) throw StoreError(outcome.detail);
+  return true;
+}
+
 }  // namespace
 
 // ---- start and end --------------------------------------------------------------------------------------------------
@@ -114,8 +134,10 @@ std::unique_ptr<WalStore> open_store(std::unique_ptr<Store> lmdb, const LmdbSett
 
 WalStore::WalStore(std::unique_ptr<Store> lmdb, const WalSettings& settings)
     : lmdb_(std::move(lmdb)),
+      folder_(settings.folder),
       checkpoint_after_(settings.checkpoint_after),
       wal_entry_bytes_max_(settings.segment_bytes / 2),
+      wal_damaged_(mark_if_segment_shrank(*lmdb_, folder_)),
       wal_(settings.folder, settings.segment_bytes, stored_number(*lmdb_, kCheckpointEntry)),
       position_(stored_number(*lmdb_, kPositionEntry)),
       authors_(kCachedAuthorsMax, random_seed()) {
@@ -137,10 +159,11 @@ void WalStore::recover() {
     position_ += segment.entries;
   }
   const std::vector<StoredHead> stored = heads_before(recovered);
-  wal_damaged_ = recovered.damaged || !follows_lmdb(recovered);
-  if (wal_damaged_) waiting_meta_ = {{kCompleteMark, std::string(name_of(ResyncReason::lost_records))}};
+  const bool has_holes = recovered.damaged || !follows_lmdb(recovered);
+  wal_damaged_ = wal_damaged_ || has_holes || (recovered.is_cut && !is_copied(*lmdb_));
+  if (wal_damaged_) waiting_meta_ = {lost_records_mark()};
   // After the restore of an older data.mdb so much is missing that peers must send all of it.
-  if ((wal_damaged_ || !recovered.doubtful.empty()) && !recovered.is_newer) {
+  if ((has_holes || !recovered.doubtful.empty()) && !recovered.is_newer) {
     recover_damaged(std::move(recovered), stored);
   } else {
     recover(std::move(recovered.segments));
@@ -205,7 +228,10 @@ void WalStore::test_disk() {
   const int code = wal_.test_disk(flush_failed);
   WriteOutcome outcome = code == 0 ? WriteOutcome() : wal_failure(code, flush_failed);
   if (has_lmdb_all && outcome.result == WriteResult::ok) {
-    outcome = put_meta(checkpoint_entries(wal_.generation() - 1, position_));
+    std::vector<MetaEntry> entries = checkpoint_entries(wal_.generation() - 1, position_);
+    entries.push_back({kSegmentsEntry, std::to_string(shorter_segment_bytes(folder_))});
+    outcome = put_meta(entries);
+    if (outcome.result == WriteResult::ok) wal_.record_ends();
   }
   if (outcome.result != WriteResult::fatal) return;
   throw StoreError(outcome.detail + " The node starts only when the disk takes a test write.");
@@ -221,7 +247,9 @@ void WalStore::count_stored() {
 // ---- writes ---------------------------------------------------------------------------------------------------------
 
 WriteOutcome WalStore::append(const std::vector<const Append*>& groups) {
+  const MutexLock append_lock(append_mutex_);
   if (WriteOutcome outcome = failure(); outcome.result != WriteResult::ok) return outcome;
+  if (WriteOutcome outcome = write_waiting_meta(); outcome.result != WriteResult::ok) return outcome;
   while (!has_room_for(groups, usage())) {
     if (shrink_history()) continue;
     return {WriteResult::full, "the store is full: the remaining space is for deletions, removals and compaction."};
@@ -477,7 +505,7 @@ WriteOutcome WalStore::write_lmdb(const std::function<WriteOutcome(Store&)>& wri
   return outcome;
 }
 
-/// Otherwise a checkpoint could hide that strokes were lost.
+/// Otherwise a checkpoint or an append could hide that strokes were lost.
 WriteOutcome WalStore::write_waiting_meta() {
   const MutexLock lock(waiting_mutex_);
   if (waiting_meta_.empty()) return {};
@@ -493,6 +521,8 @@ void WalStore::checkpoint_loop() {
     while (wait_for_sealed()) {
       if (WriteOutcome outcome = checkpoint(); outcome.result != WriteResult::ok) set_failure(outcome);
     }
+    // The store ends. If this write fails, the next start merely takes the shutdown for a crash.
+    if (failure().result == WriteResult::ok) put_meta({{kSegmentsEntry, {}}});
   } catch (const std::exception& error) {
     set_failure({WriteResult::fatal, error.what()});
   }
@@ -612,14 +642,37 @@ bool WalStore::shrink_history() {
 
 /// The strokes of a damaged log go to LMDB, from memory.
 std::optional<Checked> WalStore::check_part(const std::string& from) {
+  if (from.empty()) check_files();
   std::optional<Checked> part = lmdb_->check_part(from);
-  if (!part || !from.empty() || is_log_intact()) return part;
+  if (part && part->next.empty()) check_files();
+  if (!part || !from.empty() || damaged_segment(is_intact).empty()) return part;
   ++part->damaged;
   checkpoint_stored();
   return part;
 }
 
-bool WalStore::is_log_intact() {
+void WalStore::check_files() {
+  try {
+    lmdb_->check_files();
+    {
+      const MutexLock wal_lock(wal_mutex_);
+      wal_.check_files();
+    }
+    if (const std::string path = damaged_segment(has_both_ends); !path.empty())
+      throw_file_changed(path, "was overwritten");
+  } catch (const StoreError& error) {
+    // If only the WAL has changed, this saves its strokes from memory.
+    const MutexLock append_lock(append_mutex_);
+    checkpoint_stored();
+    set_failure({WriteResult::fatal, error.what()});
+    throw;
+  }
+  const MutexLock lock(mutex_);
+  check_alive();
+}
+
+/// The path of a segment that recovery would need, and that is not right. Empty: there is none.
+std::string WalStore::damaged_segment(bool (*is_right)(const Wal::Written&)) {
   std::array<Wal::Written, 2> written;
   const auto is_needed = [this](const Wal::Written& segment) {
     const MutexLock wal_lock(wal_mutex_);
@@ -631,9 +684,10 @@ bool WalStore::is_log_intact() {
     written = wal_.written();
   }
   // A segment may be used anew while it is read.
-  return std::all_of(written.begin(), written.end(), [&](const auto& segment) {
-    return !is_needed(segment) || is_intact(segment) || !is_needed(segment);
-  });
+  for (const Wal::Written& segment : written) {
+    if (is_needed(segment) && !is_right(segment) && is_needed(segment)) return segment.path;
+  }
+  return {};
 }
 
 std::map<std::string, std::string> WalStore::meta() {
@@ -645,6 +699,7 @@ std::map<std::string, std::string> WalStore::meta() {
   }
   entries.erase(kCheckpointEntry);
   entries.erase(kPositionEntry);
+  entries.erase(kSegmentsEntry);
   entries.erase(kDeletedEntry);
   return entries;
 }

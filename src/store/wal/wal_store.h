@@ -68,6 +68,7 @@ class WalStore final : public Store {
   Erased erase(const Channel& channel) override;
   bool shrink_history() override;
   std::optional<Checked> check_part(const std::string& from) override;
+  void check_files() override;
   std::string rewrite(const ContinueRewrite& go_on) override;
 
   /// True when entries of the WAL were missing at the start. The store's complete mark is then replaced.
@@ -121,7 +122,7 @@ class WalStore final : public Store {
   bool checkpoint_channels(const std::vector<Channel>& channels);
   NewerStrokes in_memtables(const IndexQuery& query) const;
   void count_erased(const GivenAway& gone);
-  bool is_log_intact();
+  std::string damaged_segment(bool (*is_right)(const Wal::Written&));
   void check_alive() const REQUIRES(mutex_);
   CachedAuthor& cached_author(const Channel& channel, const ClientName& client) REQUIRES(mutex_);
   CachedAuthor& paged_in_author(const Channel& channel, const ClientName& client) REQUIRES(mutex_);
@@ -130,6 +131,7 @@ class WalStore final : public Store {
   void add_memtable_strokes(const Read& read, const Strokes& strokes, ReadDone& done) const;
 
   const std::unique_ptr<Store> lmdb_;
+  const std::string folder_;
   const std::chrono::milliseconds checkpoint_after_;
   const std::size_t wal_entry_bytes_max_;  ///< larger ones go to LMDB at once
   bool wal_damaged_ = false;
@@ -138,6 +140,8 @@ class WalStore final : public Store {
   WalEntryWriter entry_;
   std::vector<CachedAuthor*> entry_authors_;  ///< of each stroke in entry_
 
+  /// Held during append(), so that check_files() can stop appends. Locked before wal_mutex_.
+  Mutex append_mutex_;
   /// Held while the WAL is written. Locked before mutex_.
   Mutex wal_mutex_;
   Wal wal_ GUARDED_BY(wal_mutex_);

@@ -1,5 +1,6 @@
 e2e_test(lost_disk)
 e2e_test(damaged_disks)
+e2e_test(changed_files)
 e2e_test(full_disk LONG)
 e2e_test(old_drawings LONG)
 e2e_test(copied_folder)

@@ -17,6 +17,7 @@
 #include "store/common/listings.h"
 #include "store/disk.h"
 #include "store/each_store.h"
+#include "store/file_repair.h"
 #include "store/lmdb/index_records.h"
 
 namespace inkmesh::store::index_pages_test {
@@ -252,7 +253,9 @@ TEST(FeedOnDisk, DamagedNumbersResetAllReaders) {
     reader.follow(*store);
   }
   ASSERT_GT(flip(folder.file(), reader.wanted.after.process), 0);
-  EXPECT_THAT(reader.follow(*open_lmdb(folder)), ElementsAre("a"));
+  const OpenedStore opened =
+      open_repaired_store({folder.path(), 64 * kMiB}, [](const RewriteProgress&) { return true; });
+  EXPECT_THAT(reader.follow(*opened.store), ElementsAre("a"));
   EXPECT_TRUE(reader.was_reset);
 }
 
