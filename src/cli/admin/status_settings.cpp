@@ -43,25 +43,29 @@ std::string disagreement(const std::vector<const NodeStatus*>& nodes, std::strin
   return text;
 }
 
+std::string differing_key_text(const std::string& id, const std::string& groups) {
+  return "The token key " + id + " differs between nodes (by fingerprint, " + groups +
+         "), so only some nodes accept its tokens. Put the same auth.keys and the same key files on every server, and "
+         "reload each node.";
+}
+
+std::string differing_setting_text(const std::string& name, const std::string& groups) {
+  return "The setting " + name + " differs between nodes (" + groups +
+         "), so the result of a request depends on the node that gets it. Put the same cluster file on every server, "
+         "and reload each node.";
+}
+
 }  // namespace
 
 std::vector<std::string> differing_settings(const std::vector<const NodeStatus*>& nodes) {
   std::vector<std::string> problems;
   for (const std::string& id : reported_names(nodes, "token_keys")) {
     const std::string groups = disagreement(nodes, "token_keys", id, "none");
-    if (groups.empty()) continue;
-    problems.push_back(
-        "The token key " + id + " differs between nodes (by fingerprint, " + groups +
-        "), so only some nodes accept its tokens. Put the same auth.keys and the same key files on every "
-        "server, and reload each node.");
+    if (!groups.empty()) problems.push_back(differing_key_text(id, groups));
   }
   for (const std::string& name : reported_names(nodes, "request_settings")) {
     const std::string groups = disagreement(nodes, "request_settings", name, {});
-    if (groups.empty()) continue;
-    problems.push_back(
-        "The setting " + name + " differs between nodes (" + groups +
-        "), so the result of a request depends on the node that gets it. Put the same cluster file on every "
-        "server, and reload each node.");
+    if (!groups.empty()) problems.push_back(differing_setting_text(name, groups));
   }
   return problems;
 }
