@@ -40,6 +40,7 @@ before(async () => {
   assert.equal(collected.code, 0, collected.stderr);
   const ports = await freePorts(3);
   url = `http://127.0.0.1:${ports[0]}`;
+  // Without node keys: a single node has no links, and this test is about the files of the image.
   await writeFile(path.join(folder, 'cluster.yaml'), `nodes:
   - {id: ws1, client: 127.0.0.1:${ports[0]}, gossip: 127.0.0.1:${ports[1]}, mesh: 127.0.0.1:${ports[2]}}
 storage: {path: "/var/lib/inkmesh/{node}"}
