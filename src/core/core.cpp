@@ -326,6 +326,7 @@ void Core::Parts::on(const Committed& event) {
       deletions.replace(deletion);
     return;
   }
+  subscriptions.on_duplicates(event.duplicates);
   const std::vector<ChannelLogs::Appended> strokes = logs.committed(event.ticket);
   pull_server.on_store_answered();
   delayed.on_committed(strokes);
@@ -336,6 +337,7 @@ void Core::Parts::on(const Committed& event) {
   }
   replication.on_committed(strokes);
   compaction.on_committed(strokes, event.duplicates);
+  orphans.on_committed(strokes, event.duplicates);
   for (const ChannelLogs::Appended& stroke : strokes) {
     if (stroke.stroke->removes != nullptr) {
       lost.remove(stroke.log->name, *stroke.stroke->removes);

@@ -156,8 +156,9 @@ void Core::Parts::on(NodeIx peer, StrokeRun& run) {
   const AwaitedBy awaited_by = copies.is_spare(peer, log, origin) ? AwaitedBy::nobody : AwaitedBy::author;
   const Accepted accepted = logs.accept(log, origin_log, run.strokes, peer, awaited_by);
   if (accepted == Accepted::appended) {
-    for (const StrokePtr& stroke : run.strokes)
-      fan_out.deliver(log, stroke);
+    for (const StrokePtr& stroke : run.strokes) {
+      if (stroke->seq <= origin_log.visible()) fan_out.deliver(log, stroke);
+    }
     repairs.on_accepted(run.strokes);
   }
   if (accepted != Accepted::ahead) catch_up.on_run(peer, log, origin);

@@ -5,7 +5,6 @@
 #include <memory>
 #include <utility>
 
-#include "base/reserved_names.h"
 #include "model/removal_marks.h"
 
 namespace inkmesh::core {
@@ -23,20 +22,11 @@ struct Kept {
     return removes.size() + ops.size();
   }
   void add(const Stroke& part) {
-    if (part.removes != nullptr) add_removes(*part.removes);
+    if (part.removes != nullptr) add_removed_strokes(*part.removes, removes);
     if (part.gap != nullptr) {
       ops.add(part.gap->ops);
     } else if (has_op(part)) {
       ops.add(part.client, {part.op, part.op});
-    }
-  }
-
- private:
-  void add_removes(const RangeSet& of_part) {
-    for (const auto& [name, ranges] : of_part.entries()) {
-      if (is_replacement_mark(name)) continue;
-      for (const NumberRange& range : ranges)
-        removes.add(name, range);
     }
   }
 };

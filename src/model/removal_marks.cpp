@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "base/reserved_names.h"
 #include "base/text.h"
 
 namespace inkmesh::core {
@@ -46,6 +47,25 @@ std::string_view forgotten_epoch(std::string_view name) {
   return ends_with(name, kExpunged) || ends_with(name, kOutdated) ? node_of(name) : std::string_view();
 }
 
+std::string marked_name(std::string_view origin, std::string_view mark) {
+  return std::string(epoch_of(origin)).append(mark);
+}
+
+bool names_any(const RangeSet& removes, std::string_view name, NumberRange seqs) {
+  const RangeSet::Ranges& ranges = ranges_of(removes, name);
+  const auto next = std::partition_point(ranges.begin(), ranges.end(),
+                                         [seqs](const NumberRange& range) { return range.last < seqs.first; });
+  return next != ranges.end() && next->first <= seqs.last;
+}
+
+void add_removed_strokes(const RangeSet& removes, RangeSet& all) {
+  for (const auto& [name, ranges] : removes.entries()) {
+    if (is_replacement_mark(name)) continue;
+    for (const NumberRange& range : ranges)
+      all.add(name, range);
+  }
+}
+
 bool removes_for_good(const RangeSet& removes, std::string_view mark) {
   return std::any_of(removes.entries().begin(), removes.entries().end(), [mark](const auto& entry) {
     return !forgotten_epoch(entry.first).empty() && ends_with(entry.first, mark);
@@ -55,7 +75,7 @@ bool removes_for_good(const RangeSet& removes, std::string_view mark) {
 void add_marked(RangeSet& removes, std::string_view mark) {
   RangeSet::Entries marked;
   for (const auto& [origin, ranges] : removes.entries()) {
-    if (forgotten_epoch(origin).empty()) marked.emplace_back(std::string(epoch_of(origin)).append(mark), ranges);
+    if (forgotten_epoch(origin).empty()) marked.emplace_back(marked_name(origin, mark), ranges);
   }
   removes.add(RangeSet(std::move(marked)));
 }
@@ -72,7 +92,7 @@ bool add_forgotten(const RangeSet& removes, RangeSet& forgotten) {
 }
 
 bool is_marked(const RangeSet& forgotten, std::string_view origin, Seq seq, std::string_view mark) {
-  return forgotten.has(std::string(epoch_of(origin)).append(mark), seq);
+  return forgotten.has(marked_name(origin, mark), seq);
 }
 
 void add_unnamed(const RangeSet& forgotten, const RangeSet& removed, const Cursor& upto, RangeSet& unnamed) {
@@ -80,7 +100,7 @@ void add_unnamed(const RangeSet& forgotten, const RangeSet& removed, const Curso
   std::size_t left = 1000;
   for (const auto& [origin, last] : upto.seqs()) {
     for (const std::string_view mark : {kExpunged, kOutdated}) {
-      const std::string name = std::string(epoch_of(origin)).append(mark);
+      const std::string name = marked_name(origin, mark);
       for (const NumberRange& range : without(ranges_of(forgotten, name), ranges_of(removed, origin), last)) {
         if (left-- == 0) return;
         unnamed.add(origin, range);

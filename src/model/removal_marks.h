@@ -7,6 +7,7 @@
 //   NAME~replaced       for clients: see is_replacement_mark()
 #pragma once
 
+#include <string>
 #include <string_view>
 
 #include "inkmesh/cursor.h"
@@ -22,6 +23,13 @@ constexpr std::string_view kOutdated = "~outdated";
 std::string_view epoch_of(std::string_view origin);
 /// The epoch of the origin whose strokes are removed for good; empty: the name is another one.
 std::string_view forgotten_epoch(std::string_view name);
+
+/// The name under which `removes` lists the origin's strokes with that mark.
+std::string marked_name(std::string_view origin, std::string_view mark);
+/// True if `removes` has any of these numbers under that name.
+bool names_any(const RangeSet& removes, std::string_view name, NumberRange seqs);
+/// Adds `removes` to `all`, without the names that only mark versions.
+void add_removed_strokes(const RangeSet& removes, RangeSet& all);
 
 /// True if the removal removes some strokes for good. `mark`: under this one; empty: under either.
 bool removes_for_good(const RangeSet& removes, std::string_view mark = {});

@@ -12,6 +12,7 @@ set(simulation_sources
   list_change.cpp
   network.cpp
   options.cpp
+  orphan_watch.cpp
   other_cluster.cpp
   person.cpp
   run.cpp

@@ -14,6 +14,18 @@ std::string name_of(const Stroke& stroke) {
          ")";
 }
 
+void add_to_lists(const StrokePtr& stroke, Checker::ChannelRecord& record) {
+  if (stroke->removes != nullptr) {
+    record.removed.add(*stroke->removes);
+    record.removals.push_back(stroke);
+  }
+  if (stroke->data.empty()) return;
+  Strokes& copies = record.copies[{stroke->client, stroke->op}];
+  for (const StrokePtr& other : copies)
+    record.duplicates.insert(record.duplicates.end(), {{stroke, other}, {other, stroke}});
+  copies.push_back(stroke);
+}
+
 /// A node may count a copy on a lost disk until it notices that the peer has restarted.
 constexpr SimUs kLossUnnoticedUs = 4_s;
 
@@ -95,7 +107,7 @@ void Checker::observed(const StrokePtr& stroke) {
   }
   known = stroke;
   check_new(record, *stroke);
-  if (stroke->removes != nullptr) record.removed.add(*stroke->removes);
+  add_to_lists(stroke, record);
   const Seq seq = stroke->seq;
   const bool after = seq < 2 || !strokes[seq - 2] || strokes[seq - 2]->ts < stroke->ts;
   const bool before = seq >= strokes.size() || !strokes[seq] || strokes[seq]->ts > stroke->ts;

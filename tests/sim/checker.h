@@ -98,6 +98,9 @@ class Checker {
     RangeSet removed;                                               ///< the strokes that any of them removes
     std::vector<Acked> acked;                                       ///< in order of time
     std::set<std::pair<Origin, Seq>> lost;
+    Strokes removals;
+    std::map<std::pair<ClientName, Op>, Strokes> copies;      ///< of the strokes with data
+    std::vector<std::pair<StrokePtr, StrokePtr>> duplicates;  ///< each two copies of an op, in both orders
     bool delete_asked = false;
     std::optional<SimUs> deleted;  ///< when a client first got the answer
   };

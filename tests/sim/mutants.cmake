@@ -70,6 +70,12 @@ foreach(pair
     ignore_zones=Places.WithAckZonesAZoneThatBurnsTakesNoStroke
     compact_at_once=Places.RemovedStrokesStayUntilAnotherMachineHasTheRemoval
     compact_beside_own_machine=Places.RemovedStrokesStayUntilAnotherMachineHasTheRemoval
+    complete_with_orphan=Orphans.NodesThatCannotPublishTheRemovalHideTheCopyAndAreNotComplete
+    serve_orphan=Orphans.NodesThatCannotPublishTheRemovalHideTheCopyAndAreNotComplete
+    serve_during_search=Orphans.ANodeReturnsBeforeOrAfterCompaction
+    show_before_op_check=Orphans.ANodeReturnsBeforeOrAfterCompaction
+    forget_duplicates=Orphans.BothCopiesAreColdOrTheirNodesHaveRestarted
+    keep_duplicate_in_history=Orphans.APermanentRemovalReachesACopyInTheHistory
     count_machines_too_early=Places.HomesMoveWhenTheLastNodeKnowsTheMachines
     leave_without_moving=ListChange.ThreeNodesGrowToSixAndShrinkToFourWhilePeopleDraw
     move_without_comparison=ListChange.AHomeThatStaysHasAllStrokesBeforeAnotherOneLeaves

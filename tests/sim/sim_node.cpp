@@ -175,6 +175,7 @@ void SimNode::crash(bool machine) {
   inbox_.clear();
   fed_at_.clear();
   openings_.clear();
+  orphan_watch_.on_crash();
   publishing_.clear();
   storing_.clear();
   reading_.clear();
@@ -312,6 +313,8 @@ void SimNode::take_turn() {
       openings_[{ask->conn, ask->channel}] = Opening{wiring_.agenda.now(), ask->start.kind != StartAt::Kind::since};
     }
   }
+  for (const Event& event : events)
+    orphan_watch_.on_event(event, wiring_.agenda.now());
   if (!step_all(std::move(events), moment, effects)) return;
   if (observer_ != nullptr) observer_->turn_ended(index_, effects);
   apply(effects);
@@ -469,6 +472,7 @@ void SimNode::mix(const Effect& effect) {
 
 void SimNode::check(const Effect& effect) {
   Checker& checker = wiring_.checker;
+  orphan_watch_.on_effect(id(), effect, wiring_.agenda.now());
   if (const auto* deliver = std::get_if<DeliverStrokes>(&effect)) {
     for (const StrokePtr& stroke : deliver->strokes)
       checker.observed(stroke);

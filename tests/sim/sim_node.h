@@ -19,6 +19,7 @@
 #include "inkmesh/core.h"
 #include "network.h"
 #include "options.h"
+#include "orphan_watch.h"
 #include "random.h"
 #include "server.h"
 #include "sim_documents.h"
@@ -299,6 +300,7 @@ class SimNode {
     bool whole = false;  ///< from the start of the log or a cursor
   };
   std::map<std::pair<ConnId, Channel>, Opening> openings_;
+  OrphanWatch orphan_watch_{wiring_.checker, store_};
   std::map<std::pair<ConnId, RequestId>, std::pair<ClientName, Op>> publishing_;
   std::map<Ticket, std::uint64_t> storing_;
   std::uint64_t storing_bytes_ = 0;

@@ -57,7 +57,16 @@ std::optional<WriteOutcome> MemoryStore::refusal(const std::vector<const Append*
 bool MemoryStore::put(const Append::Item& item) {
   const Stroke& stroke = *item.stroke;
   ChannelRecords& channel = channels_[stroke.channel];
-  if (stroke.gap != nullptr) channel.removed_ops.add(stroke.gap->ops);
+  bool has_known_op = false;
+  if (stroke.gap != nullptr) {
+    for (const auto& [client, ranges] : stroke.gap->ops.entries()) {
+      for (const NumberRange& ops : ranges) {
+        has_known_op = has_known_op || core::names_any(channel.removed_ops, client, ops) ||
+                       channel.ops.lower_bound({client, ops.first}) != channel.ops.upper_bound({client, ops.last});
+      }
+    }
+    channel.removed_ops.add(stroke.gap->ops);
+  }
   if (stroke.removes != nullptr) core::add_forgotten(*stroke.removes, channel.forgotten);
   const bool duplicate =
       has_op(stroke) && (channel.removed_ops.has(stroke.client, stroke.op) ||
@@ -73,7 +82,7 @@ bool MemoryStore::put(const Append::Item& item) {
   index_.add_deletion(stroke);
   used_bytes_ += stroke_bytes(stroke);
   ++strokes_;
-  return duplicate;
+  return duplicate || has_known_op;
 }
 
 WriteOutcome MemoryStore::append(const std::vector<const Append*>& groups) {

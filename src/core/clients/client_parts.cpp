@@ -6,17 +6,19 @@ ClientParts::ClientParts(const CoreSettings& given, const Basics& basics, Member
                          ReplicationParts& push, SyncParts& sync)
     : connections(given.client_limits.outbox_bytes),
       fan_out(basics.turn_, basics.logs_, connections),
-      history_pages(basics, sync.catch_up, given.limits.history_pages),
-      subscriptions(basics, connections, fan_out, sync.catch_up),
       admission(basics, connections),
       repeated(basics, membership, sync.catch_up, connections, given.limits.held_publishes,
                first_request(given.seed, 2)),
       publisher(basics, sync.catch_up, push.forwarding, fan_out, sync.lost, push.acks, repeated),
+      orphans(basics, publisher),
+      history_pages(basics, sync.catch_up, orphans, given.limits.history_pages),
+      subscriptions(basics, connections, fan_out, sync.catch_up, orphans),
       signals(basics, connections, push.in_flight, fan_out),
       presence(basics, connections) {}
 
 void ClientParts::tick() {
   repeated.tick();
+  orphans.tick();
   subscriptions.tick();
   history_pages.tick();
   presence.tick();

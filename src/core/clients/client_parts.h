@@ -6,6 +6,7 @@
 #include "core/clients/connections.h"
 #include "core/clients/fan_out.h"
 #include "core/clients/history_pages.h"
+#include "core/clients/orphans.h"
 #include "core/clients/presence.h"
 #include "core/clients/publish.h"
 #include "core/clients/repeated_publishes.h"
@@ -25,11 +26,12 @@ struct ClientParts {
 
   Connections connections;
   FanOut fan_out;
-  HistoryPages history_pages;
-  Subscriptions subscriptions;
   Admission admission;
   RepeatedPublishes repeated;
   Publisher publisher;
+  Orphans orphans;
+  HistoryPages history_pages;
+  Subscriptions subscriptions;
   Signals signals;
   Presence presence;
   BusyChannels busy;

@@ -27,6 +27,14 @@ void remove(Nodes& nodes, NodeIx node) {
   nodes.erase(std::remove(nodes.begin(), nodes.end(), node), nodes.end());
 }
 
+/// The store may be ahead of its reports, and only the report tells whether a stroke is a duplicate.
+Strokes reported_part(const ChannelLog& log, Strokes strokes) {
+  const Cursor committed = log.committed();
+  const auto is_ahead = [&committed](const StrokePtr& stroke) { return stroke->seq > committed.at(stroke->origin); };
+  strokes.erase(std::remove_if(strokes.begin(), strokes.end(), is_ahead), strokes.end());
+  return strokes;
+}
+
 }  // namespace
 
 void HistoryPages::request(HistoryRequest request) {
@@ -41,15 +49,17 @@ void HistoryPages::request(HistoryRequest request) {
 }
 
 /// A page is read from the store: strokes that were pulled count once they are committed.
-bool HistoryPages::is_complete(const ChannelLog& log, const PendingPage& page) const {
-  return catch_up_.complete(log, page.round) && log.committed().covers(*catch_up_.complete_heads(log));
+bool HistoryPages::is_complete(ChannelLog& log, const PendingPage& page) const {
+  if (!catch_up_.complete(log, page.round)) return false;
+  const Cursor& heads = *catch_up_.complete_heads(log);
+  return log.committed().covers(heads) && orphans_.may_complete(log, heads);
 }
 
 /// While too few nodes can be reached for a complete history, the page has what those can give. Their copies know of removals that this
 /// node may have missed.
 bool HistoryPages::waits(const PendingPage& page) const {
-  const ChannelLog& log = *page.log;
-  if (log.withheld.is_searching) return true;
+  ChannelLog& log = *page.log;
+  if (log.withheld.is_searching || !orphans_.may_serve(log)) return true;
   if (turn_.ms() >= page.until_ms) return false;
   return catch_up_.can_complete(log) ? !is_complete(log, page) : !catch_up_.asked(log, page.round);
 }
@@ -74,6 +84,7 @@ void HistoryPages::read(PendingPage page) {
     return;
   }
   page.complete = !page.request.stored_only && is_complete(*page.log, page);
+  page.search_version = page.log->duplicate_search.version;
   Read read;
   read.channel = page.request.channel;
   if (page.request.start.kind == StartAt::Kind::since) {
@@ -104,10 +115,15 @@ void HistoryPages::read_next() {
 void HistoryPages::on_read(const PendingPage& asked, const ReadDone& done) {
   --reads_;
   if (asked.request.removed) --removed_reads_;
+  ChannelLog& log = *asked.log;
+  if (!orphans_.may_serve(log) || asked.search_version != log.duplicate_search.version) {
+    waiting_.push_back(asked);
+    return read_next();
+  }
   HistoryPage page;
   page.conn = asked.request.conn;
   page.channel = asked.request.channel;
-  page.strokes = done.strokes;
+  page.strokes = log.may_have_orphans() ? reported_part(log, done.strokes) : done.strokes;
   page.cursor = done.after;
   page.more = done.more;
   page.complete = done.damaged.empty() && asked.complete;

@@ -18,6 +18,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/clients/orphans.h"
 #include "core/log/basics.h"
 #include "core/sync/catch_up.h"
 #include "inkmesh/effect.h"
@@ -29,8 +30,8 @@ namespace inkmesh::core {
 class HistoryPages : Basics {
  public:
   /// `pages_max`: requests that wait for their answer. More are refused.
-  HistoryPages(const Basics& basics, CatchUp& catch_up, std::size_t pages_max)
-      : Basics(basics), catch_up_(catch_up), pages_max_(pages_max) {}
+  HistoryPages(const Basics& basics, CatchUp& catch_up, Orphans& orphans, std::size_t pages_max)
+      : Basics(basics), catch_up_(catch_up), orphans_(orphans), pages_max_(pages_max) {}
 
   /// Answered by one HistoryPage.
   void request(HistoryRequest request);
@@ -51,7 +52,8 @@ class HistoryPages : Basics {
     HistoryRequest request;
     CatchUp::Round round = 0;
     MonotonicMs until_ms = 0;
-    bool complete = false;  ///< everything was committed when the read began
+    bool complete = false;             ///< everything was committed when the read began
+    std::uint32_t search_version = 0;  ///< DuplicateSearch::version at that time
   };
   using Place = std::pair<Origin, Seq>;
   struct Filling {
@@ -67,7 +69,7 @@ class HistoryPages : Basics {
     MonotonicMs until_ms = 0;
   };
 
-  bool is_complete(const ChannelLog& log, const PendingPage& page) const;
+  bool is_complete(ChannelLog& log, const PendingPage& page) const;
   bool waits(const PendingPage& page) const;
   void start(PendingPage page);
   void read(PendingPage page);
@@ -78,6 +80,7 @@ class HistoryPages : Basics {
   void answer(HistoryPage page);
 
   CatchUp& catch_up_;
+  Orphans& orphans_;
   const std::size_t pages_max_;
   std::vector<PendingPage> waiting_;       ///< for their channel to be complete
   std::size_t reads_ = 0;                  ///< open at the store

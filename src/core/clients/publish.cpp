@@ -166,10 +166,14 @@ StrokePtr Publisher::append(ChannelLog& log, Stroke&& stroke) {
 }
 
 void Publisher::remove(ChannelLog& log, RangeSet strokes) {
+  add_marked(strokes, kOutdated);
+  publish_removal(log, std::move(strokes));
+}
+
+void Publisher::publish_removal(ChannelLog& log, RangeSet removes) {
   if (log.deleted() || logs_.lacks_own(log)) return;
   Stroke removal;
-  add_marked(strokes, kOutdated);
-  removal.removes = std::make_shared<const RangeSet>(std::move(strokes));
+  removal.removes = std::make_shared<const RangeSet>(std::move(removes));
   append(log, std::move(removal));
 }
 

@@ -53,13 +53,18 @@ class Publisher : Basics {
   void publish(ChannelLog& log, Publish&& publish);
   /// Numbers a stroke that this node has decided to take, and gives it to the store. See ChannelLogs::number().
   StrokePtr append(ChannelLog& log, Stroke&& stroke);
-  /// This node removes strokes by itself.
+  /// This node removes strokes by itself, with the mark kOutdated.
   void remove(ChannelLog& log, RangeSet strokes);
+  /// Publishes a stroke of this node with exactly these `removes`, unless the channel is deleted or lacks the node's own strokes.
+  void publish_removal(ChannelLog& log, RangeSet removes);
 
   // ---- what is refused ----------------------------------------------------------------------------------------------
 
   /// Why the node takes no strokes now; nothing: it does. `no_room`: in the store.
   std::optional<Refusal> refusal(bool no_room) const;
+  bool takes_removals() const {
+    return !refusal(fill_.refuse_removals || out_of_space());
+  }
   /// Returns false if it refuses the same as before.
   bool set_store_fill(const StoreFill& fill) {
     const bool changed =

@@ -261,6 +261,12 @@ void Subscriptions::rewind(ChannelLog& log) {
   }
 }
 
+void Subscriptions::on_duplicates(const std::vector<Channel>& channels) {
+  for (const Channel& channel : channels) {
+    if (ChannelLog& log = logs_.at(channel); log.may_have_orphans()) rewind(log);
+  }
+}
+
 // ---- replaying subscribers ------------------------------------------------------------------------------------------
 
 void Subscriptions::queue(Client& client, ChannelLog& log, Subscriber& subscriber) {
@@ -285,6 +291,7 @@ void Subscriptions::serve(Client& client, ChannelLog& log, Subscriber& subscribe
 /// Sends the next strokes past the subscriber's cursor, or reads them from the store first.
 void Subscriptions::replay(Client& client, ChannelLog& log, Subscriber& subscriber) {
   if (log.withheld.is_searching) return read_again_.push_back({turn_.ms(), {client.conn, &log}});
+  if (!orphans_.may_serve(log)) return await_complete(client, log, subscriber);
   // Peers send erased strokes before their removals, and this node's copy may be old.
   if (log.withheld.has_no_history && awaits_complete(log, subscriber)) return await_complete(client, log, subscriber);
   const bool has_room = connections_.has_room(client.connection);
@@ -297,7 +304,12 @@ void Subscriptions::replay(Client& client, ChannelLog& log, Subscriber& subscrib
   if (!subscriber.cursor) {
     // It begins with the strokes that come next: behind the whole history, where that can be had soon.
     if (awaits_complete(log, subscriber)) return await_complete(client, log, subscriber);
-    begin_at(client, log, subscriber, log.visible());
+    Cursor start = log.visible();
+    // Strokes of peers that wait for their commit are not new either.
+    for (const auto& [origin, origin_log] : log.origins) {
+      if (origin != logs_.own() && origin_log.appended() != 0) start.raise(origin, origin_log.appended());
+    }
+    begin_at(client, log, subscriber, std::move(start));
   }
   set_paused(client, subscriber, !has_room);
   if (!has_room) return;
@@ -355,7 +367,7 @@ void Subscriptions::start_read(Client& client, ChannelLog& log, Subscriber& subs
   client.connection.reserved_bytes += read.limit_bytes;
   reads_waiting_.charge(client.reads, read.limit_bytes);
   ++reads_;
-  const Asked asked{client.conn, &log, subscriber.generation, read.limit_bytes};
+  const Asked asked{client.conn, &log, subscriber.generation, read.limit_bytes, log.duplicate_search.version};
   store_.send(std::move(read), [this, asked](const ReadDone& done) { on_read(asked, done); });
 }
 
@@ -390,6 +402,8 @@ void Subscriptions::on_read(const Asked& asked, const ReadDone& done) {
   Subscriber* const subscriber = find(*client, asked);
   if (subscriber == nullptr) return;
   subscriber->reading = false;
+  if (!orphans_.may_serve(log) || asked.search_version != log.duplicate_search.version)
+    return queue(*client, log, *subscriber);
   const bool begins = !subscriber->cursor;
   if (begins) begin_at(*client, log, *subscriber, done.after);
   Strokes strokes;
@@ -439,8 +453,10 @@ void Subscriptions::serve_awaiting(ChannelLog& log) {
 /// long or needs another zone.
 void Subscriptions::tell_live(const Client& client, ChannelLog& log, Subscriber& subscriber) {
   if (subscriber.told_complete) return;
-  const bool complete = catch_up_.complete(log, subscriber.round);
-  if (complete || (!subscriber.told_live && !awaits_complete(log, subscriber))) {
+  const bool caught_up = catch_up_.complete(log, subscriber.round);
+  const bool complete = caught_up && orphans_.may_complete(log, *catch_up_.complete_heads(log));
+  const bool waits = caught_up ? turn_.ms() < subscriber.since_ms + kAnswerMs : awaits_complete(log, subscriber);
+  if (complete || (!subscriber.told_live && !waits)) {
     const Cursor cursor = subscriber.state == State::following ? log.visible() : *subscriber.cursor;
     turn_.emit(SendLive{client.conn, log.name, cursor, complete});
     subscriber.told_live = true;
@@ -462,6 +478,8 @@ void Subscriptions::wait_for_repair(const Client& client, ChannelLog& log, Subsc
 
 void Subscriptions::flush() {
   for (ChannelLog* log : catch_up_.take_finished())
+    serve_awaiting(*log);
+  for (const ChannelRef& log : orphans_.take_awaited())
     serve_awaiting(*log);
   // Subscribers that are queued again wait for the next turn.
   for (std::size_t left = ready_count_; left > 0 && turn_bytes_ < kTurnBytes; --left) {

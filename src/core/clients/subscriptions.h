@@ -26,6 +26,7 @@
 #include "base/fair_queue.h"
 #include "core/clients/connections.h"
 #include "core/clients/fan_out.h"
+#include "core/clients/orphans.h"
 #include "core/log/basics.h"
 #include "core/sync/catch_up.h"
 #include "inkmesh/effect.h"
@@ -36,8 +37,8 @@ namespace inkmesh::core {
 
 class Subscriptions : Basics {
  public:
-  Subscriptions(const Basics& basics, Connections& connections, FanOut& fan_out, CatchUp& catch_up)
-      : Basics(basics), connections_(connections), fan_out_(fan_out), catch_up_(catch_up) {}
+  Subscriptions(const Basics& basics, Connections& connections, FanOut& fan_out, CatchUp& catch_up, Orphans& orphans)
+      : Basics(basics), connections_(connections), fan_out_(fan_out), catch_up_(catch_up), orphans_(orphans) {}
 
   /// True when the connection has the channel open now and did not before. False as well when the subscription was
   /// refused: the client has been told.
@@ -53,6 +54,8 @@ class Subscriptions : Basics {
   /// Strokes that are visible will be hidden again (ChannelLogs::hide_uncommitted). All subscribers keep a cursor of
   /// their own from now on, past what is here, so that they get no stroke twice.
   void rewind(ChannelLog& log);
+  /// Before the strokes of a commit become visible: subscribers stop following where one may be an orphan. `channels`: see Committed.
+  void on_duplicates(const std::vector<Channel>& channels);
 
   // ---- connections --------------------------------------------------------------------------------------------------
 
@@ -112,6 +115,7 @@ class Subscriptions : Basics {
     ChannelRef log;
     std::uint64_t generation = 0;
     std::size_t reserved_bytes = 0;
+    std::uint32_t search_version = 0;  ///< DuplicateSearch::version when the read began
   };
   struct Client;
   /// The wait of a client. The one that was sent the fewest bytes is next.
@@ -175,6 +179,7 @@ class Subscriptions : Basics {
   Connections& connections_;
   FanOut& fan_out_;
   CatchUp& catch_up_;
+  Orphans& orphans_;
   std::unordered_map<ConnId, Client> clients_;
   std::deque<ConnId> closed_;         ///< connections that are gone, and may have channels open
   FairQueue ready_;                   ///< clients with subscribers to be served

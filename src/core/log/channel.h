@@ -89,6 +89,18 @@ struct ChannelState {
   virtual ~ChannelState() = default;
 };
 
+/// How far Withheld::duplicates is up to date: see core/clients/orphans.h.
+struct DuplicateSearch {
+  bool is_stale = false;     ///< the store may have duplicates that no search has read
+  bool is_running = false;   ///< or queued. Readers wait
+  bool has_history = false;  ///< searches also read the history, because strokes were expunged
+  std::uint32_t version =
+      0;  ///< rises with each search and each change of the orphans. Reads that span it are repeated
+  MonotonicMs remove_again_ms = 0;  ///< when the removal of the remaining orphans may be repeated
+  std::vector<std::shared_ptr<const RangeSet>>
+      removed_meanwhile;  ///< committed since the running search got its last page
+};
+
 struct ChannelLog {
   ChannelLog() = default;
   ChannelLog(const ChannelLog&) = delete;
@@ -111,6 +123,7 @@ struct ChannelLog {
   std::uint64_t removed_recently = 0;  ///< numbers that were named since the last compaction
 
   Withheld withheld;
+  DuplicateSearch duplicate_search;  ///< owner: Orphans
 
   MonotonicMs own_back_by_ms = 0;  ///< owner: DelayedEvents; until then publishes wait for strokes that were given away
   bool is_touched = false;         ///< ChannelLogs::wake() sets it, ExtraCopies clears it
@@ -161,6 +174,14 @@ struct ChannelLog {
   /// The time of the last stroke that removes others, or a later one; 0: there was none.
   TimeUs last_removal_ts() const {
     return last_removal_ts_;
+  }
+  /// It is a drawing with removals. Documents and files are not affected by duplicates.
+  bool may_have_orphans() const {
+    return last_removal_ts_ != 0 && drawing_of(name) == name;
+  }
+  /// The store may have new duplicates.
+  void suspect_duplicates() {
+    upkeep.has_duplicates = duplicate_search.is_stale = true;
   }
   /// See state_hash_of().
   std::uint64_t state_hash() const {

@@ -212,6 +212,8 @@ void ChannelCache::load(ChannelLog& log, const StoredChannel& stored) {
   log.given_ = stored.given;
   log.taken_ = log.last_had(own_);
   log.upkeep = stored.upkeep;
+  // The upkeep is stored at eviction, so that of a changed channel is out of date.
+  if (stored.upkeep.has_duplicates || (stored.is_changed && stored.heads.size() > 1)) log.suspect_duplicates();
   log.stored_upkeep_ = stored.is_changed ? std::nullopt : std::optional(stored.upkeep);
   // A deletion may have come since the query, or the store may have had no room for it.
   if (!log.deletion_) log.deletion_ = stored.deletion ? stored.deletion : deleted_.find(log.name);

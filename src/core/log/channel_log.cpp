@@ -5,6 +5,7 @@
 #include "base/invariant.h"
 #include "core/cluster/timing.h"
 #include "model/gaps.h"
+#include "model/removal_marks.h"
 
 namespace inkmesh::core {
 namespace {
@@ -14,6 +15,8 @@ constexpr std::size_t kRecentStrokes = 64;
 constexpr std::size_t kUsualItems = 4;
 /// Channels that trim_quiet() looks at.
 constexpr std::size_t kTrimAtOnce = 3000;
+/// A stroke that arrives this long after it was numbered has been held up, so its author may have retried it.
+constexpr TimeUs kLateStrokeUs = 1'000'000;
 
 template <typename Head>
 Cursor cursor_of(const ChannelLog& log, Head head) {
@@ -147,7 +150,10 @@ void ChannelLogs::append(ChannelLog& log, OriginLog& origin_log, const StrokePtr
   origin_log.ts_ = stroke->ts;
   origin_log.recent_.push_back(stroke);
   log.last_ts_ = std::max(log.last_ts_, stroke->ts);
-  if (stroke->removes != nullptr) log.last_removal_ts_ = std::max(log.last_removal_ts_, stroke->ts);
+  if (stroke->removes != nullptr) {
+    log.last_removal_ts_ = std::max(log.last_removal_ts_, stroke->ts);
+    if (removes_for_good(*stroke->removes, kExpunged)) log.withheld.has_expunged = true;
+  }
   log.appended_ms_ = turn_.ms();
   const std::uint64_t bytes = stroke_bytes(*stroke);
   recent_bytes_ += bytes;
@@ -187,6 +193,12 @@ StrokePtr ChannelLogs::number(ChannelLog& log, Stroke&& given) {
   return numbered;
 }
 
+bool ChannelLogs::needs_op_check(const ChannelLog& log, const Stroke& stroke) const {
+  if (!log.may_have_orphans()) return false;
+  // Waiting adds a flush to the latency. After an ordinary removal it does little harm if an orphan is shown for that long.
+  return log.withheld.has_expunged || log.withheld.lacks_stored || stroke.ts + kLateStrokeUs < turn_.now().wall_us;
+}
+
 ChannelLogs::Accepted ChannelLogs::accept(ChannelLog& log, OriginLog& origin_log, Strokes& strokes, NodeIx from,
                                           AwaitedBy awaited_by) {
   if (strokes.back()->seq <= origin_log.appended_) return Accepted::known;
@@ -197,7 +209,8 @@ ChannelLogs::Accepted ChannelLogs::accept(ChannelLog& log, OriginLog& origin_log
   for (StrokePtr& stroke : strokes) {
     if (first_seq(*stroke) <= origin_log.appended_) stroke = rest_of_gap(*stroke, origin_log.appended_);
     append(log, origin_log, stroke, from, awaited_by);
-    origin_log.visible_ = stroke->seq;
+    const bool follows_visible = origin_log.visible_ + 1 >= first_seq(*stroke);
+    if (stroke->origin == own_ || (follows_visible && !needs_op_check(log, *stroke))) origin_log.visible_ = stroke->seq;
     if (stroke->removes != nullptr) log.withheld.add(log, *stroke->removes);
   }
   return Accepted::appended;

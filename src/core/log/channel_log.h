@@ -4,7 +4,7 @@
 //   committed   on this node's disk. The last committed number of an origin is its head
 //   visible     allowed to be sent to subscribers. A client's stroke is visible once it is committed (with durability
 //               async: once it is numbered). A peer's stroke is visible once it is appended, because it was visible
-//               at its origin
+//               at its origin, unless it may be an orphan: see needs_op_check()
 //
 // ChannelLogs is the only writer of these three. ChannelCache decides which channels are in memory.
 #pragma once
@@ -76,7 +76,7 @@ class ChannelLogs : public ChannelCache {
     ahead,  ///< the run begins past the next number: nothing was appended
     busy,   ///< too much waits for the store: nothing was appended
   };
-  /// Appends those strokes of a peer's run that follow what is here, and leaves only these in `strokes`. They are visible now.
+  /// Appends those strokes of a peer's run that follow what is here, and leaves only these in `strokes`. Most are visible now.
   /// `origin_log`: of their origin. With another result than `appended`, `strokes` is unchanged.
   Accepted accept(ChannelLog& log, OriginLog& origin_log, Strokes& strokes, NodeIx from, AwaitedBy awaited_by);
 
@@ -140,6 +140,8 @@ class ChannelLogs : public ChannelCache {
   };
 
   void append(ChannelLog& log, OriginLog& origin_log, const StrokePtr& stroke, NodeIx from, AwaitedBy awaited_by);
+  /// True if a peer's stroke becomes visible only with its commit, which tells whether it is a duplicate (core/clients/orphans.h).
+  bool needs_op_check(const ChannelLog& log, const Stroke& stroke) const;
   static std::uint64_t checked_recent_bytes(const OriginLog& origin_log);
   void trim(ChannelLog& log, OriginLog& origin_log, std::size_t keep);
 

@@ -31,6 +31,7 @@ void Withheld::add(const ChannelLog& log, const RangeSet& removes) {
 
 void Withheld::add_stored(const ChannelLog& log, const RangeSet& forgotten) {
   lacks_stored = false;
+  has_expunged = has_expunged || removes_for_good(forgotten, kExpunged);
   Withheld stored;
   stored.add(log, forgotten);
   stored.trim(log);
@@ -58,7 +59,9 @@ bool Withheld::has(const Stroke& stroke) const {
 }
 
 StrokePtr Withheld::for_client(const StrokePtr& stroke) const {
-  return has(*stroke) ? part_of_gap(*stroke, stroke->seq, stroke->seq, stroke->removes) : stroke;
+  const RangeSet& orphans = duplicates.orphans();
+  const bool is_orphan = !orphans.empty() && stroke->gap == nullptr && orphans.has(stroke->origin, stroke->seq);
+  return is_orphan || has(*stroke) ? part_of_gap(*stroke, stroke->seq, stroke->seq, stroke->removes) : stroke;
 }
 
 }  // namespace inkmesh::core

@@ -5,6 +5,7 @@
 
 #include "inkmesh/range_set.h"
 #include "inkmesh/stroke.h"
+#include "model/duplicates.h"
 
 namespace inkmesh::core {
 
@@ -15,6 +16,8 @@ class Withheld {
   bool has_no_history = false;  ///< every removal counts
   bool lacks_stored = false;    ///< the channel was loaded with removals, and add_stored() has not been called
   bool is_searching = false;    ///< with `has_no_history`: the log is being read for its removals. Clients wait
+  bool has_expunged = false;    ///< a person has removed strokes permanently. Unknown while `lacks_stored`
+  Duplicates duplicates;        ///< owner: Orphans. Clients do not get its orphans either
 
   /// A removal of `log`, the owner of this set, is visible.
   void add(const ChannelLog& log, const RangeSet& removes);

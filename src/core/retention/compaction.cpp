@@ -257,7 +257,6 @@ void Compaction::on_committed(const std::vector<ChannelLogs::Appended>& strokes,
                               const std::vector<Channel>& duplicates) {
   for (const Channel& channel : duplicates) {
     ChannelLog& log = logs_.at(channel);
-    log.upkeep.has_duplicates = true;
     if (log.last_removal_ts() != 0) plan(log, turn_.scaled(kCompactSoonMs));
   }
   bool has_expunged = false;
@@ -277,7 +276,8 @@ void Compaction::on_committed(const std::vector<ChannelLogs::Appended>& strokes,
       const bool many = log.removed_recently >= std::max(kManyRemoved, strokes_in(log) / kLargePart);
       log.withheld.add(log, *stroke.removes);
       // Nodes merge the strokes of a document, and nobody looks for the old ones.
-      const bool soon = many || log.upkeep.has_duplicates || log.withheld.has_no_history || is_document(log.name);
+      const bool soon =
+          many || !log.withheld.duplicates.empty() || log.withheld.has_no_history || is_document(log.name);
       plan(log, soon ? turn_.scaled(kCompactSoonMs) : after_ms_);
       if (removes_for_good(*stroke.removes)) plan_soon(log);
       has_expunged = has_expunged || removes_for_good(*stroke.removes, kExpunged);

@@ -211,6 +211,7 @@ void Repairs::write(const Strokes& strokes, bool lost) {
   const Ticket ticket = store_.send(std::move(repair), [this, log, strokes, lost](const RepairDone& done) {
     if (!done.is_stored) return on_write_failed(done.ticket, strokes);
     on_written(*log, strokes, lost);
+    log->suspect_duplicates();
     if (log->name != kDeletionsChannel) return;
     // The index lacks a deletion whose record was damaged when the index was made.
     for (const StrokePtr& deletion : strokes)

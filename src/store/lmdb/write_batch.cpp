@@ -21,6 +21,20 @@ namespace {
 /// Shorter runs of strokes or ops fill less than a page or two. Moving other records out of their way does not pay.
 constexpr std::ptrdiff_t kRunRecordsMin = 24;
 
+/// True if the table `ops` already has one of the gap's ops.
+bool knows_any_op(MDB_txn* txn, const Tables& tables, const Stroke& gap) {
+  TableCursor cursor(txn, tables.ops);
+  for (const auto& [client, ranges] : gap.gap->ops.entries()) {
+    for (const NumberRange& ops : ranges) {
+      const Key begin = Key::of_op(gap.channel, client, ops.first);
+      const auto record = cursor.find(MDB_SET_RANGE, begin.bytes());
+      if (!record || !same_author(record->key, begin.bytes())) break;
+      if (decode_removed_ops(record->key, record->value).value_or(op_in_key(record->key)) <= ops.last) return true;
+    }
+  }
+  return false;
+}
+
 }  // namespace
 
 void WriteBatch::append(const std::vector<Append::Item>& items) {
@@ -366,7 +380,10 @@ void WriteBatch::count_channel(const Channel& channel) {
 
 void WriteBatch::put_stroke(const Stroke& stroke) {
   forget_removed_by(stroke);
-  if (stroke.gap != nullptr) restore_ops(stroke);
+  if (stroke.gap != nullptr) {
+    if (knows_any_op(txn_, tables_, stroke)) duplicates_.push_back(stroke.channel);
+    restore_ops(stroke);
+  }
   put_record(stroke, put_op(stroke));
 }
 

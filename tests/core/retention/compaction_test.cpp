@@ -491,6 +491,8 @@ class WithheldStrokesTest : public CompactionTest {
         done.more = after + 1 < stored.size();
         events.emplace_back(std::move(done));
       }
+      for (const Append& append : all<Append>(effects))
+        events.emplace_back(Committed{append.ticket});
       for (const DeliverStrokes& delivered : all<DeliverStrokes>(effects))
         note(delivered.strokes);
       for (const HistoryPage& page : all<HistoryPage>(effects))

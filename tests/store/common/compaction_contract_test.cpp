@@ -259,6 +259,25 @@ TYPED_TEST(CompactionContract, ARepeatedStrokeOfARemovedOpIsACopy) {
   EXPECT_EQ(answer.duplicates, RangeSet({{kC, {{1, 1}}}})) << "to be removed as well";
 }
 
+TYPED_TEST(CompactionContract, AGapWithAKnownOpIsReportedAsADuplicate) {
+  Store& store = this->store();
+  ASSERT_EQ(write(store, append_of({with_op(make_stroke("drawing", kA, 1), "ann", 5)})).result, WriteResult::ok);
+  Seq seq = 0;
+  const auto is_reported = [&](const ClientName& client, NumberRange ops) {
+    auto gap = std::make_shared<Stroke>();
+    gap->channel = "drawing";
+    gap->origin = kB;
+    gap->ts = gap->seq = ++seq;
+    gap->gap = std::make_shared<const Gap>(Gap{seq, 0, RangeSet({{client, {ops}}})});
+    return !write(store, append_of({gap})).duplicates.empty();
+  };
+  EXPECT_FALSE(is_reported("ann", {1, 3}));
+  EXPECT_FALSE(is_reported("ann", {7, 9}));
+  EXPECT_FALSE(is_reported("amy", {4, 6}));
+  EXPECT_TRUE(is_reported("ann", {4, 6})) << "the op of a stroke";
+  EXPECT_TRUE(is_reported("ann", {8, 8})) << "the op of another gap";
+}
+
 TYPED_TEST(CompactionContract, OfTwoCopiesTheOneThatWasNotRemovedIsReported) {
   Store& store = this->store();
   const auto copy = [](const Origin& origin, Seq seq, Op op) {

@@ -1,0 +1,132 @@
+#include "core/clients/orphans.h"
+
+#include "model/removal_marks.h"
+
+namespace inkmesh::core {
+namespace {
+
+constexpr std::size_t kDuplicateSearchesMax = 4;
+/// The size of one read of a search.
+constexpr std::size_t kDuplicateReadBytes = std::size_t{512} << 10;
+constexpr std::size_t kDuplicateReadStrokes = 2048;
+/// The delay before a removal that was not committed is published again.
+constexpr MonotonicMs kRemoveAgainMs = 1000;
+
+}  // namespace
+
+// ---- readers --------------------------------------------------------------------------------------------------------
+
+bool Orphans::may_serve(ChannelLog& log) {
+  search_if_stale(log);
+  if (!log.duplicate_search.is_running) return true;
+  awaited_.emplace(&log);
+  return false;
+}
+
+bool Orphans::may_complete(ChannelLog& log, const Cursor& heads) {
+  if (!log.may_have_orphans()) return true;
+  // The store finds a repeated op when it commits the stroke.
+  if (may_serve(log) && log.committed().covers(heads) && log.withheld.duplicates.orphans().empty()) return true;
+  awaited_.emplace(&log);
+  return false;
+}
+
+void Orphans::notify(ChannelLog& log) {
+  if (!awaited_.empty() && awaited_.erase(&log) != 0) progressed_.emplace_back(&log);
+}
+
+void Orphans::tick() {
+  for (const ChannelRef& log : std::exchange(awaited_, {})) {
+    if (turn_.ms() >= log->duplicate_search.remove_again_ms) remove(*log);
+    progressed_.push_back(log);
+  }
+}
+
+// ---- removals -------------------------------------------------------------------------------------------------------
+
+void Orphans::on_committed(const std::vector<ChannelLogs::Appended>& strokes, const std::vector<Channel>& duplicates) {
+  for (const Channel& channel : duplicates)
+    logs_.at(channel).suspect_duplicates();
+  std::set<ChannelRef> changed;
+  for (const ChannelLogs::Appended& appended : strokes) {
+    ChannelLog& log = *appended.log;
+    if (!log.may_have_orphans()) continue;
+    if (const auto& removes = appended.stroke->removes) {
+      DuplicateSearch& state = log.duplicate_search;
+      if (state.is_running) state.removed_meanwhile.push_back(removes);
+      if (log.withheld.duplicates.apply(*removes)) changed.emplace(&log);
+      // Both copies may have been removed long ago, so that only the history has them.
+      if (!state.has_history && log.origins.size() > 1 && removes_for_good(*removes, kExpunged))
+        log.suspect_duplicates();
+    }
+    search_if_stale(log);
+    notify(log);
+  }
+  for (const ChannelRef& log : changed) {
+    ++log->duplicate_search.version;
+    remove(*log);
+  }
+}
+
+void Orphans::remove(ChannelLog& log) {
+  if (log.withheld.duplicates.orphans().empty() || log.duplicate_search.is_running) return;
+  log.duplicate_search.remove_again_ms = turn_.ms() + kRemoveAgainMs;
+  if (publisher_.takes_removals()) publisher_.publish_removal(log, log.withheld.duplicates.next_removal());
+}
+
+// ---- the search -----------------------------------------------------------------------------------------------------
+
+void Orphans::search_if_stale(ChannelLog& log) {
+  DuplicateSearch& state = log.duplicate_search;
+  if (!state.is_stale || state.is_running || !log.may_have_orphans()) return;
+  state.is_running = true;
+  ++state.version;
+  queued_.emplace_back(&log);
+  start_searches();
+}
+
+void Orphans::start_searches() {
+  for (; !queued_.empty() && searches_ < kDuplicateSearchesMax; queued_.pop_front()) {
+    ++searches_;
+    read(std::make_shared<Search>(Search{queued_.front()}), Read::Removed::none);
+  }
+}
+
+void Orphans::read(const std::shared_ptr<Search>& search, Read::Removed part) {
+  const bool of_log = part == Read::Removed::none;
+  if (of_log) search->log->duplicate_search.is_stale = false;
+  const Cursor& after = of_log ? search->in_log : search->in_history;
+  store_.send(Read{0, search->log->name, after, kDuplicateReadBytes, kDuplicateReadStrokes, {}, {}, part},
+              [this, search, part](const ReadDone& done) { on_read(search, part, done); });
+}
+
+void Orphans::on_read(const std::shared_ptr<Search>& search, Read::Removed part, const ReadDone& done) {
+  const bool of_log = part == Read::Removed::none;
+  DuplicateSearch& state = search->log->duplicate_search;
+  for (const StrokePtr& entry : done.strokes) {
+    search->finder.add(*entry);
+    (of_log ? search->in_log : search->in_history).raise(entry->origin, entry->seq);
+  }
+  for (const auto& removes : std::exchange(state.removed_meanwhile, {}))
+    search->finder.add_removes(*removes);
+  search->is_damaged = search->is_damaged || !done.damaged.empty();
+  if (done.more) return read(search, part);
+  state.has_history = state.has_history || removes_for_good(done.forgotten, kExpunged);
+  if (state.is_stale) return read(search, Read::Removed::none);
+  if (of_log && state.has_history) return read(search, Read::Removed::alone);
+  search->finder.add_removes(done.forgotten);
+  finish(*search);
+}
+
+void Orphans::finish(const Search& search) {
+  ChannelLog& log = *search.log;
+  log.duplicate_search.is_running = false;
+  log.withheld.duplicates = search.finder.finish();
+  log.upkeep.has_duplicates = search.is_damaged || !log.withheld.duplicates.empty();
+  remove(log);
+  notify(log);
+  --searches_;
+  start_searches();
+}
+
+}  // namespace inkmesh::core

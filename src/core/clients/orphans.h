@@ -1,0 +1,70 @@
+// Removes orphans: duplicates of a removed stroke that no removal names (model/duplicates.h). Readers cannot do that themselves,
+// because a gap does not tell them its ops.
+//
+// The rule: a node serves a drawing with removals only while it knows the drawing's duplicates. It serves orphans as gaps, publishes
+// their removal, and calls no answer complete before that removal is committed. The removal is an ordinary stroke, so it also reaches
+// readers that already have the orphan, and nodes of any release.
+//
+//              the store reports an op twice, or a repair, or Upkeep::has_duplicates at loading
+//   known  ----------------------------------------------------------------------------------->  stale
+//     ^                                                                                            | it has removals, and
+//     +------------------------------ searching: the log is read once <----------------------------+ a reader or a commit
+//
+// Most drawings never have a duplicate. They are searched only if they were in use when the node stopped, and at a permanent removal.
+#pragma once
+
+#include <cstddef>
+#include <deque>
+#include <memory>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "core/clients/publish.h"
+#include "core/log/basics.h"
+#include "model/duplicates.h"
+
+namespace inkmesh::core {
+
+class Orphans : Basics {
+ public:
+  Orphans(const Basics& basics, Publisher& publisher) : Basics(basics), publisher_(publisher) {}
+
+  /// True if readers may get the channel's strokes. Otherwise take_awaited() names the channel later.
+  bool may_serve(ChannelLog& log);
+  /// True if the strokes up to `heads` have been checked and no orphan is left. Otherwise take_awaited() names the channel later.
+  bool may_complete(ChannelLog& log, const Cursor& heads);
+  /// The channels whose readers should ask again.
+  std::vector<ChannelRef> take_awaited() {
+    return std::exchange(progressed_, {});
+  }
+
+  /// `duplicates`: see Committed.
+  void on_committed(const std::vector<ChannelLogs::Appended>& strokes, const std::vector<Channel>& duplicates);
+  void tick();
+
+ private:
+  struct Search {
+    ChannelRef log;
+    DuplicateFinder finder = {};
+    Cursor in_log = {};  ///< read up to here
+    Cursor in_history = {};
+    bool is_damaged = false;
+  };
+
+  void search_if_stale(ChannelLog& log);
+  void start_searches();
+  void read(const std::shared_ptr<Search>& search, Read::Removed part);
+  void on_read(const std::shared_ptr<Search>& search, Read::Removed part, const ReadDone& done);
+  void finish(const Search& search);
+  void remove(ChannelLog& log);
+  void notify(ChannelLog& log);
+
+  Publisher& publisher_;
+  std::deque<ChannelRef> queued_;  ///< wait for their search
+  std::size_t searches_ = 0;       ///< running
+  std::set<ChannelRef> awaited_;   ///< a reader was told to wait since the last tick
+  std::vector<ChannelRef> progressed_;
+};
+
+}  // namespace inkmesh::core

@@ -1,0 +1,117 @@
+#include "model/duplicates.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <utility>
+
+#include "model/gaps.h"
+#include "model/removal_marks.h"
+
+namespace inkmesh::core {
+namespace {
+
+/// Pairs that are watched for a later removal: two for each retried stroke. Compaction finds the orphans among further ones.
+constexpr std::size_t kWatchedPairsMax = 4000;
+constexpr std::size_t kOrphansPerRemoval = 500;
+
+}  // namespace
+
+void Duplicates::Copy::apply(const RangeSet& removes) {
+  if (names_any(removes, origin, seqs)) removal = std::max(removal, Removal::plain);
+  if (names_any(removes, marked_name(origin, kOutdated), seqs)) removal = std::max(removal, Removal::outdated);
+  if (names_any(removes, marked_name(origin, kExpunged), seqs)) removal = Removal::expunged;
+}
+
+Duplicates::Removal Duplicates::Pair::needed() const {
+  if (other.removal == Removal::expunged) return Removal::expunged;
+  if (other.removal == Removal::none || stroke.removal != Removal::none) return Removal::none;
+  return other.removal == Removal::plain ? Removal::outdated : Removal::plain;
+}
+
+bool Duplicates::apply(const RangeSet& removes) {
+  RangeSet::Entries orphans;
+  std::size_t watched = 0;
+  for (Pair& pair : std::exchange(pairs_, {})) {
+    pair.stroke.apply(removes);
+    pair.other.apply(removes);
+    if (pair.stroke.removal >= Removal::outdated) continue;
+    const bool is_orphan = pair.needed() != Removal::none;
+    if (is_orphan) orphans.emplace_back(pair.stroke.origin, RangeSet::Ranges{pair.stroke.seqs});
+    if (is_orphan || ++watched <= kWatchedPairsMax) pairs_.push_back(std::move(pair));
+  }
+  const RangeSet before = std::exchange(orphans_, RangeSet(std::move(orphans)));
+  return !(before == orphans_);
+}
+
+RangeSet Duplicates::next_removal() const {
+  RangeSet removes;
+  std::size_t count = 0;
+  for (const Pair& pair : pairs_) {
+    const Removal needed = pair.needed();
+    if (needed == Removal::none) continue;
+    const Copy& orphan = pair.stroke;
+    removes.add(orphan.origin, orphan.seqs);
+    if (needed != Removal::plain)
+      removes.add(marked_name(orphan.origin, needed == Removal::expunged ? kExpunged : kOutdated), orphan.seqs);
+    if (++count == kOrphansPerRemoval) break;
+  }
+  return removes;
+}
+
+void DuplicateFinder::add(const Stroke& entry) {
+  if (entry.removes != nullptr) add_removes(*entry.removes);
+  const NumberRange seqs{first_seq(entry), entry.seq};
+  if (has_op(entry) && !entry.data.empty())
+    clients_[entry.client][entry.origin].push_back({{entry.op, entry.op}, seqs, false});
+  if (entry.gap == nullptr || is_lost(entry)) return;
+  removed_.add(entry.origin, seqs);
+  for (const auto& [client, ranges] : entry.gap->ops.entries()) {
+    for (const NumberRange& ops : ranges)
+      clients_[client][entry.origin].push_back({ops, seqs, true});
+  }
+}
+
+void DuplicateFinder::add_removes(const RangeSet& removes) {
+  add_removed_strokes(removes, removed_);
+}
+
+void DuplicateFinder::add_pairs(const ByOrigin& of_client, Duplicates& found) {
+  struct Place {
+    Op op = 0;
+    const Origin* origin = nullptr;
+    Seq seq = 0;
+  };
+  std::vector<Place> strokes;
+  for (const auto& [origin, entries] : of_client) {
+    for (const Entry& entry : entries) {
+      if (!entry.is_gap) strokes.push_back({entry.ops.first, &origin, entry.seqs.first});
+    }
+  }
+  const auto by_op = [](const Place& a, const Place& b) { return a.op < b.op; };
+  std::stable_sort(strokes.begin(), strokes.end(), by_op);
+  const auto has_stroke = [&](const Origin& origin, Op op) {
+    const auto same = std::equal_range(strokes.begin(), strokes.end(), Place{op}, by_op);
+    return std::any_of(same.first, same.second, [&](const Place& place) { return place.origin == &origin; });
+  };
+  for (const auto& [origin, entries] : of_client) {
+    for (const Entry& other : entries) {
+      auto stroke = std::lower_bound(strokes.begin(), strokes.end(), Place{other.ops.first}, by_op);
+      for (; stroke != strokes.end() && stroke->op <= other.ops.last; ++stroke) {
+        // A stroke of the history is more exact than its gap.
+        if (stroke->origin == &origin || (other.is_gap && has_stroke(origin, stroke->op))) continue;
+        found.pairs_.push_back({{*stroke->origin, {stroke->seq, stroke->seq}}, {origin, other.seqs}});
+      }
+    }
+  }
+}
+
+Duplicates DuplicateFinder::finish() const {
+  Duplicates found;
+  for (const auto& [client, by_origin] : clients_) {
+    if (by_origin.size() > 1) add_pairs(by_origin, found);
+  }
+  found.apply(removed_);
+  return found;
+}
+
+}  // namespace inkmesh::core

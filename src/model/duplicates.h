@@ -1,0 +1,85 @@
+// Duplicates: strokes of different origins with the same (client, op). A retry makes one while the first node is unreachable.
+//
+// A removal names strokes by origin and seq, so it misses a duplicate that its author did not know. Such a duplicate is an orphan, and
+// needs a removal of its own (marks: removal_marks.h):
+//
+//   the other copy was removed    the orphan is removed
+//   with ~expunged                with ~expunged, even if it is only in the history by now
+//   without a mark                with ~outdated, so that the history has the stroke once
+//   with ~outdated                without a mark. The other copy may have been the orphan, and the history must keep one of the two
+//
+// A gap does not tell which of its numbers had an op, so it counts with the strongest mark of any of them.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <vector>
+
+#include "inkmesh/range_set.h"
+#include "inkmesh/stroke.h"
+
+namespace inkmesh::core {
+
+/// The duplicates of one channel whose data can still be read.
+class Duplicates {
+ public:
+  /// Applies the `removes` of a stored stroke or gap. Returns true if orphans() has changed.
+  bool apply(const RangeSet& removes);
+
+  bool empty() const {
+    return pairs_.empty();
+  }
+  /// The duplicates that need a removal, by origin.
+  const RangeSet& orphans() const {
+    return orphans_;
+  }
+  /// The `removes` for as many orphans as fit into one stroke.
+  RangeSet next_removal() const;
+
+ private:
+  friend class DuplicateFinder;
+
+  /// From the weakest to the strongest.
+  enum class Removal : std::uint8_t { none, plain, outdated, expunged };
+  struct Copy {
+    Origin origin;
+    NumberRange seqs;  ///< of the stroke, or of the gap that has replaced it
+    Removal removal = Removal::none;
+
+    void apply(const RangeSet& removes);
+  };
+  struct Pair {
+    Copy stroke;  ///< never a gap
+    Copy other;
+
+    /// How `stroke` has yet to be removed.
+    Removal needed() const;
+  };
+
+  std::vector<Pair> pairs_;
+  RangeSet orphans_;
+};
+
+/// Finds the duplicates among all entries of a channel. It takes 40 bytes for each stroke.
+class DuplicateFinder {
+ public:
+  /// A stroke or gap of the log, or a stroke of the history, in any order.
+  void add(const Stroke& entry);
+  void add_removes(const RangeSet& removes);
+  Duplicates finish() const;
+
+ private:
+  struct Entry {
+    NumberRange ops;
+    NumberRange seqs;
+    bool is_gap = false;
+  };
+  using ByOrigin = std::map<Origin, std::vector<Entry>>;
+
+  static void add_pairs(const ByOrigin& of_client, Duplicates& found);
+
+  std::map<ClientName, ByOrigin> clients_;
+  RangeSet removed_;  ///< all `removes`, and the numbers of all gaps
+};
+
+}  // namespace inkmesh::core

@@ -1,0 +1,74 @@
+// A stroke is stored at the cut-off ws1, retried at ws2, acknowledged and removed. Then ws1 returns with the first copy.
+import assert from 'node:assert/strict';
+import { after, before, it } from 'node:test';
+import { Cluster, inkmesh } from '../support/cluster.mjs';
+import { run, until } from '../support/process.mjs';
+import { Wire } from '../support/wire.mjs';
+
+const TEXT = 'the retried text';
+
+/** The strokes that a reader shows if it knows nothing of duplicates. */
+const shown = (log) =>
+  log.filter(({ data, origin, seq }) => data && !log.some(({ removes }) => removes?.[origin]?.some(([a, b]) => a <= seq && seq <= b)));
+const strokesOf = (wire) => wire.received.flatMap((message) => (message.type === 'stroke' ? [message] : (message.strokes ?? [])));
+
+let cluster;
+before(async () => {
+  cluster = await Cluster.start({ relayed: true });
+});
+after(() => cluster?.stop());
+
+async function subscriber(node, channel) {
+  const wire = await Wire.open(node.ws, { hello: 'reader' });
+  await wire.ask({ type: 'subscribe', id: 1, channel });
+  await wire.next(({ complete }) => complete);
+  return wire;
+}
+
+it('no reader is left with the first copy, and none gets its text after a permanent removal', async () => {
+  const [ws1, ws2, ws3] = cluster.nodes;
+  const cases = [{ channel: 'erased' }, { channel: 'expunged', permanent: true }];
+  for (const one of cases) one.cutOff = await subscriber(ws1, one.channel);
+  const links = cluster.between([ws1]);
+  for (const relay of links) relay.cut();
+  for (const one of cases) {
+    const { channel, permanent } = one;
+    const publish = { type: 'publish', id: 1, channel, op: 1, data: TEXT };
+    const first = await Wire.open(ws1.ws, { hello: channel });
+    first.send(publish);
+    one.origin = (await until('ws1 has stored the stroke', () => strokesOf(one.cutOff)[0])).origin;
+    first.terminate();
+    const second = await Wire.open(ws2.ws, { hello: channel });
+    const { origin } = await second.ask({ ...publish, retry: true });
+    assert.match(origin, /^ws2~/);
+    const removes = { [origin]: [[1, 1]], ...(permanent && { [`${origin.split('~')[1]}~expunged`]: [[1, 1]] }) };
+    assert.equal((await second.ask({ type: 'publish', id: 2, channel, op: 2, removes })).type, 'ack');
+    one.following = await subscriber(ws3, channel);
+  }
+  for (const relay of links) relay.heal();
+
+  for (const { channel, permanent, origin, cutOff, following } of cases) {
+    const check = (log, reader) => assert.deepEqual(permanent ? log.filter(({ data }) => data) : shown(log), [], `${channel}: ${reader}`);
+    for (const node of cluster.nodes) {
+      for (const query of ['', '?removed=1']) {
+        const { strokes } = await until(`${node.id} has both copies`, async () => {
+          const page = await node.page(channel, query);
+          return page.complete && page.cursor[origin] && Object.keys(page.cursor).length > 1 && page;
+        });
+        check(strokes, `the history${query} at ${node.id}`);
+      }
+      check(strokesOf(await subscriber(node, channel)), `a replay at ${node.id}`);
+    }
+    for (const wire of [cutOff, following]) {
+      await until('a removal names the first copy', () => strokesOf(wire).some(({ removes }) => removes?.[origin]));
+    }
+    check(strokesOf(following), 'a live subscriber');
+  }
+  for (const command of [['export'], ['tail', '--once']]) {
+    const { stdout } = await until(`${command[0]} has a complete answer`, async () => {
+      const result = await run(inkmesh, [...command, ws1.http, 'expunged']);
+      return result.code === 0 && result;
+    });
+    assert.ok(!stdout.includes(TEXT), stdout);
+  }
+});

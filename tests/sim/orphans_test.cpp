@@ -1,0 +1,162 @@
+// A stroke is stored at a cut-off node, retried at another one, and removed there. OrphanWatch checks every answer as well.
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "model/removal_marks.h"
+#include "scene.h"
+
+namespace inkmesh::sim::orphans_test {
+namespace {
+
+const Channel kDrawing = "drawing";
+
+std::ptrdiff_t with_data(const Strokes& strokes) {
+  return std::count_if(strokes.begin(), strokes.end(), [](const StrokePtr& stroke) { return !stroke->data.empty(); });
+}
+
+/// The strokes that a reader shows if it knows nothing of duplicates.
+std::ptrdiff_t shown(const Strokes& strokes) {
+  RangeSet removed;
+  for (const StrokePtr& stroke : strokes) {
+    if (stroke->removes != nullptr) removed.add(*stroke->removes);
+  }
+  return std::count_if(strokes.begin(), strokes.end(), [&](const StrokePtr& stroke) {
+    return !stroke->data.empty() && !removed.has(stroke->origin, stroke->seq);
+  });
+}
+
+/// ws1 is cut off and has the first copy. The second one is acknowledged at ws2.
+class Retried : public Scene {
+ public:
+  explicit Retried(MonotonicMs compact_after_ms = 3'600'000) : Scene(options(compact_after_ms)) {
+    for (const NodeIndex other : {1U, 2U}) {
+      world.network().cut(0, other);
+      world.network().cut(other, 0);
+    }
+    world.run_for(3_s);
+    author.publish(kDrawing);
+    world.run_for(500_ms);
+    author.reconnect(1);
+    EXPECT_TRUE(acknowledged(author, 4_s));
+  }
+
+  void remove_second_copy(bool permanently) {
+    RangeSet removes({{author.acks().front().origin, {{1, 1}}}});
+    if (permanently) core::add_marked(removes, core::kExpunged);
+    author.remove(kDrawing, removes);
+    EXPECT_TRUE(acknowledged(author, 4_s));
+  }
+  void heal(SimUs then_wait) {
+    world.network().heal_all();
+    world.run_for(then_wait);
+  }
+  /// What a new subscriber receives, now and later.
+  const Strokes& reader(NodeIndex node) {
+    SimClient& client = world.client("reader" + std::to_string(world.clients().size()), node);
+    client.set_stay(true);
+    client.subscribe(kDrawing);
+    EXPECT_TRUE(live(client, kDrawing));
+    return client.subscription(kDrawing).strokes;
+  }
+  Strokes complete_history(NodeIndex node, bool removed) {
+    const auto page = std::make_shared<std::optional<HistoryPage>>();
+    world.node(node).server().ask_history(
+        kDrawing, {}, [page](const HistoryPage& answer) { *page = answer; }, removed);
+    EXPECT_TRUE(world.run_until_true([&] { return page->has_value(); }, 3_s) && (*page)->complete) << node;
+    return page->value_or(HistoryPage()).strokes;
+  }
+  void expect_removed(bool permanently) {
+    const auto count = permanently ? with_data : shown;
+    for (const NodeIndex node : {1U, 0U, 2U}) {
+      EXPECT_EQ(count(complete_history(node, false)), 0) << node;
+      EXPECT_EQ(with_data(complete_history(node, true)), permanently ? 0 : 1) << node;
+      EXPECT_EQ(count(reader(node)), 0) << node;
+    }
+    EXPECT_TRUE(holds());
+  }
+
+  SimClient& author = world.client("author", 0);
+
+ private:
+  static Options options(MonotonicMs compact_after_ms) {
+    Options made = calm(3, 3, 2);
+    made.compact_after_ms = compact_after_ms;
+    return made;
+  }
+};
+
+TEST(Orphans, ANodeReturnsBeforeOrAfterCompaction) {
+  for (const bool permanently : {false, true}) {
+    for (const MonotonicMs compact_after_ms : {1000U, 3'600'000U}) {
+      Retried scene(compact_after_ms);
+      const Strokes& cut_off = scene.reader(0);
+      scene.remove_second_copy(permanently);
+      scene.world.run_for(3_s);
+      const Strokes& following = scene.reader(2);
+      const auto before = with_data(following);
+      scene.heal(3_s);
+      EXPECT_EQ(shown(cut_off), 0);
+      EXPECT_EQ(with_data(following), before);
+      scene.expect_removed(permanently);
+    }
+  }
+}
+
+TEST(Orphans, BothCopiesAreColdOrTheirNodesHaveRestarted) {
+  for (const bool restarts : {false, true}) {
+    Retried scene;
+    scene.heal(restarts ? 2_s : 120_s);
+    for (NodeIndex node = 0; restarts && node < 3; ++node) {
+      scene.world.node(node).crash(false);
+      scene.world.node(node).start();
+    }
+    scene.world.run_for(3_s);
+    scene.remove_second_copy(false);
+    scene.expect_removed(false);
+  }
+}
+
+TEST(Orphans, OnlyABackupHasTheFirstCopy) {
+  Retried scene;
+  const auto backup = scene.world.node(0).store().backup();
+  scene.world.node(0).crash(false);
+  scene.remove_second_copy(true);
+  scene.heal(120_s);
+  scene.world.restore(0, *backup);
+  scene.world.node(0).start();
+  scene.world.run_for(5_s);
+  scene.expect_removed(true);
+}
+
+TEST(Orphans, APermanentRemovalReachesACopyInTheHistory) {
+  Retried scene(1000);
+  scene.author.subscribe(kDrawing);
+  scene.heal(3_s);
+  scene.author.clear(kDrawing);
+  scene.author.unsubscribe(kDrawing);
+  scene.world.run_for(120_s);
+  ASSERT_EQ(with_data(scene.complete_history(1, true)), 2);
+  scene.remove_second_copy(true);
+  scene.expect_removed(true);
+}
+
+TEST(Orphans, NodesThatCannotPublishTheRemovalHideTheCopyAndAreNotComplete) {
+  Retried scene;
+  scene.remove_second_copy(true);
+  for (NodeIndex node = 0; node < 3; ++node)
+    scene.world.node(node).feed(StoreFill{true, true, false});
+  scene.heal(3_s);
+  EXPECT_EQ(with_data(scene.reader(0)), 0);
+  const SimClient::Subscription& subscription = scene.world.clients().back()->subscription(kDrawing);
+  EXPECT_FALSE(subscription.complete);
+  scene.world.node(0).feed(StoreFill{});
+  EXPECT_TRUE(scene.world.run_until_true([&] { return subscription.complete; }, 2_s));
+  EXPECT_TRUE(scene.holds());
+}
+
+}  // namespace
+}  // namespace inkmesh::sim::orphans_test
