@@ -14,36 +14,57 @@ client = "follow-" + secrets.token_hex(6)   # a new name, because ops start at 1
 outbox = {}                                 # op -> the publish as text, until it is acknowledged
 changed = asyncio.Event()
 
-cursor, removals, drawing = {}, [], {}
+cursor, removals, copies, erased = {}, [], {}, set()
 
 def names(removes, stroke):
     return any(first <= stroke["seq"] <= last for first, last in removes.get(stroke["origin"], []))
 
 def receive(stroke):                           # also a removal or a gap
-    expected = cursor.get(stroke["origin"], 0) + 1
-    assert stroke.get("first", stroke["seq"]) <= expected <= stroke["seq"], f"promise 1 is broken: {stroke}"
     cursor[stroke["origin"]] = stroke["seq"]
     if "removes" in stroke:
         removals.append(stroke["removes"])     # it may name strokes that arrive later
-        for place, drawn in list(drawing.items()):
-            if names(stroke["removes"], drawn):
-                del drawing[place]
-                show("-", drawn)
-    if "data" in stroke and not any(names(removes, stroke) for removes in removals):
-        drawing[stroke["ts"], stroke["origin"], stroke["seq"]] = stroke
-        show("+", stroke)
+        erased.update(op for op, same in copies.items() if any(names(stroke["removes"], copy) for copy in same))
+    if "data" in stroke:
+        op = stroke["client"], stroke["op"]
+        copies.setdefault(op, []).append(stroke)
+        if any(names(removes, stroke) for removes in removals):
+            erased.add(op)
+    for op in erased & copies.keys():          # one copy removed, all removed
+        del copies[op]
 
-def show(sign, stroke):
-    print(sign, stroke["client"], stroke["op"], json.dumps(stroke["data"]), flush=True)
+def order(stroke):
+    return stroke["ts"], stroke["origin"], stroke["seq"]
+
+def shape(stroke):
+    number = 0
+    for byte in stroke["client"].encode():
+        number = (131 * number + byte) % 1_000_000_000
+    keys = [key for key in stroke.get("removes", {}) if key.endswith("~replaced")]
+    return keys[0] if keys else f"{stroke['op']}-{number}~replaced"
+
+def drawing():                                 # the strokes to paint, in order
+    lowest = sorted((min(same, key=order) for same in copies.values()), key=order)
+    return sorted({shape(stroke): stroke for stroke in lowest}.values(), key=order)
+
+def show(strokes):
+    before = {(stroke["client"], stroke["op"]): stroke for stroke in drawing()}
+    for stroke in strokes:
+        expected = cursor.get(stroke["origin"], 0) + 1
+        assert stroke.get("first", stroke["seq"]) <= expected <= stroke["seq"], f"promise 1 is broken: {stroke}"
+        receive(stroke)
+    after = {(stroke["client"], stroke["op"]): stroke for stroke in drawing()}
+    for sign, these, others in ("-", before, after), ("+", after, before):
+        for op, stroke in these.items():
+            if op not in others:
+                print(sign, *op, json.dumps(stroke["data"]), flush=True)
 
 def publish(op, **content):
     outbox[op] = json.dumps({"type": "publish", "id": op, "channel": channel, "op": op, **content})
     changed.set()
 
 def last_own_stroke():
-    own = [stroke for stroke in drawing.values() if stroke["client"] == client]
-    last_op = max((stroke["op"] for stroke in own), default=0)
-    return {stroke["origin"]: [[stroke["seq"]] * 2] for stroke in own if stroke["op"] == last_op}
+    last = max((op for op in copies if op[0] == client), default=None)
+    return {stroke["origin"]: [[stroke["seq"]] * 2] for stroke in copies.get(last, [])}
 
 def typed(op, text):
     if text == "undo":
@@ -78,10 +99,9 @@ async def follow(ws):
             message = json.loads(text)
             kind = message["type"]
             if kind == "stroke":
-                receive(message)
+                show([message])
             elif kind == "strokes":
-                for stroke in message["strokes"]:
-                    receive(stroke)
+                show(message["strokes"])
             elif kind == "ack":
                 outbox.pop(message["id"], None)
             elif kind == "deleted":

@@ -2,15 +2,63 @@
 // delete them, and its node is killed.
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { after, before, it } from 'node:test';
+import { Drawing, shapeOf } from '../../../web/client/drawing.js';
 import { Cluster, projectRoot } from '../support/cluster.mjs';
 import { until } from '../support/process.mjs';
 import { deleteChannel } from '../support/waits.mjs';
 
 const CHANNEL = 'drawing_foreign';
+const page = await readFile(path.join(projectRoot, 'docs/reference/protocol.md'), 'utf8');
+const [, pageCode] = /```python\n(cursor, removals, [^`]*)```/.exec(page);
+
+/** For each log, the `data` that the page's code paints after each entry. */
+function paintedByPage(logs) {
+  const program = `
+import json, sys
+def steps(log):
+    client = {}
+    exec(sys.argv[1], client)
+    for entry in log:
+        client["receive"](entry)
+        yield [stroke["data"] for stroke in client["drawing"]()]
+print(json.dumps([list(steps(log)) for log in json.load(sys.stdin)]))`;
+  return JSON.parse(execFileSync('/usr/bin/python3', ['-c', program, pageCode], { input: JSON.stringify(logs) }));
+}
+
+function paintedByLibrary(log) {
+  const drawing = new Drawing();
+  return log.map((entry) => {
+    drawing.add([entry]);
+    return drawing.strokes.map(({ data }) => data);
+  });
+}
+
+/** Strokes, duplicates, versions, removals and gaps of three origins. `data` tells the copies apart. */
+function randomLog(seed) {
+  let state = seed;
+  const below = (limit) => (state = (state * 48271) % 2147483647) % limit;
+  const pick = (list) => list[below(list.length)];
+  const heads = ['ws1~a', 'ws10~b', 'ws2~c'].map((origin) => ({ origin, seq: 0, ts: 0 }));
+  const published = [];
+  return Array.from({ length: 30 }, (_, i) => {
+    const head = pick(heads);
+    const place = { origin: head.origin, seq: ++head.seq };
+    const first = 1 + below(10);
+    const removes = { [pick(heads).origin]: [[first, first + below(2)]] };
+    const kind = i === 0 ? 'stroke' : pick(['stroke', 'stroke', 'duplicate', 'duplicate', 'version', 'removal', 'gap']);
+    if (kind === 'gap') return { ...place, first: place.seq, removes };
+    place.ts = head.ts += 1 + below(3);
+    const fresh = { client: pick(['ann', 'bob:tablet-7f3k']), op: i + 1 };
+    if (kind === 'removal') return { ...place, ...fresh, removes };
+    if (kind === 'version') fresh.removes = { ...removes, [shapeOf(pick(published))]: [[1, 1]] };
+    published.push(kind === 'duplicate' ? pick(published) : fresh);
+    return { ...place, ...published.at(-1), data: i === 0 ? null : i };
+  });
+}
 
 /** A run of follow.py, and the texts of the strokes that it shows. */
 class Follower {
@@ -48,11 +96,22 @@ after(async () => {
 });
 
 it('the functions on the page are those of the program', async () => {
-  const page = await readFile(path.join(projectRoot, 'docs/reference/protocol.md'), 'utf8');
   const program = await readFile(path.join(projectRoot, 'docs/examples/follow.py'), 'utf8');
-  const [, example] = /```python\n(cursor, removals, drawing = [^`]*)```/.exec(page);
-  const lines = new Set(program.split('\n'));
-  for (const line of example.split('\n')) assert.ok(lines.has(line), line);
+  assert.ok(program.includes(pageCode));
+});
+
+it('the worked example on the page is right', () => {
+  const rows = [...page.matchAll(/^\| `(\{"origin".*?)` \| `(.*?)` \|/gm)];
+  const [log, expected] = [1, 2].map((column) => rows.map((row) => JSON.parse(row[column])));
+  assert.equal(log.length, 6);
+  assert.deepEqual(paintedByPage([log]), [expected]);
+  assert.equal(shapeOf(log[3]), shapeOf(log[4]));
+});
+
+it('the code on the page paints what the library paints', () => {
+  const logs = Array.from({ length: 200 }, (_, i) => randomLog(i + 1));
+  const painted = paintedByPage(logs);
+  logs.forEach((log, i) => assert.deepEqual(painted[i], paintedByLibrary(log), `seed ${i + 1}`));
 });
 
 it('a foreign client keeps its drawing right', async () => {
