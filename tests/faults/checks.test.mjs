@@ -17,7 +17,7 @@ let world;
 beforeEach(() => {
   const journal = { nowMs: 0, note() {} };
   checker = new FaultChecker({ ack: 2, journal });
-  world = { checker, journal, access: { token() {} } };
+  world = { checker, journal, settings: {}, access: { token() {} } };
 });
 
 const answer = (status, body) => async () => ({ status, text: JSON.stringify(body) });

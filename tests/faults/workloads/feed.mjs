@@ -19,20 +19,25 @@ export class Feed extends Workload {
   }
 
   start() {
-    void this.every(1_000, () => this.readPage(this.random.pick(this.world.entries)));
+    const { world } = this;
+    void this.every(1_000, () =>
+      this.readPage(this.random.pick(world.settings.tokens ? world.entries : world.members)),
+    );
   }
 
   /** Returns whether the page was complete and the last one. */
-  async readPage({ http }) {
+  async readPage({ http, admin }) {
     const { checker, world } = this;
+    // Without tokens, only the admin address reveals the names of drawings.
+    const url = world.settings.tokens ? http : admin;
     const asked = checker.tick();
     const query = new URLSearchParams({
       prefix: PREFIX,
       limit: 20,
       ...(this.#cursor && { cursor: JSON.stringify(this.#cursor) }),
     });
-    const { status, text } = await world.access.call(`${http}/changes?${query}`);
-    world.journal.note('feed', { at: http, status, text });
+    const { status, text } = await world.access.call(`${url}/changes?${query}`);
+    world.journal.note('feed', { at: url, status, text });
     if (status !== 200) return false;
     const { changes, cursor, more, complete } = JSON.parse(text);
     this.#cursor = cursor;
