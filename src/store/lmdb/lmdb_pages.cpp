@@ -138,6 +138,13 @@ std::size_t TreePage::node(std::size_t index) const {
   return number_at<std::uint16_t>(bytes_, kPageHeaderBytes + 2 * index);
 }
 
+bool TreePage::is_writable() const {
+  std::size_t first = bytes_.size();
+  for (std::size_t index = 0; index < size_; ++index)
+    first = std::min(first, node(index));
+  return first == number_at<std::uint16_t>(bytes_, 14);
+}
+
 bool TreePage::is_whole(std::size_t index) const {
   const std::size_t at = node(index);
   if (at < kPageHeaderBytes + 2 * size_ || at + kNodeHeaderBytes > bytes_.size()) return false;
@@ -206,6 +213,7 @@ bool TreeWalk::visit(PageNumber number, unsigned levels, std::string_view from) 
     return true;
   }
   note_seen(number, 1);
+  if (!page->is_writable()) visitor_.has_lost = true;
   if (page->is_leaf()) return visit_leaf(*page, from);
   // The first key of such a page is empty. A child has the keys from its own one up to the next.
   for (std::size_t child = 0; child < page->size(); ++child) {
@@ -242,7 +250,7 @@ bool TreeWalk::visit_leaf(const TreePage& page, std::string_view from) {
 
 bool TreeWalk::is_right(std::string_view bytes, PageNumber number) const {
   const auto page = TreePage::decode(bytes, number);
-  if (!page) return false;
+  if (!page || !page->is_writable()) return false;
   for (std::size_t index = 0; index < page->size(); ++index) {
     if (!page->is_whole(index)) return false;
     if (!page->is_leaf()) continue;

@@ -102,6 +102,8 @@ class TreePage {
   std::size_t size() const {
     return size_;
   }
+  /// False if the header does not say where the nodes begin. LMDB can read such a page, but a write to it corrupts memory.
+  bool is_writable() const;
   /// False for a damaged node. The functions below must not be called for it.
   bool is_whole(std::size_t index) const;
   std::string_view key(std::size_t index) const;

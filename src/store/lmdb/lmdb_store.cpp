@@ -38,6 +38,13 @@ struct FileCannotGrow : LmdbError {
   using LmdbError::LmdbError;
 };
 
+/// True if the unused end of the map is far larger than the commit of any stroke, including a new copy of the free list.
+bool has_room_for_stroke(const Env& env) {
+  const MDB_envinfo info = env.info();
+  const std::uint64_t used_bytes = (info.me_last_pgno + 1) * env.page_bytes();
+  return used_bytes + used_bytes / 64 + 1024 * env.page_bytes() < info.me_mapsize;
+}
+
 }  // namespace
 
 LmdbStore::LmdbStore(const LmdbSettings& settings)
@@ -180,7 +187,7 @@ void LmdbStore::check_files() {
   if (!is_usable()) throw StoreError(fatal_error_);
 }
 
-WriteOutcome LmdbStore::write(const Fill& fill) {
+WriteOutcome LmdbStore::write(const Fill& fill, bool is_one_stroke) {
   const MutexLock lock(write_mutex_);
   if (!is_usable()) return {WriteResult::fatal, fatal_error_};
   try {
@@ -191,6 +198,11 @@ WriteOutcome LmdbStore::write(const Fill& fill) {
       return commit_within_file(fill, error);
     }
   } catch (const LmdbError& error) {
+    // LMDB asks for as many pages as a damaged record claims to have. A checkpoint that finds no room ends with single strokes.
+    if (error.code == MDB_MAP_FULL && is_one_stroke && has_room_for_stroke(env_)) {
+      const MapAccess access(env_.folder());
+      return outcome_of(LmdbError(MDB_CORRUPTED, "a record has an impossible size"));
+    }
     return outcome_of(error);
   }
 }
@@ -245,13 +257,14 @@ WriteOutcome LmdbStore::append(const std::vector<const Append*>& groups) {
 
 WriteOutcome LmdbStore::append_with_meta(const std::vector<const Append*>& groups,
                                          const std::vector<MetaEntry>& entries) {
-  return write([&](WriteBatch& batch) {
+  const auto fill = [&](WriteBatch& batch) {
     for (const Append* group : groups)
       batch.append(group->items);
     batch.put_heads();
     for (const MetaEntry& entry : entries)
       batch.put_meta(entry);
-  });
+  };
+  return write(fill, groups.size() == 1 && groups[0]->items.size() == 1 && groups[0]->items[0].stroke->gap == nullptr);
 }
 
 WriteOutcome LmdbStore::append_after_loss(const Append& strokes) {

@@ -84,7 +84,8 @@ class LmdbStore final : public Store {
   }
 
   using Fill = std::function<void(WriteBatch&)>;
-  WriteOutcome write(const Fill& fill);
+  /// `is_one_stroke`: `fill` stores a single stroke, and no gap.
+  WriteOutcome write(const Fill& fill, bool is_one_stroke = false);
   bool is_usable() REQUIRES(write_mutex_);
   WriteOutcome commit(const Fill& fill, bool may_grow) REQUIRES(write_mutex_);
   WriteOutcome commit_within_file(const Fill& fill, const LmdbError& no_room) REQUIRES(write_mutex_);

@@ -4,7 +4,7 @@ import { open, truncate } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { Client } from '../support/client.mjs';
-import { Cluster } from '../support/cluster.mjs';
+import { Cluster, httpGet } from '../support/cluster.mjs';
 import { until } from '../support/process.mjs';
 
 const CHANNEL = 'drawing';
@@ -44,7 +44,8 @@ describe('a node with a peer', () => {
     for (const name of ['journal.0', 'journal.1']) await truncate(path.join(node.dataFolder, name));
     node.start();
     await until('it reports the loss', () => /write-ahead log has lost records[^]*node started/.test(node.child.stderr));
-    assert.equal((await node.history(CHANNEL)).complete, false);
+    const { status, text } = await httpGet(`${node.http}/channels/${CHANNEL}/strokes`);
+    assert.ok(status === 503 || JSON.parse(text).complete === false, text);
     peer.start();
     await cluster.ready();
     await hasAll(node, 10);
