@@ -114,7 +114,7 @@ class Store {
     return noted.result == WriteResult::ok ? appended : WriteOutcome{WriteResult::fatal, noted.detail};
   }
 
-  /// The number of successful append() calls in the store's whole life; durable when append() returns. After a restart it is lower
+  /// The number of successful append() calls since the store was created; durable when append() returns. After a restart it is lower
   /// than a value that it has returned only if the disk has lost writes. Releases up to 0.3.0 did not count. An LmdbStore leaves
   /// the counting to its WalStore, and returns 0. Any thread.
   virtual std::uint64_t position() const {
