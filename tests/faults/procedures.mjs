@@ -138,6 +138,7 @@ async function restore(operator, [host]) {
   operator.world.checker.mayLoseUnacknowledged(host.id);
   await rename(host.dataFolder, before);
   await sh('cp', ['-r', backup, host.dataFolder]);
+  await sh('sync', ['-f', host.dataFolder]);
   host.wentBack = true;
   await operator.start(host, ['--restored']);
   await operator.status();
@@ -150,6 +151,7 @@ async function moveStore(operator, [host]) {
   await sh('cp', ['-a', '--sparse=always', host.dataFolder, copy]);
   await host.replaceDisk();
   await sh('cp', ['-a', '--sparse=always', copy, host.dataFolder]);
+  await sh('sync', ['-f', host.dataFolder]);
   await rm(copy, { recursive: true });
   await operator.start(host);
   await operator.status();
