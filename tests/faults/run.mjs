@@ -27,7 +27,7 @@ const CONVERGE_MS = 180_000;
 const ASK_MS = 1_000;
 const CHANNELS = 4;
 const DRAWERS = 5;
-const STROKE = { everyMs: 150, bytes: 8_000 };
+const STROKE = { everyMs: 300, bytes: 4_000 };
 /** The operator's longest pause between two steps, as a share of the round. */
 const PAUSE_SHARE = 0.25;
 

@@ -9,7 +9,7 @@ import { clash } from './schedule.mjs';
 import { clusterFile } from './setup.mjs';
 
 const SUPERVISOR_MS = 500;
-const WATCH_MS = 25;
+const WATCH_MS = 100;
 const DAMAGED = /Keep the folder/;
 
 /** The packet filters of all active faults. Each host's kernel gets their union. */
