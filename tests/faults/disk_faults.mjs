@@ -72,6 +72,7 @@ export const FULL = {
       const refused = host.logged(DISK_FULL) - fault.before;
       await rm(fault.ballast, { force: true });
       await rm(`${fault.ballast}2`, { force: true });
+      await sh('sync', ['-f', host.disk]); // or a power cut would bring the ballast back
       fault.healedAt = world.checker.tick();
       host.child.hadFullDisk = true;
       return { hadEffect: refused > 0, how: `the node reported a full disk ${refused} times, ${bavail * bsize} bytes were free at the end` };

@@ -2,6 +2,7 @@
 import { cp, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { Child, PATIENCE_MS } from '../e2e/support/process.mjs';
+import { sh } from './lab.mjs';
 import { onOne } from './one_host.mjs';
 import { clusterFile } from './setup.mjs';
 
@@ -40,6 +41,7 @@ export const IDENTITY = {
       const host = world.host(fault.node);
       await rm(host.dataFolder, { recursive: true, force: true });
       await rename(fault.own, host.dataFolder);
+      await sh('sync', ['-f', host.disk]); // or a power cut would bring the other store back
       world.restart(fault.node);
       const isRefused = fault.exit.code === 1 && /is the store of node/.test(fault.output);
       if (!isRefused) world.checker.violation(`${fault.node} on ${fault.other}'s store: ${JSON.stringify(fault.exit)} ${fault.output.slice(-400)}`);
