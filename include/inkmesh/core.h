@@ -3,6 +3,7 @@
 // The core decides and has no side effects; the caller acts. The same events at the same times give the same effects.
 // One turn: step() for each event, end_turn() once, then apply all effects in order. The caller must
 //   - answer every Append and Repair in the order given: with Committed once the strokes are durable, or with AppendFailed;
+//   - store each MetaEntry before any later Append;
 //   - look up the op of every Publish in the store before its step(), and put the result into `known`, or set `is_op_unread`;
 //   - answer every Read, FindOp, Compact, Erase and AskIndex;
 //   - send a SendFrame or report PeerDisconnected: a frame is never lost silently;
@@ -24,18 +25,20 @@
 #include "inkmesh/effect.h"
 #include "inkmesh/event.h"
 #include "inkmesh/node_list.h"
+#include "inkmesh/node_state.h"
 #include "inkmesh/status_values.h"
 #include "inkmesh/types.h"
 
 namespace inkmesh {
 
 struct CoreSettings : NodeList {
-  NodeId self;                  ///< one of `nodes`
-  Epoch epoch;                  ///< random, never used before
-  std::string address;          ///< of the mesh, without spaces. It only tells whether a copied store has moved
-  std::uint64_t addresses = 0;  ///< a hash of the ids and mesh addresses of all nodes in the cluster file
+  NodeId self;                        ///< one of `nodes`
+  Epoch epoch;                        ///< random, never used before
+  std::vector<NodeSettings> entries;  ///< of `nodes` in the cluster file. The core only remembers them
+  std::uint64_t addresses = 0;        ///< a hash of the ids and mesh addresses of all nodes in the cluster file
   Durability durability = Durability::sync;
   LimitSettings client_limits;  ///< `limits` of the cluster file, until LimitsChanged
+  bool checks_tokens = false;   ///< the cluster file has `auth` with keys, until LimitsChanged
   std::vector<KeepRule> keep;   ///< the first one that matches a channel counts
   MonotonicMs compact_after_ms =
       3'600'000;  ///< strokes are deleted so long after their removal, see core/retention/compaction.h
@@ -47,6 +50,8 @@ struct CoreSettings : NodeList {
   std::uint64_t hash_seed = 0;  ///< random and never shown, for hash tables whose keys clients choose
   CoreLimits limits;
   std::map<std::string, std::string> meta;  ///< the store's meta entries, by name
+  /// From plan_start(). If it has another list than these settings, that is in force, and the node begins to change it.
+  NodeState state;
 };
 
 /// Something that waits in a core, for checkers.
@@ -66,23 +71,6 @@ struct Waiting {
   NodeId peer;
   ClientName client;
 };
-
-/// The listed nodes that were added since the store was complete, if that is the only change of the list. This node has never met them.
-/// The caller should start the core without them, and add them with ListChanged: then no history waits for them.
-std::vector<NodeId> added_nodes(const CoreSettings& settings);
-
-/// What the store's meta entries say about earlier node lists.
-struct StorePast {
-  bool is_unused =
-      false;  ///< the store has met no peer, has no cluster, and was never complete or reloaded, so no earlier list counts
-  bool is_copy = false;    ///< it was copied or restored, and has not been compared with its peers since
-  bool was_alone = false;  ///< it has met no peer
-};
-StorePast past_of(const CoreSettings& settings);
-
-/// The nodes with which the store was complete and that are not listed, if they may have the only copies of strokes. Otherwise none. The caller
-/// should not start the core then. This happens if the former list is not known, as after release 0.2.0.
-std::vector<NodeId> dropped_nodes(const CoreSettings& settings);
 
 class Core {
  public:
@@ -106,8 +94,12 @@ class Core {
   bool behind() const;
   /// True while a listed node does not answer: it may have strokes that this one lacks.
   bool node_is_away() const;
-  /// False while a starting node has not learned of the deletions and revocations of the time when it was down.
+  /// False while a starting node has not learned of the deletions of the time when it was down, and while the cluster shuts it out.
   bool knows_deletions() const;
+  /// False as well while the node may have lost revocations. It must accept no token then.
+  bool knows_revocations() const;
+  /// Valid until the next step().
+  const NodeList& list_in_force() const;
   /// True if the peer is reachable, and has announced that capability. Nothing: there is no such peer.
   std::optional<bool> can_send(const NodeId& peer, Capability capability) const;
   /// The strokes of a channel with a subscriber that are visible here. A subscriber whose connection was full may not have got them yet.

@@ -1,6 +1,7 @@
 // The effects of the core: what its caller must do, in this order. None may be dropped, unless its comment allows it.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -217,15 +218,13 @@ struct MetaEntry {
   std::string value;  ///< at most kMetaBytesMax
 };
 constexpr std::size_t kMetaBytesMax = 2000;
-/// The entry that marks a complete store. Its value is ClusterMap::list_hash() in decimal. With any other value the
-/// store needs a resync: the value is name_of(ResyncReason).
+/// The entry in which a store reports a loss that it has found, as name_of(ResyncReason). The next start moves it into the NodeState.
+/// Releases up to 0.3.0 kept the hash of the node list here while the store was complete.
 inline const std::string kCompleteMark = "whole";
-/// Each node that was given up has an entry whose name is this text and its id.
+/// Release 0.3.0 wrote an entry for each node that was given up, named by this text and the id. Feed cursors depend on them.
 inline constexpr std::string_view kGivenUpEntry = "given up ";
-/// The entry that gets a random value whenever a node starts with a store that was restored, copied or damaged.
+/// The entry that gets a new value whenever strokes may have been lost. That resets the readers of the change feed.
 inline constexpr std::string_view kSetBackEntry = "set back";
-/// The entry with the store's cluster: the fields of ClusterId in hexadecimal digits, and the node's address. Empty or missing: it has none.
-inline constexpr const char* kClusterEntry = "cluster";
 /// The entry that says since when the store's files have bytes of deleted strokes: microseconds since 1970, in decimal. Empty or
 /// missing: they have none. An earlier time stays.
 inline constexpr const char* kDeletedEntry = "deleted";
@@ -283,7 +282,8 @@ struct RelayFromPeer {
 /// Introduce this process to every process that has dialled it under the id `peer`.
 struct SendHello {
   NodeId peer;
-  Epoch accepts;  ///< see Hello
+  Epoch accepts;                 ///< see Hello
+  StorePosition witnessed = {};  ///< see Profile
 };
 
 /// End the connection to the peer's address and dial it again. PeerDisconnected follows if the peer had answered.
@@ -302,6 +302,8 @@ struct SetPeers {
   std::vector<NodeId> nodes;
   std::uint64_t list_hash = 0;  ///< for Hello
   Profile profile = {};         ///< for Hello. If it has changed, peers must get a Hello before the next frame
+  /// The nodes that were removed, by their public keys. A caller with such a key may exchange Hellos, and nothing else.
+  std::map<std::string, NodeId> former_keys = {};
 };
 
 // ---- to the operator ------------------------------------------------------------------------------------------------

@@ -140,6 +140,8 @@ struct Committed {
   std::vector<Channel> duplicates = {};
   /// Of a Repair that gives up strokes of kDeletionsChannel: their data, as far as the index has it.
   std::vector<std::string> lost_deletions = {};
+  /// Of an Append: the number of commits that the store has made since its creation, this one included.
+  std::uint64_t position = 0;
 };
 
 enum class AppendError {
@@ -236,15 +238,17 @@ struct FreeMemory {
   bool full = false;
 };
 
-/// A reload has replaced CoreSettings::client_limits.
+/// A reload has replaced CoreSettings::client_limits and CoreSettings::checks_tokens.
 struct LimitsChanged {
   LimitSettings limits;
+  bool checks_tokens = false;
 };
 
 /// The operator has given the node another list, which may lack the node itself. See core/rebalance/list_change.h.
 struct ListChanged {
   NodeList list;
-  std::uint64_t addresses = 0;  ///< see CoreSettings
+  std::uint64_t addresses = 0;             ///< see CoreSettings
+  std::vector<NodeSettings> entries = {};  ///< see CoreSettings
 };
 
 /// The operator declares nodes lost. It counts for those in ListChangeStatus::missing.
@@ -293,8 +297,9 @@ struct PeerDisconnected {
 /// SendHello.
 struct PeerDialled {
   Hello hello;
-  std::string address = {};  ///< the process's IP address; empty: unknown
-  bool first = false;        ///< a new connection for frames: frames of earlier ones may be lost
+  std::string address = {};     ///< the process's IP address; empty: unknown
+  bool first = false;           ///< a new connection for frames: frames of earlier ones may be lost
+  bool has_former_key = false;  ///< see SetPeers::former_keys
 };
 
 /// A peer's Hello is in another version of the mesh protocol: no other message of it can be read.
@@ -307,6 +312,16 @@ struct OtherVersion {
 struct StrangerRefused {
   std::string address;  ///< IP
   std::string reason;   ///< for people
+};
+
+/// A call to a peer's address has failed because one side does not list the other's key. It repeats with each attempt.
+struct KeyRefused {
+  enum class By {
+    peer,  ///< which has proved its own key
+    self,
+  };
+  NodeId peer;
+  By by = By::peer;
 };
 
 // ---- time and the end -----------------------------------------------------------------------------------------------
@@ -322,6 +337,6 @@ using Event =
                  SignalSent, PresenceRequest, HistoryRequest, Committed, AppendFailed, ReadDone, OpFound, Compacted,
                  Erased, DamageFound, StoreFill, FreeMemory, Impaired, GossipReceived, FrameReceived, PeerAnswered,
                  PeerDisconnected, PeerDialled, OtherVersion, StrangerRefused, LimitsChanged, Tick, Drain, ListChanged,
-                 IndexAnswered, RelayToPeer, GiveUpNodes, Revoke>;
+                 IndexAnswered, RelayToPeer, GiveUpNodes, Revoke, KeyRefused>;
 
 }  // namespace inkmesh

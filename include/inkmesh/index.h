@@ -79,6 +79,7 @@ struct StoreAtStart {
   std::uint64_t deletions = 0;      ///< deleted drawings
   StoredChannel of_deletions = {};  ///< kDeletionsChannel
   bool has_index = true;            ///< false: there was no room for it. Then no channel counts as changed or due
+  std::uint64_t position = 0;       ///< see Committed
 };
 
 // Meta entries of the core. A store that makes its index anew deletes them.

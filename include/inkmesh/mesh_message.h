@@ -55,15 +55,16 @@ struct GossipMessage {
 
 // ---- links: introduction --------------------------------------------------------------------------------------------
 
-/// A group of messages that release 0.2.0 does not understand. The bits are sent, and never reused.
+/// A group of messages that not every release understands. The bits are sent, and never reused.
 enum class Capability : std::uint64_t {
   none = 0,
   status_relay = 1,  ///< StatusWanted and StatusReport
   give_up = 2,       ///< NodesGivenUp
   surveys = 4,       ///< SurveyQuestion and SurveyAnswer
+  witnesses = 8,     ///< Stored and Profile::witnessed, since release 0.4.0
 };
 /// Those of this release.
-constexpr std::uint64_t kCapabilities = 7;
+constexpr std::uint64_t kCapabilities = 15;
 
 /// Tells the stores of one cluster from those of another. See core/cluster/identity.h.
 struct ClusterId {
@@ -80,7 +81,13 @@ enum class Standing : std::uint8_t {
   verified,  ///< also, only members and dialled newcomers answer at the addresses in its file, and at each one
 };
 
-/// What a Hello says since release 0.3.0.
+/// How far a node's store had come while one of its processes ran. See core/cluster/witnesses.h.
+struct StorePosition {
+  Epoch epoch = {};           ///< of that process; empty: nothing is known
+  std::uint64_t commits = 0;  ///< of the store since its creation, up to kNumberMax
+};
+
+/// What a Hello says about the sender's store and its place in the cluster.
 struct Profile {
   std::uint64_t capabilities = kCapabilities;
   ClusterId cluster = {};
@@ -92,7 +99,8 @@ struct Profile {
   bool may_lack_strokes =
       false;  ///< its store is new, restored or damaged, and has not been compared with its peers since
   Standing standing = Standing::member;
-  std::uint64_t addresses = 0;  ///< see CoreSettings
+  std::uint64_t addresses = 0;   ///< see CoreSettings
+  StorePosition witnessed = {};  ///< in answers: what the sender remembers of the caller's store
 };
 
 /// Introduces a process to the other end of a connection.
@@ -107,13 +115,13 @@ struct Hello {
   bool probe = false;
   /// The public key (kGossipKeyBytes) with which subscribers read this process's gossip. Empty: it is not encrypted.
   std::string gossip_key = {};
-  /// Nothing: the process runs release 0.2.0, which also refuses a Hello that has one. See kOffersProfile.
+  /// Release 0.3.0 leaves it out of probes, their answers, and the first Hello of a call.
   std::optional<Profile> profile = {};
 };
 
-/// `accepts` in the first Hello of a caller, where release 0.2.0 ignores it. The caller sends its profile once it has got one.
+/// `accepts` in the first Hello of a caller. Without it, release 0.3.0 answers without a profile.
 inline constexpr const char* kOffersProfile = "profile1";
-/// `accepts` in the answer to a node that was removed. Release 0.2.0 takes it for another process, and so refuses clients too.
+/// `accepts` in the answer to a node that was removed.
 inline constexpr const char* kRemovedNode = "0removed";
 
 constexpr std::size_t kGossipKeyBytes = 32;
@@ -196,6 +204,11 @@ struct Fetch {
 
 /// The sender's store was full: it did not store strokes that it got. It needs a stand-in.
 struct StoreFull {};
+
+/// The sender's store has made so many commits. The receiver remembers that as a StorePosition.
+struct Stored {
+  std::uint64_t commits = 0;
+};
 
 // ---- links: anti-entropy ------------------------------------------------------------------------------------------
 
@@ -309,7 +322,7 @@ struct NodesGivenUp {
 using LinkMessage =
     std::variant<InterestWant, InterestFull, StrokeRun, Pull, PullDone, Heads, Fetch, StoreFull, Digest, DigestReply,
                  HandoverQuery, HandoverDone, OpQuery, OpAnswer, SignalMessage, PresenceFull, PresenceDelta,
-                 PresenceWant, Note, StatusWanted, StatusReport, NodesGivenUp, SurveyQuestion, SurveyAnswer>;
+                 PresenceWant, Note, StatusWanted, StatusReport, NodesGivenUp, SurveyQuestion, SurveyAnswer, Stored>;
 
 /// What a peer must have announced to be sent the message.
 inline Capability capability_for(const LinkMessage& message) {
@@ -317,6 +330,7 @@ inline Capability capability_for(const LinkMessage& message) {
     return Capability::status_relay;
   if (std::holds_alternative<SurveyQuestion>(message) || std::holds_alternative<SurveyAnswer>(message))
     return Capability::surveys;
+  if (std::holds_alternative<Stored>(message)) return Capability::witnesses;
   return std::holds_alternative<NodesGivenUp>(message) ? Capability::give_up : Capability::none;
 }
 

@@ -1,4 +1,4 @@
-// Notes: short messages between nodes that release 0.2.0 understands. wire/note_codec.h has their bytes.
+// Notes: short messages between nodes, which travel as text. wire/note_codec.h has their bytes.
 #pragma once
 
 #include <cstdint>

@@ -12,7 +12,7 @@ enum class ResyncReason {
   copied,             ///< the files are a copy: a backup, or a moved folder
   lost_records,       ///< records are missing or damaged
   lost_epoch,         ///< a peer has met an epoch of this node that the store does not know
-  set_back,           ///< a peer has strokes of this node's last epoch that the store lacks
+  set_back,           ///< a peer knows of commits or strokes of this node that the store lacks
   duplicate_node_id,  ///< another process ran as this node, and may have confirmed strokes that the store lacks
   unknown,            ///< the store was marked by another release
 };

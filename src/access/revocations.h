@@ -37,12 +37,12 @@ class Revocations {
   std::uint64_t version() const {
     return version_;
   }
-  /// False while a starting node may lack revocations of the time when it was down. It must take no token then.
+  /// False while the node may lack revocations: see Core::knows_revocations(). It must take no token then.
   bool is_complete() const {
     return is_complete_;
   }
-  void mark_complete() {
-    is_complete_ = true;
+  void mark_complete(bool is_complete = true) {
+    is_complete_ = is_complete;
   }
 
  private:

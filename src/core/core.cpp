@@ -29,23 +29,19 @@ bool is_shown_own(const ChannelLogs::Appended& appended) {
 
 }  // namespace
 
-Core::Parts::Parts(const CoreSettings& given)
-    : ClusterParts(given, first_list(given)),
+Core::Parts::Parts(const CoreSettings& given, const StoreAtStart& stored)
+    : ClusterParts(given, stored),
       LogParts(settings, *this, *this),
       ReplicationParts(settings.limits, basics),
-      SyncParts(settings, epochs, *this, *this),
-      RebalanceParts(settings, basics, *this, *this),
+      SyncParts(settings, *this, *this, *this),
+      RebalanceParts(settings, *this, basics, *this, *this),
       ClientParts(settings, basics, membership, *this, *this),
-      RetentionParts(settings, *this, *this, *this, *this) {}
+      RetentionParts(settings, state, *this, *this, *this, *this) {}
 
-Core::Core(CoreSettings settings, const StoreAtStart& stored) : parts_(std::make_unique<Parts>(settings)) {
+Core::Core(CoreSettings settings, const StoreAtStart& stored) : parts_(std::make_unique<Parts>(settings, stored)) {
   parts_->logs.start(stored);
   const bool is_index_new = settings.meta.count(kSearchedMark) == 0;
-  parts_->deletions.start(stored, is_index_new || parts_->epochs.may_lack_strokes());
-  if (parts_->epochs.needs_resync()) parts_->anti_entropy.start_resync();
-  parts_->identity.set_addresses(settings.addresses);
-  parts_->update_standing();
-  parts_->announced = parts_->profile();
+  parts_->deletions.start(stored, is_index_new || parts_->state.may_lack_strokes());
 }
 
 Core::~Core() = default;
@@ -56,13 +52,13 @@ void Core::step(Event event, const Now& now, Effects& effects) {
   if (parts.started_ms == 0) {
     parts.started_ms = now.monotonic_ms;
     parts.witnessed.begin();
-    parts.epochs.begin();
-    parts.identity.begin();
+    parts.state.log_resync();
+    parts.hellos.start();
     parts.logs.ask_for_filter();
     parts.compaction.start(parts.settings.meta);
     parts.search.start(parts.settings.meta);
     parts.extra_copies.start();
-    parts.begin_lists();
+    parts.on(ListChanged{parts.settings, parts.settings.addresses, parts.settings.entries});
   }
   parts.admit(event);
   parts.logs.flush_look_ups();
@@ -116,7 +112,7 @@ Hello Core::hello() const {
   hello.node = parts_->settings.self;
   hello.epoch = parts_->settings.epoch;
   hello.list_hash = parts_->cluster.list_hash();
-  hello.profile = parts_->announced;
+  hello.profile = parts_->hellos.announced();
   return hello;
 }
 
@@ -150,7 +146,15 @@ bool Core::node_is_away() const {
 }
 
 bool Core::knows_deletions() const {
-  return parts_->deletions.known();
+  return parts_->deletions.known() && !parts_->hellos.role().is_shut_out;
+}
+
+bool Core::knows_revocations() const {
+  return knows_deletions() && !parts_->lost_revocations.are_possible();
+}
+
+const NodeList& Core::list_in_force() const {
+  return *parts_->cluster.layout().list();
 }
 
 ListChangeStatus Core::list_change() const {
@@ -185,7 +189,8 @@ void Core::Parts::end_turn() {
   repeated.flush();
   // After all confirmations and commits of the turn: one look at the copies of each origin.
   replication.take_progress([this](ChannelLog& log, OriginLog& origin_log) { acks.check(log, origin_log); });
-  note_own_list();
+  list_change.note_strokes(publisher.accepted() != 0);
+  state.flush();
   // After all strokes of the turn were numbered or accepted: one Append.
   logs.flush();
   // After that Append, because it may have strokes of the deleted channel.
@@ -196,6 +201,7 @@ void Core::Parts::end_turn() {
   if (auto delta = interest.flush()) gossip(std::move(*delta));
   ReplicationParts::flush();
   // After all parts that have messages for peers: one frame for each.
+  witnesses.report();
   links.flush();
   // After subscriptions and replication, which read the turn's strokes from memory.
   logs.trim_turn();
@@ -282,10 +288,11 @@ void Core::Parts::forget_deleted(ChannelLog& log, const DeletionPlace& deletion)
 }
 
 bool Core::Parts::refuse_early_reader(ConnId conn, std::optional<RequestId> id) {
-  if (removal.is_removed()) {
-    turn.emit(SendError{conn, id, ErrorCode::unavailable,
-                        "the node was removed from the cluster, and learns of no deletion: use another one",
-                        core::kAnswerMs});
+  if (hellos.role().is_shut_out) {
+    turn.emit(SendError{
+        conn, id, ErrorCode::unavailable,
+        "the node was removed from the cluster or is refused by it, and learns of no deletion: use another one",
+        core::kAnswerMs});
     return true;
   }
   if (deletions.known()) return false;
@@ -327,6 +334,7 @@ void Core::Parts::on(const Committed& event) {
     return;
   }
   subscriptions.on_duplicates(event.duplicates);
+  witnesses.on_committed(event);
   const std::vector<ChannelLogs::Appended> strokes = logs.committed(event.ticket);
   pull_server.on_store_answered();
   delayed.on_committed(strokes);
@@ -483,6 +491,7 @@ void Core::Parts::on(const FreeMemory& event) {
 
 void Core::Parts::on(const LimitsChanged& event) {
   client_limits = event.limits;
+  checks_tokens = event.checks_tokens;
   connections.set_unsent_bytes_max(client_limits.outbox_bytes);
 }
 
@@ -495,8 +504,8 @@ void Core::Parts::on(const Tick&) {
   tick_ms = turn.ms();
   // First: all other parts ask which peers are up.
   membership.tick();
-  found_cluster();
-  announce();
+  hellos.found_cluster();
+  hellos.announce();
   for (const NodeIx peer : cluster.contacts())
     check_session(peer);
   // Before anti-entropy and admit_clients(), which follow the list.
@@ -504,14 +513,16 @@ void Core::Parts::on(const Tick&) {
   // Before admit_clients(). A node that was ready once is not starting any more, whatever it learns of its peers.
   was_ready = was_ready || start_waits_for() == nullptr;
   deletions.tick(turn.ms() - started_ms);
+  lost_revocations.tick();
   // Before anti-entropy, which waits for the searches.
   advance_passes();
   const bool needed_resync = anti_entropy.needs_resync();
   anti_entropy.tick();
-  account_for_former_nodes();
+  lost_nodes.tick();
   admit_clients();
   // After anti-entropy: peers wait for the end of a resync.
   const bool news = anti_entropy.needs_resync() != needed_resync;
+  if (news) hellos.announce();
   if (turn.ms() >= heartbeat_ms + core::kHeartbeatMs || news) send_heartbeat();
   // From here on the order does not matter.
   membership.report_lists(list_change.joins());
@@ -531,6 +542,7 @@ void Core::Parts::on(const Drain&) {
   publisher.drain();
   admit_clients();
   witnessed.save();
+  witnesses.save();
   send_heartbeat();
 }
 
@@ -550,18 +562,18 @@ void Core::Parts::gossip(GossipBody body) {
 }
 
 void Core::Parts::admit_clients() {
-  core::Admission::State state;
-  state.draining = publisher.draining();
-  const std::string unlisted = why_unlisted();
-  state.excluded = membership.superseded() ? "superseded: " + membership.why_superseded() : unlisted;
-  if (publisher.store_is_full()) state.faults.emplace_back("full: the disk has no space for new strokes");
-  if (membership.clock_wrong()) state.faults.push_back("clock: " + membership.clock_error());
-  state.faults.insert(state.faults.end(), impairments.begin(), impairments.end());
-  if (const char* const waits = was_ready ? nullptr : start_waits_for()) state.starting = waits;
-  admission.tick(std::move(state));
+  hellos.update_role();
+  const std::string& excluded = hellos.role().excluded;
+  core::Admission::State health;
+  health.draining = publisher.draining();
+  health.excluded = membership.superseded() ? "superseded: " + membership.why_superseded() : excluded;
+  if (publisher.store_is_full()) health.faults.emplace_back("full: the disk has no space for new strokes");
+  if (membership.clock_wrong()) health.faults.push_back("clock: " + membership.clock_error());
+  health.faults.insert(health.faults.end(), impairments.begin(), impairments.end());
+  if (const char* const waits = waits_for()) health.starting = waits;
+  admission.tick(std::move(health));
   // Clients draw until it is their turn to go.
-  publisher.exclude(admission.has_clients() ? std::string() : unlisted);
-  acks.suspend(list_change.joins() || removal.is_removed());
+  publisher.exclude(admission.has_clients() ? std::string() : excluded);
 }
 
 }  // namespace inkmesh

@@ -34,7 +34,7 @@ struct Core::Parts final : core::Router,
                            core::RebalanceParts,
                            core::ClientParts,
                            core::RetentionParts {
-  explicit Parts(const CoreSettings& given);
+  Parts(const CoreSettings& given, const StoreAtStart& stored);
 
   /// Takes an event to its part, now or once its channel is known.
   void admit(Event& event);
@@ -70,6 +70,7 @@ struct Core::Parts final : core::Router,
   void on(const PeerDisconnected& event);
   void on(const OtherVersion& event);
   void on(const StrangerRefused& event);
+  void on(const KeyRefused& event);
   // By the clock.
   void on(const Tick& event);
   void on(const Drain& event);
@@ -99,27 +100,7 @@ struct Core::Parts final : core::Router,
   void on(core::NodeIx peer, const HeadsWanted& wanted);
   void leave(ConnId conn, core::ChannelLog& log);
 
-  // Hellos.
-  /// A starting node dials its own address: another process may answer.
-  void on_own_address(const Hello& hello);
-  void after_hello(core::NodeIx peer, const Hello& hello);
-  Epoch answer_stranger(const PeerDialled& call);
-  /// Gives the cluster an id, if that is this node's task now.
-  void found_cluster();
-  Profile profile() const;
-  void update_standing();
-  /// Tells the mesh if profile() has changed.
-  void announce();
-  void set_peers();
-  /// For people: why the cluster does not count this node. Empty: it does.
-  std::string why_unlisted() const;
-
   // A change of the node list.
-  /// The list that is in force when the process starts.
-  static NodeList first_list(const CoreSettings& given);
-  void begin_lists();
-  void note_own_list();
-  void account_for_former_nodes();
   void advance_list_change();
   void begin_move();
   void take_list(core::ListChange::Step step);
@@ -134,7 +115,7 @@ struct Core::Parts final : core::Router,
   core::ChannelLogs::Need review(core::ChannelLog& log);
   /// Status shows a busy channel also while it is at rest.
   void note_busy(const core::ChannelLog& log);
-  /// Answers `unavailable` while a starting or removed node does not know which channels were deleted. Returns true when it did.
+  /// Answers `unavailable` while a starting or shut-out node does not know which channels were deleted. Returns true when it did.
   bool refuse_early_reader(ConnId conn, std::optional<RequestId> id);
   /// Decides whether this node takes clients.
   void admit_clients();
@@ -145,6 +126,8 @@ struct Core::Parts final : core::Router,
   std::vector<std::string> not_ready_reasons() const;
   /// The reason why a starting node waits; null: it does not.
   const char* start_waits_for() const;
+  /// The same at any time, because a running node may learn that it has lost revocations.
+  const char* waits_for() const;
   CoreStatus status();
   std::vector<ChannelStatus> busy_channels();
   std::vector<Waiting> waiting() const;
@@ -152,13 +135,7 @@ struct Core::Parts final : core::Router,
 
   core::ByPeer<std::uint32_t> sessions;          ///< by peer: the last one that check_session() has seen
   core::ByPeer<std::uint64_t> received_strokes;  ///< by peer
-  /// A peer with this node's list has sent strokes of its own, or an earlier process has left the mark.
-  bool has_peer_strokes = false;
-  bool has_own_list_mark = false;        ///< as in the store: see note_own_list()
-  std::string moving_mark;               ///< as in the store: see list_steps.cpp
-  bool has_agreed_list = false;          ///< see Profile
-  Profile announced;                     ///< to the mesh
-  std::vector<std::string> impairments;  ///< see Impaired
+  std::vector<std::string> impairments;          ///< see Impaired
   bool was_ready = false;
   MonotonicMs started_ms = 0;
   MonotonicMs tick_ms = 0;

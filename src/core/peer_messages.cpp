@@ -34,16 +34,16 @@ void Core::Parts::check_session(NodeIx peer) {
   const std::uint32_t session = membership.session(peer);
   const std::uint32_t last = std::exchange(sessions[peer], session);
   if (last == session) return;
+  // Before anti-entropy begins: its query names the process that was the peer before this one.
+  witnesses.on_session(peer);
   if (last < membership.process_began(peer) && !membership.peer(peer).epoch.empty()) {
-    // Before anti-entropy begins: its query names the process that was the peer before this one.
-    epochs.met(peer, membership.peer(peer).epoch);
     interest.forget(peer);
     // Before anti-entropy begins: it confirms nothing to the peer until the search has ended.
     replication.begin_search(peer);
     peer_sender.forget(peer);
     list_change.on_new_process(peer);
     // The process may have dialled this node when another one was the peer. It learns at once that its frames count.
-    turn.emit(SendHello{cluster.id(peer), membership.peer(peer).epoch});
+    hellos.answer(peer, membership.peer(peer).epoch);
   }
   in_flight.count_again(peer);
   replication.on_session(peer);
@@ -57,6 +57,18 @@ void Core::Parts::check_session(NodeIx peer) {
   if (!cluster.layout().has(peer)) return;
   repeated.on_session(peer);
   anti_entropy.begin(peer);
+}
+
+void Core::Parts::on(const PeerAnswered& event) {
+  if (const auto peer = hellos.on_answer(event.hello)) check_session(*peer);
+}
+
+void Core::Parts::on(const PeerDialled& event) {
+  if (const auto peer = hellos.on_call(event)) check_session(*peer);
+}
+
+void Core::Parts::on(const KeyRefused& event) {
+  if (const auto peer = cluster.find(event.peer)) membership.note_key_refused(*peer, event.by);
 }
 
 void Core::Parts::on(const PeerDisconnected& event) {
@@ -109,6 +121,7 @@ void Core::Parts::take(NodeIx peer, LinkMessage& message) {
   const auto relay = [&](RelayedMessage&& one) { turn.emit(RelayFromPeer{cluster.id(peer), std::move(one)}); };
   std::visit(Cases{
                  [&](StoreFull&) { membership.set_full(peer, true); },
+                 [&](Stored& one) { witnesses.on_report(peer, one); },
                  [&](InterestFull& one) { on_interest(peer, interest.apply(peer, one)); },
                  [&](Digest& one) { anti_entropy.on_digest(peer, one); },
                  [&](DigestReply& one) {
@@ -149,8 +162,8 @@ void Core::Parts::on(NodeIx peer, StrokeRun& run) {
   const Origin& origin = last.origin;
   OriginLog& origin_log = log.of(origin);
   if (!divergence.admits(peer, log, last)) return;
-  has_peer_strokes =
-      has_peer_strokes || (membership.same_list(peer) && core::epoch_of(origin) == membership.peer(peer).epoch);
+  if (membership.same_list(peer) && core::epoch_of(origin) == membership.peer(peer).epoch)
+    list_change.note_peer_strokes();
   if (last.ts > turn.now().wall_us + core::kTsLeadMaxUs) membership.ahead(origin, last.ts);
   using Accepted = ChannelLogs::Accepted;
   const AwaitedBy awaited_by = copies.is_spare(peer, log, origin) ? AwaitedBy::nobody : AwaitedBy::author;
@@ -237,7 +250,9 @@ void Core::Parts::on(NodeIx peer, const PullDone& message) {
   if (log == nullptr || log->deleted()) return;
   catch_up.on_pull_done(peer, *log, message);
   repairs.on_heads(peer, log->name, message.heads);
-  if (log->name == kDeletionsChannel) deletions.on_heads(peer, message.heads);
+  if (log->name != kDeletionsChannel) return;
+  deletions.on_heads(peer, message.heads);
+  lost_revocations.on_answer(peer, message);
 }
 
 // ---- the other messages ---------------------------------------------------------------------------------------------
@@ -249,7 +264,7 @@ void Core::Parts::on(NodeIx peer, const InterestWant&) {
 }
 
 void Core::Parts::on(NodeIx peer, const HandoverQuery& message) {
-  divergence.on_met(peer, message.knew);
+  divergence.on_witnessed(peer, {message.knew, 0});
   anti_entropy.on_handover_query(peer, message);
 }
 
@@ -282,8 +297,7 @@ void Core::Parts::on(NodeIx peer, const Note& note) {
 
 void Core::Parts::on(NodeIx peer, const ListProgress& progress) {
   list_change.on_progress(peer, progress);
-  acks.suspend(list_change.joins() || removal.is_removed());
-  if (list_change.joins() && (acks.has_acknowledged() || has_peer_strokes)) links.send(peer, Note{Uncounted{}});
+  hellos.update_role();
 }
 
 void Core::Parts::on(RelayToPeer& event) {

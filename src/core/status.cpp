@@ -33,16 +33,24 @@ std::vector<std::string> Core::Parts::not_ready_reasons() const {
   if (publisher.draining()) reasons.emplace_back("draining: the node is about to stop");
   const std::vector<std::string>& away_for = admission.sent_away_for();
   reasons.insert(reasons.end(), away_for.begin(), away_for.end());
-  const char* const waits = was_ready ? nullptr : start_waits_for();
+  const char* const waits = waits_for();
   if (waits != nullptr) reasons.emplace_back(waits);
   return reasons;
+}
+
+const char* Core::Parts::waits_for() const {
+  if (const char* const waits = was_ready ? nullptr : start_waits_for()) return waits;
+  if (!checks_tokens || !lost_revocations.are_possible()) return nullptr;
+  return "starting: the node's store is new or has lost data, so it accepts no token until more peers have told it "
+         "which ones were revoked";
 }
 
 const char* Core::Parts::start_waits_for() const {
   const MonotonicMs up_ms = started_ms == 0 ? 0 : turn.ms() - started_ms;
   if (up_ms < core::kMeetPeersMs && membership.missing() > 0)
     return "starting: the node has not heard from every peer yet";
-  const MonotonicMs handover_ms = epochs.has_other_list() ? core::kStartOtherListMs : core::kStartHandoverMs;
+  const MonotonicMs handover_ms =
+      state.needs_resync() == ResyncReason::other_list ? core::kStartOtherListMs : core::kStartHandoverMs;
   if ((up_ms < handover_ms && membership.expects_call()) || membership.is_misplaced(0))
     return "starting: the node waits for its peers to connect";
   if (up_ms < handover_ms && anti_entropy.handover_pending()) return "starting: the node is catching up with its peers";
@@ -57,13 +65,13 @@ CoreStatus Core::Parts::status() {
   status.not_ready_reasons = not_ready_reasons();
   status.ready = status.not_ready_reasons.empty();
   status.needs_resync = anti_entropy.needs_resync();
-  if (const auto& because = epochs.needs_resync()) status.resync_reason = *because;
+  if (const auto because = state.needs_resync()) status.resync_reason = *because;
   status.strokes_ahead = membership.strokes_ahead();
   status.clock_lead_ms = membership.clock_lead_ms();
   status.lists_differ = membership.lists_differ();
   status.list_change = list_change.status();
   status.cluster_id = core::Identity::text_of(identity.id().value);
-  status.removed_by.assign(removal.senders().begin(), removal.senders().end());
+  status.removed_by = state->removed_by();
   status.refused = refusals.report();
   status.given_up = lost_nodes.report();
   if (!membership.has_quorum()) status.lacks_quorum = cluster.layout().quorum_text();

@@ -16,7 +16,7 @@ std::vector<NodeId> Core::contacts() const {
 bool Core::may_lack_strokes() const {
   const Parts& parts = *parts_;
   return parts.anti_entropy.needs_resync() || parts.membership.superseded() || parts.cluster.has_left() ||
-         parts.removal.is_removed();
+         parts.hellos.role().is_shut_out;
 }
 
 /// The rule of a catch-up round: a stroke is acknowledged by a quorum, so the other nodes must not be one.

@@ -74,6 +74,8 @@ void Dialler::secure() {
                                guarded([this, step = step_](const LinkStream::Handshake& handshake) {
                                  if (step != step_) return;
                                  if (handshake.succeeded && parts_.keys.speaks_for(*connecting_, node_)) return greet();
+                                 if (handshake.succeeded || connecting_->has_unknown_key())
+                                   report(KeyRefused::By::self);
                                  asio::error_code ignored;
                                  connecting_->socket().close(ignored);
                                  connect();
@@ -91,7 +93,7 @@ void Dialler::greet() {
   connection_ = std::make_shared<Connection>(std::move(connecting_), parts_.intake, owner);
   Hello hello = parts_.self;
   hello.probe = is_probe_;
-  if (std::exchange(hello.profile, std::nullopt) && !is_probe_) hello.accepts = kOffersProfile;
+  if (hello.profile && !is_probe_) hello.accepts = kOffersProfile;
   connection_->send(Connection::Kind::hello, wire::encode(hello));
   connection_->start();
   after(kHandshakeTimeout, [this] { redial(); });
@@ -129,13 +131,20 @@ void Dialler::received(Connection::Kind kind, std::string_view body) {
     on_answer_(*hello);
     return redial();
   }
-  if (hello->profile && !std::exchange(takes_profile_, true)) say_hello();
+  // Release 0.3.0 answers the first Hello without showing it to its core.
+  const auto witnesses = static_cast<std::uint64_t>(Capability::witnesses);
+  if (first && hello->profile && (hello->profile->capabilities & witnesses) == 0) say_hello();
   is_accepted_ = hello->accepts == parts_.self.epoch;
   parts_.intake.add(PeerAnswered{*hello});
   if (first) on_answer_(*hello);
 }
 
+void Dialler::report(KeyRefused::By by) {
+  if (!is_probe_) parts_.intake.add(KeyRefused{node_, by});
+}
+
 void Dialler::lost() {
+  if (connection_->stream().refuses_our_key()) report(KeyRefused::By::peer);
   end_connection();
   retry();
 }
@@ -148,7 +157,7 @@ void Dialler::redial() {
 
 void Dialler::end_connection() {
   connection_.reset();
-  is_accepted_ = takes_profile_ = false;
+  is_accepted_ = false;
   if (!std::exchange(epoch_, {}).empty() && !is_probe_) parts_.intake.add(PeerDisconnected{node_});
 }
 
@@ -176,9 +185,7 @@ void Dialler::beat() {
 
 void Dialler::say_hello() {
   if (epoch_.empty()) return;
-  Hello hello = parts_.self;
-  if (!takes_profile_) hello.profile.reset();
-  connection_->send(Connection::Kind::hello, wire::encode(hello));
+  connection_->send(Connection::Kind::hello, wire::encode(parts_.self));
 }
 
 void Dialler::hurry() {

@@ -95,6 +95,7 @@ class Dialler final : private Connection::Owner {
   void greet();
   void retry();
   void end_connection();
+  void report(KeyRefused::By by);
 
   void received(Connection::Kind kind, std::string_view body) override;
   void lost() override;
@@ -123,8 +124,7 @@ class Dialler final : private Connection::Owner {
   std::shared_ptr<Connection> connection_;
   Epoch epoch_;
   bool is_accepted_ = false;
-  bool takes_profile_ = false;  ///< the other end has sent its own
-  asio::steady_timer timer_;    ///< of the present state
+  asio::steady_timer timer_;  ///< of the present state
   std::chrono::milliseconds pause_;
   std::minstd_rand random_{std::random_device{}()};
   std::uint64_t bytes_sent_ = 0;

@@ -63,6 +63,8 @@ std::optional<std::size_t> LinkStream::read_encrypted(char* into, std::size_t si
         access::tls_call(ssl, [&] { return SSL_read(ssl, into + got, size_for_openssl(size - got)); });
     got += result.bytes;
     read_failed_ = result.error != SSL_ERROR_NONE && result.error != SSL_ERROR_WANT_READ;
+    if (result.error == SSL_ERROR_SSL)
+      refuses_our_key_ = ERR_GET_REASON(ERR_peek_error()) == SSL_R_SSLV3_ALERT_BAD_CERTIFICATE;
     // After a call without bytes, OpenSSL holds at most a record whose end has not arrived.
     holds_input_ = result.error == SSL_ERROR_NONE && SSL_has_pending(ssl) == 1;
   } while (holds_input_ && got < size);

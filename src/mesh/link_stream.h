@@ -38,6 +38,16 @@ class LinkStream final : public net::Socket::Reader, public std::enable_shared_f
     return ssl_ ? access::proved_key(ssl_.get()) : std::string();
   }
 
+  /// After a failed handshake: the other end has shown a key that is not listed.
+  bool has_unknown_key() const {
+    return ssl_ && SSL_get_verify_result(ssl_.get()) == X509_V_ERR_CERT_REJECTED;
+  }
+  /// After a failed read: the other end does not list our key. In TLS 1.3 a caller learns that only after its part of the handshake, so the
+  /// refusal comes from the owner of key().
+  bool refuses_our_key() const {
+    return refuses_our_key_;
+  }
+
   /// Only with TLS, and before all reads and writes. Calls `then` from the event loop. `then` must not own the stream.
   void start_handshake(Side side, OnHandshake then);
 
@@ -60,6 +70,7 @@ class LinkStream final : public net::Socket::Reader, public std::enable_shared_f
   access::SslPtr ssl_;        ///< from the start of the handshake on
   bool holds_input_ = false;  ///< OpenSSL has bytes from the socket that read() has not asked for
   bool read_failed_ = false;
+  bool refuses_our_key_ = false;
   OnHandshake on_handshake_;
 };
 

@@ -75,19 +75,24 @@ class Listener::InboundConnection final : public Connection::Owner {
     connection_.reset();
   }
 
-  void answer(const Epoch& accepts) {
+  void answer(const SendHello& content) {
     if (!connection_) return;
     // A process that does not read gets no more answers.
     if (connection_->queued_messages() > kAnswersMax) return;
     Hello hello = listener_.self_;
-    hello.accepts = accepts;
-    if (!takes_profile_) hello.profile.reset();
+    hello.accepts = content.accepts;
+    if (hello.profile) hello.profile->witnessed = content.witnessed;
+    if (has_former_key_) hello.gossip_key.clear();
     connection_->send(Connection::Kind::hello, wire::encode(hello));
   }
   void beat() {
     if (!is_introduced() && ++intervals_ > kHandshakeIntervals) return end();
     // The operator has taken the key off the list.
     if (connection_ && is_peer() && !listener_.keys_.speaks_for(connection_->stream(), hello_.node)) return end();
+    // The node is listed again, and gets its rights with its next call.
+    if (connection_ && has_former_key_ && is_introduced() &&
+        !listener_.keys_.has_former_key(connection_->stream(), hello_.node))
+      return end();
     if (connection_) connection_->check_silence();
   }
   void end() {
@@ -124,6 +129,14 @@ class Listener::InboundConnection final : public Connection::Owner {
   bool take_hello(std::string_view body) {
     const std::uint8_t version = wire::version_of(body);
     const auto sender = wire::sender_of(body);
+    if (sender && connection_->stream().is_encrypted() && !listener_.keys_.speaks_for(connection_->stream(), *sender)) {
+      if (!listener_.keys_.has_former_key(connection_->stream(), *sender)) {
+        listener_.refuse(address_, "it calls itself " + *sender + " and has another node's key");
+        return false;
+      }
+      has_former_key_ = true;
+      received_bytes_ = nullptr;
+    }
     if (version != wire::kMeshVersion && sender && listener_.received_.count(*sender) != 0) {
       ++listener_.other_version_;
       hello_.node = *sender;
@@ -132,16 +145,10 @@ class Listener::InboundConnection final : public Connection::Owner {
       return true;
     }
     auto hello = wire::decode_hello(body);
-    if (hello && connection_->stream().is_encrypted() &&
-        !listener_.keys_.speaks_for(connection_->stream(), hello->node)) {
-      listener_.refuse(address_, "it calls itself " + hello->node + " and has another node's key");
-      return false;
-    }
-    if (hello && listener_.proved_.size() < kProvedMax) listener_.proved_.insert(address_);
+    if (hello && !has_former_key_ && listener_.proved_.size() < kProvedMax) listener_.proved_.insert(address_);
     if (!hello || (is_introduced() && (hello->node != hello_.node || hello->epoch != hello_.epoch))) return false;
-    // The core gets to see only the next Hello, which has the profile.
-    if (!is_introduced() && hello->accepts == kOffersProfile && listener_.self_.profile) {
-      takes_profile_ = true;
+    // Release 0.3.0 sends its profile only after it has got one. The core gets to see that next Hello.
+    if (!is_introduced() && hello->accepts == kOffersProfile && !hello->profile) {
       answer({});
       return true;
     }
@@ -149,13 +156,13 @@ class Listener::InboundConnection final : public Connection::Owner {
     if (!is_introduced()) {
       hello_ = *hello;
       const auto listed = listener_.received_.find(hello_.node);
-      if (listed != listener_.received_.end()) received_bytes_ = &listed->second;
+      if (listed != listener_.received_.end() && !has_former_key_) received_bytes_ = &listed->second;
       if (first && is_peer()) {
         listener_.replace_earlier(*this);
         connection_->accept_frames();
       }
     }
-    listener_.intake_.add(PeerDialled{std::move(*hello), address_, first});
+    listener_.intake_.add(PeerDialled{std::move(*hello), address_, first, has_former_key_});
     return true;
   }
 
@@ -177,7 +184,7 @@ class Listener::InboundConnection final : public Connection::Owner {
   Hello hello_;                             ///< the first one; no node: none yet
   std::uint64_t* received_bytes_ = nullptr;
   int intervals_ = 0;
-  bool takes_profile_ = false;
+  bool has_former_key_ = false;  ///< see SetPeers::former_keys
 };
 
 // ---- all connections ------------------------------------------------------------------------------------------------
@@ -259,9 +266,9 @@ void Listener::replace_earlier(const InboundConnection& by) {
   }
 }
 
-void Listener::answer(const NodeId& node, const Epoch& accepts) {
+void Listener::answer(const SendHello& answer) {
   for (const auto& connection : connections_) {
-    if (connection->hello().node == node) connection->answer(accepts);
+    if (connection->hello().node == answer.peer) connection->answer(answer);
   }
 }
 

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "inkmesh/config.h"
+#include "inkmesh/effect.h"
 #include "inkmesh/mesh_message.h"
 #include "mesh/connection.h"
 #include "mesh/intake.h"
@@ -33,7 +34,7 @@ class Listener {
   Listener& operator=(const Listener&) = delete;
 
   /// Answers the processes that have introduced themselves as that node.
-  void answer(const NodeId& node, const Epoch& accepts);
+  void answer(const SendHello& answer);
   /// The node was added to `received`. Its processes have to dial again: they were strangers.
   void end_connections(const NodeId& node);
   /// Every kHelloInterval.

@@ -204,7 +204,7 @@ void Mesh::send(const SendGossip& effect) {
 }
 
 void Mesh::send(const SendHello& effect) {
-  impl_->listener.answer(effect.peer, effect.accepts);
+  impl_->listener.answer(effect);
 }
 
 void Mesh::send(const Redial& effect) {
@@ -223,6 +223,7 @@ void Mesh::send(const ProbePeer& effect) {
 void Mesh::send(const SetPeers& effect) {
   impl_->self.list_hash = effect.list_hash;
   impl_->self.profile = effect.profile;
+  impl_->keys.set_former(effect.former_keys);
   const std::set<NodeId> wanted(effect.nodes.begin(), effect.nodes.end());
   for (auto next = impl_->peers.begin(); next != impl_->peers.end();) {
     const NodeId id = (next++)->first;

@@ -50,7 +50,7 @@ class Mesh {
   /// Events wait for take().
   bool waits() const;
   /// Appends what has come since: GossipReceived, FrameReceived, PeerAnswered, PeerDisconnected, PeerDialled,
-  /// OtherVersion. Their number is bounded: links are not read from while too many events wait.
+  /// OtherVersion, StrangerRefused, KeyRefused. Their number is bounded: links are not read from while too many events wait.
   void take(std::vector<Event>& events);
 
   /// None of these blocks. A frame that finds the peer's queue full (in messages or bytes) ends the link, and

@@ -10,7 +10,8 @@ NodeKeys::NodeKeys(const access::NodeKey* own, const std::vector<NodeSettings>& 
 }
 
 void NodeKeys::set_own(const access::NodeKey& own) {
-  context_ = std::make_shared<access::LinkTls>(own, [this](const std::string& key) { return nodes_.count(key) != 0; });
+  context_ = std::make_shared<access::LinkTls>(
+      own, [this](const std::string& key) { return nodes_.count(key) + former_.count(key) != 0; });
 }
 
 void NodeKeys::set_nodes(const std::vector<NodeSettings>& nodes) {
@@ -32,6 +33,12 @@ bool NodeKeys::speaks_for(LinkStream& connection, const NodeId& node) const {
   if (!connection.is_encrypted()) return context_ == nullptr;
   const auto found = nodes_.find(connection.key());
   return found != nodes_.end() && found->second == node;
+}
+
+bool NodeKeys::has_former_key(LinkStream& connection, const NodeId& node) const {
+  if (!connection.is_encrypted() || former_.empty()) return false;
+  const auto found = former_.find(connection.key());
+  return found != former_.end() && found->second == node && nodes_.count(found->first) == 0;
 }
 
 }  // namespace inkmesh::mesh

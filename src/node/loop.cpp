@@ -7,7 +7,6 @@
 #include <optional>
 #include <stdexcept>
 #include <string>
-#include <system_error>
 #include <thread>
 #include <utility>
 #include <variant>
@@ -16,7 +15,6 @@
 #include "base/cluster_config.h"
 #include "base/random_seed.h"
 #include "base/timer_scale.h"
-#include "config/remembered_list.h"
 #include "node/http/http_routes.h"
 #include "node/http/listing_routes.h"
 #include "node/node.h"
@@ -90,12 +88,12 @@ Loop::Loop(Parts parts)
       surveys_(parts_.core, random_seed()),
       survey_lookups_(parts_.core, documents_, parts_.store, parts_.inbox) {
   documents_.apply({parts_.config.limits, parts_.config.documents});
+  note_list();
 }
 
 void Loop::run() {
   pthread_setname_np(pthread_self(), "loop");
   now_ = read_clocks();
-  remember_list();
   while (!stopped())
     turn();
   parts_.mesh.finish();
@@ -174,7 +172,8 @@ void Loop::turn() {
   parts_.core.end_turn(now_, effects_);
   apply_effects(effects_, frames_, *this);
   // After the effects, which may have the last of the revocations that this node has missed.
-  if (!parts_.revocations.is_complete() && parts_.core.knows_deletions()) parts_.revocations.mark_complete();
+  if (const bool knows = parts_.core.knows_revocations(); knows != parts_.revocations.is_complete())
+    parts_.revocations.mark_complete(knows);
   documents_.advance(now_.monotonic_ms, parts_.core.node_is_away());
   parts_.server.set_may_be_behind(documents_.may_be_behind());
   send_documents();
@@ -232,7 +231,6 @@ void Loop::check_memory() {
 void Loop::check_health() {
   next_health_ms_ = now_.monotonic_ms + kCheckHealthMs / timer_scale();
   check_certificate();
-  if (!list_failure_.empty()) remember_list();
   if (now_.monotonic_ms >= next_sample_ms_) {
     next_sample_ms_ = now_.monotonic_ms + Trends::kSampleMs;
     trends_.note(now_.monotonic_ms, room_of(parts_.store.usage()), parts_.core.status().repairs);
@@ -402,25 +400,18 @@ void Loop::apply(const NewSettings& settings) {
   documents_.apply({settings.config.limits, settings.config.documents});
   parts_.rewriter.set_within_days(settings.config.storage.rewrite_within_days);
   next_health_ms_ = 0;  // the certificate may be another one
-  step(LimitsChanged{settings.config.limits});
-  step(ListChanged{node_list(settings.config), addresses_hash(settings.config)});
-  remember_list();
+  step(LimitsChanged{settings.config.limits, settings.config.auth.has_value()});
+  step(ListChanged{node_list(settings.config), addresses_hash(settings.config), settings.config.nodes});
 }
 
-/// If the list has changed, the loop waits for one flush of the disk before it tells a peer.
-void Loop::remember_list() {
-  using Stage = ListChangeStatus::Stage;
-  const Stage stage = parts_.core.list_change().stage;
-  const config::RememberedList list(parts_.config.storage, parts_.core.hello().node);
-  try {
-    if (stage == Stage::none || stage == Stage::joining) list.save(parts_.config);
-    if (stage == Stage::left) list.forget();
-    list_failure_.clear();
-  } catch (const std::system_error& error) {
-    if (std::exchange(list_failure_, error.what()) != error.what())
-      log(Severity::error, "the node list was not stored, and the node tries again each minute",
-          {{"error", error.what()}});
-  }
+std::vector<NodeId> Loop::nodes_in_force() const {
+  const MutexLock lock(list_mutex_);
+  return nodes_in_force_;
+}
+
+void Loop::note_list() {
+  const MutexLock lock(list_mutex_);
+  nodes_in_force_ = parts_.core.list_in_force().nodes;
 }
 
 void Loop::serve(server::HttpRequest&& request) {
@@ -551,7 +542,6 @@ Snapshot Loop::snapshot() const {
   now.store_full_in_s = trends_.full_in_s();
   now.repairs_in_week = trends_.repairs_in_week(now.core.repairs);
   now.time_us = now_.wall_us;
-  now.list_failure = list_failure_;
   now.rewrite_failure = parts_.rewriter.failure();
   now.webhooks = parts_.webhooks.status();
   now.dev_controls = parts_.dev_controls;
@@ -597,11 +587,13 @@ void Loop::revoke_tokens(const Revocation& revocation) {
 }
 
 void Loop::submit(StoreRequest&& request) {
+  if (const auto* entry = std::get_if<MetaEntry>(&request); entry != nullptr && entry->name == kSetBackEntry)
+    parts_.webhooks.note_loss();
   std::visit([this](auto& any) { parts_.store_threads.submit(std::move(any)); }, request);
 }
 
 void Loop::submit(MeshRequest&& request) {
-  if (std::holds_alternative<SetPeers>(request)) remember_list();
+  if (std::holds_alternative<SetPeers>(request)) note_list();
   std::visit([this](const auto& any) { parts_.mesh.send(any); }, request);
 }
 

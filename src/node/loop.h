@@ -12,6 +12,7 @@
 #include <asio/executor_work_guard.hpp>
 #include <asio/io_context.hpp>
 
+#include "base/mutex.h"
 #include "base/pace.h"
 #include "documents/documents.h"
 #include "inkmesh/config.h"
@@ -86,6 +87,8 @@ class Loop : private EffectSink {
 
   /// Runs on the calling thread until StopLoop. If it throws, the process must end.
   void run();
+  /// The nodes on the list in force. For any thread.
+  std::vector<NodeId> nodes_in_force() const;
 
  private:
   void turn();
@@ -116,7 +119,7 @@ class Loop : private EffectSink {
   void step_documents();
   void send_documents();
   void apply(const NewSettings& settings);
-  void remember_list();
+  void note_list();
   void serve(server::HttpRequest&& request);
   server::HttpResponse report(Report kind, std::string_view target);
   bool relay_status(const server::HttpRequest& request);
@@ -172,7 +175,8 @@ class Loop : private EffectSink {
   std::string certificate_impairment_;                       ///< that the core knows
   std::map<std::string_view, MonotonicMs> logged_warnings_;  ///< by their subjects
   ReloadState reload_;
-  std::string list_failure_;  ///< see Snapshot
+  mutable Mutex list_mutex_;
+  std::vector<NodeId> nodes_in_force_ GUARDED_BY(list_mutex_);
   Trends trends_;
   MonotonicMs next_sample_ms_ = 0;
 };

@@ -26,10 +26,8 @@
 #include "base/text.h"
 #include "base/timer_scale.h"
 #include "config/reload.h"
-#include "config/remembered_list.h"
 #include "inkmesh/core.h"
 #include "mesh/mesh.h"
-#include "node/first_list.h"
 #include "node/http/embedded_files.h"
 #include "node/inbox.h"
 #include "node/loop.h"
@@ -39,6 +37,7 @@
 #include "node/process/process_signals.h"
 #include "node/process/service_manager.h"
 #include "node/process/version.h"
+#include "node/start_state.h"
 #include "node/status/problems.h"
 #include "node/webhooks/webhooks.h"
 #include "server/server.h"
@@ -63,6 +62,8 @@ CoreSettings core_settings(const ClusterConfig& config, const NodeId& self) {
   settings.epoch = epoch_from_bits(random_bits());
   static_cast<NodeList&>(settings) = node_list(config);
   settings.addresses = addresses_hash(config);
+  settings.entries = config.nodes;
+  settings.checks_tokens = config.auth.has_value();
   settings.durability = config.storage.durability;
   settings.keep = config.keep;
   settings.compact_after_ms = MonotonicMs{config.storage.compact_after_minutes} * 60'000;
@@ -134,10 +135,10 @@ server::ServerPolicy server_policy(const ClusterConfig& config,
   return policy;
 }
 
-server::ServerSettings server_settings(const ClusterConfig& config, const NodeSettings& self, const RunOptions& options,
-                                       const std::shared_ptr<access::Revocations>& revocations) {
+server::ServerSettings server_settings(server::ServerPolicy policy, const NodeSettings& self,
+                                       const RunOptions& options) {
   server::ServerSettings settings;
-  static_cast<server::ServerPolicy&>(settings) = server_policy(config, revocations);
+  static_cast<server::ServerPolicy&>(settings) = std::move(policy);
   settings.admin = self.admin;
   settings.node = self.id;
   settings.listen = self.client.listen;
@@ -156,34 +157,6 @@ void tell_ready(int fd) {
 
 std::uint32_t retry_ms() {
   return kRetryMinMs + static_cast<std::uint32_t>(random_bits() % (kRetryMaxMs - kRetryMinMs + 1));
-}
-
-/// Written into the store, so that the node also resyncs if it restarts before it has finished.
-void mark_restored(store::Store& store) {
-  const store::WriteOutcome outcome = store.put_meta({{kCompleteMark, std::string(name_of(ResyncReason::restored))}});
-  if (outcome.result != store::WriteResult::ok) {
-    throw std::runtime_error("cannot mark the store as restored: " + outcome.detail);
-  }
-}
-
-/// Resets the readers of the feed, which may have strokes that this store has lost.
-void note_set_back(store::Store& store) {
-  const ResyncReason reason = resync_reason(store.meta()[kCompleteMark]);
-  if (reason != ResyncReason::restored && reason != ResyncReason::copied && reason != ResyncReason::lost_records)
-    return;
-  const store::WriteOutcome outcome = store.put_meta({{std::string(kSetBackEntry), epoch_from_bits(random_bits())}});
-  if (outcome.result == store::WriteResult::fatal) throw store::StoreError(outcome.detail);
-  if (outcome.result != store::WriteResult::ok)
-    log(Severity::warning, "the store is full, so readers of the change feed may get no reset for what it has lost");
-}
-
-/// The store resyncs for that reason, because its mark may be that of an equal node list in the other cluster.
-void forget_cluster(store::Store& store, const config::RememberedList& list, ResyncReason reason) {
-  const store::WriteOutcome outcome =
-      store.put_meta({{kClusterEntry, {}}, {kCompleteMark, std::string(name_of(reason))}});
-  if (outcome.result != store::WriteResult::ok)
-    throw std::runtime_error("cannot forget the cluster: " + outcome.detail);
-  list.forget();
 }
 
 /// Opens the store. A repair takes minutes for many GB, and a new index some seconds for each million drawings.
@@ -252,6 +225,7 @@ struct Running {
   access::Validity certificate;  ///< in use
   std::shared_ptr<access::Revocations> revocations;
   Webhooks& webhooks;
+  const Loop& loop;
   ReloadState state = {};
   /// The last reload failed only because of the certificate.
   bool reload_waits = false;
@@ -270,10 +244,10 @@ void require_no_worse(const access::Validity& in_use, const access::Validity& ne
 }
 
 /// Throws std::runtime_error if this node leaves while others join. A new node knows only the new list, so this one could not give it strokes.
-void require_one_direction(const ClusterConfig& in_force, const ClusterConfig& next, const NodeId& self) {
+void require_one_direction(const std::vector<NodeId>& in_force, const ClusterConfig& next, const NodeId& self) {
   std::vector<std::string> added;
   for (const NodeSettings& node : next.nodes) {
-    if (find_node(in_force.nodes, node.id) == nullptr) added.push_back(node.id);
+    if (std::find(in_force.begin(), in_force.end(), node.id) == in_force.end()) added.push_back(node.id);
   }
   if (added.empty() || find_node(next.nodes, self) != nullptr) return;
   throw std::runtime_error("nodes: expected a change that adds nodes or removes running ones, found both: it adds " +
@@ -283,8 +257,7 @@ void require_one_direction(const ClusterConfig& in_force, const ClusterConfig& n
 
 /// Reads all files that `next` names, and gives the settings to the loop. If it throws std::exception, nothing has changed.
 void take_settings(Running& node, const ClusterConfig& next, Inbox& inbox) {
-  require_one_direction(config::RememberedList(node.used.storage, node.self).resume(node.used).value_or(node.used),
-                        next, node.self);
+  require_one_direction(node.loop.nodes_in_force(), next, node.self);
   NewSettings settings;
   settings.config = in_use(node.used, next, node.self);
   settings.server = server_policy(next, node.revocations);
@@ -362,57 +335,42 @@ int wait_for_stop(const ProcessSignals& signals, Running node, Inbox& inbox) {
   }
 }
 
-CoreSettings core_settings(const ClusterConfig& config, const NodeId& self, store::Store& store) {
-  CoreSettings settings = core_settings(config, self);
-  settings.meta = store.meta();
-  if (const NodeSettings* const own = find_node(config.nodes, self))
-    settings.address = format_address(own->mesh.advertise);
-  return settings;
-}
-
 void run_until_signal(const ClusterConfig& file, const NodeId& self, const RunOptions& options,
                       const ProcessSignals& signals) {
-  const config::RememberedList remembered(file.storage, self);
-  ClusterConfig config = find_node(file.nodes, self) != nullptr ? file : remembered.resume(file).value_or(file);
-  const NodeSettings own = node_settings(config, self);
+  // Errors in files are reported before the store is opened, which can take minutes.
   const auto revocations = std::make_shared<access::Revocations>();
-  const server::ServerSettings server_options = server_settings(config, own, options, revocations);
-  const access::Validity certificate = access::validity_of(server_options.tls.get());
+  server::ServerPolicy policy = server_policy(file, revocations);
+  const access::Validity certificate = access::validity_of(policy.tls.get());
+  if (const NodeSettings* const listed = find_node(file.nodes, self)) own_key(file, *listed);
+  std::vector<Webhook> hooks = load_webhooks(file);
 
-  const LoopbackListening loopback = loopback_listening(own);
-  if (!loopback.for_clients.empty()) log(Severity::warning, unreachable_for_clients(self, loopback.for_clients));
-
-  const auto key = own_key(config, own);
-  std::vector<Webhook> hooks = load_webhooks(config);
-  const std::string path = path_of(config.storage.path, self);
-  const store::OpenedStore opened = open_store({path, config.storage.map_size_bytes, self}, signals);
+  const std::string path = path_of(file.storage.path, self);
+  const store::OpenedStore opened = open_store({path, file.storage.map_size_bytes, self}, signals);
   const auto& store = opened.store;
   const StoreAtStart stored = store->at_start();
-  if (options.forget_cluster) {
-    forget_cluster(*store, remembered, ResyncReason::copied);
-    log(Severity::warning,
-        "the store has forgotten its cluster and its node list. Start the node without --forget-cluster next time");
-  } else if (file.nodes.size() > 1 && stored.channels + stored.deletions == 0) {
-    // The node was only tried out alone, as the manual suggests.
-    const StorePast past = past_of(core_settings(file, self, *store));
-    if (past.was_alone && !past.is_unused) forget_cluster(*store, remembered, ResyncReason::new_or_lost);
-  }
-  if (options.restored) mark_restored(*store);
-  note_set_back(*store);
+  note_losses(*store, options.restored);
   if (store->wal_damaged()) {
     log(Severity::warning, "the store's write-ahead log has lost records: the node resyncs from its peers",
         {{"store", path}});
   }
-  // A start with another node list is a start with the former one, and a reload.
-  const auto former = options.reload ? former_config(file, core_settings(file, self, *store)) : std::nullopt;
-  if (former) config = *former;
-  const CoreSettings settings = core_settings(config, self, *store);
-  const Epoch epoch = settings.epoch;
-  Core core(settings, stored);
-  load_revocations(*store, *revocations);
-  if (core.knows_deletions()) revocations->mark_complete();
-  Rewriter rewriter(*store, path, config.storage.rewrite_within_days);
   Webhooks webhooks(self, *store);
+  StartState start = start_state(file, self, options, *store, stored);
+  // A start with another node list is a start with the former one, and a reload.
+  const ClusterConfig& config = start.former ? *start.former : file;
+  const NodeSettings own = node_settings(config, self);
+  const auto key = own_key(config, own);
+  const server::ServerSettings server_options = server_settings(std::move(policy), own, options);
+  const LoopbackListening loopback = loopback_listening(own);
+  if (!loopback.for_clients.empty()) log(Severity::warning, unreachable_for_clients(self, loopback.for_clients));
+
+  CoreSettings settings = core_settings(config, self);
+  settings.meta = store->meta();
+  settings.state = std::move(start.state);
+  const Epoch epoch = settings.epoch;
+  Core core(std::move(settings), stored);
+  load_revocations(*store, *revocations);
+  revocations->mark_complete(core.knows_revocations());
+  Rewriter rewriter(*store, path, config.storage.rewrite_within_days);
   webhooks.apply(std::move(hooks));
 
   asio::io_context io(1);
@@ -423,6 +381,8 @@ void run_until_signal(const ClusterConfig& file, const NodeId& self, const RunOp
         inbox.answer(std::move(event), more_follow ? Woken::no : Woken::yes);
       },
       [](const std::string& reason) { end_process(kExitHalted, "the store failed: " + reason); });
+  for (MetaEntry& entry : start.unwritten)
+    store_threads.submit(std::move(entry));
   mesh::Mesh mesh(io, config, core.hello(), key.get());
   server::Server server(server_options, inbox.sink(server_options.shards > 0 ? Woken::yes : Woken::no),
                         embedded_files(), io);
@@ -438,8 +398,8 @@ void run_until_signal(const ClusterConfig& file, const NodeId& self, const RunOp
        {"store", path},
        {"threads", server_options.shards},
        {"nodes", config.nodes.size()}});
-  Running running{config, config, self, options, certificate, revocations, webhooks};
-  if (former) {
+  Running running{config, config, self, options, certificate, revocations, webhooks, loop};
+  if (start.former) {
     reload(running, inbox);
   } else {
     warn_if_open(config);
@@ -473,6 +433,8 @@ int run_node(const ClusterConfig& config, const NodeId& self, const RunOptions& 
           {{kTimerScaleVariable, std::to_string(timer_scale())}});
     }
     run_until_signal(config, self, options, signals);
+  } catch (const NotListed& error) {
+    end_process(kExitNotListed, error.what());
   } catch (const std::exception& error) {
     end_process(kExitCannotStart, error.what());
   }

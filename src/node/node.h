@@ -35,6 +35,8 @@ constexpr int kExitStopped = 0;
 /// The node could not start: an address is in use, the store does not open, or another process runs under its id. The
 /// log names the reason.
 constexpr int kExitCannotStart = 1;
+/// The cluster file lacks the node, and it has no strokes to hand off.
+constexpr int kExitNotListed = 2;
 /// The node ended at once, because it could no longer keep the promises of the protocol. The log names the reason.
 constexpr int kExitHalted = 70;
 

@@ -175,7 +175,9 @@ std::optional<HttpResponse> Connection::begin_request() {
 
   const auto* tokens = admin_ ? nullptr : shard_->tokens_.get();
   std::optional<std::string> token = bearer_token(request.get_header("Authorization"));
-  if (token && tokens != nullptr && !tokens->knows_revocations()) {
+  // The operator needs these two to end a wait for nodes that will never return.
+  const bool is_way_out = path_of(asked.target) == "/status" || path_of(asked.target) == "/give-up";
+  if (token && tokens != nullptr && !tokens->knows_revocations() && !is_way_out) {
     if (path_of(asked.target) != "/readyz") return http_error(503, access::kRevocationsUnknown);
     token.reset();
   }

@@ -294,7 +294,8 @@ WriteOutcome StoreThreads::timed(std::size_t strokes, const std::function<WriteO
 
 void StoreThreads::answer_write(Ticket ticket, WriteResult result, WriteOutcome news, bool more_follow) {
   if (result == WriteResult::ok) {
-    answer_(Committed{ticket, std::move(news.duplicates), std::move(news.lost_deletions)}, more_follow);
+    answer_(Committed{ticket, std::move(news.duplicates), std::move(news.lost_deletions), store_.position()},
+            more_follow);
   } else {
     answer_(AppendFailed{ticket, result == WriteResult::full ? AppendError::full : AppendError::failed}, more_follow);
   }

@@ -16,10 +16,11 @@
 // these bytes needs a new version.
 //
 //   gossip    := version node epoch (0x01 heartbeat | 0x02 interest_delta)
-//   hello     := version node epoch list_hash:u64 accepts:known_epoch probe:flag gossip_key [profile]   profile: see kOffersProfile
+//   hello     := version node epoch list_hash:u64 accepts:known_epoch probe:flag gossip_key [profile]   profile: see Hello::profile
 //   profile   := capabilities:u64 cluster:u64 parent:u64 is_of_copy:flag has_agreed_list:flag is_removed:flag
-//                has_uncounted:flag may_lack_strokes:flag standing:byte addresses:u64 byte...
+//                has_uncounted:flag may_lack_strokes:flag standing:byte addresses:u64 [witnessed] byte...
 //                                                  the last bytes are for later releases, and are ignored
+//   witnessed := known_epoch commits:number        if the capabilities have the bit 8
 //   frame     := message*
 //   version   := byte                              kMeshVersion
 //   message   := tag:byte body                     the tags: kTag in mesh_tags.h
@@ -52,6 +53,7 @@
 //   heads_wanted   := channel 0x00 0x01 hash:u64                                hash: 0, and not read
 //   fetch          := channel origin first:seq last:seq
 //   store_full     :=
+//   stored         := commits:number
 //   digest         := comparison:u64 digest_node*
 //   digest_reply   := comparison:u64 digest_node*
 //   digest_node    := depth:byte prefix:u64 hash:u64                            depth: 0 to 16 hexadecimal digits of

@@ -100,6 +100,12 @@ void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, Fetch& m) {
   ar(Number{last, first});
 }
 
+template <class Archive>
+void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, Stored& m) {
+  auto& [commits] = m;
+  ar(Number{commits});
+}
+
 // ---- links: anti-entropy --------------------------------------------------------------------------------------------
 
 constexpr std::size_t kDigestNodeBytes = 17;
@@ -262,11 +268,15 @@ inline void CEREAL_LOAD_FUNCTION_NAME(BoundedReader& ar, StandingByte& standing)
 
 template <class Archive>
 void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, Profile& m) {
-  auto& [capabilities, cluster, has_agreed_list, is_removed, has_uncounted, may_lack_strokes, standing, addresses] = m;
+  auto& [capabilities, cluster, has_agreed_list, is_removed, has_uncounted, may_lack_strokes, standing, addresses,
+         witnessed] = m;
   auto& [value, parent, is_of_copy] = cluster;
   ar(Bits64{capabilities}, Bits64{value}, Bits64{parent}, is_of_copy, has_agreed_list, is_removed, has_uncounted,
      may_lack_strokes);
   ar(StandingByte{standing}, Bits64{addresses});
+  if ((capabilities & static_cast<std::uint64_t>(Capability::witnesses)) == 0) return;
+  auto& [epoch, commits] = witnessed;
+  ar(Name{epoch, valid_epoch_or_none}, Number{commits});
 }
 
 /// The last bytes of a Hello.

@@ -23,6 +23,7 @@ constexpr std::uint8_t tag_of() {
   if (std::is_same_v<Message, Heads>) return 0x24;
   if (std::is_same_v<Message, Fetch>) return 0x25;
   if (std::is_same_v<Message, StoreFull>) return 0x27;
+  if (std::is_same_v<Message, Stored>) return 0x28;
   if (std::is_same_v<Message, Digest>) return 0x30;
   if (std::is_same_v<Message, DigestReply>) return 0x31;
   if (std::is_same_v<Message, HandoverQuery>) return 0x33;

@@ -186,7 +186,7 @@ class RandomInput {
                               Note{HashFound{channel(), origin(), number(), random_()}}, Note{Expunged{channel()}},
                               Note{Uncounted{}}, Note{DroppingCopies{{drawing()}}},
                               Note{MayDropCopies{request(), random_()}}, Note{DropCopies{request(), random_()}},
-                              NodesGivenUp{random_(), {peer()}}});
+                              NodesGivenUp{random_(), {peer()}}, Stored{random_() % 100}});
   }
 
   LinkMessage about_clients() {

@@ -18,6 +18,7 @@ LAYERS: dict[str, tuple[str, ...]] = {
     'inkmesh': (),
     'base': (),
     'model': (),
+    'model/state': (),
     'core/cluster': (),
     'core/log': ('core/cluster',),
     'core/replication': ('core/log',),

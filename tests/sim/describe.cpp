@@ -183,6 +183,7 @@ std::string describe(const LinkMessage& message) {
             if (progress == nullptr) return join("note of kind ", m.body.index());
             return join("list ", progress->list_hash, " stage ", static_cast<int>(progress->stage));
           },
+          [](const Stored& m) { return join("stored ", m.commits); },
           [](const NodesGivenUp& m) { return join("given-up ", m.nodes.size(), " nodes"); },
           [](const auto&) -> std::string { return "another message"; },
       },

@@ -83,10 +83,9 @@ void Disk::commit() {
       answer_later(AppendFailed{repair->ticket, AppendError::full});
     }
   } else if (std::holds_alternative<MetaEntry>(group.front())) {
-    std::vector<MetaEntry> entries;
     for (const Write& write : group)
-      entries.push_back(std::get<MetaEntry>(write));
-    store_.put_meta(entries);
+      unwritten_meta_.push_back(std::get<MetaEntry>(write));
+    write_meta();
   } else {
     commit_appends(group);
     if (!*alive_) return;
@@ -94,6 +93,13 @@ void Disk::commit() {
   busy_ = false;
   check_fill();
   start();
+}
+
+store::WriteOutcome Disk::write_meta() {
+  if (unwritten_meta_.empty()) return {};
+  store::WriteOutcome outcome = store_.put_meta(unwritten_meta_);
+  if (outcome.result == store::WriteResult::ok) unwritten_meta_.clear();
+  return outcome;
 }
 
 void Disk::commit_appends(const std::vector<Write>& group) {
@@ -106,7 +112,8 @@ void Disk::commit_appends(const std::vector<Write>& group) {
     generation_max = std::max(generation_max, append.generation);
   }
   store::WriteOutcome outcome;
-  if (!appends.empty()) outcome = store_.append(appends);
+  if (!appends.empty()) outcome = write_meta();
+  if (!appends.empty() && outcome.result == store::WriteResult::ok) outcome = store_.append(appends);
   if (outcome.result == store::WriteResult::fatal) {
     *alive_ = false;
     callbacks_.fatal(outcome.detail);
@@ -119,7 +126,7 @@ void Disk::commit_appends(const std::vector<Write>& group) {
     if (refused(append)) {
       answer_later(AppendFailed{append.ticket, failure_->error});
     } else if (ok) {
-      if (*alive) answer_later(Committed{append.ticket, std::exchange(outcome.duplicates, {})});
+      if (*alive) answer_later(Committed{append.ticket, std::exchange(outcome.duplicates, {}), {}, store_.position()});
       // This may crash the node between the commit and its report. The rest of the group is stored all the same.
       callbacks_.stored(append);
     } else {
@@ -154,7 +161,7 @@ void Disk::crash() {
     const auto* append = std::get_if<Append>(&write);
     if (append != nullptr && !refused(*append)) appends.push_back(append);
   }
-  if (appends.empty() || store_.append(appends).result != store::WriteResult::ok) return;
+  if (appends.empty() || !unwritten_meta_.empty() || store_.append(appends).result != store::WriteResult::ok) return;
   for (const Append* append : appends)
     callbacks_.stored(*append);
 }

@@ -63,6 +63,8 @@ class Disk {
   void start();
   void take_group();
   void commit();
+  /// Entries that the store has refused are written before any later stroke.
+  store::WriteOutcome write_meta();
   void commit_appends(const std::vector<Write>& group);
   void answer_later(Event&& event);
   void read_later(std::function<Event()> look);
@@ -85,6 +87,7 @@ class Disk {
   std::deque<SimUs> given_at_;  ///< beside waiting_ and group_: when each was submitted
   SimUs slow_until_ = 0;
   std::vector<Write> group_;  ///< the running commit
+  std::vector<MetaEntry> unwritten_meta_;
   bool busy_ = false;
   std::optional<Failure> failure_;
   StoreFill fill_;

@@ -86,7 +86,9 @@ void Faults::restart_later(NodeIndex index) {
     down_us = loses ? random_.below(400'000) : random_.between(1'000'000, options_.down_us_max);
   }
   world_.agenda().after(down_us, [this, index] {
-    if (!over_) world_.node(index).start();
+    if (over_) return;
+    if (options_.sets_disk_back) set_back(index);
+    world_.node(index).start();
   });
   if (!loses || options_.swap_per_mille == 0 || !random_.chance(options_.swap_per_mille)) return;
   world_.agenda().after(down_us + random_.between(200'000, 1'500'000), [this, index] { swap(index); });
@@ -156,6 +158,18 @@ void Faults::back_up() {
   const NodeIndex node = any_node();
   world_.note(world_.node(node).id() + "'s store is backed up");
   backups_[node] = world_.node(node).store().backup();
+}
+
+void Faults::set_back(NodeIndex index) {
+  SimNode& node = world_.node(index);
+  if (has_set_back_ || node.up() || !backups_[index] || !world_.checker().expendable(index)) return;
+  store::MemoryStore snapshot;
+  snapshot.restore(*backups_[index]);
+  for (NodeIndex peer = 0; peer < world_.size(); ++peer) {
+    if (peer != index && world_.node(peer).state().node(node.id()).witnessed.commits <= snapshot.position()) return;
+  }
+  has_set_back_ = true;
+  world_.set_back(index, *backups_[index]);
 }
 
 void Faults::refuse_write() {

@@ -40,6 +40,8 @@ class Faults {
   void restart_later(NodeIndex node);
   /// Crashes one node and starts one that is down, while `refilled` collects its strokes.
   void swap(NodeIndex refilled);
+  /// See Options::sets_disk_back. The node is about to start.
+  void set_back(NodeIndex node);
   void lose_one_for_good();
 
   World& world_;
@@ -47,6 +49,7 @@ class Faults {
   Random random_;
   std::vector<std::shared_ptr<const store::MemoryStore::Backup>> backups_;  ///< the latest of each node
   unsigned lost_ = 0;                                                       ///< strokes
+  bool has_set_back_ = false;
   bool over_ = false;
 };
 

@@ -46,7 +46,7 @@ void RollingChange::begin() {
   const Options& options = world_.options();
   // For a node that has never met another one, any file is its first.
   for (NodeIndex node = 0; node < world_.size(); ++node) {
-    const bool has_id = world_.node(node).store().meta().count(kClusterEntry) != 0;
+    const bool has_id = world_.node(node).state().cluster.value != 0;
     if (options.restart_per_mille != 0 && options.list_change == ListChange::leave && !has_id)
       return world_.agenda().after(100_ms, [this] { begin(); });
   }

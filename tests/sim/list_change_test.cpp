@@ -332,7 +332,7 @@ TEST(ListChange, ARestartWithOnlyTheNewFileEndsInAResync) {
   Cluster cluster(calm(4, 2, 2), 3);
   cluster.reload(first(4));
   cluster.world.node(1).crash(false);
-  cluster.world.node(1).forget_old_list();
+  cluster.world.node(1).forget_list();
   cluster.world.node(1).start();
   cluster.world.run_for(3_s);
   EXPECT_EQ(cluster.change_at(0).stage, Stage::none);
@@ -408,7 +408,7 @@ TEST(Places, HomesMoveWhenTheLastNodeKnowsTheMachines) {
     EXPECT_EQ(cluster.world.node(0).core().hello().list_hash, old_hash);
     cluster.world.node(node).set_has_places(true);
     cluster.world.node(node).crash(false);
-    cluster.world.node(node).forget_old_list();
+    cluster.world.node(node).forget_list();
     cluster.world.node(node).start();
     cluster.world.run_for(node < 3 ? 5_s : 0);
     EXPECT_FALSE(cluster.world.node(0).core().status().lists_differ);

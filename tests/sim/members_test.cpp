@@ -2,11 +2,11 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <functional>
 #include <set>
 #include <string>
 #include <vector>
 
-#include "core/cluster/cluster_map.h"
 #include "inkmesh/core_status.h"
 #include "other_cluster.h"
 #include "scene.h"
@@ -46,10 +46,16 @@ auto refuses(Reason reason) {
   return Contains(Field(&RefusedProcess::reason, reason));
 }
 
+Options options_with(unsigned nodes, bool has_keys) {
+  Options options = calm(nodes, 2, 2);
+  options.has_keys = has_keys;
+  return options;
+}
+
 /// A cluster with drawings, each of which was drawn at one of its homes: no third node has a copy.
 class Members : public Scene {
  public:
-  explicit Members(unsigned nodes) : Scene(calm(nodes, 2, 2)) {
+  explicit Members(unsigned nodes, bool has_keys = true) : Scene(options_with(nodes, has_keys)) {
     for (NodeIndex node = 0; node < nodes; ++node)
       world.client("author" + std::to_string(node), node);
     for (unsigned number = 1; number <= kDrawings; ++number)
@@ -150,7 +156,9 @@ TEST(ClusterId, ARestoreOfAllNodesInTheirPlacesKeepsIt) {
 
 TEST(ClusterId, ANodeThatHasAdoptedTheIdOfACopyDoesNotConfirmItAfterARestart) {
   Members live(3);
-  World test(calm(3, 2, 2));
+  Options with_other_epochs = calm(3, 2, 2);
+  ++with_other_epochs.seed;
+  World test(with_other_epochs);
   test.restore(1, *live.world.node(1).store().backup());
   test.node(1).set_address("other");
   for (const NodeIndex node : {0U, 1U})
@@ -164,23 +172,19 @@ TEST(ClusterId, ANodeThatHasAdoptedTheIdOfACopyDoesNotConfirmItAfterARestart) {
   EXPECT_THAT(ids(test), ElementsAre(testing::Ne(*ids(live.world).begin())));
 }
 
-TEST(ClusterId, TheLastNodeOfAnUpgradeBringsItAndEarlierOnesGetNoNewMessage) {
+TEST(Capabilities, ANodeOfTheLastReleaseGetsNoNewMessage) {
   World world(calm(3, 2, 2));
-  world.node(2).set_is_old(true);
+  world.node(2).set_capabilities(kCapabilities & ~static_cast<std::uint64_t>(Capability::witnesses));
+  std::set<NodeIndex> told;
   world.network().on_frame = [&](NodeIndex, NodeIndex to, const Frame& frame) {
-    for (const LinkMessage& message : frame.messages)
-      EXPECT_TRUE(to != 2 || capability_for(message) == Capability::none);
+    for (const LinkMessage& message : frame.messages) {
+      if (capability_for(message) == Capability::witnesses) told.insert(to);
+    }
   };
   world.start();
-  world.run_for(3_s);
-  EXPECT_EQ(world.node(0).core().can_send("ws2", Capability::status_relay), true);
-  world.node(0).feed(RelayToPeer{"ws3", StatusWanted{}});
-  world.run_for(1_s);
-  EXPECT_THAT(ids(world), ElementsAre(""));
-  world.node(2).crash(false);
-  world.node(2).set_is_old(false);
-  world.start();
-  world.run_for(3_s);
+  world.client("author", 0).publish(drawing(1));
+  world.run_for(5_s);
+  EXPECT_THAT(told, ElementsAre(0U, 1U));
   EXPECT_THAT(ids(world), ElementsAre(testing::SizeIs(16)));
 }
 
@@ -378,7 +382,10 @@ TEST(ShorterFile, ABackupFromBeforeTheGrowthDoesNotMakeTheOthersDropNodes) {
   store::MemoryStore& store = scene.world.node(0).store();
   scene.world.node(0).crash(true);
   scene.world.restore(0, *store.backup());
-  store.set_meta({"moving", std::to_string(core::ClusterMap({kThree, 2, 2}, "ws1").list_hash())});
+  scene.world.node(0).edit_state([](NodeState& state) {
+    state.list = NodeList{kThree, 2, 2};
+    state.agreed_list = hash_of(*state.list);
+  });
   for (NodeIndex node = 0; node < 3; ++node)
     scene.restart(node, kThree);
   scene.world.run_for(5_s);
@@ -391,6 +398,7 @@ TEST(ShorterFile, BackupsThatStartWithoutOtherNodesSayThatStrokesMayBeMissing) {
     scene.world.node(node).crash(true);
     scene.world.restore(node, *scene.world.node(node).store().backup());
     scene.world.node(node).set_list(kThree);
+    scene.world.node(node).set_address("new");
     scene.world.node(node).set_absent(node >= 3);
   }
   scene.world.start();
@@ -418,23 +426,6 @@ TEST(ShorterFile, NewDisksUnderTheIdsOfLostNodesBringNoStrokeBack) {
   scene.world.run_for(10_s);
   EXPECT_EQ(scene.change(0).stage, Stage::none);
   EXPECT_THAT(status(scene.world, 0).given_up, testing::SizeIs(2));
-}
-
-TEST(ShorterFile, AStoreWithoutARememberedListNamesTheNodesThatMayHaveTheOnlyCopies) {
-  const auto dropped = [](const NodeList& before, const NodeList& now) {
-    CoreSettings settings;
-    static_cast<NodeList&>(settings) = now;
-    settings.self = "ws1";
-    settings.meta[kCompleteMark] = std::to_string(core::ClusterMap(before, "ws1").list_hash());
-    for (const char* const node : {"ws2", "ws3", "ws4", "ws5"})
-      settings.meta[std::string("met ") + node] = "aaaaaaaa";
-    return dropped_nodes(settings);
-  };
-  const std::vector<NodeId> four{"ws1", "ws2", "ws3", "ws4"};
-  EXPECT_THAT(dropped({kFive, 2, 2}, {kThree, 3, 3}), ElementsAre("ws4", "ws5"));
-  EXPECT_THAT(dropped({kFive, 1, 1}, {four, 2, 2}), ElementsAre("ws5"));
-  EXPECT_THAT(dropped({kFive, 2, 2}, {four, 1, 1}), IsEmpty());
-  EXPECT_THAT(dropped({kThree, 2, 2}, {kThree, 3, 2}), IsEmpty()) << "they had left before";
 }
 
 TEST(ShorterFile, AStrokeThatIsDamagedEverywhereDoesNotWaitForADeadNode) {
@@ -489,9 +480,10 @@ TEST(ShorterFile, AChangeOutlivesARestartAlsoBeforeTheNodesHaveMet) {
 
 // ---- retired nodes --------------------------------------------------------------------------------------------------
 
-class Retired : public Members, public testing::Test {
+/// With node keys, and without.
+class Retired : public Members, public testing::TestWithParam<bool> {
  protected:
-  Retired() : Members(4) {
+  Retired() : Members(4, GetParam()) {
     world.node(3).crash(true);
     for (NodeIndex node = 0; node < 3; ++node)
       restart(node, kThree);
@@ -503,9 +495,13 @@ class Retired : public Members, public testing::Test {
     for (NodeIndex other = 0; other < node; ++other)
       world.network().cut(node, other);
   }
+
+  const std::shared_ptr<const store::MemoryStore::Backup> disk_before = world.node(3).store().backup();
 };
 
-TEST_F(Retired, ANodeThatBootsIsToldAndDisturbsNobody) {
+INSTANTIATE_TEST_SUITE_P(Keys, Retired, testing::Bool(), testing::PrintToStringParamName());
+
+TEST_P(Retired, ANodeThatBootsIsToldAndDisturbsNobody) {
   EXPECT_THAT(status(world, 3).not_ready_reasons, Contains(HasSubstr("removed")));
   EXPECT_THAT(status(world, 0).refused, refuses(Reason::removed));
   world.node(3).server().ask_history(drawing(1), {},
@@ -513,14 +509,14 @@ TEST_F(Retired, ANodeThatBootsIsToldAndDisturbsNobody) {
   EXPECT_EQ(complete_drawings(), kDrawings);
 }
 
-TEST_F(Retired, ItRemembersThatWhenItReachesNobody) {
+TEST_P(Retired, ItRemembersThatWhenItReachesNobody) {
   cut_off(3);
   restart(3, {});
   world.run_for(5_s);
   EXPECT_FALSE(world.node(3).server().takes_clients());
 }
 
-TEST_F(Retired, ItIsToldWithAnEmptyDiskToo) {
+TEST_P(Retired, ItIsToldWithAnEmptyDiskToo) {
   world.node(3).crash(true);
   world.lose_disk(3);
   restart(3, {});
@@ -528,12 +524,98 @@ TEST_F(Retired, ItIsToldWithAnEmptyDiskToo) {
   EXPECT_EQ(complete_drawings(), kDrawings);
 }
 
-TEST_F(Retired, ItReturnsWhenItIsListedAgain) {
+TEST_P(Retired, ItReturnsWhenItIsListedAgain) {
   for (NodeIndex node = 0; node < 3; ++node)
     restart(node, {});
   EXPECT_TRUE(converges(20_s));
   world.run_for(5_s);
   EXPECT_TRUE(status(world, 3).ready);
+}
+
+TEST_P(Retired, ItIsToldWithTheNewFileAndAfterTheOthersHaveRestarted) {
+  world.node(3).crash(true);
+  world.node(3).store().restore(*disk_before);
+  for (NodeIndex node = 0; node < 3; ++node)
+    restart(node, kThree);
+  restart(3, kThree);
+  EXPECT_THAT(status(world, 3).removed_by, ElementsAre("ws1", "ws2", "ws3"));
+  EXPECT_FALSE(world.node(3).core().knows_revocations());
+}
+
+TEST(RetiredNodes, AFormerKeyCannotKeepHistoriesIncomplete) {
+  Members scene(4);
+  scene.world.switch_off(3);
+  for (NodeIndex node = 0; node < 3; ++node)
+    scene.restart(node, kThree);
+  scene.world.run_for(5_s);
+  Profile boast;
+  boast.has_uncounted = true;
+  scene.world.node(0).feed(PeerDialled{{"ws4", "aaaaaaaa", 1, {}, false, {}, boast}, {}, true, true});
+  EXPECT_EQ(scene.complete_drawings(), kDrawings);
+}
+
+/// ws4 and ws5 are given up. The others then cannot send them a notice, for the reason that `forget` brings about.
+void expect_locked_out(const std::function<void(World&, NodeIndex)>& forget) {
+  Members scene(5);
+  World& world = scene.world;
+  for (const NodeIndex node : {3U, 4U})
+    world.node(node).crash(true);
+  for (NodeIndex node = 0; node < 3; ++node)
+    scene.restart(node, kThree);
+  world.node(0).feed(GiveUpNodes{{"ws4", "ws5"}});
+  world.run_for(5_s);
+  for (NodeIndex node = 0; node < 3; ++node) {
+    world.node(node).crash(false);
+    forget(world, node);
+  }
+  world.start();
+  world.run_for(6_s);
+  for (const NodeIndex node : {3U, 4U}) {
+    EXPECT_THAT(status(world, node).not_ready_reasons, Contains(HasSubstr("keys: ")));
+    EXPECT_FALSE(world.node(node).core().knows_deletions());
+  }
+  EXPECT_TRUE(status(world, 0).ready);
+}
+
+TEST(RetiredNodes, TheyServeNobodyIfTheOthersDoNotKnowTheirKeys) {
+  expect_locked_out([](World& world, NodeIndex node) {
+    world.node(node).edit_state([](NodeState& state) { state.nodes["ws4"].entry = state.nodes["ws5"].entry = {}; });
+  });
+}
+
+TEST(RetiredNodes, TheyServeNobodyIfTheOthersHaveNewKeys) {
+  expect_locked_out([](World& world, NodeIndex node) {
+    for (const NodeId& id : kThree)
+      world.node(node).set_key(id, "new key of " + id);
+  });
+}
+
+TEST(NodeKeys, NewNodesThatStartBeforeTheyAreListedAcknowledgeNothing) {
+  World world(calm(5, 2, 2));
+  for (NodeIndex node = 0; node < 3; ++node) {
+    world.node(node).set_list(kThree);
+    world.node(node).start();
+  }
+  world.run_for(3_s);
+  world.start();
+  world.run_for(500_ms);
+  SimClient& author = world.client("early", 4);
+  author.set_stay(true);
+  author.publish(drawing(1));
+  world.run_for(8_s);
+  EXPECT_EQ(world.checker().acks(), 0U);
+  for (NodeIndex node = 0; node < 3; ++node)
+    world.node(node).reload(world.node(node).file_with(kFive));
+  EXPECT_EQ(world.converge(20_s, 100_ms).text, "");
+}
+
+TEST(NodeKeys, OneWrongFileStopsNoNode) {
+  Members scene(3);
+  scene.world.node(0).set_key("ws2", "a typing error");
+  scene.restart(0, kThree);
+  scene.world.run_for(6_s);
+  for (NodeIndex node = 0; node < 3; ++node)
+    EXPECT_TRUE(status(scene.world, node).ready) << node;
 }
 
 TEST(RetiredNodes, ANodeThatHasLeftKnowsThatByItself) {
@@ -568,10 +650,11 @@ TEST(RetiredNodes, ANodeReturnsWhenNoneOfItsFormerPeersIsLeft) {
 }
 
 TEST(RetiredNodes, ABackupWithAShorterFileRemovesNobody) {
-  Members scene(4);
+  Members scene(4, false);  // with keys, the backup would not hear the call
   const auto backup = scene.world.node(0).store().backup();
   scene.world.node(0).crash(true);
   scene.world.restore(0, *backup);
+  scene.world.node(0).forget_list();
   scene.restart(0, kThree);
   scene.world.run_for(5_s);
   EXPECT_TRUE(status(scene.world, 3).ready);

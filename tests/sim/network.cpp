@@ -10,6 +10,7 @@ namespace inkmesh::sim {
 namespace {
 
 constexpr SimUs kHelloUs = 500_ms;
+constexpr SimUs kRedialUs = 200_ms;
 constexpr SimUs kSilenceUs = 2_s;
 /// Linux sends a lost packet again so long after its acknowledgement was due.
 constexpr SimUs kRetransmitUs = 200_ms;
@@ -50,7 +51,7 @@ void Network::send(NodeIndex from, NodeIndex to, Frame&& frame) {
   if (on_frame) on_frame(from, to, frame);
   Link& way = link(from, to);
   way.strokes += strokes_in(frame);
-  if (!way.up || way.losing) return;
+  if (!way.up || way.losing || way.key != KeyView::listed) return;
   auto shared = std::make_shared<Frame>(std::move(frame));
   if (!way.is_cut) {
     travel(from, to, std::move(shared));
@@ -70,11 +71,12 @@ void Network::travel(NodeIndex from, NodeIndex to, FramePtr frame) {
   });
 }
 
-void Network::answer(NodeIndex from, NodeIndex to, const Epoch& accepts) {
+void Network::answer(NodeIndex from, NodeIndex to, const SendHello& content) {
   Link& way = link(to, from);
   std::optional<Hello> hello = ports_.hello(from);
   if (!way.connected || way.losing || !hello || link(from, to).is_cut) return;
-  hello->accepts = accepts;
+  hello->accepts = content.accepts;
+  hello->profile->witnessed = content.witnessed;
   way.last_answer = std::max(way.last_answer, agenda_.now() + delay(from, to));
   agenda_.at(way.last_answer, [this, from, to, connection = way.connection, hello = std::move(*hello)] {
     Link& then = link(to, from);
@@ -141,6 +143,7 @@ void Network::try_connect(NodeIndex from, NodeIndex to) {
     Link& then = link(from, to);
     then.dialling = false;
     if (then.connected || then.is_astray || !passes(from, to) || !node_up_[from] || !node_up_[to]) return;
+    if (!shake_hands(from, to)) return agenda_.after(kRedialUs, [this, from, to] { try_connect(from, to); });
     then.connected = true;
     then.process = starts_[to];
     then.answered_at = agenda_.now();
@@ -149,19 +152,43 @@ void Network::try_connect(NodeIndex from, NodeIndex to) {
   });
 }
 
+bool Network::shake_hands(NodeIndex from, NodeIndex to) {
+  const KeyView of_callee = ports_.key(from, to);
+  if (of_callee == KeyView::other) ports_.feed(from, KeyRefused{ports_.id(to), KeyRefused::By::self});
+  if (of_callee != KeyView::listed) return false;
+  const KeyView of_caller = link(from, to).key = ports_.key(to, from);
+  if (of_caller == KeyView::listed || of_caller == KeyView::former) return true;
+  ports_.feed(from, KeyRefused{ports_.id(to), KeyRefused::By::peer});
+  return false;
+}
+
+void Network::send_hello(NodeIndex from, NodeIndex to, const Hello& hello, bool first) {
+  Link& way = link(from, to);
+  way.epoch = hello.epoch;
+  way.last_arrival = std::max(way.last_arrival, agenda_.now() + delay(from, to));
+  const PeerDialled call{hello, {}, first, way.key == KeyView::former};
+  agenda_.at(way.last_arrival, [this, from, to, flight = way.in_flight, call] {
+    if (link(from, to).in_flight == flight && node_up_[to]) ports_.feed(to, call);
+  });
+}
+
+void Network::announce(NodeIndex from) {
+  const std::optional<Hello> hello = ports_.hello(from);
+  for (NodeIndex to = 0; hello && to < nodes_; ++to) {
+    const Link& way = link(from, to);
+    if (way.up && !way.losing && !way.is_cut) send_hello(from, to, *hello, false);
+  }
+}
+
 void Network::say_hello(NodeIndex from, NodeIndex to, bool first) {
   Link& way = link(from, to);
   const std::optional<Hello> hello = ports_.hello(from);
   if (hello && agenda_.now() >= way.answered_at + kSilenceUs) return disconnect(from, to);
+  if (ports_.key(from, to) != KeyView::listed || ports_.key(to, from) != way.key) return disconnect(from, to);
   // A process that was paused does not take others for silent.
   if (!hello) way.answered_at = agenda_.now();
   if (hello && !way.losing && !way.is_cut) {
-    way.epoch = hello->epoch;
-    way.last_arrival = std::max(way.last_arrival, agenda_.now() + delay(from, to));
-    agenda_.at(way.last_arrival, [this, from, to, flight = way.in_flight, first, hello = *hello] {
-      if (link(from, to).in_flight == flight && node_up_[to]) ports_.feed(to, PeerDialled{hello, {}, first});
-    });
-    first = false;
+    send_hello(from, to, *hello, std::exchange(first, false));
   }
   agenda_.after(kHelloUs, [this, from, to, first, connection = way.connection] {
     const Link& then = link(from, to);

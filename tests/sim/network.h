@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "agenda.h"
+#include "inkmesh/effect.h"
 #include "inkmesh/event.h"
 #include "inkmesh/mesh_message.h"
 #include "options.h"
@@ -26,18 +27,29 @@ namespace inkmesh::sim {
 
 using NodeIndex = unsigned;
 
+/// What a node makes of another one's key. In a cluster without keys, all are `listed`.
+enum class KeyView {
+  listed,
+  former,  ///< see SetPeers::former_keys
+  other,   ///< the node is listed with another key
+  unknown,
+};
+
 class Network {
  public:
   struct Ports {
     std::function<void(NodeIndex, Event&&)> feed;  ///< never called for a node that is not up
     std::function<NodeId(NodeIndex)> id;
     std::function<std::optional<Hello>(NodeIndex)> hello;  ///< nothing while the node's process is down or paused
+    std::function<KeyView(NodeIndex node, NodeIndex of)> key;
   };
   Network(Agenda& agenda, Random random, const Options& options, Ports ports);
 
   void send(NodeIndex from, NodeIndex to, Frame&& frame);
   /// `from` answers the process that has dialled it as `to`.
-  void answer(NodeIndex from, NodeIndex to, const Epoch& accepts);
+  void answer(NodeIndex from, NodeIndex to, const SendHello& content);
+  /// The node's Hello has changed: see SetPeers.
+  void announce(NodeIndex from);
   /// `from` ends its connection to `to` and dials anew.
   void redial(NodeIndex from, NodeIndex to) {
     disconnect(from, to);
@@ -94,10 +106,11 @@ class Network {
     bool up = false;      ///< and answered: frames can be sent
     bool is_cut = false;  ///< nothing arrives in this direction
     bool is_astray = false;
-    bool losing = false;           ///< broken and not noticed yet: what is sent is lost
-    Epoch epoch;                   ///< of the process that dialled
-    unsigned process = 0;          ///< the one that was dialled, by its number in `starts_`
-    std::uint64_t connection = 0;  ///< counts them
+    KeyView key = KeyView::listed;  ///< of the caller, when the connection began
+    bool losing = false;            ///< broken and not noticed yet: what is sent is lost
+    Epoch epoch;                    ///< of the process that dialled
+    unsigned process = 0;           ///< the one that was dialled, by its number in `starts_`
+    std::uint64_t connection = 0;   ///< counts them
     SimUs answered_at = 0;
     std::uint64_t breaks = 0;     ///< counts what ends a pending notice
     std::uint64_t in_flight = 0;  ///< another value: what was under way is lost
@@ -123,6 +136,9 @@ class Network {
   bool passes(NodeIndex from, NodeIndex to) const {
     return !link(from, to).is_cut && !link(to, from).is_cut;
   }
+  /// False if the handshake fails, of which the caller is told.
+  bool shake_hands(NodeIndex from, NodeIndex to);
+  void send_hello(NodeIndex from, NodeIndex to, const Hello& hello, bool first);
   void say_hello(NodeIndex from, NodeIndex to, bool first);
   void notice_later(NodeIndex from, NodeIndex to, SimUs delay_us);
   void disconnect(NodeIndex from, NodeIndex to);

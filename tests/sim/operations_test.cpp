@@ -149,6 +149,7 @@ TEST(DownForAMonth, ANodeGetsMissedStrokesAndHandsOverItsOwn) {
 
 TEST(NodeList, ANewNodeGetsTheChannelsOfWhichItIsAHome) {
   Options options = calm(4, 2, 2);
+  options.has_keys = false;  // the others must hear the node before they list it
   World world(options);
   const std::vector<NodeId> three{"ws1", "ws2", "ws3"};
   const std::vector<NodeId> four{"ws1", "ws2", "ws3", "ws4"};

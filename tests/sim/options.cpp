@@ -19,6 +19,7 @@ constexpr std::uint64_t kDocumentsStream = 0x646f63756d656e74;
 constexpr std::uint64_t kPlacesStream = 0x706c61636573;
 constexpr std::uint64_t kDistanceStream = 0x64697374616e6365;
 constexpr std::uint64_t kReloadStream = 0x72656c6f6164;
+constexpr std::uint64_t kKeysStream = 0x6b657973;
 constexpr std::uint64_t kMistakesStream = 0x6d697374616b6573;
 constexpr std::uint64_t kRestStream = 0x72657374;
 constexpr std::uint64_t kMemoryStream = 0x6d656d6f7279;
@@ -197,6 +198,16 @@ void draw_mistakes(Random random, Options& options, bool are_wanted) {
   if (options.retired_returns) options.disk_loss_per_mille = options.swap_per_mille = 0;
 }
 
+/// Has its own random numbers, so that it does not change other draws of the seed.
+void draw_set_back(Random random, Options& options) {
+  // "What is not covered" in docs/reference/reliability.md: a node that needs no peer for `complete` may answer before it meets a witness.
+  const bool needs_peer = options.nodes > options.ack && options.machines == 0;
+  if (!needs_peer || options.list_change != ListChange::none || options.crash_every_us == 0 || !random.chance(500))
+    return;
+  options.sets_disk_back = true;
+  options.backup_every_us = random.between(500, 3000) * 1000;
+}
+
 /// Limits that a few clients reach. Has its own random numbers, so that it does not change other draws of the seed.
 void draw_limits(Random random, CoreLimits& limits) {
   const auto draw = [&random](auto& limit, std::uint64_t from, std::uint64_t to) {
@@ -292,6 +303,9 @@ Options draw_options(std::uint64_t seed, const Overrides& overrides) {
   draw_reload(Random(seed ^ kReloadStream), options, overrides.list_changes || (overrides.mistakes && seed % 2 == 0));
   draw_mistakes(Random(seed ^ kMistakesStream), options, overrides.mistakes);
   options.has_back_end = overrides.back_end;
+  Random production(seed ^ kKeysStream);
+  options.has_keys = production.chance(750);
+  draw_set_back(production, options);
   Random compaction(seed ^ kCompactionStream);
   if (compaction.chance(400)) options.compact_after_ms = compaction.between(50, 2000);
   Random deletes(seed ^ kDeletesStream);
@@ -418,6 +432,8 @@ std::string describe(const Options& options) {
   if (options.list_change != ListChange::none && options.by_reload) out << " by-reload";
   if (options.by_reload && options.restart_per_mille != 0) out << " restarts " << options.restart_per_mille << "/1000";
   if (options.list_change != ListChange::none && !options.remembers_list) out << " forgets-list";
+  if (!options.has_keys) out << " no-keys";
+  if (options.sets_disk_back) out << " disk-set-back";
   if (options.list_change == ListChange::leave && options.retired_returns) out << " retired-returns";
   if (options.has_other_cluster) out << " other-cluster";
   if (options.has_back_end) out << " back-end";

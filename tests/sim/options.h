@@ -22,6 +22,7 @@ struct Options {
   unsigned nodes = 3;
   unsigned replicas = 2;
   unsigned ack = 2;
+  bool has_keys = true;   ///< nodes refuse a caller whose key they do not know, before any message
   unsigned machines = 0;  ///< see places_of(); 0: each node has its own
   unsigned zones = 1;
   unsigned ack_zones = 1;
@@ -92,9 +93,12 @@ struct Options {
   std::int64_t clock_skew_ms_max = 0;
   SimUs clock_jump_every_us = 0;
   SimUs backup_every_us = 0;  ///< backs up a node's store; it may replace a lost disk
+  bool sets_disk_back =
+      false;  ///< once, a backup replaces a disk without `--restored`, if the peers have seen later commits
   ListChange list_change = ListChange::none;
-  bool by_reload = false;          ///< false: nodes are restarted with the new file
-  bool remembers_list = true;      ///< false: like release 0.2.0, a node does so only during a change
+  bool by_reload = false;  ///< false: nodes are restarted with the new file
+  bool remembers_list =
+      true;  ///< false: as with a store of 0.2.0, a restart has only the file, unless a change was under way
   unsigned restart_per_mille = 0;  ///< of reloads: the operator restarts the node instead
   bool retired_returns = false;    ///< a node that was switched off boots again, with its disk and the old file
   bool has_other_cluster = false;  ///< see other_cluster.h

@@ -6,7 +6,6 @@
 
 #include "base/invariant.h"
 #include "bounds.h"
-#include "core/cluster/cluster_map.h"
 #include "describe.h"
 #include "inkmesh/core_status.h"
 #include "places.h"
@@ -53,22 +52,47 @@ void SimNode::record(const Channel& channel, const std::string& text) {
 
 // ---- the process
 
+std::optional<NodeState> SimNode::plan() {
+  const NodeState stored = state();
+  // See crash_with().
+  const bool is_leaving =
+      stored.list && !given_.nodes.empty() && std::count(given_.nodes.begin(), given_.nodes.end(), id()) == 0;
+  if (!is_leaving) given_ = file();
+  const StoreAtStart content = store_.at_start();
+  StartPlan plan = plan_start(stored, {id(), given_, address_, content.channels + content.deletions == 0});
+  if (plan.refusal != StartPlan::Refusal::none) return std::nullopt;
+  for (const MetaEntry& entry : entries_at_start(plan.state))
+    store_.set_meta(entry);
+  return std::move(plan.state);
+}
+
+void SimNode::edit_state(const std::function<void(NodeState&)>& edit) {
+  NodeState edited = state();
+  edit(edited);
+  for (const MetaEntry& entry : entries_at_start(edited))
+    store_.set_meta(entry);
+}
+
 void SimNode::start() {
   if (up() || absent_) return;
+  std::optional<NodeState> planned = plan();
+  if (!planned) return wiring_.checker.violation({}, id() + " refuses to start");
   ++starts_;
   started_at_ = wiring_.agenda.now();
   epoch_ = epoch_from_bits(random_.next());
   CoreSettings settings;
   settings.self = id();
   settings.epoch = epoch_;
-  settings.address = address_;
   settings.addresses = addresses_;
   settings.meta = store_.meta();
-  const auto is_listed = [this] { return std::count(given_.nodes.begin(), given_.nodes.end(), id()) != 0; };
-  if (!old_list_ || is_listed()) read(file());
   static_cast<NodeList&>(settings) = given_;
-  if (is_listed() && past_of(settings).is_unused) old_list_.reset();
-  static_cast<NodeList&>(settings) = old_list_.value_or(given_);
+  settings.state = std::move(*planned);
+  contacts_ = {settings.state.list->nodes.begin(), settings.state.list->nodes.end()};
+  former_keys_.clear();
+  for (const auto& [node, known] : settings.state.nodes) {
+    if (!known.entry.keys.empty()) known_keys_[node] = known.entry.keys.front();
+  }
+  settings.entries = read_entries();
   note_trouble();
   store_high_ = false;
   settings.durability = wiring_.options.durability;
@@ -79,13 +103,6 @@ void SimNode::start() {
   settings.extra_copies_ms = wiring_.options.extra_copies_ms;
   if (wiring_.options.keep_strokes != 0) settings.keep = {{"*", 0, wiring_.options.keep_strokes, 0}};
   settings.seed = random_.next();
-  // As in a node. Runs with restarts in place of reloads stand for release 0.1.0, too.
-  if (!old_list_ && wiring_.options.by_reload) {
-    const std::vector<NodeId> added = added_nodes(settings);
-    for (const NodeId& node : added)
-      settings.nodes.erase(std::find(settings.nodes.begin(), settings.nodes.end(), node));
-    if (!added.empty()) old_list_ = settings;
-  }
   if (wiring_.trace.recording()) record({}, "starts as " + origin());
   disk_ =
       std::make_unique<Disk>(wiring_.agenda, random_.split(), wiring_.options, store_,
@@ -105,7 +122,6 @@ void SimNode::start() {
   wiring_.network.node_started(index_);
   disk_->check_fill();
   schedule_tick();
-  if (old_list_) feed(ListChanged{given_, addresses_});
 }
 
 NodeList SimNode::file_with(std::vector<NodeId> nodes) const {
@@ -116,28 +132,40 @@ NodeList SimNode::file_with(std::vector<NodeId> nodes) const {
   return file;
 }
 
-void SimNode::read(const NodeList& file) {
-  given_ = file;
-  for (const NodeList& list : {NodeList{file.nodes, file.replicas, file.ack}, file})
-    known_lists_[core::ClusterMap(list, list.nodes.front()).list_hash()] = list;
+std::vector<NodeSettings> SimNode::read_entries() {
+  std::vector<NodeSettings> entries;
+  if (!wiring_.options.has_keys) return entries;
+  for (const NodeId& node : given_.nodes) {
+    const auto key = file_keys_.find(node);
+    known_keys_[node] = key == file_keys_.end() ? "key of " + node : key->second;
+    entries.push_back({node, {}, {}, {}, {}, {}, {known_keys_[node]}});
+  }
+  return entries;
+}
+
+KeyView SimNode::view_of(const SimNode& other) const {
+  if (!wiring_.options.has_keys) return KeyView::listed;
+  const std::string& key = other.known_keys_.at(other.id());
+  if (contacts_.count(other.id()) != 0) return known_keys_.at(other.id()) == key ? KeyView::listed : KeyView::other;
+  return former_keys_.count(key) != 0 ? KeyView::former : KeyView::unknown;
 }
 
 void SimNode::reload(const NodeList& file) {
   if (!up()) return;
-  read(file);
-  feed(ListChanged{file, addresses_});
+  given_ = file;
+  feed(ListChanged{file, addresses_, read_entries()});
 }
 
 void SimNode::crash_with(const NodeList& file) {
   if (!up()) return;
   crash(false);
-  read(file);
+  given_ = file;
 }
 
 std::optional<Hello> SimNode::hello() const {
   if (!up() || wiring_.agenda.now() < paused_until_) return std::nullopt;
   Hello hello = core_->hello();
-  if (is_old_) hello.profile.reset();
+  hello.profile->capabilities = capabilities_;
   return hello;
 }
 
@@ -161,12 +189,10 @@ void SimNode::open_documents() {
 void SimNode::crash(bool machine) {
   if (!up()) return;
   if (wiring_.trace.recording()) record({}, machine ? "crashes with its machine" : "crashes");
-  const bool is_changing = core_->hello().list_hash != core::ClusterMap(given_, given_.nodes.front()).list_hash();
-  old_list_.reset();
-  if ((is_changing || wiring_.options.remembers_list) &&
-      core_->status().list_change.stage != ListChangeStatus::Stage::left)
-    old_list_ = in_force();
   disk_->crash();
+  // Without its list, a node refuses a file that lacks nodes.
+  const bool may_forget = wiring_.options.list_change != ListChange::leave && !wiring_.options.remembers_list;
+  if (may_forget && core_->hello().list_hash == hash_of(given_)) forget_list();
   surveys_.reset();
   survey_sinks_.clear();
   core_.reset();
@@ -239,8 +265,6 @@ void SimNode::check_bounds() {
 
 void SimNode::feed(Event&& event) {
   if (!up()) return;
-  if (auto* answer = std::get_if<PeerAnswered>(&event); answer != nullptr && is_old_) answer->hello.profile.reset();
-  if (auto* call = std::get_if<PeerDialled>(&event); call != nullptr && is_old_) call->hello.profile.reset();
   if (const auto* publish = std::get_if<Publish>(&event)) wiring_.ack_watch.on_publish(index_, *publish);
   inbox_.push_back(std::move(event));
   fed_at_.push_back(wiring_.agenda.now());
@@ -429,7 +453,11 @@ void SimNode::apply(Effect& effect) {
     wiring_.network.send(index_, static_cast<NodeIndex>(peer - wiring_.ids.begin()), std::move(frame->frame));
   } else if (const auto* hello = std::get_if<SendHello>(&effect)) {
     const auto peer = std::find(wiring_.ids.begin(), wiring_.ids.end(), hello->peer);
-    wiring_.network.answer(index_, static_cast<NodeIndex>(peer - wiring_.ids.begin()), hello->accepts);
+    wiring_.network.answer(index_, static_cast<NodeIndex>(peer - wiring_.ids.begin()), *hello);
+  } else if (const auto* peers = std::get_if<SetPeers>(&effect)) {
+    contacts_ = {peers->nodes.begin(), peers->nodes.end()};
+    former_keys_ = peers->former_keys;
+    wiring_.network.announce(index_);
   } else if (const auto* redial = std::get_if<Redial>(&effect)) {
     const auto peer = std::find(wiring_.ids.begin(), wiring_.ids.end(), redial->peer);
     wiring_.network.redial(index_, static_cast<NodeIndex>(peer - wiring_.ids.begin()));

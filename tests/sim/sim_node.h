@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -131,9 +132,13 @@ class SimNode {
   void set_has_places(bool has_places) {
     has_places_ = has_places;
   }
-  /// Like release 0.2.0, the node neither sends nor gets profiles.
-  void set_is_old(bool is_old) {
-    is_old_ = is_old;
+  /// The node announces only these, as an earlier release would.
+  void set_capabilities(std::uint64_t capabilities) {
+    capabilities_ = capabilities;
+  }
+  /// The key that the file gives for a node. If that is this node, it also has the private key.
+  void set_key(const NodeId& node, std::string key) {
+    file_keys_[node] = std::move(key);
   }
   /// See CoreSettings.
   void set_address(std::string address) {
@@ -192,12 +197,20 @@ class SimNode {
   }
   /// Only while up.
   const NodeList& in_force() const {
-    return known_lists_.at(core_->hello().list_hash);
+    return core_->list_in_force();
   }
-  /// Only while down. The next process has the list of its file in force at once.
-  void forget_old_list() {
-    old_list_.reset();
+  /// As it is on the disk.
+  NodeState state() {
+    return load_state(store_.meta());
   }
+  /// Only while down.
+  void edit_state(const std::function<void(NodeState&)>& edit);
+  /// Only while down. The store has no node list, like a backup of an earlier release.
+  void forget_list() {
+    edit_state([](NodeState& state) { state.list.reset(); });
+  }
+  /// What the process makes of that node's key.
+  KeyView view_of(const SimNode& other) const;
   /// The file that the process has read last.
   const NodeList& given() const {
     return given_;
@@ -235,7 +248,10 @@ class SimNode {
 
  private:
   Now now() const;
-  void read(const NodeList& file);
+  /// Decides as a node does. Nothing: it refuses to start.
+  std::optional<NodeState> plan();
+  /// Those of `given_`. The mesh learns their keys.
+  std::vector<NodeSettings> read_entries();
   void open_documents();
   void schedule_turn();
   void schedule_tick();
@@ -262,7 +278,11 @@ class SimNode {
   std::vector<NodeId> list_;
   std::pair<unsigned, unsigned> copies_;  ///< replicas and ack
   bool has_places_ = true;
-  bool is_old_ = false;
+  std::uint64_t capabilities_ = kCapabilities;
+  std::map<NodeId, std::string> file_keys_;    ///< those that differ from the default
+  std::map<NodeId, std::string> known_keys_;   ///< of all nodes that the process has read about
+  std::set<NodeId> contacts_;                  ///< see SetPeers
+  std::map<std::string, NodeId> former_keys_;  ///< see SetPeers
   std::uint64_t addresses_ = 0;
   std::string address_ = "first";
   bool absent_ = false;
@@ -280,8 +300,6 @@ class SimNode {
   unsigned starts_ = 0;
   Epoch epoch_;
   NodeList given_;
-  std::optional<NodeList> old_list_;               ///< in force at the last crash: see config/remembered_list.h
-  std::map<std::uint64_t, NodeList> known_lists_;  ///< by their hashes
   SimUs started_at_ = 0;
   SimUs trouble_at_ = 0;
   bool store_high_ = false;  ///< the store is nearly full, as the core knows

@@ -22,7 +22,8 @@ World::World(const Options& options, bool record)
       network_(agenda_, random_.split(), options_,
                Network::Ports{[this](NodeIndex node, Event&& event) { nodes_[node]->feed(std::move(event)); },
                               [this](NodeIndex node) { return ids_[node]; },
-                              [this](NodeIndex node) { return nodes_[node]->hello(); }}),
+                              [this](NodeIndex node) { return nodes_[node]->hello(); },
+                              [this](NodeIndex node, NodeIndex of) { return nodes_[node]->view_of(*nodes_[of]); }}),
       ack_watch_(agenda_, checker_, network_, options_, nodes_) {
   if (record) trace_.record();
   for (NodeIndex index = 0; index < options_.nodes; ++index)
@@ -82,7 +83,6 @@ bool World::run_until_true(const std::function<bool()>& done, SimUs at_most) {
 void World::lose_disk(NodeIndex node) {
   if (trace_.recording()) note(ids_[node] + " loses its disk");
   nodes_[node]->store().lose_disk();
-  nodes_[node]->forget_old_list();
   checker_.disk_lost();
 }
 
@@ -96,8 +96,13 @@ void World::switch_off(NodeIndex node) {
 void World::restore(NodeIndex node, const store::MemoryStore::Backup& backup) {
   if (trace_.recording()) note(ids_[node] + " gets a backup");
   nodes_[node]->store().restore(backup);
-  nodes_[node]->forget_old_list();
   nodes_[node]->store().set_meta({kCompleteMark, std::string(name_of(ResyncReason::restored))});
+}
+
+void World::set_back(NodeIndex node, const store::MemoryStore::Backup& snapshot) {
+  note(ids_[node] + "'s disk is set back");
+  nodes_[node]->store().restore(snapshot);
+  checker_.disk_lost();
 }
 
 bool World::damage_everywhere(const Channel& channel, const Origin& origin, Seq seq) {

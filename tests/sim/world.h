@@ -105,6 +105,8 @@ class World {
   void switch_off(NodeIndex node);
   /// Replaces a lost disk by a backup. The node then starts with --restored.
   void restore(NodeIndex node, const store::MemoryStore::Backup& backup);
+  /// Sets the disk of a node that is down back to a snapshot. Nobody tells the node.
+  void set_back(NodeIndex node, const store::MemoryStore::Backup& snapshot);
   /// Damages a stroke on all disks: the drawing loses it, and nothing else. Does nothing if any node has something else than an
   /// ordinary stroke there, because the loss of a removal has further effects.
   bool damage_everywhere(const Channel& channel, const Origin& origin, Seq seq);

@@ -145,8 +145,10 @@ SurveyAnswer survey_answer(Random& r) {
 
 INKMESH_FIELDS(Heartbeat, interest_version, interest_digest, wall_us, full, needs_resync)
 INKMESH_FIELDS(ClusterId, id, parent, is_of_copy)
+INKMESH_FIELDS(StorePosition, epoch, commits)
+INKMESH_FIELDS(Stored, commits)
 INKMESH_FIELDS(Profile, capabilities, cluster, has_agreed_list, is_removed, has_uncounted, may_lack_strokes, standing,
-               addresses)
+               addresses, witnessed)
 INKMESH_FIELDS(Hello, node, epoch, list_hash, accepts, probe, gossip_key, profile)
 INKMESH_FIELDS(InterestDelta, from, opened, closed)
 INKMESH_FIELDS(GossipMessage, node, epoch, body)
@@ -309,6 +311,7 @@ std::vector<LinkMessage> one_of_each(Random& r) {
   all.push_back(NodesGivenUp{r.bits(), some<NodeId>(r, 4, [&r] { return r.node(); })});
   all.push_back(survey_question(r));
   all.push_back(survey_answer(r));
+  all.push_back(Stored{r.bits() >> 11U});
   return all;
 }
 

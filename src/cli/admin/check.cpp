@@ -14,7 +14,6 @@
 #include "cli/common/terminal.h"
 #include "config/config_values.h"
 #include "config/config_yaml.h"
-#include "config/remembered_list.h"
 
 namespace inkmesh::cli {
 namespace {
@@ -96,12 +95,6 @@ int run_check(const CheckArguments& arguments) {
     for (const std::string& text : found.warnings)
       std::cerr << "Warning: " << text << ".\n";
     has_mistakes = has_mistakes || !found.mistakes.empty();
-  }
-  try {
-    if (!own.empty()) config::RememberedList(cluster.storage, own).resume(cluster);
-  } catch (const std::runtime_error& error) {
-    std::cerr << arguments.path << ": " << error.what() << '\n';
-    has_mistakes = true;
   }
   if (has_mistakes) return kUsage;
   if (arguments.quiet) return kOk;

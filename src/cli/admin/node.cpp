@@ -11,7 +11,6 @@
 #include "cli/common/commands.h"
 #include "cli/common/usage_error.h"
 #include "config/config_yaml.h"
-#include "config/remembered_list.h"
 
 namespace inkmesh::cli {
 
@@ -25,17 +24,10 @@ void require_node(const ClusterConfig& cluster, const std::string& path, const N
 
 int run_node(const NodeArguments& arguments) {
   const ClusterConfig cluster = config::load_cluster(arguments.config);
-  // A node that is leaving is only on the old list.
-  if (arguments.options.forget_cluster || !config::RememberedList(cluster.storage, arguments.node).resume(cluster)) {
-    std::error_code unreadable;
-    const bool has_store = cluster.storage.path != path_of(cluster.storage.path, arguments.node) &&
-                           std::filesystem::exists(path_of(cluster.storage.path, arguments.node), unreadable);
-    if (has_store && find_node(cluster.nodes, arguments.node) == nullptr) {
-      throw UsageError("--node " + arguments.node + ": it has a store here, but is not in " + arguments.config +
-                       " any more. A node that has left the cluster does not start again");
-    }
+  // A node that is leaving is only on the list in its store.
+  std::error_code unreadable;
+  if (!std::filesystem::exists(path_of(cluster.storage.path, arguments.node) + "/data.mdb", unreadable))
     require_node(cluster, arguments.config, arguments.node);
-  }
   node::RunOptions options = arguments.options;
   options.reload = [path = arguments.config] { return config::load_cluster(path); };
   return node::run_node(cluster, arguments.node, options);

@@ -38,7 +38,6 @@
 #include "cli/dev/dev_tokens.h"
 #include "config/config_values.h"
 #include "config/config_yaml.h"
-#include "config/remembered_list.h"
 
 namespace inkmesh::cli {
 namespace {
@@ -473,10 +472,10 @@ class Supervisor {
     for (const auto& entry : std::filesystem::directory_iterator(folder_)) {
       const NodeId id = entry.path().stem();
       const bool is_removed = entry.path().extension() == ".key" && find_node(cluster_.nodes, id) == nullptr;
-      if (!is_removed || !config::RememberedList(cluster_.storage, id).exists()) continue;
+      if (!is_removed || !std::filesystem::exists(path_of(cluster_.storage.path, id))) continue;
       leaving_.emplace_back(node_arguments(config_path_, id, log_level_), folder_ + "/" + id + ".log");
       std::cout << id << " of an earlier start runs too (pid " << leaving_.back().pid()
-                << "), to hand off its drawings." << std::endl;
+                << "), unless it has handed off its drawings already." << std::endl;
     }
   }
 

@@ -2,22 +2,24 @@
 
 namespace inkmesh::core {
 
-ClusterParts::ClusterParts(const CoreSettings& given, const NodeList& list_in_force)
+ClusterParts::ClusterParts(const CoreSettings& given, const StoreAtStart& stored)
     : settings(given),
       client_limits(given.client_limits),
+      checks_tokens(given.checks_tokens),
       turn(given.timer_scale, given.hash_seed),
-      cluster(list_in_force, given.self),
+      cluster(given.state.list.value_or(given), given.self),
       interest(turn, cluster, given.limits.provisional_interest),
-      epochs(turn, cluster, given.meta, given.epoch),
-      identity(turn, given.meta, past_of(given).is_copy, given.address),
-      removal(turn, given.meta),
+      state(turn, cluster, given.state, given.epoch),
+      identity(turn, state, given.addresses),
       refusals(turn, identity, given.self),
       membership(turn, cluster, identity, given.epoch),
-      links(turn, cluster, membership) {}
+      links(turn, cluster, membership),
+      witnesses(turn, cluster, membership, links, state, given.epoch, stored.position) {}
 
 void ClusterParts::tick() {
   refusals.tick();
   interest.tick();
+  witnesses.tick();
   turn.log_left_out();
 }
 

@@ -2,34 +2,35 @@
 #pragma once
 
 #include "core/cluster/cluster_map.h"
-#include "core/cluster/epoch_history.h"
+#include "core/cluster/durable_state.h"
 #include "core/cluster/identity.h"
 #include "core/cluster/interest.h"
 #include "core/cluster/links.h"
 #include "core/cluster/membership.h"
 #include "core/cluster/refusals.h"
-#include "core/cluster/removal_notices.h"
 #include "core/cluster/turn.h"
+#include "core/cluster/witnesses.h"
 #include "inkmesh/core.h"
 
 namespace inkmesh::core {
 
 struct ClusterParts {
-  ClusterParts(const CoreSettings& given, const NodeList& list_in_force);
+  ClusterParts(const CoreSettings& given, const StoreAtStart& stored);
 
   void tick();
 
   const CoreSettings settings;
   LimitSettings client_limits;  ///< follows reloads
+  bool checks_tokens;           ///< follows reloads
   Turn turn;
   ClusterMap cluster;
   Interest interest;
-  EpochHistory epochs;
+  DurableState state;
   Identity identity;
-  RemovalNotices removal;
   Refusals refusals;
   Membership membership;
   Links links;
+  Witnesses witnesses;
 };
 
 }  // namespace inkmesh::core

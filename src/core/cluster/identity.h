@@ -13,10 +13,10 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <string>
 
+#include "core/cluster/durable_state.h"
 #include "core/cluster/turn.h"
 #include "inkmesh/mesh_message.h"
 
@@ -24,11 +24,9 @@ namespace inkmesh::core {
 
 class Identity {
  public:
-  /// `meta`: the store's meta entries. `address`: see CoreSettings.
-  Identity(Turn& turn, const std::map<std::string, std::string>& meta, bool is_copy, std::string address);
-
-  /// Stores the address, if it is another one.
-  void begin();
+  /// `addresses`: see CoreSettings.
+  Identity(Turn& turn, DurableState& state, std::uint64_t addresses)
+      : turn_(turn), state_(state), id_(state->cluster), addresses_(addresses) {}
 
   const ClusterId& id() const {
     return id_;
@@ -50,7 +48,7 @@ class Identity {
     addresses_ = addresses;
   }
   /// True if the process may tell this node that it was removed or replaced. A node that has an id does not believe a newcomer,
-  /// which may belong to a test cluster that never formed. Release 0.2.0 cannot show an id.
+  /// which may belong to a test cluster that never formed.
   bool has_authority(const std::optional<Profile>& profile) const;
 
   /// Takes the id of a peer, if this node has none or waits for its confirmation.
@@ -69,11 +67,10 @@ class Identity {
   void set(const ClusterId& id);
 
   Turn& turn_;
-  const std::string address_;
-  ClusterId id_;
+  DurableState& state_;
+  const ClusterId& id_;  ///< in `state_`
   Standing standing_ = Standing::unknown;
-  std::uint64_t addresses_ = 0;
-  std::string stored_;  ///< the value of kClusterEntry
+  std::uint64_t addresses_;
 };
 
 }  // namespace inkmesh::core

@@ -26,6 +26,11 @@ class Links {
   /// Emits the turn's frames.
   void flush();
 
+  /// The peers that get a frame in this turn. Sending more to one of them does not change the list.
+  const std::vector<NodeIx>& receivers() const {
+    return receivers_;
+  }
+
   void received(NodeIx peer) {
     ++peers_[peer].frames_received;
   }

@@ -67,6 +67,7 @@ void Membership::begin_epoch(NodeIx node, const Epoch& epoch) {
 void Membership::note_answer(NodeIx node, const Hello& hello) {
   Peer& peer = peers_[node];
   peer.answer = hello;
+  peer.key_refused.reset();
   if (identity_.is_foreign(hello.profile)) {
     if (is_peer(node, hello.epoch)) refuse(node);
     return note_accepted(node, {});
@@ -75,8 +76,7 @@ void Membership::note_answer(NodeIx node, const Hello& hello) {
   const bool counts = accepts_us || (hello.accepts != kRemovedNode && identity_.has_authority(hello.profile));
   note_accepted(node, counts ? hello.accepts : Epoch());
   if (!is_peer(node, hello.epoch)) {
-    // Release 0.2.0 also accepts a process that it has not dialled.
-    const bool has_dialled = hello.epoch == peer.caller || (accepts_us && hello.profile);
+    const bool has_dialled = hello.epoch == peer.caller || accepts_us;
     if (identity_.must_wait(hello.profile)) return;
     if (!has_dialled) {
       if (peer.one_way_since_ms == 0) peer.one_way_since_ms = turn_.ms();
@@ -140,7 +140,7 @@ void Membership::note_call(NodeIx node, const PeerDialled& call) {
     if (peer.answers) note_duplicate(node, call);
     return;
   }
-  peer.profile = call.hello.profile;
+  if (call.hello.profile) peer.profile = call.hello.profile;
   note_list(node, call.hello.list_hash);
   // Frames on its last connection may be lost.
   if (call.first) begin_session(node);
@@ -178,6 +178,16 @@ void Membership::forget(NodeIx node) {
   fresh.was_heard = peers_[node].was_heard;
   peers_[node] = fresh;
   clocks_changed_ = true;
+}
+
+void Membership::note_key_refused(NodeIx node, KeyRefused::By by) {
+  if (std::exchange(peers_[node].key_refused, by) == by) return;
+  const NodeId& id = cluster_.id(node);
+  turn_.log_repeated(
+      Severity::warning, "key " + id,
+      by == KeyRefused::By::peer
+          ? "peer " + id + " refuses this node's key: its cluster file lacks this node, or has another key for it"
+          : "the process at the mesh address of " + id + " has another key than this node's cluster file gives for it");
 }
 
 void Membership::note_version(NodeIx node, std::uint8_t version) {

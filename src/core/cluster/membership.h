@@ -83,6 +83,9 @@ class Membership {
     MonotonicMs one_way_since_ms =
         0;  ///< the process that answers has not dialled this node; 0: it has, or none answers
 
+    /// Why our last call failed, until the peer answers again. It outlasts the peer's process, because that changes no key.
+    std::optional<KeyRefused::By> key_refused;
+
     Epoch accepts;                           ///< the epoch of this node whose frames it accepts, by its last answer
     bool accepted_us = false;                ///< it has accepted this process at some time
     MonotonicMs accepts_other_since_ms = 0;  ///< it accepts another process in this one's place; 0: it does not
@@ -107,6 +110,7 @@ class Membership {
   void note_disconnected(NodeIx peer);
   /// A process with the peer's id has dialled us and introduced itself.
   void note_call(NodeIx peer, const PeerDialled& call);
+  void note_key_refused(NodeIx peer, KeyRefused::By by);
   void note_heartbeat(NodeIx peer, const Heartbeat& beat);
   /// It uses another version of the mesh protocol.
   void note_version(NodeIx peer, std::uint8_t version);
@@ -179,6 +183,10 @@ class Membership {
   /// Up and linked: a question is likely to be answered.
   bool reachable(NodeIx peer) const {
     return up(peer) && peers_[peer].linked;
+  }
+  /// Its store may lack strokes that it has acknowledged. Its Hello says so before its next frame, whereas a heartbeat may be late.
+  bool needs_resync(NodeIx peer) const {
+    return peers_[peer].needs_resync || (peers_[peer].profile && peers_[peer].profile->may_lack_strokes);
   }
   bool understands(NodeIx peer, Capability capability) const {
     const std::optional<Profile>& profile = peers_[peer].profile;

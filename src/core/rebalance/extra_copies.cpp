@@ -40,7 +40,7 @@ bool ExtraCopies::is_list_steady() const {
 bool ExtraCopies::is_cluster_whole() const {
   return is_list_steady() && anti_entropy_.compared() &&
          std::all_of(cluster_.peers().begin(), cluster_.peers().end(), [this](NodeIx peer) {
-           return membership_.reachable(peer) && membership_.same_list(peer) && !membership_.peer(peer).needs_resync;
+           return membership_.reachable(peer) && membership_.same_list(peer) && !membership_.needs_resync(peer);
          });
 }
 

@@ -8,7 +8,7 @@
 // Only homes count, and only their present processes. Homes never give a channel away. So two nodes cannot each rely on the other.
 // Nothing goes while a node is away, needs a resync, or has another list. A channel that is named meanwhile stays.
 //
-// Peers are told in notes (inkmesh/mesh_note.h), which release 0.1.0 does not answer. So copies stay until the last node is upgraded.
+// Peers are told in notes (inkmesh/mesh_note.h).
 #pragma once
 
 #include <cstdint>

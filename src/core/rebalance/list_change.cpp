@@ -7,6 +7,16 @@
 
 namespace inkmesh::core {
 
+ListChange::ListChange(const Basics& basics, DurableState& state, LostNodes& lost, Replication& replication,
+                       const PendingAcks& acks, AntiEntropy& anti_entropy)
+    : Basics(basics),
+      state_(state),
+      lost_(lost),
+      acks_(acks),
+      move_(basics, replication, anti_entropy),
+      has_agreed_list_(state->agreed_list == cluster_.list_hash()),
+      has_peer_strokes_(state->acknowledged_under == cluster_.list_hash()) {}
+
 // ---- notes ----------------------------------------------------------------------------------------------------------
 
 void ListChange::tell(NodeIx peer) {
@@ -29,6 +39,12 @@ void ListChange::on_progress(NodeIx peer, ListProgress progress) {
   // Until the peer's Hello has the new hash: see joins().
   if (peers_[peer].receiver_joins && progress.list_hash == peers_[peer].list_hash) progress.receiver_joins = true;
   peers_[peer] = progress;
+  if (joins() && has_acknowledged()) links_.send(peer, Note{Uncounted{}});
+}
+
+void ListChange::note_strokes(bool has_own) {
+  if ((has_own || has_peer_strokes_) && state_.needs_resync() && state_->acknowledged_under != cluster_.list_hash())
+    state_.edit().acknowledged_under = cluster_.list_hash();
 }
 
 void ListChange::give_up(const std::vector<NodeId>& ids) {
@@ -52,7 +68,7 @@ void ListChange::on_new_process(NodeIx peer) {
 
 // ---- stages ---------------------------------------------------------------------------------------------------------
 
-void ListChange::on_next_list() {
+ListChange::Step ListChange::on_next_list() {
   move_.end();
   sums_ = {};
   has_sums_ = false;
@@ -61,6 +77,10 @@ void ListChange::on_next_list() {
   is_dropped_ = false;
   has_told_ = true;
   tell_all();
+  if (state_->has_met_nobody()) state_.edit().was_reloaded = true;
+  // Peers may put the agreed list in force at any moment.
+  const std::uint64_t agreed = std::exchange(state_.edit().agreed_list, 0);
+  return cluster_.next() != nullptr && cluster_.next()->hash() == agreed ? Step::begin_move : Step::none;
 }
 
 ListChange::Step ListChange::tick(bool has_clients) {
@@ -109,7 +129,7 @@ bool ListChange::can_do_without(const IsDropped& is_dropped) const {
   }
   // The other copy may have been on a disk that was replaced since.
   const auto may_lack = [&](NodeIx peer) {
-    return is_dropped(peer) || (has_run && membership_.up(peer) && membership_.peer(peer).needs_resync);
+    return is_dropped(peer) || (has_run && membership_.up(peer) && membership_.needs_resync(peer));
   };
   return !is_needed || !membership_.could_acknowledge(may_lack);
 }
@@ -117,8 +137,8 @@ bool ListChange::can_do_without(const IsDropped& is_dropped) const {
 /// The peer has the next list in force. It may only have read it from its file, after it has lost its disk, or have it from a backup.
 bool ListChange::may_follow(NodeIx peer) const {
   const Membership::Peer& known = membership_.peer(peer);
-  const bool is_agreed =
-      !known.needs_resync || (known.profile && known.profile->has_agreed_list && !known.profile->may_lack_strokes);
+  const bool is_agreed = !membership_.needs_resync(peer) ||
+                         (known.profile && known.profile->has_agreed_list && !known.profile->may_lack_strokes);
   return is_agreed || cluster_.leaves() || can_do_without([this](NodeIx node) { return still_holds(node); });
 }
 
@@ -156,8 +176,14 @@ std::vector<NodeIx> ListChange::behind(Stage stage) const {
   return nodes;
 }
 
-void ListChange::on_step(Step step) {
-  if (step == Step::begin_move) return move_.begin();
+void ListChange::on_step(Step step, bool was_joining) {
+  if (step == Step::begin_move) {
+    state_.edit().agreed_list = cluster_.next()->hash();
+    return move_.begin();
+  }
+  // A node that joins takes a corrected file by itself.
+  has_agreed_list_ = !was_joining;
+  state_.edit().agreed_list = has_agreed_list_ ? cluster_.list_hash() : 0;
   end();
   stage_ = step == Step::take ? Stage::taken : Stage::waiting;
 }
@@ -182,12 +208,6 @@ bool ListChange::joins() const {
     is_expected = true;
   }
   return is_expected;
-}
-
-std::string ListChange::refusal() const {
-  const bool leaves = cluster_.moving_to() != nullptr && cluster_.leaves();
-  if (leaves || is_dropped_ || cluster_.has_left()) return "leaving: the node is not in the cluster file any more";
-  return joins() ? "joining: the node gets its strokes from the others first" : "";
 }
 
 ListChangeStatus ListChange::status() const {

@@ -16,7 +16,7 @@
 // the list is in force. A node that leaves sends its clients away from `moving` on. The others do not wait for leaving nodes that are
 // down, unless these may have the only copies of a stroke and were not given up (lost_nodes.h). Only nodes that are down can leave while others join.
 //
-// Nodes tell each other their stage in notes (inkmesh/mesh_note.h), which release 0.1.0 ignores. So a change waits until the last node is upgraded.
+// Nodes tell each other their stage in notes (inkmesh/mesh_note.h).
 #pragma once
 
 #include <cstdint>
@@ -27,14 +27,15 @@
 #include "core/log/basics.h"
 #include "core/rebalance/lost_nodes.h"
 #include "core/rebalance/move.h"
+#include "core/replication/pending_acks.h"
 #include "inkmesh/node_list.h"
 
 namespace inkmesh::core {
 
 class ListChange : Basics {
  public:
-  ListChange(const Basics& basics, LostNodes& lost, Replication& replication, AntiEntropy& anti_entropy)
-      : Basics(basics), lost_(lost), move_(basics, replication, anti_entropy) {}
+  ListChange(const Basics& basics, DurableState& state, LostNodes& lost, Replication& replication,
+             const PendingAcks& acks, AntiEntropy& anti_entropy);
 
   /// The next task of the caller.
   enum class Step {
@@ -50,10 +51,10 @@ class ListChange : Basics {
     if (cluster_.moving_to() != nullptr && !is_dropped_) move_.advance();
   }
 
-  /// The next list is another one, or there is none any more.
-  void on_next_list();
-  /// The caller has taken a step, with ClusterMap.
-  void on_step(Step step);
+  /// The next list is another one, or there is none any more. Returns `begin_move` if an earlier process had begun the move to it.
+  Step on_next_list();
+  /// The caller has taken a step, with ClusterMap. `was_joining`: joins() before it.
+  void on_step(Step step, bool was_joining = false);
   /// In place of on_step(), at a node that has left.
   void end();
   void on_progress(NodeIx peer, ListProgress progress);
@@ -72,8 +73,24 @@ class ListChange : Basics {
   }
   /// The peers have this node only on their next list.
   bool joins() const;
-  /// Why this node takes no clients, for people; empty: the list does not keep it from that.
-  std::string refusal() const;
+  /// The next list lacks this node, and the move to it has begun or is over.
+  bool leaves() const {
+    return (cluster_.moving_to() != nullptr && cluster_.leaves()) || is_dropped_ || cluster_.has_left();
+  }
+  /// See Profile.
+  bool has_agreed_list() const {
+    return has_agreed_list_;
+  }
+  /// This node has helped to acknowledge strokes. If it turns out to be joining, the others must learn of them (Uncounted).
+  bool has_acknowledged() const {
+    return acks_.has_acknowledged() || has_peer_strokes_;
+  }
+  /// A peer with this node's list has sent strokes of its own.
+  void note_peer_strokes() {
+    has_peer_strokes_ = true;
+  }
+  /// Keeps has_acknowledged() for the next process. Call it before the turn's strokes go to the store.
+  void note_strokes(bool has_own);
   /// That process has handed over its strokes, and is about to learn that it has left.
   bool has_left(const Hello& hello) const {
     return left_.count(make_origin(hello.node, hello.epoch)) != 0;
@@ -104,8 +121,12 @@ class ListChange : Basics {
   std::vector<NodeIx> behind(Stage stage) const;
   void tell_all();
 
+  DurableState& state_;
   LostNodes& lost_;
+  const PendingAcks& acks_;
   Move move_;
+  bool has_agreed_list_;
+  bool has_peer_strokes_;
   Awaited<RangesSummed> sums_;  ///< of the next list
   bool has_sums_ = false;
   ByPeer<ListProgress> peers_;  ///< the last note of the peer's process

@@ -1,54 +1,41 @@
 #include "core/rebalance/lost_nodes.h"
 
 #include <algorithm>
-#include <sstream>
-#include <string_view>
 #include <utility>
 
-#include "core/cluster/epoch_history.h"
-#include "core/cluster/node_entries.h"
-#include "inkmesh/effect.h"
 #include "model/mix.h"
 
 namespace inkmesh::core {
 namespace {
 
-constexpr std::string_view kLeft = "left ";
 constexpr unsigned kSampledDrawings = 1000;
 
 }  // namespace
 
-LostNodes::LostNodes(Turn& turn, const ClusterMap& cluster, const Meta& meta)
-    : turn_(turn), cluster_(cluster), unaccounted_(unaccounted(meta, cluster.layout().list()->nodes)) {
-  for (const auto& [node, value] : node_entries(meta, kGivenUpEntry)) {
-    Record& record = records_[node];
-    record.node = node;
-    std::istringstream(value) >> record.since_us >> record.drawings_percent >> record.is_replaced;
-  }
-  for (const auto& [node, value] : node_entries(meta, kLeft))
-    left_.insert(node);
-}
+LostNodes::LostNodes(Turn& turn, const ClusterMap& cluster, const Membership& membership, DurableState& state)
+    : turn_(turn),
+      cluster_(cluster),
+      membership_(membership),
+      state_(state),
+      unaccounted_(state->unaccounted(cluster.layout().list()->nodes)),
+      was_complete_(state->complete_for != 0) {}
 
-std::vector<NodeId> LostNodes::unaccounted(const Meta& meta, const std::vector<NodeId>& listed) {
-  const auto left = node_entries(meta, kLeft);
-  const auto given_up = node_entries(meta, kGivenUpEntry);
-  std::vector<NodeId> nodes = EpochHistory::met_nodes(meta);
-  const auto is_known = [&](const NodeId& node) {
-    return left.count(node) + given_up.count(node) != 0 || std::count(listed.begin(), listed.end(), node) != 0;
+/// They have left if this store or a peer was complete without them. If only copied stores have found each other, they are lost.
+void LostNodes::tick() {
+  if (unaccounted_.empty()) return;
+  const auto knows_better = [this](NodeIx peer) {
+    return membership_.up(peer) && membership_.same_list(peer) && !membership_.needs_resync(peer);
   };
-  nodes.erase(std::remove_if(nodes.begin(), nodes.end(), is_known), nodes.end());
-  return nodes;
-}
-
-void LostNodes::account(bool are_lost) {
+  const bool have_left = was_complete_ || std::any_of(cluster_.peers().begin(), cluster_.peers().end(), knows_better);
+  if (!have_left && state_.needs_resync()) return;
   for (const NodeId& node : std::exchange(unaccounted_, {})) {
     if (cluster_.find(node)) continue;
-    are_lost ? add(node, 0) : note_left(node);
+    have_left ? note_left(node) : add(node, 0);
   }
 }
 
 void LostNodes::note_left(const NodeId& node) {
-  if (left_.insert(node).second) turn_.emit(MetaEntry{std::string(kLeft) + node, "1"});
+  state_.edit(node).has_left = true;
 }
 
 void LostNodes::give_up(const std::vector<NodeIx>& nodes) {
@@ -60,50 +47,51 @@ void LostNodes::give_up(const std::vector<NodeIx>& nodes) {
 }
 
 void LostNodes::add(const NodeId& node, unsigned percent) {
-  store(records_[node] = Record{{node, turn_.now().wall_us, percent}});
+  state_.edit(node).given_up = KnownNode::GivenUp{turn_.now().wall_us, percent};
+  state_.reset_feed();
   turn_.log(Severity::warning, node + " was given up: strokes that only lost nodes have stored are missing");
-}
-
-/// The value is `since_us drawings_percent is_replaced`.
-void LostNodes::store(const Record& record) {
-  turn_.emit(MetaEntry{std::string(kGivenUpEntry) + record.node, std::to_string(record.since_us) + ' ' +
-                                                                     std::to_string(record.drawings_percent) +
-                                                                     (record.is_replaced ? " 1" : " 0")});
 }
 
 void LostNodes::note_returned(NodeIx node, bool has_its_store) {
   const NodeId& id = cluster_.id(node);
-  if (left_.erase(id) != 0) turn_.emit(MetaEntry{std::string(kLeft) + id, {}});
+  if (state_->node(id).has_left) state_.edit(id).has_left = false;
   if (!has(node)) return;
   if (has_its_store) {
-    records_.erase(id);
-    turn_.emit(MetaEntry{std::string(kGivenUpEntry) + id, {}});
+    state_.edit(id).given_up.reset();
   } else {
-    records_.at(id).is_replaced = true;
-    store(records_.at(id));
+    state_.edit(id).given_up->is_replaced = true;
   }
 }
 
 bool LostNodes::has(NodeIx node) const {
-  const auto record = records_.find(cluster_.id(node));
-  return record != records_.end() && !record->second.is_replaced;
+  const std::optional<KnownNode::GivenUp>& given_up = state_->node(cluster_.id(node)).given_up;
+  return given_up && !given_up->is_replaced;
 }
 
 std::vector<NodeId> LostNodes::listed() const {
   std::vector<NodeId> ids;
-  for (const auto& [id, record] : records_) {
-    const auto node = cluster_.find(id);
-    if (node && cluster_.layout().has(*node) && has(*node)) ids.push_back(id);
+  for (const NodeIx peer : cluster_.peers()) {
+    if (has(peer)) ids.push_back(cluster_.id(peer));
   }
   return ids;
 }
 
 std::vector<GivenUpNode> LostNodes::report() const {
   std::vector<GivenUpNode> all;
-  all.reserve(records_.size());
-  for (const auto& [id, record] : records_)
-    all.push_back(record);
+  for (const auto& [id, known] : state_->nodes) {
+    if (known.given_up) all.push_back({id, known.given_up->since_us, known.given_up->drawings_percent});
+  }
   return all;
+}
+
+std::map<std::string, NodeId> LostNodes::former_keys() const {
+  std::map<std::string, NodeId> keys;
+  for (const auto& [id, known] : state_->nodes) {
+    if (!known.has_left || cluster_.find(id)) continue;
+    for (const std::string& key : known.entry.keys)
+      keys.emplace(key, id);
+  }
+  return keys;
 }
 
 unsigned LostNodes::percent_without_home(const std::vector<NodeIx>& nodes) const {

@@ -5,11 +5,12 @@
 #pragma once
 
 #include <map>
-#include <set>
 #include <string>
 #include <vector>
 
 #include "core/cluster/cluster_map.h"
+#include "core/cluster/durable_state.h"
+#include "core/cluster/membership.h"
 #include "core/cluster/turn.h"
 #include "inkmesh/node_list.h"
 
@@ -17,18 +18,10 @@ namespace inkmesh::core {
 
 class LostNodes {
  public:
-  using Meta = std::map<std::string, std::string>;
+  LostNodes(Turn& turn, const ClusterMap& cluster, const Membership& membership, DurableState& state);
 
-  /// `meta`: the store's meta entries.
-  LostNodes(Turn& turn, const ClusterMap& cluster, const Meta& meta);
-
-  /// The nodes that the store has met, that are not in `listed`, and of which it has no record.
-  static std::vector<NodeId> unaccounted(const Meta& meta, const std::vector<NodeId>& listed);
-  /// Those of the start have no record yet.
-  bool has_unaccounted() const {
-    return !unaccounted_.empty();
-  }
-  void account(bool are_lost);
+  /// Decides about the nodes that the store had met, and without which it has started.
+  void tick();
 
   void note_left(const NodeId& node);
   /// `nodes`: on the list in force.
@@ -41,23 +34,21 @@ class LostNodes {
   /// Those of the list in force.
   std::vector<NodeId> listed() const;
   std::vector<GivenUpNode> report() const;
+  /// For SetPeers.
+  std::map<std::string, NodeId> former_keys() const;
 
   /// The drawings whose homes are all among `nodes` and the lost ones, in percent, rounded up. With `replicas: 0`, the share of these nodes.
   unsigned percent_without_home(const std::vector<NodeIx>& nodes) const;
 
  private:
-  struct Record : GivenUpNode {
-    bool is_replaced = false;  ///< a node with another disk has its id
-  };
-
   void add(const NodeId& node, unsigned percent);
-  void store(const Record& record);
 
   Turn& turn_;
   const ClusterMap& cluster_;
-  std::map<NodeId, Record> records_;
-  std::set<NodeId> left_;
+  const Membership& membership_;
+  DurableState& state_;
   std::vector<NodeId> unaccounted_;
+  const bool was_complete_;  ///< at the start, with any list
 };
 
 }  // namespace inkmesh::core

@@ -2,12 +2,13 @@
 
 namespace inkmesh::core {
 
-RetentionParts::RetentionParts(const CoreSettings& given, LogParts& log, ReplicationParts& push, SyncParts& sync,
-                               ClientParts& clients)
+RetentionParts::RetentionParts(const CoreSettings& given, const DurableState& state, LogParts& log,
+                               ReplicationParts& push, SyncParts& sync, ClientParts& clients)
     : compaction(log.basics, push.copies, log.witnessed, clients.publisher, given.keep,
                  log.basics.turn_.scaled(given.compact_after_ms)),
       former_readers(log.basics, sync.catch_up),
-      deletions(log.basics, log.deleted, sync.catch_up, push.copies, push.acks, clients.publisher) {}
+      deletions(log.basics, log.deleted, sync.catch_up, push.copies, push.acks, clients.publisher),
+      lost_revocations(log.basics, state, sync.catch_up) {}
 
 void RetentionParts::tick(bool is_up_to_date) {
   former_readers.tick();

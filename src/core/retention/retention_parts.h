@@ -5,13 +5,14 @@
 #include "core/retention/compaction.h"
 #include "core/retention/deletions.h"
 #include "core/retention/former_readers.h"
+#include "core/retention/lost_revocations.h"
 
 namespace inkmesh::core {
 
 struct RetentionParts {
   /// `given` must outlive the object.
-  RetentionParts(const CoreSettings& given, LogParts& log, ReplicationParts& push, SyncParts& sync,
-                 ClientParts& clients);
+  RetentionParts(const CoreSettings& given, const DurableState& state, LogParts& log, ReplicationParts& push,
+                 SyncParts& sync, ClientParts& clients);
 
   /// `is_up_to_date`: no other node can have newer strokes, so idle drawings may be deleted.
   void tick(bool is_up_to_date);
@@ -21,6 +22,7 @@ struct RetentionParts {
   Compaction compaction;
   FormerReaders former_readers;
   Deletions deletions;
+  LostRevocations lost_revocations;
 };
 
 }  // namespace inkmesh::core

@@ -229,7 +229,7 @@ void AntiEntropy::new_query(NodeIx peer) {
 
 void AntiEntropy::send_query(NodeIx peer) {
   peers_[peer].asked_ms = turn_.ms();
-  links_.send(peer, HandoverQuery{peers_[peer].own_token, history_.former(peer), needs_resync_});
+  links_.send(peer, HandoverQuery{peers_[peer].own_token, witnesses_.former_epoch(peer), needs_resync()});
 }
 
 void AntiEntropy::on_handover_done(NodeIx node, const HandoverDone& done) {
@@ -241,12 +241,12 @@ void AntiEntropy::on_handover_done(NodeIx node, const HandoverDone& done) {
 
 bool AntiEntropy::enough_vouch() const {
   return !membership_.could_acknowledge(
-      [this](NodeIx node) { return !membership_.reachable(node) || membership_.peer(node).needs_resync; });
+      [this](NodeIx node) { return !membership_.reachable(node) || membership_.needs_resync(node); });
 }
 
 bool AntiEntropy::compared() const {
   // While peers accept another process as this node, they do not answer this one, and may know more.
-  if (needs_resync_ || membership_.superseded() || !enough_vouch() || membership_.lists_differ()) return false;
+  if (needs_resync() || membership_.superseded() || !enough_vouch() || membership_.lists_differ()) return false;
   for (const NodeIx node : cluster_.peers()) {
     if (membership_.up(node) && !handed_over(node)) return false;
   }
@@ -255,7 +255,7 @@ bool AntiEntropy::compared() const {
 
 bool AntiEntropy::handover_pending() const {
   // While too many nodes are away no peer answers the query of a store that needs a resync.
-  if (needs_resync_ && !enough_vouch()) return false;
+  if (needs_resync() && !enough_vouch()) return false;
   for (const NodeIx node : cluster_.peers()) {
     const bool is_silent = turn_.ms() >= membership_.peer(node).heard_ms + kSilentMs;
     if (membership_.up(node) && !is_silent && !peers_[node].handed_over) return true;
@@ -265,8 +265,7 @@ bool AntiEntropy::handover_pending() const {
 
 void AntiEntropy::require_resync(ResyncReason reason) {
   // The mark in the store outlives a crash before the resync is done, and a return to the node list of an older mark.
-  history_.note_incomplete(reason);
-  needs_resync_ = true;
+  state_.note_incomplete(reason);
   for (const NodeIx node : cluster_.peers()) {
     peers_[node].handed_over_once = false;
     new_query(node);
@@ -277,8 +276,7 @@ void AntiEntropy::check_resync() {
   for (const NodeIx node : cluster_.peers()) {
     if (!peers_[node].handed_over_once) return;
   }
-  needs_resync_ = false;
-  history_.note_complete();
+  state_.note_complete();
 }
 
 void AntiEntropy::tick() {
@@ -300,7 +298,7 @@ void AntiEntropy::tick() {
   for (const NodeIx node : cluster_.peers()) {
     if (membership_.up(node)) check_query(node, by_all);
   }
-  if (needs_resync_) check_resync();
+  if (needs_resync()) check_resync();
 }
 
 }  // namespace inkmesh::core

@@ -20,7 +20,8 @@
 #include <optional>
 #include <vector>
 
-#include "core/cluster/epoch_history.h"
+#include "core/cluster/durable_state.h"
+#include "core/cluster/witnesses.h"
 #include "core/log/basics.h"
 #include "core/replication/offering.h"
 #include "core/replication/replication.h"
@@ -35,22 +36,23 @@ class AntiEntropy : Basics {
   using QueryNumber = std::uint64_t;
 
   /// `seed`: never the same for two processes of a node, so that an answer to an earlier one does not count.
-  AntiEntropy(const Basics& basics, EpochHistory& history, Replication& replication, HomeSearch& search,
-              std::uint64_t seed)
-      : Basics(basics), history_(history), replication_(replication), search_(search), tokens_(seed) {}
+  AntiEntropy(const Basics& basics, DurableState& state, const Witnesses& witnesses, Replication& replication,
+              HomeSearch& search, std::uint64_t seed)
+      : Basics(basics),
+        state_(state),
+        witnesses_(witnesses),
+        replication_(replication),
+        search_(search),
+        tokens_(seed) {}
 
-  /// The store needed a resync when this process started.
-  void start_resync() {
-    needs_resync_ = true;
-  }
   /// The store turns out to need a resync.
   void require_resync(ResyncReason reason);
   bool needs_resync() const {
-    return needs_resync_;
+    return state_.needs_resync().has_value();
   }
   /// The resync waits for that peer.
   bool resync_waits_for(NodeIx peer) const {
-    return needs_resync_ && !peers_[peer].handed_over_once;
+    return needs_resync() && !peers_[peer].handed_over_once;
   }
 
   /// This node knows every acknowledged stroke of the channels of which it is a home. The peers that cannot be reached
@@ -147,14 +149,14 @@ class AntiEntropy : Basics {
   void send_query(NodeIx peer);
   void check_resync();
 
-  EpochHistory& history_;
+  DurableState& state_;
+  const Witnesses& witnesses_;
   Replication& replication_;
   HomeSearch& search_;
   Random tokens_;
   ByPeer<Peer> peers_;
   QueryNumber last_query_ = 0;
   QueryNumber last_query_of_all_ = 0;
-  bool needs_resync_ = false;
 };
 
 }  // namespace inkmesh::core

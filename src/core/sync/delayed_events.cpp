@@ -35,12 +35,13 @@ Sender sender_of(const Event& event) {
         } else if constexpr (std::is_same_v<One, DamageFound>) {
           return {ConnId{0}, &one.channel};
         } else {
-          static_assert(kIsAmong<One, ConnOpened, SendCredit, Committed, AppendFailed, ReadDone, OpFound, Compacted,
-                                 Erased, StoreFill, FreeMemory, Impaired, GossipReceived, FrameReceived, PeerAnswered,
-                                 PeerDisconnected, PeerDialled, OtherVersion, StrangerRefused, LimitsChanged, Tick,
-                                 Drain, ListChanged, IndexAnswered, RelayToPeer, GiveUpNodes, Revoke>,
-                        "list a new event in one of these branches: it waits for its channel, behind its client's "
-                        "events, or never");
+          static_assert(
+              kIsAmong<One, ConnOpened, SendCredit, Committed, AppendFailed, ReadDone, OpFound, Compacted, Erased,
+                       StoreFill, FreeMemory, Impaired, GossipReceived, FrameReceived, PeerAnswered, PeerDisconnected,
+                       PeerDialled, OtherVersion, StrangerRefused, KeyRefused, LimitsChanged, Tick, Drain, ListChanged,
+                       IndexAnswered, RelayToPeer, GiveUpNodes, Revoke>,
+              "list a new event in one of these branches: it waits for its channel, behind its client's "
+              "events, or never");
           return {};
         }
       },

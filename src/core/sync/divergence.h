@@ -3,8 +3,10 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 
-#include "core/cluster/epoch_history.h"
+#include "core/cluster/durable_state.h"
+#include "core/cluster/witnesses.h"
 #include "core/log/basics.h"
 #include "core/sync/anti_entropy.h"
 
@@ -12,15 +14,15 @@ namespace inkmesh::core {
 
 class Divergence : Basics {
  public:
-  Divergence(const Basics& basics, EpochHistory& epochs, AntiEntropy& anti_entropy)
-      : Basics(basics), epochs_(epochs), anti_entropy_(anti_entropy) {}
+  Divergence(const Basics& basics, DurableState& state, Witnesses& witnesses, AntiEntropy& anti_entropy)
+      : Basics(basics), state_(state), witnesses_(witnesses), anti_entropy_(anti_entropy) {}
 
   /// Checks the last stroke of a peer's run. False: another process has numbered it under this one's origin, so the run must be dropped.
   bool admits(NodeIx peer, const ChannelLog& log, const Stroke& last);
   /// Equal heads must have equal running hashes.
   void compare(NodeIx peer, const ChannelLog& log, const Offer& offer);
-  /// The peer has met this node in `epoch`, which the store must remember.
-  void on_met(NodeIx peer, const Epoch& epoch);
+  /// The peer has seen this node's store at that position, which must be in its past.
+  void on_witnessed(NodeIx peer, const StorePosition& position);
 
   /// Since the start.
   std::uint64_t forks() const {
@@ -28,7 +30,10 @@ class Divergence : Basics {
   }
 
  private:
-  EpochHistory& epochs_;
+  void on_loss(ResyncReason reason, const std::string& evidence);
+
+  DurableState& state_;
+  Witnesses& witnesses_;
   AntiEntropy& anti_entropy_;
   std::uint64_t forks_ = 0;
 };

@@ -2,11 +2,11 @@
 
 namespace inkmesh::core {
 
-SyncParts::SyncParts(const CoreSettings& given, EpochHistory& epochs, LogParts& log, ReplicationParts& push)
+SyncParts::SyncParts(const CoreSettings& given, ClusterParts& nodes, LogParts& log, ReplicationParts& push)
     : hashes(log.basics),
       search(log.basics, push.replication, log.due),
-      anti_entropy(log.basics, epochs, push.replication, search, mix(given.seed)),
-      divergence(log.basics, epochs, anti_entropy),
+      anti_entropy(log.basics, nodes.state, nodes.witnesses, push.replication, search, mix(given.seed)),
+      divergence(log.basics, nodes.state, nodes.witnesses, anti_entropy),
       catch_up(log.basics, push.replication, anti_entropy, given.limits, first_request(given.seed, 1)),
       delayed(log.basics, catch_up, given.limits.run_bytes),
       pull_server(log.basics, anti_entropy, given.limits.waiting_pulls),

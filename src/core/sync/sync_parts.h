@@ -22,7 +22,7 @@ inline std::uint64_t first_request(std::uint64_t seed, std::uint64_t part) {
 }
 
 struct SyncParts {
-  SyncParts(const CoreSettings& given, EpochHistory& epochs, LogParts& log, ReplicationParts& push);
+  SyncParts(const CoreSettings& given, ClusterParts& nodes, LogParts& log, ReplicationParts& push);
 
   void tick();
   /// The channel was deleted.

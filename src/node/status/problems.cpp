@@ -304,10 +304,6 @@ std::vector<std::string> problems(const ClusterConfig& config, const Snapshot& n
     // The warning about the certificate says more.
     if (reason != impairment) out.push_back(core.self + " accepts no clients: " + explained_reason(core, reason));
   }
-  if (!now.list_failure.empty()) {
-    out.push_back(core.self + " could not store its node list (" + now.list_failure +
-                  "), and tries again each minute. Do not change the node list until then.");
-  }
   add_restart(now, out);
   add_reload(now, out);
   if (is_first) {

@@ -43,6 +43,9 @@ std::string awaited(const CoreStatus& core, std::string_view kind) {
   if (kind == "leaving") return awaited_by_leaving_node(core.list_change);
   if (kind == "removed" || kind == "other cluster" || kind == "unreachable")
     return "its operator: inkmesh status says what to do";
+  if (kind == "keys")
+    return "its operator. If the node was removed, stop it. Otherwise put the same cluster file on all servers, and "
+           "reload";
   if (kind == "draining") return "its last strokes to be stored";
   if (kind == "full") return "free space on its disk, or a restart with a larger storage.map_size";
   if (kind == "clock") return "the correction of its clock (NTP)";

@@ -60,7 +60,6 @@ struct Snapshot {
   std::optional<std::uint64_t> store_full_in_s;  ///< see Trends
   std::uint64_t repairs_in_week = 0;             ///< of damaged strokes
   TimeUs time_us = 0;                            ///< of the snapshot
-  std::string list_failure;                      ///< why the node list in force is not on the disk; empty: it is
   std::string rewrite_failure;                   ///< see Rewriter
   std::string dev_controls;                      ///< see RunOptions
 };

@@ -58,6 +58,12 @@ void Marks::put(const std::string& key, const FeedPosition& position) {
   save();
 }
 
+void Marks::note_loss() {
+  const MutexLock lock(mutex_);
+  const auto is_at_start = [](const auto& mark) { return mark.second.number == 0; };
+  marks_.erase(std::remove_if(marks_.begin(), marks_.end(), is_at_start), marks_.end());
+}
+
 void Marks::save() {
   std::string text;
   for (const auto& [key, position] : marks_) {

@@ -26,12 +26,14 @@ class Marks {
   static constexpr std::size_t kMarksMax = 24;
 
   /// Reads the marks, and drops those of a store that was restored or copied: its receivers may know more than it does, so they must
-  /// get `reset`. Call it before the core runs. `store` must outlive the object. Throws StoreError.
+  /// get `reset`. Call it before the node's state is stored. `store` must outlive the object. Throws StoreError.
   explicit Marks(store::Store& store);
 
   std::optional<FeedPosition> find(const std::string& key) const;
   /// Waits for the disk. If the store is full, the mark is written with the next one. Throws StoreError.
   void put(const std::string& key, const FeedPosition& position);
+  /// Strokes may have been lost. The feed resets all marks but those at its very start, so these are dropped.
+  void note_loss();
 
  private:
   void save() REQUIRES(mutex_);

@@ -34,6 +34,10 @@ class Webhooks {
   void set_paused(const std::string& reason);
   /// In the order of the cluster file. Any thread.
   std::vector<WebhookStatus> status() const;
+  /// See Marks::note_loss().
+  void note_loss() {
+    marks_.note_loss();
+  }
 
  private:
   const NodeId node_;

@@ -217,7 +217,7 @@ class Store {
 inline StoreAtStart Store::at_start() {
   const StoreUsage stored = usage();
   return {stored.channels, std::get<ChannelsListed>(ask(ListChannels{{}, 1})).deletions,
-          std::get<LookedUp>(ask(LookUp{{kDeletionsChannel}})).channels.at(0), stored.has_index};
+          std::get<LookedUp>(ask(LookUp{{kDeletionsChannel}})).channels.at(0), stored.has_index, position()};
 }
 
 inline std::vector<StoredHead> Store::heads() {

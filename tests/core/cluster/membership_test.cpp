@@ -22,7 +22,8 @@ struct MembershipTest : testing::Test {
   Turn turn;
   Effects effects;
   ClusterMap cluster{{{"me", "you"}, 2, 1}, "me"};
-  Identity identity{turn, {{kClusterEntry, "a 0 0"}}, false, {}};
+  DurableState state{turn, cluster, NodeState{ClusterId{0xa}}, "mmmmmmmm"};
+  Identity identity{turn, state, 0};
   Membership membership{turn, cluster, identity, "mmmmmmmm"};
   NodeIx you = *cluster.find("you");
 
@@ -68,12 +69,6 @@ TEST_F(MembershipTest, ACallerIsNoPeerWhileNobodyAnswersAtTheAddress) {
   EXPECT_EQ(answered(1020, kNew, std::nullopt), kNew);
   membership.note_disconnected(you);
   EXPECT_EQ(dialled(1020 + kDownMs, kOld), kNew) << "although the peer is down";
-}
-
-TEST_F(MembershipTest, ANodeOfRelease020IsNoPeerUntilItHasDialledThisOne) {
-  EXPECT_EQ(answered(1000, kOld, std::nullopt), "") << "it accepts any caller";
-  EXPECT_EQ(dialled(1010, kOld), kOld);
-  EXPECT_TRUE(membership.reachable(you));
 }
 
 TEST_F(MembershipTest, APeerThatAdoptsAnotherClusterIsRefused) {

@@ -40,6 +40,7 @@ struct Started {
     settings.nodes = kNodes;
     settings.meta["lives"] = kFormer;
     if (mark) settings.meta[kCompleteMark] = *mark;
+    settings.state = load_state(settings.meta);
     return settings;
   }
   void step(Event event) {
@@ -69,12 +70,12 @@ struct Started {
     }
     return {};
   }
-  /// The mark that was stored last; nothing: it did not change.
+  /// The reason in the state that was stored last.
   std::optional<std::string> stored() const {
     std::optional<std::string> mark;
     for (const Effect& effect : effects) {
       const auto* note = std::get_if<MetaEntry>(&effect);
-      if (note != nullptr && note->name == kCompleteMark) mark = note->value;
+      if (note != nullptr && note->name == kStateEntry) mark = name_of(decode_state(note->value).value().resync_reason);
     }
     return mark;
   }
@@ -86,7 +87,6 @@ TEST(Resync, OnlyAMarkOfThisNodeListMeansACompleteStore) {
   for (const std::string& mark : {std::string(), std::string("whole"), own_mark() + " ", "+" + own_mark(),
                                   own_mark() + std::string(1, '\0'), std::string(2000, 'x'), std::string("Restored")})
     EXPECT_EQ(Started(mark).reason(), "unknown") << mark;
-  EXPECT_EQ(Started("0" + own_mark()).reason(), "other_list");
 }
 
 TEST(Resync, TheLogAndTheStatusGiveTheReason) {
@@ -95,7 +95,7 @@ TEST(Resync, TheLogAndTheStatusGiveTheReason) {
       {"copied", "the store's files were copied (backup or moved folder)"},
       {"lost_records", "the store has lost records"},
       {"lost_epoch", "the store was lost or restored"},
-      {"set_back", "the store was restored"},
+      {"set_back", "the store has gone back to an earlier state"},
       {"duplicate_node_id", "another process ran as this node, and the store may lack strokes that it acknowledged"},
       {"", "the store is marked as incomplete by another release, without a reason"},
       {"7", "the node list, replicas or ack have changed"},
@@ -104,7 +104,6 @@ TEST(Resync, TheLogAndTheStatusGiveTheReason) {
     const Started node(mark);
     EXPECT_EQ(node.warned(), line) << mark;
     EXPECT_EQ(node.reason(), mark.empty() ? "unknown" : mark == "7" ? "other_list" : mark);
-    EXPECT_EQ(node.stored(), std::nullopt) << "a start changes no mark";
   }
   EXPECT_EQ(Started(std::nullopt).warned(), "the store is empty (new node or lost disk)");
   EXPECT_EQ(Started(std::nullopt).reason(), "new_or_lost");
@@ -131,19 +130,6 @@ TEST(Resync, AReasonOfTheOperatorOrTheStoreIsKept) {
     EXPECT_EQ(node.reason(), mark);
     EXPECT_EQ(node.stored(), mark);
   }
-}
-
-TEST(AddedNodes, AreThoseThatWereNeverMetIfNothingElseHasChanged) {
-  CoreSettings settings = Started::settings(own_mark());
-  settings.meta["met ws1"] = kFormer;
-  EXPECT_TRUE(added_nodes(settings).empty());
-  settings.nodes = {"me", "ws1", "ws2", "ws3"};
-  EXPECT_EQ(added_nodes(settings), (std::vector<NodeId>{"ws2", "ws3"}));
-  settings.ack = settings.replicas = 3;
-  EXPECT_TRUE(added_nodes(settings).empty());
-  settings.ack = settings.replicas = 2;
-  settings.meta["met ws2"] = kFormer;
-  EXPECT_TRUE(added_nodes(settings).empty()) << "ws2 may have strokes";
 }
 
 }  // namespace

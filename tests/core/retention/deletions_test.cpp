@@ -72,7 +72,8 @@ TEST_F(DeletionsTest, AStartingNodeTakesNoReadersBeforeItKnowsTheDeletions) {
 
 TEST_F(DeletionsTest, AnotherListDoesNotDelayAStart) {
   CoreSettings settings = two_nodes();
-  settings.meta = {{kCompleteMark, "1234"}, {kSearchedMark, "1234"}};
+  settings.meta = {{kSearchedMark, "1234"}};
+  settings.state.complete_for = 1234;
   core_ =
       std::make_unique<IndexedCore>(settings, std::vector<StoredHead>{{kDeletionsChannel, kBefore, 1'000'000, 7, 1}});
   // The peer resyncs, too, and does not finish its handover.

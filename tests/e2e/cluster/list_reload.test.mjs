@@ -1,7 +1,5 @@
 // The node list changes by reloads, as in docs/operating/operations.md: three nodes with keys become six, four and one, while 60 drawings are in use.
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
-import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { BackgroundLoad } from '../support/background_load.mjs';
 import { Checker } from '../support/checker.mjs';
@@ -126,9 +124,11 @@ it('a change goes on after nodes that stay and nodes that leave were killed', as
   leaving[2].reload();
   for (const node of leaving) {
     await until(`${node.id} has left`, async () => (await node.status()).list_change.stage === 'left');
-    await node.kill();
+    await (node === leaving[0] ? node.stop() : node.kill());
   }
   await withoutProblems([stays]);
-  for (const node of leaving) assert.ok(!existsSync(path.join(node.dataFolder, 'old_list.yaml')), node.id);
+  leaving[0].start();
+  await until('a node that has left does not start again', () => !leaving[0].running);
+  assert.equal(leaving[0].child.exit.code, 2);
   await checker.finish([stays]);
 });

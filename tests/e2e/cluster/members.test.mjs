@@ -1,7 +1,7 @@
 // The ordinary mistakes of operators lose no stroke: a copied cluster file, a shorter file with a restart, a retired server that boots, a reused
 // address, and the store of another cluster. The simulator has many more of their kinds (tests/sim/members_test.cpp).
 import assert from 'node:assert/strict';
-import { cp, readFile, rename, writeFile } from 'node:fs/promises';
+import { cp, rename } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { Client } from '../support/client.mjs';
@@ -185,17 +185,9 @@ describe('a file with three of five nodes, applied by restarts', () => {
     await dead.kill();
     dead.id = 'ws6';
     await cluster.writeList(staying);
-    const remembered = path.join(first.dataFolder, 'old_list.yaml');
-    const outdated = await readFile(remembered);
     await reloadAll([first, second]);
     dead.start();
     await healthy(first);
     await assertStrokes(dead, 1);
-
-    // As if the disk had refused the new list.
-    await first.stop();
-    await writeFile(remembered, outdated);
-    first.start();
-    await healthy(first);
   });
 });

@@ -1,4 +1,5 @@
 e2e_test(lost_disk)
+e2e_test(set_back)
 e2e_test(damaged_disks)
 e2e_test(changed_files)
 e2e_test(full_disk LONG)

@@ -1,0 +1,39 @@
+#include "core/cluster/role.h"
+
+namespace inkmesh::core {
+namespace {
+
+/// Nodes that never knew this node's key, or that have replaced their own, cannot send it a removal notice. One peer with a wrong file must
+/// not stop a member, but a new node has nothing to serve yet.
+bool is_locked_out(const RoleFacts& facts) {
+  return facts.refusing_key > (facts.is_new ? 0 : facts.reachable) ||
+         2 * (facts.refusing_key + facts.with_other_key) > facts.nodes;
+}
+
+/// Empty: it is not.
+std::string why_shut_out(const RoleFacts& facts) {
+  if (!facts.removed_by.empty()) return "removed: the node is not in the cluster file of " + facts.removed_by;
+  if (2 * facts.foreign > facts.nodes)
+    return "other cluster: the node's store belongs to another cluster than those of its peers";
+  if (is_locked_out(facts))
+    return "keys: the other nodes do not list this node's key, or have keys that its cluster file lacks";
+  return {};
+}
+
+}  // namespace
+
+Role role_of(const RoleFacts& facts) {
+  Role role{why_shut_out(facts)};
+  role.is_shut_out = !role.excluded.empty();
+  role.acknowledges = !role.is_shut_out && !facts.joins;
+  if (facts.leaves) {
+    role.excluded = "leaving: the node is not in the cluster file any more";
+  } else if (facts.joins) {
+    role.excluded = "joining: the node gets its strokes from the others first";
+  } else if (facts.is_misplaced && !role.is_shut_out) {
+    role.excluded = "unreachable: the other nodes do not find this process at the node's mesh address";
+  }
+  return role;
+}
+
+}  // namespace inkmesh::core

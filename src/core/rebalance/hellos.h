@@ -1,0 +1,72 @@
+// Decides from Hellos which processes are peers, what this node says in its own, and which role it has in the cluster.
+#pragma once
+
+#include <optional>
+
+#include "core/cluster/cluster_parts.h"
+#include "core/cluster/role.h"
+#include "core/rebalance/list_change.h"
+#include "core/rebalance/lost_nodes.h"
+#include "core/replication/pending_acks.h"
+#include "core/sync/divergence.h"
+
+namespace inkmesh::core {
+
+class Hellos {
+ public:
+  Hellos(ClusterParts& parts, Divergence& divergence, PendingAcks& acks, LostNodes& lost_nodes,
+         const ListChange& list_change);
+
+  /// In the first turn.
+  void start();
+  /// These return the contact that the Hello names, with which a session may have begun.
+  std::optional<NodeIx> on_answer(const Hello& hello);
+  std::optional<NodeIx> on_call(const PeerDialled& call);
+  /// Tells the processes that have dialled this node as `peer` whose frames it accepts.
+  void answer(NodeIx peer, const Epoch& accepts);
+
+  /// Gives the cluster an id, if that is this node's task now.
+  void found_cluster();
+  /// Tells the mesh if this node's profile has changed.
+  void announce();
+  /// Tells the mesh the contacts, the list in force and the profile.
+  void set_peers();
+  const Profile& announced() const {
+    return announced_;
+  }
+
+  /// With each tick, and when a peer has told this node that it joins or was removed.
+  void update_role();
+  const Role& role() const {
+    return role_;
+  }
+
+ private:
+  /// A starting node dials its own address, where another process may answer.
+  void on_own_address(const Hello& hello);
+  void after_hello(NodeIx peer, const Hello& hello);
+  void set_removed_by(const NodeId& peer, bool is_removed);
+  /// Returns `accepts` for a caller that is on no list of this node.
+  Epoch answer_stranger(const PeerDialled& call);
+  Profile profile() const;
+  void update_standing();
+
+  const CoreSettings& settings_;
+  Turn& turn_;
+  const ClusterMap& cluster_;
+  DurableState& state_;
+  Identity& identity_;
+  Refusals& refusals_;
+  Membership& membership_;
+  const Witnesses& witnesses_;
+  Divergence& divergence_;
+  PendingAcks& acks_;
+  LostNodes& lost_nodes_;
+  const ListChange& list_change_;
+  Role role_;
+  bool is_removed_ = false;  ///< some peer's removal notice is in force
+  Profile announced_;
+  MonotonicMs started_ms_ = 0;
+};
+
+}  // namespace inkmesh::core

@@ -1,0 +1,116 @@
+#include "node/start_state.h"
+
+#include <filesystem>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "base/cluster_config.h"
+#include "base/random_seed.h"
+#include "base/text.h"
+#include "config/config_yaml.h"
+#include "node/process/logging.h"
+
+namespace inkmesh::node {
+namespace {
+
+/// False: the store is full.
+bool put_entries(store::Store& store, const std::vector<MetaEntry>& entries) {
+  const store::WriteOutcome outcome = store.put_meta(entries);
+  if (outcome.result == store::WriteResult::fatal) throw store::StoreError(outcome.detail);
+  return outcome.result == store::WriteResult::ok;
+}
+
+/// Releases up to 0.3.0 kept the node list in force as a cluster file in the store's folder.
+std::optional<ClusterConfig> read_kept_list(const std::string& path) {
+  if (!std::filesystem::exists(path)) return std::nullopt;
+  try {
+    return config::load_cluster(path);
+  } catch (const config::ConfigError& error) {
+    throw std::runtime_error(std::string(error.what()) +
+                             "\nThe node has written this file, and cannot read it. If it is damaged, delete it, " +
+                             "and start the node with the cluster file with which it ran last");
+  }
+}
+
+/// `file` with the list in force. Nodes that are on both lists have the addresses and keys of `file`.
+ClusterConfig with_list_in_force(const ClusterConfig& file, const NodeState& state) {
+  const NodeList& list = *state.list;
+  ClusterConfig config = file;
+  config.nodes.clear();
+  config.replicas = list.replicas;
+  config.ack = list.ack;
+  config.ack_zones = list.ack_zones;
+  for (const NodeId& id : list.nodes) {
+    const NodeSettings* const listed = find_node(file.nodes, id);
+    NodeSettings& node = config.nodes.emplace_back(listed != nullptr ? *listed : state.node(id).entry);
+    if (node.keys.empty() == is_encrypted(file)) {
+      throw std::runtime_error("nodes: expected a change that removes nodes or turns keys on or off, found both: " +
+                               id + " could not hand off its strokes. Keep its entry until all nodes have restarted");
+    }
+    if (list.places.empty()) continue;
+    node.machine = list.places.at(id).machine;
+    node.zone = list.places.at(id).zone;
+  }
+  return config;
+}
+
+void require_accepted(const StartPlan& plan, const StartFacts& facts) {
+  if (plan.refusal == StartPlan::Refusal::not_listed) {
+    throw NotListed("--node " + facts.self + ": it has a store here, but the nodes of the cluster file are " +
+                    joined(facts.file.nodes) + ". A node that has left the cluster does not start again");
+  }
+  if (plan.refusal == StartPlan::Refusal::unknown_list) {
+    throw std::runtime_error(
+        "the node list has changed since this node ran last, and the cluster file lacks " +
+        joined(plan.state.unaccounted(facts.file.nodes)) +
+        ", which may have the only copies of strokes. The store does not have their addresses. Start once with the "
+        "former cluster file, and then remove them as in 'Change the cluster' in docs/operating/operations.md");
+  }
+}
+
+}  // namespace
+
+void note_losses(store::Store& store, bool is_restored) {
+  if (is_restored && !put_entries(store, {{kCompleteMark, std::string(name_of(ResyncReason::restored))}}))
+    throw std::runtime_error("cannot mark the store as restored, because it is full. Free space on its disk");
+  const ResyncReason reason = resync_reason(store.meta()[kCompleteMark]);
+  if (reason != ResyncReason::restored && reason != ResyncReason::copied && reason != ResyncReason::lost_records)
+    return;
+  if (!put_entries(store, {{std::string(kSetBackEntry), epoch_from_bits(random_seed())}}))
+    log(Severity::warning, "the store is full, so readers of the change feed may get no reset for what it has lost");
+}
+
+StartState start_state(const ClusterConfig& file, const NodeId& self, const RunOptions& options, store::Store& store,
+                       const StoreAtStart& stored) {
+  const std::map<std::string, std::string> meta = store.meta();
+  const std::string kept_list = path_of(file.storage.path, self) + "/old_list.yaml";
+  const bool reads_list = predates_state(meta) && !options.forget_cluster;
+  NodeState state = load_state(meta, reads_list ? read_kept_list(kept_list) : std::nullopt);
+  // Without a reload, the node could never get from that list to the file's.
+  if (!options.reload) state.list.reset();
+
+  StartFacts facts{self, node_list(file), {}, stored.channels + stored.deletions == 0, options.forget_cluster};
+  if (const NodeSettings* const own = find_node(file.nodes, self)) facts.address = format_address(own->mesh.advertise);
+  StartPlan plan = plan_start(std::move(state), facts);
+  require_accepted(plan, facts);
+  StartState start{std::move(plan.state)};
+  const NodeList& in_force = *start.state.list;
+  if (hash_of(in_force) != hash_of(in_force.places.empty() ? without_places(facts.file) : facts.file))
+    start.former = with_list_in_force(file, start.state);
+  for (const NodeSettings& node : file.nodes)
+    start.state.nodes[node.id].entry = node;
+
+  start.unwritten = entries_at_start(start.state);
+  if (put_entries(store, start.unwritten)) {
+    start.unwritten.clear();
+    std::filesystem::remove(kept_list);
+  }
+  if (options.forget_cluster) {
+    log(Severity::warning,
+        "the store has forgotten its cluster and its node list. Start the node without --forget-cluster next time");
+  }
+  return start;
+}
+
+}  // namespace inkmesh::node
