@@ -1,7 +1,7 @@
 // A node cannot know by itself that its disk has gone back to an earlier state, so its peers remember how far it had come.
 //
 // A store counts its commits. A node reports that count with the frames that it sends anyway, so a peer that counts one of its copies has
-// also heard of the commit. Each peer keeps the last count, and repeats it in every answer to the node's Hellos. A process becomes a peer
+// also learned of the commit. Each peer keeps the last count, and repeats it in every answer to the node's Hellos. A process becomes a peer
 // only through such an answer, so the node has checked its store before it handles any message of the witness.
 //
 // An example. In epoch A, ws2 reports commit 70. Its disk is set back to commit 40, and it starts in epoch B, noting that A ended at 40.

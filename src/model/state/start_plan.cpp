@@ -1,4 +1,4 @@
-// The decisions of a start. tests/model/start_plan_test.cpp has them as a table.
+// The decisions of a start. tests/model/state/start_plan_test.cpp has them as a table.
 #include <algorithm>
 #include <utility>
 
