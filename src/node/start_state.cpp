@@ -92,6 +92,9 @@ StartState start_state(const ClusterConfig& file, const NodeId& self, const RunO
 
   StartFacts facts{self, node_list(file), {}, stored.channels + stored.deletions == 0, options.forget_cluster};
   if (const NodeSettings* const own = find_node(file.nodes, self)) facts.address = format_address(own->mesh.advertise);
+  // A backup from before keys were turned on or off cannot reach the nodes that were removed since.
+  if (state.is_copy() && !facts.address.empty() && state.node(self).entry.keys.empty() == is_encrypted(file))
+    state.list.reset();
   StartPlan plan = plan_start(std::move(state), facts);
   require_accepted(plan, facts);
   StartState start{std::move(plan.state)};

@@ -178,7 +178,8 @@ std::optional<HttpResponse> Connection::begin_request() {
   // The operator needs these two to end a wait for nodes that will never return.
   const bool is_way_out = path_of(asked.target) == "/status" || path_of(asked.target) == "/give-up";
   if (token && tokens != nullptr && !tokens->knows_revocations() && !is_way_out) {
-    if (path_of(asked.target) != "/readyz") return http_error(503, access::kRevocationsUnknown);
+    const auto reason = std::atomic_load(&shard_->shared_.refusal);
+    if (path_of(asked.target) != "/readyz") return http_error(503, reason ? *reason : access::kRevocationsUnknown);
     token.reset();
   }
   auto access = access::access_with(tokens, token, wall_s());

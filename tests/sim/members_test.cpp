@@ -630,23 +630,40 @@ TEST(RetiredNodes, ANodeThatHasLeftKnowsThatByItself) {
   EXPECT_THAT(status(scene.world, 3).removed_by, ElementsAre("ws1", "ws2", "ws3"));
 }
 
+void change_to(World& world, const std::vector<NodeId>& list, const std::vector<NodeIndex>& running) {
+  for (const NodeIndex node : running) {
+    world.node(node).set_list(list);
+    world.node(node).reload(world.node(node).file());
+    world.node(node).start();
+  }
+  world.run_for(8_s);
+}
+
 TEST(RetiredNodes, ANodeReturnsWhenNoneOfItsFormerPeersIsLeft) {
   World world(calm(4, 2, 2));
-  const auto change_to = [&](const std::vector<NodeId>& list, const std::vector<NodeIndex>& running) {
-    for (const NodeIndex node : running) {
-      world.node(node).set_list(list);
-      world.node(node).reload(world.node(node).file());
-      world.node(node).start();
-    }
-    world.run_for(8_s);
-  };
-  change_to({"ws1", "ws2"}, {0, 1});
+  change_to(world, {"ws1", "ws2"}, {0, 1});
   world.node(1).crash(true);
-  change_to({"ws1", "ws3", "ws4"}, {0, 2, 3});
-  change_to({"ws3", "ws4"}, {0, 2, 3});
+  change_to(world, {"ws1", "ws3", "ws4"}, {0, 2, 3});
+  change_to(world, {"ws3", "ws4"}, {0, 2, 3});
   world.switch_off(0);
-  change_to({"ws2", "ws3", "ws4"}, {2, 3, 1});
+  change_to(world, {"ws2", "ws3", "ws4"}, {2, 3, 1});
   EXPECT_EQ(world.converge(10_s, 100_ms).text, "");
+}
+
+TEST(RetiredNodes, ABackupFollowsNodesThatItHasNeverMet) {
+  World world(calm(4, 2, 2));
+  change_to(world, {"ws1", "ws2"}, {0, 1});
+  const auto backup = world.node(0).store().backup();
+  change_to(world, {"ws1", "ws2", "ws3", "ws4"}, {0, 1, 2, 3});
+  change_to(world, {"ws1", "ws3", "ws4"}, {0, 1, 2, 3});
+  world.switch_off(1);
+  world.node(0).crash(true);
+  world.restore(0, *backup);
+  // With one copy, the backup cannot do without its only peer.
+  world.node(0).edit_state([](NodeState& state) { state.list.value().ack = 1; });
+  world.start();
+  EXPECT_TRUE(world.run_until_true([&] { return !status(world, 0).needs_resync; }, 20_s));
+  EXPECT_THAT(status(world, 0).given_up, IsEmpty());
 }
 
 TEST(RetiredNodes, ABackupWithAShorterFileRemovesNobody) {

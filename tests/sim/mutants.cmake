@@ -114,6 +114,7 @@ foreach(pair
     forget_former_keys=Keys/Retired.ANodeThatBootsIsToldAndDisturbsNobody/true
     believe_former_key=RetiredNodes.AFormerKeyCannotKeepHistoriesIncomplete
     serve_while_locked_out=RetiredNodes.TheyServeNobodyIfTheOthersDoNotKnowTheirKeys
+    wait_for_long_gone_peers=RetiredNodes.ABackupFollowsNodesThatItHasNeverMet
     feed_of_one_node=Feed.HasEachChangeOnceAtAnyNodeAlsoAfterRestarts
     feed_by_bare_number=Feed.ADiskThatIsSetBackUsesItsNumbersAgain
     feed_forgets_silent_nodes=Feed.ASilentNodeKeepsItsPositionAndTooManyMakeAPageIncomplete

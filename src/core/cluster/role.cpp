@@ -33,6 +33,8 @@ Role role_of(const RoleFacts& facts) {
   } else if (facts.is_misplaced && !role.is_shut_out) {
     role.excluded = "unreachable: the other nodes do not find this process at the node's mesh address";
   }
+  // The peers send their deletions to another process.
+  role.is_shut_out = role.is_shut_out || facts.is_superseded || facts.is_misplaced;
   return role;
 }
 

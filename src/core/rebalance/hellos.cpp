@@ -141,7 +141,8 @@ Epoch Hellos::answer_stranger(const PeerDialled& call) {
     return {};
   }
   // A store is complete for a list only after all of its nodes had that list. So a restored backup removes nobody.
-  const bool has_list_of_all = !state_.needs_resync() || state_->node(hello.node).has_left;
+  const bool has_list_of_all =
+      !state_.needs_resync() || (state_->node(hello.node).has_left && !state_.may_lack_strokes());
   const bool was_removed = (state_->has_met(hello.node) || call.has_former_key) && has_list_of_all && !is_removed_;
   const Profile profile = hello.profile.value_or(Profile{});
   const bool may_have_strokes = profile.has_uncounted || !(was_removed || profile.is_removed);
@@ -213,6 +214,7 @@ void Hellos::update_role() {
   facts.leaves = list_change_.leaves();
   facts.joins = list_change_.joins();
   facts.is_misplaced = membership_.is_misplaced(kOneWayMs);
+  facts.is_superseded = membership_.superseded();
   facts.foreign = membership_.foreign_peers();
   for (const NodeIx peer : cluster_.peers()) {
     if (membership_.reachable(peer)) ++facts.reachable;

@@ -157,6 +157,13 @@ ListChange::Step ListChange::follow() {
   };
   if (!cluster_.leaves() && std::any_of(cluster_.contacts().begin(), cluster_.contacts().end(), waits_for_us))
     is_in_force = is_in_force || can_do_without([this](NodeIx node) { return still_holds(node); });
+  // A backup can be older than all nodes that run now. If its own list were current, some peer would have it, and these nodes would be joining.
+  const auto is_ahead = [this](NodeIx node) {
+    const std::optional<Profile>& profile = membership_.peer(node).profile;
+    return membership_.has_next_list(node) && !membership_.needs_resync(node) && profile && !profile->is_removed;
+  };
+  if (state_.may_lack_strokes() && membership_.missing() == cluster_.peers().size())
+    is_in_force = is_in_force || std::any_of(cluster_.contacts().begin(), cluster_.contacts().end(), is_ahead);
   if (!is_in_force || follow_since_ms_ == 0) follow_since_ms_ = is_in_force ? turn_.ms() : 0;
   return is_in_force && turn_.ms() >= follow_since_ms_ + kFollowListMs ? Step::take_and_resync : Step::none;
 }

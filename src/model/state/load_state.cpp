@@ -52,7 +52,7 @@ NodeState convert_entries(const Meta& meta) {
   }
   const std::string epochs = entry_in(meta, kOldEpochsEntry);
   for (std::size_t at = 0; at + kEpochBytes <= epochs.size(); at += kEpochBytes)
-    state.processes.push_back({epochs.substr(at, kEpochBytes), 0});
+    state.processes.push_back({epochs.substr(at, kEpochBytes), kNumberMax});  // where they ended is not known
   state.agreed_list = hash_in(entry_in(meta, "moving"));
   state.acknowledged_under = hash_in(entry_in(meta, "acknowledged"));
   state.was_reloaded = !entry_in(meta, "reloaded").empty();
