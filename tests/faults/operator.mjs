@@ -139,8 +139,8 @@ export class Operator {
    * inkmesh status URL --wait. It may fail during faults, but the first call after them must pass. `jq` stands for the manual's `jq -e`: it
    * gets the output of --json, and decides in place of the exit code.
    */
-  async status({ url, options = [], jq } = {}) {
-    for (;;) {
+  async status({ url, options = [], jq, unless = () => false } = {}) {
+    while (!unless()) {
       const { isCalm } = this;
       if (isCalm) await this.#restartAfterFullDisk();
       const args = [
@@ -153,7 +153,7 @@ export class Operator {
       ];
       const { code, stdout, output } = await this.inkmesh(args);
       if (jq ? stdout !== '' && jq(JSON.parse(stdout)) : code === 0) return;
-      if (isCalm && !(await this.#restartAfterFullDisk()))
+      if (isCalm && !unless() && !(await this.#restartAfterFullDisk()))
         throw new Stuck(`inkmesh ${args.join(' ')} failed without any fault (exit code ${code}): ${output}`);
       await sleep(500);
     }

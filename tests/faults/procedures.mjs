@@ -69,7 +69,12 @@ async function remove(operator, [host], { losesDisk }) {
   }
   await operator.status();
   await world.directClients();
-  await operator.status({ url: host.admin, options: ['--one'], jq: ({ nodes }) => nodes[0]?.state === 'left' });
+  await operator.status({
+    url: host.admin,
+    options: ['--one'],
+    jq: ({ nodes }) => nodes[0]?.state === 'left',
+    unless: () => world.hasLeft(host),
+  });
   await operator.stop(host);
   return host.removeData();
 }

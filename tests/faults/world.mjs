@@ -139,6 +139,8 @@ export class World {
     while (!this.stopping) {
       for (const host of this.hosts) {
         if (host.running || host.down || !host.enabled) continue;
+        // systemd does not restart a node after exit code 2.
+        if (this.hasLeft(host)) continue;
         this.#checkExit(host, 'ended by itself');
         this.restart(host.id);
       }
@@ -146,7 +148,13 @@ export class World {
     }
   }
 
+  /** A removed node has handed off its strokes, was restarted, and has refused to start. */
+  hasLeft(host) {
+    return !host.running && !this.members.includes(host) && host.child.exit?.code === 2 && /has left the cluster/.test(host.child.stderr);
+  }
+
   #checkExit(host, what) {
+    if (this.hasLeft(host)) return;
     if (host.damaged && DAMAGED.test(host.child.stderr)) {
       // The next start repairs the store.
       host.damaged.ended = true;

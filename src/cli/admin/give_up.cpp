@@ -59,7 +59,7 @@ int run_give_up(const GiveUpArguments& arguments) {
   if (percent != 0)
     std::cout << "- about " << percent << " % of all drawings and documents, which have no other home\n";
   std::cout << "- in any drawing, strokes whose other copies were on a node that was down or has lost its disk\n"
-            << "- deletions that no other node has stored\n"
+            << "- deletions and revocations that no other node has stored: repeat recent ones\n"
             << "If a disk turns up, add its node to the cluster file again: its strokes return." << std::endl;
   if (!arguments.yes) {
     require_terminal();

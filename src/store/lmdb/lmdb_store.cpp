@@ -437,6 +437,10 @@ ReadDone LmdbStore::read_once(const Read& read) {
   } else {
     done.forgotten = forgotten_in(snapshot->txn, tables_, read.channel).value_or(RangeSet());
   }
+  // Without that record, strokes that await compaction would be served although they were removed permanently.
+  if (done.forgotten.empty() && read.removed != Read::Removed::alone &&
+      is_forgotten_damaged(snapshot->txn, tables_, read.channel))
+    throw_damaged("a record of permanent removals");
   for_each_log(*snapshot, read.channel, read.only, [&](const Log& log) {
     done.more = read.removed == Read::Removed::alone
                     ? !removed->add_alone(log.origin, done.after.at(log.origin), log.head.seq, page)

@@ -15,6 +15,12 @@ std::optional<RangeSet> forgotten_in(MDB_txn* txn, const Tables& tables, const C
   return forgotten;
 }
 
+bool is_forgotten_damaged(MDB_txn* txn, const Tables& tables, const Channel& channel) {
+  const Key key = Key::of_heads(channel);
+  std::string_view value;
+  return tables.removed != 0 && get(txn, tables.removed, key.bytes(), value) && !decode_forgotten(key.bytes(), value);
+}
+
 RangeSet everything() {
   return RangeSet({{"*", {{1, 1}}}});
 }

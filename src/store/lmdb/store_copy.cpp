@@ -97,8 +97,10 @@ class TableCopy final : public TreeVisitor {
     ++records;
     if (table_ == "index" || (table_ == "given" && !is_index_intact(key, value))) return;
     if (table_ == kHistoryTable) {
-      // Without an intact record of what it must not show, a channel has no history. So that one stays, also damaged.
-      if (names_in_key(key, sizeof(Seq)) && !is_removed_intact(key, value)) return;
+      // index_some() rebuilds a channel's record of permanent removals from its strokes.
+      const bool is_intact =
+          names_in_key(key, sizeof(Seq)) ? is_removed_intact(key, value) : decode_forgotten(key, value).has_value();
+      if (!is_intact) return;
     } else if (table_ == "strokes") {
       // A damaged one is left out: it counts as damaged also when it is missing.
       if (!is_stroke(key, value)) return;
@@ -174,7 +176,7 @@ void erase_outdated_head(MDB_txn* txn, const Tables& tables, const Stroke& strok
   if (later && seq_in_key(later->key, next) != 0) erase(txn, tables.heads, key.bytes());
 }
 
-/// Adds the heads and ops that are missing, for some thousand strokes from a key on. Returns the key of the next ones; empty
+/// Adds the heads, ops and permanent removals that are missing, for some thousand strokes from a key on. Returns the key of the next ones; empty
 /// at the end.
 std::string index_some(const Env& env, const std::string& from) {
   constexpr unsigned strokes_max = 4096;
@@ -184,6 +186,7 @@ std::string index_some(const Env& env, const std::string& from) {
   check(mdb_dbi_open(txn.get(), "heads", MDB_CREATE, &tables.heads), "cannot open the table heads");
   check(mdb_dbi_open(txn.get(), "strokes", MDB_CREATE, &tables.strokes), "cannot open the table strokes");
   check(mdb_dbi_open(txn.get(), "ops", MDB_CREATE, &tables.ops), "cannot open the table ops");
+  check(mdb_dbi_open(txn.get(), "removed", MDB_CREATE, &tables.removed), "cannot open the table removed");
   std::string next;
   {
     WriteBatch batch(txn, tables, env.page_bytes());
@@ -203,6 +206,7 @@ std::string index_some(const Env& env, const std::string& from) {
           decode_stroke(at, record->value, Channel(names->channel), Origin(names->other), seq_in_key(at));
       if (stroke == nullptr) continue;
       batch.restore_ops(*stroke);
+      if (stroke->removes != nullptr) batch.forget(stroke->channel, *stroke->removes);
       const std::string_view stroke_log = std::string_view(at).substr(0, at.size() - sizeof(Seq));
       if (stroke_log == log) continue;
       log = stroke_log;

@@ -11,6 +11,7 @@
 #include "model/removal_marks.h"
 #include "store/disk.h"
 #include "store/each_store.h"
+#include "store/file_repair.h"
 #include "store/lmdb/lmdb_env.h"
 #include "store/wal/wal_store.h"
 
@@ -362,6 +363,22 @@ TEST_F(HistoryOnDisk, ARewriteDoesNotShowTheHistoryOfADamagedEntry) {
   const auto store = open_store({folder_.path(), 64 * kMiB});
   EXPECT_EQ(store->rewrite([](const RewriteProgress&) { return true; }), "");
   EXPECT_THAT(texts(read_removed(*store, Removed::alone)), IsEmpty());
+}
+
+TEST_F(HistoryOnDisk, ARepairRebuildsTheRecordOfPermanentRemovals) {
+  ASSERT_EQ(write(*store_, append_of({removal(2, {{4, 4}, {8, 8}}, true)})).result, WriteResult::ok);
+  store_.reset();
+  with_tables(folder_, [](MDB_txn* txn) {
+    MDB_dbi table = 0;
+    ASSERT_EQ(mdb_dbi_open(txn, "removed", 0, &table), 0);
+    put(txn, table, Key::of_heads(kDrawing).bytes(), "not what was written");
+  });
+  EXPECT_THROW(read_removed(*open_lmdb(folder_), Removed::none), StoreError);
+  const OpenedStore opened =
+      open_repaired_store({folder_.path(), 64 * kMiB}, [](const RewriteProgress&) { return true; });
+  EXPECT_TRUE(opened.is_repaired);
+  EXPECT_THAT(texts(read_removed(*opened.store, Removed::in_place)),
+              ElementsAre("1", "2", "3", "4-4", "5", "6", "7", "8-8", "9"));
 }
 
 TEST_F(HistoryOnDisk, ARewriteKeepsTheHistoryWithoutWhatWasRemovedForGood) {
