@@ -300,6 +300,21 @@ TEST(OtherClusters, AProcessThatItsPeersDoNotFindAcknowledgesNothingAlone) {
   EXPECT_TRUE(scene.world.run_until_true([&] { return status(scene.world, 0).ready; }, 8_s));
 }
 
+TEST(OldStores, WithoutTheirListTheyResyncForAFileWithMoreCopies) {
+  Members scene(3);
+  for (NodeIndex node = 0; node < 3; ++node) {
+    scene.world.node(node).crash(false);
+    scene.world.node(node).forget_list();
+    scene.world.node(node).set_copies(3, 3);
+  }
+  // With three copies one node would know all strokes, but the old ones have only two.
+  scene.world.node(0).start();
+  scene.world.run_for(3_s);
+  EXPECT_EQ(scene.complete_drawings(), 0U);
+  scene.world.start();
+  EXPECT_TRUE(scene.converges(20_s));
+}
+
 // ---- shorter files --------------------------------------------------------------------------------------------------
 
 TEST(ShorterFile, NothingIsCompleteUntilTheRemovedNodesHaveHandedOff) {

@@ -61,6 +61,9 @@ inkmesh_labels_need(sim inkmesh_mutants inkmesh_mutant_tests)
 file(STRINGS mutants.txt bugs REGEX "^[a-z_]+$")
 foreach(pair
     forget_returned_homes=Rest.AHomeThatReturnsGetsWhatWasDrawnMeanwhile
+    forget_unconfirmed=Rest.AHomeThatReturnsGetsWhatWasDrawnMeanwhile
+    count_given_copies=ExtraCopies.AHomeStopsCountingACopyThatWasDropped
+    keep_mark_of_old_list=OldStores.WithoutTheirListTheyResyncForAFileWithMoreCopies
     forget_changed_channels=Rest.TheNextProcessOffersWhatAHomeHasNotConfirmed
     rest_as_if_confirmed=Rest.DrawingsLeaveTheMemoryWhileTheirHomeIsDown
     refill_from_memory=Rest.AHomeThatHasLostItsDiskGetsDrawingsAtRest
@@ -134,14 +137,11 @@ endforeach()
 # The search for a rare bug begins at the seed that has caught it last. After a change of the simulator it goes on from there.
 foreach(rare
     apply_deleted=186
-    count_given_copies=3505
-    forget_unconfirmed=1055
-    gap_without_ops=195
+    gap_without_ops=64
     give_up_at_once=67
     ignore_lost_disk=101
     keep_inflight_bytes=397
-    keep_mark_of_old_list=1536
-    miss_sessions=307
+    miss_sessions=121
     number_again_after_giving=68
     resync_own_channels_only=4470
     take_returning_strokes_for_fork=116

@@ -145,6 +145,18 @@ TEST(ExtraCopies, TheNodeGoesOnWithItsNextNumber) {
   EXPECT_TRUE(scene.converges(1_s));
 }
 
+TEST(ExtraCopies, AHomeStopsCountingACopyThatWasDropped) {
+  ExtraCopy scene(3000);
+  const NodeIndex home = scene.world.homes(kDrawing).front();
+  scene.world.client("reader", home).subscribe(kDrawing);  // it pulls, and so learns of the copy
+  ASSERT_TRUE(scene.world.run_until_true([&] { return !scene.is_here(); }, 20_s));
+  scene.author.reconnect(home);
+  scene.world.run_for(1_s);
+  scene.author.publish_again(kDrawing, 1);
+  ASSERT_TRUE(scene.acknowledged(scene.author, 2_s));
+  EXPECT_EQ(scene.author.acks().back().copies, 2U);
+}
+
 TEST(ExtraCopies, ManyPublishesFetchTheirDrawingsAtOnce) {
   ExtraCopy scene(1000);
   const auto draw = [&scene] {

@@ -282,9 +282,8 @@ struct DevNode {
   ChildProcess process;
   bool ready = false;
   bool reported_dead = false;
-  bool told_to_end = false;    ///< on the cluster page
-  bool cut_off = false;        ///< from the other nodes
-  std::string other_key = {};  ///< a key that no process has
+  bool told_to_end = false;  ///< on the cluster page
+  bool cut_off = false;      ///< from the other nodes
 };
 
 /// True if the node takes clients; else `reason` says why not.
@@ -425,17 +424,15 @@ class Supervisor {
     return {};
   }
 
-  /// A node that is cut off and the others do not know each other's keys any more, so they end their connections. Clients
-  /// do not notice.
+  /// A node that is cut off and the others look for each other at a loopback address on which no node listens. Clients do not notice.
   void separate() {
     for (DevNode& node : nodes_) {
       ClusterConfig seen = cluster_;
       bool knows_all = true;
       for (std::size_t i = 0; i < nodes_.size(); ++i) {
-        DevNode& other = nodes_[i];
+        const DevNode& other = nodes_[i];
         if (&other == &node || (!node.cut_off && !other.cut_off)) continue;
-        if (other.other_key.empty()) other.other_key = access::NodeKey::generate().public_text();
-        seen.nodes[i].keys = {other.other_key};
+        seen.nodes[i].mesh.advertise.host = seen.nodes[i].gossip.advertise.host = "127.0.0.2";
         knows_all = false;
       }
       use_config(node.settings.id, knows_all ? nullptr : &seen);

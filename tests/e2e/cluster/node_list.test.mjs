@@ -79,7 +79,7 @@ it('a new node becomes a home and gets the strokes of its channels', async () =>
   const four = await listOf('four.yaml', all);
   all[3].configFile = four;
   all[3].start();
-  await all[3].ready();
+  await logged(all[3], /refuses this node's key/);
   await logged(all[0], /connection to the mesh address was refused/); // its key is not listed yet
   await roll(all.slice(0, 3), four);
   await resynced(all);

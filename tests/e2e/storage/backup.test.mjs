@@ -50,7 +50,7 @@ const WAYS = [
   { title: 'mdb_copy of a running node, after deleting the old files', copy: copyRunning, put: asNewFile, because: 'copied', logs: /the store's files were copied/ },
   { title: 'mdb_copy of a running node, over the old files', copy: copyRunning, put: overOldFiles, because: 'lost_records', logs: /write-ahead log has lost records[^]*the store has lost records/ },
   { title: 'a copy of the stopped node\'s folder, over the old files', copy: copyStopped, put: overOldFiles, because: 'lost_epoch', logs: /peer ws2 has met this node in epoch \w{8}, which the store does not know: it was lost or restored/ },
-  { title: 'a snapshot of a running node\'s disk, over the old files', copy: copyDisk, put: overOldFiles, because: 'set_back', logs: /peer ws2 has strokes that this node numbered in its last epoch \(ws1~\w{8}\), and the store lacks them: it was restored from an earlier state/ },
+  { title: 'a snapshot of a running node\'s disk, over the old files', copy: copyDisk, put: overOldFiles, because: 'set_back', logs: /peer ws2 has seen commits of this node that the store lacks: the disk was set back/ },
 ];
 
 describe('a restored store', () => {
