@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { readFile, writeFile } from 'node:fs/promises';
+import { readFile, readdir, writeFile } from 'node:fs/promises';
 import http from 'node:http';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
@@ -57,7 +57,7 @@ async function drawEverywhere() {
 /** Returns a function that writes the files back, with their inodes. */
 async function snapshot(node) {
   await freeze(node);
-  const files = ['data.mdb', 'journal.0', 'journal.1'].map((name) => path.join(node.dataFolder, name));
+  const files = (await readdir(node.dataFolder)).map((name) => path.join(node.dataFolder, name));
   const contents = await Promise.all(files.map((file) => readFile(file)));
   node.resume();
   return () => Promise.all(files.map((file, i) => writeFile(file, contents[i])));
