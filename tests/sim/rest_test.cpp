@@ -153,7 +153,7 @@ TEST(ExtraCopies, AHomeStopsCountingACopyThatWasDropped) {
   scene.author.reconnect(home);
   scene.world.run_for(1_s);
   scene.author.publish_again(kDrawing, 1);
-  ASSERT_TRUE(scene.acknowledged(scene.author, 2_s));
+  ASSERT_TRUE(scene.world.run_until_true([&] { return scene.author.acks().size() == 3; }, 2_s));
   EXPECT_EQ(scene.author.acks().back().copies, 2U);
 }
 
