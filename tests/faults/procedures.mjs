@@ -72,7 +72,7 @@ async function remove(operator, [host], { losesDisk }) {
   await operator.status({
     url: host.admin,
     options: ['--one'],
-    jq: ({ nodes }) => nodes[0]?.state === 'left',
+    jq: ({ nodes }) => nodes[0]?.status?.removed_by.length > 0,
     unless: () => world.hasLeft(host),
   });
   await operator.stop(host);
