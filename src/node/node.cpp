@@ -435,6 +435,10 @@ int run_node(const ClusterConfig& config, const NodeId& self, const RunOptions& 
     run_until_signal(config, self, options, signals);
   } catch (const NotListed& error) {
     end_process(kExitNotListed, error.what());
+  } catch (const store::StoreError& error) {
+    // Only its own store could show that an unlisted node has strokes to hand off.
+    if (find_node(config.nodes, self) != nullptr) end_process(kExitCannotStart, error.what());
+    end_process(kExitNotListed, "--node " + self + " is not in the cluster file, and " + error.what());
   } catch (const std::exception& error) {
     end_process(kExitCannotStart, error.what());
   }
