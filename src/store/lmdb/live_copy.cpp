@@ -24,9 +24,8 @@ LiveCopy::LiveCopy(const Env& from, SnapshotPool& snapshots, const Tables& table
   WriteTxn txn(*to_);
   {
     const auto snapshot = snapshots_.take();
-    for (Table table : {Table{"meta", tables.meta}, Table{"heads", tables.heads}, Table{"strokes", tables.strokes},
-                        Table{"ops", tables.ops}, Table{"removed", tables.removed}, Table{"given", tables.given},
-                        Table{"index", tables.index}}) {
+    for (const auto& [name, handle] : tables.by_name()) {
+      Table table{name, handle};
       if (table.from == 0) continue;
       check(mdb_dbi_open(txn.get(), table.name, MDB_CREATE, &table.to), "cannot create a table");
       copied_.push_back(table);

@@ -3,7 +3,6 @@
 #include <fcntl.h>
 #include <sys/file.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
@@ -20,6 +19,7 @@
 #include "base/network_file_system.h"
 #include "store/common/disk_file.h"
 #include "store/lmdb/file_outline.h"
+#include "store/lmdb/page_guard.h"
 
 namespace inkmesh::store {
 
@@ -86,20 +86,27 @@ bool get(MDB_txn* txn, MDB_dbi table, std::string_view key, std::string_view& va
   return true;
 }
 
-Changes* changes_of(MDB_txn* txn) {
-  return static_cast<Changes*>(mdb_env_get_userctx(mdb_txn_env(txn)));
-}
-
 namespace {
 
-void note_change(MDB_txn* txn, MDB_dbi table, std::string_view key) {
-  if (Changes* const changes = changes_of(txn)) changes->keys.emplace(table, key);
+WriteHooks hooks_of(MDB_txn* txn) {
+  const auto* const hooks = static_cast<const WriteHooks*>(mdb_env_get_userctx(mdb_txn_env(txn)));
+  return hooks == nullptr ? WriteHooks() : *hooks;
+}
+
+void note_change(MDB_txn* txn, MDB_dbi table, std::string_view key, bool deletes = false) {
+  const auto [changes, guard] = hooks_of(txn);
+  if (guard != nullptr) guard->before_write(table, key, deletes);
+  if (changes != nullptr) changes->keys.emplace(table, key);
 }
 
 }  // namespace
 
+Changes* changes_of(MDB_txn* txn) {
+  return hooks_of(txn).changes;
+}
+
 bool erase(MDB_txn* txn, MDB_dbi table, std::string_view key) {
-  note_change(txn, table, key);
+  note_change(txn, table, key, true);
   MDB_val at = to_val(key);
   const int code = mdb_del(txn, table, &at, nullptr);
   if (code != MDB_NOTFOUND) check(code, "cannot delete from a table");
@@ -167,12 +174,6 @@ std::uint64_t hash_of_table(MDB_txn* txn, MDB_dbi table) {
     }
   }
   return hash;
-}
-
-bool has_room_for_repair(MDB_env* env) {
-  int fd = -1;
-  struct statvfs disk {};
-  return mdb_env_get_fd(env, &fd) == 0 && fstatvfs(fd, &disk) == 0 && disk.f_bavail * disk.f_frsize > size_of_data(fd);
 }
 
 /// For the functions of LMDB that lock a mutex in lock.mdb: these errors come from the mutex.
@@ -278,11 +279,6 @@ void Env::reopen(const std::function<void()>& replace) {
   open();
 }
 
-void Env::note_changes(Changes* changes) {
-  changes_ = changes;
-  if (env_ != nullptr) mdb_env_set_userctx(env_, changes);
-}
-
 void Env::set_map_bytes(std::uint64_t bytes) {
   check(mdb_env_set_mapsize(env_, bytes), "cannot set the map's size");
 }
@@ -296,13 +292,14 @@ void Env::open_file() {
   // LMDB's faster sync modes lose commits or the whole file in a power cut. MDB_NOTLS: threads share snapshots.
   check(mdb_env_open(env_, readers_->folder().c_str(), MDB_NOTLS, 0640), "cannot open data.mdb");
   check(mdb_env_set_assert(env_, on_failed_assertion), "cannot set up LMDB");
-  note_changes(changes_);
+  check(mdb_env_set_userctx(env_, &hooks_), "cannot set up LMDB");
   check(mdb_env_get_fd(env_, &fd_), "cannot get the file's descriptor");
   // LMDB sets close-on-exec for some of its descriptors only.
   if (const int flags = fcntl(fd_, F_GETFD); flags >= 0) fcntl(fd_, F_SETFD, flags | FD_CLOEXEC);
   MDB_stat stat{};
   check(mdb_env_stat(env_, &stat), "cannot get the page's size");
   page_bytes_ = stat.ms_psize;
+  pages_.emplace(folder_ + "/data.mdb", page_bytes_, PageFile::Access::fast);
 }
 
 void Env::clear_dead_readers() const {
@@ -374,14 +371,7 @@ WriteTxn::~WriteTxn() {
 }
 
 void WriteTxn::commit() {
-  MDB_env* const env = mdb_txn_env(txn_);
-  errno = 0;
-  const int code = mdb_txn_commit(std::exchange(txn_, nullptr));
-  // With damaged flags a page looks like the first of many, and LMDB writes until its memory ends. It reports that short write as EIO,
-  // and would do so again after each start.
-  if (code == EIO && errno != EIO && has_room_for_repair(env))
-    throw LmdbError(MDB_CORRUPTED, "cannot commit: a write was incomplete");
-  check(code == EFAULT ? MDB_CORRUPTED : code, "cannot commit");
+  check(mdb_txn_commit(std::exchange(txn_, nullptr)), "cannot commit");
 }
 
 TableCursor::TableCursor(MDB_txn* txn, MDB_dbi table) {
@@ -413,7 +403,7 @@ int TableCursor::put(std::string_view key, MDB_val& value, unsigned flags) {
 }
 
 void TableCursor::erase(std::string_view key) {
-  note_change(mdb_cursor_txn(cursor_), mdb_cursor_dbi(cursor_), key);
+  note_change(mdb_cursor_txn(cursor_), mdb_cursor_dbi(cursor_), key, true);
   check(mdb_cursor_del(cursor_, 0), "cannot delete from a table");
 }
 

@@ -21,6 +21,7 @@
 #include "store/common/store.h"
 #include "store/common/watched_file.h"
 #include "store/lmdb/deleted_mark.h"
+#include "store/lmdb/lmdb_pages.h"
 #include "store/lmdb/lock_watchdog.h"
 #include "store/lmdb/map_access.h"
 #include "store/lmdb/reader_table.h"
@@ -64,6 +65,16 @@ struct Tables {
   Epoch process =
       {};  ///< random. It names the numbers of changes that are given out while the store is open, see model/feed.h
 
+  /// The table meta first.
+  std::array<std::pair<const char*, MDB_dbi>, 7> by_name() const {
+    return {{{"meta", meta},
+             {"heads", heads},
+             {"strokes", strokes},
+             {"ops", ops},
+             {"removed", removed},
+             {"given", given},
+             {"index", index}}};
+  }
   bool has_index() const {
     return index_state == Index::complete;
   }
@@ -81,6 +92,12 @@ struct Changes {
   Keys keys;
   bool has_deleted = false;  ///< see mark_deleted()
 };
+class PageGuard;
+/// Those that see each write to an environment. Both may be null.
+struct WriteHooks {
+  Changes* changes = nullptr;
+  PageGuard* guard = nullptr;
+};
 /// Null: they are not noted.
 Changes* changes_of(MDB_txn* txn);
 
@@ -90,7 +107,7 @@ std::uint64_t page_count(MDB_txn* txn, MDB_dbi table);
 /// Returns false when there is no such key. `value`: valid until the next write of the transaction.
 bool get(MDB_txn* txn, MDB_dbi table, std::string_view key, std::string_view& value);
 void put(MDB_txn* txn, MDB_dbi table, std::string_view key, std::string_view value);
-/// Returns false when there is no such key. All writes go through put(), erase() or a TableCursor, which note Changes.
+/// Returns false when there is no such key. All writes go through put(), erase() or a TableCursor, which call the WriteHooks.
 bool erase(MDB_txn* txn, MDB_dbi table, std::string_view key);
 
 /// Creates the folder if it is missing, and locks it while the descriptor is open. Throws StoreError if the folder is in
@@ -139,8 +156,13 @@ class Env {
   /// True after a commit that LMDB could not finish, as on a full disk with copy-on-write: it refuses all transactions until
   /// the environment is opened again. The file has the commit before.
   bool has_given_up() const;
-  /// Writers note their changes there from now on; null: nowhere. No write transaction may exist.
-  void note_changes(Changes* changes);
+  // For the thread that may write.
+  WriteHooks& hooks() {
+    return hooks_;
+  }
+  PageFile& pages() {
+    return *pages_;
+  }
   // No transaction may exist.
   void reopen();
   /// `replace()` may put another data.mdb in the folder, and must remove lock.mdb then.
@@ -164,7 +186,8 @@ class Env {
   const std::uint64_t map_size_bytes_;
   const Descriptor lock_;
   std::optional<ReaderTable> readers_;
-  Changes* changes_ = nullptr;
+  WriteHooks hooks_;
+  std::optional<PageFile> pages_;
   MDB_env* env_ = nullptr;
   int fd_ = -1;
   std::uint64_t page_bytes_ = 0;

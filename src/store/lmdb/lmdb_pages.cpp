@@ -15,6 +15,7 @@ namespace {
 constexpr std::size_t kPageHeaderBytes = 16;
 constexpr unsigned kBranch = 1;
 constexpr unsigned kLeaf = 2;
+constexpr unsigned kFirstOfLongValue = 4;  ///< its number of pages, a u32, is in place of lower and upper
 constexpr unsigned kCommit = 8;
 // A node begins with: low:u16 high:u16 flags:u16 key_bytes:u16.
 constexpr std::size_t kNodeHeaderBytes = 8;
@@ -30,6 +31,10 @@ Number number_at(std::string_view bytes, std::size_t offset) {
   Number number = 0;
   std::memcpy(&number, bytes.data() + offset, sizeof number);
   return number;
+}
+
+std::uint64_t pages_of_long_value(std::uint64_t value_bytes, std::uint64_t page_bytes) {
+  return (kPageHeaderBytes - 1 + value_bytes) / page_bytes + 1;
 }
 
 }  // namespace
@@ -139,21 +144,47 @@ std::size_t TreePage::node(std::size_t index) const {
 }
 
 bool TreePage::is_writable() const {
-  std::size_t first = bytes_.size();
-  for (std::size_t index = 0; index < size_; ++index)
-    first = std::min(first, node(index));
-  return first == number_at<std::uint16_t>(bytes_, 14);
+  // Without a sort: if the nodes lie side by side, each begins where exactly one other node or the free space ends.
+  const auto square = [](std::size_t offset) { return offset * offset; };
+  const std::size_t free_end = number_at<std::uint16_t>(bytes_, 14);
+  std::size_t filled = free_end;
+  std::size_t squares = square(free_end);
+  for (std::size_t index = 0; index < size_; ++index) {
+    const std::size_t begin = node(index);
+    const std::size_t end = (end_of_node(index) + 1) / 2 * 2;
+    if (end == 0 || (is_leaf_ && number_at<std::uint16_t>(bytes_, begin + 4) > kTreeValue)) return false;
+    filled += end - begin;
+    squares += square(end) - square(begin);
+  }
+  return size_ != 0 && filled == bytes_.size() && squares == square(filled);
 }
 
-bool TreePage::is_whole(std::size_t index) const {
+std::size_t TreePage::last_up_to(std::string_view key) const {
+  // The same steps as in LMDB's search, which matters if a damaged key is out of order.
+  std::size_t low = 1;
+  for (std::size_t high = size_ - 1; low <= high;) {
+    const std::size_t middle = (low + high) / 2;
+    if (this->key(middle) <= key) {
+      low = middle + 1;
+    } else {
+      high = middle - 1;
+    }
+  }
+  return low - 1;
+}
+
+/// 0 for a damaged node.
+std::size_t TreePage::end_of_node(std::size_t index) const {
   const std::size_t at = node(index);
-  if (at < kPageHeaderBytes + 2 * size_ || at + kNodeHeaderBytes > bytes_.size()) return false;
+  if (at < kPageHeaderBytes + 2 * size_ || at + kNodeHeaderBytes > bytes_.size()) return 0;
   std::size_t end = at + kNodeHeaderBytes + number_at<std::uint16_t>(bytes_, at + 6);
-  if (end > bytes_.size()) return false;
-  if (!is_leaf_) return true;
-  const Value value = this->value(index);
-  end += value.page != 0 ? sizeof(PageNumber) : value.size;
-  return end <= bytes_.size() && (!value.is_tree || value.size == kTreeBytes);
+  if (is_leaf_) {
+    const unsigned flags = number_at<std::uint16_t>(bytes_, at + 4);
+    const std::size_t value_bytes = number_at<std::uint32_t>(bytes_, at);
+    if ((flags & kTreeValue) != 0 && value_bytes != kTreeBytes) return 0;
+    end += (flags & kLongValue) != 0 ? sizeof(PageNumber) : value_bytes;
+  }
+  return end <= bytes_.size() ? end : 0;
 }
 
 std::string_view TreePage::key(std::size_t index) const {
@@ -184,6 +215,19 @@ TreePage::Value TreePage::value(std::size_t index) const {
   return value;
 }
 
+bool can_be_freed(PageFile& file, const TreePage::Value& value, PageNumber last_page) {
+  const auto has_number = [](std::string_view bytes, PageNumber number) {
+    return !bytes.empty() && number_at<std::uint64_t>(bytes, 0) == number;
+  };
+  const std::string first = file.read(value.page, 1, {});
+  if (!has_number(first, value.page) || number_at<std::uint16_t>(first, 10) != kFirstOfLongValue) return false;
+  const PageNumber end = value.page + number_at<std::uint32_t>(first, 12);
+  const PageNumber needed_end = value.page + pages_of_long_value(value.size, file.page_bytes());
+  // A value that became shorter within one transaction keeps its pages. Only the first of them has a header.
+  return end == needed_end ||
+         (end > needed_end && end <= last_page + 1 && !has_number(file.read(needed_end, 1, {}), needed_end));
+}
+
 // ---- TreeWalk -------------------------------------------------------------------------------------------------------
 
 bool TreeVisitor::is_intact(std::string_view /*key*/, std::string_view /*value*/) const {
@@ -197,6 +241,7 @@ bool TreeVisitor::on_leaf() {
 
 void TreeWalk::run(const Tree& tree, std::string_view from) {
   if (tree.depth == 0) return;
+  branches_.clear();
   if (tree.depth > kDepthMax) {
     visitor_.has_lost = true;
   } else {
@@ -208,7 +253,7 @@ void TreeWalk::run(const Tree& tree, std::string_view from) {
 bool TreeWalk::visit(PageNumber number, unsigned levels, std::string_view from) {
   const std::string bytes = file_.read(number, 1, [&](std::string_view copy) { return is_right(copy, number); });
   const auto page = TreePage::decode(bytes, number);
-  if (!page || page->is_leaf() != (levels == 1)) {
+  if (!page || page->is_leaf() != (levels == 1) || (levels > 1 && !branches_.insert(number).second)) {
     visitor_.has_lost = true;
     return true;
   }
@@ -252,7 +297,6 @@ bool TreeWalk::is_right(std::string_view bytes, PageNumber number) const {
   const auto page = TreePage::decode(bytes, number);
   if (!page || !page->is_writable()) return false;
   for (std::size_t index = 0; index < page->size(); ++index) {
-    if (!page->is_whole(index)) return false;
     if (!page->is_leaf()) continue;
     const TreePage::Value value = page->value(index);
     const bool has_bytes = !value.is_tree && value.page == 0;
@@ -264,7 +308,7 @@ bool TreeWalk::is_right(std::string_view bytes, PageNumber number) const {
 std::string TreeWalk::long_value(std::string_view key, PageNumber first, std::size_t size) {
   constexpr std::size_t size_max = std::size_t{64} << 20;
   if (size > size_max) return {};
-  const std::uint64_t pages = (kPageHeaderBytes - 1 + size) / file_.page_bytes() + 1;
+  const std::uint64_t pages = pages_of_long_value(size, file_.page_bytes());
   const auto value_in = [&](std::string_view bytes) {
     const bool is_first = bytes.size() >= kPageHeaderBytes + size && number_at<std::uint64_t>(bytes, 0) == first;
     return is_first ? bytes.substr(kPageHeaderBytes, size) : std::string_view();

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -102,10 +103,14 @@ class TreePage {
   std::size_t size() const {
     return size_;
   }
-  /// False if the header does not say where the nodes begin. LMDB can read such a page, but a write to it corrupts memory.
+  /// False unless whole nodes fill the page from its free space on. LMDB can read such a page, but a write to it corrupts memory.
   bool is_writable() const;
+  /// Of a writable page: the last node whose key is not above `key`, or else the first node.
+  std::size_t last_up_to(std::string_view key) const;
   /// False for a damaged node. The functions below must not be called for it.
-  bool is_whole(std::size_t index) const;
+  bool is_whole(std::size_t index) const {
+    return end_of_node(index) != 0;
+  }
   std::string_view key(std::size_t index) const;
   /// Of a page that is no leaf.
   PageNumber child(std::size_t index) const;
@@ -115,11 +120,15 @@ class TreePage {
  private:
   TreePage(std::string_view bytes, bool is_leaf, std::size_t size) : bytes_(bytes), is_leaf_(is_leaf), size_(size) {}
   std::size_t node(std::size_t index) const;
+  std::size_t end_of_node(std::size_t index) const;
 
   std::string_view bytes_;
   bool is_leaf_ = false;
   std::size_t size_ = 0;
 };
+
+/// False if the header of a long value is damaged, so that LMDB would free pages that are in use.
+bool can_be_freed(PageFile& file, const TreePage::Value& value, PageNumber last_page);
 
 /// What TreeWalk finds.
 class TreeVisitor {
@@ -164,6 +173,7 @@ class TreeWalk {
   PageFile& file_;
   TreeVisitor& visitor_;
   std::vector<bool> seen_;
+  std::set<PageNumber> branches_;  ///< of this run, so that a cycle ends it
 };
 
 }  // namespace inkmesh::store

@@ -42,7 +42,7 @@ std::string LmdbStore::rewrite(const ContinueRewrite& go_on) {
   }
   {
     const MutexLock lock(write_mutex_);
-    env_.note_changes(nullptr);
+    env_.hooks().changes = nullptr;
     changes_ = {};
   }
   remove_copy(env_.folder());
@@ -60,7 +60,7 @@ std::string LmdbStore::copy_and_replace(const ContinueRewrite& go_on) {
   if (const WriteOutcome outcome = write([](WriteBatch&) {}); outcome.result != WriteResult::ok) return outcome.detail;
   {
     const MutexLock lock(write_mutex_);
-    env_.note_changes(&changes_);
+    env_.hooks().changes = &changes_;
   }
   LiveCopy copy(env_, snapshots_, tables_, folder_of_copy(env_.folder()), usage().map_bytes);
   for (unsigned last_steps = 0; last_steps < kLastStepsMax;) {

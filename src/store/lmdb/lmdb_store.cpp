@@ -27,6 +27,7 @@
 #include "store/lmdb/deleted_mark.h"
 #include "store/lmdb/index_records.h"
 #include "store/lmdb/lmdb_store_class.h"
+#include "store/lmdb/page_guard.h"
 
 namespace inkmesh::store {
 namespace {
@@ -37,13 +38,6 @@ constexpr std::uint64_t kMapBytesMin = std::uint64_t{256} << 10;
 struct FileCannotGrow : LmdbError {
   using LmdbError::LmdbError;
 };
-
-/// True if the unused end of the map is far larger than the commit of any stroke, including a new copy of the free list.
-bool has_room_for_stroke(const Env& env) {
-  const MDB_envinfo info = env.info();
-  const std::uint64_t used_bytes = (info.me_last_pgno + 1) * env.page_bytes();
-  return used_bytes + used_bytes / 64 + 1024 * env.page_bytes() < info.me_mapsize;
-}
 
 }  // namespace
 
@@ -106,10 +100,7 @@ void LmdbStore::open_tables(bool has_room) {
   if (is_stamped && tables.index != 0 && tables.given != 0) tables.index_state = Tables::Index::complete;
   txn.commit();
   env_.note_commit();
-  const auto handles = [](const Tables& of) {
-    return std::tie(of.meta, of.heads, of.strokes, of.ops, of.removed, of.given, of.index);
-  };
-  if (handles(tables) != handles(tables_)) tables_ = tables;
+  if (tables.by_name() != tables_.by_name()) tables_ = tables;
 }
 
 void LmdbStore::mend_head(const std::string& key) {
@@ -187,7 +178,7 @@ void LmdbStore::check_files() {
   if (!is_usable()) throw StoreError(fatal_error_);
 }
 
-WriteOutcome LmdbStore::write(const Fill& fill, bool is_one_stroke) {
+WriteOutcome LmdbStore::write(const Fill& fill) {
   const MutexLock lock(write_mutex_);
   if (!is_usable()) return {WriteResult::fatal, fatal_error_};
   try {
@@ -198,11 +189,6 @@ WriteOutcome LmdbStore::write(const Fill& fill, bool is_one_stroke) {
       return commit_within_file(fill, error);
     }
   } catch (const LmdbError& error) {
-    // LMDB asks for as many pages as a damaged record claims to have. A checkpoint that finds no room ends with single strokes.
-    if (error.code == MDB_MAP_FULL && is_one_stroke && has_room_for_stroke(env_)) {
-      const MapAccess access(env_.folder());
-      return outcome_of(LmdbError(MDB_CORRUPTED, "a record has an impossible size"));
-    }
     return outcome_of(error);
   }
 }
@@ -213,6 +199,7 @@ WriteOutcome LmdbStore::commit(const Fill& fill, bool may_grow) {
   std::uint64_t new_channels = 0;
   std::vector<Channel> duplicates;
   {
+    PageGuard guard(env_, txn.get(), tables_);
     WriteBatch batch(txn, tables_, env_.page_bytes());
     for (const auto& [name, waiting] : identity_.waiting())
       put(txn.get(), tables_.meta, name, waiting);
@@ -264,7 +251,7 @@ WriteOutcome LmdbStore::append_with_meta(const std::vector<const Append*>& group
     for (const MetaEntry& entry : entries)
       batch.put_meta(entry);
   };
-  return write(fill, groups.size() == 1 && groups[0]->items.size() == 1 && groups[0]->items[0].stroke->gap == nullptr);
+  return write(fill);
 }
 
 WriteOutcome LmdbStore::append_after_loss(const Append& strokes) {
@@ -437,10 +424,6 @@ ReadDone LmdbStore::read_once(const Read& read) {
   } else {
     done.forgotten = forgotten_in(snapshot->txn, tables_, read.channel).value_or(RangeSet());
   }
-  // Without that record, strokes that await compaction would be served although they were removed permanently.
-  if (done.forgotten.empty() && read.removed != Read::Removed::alone &&
-      is_forgotten_damaged(snapshot->txn, tables_, read.channel))
-    throw_damaged("a record of permanent removals");
   for_each_log(*snapshot, read.channel, read.only, [&](const Log& log) {
     done.more = read.removed == Read::Removed::alone
                     ? !removed->add_alone(log.origin, done.after.at(log.origin), log.head.seq, page)

@@ -84,8 +84,7 @@ class LmdbStore final : public Store {
   }
 
   using Fill = std::function<void(WriteBatch&)>;
-  /// `is_one_stroke`: `fill` stores a single stroke, and no gap.
-  WriteOutcome write(const Fill& fill, bool is_one_stroke = false);
+  WriteOutcome write(const Fill& fill);
   bool is_usable() REQUIRES(write_mutex_);
   WriteOutcome commit(const Fill& fill, bool may_grow) REQUIRES(write_mutex_);
   WriteOutcome commit_within_file(const Fill& fill, const LmdbError& no_room) REQUIRES(write_mutex_);

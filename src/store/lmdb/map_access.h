@@ -10,8 +10,7 @@ namespace inkmesh::store {
 /// Ends the messages about a damaged data.mdb.
 inline constexpr const char* kRemedy =
     "Keep the folder. The next start of the node repairs the store, with what is intact in it and with copies from "
-    "other "
-    "nodes.";
+    "other nodes, or says what to do if too little is intact.";
 
 /// Ends the messages about lock.mdb, which each start writes again.
 inline constexpr const char* kReaderTableRemedy =

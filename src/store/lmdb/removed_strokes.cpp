@@ -11,14 +11,10 @@ std::optional<RangeSet> forgotten_in(MDB_txn* txn, const Tables& tables, const C
   std::string_view value;
   if (tables.removed == 0 || !get(txn, tables.removed, key.bytes(), value)) return RangeSet();
   std::optional<RangeSet> forgotten = decode_forgotten(key.bytes(), value);
-  if (forgotten && *forgotten == everything()) forgotten.reset();
+  // Without this record, strokes that await compaction would be served although they were removed permanently.
+  if (!forgotten) throw LmdbError(MDB_CORRUPTED, "a record of permanent removals has a wrong checksum");
+  if (*forgotten == everything()) forgotten.reset();
   return forgotten;
-}
-
-bool is_forgotten_damaged(MDB_txn* txn, const Tables& tables, const Channel& channel) {
-  const Key key = Key::of_heads(channel);
-  std::string_view value;
-  return tables.removed != 0 && get(txn, tables.removed, key.bytes(), value) && !decode_forgotten(key.bytes(), value);
 }
 
 RangeSet everything() {

@@ -11,11 +11,9 @@
 
 namespace inkmesh::store {
 
-/// The strokes of the channel that no history may show. Nothing: that is not known, because the record is damaged or they are too
-/// many. Then the channel has no history.
+/// The strokes of the channel that no history may show. Nothing: they are too many, and the channel has no history. Throws LmdbError if
+/// the record is damaged.
 std::optional<RangeSet> forgotten_in(MDB_txn* txn, const Tables& tables, const Channel& channel);
-/// The channel has that record, and it fails its checksum.
-bool is_forgotten_damaged(MDB_txn* txn, const Tables& tables, const Channel& channel);
 /// Stands for too many strokes.
 RangeSet everything();
 

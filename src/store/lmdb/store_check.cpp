@@ -224,18 +224,10 @@ void StoreCheck::make_head(std::string_view key) {
   write_([&](WriteBatch& batch) { batch.make_head(names->channel, names->other); });
 }
 
-/// Without the record of what no history may show, nothing of the channel's history can be shown.
+/// The repair at the next start rebuilds a record of permanent removals from the strokes.
 void StoreCheck::erase_removed(const std::string& key) {
-  constexpr std::size_t at_once = 4096;
-  const bool is_stroke = names_in_key(key, sizeof(Seq)).has_value();
-  std::size_t erased = at_once;
-  while (erased == at_once) {
-    erased = 0;
-    write_([&](WriteBatch& batch) {
-      if (is_stroke) return batch.erase_removed({key}, false);
-      erased = batch.erase_some(tables_.removed, key, at_once, false);
-    });
-  }
+  if (!names_in_key(key, sizeof(Seq))) throw_damaged(env_.folder(), "a record of permanent removals");
+  write_([&](WriteBatch& batch) { batch.erase_removed({key}, false); });
 }
 
 /// Looks for the stroke of a damaged op. It is in the same channel.

@@ -343,26 +343,12 @@ TEST_F(HistoryOnDisk, ThePreviousReleaseFindsNoReasonToDeleteIt) {
   });
 }
 
-TEST_F(HistoryOnDisk, ARewriteDoesNotShowTheHistoryOfADamagedEntry) {
+TEST_F(HistoryOnDisk, TheScrubAsksForARepairOfTheRecordOfPermanentRemovals) {
   ASSERT_EQ(write(*store_, append_of({removal(2, {{4, 4}}, true)})).result, WriteResult::ok);
-  EXPECT_THAT(removed(), ElementsAre("3", "5"));
-  store_.reset();
-  with_tables(folder_, [](MDB_txn* txn) {
-    MDB_dbi table = 0;
-    ASSERT_EQ(mdb_dbi_open(txn, "removed", 0, &table), 0);
-    const Key key = Key::of_heads(kDrawing);
-    std::string_view value;
-    ASSERT_TRUE(get(txn, table, key.bytes(), value));
-    std::string damaged(value);
-    damaged.back() = static_cast<char>(damaged.back() ^ 1);
-    put(txn, table, key.bytes(), damaged);
-    MDB_dbi meta = 0;
-    ASSERT_EQ(mdb_dbi_open(txn, "meta", 0, &meta), 0);
-    put(txn, meta, "note:deleted", "1");
-  });
-  const auto store = open_store({folder_.path(), 64 * kMiB});
-  EXPECT_EQ(store->rewrite([](const RewriteProgress&) { return true; }), "");
-  EXPECT_THAT(texts(read_removed(*store, Removed::alone)), IsEmpty());
+  ASSERT_GT(flip(folder_.file(), "~expunged"), 0);
+  EXPECT_THROW(store_->check_part("5"), StoreError);  // the part with the history
+  EXPECT_TRUE(is_marked_damaged(folder_.path()));
+  EXPECT_THROW(read_removed(*store_, Removed::alone), StoreError);
 }
 
 TEST_F(HistoryOnDisk, ARepairRebuildsTheRecordOfPermanentRemovals) {
