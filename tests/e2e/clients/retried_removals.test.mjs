@@ -1,8 +1,9 @@
 // A stroke is stored at the cut-off ws1, retried at ws2, acknowledged and removed. Then ws1 returns with the first copy.
 import assert from 'node:assert/strict';
-import { after, before, it } from 'node:test';
+import { it } from 'node:test';
 import { Cluster, inkmesh } from '../support/cluster.mjs';
 import { run, until } from '../support/process.mjs';
+import { requireTokens } from '../support/tokens.mjs';
 import { Wire } from '../support/wire.mjs';
 
 const TEXT = 'the retried text';
@@ -12,20 +13,18 @@ const shown = (log) =>
   log.filter(({ data, origin, seq }) => data && !log.some(({ removes }) => removes?.[origin]?.some(([a, b]) => a <= seq && seq <= b)));
 const strokesOf = (wire) => wire.received.flatMap((message) => (message.type === 'stroke' ? [message] : (message.strokes ?? [])));
 
-let cluster;
-before(async () => {
-  cluster = await Cluster.start({ relayed: true });
-});
-after(() => cluster?.stop());
+const connect = (node, hello) => Wire.open(node.ws, { hello, token: node.cluster.adminToken });
 
 async function subscriber(node, channel) {
-  const wire = await Wire.open(node.ws, { hello: 'reader' });
+  const wire = await connect(node, 'reader');
   await wire.ask({ type: 'subscribe', id: 1, channel });
   await wire.next(({ complete }) => complete);
   return wire;
 }
 
-it('no reader is left with the first copy, and none gets its text after a permanent removal', async () => {
+async function retryAndRemove(test, prepare) {
+  const cluster = await Cluster.start({ relayed: true, prepare });
+  test.after(() => cluster.stop());
   const [ws1, ws2, ws3] = cluster.nodes;
   const cases = [{ channel: 'erased' }, { channel: 'expunged', permanent: true }];
   for (const one of cases) one.cutOff = await subscriber(ws1, one.channel);
@@ -34,11 +33,11 @@ it('no reader is left with the first copy, and none gets its text after a perman
   for (const one of cases) {
     const { channel, permanent } = one;
     const publish = { type: 'publish', id: 1, channel, op: 1, data: TEXT };
-    const first = await Wire.open(ws1.ws, { hello: channel });
+    const first = await connect(ws1, channel);
     first.send(publish);
     one.origin = (await until('ws1 has stored the stroke', () => strokesOf(one.cutOff)[0])).origin;
     first.terminate();
-    const second = await Wire.open(ws2.ws, { hello: channel });
+    const second = await connect(ws2, channel);
     const { origin } = await second.ask({ ...publish, retry: true });
     assert.match(origin, /^ws2~/);
     const removes = { [origin]: [[1, 1]], ...(permanent && { [`${origin.split('~')[1]}~expunged`]: [[1, 1]] }) };
@@ -66,9 +65,12 @@ it('no reader is left with the first copy, and none gets its text after a perman
   }
   for (const command of [['export'], ['tail', '--once']]) {
     const { stdout } = await until(`${command[0]} has a complete answer`, async () => {
-      const result = await run(inkmesh, [...command, ws1.http, 'expunged']);
+      const result = await run(inkmesh, [...command, ws1.http, 'expunged', ...(cluster.adminToken ? ['--token', cluster.adminToken] : [])]);
       return result.code === 0 && result;
     });
     assert.ok(!stdout.includes(TEXT), stdout);
   }
-});
+}
+
+it('no reader is left with the first copy, and none gets its text after a permanent removal', (test) => retryAndRemove(test));
+it('no reader is left with the first copy if clients have tokens', (test) => retryAndRemove(test, requireTokens));

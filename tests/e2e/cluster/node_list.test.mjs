@@ -5,8 +5,8 @@ import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { Checker } from '../support/checker.mjs';
 import { Client } from '../support/client.mjs';
-import { Cluster } from '../support/cluster.mjs';
-import { until } from '../support/process.mjs';
+import { Cluster, inkmesh } from '../support/cluster.mjs';
+import { run, until } from '../support/process.mjs';
 import { completeHistory, eventually, logged } from '../support/waits.mjs';
 
 const CHANNELS = Array.from({ length: 12 }, (_, i) => `list_${i}`);
@@ -108,4 +108,20 @@ it('no history is complete while an unlisted node connects', async (test) => {
   await logged(first, /is not on its node list/);
   await until('the unknown node may have further strokes', async () =>
     (await first.status()).cluster_files_differ && !(await first.page(CHANNELS[0])).complete);
+});
+
+it('a wrong --node exits with code 2 although storage.path leads to the store of a listed node', async (test) => {
+  const single = await Cluster.start({ nodes: 1, settings: { storage: { path: 'fixed' } } });
+  test.after(() => single.stop());
+  const [node] = single.nodes;
+  const assertRefused = async () => {
+    const { code, stderr } = await run(inkmesh, ['node', '--config', single.configFile, '--node', 'ws9'], { cwd: single.folder });
+    assert.equal(code, 2, stderr);
+    assert.match(stderr, /--node ws9 is not in the cluster file, and /);
+  };
+  await assertRefused();
+  await node.stop();
+  await assertRefused();
+  node.start();
+  await node.ready();
 });

@@ -6,11 +6,11 @@ import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { Checker } from '../support/checker.mjs';
 import { Client } from '../support/client.mjs';
-import { Cluster } from '../support/cluster.mjs';
+import { Cluster, inkmesh } from '../support/cluster.mjs';
 import { BackgroundLoad } from '../support/background_load.mjs';
 import { run, until } from '../support/process.mjs';
 import { peerOf } from '../support/second_process.mjs';
-import { completeHistory, eventually, freeze } from '../support/waits.mjs';
+import { completeHistory, eventually, freeze, reloadAll } from '../support/waits.mjs';
 
 const CHANNELS = Array.from({ length: 12 }, (_, i) => `backup_${i}`);
 
@@ -109,4 +109,40 @@ describe('a restored store', () => {
     await checker.finish(cluster.nodes);
     for (const node of cluster.nodes) assert.equal((await node.status()).forks, 0);
   });
+});
+
+it('a backup from before node keys is restored, although its node list has a node that was removed since', async (test) => {
+  const cluster = await Cluster.start({ withoutKeys: 'the test turns them on' });
+  test.after(() => cluster.stop());
+  const [node, other, removed] = cluster.nodes;
+  const healthy = async () => {
+    const { code, stdout } = await run(inkmesh, ['status', other.http, '--wait', '55']);
+    assert.equal(code, 0, stdout);
+  };
+  const draw = async (name) => {
+    const author = new Client({ urls: [other.ws], name });
+    await author.publish(CHANNELS[0], { name });
+    await author.close();
+  };
+  await healthy();
+  await draw('before');
+  const backup = path.join(cluster.folder, 'backup');
+  await copyStopped(node, backup);
+
+  await removed.stop();
+  cluster.nodes = [node, other];
+  await cluster.writeConfig();
+  await reloadAll(cluster.nodes);
+  await healthy();
+  await Promise.all(cluster.nodes.map((each) => each.stop()));
+  await cluster.addKeys();
+  for (const each of cluster.nodes) each.start();
+  await draw('after');
+
+  await node.stop();
+  await inNewFolder(node, backup);
+  node.start(['--restored']);
+  await cluster.ready();
+  await healthy();
+  assert.deepEqual((await node.history(CHANNELS[0])).strokes.map(({ data }) => data.name).sort(), ['after', 'before']);
 });

@@ -3,15 +3,18 @@ import assert from 'node:assert/strict';
 import { open, truncate } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { Client } from '../support/client.mjs';
-import { Cluster, httpGet } from '../support/cluster.mjs';
+import { Cluster } from '../support/cluster.mjs';
 import { until } from '../support/process.mjs';
+import { requireTokens } from '../support/tokens.mjs';
+import { Wire } from '../support/wire.mjs';
 
 const CHANNEL = 'drawing';
 
 async function draw(node, strokes) {
-  const author = new Client({ urls: [node.ws] });
-  for (let i = 0; i < strokes; ++i) await author.publish(CHANNEL, { i });
+  const author = await Wire.open(node.ws, { hello: 'author', token: node.cluster.adminToken });
+  for (let op = 1; op <= strokes; ++op) {
+    assert.equal((await author.ask({ type: 'publish', id: op, channel: CHANNEL, op, data: op })).type, 'ack');
+  }
   await author.close();
 }
 
@@ -30,10 +33,10 @@ async function flipInLastCommit(node, offset) {
   await file.close();
 }
 
-describe('a node with a peer', () => {
+function nodeWithPeer(prepare) {
   let cluster;
   before(async () => {
-    cluster = await Cluster.start({ nodes: 2, settings: { replicas: 2, ack: 2 } });
+    cluster = await Cluster.start({ nodes: 2, settings: { replicas: 2, ack: 2 }, prepare });
   });
   after(() => cluster?.stop());
 
@@ -44,7 +47,7 @@ describe('a node with a peer', () => {
     for (const name of ['journal.0', 'journal.1']) await truncate(path.join(node.dataFolder, name));
     node.start();
     await until('it reports the loss', () => /write-ahead log has lost records[^]*node started/.test(node.child.stderr));
-    const { status, text } = await httpGet(`${node.http}/channels/${CHANNEL}/strokes`);
+    const { status, text } = await node.get(`/channels/${CHANNEL}/strokes`);
     assert.ok(status === 503 || JSON.parse(text).complete === false, text);
     peer.start();
     await cluster.ready();
@@ -61,12 +64,12 @@ describe('a node with a peer', () => {
     await cluster.ready();
     await hasAll(node, 10);
   });
-});
+}
 
-describe('a single node', () => {
+function singleNode(prepare) {
   let cluster;
   before(async () => {
-    cluster = await Cluster.start({ nodes: 1 });
+    cluster = await Cluster.start({ nodes: 1, prepare });
     await draw(cluster.nodes[0], 10);
   });
   after(() => cluster?.stop());
@@ -82,4 +85,9 @@ describe('a single node', () => {
       await hasAll(node, 10);
     });
   }
-});
+}
+
+describe('a node with a peer', () => nodeWithPeer());
+describe('a node with a peer and tokens', () => nodeWithPeer(requireTokens));
+describe('a single node', () => singleNode());
+describe('a single node with tokens', () => singleNode(requireTokens));

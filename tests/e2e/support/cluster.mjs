@@ -26,9 +26,9 @@ export async function temporaryFolder() {
 }
 
 /** A GET with a timeout. Closes the connection, because a pooled one would break when the node is killed. */
-export async function httpGet(url, timeoutMs = PATIENCE_MS) {
+export async function httpGet(url, timeoutMs = PATIENCE_MS, token = undefined) {
   const response = await fetch(url, {
-    headers: { connection: 'close' },
+    headers: { connection: 'close', ...(token && { authorization: `Bearer ${token}` }) },
     signal: AbortSignal.timeout(timeoutMs),
   });
   return { status: response.status, headers: response.headers, text: await response.text() };
@@ -118,11 +118,15 @@ export class Node {
     }, timeoutMs);
   }
 
+  /** A GET with the cluster's token, if it has one. */
+  async get(target) {
+    return httpGet(`${this.http}${target}`, PATIENCE_MS, this.cluster.adminToken);
+  }
   async status() {
-    return JSON.parse((await httpGet(`${this.http}/status`)).text);
+    return JSON.parse((await this.get('/status')).text);
   }
   async metrics() {
-    return parseMetrics((await httpGet(`${this.http}/metrics`)).text);
+    return parseMetrics((await this.get('/metrics')).text);
   }
   async log() {
     return readFile(this.logFile, 'utf8').catch(() => '');
@@ -130,7 +134,7 @@ export class Node {
 
   /** One page of a channel's history. */
   async page(channel, query = '') {
-    const answer = await httpGet(`${this.http}/channels/${channel}/strokes${query}`);
+    const answer = await this.get(`/channels/${channel}/strokes${query}`);
     if (answer.status !== 200) throw new Error(`${this.id} history of ${channel}: ${answer.status} ${answer.text}`);
     return JSON.parse(answer.text);
   }
@@ -156,9 +160,10 @@ export class Cluster {
    * `settings`: the top-level keys of cluster.yaml except `nodes`, with YAML text as values.
    * `relayed`: all connections between nodes go through relays of this process, which can cut them.
    * `timerScale`: the nodes' background timers run this many times faster (src/base/timer_scale.h).
+   * `prepare`: an async function that gets the cluster before its files are written, such as `requireTokens`.
    * `withoutKeys`: why this test cannot have node keys. Otherwise all nodes have keys, as in production.
    */
-  static async create({ nodes = 3, settings = {}, env = {}, relayed = false, timerScale = 1, withoutKeys } = {}) {
+  static async create({ nodes = 3, settings = {}, env = {}, relayed = false, timerScale = 1, prepare, withoutKeys } = {}) {
     if (withoutKeys !== undefined && !/\w \w/.test(withoutKeys)) throw new Error('withoutKeys must be a reason, in words');
     const cluster = new Cluster();
     cluster.withoutKeys = withoutKeys;
@@ -174,6 +179,7 @@ export class Cluster {
       cluster.nodes.push(node);
     }
     cluster.settings = { ...settings, storage: { path: `"${path.join(cluster.folder, 'data', '{node}')}"`, ...settings.storage } };
+    await prepare?.(cluster);
     await (withoutKeys ? cluster.writeConfig() : cluster.addKeys());
     if (relayed) await cluster.relay();
     return cluster;

@@ -33,6 +33,13 @@ export class Issuer {
   }
 }
 
+/** For `Cluster.start({ prepare })`: clients need a token, and `cluster.adminToken` has all rights. */
+export async function requireTokens(cluster) {
+  const issuer = await Issuer.create(cluster.folder);
+  cluster.settings.auth = { keys: `[${issuer.yaml}]` };
+  cluster.adminToken = issuer.token({ '*': 'admin' });
+}
+
 /**
  * Starts two nodes that want tokens.
  *

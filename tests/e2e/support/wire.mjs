@@ -6,7 +6,7 @@ const CLOSE_MS = 10_000;
 
 export class Wire {
   /** Opens a connection. `protocols` are the WebSocket subprotocols. */
-  static async open(url, { protocols = ['inkmesh.v1'], headers, hello, perMessageDeflate = false } = {}) {
+  static async open(url, { protocols = ['inkmesh.v1'], headers, hello, token, perMessageDeflate = false } = {}) {
     const wire = new Wire();
     wire.socket = new WebSocket(url, protocols, { headers, perMessageDeflate, skipUTF8Validation: false });
     const forget = whileOpen(() => wire.socket.terminate());
@@ -29,7 +29,7 @@ export class Wire {
       wire.error = error;
     });
     if (hello) {
-      wire.send({ type: 'hello', client: hello });
+      wire.send({ type: 'hello', client: hello, token });
       wire.welcome = await wire.next('welcome');
     }
     return wire;
