@@ -14,6 +14,13 @@ bool was_given_up(const CoreStatus& core, const NodeId& node) {
                      [&node](const GivenUpNode& one) { return one.node == node; });
 }
 
+/// The core remembers a refusal for some seconds, also if the node has been added again meanwhile.
+bool is_still_removed(const CoreStatus& core, const RefusedProcess& process) {
+  return process.reason == RefusedProcess::Reason::removed &&
+         std::none_of(core.peers.begin(), core.peers.end(),
+                      [&process](const PeerStatus& peer) { return peer.id == process.node; });
+}
+
 /// Empty: the change waits for nothing that needs a decision of the operator.
 std::string stalled_change_text(const CoreStatus& core) {
   const ListChangeStatus& change = core.list_change;
@@ -109,7 +116,7 @@ std::vector<std::string> member_problems(const ClusterConfig& config, const Core
   for (const RefusedProcess& process : core.refused) {
     if (process.reason != RefusedProcess::Reason::removed) {
       out.push_back(process.text);
-    } else if (was_given_up(core, process.node)) {
+    } else if (is_still_removed(core, process) && was_given_up(core, process.node)) {
       out.push_back(
           process.node +
           " was given up and is running again. It accepts no clients, and may have acknowledged strokes that the "
@@ -125,8 +132,7 @@ std::vector<std::string> member_problems(const ClusterConfig& config, const Core
 std::vector<std::string> member_notes(const Snapshot& now) {
   std::vector<std::string> out;
   for (const RefusedProcess& process : now.core.refused) {
-    if (process.reason == RefusedProcess::Reason::removed && !was_given_up(now.core, process.node))
-      out.push_back(process.text);
+    if (is_still_removed(now.core, process) && !was_given_up(now.core, process.node)) out.push_back(process.text);
   }
   std::vector<NodeId> lost;
   unsigned percent = 0;
@@ -144,7 +150,8 @@ std::vector<std::string> member_notes(const Snapshot& now) {
 
 bool is_refused(const CoreStatus& core, const NodeId& peer) {
   return std::any_of(core.refused.begin(), core.refused.end(), [&peer](const RefusedProcess& process) {
-    return process.node == peer && process.reason != RefusedProcess::Reason::wrong_address;
+    return process.node == peer && process.reason != RefusedProcess::Reason::wrong_address &&
+           process.reason != RefusedProcess::Reason::removed;
   });
 }
 

@@ -40,6 +40,13 @@ std::string full_store(const NodeId& node) {
          " refuses new strokes, reading still works. No stroke that was acknowledged is lost. " + advice_for_room(node);
 }
 
+/// The peers run and refuse this process, so it does not help to start them or to repair the network.
+bool is_refused_by_peers(const CoreStatus& core) {
+  return std::any_of(core.not_ready_reasons.begin(), core.not_ready_reasons.end(), [](const std::string& reason) {
+    return starts_with(reason, "keys:") || starts_with(reason, "other cluster:") || starts_with(reason, "superseded:");
+  });
+}
+
 void add_resync(const CoreStatus& core, Problems& out) {
   if (!core.needs_resync || core.list_change.stage == ListChangeStatus::Stage::joining) return;
   std::vector<std::string> missing;
@@ -66,9 +73,9 @@ void add_acknowledgements(const ClusterConfig& config, const CoreStatus& core, P
       core.self + " acknowledges no strokes: each must be on the disks of " + core.lacks_quorum + " (ack), but " +
       core.self + " reaches " + counted(static_cast<std::uint64_t>(reachable), "node") + ", itself included" +
       (reachable < config.ack ? "" : ", and these are too few machines or zones") +
-      ". People can draw, and their strokes are acknowledged later (" + std::to_string(core.pending_acks) +
-      " waiting). Start the missing nodes" + (missing.empty() ? "" : " (" + missing + ")") +
-      ", or repair the network." +
+      (core.ready ? ". People can draw, and their strokes" : ". Strokes") + " are acknowledged later (" +
+      std::to_string(core.pending_acks) + " waiting). Start the missing nodes" +
+      (missing.empty() ? "" : " (" + missing + ")") + ", or repair the network." +
       (config.ack_zones > 1 ? " If a zone is lost, see 'Change the cluster' in docs/operating/operations.md." : ""));
 }
 
@@ -218,7 +225,7 @@ void add_peer(const ClusterConfig& config, const Snapshot& now, const PeerStatus
   const std::string keys =
       is_encrypted(config) ? " If it runs, compare its key with the other nodes' cluster files." : "";
   // Another problem says why it is no peer.
-  if (!is_reachable(peer) && is_refused(core, peer.id)) return;
+  if (!is_reachable(peer) && (is_refused(core, peer.id) || is_refused_by_peers(core))) return;
   const std::string files = is_reachable(peer) ? "" : advice_for_running_peer(config, now, peer.id);
   const mesh::MeshStats::Peer* const link = link_to(now, peer);
   const bool is_linked = link != nullptr && link->is_linked;
@@ -298,9 +305,10 @@ std::vector<std::string> problems(const ClusterConfig& config, const Snapshot& n
   // It knows nothing of the cluster any more.
   if (core.list_change.has_left() || !core.removed_by.empty()) return out;
   const std::string impairment = certificate_impairment(now.server, now.time_us);
-  const bool is_first = is_first_start(core);
+  const bool is_shut_out = is_refused_by_peers(core);
+  const bool is_first = !is_shut_out && is_first_start(core);
   for (const std::string& reason : core.not_ready_reasons) {
-    if (is_first && starts_with(reason, "starting:")) continue;
+    if ((is_first || is_shut_out) && starts_with(reason, "starting:")) continue;
     // The warning about the certificate says more.
     if (reason != impairment) out.push_back(core.self + " accepts no clients: " + explained_reason(core, reason));
   }
@@ -308,7 +316,7 @@ std::vector<std::string> problems(const ClusterConfig& config, const Snapshot& n
   add_reload(now, out);
   if (is_first) {
     out.push_back(first_start_text(config, now));
-  } else {
+  } else if (!is_shut_out) {
     add_resync(core, out);
     add_acknowledgements(config, core, out);
   }

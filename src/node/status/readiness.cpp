@@ -1,5 +1,6 @@
 #include "node/status/readiness.h"
 
+#include <algorithm>
 #include <string_view>
 
 #include "base/text.h"
@@ -18,13 +19,16 @@ std::string some_of(std::vector<std::string> names) {
 
 /// The peers that are not up, run with another node list, or have not sent what they hold for this node.
 std::string awaited_peers(const CoreStatus& core) {
+  // No peer can finish a resync while another one is away, so the running peers need no attention.
+  const auto is_away = [](const PeerStatus& peer) { return peer.resync_waits && peer.state != "up"; };
+  const bool is_blocked = core.needs_resync && std::any_of(core.peers.begin(), core.peers.end(), is_away);
   std::vector<std::string> peers;
   for (const PeerStatus& peer : core.peers) {
     if (peer.state != "up") {
       peers.push_back(peer.id + (peer.state == "unknown" ? " (not reached yet)" : " (" + peer.state + ")"));
     } else if (!peer.same_list) {
       peers.push_back(peer.id + " (another node list is in force there)");
-    } else if (!peer.handed_over) {
+    } else if (!peer.handed_over && !is_blocked) {
       peers.push_back(peer.id + " (comparing stores)");
     }
   }

@@ -218,6 +218,39 @@ TEST(Problems, ARetiredNodeIsANoteAndNodesThatWereGivenUpAreOneFor30Days) {
   EXPECT_THAT(notes({}, now), ElementsAre("retired"));
 }
 
+TEST(Problems, ANodeThatWasAddedAgainIsNotCalledRemoved) {
+  Snapshot now = healthy();
+  now.core.refused = {{"ws2", "", RefusedProcess::Reason::removed, "retired"}};
+  EXPECT_THAT(notes({}, now), IsEmpty());
+  now.core.given_up = {{"ws2", now.time_us, 10}};
+  EXPECT_THAT(problems_of(now), IsEmpty());
+  now.core.peers[0].state = "down";
+  EXPECT_THAT(problems_of(now), ElementsAre(StartsWith("ws2 does not answer")));
+}
+
+TEST(Problems, ANodeThatItsPeersRefuseDoesNotAskToStartThem) {
+  Snapshot now = healthy();
+  now.core.ready = false;
+  now.core.peers[0].state = "unknown";
+  now.core.lacks_quorum = "2 nodes";
+  now.core.needs_resync = true;
+  for (const ResyncReason resync : {ResyncReason::new_or_lost, ResyncReason::restored}) {
+    now.core.resync_reason = resync;
+    for (const std::string reason : {"keys: a", "other cluster: a", "superseded: a"}) {
+      now.core.not_ready_reasons = {reason, "starting: b"};
+      EXPECT_THAT(problems_of(now), ElementsAre(StartsWith("ws1 accepts no clients: " + reason)));
+    }
+  }
+}
+
+TEST(Problems, OnlyAReadyNodeSaysThatPeopleCanDraw) {
+  Snapshot now = healthy();
+  now.core.lacks_quorum = "2 nodes";
+  EXPECT_THAT(problems_of(now), ElementsAre(HasSubstr("People can draw")));
+  now.core.ready = false;
+  EXPECT_THAT(problems_of(now), ElementsAre(Not(HasSubstr("People can draw"))));
+}
+
 TEST(Problems, AStoreThatIsFullOrWillBe) {
   Snapshot now = healthy();
   now.store.capacity_bytes = 100;

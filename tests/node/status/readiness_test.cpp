@@ -36,6 +36,17 @@ TEST(Readiness, AStartingOrJoiningNodeNamesItsPeers) {
   EXPECT_THAT(explained_reason(core, "starting: a"), EndsWith("ws12 (down) and 89 more"));
 }
 
+TEST(Readiness, AResyncThatWaitsForAMissingPeerNamesOnlyThatPeer) {
+  CoreStatus core;
+  core.needs_resync = true;
+  add_peer(core, "down", true, false);
+  add_peer(core, "up", true, false);
+  core.peers[0].resync_waits = core.peers[1].resync_waits = true;
+  EXPECT_THAT(explained_reason(core, "starting: a"), EndsWith("It waits for ws2 (down)"));
+  core.peers[0].state = "up";
+  EXPECT_THAT(explained_reason(core, "starting: a"), EndsWith("ws2 (comparing stores), ws3 (comparing stores)"));
+}
+
 TEST(Readiness, ALeavingNodeSaysWhetherItMayBeSwitchedOff) {
   using Stage = ListChangeStatus::Stage;
   CoreStatus core;
