@@ -341,14 +341,15 @@ void run_until_signal(const ClusterConfig& file, const NodeId& self, const RunOp
   const auto revocations = std::make_shared<access::Revocations>();
   server::ServerPolicy policy = server_policy(file, revocations);
   const access::Validity certificate = access::validity_of(policy.tls.get());
-  if (const NodeSettings* const listed = find_node(file.nodes, self)) own_key(file, *listed);
+  const NodeSettings* const listed = find_node(file.nodes, self);
+  auto key = listed != nullptr ? own_key(file, *listed) : nullptr;
   std::vector<Webhook> hooks = load_webhooks(file);
 
   const std::string path = path_of(file.storage.path, self);
   const store::OpenedStore opened = open_store({path, file.storage.map_size_bytes, self}, signals);
   const auto& store = opened.store;
   const StoreAtStart stored = store->at_start();
-  note_losses(*store, options.restored);
+  if (options.restored) mark_restored(*store);
   if (store->wal_damaged()) {
     log(Severity::warning, "the store's write-ahead log has lost records: the node resyncs from its peers",
         {{"store", path}});
@@ -358,7 +359,7 @@ void run_until_signal(const ClusterConfig& file, const NodeId& self, const RunOp
   // A start with another node list is a start with the former one, and a reload.
   const ClusterConfig& config = start.former ? *start.former : file;
   const NodeSettings own = node_settings(config, self);
-  const auto key = own_key(config, own);
+  if (listed == nullptr) key = own_key(config, own);
   const server::ServerSettings server_options = server_settings(std::move(policy), own, options);
   const LoopbackListening loopback = loopback_listening(own);
   if (!loopback.for_clients.empty()) log(Severity::warning, unreachable_for_clients(self, loopback.for_clients));

@@ -55,6 +55,14 @@ ClusterConfig with_list_in_force(const ClusterConfig& file, const NodeState& sta
   return config;
 }
 
+/// True if readers of the change feed may have seen changes that the store no longer has.
+bool has_new_loss(const std::map<std::string, std::string>& meta) {
+  const auto mark = meta.find(kCompleteMark);
+  if (mark == meta.end()) return false;
+  const ResyncReason reason = resync_reason(mark->second);
+  return reason == ResyncReason::restored || reason == ResyncReason::copied || reason == ResyncReason::lost_records;
+}
+
 void require_accepted(const StartPlan& plan, const StartFacts& facts) {
   if (plan.refusal == StartPlan::Refusal::not_listed) {
     throw NotListed("--node " + facts.self + ": it has a store here, but the nodes of the cluster file are " +
@@ -71,14 +79,9 @@ void require_accepted(const StartPlan& plan, const StartFacts& facts) {
 
 }  // namespace
 
-void note_losses(store::Store& store, bool is_restored) {
-  if (is_restored && !put_entries(store, {{kCompleteMark, std::string(name_of(ResyncReason::restored))}}))
+void mark_restored(store::Store& store) {
+  if (!put_entries(store, {{kCompleteMark, std::string(name_of(ResyncReason::restored))}}))
     throw std::runtime_error("cannot mark the store as restored, because it is full. Free space on its disk");
-  const ResyncReason reason = resync_reason(store.meta()[kCompleteMark]);
-  if (reason != ResyncReason::restored && reason != ResyncReason::copied && reason != ResyncReason::lost_records)
-    return;
-  if (!put_entries(store, {{std::string(kSetBackEntry), epoch_from_bits(random_seed())}}))
-    log(Severity::warning, "the store is full, so readers of the change feed may get no reset for what it has lost");
 }
 
 StartState start_state(const ClusterConfig& file, const NodeId& self, const RunOptions& options, store::Store& store,
@@ -105,6 +108,10 @@ StartState start_state(const ClusterConfig& file, const NodeId& self, const RunO
     start.state.nodes[node.id].entry = node;
 
   start.unwritten = entries_at_start(start.state);
+  // The feed's reset comes first, because the other entries clear the mark of the loss.
+  if (has_new_loss(meta))
+    start.unwritten.insert(start.unwritten.begin(),
+                           MetaEntry{std::string(kSetBackEntry), epoch_from_bits(random_seed())});
   if (put_entries(store, start.unwritten)) {
     start.unwritten.clear();
     std::filesystem::remove(kept_list);

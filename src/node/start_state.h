@@ -26,8 +26,8 @@ struct StartState {
   std::vector<MetaEntry> unwritten = {};
 };
 
-/// Adds `--restored` to the losses that the store has found, and resets the change feed if there is any. Throws std::runtime_error.
-void note_losses(store::Store& store, bool is_restored);
+/// Adds `--restored` to the losses that the store has found. Throws std::runtime_error.
+void mark_restored(store::Store& store);
 
 /// Throws NotListed, or std::runtime_error with the remedy if the node must not start with this file. The store is unchanged then.
 StartState start_state(const ClusterConfig& file, const NodeId& self, const RunOptions& options, store::Store& store,
