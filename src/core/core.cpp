@@ -566,7 +566,7 @@ void Core::Parts::admit_clients() {
   const std::string& excluded = hellos.role().excluded;
   core::Admission::State health;
   health.draining = publisher.draining();
-  health.excluded = membership.superseded() ? "superseded: " + membership.why_superseded() : excluded;
+  health.excluded = excluded;
   if (publisher.store_is_full()) health.faults.emplace_back("full: the disk has no space for new strokes");
   if (membership.clock_wrong()) health.faults.push_back("clock: " + membership.clock_error());
   health.faults.insert(health.faults.end(), impairments.begin(), impairments.end());

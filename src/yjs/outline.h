@@ -22,7 +22,7 @@ struct Outline {
   std::size_t structs = 0;  ///< of the update
   /// False: Yjs takes the update, but writes none like it. It has structs or deletions of length 0, clients or deletions out of order or
   /// repeated, or trailing bytes. Such an update must go through combine() before it is stored
-  /// or sent. Stores of 0.2.0 may have updates with clients out of order, which are harmless.
+  /// or sent. Older stores may have updates with clients out of order, which are harmless.
   bool is_regular = true;
   std::size_t trailing_bytes = 0;  ///< behind the end of the update. Yjs ignores them
 

@@ -26,7 +26,9 @@ Role role_of(const RoleFacts& facts) {
   Role role{why_shut_out(facts)};
   role.is_shut_out = !role.excluded.empty();
   role.acknowledges = !role.is_shut_out && !facts.joins;
-  if (facts.leaves) {
+  if (!facts.superseded.empty()) {
+    role.excluded = "superseded: " + facts.superseded;
+  } else if (facts.leaves) {
     role.excluded = "leaving: the node is not in the cluster file any more";
   } else if (facts.joins) {
     role.excluded = "joining: the node gets its strokes from the others first";
@@ -34,7 +36,7 @@ Role role_of(const RoleFacts& facts) {
     role.excluded = "unreachable: the other nodes do not find this process at the node's mesh address";
   }
   // The peers send their deletions to another process.
-  role.is_shut_out = role.is_shut_out || facts.is_superseded || facts.is_misplaced;
+  role.is_shut_out = role.is_shut_out || !facts.superseded.empty() || facts.is_misplaced;
   return role;
 }
 

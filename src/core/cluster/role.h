@@ -23,7 +23,7 @@ struct RoleFacts {
   std::size_t foreign = 0;         ///< addresses at which a node of another cluster answers
   std::size_t refusing_key = 0;    ///< peers that have proved their key and refused ours
   std::size_t with_other_key = 0;  ///< addresses of peers at which a process has a key that is not in the file
-  bool is_superseded = false;      ///< see Membership::superseded(), which also gives the reason
+  std::string superseded = {};     ///< see Membership::why_superseded(); empty: the peers use no other process
 };
 
 struct Role {

@@ -63,11 +63,13 @@ bool Witnesses::has_lost_own(const Origin& origin) {
 void Witnesses::on_committed(const Committed& event) {
   committed_ = event.ticket;
   own_.commits = std::max(own_.commits, event.position);
+  may_owe_ = true;
 }
 
 void Witnesses::report() {
   for (const NodeIx peer : links_.receivers())
     report_to(peer);
+  if (!may_owe_) return;
   if (turn_.ms() < report_ms_) return;
   const std::vector<NodeIx>& contacts = cluster_.contacts();
   for (std::size_t left = contacts.size(); left > 0; --left) {
@@ -75,6 +77,7 @@ void Witnesses::report() {
     report_ms_ = turn_.ms() + kIdleReportMs;
     return;
   }
+  may_owe_ = false;
 }
 
 bool Witnesses::report_to(NodeIx node) {
@@ -100,6 +103,7 @@ const StorePosition& Witnesses::witnessed(NodeIx peer) const {
 
 void Witnesses::on_session(NodeIx peer) {
   peers_[peer].reported = 0;
+  may_owe_ = true;
   // A disk is set back while its node is away, so this is the report that matters.
   save(peer);
   const NodeId& id = cluster_.id(peer);
@@ -109,6 +113,7 @@ void Witnesses::on_session(NodeIx peer) {
 }
 
 void Witnesses::tick() {
+  may_owe_ = true;  // a peer may have become reachable
   if (turn_.ms() >= save_ms_) save();
 }
 

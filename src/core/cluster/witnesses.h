@@ -77,6 +77,7 @@ class Witnesses {
   Ticket committed_ = 0;  ///< the last Append on the disk
   Origin last_origin_;    ///< of the process before this one; empty: there was none, or its loss is known
   ByPeer<Peer> peers_;
+  bool may_owe_ = true;        ///< false: no contact has needed a report since the last commit, session or tick
   std::size_t next_idle_ = 0;  ///< rotates over the contacts
   MonotonicMs report_ms_ = 0;  ///< when a peer without other traffic may get the next report
   MonotonicMs save_ms_ = 0;

@@ -214,7 +214,7 @@ void Hellos::update_role() {
   facts.leaves = list_change_.leaves();
   facts.joins = list_change_.joins();
   facts.is_misplaced = membership_.is_misplaced(kOneWayMs);
-  facts.is_superseded = membership_.superseded();
+  if (membership_.superseded()) facts.superseded = membership_.why_superseded();
   facts.foreign = membership_.foreign_peers();
   for (const NodeIx peer : cluster_.peers()) {
     if (membership_.reachable(peer)) ++facts.reachable;

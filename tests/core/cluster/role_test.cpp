@@ -17,7 +17,7 @@ struct Row {
 };
 
 TEST(Role, FollowsTheTable) {
-  // The facts: removed_by, is_new, nodes, leaves, joins, is_misplaced, reachable, foreign, refusing_key, with_other_key, is_superseded.
+  // The facts: removed_by, is_new, nodes, leaves, joins, is_misplaced, reachable, foreign, refusing_key, with_other_key, superseded.
   const std::vector<Row> rows = {
       {"a member", {"", false, 3, false, false, false, 2}, "", true, true},
       {"a member that is cut off", {"", false, 3}, "", true, true},
@@ -27,7 +27,8 @@ TEST(Role, FollowsTheTable) {
       {"a retired node boots", {"ws1", false, 4}, "removed", false, false},
       {"two retired nodes boot", {"ws1", false, 5, false, false, true, 1}, "removed", false, false},
       {"the peers call another address", {"", false, 3, false, false, true}, "unreachable", false, true},
-      {"a replaced machine boots", {"", false, 3, false, false, false, 0, 0, 0, 0, true}, "", false, true},
+      {"a replaced machine boots", {"", false, 3, false, false, false, 0, 0, 0, 0, "a"}, "superseded", false, true},
+      {"a leaving node runs twice", {"", false, 3, true, false, false, 0, 0, 0, 0, "a"}, "superseded", false, true},
       {"one peer has a foreign store", {"", false, 3, false, false, false, 1, 1}, "", true, true},
       {"one of two stores is foreign", {"", false, 2, false, false, false, 0, 1}, "", true, true},
       {"this store is foreign", {"", false, 3, false, false, false, 0, 2}, "other cluster", false, false},
