@@ -15,6 +15,10 @@ namespace {
 /// While people draw, some strokes are always on their way to a peer.
 constexpr std::uint64_t kLagStrokesMax = 1'000;
 
+/// How the problems that advise starting a peer begin, after its id. See add_peer() in node/status/problems.cpp.
+constexpr const char* kPeerIsDown = " does not answer other nodes.";
+constexpr const char* kPeerWasNotReached = " has not been reached by other nodes";
+
 /// The nodes for each text.
 using NodesByText = std::map<std::string, std::vector<std::string>>;
 
@@ -26,6 +30,12 @@ void add_once(std::vector<std::string>& texts, std::string text) {
 bool reports_other_list(const NodeStatus& status) {
   const std::string stage = status.object("list_change").text("stage");
   return status.flag("cluster_files_differ") || (!stage.empty() && stage != "none");
+}
+
+/// The node takes it that all others have its new list, so its own problems mention no difference.
+bool has_begun_move(const NodeStatus* status) {
+  const std::string stage = status->object("list_change").text("stage");
+  return stage == "moving" || stage == "moved";
 }
 
 std::uint64_t deletions_known_to(const NodeStatus& status) {
@@ -65,6 +75,7 @@ class Judge {
         add_member(*node.status);
       }
     }
+    add_unreached();
     for (const auto& [text, observers] : of_peers_)
       verdict_.problems.push_back(text + " Seen by " + joined(observers) + ".");
     compare_lists(members);
@@ -81,7 +92,7 @@ class Judge {
     const std::string id = status.id();
     const bool reports_problem = !status.texts("problems").empty();
     for (std::string& text : status.texts("problems"))
-      add_once(verdict_.problems, std::move(text));
+      add_reported(id, std::move(text));
     for (std::string& text : status.texts("notes"))
       add_once(verdict_.notes, std::move(text));
     if (!reports_problem && !status.flag("ready")) verdict_.problems.push_back(id + " accepts no clients.");
@@ -92,6 +103,30 @@ class Judge {
     for (const JsonObject& peer : status.objects("peers")) {
       if (std::string text = peer_problem(status, peer, reports_problem); !text.empty()) of_peers_[text].push_back(id);
     }
+  }
+
+  /// A node cannot tell whether a silent peer runs. If that peer has answered here, the advice to start it is wrong.
+  void add_reported(const std::string& observer, std::string text) {
+    const std::string subject = text.substr(0, text.find(' '));
+    const bool is_absent = starts_with(text, subject + kPeerIsDown) || starts_with(text, subject + kPeerWasNotReached);
+    if (is_absent && statuses_.count(subject) != 0) {
+      unreached_[subject].push_back(observer);
+    } else {
+      add_once(verdict_.problems, std::move(text));
+    }
+  }
+
+  void add_unreached() {
+    if (unreached_.empty()) return;
+    std::vector<std::string> nodes;
+    nodes.reserve(unreached_.size());
+    for (const auto& [id, observers] : unreached_)
+      nodes.push_back(id + " (by " + joined(observers) + ")");
+    verdict_.problems.push_back(
+        "These nodes run, but are not reached: " + joined(nodes) +
+        ". That is normal just after a start. If it lasts and no other problem explains it, put the current cluster "
+        "file on every server, and run systemctl restart inkmesh@ID where it differed: all nodes have keys, or none. "
+        "If no file differed, run inkmesh check FILE --node ID on these servers, and check the network.");
   }
 
   /// Empty: all is well between the two nodes, or the node's own problems say what is not.
@@ -123,9 +158,10 @@ class Judge {
 
   /// Nodes notice different lists only if they reach each other.
   void compare_lists(const std::vector<const NodeStatus*>& members) {
+    const bool is_moving = std::any_of(members.begin(), members.end(), has_begun_move);
     NodesByText lists;
     for (const NodeStatus* const status : members) {
-      if (reports_other_list(*status)) return;
+      if (!is_moving && reports_other_list(*status)) return;
       lists[node_list_text(*status)].push_back(status->id());
     }
     if (lists.size() < 2) return;
@@ -153,6 +189,7 @@ class Judge {
   const std::vector<NodeAnswer>& nodes_;
   std::map<std::string, const NodeStatus*> statuses_;  ///< by id
   NodesByText of_peers_;                               ///< with the nodes that see the problem
+  NodesByText unreached_;                              ///< nodes that have answered, with those that miss them
   Verdict verdict_;
 };
 

@@ -43,7 +43,7 @@ std::string stalled_change_text(const CoreStatus& core) {
   }
   if (std::none_of(change.missing.begin(), change.missing.end(), is_awaited)) return {};
   return "The change of the node list waits for removed nodes that are down: " + joined(change.missing) +
-         ". They may have the only copies of strokes. Start them with the new cluster file." + way_out;
+         ". They may have the only copies of strokes. They must run with the new cluster file." + way_out;
 }
 
 /// Empty: the list does not change.
@@ -53,16 +53,17 @@ std::string list_change_text(const ClusterConfig& config, const CoreStatus& core
   const ListChangeStatus& change = core.list_change;
   const std::string& self = core.self;
   const std::string others = joined(change.waits_for);
-  const std::string keep = change.leaves ? " Keep " + self + " running." : "";
+  const std::string keep =
+      change.leaves ? " Keep " + self + " running. If it was added to the cluster file again, reload it." : "";
   const auto is_here_or_new = [](const PeerStatus& peer) { return peer.state != "down"; };
   switch (change.stage) {
     case Stage::waiting:
       return "The node list changes once " + others + " can take part. Until then the old list is in force" +
              (std::all_of(core.peers.begin(), core.peers.end(), is_here_or_new) ? ", and nothing changes for users."
                                                                                 : ".") +
-             " Put the cluster file on each server and reload its node, also on servers that it removes. Start new "
-             "nodes, and upgrade those of an older "
-             "release. If a node is permanently lost, remove its entry in the same file.";
+             " Put the cluster file on each server and reload its node, also on servers that it removes. New nodes "
+             "must run, and those of an older release need an upgrade. "
+             "If a node is permanently lost, remove its entry in the same file.";
     case Stage::moving:
       return "The node list changes: " + self + " has given " + std::to_string(change.percent) +
              " % of its drawings to their new homes" + (others.empty() ? "." : ", and is sending to " + others + ".") +

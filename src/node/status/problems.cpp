@@ -50,18 +50,15 @@ bool is_refused_by_peers(const CoreStatus& core) {
 void add_resync(const CoreStatus& core, Problems& out) {
   if (!core.needs_resync || core.list_change.stage == ListChangeStatus::Stage::joining) return;
   std::vector<std::string> missing;
-  bool one_is_away = false;
   for (const PeerStatus& peer : core.peers) {
     if (!peer.resync_waits) continue;
     missing.push_back(is_reachable(peer) ? peer.id : peer.id + " (" + peer.state + ")");
-    one_is_away = one_is_away || !is_reachable(peer);
   }
   std::string reason(name_of(core.resync_reason));
   std::replace(reason.begin(), reason.end(), '_', ' ');
   std::string text =
       core.self + " is resyncing its store (" + reason + "). Until this ends, it reports no history as complete.";
   if (!missing.empty()) text += " It still has to compare its store with " + joined(missing) + ".";
-  if (one_is_away) text += " Start the missing nodes." + std::string(kRemoveLostNodes);
   out.push_back(std::move(text));
 }
 
@@ -74,8 +71,8 @@ void add_acknowledgements(const ClusterConfig& config, const CoreStatus& core, P
       core.self + " reaches " + counted(static_cast<std::uint64_t>(reachable), "node") + ", itself included" +
       (reachable < config.ack ? "" : ", and these are too few machines or zones") +
       (core.ready ? ". People can draw, and their strokes" : ". Strokes") + " are acknowledged later (" +
-      std::to_string(core.pending_acks) + " waiting). Start the missing nodes" +
-      (missing.empty() ? "" : " (" + missing + ")") + ", or repair the network." +
+      std::to_string(core.pending_acks) + " waiting)." +
+      (missing.empty() ? "" : " It does not reach " + missing + ".") +
       (config.ack_zones > 1 ? " If a zone is lost, see 'Change the cluster' in docs/operating/operations.md." : ""));
 }
 
@@ -195,15 +192,16 @@ const mesh::MeshStats::Peer* link_to(const Snapshot& now, const PeerStatus& peer
 /// What to check if a peer runs and is not reached. Empty if another problem of this node names the cause.
 std::string advice_for_running_peer(const ClusterConfig& config, const Snapshot& now, const NodeId& peer) {
   if (awaits_other_encryption(now) || loopback_keeps_peers_out(config, now)) return {};
-  return " If it runs, run inkmesh check FILE --node " + peer + " on its server, and compare " +
+  return "run inkmesh check FILE --node " + peer + " on its server, and compare " +
          (is_encrypted(config) ? "its key with the other nodes' cluster files" : "its cluster file with this node's") +
          ": all nodes have keys, or none.";
 }
 
 /// The store is empty and nothing has gone wrong so far: the node only waits for its peers, as at the first start of a cluster.
+/// It may have a cluster id already: the first node hands that out before the others have met each other.
 bool is_first_start(const CoreStatus& core) {
-  const auto is_expected = [&core](const PeerStatus& peer) {
-    return peer.other_version == 0 && (is_reachable(peer) || (peer.state == "unknown" && core.cluster_id.empty()));
+  const auto is_expected = [](const PeerStatus& peer) {
+    return peer.other_version == 0 && (is_reachable(peer) || peer.state == "unknown");
   };
   return core.needs_resync && core.resync_reason == ResyncReason::new_or_lost && core.channels == 0 &&
          core.pending_acks == 0 && core.list_change.stage == ListChangeStatus::Stage::none && core.refused.empty() &&
@@ -215,18 +213,22 @@ std::string first_start_text(const ClusterConfig& config, const Snapshot& now) {
   const std::string missing = peers_that(now.core, [](const PeerStatus& peer) { return !is_reachable(peer); });
   if (missing.empty())
     return now.core.self + " has started with an empty store, and is still comparing it with its peers.";
+  const std::string advice = advice_for_running_peer(config, now, "ID");
   return "Nodes with an empty store are waiting for " + missing +
-         ", which is normal at the first start of a cluster. Start each missing node." +
-         advice_for_running_peer(config, now, "ID");
+         ", which is normal at the first start of a cluster. Every listed node must run." +
+         (advice.empty() ? "" : " If one runs and stays missing, " + advice);
 }
 
+/// Only the problems of a down or unknown peer advise starting it. `inkmesh status` knows them by their first words, and
+/// replaces them if that peer has answered it.
 void add_peer(const ClusterConfig& config, const Snapshot& now, const PeerStatus& peer, Problems& out) {
   const CoreStatus& core = now.core;
   const std::string keys =
       is_encrypted(config) ? " If it runs, compare its key with the other nodes' cluster files." : "";
   // Another problem says why it is no peer.
   if (!is_reachable(peer) && (is_refused(core, peer.id) || is_refused_by_peers(core))) return;
-  const std::string files = is_reachable(peer) ? "" : advice_for_running_peer(config, now, peer.id);
+  const std::string advice = is_reachable(peer) ? "" : advice_for_running_peer(config, now, peer.id);
+  const std::string files = advice.empty() ? "" : " If it runs, " + advice;
   const mesh::MeshStats::Peer* const link = link_to(now, peer);
   const bool is_linked = link != nullptr && link->is_linked;
   if (is_linked && !link->is_heard) {
@@ -236,7 +238,8 @@ void add_peer(const ClusterConfig& config, const Snapshot& now, const PeerStatus
                   peer.id + " to all nodes." + keys);
   } else if (peer.state == "down") {
     out.push_back(peer.id + " does not answer other nodes. They store its channels meanwhile. Start " + peer.id +
-                  " again if it has stopped, or repair the network." + files);
+                  " again if it has stopped, or repair the network." + files +
+                  std::string(peer.resync_waits ? kRemoveLostNodes : ""));
   }
   if (peer.state == "unknown" && !is_first_start(core)) {
     out.push_back(peer.id + " has not been reached by other nodes since they started. Start " + peer.id +
@@ -245,8 +248,8 @@ void add_peer(const ClusterConfig& config, const Snapshot& now, const PeerStatus
   }
   if (!is_reachable(peer) && peer.deletions_missing != 0) {
     out.push_back(peer.id + " has not confirmed the deletion of " + counted(peer.deletions_missing, "channel") +
-                  ". Its disk may still have their strokes. It deletes them when it starts. If its machine is "
-                  "permanently broken, nobody else may get its disk.");
+                  ". Its disk may still have their strokes. It deletes them once it reaches the other nodes. "
+                  "If its machine is permanently broken, nobody else may get its disk.");
   }
   if (is_reachable(peer) && link != nullptr && !is_linked && peer.other_version == 0) {
     out.push_back(core.self + " cannot send strokes to " + peer.id + ", whose mesh address does not answer." + keys);

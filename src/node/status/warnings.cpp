@@ -128,7 +128,7 @@ void add_damage(const CoreStatus& core, Warnings& out) {
   std::string text = "The disk of " + core.self + " has damaged strokes of these drawings: " + joined(drawings) +
                      ". They are at risk until another node sends a copy.";
   if (!waits_for.empty()) {
-    text += " " + core.self + " waits for " + joined(waits_for) + ". Start the nodes of these that are down.";
+    text += " " + core.self + " waits for " + joined(waits_for) + ", which must be running and reachable.";
   }
   out.push_back({"damage", text + " Keep the folders of all nodes, also that of " + core.self + "."});
 }

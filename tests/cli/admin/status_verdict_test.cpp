@@ -72,6 +72,28 @@ TEST(Verdict, AProblemThatTheNodeExplainsIsNotRepeated) {
   EXPECT_THAT(verdict_with(own + R"("needs_resync":true)", R"("handed_over":false)").problems, ElementsAre("own"));
 }
 
+TEST(Verdict, ANodeThatHasAnsweredNeedsNoStart) {
+  const NodeAnswer first = answer("ws1", R"("problems":["ws2 does not answer other nodes. Start ws2","ws2 is full"])");
+  const NodeAnswer second =
+      answer("ws2", R"("problems":["ws1 has not been reached by other nodes since they started. Start ws1",)"
+                    R"("ws3 does not answer other nodes. Start ws3"])");
+  EXPECT_THAT(judge({first}).problems, ElementsAre(EndsWith("Start ws2"), "ws2 is full"));
+  EXPECT_THAT(judge({first, second}).problems,
+              ElementsAre("ws2 is full", EndsWith("Start ws3"),
+                          AllOf(HasSubstr("not reached: ws1 (by ws2), ws2 (by ws1)."),
+                                HasSubstr("current cluster file"), HasSubstr("restart"))));
+}
+
+TEST(Verdict, ALeavingNodeThatOthersListAgainNeedsAReload) {
+  const auto at = [](const std::string& id, const std::string& stage) {
+    return answer(id, R"("problems":["own"],"nodes":[{"id":"ws1"}],"list_change":{"stage":")" + stage + "\"}");
+  };
+  EXPECT_THAT(judge({answer("ws1"), at("ws2", "moved")}).problems,
+              ElementsAre("own", AllOf(HasSubstr("At ws2: ws1 ("), EndsWith("reload each node."))));
+  EXPECT_THAT(judge({at("ws1", "moving"), at("ws2", "moved")}).problems, ElementsAre("own"));
+  EXPECT_THAT(judge({answer("ws1"), at("ws2", "waiting")}).problems, ElementsAre("own")) << "it asks for the reload";
+}
+
 TEST(Verdict, ChosenSettingsAndNormalStatesAreNotes) {
   const std::string open = R"("auth: none","insecure: true")";
   const Verdict verdict =

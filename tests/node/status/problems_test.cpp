@@ -61,9 +61,14 @@ TEST(Problems, AFirstStartIsOneProblemUntilSomethingIsAtStake) {
   first.core.peers = {peer("ws2", "unknown"), peer("ws3", "unknown")};
   first.core.lacks_quorum = "2 nodes";
   EXPECT_THAT(problems_of(first), ElementsAre(HasSubstr("waiting for ws2, ws3, which is normal")));
+  first.core.peers[0].state = "up";
+  first.core.cluster_id = "0123456789abcdef";
+  EXPECT_THAT(problems_of(first), ElementsAre(AllOf(HasSubstr("waiting for ws3, which is normal"),
+                                                    Not(HasSubstr("lost")), Not(HasSubstr("Start")))))
+      << "ws2 has met both, and has founded the cluster";
 
   std::vector<Snapshot> others(5, first);
-  others[0].core.cluster_id = "0123456789abcdef";
+  others[0].core.resync_reason = ResyncReason::lost_records;
   others[1].core.channels = 1;
   others[2].core.pending_acks = 1;
   others[3].core.peers[0].state = "down";
@@ -156,11 +161,22 @@ TEST(Problems, AResyncNamesItsReasonAndTheMissingNodes) {
   now.core.needs_resync = true;
   now.core.resync_reason = ResyncReason::lost_records;
   now.core.peers[0].resync_waits = true;
-  EXPECT_THAT(problems_of(now),
-              ElementsAre(AllOf(StartsWith("ws1 is resyncing its store (lost records)."),
-                                HasSubstr("compare its store with ws2."), Not(HasSubstr("Start the missing nodes")))));
+  EXPECT_THAT(problems_of(now), ElementsAre(AllOf(StartsWith("ws1 is resyncing its store (lost records)."),
+                                                  HasSubstr("compare its store with ws2."))));
   now.core.peers[0].state = "down";
-  EXPECT_THAT(problems_of(now)[0], AllOf(HasSubstr("with ws2 (down). Start the missing nodes")));
+  EXPECT_THAT(problems_of(now),
+              ElementsAre(HasSubstr("with ws2 (down)."), AllOf(HasSubstr("Start ws2"), HasSubstr("permanently lost"))));
+}
+
+TEST(Problems, OnlyThePeersOwnProblemAdvisesToStartIt) {
+  Snapshot now = healthy();
+  now.core.needs_resync = now.core.peers[0].resync_waits = true;
+  now.core.lacks_quorum = "2 nodes";
+  now.core.peers[0].state = "down";
+  now.core.peers[0].deletions_missing = 1;
+  const auto no_start = Not(::testing::ContainsRegex("[Ss]tart"));
+  EXPECT_THAT(problems_of(now),
+              ElementsAre(no_start, no_start, StartsWith("ws2 does not answer other nodes."), no_start));
 }
 
 TEST(Problems, TooFewNodesForAnAcknowledgement) {
@@ -184,7 +200,8 @@ TEST(Problems, AChangeOfTheNodeListShowsItsProgress) {
   EXPECT_THAT(problems_of(now)[0], AllOf(Not(HasSubstr("nothing changes")), HasSubstr("remove its entry")));
   now.core.peers[0].state = "up";
   now.core.list_change = {Stage::moving, true, 40, {"ws2"}};
-  EXPECT_THAT(problems_of(now), ElementsAre(AllOf(HasSubstr("40 %"), HasSubstr("Keep ws1 running."))));
+  EXPECT_THAT(problems_of(now),
+              ElementsAre(AllOf(HasSubstr("40 %"), HasSubstr("Keep ws1 running."), HasSubstr("again, reload it"))));
   now.core.list_change = {Stage::left, true, 0, {}};
   now.core.not_ready_reasons = {"leaving"};
   EXPECT_THAT(problems_of(now), ElementsAre(HasSubstr("Its server may be switched off.")));
