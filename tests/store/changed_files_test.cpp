@@ -145,6 +145,26 @@ TEST(ChangedFiles, AStartNoticesAShortOrMissingJournalEvenAfterAPowerCut) {
   }
 }
 
+TEST(ChangedFiles, TheJournalOfAnotherStoreDoesNotHideALoss) {
+  // Exchanged, so that one store gets later generations than its own, and the other earlier ones.
+  for (const bool with_hint : {false, true}) {
+    const std::array<TemporaryFolder, 2> folders;
+    for (const TemporaryFolder& folder : folders)
+      draw_and_die(folder);
+    for (const std::string name : {"/journal.0", "/journal.1", "/wal.hint"}) {
+      if (name == "/wal.hint" && !with_hint) continue;
+      const std::string first = file_bytes(folders[0].path() + name);
+      overwrite_at(folders[0].path() + name, 0, file_bytes(folders[1].path() + name));
+      overwrite_at(folders[1].path() + name, 0, first);
+    }
+    for (const TemporaryFolder& folder : folders) {
+      const auto store = open_at(folder.path());
+      const bool peers_notice = store->position() < 3;
+      EXPECT_TRUE(store->wal_damaged() || (with_hint && peers_notice));
+    }
+  }
+}
+
 TEST(ChangedFiles, APowerCutAnotherSegmentSizeAndUnneededJournalsAreNoLoss) {
   for (const std::size_t blocks : {8U, 16U, 32U}) {
     const TemporaryFolder folder;

@@ -216,6 +216,11 @@ int Wal::append(WalEntryWriter& entry, bool& flush_failed) {
   return 0;
 }
 
+void Wal::skip_to(std::uint64_t generation) {
+  files_[current_].generation = previous_ = generation;
+  record_ends();
+}
+
 void Wal::record_ends() {
   ends_.write({files_[0].generation, files_[0].end, files_[1].generation, files_[1].end});
 }

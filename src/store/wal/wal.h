@@ -55,7 +55,7 @@ class Wal {
   const std::string& path() const {
     return files_[current_].path;
   }
-  /// The generation of the current segment: 1, 2, 3, ...
+  /// The generation of the current segment. It rises by 1 with each next_segment().
   std::uint64_t generation() const {
     return files_[current_].generation;
   }
@@ -78,8 +78,8 @@ class Wal {
   /// errno, see append().
   int test_disk(bool& flush_failed);
 
-  /// Records how far the segments are flushed, which append() does by itself. The next start no longer finds an earlier `is_cut`.
-  void record_ends();
+  /// Gives the current segment, which must have no entry, a later generation. The next start no longer finds an earlier `is_cut`.
+  void skip_to(std::uint64_t generation);
   /// See WatchedFile.
   void check_files();
 
@@ -110,6 +110,7 @@ class Wal {
   int create_file(const std::string& path) const;
   int lengthen(int fd) const;
   int write_entry(File& file, std::string_view bytes);
+  void record_ends();
   void recover(std::uint64_t applied);
   void recover(File& file, std::uint64_t applied);
 

@@ -228,10 +228,12 @@ void WalStore::test_disk() {
   const int code = wal_.test_disk(flush_failed);
   WriteOutcome outcome = code == 0 ? WriteOutcome() : wal_failure(code, flush_failed);
   if (has_lmdb_all && outcome.result == WriteResult::ok) {
-    std::vector<MetaEntry> entries = checkpoint_entries(wal_.generation() - 1, position_);
+    // Each start skips a random number of generations, so that the segments of another store never pass for this store's.
+    const std::uint64_t generation = wal_.generation() + static_cast<std::uint32_t>(random_seed());
+    std::vector<MetaEntry> entries = checkpoint_entries(generation - 1, position_);
     entries.push_back({kSegmentsEntry, std::to_string(shorter_segment_bytes(folder_))});
     outcome = put_meta(entries);
-    if (outcome.result == WriteResult::ok) wal_.record_ends();
+    if (outcome.result == WriteResult::ok) wal_.skip_to(generation);
   }
   if (outcome.result != WriteResult::fatal) return;
   throw StoreError(outcome.detail + " The node starts only when the disk takes a test write.");

@@ -702,6 +702,7 @@ TEST(WalStore, ARestartWithBothSegmentsInUseLosesNothing) {
     ASSERT_GT(seq, 8U) << "one segment is full, the other begun";
     for (const char* name : {"journal.0", "journal.1"})
       std::filesystem::copy_file(with.folder.path() + "/" + name, crashed.path() + "/" + name);
+    ASSERT_EQ(open_lmdb(crashed)->put_meta({{"journal", with.lmdb->meta()["journal"]}}).result, WriteResult::ok);
     const auto store = open_wal_store(crashed, kNever, 8 * kWalBlockBytes);
     EXPECT_EQ(seqs_of(*store, "drawing", kA), up_to(seq));
     EXPECT_EQ(store->position(), seq);
