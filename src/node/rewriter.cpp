@@ -20,6 +20,7 @@ namespace {
 /// A node that has started catches up with its peers first.
 constexpr std::chrono::seconds kLookAtStore{5};
 constexpr std::chrono::hours kRewriteAgain{1};
+constexpr std::chrono::seconds kUpgradeAgain{600};
 constexpr std::chrono::seconds kLogRewrite{10};
 constexpr TimeUs kHalfDayUs = TimeUs{12} * 3600 * 1'000'000;
 
@@ -54,8 +55,11 @@ void Rewriter::run() {
     if (!pause(scaled(kLookAtStore))) return;
     // By now the node has finished deletions that its stop has interrupted, and has learned of those that it has missed.
     const TimeUs deleted_at_start_us = is_store_new_ ? 0 : store_.usage().deleted_since_us;
+    Clock::time_point upgrade_at;
     do {
-      if (is_due(deleted_at_start_us)) rewrite();
+      // Deleted bytes have a deadline, and packing can take hours.
+      if (is_due(deleted_at_start_us)) remove_deleted_bytes();
+      if (Clock::now() >= upgrade_at && !continue_upgrade()) upgrade_at = Clock::now() + scaled(kUpgradeAgain);
     } while (pause(failure().empty() ? Clock::duration(scaled(kLookAtStore)) : kRewriteAgain));
   } catch (const std::exception& error) {
     end_process(kExitHalted, std::string("the store failed: ") + error.what());
@@ -68,33 +72,59 @@ bool Rewriter::is_due(TimeUs deleted_at_start_us) const {
   return since_us != 0 && (since_us == deleted_at_start_us || wall_us() >= since_us + within_days_ * kHalfDayUs);
 }
 
-void Rewriter::rewrite() {
-  // A node that may not open that folder does not wait.
-  const Descriptor turn(open((folder_ + "/..").c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (turn && flock(turn.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) return;
-  const MonotonicMs began_ms = monotonic_ms();
-  const std::uint64_t file_bytes_before = store_.usage().file_bytes;
-  Clock::time_point resumed = Clock::now();
-  Clock::time_point log_at = resumed;
-  std::string failure = store_.rewrite([&](const store::RewriteProgress& progress) {
+store::ContinueRewrite Rewriter::paced(const char* message) {
+  return [this, message, resumed = Clock::now(),
+          log_at = Clock::time_point()](const store::RewriteProgress& progress) mutable {
     if (resumed >= log_at) {
       log_at = resumed + kLogRewrite;
-      log(Severity::info, "the node removes the bytes of deleted strokes from its disk, and serves clients meanwhile",
-          {{"copied_records", progress.records}, {"all_records", progress.records_total}});
+      log(Severity::info, message, {{"copied_records", progress.records}, {"all_records", progress.records_total}});
     }
-    // Clients have half of the disk's time.
     const bool goes_on = pause(Clock::now() - resumed);
     resumed = Clock::now();
     return goes_on;
-  });
-  if (failure.empty()) {
-    log(Severity::info, "the bytes of deleted strokes were removed from the disk",
-        {{"ms", monotonic_ms() - began_ms},
-         {"file_bytes_before", file_bytes_before},
-         {"file_bytes", store_.usage().file_bytes}});
-  }
+  };
+}
+
+std::optional<std::string> Rewriter::rewrite(const char* running, const char* done) {
+  // A node that may not open that folder does not wait.
+  const Descriptor turn(open((folder_ + "/..").c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (turn && flock(turn.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) return std::nullopt;
+  const MonotonicMs began_ms = monotonic_ms();
+  const std::uint64_t file_bytes_before = store_.usage().file_bytes;
+  std::string failure = store_.rewrite(paced(running));
+  if (!failure.empty()) return failure;
+  log(Severity::info, done,
+      {{"ms", monotonic_ms() - began_ms},
+       {"file_bytes_before", file_bytes_before},
+       {"file_bytes", store_.usage().file_bytes}});
   const MutexLock lock(mutex_);
-  failure_ = std::move(failure);
+  failure_.clear();
+  return failure;
+}
+
+void Rewriter::remove_deleted_bytes() {
+  const auto failure =
+      rewrite("the node removes the bytes of deleted strokes from its disk, and serves clients meanwhile",
+              "the bytes of deleted strokes were removed from the disk");
+  const MutexLock lock(mutex_);
+  failure_ = failure.value_or(failure_);
+}
+
+bool Rewriter::continue_upgrade() {
+  std::string failure;
+  if (store_.usage().upgrade == store::Upgrade::packing)
+    failure = store_.pack_old_records(
+        paced("the node compresses the strokes of an earlier release, and serves clients meanwhile"));
+  if (store_.usage().upgrade == store::Upgrade::shrinking) {
+    failure = rewrite("the node shrinks data.mdb after compressing its strokes, and serves clients meanwhile",
+                      "the store's upgrade is complete")
+                  .value_or("");
+  }
+  if (!failure.empty() && pause({})) {
+    log(Severity::info, "the store cannot shrink yet. All drawings are served, and the node tries again later",
+        {{"reason", failure}});
+  }
+  return failure.empty();
 }
 
 }  // namespace inkmesh::node

@@ -1,10 +1,11 @@
 // The thread that removes the bytes of deleted strokes from the disk while the node runs (Store::rewrite()). It does so soon after a start,
 // and when half of storage.rewrite_within_days has passed since a deletion. Nodes whose folders lie side by side take turns, because each
-// needs free space on their disk.
+// needs free space on their disk. The same thread upgrades a store of an earlier format (store::Upgrade).
 #pragma once
 
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "base/mutex.h"
@@ -31,7 +32,13 @@ class Rewriter {
   bool pause(Clock::duration time);
   /// `deleted_at_start_us`: see StoreUsage::deleted_since_us.
   bool is_due(TimeUs deleted_at_start_us) const;
-  void rewrite();
+  /// Logs `message` with the progress, and leaves half of the disk's time to clients.
+  store::ContinueRewrite paced(const char* message);
+  /// Returns why it has failed, or an empty text. Nothing: it is another node's turn.
+  std::optional<std::string> rewrite(const char* running, const char* done);
+  void remove_deleted_bytes();
+  /// False: it has failed.
+  bool continue_upgrade();
 
   store::Store& store_;
   const std::string folder_;

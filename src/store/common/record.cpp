@@ -8,24 +8,11 @@
 #include <utility>
 
 #include "base/invariant.h"
+#include "store/common/record_bytes.h"
 
 namespace inkmesh::store {
 namespace {
 
-static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "numbers are copied as they are in memory");
-
-constexpr std::size_t kChecksumBytes = 8;
-constexpr std::size_t kStrokeHeaderBytes = kChecksumBytes + 8 + 8 + 1 + 1;
-constexpr std::size_t kOpHeaderBytes = kChecksumBytes + 8 + 8 + 8;
-/// Of the ranges in a record.
-constexpr std::size_t kRangesBytesMax = std::size_t{128} << 10;
-constexpr std::size_t kStrokeValueBytesMax =
-    kStrokeHeaderBytes + kClientBytesMax + 1 + kUserBytesMax + 2 * kRangesBytesMax + kDataBytesMax;
-constexpr unsigned char kDuplicateFlag = 1;
-constexpr unsigned char kUserFlag = 2;     ///< the user follows the client
-constexpr unsigned char kRemovesFlag = 4;  ///< the ranges that it removes follow
-constexpr unsigned char kGapFlag = 8;
-constexpr unsigned char kFlagsMax = 15;
 /// In the size of a stroke's data in the WAL: ranges follow the data.
 constexpr std::uint32_t kRemovesBit = std::uint32_t{1} << 31U;
 /// In the number of a head.
@@ -57,10 +44,6 @@ bool intact(std::string_view key, std::string_view value) {
   return get(value, 0) == checksum(key, value.substr(kChecksumBytes));
 }
 
-bool in_range(std::uint64_t number, std::uint64_t min) {
-  return number >= min && number <= kNumberMax;
-}
-
 void check_name(std::string_view name, std::size_t bytes_max) {
   if (!name.empty() && name.size() <= bytes_max) return;
   require(false, ("a name of " + std::to_string(name.size()) + " bytes in the store").c_str());
@@ -70,102 +53,9 @@ std::size_t whole_wal_blocks(std::size_t bytes) {
   return (bytes + kWalBlockBytes - 1) / kWalBlockBytes * kWalBlockBytes;
 }
 
-template <typename Number>
-void append_number(std::string& out, Number number) {
-  out.append(reinterpret_cast<const char*>(&number), sizeof number);
-}
-
 void append_name(std::string& out, std::string_view name) {
   check_name(name, kFileChannelBytesMax);
-  out.push_back(static_cast<char>(name.size()));
-  out.append(name);
-}
-
-/// Reads a payload. After a read past its end good() is false, and all that follows is empty or 0.
-class PayloadReader {
- public:
-  explicit PayloadReader(std::string_view bytes) : bytes_(bytes) {}
-
-  bool good() const {
-    return good_;
-  }
-  bool at_end() const {
-    return bytes_.empty();
-  }
-  std::string_view bytes(std::size_t size) {
-    if (!good_ || size > bytes_.size()) {
-      good_ = false;
-      return {};
-    }
-    const std::string_view taken = bytes_.substr(0, size);
-    bytes_.remove_prefix(size);
-    return taken;
-  }
-  std::string_view name() {
-    return bytes(number<std::uint8_t>());
-  }
-  /// All that is left.
-  std::string_view rest() {
-    return bytes(bytes_.size());
-  }
-  template <typename Number = std::uint64_t>
-  Number number() {
-    const std::string_view taken = bytes(sizeof(Number));
-    return good_ ? get<Number>(taken, 0) : Number{0};
-  }
-
- private:
-  std::string_view bytes_;
-  bool good_ = true;
-};
-
-/// The parts of a stroke's value after its numbers.
-struct StrokeParts {
-  unsigned char flags = 0;
-  std::string_view client;
-  std::string_view user;
-  std::optional<RangeSet> removes;
-  std::string_view data;
-  std::uint64_t running_hash = 0;  ///< of a gap
-  RangeSet ops;                    ///< of a gap
-};
-
-bool read_gap(std::string_view key, std::string_view value, PayloadReader& reader, StrokeParts& parts) {
-  parts.running_hash = reader.number();
-  std::optional<RangeSet> ops = RangeSet::from_bytes(reader.rest());
-  if (!ops) return false;
-  parts.ops = std::move(*ops);
-  const bool has_author = !parts.client.empty() || (parts.flags & (kDuplicateFlag | kUserFlag)) != 0;
-  return !has_author && get(value, 16) <= seq_in_key(key);
-}
-
-/// A stroke that the core cannot have written counts as damaged too: peers would refuse it.
-std::optional<StrokeParts> parts_of(std::string_view key, std::string_view value) {
-  // A damaged page can name a value that ends past the end of the file: its size is checked first.
-  if (value.size() < kStrokeHeaderBytes || value.size() > kStrokeValueBytesMax || !intact(key, value))
-    return std::nullopt;
-  StrokeParts parts;
-  parts.flags = static_cast<unsigned char>(value[kStrokeHeaderBytes - 2]);
-  PayloadReader reader(value.substr(kStrokeHeaderBytes - 1));
-  parts.client = reader.name();
-  if ((parts.flags & kUserFlag) != 0) {
-    parts.user = reader.name();
-    if (!valid_user(parts.user)) return std::nullopt;
-  }
-  if ((parts.flags & kRemovesFlag) != 0) {
-    parts.removes = RangeSet::from_bytes(reader.bytes(reader.number<std::uint32_t>()));
-    if (!parts.removes || parts.removes->empty()) return std::nullopt;
-  }
-  if ((parts.flags & kGapFlag) != 0) {
-    if (!read_gap(key, value, reader, parts)) return std::nullopt;
-  } else {
-    parts.data = reader.rest();
-    const bool has_content = !parts.data.empty() || parts.removes;
-    if (!valid_author(parts.client) || !has_content || parts.data.size() > kDataBytesMax) return std::nullopt;
-  }
-  const bool valid =
-      reader.good() && parts.flags <= kFlagsMax && in_range(get(value, 8), 0) && in_range(get(value, 16), 1);
-  return valid ? std::optional(std::move(parts)) : std::nullopt;
+  append_short_text(out, name);
 }
 
 void append_ranges(std::string& out, const RangeSet& ranges) {
@@ -251,81 +141,6 @@ std::string with_checksum(std::string_view key, std::string_view body) {
   return value.append(body);
 }
 
-void encode_stroke(std::string_view key, const Stroke& stroke, bool is_duplicate, std::string& out) {
-  // All fields are named, here and below, so that a new one does not compile until it is stored.
-  const auto& [channel, origin, seq, ts, client, op, data, duplicate, user, removes, gap] = stroke;
-  out.clear();
-  append_number(out, std::array<std::uint64_t, 3>{0, ts, gap == nullptr ? op : gap->first});
-  out.push_back(static_cast<char>((is_duplicate ? kDuplicateFlag : 0) | (user.empty() ? 0 : kUserFlag) |
-                                  (removes == nullptr ? 0 : kRemovesFlag) | (gap == nullptr ? 0 : kGapFlag)));
-  out.push_back(static_cast<char>(client.size()));
-  out.append(client);
-  if (!user.empty()) append_name(out, user);
-  if (removes != nullptr) append_ranges(out, *removes);
-  if (gap == nullptr) {
-    out.append(data);
-  } else {
-    append_number(out, gap->running_hash);
-    out.append(gap->ops.to_bytes());
-  }
-  seal(key, out.data(), out.size());
-}
-
-StrokePtr decode_stroke(std::string_view key, std::string_view value, const Channel& channel, const Origin& origin,
-                        Seq seq) {
-  std::optional<StrokeParts> parts = parts_of(key, value);
-  if (!parts) return nullptr;
-  auto stroke = std::make_shared<Stroke>();
-  stroke->channel = channel;
-  stroke->origin = origin;
-  stroke->seq = seq;
-  stroke->ts = get(value, 8);
-  if (parts->removes) stroke->removes = std::make_shared<const RangeSet>(std::move(*parts->removes));
-  if ((parts->flags & kGapFlag) != 0) {
-    stroke->gap = std::make_shared<const Gap>(Gap{get(value, 16), parts->running_hash, std::move(parts->ops)});
-    return stroke;
-  }
-  stroke->op = get(value, 16);
-  stroke->duplicate = (parts->flags & kDuplicateFlag) != 0;
-  stroke->client = parts->client;
-  stroke->user = parts->user;
-  stroke->data = parts->data;
-  return stroke;
-}
-
-// ---- the history of removed strokes ---------------------------------------------------------------------------------
-// A value is `removed_at`, then the value of the stroke under a key that ends with `removed_at`. So the stroke's checksum covers both.
-
-namespace {
-
-std::string with_time(std::string_view key, std::uint64_t removed_at) {
-  std::string longer(key);
-  append_number(longer, removed_at);
-  return longer;
-}
-
-}  // namespace
-
-void encode_removed(std::string_view key, const Stroke& stroke, std::uint64_t removed_at, std::string& out) {
-  encode_stroke(with_time(key, removed_at), stroke, stroke.duplicate, out);
-  std::string time;
-  append_number(time, removed_at);
-  out.insert(0, time);
-}
-
-StrokePtr decode_removed(std::string_view key, std::string_view value, const Channel& channel, const Origin& origin,
-                         Seq seq) {
-  if (value.size() < sizeof(std::uint64_t)) return nullptr;
-  return decode_stroke(with_time(key, get(value, 0)), value.substr(sizeof(std::uint64_t)), channel, origin, seq);
-}
-
-std::optional<RemovedTimes> decode_removed_times(std::string_view key, std::string_view value) {
-  if (value.size() < sizeof(std::uint64_t)) return std::nullopt;
-  const std::uint64_t removed_at = get(value, 0);
-  const auto ts = decode_stroke_ts(with_time(key, removed_at), value.substr(sizeof(std::uint64_t)));
-  return ts ? std::optional(RemovedTimes{removed_at, *ts}) : std::nullopt;
-}
-
 std::string encode_forgotten(std::string_view key, const RangeSet& forgotten) {
   std::string out(kChecksumBytes, '\0');
   out.append(forgotten.to_bytes());
@@ -336,21 +151,6 @@ std::string encode_forgotten(std::string_view key, const RangeSet& forgotten) {
 std::optional<RangeSet> decode_forgotten(std::string_view key, std::string_view value) {
   if (!is_intact(key, value)) return std::nullopt;
   return RangeSet::from_bytes(value.substr(kChecksumBytes));
-}
-
-bool is_removed_intact(std::string_view key, std::string_view value) {
-  return names_in_key(key, sizeof(Seq)) ? decode_removed_times(key, value).has_value() : is_intact(key, value);
-}
-
-std::optional<TimeUs> decode_stroke_ts(std::string_view key, std::string_view value) {
-  if (!parts_of(key, value)) return std::nullopt;
-  return get(value, 8);
-}
-
-std::optional<Seq> decode_first_seq(std::string_view key, std::string_view value) {
-  const std::optional<StrokeParts> parts = parts_of(key, value);
-  if (!parts) return std::nullopt;
-  return (parts->flags & kGapFlag) != 0 ? get(value, 16) : seq_in_key(key);
 }
 
 void encode_head(std::string_view key, const Head& head, char* out) {
@@ -379,35 +179,6 @@ std::string_view origin_in_head_key(std::string_view key, std::string_view prefi
 std::string_view channel_in_head_key(std::string_view key) {
   const std::size_t end = key.find('\0');
   return end == std::string_view::npos ? std::string_view() : key.substr(0, end);
-}
-
-std::size_t encode_op(std::string_view key, const KnownOp& known, char* out) {
-  put(out + 8, known.seq);
-  put(out + 16, known.ts);
-  put(out + 24, known.data_hash);
-  known.origin.copy(out + kOpHeaderBytes, known.origin.size());
-  const std::size_t size = kOpHeaderBytes + known.origin.size();
-  seal(key, out, size);
-  return size;
-}
-
-std::optional<KnownOp> decode_op(std::string_view key, std::string_view value) {
-  if (value.size() <= kOpHeaderBytes || value.size() > kOpValueBytesMax || !intact(key, value)) return std::nullopt;
-  if (!valid_origin(value.substr(kOpHeaderBytes)) || !in_range(get(value, 8), 1) || !in_range(get(value, 16), 0)) {
-    return std::nullopt;
-  }
-  return KnownOp{Origin(value.substr(kOpHeaderBytes)), get(value, 8), get(value, 16), get(value, 24)};
-}
-
-void encode_removed_ops(std::string_view key, Op first, char* out) {
-  put(out + 8, first);
-  seal(key, out, kRemovedOpsBytes);
-}
-
-std::optional<Op> decode_removed_ops(std::string_view key, std::string_view value) {
-  if (value.size() != kRemovedOpsBytes || !intact(key, value)) return std::nullopt;
-  const Op first = get(value, 8);
-  return first >= 1 && first <= op_in_key(key) ? std::optional(first) : std::nullopt;
 }
 
 Op op_in_key(std::string_view op_key) {
@@ -439,6 +210,7 @@ void WalEntryWriter::begin() {
 }
 
 void WalEntryWriter::add(const Append::Item& item) {
+  // All fields are named, so that a new field does not compile until it is stored.
   const auto& [channel, origin, seq, ts, client, op, data, duplicate, user, removes, gap] = *item.stroke;
   if (channel == channel_ && origin == origin_) {
     bytes_.push_back('\0');
@@ -534,13 +306,11 @@ std::optional<std::vector<Append::Item>> strokes_of(const WalEntry& entry) {
   return items;
 }
 
-std::optional<DamagedWalEntry> decode_damaged_wal_entry(std::string_view bytes) {
+std::optional<std::uint64_t> peek_wal_generation(std::string_view bytes) {
   if (bytes.size() < kWalHeaderBytes) return std::nullopt;
   const auto magic = get<std::uint32_t>(bytes, 28);
   if (magic != kWalMagic && magic != kWalMagicWithoutUsers) return std::nullopt;
-  DamagedWalEntry entry{get(bytes, 16), {}};
-  read_strokes(bytes.substr(kWalHeaderBytes, get<std::uint32_t>(bytes, 24)), magic == kWalMagic, entry.items);
-  return entry;
+  return get(bytes, 16);
 }
 
 }  // namespace inkmesh::store

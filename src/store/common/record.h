@@ -1,5 +1,5 @@
-// The bytes of the store: keys and values of its LMDB tables, and the entries of its write-ahead log (WAL).
-// docs/internals/storage_format.md has their layout.
+// The bytes of the store: the keys of its LMDB tables, heads, and the entries of its write-ahead log (WAL). Strokes are in run_record.h,
+// and ops in op_record.h. docs/internals/storage_format.md has their layout.
 #pragma once
 
 #include <array>
@@ -54,40 +54,16 @@ std::string with_checksum(std::string_view key, std::string_view body);
 
 // ---- strokes --------------------------------------------------------------------------------------------------------
 
-/// Replaces `out` by the value of a stroke or a gap. The key of a gap has its last number.
-void encode_stroke(std::string_view key, const Stroke& stroke, bool duplicate, std::string& out);
-/// Null when the value is damaged. `channel`, `origin` and `seq` are those of the key.
-StrokePtr decode_stroke(std::string_view key, std::string_view value, const Channel& channel, const Origin& origin,
-                        Seq seq);
-/// The stroke's ts; nothing when the value is damaged.
-std::optional<TimeUs> decode_stroke_ts(std::string_view key, std::string_view value);
-/// The first number that the record stands for; nothing when the value is damaged.
-std::optional<Seq> decode_first_seq(std::string_view key, std::string_view value);
 /// The number in a stroke's key.
 Seq seq_in_key(std::string_view stroke_key);
 /// The same; 0 if the key is of another channel or origin than `like`.
 Seq seq_in_key(std::string_view stroke_key, const Key& like);
 
 // ---- the history of removed strokes ---------------------------------------------------------------------------------
-// Its records have the keys of strokes, and another form: no repair can take one for a stroke of a channel's log.
-
-/// Replaces `out` by the value of a removed stroke. `removed_at`: Compact::removed_at.
-void encode_removed(std::string_view key, const Stroke& stroke, std::uint64_t removed_at, std::string& out);
-/// Null when the value is damaged.
-StrokePtr decode_removed(std::string_view key, std::string_view value, const Channel& channel, const Origin& origin,
-                         Seq seq);
-struct RemovedTimes {
-  std::uint64_t removed_at = 0;
-  TimeUs ts = 0;
-};
-/// Nothing when the value is damaged.
-std::optional<RemovedTimes> decode_removed_times(std::string_view key, std::string_view value);
 
 /// The strokes of a channel that are in no history, under the key Key::of_heads().
 std::string encode_forgotten(std::string_view key, const RangeSet& forgotten);
 std::optional<RangeSet> decode_forgotten(std::string_view key, std::string_view value);
-/// True when a record of the history is as it was written.
-bool is_removed_intact(std::string_view key, std::string_view value);
 
 // ---- heads ----------------------------------------------------------------------------------------------------------
 
@@ -110,15 +86,6 @@ std::string_view channel_in_head_key(std::string_view key);
 
 // ---- ops ------------------------------------------------------------------------------------------------------------
 
-constexpr std::size_t kOpValueBytesMax = 32 + kOriginBytesMax;
-/// Returns the number of bytes written. `out` has room for kOpValueBytesMax.
-std::size_t encode_op(std::string_view key, const KnownOp& known, char* out);
-std::optional<KnownOp> decode_op(std::string_view key, std::string_view value);
-/// The ops `first` to that of the key belong to strokes that were removed.
-constexpr std::size_t kRemovedOpsBytes = 16;
-void encode_removed_ops(std::string_view key, Op first, char* out);
-/// Nothing if the value is that of a single op, or damaged.
-std::optional<Op> decode_removed_ops(std::string_view key, std::string_view value);
 Op op_in_key(std::string_view op_key);
 /// The two names in the key of a head, a stroke or an op. Nothing when it cannot be such a key. `number_bytes`: those after
 /// the names.
@@ -171,14 +138,7 @@ std::optional<WalEntry> decode_wal_entry(std::string_view bytes);
 /// The strokes of an entry; nothing when any part of its payload is invalid.
 std::optional<std::vector<Append::Item>> strokes_of(const WalEntry& entry);
 
-/// An entry with a wrong checksum.
-struct DamagedWalEntry {
-  std::uint64_t generation = 0;
-  /// Up to the first that cannot be read. Any of them may be damaged: its running hash then does not follow from the one
-  /// before.
-  std::vector<Append::Item> items;
-};
-/// `bytes`: from the entry's begin on. Nothing when there is none.
-std::optional<DamagedWalEntry> decode_damaged_wal_entry(std::string_view bytes);
+/// The generation in the header at the start of `bytes`, without verifying the checksum. Nothing: there is no header.
+std::optional<std::uint64_t> peek_wal_generation(std::string_view bytes);
 
 }  // namespace inkmesh::store

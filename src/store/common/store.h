@@ -47,6 +47,13 @@ struct WriteOutcome {
   std::vector<std::string> lost_deletions = {};  ///< the same
 };
 
+/// What is left to do for a store that an earlier release has written. It serves everything meanwhile.
+enum class Upgrade {
+  done,
+  packing,    ///< see Store::pack_old_records()
+  shrinking,  ///< see Store::rewrite()
+};
+
 struct StoreUsage {
   std::uint64_t map_bytes = 0;
   std::uint64_t used_bytes = 0;  ///< pages with records; free pages, and the list of them, are not counted
@@ -60,6 +67,7 @@ struct StoreUsage {
   std::uint64_t history_strokes = 0;  ///< removed ones that can still be read
   std::uint64_t history_bytes = 0;    ///< their part of used_bytes
   bool has_index = true;              ///< false: the start had no room to make it. Queries read whole tables then
+  Upgrade upgrade = Upgrade::done;
 };
 
 /// The check of everything that is stored, against what the disk returns. It runs all the time, slowly.
@@ -172,7 +180,7 @@ class Store {
   virtual bool has_channel(const Channel& channel) const = 0;
   /// Without Read::removed it has strokes that were removed permanently, until compaction: see model/withholding_reader.h.
   virtual ReadDone read(const Read& read) = 0;
-  /// The first stroke that was stored with this (channel, client, op), or the news that it was removed.
+  /// The first stroke that was stored with this (channel, client, op), or the news that it was removed. Nothing while that stroke is damaged.
   virtual std::optional<KnownOp> find_op(const Channel& channel, const ClientName& client, Op op) = 0;
   /// True if find_op() would find nothing, and the store knows that without its disk. It mostly does after a find_op() for the client.
   virtual bool is_new_op(const Channel& /*channel*/, const ClientName& /*client*/, Op /*op*/) {
@@ -195,9 +203,15 @@ class Store {
 
   // ---- the rewrite: one thread ------------------------------------------------------------------------------------
 
-  /// Removes the bytes of deleted strokes from the disk while the store is in use. Returns why it has not, for an
+  /// Removes free pages and the bytes of deleted strokes from the disk while the store is in use. Returns why it has not, for an
   /// operator; empty: it has. `go_on` may pause.
   virtual std::string rewrite(const ContinueRewrite& /*go_on*/) {
+    return {};
+  }
+
+  /// Converts the records of earlier formats while the store is in use, and continues where an earlier call or process has stopped.
+  /// Returns as rewrite() does.
+  virtual std::string pack_old_records(const ContinueRewrite& /*go_on*/) {
     return {};
   }
 

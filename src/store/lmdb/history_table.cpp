@@ -11,10 +11,18 @@
 #include "store/lmdb/removed_strokes.h"
 
 namespace inkmesh::store {
+namespace {
+
+void erase_runs(WriteBatch& batch, const std::vector<std::string>& keys) {
+  for (const std::string& key : keys)
+    batch.history().erase_record(key);
+}
+
+}  // namespace
 
 void add_history(MDB_txn* txn, const Tables& tables, std::uint64_t page_bytes, StoreUsage& usage) {
   if (tables.removed == 0) return;
-  usage.history_strokes = entry_count(txn, tables.removed);
+  usage.history_strokes = count_entries(txn, tables, RecordKind::history);
   usage.history_bytes = page_count(txn, tables.removed) * page_bytes;
 }
 
@@ -45,41 +53,49 @@ bool HistoryTable::shorten(const Compact& compact, const RangeSet& forgotten, Co
 /// next; empty: there are no more. Returns false when the store does not take the writes.
 bool HistoryTable::shorten_some(const Compact& compact, const RangeSet& forgotten, std::string& from,
                                 Compacted& answer) {
-  constexpr std::size_t records_max = 4096;
+  constexpr std::size_t strokes_max = 4096;
   const std::string prefix(Key::of_heads(compact.channel).bytes());
-  std::vector<std::string> gone;
+  RangeSet gone;
+  std::vector<std::string> damaged;
   bool for_good = false;
   std::string next;
   {
     const auto snapshot = snapshots_.take();
     TableCursor removed(snapshot->txn, tables_.removed);
-    std::size_t records = 0;
+    std::size_t strokes = 0;
     for (auto record = removed.find(MDB_SET_RANGE, from); record; record = removed.find(MDB_NEXT)) {
       const std::string_view at = record->key;
       if (at.substr(0, prefix.size()) != prefix) break;
-      if (records++ == records_max) {
+      if (strokes >= strokes_max) {
         next = at;
         break;
       }
-      const auto names = names_in_key(at, sizeof(Seq));
-      if (!names) continue;  // see forgotten_in()
-      const auto times = decode_removed_times(at, record->value);
-      const Seq seq = seq_in_key(at);
-      for_good = for_good || core::is_marked(forgotten, names->other, seq, core::kExpunged);
-      const bool stays = times && times->removed_at >= *compact.forget_before && times->ts >= compact.keep_since &&
-                         !core::is_forgotten(forgotten, names->other, seq);
-      if (!stays) {
-        gone.emplace_back(at);
-        continue;
+      if (!names_in_key(at, sizeof(Seq))) continue;  // see forgotten_in()
+      const RunEntries run = decode_run(RecordKind::history, at, record->value);
+      if (run.empty()) damaged.emplace_back(at);
+      strokes += run.size();
+      for (const auto& [stroke, removed_at] : run) {
+        for_good = for_good || core::is_marked(forgotten, stroke->origin, stroke->seq, core::kExpunged);
+        const bool stays = removed_at >= *compact.forget_before && stroke->ts >= compact.keep_since &&
+                           !core::is_forgotten(forgotten, stroke->origin, stroke->seq);
+        if (!stays) {
+          gone.add(stroke->origin, {stroke->seq, stroke->seq});
+          continue;
+        }
+        const bool is_first = answer.oldest_removed == 0;
+        answer.oldest_removed = is_first ? removed_at : std::min(answer.oldest_removed, removed_at);
+        answer.oldest_removed_ts = is_first ? stroke->ts : std::min(answer.oldest_removed_ts, stroke->ts);
       }
-      const bool is_first = answer.oldest_removed == 0;
-      answer.oldest_removed = is_first ? times->removed_at : std::min(answer.oldest_removed, times->removed_at);
-      answer.oldest_removed_ts = is_first ? times->ts : std::min(answer.oldest_removed_ts, times->ts);
     }
   }
   from = next;
-  return gone.empty() ||
-         write_([&](WriteBatch& batch) { batch.erase_removed(gone, for_good); }).result == WriteResult::ok;
+  // A damaged run may hold any of the strokes that were removed permanently.
+  for_good = for_good || (!damaged.empty() && core::removes_for_good(forgotten, core::kExpunged));
+  const auto fill = [&](WriteBatch& batch) {
+    erase_runs(batch, damaged);
+    batch.erase_removed(compact.channel, gone, for_good);
+  };
+  return (gone.empty() && damaged.empty()) || write_(fill).result == WriteResult::ok;
 }
 
 /// From the table's begin, which costs least. What no history may show stays known: other nodes may still have it.
@@ -88,7 +104,7 @@ bool HistoryTable::shrink() {
   std::vector<std::string> keys = first_strokes();
   // A full store has room for few changes at once.
   for (; !keys.empty(); keys.resize(keys.size() / 2)) {
-    const WriteResult result = write_([&](WriteBatch& batch) { batch.erase_removed(keys, false); }).result;
+    const WriteResult result = write_([&](WriteBatch& batch) { erase_runs(batch, keys); }).result;
     if (result != WriteResult::full) return result == WriteResult::ok;
   }
   return false;
@@ -99,8 +115,11 @@ std::vector<std::string> HistoryTable::first_strokes() {
   std::vector<std::string> keys;
   const auto snapshot = snapshots_.take();
   TableCursor removed(snapshot->txn, tables_.removed);
-  for (auto record = removed.find(MDB_FIRST); record && keys.size() < at_once; record = removed.find(MDB_NEXT)) {
-    if (names_in_key(record->key, sizeof(Seq))) keys.emplace_back(record->key);
+  std::size_t strokes = 0;
+  for (auto record = removed.find(MDB_FIRST); record && strokes < at_once; record = removed.find(MDB_NEXT)) {
+    if (!names_in_key(record->key, sizeof(Seq))) continue;
+    keys.emplace_back(record->key);
+    strokes += entries_in_run(RecordKind::history, record->value);
   }
   return keys;
 }

@@ -38,7 +38,7 @@ class HistoryTable {
 
  private:
   bool shorten_some(const Compact& compact, const RangeSet& forgotten, std::string& from, Compacted& answer);
-  /// The keys of some thousand removed strokes.
+  /// The keys of the runs with some thousand removed strokes.
   std::vector<std::string> first_strokes();
 
   SnapshotPool& snapshots_;

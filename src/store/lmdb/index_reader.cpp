@@ -6,6 +6,7 @@
 #include "model/revocation_stroke.h"
 #include "model/state_hash.h"
 #include "store/common/record.h"
+#include "store/common/run_record.h"
 
 namespace inkmesh::store {
 namespace {
@@ -117,8 +118,9 @@ StoredChannel IndexReader::look_up(const Channel& channel) {
 bool IndexReader::lacks_first_stroke(const StoredHead& head) const {
   const Key first = Key::of_stroke(head.channel, head.origin, 1);
   const auto record = TableCursor(view_.txn, view_.tables.strokes).find(MDB_SET_RANGE, first.bytes());
-  return !record || seq_in_key(record->key, first) == 0 ||
-         decode_first_seq(record->key, record->value).value_or(1) != 1;
+  if (!record || seq_in_key(record->key, first) == 0) return true;
+  const RunEntries run = decode_run(RecordKind::strokes, record->key, record->value);
+  return !run.empty() && first_seq(*run.front().stroke) != 1;
 }
 
 // ---- deletions ------------------------------------------------------------------------------------------------------

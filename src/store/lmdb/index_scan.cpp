@@ -11,6 +11,7 @@
 #include "store/common/record.h"
 #include "store/lmdb/index_records.h"
 #include "store/lmdb/removed_strokes.h"
+#include "store/lmdb/run_reader.h"
 
 namespace inkmesh::store {
 namespace {
@@ -89,18 +90,10 @@ namespace {
 template <typename KeyOf>
 IndexRecords scan_deletions_channel(const TablesView& view, const KeyOf& key_of) {
   IndexRecords records;
-  const Key first = Key::of_heads(kDeletionsChannel);
-  const std::string_view prefix = first.bytes();
-  TableCursor cursor(view.txn, view.tables.strokes);
-  for (auto record = cursor.find(MDB_SET_RANGE, prefix); record && record->key.substr(0, prefix.size()) == prefix;
-       record = cursor.find(MDB_NEXT)) {
-    const auto names = names_in_key(record->key, sizeof(Seq));
-    const StrokePtr stroke = names ? decode_stroke(record->key, record->value, kDeletionsChannel, Origin(names->other),
-                                                   seq_in_key(record->key))
-                                   : nullptr;
-    const std::string key = stroke == nullptr ? std::string() : key_of(*stroke);
-    if (!key.empty()) records.emplace_back(key, encode_deletion(key, {stroke->origin, stroke->seq}));
-  }
+  for_each_stroke(view.txn, view.tables, kDeletionsChannel, [&](const Stroke& stroke) {
+    const std::string key = key_of(stroke);
+    if (!key.empty()) records.emplace_back(key, encode_deletion(key, {stroke.origin, stroke.seq}));
+  });
   std::sort(records.begin(), records.end());
   const auto is_same = [](const auto& a, const auto& b) { return a.first == b.first; };
   records.erase(std::unique(records.begin(), records.end(), is_same), records.end());

@@ -27,15 +27,6 @@ void IndexWriter::remove(MDB_dbi table, std::string_view key) {
   ++writes_;
 }
 
-std::vector<std::string> IndexWriter::keys_with(MDB_dbi table, const std::string& prefix, std::size_t max) const {
-  std::vector<std::string> keys;
-  TableCursor cursor(txn_, table);
-  for (auto record = cursor.find(MDB_SET_RANGE, prefix);
-       record && record->key.substr(0, prefix.size()) == prefix && keys.size() < max; record = cursor.find(MDB_NEXT))
-    keys.emplace_back(record->key);
-  return keys;
-}
-
 void IndexWriter::finish() {
   for (const auto& [key, change] : sum_changes_) {
     std::string_view value;
@@ -119,7 +110,7 @@ void IndexWriter::add_deletion(std::string_view name, const DeletionPlace& place
   }
   write(tables_.index, key, encode_deletion(key, place));
   const std::string same_hash = index_key(IndexKind::channel, core::DeletedChannels::hash_in(name));
-  for (const std::string& found : keys_with(tables_.index, same_hash, SIZE_MAX)) {
+  for (const std::string& found : keys_with(txn_, tables_.index, same_hash, SIZE_MAX)) {
     const Channel channel(name_in_index_key(found));
     const std::optional<IndexEntry> before = entry(channel);
     if (!before || core::DeletedChannels::name_of(channel) != name) continue;
@@ -128,7 +119,7 @@ void IndexWriter::add_deletion(std::string_view name, const DeletionPlace& place
     replace(channel, before, after);
   }
   // Free pages may have the strokes of a copy that was given away.
-  for (const std::string& given : keys_with(tables_.given, std::string(name), SIZE_MAX)) {
+  for (const std::string& given : keys_with(txn_, tables_.given, std::string(name), SIZE_MAX)) {
     remove(tables_.given, given);
     mark_deleted(txn_, tables_.meta, wall_us());
   }
@@ -211,7 +202,7 @@ void IndexWriter::continue_sums(const SumRanges& query) {
 
 /// Returns true when the list is gone.
 bool IndexWriter::delete_some_sums(SummedList stale) {
-  const auto keys = keys_with(tables_.index, index_key(IndexKind::sum, stale.hash), kSumsDeletedAtOnce);
+  const auto keys = keys_with(txn_, tables_.index, index_key(IndexKind::sum, stale.hash), kSumsDeletedAtOnce);
   for (const std::string& key : keys)
     remove(tables_.index, key);
   stale.is_stale = true;
@@ -247,7 +238,8 @@ void IndexWriter::compute_some_sums(SummedList summed) {
 
 void IndexWriter::clear() {
   // It may have the names of channels that an older release has deleted since.
-  if (!keys_with(tables_.index, index_key(IndexKind::channel), 1).empty()) mark_deleted(txn_, tables_.meta, wall_us());
+  if (!keys_with(txn_, tables_.index, index_key(IndexKind::channel), 1).empty())
+    mark_deleted(txn_, tables_.meta, wall_us());
   check(mdb_drop(txn_, tables_.index, 0), "cannot empty the index");
   write_stamp(txn_, tables_.meta, {});
   // Otherwise the new numbers follow the old ones, so readers get each drawing again and keep their cursors.

@@ -59,7 +59,6 @@ class IndexWriter {
 
   void write(MDB_dbi table, const std::string& key, const std::string& value);
   void remove(MDB_dbi table, std::string_view key);
-  std::vector<std::string> keys_with(MDB_dbi table, const std::string& prefix, std::size_t max) const;
   std::optional<IndexEntry> entry(const Channel& channel) const;
   void replace(const Channel& channel, const std::optional<IndexEntry>& before, std::optional<IndexEntry> after);
   void renumber(const Channel& channel, const IndexEntry& was, IndexEntry* is);

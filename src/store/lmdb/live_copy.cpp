@@ -7,6 +7,7 @@
 #include "store/lmdb/index_records.h"
 #include "store/lmdb/store_copy.h"
 #include "store/lmdb/store_identity.h"
+#include "store/lmdb/store_upgrade.h"
 
 namespace inkmesh::store {
 namespace {
@@ -104,6 +105,7 @@ void LiveCopy::finish(TimeUs deleted_since_us) {
     }
     const MDB_dbi meta = copied_.front().to;
     set_deleted_since(txn.get(), meta, deleted_since_us);
+    if (upgrade_in(txn.get(), meta) == Upgrade::shrinking) erase(txn.get(), meta, kUpgradeKey);
     erase(txn.get(), meta, kFileKey);
     StoreIdentity(to_->folder(), {}).check(txn.get(), meta, to_->fd(), false, true);
     if (tables_.has_index()) write_stamp(txn.get(), meta, read_stamp(txn.get(), meta));

@@ -120,6 +120,15 @@ void put(MDB_txn* txn, MDB_dbi table, std::string_view key, std::string_view val
   check(mdb_put(txn, table, &at, &bytes, 0), "cannot write to a table");
 }
 
+std::vector<std::string> keys_with(MDB_txn* txn, MDB_dbi table, std::string_view prefix, std::size_t max) {
+  std::vector<std::string> keys;
+  TableCursor cursor(txn, table);
+  for (auto record = cursor.find(MDB_SET_RANGE, prefix);
+       record && record->key.substr(0, prefix.size()) == prefix && keys.size() < max; record = cursor.find(MDB_NEXT))
+    keys.emplace_back(record->key);
+  return keys;
+}
+
 Descriptor lock_folder(const std::string& folder) {
   create_folder(folder);
   Descriptor lock(open((folder + "/inkmesh.lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0640));

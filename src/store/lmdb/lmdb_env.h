@@ -106,6 +106,8 @@ std::uint64_t entry_count(MDB_txn* txn, MDB_dbi table);
 std::uint64_t page_count(MDB_txn* txn, MDB_dbi table);
 /// Returns false when there is no such key. `value`: valid until the next write of the transaction.
 bool get(MDB_txn* txn, MDB_dbi table, std::string_view key, std::string_view& value);
+/// The first `max` keys with this prefix, which is not empty.
+std::vector<std::string> keys_with(MDB_txn* txn, MDB_dbi table, std::string_view prefix, std::size_t max);
 void put(MDB_txn* txn, MDB_dbi table, std::string_view key, std::string_view value);
 /// Returns false when there is no such key. All writes go through put(), erase() or a TableCursor, which call the WriteHooks.
 bool erase(MDB_txn* txn, MDB_dbi table, std::string_view key);
@@ -236,6 +238,10 @@ class TableCursor {
   }
   /// `key`: for MDB_SET_KEY and MDB_SET_RANGE. Nothing: there is no such record.
   std::optional<Record> find(MDB_cursor_op op, std::string_view key = {});
+  /// The last record whose key is below `key`.
+  std::optional<Record> find_before(std::string_view key) {
+    return find(find(MDB_SET_RANGE, key) ? MDB_PREV : MDB_LAST);
+  }
   /// True when the table has a key with this prefix.
   bool has_prefix(std::string_view prefix);
   /// As mdb_cursor_put(), which may set `value`. Returns its code.

@@ -28,6 +28,8 @@
 #include "store/lmdb/index_records.h"
 #include "store/lmdb/lmdb_store_class.h"
 #include "store/lmdb/page_guard.h"
+#include "store/lmdb/run_reader.h"
+#include "store/lmdb/store_upgrade.h"
 
 namespace inkmesh::store {
 namespace {
@@ -153,7 +155,8 @@ StoreUsage LmdbStore::usage() {
   usage.used_bytes = (pages - std::min(pages, free_pages)) * env_.page_bytes();
   usage.file_bytes = env_.file_bytes();
   usage.capacity_bytes = std::min(usage.map_bytes, usage.file_bytes + disk_free_bytes);
-  usage.strokes = entry_count(snapshot->txn, tables_.strokes);
+  usage.strokes = count_entries(snapshot->txn, tables_, RecordKind::strokes);
+  usage.upgrade = upgrade_in(snapshot->txn, tables_.meta);
   usage.channels = channels_;
   usage.has_index = tables_.has_index();
   usage.deleted_since_us = deleted_since(snapshot->txn, tables_.meta);
@@ -256,8 +259,7 @@ WriteOutcome LmdbStore::append_with_meta(const std::vector<const Append*>& group
 
 WriteOutcome LmdbStore::append_after_loss(const Append& strokes) {
   return write([&](WriteBatch& batch) {
-    for (const Append::Item& item : strokes.items)
-      batch.append_after_loss(item);
+    batch.append_after_loss(strokes.items);
     batch.put_heads();
   });
 }
@@ -271,7 +273,7 @@ WriteOutcome LmdbStore::repair(const Repair& repair) {
   const MutexLock replace_lock(replace_mutex_);
   WriteOutcome outcome = write([&](WriteBatch& batch) {
     for (const StrokePtr& stroke : repair.strokes)
-      batch.repair(*stroke);
+      batch.repair(stroke);
   });
   if (outcome.result != WriteResult::ok) return outcome;
   outcome.lost_deletions = lost_deletions(repair);
@@ -410,7 +412,9 @@ ReadDone LmdbStore::read_once(const Read& read) {
   done.ticket = read.ticket;
   if (read.since) {
     for_each_log(*snapshot, read.channel, read.only, [&](const Log& log) {
-      done.after.set(log.origin, seq_before(snapshot->txn, read.channel, log, *read.since));
+      RunReader strokes(*snapshot->strokes, RecordKind::strokes, read.channel, log.origin);
+      done.after.set(log.origin,
+                     log.head.ts < *read.since ? log.head.seq : strokes.last_before(*read.since, log.head.seq));
       return true;
     });
   } else {
@@ -441,21 +445,16 @@ bool LmdbStore::read_log(Snapshot& snapshot, const Channel& channel, const Log& 
                          Page& page, ReadDone& done) {
   const Seq after = done.after.at(log.origin);
   if (after >= log.head.seq) return true;
-  Key expected = Key::of_stroke(channel, log.origin, after + 1);
+  RunReader strokes(*snapshot.strokes, RecordKind::strokes, channel, log.origin);
   page.expect(log.head.seq - after);
-  MDB_cursor_op op = MDB_SET_RANGE;
-  for (Seq next = after + 1; next <= log.head.seq; op = MDB_NEXT) {
+  for (Seq next = after + 1; next <= log.head.seq;) {
     if (page.full()) return false;
-    // The record of this number, or of the gap that contains it.
-    const auto record = snapshot.strokes->find(op, expected.bytes());
-    const Seq seq = record ? seq_in_key(record->key, expected) : 0;
-    if (seq != 0) expected.set_seq(seq);
-    StrokePtr stroke = seq == 0 ? nullptr : decode_stroke(expected.bytes(), record->value, channel, log.origin, seq);
-    // On a damaged branch page LMDB can also go back.
-    if (!stroke || first_seq(*stroke) > next || seq < next) {
+    StrokePtr stroke = strokes.at(next);
+    if (stroke == nullptr) {
       list_damaged(snapshot, channel, log, next, done);
       return true;
     }
+    const Seq seq = stroke->seq;
     const bool fits = removed == nullptr ? page.add(std::move(stroke)) : removed->add(stroke, next - 1, page);
     if (!fits) return false;
     next = seq + 1;
@@ -467,54 +466,24 @@ bool LmdbStore::read_log(Snapshot& snapshot, const Channel& channel, const Log& 
 /// they are repaired at the same time. Lists at least the first one, or throws: a read never ends early without a reason.
 void LmdbStore::list_damaged(Snapshot& snapshot, const Channel& channel, const Log& log, Seq first, ReadDone& done) {
   constexpr std::size_t listed_max = 256;
-  constexpr unsigned records_max = 4096;
+  constexpr unsigned strokes_max = 4096;
   const Key expected = Key::of_stroke(channel, log.origin, first);
   // Intact strokes that LMDB cannot find must not be reported: a node without peers would give them up.
   if (!is_ordered_around(snapshot.txn, tables_.strokes, expected.bytes(), env_.page_bytes()))
     throw_damaged("a page of the table strokes");
-  MDB_cursor_op op = MDB_SET_RANGE;
+  RunReader strokes(*snapshot.strokes, RecordKind::strokes, channel, log.origin);
   std::size_t listed = 0;
   Seq next = first;
-  for (unsigned records = 0; records < records_max && next <= log.head.seq; ++records, op = MDB_NEXT) {
-    const auto record = snapshot.strokes->find(op, expected.bytes());
-    const Seq seq = record ? seq_in_key(record->key, expected) : 0;
-    if (seq != 0 && seq < next) {
-      if (listed == 0) done.damaged.push_back({log.origin, next});
-      return;
-    }
-    const auto intact = seq == 0 ? std::nullopt : decode_first_seq(record->key, record->value);
-    // A damaged record can be that of a gap: only its first number is known to be wanted.
-    const Seq missing_end = seq == 0 ? log.head.seq + 1 : (intact ? *intact : next + 1);
+  for (unsigned passed = 0; passed < strokes_max && next <= log.head.seq; ++passed) {
+    const StrokePtr intact = strokes.from(next);
+    const Seq missing_end = std::min(intact == nullptr ? UINT64_MAX : first_seq(*intact), log.head.seq + 1);
     for (; next < missing_end && listed < listed_max; ++listed)
       done.damaged.push_back({log.origin, next++});
     // The search finds the stroke that the scan has not reached.
     if (listed == 0) throw_damaged("a page of the table strokes");
-    if (seq == 0 || listed == listed_max) return;
-    next = std::max(next, seq + 1);
+    if (intact == nullptr || listed == listed_max) return;
+    next = intact->seq + 1;
   }
-}
-
-/// The seq before the log's first stroke with a ts at or past `since`: a binary search, because ts rises with seq. A
-/// damaged stroke counts as past it, so that the answer may repeat strokes but misses none.
-Seq LmdbStore::seq_before(MDB_txn* txn, const Channel& channel, const Log& log, TimeUs since) {
-  if (log.head.ts < since) return log.head.seq;
-  TableCursor strokes(txn, tables_.strokes);
-  Key key = Key::of_stroke(channel, log.origin, 0);
-  Seq before = 0;
-  Seq past = log.head.seq;
-  while (past - before > 1) {
-    const Seq middle = before + (past - before) / 2;
-    key.set_seq(middle);
-    const auto record = strokes.find(MDB_SET_RANGE, key.bytes());
-    const Seq seq = record ? seq_in_key(record->key, key) : 0;
-    const auto ts = seq == 0 ? std::nullopt : decode_stroke_ts(record->key, record->value);
-    if (ts && *ts < since) {
-      before = seq;  // of a gap: its last number
-    } else {
-      past = middle;
-    }
-  }
-  return std::min(before, log.head.seq);
 }
 
 /// A stroke that was repaired and is still damaged is behind a damaged branch page. No repair can reach it.
@@ -541,28 +510,18 @@ bool LmdbStore::has_channel(const Channel& channel) const {
 
 std::optional<KnownOp> LmdbStore::find_op(const Channel& channel, const ClientName& client, Op op) {
   const auto snapshot = snapshots_.take();
-  TableCursor ops(snapshot->txn, tables_.ops);
-  return find_op(ops, channel, client, op);
-}
-
-std::optional<KnownOp> LmdbStore::find_op(TableCursor& ops, const Channel& channel, const ClientName& client, Op op) {
-  const Key wanted = Key::of_op(channel, client, op);
-  const auto record = ops.find(MDB_SET_RANGE, wanted.bytes());
-  if (!record || !same_author(record->key, wanted.bytes())) return std::nullopt;
-  if (const auto first = decode_removed_ops(record->key, record->value)) {
-    return *first <= op ? std::optional(KnownOp{{}, 0, 0, 0, true}) : std::nullopt;
-  }
-  // A damaged entry counts as an unknown op. A retry is then stored a second time, and clients draw it once.
-  return record->key == wanted.bytes() ? decode_op(wanted.bytes(), record->value) : std::nullopt;
+  const std::optional<OpSpan> span = OpReader(snapshot->txn, tables_).find(channel, client, op);
+  if (span && span->is_removed()) return KnownOp{{}, 0, 0, 0, true};
+  const StrokePtr stroke =
+      span ? RunReader(*snapshot->strokes, RecordKind::strokes, channel, span->origin).at(span->seq) : nullptr;
+  // With a damaged record the op is unknown. A retry is then stored a second time, and clients draw it once.
+  if (stroke == nullptr || stroke->client != client || stroke->op != op) return std::nullopt;
+  return KnownOp{stroke->origin, stroke->seq, stroke->ts, data_hash(stroke->data, stroke->removes.get())};
 }
 
 Op LmdbStore::highest_op(const Channel& channel, const ClientName& client) {
-  const Key past_all = Key::of_op(channel, client, UINT64_MAX);
   const auto snapshot = snapshots_.take();
-  TableCursor ops(snapshot->txn, tables_.ops);
-  const bool has_later = ops.find(MDB_SET_RANGE, past_all.bytes()).has_value();
-  const auto last = ops.find(has_later ? MDB_PREV : MDB_LAST);
-  return last && same_author(last->key, past_all.bytes()) ? op_in_key(last->key) : 0;
+  return OpReader(snapshot->txn, tables_).highest(channel, client);
 }
 
 // ---- LmdbStore: compaction ------------------------------------------------------------------------------------------
@@ -671,14 +630,14 @@ bool LmdbStore::erase_channels(const std::vector<Channel>& channels, bool for_go
 /// Adds those strokes that are not removed while another one with the same (client, op) is.
 void LmdbStore::find_duplicates(const Strokes& strokes, const RangeSet& removed, RangeSet& duplicates) {
   const auto snapshot = snapshots_.take();
-  TableCursor ops(snapshot->txn, tables_.ops);
+  OpReader ops(snapshot->txn, tables_);
   for (const StrokePtr& stroke : strokes) {
     if (stroke->gap != nullptr || stroke->data.empty()) continue;
-    const auto first = find_op(ops, stroke->channel, stroke->client, stroke->op);
+    const auto first = ops.find(stroke->channel, stroke->client, stroke->op);
     if (!first) continue;
     const bool is_first = first->origin == stroke->origin && first->seq == stroke->seq;
     const bool is_removed = removed.has(stroke->origin, stroke->seq);
-    const bool first_is_removed = first->removed || removed.has(first->origin, first->seq);
+    const bool first_is_removed = first->is_removed() || removed.has(first->origin, first->seq);
     if (is_first || is_removed == first_is_removed) continue;
     if (is_removed) {
       duplicates.add(first->origin, {first->seq, first->seq});

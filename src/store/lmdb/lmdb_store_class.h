@@ -56,6 +56,7 @@ class LmdbStore final : public Store {
   std::optional<Checked> check_part(const std::string& from) override;
   void check_files() override;
   std::string rewrite(const ContinueRewrite& go_on) override;
+  std::string pack_old_records(const ContinueRewrite& go_on) override;
 
  private:
   /// One origin's strokes in a channel: 1 to head.seq.
@@ -93,14 +94,12 @@ class LmdbStore final : public Store {
   void reserve_disk(std::uint64_t pages) REQUIRES(write_mutex_);
   int grow_file(std::uint64_t size_bytes) REQUIRES(write_mutex_);
   void clear_dead_readers() REQUIRES(write_mutex_);
-  static std::optional<KnownOp> find_op(TableCursor& ops, const Channel& channel, const ClientName& client, Op op);
 
   ReadDone read_once(const Read& read);
   template <typename Visit>
   void for_each_log(Snapshot& snapshot, const Channel& channel, const Origin& only, const Visit& visit);
   bool read_log(Snapshot& snapshot, const Channel& channel, const Log& log, RemovedStrokes* removed, Page& page,
                 ReadDone& done);
-  Seq seq_before(MDB_txn* txn, const Channel& channel, const Log& log, TimeUs since);
   template <typename Visit>
   bool for_each_page(const Compact& compact, const Origin& origin, Compacted& answer, const Visit& visit);
   bool compact_origin(const Compact& compact, const Origin& origin, const RangeSet& removed, const RangeSet& forgotten,

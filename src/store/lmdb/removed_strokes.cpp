@@ -49,40 +49,17 @@ bool RemovedStrokes::add_alone(const Origin& origin, Seq after, Seq last, Page& 
 
 StrokePtr RemovedStrokes::next(const Origin& origin, Seq first, Seq last) {
   if (!cursor_ || first > last) return nullptr;
-  Key from = Key::of_stroke(read_.channel, origin, first);
-  auto record = cursor_->find(MDB_SET_RANGE, from.bytes());
-  while (record) {
-    const Seq seq = seq_in_key(record->key, from);
-    if (seq == 0 || seq > last) return nullptr;
-    StrokePtr stroke = core::is_forgotten(*forgotten_, origin, seq)
-                           ? nullptr
-                           : decode_removed(record->key, record->value, read_.channel, origin, seq);
-    const bool is_early = stroke != nullptr && read_.since && stroke->ts < *read_.since;
-    if (stroke != nullptr && !is_early) return stroke;
-    if (is_early) from.set_seq(past_early(origin, seq, last));
-    record = cursor_->find(is_early ? MDB_SET_RANGE : MDB_NEXT, from.bytes());
+  if (origin != origin_) {
+    origin_ = origin;
+    log_.emplace(*cursor_, RecordKind::history, read_.channel, origin);
+  }
+  for (StrokePtr stroke = log_->from(first); stroke != nullptr && stroke->seq <= last;) {
+    const bool is_early = read_.since && stroke->ts < *read_.since;
+    if (!is_early && !core::is_forgotten(*forgotten_, origin, stroke->seq)) return stroke;
+    // A gap can stand for very many early strokes.
+    stroke = log_->from(std::max(stroke->seq, is_early ? log_->last_before(*read_.since, last) : 0) + 1);
   }
   return nullptr;
-}
-
-/// The number after the last stroke before Read::since. `early`: that of such a stroke. A binary search, because times rise with the
-/// numbers: a gap can stand for very many strokes.
-Seq RemovedStrokes::past_early(const Origin& origin, Seq early, Seq last) {
-  Key middle = Key::of_stroke(read_.channel, origin, early);
-  Seq past = last + 1;
-  while (past - early > 1) {
-    const Seq wanted = early + (past - early) / 2;
-    middle.set_seq(wanted);
-    const auto record = cursor_->find(MDB_SET_RANGE, middle.bytes());
-    const Seq seq = record ? seq_in_key(record->key, middle) : 0;
-    const auto times = seq == 0 || seq >= past ? std::nullopt : decode_removed_times(record->key, record->value);
-    if (times && times->ts < *read_.since) {
-      early = seq;
-    } else {
-      past = wanted;
-    }
-  }
-  return past;
 }
 
 }  // namespace inkmesh::store

@@ -8,6 +8,7 @@
 #include "inkmesh/stroke.h"
 #include "store/common/store.h"
 #include "store/lmdb/lmdb_env.h"
+#include "store/lmdb/run_reader.h"
 
 namespace inkmesh::store {
 
@@ -34,11 +35,12 @@ class RemovedStrokes {
 
  private:
   StrokePtr next(const Origin& origin, Seq first, Seq last);
-  Seq past_early(const Origin& origin, Seq early, Seq last);
 
   const Read& read_;
   std::optional<TableCursor> cursor_;  ///< nothing: the channel has no history
   std::optional<RangeSet> forgotten_;
+  Origin origin_;
+  std::optional<RunReader> log_;  ///< of origin_
 };
 
 }  // namespace inkmesh::store

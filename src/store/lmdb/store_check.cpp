@@ -90,13 +90,17 @@ class StoreCheck::Part final : public TreeVisitor {
   }
   void on_stroke(std::string_view key, std::string_view value) {
     if (key.size() <= sizeof(Seq) + 1) return;
-    const auto first = decode_first_seq(key, value);
+    const RunEntries run = decode_run(RecordKind::strokes, key, value);
     if (log_in_key(key) != log_) {
       log_ = log_in_key(key);
       last_ = 0;
-      if (first) logs.push_back(log_);
+      if (!run.empty()) logs.push_back(log_);
     }
-    if (!first || *first > last_ + 1) missing.push_back({log_, last_ + 1});
+    if (run.empty()) missing.push_back({log_, last_ + 1});
+    for (const RunEntry& entry : run) {
+      if (first_seq(*entry.stroke) > last_ + 1) missing.push_back({log_, last_ + 1});
+      last_ = entry.stroke->seq;
+    }
     last_ = seq_in_key(key);
   }
 };
@@ -177,8 +181,7 @@ void StoreCheck::check_table(const std::string& table, const std::string& from, 
       make_head(key);
       continue;
     }
-    if (table == "ops") make_op(key);
-    write_([&](WriteBatch& batch) { batch.erase_stray(table == "ops" ? tables_.ops : tables_.strokes, key); });
+    write_([&](WriteBatch& batch) { table == "ops" ? batch.make_ops(key) : batch.erase_stray_run(key); });
   }
 }
 
@@ -227,32 +230,7 @@ void StoreCheck::make_head(std::string_view key) {
 /// The repair at the next start rebuilds a record of permanent removals from the strokes.
 void StoreCheck::erase_removed(const std::string& key) {
   if (!names_in_key(key, sizeof(Seq))) throw_damaged(env_.folder(), "a record of permanent removals");
-  write_([&](WriteBatch& batch) { batch.erase_removed({key}, false); });
-}
-
-/// Looks for the stroke of a damaged op. It is in the same channel.
-void StoreCheck::make_op(std::string_view key) {
-  const auto names = names_in_key(key, sizeof(Op));
-  if (!names) return;
-  const ClientName client(names->other);
-  const Op op = op_in_key(key);
-  Read read;
-  read.channel = names->channel;
-  read.limit_strokes = 4096;
-  read.limit_bytes = std::size_t{4} << 20;
-  bool more = true;
-  while (more) {
-    const ReadDone done = store_.read(read);
-    for (const StrokePtr& stroke : done.strokes) {
-      read.after.set(stroke->origin, stroke->seq);
-      const bool has = stroke->gap != nullptr ? stroke->gap->ops.has(client, op)
-                                              : stroke->client == client && stroke->op == op && !stroke->duplicate;
-      if (!has) continue;
-      write_([&](WriteBatch& batch) { batch.restore_ops(*stroke); });
-      return;
-    }
-    more = done.more && !done.strokes.empty();
-  }
+  write_([&](WriteBatch& batch) { batch.history().erase_record(key); });
 }
 
 }  // namespace inkmesh::store

@@ -41,7 +41,6 @@ class StoreCheck {
   std::optional<Seq> first_missing(Snapshot& snapshot, std::string_view log, Seq head) const;
   void report_stroke(std::string_view log, Seq seq, Checked& answer);
   void make_head(std::string_view key);
-  void make_op(std::string_view key);
   void erase_removed(const std::string& key);
 
   const Env& env_;

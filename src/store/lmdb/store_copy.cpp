@@ -79,13 +79,13 @@ constexpr std::string_view kHistoryTable = "removed";
 // ---- the old file ---------------------------------------------------------------------------------------------------
 
 bool is_stroke(std::string_view key, std::string_view value) {
-  return names_in_key(key, sizeof(Seq)) && decode_first_seq(key, value);
+  return !decode_run(RecordKind::strokes, key, value).empty();
 }
 bool is_head(std::string_view key, std::string_view value) {
   return names_in_key(key, 0) && decode_head(key, value);
 }
 bool is_op(std::string_view key, std::string_view value) {
-  return names_in_key(key, sizeof(Op)) && (decode_op(key, value) || decode_removed_ops(key, value));
+  return names_in_key(key, sizeof(Op)) && !decode_ops(key, value).empty();
 }
 
 class TableCopy final : public TreeVisitor {
@@ -98,9 +98,7 @@ class TableCopy final : public TreeVisitor {
     if (table_ == "index" || (table_ == "given" && !is_index_intact(key, value))) return;
     if (table_ == kHistoryTable) {
       // index_some() rebuilds a channel's record of permanent removals from its strokes.
-      const bool is_intact =
-          names_in_key(key, sizeof(Seq)) ? is_removed_intact(key, value) : decode_forgotten(key, value).has_value();
-      if (!is_intact) return;
+      if (!is_removed_intact(key, value)) return;
     } else if (table_ == "strokes") {
       // A damaged one is left out: it counts as damaged also when it is missing.
       if (!is_stroke(key, value)) return;
@@ -192,29 +190,35 @@ std::string index_some(const Env& env, const std::string& from) {
     WriteBatch batch(txn, tables, env.page_bytes());
     TableCursor strokes(txn.get(), tables.strokes);
     std::string log;
-    unsigned count = 0;
+    std::size_t count = 0;
     for (auto record = strokes.find(from.empty() ? MDB_FIRST : MDB_SET_RANGE, from); record;
          record = strokes.find(MDB_NEXT)) {
-      if (++count > strokes_max) {
+      if (count >= strokes_max) {
         next = record->key;
         break;
       }
       const std::string at(record->key);
-      const auto names = names_in_key(at, sizeof(Seq));
-      if (!names) continue;
-      const StrokePtr stroke =
-          decode_stroke(at, record->value, Channel(names->channel), Origin(names->other), seq_in_key(at));
-      if (stroke == nullptr) continue;
-      batch.restore_ops(*stroke);
-      if (stroke->removes != nullptr) batch.forget(stroke->channel, *stroke->removes);
+      const RunEntries run = decode_run(RecordKind::strokes, at, record->value);
+      if (run.empty()) continue;
+      count += run.size();
+      for (const auto& [stroke, removed_at] : run) {
+        batch.restore_ops(*stroke);
+        if (stroke->removes != nullptr) batch.forget(stroke->channel, *stroke->removes);
+      }
       const std::string_view stroke_log = std::string_view(at).substr(0, at.size() - sizeof(Seq));
       if (stroke_log == log) continue;
       log = stroke_log;
-      erase_outdated_head(txn.get(), tables, *stroke);
-      batch.make_head(names->channel, names->other);
+      const Stroke& first = *run.front().stroke;
+      erase_outdated_head(txn.get(), tables, first);
+      batch.make_head(first.channel, first.origin);
     }
+    batch.finish();
     note_format(txn.get(), tables.meta);
-    if (next.empty()) batch.put_meta({kCompleteMark, std::string(name_of(ResyncReason::lost_records))});
+    if (next.empty()) {
+      recount_entries(txn.get(), tables, RecordKind::strokes);
+      recount_entries(txn.get(), tables, RecordKind::history);
+      batch.put_meta({kCompleteMark, std::string(name_of(ResyncReason::lost_records))});
+    }
   }
   txn.commit();
   return next;

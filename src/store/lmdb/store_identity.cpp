@@ -9,12 +9,13 @@
 
 #include "inkmesh/effect.h"
 #include "inkmesh/resync_reason.h"
+#include "store/lmdb/store_upgrade.h"
 
 namespace inkmesh::store {
 namespace {
 
-/// Version 2 added the write-ahead log. An older inkmesh would miss its strokes. Version 4 added removals and gaps.
-constexpr std::uint32_t kFormat = 4;
+/// Version 2 added the write-ahead log. An older inkmesh would miss its strokes. Version 4 added removals and gaps, and 5 runs.
+constexpr std::uint32_t kFormat = 5;
 // Keys of the table meta.
 constexpr std::string_view kFormatKey = "format";
 constexpr std::string_view kNodeKey = "node";
@@ -86,6 +87,7 @@ void StoreIdentity::check_format(MDB_txn* txn, MDB_dbi meta, bool is_new) {
                      ". Start the newer inkmesh. Keep the folder: it may have the only copy of some strokes.");
   }
   if (found < kFormat) note(kFormatKey, bytes_of_format());
+  if (found < kFormat && !is_new) note(kUpgradeKey, kUpgradeStart);
 }
 
 /// With another node's store this node would report histories as complete that it has never compared with its peers.

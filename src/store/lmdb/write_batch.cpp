@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <numeric>
 #include <optional>
 
 #include "base/clock.h"
@@ -12,85 +11,19 @@
 #include "model/removal_marks.h"
 #include "model/revocation_stroke.h"
 #include "store/lmdb/deleted_mark.h"
-#include "store/lmdb/page_tail.h"
 #include "store/lmdb/removed_strokes.h"
+#include "store/lmdb/run_reader.h"
 
 namespace inkmesh::store {
-namespace {
-
-/// Shorter runs of strokes or ops fill less than a page or two. Moving other records out of their way does not pay.
-constexpr std::ptrdiff_t kRunRecordsMin = 24;
-
-/// True if the table `ops` already has one of the gap's ops.
-bool knows_any_op(MDB_txn* txn, const Tables& tables, const Stroke& gap) {
-  TableCursor cursor(txn, tables.ops);
-  for (const auto& [client, ranges] : gap.gap->ops.entries()) {
-    for (const NumberRange& ops : ranges) {
-      const Key begin = Key::of_op(gap.channel, client, ops.first);
-      const auto record = cursor.find(MDB_SET_RANGE, begin.bytes());
-      if (!record || !same_author(record->key, begin.bytes())) break;
-      if (decode_removed_ops(record->key, record->value).value_or(op_in_key(record->key)) <= ops.last) return true;
-    }
-  }
-  return false;
-}
-
-}  // namespace
 
 void WriteBatch::append(const std::vector<Append::Item>& items) {
-  for (auto begin = items.begin(); begin != items.end();) {
-    const Stroke& first = *begin->stroke;
-    const auto end = std::find_if(begin + 1, items.end(), [&first](const Append::Item& item) {
-      const Stroke& stroke = *item.stroke;
-      return first.gap != nullptr || stroke.gap != nullptr || stroke.origin != first.origin ||
-             stroke.channel != first.channel;
-    });
-    if (end - begin >= kRunRecordsMin) {
-      append_run(std::exchange(begin, end), end);
-      continue;
-    }
-    for (; begin != end; ++begin) {
-      advance_head(*begin);
-      put_stroke(*begin->stroke);
-    }
+  Strokes strokes;
+  strokes.reserve(items.size());
+  for (const Append::Item& item : items) {
+    advance_head(item);
+    strokes.push_back(item.stroke);
   }
-}
-
-void WriteBatch::append_run(Items begin, Items end) {
-  for (auto item = begin; item != end; ++item) {
-    __builtin_prefetch(item->stroke->data.data());  // a checkpoint's strokes have left the processor's cache
-    advance_head(*item);
-    forget_removed_by(*item->stroke);
-  }
-  const std::vector<bool> duplicates = put_ops(begin, end);
-  const Stroke& first = *begin->stroke;
-  PageTail tail(strokes_, Key::of_stroke(first.channel, first.origin, first.seq).bytes(), page_bytes_);
-  for (const bool duplicate : duplicates)
-    put_record(*(begin++)->stroke, duplicate);
-  tail.put_back();
-  stroke_bytes_ += page_bytes_;
-}
-
-std::vector<bool> WriteBatch::put_ops(Items begin, Items end) {
-  const auto stroke_at = [begin](std::size_t at) -> const Stroke& {
-    return *begin[static_cast<std::ptrdiff_t>(at)].stroke;
-  };
-  const auto by_client = [&](std::size_t a, std::size_t b) { return stroke_at(a).client < stroke_at(b).client; };
-  std::vector<std::size_t> order(static_cast<std::size_t>(end - begin));
-  std::iota(order.begin(), order.end(), 0);
-  if (!std::is_sorted(order.begin(), order.end(), by_client)) std::stable_sort(order.begin(), order.end(), by_client);
-  std::vector<bool> duplicates(order.size());
-  for (auto at = order.begin(); at != order.end();) {
-    const auto client_end = std::upper_bound(at, order.end(), *at, by_client);
-    const Stroke& first = stroke_at(*at);
-    std::optional<PageTail> tail;
-    if (client_end - at >= kRunRecordsMin)
-      tail.emplace(ops_, Key::of_op(first.channel, first.client, first.op).bytes(), page_bytes_);
-    for (; at != client_end; ++at)
-      duplicates[*at] = put_op(stroke_at(*at));
-    if (tail) tail->put_back();
-  }
-  return duplicates;
+  put_strokes(std::move(strokes));
 }
 
 void WriteBatch::advance_head(const Append::Item& item) {
@@ -104,45 +37,56 @@ void WriteBatch::advance_head(const Append::Item& item) {
   head = {stroke.seq, item.running_hash, stroke.ts, head.has_removals || stroke.removes != nullptr};
 }
 
-void WriteBatch::append_after_loss(const Append::Item& item) {
-  const Stroke& stroke = *item.stroke;
-  Head& head = head_of(stroke);
-  if (stroke.seq <= head.seq) return;
-  if (head.seq == 0) count_channel(stroke.channel);
-  put_stroke(stroke);
-  head = {stroke.seq, item.running_hash, stroke.ts, head.has_removals || stroke.removes != nullptr};
+void WriteBatch::append_after_loss(const std::vector<Append::Item>& items) {
+  Strokes strokes;
+  for (const auto& [stroke, running_hash] : items) {
+    Head& head = head_of(*stroke);
+    if (stroke->seq <= head.seq) continue;
+    if (head.seq == 0) count_channel(stroke->channel);
+    head = {stroke->seq, running_hash, stroke->ts, head.has_removals || stroke->removes != nullptr};
+    strokes.push_back(stroke);
+  }
+  put_strokes(std::move(strokes));
 }
 
-void WriteBatch::repair(const Stroke& stroke) {
-  if (stroke.seq > head_of(stroke).seq) return;
-  const Seq first = first_seq(stroke);
-  const StrokePtr stored = record_with(stroke, first);
-  if (stored != nullptr && first_seq(*stored) < first) {
-    if (stored->seq < stroke.seq) repair(*rest_of_gap(stroke, stored->seq));
-    return;
-  }
-  erase_records(stroke.channel, stroke.origin, {first, stroke.seq});
-  cut_gap(stroke);
-  put_stroke(stroke);
+void WriteBatch::repair(const StrokePtr& stroke) {
+  if (stroke->seq > head_of(*stroke).seq) return;
+  const Seq first = first_seq(*stroke);
+  const StrokePtr stored = [&] {
+    TableCursor table(txn_, tables_.strokes);
+    return RunReader(table, RecordKind::strokes, stroke->channel, stroke->origin).at(first);
+  }();
+  if (stored == nullptr || first_seq(*stored) == first) return put_log({{stroke}});
+  if (stored->seq < stroke->seq) repair(rest_of_gap(*stroke, stored->seq));
 }
 
 void WriteBatch::replace(const Strokes& old, const Strokes& now, const Compact& compact, const RangeSet& forgotten) {
+  RunEntries gaps;
+  RunEntries kept;
+  RangeSet ops;
   bool for_good = false;
   auto next = now.begin();
   for (const StrokePtr& stroke : old) {
     while ((*next)->seq < stroke->seq)
       ++next;
     if (*next == stroke) continue;
-    erase_records(stroke->channel, stroke->origin, {stroke->seq, stroke->seq});
-    if (has_op(*stroke)) remove_ops(stroke->channel, stroke->client, {stroke->op, stroke->op});
-    if ((*next)->seq == stroke->seq) put_record(**next, false);
+    if (has_op(*stroke)) ops.add(stroke->client, {stroke->op, stroke->op});
+    if ((*next)->seq == stroke->seq) gaps.push_back({*next});
     if (stroke->gap != nullptr) continue;
     for_good = for_good || core::is_marked(forgotten, stroke->origin, stroke->seq, core::kExpunged);
     const bool is_kept = compact.removed_at != 0 && stroke->ts >= compact.keep_since &&
                          !core::is_forgotten(forgotten, stroke->origin, stroke->seq);
-    if (is_kept) put_removed(*stroke, compact.removed_at);
+    if (is_kept) kept.push_back({stroke, compact.removed_at});
   }
+  strokes_.put(std::move(gaps));
+  ops_.remove(compact.channel, ops);
+  if (tables_.removed != 0) history().put(std::move(kept));
   if (for_good) mark_deleted(txn_, tables_.meta, wall_us());
+}
+
+RunWriter& WriteBatch::history() {
+  if (!history_) history_.emplace(txn_, tables_, RecordKind::history, page_bytes_);
+  return *history_;
 }
 
 void WriteBatch::forget(const Channel& channel, const RangeSet& removes) {
@@ -159,20 +103,11 @@ void WriteBatch::forget(const Channel& channel, const RangeSet& removes) {
   const Key key = Key::of_heads(channel);
   const std::string value = encode_forgotten(key.bytes(), all);
   put(txn_, tables_.removed, key.bytes(), value);
-  ++puts_;
-  removed_bytes_ += value.size();
-  long_pages_ += value.size() / page_bytes_ + 2;
+  other_pages_ += value.size() / page_bytes_ + 2 + pages_touched(txn_, tables_.removed, 1, 0);
 }
 
-void WriteBatch::erase_removed(const std::vector<std::string>& keys, bool for_good) {
-  TableCursor removed(txn_, tables_.removed);
-  for (const std::string& key : keys) {
-    const auto record = removed.find(MDB_SET_KEY, key);
-    if (!record) continue;
-    freed_pages_ += record->value.size() / page_bytes_ + 1;
-    removed.erase(key);
-  }
-  puts_ += keys.size();
+void WriteBatch::erase_removed(const Channel& channel, const RangeSet& strokes, bool for_good) {
+  history().erase(channel, strokes);
   if (for_good) mark_deleted(txn_, tables_.meta, wall_us());
 }
 
@@ -186,9 +121,7 @@ void WriteBatch::put_meta(const MetaEntry& entry) {
     if (deleted_since(txn_, tables_.meta) != 0) return;
   }
   put(txn_, tables_.meta, std::string(kEntryPrefix) + entry.name, entry.value);
-  long_pages_ += entry.value.size() / page_bytes_ + 1;
-  // Release 0.3.0 deletes the history at its start if these two records differ.
-  if (entry.name == "lives") put(txn_, tables_.meta, "history", entry.value);
+  other_pages_ += entry.value.size() / page_bytes_ + 1;
 }
 
 void WriteBatch::put_heads() {
@@ -201,6 +134,11 @@ void WriteBatch::put_heads() {
 }
 
 void WriteBatch::finish() {
+  for (const Channel& channel : ops_.take_damaged())
+    restore_ops(channel);
+  ops_.flush();
+  strokes_.finish();
+  if (history_) history_->finish();
   std::string made;
   while (tables_.has_index() && !new_heads_.empty()) {
     const Channel& channel = *new_heads_.begin();
@@ -226,20 +164,18 @@ bool WriteBatch::make_head(std::string_view channel, std::string_view origin) {
   const Head damaged_head = decode_damaged_head(damaged);
   Head head;
   bool has_hash = true;  // the running hash follows from the strokes up to here
-  const Key first = Key::of_stroke(channel, origin, 1);
-  for (auto record = strokes_.find(MDB_SET_RANGE, first.bytes()); record; record = strokes_.find(MDB_NEXT)) {
-    const Seq seq = seq_in_key(record->key, first);
-    if (seq == 0) break;
-    const StrokePtr stroke = decode_stroke(record->key, record->value, Channel(channel), Origin(origin), seq);
-    if (stroke == nullptr) {
-      // The last stroke can be damaged, too. Then both records have its number.
-      if (seq == damaged_head.seq) head = damaged_head;
-      has_hash = false;
-      continue;
-    }
-    has_hash = stroke->gap != nullptr || (has_hash && seq == head.seq + 1);
-    head = {seq, next_running_hash(head.running_hash, *stroke), stroke->ts,
+  TableCursor table(txn_, tables_.strokes);
+  RunReader log(table, RecordKind::strokes, channel, origin);
+  while (const StrokePtr stroke = log.from(head.seq + 1)) {
+    has_hash = stroke->gap != nullptr || (has_hash && stroke->seq == head.seq + 1);
+    head = {stroke->seq, next_running_hash(head.running_hash, *stroke), stroke->ts,
             head.has_removals || stroke->removes != nullptr};
+  }
+  // The last run can be damaged, too. Then both records have its number.
+  if (damaged_head.seq > head.seq &&
+      table.find(MDB_SET_KEY, Key::of_stroke(channel, origin, damaged_head.seq).bytes())) {
+    head = damaged_head;
+    has_hash = false;
   }
   if (head.seq == 0) return false;
   std::array<char, kHeadValueBytes> bytes;
@@ -254,7 +190,6 @@ bool WriteBatch::make_head(std::string_view channel, std::string_view origin) {
   encode_head(key.bytes(), head, bytes.data());
   put(txn_, tables_.heads, key.bytes(), {bytes.data(), bytes.size()});
   new_heads_.emplace(channel);
-  ++puts_;
   return true;
 }
 
@@ -269,53 +204,61 @@ void WriteBatch::learn_hash(const StoredHead& learned) {
 }
 
 void WriteBatch::restore_ops(const Stroke& stroke) {
-  if (stroke.gap == nullptr) {
-    if (!stroke.duplicate) put_op(stroke);
-    return;
-  }
-  for (const auto& [client, ranges] : stroke.gap->ops.entries()) {
-    for (const NumberRange& ops : ranges)
-      remove_ops(stroke.channel, client, ops);
+  if (stroke.gap != nullptr) {
+    ops_.remove(stroke.channel, stroke.gap->ops);
+  } else if (!stroke.duplicate) {
+    ops_.add(stroke);
   }
 }
 
-void WriteBatch::erase_stray(MDB_dbi table, std::string_view key) {
-  TableCursor cursor(txn_, table);
-  const auto record = cursor.find(MDB_SET_KEY, key);
-  if (!record || is_intact(record->key, record->value)) return;
-  if (table == tables_.strokes && key.size() > sizeof(Seq) + 1) {
+void WriteBatch::restore_ops(std::string_view channel) {
+  for_each_stroke(txn_, tables_, channel, [this](const Stroke& stroke) { restore_ops(stroke); });
+}
+
+void WriteBatch::make_ops(std::string_view key) {
+  if (std::string_view value; !get(txn_, tables_.ops, key, value) || is_intact(key, value)) return;
+  ops_.erase_record(key);
+  if (const auto names = names_in_key(key, sizeof(Op))) restore_ops(names->channel);
+}
+
+void WriteBatch::erase_stray_run(std::string_view key) {
+  if (std::string_view value; !get(txn_, tables_.strokes, key, value) || is_intact(key, value)) return;
+  if (key.size() > sizeof(Seq) + 1) {
     const std::string_view log = key.substr(0, key.size() - sizeof(Seq) - 1);
     std::string_view stored;
     const auto head = get(txn_, tables_.heads, log, stored) ? decode_head(log, stored) : std::nullopt;
     if (head && seq_in_key(key) <= head->seq) return;
   }
-  cursor.erase(key);
-  ++puts_;
+  strokes_.erase_record(key);
 }
 
-std::size_t WriteBatch::erase_some(MDB_dbi table, std::string_view prefix, std::size_t max, bool for_good) {
-  TableCursor cursor(txn_, table);
-  std::size_t erased = 0;
-  for (auto record = cursor.find(prefix.empty() ? MDB_FIRST : MDB_SET_RANGE, prefix); record && erased < max;
-       record = cursor.find(MDB_NEXT)) {
-    if (record->key.substr(0, prefix.size()) != prefix) break;
-    freed_pages_ += record->value.size() / page_bytes_ + 1;
-    cursor.erase(record->key);
-    ++erased;
+std::size_t WriteBatch::erase_some(MDB_dbi table, std::string_view prefix, Erasure& erasure) {
+  const std::vector<std::string> keys = keys_with(txn_, table, prefix, erasure.records_left);
+  const std::uint64_t records = entry_count(txn_, table);
+  for (const std::string& key : keys) {
+    if (table == tables_.strokes) {
+      erasure.gone.strokes += strokes_.erase_record(key);
+    } else if (table == tables_.removed) {
+      history().erase_record(key);
+    } else if (table == tables_.ops) {
+      ops_.erase_record(key);
+    } else {
+      erase(txn_, table, key);
+    }
   }
-  puts_ += erased;
-  if (erased > 0 && for_good) mark_deleted(txn_, tables_.meta, wall_us());
-  return erased;
+  if (entry_count(txn_, table) != records - keys.size())
+    throw LmdbError(MDB_CORRUPTED, "the keys of a table are out of order");
+  if (!keys.empty() && erasure.for_good) mark_deleted(txn_, tables_.meta, wall_us());
+  return keys.size();
 }
 
 bool WriteBatch::erase_channel(const Channel& channel, Erasure& erasure) {
   const Key prefix = Key::of_heads(channel);
   // The heads come last: after a crash they tell what is left.
   for (const MDB_dbi table : {tables_.removed, tables_.strokes, tables_.ops, tables_.heads}) {
-    const std::size_t erased =
-        table == 0 ? 0 : erase_some(table, prefix.bytes(), erasure.records_left, erasure.for_good);
-    if (table == tables_.strokes) erasure.gone.strokes += erased;
+    const std::size_t erased = table == 0 ? 0 : erase_some(table, prefix.bytes(), erasure);
     if (table == tables_.heads && erased != 0) {
+      other_pages_ += pages_touched(txn_, table, 1, 0);
       new_heads_.insert(channel);
       if (!TableCursor(txn_, table).has_prefix(prefix.bytes())) ++erasure.gone.channels;
     }
@@ -336,20 +279,13 @@ bool WriteBatch::has_history(const Channel& channel) const {
 std::uint64_t WriteBatch::pages_max() const {
   constexpr std::uint64_t slack = 64;
   const std::uint64_t of_index =
-      tables_.index == 0 ? 0 : pages_touched(tables_.index, index_.writes(), 0) + 3 * index_.bytes() / page_bytes_;
-  const std::uint64_t dirty = long_pages_ + of_index + pages_touched(tables_.heads, heads_.size(), 0) +
-                              pages_touched(tables_.strokes, heads_.size(), stroke_bytes_) +
-                              pages_touched(tables_.ops, puts_, 0) +
-                              (tables_.removed == 0 ? 0 : pages_touched(tables_.removed, 0, removed_bytes_));
+      tables_.index == 0 ? 0
+                         : pages_touched(txn_, tables_.index, index_.writes(), 0) + 3 * index_.bytes() / page_bytes_;
+  const std::uint64_t dirty = other_pages_ + of_index + pages_touched(txn_, tables_.heads, heads_.size(), 0) +
+                              strokes_.writes().pages_max() + ops_.writes().pages_max() +
+                              (history_ ? history_->writes().pages_max() : 0);
   // LMDB also lists the pages that are free after the commit, with 8 bytes for each.
-  return dirty + (dirty + freed_pages_) / 256 + slack;
-}
-
-std::uint64_t WriteBatch::pages_touched(MDB_dbi table, std::uint64_t places, std::uint64_t bytes) const {
-  MDB_stat stat{};
-  check(mdb_stat(txn_, table, &stat), "cannot get the size of a table");
-  const std::uint64_t leaves = std::min<std::uint64_t>(stat.ms_leaf_pages, 2 * places + 2 * bytes / page_bytes_ + 1);
-  return leaves + std::min<std::uint64_t>(stat.ms_branch_pages, leaves * stat.ms_depth);
+  return dirty + dirty / 256 + slack;
 }
 
 Head& WriteBatch::head_of(const Stroke& stroke) {
@@ -378,124 +314,55 @@ void WriteBatch::count_channel(const Channel& channel) {
   if (!heads.has_prefix(Key::of_heads(channel).bytes())) new_channels_.insert(channel);
 }
 
-void WriteBatch::put_stroke(const Stroke& stroke) {
-  forget_removed_by(stroke);
-  if (stroke.gap != nullptr) {
-    if (knows_any_op(txn_, tables_, stroke)) duplicates_.push_back(stroke.channel);
-    restore_ops(stroke);
+void WriteBatch::put_strokes(Strokes strokes) {
+  RunEntries log;
+  for (StrokePtr& stroke : strokes) {
+    if (!log.empty() && (stroke->origin != log.back().stroke->origin || stroke->channel != log.back().stroke->channel))
+      put_log(std::exchange(log, {}));
+    __builtin_prefetch(stroke->data.data());  // a checkpoint's strokes have left the processor's cache
+    log.push_back({std::move(stroke)});
   }
-  put_record(stroke, put_op(stroke));
+  put_log(std::move(log));
 }
 
-void WriteBatch::forget_removed_by(const Stroke& stroke) {
-  if (stroke.removes != nullptr) forget(stroke.channel, *stroke.removes);
-}
-
-void WriteBatch::put_record(const Stroke& stroke, bool duplicate) {
-  if (duplicate) duplicates_.push_back(stroke.channel);
-  const Key key = Key::of_stroke(stroke.channel, stroke.origin, stroke.seq);
-  encode_stroke(key.bytes(), stroke, duplicate, value_);
-  const std::size_t size = value_.size();
-  MDB_val value = to_val(value_);
-  check(strokes_.put(key.bytes(), value, 0), "cannot write a stroke");
-  if (tables_.has_index() && stroke.channel == kDeletionsChannel) {
+/// `log`: of one origin in a channel.
+void WriteBatch::put_log(RunEntries log) {
+  for (const RunEntry& entry : log) {
+    const Stroke& stroke = *entry.stroke;
+    if (stroke.removes != nullptr) forget(stroke.channel, *stroke.removes);
+    if (!tables_.has_index() || stroke.channel != kDeletionsChannel) continue;
     if (const auto name = core::DeletedChannels::name_in(stroke))
       index_.add_deletion(*name, {stroke.origin, stroke.seq});
     if (const auto revocation = core::revocation_in(stroke.data))
       index_.add_revocation(*revocation, {stroke.origin, stroke.seq});
   }
-  ++puts_;
-  // LMDB stores a value of half a page or more in pages of its own.
-  if (size > page_bytes_ / 4) long_pages_ += size / page_bytes_ + 2;
-  stroke_bytes_ += std::min<std::uint64_t>(size, page_bytes_ / 2) + key.bytes().size() + 16;
+  put_ops(log);
+  strokes_.put(std::move(log));
 }
 
-void WriteBatch::put_removed(const Stroke& stroke, std::uint64_t removed_at) {
-  if (tables_.removed == 0) return;
-  const Key key = Key::of_stroke(stroke.channel, stroke.origin, stroke.seq);
-  encode_removed(key.bytes(), stroke, removed_at, value_);
-  put(txn_, tables_.removed, key.bytes(), value_);
-  ++puts_;
-  if (value_.size() > page_bytes_ / 4) long_pages_ += value_.size() / page_bytes_ + 2;
-  removed_bytes_ += std::min<std::uint64_t>(value_.size(), page_bytes_ / 2) + key.bytes().size() + 16;
-}
-
-void WriteBatch::erase_records(const Channel& channel, const Origin& origin, NumberRange seqs) {
-  const Key first = Key::of_stroke(channel, origin, seqs.first);
-  for (auto record = strokes_.find(MDB_SET_RANGE, first.bytes()); record; record = strokes_.find(MDB_NEXT)) {
-    const Seq seq = seq_in_key(record->key, first);
-    if (seq == 0 || seq > seqs.last) return;
-    freed_pages_ += record->value.size() / page_bytes_ + 1;
-    strokes_.erase(record->key);
-    ++puts_;
+/// Also marks the strokes whose op is known from another stroke.
+void WriteBatch::put_ops(RunEntries& log) {
+  std::vector<StrokePtr*> order;
+  order.reserve(log.size());
+  for (RunEntry& entry : log)
+    order.push_back(&entry.stroke);
+  // A gap has the ops of several clients, so no stroke may pass it.
+  const auto by_client = [](const StrokePtr* a, const StrokePtr* b) { return (*a)->client < (*b)->client; };
+  for (auto begin = order.begin(); begin != order.end();) {
+    const auto end =
+        std::find_if(begin + 1, order.end(), [](const StrokePtr* next) { return (*next)->gap != nullptr; });
+    if (!std::is_sorted(begin, end, by_client)) std::stable_sort(begin, end, by_client);
+    begin = end;
   }
-}
-
-StrokePtr WriteBatch::record_with(const Stroke& of, Seq seq) {
-  const Key from = Key::of_stroke(of.channel, of.origin, seq);
-  const auto record = strokes_.find(MDB_SET_RANGE, from.bytes());
-  const Seq last = record ? seq_in_key(record->key, from) : 0;
-  if (last == 0) return nullptr;
-  StrokePtr stroke = decode_stroke(record->key, record->value, of.channel, of.origin, last);
-  return stroke != nullptr && first_seq(*stroke) <= seq ? stroke : nullptr;
-}
-
-void WriteBatch::cut_gap(const Stroke& last) {
-  const StrokePtr next = record_with(last, last.seq + 1);
-  if (next != nullptr && first_seq(*next) <= last.seq) put_record(*rest_of_gap(*next, last.seq), false);
-}
-
-void WriteBatch::remove_ops(const Channel& channel, const ClientName& client, NumberRange ops) {
-  if (ops.first > 1) {
-    const Key before = Key::of_op(channel, client, ops.first - 1);
-    std::string_view value;
-    const auto first =
-        get(txn_, tables_.ops, before.bytes(), value) ? decode_removed_ops(before.bytes(), value) : std::nullopt;
-    if (first) ops.first -= 1;
+  for (StrokePtr* const place : order) {
+    const Stroke& stroke = **place;
+    const bool is_known = stroke.gap != nullptr ? ops_.remove(stroke.channel, stroke.gap->ops) : ops_.add(stroke);
+    if (is_known) duplicates_.push_back(stroke.channel);
+    if (stroke.gap != nullptr || stroke.duplicate == is_known) continue;
+    auto marked = std::make_shared<Stroke>(stroke);
+    marked->duplicate = is_known;
+    *place = std::move(marked);
   }
-  TableCursor cursor(txn_, tables_.ops);
-  const Key begin = Key::of_op(channel, client, ops.first);
-  for (auto record = cursor.find(MDB_SET_RANGE, begin.bytes()); record && same_author(record->key, begin.bytes());
-       record = cursor.find(MDB_NEXT)) {
-    const Op last = op_in_key(record->key);
-    const auto first = decode_removed_ops(record->key, record->value);
-    if (last > ops.last && (!first || *first > ops.last + 1)) break;
-    if (first) ops = {std::min(*first, ops.first), std::max(last, ops.last)};
-    cursor.erase(record->key);
-  }
-  const Key end = Key::of_op(channel, client, ops.last);
-  std::array<char, kRemovedOpsBytes> bytes;
-  encode_removed_ops(end.bytes(), ops.first, bytes.data());
-  put(txn_, tables_.ops, end.bytes(), {bytes.data(), bytes.size()});
-  ++puts_;
-}
-
-bool WriteBatch::put_op(const Stroke& stroke) {
-  if (!has_op(stroke)) return false;
-  const Key key = Key::of_op(stroke.channel, stroke.client, stroke.op);
-  std::array<char, kOpValueBytesMax> bytes;
-  const KnownOp known{stroke.origin, stroke.seq, stroke.ts, data_hash(stroke.data, stroke.removes.get())};
-  const std::size_t size = encode_op(key.bytes(), known, bytes.data());
-  MDB_val value{size, bytes.data()};
-  const int code = ops_.put(key.bytes(), value, MDB_NOOVERWRITE);
-  if (code == MDB_SUCCESS) return is_removed(key);
-  if (code != MDB_KEYEXIST) check(code, "cannot write an op");
-  if (decode_removed_ops(key.bytes(), to_view(value))) return true;
-  if (const auto first = decode_op(key.bytes(), to_view(value))) {
-    return first->seq != stroke.seq || first->origin != stroke.origin;
-  }
-  // The stored value is damaged: this one replaces it.
-  put(txn_, tables_.ops, key.bytes(), {bytes.data(), size});
-  return false;
-}
-
-bool WriteBatch::is_removed(const Key& op) {
-  const auto next = ops_.find(MDB_NEXT);
-  if (!next || !same_author(next->key, op.bytes())) return false;
-  const auto first = decode_removed_ops(next->key, next->value);
-  if (!first || *first > op_in_key(op.bytes())) return false;
-  erase(txn_, tables_.ops, op.bytes());
-  return true;
 }
 
 }  // namespace inkmesh::store

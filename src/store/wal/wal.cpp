@@ -183,12 +183,10 @@ void Wal::recover(File& file, std::uint64_t applied) {
       decode_entries({*entry}, recovered_.behind_damage);
       continue;
     }
-    auto damaged = decode_damaged_wal_entry(bytes.substr(at));
+    // A segment whose only entry is damaged is not a missing generation.
+    const std::uint64_t generation = peek_wal_generation(bytes.substr(at)).value_or(0);
+    if (generation > applied && generation <= applied + files_.size()) generations_.insert(generation);
     at += kWalBlockBytes;
-    const bool is_recent = damaged && damaged->generation > applied && damaged->generation <= applied + files_.size();
-    if (!is_recent || damaged->items.empty()) continue;
-    generations_.insert(damaged->generation);
-    std::move(damaged->items.begin(), damaged->items.end(), std::back_inserter(recovered_.doubtful));
   }
 }
 
@@ -300,8 +298,7 @@ bool has_both_ends(const Wal::Written& written) {
     std::array<char, header_bytes> header{};
     const ssize_t got = pread(written.fd, header.data(), header.size(), static_cast<off_t>(at));
     if (got < 0) throw_file_error(written.path, "cannot be read", errno);
-    const auto entry = decode_damaged_wal_entry({header.data(), static_cast<std::size_t>(got)});
-    return entry && entry->generation == written.generation;
+    return peek_wal_generation({header.data(), static_cast<std::size_t>(got)}) == written.generation;
   };
   return written.bytes == 0 || (has_entry_at(0) && has_entry_at(written.last_at));
 }

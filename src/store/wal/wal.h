@@ -37,8 +37,6 @@ struct RecoveredWal {
   bool is_newer = false;
   /// Strokes of intact entries behind a damaged one.
   std::vector<Append::Item> behind_damage;
-  /// Strokes of damaged entries. Those are right whose running hash follows from the one before.
-  std::vector<Append::Item> doubtful;
 };
 
 /// Not thread-safe.

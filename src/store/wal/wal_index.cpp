@@ -26,23 +26,18 @@ std::vector<Channel> channels_in(const Query& query) {
 
 }  // namespace
 
-/// The heads that LMDB has of the channels in the log. Damaged ones are made again by that.
-std::vector<StoredHead> WalStore::heads_before(const RecoveredWal& recovered) {
+/// A lookup makes the damaged heads of the channels in the log again, which head() does not.
+void WalStore::mend_heads(const RecoveredWal& recovered) {
   std::set<Channel> channels;
   const auto add_channels = [&channels](const std::vector<Append::Item>& items) {
     for (const Append::Item& item : items) {
       if (valid_channel(item.stroke->channel)) channels.insert(item.stroke->channel);
     }
   };
-  add_channels(recovered.doubtful);
   add_channels(recovered.behind_damage);
   for (const RecoveredWal::Segment& segment : recovered.segments)
     add_channels(segment.items);
-  std::vector<StoredHead> stored;
-  const auto found = std::get<LookedUp>(lmdb_->ask(LookUp{{channels.begin(), channels.end()}}));
-  for (const StoredChannel& channel : found.channels)
-    stored.insert(stored.end(), channel.heads.begin(), channel.heads.end());
-  return stored;
+  lmdb_->ask(LookUp{{channels.begin(), channels.end()}});
 }
 
 /// No store is before this one, so there are no newer strokes.
@@ -156,6 +151,12 @@ void WalStore::count_erased(const GivenAway& gone) {
   const MutexLock lock(mutex_);
   channels_ -= std::min(channels_, gone.channels);
   strokes_ -= std::min(strokes_, gone.strokes);
+}
+
+std::string WalStore::pack_old_records(const ContinueRewrite& go_on) {
+  std::string failure = lmdb_->pack_old_records(go_on);
+  count_erased({});
+  return failure;
 }
 
 /// The log is cleared once LMDB notes deletions. So it keeps only bytes of strokes whose deletion asks for the next rewrite.

@@ -5,6 +5,7 @@
 #include <charconv>
 #include <exception>
 #include <system_error>
+#include <tuple>
 #include <unordered_map>
 #include <utility>
 
@@ -13,7 +14,6 @@
 #include "base/timer_scale.h"
 #include "inkmesh/resync_reason.h"
 #include "store/common/disk_file.h"
-#include "store/wal/damaged_log.h"
 
 namespace inkmesh::store {
 namespace {
@@ -30,7 +30,7 @@ constexpr const char* kSegmentsEntry = "segments";
 
 constexpr std::size_t kCachedAuthorsMax = 32'768;
 
-/// LMDB's pages take about twice the bytes of the strokes in them.
+/// LMDB's pages take up to twice the bytes of strokes that do not compress.
 constexpr std::uint64_t kPagesFactor = 2;
 
 /// Unlocks a locked mutex until the end of the scope, also if an exception ends it.
@@ -158,13 +158,13 @@ void WalStore::recover() {
     sealed_position_ = position_;  // the last segment is the active one
     position_ += segment.entries;
   }
-  const std::vector<StoredHead> stored = heads_before(recovered);
+  mend_heads(recovered);
   const bool has_holes = recovered.damaged || !follows_lmdb(recovered);
   wal_damaged_ = wal_damaged_ || has_holes || (recovered.is_cut && !is_copied(*lmdb_));
   if (wal_damaged_) waiting_meta_ = {lost_records_mark()};
   // After the restore of an older data.mdb so much is missing that peers must send all of it.
-  if ((has_holes || !recovered.doubtful.empty()) && !recovered.is_newer) {
-    recover_damaged(std::move(recovered), stored);
+  if (has_holes && !recovered.is_newer) {
+    recover_damaged(std::move(recovered));
   } else {
     recover(std::move(recovered.segments));
   }
@@ -209,9 +209,15 @@ void WalStore::checkpoint_recovered() {
 }
 
 /// The strokes behind lost ones are stored, too: perhaps no other node has them. The lost ones count as damaged.
-void WalStore::recover_damaged(RecoveredWal&& recovered, const std::vector<StoredHead>& stored) {
+void WalStore::recover_damaged(RecoveredWal&& recovered) {
   Append found;
-  found.items = strokes_of_damaged_log(std::move(recovered), stored);
+  found.items = std::move(recovered.behind_damage);
+  for (const RecoveredWal::Segment& segment : recovered.segments)
+    found.items.insert(found.items.end(), segment.items.begin(), segment.items.end());
+  std::sort(found.items.begin(), found.items.end(), [](const Append::Item& a, const Append::Item& b) {
+    return std::tie(a.stroke->channel, a.stroke->origin, a.stroke->seq) <
+           std::tie(b.stroke->channel, b.stroke->origin, b.stroke->seq);
+  });
   WriteOutcome outcome;
   if (!found.items.empty()) outcome = write_lmdb([&](Store& lmdb) { return lmdb.append_after_loss(found); });
   // Without room the next entries would overwrite these strokes.

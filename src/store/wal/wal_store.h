@@ -70,6 +70,7 @@ class WalStore final : public Store {
   std::optional<Checked> check_part(const std::string& from) override;
   void check_files() override;
   std::string rewrite(const ContinueRewrite& go_on) override;
+  std::string pack_old_records(const ContinueRewrite& go_on) override;
 
   /// True when entries of the WAL were missing at the start. The store's complete mark is then replaced.
   bool wal_damaged() const {
@@ -87,8 +88,8 @@ class WalStore final : public Store {
   bool follows_lmdb(const RecoveredWal& recovered) const;
   void recover(std::vector<RecoveredWal::Segment>&& segments) NO_THREAD_SAFETY_ANALYSIS;
   void checkpoint_recovered() NO_THREAD_SAFETY_ANALYSIS;
-  std::vector<StoredHead> heads_before(const RecoveredWal& recovered);
-  void recover_damaged(RecoveredWal&& recovered, const std::vector<StoredHead>& stored) NO_THREAD_SAFETY_ANALYSIS;
+  void mend_heads(const RecoveredWal& recovered);
+  void recover_damaged(RecoveredWal&& recovered) NO_THREAD_SAFETY_ANALYSIS;
   void test_disk() NO_THREAD_SAFETY_ANALYSIS;
 
   // The writer's thread.
