@@ -5,6 +5,7 @@
 
 #include "micro/samples.h"
 #include "store/common/record.h"
+#include "store/common/run_record.h"
 #include "wire/client_codec.h"
 #include "wire/mesh_codec.h"
 
@@ -79,32 +80,40 @@ void decode_frame(benchmark::State& state) {
 }
 BENCHMARK(decode_frame)->Name("decode a mesh frame with 64 strokes");
 
-void encode_record(benchmark::State& state) {
-  const auto stroke = sample_stroke(1, kSampleOrigin, 17);
-  std::string value;
-  for (auto _ : state) {
-    const auto key = store::Key::of_stroke(stroke->channel, stroke->origin, stroke->seq);
-    store::encode_stroke(key.bytes(), *stroke, false, value);
-    benchmark::DoNotOptimize(value.data());
-    benchmark::ClobberMemory();
+constexpr int kRunStrokes = 32;
+
+struct SampleRun {
+  SampleRun() {
+    for (Seq seq = 1; seq <= kRunStrokes; ++seq)
+      entries.push_back({sample_stroke(1, kSampleOrigin, seq)});
   }
-  count(state, 1, value.size());
+  std::string encode() const {
+    return store::encode_run(store::RecordKind::strokes, key.bytes(), entries.begin(), entries.end());
+  }
+
+  const store::Key key = store::Key::of_stroke(sample_channel(1), kSampleOrigin, kRunStrokes);
+  store::RunEntries entries;
+};
+
+void encode_record(benchmark::State& state) {
+  const SampleRun run;
+  for (auto _ : state)
+    benchmark::DoNotOptimize(run.encode());
+  count(state, kRunStrokes, run.encode().size());
 }
-BENCHMARK(encode_record)->Name("encode a stored record");
+BENCHMARK(encode_record)->Name("encode a stored run of 32 strokes");
 
 void decode_record(benchmark::State& state) {
-  const auto stroke = sample_stroke(1, kSampleOrigin, 17);
-  const auto key = store::Key::of_stroke(stroke->channel, stroke->origin, stroke->seq);
-  std::string value;
-  store::encode_stroke(key.bytes(), *stroke, false, value);
+  const SampleRun run;
+  const std::string value = run.encode();
   for (auto _ : state) {
-    auto decoded = store::decode_stroke(key.bytes(), value, stroke->channel, stroke->origin, stroke->seq);
-    if (!decoded) state.SkipWithError("decoding failed");
+    auto decoded = store::decode_run(store::RecordKind::strokes, run.key.bytes(), value);
+    if (decoded.empty()) state.SkipWithError("decoding failed");
     benchmark::DoNotOptimize(decoded);
   }
-  count(state, 1, value.size());
+  count(state, kRunStrokes, value.size());
 }
-BENCHMARK(decode_record)->Name("decode a stored record");
+BENCHMARK(decode_record)->Name("decode a stored run of 32 strokes");
 
 }  // namespace
 }  // namespace inkmesh::bench
