@@ -42,8 +42,10 @@ add_executable(bench_load load/main.cpp)
 target_link_libraries(bench_load PRIVATE inkmesh_bench_load CLI11::CLI11)
 
 add_executable(bench_floor
+  floor/log.cpp
   floor/main.cpp
   floor/server.cpp
+  ${PROJECT_SOURCE_DIR}/src/store/commit_schedule.cpp
 )
 target_link_libraries(bench_floor PRIVATE inkmesh_bench_common)
 

@@ -10,14 +10,22 @@
 namespace {
 
 constexpr const char* kUsage =
-    "bench_floor LISTEN [MESH PEER...]: a minimal WebSocket server that only copies strokes to subscribers.\n\n"
+    "bench_floor [--log FILE] LISTEN [MESH PEER...]: a minimal WebSocket server that only copies strokes to "
+    "subscribers.\n\n"
     "  bench_floor 127.0.0.1:8081 127.0.0.1:10081 127.0.0.1:10082 127.0.0.1:10083\n\n"
-    "LISTEN is the address for clients, MESH the address for peers, and each PEER the MESH address of another node.\n";
+    "LISTEN is the address for clients, MESH the address for peers, and each PEER the MESH address of another node.\n"
+    "With --log, it flushes strokes to the new FILE first, and acknowledges them when two nodes have done so.\n";
 
 }  // namespace
 
 int main(int argc, char** argv) {
   using namespace inkmesh::bench;
+  FloorSettings settings;
+  if (argc > 2 && std::string_view(argv[1]) == "--log") {
+    settings.log = argv[2];
+    argc -= 2;
+    argv += 2;
+  }
   if (argc < 2 || std::string_view(argv[1]).starts_with("-")) {
     std::cerr << kUsage;
     return argc == 2 && std::string_view(argv[1]) == "--help" ? 0 : 2;
@@ -25,7 +33,6 @@ int main(int argc, char** argv) {
   std::signal(SIGPIPE, SIG_IGN);
   raise_descriptor_limit();
   try {
-    FloorSettings settings;
     settings.clients = parse_address(argv[1]);
     if (argc > 2) settings.mesh = parse_address(argv[2]);
     for (int i = 3; i < argc; ++i)

@@ -2,16 +2,26 @@
 //
 // It has one thread and one epoll. It copies frames and does nothing else: no storage, no checks, no acknowledgements.
 // A peer that is down misses strokes.
+//
+// With a log it is the durable floor, which keeps inkmesh's promise with inkmesh's pauses, and has a second thread for the disk:
+//   1. The author's node flushes a stroke, and only then sends it to subscribers and peers.
+//   2. Peers send it to their subscribers at once, and flush it. One peer per channel confirms; the other copies are spares.
+//   3. The author gets an acknowledgement when a peer has confirmed the stroke, or after step 1 if there are no peers.
+// The durable floor exits if a peer is down when a stroke must go there.
 #pragma once
 
 #include <netinet/in.h>
 
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <string>
 #include <string_view>
 #include <unordered_map>
 #include <vector>
+
+#include "base/pace.h"
+#include "floor/log.h"
 
 namespace inkmesh::bench {
 
@@ -19,6 +29,7 @@ struct FloorSettings {
   sockaddr_in clients{};           ///< listening address for WebSockets
   sockaddr_in mesh{};              ///< listening address for peers; none if the port is 0
   std::vector<sockaddr_in> peers;  ///< the other nodes' mesh addresses
+  std::string log;                 ///< path of the durable floor's log; empty: nothing is stored
 };
 
 class FloorServer {
@@ -46,11 +57,19 @@ class FloorServer {
     std::string output;
     std::vector<Channel*> channels;
     sockaddr_in address{};  ///< of the peer
+    std::uint8_t node = 0;  ///< number of the peer
   };
   struct Channel {
     std::vector<Link*> subscribers;
   };
+  /// The strokes of another node in this node's log.
+  struct Copies {
+    std::uint64_t flushed = 0;
+    bool awaited = false;  ///< that node needs a confirmation
+  };
 
+  std::uint8_t number_of(const sockaddr_in& mesh) const;
+  void delay_turn();
   Link& add(Kind kind, int fd, bool writes);
   void accept_all(const Link& listener);
   void connect_peers();
@@ -62,7 +81,11 @@ class FloorServer {
   std::size_t parse_peer(std::string_view bytes);
   void handle(Link& link, std::string_view message);
   void deliver(std::string_view channel, std::string_view data);
-  void forward(std::string_view channel, std::string_view data);
+  void forward(std::string_view record);
+  AwaitedBy who_awaits_copy(std::uint8_t sender, std::string_view channel) const;
+  void on_flushed();
+  void confirm_copies();
+  void acknowledge_until(std::uint64_t strokes);
   void append(Link& link, std::string_view bytes);
   void write(Link& link);
   void finish_turn();
@@ -78,6 +101,18 @@ class FloorServer {
   std::vector<Link*> broken_;
   std::unordered_map<std::string, Channel> channels_;
   std::string channel_name_;
+  std::string record_;
+  std::uint8_t node_ = 0;  // own number
+
+  // Only for the durable floor.
+  std::unique_ptr<FloorLog> log_;
+  std::string flushed_;
+  std::vector<Copies> copies_;  // by node number
+  std::deque<Link*> authors_;   // of the unacknowledged strokes, in order; null if the client has left
+  std::uint64_t acknowledged_ = 0;
+  Pace pace_{100'000};
+  std::uint64_t turn_us_ = 0;     // duration of the last turn
+  std::size_t audience_max_ = 0;  // in the last turn
 };
 
 }  // namespace inkmesh::bench

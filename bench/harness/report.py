@@ -44,7 +44,8 @@ COLUMNS = ("cpu_us_per_delivery", "memory_mib", "cpu_us_per_stroke", "loop_us_pe
            "send_late_p50", "send_late_p99", "servers_busy", "generator_busy")
 RARE = ("memory_mib", "rss_growth_mib")  # shown only if it is plotted
 ONLY_IN_REPORT = ("latency_p999", "stroke_bytes", "gossip_bytes_per_s", "link_bytes_per_copy", "send_late_p50", "send_late_p99")
-RATIOS = ("cpu_us_per_delivery", "machine_us_per_stroke", "latency_p50")  # the metrics with ratios of medians, beside the headline
+# The metrics with ratios of medians, beside the headline.
+RATIOS = ("cpu_us_per_delivery", "machine_us_per_stroke", "written_to_data", "latency_p50", "latency_p99")
 
 # Titles of the percentile plots, by the name of the histogram without "_us".
 CURVES = {
@@ -67,8 +68,8 @@ OVER_TIME = {
 
 def _colours(results: dict[str, Any]) -> dict[str, int]:
     """The colour of each contestant. The floor is grey."""
-    rest = iter((0, 2, 3, 4, 5, 6) * 2)
-    return {c["name"]: 1 if c["dialect"] == "floor" else next(rest) for c in results["contestants"]}
+    rest = iter((0, 2, 3, 4, 5, 6) * 3)
+    return {c["name"]: 1 if c["name"] == "floor" else next(rest) for c in results["contestants"]}
 
 
 def _columns(parts: dict[str, Cell], workload: dict[str, Any]) -> list[str]:
@@ -293,7 +294,8 @@ Every delivery was checked. A run failed, and is in no figure, if a stroke was l
 generator used more than 80 % of a core. A stroke is about 200 bytes of JSON. Latency counts from the scheduled send time.</p>
 <p>Unless stated otherwise, inkmesh writes each stroke to disk before it is sent to subscribers, stores it on at least two
 nodes, and acknowledges it when two nodes have it. A cluster of one node acknowledges after one. The floor only copies frames
-and stores nothing: it is a lower bound, except that it sends every stroke to every node. Kernel threads, such as those that write to the disk, are counted only in the CPU of the
+and stores nothing: it is a lower bound, except that it sends every stroke to every node. The durable floor also flushes and
+acknowledges as inkmesh does, but has no checkpoints. Kernel threads, such as those that write to the disk, are counted only in the CPU of the
 machine. {disk.NO_DEVICE if _without_device(results) else "Bytes written are those of the stores' whole device."}</p>"""
 
 

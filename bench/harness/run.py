@@ -38,7 +38,7 @@ try:
 except ImportError:
     RIVALS = ()
 RUN_WITHIN_S = 240
-KNOWN = ("floor", *RIVALS)
+KNOWN = (*Floor.NAMES, *RIVALS)
 GOALS = goals.discover()
 
 
@@ -62,6 +62,7 @@ figures with goals (only with --only; --only {goals.NAME} runs all):
 examples:
   scripts/bench --only mesh --hold                            starts the servers, for profiling by hand
   scripts/bench --short                                       a check in two minutes
+  scripts/bench --only mesh --against durable-floor           the headline figures, beside a minimal server with the same promise
   scripts/bench --only scale                                  larger clusters, and the speed of the simulator
   scripts/bench --against floor,ws-redis,ws-redis-stream,socketio,nats,jetstream,bun
                                                               all comparisons, more than an hour
@@ -78,7 +79,7 @@ Exit codes: 0 all runs are valid, also if goals are missed, 1 a run failed, 2 th
     parser.add_argument("--against", default="floor", metavar="LIST",
                         help=f"other servers: {', '.join(KNOWN)}, or none [floor]")
     parser.add_argument("--rounds", type=int, metavar="N", help="number of rounds [5, short: 3; for goals 3, short: 1]; for recovery, number of faults [30, 30, 30, 5 and 10, short: 6, 6, 6, 1 and 2]")
-    parser.add_argument("--seconds", type=float, metavar="S", help="length of the measured window [5, short: 2; for counts 15, short: 5]")
+    parser.add_argument("--seconds", type=float, metavar="S", help="length of the measured window [5, for mesh 40, short: 2; for counts 15, short: 5]")
     parser.add_argument("--encrypted", action="store_true", help="measure each build with encrypted links as well")
     parser.add_argument("--inkmesh", action="append", metavar="[NAME=]PATH", help="the binary; repeat the option to compare builds")
     parser.add_argument("--tools", type=Path, default=ROOT / "build/release",
@@ -116,8 +117,8 @@ def contestants(options: argparse.Namespace) -> list[Servers]:
     if options.encrypted:
         chosen += [Inkmesh(each.binary, f"{each.name}-encrypted", True) for each in list(chosen)]
     for name in options.against:
-        if name == "floor":
-            chosen.append(Floor(options.tools / "bench_floor"))
+        if name in Floor.NAMES:
+            chosen.append(Floor(options.tools / "bench_floor", name))
         elif name == "socketio-inkmesh":
             chosen.append(rivals.socketio_on_inkmesh(chosen[0].binary))
         else:
@@ -158,7 +159,7 @@ def generator(servers: Servers, workload: Workload, options: argparse.Namespace)
 
 def load_options(servers: Servers, workload: Workload, options: argparse.Namespace, running: Any, folder: Path) -> list[str]:
     """The options of the load generator for a run."""
-    seconds = workload.seconds if workload.long else options.seconds or (2 if options.short else workload.seconds)
+    seconds = options.seconds or (2 if options.short else workload.seconds)
     warm = min(workload.warm, 1) if options.short else workload.warm
     times = ["--seconds", str(seconds), "--warm", str(warm), "--settle", str(workload.settle_s())]
     own = workload_options(workload, options.short)
@@ -247,7 +248,7 @@ def run_goals(chosen: list[goals.Workload], builds: list[Inkmesh], options: argp
 def main(arguments: list[str]) -> int:
     options = parse(arguments)
     raise_descriptor_limit()
-    chosen = [w for w in WORKLOADS if (w.name in options.only if options.only else not w.long and (w.short or not options.short))]
+    chosen = [w for w in WORKLOADS if (w.name in options.only if options.only else w.short or not options.short)]
     wanted = [r for r in RECOVERIES
               if (r.name in options.only or "recovery" in options.only if options.only else not options.short)]
     with_goals = [g for g in GOALS if {g.name, goals.NAME} & set(options.only or [])]

@@ -19,6 +19,7 @@ class Servers:
     acks = False  # a run is valid only if every publish is acknowledged
     configurable = False  # supports the settings of workloads
     clusters = True  # can have more than one node
+    survives_kills = True  # the other nodes continue when one is killed
 
     def start(self, nodes: int, folder: Path, **settings: Any) -> Running:
         """Starts the nodes with data and logs in the empty `folder`, and returns when they accept clients. Configurable
@@ -52,10 +53,13 @@ def metric_sum(urls: list[str], name: str) -> int:
 class Floor(Servers):
     """The minimal server of bench/floor."""
 
-    name = "floor"
+    NAMES = ("floor", "durable-floor")
     dialect = "floor"
 
-    def __init__(self, binary: Path) -> None:
+    def __init__(self, binary: Path, name: str = "floor") -> None:
+        self.name = name
+        self.acks = self._durable = name == "durable-floor"
+        self.survives_kills = not self._durable
         self._binary = binary.resolve()
 
     def start(self, nodes: int, folder: Path, **settings: Any) -> Running:
@@ -64,11 +68,13 @@ class Floor(Servers):
         commands = []
         for i in range(nodes):
             peers = [f"127.0.0.1:{port}" for port in meshes if port != meshes[i]]
-            commands.append((f"floor{i + 1}", [*settings.get("under", []), str(self._binary), f"127.0.0.1:{clients[i]}",
+            log = ["--log", str(folder.resolve() / f"floor{i + 1}.wal")] if self._durable else []
+            commands.append((f"floor{i + 1}", [*settings.get("under", []), str(self._binary), *log, f"127.0.0.1:{clients[i]}",
                                                f"127.0.0.1:{meshes[i]}", *peers]))
         processes = start_all(commands, folder)
         running = Running([f"ws://127.0.0.1:{port}" for port in clients], processes)
         running.link_ports = meshes
+        running.copies = nodes if self._durable else 0
         try:
             for process, port in zip(processes, clients):
                 process.wait_until(lambda port=port: accepts(port), "listening")

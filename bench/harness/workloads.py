@@ -43,7 +43,6 @@ class Workload:
     counts_bytes: bool = False  # check the traffic between nodes
     kills: bool = False  # the run kills the first node; "{first_pid}" in `options` is its PID
     smaller: tuple[str, ...] = ()  # further options with --short, for workloads that are large by default
-    long: bool = False  # runs only with --only, and --seconds does not shorten its window
 
     def settle_s(self) -> float:
         """If a warm-up with strokes follows, the pause only has to let subscriptions reach the other nodes."""
@@ -51,6 +50,8 @@ class Workload:
 
     def takes(self, servers: Any) -> bool:
         if self.nodes > 1 and not servers.clusters:
+            return False
+        if self.kills and not getattr(servers, "survives_kills", True):
             return False
         return servers.dialect in self.only if self.only else servers.dialect not in DOCUMENTS
 
@@ -72,10 +73,13 @@ WORKLOADS = [
              ["fanout", "--subscribers", "500", "--window", "16"],
              # Without the floor: there the generator is the bottleneck, because the floor sends each frame separately.
              plots=("cpu_us_per_delivery", "deliveries_per_s", "latency"), short=False, only=("inkmesh",)),
+    # 40 s hold many checkpoints. The kernel writes unflushed pages after 30 s, so they also hold the writes of servers that never flush.
     Workload("mesh", "300 drawings with 3 people each, one at each of 3 nodes, 5 strokes/s per person",
-             ["mesh", "--drawings", "300", "--rate", "5"], nodes=3, servers_cpus="free", series=((NODES, 3), (LOAD, 300))),
+             ["mesh", "--drawings", "300", "--rate", "5"], nodes=3, servers_cpus="free", series=((NODES, 3), (LOAD, 300)),
+             plots=("cpu_us_per_delivery", "latency", "written_to_data"), seconds=40, warm=5),
     *(Workload(f"mesh-{drawings}", f"The same with {drawings:,} drawings", ["mesh", "--drawings", str(drawings), "--rate", "5"],
-               nodes=3, servers_cpus="free", series=((LOAD, drawings),), short=False) for drawings in (100, 600, 1000)),
+               nodes=3, servers_cpus="free", series=((LOAD, drawings),), short=False, seconds=40, warm=5)
+      for drawings in (100, 600, 1000)),
     Workload("mesh-async", "The same 300 drawings, inkmesh with durability async",
              ["mesh", "--drawings", "300", "--rate", "5"], nodes=3, servers_cpus="free", settings={"durability": "async"},
              short=False),
@@ -87,10 +91,6 @@ WORKLOADS = [
              ["mesh", "--drawings", "300", "--rate", "0"], nodes=3, servers_cpus="free", settings={"threads": 1},
              headline="loop_us_per_stroke", plots=("loop_us_per_stroke", "cpu_us_per_stroke", "deliveries_per_s"), short=False,
              only=("inkmesh",)),
-    # The kernel writes unflushed pages after 30 s, so the window also has the writes of servers that never flush.
-    Workload("mesh-long", "The same 300 drawings for 40 s, with checkpoints (only with --only)",
-             ["mesh", "--drawings", "300", "--rate", "5"], nodes=3, servers_cpus="free", headline="written_to_data",
-             plots=("written_to_data", "cpu_us_per_delivery", "latency"), short=False, seconds=40, warm=5, long=True),
     # Each process gets few strokes, so the compilers of Node.js need a longer warm-up.
     Workload("pairs-9", "9 nodes, 54 drawings with 2 people each at 2 of the nodes, 5 strokes/s per person",
              ["mesh", "--drawings", "54", "--people", "2", "--rate", "5"], nodes=9, servers_cpus="free",

@@ -1,5 +1,5 @@
 // The protocol of bench_floor: 'S' and a channel subscribe; 'P', a channel, a newline and the data publish. Subscribers
-// receive the data unchanged.
+// receive the data unchanged. The durable floor acknowledges each publish with 'a'.
 #include "load/dialects.h"
 
 namespace inkmesh::bench {
@@ -33,6 +33,7 @@ class Floor final : public Dialect {
   }
   Answer read(std::string_view message) const override {
     if (message == "s") return {Answer::Kind::subscribed, {}};
+    if (message == "a") return {Answer::Kind::acked, {}};
     return {};
   }
 };

@@ -1,4 +1,4 @@
-// The strokes of the benchmark: real handwriting with a marker.
+// The strokes of the benchmark: random pen movements with a marker.
 #pragma once
 
 #include <cstddef>
@@ -8,8 +8,8 @@
 
 namespace inkmesh::bench {
 
-/// Appends the JSON of a stroke, about 200 bytes: the marker and ten points. The points depend on the publisher and the
-/// sequence number.
+/// Appends the JSON of a stroke, 190 bytes: the marker and a random walk of ten points. The publisher and the sequence number
+/// are the seed, so each stroke has its own points. Repeated points would compress better than real strokes do.
 void append_stroke(const Mark& mark, std::string& out);
 
 }  // namespace inkmesh::bench

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <set>
+
 #include "load/strokes.h"
 
 namespace inkmesh::bench::marker_test {
@@ -58,6 +60,16 @@ TEST(Marker, StrokesAreAboutTwoHundredBytes) {
     EXPECT_GE(stroke.size(), 150U);
     EXPECT_LE(stroke.size(), 250U);
   }
+}
+
+TEST(Marker, EachStrokeHasItsOwnPoints) {
+  std::set<std::string> paths;
+  for (std::uint32_t i = 0; i < 10'000; ++i) {
+    std::string stroke;
+    append_stroke({.publisher = i / 100, .seq = i % 100, .due_ns = 1}, stroke);
+    paths.insert(stroke.substr(stroke.find("pts")));
+  }
+  EXPECT_EQ(paths.size(), 10'000U);
 }
 
 }  // namespace
