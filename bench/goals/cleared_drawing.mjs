@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { Client } from '../../tests/e2e/support/client.mjs';
 import { Cluster } from '../../tests/e2e/support/cluster.mjs';
 import { PATIENCE_MS, until } from '../../tests/e2e/support/process.mjs';
+import { textOfStoredSize } from '../../tests/e2e/support/store_files.mjs';
 import { figure } from './figure.mjs';
 
 const STROKES = 100_000;
@@ -23,7 +24,7 @@ const author = new Client({ urls: [node.ws] });
  */
 async function fill(channel, strokes) {
   for (let left = strokes; left > 0; left -= 1000) {
-    await Promise.all(Array.from({ length: Math.min(left, 1000) }, (_, i) => author.publish(channel, { i, text: 'x'.repeat(100) })));
+    await Promise.all(Array.from({ length: Math.min(left, 1000) }, (_, i) => author.publish(channel, { i, text: textOfStoredSize(75) })));
   }
 }
 

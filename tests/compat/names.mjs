@@ -6,6 +6,7 @@ import path from 'node:path';
 import { Cluster } from '../e2e/support/cluster.mjs';
 import { getJson } from '../e2e/support/listings.mjs';
 import { run, sleep, until } from '../e2e/support/process.mjs';
+import { textOfStoredSize } from '../e2e/support/store_files.mjs';
 import { Issuer } from '../e2e/support/tokens.mjs';
 import { Wire } from '../e2e/support/wire.mjs';
 import { buildShim } from '../faults/host.mjs';
@@ -255,7 +256,7 @@ async function troubles(cluster, { ann, ask }, lines) {
   const [first, second, third] = cluster.nodes;
   const fill = async () => {
     for (let i = 0; i < 100; ++i) {
-      const answer = await ask(ann, 'publish', { channel: 'drawing_full', op: 1_000 + i, data: 'x'.repeat(60_000) });
+      const answer = await ask(ann, 'publish', { channel: 'drawing_full', op: 1_000 + i, data: textOfStoredSize(45_000) });
       if (answer.code === 'storage_full') return;
       if (answer.code) await sleep(answer.retry_ms ?? 100);
     }

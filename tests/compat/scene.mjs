@@ -1,12 +1,11 @@
 // The drawings that each release writes into stores for the next ones, and what clients see of them.
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { readFile } from 'node:fs/promises';
-import path from 'node:path';
 import { Cluster } from '../e2e/support/cluster.mjs';
 import { rawMembers } from '../e2e/support/json_raw.mjs';
 import { followFeed } from '../e2e/support/listings.mjs';
 import { PATIENCE_MS, run, until } from '../e2e/support/process.mjs';
+import { dataFileHas, filesWith } from '../e2e/support/store_files.mjs';
 import { Issuer } from '../e2e/support/tokens.mjs';
 import { Person, sameText } from '../e2e/support/yjs_people.mjs';
 import { fileIdOf } from './in_place.mjs';
@@ -304,12 +303,6 @@ async function exportDrawing(scene, program) {
   return stdout;
 }
 
-/** True if one of the files has the text. */
-async function has(node, files, text) {
-  for (const file of files) if ((await readFile(path.join(node.dataFolder, file))).includes(text)) return true;
-  return false;
-}
-
 /**
  * Lets a release's program write the stores of three nodes. They are killed at the end, so that the last strokes are only in the
  * write-ahead logs. Returns the cluster, which is stopped, what its clients have seen, and an exported drawing.
@@ -363,8 +356,8 @@ export async function writeStores(program) {
     // A reader would bring back the copy that was given away.
     for (const channel of Object.keys(seen.channels)) seen.channels[channel] ??= await readEverywhere(cluster.nodes, channel);
     await Promise.all(cluster.nodes.map((node) => node.kill()));
-    assert.ok(await has(cluster.nodes[2], ['journal.0', 'journal.1'], 'only in the log'));
-    assert.ok(!await has(cluster.nodes[2], ['data.mdb'], 'only in the log'), 'the last stroke has reached the tables');
+    assert.match((await filesWith(cluster.nodes[2].dataFolder, ['only in the log'])).join(), /journal/);
+    assert.ok(!await dataFileHas(cluster.nodes[2], 'only in the log'), 'the last stroke has reached the tables');
     if (hasFeed) seen.fileIds = await Promise.all(cluster.nodes.map(fileIdOf));
     return { cluster, seen, exported };
   } catch (error) {

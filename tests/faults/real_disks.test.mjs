@@ -6,6 +6,7 @@ import { after, before, describe, it } from 'node:test';
 import { Client } from '../e2e/support/client.mjs';
 import { Cluster, httpGet } from '../e2e/support/cluster.mjs';
 import { sleep, until } from '../e2e/support/process.mjs';
+import { dataFileHas, textOfStoredSize } from '../e2e/support/store_files.mjs';
 import { Disk, obstacleTo } from './disk.mjs';
 import { enterOwnMountNamespace, obstacleToDisks, sh } from './lab.mjs';
 
@@ -25,8 +26,7 @@ async function nodeOn(disk) {
 }
 const alive = (node) => until('the node answers', async () => (await httpGet(`${node.http}/healthz`)).status === 200)
   .catch(async (error) => { throw new Error(`${error.message}\n${await node.log()}`); });
-const inTables = (node, text) => until('the strokes are in the tables', async () =>
-  (await readFile(path.join(node.dataFolder, 'data.mdb'))).includes(text), undefined, 500);
+const inTables = (node, text) => until('the strokes are in the tables', () => dataFileHas(node, text), undefined, 500);
 const stored = async (node) => (await node.history(CHANNEL)).strokes.map((stroke) => stroke.data);
 
 describe('a flush that really fails', { skip: obstacle }, () => {
@@ -120,7 +120,7 @@ for (const [type, mib] of [['ext4', 64], ['xfs', 320], ['btrfs', 256]]) {
       node.start();
       await alive(node);
       author = new Client({ urls: [node.ws], name: 'ann' });
-      for (; strokes < 50; ++strokes) await author.publish(CHANNEL, { stroke: strokes, text: 'x'.repeat(3_000) });
+      for (; strokes < 50; ++strokes) await author.publish(CHANNEL, { stroke: strokes, text: textOfStoredSize(3_000) });
       await inTables(node, `{"stroke":${strokes - 1},`);
     });
     after(async () => {

@@ -1,7 +1,7 @@
 // Encrypted boards: people with the link draw together as on other boards, and nodes have nothing that could be read.
 import assert from 'node:assert/strict';
 import { webcrypto } from 'node:crypto';
-import { readFile, readdir, writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, afterEach, before, it } from 'node:test';
 import { newKey } from '../../../web/encrypted/index.js';
@@ -12,6 +12,7 @@ import { launch } from '../support/browser.mjs';
 import { Cluster, inkmesh } from '../support/cluster.mjs';
 import { run, until } from '../support/process.mjs';
 import { Splitter } from '../support/splitter.mjs';
+import { filesWith } from '../support/store_files.mjs';
 
 const SECRET = 'meet at the old mill';
 const READABLE = 'everybody may know';
@@ -46,20 +47,6 @@ const hasText = (wanted) => (elements) => elements.some((element) => element.tex
 async function addImage() {
   await drop(ann, 'photo.png', png(40, 30));
   return inserted(ann);
-}
-
-/** The files below a folder that contain one of the texts. */
-async function filesWith(folder, texts) {
-  const found = [];
-  for (const entry of await readdir(folder, { withFileTypes: true })) {
-    const name = path.join(folder, entry.name);
-    if (entry.isDirectory()) found.push(...(await filesWith(name, texts)));
-    else if (entry.isFile()) {
-      const bytes = await readFile(name).catch((error) => (error.code === 'ENOENT' ? Buffer.alloc(0) : Promise.reject(error)));
-      for (const one of texts) if (bytes.includes(one)) found.push(`${name}: ${one}`);
-    }
-  }
-  return found;
 }
 
 it('two people draw with an image and undo, one node dies, and no node has anything that can be read', async () => {

@@ -1,11 +1,12 @@
 // Removed strokes leave the disks, and nothing brings them back: no kill, no lost disk, no backup.
 import assert from 'node:assert/strict';
-import { cp, readFile, readdir } from 'node:fs/promises';
+import { cp, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { Client } from '../support/client.mjs';
 import { Cluster, httpGet } from '../support/cluster.mjs';
 import { sleep, until } from '../support/process.mjs';
+import { dataFileHas, filesWith, textOfStoredSize } from '../support/store_files.mjs';
 import { completeHistory, deleteChannel } from '../support/waits.mjs';
 
 const KILLS = 6;
@@ -15,15 +16,6 @@ const covers = (removes, { origin, seq }) => (removes?.[origin] ?? []).some(([fi
 
 /** The strokes that a client shows that has received all of these. */
 const shown = (strokes) => strokes.filter((stroke) => 'data' in stroke && !strokes.some(({ removes }) => covers(removes, stroke)));
-
-/** The names of the node's files that contain the text. */
-async function filesWith(node, text) {
-  const found = [];
-  for (const name of await readdir(node.dataFolder)) {
-    if ((await readFile(path.join(node.dataFolder, name))).includes(text)) found.push(name);
-  }
-  return found;
-}
 
 let cluster;
 before(async () => {
@@ -108,10 +100,12 @@ it('a node with a lost disk, and one with an old backup, do not bring removed st
 
 it('after a deletion and a restart no file has a byte of the drawing', async () => {
   const marker = 'marker-7f3c9a51';
+  const content = 'content-2b8e'.repeat(30); // compression leaves no plain copy of it
   const client = new Client({ urls: cluster.urls, name: 'artist' });
-  await Promise.all(Array.from({ length: 100 }, (_, i) => client.publish(`drawing_${marker}`, { marker, i, text: 'x'.repeat(i * 40) })));
+  // Far more pages than the commits before the rewrite will reuse.
+  await Promise.all(Array.from({ length: 600 }, (_, i) => client.publish(`drawing_${marker}`, { marker, content, i, text: textOfStoredSize(i * 10) })));
   const [first, second, away] = cluster.nodes;
-  await until('all nodes have it', async () => (await filesWith(away, marker)).length > 0);
+  for (const node of cluster.nodes) await until(`${node.id} has it in its tables`, () => dataFileHas(node, content));
   await away.kill();
   await deleteChannel(first, `drawing_${marker}`);
   assert.equal((await httpGet(`${first.http}/channels/drawing_${marker}/strokes`)).status, 410);
@@ -129,6 +123,8 @@ it('after a deletion and a restart no file has a byte of the drawing', async () 
   await assert.rejects(client.publish(`drawing_${marker}`, { again: true }), /deleted/);
   // The other two have just started on an old store, and may have removed the bytes already.
   await until('the store reports bytes to remove', async () => (await first.status()).store.deleted_since !== 0);
+  assert.ok(await dataFileHas(first, content), 'until the rewrite, free pages have the strokes');
+  assert.ok(!(await readFile(path.join(first.dataFolder, 'data.mdb'))).includes(content), 'a search that unpacks nothing would miss them');
   for (const node of [first, second, away]) {
     await node.stop();
     node.start();
@@ -136,7 +132,7 @@ it('after a deletion and a restart no file has a byte of the drawing', async () 
   }
   for (const node of cluster.nodes) {
     await until(`${node.id} has rewritten its store`, async () => (await node.status()).store.deleted_since === 0);
-    assert.deepEqual(await filesWith(node, marker), [], node.id);
+    assert.deepEqual(await filesWith(node.dataFolder, [marker, content]), [], node.id);
   }
   await client.close();
 });
@@ -147,7 +143,7 @@ it('a drawing of which nearly all was removed opens like a small one, and its sp
   const client = new Client({ urls: [node.ws], name: 'busy' });
   const usedBytes = async () => (await node.status()).store.used_bytes;
   const before = await usedBytes();
-  const [{ origin }] = await Promise.all(Array.from({ length: strokes }, () => client.publish('cleared_1', 'x'.repeat(bytes))));
+  const [{ origin }] = await Promise.all(Array.from({ length: strokes }, () => client.publish('cleared_1', textOfStoredSize(bytes))));
   await until('the strokes take space', async () => await usedBytes() > before + strokes * bytes / 2);
   await client.publish('cleared_1', undefined, { [origin]: [[1, strokes - kept]] });
   await until('the space is free', async () => await usedBytes() < before + strokes * bytes / 4);

@@ -4,6 +4,7 @@ import { after, before, it } from 'node:test';
 import { Client } from '../support/client.mjs';
 import { Cluster, httpGet } from '../support/cluster.mjs';
 import { PATIENCE_MS, until } from '../support/process.mjs';
+import { dataFileHas, filesWith } from '../support/store_files.mjs';
 import { completeHistory, deleteChannel } from '../support/waits.mjs';
 
 /** Asks a node for all pages of a channel with removed strokes. */
@@ -111,6 +112,7 @@ it('what is removed for good is in no history, also not at a node that was away,
   await author.publish(channel, undefined, removesOf(acks.slice(0, 5)));
   for (const node of cluster.nodes) await compacted(node, channel, range(6, 10));
   const away = cluster.nodes[2];
+  assert.ok(await dataFileHas(away, marker));
   await away.stop();
   // The first five were removed before, the others are not.
   await author.publish(channel, undefined, removesOf(acks, true));
@@ -127,6 +129,11 @@ it('what is removed for good is in no history, also not at a node that was away,
     const found = await Promise.all(cluster.nodes.map((node) => historyOf(node, channel)));
     return found.every(({ strokes }) => dataOf(strokes).length === 0);
   });
+  await away.stop();
+  away.start();
+  await cluster.ready();
+  await until('the store is rewritten', async () => (await away.status()).store.deleted_since === 0);
+  assert.deepEqual(await filesWith(away.dataFolder, [marker]), []);
 });
 
 it('a rule can end the history, and a deleted channel has none', async () => {

@@ -1,10 +1,9 @@
 // inkmesh verify, at nodes that want tokens.
 import assert from 'node:assert/strict';
-import { open, readFile } from 'node:fs/promises';
-import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { inkmesh } from '../support/cluster.mjs';
 import { Child, run, until } from '../support/process.mjs';
+import { damage, textOfStoredSize } from '../support/store_files.mjs';
 import { startWithTokens } from '../support/tokens.mjs';
 
 let cluster;
@@ -38,7 +37,7 @@ it('starts the check and leaves it to the node', async () => {
 
 it('waits for the end of the check, and shows how far it is', async () => {
   const [node] = cluster.nodes;
-  const data = 'x'.repeat(50_000);
+  const data = textOfStoredSize(45_000);
   for (let op = 1; op <= 10; ++op) {
     assert.equal(await publish(node, 'checked', op, data), 201);
   }
@@ -54,13 +53,7 @@ it('tells of a damaged stroke, waits for the other node, and ends when that has 
   node.start();
   await Promise.all(cluster.nodes.map((each) => each.ready()));
   for (const other of others) await other.stop();
-  const file = path.join(node.dataFolder, 'data.mdb');
-  const at = (await readFile(file)).indexOf('marked ');
-  assert.ok(at > 0);
-  const disk = await open(file, 'r+');
-  await disk.write('y', at + 100);
-  await disk.sync();
-  await disk.close();
+  await damage(node, ['marked x'], ['data.mdb']);
   const token = issuer.token({ '*': 'admin' });
   const untilItWaits = async () => {
     const command = new Child(inkmesh, ['verify', node.http], { env: { INKMESH_TOKEN: token } });

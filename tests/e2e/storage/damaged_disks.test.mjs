@@ -1,32 +1,16 @@
-// Letters of strokes are changed on the disks of two nodes while these are down. No stroke is damaged on both, so all come back.
+// Bits of strokes are flipped on the disks of two nodes while these are down. No stroke is damaged on both, so all come back.
 import assert from 'node:assert/strict';
-import { readFile, writeFile } from 'node:fs/promises';
-import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { Client } from '../support/client.mjs';
 import { Cluster, inkmesh } from '../support/cluster.mjs';
 import { run, until } from '../support/process.mjs';
+import { damage, textOfStoredSize } from '../support/store_files.mjs';
 
 const CHANNEL = 'drawing';
-const STROKES = 20;
-const DAMAGED = { ws1: [3, 9, 15], ws2: [5, 17] };
-
-/** Changes a letter in each copy of these texts, in the tables and in the log. */
-async function damage(node, texts) {
-  let changed = 0;
-  for (const name of ['data.mdb', 'journal.0', 'journal.1']) {
-    const file = path.join(node.dataFolder, name);
-    const bytes = await readFile(file);
-    for (const text of texts) {
-      for (let at = bytes.indexOf(text); at >= 0; at = bytes.indexOf(text, at + 1)) {
-        bytes[at] ^= 1;
-        changed += 1;
-      }
-    }
-    await writeFile(file, bytes);
-  }
-  assert.ok(changed >= texts.length);
-}
+const STROKES = 30;
+/** A run fits a page, so it has at most three such strokes, and the two nodes lose different ones. */
+const STROKE_BYTES = 1_100;
+const DAMAGED = { ws1: [3, 13, 21], ws2: [8, 26] };
 
 for (const signal of ['SIGTERM', 'SIGKILL']) {
   describe(`damaged strokes on two disks, after ${signal}`, () => {
@@ -38,7 +22,7 @@ for (const signal of ['SIGTERM', 'SIGKILL']) {
       const author = new Client({ urls: [cluster.urls[0]] });
       for (let i = 0; i < STROKES; ++i) {
         drawn.push(`ink-${i}!`);
-        await author.publish(CHANNEL, { text: `ink-${i}!` });
+        await author.publish(CHANNEL, { text: `ink-${i}!`, points: textOfStoredSize(STROKE_BYTES) });
       }
       await author.close();
       await Promise.all(cluster.nodes.map((node) => node.child.stop(signal)));

@@ -6,10 +6,11 @@ import { after, before, describe, it } from 'node:test';
 import { Client } from '../support/client.mjs';
 import { Cluster, httpGet, inkmesh } from '../support/cluster.mjs';
 import { run, until } from '../support/process.mjs';
+import { textOfStoredSize } from '../support/store_files.mjs';
 
 const CHANNEL = 'large';
-const STROKES = 260;
-const DATA = { text: 'x'.repeat(50_000) };
+const STROKES = 300;
+const DATA = { text: textOfStoredSize(45_000) };
 
 /** Mounts a disk of 16 MB in a file. Returns false where that is not allowed. */
 async function mountDisk(image, folder) {
@@ -83,7 +84,7 @@ describe('both homes of a drawing are full', () => {
     let op = 0;
     await until('no home accepts clients', async () => {
       for (const home of homes) {
-        const body = JSON.stringify({ client: 'ann', op: ++op, data: 'x'.repeat(30_000) });
+        const body = JSON.stringify({ client: 'ann', op: ++op, data: textOfStoredSize(30_000) });
         const signal = AbortSignal.timeout(2_000);
         // A stroke for which only one home has room gets no answer.
         await fetch(`${home.http}/channels/${CHANNEL}/strokes`, { method: 'POST', body, signal }).catch(() => {});

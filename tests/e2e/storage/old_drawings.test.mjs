@@ -1,21 +1,21 @@
 // Drawings at rest cost disk alone: real nodes take over a store of the released program, give extra copies away, and rewrite a large store
 // while people draw.
 import assert from 'node:assert/strict';
-import { readFile } from 'node:fs/promises';
-import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { inkmeshReleased } from '../../compat/released.mjs';
 import { Client } from '../support/client.mjs';
 import { Cluster, httpGet } from '../support/cluster.mjs';
 import { sleep, until } from '../support/process.mjs';
+import { filesWith, textOfStoredSize } from '../support/store_files.mjs';
 import { completeHistory, deleteChannel, withoutProblems } from '../support/waits.mjs';
 
 /** @typedef {import('../support/cluster.mjs').Node} Node */
 
 const DRAWINGS = 300;
-/** Strokes of 50 kB: more than the 16 MiB up to which a start rewrites a store. */
-const LARGE = 380;
-const SECRET = 'a-secret-of-ink';
+/** Strokes of 45 kB: more than the 16 MiB up to which a start rewrites a store. */
+const LARGE = 420;
+/** Long enough to be compressed. */
+const SECRET = 'a-secret-of-ink'.repeat(20);
 
 /** @type {any} */
 let cluster;
@@ -35,8 +35,7 @@ async function restart(node) {
 
 /** @param {Node} node */
 async function hasSecret(node) {
-  const files = await Promise.all(['data.mdb', 'journal.0', 'journal.1'].map((name) => readFile(path.join(node.dataFolder, name))));
-  return files.some((bytes) => bytes.includes(SECRET));
+  return (await filesWith(node.dataFolder, [SECRET])).length > 0;
 }
 
 describe('stores of the released program', () => {
@@ -107,7 +106,7 @@ describe('the bytes of a deleted drawing', () => {
   it('leave a large store while the node takes strokes', async () => {
     const node = cluster.nodes[1];
     const author = new Client({ urls: [node.ws], name: 'author' });
-    await Promise.all(Array.from({ length: LARGE }, () => author.publish('large', { text: 'x'.repeat(50_000) })));
+    await Promise.all(Array.from({ length: LARGE }, () => author.publish('large', { text: textOfStoredSize(45_000) })));
     await author.publish('secret', { text: SECRET });
     await deleteChannel(node, 'secret');
     await until('the drawing is erased', async () => (await node.status()).store.deleted_since !== 0);
