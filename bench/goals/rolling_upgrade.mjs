@@ -1,4 +1,4 @@
-// Nine people draw and others open pages behind a load balancer, while the nodes are upgraded, set back and upgraded again.
+// Nine people draw and others open pages behind a load balancer, while the nodes are upgraded and then restarted twice.
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { inkmeshReleased, unpackProgram, withoutReleased } from '../../tests/compat/released.mjs';
@@ -13,7 +13,7 @@ if (withoutReleased) {
 }
 if (!existsSync(inkmeshReleased)) await unpackProgram(path.resolve(inkmeshReleased, '../../..'));
 
-const programs = [inkmesh, inkmeshReleased, inkmesh];
+const programs = [inkmesh, inkmesh, inkmesh];
 for (const [name, start] of Object.entries({ nginx: startNginx, HAProxy: startHaproxy })) {
   const { failed, longestMs } = await upgradeBehind(start, { programs, everyMs: 100 });
   figure(`longest wait behind ${name}`, longestMs, 'ms', { atMost: 2_000 });

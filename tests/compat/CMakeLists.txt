@@ -12,6 +12,7 @@ endfunction()
 
 compat_test(names)
 compat_test(stores)
+compat_test(store_upgrade)
 compat_test(cluster_state)
 compat_test(upgrade)
 compat_test(removed_strokes)

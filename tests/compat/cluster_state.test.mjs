@@ -10,6 +10,7 @@ import { Issuer } from '../e2e/support/tokens.mjs';
 import { passAsOriginals } from './in_place.mjs';
 import { releases, unpack } from './released.mjs';
 import { STORAGE } from './scene.mjs';
+import { upgraded } from './upgrade_steps.mjs';
 
 const kept = await Promise.all(releases.map(async (release) => ({ ...release, seen: await release.json('seen.json') })));
 const withState = kept.filter(({ seen }) => seen.clusterId);
@@ -21,7 +22,7 @@ for (const { name, folder, seen } of withState) {
       let cluster;
       let issuer;
       before(async () => {
-        cluster = await Cluster.create({ settings: { replicas: 2, ack: 2, storage: STORAGE } });
+        cluster = await Cluster.create({ timerScale: 10, settings: { replicas: 2, ack: 2, storage: STORAGE } });
         issuer = await Issuer.create(cluster.folder);
         cluster.settings.auth = { keys: `[${issuer.yaml}]`, anonymous: '{"*": admin}' };
         await cluster.writeConfig();
@@ -29,6 +30,7 @@ for (const { name, folder, seen } of withState) {
         if (isInPlace) await passAsOriginals(cluster, seen.fileIds);
         for (const node of cluster.nodes) node.start();
         await cluster.ready();
+        await Promise.all(cluster.nodes.map(upgraded));
       });
       after(() => cluster?.stop());
 

@@ -1,10 +1,10 @@
 // The releases whose programs, stores and packages are kept here, and how tests get at them.
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { mkdir, readFile, readdir, rename, rm, writeFile } from 'node:fs/promises';
+import { cp, mkdir, readFile, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { projectRoot } from '../e2e/support/cluster.mjs';
+import { inkmesh, projectRoot } from '../e2e/support/cluster.mjs';
 import { run } from '../e2e/support/process.mjs';
 
 export const releasesFolder = path.join(path.dirname(fileURLToPath(import.meta.url)), 'releases');
@@ -36,6 +36,24 @@ export async function change(node, program) {
   node.program = program;
   node.start();
   await node.ready();
+}
+
+/** The manual's check between two servers. It also waits for a resync. */
+export async function healthy(node, token = '') {
+  const { code, stdout } = await run(inkmesh, ['status', node.http, '--wait', '55'], { env: { INKMESH_TOKEN: token } });
+  assert.equal(code, 0, stdout);
+}
+
+/** Returns a node to the latest release as docs/operating/upgrades.md says: with an empty store, or a `backup` from before the upgrade. */
+export async function downgrade(node, { backup, token } = {}) {
+  await healthy(node, token);
+  assert.equal((await node.stop()).code, 0);
+  await node.removeData();
+  if (backup) await cp(backup, node.dataFolder, { recursive: true });
+  node.program = inkmeshReleased;
+  node.start();
+  await node.ready();
+  await healthy(node, token);
 }
 
 /** The npm packages that a release keeps, without `inkmesh-`. */

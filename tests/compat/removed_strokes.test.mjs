@@ -1,10 +1,12 @@
 // The history of removed strokes in a cluster of old and new nodes, and after a return to the last release.
 import assert from 'node:assert/strict';
+import { mkdir } from 'node:fs/promises';
+import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { Client } from '../e2e/support/client.mjs';
 import { Cluster, inkmesh } from '../e2e/support/cluster.mjs';
-import { until } from '../e2e/support/process.mjs';
-import { change, inkmeshReleased, withoutReleased } from './released.mjs';
+import { run, until } from '../e2e/support/process.mjs';
+import { change, downgrade, inkmeshReleased, withoutReleased } from './released.mjs';
 import { read, readHistory } from './scene.mjs';
 
 const CHANNEL = 'drawing_history';
@@ -13,7 +15,7 @@ const options = { skip: withoutReleased };
 let cluster;
 before(async () => {
   if (withoutReleased) return;
-  cluster = await Cluster.create({ settings: { replicas: 3, ack: 2, storage: { compact_after_minutes: 0 } } });
+  cluster = await Cluster.create({ timerScale: 10, settings: { replicas: 3, ack: 2, storage: { compact_after_minutes: 0 } } });
   for (const [at, node] of cluster.nodes.entries()) {
     node.program = at === 2 ? inkmeshReleased : inkmesh;
     node.start();
@@ -55,13 +57,22 @@ it('old and new nodes have the same history, without what was removed for good a
   await other.close();
 });
 
-it('the history lasts through a return to the last release and the next upgrade', options, async () => {
-  for (const node of cluster.nodes) if (node.program === inkmesh) await change(node, inkmeshReleased);
-  await becomes(told, 'the history at the last release', [3, 4, 5]);
+it('a downgrade keeps the history that a backup has, except what was removed for good since', options, async () => {
+  const [first, second, last] = cluster.nodes;
+  const backup = path.join(cluster.folder, 'backup');
+  await mkdir(backup);
+  assert.equal((await run('mdb_copy', [last.dataFolder, backup])).code, 0);
+  await change(last, inkmesh);
   const author = new Client({ urls: cluster.urls, name: 'late' });
-  const { strokes } = await read(cluster.nodes[0], CHANNEL);
+  const { strokes } = await read(first, CHANNEL);
   await author.publish(CHANNEL, undefined, removesOf(strokes.find(({ data }) => data === '{"n":4}'), true));
+  await author.publish(CHANNEL, { n: 7 }, removesOf(await author.publish(CHANNEL, { n: 6 })));
   await author.close();
-  for (const node of cluster.nodes) await change(node, inkmesh);
-  await becomes(told, 'the history after the upgrade', [3, 5]);
+  await becomes(drawn, 'the removed strokes are deleted', [5, 7]);
+  await becomes(told, 'the history after the upgrade', [3, 5, 6, 7]);
+
+  await downgrade(last, { backup });
+  for (const node of [first, second]) await downgrade(node);
+  await becomes(drawn, 'the drawing at the last release', [5, 7]);
+  await becomes(told, 'the history at the last release', [3, 5, 7]);
 });

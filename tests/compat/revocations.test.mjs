@@ -5,7 +5,7 @@ import { Cluster, inkmesh } from '../e2e/support/cluster.mjs';
 import { run } from '../e2e/support/process.mjs';
 import { ask, inSeconds, refuses, takes } from '../e2e/support/revocations.mjs';
 import { Issuer } from '../e2e/support/tokens.mjs';
-import { change, inkmeshReleased, withoutReleased } from './released.mjs';
+import { change, downgrade, inkmeshReleased, withoutReleased } from './released.mjs';
 
 let cluster;
 after(() => cluster?.stop());
@@ -40,6 +40,6 @@ it('a revocation holds at both releases, whichever took it, and after an upgrade
   await refusesAll(today);
 
   await change(old, inkmesh);
-  await change(today, inkmeshReleased);
+  await downgrade(today, { token: admin });
   for (const node of cluster.nodes) await refusesAll(node);
 });

@@ -1,4 +1,5 @@
-// Today's nodes open copies of the stores of each released format, and clients see what they saw then.
+// Today's nodes open copies of the stores of each released format, and clients see what they saw then: before the background upgrade,
+// and after it.
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import path from 'node:path';
@@ -9,6 +10,7 @@ import { followFeed } from '../e2e/support/listings.mjs';
 import { run, until } from '../e2e/support/process.mjs';
 import { releases, unpack } from './released.mjs';
 import { call, fileName, metric, read, readDocument, readHistory, request, STORAGE } from './scene.mjs';
+import { PACKING, startWithoutUpgrade, upgraded } from './upgrade_steps.mjs';
 
 const covers = (removes, { origin, seq }) => (removes?.[origin] ?? []).some(([first, last]) => first <= seq && seq <= last);
 
@@ -31,18 +33,19 @@ function assertEachOnce(strokes, from, to, where) {
 
 const isAfter = (cursor) => ({ origin, seq }) => seq > (cursor[origin] ?? 0);
 
-for (const release of releases) {
+for (const [release, isUpgraded] of releases.flatMap((each) => [[each, false], [each, true]])) {
   const seen = await release.json('seen.json');
   const exported = path.join(release.folder, 'exported.jsonl');
 
-  describe(`the stores of ${release.name}`, () => {
+  describe(`the stores of ${release.name}, ${isUpgraded ? 'after' : 'before'} their upgrade,`, () => {
     let cluster;
 
     before(async () => {
-      cluster = await Cluster.create({ settings: { replicas: 2, ack: 2, storage: STORAGE, log_level: 'debug' } });
+      cluster = await Cluster.create({ timerScale: 10, settings: { replicas: 2, ack: 2, storage: STORAGE, log_level: 'debug' } });
       await unpack(path.join(release.folder, 'stores.tar.xz'), path.join(cluster.folder, 'data'));
-      for (const node of cluster.nodes) node.start();
+      for (const node of cluster.nodes) await (isUpgraded ? node.start() : startWithoutUpgrade(node));
       await cluster.ready();
+      if (isUpgraded) await Promise.all(cluster.nodes.map(upgraded));
     });
     after(() => cluster?.stop());
 
@@ -187,7 +190,11 @@ for (const release of releases) {
       const author = new Client({ urls: cluster.urls });
       await author.publish('drawing_new', { since: 'today' });
       await author.close();
-      for (const node of cluster.nodes) assert.equal((await node.stop()).code, 0);
+      for (const node of cluster.nodes) {
+        assert.equal(PACKING.test(await node.log()), isUpgraded);
+        if (isUpgraded) assert.equal((await node.stop()).code, 0);
+        else await node.kill();
+      }
       for (const node of cluster.nodes) node.start();
       await cluster.ready();
       await whole();

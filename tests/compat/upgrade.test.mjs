@@ -1,5 +1,5 @@
-// A cluster of the last release is upgraded one node after the other while people draw, and set back in the same way. Old and new
-// nodes are one cluster, and each opens the store that the other has written.
+// A cluster of the last release is upgraded one node after the other while people draw. Old and new nodes are one cluster. Then each node
+// returns to the last release with an empty store, which its peers refill.
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
@@ -8,18 +8,13 @@ import { Checker } from '../e2e/support/checker.mjs';
 import { Client } from '../e2e/support/client.mjs';
 import { Cluster, inkmesh } from '../e2e/support/cluster.mjs';
 import { followFeed } from '../e2e/support/listings.mjs';
-import { run, until } from '../e2e/support/process.mjs';
-import { change, inkmeshReleased, latest, releases, unpack, withoutReleased } from './released.mjs';
+import { until } from '../e2e/support/process.mjs';
+import { reloadAll } from '../e2e/support/waits.mjs';
+import { change, downgrade, healthy, inkmeshReleased, latest, releases, unpack, withoutReleased } from './released.mjs';
 import { call, fileName, read, STORAGE } from './scene.mjs';
 
 const CHANNELS = Array.from({ length: 6 }, (_, i) => `rolling_${i}`);
 const PICTURES = { prefix: 'picture_' };
-
-/** The manual's step between two servers. It also waits for the resync that follows a downgrade. */
-async function healthy(node) {
-  const { code, stdout } = await run(inkmesh, ['status', node.http, '--wait', '55']);
-  assert.equal(code, 0, stdout);
-}
 
 /** All running nodes see each other, with one version of the mesh protocol. */
 async function assertOneCluster(nodes) {
@@ -100,11 +95,11 @@ describe(`a rolling upgrade from ${latest.name}, and the way back`, { skip: with
     }
   }
 
-  for (const [title, program] of [['upgraded', inkmesh], ['set back', inkmeshReleased]]) {
+  for (const [title, program] of [['upgraded', inkmesh], ['downgraded', inkmeshReleased]]) {
     it(`each node is ${title} while people draw`, async () => {
       const { cursor } = await followFeed(cluster.nodes[0], {}, PICTURES);
       for (const [at, node] of cluster.nodes.entries()) {
-        await change(node, program);
+        await (program === inkmesh ? change(node, inkmesh) : downgrade(node));
         await assertOneCluster(cluster.nodes);
         await drawPicture(at);
         await healthy(node);
@@ -114,7 +109,7 @@ describe(`a rolling upgrade from ${latest.name}, and the way back`, { skip: with
       for (const node of cluster.nodes) assert.equal((await node.status()).cluster_id, clusterId, node.id);
       const { changes, reset } = await followFeed(cluster.nodes[0], cursor, PICTURES);
       assert.deepEqual(pictures.slice(-3).filter(({ name }) => !changes.some(({ channel }) => channel === name)), []);
-      if (program === inkmesh) assert.equal(reset, false, 'the upgrade resets no reader of the feed');
+      assert.equal(reset, program !== inkmesh, 'only the downgrade resets the readers of the feed');
     });
   }
 
@@ -124,6 +119,31 @@ describe(`a rolling upgrade from ${latest.name}, and the way back`, { skip: with
     const { deliveries } = await checker.finish(cluster.nodes);
     t.diagnostic(`${published} strokes, ${deliveries} deliveries`);
   });
+});
+
+it(`a single node returns to ${latest.name} with the help of a temporary second node`, { skip: withoutReleased }, async (t) => {
+  const cluster = await Cluster.create({ nodes: 2, timerScale: 10 });
+  t.after(() => cluster.stop());
+  const [node, temporary] = cluster.nodes;
+  const list = (nodes) => {
+    Object.assign(cluster.settings, { replicas: nodes.length, ack: nodes.length });
+    return cluster.writeList(nodes);
+  };
+  await list([node]);
+  node.start();
+  const author = new Client({ urls: [node.ws] });
+  await Promise.all(CHANNELS.map((channel) => author.publish(channel, 1)));
+  await author.close();
+
+  await list(cluster.nodes);
+  await reloadAll([node]);
+  temporary.start();
+  await downgrade(node);
+  await list([node]);
+  await reloadAll(cluster.nodes);
+  await healthy(node);
+  await temporary.kill();
+  for (const channel of CHANNELS) assert.equal((await read(node, channel)).strokes.length, 1, channel);
 });
 
 describe(`a shorter file together with the upgrade from ${latest.name}`, { skip: withoutReleased }, () => {

@@ -15,7 +15,7 @@ let tracesBefore;
 const inside = (script) => machine.inside(script);
 const pidOf = (node) => inside(`systemctl show -P MainPID inkmesh@${node}`);
 const ready = (url) => until(`${url} is ready`, () => inside(`curl -skf --max-time 10 ${url}/readyz`), undefined, LOOK_EVERY_MS);
-const strokes = async (url) => JSON.parse(await inside(`curl -skf ${url}/channels/drawing_test/strokes`)).strokes.length;
+const strokes = async (url, channel = 'drawing_test') => JSON.parse(await inside(`curl -skf ${url}/channels/${channel}/strokes`)).strokes.length;
 const dpkg = (what) => machine.dpkg(what);
 /** The files and users that belong to inkmesh. */
 const traces = () => inside(`find /etc /var /run -xdev -name "*inkmesh*" -o -nouser -o -nogroup
@@ -34,6 +34,7 @@ after(() => machine?.stop());
 it('a new installation starts nothing, and its example works at once', async () => {
   tracesBefore = await traces();
   await dpkg('-i new.deb');
+  assert.match(await inside('dpkg-deb --field new.deb Depends'), /libzstd1/);
   assert.equal(await inside('systemctl list-units --all --no-legend "inkmesh*"'), '');
   await inside('inkmesh check /etc/inkmesh/cluster.yaml && systemd-analyze verify --man=no inkmesh@ws1.service inkmesh-restart@ws1.service');
   await inside('systemctl enable --now inkmesh@ws1 && curl -sf http://127.0.0.1:8081/healthz');
@@ -147,7 +148,7 @@ it('a purge leaves nothing', async () => {
   assert.equal(await traces(), tracesBefore);
 });
 
-it('an upgrade from the last release, and the return, keep the drawings and the cluster file', { skip: withoutReleased }, async () => {
+it('an upgrade from the last release, and the return to a backup, keep the drawings and the cluster file', { skip: withoutReleased }, async () => {
   const draw = async () => {
     await ready('http://127.0.0.1:8081');
     await inside(`echo '{"t":"pen"}' | inkmesh draw http://127.0.0.1:8081 drawing_test - -q`);
@@ -155,14 +156,24 @@ it('an upgrade from the last release, and the return, keep the drawings and the 
   await machine.installReleased();
   await inside('echo "# mine" >>/etc/inkmesh/cluster.yaml; cp /etc/inkmesh/cluster.yaml before.yaml; systemctl start inkmesh@ws1');
   await draw();
-  for (const release of ['new.deb', 'released.deb']) {
-    const pid = await pidOf('ws1');
-    await dpkg(`-i ${release}`);
-    await restarted('ws1', pid);
-    await draw();
-    assert.equal(await inside('cmp /etc/inkmesh/cluster.yaml before.yaml; ls /etc/inkmesh'), 'cluster.yaml');
-  }
-  assert.equal(await strokes('http://127.0.0.1:8081'), 3);
+  await inside('systemctl stop inkmesh@ws1; rm -rf /backup; mkdir /backup; cp -r /var/lib/inkmesh/ws1 /backup; systemctl start inkmesh@ws1');
+  const pid = await pidOf('ws1');
+  await dpkg('-i new.deb');
+  await restarted('ws1', pid);
+  await draw();
+  assert.equal(await strokes('http://127.0.0.1:8081'), 2);
+
+  // The steps of docs/operating/upgrades.md.
+  await inside(`inkmesh export http://127.0.0.1:8081 drawing_test --output test.jsonl
+    systemctl stop inkmesh-restart@ws1 inkmesh@ws1
+    mv /var/lib/inkmesh/ws1 /var/lib/inkmesh/ws1.format5
+    cp -r /backup/ws1 /var/lib/inkmesh/ws1 && sync -f /var/lib/inkmesh/ws1`);
+  await dpkg('-i released.deb');
+  await inside('systemctl start inkmesh@ws1; inkmesh status http://127.0.0.1:8081 --wait 55');
+  assert.equal(await strokes('http://127.0.0.1:8081'), 1);
+  await inside('inkmesh import http://127.0.0.1:8081 drawing_newer test.jsonl');
+  assert.equal(await strokes('http://127.0.0.1:8081', 'drawing_newer'), 2);
+  assert.equal(await inside('cmp /etc/inkmesh/cluster.yaml before.yaml; ls /etc/inkmesh'), 'cluster.yaml');
   await dpkg('--purge inkmesh');
 });
 
