@@ -15,17 +15,29 @@ enum UpgradeStep : char { packing_ops = '0', packing_strokes, packing_history, a
 
 using CopiedRecords = std::vector<std::pair<std::string, std::string>>;
 
+/// A damaged key misleads the searches in its whole page. Runs would then be written where no read finds them.
+void check_order(TableCursor& cursor, std::string_view from, std::size_t records) {
+  constexpr std::size_t page_records_max = 256;
+  auto record = cursor.find(from.empty() ? MDB_FIRST : MDB_SET_RANGE, from);
+  for (std::size_t passed = 0; record && passed < records + page_records_max; ++passed) {
+    if (passed == 0 ? record->key < from : record->key <= from)
+      throw LmdbError(MDB_CORRUPTED, "the keys of a table are out of order");
+    from = record->key;
+    record = cursor.find(MDB_NEXT);
+  }
+}
+
 /// Sets `from` to the key after them; empty at the end of the table.
 CopiedRecords next_records(MDB_txn* txn, MDB_dbi table, std::string& from, std::size_t records_max) {
   constexpr std::size_t usual_record_bytes = 512;
   CopiedRecords records;
   TableCursor cursor(txn, table);
+  check_order(cursor, from, records_max);
   auto record = cursor.find(from.empty() ? MDB_FIRST : MDB_SET_RANGE, from);
   for (std::size_t bytes = 0; record && records.size() < records_max && bytes < records_max * usual_record_bytes;
        record = cursor.find(MDB_NEXT)) {
     bytes += records.emplace_back(record->key, record->value.substr(0, 2 * kUnpackedBytesMax)).second.size();
   }
-  if (record && record->key <= from) throw LmdbError(MDB_CORRUPTED, "the keys of a table are out of order");
   from = record ? record->key : std::string_view();
   return records;
 }
