@@ -18,6 +18,7 @@
 #include "store/lmdb/index_records.h"
 #include "store/lmdb/last_commit.h"
 #include "store/lmdb/lmdb_pages.h"
+#include "store/lmdb/run_reader.h"
 #include "store/lmdb/store_identity.h"
 #include "store/lmdb/write_batch.h"
 
@@ -174,6 +175,33 @@ void erase_outdated_head(MDB_txn* txn, const Tables& tables, const Stroke& strok
   if (later && seq_in_key(later->key, next) != 0) erase(txn, tables.heads, key.bytes());
 }
 
+/// A damaged page number may also have led to runs of an earlier commit, which overlap the present runs. Compaction would leave the second
+/// copy of a removed stroke on the disk. So of a run that begins within an earlier one, only the entries that no other run has are kept.
+void separate_runs(MDB_txn* txn, MDB_dbi table, RecordKind kind, RunWriter& writer) {
+  TableCursor cursor(txn, table);
+  std::vector<std::pair<std::string, RunEntries>> overlapping;
+  std::string_view previous;
+  for (auto record = cursor.find(MDB_FIRST); record; record = cursor.find(MDB_NEXT)) {
+    const auto names = names_in_key(record->key, sizeof(Seq));
+    const auto header = names ? peek_run(kind, record->value) : std::nullopt;
+    if (header && Key::of_stroke(names->channel, names->other, header->first).bytes() <= previous)
+      overlapping.emplace_back(record->key, decode_run(kind, record->key, record->value));
+    previous = record->key;
+  }
+  for (const auto& [key, run] : overlapping)
+    writer.erase_record(key);
+  for (const auto& [key, run] : overlapping) {
+    for (const auto& [stroke, removed_at] : run) {
+      RunReader log(cursor, kind, stroke->channel, stroke->origin);
+      Seq missing = first_seq(*stroke);
+      while (const StrokePtr stored = missing <= stroke->seq ? log.at(missing) : nullptr)
+        missing = stored->seq + 1;
+      if (missing > stroke->seq) continue;
+      writer.put({{missing == first_seq(*stroke) ? stroke : rest_of_gap(*stroke, missing - 1), removed_at}});
+    }
+  }
+}
+
 /// Adds the heads, ops and permanent removals that are missing, for some thousand strokes from a key on. Returns the key of the next ones; empty
 /// at the end.
 std::string index_some(const Env& env, const std::string& from) {
@@ -188,6 +216,10 @@ std::string index_some(const Env& env, const std::string& from) {
   std::string next;
   {
     WriteBatch batch(txn, tables, env.page_bytes());
+    if (from.empty()) {
+      separate_runs(txn.get(), tables.strokes, RecordKind::strokes, batch.strokes());
+      separate_runs(txn.get(), tables.removed, RecordKind::history, batch.history());
+    }
     TableCursor strokes(txn.get(), tables.strokes);
     std::string log;
     std::size_t count = 0;
