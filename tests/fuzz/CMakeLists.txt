@@ -2,7 +2,6 @@
 # scripts/fuzz. Otherwise each becomes a test that runs its corpus (corpus/NAME) and former findings (regressions/NAME).
 file(GLOB targets CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} fuzz_*.cpp)
 list(TRANSFORM targets REPLACE "^fuzz_(.*)\\.cpp$" "\\1")
-find_path(XXHASH_INCLUDE_DIR xxhash.h REQUIRED)
 
 # Limits the allocations of a decoder.
 add_library(inkmesh_allowance STATIC allowance.cpp)
@@ -11,7 +10,6 @@ target_link_options(inkmesh_allowance INTERFACE LINKER:--wrap=malloc,--wrap=call
 
 add_library(inkmesh_fuzzed INTERFACE)
 target_link_libraries(inkmesh_fuzzed INTERFACE inkmesh_test_code inkmesh_allowance inkmesh_cli inkmesh_node inkmesh_yjs)
-target_include_directories(inkmesh_fuzzed SYSTEM INTERFACE ${XXHASH_INCLUDE_DIR})
 
 if(NOT INKMESH_SANITIZE)
   inkmesh_test(test_allowance LABELS fuzz LINKS inkmesh_allowance)

@@ -1,45 +1,56 @@
 // A value of the store's tables. The first byte selects the table, the rest is the value. Random bytes hardly ever have
 // the right checksum, so the value is also decoded with the right one before it. The result: a refusal, or a record
-// that is encoded to the same bytes.
-#define XXH_INLINE_ALL
-#include <xxhash.h>
-
-#include <cstring>
+// that is equal after it is encoded and decoded again. Its bytes may differ, because it may be of an earlier format.
+#include <algorithm>
 #include <string>
 
+#include "../store/fixture.h"
+#include "store/common/op_record.h"
 #include "store/common/record.h"
+#include "store/common/run_record.h"
 #include "target.h"
 
 namespace {
 
 using namespace inkmesh;
 using fuzz::expect;
+using store::RecordKind;
 
-constexpr fuzz::Growth kGrowth{2 + fuzz::kRangesGrowth, 512};
-constexpr std::size_t kChecksumBytes = 8;
+/// For each unpacked byte. The base covers the entries and a thread's first use of zstd.
+constexpr fuzz::Growth kRunGrowth{4 + fuzz::kRangesGrowth, 256 << 10};
+constexpr fuzz::Growth kOpsGrowth{0, 8 * store::kOpSpansMax * sizeof(store::OpSpan)};
 const Channel kChannel = "drawing_abc123";
 const Origin kOrigin = "ws1~5k2m9x1q";
 const ClientName kClient = "ann";
 constexpr Seq kSeq = 42;
 
-void try_stroke(std::string_view value) {
-  const store::Key key = store::Key::of_stroke(kChannel, kOrigin, kSeq);
-  const auto decode = [&] { return store::decode_stroke(key.bytes(), value, kChannel, kOrigin, kSeq); };
-  const StrokePtr stroke = fuzz::within(kGrowth, value.size(), decode);
-  const auto ts = store::decode_stroke_ts(key.bytes(), value);
-  expect(ts.has_value() == (stroke != nullptr));
-  if (!stroke) return;
-  expect(*ts == stroke->ts && stroke->ts <= kNumberMax);
-  expect(stroke->removes == nullptr || !stroke->removes->empty());
-  if (stroke->gap != nullptr) {
-    expect(stroke->gap->first >= 1 && stroke->gap->first <= kSeq && stroke->data.empty() && stroke->client.empty());
+void check(const Stroke& stroke) {
+  expect(stroke.ts <= kNumberMax && (stroke.removes == nullptr || !stroke.removes->empty()));
+  if (stroke.gap != nullptr) {
+    expect(stroke.gap->first <= stroke.seq && stroke.data.empty() && stroke.client.empty());
   } else {
-    expect(stroke->op >= 1 && stroke->op <= kNumberMax && valid_author(stroke->client));
-    expect(stroke->data.size() <= kDataBytesMax && (!stroke->data.empty() || stroke->removes != nullptr));
+    expect(stroke.op >= 1 && stroke.op <= kNumberMax && valid_author(stroke.client));
+    expect(stroke.data.size() <= kDataBytesMax && (!stroke.data.empty() || stroke.removes != nullptr));
   }
-  std::string again;
-  store::encode_stroke(key.bytes(), *stroke, stroke->duplicate, again);
-  expect(again == value);
+}
+
+void try_run(RecordKind kind, std::string_view value) {
+  const store::Key key = store::Key::of_stroke(kChannel, kOrigin, kSeq);
+  const std::size_t unpacked_bytes = store::peek_run(kind, value).value_or(store::RunHeader()).unpacked_bytes;
+  expect(unpacked_bytes <= store::kUnpackedBytesMax);
+  const auto decode = [&] { return store::decode_run(kind, key.bytes(), value); };
+  const store::RunEntries run = fuzz::within(kRunGrowth, std::max(value.size(), unpacked_bytes), decode);
+  if (run.empty()) return;
+  const auto again = store::decode_run(kind, key.bytes(), store::encode_run(kind, key.bytes(), run.begin(), run.end()));
+  expect(again.size() == run.size() && store::entries_in_run(kind, value) == run.size() &&
+         run.back().stroke->seq == kSeq);
+  for (std::size_t at = 0; at < run.size(); ++at) {
+    const Stroke& stroke = *run[at].stroke;
+    check(stroke);
+    expect(first_seq(stroke) > (at == 0 ? 0 : run[at - 1].stroke->seq));
+    expect(store::same_content(stroke, *again[at].stroke) && stroke.duplicate == again[at].stroke->duplicate);
+    expect(run[at].removed_at == again[at].removed_at);
+  }
 }
 
 void try_head(std::string_view value) {
@@ -53,32 +64,18 @@ void try_head(std::string_view value) {
   expect(head->seq >= 1 && head->seq <= kNumberMax);
 }
 
-void try_op(std::string_view value) {
+void try_ops(std::string_view value) {
   const store::Key key = store::Key::of_op(kChannel, kClient, 17);
-  const auto known = fuzz::within(kGrowth, value.size(), [&] { return store::decode_op(key.bytes(), value); });
-  if (!known) return;
-  expect(valid_origin(known->origin) && known->seq >= 1 && known->seq <= kNumberMax && known->ts <= kNumberMax);
-  char again[store::kOpValueBytesMax];
-  const std::size_t size = store::encode_op(key.bytes(), *known, again);
-  expect(std::string_view(again, size) == value);
-}
-
-void try_removed_ops(std::string_view value) {
-  const store::Key key = store::Key::of_op(kChannel, kClient, 17);
-  const auto first = fuzz::within({0, 0}, 0, [&] { return store::decode_removed_ops(key.bytes(), value); });
-  if (!first) return;
-  expect(*first >= 1 && *first <= 17 && !store::decode_op(key.bytes(), value));
-  char again[store::kRemovedOpsBytes];
-  store::encode_removed_ops(key.bytes(), *first, again);
-  expect(std::string_view(again, sizeof again) == value);
-}
-
-/// The body with its checksum before it, as in docs/internals/storage_format.md.
-std::string sealed(std::string_view key, std::string_view body) {
-  const std::uint64_t checksum = XXH3_64bits_withSeed(key.data(), key.size(), XXH3_64bits(body.data(), body.size()));
-  std::string value(kChecksumBytes, '\0');
-  std::memcpy(value.data(), &checksum, sizeof checksum);
-  return value.append(body);
+  const auto spans = fuzz::within(kOpsGrowth, 0, [&] { return store::decode_ops(key.bytes(), value); });
+  if (spans.empty()) return;
+  const auto again = store::decode_ops(key.bytes(), store::encode_ops(key.bytes(), spans.begin(), spans.end()));
+  expect(again.size() == spans.size() && spans.back().last == 17);
+  for (std::size_t at = 0; at < spans.size(); ++at) {
+    const auto& [first, last, origin, seq] = spans[at];
+    expect(first > (at == 0 ? 0 : spans[at - 1].last) && first <= last);
+    expect(seq == 0 ? origin.empty() : valid_origin(origin) && seq + (last - first) <= kNumberMax);
+    expect(first == again[at].first && last == again[at].last && origin == again[at].origin && seq == again[at].seq);
+  }
 }
 
 }  // namespace
@@ -86,20 +83,25 @@ std::string sealed(std::string_view key, std::string_view body) {
 int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
   if (size == 0) return 0;
   const auto value = fuzz::text_of(bytes + 1, size - 1);
-  switch (bytes[0] % 3) {
+  const std::string key(store::Key::of_stroke(kChannel, kOrigin, kSeq).bytes());
+  const std::string removed_at = store::from_hex("0900000000000000");  // as format 4 has it
+  switch (bytes[0] % 4) {
     case 0:
-      try_stroke(value);
-      try_stroke(sealed(store::Key::of_stroke(kChannel, kOrigin, kSeq).bytes(), value));
+      try_run(RecordKind::strokes, value);
+      try_run(RecordKind::strokes, store::with_checksum(key, value));
       break;
     case 1:
       try_head(value);
-      try_head(sealed(store::Key::of_head(kChannel, kOrigin).bytes(), value));
+      try_head(store::with_checksum(store::Key::of_head(kChannel, kOrigin).bytes(), value));
+      break;
+    case 2:
+      try_ops(value);
+      try_ops(store::with_checksum(store::Key::of_op(kChannel, kClient, 17).bytes(), value));
       break;
     default:
-      try_op(value);
-      try_op(sealed(store::Key::of_op(kChannel, kClient, 17).bytes(), value));
-      try_removed_ops(value);
-      try_removed_ops(sealed(store::Key::of_op(kChannel, kClient, 17).bytes(), value));
+      try_run(RecordKind::history, value);
+      try_run(RecordKind::history, store::with_checksum(key, value));
+      try_run(RecordKind::history, removed_at + store::with_checksum(key + removed_at, value));
   }
   return 0;
 }

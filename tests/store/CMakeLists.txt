@@ -1,15 +1,25 @@
+add_library(inkmesh_store_files STATIC format_4.cpp stored_bytes.cpp)
+inkmesh_batch_by_folder(inkmesh_store_files)
+target_include_directories(inkmesh_store_files SYSTEM PUBLIC ${LMDB_INCLUDE_DIR} PRIVATE ${ZSTD_INCLUDE_DIR})
+target_link_libraries(inkmesh_store_files PUBLIC inkmesh_store ${LMDB_LIBRARY} PRIVATE inkmesh_test_code GTest::gtest ${ZSTD_LIBRARY})
+
 inkmesh_test(test_store
   LABELS store
   SOURCES common/record_test.cpp wal/wal_test.cpp common/store_contract_test.cpp common/compaction_contract_test.cpp lmdb/lmdb_store_test.cpp lmdb/lmdb_damage_test.cpp lmdb/damaged_key_test.cpp rewrite_test.cpp
           common/disk_file_test.cpp lmdb/store_check_test.cpp lmdb/history_test.cpp lmdb/index_test.cpp lmdb/index_pages_test.cpp full_disk_test.cpp faults.cpp
-  LINKS inkmesh_memory_store inkmesh_store ${LMDB_LIBRARY} ${CMAKE_DL_LIBS}
+  LINKS inkmesh_memory_store inkmesh_store_files ${CMAKE_DL_LIBS}
 )
-target_include_directories(test_store SYSTEM PRIVATE ${LMDB_INCLUDE_DIR})
+
+inkmesh_test(test_store_runs
+  LABELS store
+  SOURCES runs/differential_test.cpp runs/run_record_test.cpp runs/run_table_test.cpp runs/upgrade_test.cpp
+  LINKS inkmesh_memory_store inkmesh_store_files
+)
 
 inkmesh_test(test_store_threads
   LABELS store threads
   SOURCES live_rewrite_test.cpp store_threads_test.cpp verifier_test.cpp wal/wal_store_test.cpp faults.cpp
-  LINKS inkmesh_memory_store inkmesh_store
+  LINKS inkmesh_memory_store inkmesh_store_files
 )
 
 inkmesh_test(test_store_damage

@@ -8,11 +8,11 @@
 
 #include <algorithm>
 #include <cstdio>
-#include <cstdlib>
 #include <map>
 
 #include "random_damage.h"
 #include "store/file_repair.h"
+#include "store/stroke_data.h"
 #include "support/patience.h"
 
 namespace inkmesh::store::any_damage_test {
@@ -45,6 +45,13 @@ Channel channel_of(unsigned number) {
   return "drawing_" + std::to_string(number);
 }
 
+/// Channel 0 has compressed runs in leaves, 1 has them in pages of their own, and 2 has uncompressed runs and strokes of two pages.
+std::string data_of(unsigned channel, Seq seq, unsigned seed) {
+  const std::size_t bytes = 20 + (seq * seed) % 199;
+  if (channel == 2) return noise(seq % 15 == 0 ? 5'000 : bytes, seq);
+  return pen_data(channel == 1 ? 600 + bytes : bytes / 2, seq);
+}
+
 class Trial {
  public:
   explicit Trial(unsigned seed) : seed_(seed), moment_(static_cast<Moment>(seed % 3)), damage_(folder_, seed) {
@@ -52,8 +59,7 @@ class Trial {
       Append& log = truth_.emplace_back();
       std::uint64_t hash = 0;
       for (Seq seq = 1; seq <= (channel < kLongChannels ? 44 : 1); ++seq) {
-        const std::size_t bytes = seq % 15 == 0 ? 5'000 : 20 + (seq * seed) % 199;  // some get pages of their own
-        const StrokePtr stroke = make_stroke(channel_of(channel), kA, seq, std::string(bytes, '1'));
+        const StrokePtr stroke = make_stroke(channel_of(channel), kA, seq, data_of(channel, seq, seed));
         hash = next_running_hash(hash, *stroke);
         log.items.push_back({stroke, hash});
       }
@@ -141,7 +147,7 @@ class Trial {
     written(store.put_meta({{kCompleteMark, "7"}}));
     for (const auto& [name, value] : kNotes)
       written(store.put_meta({{name, value}}));
-    written(write(store, make_append("erased", kA, 1, 20 + seed_ % 50, std::string(300, '1'))));
+    written(write(store, make_noise("erased", kA, 1, 20 + seed_ % 50, 300)));
     written(write(store, make_append("compacted", kA, 1, 9)));
     written(write(store, append_of({removing(make_stroke("compacted", kB, 1), RangeSet({{kA, {{2, 5}}}}))})));
     Compact compact{1, "compacted", Cursor(Cursor::Map{{kA, 9}, {kB, 1}})};
@@ -233,11 +239,6 @@ class Trial {
   std::string message_;        ///< of the last process
   std::string story_;
 };
-
-unsigned from_environment(const char* name, unsigned otherwise) {
-  const char* const given = std::getenv(name);
-  return given != nullptr ? static_cast<unsigned>(std::stoul(given)) : otherwise;
-}
 
 TEST(AnyDamage, HasNoEffectIsRepairedOrIsRefusedWithARemedyThatWorks) {
   const unsigned first = from_environment("INKMESH_SEED", 1);

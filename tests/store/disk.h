@@ -47,17 +47,20 @@ inline int flip(const std::string& path, const std::string& text, std::size_t of
 }
 
 /// Runs `body` in a transaction on the tables, without the store.
-inline void with_tables(const TemporaryFolder& folder, const std::function<void(MDB_txn*)>& body) {
+inline void with_tables(const std::string& folder, const std::function<void(MDB_txn*)>& body) {
   MDB_env* env = nullptr;
   MDB_txn* txn = nullptr;
   ASSERT_EQ(mdb_env_create(&env), 0);
   ASSERT_EQ(mdb_env_set_mapsize(env, 64 * kMiB), 0);
   ASSERT_EQ(mdb_env_set_maxdbs(env, 8), 0);
-  ASSERT_EQ(mdb_env_open(env, folder.path().c_str(), 0, 0640), 0);
+  ASSERT_EQ(mdb_env_open(env, folder.c_str(), 0, 0640), 0);
   ASSERT_EQ(mdb_txn_begin(env, nullptr, 0, &txn), 0);
   body(txn);
   ASSERT_EQ(mdb_txn_commit(txn), 0);
   mdb_env_close(env);
+}
+inline void with_tables(const TemporaryFolder& folder, const std::function<void(MDB_txn*)>& body) {
+  with_tables(folder.path(), body);
 }
 
 }  // namespace inkmesh::store

@@ -115,6 +115,11 @@ inline bool same_content(const Stroke& a, const Stroke& b) {
          same(a.removes, b.removes, std::equal_to<RangeSet>());
 }
 
+inline unsigned from_environment(const char* name, unsigned otherwise) {
+  const char* const given = getenv(name);
+  return given != nullptr ? static_cast<unsigned>(std::stoul(given)) : otherwise;
+}
+
 /// Bytes from their hexadecimal digits.
 inline std::string from_hex(const std::string& digits) {
   std::string bytes;

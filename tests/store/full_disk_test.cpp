@@ -1,12 +1,12 @@
 // A disk without room: the store refuses strokes, and takes the deletions that make room. Needs the right to mount a disk.
 #include <gtest/gtest.h>
 
-#include <fstream>
 #include <memory>
 #include <string>
 
 #include "fixture.h"
 #include "loop_disk.h"
+#include "store/stroke_data.h"
 
 namespace inkmesh::store::full_disk_test {
 namespace {
@@ -23,20 +23,13 @@ class FullDisk : public testing::Test {
 
   /// Draws strokes of 50 KB until the store refuses one. Returns how many it has taken.
   Seq fill(const Channel& channel) {
-    const std::string data(50'000, 'x');
     for (Seq seq = 1; seq <= 2000; ++seq) {
-      const WriteOutcome outcome = write(*store_, make_append(channel, kA, seq, seq, data));
+      const WriteOutcome outcome = write(*store_, make_noise(channel, kA, seq, seq, 50'000));
       if (outcome.result == WriteResult::ok) continue;
       EXPECT_EQ(outcome.result, WriteResult::full) << outcome.detail;
       return seq - 1;
     }
     return 2000;
-  }
-  void fill_disk_with_other_files() const {
-    std::ofstream other(disk_->path() + "/other", std::ios::binary);
-    const std::string bytes(4096, 'x');
-    while (other.write(bytes.data(), 4096).flush()) {
-    }
   }
   void expect_deletion(const Channel& channel, Seq seq) {
     const WriteOutcome outcome = write(*store_, make_append(kDeletionsChannel, kA, seq, seq, "\"deletion\""));
@@ -63,8 +56,8 @@ TEST_F(FullDisk, HasRoomForDeletionsAndThenForStrokes) {
 
 TEST_F(FullDisk, OfOtherFilesTakesDeletions) {
   for (Seq seq = 1; seq <= 200; ++seq)
-    ASSERT_EQ(write(*store_, make_append("first", kA, seq, seq, std::string(50'000, 'x'))).result, WriteResult::ok);
-  fill_disk_with_other_files();
+    ASSERT_EQ(write(*store_, make_noise("first", kA, seq, seq, 50'000)).result, WriteResult::ok);
+  disk_->fill();
   fill("second");
   expect_deletion("first", 1);
   EXPECT_GT(fill("third"), 50U);  // strokes that are not in the tables yet count double

@@ -5,14 +5,15 @@
 #include <atomic>
 #include <cerrno>
 #include <filesystem>
-#include <fstream>
 #include <memory>
 #include <string>
 #include <thread>
 
+#include "disk.h"
 #include "faults.h"
-#include "fixture.h"
 #include "store/lmdb/copy_folder.h"
+#include "store/stored_bytes.h"
+#include "store/stroke_data.h"
 
 namespace inkmesh::store::live_rewrite_test {
 namespace {
@@ -25,23 +26,21 @@ class LiveRewrite : public testing::Test {
  protected:
   /// The store is copied in several steps.
   void SetUp() override {
-    ASSERT_EQ(write(*store_, make_append("kept", kA, 1, kKept, '"' + std::string(4000, 'k') + '"')).result,
-              WriteResult::ok);
+    ASSERT_EQ(write(*store_, make_noise("kept", kA, 1, kKept, 4000)).result, WriteResult::ok);
     for (const char* channel : {"deleted", "another"})
-      ASSERT_EQ(write(*store_, make_append(channel, kA, 1, 50, channel[0] == 'd' ? kSecret : "{}")).result,
+      ASSERT_EQ(write(*store_, make_pen_strokes(channel, kA, 1, 50, channel[0] == 'd' ? kSecret : "{}")).result,
                 WriteResult::ok);
     ASSERT_EQ(store_->put_meta({{kCompleteMark, "7"}, {kSearchedMark, "7"}}).result, WriteResult::ok);
     ASSERT_TRUE(store_->erase("deleted").done);
     ASSERT_TRUE(has_secret());
+    ASSERT_TRUE(holds_text_only_compressed(file_bytes(folder_.file()), kSecret)) << "in free pages";
   }
 
   bool has_secret() const {
     bool found = false;
     for (const auto& entry : std::filesystem::recursive_directory_iterator(folder_.path())) {
       if (!entry.is_regular_file()) continue;
-      std::string bytes(entry.file_size(), '\0');
-      std::ifstream(entry.path(), std::ios::binary).read(bytes.data(), static_cast<std::streamsize>(bytes.size()));
-      found = found || bytes.find(kSecret) != std::string::npos;
+      found = found || holds_text(file_bytes(entry.path()), kSecret);
     }
     return found;
   }

@@ -36,6 +36,14 @@ class LoopDisk {
     return is_mounted_;
   }
 
+  /// Another program's file takes all free space.
+  void fill() const {
+    std::ofstream other(path() + "/other", std::ios::binary);
+    const std::string bytes(4096, 'x');
+    while (other.write(bytes.data(), 4096).flush()) {
+    }
+  }
+
   /// Changes a byte of the disk, `offset` bytes into each occurrence of `text`. Returns the number of occurrences.
   int flip(const std::string& text, std::size_t offset = 0) const {
     return store::flip(image_, text, offset);

@@ -28,6 +28,8 @@
 #include "store/lmdb/deleted_mark.h"
 #include "store/lmdb/lmdb_env.h"
 #include "store/lmdb/map_access.h"
+#include "store/stored_bytes.h"
+#include "store/stroke_data.h"
 #include "support/patience.h"
 
 namespace inkmesh::store::rewrite_test {
@@ -63,7 +65,8 @@ std::map<std::string, Records> records_of(const TemporaryFolder& folder) {
     for (const auto& [name, ignored] : names)
       read(name.c_str(), tables[name]);
   });
-  for (const char* changed : {"checksums", "feed", "index", "inode", "note:deleted", "note:journal"})
+  for (const char* changed :
+       {"checksums", "feed", "index", "inode", "note:deleted", "note:journal", "packed removed", "packed strokes"})
     tables["meta"].erase(changed);
   return tables;
 }
@@ -89,7 +92,7 @@ std::vector<std::string> files_with(const TemporaryFolder& folder, const std::st
   std::vector<std::string> found;
   for (const auto& entry : std::filesystem::recursive_directory_iterator(folder.path())) {
     if (!entry.is_regular_file()) continue;
-    if (file_bytes(entry.path()).find(text) != std::string::npos) found.push_back(entry.path().filename());
+    if (holds_text(file_bytes(entry.path()), text)) found.push_back(entry.path().filename());
   }
   std::sort(found.begin(), found.end());
   return found;
@@ -97,12 +100,7 @@ std::vector<std::string> files_with(const TemporaryFolder& folder, const std::st
 
 std::string data_of(const std::string& text, Seq seq) {
   // One in fifty is so long that it gets pages of its own.
-  return '"' + text + std::to_string(seq) + std::string(seq % 50 == 0 ? 9'000 : 200, 'x') + '"';
-}
-
-unsigned random_seed() {
-  const char* given = std::getenv("INKMESH_SEED");
-  return given != nullptr ? static_cast<unsigned>(std::stoul(given)) : 1;
+  return text + std::to_string(seq) + pen_data(seq % 50 == 0 ? 18'000 : 400, seq);
 }
 
 bool go_on(const RewriteProgress&) {
@@ -181,6 +179,7 @@ class Rewrite : public testing::Test {
 };
 
 TEST_F(Rewrite, DeletedBytesLeaveAllFiles) {
+  ASSERT_TRUE(holds_text_only_compressed(file_bytes(folder_.file()), kSecret + "500")) << "in a free page";
   ASSERT_THAT(files_with(folder_, kSecret), testing::Contains("data.mdb"));
   ASSERT_THAT(files_with(folder_, kSecret), testing::Contains(testing::StartsWith("journal.")));
   const Rewritten opened = open_rewritten(folder_);
@@ -206,11 +205,11 @@ TEST_F(Rewrite, ARepairKeepsAllRecordsAlsoThoseOfALaterRelease) {
   });
   auto before = records_of(folder_);
   before["meta"]["note:whole"] = "lost_records";
-  ASSERT_EQ(before.at("strokes").size(), 1'000U);
   ASSERT_EQ(before.size(), 7U);
   ASSERT_THAT(before.at("given"), IsEmpty());
   ASSERT_TRUE(open_repaired(folder_).is_repaired);
   EXPECT_EQ(records_of(folder_), before);
+  EXPECT_EQ(open_lmdb(folder_)->usage().strokes, 1'000U);
 }
 
 TEST_F(Rewrite, TheFileShrinks) {
@@ -318,7 +317,7 @@ Rewritten open_when_free(const TemporaryFolder& folder) {
 }
 
 TEST(RewriteKilled, NothingIsLostAndTheNextStartCompletesIt) {
-  std::mt19937 random(random_seed());
+  std::mt19937 random(from_environment("INKMESH_SEED", 1));
   std::chrono::microseconds whole{0};
   int unfinished = 0;
   constexpr int kills = 12;
@@ -326,12 +325,12 @@ TEST(RewriteKilled, NothingIsLostAndTheNextStartCompletesIt) {
     const TemporaryFolder folder;
     {
       const auto store = open_store({folder.path(), 64 * kMiB});
-      ASSERT_EQ(write(*store, make_append(kKept, kA, 1, 2'000, std::string(500, 'k'))).result, WriteResult::ok);
-      ASSERT_EQ(write(*store, make_append(kDeleted, kA, 1, 2'000, kSecret)).result, WriteResult::ok);
+      ASSERT_EQ(write(*store, make_noise(kKept, kA, 1, 2'000, 500)).result, WriteResult::ok);
+      ASSERT_EQ(write(*store, make_pen_strokes(kDeleted, kA, 1, 2'000, kSecret)).result, WriteResult::ok);
     }
     delete_channel(folder, kDeleted);
     append_and_die(folder, 2'001, 2'010);
-    const auto before = records_of(folder);
+    ASSERT_TRUE(holds_text(file_bytes(folder.file()), kSecret));
     const auto begin = std::chrono::steady_clock::now();
     if (i == 0) {
       ASSERT_TRUE(open_rewritten(folder).is_rewritten);
@@ -420,7 +419,7 @@ TEST_F(Rewrite, ASmallDiskGivesItUp) {
 // ---- damaged files --------------------------------------------------------------------------------------------------
 
 TEST_F(Rewrite, ADamagedStrokeStaysDamaged) {
-  ASSERT_GE(flip(folder_.file(), "kept500x"), 1);
+  damage_record(folder_.file(), "strokes", kKept, kA, 500);
   const Rewritten opened = open_rewritten(folder_);
   EXPECT_TRUE(opened.is_rewritten) << opened.rewrite_failure;
   const ReadDone done = opened.store->read(read_of(kKept));
@@ -435,7 +434,8 @@ TEST_F(Rewrite, OnlyTheStrokesOfADamagedPageAreMissing) {
   const std::string bytes = file_bytes(folder_.file());
   const int fd = open(folder_.file().c_str(), O_RDWR | O_CLOEXEC);
   const std::string garbage(page_bytes, '\xff');
-  for (std::size_t at = bytes.find("kept501x"); at != std::string::npos; at = bytes.find("kept501x", at + 1)) {
+  const std::string run = record_with(folder_.file(), "strokes", kKept, kA, 501).value;
+  for (std::size_t at = bytes.find(run); at != std::string::npos; at = bytes.find(run, at + 1)) {
     const auto page = static_cast<off_t>(at / page_bytes * page_bytes);
     ASSERT_EQ(pwrite(fd, garbage.data(), garbage.size(), page), static_cast<ssize_t>(page_bytes));
   }
@@ -476,7 +476,7 @@ TEST_F(Rewrite, ADamagedBranchPageLosesNoStrokeAndBringsNoneBack) {
 TEST_F(Rewrite, ARandomDamagedByteNeverChangesARecord) {
   const auto truth = records_of(folder_);
   const std::string whole = file_bytes(folder_.file());
-  const unsigned seed = random_seed();
+  const unsigned seed = from_environment("INKMESH_SEED", 1);
   std::mt19937 random(seed);
   int given_up = 0;
   for (int trial = 0; trial < 30; ++trial) {
@@ -513,7 +513,7 @@ TEST_F(Rewrite, ARandomDamagedByteNeverChangesARecord) {
         ASSERT_TRUE(right != truth.at(table).end() && right->second == value)
             << "table " << table << ", byte " << at << ", seed " << seed;
       }
-      ASSERT_GT(records.size() + 100, truth.at(table).size()) << "byte " << at << ", seed " << seed;
+      ASSERT_GT(records.size() + 50, truth.at(table).size()) << "byte " << at << ", seed " << seed;
     }
   }
   EXPECT_LT(given_up, 5) << "seed " << seed;

@@ -14,6 +14,7 @@
 #include "faults.h"
 #include "fixture.h"
 #include "store/store_threads.h"
+#include "store/stroke_data.h"
 #include "support/memory_store.h"
 #include "support/patience.h"
 
@@ -568,7 +569,7 @@ TEST(StoreThreadsOnDisk, AFullMapIsReportedBeforeAppendsFail) {
   const auto store = open_lmdb(folder, kMiB);
   Answers answers;
   StoreThreads threads(*store, Durability::sync, 100, answers.on_answer(), answers.on_fatal());
-  const std::string data(6'000, 'x');
+  const std::string data = noise(6'000, 1);
   Seq head = 0;
   bool told = false;
   for (;;) {

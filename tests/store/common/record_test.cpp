@@ -7,21 +7,30 @@
 #include <string>
 #include <vector>
 
+#include "store/common/op_record.h"
 #include "store/common/record.h"
+#include "store/common/run_record.h"
 #include "store/fixture.h"
+#include "store/format_4.h"
 
 namespace inkmesh::store::record_test {
 namespace {
 
-std::string encoded(const Key& key, const Stroke& stroke, bool duplicate = false) {
-  std::string value;
-  encode_stroke(key.bytes(), stroke, duplicate, value);
-  return value;
+StrokePtr decoded(const Key& key, const std::string& value) {
+  const RunEntries run = decode_run(RecordKind::strokes, key.bytes(), value);
+  return run.empty() ? nullptr : run.front().stroke;
 }
 
-StrokePtr decoded(const Key& key, const std::string& value, const Stroke& like) {
-  return decode_stroke(key.bytes(), value, like.channel, like.origin, like.seq);
-}
+/// The parameter is the store's format.
+class StrokeRecord : public testing::TestWithParam<int> {
+ protected:
+  static std::string encoded(const Key& key, const Stroke& stroke) {
+    if (GetParam() == 4) return format_4::encode_stroke(key.bytes(), stroke);
+    const RunEntries run = {{std::make_shared<Stroke>(stroke)}};
+    return encode_run(RecordKind::strokes, key.bytes(), run.begin(), run.end());
+  }
+};
+INSTANTIATE_TEST_SUITE_P(Format, StrokeRecord, testing::Values(4, 5), testing::PrintToStringParamName());
 
 TEST(Record, KeysSortByChannelThenOriginThenSeq) {
   const std::vector<Key> keys = {
@@ -56,7 +65,7 @@ TEST(RecordDeathTest, AnInvalidNameInAKeyAborts) {
   EXPECT_DEATH(Key::of_head("", "ws1~00000000"), "0 bytes in the store");
 }
 
-TEST(Record, AStrokeIsDecodedAsItWasEncoded) {
+TEST_P(StrokeRecord, AStrokeIsDecodedAsItWasEncoded) {
   for (const std::size_t size : {std::size_t{1}, std::size_t{240}, kDataBytesMax}) {
     auto stroke =
         std::make_shared<Stroke>(*make_stroke("drawing", "ws1~00000000", kNumberMax, std::string(size, '\0')));
@@ -65,20 +74,20 @@ TEST(Record, AStrokeIsDecodedAsItWasEncoded) {
     stroke->client = std::string(kClientBytesMax, 'u');
     const Key key = Key::of_stroke(stroke->channel, stroke->origin, stroke->seq);
     for (const bool duplicate : {false, true}) {
-      const std::string value = encoded(key, *stroke, duplicate);
-      const StrokePtr back = decoded(key, value, *stroke);
+      stroke->duplicate = duplicate;
+      const std::string value = encoded(key, *stroke);
+      const StrokePtr back = decoded(key, value);
       ASSERT_NE(back, nullptr);
       EXPECT_TRUE(same_content(*back, *stroke));
       EXPECT_EQ(back->duplicate, duplicate);
-      EXPECT_EQ(decode_stroke_ts(key.bytes(), value), stroke->ts);
     }
   }
 }
 
-TEST(Record, AnInvalidStrokeIsDamagedEvenWithTheRightChecksum) {
+TEST_P(StrokeRecord, AnInvalidStrokeIsDamagedEvenWithTheRightChecksum) {
   const StrokePtr good = make_stroke("drawing", "ws1~00000000", 3, "[1,2,3]");
   const Key key = Key::of_stroke(good->channel, good->origin, good->seq);
-  ASSERT_NE(decoded(key, encoded(key, *good), *good), nullptr);
+  ASSERT_NE(decoded(key, encoded(key, *good)), nullptr);
   const std::vector<void (*)(Stroke&)> changes = {
       [](Stroke& stroke) { stroke.data.clear(); },
       [](Stroke& stroke) { stroke.data.assign(kDataBytesMax + 1, ' '); },
@@ -93,36 +102,34 @@ TEST(Record, AnInvalidStrokeIsDamagedEvenWithTheRightChecksum) {
     Stroke stroke = *good;
     changes[i](stroke);
     const std::string value = encoded(key, stroke);
-    EXPECT_EQ(decoded(key, value, stroke), nullptr) << i;
-    EXPECT_EQ(decode_stroke_ts(key.bytes(), value), std::nullopt) << i;
+    EXPECT_EQ(decoded(key, value), nullptr) << i;
   }
 }
 
-TEST(Record, EveryFlippedBitAndTruncationOfAStrokeIsDetected) {
+TEST_P(StrokeRecord, EveryFlippedBitAndTruncationOfAStrokeIsDetected) {
   const StrokePtr stroke = make_stroke("drawing", "ws1~00000000", 3, "[1,2,3]");
   const Key key = Key::of_stroke(stroke->channel, stroke->origin, stroke->seq);
   const std::string value = encoded(key, *stroke);
   for (std::size_t bit = 0; bit < value.size() * 8; ++bit) {
     std::string bad = value;
     bad[bit / 8] = static_cast<char>(bad[bit / 8] ^ (1 << (bit % 8)));
-    EXPECT_EQ(decoded(key, bad, *stroke), nullptr) << bit;
-    EXPECT_FALSE(decode_stroke_ts(key.bytes(), bad)) << bit;
+    EXPECT_EQ(decoded(key, bad), nullptr) << bit;
   }
   for (std::size_t size = 0; size < value.size(); ++size) {
-    EXPECT_EQ(decoded(key, value.substr(0, size), *stroke), nullptr) << size;
+    EXPECT_EQ(decoded(key, value.substr(0, size)), nullptr) << size;
   }
 }
 
-TEST(Record, AValueUnderAnotherKeyIsDamaged) {
+TEST_P(StrokeRecord, AValueUnderAnotherKeyIsDamaged) {
   const StrokePtr stroke = make_stroke("drawing", "ws1~00000000", 3);
   const Key key = Key::of_stroke(stroke->channel, stroke->origin, stroke->seq);
   const std::string value = encoded(key, *stroke);
-  EXPECT_EQ(decoded(Key::of_stroke("drawing", "ws1~00000000", 4), value, *stroke), nullptr);
-  EXPECT_EQ(decoded(Key::of_stroke("drawing", "ws2~00000000", 3), value, *stroke), nullptr);
-  EXPECT_EQ(decoded(Key::of_stroke("drawinh", "ws1~00000000", 3), value, *stroke), nullptr);
+  EXPECT_EQ(decoded(Key::of_stroke("drawing", "ws1~00000000", 4), value), nullptr);
+  EXPECT_EQ(decoded(Key::of_stroke("drawing", "ws2~00000000", 3), value), nullptr);
+  EXPECT_EQ(decoded(Key::of_stroke("drawinh", "ws1~00000000", 3), value), nullptr);
 }
 
-TEST(Record, HeadsAndOpsAreDecodedAndTheirDamageIsDetected) {
+TEST(Record, HeadsAndOpsOfFormat4AreDecodedAndTheirDamageIsDetected) {
   const Key head_key = Key::of_head("drawing", "ws1~00000000");
   std::string head(kHeadValueBytes, '?');
   encode_head(head_key.bytes(), {42, 0xfeedULL, 99}, head.data());
@@ -133,14 +140,11 @@ TEST(Record, HeadsAndOpsAreDecodedAndTheirDamageIsDetected) {
   EXPECT_EQ(head_back->ts, 99U);
 
   const Key op_key = Key::of_op("drawing", "ann", 17);
-  std::string op(kOpValueBytesMax, '?');
-  op.resize(encode_op(op_key.bytes(), {"ws1~00000000", 42, 99, 0xbeefULL}, op.data()));
-  const auto op_back = decode_op(op_key.bytes(), op);
-  ASSERT_TRUE(op_back);
-  EXPECT_EQ(op_back->origin, "ws1~00000000");
-  EXPECT_EQ(op_back->seq, 42U);
-  EXPECT_EQ(op_back->ts, 99U);
-  EXPECT_EQ(op_back->data_hash, 0xbeefU);
+  const std::string op = format_4::encode_op(op_key.bytes(), {"ws1~00000000", 42, 99, 0xbeefULL});
+  const OpSpan op_back = decode_ops(op_key.bytes(), op).at(0);
+  EXPECT_EQ(op_back.origin, "ws1~00000000");
+  EXPECT_EQ(op_back.seq, 42U);
+  EXPECT_EQ(op_back.first, 17U);
 
   EXPECT_EQ(op_in_key(op_key.bytes()), 17U);
   EXPECT_TRUE(same_author(op_key.bytes(), Key::of_op("drawing", "ann", 18).bytes()));
@@ -154,21 +158,21 @@ TEST(Record, HeadsAndOpsAreDecodedAndTheirDamageIsDetected) {
   for (std::size_t i = 0; i < op.size(); ++i) {
     std::string bad = op;
     bad[i] = static_cast<char>(bad[i] ^ 4);
-    EXPECT_FALSE(decode_op(op_key.bytes(), bad)) << i;
+    EXPECT_TRUE(decode_ops(op_key.bytes(), bad).empty()) << i;
   }
   EXPECT_FALSE(decode_head(head_key.bytes(), ""));
-  EXPECT_FALSE(decode_op(op_key.bytes(), ""));
+  EXPECT_TRUE(decode_ops(op_key.bytes(), "").empty());
 }
 
 // ---- removals and gaps ----------------------------------------------------------------------------------------------
 
 const RangeSet kNamed({{"ws1~00000000", {{1, 2}}}, {"ws2~00000000", {{5, 5}, {7, kNumberMax}}}});
 
-TEST(Record, StrokesWithoutRemovalsHaveTheBytesOfFormat3) {
+TEST(Record, TheBytesOfFormat3AreDecoded) {
   const OfFormat3 old;
   const Key key = Key::of_stroke("drawing", "ws1~00000000", 1);
-  EXPECT_EQ(encoded(key, old.stroke), old.record);
-  const StrokePtr back = decoded(key, old.record, old.stroke);
+  EXPECT_EQ(format_4::encode_stroke(key.bytes(), old.stroke), old.record);
+  const StrokePtr back = decoded(key, old.record);
   ASSERT_NE(back, nullptr);
   EXPECT_TRUE(same_content(*back, old.stroke));
   EXPECT_EQ(next_running_hash(0, old.stroke), old.running_hash) << "nodes of both formats compare their hashes";
@@ -176,9 +180,9 @@ TEST(Record, StrokesWithoutRemovalsHaveTheBytesOfFormat3) {
   ASSERT_TRUE(head);
   EXPECT_EQ(head->seq, 1U);
   EXPECT_FALSE(head->has_removals);
-  const auto op = decode_op(Key::of_op("drawing", "ann", 7).bytes(), old.op);
-  ASSERT_TRUE(op);
-  EXPECT_EQ(op->data_hash, data_hash("{}"));
+  const Key op_key = Key::of_op("drawing", "ann", 7);
+  EXPECT_EQ(format_4::encode_op(op_key.bytes(), {old.stroke.origin, 1, old.stroke.ts, data_hash("{}")}), old.op);
+  EXPECT_EQ(decode_ops(op_key.bytes(), old.op).at(0).seq, 1U);
   const auto entry = decode_wal_entry(old.wal_entry);
   ASSERT_TRUE(entry);
   const auto strokes = strokes_of(*entry);
@@ -186,7 +190,7 @@ TEST(Record, StrokesWithoutRemovalsHaveTheBytesOfFormat3) {
   EXPECT_TRUE(same_content(*strokes->front().stroke, old.stroke));
 }
 
-TEST(Record, RemovalsAndGapsAreDecodedAsTheyWereEncoded) {
+TEST_P(StrokeRecord, RemovalsAndGapsAreDecodedAsTheyWereEncoded) {
   auto with_user = std::make_shared<Stroke>(*removing(make_stroke("drawing", "ws1~00000000", 9), kNamed, false));
   with_user->user = "bob";
   for (const StrokePtr& stroke :
@@ -195,27 +199,23 @@ TEST(Record, RemovalsAndGapsAreDecodedAsTheyWereEncoded) {
         make_gap("drawing", "ws1~00000000", 5, 9, kNamed)}) {
     const Key key = Key::of_stroke(stroke->channel, stroke->origin, stroke->seq);
     const std::string value = encoded(key, *stroke);
-    const StrokePtr back = decoded(key, value, *stroke);
+    const StrokePtr back = decoded(key, value);
     ASSERT_NE(back, nullptr) << first_seq(*stroke) << " " << stroke->seq << " " << value.size();
     EXPECT_TRUE(same_content(*back, *stroke));
-    EXPECT_EQ(decode_stroke_ts(key.bytes(), value), stroke->ts);
     for (std::size_t bit = 0; bit < value.size() * 8; ++bit) {
       std::string bad = value;
       bad[bit / 8] = static_cast<char>(bad[bit / 8] ^ (1 << (bit % 8)));
-      EXPECT_EQ(decoded(key, bad, *stroke), nullptr) << bit;
+      EXPECT_EQ(decoded(key, bad), nullptr) << bit;
     }
     for (std::size_t size = 0; size < value.size(); ++size)
-      EXPECT_EQ(decoded(key, value.substr(0, size), *stroke), nullptr) << size;
+      EXPECT_EQ(decoded(key, value.substr(0, size)), nullptr) << size;
   }
 }
 
-TEST(Record, AnImpossibleGapIsDamagedEvenWithTheRightChecksum) {
+TEST(Record, AnImpossibleGapOfFormat4IsDamagedEvenWithTheRightChecksum) {
   const auto accepted = [](const StrokePtr& gap) {
     const Key key = Key::of_stroke(gap->channel, gap->origin, gap->seq);
-    const std::string value = encoded(key, *gap);
-    const bool is_decoded = decoded(key, value, *gap) != nullptr;
-    EXPECT_EQ(decode_stroke_ts(key.bytes(), value).has_value(), is_decoded);
-    return is_decoded;
+    return decoded(key, format_4::encode_stroke(key.bytes(), *gap)) != nullptr;
   };
   EXPECT_TRUE(accepted(make_gap("drawing", "ws1~00000000", 3, 9)));
   EXPECT_FALSE(accepted(make_gap("drawing", "ws1~00000000", 0, 9)));
@@ -228,23 +228,18 @@ TEST(Record, AnImpossibleGapIsDamagedEvenWithTheRightChecksum) {
   EXPECT_FALSE(accepted(with_author));
 }
 
-TEST(Record, RemovedOpsAreDecodedAndTheirDamageIsDetected) {
+TEST(Record, RemovedOpsOfFormat4AreDecodedAndTheirDamageIsDetected) {
   const Key key = Key::of_op("drawing", "ann", 17);
-  std::string value(kRemovedOpsBytes, '?');
-  encode_removed_ops(key.bytes(), 5, value.data());
-  EXPECT_EQ(decode_removed_ops(key.bytes(), value), Op{5});
-  EXPECT_FALSE(decode_op(key.bytes(), value));
-  encode_removed_ops(key.bytes(), 18, value.data());
-  EXPECT_FALSE(decode_removed_ops(key.bytes(), value)) << "the range ends before it begins";
-  encode_removed_ops(key.bytes(), 17, value.data());
+  const std::string value = format_4::encode_removed_ops(key.bytes(), 5);
+  const OpSpan span = decode_ops(key.bytes(), value).at(0);
+  EXPECT_TRUE(span.is_removed() && span.first == 5 && span.last == 17);
+  EXPECT_TRUE(decode_ops(key.bytes(), format_4::encode_removed_ops(key.bytes(), 18)).empty())
+      << "the range ends before it begins";
   for (std::size_t i = 0; i < value.size(); ++i) {
     std::string bad = value;
     bad[i] = static_cast<char>(bad[i] ^ 4);
-    EXPECT_FALSE(decode_removed_ops(key.bytes(), bad)) << i;
+    EXPECT_TRUE(decode_ops(key.bytes(), bad).empty()) << i;
   }
-  std::string op(kOpValueBytesMax, '?');
-  op.resize(encode_op(key.bytes(), {"ws1~00000000", 42, 99, 0xbeefULL}, op.data()));
-  EXPECT_FALSE(decode_removed_ops(key.bytes(), op));
 }
 
 TEST(Record, AHeadKeepsWhetherThereWereRemovals) {
@@ -267,7 +262,7 @@ TEST(Record, RandomBytesAreNotAStroke) {
     std::string value(random() % 100, '\0');
     for (char& c : value)
       c = static_cast<char>(random());
-    EXPECT_EQ(decoded(key, value, *stroke), nullptr);
+    EXPECT_EQ(decoded(key, value), nullptr);
   }
 }
 

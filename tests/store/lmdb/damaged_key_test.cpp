@@ -8,6 +8,7 @@
 #include "store/common/record.h"
 #include "store/disk.h"
 #include "store/lmdb/map_access.h"
+#include "store/stroke_data.h"
 
 namespace inkmesh::store::damaged_key_test {
 namespace {
@@ -21,7 +22,7 @@ std::size_t expect_whole_after_repairs(Store& store, const Channel& channel) {
   const ReadDone first = store.read(read_of(channel));
   Repair repair;
   for (const auto& [origin, seq] : first.damaged)
-    repair.strokes.push_back(make_stroke(channel, origin, seq));
+    repair.strokes.push_back(make_stroke(channel, origin, seq, noise(kOwnRunBytes, seq)));
   if (!repair.strokes.empty()) {
     EXPECT_EQ(store.repair(repair).result, WriteResult::ok);
   }
@@ -37,7 +38,7 @@ class DamagedKey : public testing::Test {
     for (const Channel& channel : kChannels) {
       for (const Origin& origin : kOrigins) {
         for (Seq seq = 1; seq <= kStrokes; ++seq)
-          strokes.push_back(make_stroke(channel, origin, seq));
+          strokes.push_back(make_stroke(channel, origin, seq, noise(kOwnRunBytes, seq)));
       }
     }
     EXPECT_EQ(write(*open_lmdb(folder_), append_of(strokes)).result, WriteResult::ok);
@@ -102,7 +103,8 @@ TEST_F(DamagedKey, OfAHeadHidesNoOrigin) {
 TEST(DamagedBranchKey, MakesNoIntactStrokeCountAsDamaged) {
   constexpr Seq strokes = 200;
   const TemporaryFolder folder;
-  ASSERT_EQ(write(*open_lmdb(folder), make_append("plan_m", kOrigins[0], 1, strokes)).result, WriteResult::ok);
+  ASSERT_EQ(write(*open_lmdb(folder), make_noise("plan_m", kOrigins[0], 1, strokes, kOwnRunBytes)).result,
+            WriteResult::ok);
   const std::string whole = file_bytes(folder.file());
   // The first key of a leaf is also in the branch page.
   std::vector<std::size_t> places;

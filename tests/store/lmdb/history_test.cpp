@@ -13,6 +13,8 @@
 #include "store/each_store.h"
 #include "store/file_repair.h"
 #include "store/lmdb/lmdb_env.h"
+#include "store/stored_bytes.h"
+#include "store/stroke_data.h"
 #include "store/wal/wal_store.h"
 
 namespace inkmesh::store::history_test {
@@ -217,7 +219,7 @@ const std::string kSecret = "\"a-secret-of-ink\"";
 class HistoryOnDisk : public testing::Test {
  protected:
   void SetUp() override {
-    ASSERT_EQ(write(*store_, make_append(kDrawing, kA, 1, 9, kSecret)).result, WriteResult::ok);
+    ASSERT_EQ(write(*store_, make_pen_strokes(kDrawing, kA, 1, 9, kSecret)).result, WriteResult::ok);
     ASSERT_EQ(write(*store_, append_of({removal(1, {{3, 5}})})).result, WriteResult::ok);
     ASSERT_TRUE(compact(*store_, 9, 1, 100).done);
   }
@@ -286,9 +288,7 @@ TEST(HistoryOfAFullStore, NeverKeepsStrokesOut) {
   std::uint64_t history_max = 0;
   for (int round = 0; round < rounds; ++round) {
     const Channel channel = "drawing_" + std::to_string(round);
-    ASSERT_EQ(write(*store, make_append(channel, kA, 1, 500, "\"" + std::string(500, 'x') + "\"")).result,
-              WriteResult::ok)
-        << round;
+    ASSERT_EQ(write(*store, make_noise(channel, kA, 1, 500, 500)).result, WriteResult::ok) << round;
     auto all = std::make_shared<Stroke>(*removal(1, {{1, 500}}));
     all->channel = channel;
     ASSERT_EQ(write(*store, append_of({all})).result, WriteResult::ok) << round;
@@ -302,22 +302,13 @@ TEST(HistoryOfAFullStore, NeverKeepsStrokesOut) {
   EXPECT_GT(history_max, 2 * kMiB) << "half of the store was history";
 }
 
-TEST_F(HistoryOnDisk, ADamagedEntryIsLeftOutAndDeleted) {
-  store_.reset();
-  with_tables(folder_, [](MDB_txn* txn) {
-    MDB_dbi table = 0;
-    ASSERT_EQ(mdb_dbi_open(txn, "removed", 0, &table), 0);
-    const Key key = Key::of_stroke(kDrawing, kA, 4);
-    std::string_view value;
-    ASSERT_TRUE(get(txn, table, key.bytes(), value));
-    std::string damaged(value);
-    damaged.back() = 'x';
-    put(txn, table, key.bytes(), damaged);
-  });
-  store_ = open_lmdb(folder_);
-  EXPECT_THAT(removed(), ElementsAre("3", "5"));
-  EXPECT_THAT(texts(read_removed(*store_, Removed::in_place)),
-              ElementsAre("1", "2", "3", "4-4", "5", "6", "7", "8", "9"));
+TEST_F(HistoryOnDisk, ADamagedRunIsLeftOutAndDeleted) {
+  ASSERT_EQ(write(*store_, make_noise(kDrawing, kA, 10, 10, kOwnRunBytes)).result, WriteResult::ok);
+  ASSERT_EQ(write(*store_, append_of({removal(2, {{10, 10}})})).result, WriteResult::ok);
+  ASSERT_TRUE(compact(*store_, 10, 2, 100).done);
+  damage_record(folder_.file(), "removed", kDrawing, kA, 4);
+  EXPECT_THAT(removed(), ElementsAre("10"));
+  EXPECT_THAT(texts(read_removed(*store_, Removed::in_place)), ElementsAre("1", "2", "3-5", "6", "7", "8", "9", "10"));
   std::uint64_t damaged = 0;
   std::string from;
   do {
@@ -329,18 +320,6 @@ TEST_F(HistoryOnDisk, ADamagedEntryIsLeftOutAndDeleted) {
   } while (!from.empty());
   EXPECT_EQ(damaged, 1U);
   EXPECT_EQ(store_->usage().history_strokes, 3U);
-}
-
-TEST_F(HistoryOnDisk, ThePreviousReleaseFindsNoReasonToDeleteIt) {
-  ASSERT_EQ(store_->put_meta({{"lives", "aaaaaaaa"}, {"lives", ""}}).result, WriteResult::ok);
-  store_.reset();
-  with_tables(folder_, [](MDB_txn* txn) {
-    MDB_dbi meta = 0;
-    ASSERT_EQ(mdb_dbi_open(txn, "meta", 0, &meta), 0);
-    std::string_view copy_of_lives;
-    get(txn, meta, "history", copy_of_lives);
-    EXPECT_EQ(copy_of_lives, "");
-  });
 }
 
 TEST_F(HistoryOnDisk, TheScrubAsksForARepairOfTheRecordOfPermanentRemovals) {
@@ -372,10 +351,11 @@ TEST_F(HistoryOnDisk, ARewriteKeepsTheHistoryWithoutWhatWasRemovedForGood) {
   ASSERT_TRUE(compact(*store_, 9, 2, 200).done);
   ASSERT_TRUE(forget(*store_, 0).done);
   EXPECT_NE(store_->usage().deleted_since_us, 0U) << "the bytes must leave the disk";
+  ASSERT_TRUE(holds_text_only_compressed(file_bytes(folder_.file()), kSecret)) << "in free pages";
   store_.reset();
   const auto store = open_store({folder_.path(), 64 * kMiB});
   EXPECT_EQ(store->rewrite([](const RewriteProgress&) { return true; }), "");
-  EXPECT_EQ(file_bytes(folder_.file()).find("a-secret-of-ink"), std::string::npos);
+  EXPECT_FALSE(holds_text(file_bytes(folder_.file()), kSecret));
   EXPECT_THAT(texts(read_removed(*store, Removed::alone, kB)), ElementsAre("1", "2")) << "the removals";
 }
 

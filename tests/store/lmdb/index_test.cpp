@@ -20,6 +20,7 @@
 #include "store/each_store.h"
 #include "store/lmdb/index_records.h"
 #include "store/lmdb/lmdb_env.h"
+#include "store/stroke_data.h"
 
 namespace inkmesh::store::index_test {
 namespace {
@@ -327,7 +328,7 @@ TEST(IndexOnDisk, AStoreWithTooManyDrawingsHasNoFilter) {
 
 TEST(IndexOnDisk, AHalfErasedCopyIsStillLeavingWithANewIndex) {
   const TemporaryFolder folder;
-  must_write(*open_lmdb(folder), make_append("long", kA, 1, 3));
+  must_write(*open_lmdb(folder), make_noise("long", kA, 1, 3, kOwnRunBytes));
   const std::uint64_t state_hash = core::state_hash_of(open_lmdb(folder)->heads());
   const auto write_behind_the_index = [&](const char* name, const std::function<void(MDB_txn*, MDB_dbi)>& change) {
     with_tables(folder, [&](MDB_txn* txn) {
@@ -346,7 +347,7 @@ TEST(IndexOnDisk, AHalfErasedCopyIsStillLeavingWithANewIndex) {
   const auto store = open_lmdb(folder);
   EXPECT_TRUE(look_up(*store, "long").is_leaving);
   EXPECT_EQ(std::get<GivenAway>(store->ask(GiveAway{{{"long", {}}}})).channels, 1U);
-  must_write(*store, make_append("long", kA, 1, 3));
+  must_write(*store, make_noise("long", kA, 1, 3, kOwnRunBytes));
   EXPECT_FALSE(look_up(*store, "long").is_leaving);
 }
 

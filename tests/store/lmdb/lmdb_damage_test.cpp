@@ -1,4 +1,5 @@
-// Damaged files of the LMDB store: what is served, what is repaired, and what an operator reads.
+// Damaged files of the LMDB store: what is served, what is repaired, and what an operator reads. Most strokes here are runs of their own;
+// runs/run_table_test.cpp damages longer runs.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -8,6 +9,8 @@
 
 #include "store/disk.h"
 #include "store/lmdb/lmdb_env.h"
+#include "store/stored_bytes.h"
+#include "store/stroke_data.h"
 
 namespace inkmesh::store::lmdb_damage_test {
 namespace {
@@ -24,7 +27,8 @@ TEST(LmdbStoreDamage, ADamagedStrokeIsReportedAndRepaired) {
   const auto store = open_lmdb(folder);
   std::vector<StrokePtr> strokes;
   for (Seq seq = 1; seq <= 9; ++seq) {
-    strokes.push_back(make_stroke("drawing", kA, seq, "\"a-stroke-of-ink-" + std::to_string(seq) + "\""));
+    strokes.push_back(
+        make_stroke("drawing", kA, seq, "\"a-stroke-of-ink-" + std::to_string(seq) + noise(kOwnRunBytes, seq)));
   }
   const StrokePtr other = make_stroke("drawing", kB, 1, "\"other\"");
   strokes.push_back(other);
@@ -59,13 +63,13 @@ struct DamagedGap {
   DamagedGap() {
     std::vector<StrokePtr> strokes;
     for (Seq seq = 1; seq <= 9; ++seq)
-      strokes.push_back(with_op(make_stroke("drawing", kA, seq), "a-client-of-note", 2 * seq));
+      strokes.push_back(
+          with_op(make_stroke("drawing", kA, seq, noise(kOwnRunBytes, seq)), "a-client-of-note", 2 * seq));
     EXPECT_EQ(write(*store, append_of(strokes)).result, WriteResult::ok);
     const StrokePtr removal = removing(make_stroke("drawing", kB, 1), RangeSet({{kA, {{3, 7}}}}));
     EXPECT_EQ(write(*store, append_of({removal})).result, WriteResult::ok);
     EXPECT_TRUE(store->compact({1, "drawing", all}).done);
-    // The ops of a gap follow each other in its record.
-    EXPECT_GE(flip(folder.file(), std::string("a-client-of-note\x05\x06\x00\x02\x00", 21), 18), 1);
+    damage_record(folder.file(), "strokes", "drawing", kA, 7);
   }
   void repair(Strokes strokes) const {
     Repair repair;
@@ -156,10 +160,10 @@ TEST(LmdbStoreDamage, DamageOfALongStrokeIsDetectedAfterARestart) {
   const TemporaryFolder folder;
   {
     const auto store = open_lmdb(folder);
-    ASSERT_EQ(write(*store, append_of({make_stroke("drawing", kA, 1, std::string(50'000, 'x') + "needle")})).result,
+    ASSERT_EQ(write(*store, append_of({make_stroke("drawing", kA, 1, noise(50'000, 1) + "needle")})).result,
               WriteResult::ok);
   }
-  ASSERT_GE(flip(folder.file(), "xxneedle"), 1);
+  ASSERT_GE(flip(folder.file(), "needle"), 1);
   const auto store = open_lmdb(folder);
   const ReadDone done = store->read(read_of("drawing"));
   EXPECT_THAT(done.strokes, IsEmpty());
@@ -171,7 +175,7 @@ TEST(LmdbStoreDamage, AMissingStrokeIsReportedAsDamaged) {
   const TemporaryFolder folder;
   {
     const auto store = open_lmdb(folder);
-    ASSERT_EQ(write(*store, make_append("drawing", kA, 1, 5)).result, WriteResult::ok);
+    ASSERT_EQ(write(*store, make_noise("drawing", kA, 1, 5, kOwnRunBytes)).result, WriteResult::ok);
   }
   with_tables(folder, [](MDB_txn* txn) {
     MDB_dbi dbi = 0;
@@ -199,7 +203,7 @@ TEST(LmdbStoreDamage, AReadSinceATimeMissesNoStrokeAmongDamagedOnes) {
   const auto store = open_lmdb(folder);
   std::vector<StrokePtr> strokes;
   for (Seq seq = 1; seq <= 64; ++seq) {
-    strokes.push_back(make_stroke("drawing", kA, seq, "\"ink " + std::to_string(seq) + "!\""));
+    strokes.push_back(make_stroke("drawing", kA, seq, "\"ink " + std::to_string(seq) + "!" + noise(kOwnRunBytes, seq)));
   }
   ASSERT_EQ(write(*store, append_of(strokes)).result, WriteResult::ok);
   for (const int seq : {16, 32, 33, 48})
@@ -215,11 +219,7 @@ TEST(LmdbStoreDamage, ADamagedOpIsUnknownAndReplacedByTheNextAppend) {
   const StrokePtr stroke = with_op(make_stroke("drawing", kA, 1), "a-client-of-note", 5);
   ASSERT_EQ(write(*store, append_of({stroke})).result, WriteResult::ok);
   ASSERT_TRUE(store->find_op("drawing", "a-client-of-note", 5));
-  // An op's value ends with the data's hash, which is nowhere else, and the origin.
-  std::uint64_t hash = data_hash(stroke->data);
-  std::string needle(sizeof hash, '\0');
-  std::memcpy(needle.data(), &hash, sizeof hash);
-  ASSERT_GE(flip(folder.file(), needle + kA, sizeof hash + 2), 1);
+  damage_record(folder.file(), "ops", "drawing", "a-client-of-note", 5);
   EXPECT_FALSE(store->find_op("drawing", "a-client-of-note", 5));
   ASSERT_EQ(write(*store, append_of({with_op(make_stroke("drawing", kA, 2), "a-client-of-note", 5)})).result,
             WriteResult::ok);
@@ -253,17 +253,15 @@ TEST(LmdbStoreDamage, ADamagedHeadIsMadeAgainFromItsStrokes) {
 
 /// The running hash does not follow from the strokes then.
 TEST(LmdbStoreDamage, ADamagedHeadAboveADamagedStrokeHasItsHashOrNone) {
-  const Append append = make_append("drawing", kA, 1, 9, "\"a-stroke-of-ink\"");
+  const Append append = make_noise("drawing", kA, 1, 9, kOwnRunBytes);
   std::string of_last(16, '\0');
   std::memcpy(of_last.data(), &append.items[8].running_hash, 8);
   std::memcpy(of_last.data() + 8, &append.items[8].stroke->ts, 8);
-  std::string of_fifth(8, '\0');
-  std::memcpy(of_fifth.data(), &append.items[4].stroke->ts, 8);
   for (const std::size_t damaged_byte : {std::size_t{9}, std::size_t{3}}) {
     const TemporaryFolder folder;
     ASSERT_EQ(write(*open_lmdb(folder), append).result, WriteResult::ok);
     ASSERT_GE(flip(folder.file(), of_last, damaged_byte), 1);
-    ASSERT_GE(flip(folder.file(), of_fifth, 0), 1);
+    damage_record(folder.file(), "strokes", "drawing", kA, 5);
     const auto store = open_lmdb(folder);
     ASSERT_EQ(store->heads().size(), 1U);
     EXPECT_EQ(store->heads()[0].seq, 9U);
@@ -286,8 +284,7 @@ std::uint64_t bytes_of_last_commit(const TemporaryFolder& folder) {
 
 TEST(LmdbStoreDamage, ATruncatedFileIsRefusedWithItsSizesAndARemedy) {
   const TemporaryFolder folder;
-  ASSERT_EQ(write(*open_lmdb(folder), make_append("drawing", kA, 1, 200, std::string(1'000, 'x'))).result,
-            WriteResult::ok);
+  ASSERT_EQ(write(*open_lmdb(folder), make_noise("drawing", kA, 1, 200, 1'000)).result, WriteResult::ok);
   const std::uint64_t needed = bytes_of_last_commit(folder);
   ASSERT_GT(needed, 200'000U);
   std::filesystem::resize_file(folder.file(), needed);
@@ -341,7 +338,7 @@ TEST(LmdbStoreDamage, MissingHeadsAreAnError) {
 TEST(LmdbStoreDamageDeathTest, ACrashOnATruncatedFileLogsTheRemedy) {
   const TemporaryFolder folder;
   const auto store = open_lmdb(folder);
-  ASSERT_EQ(write(*store, make_append("drawing", kA, 1, 200, std::string(1'000, 'x'))).result, WriteResult::ok);
+  ASSERT_EQ(write(*store, make_noise("drawing", kA, 1, 200, 1'000)).result, WriteResult::ok);
   const auto read_what_is_gone = [&] {
     std::filesystem::resize_file(folder.file(), 8'192);
     store->read(read_of("drawing"));

@@ -20,6 +20,7 @@
 #include "store/disk.h"
 #include "store/faults.h"
 #include "store/lmdb/lmdb_env.h"
+#include "store/stroke_data.h"
 
 namespace {
 
@@ -175,11 +176,11 @@ TEST(LmdbStore, ANewerFormatIsRefused) {
   open_lmdb(folder);
   with_tables(folder, [](MDB_txn* txn) { put(txn, "meta", "format", std::string("\x09\0\0\0", 4)); });
   EXPECT_THAT(refusal([&] { open_lmdb(folder); }),
-              AllOf(HasSubstr("written in format 9 by a newer inkmesh"), HasSubstr("knows formats up to 4")));
+              AllOf(HasSubstr("written in format 9 by a newer inkmesh"), HasSubstr("knows formats up to 5")));
   with_tables(folder, [](MDB_txn* txn) { put(txn, "meta", "format", std::string("\x01\0\0\0", 4)); });
   EXPECT_NE(open_lmdb(folder), nullptr) << "a refusal leaves the file unchanged and the folder unlocked";
   with_tables(folder, [](MDB_txn* txn) {
-    EXPECT_EQ(get(txn, "meta", "format"), std::string("\x04\0\0\0", 4)) << "an older inkmesh must refuse it";
+    EXPECT_EQ(get(txn, "meta", "format"), std::string("\x05\0\0\0", 4)) << "an older inkmesh must refuse it";
   });
 }
 
@@ -291,12 +292,11 @@ TEST(LmdbStore, ChildProgramsInheritNoDescriptor) {
 TEST(LmdbStore, AFullMapRefusesTheWholeGroupAndReadsContinue) {
   const TemporaryFolder folder;
   const auto store = open_lmdb(folder, kMiB);
-  const std::string data(2'000, 'x');
   Seq head = 0;
   WriteOutcome outcome;
   while (outcome.result == WriteResult::ok) {
     ASSERT_LT(head, 10'000U);
-    outcome = write(*store, make_append("drawing", kA, head + 1, head + 10, data));
+    outcome = write(*store, make_noise("drawing", kA, head + 1, head + 10, 2'000));
     if (outcome.result == WriteResult::ok) head += 10;
   }
   ASSERT_EQ(outcome.result, WriteResult::full);
@@ -309,7 +309,7 @@ TEST(LmdbStore, AFullMapRefusesTheWholeGroupAndReadsContinue) {
   EXPECT_LE(store->usage().used_bytes, kMiB);
 
   for (Seq seq = head + 1;; ++seq) {
-    outcome = write(*store, make_append("drawing", kA, seq, seq, "1"));
+    outcome = write(*store, make_noise("drawing", kA, seq, seq, 100));
     if (outcome.result != WriteResult::ok) break;
     head = seq;
   }
@@ -322,15 +322,13 @@ TEST(LmdbStore, ALargerMapHasRoomAfterARestart) {
   Seq head = 0;
   {
     const auto store = open_lmdb(folder, kMiB);
-    while (write(*store, make_append("drawing", kA, head + 1, head + 1, std::string(9'000, 'x'))).result ==
-           WriteResult::ok) {
+    while (write(*store, make_noise("drawing", kA, head + 1, head + 1, 9'000)).result == WriteResult::ok) {
       ++head;
     }
   }
   const auto store = open_lmdb(folder, 4 * kMiB);
   EXPECT_EQ(store->usage().map_bytes, 4 * kMiB);
-  EXPECT_EQ(write(*store, make_append("drawing", kA, head + 1, head + 20, std::string(9'000, 'x'))).result,
-            WriteResult::ok);
+  EXPECT_EQ(write(*store, make_noise("drawing", kA, head + 1, head + 20, 9'000)).result, WriteResult::ok);
 }
 
 TEST(LmdbStore, UsageCountsStrokesChannelsAndBytes) {
@@ -342,8 +340,8 @@ TEST(LmdbStore, UsageCountsStrokesChannelsAndBytes) {
   EXPECT_GT(before.capacity_bytes, 0U);
   EXPECT_LT(before.used_bytes, kMiB / 4);
   for (Seq seq = 1; seq <= 1'000; seq += 100) {
-    const Append a = make_append("drawing", kA, seq, seq + 99, std::string(1'000, 'x'));
-    const Append b = make_append("other", kA, seq, seq + 99, std::string(1'000, 'x'));
+    const Append a = make_noise("drawing", kA, seq, seq + 99, 1'000);
+    const Append b = make_noise("other", kA, seq, seq + 99, 1'000);
     ASSERT_EQ(store->append({&a, &b}).result, WriteResult::ok);
   }
   const auto after = store->usage();
@@ -358,8 +356,7 @@ TEST(LmdbStore, DeletedStrokesUseNoSpace) {
   const TemporaryFolder folder;
   const auto store = open_lmdb(folder, 256 * kMiB);
   for (Seq seq = 1; seq <= 20'000; seq += 1'000)
-    ASSERT_EQ(write(*store, make_append("drawing", kA, seq, seq + 999, std::string(3'000, 'x'))).result,
-              WriteResult::ok);
+    ASSERT_EQ(write(*store, make_noise("drawing", kA, seq, seq + 999, 3'000)).result, WriteResult::ok);
   ASSERT_GT(store->usage().used_bytes, 60'000'000U);
   ASSERT_TRUE(store->erase("drawing").done);
   EXPECT_LT(store->usage().used_bytes, 65'536U);
@@ -368,7 +365,7 @@ TEST(LmdbStore, DeletedStrokesUseNoSpace) {
 TEST(LmdbStore, ReadersDoNotMakeTheFileGrow) {
   const TemporaryFolder folder;
   const auto store = open_lmdb(folder, 64 * kMiB);
-  ASSERT_EQ(write(*store, make_append("drawing", kA, 1, 2'000, std::string(500, 'x'))).result, WriteResult::ok);
+  ASSERT_EQ(write(*store, make_noise("drawing", kA, 1, 2'000, 500)).result, WriteResult::ok);
   Repair repair;
   repair.strokes = {make_stroke("drawing", kA, 1'000, std::string(500, 'y'))};
   std::uint64_t early = 0;
@@ -391,8 +388,8 @@ TEST(LmdbStore, TheWorkOfAReadDependsOnItsAnswerAndNotOnTheChannel) {
   const auto store = open_lmdb(folder, 64 * kMiB);
   constexpr Seq many = 10'000;
   for (Seq seq = 1; seq <= many; seq += 1'000) {
-    const Append a = make_append("drawing", kA, seq, seq + 999, "[1,2,3]");
-    const Append b = make_append("drawing", kB, seq, seq + 999, "[1,2,3]");
+    const Append a = make_noise("drawing", kA, seq, seq + 999, 1'500);
+    const Append b = make_noise("drawing", kB, seq, seq + 999, 1'500);
     ASSERT_EQ(store->append({&a, &b}).result, WriteResult::ok);
   }
   Cursor near_the_end;
@@ -433,7 +430,7 @@ class LmdbStoreFaults : public testing::Test {
   }
 
   static Append more() {
-    return make_append("drawing", kA, 11, 20, std::string(60'000, 'x'));
+    return make_noise("drawing", kA, 11, 20, 60'000);
   }
   void reopen() {
     store_.reset();

@@ -10,6 +10,8 @@
 #include "store/file_repair.h"
 #include "store/lmdb/lmdb_env.h"
 #include "store/loop_disk.h"
+#include "store/stored_bytes.h"
+#include "store/stroke_data.h"
 
 namespace inkmesh::store::store_check_test {
 namespace {
@@ -45,8 +47,8 @@ Pass check_all(Store& store) {
 }
 
 std::string data_of(Seq seq) {
-  // Every tenth is so long that it gets pages of its own.
-  return "\"ink-" + std::to_string(seq) + "!" + std::string(seq % 10 == 0 ? 9'000 : 100, 'x') + "\"";
+  // Every tenth is so long that it gets pages of its own. The nine between them are one compressed run.
+  return seq % 10 == 0 ? "ink-" + std::to_string(seq) + "!" + noise(9'000, seq) : pen_data(100, seq);
 }
 
 std::string bytes_of(std::uint64_t number) {
@@ -59,16 +61,7 @@ std::string bytes_of(std::uint64_t number) {
 void fill(Store& store) {
   for (const char* channel : {"drawing", "other", "third"}) {
     for (const Origin& origin : {kA, kB}) {
-      std::vector<StrokePtr> strokes;
-      for (Seq seq = 1; seq <= 300; ++seq)
-        strokes.push_back(make_stroke(channel, origin, seq, data_of(seq)));
-      Append append;
-      std::uint64_t running_hash = 0;
-      for (StrokePtr& stroke : strokes) {
-        running_hash = next_running_hash(running_hash, *stroke);
-        append.items.push_back({stroke, running_hash});
-      }
-      ASSERT_EQ(write(store, append).result, WriteResult::ok);
+      ASSERT_EQ(write(store, append_with(channel, origin, 1, 300, data_of)).result, WriteResult::ok);
     }
   }
 }
@@ -112,16 +105,18 @@ TEST_F(StoreCheckTest, AnIntactStoreIsReadWhole) {
 }
 
 TEST_F(StoreCheckTest, DamagedStrokesAreReportedAndServedAfterTheirRepair) {
-  for (const char* text : {"ink-7!", "ink-8!", "ink-290!"})
-    ASSERT_EQ(flip(folder_.file(), text), 6);
+  ASSERT_EQ(flip(folder_.file(), "ink-290!"), 6);
+  for (const Seq seq : {Seq{7}, Seq{10}})
+    damage_record(folder_.file(), "strokes", "drawing", kA, seq);
   const Pass pass = check_all(*store_);
-  EXPECT_EQ(pass.damaged, 18U);
-  EXPECT_EQ(pass.missing.size(), 18U);
+  EXPECT_EQ(pass.damaged, 8U);
+  EXPECT_EQ(pass.missing.size(), 16U);
+  repair(*store_, "drawing", kA, {1, 2, 3, 4, 5, 6, 7, 8, 9, 10});
   EXPECT_THAT(pass.missing, testing::Contains("drawing ws1~00000000 7"));
   EXPECT_THAT(pass.missing, testing::Contains("third ws2~00000000 290"));
   for (const char* channel : {"drawing", "other", "third"}) {
     for (const Origin& origin : {kA, kB})
-      repair(*store_, channel, origin, {7, 8, 290});
+      repair(*store_, channel, origin, {290});
   }
   expect_whole();
 }
@@ -131,7 +126,7 @@ TEST_F(StoreCheckTest, MissingStrokesAreReported) {
   with_tables(folder_, [](MDB_txn* txn) {
     MDB_dbi dbi = 0;
     ASSERT_EQ(mdb_dbi_open(txn, "strokes", 0, &dbi), 0);
-    for (const Seq seq : {Seq{1}, Seq{50}, Seq{299}, Seq{300}}) {
+    for (const Seq seq : {Seq{9}, Seq{50}, Seq{299}, Seq{300}}) {
       const Key key = Key::of_stroke("drawing", kA, seq);
       MDB_val k = to_val(key.bytes());
       ASSERT_EQ(mdb_del(txn, dbi, &k, nullptr), 0);
@@ -141,7 +136,7 @@ TEST_F(StoreCheckTest, MissingStrokesAreReported) {
   EXPECT_THAT(check_all(*store_).missing,
               testing::IsSupersetOf({"drawing ws1~00000000 1", "drawing ws1~00000000 50", "drawing ws1~00000000 299",
                                      "drawing ws1~00000000 300"}));
-  repair(*store_, "drawing", kA, {1, 50, 299, 300});
+  repair(*store_, "drawing", kA, {1, 2, 3, 4, 5, 6, 7, 8, 9, 50, 291, 292, 293, 294, 295, 296, 297, 298, 299, 300});
   expect_whole();
 }
 
@@ -159,8 +154,7 @@ TEST_F(StoreCheckTest, ADamagedHeadIsMadeAgainFromTheStrokes) {
 }
 
 TEST_F(StoreCheckTest, ADamagedOpIsMadeAgainFromItsStroke) {
-  const std::string data = data_of(77);
-  ASSERT_GE(flip(folder_.file(), bytes_of(data_hash(data)), 2), 1);
+  damage_record(folder_.file(), "ops", "drawing", "client-of-ws1", 77);
   ASSERT_FALSE(store_->find_op("drawing", "client-of-ws1", 77));
   EXPECT_GE(check_all(*store_).damaged, 1U);
   const auto known = store_->find_op("drawing", "client-of-ws1", 77);
@@ -201,7 +195,7 @@ void overwrite(const std::string& path, std::uint64_t at, const std::string& byt
 
 TEST_F(StoreCheckTest, ALostPageEndsTheProcessAndTheNextStartRepairsTheStore) {
   std::uint64_t at = 0;
-  page_with(folder_, "ink-123!", at);
+  page_with(folder_, record_with(folder_.file(), "strokes", "drawing", kA, 123).value, at);
   overwrite(folder_.file(), at, std::string(4'096, '\xff'));
   EXPECT_THAT(refusal([&] { check_all(*store_); }), HasSubstr("Keep the folder"));
   EXPECT_TRUE(is_marked_damaged(folder_.path()));
@@ -220,7 +214,7 @@ TEST_F(StoreCheckTest, ALostPageEndsTheProcessAndTheNextStartRepairsTheStore) {
     ++missing;
   }
   EXPECT_GT(missing, 0U);
-  EXPECT_LT(missing, 60U) << "only those of the page";
+  EXPECT_LT(missing, 100U) << "only those of the page";
   EXPECT_THAT(check_all(*opened.store).missing, IsEmpty());
   EXPECT_EQ(opened.store->read(read_of("drawing")).strokes.size(), 600U);
 }
@@ -238,6 +232,9 @@ class DamageOnDisk : public testing::Test {
   }
   void open() {
     store_ = open_store({disk_->path() + "/ws1", 16 * kMiB});
+  }
+  std::string stored(const std::string& table, const std::string& name, std::uint64_t number) const {
+    return record_with(disk_->path() + "/ws1/data.mdb", table, "drawing", name, number).value;
   }
   /// The process still has the right bytes in memory. The check writes them to the disk again.
   void expect_mended() {
@@ -260,7 +257,7 @@ class DamageOnDisk : public testing::Test {
 };
 
 TEST_F(DamageOnDisk, OfStrokesIsMended) {
-  ASSERT_GE(disk_->flip("ink-7!"), 6);
+  ASSERT_GE(disk_->flip(stored("strokes", kA, 7), 100), 1);
   ASSERT_GE(disk_->flip("ink-290!"), 6);
   expect_mended();
 }
@@ -271,7 +268,7 @@ TEST_F(DamageOnDisk, OfHeadsIsMended) {
 }
 
 TEST_F(DamageOnDisk, OfOpsIsMended) {
-  ASSERT_GE(disk_->flip(bytes_of(data_hash(data_of(77)))), 1);
+  ASSERT_GE(disk_->flip(stored("ops", "client-of-ws1", 77)), 1);
   expect_mended();
 }
 

@@ -400,42 +400,30 @@ TEST(WalStore, OnlyTheStrokeOfADamagedWalEntryIsLost) {
   EXPECT_FALSE(open_wal_store(crashed)->wal_damaged()) << "the damaged entry is gone";
 }
 
-/// Strokes that share an entry also share its checksum. Their running hashes tell which of them is damaged.
-TEST(WalStore, ADamagedStrokeDoesNotCostTheOthersOfItsEntry) {
+TEST(WalStore, ADamagedEntryCostsAllItsStrokesAndNoOthers) {
   for (const bool is_last_entry : {false, true}) {
     const TemporaryFolder folder;
     const TemporaryFolder crashed;
     {
       const auto store = open_wal_store(folder, kNever);
-      Append group = make_append("drawing", kA, 1, 9, "\"ink\"");
-      group.items[4].stroke = make_stroke("drawing", kA, 5, "\"needle\"");
-      std::uint64_t running_hash = 0;
-      for (Append::Item& item : group.items)
-        item.running_hash = running_hash = next_running_hash(running_hash, *item.stroke);
+      ASSERT_EQ(write(*store, make_append("drawing", kA, 1, 2)).result, WriteResult::ok);
+      Append group = make_append("drawing", kA, 3, 9);
+      group.items[2].stroke = make_stroke("drawing", kA, 5, "\"needle\"");
       ASSERT_EQ(write(*store, group).result, WriteResult::ok);
       if (!is_last_entry) {
-        ASSERT_EQ(write(*store, make_append("drawing", kA, 10, 10, "{}", running_hash)).result, WriteResult::ok);
+        ASSERT_EQ(write(*store, make_append("drawing", kA, 10, 10)).result, WriteResult::ok);
       }
       copy_files(folder, crashed);
     }
     ASSERT_EQ(flip(crashed.path() + "/journal.0", "needle"), 1);
-    {
-      const TemporaryFolder one_byte;
-      copy_files(crashed, one_byte);
-      EXPECT_EQ(seqs_of(*open_wal_store(one_byte, kNever), "drawing", kA), up_to(is_last_entry ? 9 : 10))
-          << "the running hash tells the right byte";
-    }
-    ASSERT_EQ(flip(crashed.path() + "/journal.0", "oeedle", 1), 1);
     const auto store = open_wal_store(crashed, kNever);
     const ReadDone done = store->read(read_of("drawing"));
-    EXPECT_EQ(done.strokes.size(), 4U);
-    ASSERT_EQ(done.damaged.size(), 1U);
-    EXPECT_EQ(done.damaged[0].seq, 5U);
-    EXPECT_EQ(store->head("drawing", kA), is_last_entry ? 9U : 10U);
+    EXPECT_EQ(done.strokes.size(), 2U);
+    EXPECT_EQ(done.damaged.size(), is_last_entry ? 0U : 7U);
+    EXPECT_EQ(store->head("drawing", kA), is_last_entry ? 2U : 10U);
   }
 }
 
-/// Running hashes do not include the channel.
 TEST(WalStore, StrokesOfADamagedEntryComeIntoNoOtherChannel) {
   for (const Seq others : {0, 3, 9}) {
     const TemporaryFolder folder;
