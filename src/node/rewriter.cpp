@@ -85,18 +85,22 @@ store::ContinueRewrite Rewriter::paced(const char* message) {
   };
 }
 
-std::optional<std::string> Rewriter::rewrite(const char* running, const char* done) {
+std::optional<std::string> Rewriter::rewrite(const char* running) {
   // A node that may not open that folder does not wait.
   const Descriptor turn(open((folder_ + "/..").c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (turn && flock(turn.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) return std::nullopt;
   const MonotonicMs began_ms = monotonic_ms();
-  const std::uint64_t file_bytes_before = store_.usage().file_bytes;
+  const store::StoreUsage before = store_.usage();
   std::string failure = store_.rewrite(paced(running));
   if (!failure.empty()) return failure;
-  log(Severity::info, done,
-      {{"ms", monotonic_ms() - began_ms},
-       {"file_bytes_before", file_bytes_before},
-       {"file_bytes", store_.usage().file_bytes}});
+  const auto log_end = [&](const char* message) {
+    log(Severity::info, message,
+        {{"ms", monotonic_ms() - began_ms},
+         {"file_bytes_before", before.file_bytes},
+         {"file_bytes", store_.usage().file_bytes}});
+  };
+  if (before.deleted_since_us != 0) log_end("the bytes of deleted strokes were removed from the disk");
+  if (before.upgrade == store::Upgrade::shrinking) log_end("the store's upgrade is complete");
   const MutexLock lock(mutex_);
   failure_.clear();
   return failure;
@@ -104,8 +108,7 @@ std::optional<std::string> Rewriter::rewrite(const char* running, const char* do
 
 void Rewriter::remove_deleted_bytes() {
   const auto failure =
-      rewrite("the node removes the bytes of deleted strokes from its disk, and serves clients meanwhile",
-              "the bytes of deleted strokes were removed from the disk");
+      rewrite("the node removes the bytes of deleted strokes from its disk, and serves clients meanwhile");
   const MutexLock lock(mutex_);
   failure_ = failure.value_or(failure_);
 }
@@ -116,9 +119,8 @@ bool Rewriter::continue_upgrade() {
     failure = store_.pack_old_records(
         paced("the node compresses the strokes of an earlier release, and serves clients meanwhile"));
   if (store_.usage().upgrade == store::Upgrade::shrinking) {
-    failure = rewrite("the node shrinks data.mdb after compressing its strokes, and serves clients meanwhile",
-                      "the store's upgrade is complete")
-                  .value_or("");
+    failure =
+        rewrite("the node shrinks data.mdb after compressing its strokes, and serves clients meanwhile").value_or("");
   }
   if (!failure.empty() && pause({})) {
     log(Severity::info, "the store cannot shrink yet. All drawings are served, and the node tries again later",

@@ -35,7 +35,7 @@ class Rewriter {
   /// Logs `message` with the progress, and leaves half of the disk's time to clients.
   store::ContinueRewrite paced(const char* message);
   /// Returns why it has failed, or an empty text. Nothing: it is another node's turn.
-  std::optional<std::string> rewrite(const char* running, const char* done);
+  std::optional<std::string> rewrite(const char* running);
   void remove_deleted_bytes();
   /// False: it has failed.
   bool continue_upgrade();

@@ -73,7 +73,7 @@ void convert_list(const ClusterConfig& kept, NodeState& state) {
 }  // namespace
 
 bool predates_state(const Meta& meta) {
-  return meta.count(kStateEntry) == 0 || !entry_in(meta, kOldEpochsEntry).empty();
+  return meta.count(kStateEntry) == 0;
 }
 
 NodeState load_state(const Meta& meta, const std::optional<ClusterConfig>& kept_list) {
@@ -88,7 +88,7 @@ NodeState load_state(const Meta& meta, const std::optional<ClusterConfig>& kept_
   return std::move(*state);
 }
 
-/// Release 0.3.0 resyncs if it finds the mark empty, so it never relies on the entries that it has left here.
+/// If the record is ever lost, the outdated entries of an earlier release must not count again.
 std::vector<MetaEntry> entries_at_start(const NodeState& state) {
   return {{kStateEntry, encode_state(state)}, {kOldEpochsEntry, {}}, {kCompleteMark, {}}};
 }

@@ -14,7 +14,7 @@ std::string folder_of_copy(const std::string& folder) {
 
 std::string no_room_for_rewrite(std::uint64_t needed_bytes) {
   return "the disk has no space for the new file. Free " + std::to_string((needed_bytes >> 20U) + 1) +
-         " MiB on it, and wait an hour or restart the node.";
+         " MiB on it, and wait up to an hour or restart the node.";
 }
 
 void remove_copy(const std::string& folder) {

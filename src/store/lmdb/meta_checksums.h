@@ -1,5 +1,5 @@
-// The checksums of the records in the table meta. They are together in a record of their own, because release 0.3.0 must be able to
-// read the values. It names its commit, so it does not apply after another program has written to the store.
+// The checksums of the records in the table meta. They are together in a record of their own, so that the values keep
+// their released form. It names its commit, so it does not apply after another program has written to the store.
 #pragma once
 
 #include <lmdb.h>

@@ -68,14 +68,6 @@ TEST(NodeState, AnOutdatedListOfAnEarlierReleaseIsIgnored) {
   EXPECT_FALSE(load_state(meta, kept_list()).list.has_value());
 }
 
-TEST(NodeState, AfterADowngradeTheEntriesOfThatReleaseCount) {
-  Meta meta = after_start(of_release_3());
-  EXPECT_EQ(meta["whole"], "") << "so that release resyncs";
-  meta["lives"] = "dddddddd";
-  meta["whole"] = "123";
-  EXPECT_EQ(load_state(meta).complete_for, 123U);
-}
-
 TEST(NodeState, ALossThatTheStoreHasFoundOutlastsRestarts) {
   Meta meta = after_start(of_release_3());
   meta[kCompleteMark] = "copied";
