@@ -12,7 +12,7 @@ inkmesh_test(test_store
 
 inkmesh_test(test_store_runs
   LABELS store
-  SOURCES runs/differential_test.cpp runs/run_record_test.cpp runs/run_table_test.cpp runs/upgrade_test.cpp
+  SOURCES lmdb/differential_test.cpp common/run_record_test.cpp lmdb/run_table_test.cpp lmdb/upgrade_test.cpp
   LINKS inkmesh_memory_store inkmesh_store_files
 )
 

@@ -1,5 +1,5 @@
 // Damaged files of the LMDB store: what is served, what is repaired, and what an operator reads. Most strokes here are runs of their own;
-// runs/run_table_test.cpp damages longer runs.
+// run_table_test.cpp damages longer runs.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
