@@ -1,5 +1,7 @@
 #include "wire/json_scanner.h"
 
+#include <endian.h>
+
 #include <charconv>
 #include <cstring>
 
@@ -12,14 +14,17 @@ constexpr std::uint64_t repeat(unsigned char byte) {
   return 0x0101010101010101ULL * byte;
 }
 
-/// True if one of the 8 bytes at `at` is a quote, a backslash, a control character, or not ASCII.
-bool any_special(const char* at) {
+/// How many of the 8 bytes at `at` come before the first quote, backslash, control character or byte that is not ASCII.
+int plain_bytes(const char* at) {
   std::uint64_t word = 0;
   std::memcpy(&word, at, sizeof word);
+  word = le64toh(word);
   const auto zero_byte = [](std::uint64_t x) { return (x - repeat(1)) & ~x; };
   const std::uint64_t special =
       word | (word - repeat(0x20)) | zero_byte(word ^ repeat('"')) | zero_byte(word ^ repeat('\\'));
-  return (special & repeat(0x80)) != 0;
+  // A borrow can mark a plain byte, but only after a special one.
+  const std::uint64_t marks = special & repeat(0x80);
+  return marks == 0 ? 8 : __builtin_ctzll(marks) / 8;
 }
 
 bool plain_byte(char c) {
@@ -27,8 +32,40 @@ bool plain_byte(char c) {
   return byte >= 0x20 && byte < 0x80 && c != '"' && c != '\\';
 }
 
+const char* end_of_plain_bytes(const char* at, const char* end) {
+  for (; end - at >= 8; at += 8) {
+    if (const int count = plain_bytes(at); count < 8) return at + count;
+  }
+  while (at != end && plain_byte(*at))
+    ++at;
+  return at;
+}
+
 bool digit(char c) {
   return c >= '0' && c <= '9';
+}
+
+/// The end of an array such as `[12.5,-3]`, which begins at `at`. Most of a pen stroke consists of these. Null for anything else,
+/// including whitespace, exponents and errors, which are left to the general code.
+const char* end_of_number_array(const char* at, const char* end) {
+  const auto skip_digits = [&] {
+    const char* const first = at;
+    while (at != end && digit(*at))
+      ++at;
+    return at != first;
+  };
+  const auto skip = [&](char c) {
+    if (at == end || *at != c) return false;
+    ++at;
+    return true;
+  };
+  if (!skip('[')) return nullptr;
+  do {
+    skip('-');
+    if (!skip('0') && !skip_digits()) return nullptr;
+    if (skip('.') && !skip_digits()) return nullptr;
+  } while (skip(','));
+  return skip(']') ? at : nullptr;
 }
 
 /// The number that four hexadecimal digits stand for. Nothing: there are other characters.
@@ -61,7 +98,7 @@ bool JsonScanner::fail(const char* what) {
   return false;
 }
 
-void JsonScanner::skip_space() {
+inline void JsonScanner::skip_space() {
   while (at_ != end_ && (*at_ == ' ' || *at_ == '\n' || *at_ == '\r' || *at_ == '\t'))
     ++at_;
 }
@@ -119,7 +156,9 @@ bool JsonScanner::value(JsonSlice& slice) {
   bool done = false;
   while (!done) {
     const char c = peek();
-    if (c == '{' || c == '[') {
+    if (const char* const after = depth_ < depth_max_ ? end_of_number_array(at_, end_) : nullptr) {
+      at_ = after;
+    } else if (c == '{' || c == '[') {
       bool empty = false;
       if (!open(c, empty)) return false;
       if (!empty) continue;
@@ -164,7 +203,7 @@ void JsonScanner::go_up() {
 
 /// After a value or an empty object or array: reads the closing brackets that follow, then up to the next value;
 /// `done`: the outermost level is closed.
-bool JsonScanner::close_or_next(bool& done) {
+inline bool JsonScanner::close_or_next(bool& done) {
   for (; depth_ > 0; go_up()) {
     const bool object = (objects_ & 1U) != 0;
     skip_space();
@@ -249,10 +288,7 @@ bool JsonScanner::number() {
 bool JsonScanner::string() {
   ++at_;
   for (;;) {
-    while (end_ - at_ >= 8 && !any_special(at_))
-      at_ += 8;
-    while (at_ != end_ && plain_byte(*at_))
-      ++at_;
+    at_ = end_of_plain_bytes(at_, end_);
     if (at_ == end_) return fail("a string without its closing quote");
     if (*at_ == '"') {
       ++at_;

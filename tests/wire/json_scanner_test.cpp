@@ -244,6 +244,37 @@ Verdict ask_rapidjson(const std::string& text) {
   return valid_to_others ? Verdict::unknown : Verdict::bad;
 }
 
+/// The end of the first value or the position of the error, and the error.
+std::pair<std::size_t, std::string_view> outcome_of(std::string_view text, unsigned depth_max) {
+  JsonScanner scanner(text, depth_max);
+  JsonSlice slice;
+  const bool is_valid = scanner.value(slice);
+  return {scanner.fault_at(), is_valid ? "" : scanner.fault()};
+}
+
+// A space after the bracket leaves the array to the general code.
+TEST(JsonScanner, ShortArraysOfNumbersAreReadAsByTheGeneralCode) {
+  constexpr std::string_view alphabet = "09-.,]e";
+  std::vector<std::string> rests = {""};
+  std::size_t valid = 0;
+  for (std::size_t next = 0; next < rests.size(); ++next) {
+    const std::string rest = rests[next];
+    const auto [end, error] = outcome_of("[" + rest, 1);
+    ASSERT_EQ(std::pair(end + 1, error), outcome_of("[ " + rest, 1)) << rest;
+    if (error.empty()) ++valid;
+    if (rest.size() == 6) continue;
+    for (const char c : alphabet)
+      rests.push_back(rest + c);
+  }
+  EXPECT_GT(valid, 10'000U);
+}
+
+TEST(JsonScanner, AnArrayOfNumbersCountsAsALevel) {
+  EXPECT_TRUE(taken("[[1.5,2],[3,-4]]", 2));
+  EXPECT_FALSE(taken("[[1.5,2],[3,-4]]", 1));
+  EXPECT_FALSE(taken("[1]", 0));
+}
+
 TEST(JsonScanner, AgreesWithRapidJson) {
   Random random(11);
   constexpr std::string_view pieces = "{}[]\",:\\/ \t\n0123456789-+.eEtrufalsn\x80\xC3\xA9\xFF\x01";
