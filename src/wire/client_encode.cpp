@@ -1,5 +1,6 @@
 // Answers to clients as JSON text, appended piece by piece to a string with enough room. Only messages for people are
 // escaped: names have no character that needs it, and data is JSON already.
+#include <algorithm>
 #include <array>
 #include <charconv>
 #include <utility>
@@ -17,25 +18,36 @@ constexpr std::size_t kNumberChars = 20;
 /// More than any answer takes besides its names, data and lists.
 constexpr std::size_t kAnswerBytes = 224;
 
-void put_piece(std::string& out, std::string_view text) {
-  out.append(text);
+inline std::size_t chars_max(std::string_view text) {
+  return text.size();
 }
 
-/// A literal, whose length the compiler knows.
-template <std::size_t Size>
-void put_piece(std::string& out, const char (&text)[Size]) {
-  out.append(text, Size - 1);
+inline std::size_t chars_max(std::uint64_t /*number*/) {
+  return kNumberChars;
 }
 
-void put_piece(std::string& out, std::uint64_t number) {
-  std::array<char, kNumberChars> digits;
-  const auto written = std::to_chars(digits.data(), digits.data() + digits.size(), number);
-  out.append(digits.data(), static_cast<std::size_t>(written.ptr - digits.data()));
+inline char* write_piece(char* at, std::string_view text) {
+  return std::copy_n(text.data(), text.size(), at);
 }
 
+char* write_piece(char* at, std::uint64_t number) {
+  return std::to_chars(at, at + kNumberChars, number).ptr;
+}
+
+/// Appends texts and numbers. The string grows once for all of them, because an append() costs more than the copy of a short piece.
+/// Inlining tells the compiler the lengths of literals.
 template <class... Pieces>
-void put(std::string& out, const Pieces&... pieces) {
-  (put_piece(out, pieces), ...);
+[[gnu::always_inline]] inline void put(std::string& out, const Pieces&... pieces) {
+  const std::size_t begin = out.size();
+  out.append((chars_max(pieces) + ...), '\0');
+  char* at = out.data() + begin;
+  ((at = write_piece(at, pieces)), ...);
+  out.erase(static_cast<std::size_t>(at - out.data()));
+}
+
+template <class Text>
+void put(std::string& out, const Text& text) {
+  out.append(std::string_view(text));
 }
 
 std::string_view boolean(bool value) {
@@ -132,9 +144,11 @@ void put_stroke_fields(std::string& out, const Stroke& stroke, Seq first = 0) {
   put(out, R"("origin":")", stroke.origin, "\"");
   if (stroke.gap != nullptr) first = stroke.gap->first;
   if (first != 0) put(out, R"(,"first":)", first);
-  put(out, R"(,"seq":)", stroke.seq);
-  if (stroke.gap == nullptr) {
-    put(out, R"(,"ts":)", stroke.ts, R"(,"client":")", stroke.client, R"(","op":)", stroke.op);
+  if (stroke.gap != nullptr) {
+    put(out, R"(,"seq":)", stroke.seq);
+  } else {
+    put(out, R"(,"seq":)", stroke.seq, R"(,"ts":)", stroke.ts, R"(,"client":")", stroke.client, R"(","op":)",
+        stroke.op);
   }
   if (!stroke.data.empty()) {
     put(out, R"(,"data":)");
