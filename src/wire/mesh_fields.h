@@ -74,16 +74,16 @@ inline void CEREAL_SAVE_FUNCTION_NAME(ByteWriter& ar, const Heads::Entry& entry)
   std::visit([&ar](const auto& m) { ar(m); }, entry);
 }
 inline void CEREAL_LOAD_FUNCTION_NAME(BoundedReader& ar, Heads::Entry& entry) {
-  Offer m;
+  // Nearly all entries are confirmations, which are read in place.
+  auto& [channel, heads] = entry.emplace<Confirm>();
   bool is_offer = false;
-  ar(channel_name(m.channel), m.heads, is_offer);
-  if (is_offer) ar(Bits64{m.hash});
-  if (!is_offer) {
-    entry = Confirm{std::move(m.channel), std::move(m.heads)};
-  } else if (m.heads.empty()) {
-    entry = HeadsWanted{std::move(m.channel)};
+  ar(channel_name(channel), heads, is_offer);
+  if (!is_offer) return;
+  Offer offer{std::move(channel), std::move(heads), ar.fixed64()};
+  if (offer.heads.empty()) {
+    entry = HeadsWanted{std::move(offer.channel)};
   } else {
-    entry = std::move(m);
+    entry = std::move(offer);
   }
 }
 

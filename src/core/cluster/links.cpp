@@ -35,16 +35,15 @@ void Links::send(NodeIx peer, LinkMessage&& message, std::size_t bytes) {
 }
 
 void Links::send_strokes(NodeIx peer, const Strokes& strokes, std::size_t run_bytes, bool repair) {
-  StrokeRun run;
+  auto first = strokes.begin();
   std::size_t bytes = 0;
   for (std::size_t i = 0; i < strokes.size(); ++i) {
-    run.strokes.push_back(strokes[i]);
     bytes += stroke_bytes(*strokes[i]);
     const bool last = i + 1 == strokes.size() || strokes[i + 1]->origin != strokes[i]->origin ||
                       first_seq(*strokes[i + 1]) != strokes[i]->seq + 1;
     if (!last && bytes < run_bytes) continue;
-    run.repair = repair;
-    send(peer, std::exchange(run, {}), std::exchange(bytes, 0));
+    const auto end = strokes.begin() + static_cast<std::ptrdiff_t>(i + 1);
+    send(peer, StrokeRun{Strokes(std::exchange(first, end), end), repair}, std::exchange(bytes, 0));
   }
 }
 

@@ -17,6 +17,8 @@ constexpr std::size_t kWokenOffersMax = 30'000;
 constexpr std::size_t kSearchedAtOnce = 5000;
 /// Channels whose missing strokes a report counts one by one.
 constexpr std::size_t kCountedExactly = 1000;
+/// In most channels, at most so many origins draw at the same time.
+constexpr std::size_t kUsualOrigins = 4;
 /// Of one message.
 constexpr std::size_t kHeadsBytes = std::size_t{256} << 10;
 
@@ -383,10 +385,12 @@ void Replication::send_head_updates() {
     const ChannelRef log = head_updates_.front().log;
     states_.of(*log).head_update_queued = false;
     tidy(*log);
-    Confirm& confirm = confirms.emplace_back(Confirm{log->name, {}});
+    Cursor::Map moved;
+    moved.reserve(std::min(log->origins.size(), kUsualOrigins));
     for (auto& [origin, origin_log] : log->origins) {
-      if (std::exchange(origin_log.head_update_queued, false)) confirm.heads.set(origin, origin_log.committed());
+      if (std::exchange(origin_log.head_update_queued, false)) moved.emplace_back(origin, origin_log.committed());
     }
+    const Confirm& confirm = confirms.emplace_back(Confirm{log->name, Cursor(std::move(moved))});
     const std::vector<NodeIx>& interested = interest_.interested(log->hash);
     for (const NodeIx peer : interested)
       to.emplace_back(peer, &confirm);
@@ -400,6 +404,7 @@ void Replication::send_head_updates() {
     const NodeIx peer = it->first;
     const auto end = std::upper_bound(it, to.end(), *it, by_peer);
     HeadsList heads(links_, peer);
+    heads.reserve(static_cast<std::size_t>(end - it));
     for (; it != end; ++it) {
       if (membership_.up(peer)) heads.add(*it->second);
     }
