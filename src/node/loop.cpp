@@ -103,10 +103,11 @@ void Loop::run() {
 /// would slow down each page of a history.
 void Loop::delay_turn() {
   if (stopping_ || parts_.core.reading()) return;
-  if (const std::uint64_t wait = pace_.wait_us(monotonic_us()); wait > 0) {
+  std::uint64_t now_us = monotonic_us();
+  if (const std::uint64_t wait = pace_.wait_us(now_us); wait > 0) {
     std::this_thread::sleep_for(microseconds(wait));
+    now_us = monotonic_us();
   }
-  const std::uint64_t now_us = monotonic_us();
   const std::uint64_t shortest_us =
       turn_us_ >= kLongTurnUs && audience_max_ >= kLargeAudience ? kTurnUsMax : kTurnUsMin;
   pace_.begin(now_us, pace_.pause_us(now_us, shortest_us, kTurnUsMax));
@@ -122,13 +123,14 @@ bool Loop::events_wait() const {
 /// peers that send without a pause delay neither the core nor heartbeats. The others come first in the next turn.
 std::uint64_t Loop::wait_for_events() {
   guarded([this] {
-    const auto until = steady_clock::now() + milliseconds(wait_ms());
+    const std::uint64_t now_us = monotonic_us();
+    const steady_clock::time_point until(microseconds(now_us) + milliseconds(wait_ms(now_us / 1000)));
     while (!events_wait() && parts_.io.run_one_until(until) > 0) {
     }
   });
   const std::uint64_t began_us = monotonic_us();
   run_handlers(began_us + kHandlersUsMax);
-  return monotonic_us() - began_us;
+  return began_us;
 }
 
 void Loop::run_handlers(std::uint64_t until_us) {
@@ -156,9 +158,8 @@ void Loop::guarded(Handlers&& handlers) {
 void Loop::turn() {
   delay_turn();
   audience_max_ = 0;
-  const std::uint64_t handlers_us = wait_for_events();
+  const std::uint64_t began_us = wait_for_events();
 
-  const auto start = steady_clock::now();
   now_ = read_clocks();
   take_events();
   report_to_peers();
@@ -178,19 +179,19 @@ void Loop::turn() {
   parts_.server.set_may_be_behind(documents_.may_be_behind());
   send_documents();
 
-  const auto took = std::chrono::duration_cast<microseconds>(steady_clock::now() - start).count();
-  const auto took_us = static_cast<std::uint64_t>(took) + handlers_us;
+  const std::uint64_t ended_us = monotonic_us();
+  const std::uint64_t took_us = ended_us - began_us;
   turn_us_ = took_us;
   ++stats_.turns;
   stats_.busy_us_total += took_us;
   stats_.turn_us_max = std::max(stats_.turn_us_max, took_us);
-  measure_load();
+  measure_load(ended_us);
 }
 
 /// The CPU time of the process does not tell how much more the node can take: while processors are free, the node spends their
 /// time on latency.
-void Loop::measure_load() {
-  const std::uint64_t passed_us = monotonic_us() - load_measured_us_;
+void Loop::measure_load(std::uint64_t now_us) {
+  const std::uint64_t passed_us = now_us - load_measured_us_;
   if (passed_us < kMeasureLoadUs) return;
   const std::uint64_t busy_us = stats_.busy_us_total - busy_us_then_;
   stats_.load =
@@ -199,10 +200,9 @@ void Loop::measure_load() {
   busy_us_then_ = stats_.busy_us_total;
 }
 
-std::int64_t Loop::wait_ms() const {
+std::int64_t Loop::wait_ms(MonotonicMs now) const {
   if (stopping_) return kStopCheckMs;
   const MonotonicMs due = std::min({parts_.core.next_wakeup(), documents_.next_ms(), document_transfers_.next_ms()});
-  const MonotonicMs now = monotonic_ms();
   return due > now ? static_cast<std::int64_t>(std::min<MonotonicMs>(due - now, 60'000)) : 0;
 }
 
@@ -280,7 +280,7 @@ void Loop::take(Batch<Item>& batch, std::uint64_t until_us, Handle&& handle) {
 void Loop::take_events() {
   const auto to_core = [this](Event&& event) { step(std::move(event)); };
   if (received_.empty()) parts_.mesh.take(received_.refill());
-  take(received_, monotonic_us() + kEventsUsMax, to_core);
+  if (!received_.empty()) take(received_, monotonic_us() + kEventsUsMax, to_core);
 
   const std::uint64_t until_us = monotonic_us() + kEventsUsMax;
   // The store's answers come first: they complete earlier requests and free their memory.

@@ -93,17 +93,17 @@ class Loop : private EffectSink {
  private:
   void turn();
   void delay_turn();
-  /// How long handlers ran after the wait, in us.
+  /// Returns when the wait ended, in monotonic us.
   std::uint64_t wait_for_events();
   void run_handlers(std::uint64_t until_us);
   bool run_handler();
   template <typename Handlers>
   void guarded(Handlers&& handlers);
   bool events_wait() const;
-  std::int64_t wait_ms() const;
+  std::int64_t wait_ms(MonotonicMs now) const;
   void take_events();
   void serve_waiting_clients(std::uint64_t until_us);
-  void measure_load();
+  void measure_load(std::uint64_t now_us);
   void check_memory();
   void check_health();
   void check_certificate();
