@@ -19,7 +19,7 @@ Owned<ZSTD_CCtx> make_compressor() {
   Owned<ZSTD_CCtx> context(ZSTD_createCCtx(), ZSTD_freeCCtx);
   if (context == nullptr) throw std::bad_alloc();
   ZSTD_CCtx_setParameter(context.get(), ZSTD_c_compressionLevel, 1);
-  // Coordinates are full of short chance matches, which take more time and more bits than their digits.
+  // Coordinates are full of short chance matches, and without them a run is a twentieth larger but unpacks up to a fifth faster.
   ZSTD_CCtx_setParameter(context.get(), ZSTD_c_minMatch, 7);
   return context;
 }

@@ -13,6 +13,8 @@ constexpr std::size_t kLongValueHeaderBytes = 16;
 /// Of a run with several entries, by unpacked_bytes_of().
 constexpr std::size_t kRunBytesMax = std::size_t{32} << 10;
 constexpr std::size_t kAbsorbedFactor = 3;
+/// Longer runs compress well by themselves. Absorbing others would double the work of a busy node's checkpoints.
+constexpr std::size_t kShortRunBytes = 2048;
 
 /// In the table meta: by how many the entries exceed the records. Stores of earlier formats have no such record, and need none.
 std::string_view surplus_key(RecordKind kind) {
@@ -145,6 +147,7 @@ void RunWriter::absorb_short_runs(Key& key, RunEntries& entries) {
   std::size_t bytes = 0;
   for (const RunEntry& entry : entries)
     bytes += unpacked_bytes_of(*entry.stroke);
+  if (bytes > kShortRunBytes) return;
   for (Seq first = first_seq(*entries.front().stroke); first > 1; first = first_seq(*entries.front().stroke)) {
     key.set_seq(first);
     const auto before = table_.find_before(key.bytes());
