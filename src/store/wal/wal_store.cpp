@@ -201,10 +201,12 @@ void WalStore::recover(std::vector<RecoveredWal::Segment>&& segments) {
 
 /// Without room in LMDB the WAL keeps the strokes.
 void WalStore::checkpoint_recovered() {
+  ++checkpoint_waiters_;
   while (failure_.result == WriteResult::ok && (sealed_generation_ != 0 || wal_.has_entries())) {
     if (sealed_generation_ == 0) seal();
     failure_ = checkpoint();
   }
+  --checkpoint_waiters_;
   if (failure_.result == WriteResult::fatal) throw StoreError(failure_.detail);
 }
 
@@ -439,8 +441,11 @@ bool WalStore::wait_for_checkpoint() {
   bool is_free = false;
   {
     MutexLock lock(mutex_);
+    ++checkpoint_waiters_;
+    checkpointer_.wake();
     checkpoint_done_.wait(
         lock, [this]() REQUIRES(mutex_) { return sealed_generation_ == 0 || failure_.result != WriteResult::ok; });
+    --checkpoint_waiters_;
     is_free = failure_.result == WriteResult::ok;
   }
   wal_mutex_.lock();
@@ -564,15 +569,21 @@ bool WalStore::wait_for_sealed() {
   }
 }
 
-/// The size of the next transaction of a checkpoint. Readers, meta entries and the flushes of the WAL wait for its flush, so it is
-/// short. Larger ones write fewer pages for each stroke: they are for times in which strokes arrive nearly as quickly as LMDB
-/// takes them, and for so many channels that each transaction would write much of the index again.
-std::size_t WalStore::transaction_strokes() const {
-  constexpr std::size_t usual = 2048;
+/// Returns the size of a checkpoint's next transaction, after a pause if there is time. `strokes`: of the whole checkpoint.
+///
+/// The flushes of the WAL queue behind a transaction's writes, so transactions are short, and the pause lets that queue drain. Large
+/// transactions write fewer pages for each stroke. They are for a checkpoint that somebody waits for, or that would not end well before
+/// the other segment is full, and for so many channels that each transaction would write much of the index again.
+std::size_t WalStore::pace_checkpoint(std::size_t strokes) {
+  constexpr std::size_t usual = 512;
   constexpr std::size_t hurried = 4096;
-  const MutexLock lock(mutex_);
-  const bool changes_much_of_index = sealed_.channels() > std::max<std::uint64_t>(hurried, channels_ / 16);
-  return changes_much_of_index || active_.bytes() > sealed_.bytes() / 2 ? hurried : usual;
+  constexpr std::chrono::milliseconds pause{20};
+  MutexLock lock(mutex_);
+  const bool is_behind = active_.bytes() > sealed_.bytes() / 8 + sealed_.bytes() / 2 * checkpointed_ / strokes;
+  if (checkpoint_waiters_ != 0 || is_behind || checkpointer_.stopping()) return hurried;
+  if (checkpointed_ != 0) checkpointer_.wait(lock, Clock::now() + pause);
+  const bool changes_much_of_index = sealed_.channels() > channels_ / 16;
+  return changes_much_of_index ? std::clamp(sealed_.channels(), usual, hurried) : usual;
 }
 
 /// Writes the sealed memtable to LMDB and frees its segment. After a failure the next call goes on where this one
@@ -605,8 +616,8 @@ std::vector<const Append::Item*> WalStore::sealed_items() const {
 
 WriteOutcome WalStore::write_to_tables() {
   const std::vector<const Append::Item*> items = sealed_items();
-  std::size_t size = transaction_strokes();
-  while (checkpointed_ < items.size()) {
+  for (std::size_t size = 0; checkpointed_ < items.size();) {
+    if (size == 0) size = pace_checkpoint(items.size());
     size = std::min(size, items.size() - checkpointed_);
     Append chunk;
     chunk.items.reserve(size);
@@ -619,8 +630,7 @@ WriteOutcome WalStore::write_to_tables() {
       continue;
     }
     if (outcome.result != WriteResult::ok) return outcome;
-    checkpointed_ += size;
-    size = transaction_strokes();
+    checkpointed_ += std::exchange(size, 0);
   }
   return {};
 }

@@ -111,7 +111,7 @@ class WalStore final : public Store {
   WriteOutcome checkpoint();
   WriteOutcome write_to_tables();
   std::vector<const Append::Item*> sealed_items() const NO_THREAD_SAFETY_ANALYSIS;
-  std::size_t transaction_strokes() const;
+  std::size_t pace_checkpoint(std::size_t strokes);
 
   // Any thread.
   WriteOutcome write_lmdb(const std::function<WriteOutcome(Store&)>& write);
@@ -150,6 +150,7 @@ class WalStore final : public Store {
 
   mutable Mutex mutex_;
   ConditionVariable checkpoint_done_;
+  unsigned checkpoint_waiters_ GUARDED_BY(mutex_) = 0;
   std::uint64_t memtable_id_ GUARDED_BY(mutex_) = 2;        ///< the last one in use
   Memtable active_ GUARDED_BY(mutex_) = Memtable(1);        ///< the strokes of the WAL's current segment
   Memtable sealed_ GUARDED_BY(mutex_) = Memtable(2);        ///< the strokes of the other segment, until LMDB has them
