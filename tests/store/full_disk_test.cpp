@@ -6,6 +6,7 @@
 
 #include "fixture.h"
 #include "loop_disk.h"
+#include "model/removal_marks.h"
 #include "store/stroke_data.h"
 
 namespace inkmesh::store::full_disk_test {
@@ -61,6 +62,40 @@ TEST_F(FullDisk, OfOtherFilesTakesDeletions) {
   fill("second");
   expect_deletion("first", 1);
   EXPECT_GT(fill("third"), 50U);  // strokes that are not in the tables yet count double
+}
+
+// Each run loses some strokes, so all runs are written again: far more than the free space.
+TEST(FullMap, TakesPermanentRemovalsFromTheMiddleOfAllRunsOfALogOrItsHistory) {
+  constexpr Seq strokes = 1400;
+  const Origin remover = "ws2~00000000";
+  for (const bool is_in_history : {false, true}) {
+    SCOPED_TRACE(is_in_history);
+    const TemporaryFolder folder;
+    const auto store = open_lmdb(folder, 4 * kMiB);
+    ASSERT_EQ(write(*store, make_noise("drawing", kA, 1, strokes, 900)).result, WriteResult::ok);
+    Compact compact{1, "drawing", Cursor(Cursor::Map{{kA, strokes}})};
+    compact.removed_at = 1;
+    compact.forget_before = 0;
+    const auto remove = [&](const RangeSet& removes) {
+      const Seq seq = compact.upto.at(remover) + 1;
+      compact.upto.set(remover, seq);
+      ASSERT_EQ(write(*store, append_of({removing(make_stroke("drawing", remover, seq), removes)})).result,
+                WriteResult::ok);
+      ASSERT_TRUE(store->compact(compact).done);
+    };
+    if (is_in_history) remove(RangeSet({{kA, {{1, strokes}}}}));
+    for (Seq seq = 1; store->usage().used_bytes < 4 * kMiB / 100 * 88; seq += 20)
+      ASSERT_EQ(write(*store, make_noise("filler", kA, seq, seq + 19, 900)).result, WriteResult::ok);
+    RangeSet removes;
+    for (Seq seq = 7; seq <= strokes; seq += 7) {
+      removes.add(kA, {seq, seq});
+      removes.add("00000000" + std::string(core::kExpunged), {seq, seq});
+    }
+    const std::uint64_t used_bytes = store->usage().used_bytes;
+    remove(removes);
+    EXPECT_LT(store->usage().used_bytes, used_bytes);
+    EXPECT_NE(store->usage().deleted_since_us, 0U);
+  }
 }
 
 }  // namespace

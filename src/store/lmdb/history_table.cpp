@@ -43,17 +43,17 @@ bool HistoryTable::add_forgotten(const Channel& channel, RangeSet& forgotten) {
 bool HistoryTable::shorten(const Compact& compact, const RangeSet& forgotten, Compacted& answer) {
   if (!compact.forget_before || tables_.removed == 0) return true;
   std::string from(Key::of_heads(compact.channel).bytes());
-  while (!from.empty()) {
-    if (!shorten_some(compact, forgotten, from, answer)) return false;
+  // Whole runs are written again, and a full store has room for few of them at once.
+  for (std::size_t at_once = 4096; !from.empty() && at_once != 0;) {
+    if (!shorten_some(compact, forgotten, at_once, from, answer)) at_once /= 2;
   }
-  return true;
+  return from.empty();
 }
 
 /// Deletes what has to leave the history among the next records of a channel. `from`: the key of the first one; afterwards that of the
 /// next; empty: there are no more. Returns false when the store does not take the writes.
-bool HistoryTable::shorten_some(const Compact& compact, const RangeSet& forgotten, std::string& from,
-                                Compacted& answer) {
-  constexpr std::size_t strokes_max = 4096;
+bool HistoryTable::shorten_some(const Compact& compact, const RangeSet& forgotten, std::size_t strokes_max,
+                                std::string& from, Compacted& answer) {
   const std::string prefix(Key::of_heads(compact.channel).bytes());
   RangeSet gone;
   std::vector<std::string> damaged;
@@ -88,14 +88,15 @@ bool HistoryTable::shorten_some(const Compact& compact, const RangeSet& forgotte
       }
     }
   }
-  from = next;
   // A damaged run may hold any of the strokes that were removed permanently.
   for_good = for_good || (!damaged.empty() && core::removes_for_good(forgotten, core::kExpunged));
   const auto fill = [&](WriteBatch& batch) {
     erase_runs(batch, damaged);
     batch.erase_removed(compact.channel, gone, for_good);
   };
-  return (gone.empty() && damaged.empty()) || write_(fill).result == WriteResult::ok;
+  if ((!gone.empty() || !damaged.empty()) && write_(fill).result != WriteResult::ok) return false;
+  from = next;
+  return true;
 }
 
 /// From the table's begin, which costs least. What no history may show stays known: other nodes may still have it.

@@ -37,7 +37,8 @@ class HistoryTable {
   bool shrink();
 
  private:
-  bool shorten_some(const Compact& compact, const RangeSet& forgotten, std::string& from, Compacted& answer);
+  bool shorten_some(const Compact& compact, const RangeSet& forgotten, std::size_t strokes_max, std::string& from,
+                    Compacted& answer);
   /// The keys of the runs with some thousand removed strokes.
   std::vector<std::string> first_strokes();
 

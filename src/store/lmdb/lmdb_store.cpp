@@ -585,13 +585,27 @@ bool LmdbStore::compact_origin(const Compact& compact, const Origin& origin, con
     find_duplicates(strokes, removed, answer.duplicates);
     expiry.add(now);
     last_gap = now.back()->gap == nullptr ? nullptr : now.back();
-    if (now == strokes) return true;
-    const WriteOutcome outcome = write([&](WriteBatch& batch) { batch.replace(strokes, now, compact, forgotten); });
-    const auto is_stroke = [](const StrokePtr& stroke) { return stroke->gap == nullptr; };
-    answer.removed += static_cast<std::uint64_t>(std::count_if(strokes.begin(), strokes.end(), is_stroke) -
-                                                 std::count_if(now.begin(), now.end(), is_stroke));
-    return outcome.result == WriteResult::ok;
+    return write_compacted(strokes, now, compact, forgotten, answer);
   });
+}
+
+/// Whole runs are written again, and a full store has room for few of them at once. The first ones make room for more.
+bool LmdbStore::write_compacted(const Strokes& old, const Strokes& now, const Compact& compact,
+                                const RangeSet& forgotten, Compacted& answer) {
+  if (now == old) return true;
+  const WriteResult result = write([&](WriteBatch& batch) { batch.replace(old, now, compact, forgotten); }).result;
+  if (result == WriteResult::full && now.size() > 1) {
+    const auto middle = now.begin() + static_cast<std::ptrdiff_t>(now.size() / 2);
+    const auto old_middle = std::partition_point(
+        old.begin(), old.end(), [&](const StrokePtr& stroke) { return stroke->seq < first_seq(**middle); });
+    return write_compacted({old.begin(), old_middle}, {now.begin(), middle}, compact, forgotten, answer) &&
+           write_compacted({old_middle, old.end()}, {middle, now.end()}, compact, forgotten, answer);
+  }
+  if (result != WriteResult::ok) return false;
+  const auto is_stroke = [](const StrokePtr& stroke) { return stroke->gap == nullptr; };
+  answer.removed += static_cast<std::uint64_t>(std::count_if(old.begin(), old.end(), is_stroke) -
+                                               std::count_if(now.begin(), now.end(), is_stroke));
+  return true;
 }
 
 Erased LmdbStore::erase(const Channel& channel) {

@@ -104,6 +104,8 @@ class LmdbStore final : public Store {
   bool for_each_page(const Compact& compact, const Origin& origin, Compacted& answer, const Visit& visit);
   bool compact_origin(const Compact& compact, const Origin& origin, const RangeSet& removed, const RangeSet& forgotten,
                       core::Expiry& expiry, Compacted& answer);
+  bool write_compacted(const Strokes& old, const Strokes& now, const Compact& compact, const RangeSet& forgotten,
+                       Compacted& answer);
   void find_duplicates(const Strokes& strokes, const RangeSet& removed, RangeSet& duplicates);
   void list_damaged(Snapshot& snapshot, const Channel& channel, const Log& log, Seq first, ReadDone& done);
   void check_repaired(const Channel& channel, const ReadDone::Damaged& record, std::uint64_t commit);
