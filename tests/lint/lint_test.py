@@ -49,6 +49,13 @@ class Lint(unittest.TestCase):
         places = set(re.findall(r'(\w+\.\w+:\d+):\d+: warning', done.stdout))
         self.assertEqual(places, {f'{name}:6', 'same.h:3'}, done.stdout)
 
+    def test_templates_and_code_in_macros_of_system_headers_are_checked(self) -> None:
+        text = ('#include <gtest/gtest.h>\n'
+                'template <class T> T twice(T one) { T two = std::move(one); return one + two; }\n'
+                'TEST(A, B) { std::string one; twice(std::move(one)); EXPECT_TRUE(one.empty()); }\n')
+        done = lint(self.folder, [('inner.cpp', text)])
+        self.assertEqual(re.findall(r'inner.cpp:(\d+):.*use-after-move', done.stdout), ['2', '3'], done.stdout)
+
     def test_files_without_faults_pass(self) -> None:
         done = lint(self.folder, [(name, text.format(right)) for _, name, text, _, right in SAMPLES])
         self.assertEqual((done.returncode, done.stdout), (0, 'No findings.\n'), done.stderr)

@@ -1,0 +1,10 @@
+# scripts/lint builds this plugin. It needs the headers of the clang-tidy that loads it.
+find_program(CLANG_TIDY clang-tidy)
+if(CLANG_TIDY)
+  file(REAL_PATH ${CLANG_TIDY} program)
+  cmake_path(GET program PARENT_PATH folder)
+  add_library(skip_system_headers MODULE EXCLUDE_FROM_ALL skip_system_headers.cpp)
+  target_include_directories(skip_system_headers SYSTEM PRIVATE ${folder}/../include)
+  target_compile_options(skip_system_headers PRIVATE -fno-rtti -g0)
+  target_link_libraries(skip_system_headers PRIVATE inkmesh_common)
+endif()
