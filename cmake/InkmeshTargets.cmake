@@ -42,9 +42,13 @@ if(NOT INKMESH_SANITIZE)
   set(INKMESH_LESS_OPTIMIZED $<$<CONFIG:RelWithDebInfo>:-O1> $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
 endif()
 
-# inkmesh_batch_by_folder(TARGET): in a unity build, the sources of each folder are compiled as one. A compiler spends most of its time
-# on headers and templates, and the sources of a batch share that work. So they cannot use one name for two things, even in unnamed
-# namespaces. A source that has a UNITY_GROUP already keeps it.
+# In a unity build, the sources of a target are compiled as one batch. A compiler spends most of its time on headers and templates,
+# above all on the variants Event and Effect, and the sources of a batch share that work. So they cannot use one name for two things,
+# even in unnamed namespaces.
+set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)
+
+# inkmesh_batch_by_folder(TARGET): a batch for each folder instead, so that less is compiled after an edit. A source that has a
+# UNITY_GROUP already keeps it.
 function(inkmesh_batch_by_folder target)
   set_target_properties(${target} PROPERTIES UNITY_BUILD_MODE GROUP)
   get_target_property(sources ${target} SOURCES)
@@ -67,5 +71,8 @@ function(inkmesh_library name)
   endif()
   add_library(${name} STATIC ${sources})
   target_link_libraries(${name} PUBLIC inkmesh_common)
-  inkmesh_batch_by_folder(${name})
+  # Builds with sanitizers mostly start from scratch.
+  if(NOT INKMESH_SANITIZE)
+    inkmesh_batch_by_folder(${name})
+  endif()
 endfunction()

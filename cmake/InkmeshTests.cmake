@@ -39,7 +39,6 @@ function(inkmesh_test name)
     file(GLOB_RECURSE arg_SOURCES CONFIGURE_DEPENDS *_test.cpp)
   endif()
   add_executable(${name} ${arg_SOURCES})
-  inkmesh_batch_by_folder(${name})
   target_link_libraries(${name} PRIVATE inkmesh_test_code ${arg_LINKS} GTest::gmock GTest::gtest GTest::gtest_main)
   gtest_discover_tests(${name} TEST_LIST ${name}_tests DISCOVERY_TIMEOUT ${INKMESH_TEST_TIMEOUT_S}
     PROPERTIES TIMEOUT ${INKMESH_TEST_TIMEOUT_S})

@@ -2,6 +2,8 @@ find_package(CLI11 REQUIRED)
 find_package(ZLIB REQUIRED)
 
 inkmesh_library(inkmesh_cli)
+# Also with sanitizers: a fuzzer of one small parser would otherwise link the whole node, and scan its coverage after each input.
+inkmesh_batch_by_folder(inkmesh_cli)
 target_compile_options(inkmesh_cli PRIVATE ${INKMESH_LESS_OPTIMIZED})
 # The command line is parsed once. Optimizing CLI11's templates would only double the time to compile them.
 set_source_files_properties(program.cpp PROPERTIES COMPILE_OPTIONS -O0)

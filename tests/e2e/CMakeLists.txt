@@ -8,6 +8,9 @@ set_source_files_properties(${CMAKE_SOURCE_DIR}/src/wire/mesh_codec.cpp PROPERTI
   COMPILE_DEFINITIONS INKMESH_MESH_VERSION=250)
 target_include_directories(inkmesh_other_version SYSTEM PRIVATE ${CEREAL_INCLUDE_DIR})
 target_link_libraries(inkmesh_other_version PRIVATE inkmesh_common inkmesh_cli inkmesh_wire)
+if(INKMESH_SANITIZE)
+  target_compile_options(inkmesh_other_version PRIVATE ${INKMESH_NOT_OPTIMIZED})
+endif()
 
 add_test(NAME e2e.install
   COMMAND ${CMAKE_COMMAND} -DFOLDER=${CMAKE_CURRENT_SOURCE_DIR} -P ${CMAKE_CURRENT_SOURCE_DIR}/npm_ci.cmake)

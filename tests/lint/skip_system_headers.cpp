@@ -26,8 +26,12 @@ class Plugin : public clang::PluginASTAction {
   std::unique_ptr<clang::ASTConsumer> CreateASTConsumer(clang::CompilerInstance&, llvm::StringRef) override {
     return std::make_unique<OwnDeclarations>();
   }
-  bool ParseArgs(const clang::CompilerInstance&, const std::vector<std::string>&) override { return true; }
-  ActionType getActionType() override { return AddBeforeMainAction; }
+  bool ParseArgs(const clang::CompilerInstance&, const std::vector<std::string>&) override {
+    return true;
+  }
+  ActionType getActionType() override {
+    return AddBeforeMainAction;
+  }
 };
 
 const clang::FrontendPluginRegistry::Add<Plugin> kRegistration("skip-system-headers", "checks only our own code");

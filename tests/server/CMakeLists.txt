@@ -34,13 +34,15 @@ add_test(NAME server.without_threads COMMAND test_server --gtest_filter=*Arrived
 set_tests_properties(server.without_threads PROPERTIES LABELS "server;threads" ENVIRONMENT INKMESH_TEST_SHARDS=0 TIMEOUT ${INKMESH_TEST_TIMEOUT_S})
 
 # A request without a declaration of its needs does not compile. The same file with the declaration does.
-set(check_needs ${CMAKE_CXX_COMPILER} -std=c++17 -fsyntax-only -I${CMAKE_SOURCE_DIR}/include -I${CMAKE_SOURCE_DIR}/src
-                ${CMAKE_CURRENT_SOURCE_DIR}/request_without_needs.cpp)
-add_test(NAME server.request_with_needs COMMAND ${check_needs})
-add_test(NAME server.request_without_needs COMMAND ${check_needs} -DWITHOUT_NEEDS)
-set_tests_properties(server.request_without_needs PROPERTIES
-  PASS_REGULAR_EXPRESSION "error: .*declare what this request needs")
-set_tests_properties(server.request_with_needs server.request_without_needs PROPERTIES LABELS server TIMEOUT ${INKMESH_TEST_TIMEOUT_S})
+if(NOT INKMESH_SANITIZE)
+  set(check_needs ${CMAKE_CXX_COMPILER} -std=c++17 -fsyntax-only -I${CMAKE_SOURCE_DIR}/include -I${CMAKE_SOURCE_DIR}/src
+                  ${CMAKE_CURRENT_SOURCE_DIR}/request_without_needs.cpp)
+  add_test(NAME server.request_with_needs COMMAND ${check_needs})
+  add_test(NAME server.request_without_needs COMMAND ${check_needs} -DWITHOUT_NEEDS)
+  set_tests_properties(server.request_without_needs PROPERTIES
+    PASS_REGULAR_EXPRESSION "error: .*declare what this request needs")
+  set_tests_properties(server.request_with_needs server.request_without_needs PROPERTIES LABELS server TIMEOUT ${INKMESH_TEST_TIMEOUT_S})
+endif()
 
 add_executable(server_bench EXCLUDE_FROM_ALL server_bench.cpp raw_client.cpp)
 target_include_directories(server_bench PRIVATE ${CMAKE_SOURCE_DIR}/tests)

@@ -41,9 +41,8 @@ target_link_libraries(inkmesh_scale PRIVATE inkmesh_simulation inkmesh_wire)
 add_test(NAME sim.scale COMMAND inkmesh_scale --nodes 3,20 --seconds 2)
 set_tests_properties(sim.scale PROPERTIES LABELS sim TIMEOUT ${INKMESH_TEST_TIMEOUT_S})
 
-inkmesh_test(test_sim LABELS sim LINKS inkmesh_simulation)
+inkmesh_test(test_sim LABELS sim LINKS inkmesh_simulation inkmesh_source_folder)
 inkmesh_labels_need(sim inkmesh_scale)
-set_source_files_properties(scenarios_test.cpp PROPERTIES COMPILE_DEFINITIONS INKMESH_SCENARIOS="${CMAKE_SOURCE_DIR}/tests/scenarios")
 
 # sim_run(LABEL NAME FIRST_SEED SEEDS [OPTION...]): random runs. Their seeds are the same each time, so that a change is judged by its
 # own bugs. They have a low priority, so that real nodes in other tests keep their heartbeats. The labels `ci` and `soak` run only

@@ -23,10 +23,10 @@ target_link_libraries(inkmesh_mutants PRIVATE inkmesh_simulation)
 add_executable(inkmesh_mutant_tests mutant_switch.cpp $<TARGET_OBJECTS:test_sim>)
 add_dependencies(inkmesh_mutant_tests mutated_sources)
 target_include_directories(inkmesh_mutant_tests PRIVATE ${mutants})
-target_link_libraries(inkmesh_mutant_tests PRIVATE inkmesh_simulation GTest::gmock GTest::gtest GTest::gtest_main)
+target_link_libraries(inkmesh_mutant_tests PRIVATE inkmesh_simulation inkmesh_source_folder GTest::gmock GTest::gtest GTest::gtest_main)
 
 # One object of a library has a whole batch of sources. So the programs get a copy of each batch that has a changed source, and the
-# linker takes these copies instead of the library's objects.
+# linker takes these copies instead of the library's objects. The copies from one library are compiled together.
 add_library(inkmesh_mutated OBJECT)
 foreach(library inkmesh_model inkmesh_core inkmesh_documents inkmesh_surveys inkmesh_simulation)
   get_target_property(sources ${library} SOURCES)
@@ -44,7 +44,7 @@ foreach(library inkmesh_model inkmesh_core inkmesh_documents inkmesh_surveys ink
     endif()
     if(group IN_LIST changed_groups)
       target_sources(inkmesh_mutated PRIVATE ${source})
-      set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${group})
+      set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${library})
     endif()
   endforeach()
 endforeach()
@@ -138,8 +138,10 @@ endforeach()
 foreach(rare
     apply_deleted=186
     gap_without_ops=64
+    give_away_as_home=281
     give_up_at_once=67
     ignore_lost_disk=101
+    ignore_removed_removal=137
     keep_inflight_bytes=397
     miss_sessions=121
     number_again_after_giving=68
@@ -153,7 +155,7 @@ foreach(rare
   set_tests_properties(sim.mutant_${bug} PROPERTIES LABELS sim TIMEOUT ${INKMESH_TEST_TIMEOUT_S})
 endforeach()
 add_test(NAME sim.mutants COMMAND inkmesh_mutants ${bugs})
-set_tests_properties(sim.mutants PROPERTIES LABELS sim PROCESSORS 3 COST 20 TIMEOUT ${INKMESH_TEST_TIMEOUT_S})
+set_tests_properties(sim.mutants PROPERTIES LABELS sim PROCESSORS 3 COST 25 TIMEOUT ${INKMESH_TEST_TIMEOUT_S})
 add_test(NAME sim.mutants_list COMMAND inkmesh_mutants --list)
 set_tests_properties(sim.mutants_list PROPERTIES LABELS sim TIMEOUT ${INKMESH_TEST_TIMEOUT_S}
   PASS_REGULAR_EXPRESSION "show_past_gap +shows strokes although")

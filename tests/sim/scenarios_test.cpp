@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "scenario.h"
+#include "support/source_folder.h"
 
 namespace inkmesh::sim::scenarios_test {
 namespace {
@@ -45,7 +46,7 @@ std::string replay(const std::string& text) {
 
 std::vector<std::filesystem::path> files() {
   std::vector<std::filesystem::path> found;
-  for (const auto& entry : std::filesystem::directory_iterator(INKMESH_SCENARIOS)) {
+  for (const auto& entry : std::filesystem::directory_iterator(std::string(source_folder()) + "/tests/scenarios")) {
     if (entry.path().extension() == ".txt") found.push_back(entry.path());
   }
   std::sort(found.begin(), found.end());

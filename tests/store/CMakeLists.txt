@@ -1,5 +1,4 @@
 add_library(inkmesh_store_files STATIC format_4.cpp stored_bytes.cpp)
-inkmesh_batch_by_folder(inkmesh_store_files)
 target_include_directories(inkmesh_store_files SYSTEM PUBLIC ${LMDB_INCLUDE_DIR} PRIVATE ${ZSTD_INCLUDE_DIR})
 target_link_libraries(inkmesh_store_files PUBLIC inkmesh_store ${LMDB_LIBRARY} PRIVATE inkmesh_test_code GTest::gtest ${ZSTD_LIBRARY})
 

@@ -14,10 +14,8 @@ inkmesh_test(test_wire LABELS wire
     mesh_samples.cpp
     random_values.cpp
     readable_test.cpp
-  LINKS inkmesh_wire
+  LINKS inkmesh_wire inkmesh_source_folder
 )
 target_include_directories(test_wire SYSTEM PRIVATE ${RAPIDJSON_INCLUDE_DIR})
-set_source_files_properties(fuzz_seeds_test.cpp PROPERTIES COMPILE_DEFINITIONS
-  INKMESH_FUZZ_CORPUS="${CMAKE_SOURCE_DIR}/tests/fuzz/corpus")
 # GCC would inline its operator delete into the tests, and take free() for a mistake.
 set_source_files_properties(allocations.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

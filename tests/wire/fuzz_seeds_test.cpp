@@ -11,6 +11,7 @@
 #include <string>
 
 #include "mesh_samples.h"
+#include "support/source_folder.h"
 #include "wire/mesh_codec.h"
 
 namespace inkmesh::wire::fuzz_seeds_test {
@@ -81,7 +82,7 @@ constexpr const char* kRemedy = "after a change of the messages: INKMESH_REWRITE
 
 /// The files of a fuzzer's corpus. With INKMESH_REWRITE they become `seeds` first.
 Seeds corpus(const char* fuzzer, const Seeds& seeds) {
-  const fs::path folder = fs::path(INKMESH_FUZZ_CORPUS) / fuzzer;
+  const fs::path folder = fs::path(source_folder()) / "tests/fuzz/corpus" / fuzzer;
   if (std::getenv("INKMESH_REWRITE") != nullptr) {
     fs::remove_all(folder);
     fs::create_directories(folder);

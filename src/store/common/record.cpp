@@ -21,12 +21,12 @@ constexpr std::uint32_t kWalMagic = 0x324a4b49;              // "IKJ2"
 constexpr std::uint32_t kWalMagicWithoutUsers = 0x314a4b49;  // "IKJ1"
 
 template <typename Number>
-void put(char* out, Number number) {
+void put_fixed(char* out, Number number) {
   std::memcpy(out, &number, sizeof number);
 }
 
 template <typename Number = std::uint64_t>
-Number get(std::string_view bytes, std::size_t offset) {
+Number get_fixed(std::string_view bytes, std::size_t offset) {
   Number number = 0;
   std::memcpy(&number, bytes.data() + offset, sizeof number);
   return number;
@@ -37,11 +37,11 @@ std::uint64_t checksum(std::string_view key, std::string_view body) {
 }
 
 void seal(std::string_view key, char* value, std::size_t size) {
-  put(value, checksum(key, {value + kChecksumBytes, size - kChecksumBytes}));
+  put_fixed(value, checksum(key, {value + kChecksumBytes, size - kChecksumBytes}));
 }
 
 bool intact(std::string_view key, std::string_view value) {
-  return get(value, 0) == checksum(key, value.substr(kChecksumBytes));
+  return get_fixed(value, 0) == checksum(key, value.substr(kChecksumBytes));
 }
 
 void check_name(std::string_view name, std::size_t bytes_max) {
@@ -121,7 +121,7 @@ void Key::set_seq(Seq seq) {
 }
 
 Seq seq_in_key(std::string_view stroke_key) {
-  return __builtin_bswap64(get(stroke_key, stroke_key.size() - sizeof(Seq)));
+  return __builtin_bswap64(get_fixed(stroke_key, stroke_key.size() - sizeof(Seq)));
 }
 
 Seq seq_in_key(std::string_view key, const Key& like) {
@@ -154,16 +154,16 @@ std::optional<RangeSet> decode_forgotten(std::string_view key, std::string_view 
 }
 
 void encode_head(std::string_view key, const Head& head, char* out) {
-  put(out + 8, head.seq | (head.has_removals ? kHasRemovalsBit : 0));
-  put(out + 16, head.running_hash);
-  put(out + 24, head.ts);
+  put_fixed(out + 8, head.seq | (head.has_removals ? kHasRemovalsBit : 0));
+  put_fixed(out + 16, head.running_hash);
+  put_fixed(out + 24, head.ts);
   seal(key, out, kHeadValueBytes);
 }
 
 Head decode_damaged_head(std::string_view value) {
   if (value.size() != kHeadValueBytes) return {};
-  const std::uint64_t seq = get(value, 8);
-  return {seq & ~kHasRemovalsBit, get(value, 16), get(value, 24), (seq & kHasRemovalsBit) != 0};
+  const std::uint64_t seq = get_fixed(value, 8);
+  return {seq & ~kHasRemovalsBit, get_fixed(value, 16), get_fixed(value, 24), (seq & kHasRemovalsBit) != 0};
 }
 
 std::optional<Head> decode_head(std::string_view key, std::string_view value) {
@@ -182,7 +182,7 @@ std::string_view channel_in_head_key(std::string_view key) {
 }
 
 Op op_in_key(std::string_view op_key) {
-  return __builtin_bswap64(get(op_key, op_key.size() - sizeof(Op)));
+  return __builtin_bswap64(get_fixed(op_key, op_key.size() - sizeof(Op)));
 }
 
 std::optional<KeyNames> names_in_key(std::string_view key, std::size_t number_bytes) {
@@ -235,12 +235,12 @@ std::size_t WalEntryWriter::bytes() const {
 
 std::string_view WalEntryWriter::finish(std::uint64_t generation, std::uint64_t previous, std::uint64_t& checksum) {
   const auto payload_bytes = static_cast<std::uint32_t>(bytes_.size() - kWalHeaderBytes);
-  put(bytes_.data() + 8, previous);
-  put(bytes_.data() + 16, generation);
-  put(bytes_.data() + 24, payload_bytes);
-  put(bytes_.data() + 28, kWalMagic);
+  put_fixed(bytes_.data() + 8, previous);
+  put_fixed(bytes_.data() + 16, generation);
+  put_fixed(bytes_.data() + 24, payload_bytes);
+  put_fixed(bytes_.data() + 28, kWalMagic);
   checksum = XXH3_64bits(bytes_.data() + 8, bytes_.size() - 8);
-  put(bytes_.data(), checksum);
+  put_fixed(bytes_.data(), checksum);
   bytes_.resize(whole_wal_blocks(bytes_.size()), '\0');
   return bytes_;
 }
@@ -251,13 +251,13 @@ std::size_t WalEntry::bytes() const {
 
 std::optional<WalEntry> decode_wal_entry(std::string_view bytes) {
   if (bytes.size() < kWalHeaderBytes) return std::nullopt;
-  const auto magic = get<std::uint32_t>(bytes, 28);
+  const auto magic = get_fixed<std::uint32_t>(bytes, 28);
   if (magic != kWalMagic && magic != kWalMagicWithoutUsers) return std::nullopt;
-  const std::size_t size = kWalHeaderBytes + get<std::uint32_t>(bytes, 24);
+  const std::size_t size = kWalHeaderBytes + get_fixed<std::uint32_t>(bytes, 24);
   if (size > bytes.size()) return std::nullopt;
-  if (get(bytes, 0) != XXH3_64bits(bytes.data() + 8, size - 8)) return std::nullopt;
-  return WalEntry{get(bytes, 0), get(bytes, 8), get(bytes, 16), bytes.substr(kWalHeaderBytes, size - kWalHeaderBytes),
-                  magic == kWalMagic};
+  if (get_fixed(bytes, 0) != XXH3_64bits(bytes.data() + 8, size - 8)) return std::nullopt;
+  return WalEntry{get_fixed(bytes, 0), get_fixed(bytes, 8), get_fixed(bytes, 16),
+                  bytes.substr(kWalHeaderBytes, size - kWalHeaderBytes), magic == kWalMagic};
 }
 
 namespace {
@@ -308,9 +308,9 @@ std::optional<std::vector<Append::Item>> strokes_of(const WalEntry& entry) {
 
 std::optional<std::uint64_t> peek_wal_generation(std::string_view bytes) {
   if (bytes.size() < kWalHeaderBytes) return std::nullopt;
-  const auto magic = get<std::uint32_t>(bytes, 28);
+  const auto magic = get_fixed<std::uint32_t>(bytes, 28);
   if (magic != kWalMagic && magic != kWalMagicWithoutUsers) return std::nullopt;
-  return get(bytes, 16);
+  return get_fixed(bytes, 16);
 }
 
 }  // namespace inkmesh::store
