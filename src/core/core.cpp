@@ -461,9 +461,9 @@ ChannelLogs::Need Core::Parts::review(ChannelLog& log) {
   compaction.review(log);
   note_busy(log);
   const auto is_awaited = [this](const core::PeerProgress& progress) { return in_flight.awaits(progress); };
-  for (const auto& [origin, origin_log] : log.origins) {
-    if (std::any_of(origin_log.peers.begin(), origin_log.peers.end(), is_awaited)) return Need::in_memory;
-  }
+  // A node pushes only its own strokes.
+  const OriginLog* const own = log.find(logs.own());
+  if (own != nullptr && std::any_of(own->peers.begin(), own->peers.end(), is_awaited)) return Need::in_memory;
   return replication.is_owed(log) ? Need::owed : Need::none;
 }
 

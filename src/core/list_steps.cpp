@@ -42,7 +42,10 @@ void Core::Parts::begin_move() {
   list_change.on_step(ListStep::begin_move);
   // Publishes that wait need copies at the next homes now.
   for (const auto& [key, log] : logs.channels()) {
-    if (log->acks_listed) replication.offer_now(*log);
+    if (!log->acks_listed) continue;
+    for (auto& [origin, origin_log] : log->origins) {
+      if (!origin_log.pending_acks.empty()) replication.offer_now(*log, origin_log);
+    }
   }
 }
 

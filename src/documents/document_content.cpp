@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <set>
 #include <variant>
 
 #include "yjs/merge_plan.h"
@@ -22,6 +23,8 @@ constexpr std::size_t kGrownPart = 4;
 constexpr MonotonicMs kUnfinishedMs = 3'600'000;
 /// For so long after a part of a merge, other nodes leave the merging to its node.
 constexpr MonotonicMs kNextPartMs = 3'000;
+/// With the longest node ids, their names take half of kRemovesBytesMax.
+constexpr std::size_t kMergedOriginsMax = 500;
 
 }  // namespace
 
@@ -92,6 +95,7 @@ void DocumentContent::add(Arrived&& arrived) {
 /// The stroke that removes others has all that they say.
 void DocumentContent::remove(const RangeSet& strokes) {
   removed_.add(strokes);
+  removed_bytes_ = removed_.memory_bytes();
   const auto is_gone = [&](const Stored& stored) {
     if (!names(strokes, stored.strokes.back())) return false;
     stored_bytes_ -= stored.bytes->size();
@@ -124,7 +128,10 @@ bool DocumentContent::may_free_much() const {
 
 DocumentContent::Mergeable DocumentContent::mergeable() const {
   Mergeable all;
+  std::set<std::uint64_t> origins;
   for (const Stored& stored : stored_) {
+    if (stored.recent) origins.insert(stored.strokes.front() >> kSeqBits);
+    if (stored.recent && origins.size() > kMergedOriginsMax) continue;
     (stored.recent ? all.input.recent : all.input.earlier).push_back(stored.bytes);
     (stored.recent ? all.recent : all.earlier).push_back(stored.strokes);
   }
@@ -134,11 +141,9 @@ DocumentContent::Mergeable DocumentContent::mergeable() const {
 RangeSet DocumentContent::removal_of(const Mergeable& input, const Merged& merged, MonotonicMs now_ms,
                                      MonotonicMs away_ms) const {
   RangeSet::Entries entries;
-  for (const Origin& origin : origins_)
-    entries.emplace_back(origin, RangeSet::Ranges());
   const auto add = [&](const std::vector<std::uint64_t>& strokes) {
     for (const std::uint64_t number : strokes)
-      entries[number >> kSeqBits].second.push_back({number & kSeqMax, number & kSeqMax});
+      entries.emplace_back(origins_[number >> kSeqBits], RangeSet::Ranges{{number & kSeqMax, number & kSeqMax}});
   };
   for (std::size_t position = 0; position < merged.recent; ++position)
     add(input.recent[position]);
@@ -153,7 +158,7 @@ RangeSet DocumentContent::removal_of(const Mergeable& input, const Merged& merge
 // ---- memory ---------------------------------------------------------------------------------------------------------
 
 std::size_t DocumentContent::kept_bytes() const {
-  return stored_bytes_ + stored_.size() * kStoredBytes + summary_.memory_bytes() + removed_.memory_bytes();
+  return stored_bytes_ + stored_.size() * kStoredBytes + summary_.memory_bytes() + removed_bytes_;
 }
 
 std::size_t DocumentContent::bytes_of(const yjs::Deletions& clocks) const {

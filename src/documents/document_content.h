@@ -118,6 +118,7 @@ class DocumentContent {
     std::vector<std::vector<std::uint64_t>> recent;  ///< the strokes of each
     std::vector<std::vector<std::uint64_t>> earlier;
   };
+  /// Leaves recent updates for a later merge if one removal could not name all their origins.
   Mergeable mergeable() const;
   /// The strokes that a merge replaces, as a removal. Also parts of updates that were never finished. `away_ms`: when a node was away
   /// last. It may have the other parts.
@@ -183,7 +184,8 @@ class DocumentContent {
   std::uint64_t deletions_ = 0;
   std::deque<yjs::ClockRange> last_deletions_;
   std::uint64_t last_arrived_ = 0;
-  RangeSet removed_;  ///< strokes whose updates were merged into others. Some may come later
+  RangeSet removed_;               ///< strokes whose updates were merged into others. Some may come later
+  std::size_t removed_bytes_ = 0;  ///< its memory. Counting it visits every origin
   std::size_t useless_ = 0;
   bool dropped_ = false;
   std::size_t dropped_bytes_ = 0;

@@ -65,9 +65,16 @@ void DuplicateFinder::add(const Stroke& entry) {
     clients_[entry.client][entry.origin].push_back({{entry.op, entry.op}, seqs, false});
   if (entry.gap == nullptr || is_lost(entry)) return;
   removed_.add(entry.origin, seqs);
-  for (const auto& [client, ranges] : entry.gap->ops.entries()) {
+  gaps_.push_back({entry.origin, seqs, entry.gap->ops.to_bytes()});
+}
+
+void DuplicateFinder::add_ops(const PackedGap& gap) {
+  const RangeSet unpacked = RangeSet::from_bytes(gap.ops).value();
+  for (const auto& [client, ranges] : unpacked.entries()) {
+    const auto known = clients_.find(client);
+    if (known == clients_.end()) continue;
     for (const NumberRange& ops : ranges)
-      clients_[client][entry.origin].push_back({ops, seqs, true});
+      known->second[gap.origin].push_back({ops, gap.seqs, true});
   }
 }
 
@@ -105,7 +112,9 @@ void DuplicateFinder::add_pairs(const ByOrigin& of_client, Duplicates& found) {
   }
 }
 
-Duplicates DuplicateFinder::finish() const {
+Duplicates DuplicateFinder::finish() {
+  for (const PackedGap& gap : gaps_)
+    add_ops(gap);
   Duplicates found;
   for (const auto& [client, by_origin] : clients_) {
     if (by_origin.size() > 1) add_pairs(by_origin, found);

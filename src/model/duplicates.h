@@ -13,6 +13,7 @@
 
 #include <cstdint>
 #include <map>
+#include <string>
 #include <vector>
 
 #include "inkmesh/range_set.h"
@@ -60,13 +61,14 @@ class Duplicates {
   RangeSet orphans_;
 };
 
-/// Finds the duplicates among all entries of a channel. It takes 40 bytes for each stroke.
+/// Finds the duplicates among all entries of a channel. It takes 40 bytes for each stroke, and 250 for each client with strokes.
 class DuplicateFinder {
  public:
   /// A stroke or gap of the log, or a stroke of the history, in any order.
   void add(const Stroke& entry);
   void add_removes(const RangeSet& removes);
-  Duplicates finish() const;
+  /// To be called once.
+  Duplicates finish();
 
  private:
   struct Entry {
@@ -76,9 +78,18 @@ class DuplicateFinder {
   };
   using ByOrigin = std::map<Origin, std::vector<Entry>>;
 
+  /// The gaps of an old drawing name everybody who has ever drawn in it, but only clients that still have strokes matter.
+  struct PackedGap {
+    Origin origin;
+    NumberRange seqs;
+    std::string ops;  ///< RangeSet::to_bytes()
+  };
+
+  void add_ops(const PackedGap& gap);
   static void add_pairs(const ByOrigin& of_client, Duplicates& found);
 
   std::map<ClientName, ByOrigin> clients_;
+  std::vector<PackedGap> gaps_;
   RangeSet removed_;  ///< all `removes`, and the numbers of all gaps
 };
 

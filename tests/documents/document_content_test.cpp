@@ -23,6 +23,19 @@ TEST(DocumentContent, PartsOfAnUnfinishedUpdateStayWhileAnotherNodeMayHaveTheRes
   EXPECT_TRUE(content.removal_of({}, {}, 3 * kHourMs, 2 * kHourMs).has(kOrigin, 1));
 }
 
+TEST(DocumentContent, OneRemovalCanNameAllStrokesOfAMerge) {
+  DocumentContent content(1 << 20);
+  for (unsigned epoch = 1; epoch <= 1200; ++epoch) {
+    const Origin origin = make_origin(std::string(kNodeIdBytesMax, 'n'), epoch_from_bits(epoch));
+    const std::string data = yjs::to_stroke_data(text(epoch, 1), "edit").front();
+    content.add(content.take(Stroke{"document", origin, 1, 1, "ann", epoch, data}, 0).value());
+  }
+  const DocumentContent::Mergeable some = content.mergeable();
+  const RangeSet removal = content.removal_of(some, merge_updates(some.input), 0, 0);
+  EXPECT_EQ(removal.size(), 500U);
+  EXPECT_LE(removal.to_bytes().size(), kRemovesBytesMax);
+}
+
 TEST(DocumentContent, RemovedPartsLeaveTheMemory) {
   DocumentContent content(1 << 20);
   content.take(first_part(), 0);

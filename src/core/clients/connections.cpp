@@ -77,7 +77,8 @@ void Connections::set_free_memory(std::uint64_t bytes) {
 }
 
 const char* Connections::lacks_memory(const Connection& by, std::size_t cursor_bytes) const {
-  if (cursor_bytes > 0 && by.cursor_bytes + cursor_bytes > cursors_bytes_limit_) {
+  // A single cursor is limited by the size of a message. Refusing it would lock its client out of an old drawing.
+  if (cursor_bytes > 0 && by.cursor_bytes > 0 && by.cursor_bytes + cursor_bytes > cursors_bytes_limit_) {
     return "the cursors of this connection take too much memory: close channels, or subscribe without a cursor";
   }
   const auto use = shares_.find(by.share);

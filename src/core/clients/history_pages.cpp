@@ -18,6 +18,8 @@ constexpr std::size_t kPageStrokes = 1000;
 constexpr std::size_t kPageReadsMax = 2;
 /// Pages with removed strokes that are read or filled at once. Each may take the answers of all nodes.
 constexpr std::size_t kFillingsMax = 8;
+/// Bounds the memory of waiting pages: one with a cursor of 5,000 origins may wait behind 100 others.
+constexpr std::size_t kWaitingOriginsMax = 500'000;
 /// In a page's cursor: this page, or one before it, lacks the answer of some node. So the reader's last page can say that the
 /// history is not complete. No origin has this name.
 const Origin kLacksAnswers = "~lacks";
@@ -38,7 +40,7 @@ Strokes reported_part(const ChannelLog& log, Strokes strokes) {
 }  // namespace
 
 void HistoryPages::request(HistoryRequest request) {
-  if (pending() >= pages_max_) {
+  if (pending() >= pages_max_ || pending() * request.start.cursor.size() > kWaitingOriginsMax) {
     turn_.emit(SendError{request.conn, std::nullopt, ErrorCode::unavailable, "too many history requests at once", 500});
     return;
   }

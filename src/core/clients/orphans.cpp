@@ -118,7 +118,7 @@ void Orphans::on_read(const std::shared_ptr<Search>& search, Read::Removed part,
   finish(*search);
 }
 
-void Orphans::finish(const Search& search) {
+void Orphans::finish(Search& search) {
   ChannelLog& log = *search.log;
   log.duplicate_search.is_running = false;
   log.withheld.duplicates = search.finder.finish();

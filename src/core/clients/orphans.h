@@ -56,7 +56,7 @@ class Orphans : Basics {
   void start_searches();
   void read(const std::shared_ptr<Search>& search, Read::Removed part);
   void on_read(const std::shared_ptr<Search>& search, Read::Removed part, const ReadDone& done);
-  void finish(const Search& search);
+  void finish(Search& search);
   void remove(ChannelLog& log);
   void notify(ChannelLog& log);
 

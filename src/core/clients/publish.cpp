@@ -14,6 +14,8 @@ namespace {
 /// A removal may name strokes so far past this node's heads: its client may have seen them at another node.
 constexpr Seq kNamedAheadMax = 1000;
 constexpr std::uint32_t kNamedAheadRetryMs = 250;
+/// The origins in one removal of this node. With their marks and the longest node ids they fit into kRemovesBytesMax.
+constexpr std::ptrdiff_t kOriginsPerRemoval = 400;
 
 Stroke stroke_of(Publish&& publish) {
   Stroke stroke;
@@ -165,9 +167,14 @@ StrokePtr Publisher::append(ChannelLog& log, Stroke&& stroke) {
   return numbered;
 }
 
-void Publisher::remove(ChannelLog& log, RangeSet strokes) {
-  add_marked(strokes, kOutdated);
-  publish_removal(log, std::move(strokes));
+void Publisher::remove(ChannelLog& log, const RangeSet& strokes) {
+  const RangeSet::Entries& all = strokes.entries();
+  for (auto next = all.begin(); next != all.end();) {
+    const auto first = std::exchange(next, next + std::min(kOriginsPerRemoval, all.end() - next));
+    RangeSet part(RangeSet::Entries(first, next));
+    add_marked(part, kOutdated);
+    publish_removal(log, std::move(part));
+  }
 }
 
 void Publisher::publish_removal(ChannelLog& log, RangeSet removes) {

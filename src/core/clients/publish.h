@@ -54,7 +54,7 @@ class Publisher : Basics {
   /// Numbers a stroke that this node has decided to take, and gives it to the store. See ChannelLogs::number().
   StrokePtr append(ChannelLog& log, Stroke&& stroke);
   /// This node removes strokes by itself, with the mark kOutdated.
-  void remove(ChannelLog& log, RangeSet strokes);
+  void remove(ChannelLog& log, const RangeSet& strokes);
   /// Publishes a stroke of this node with exactly these `removes`, unless the channel is deleted or lacks the node's own strokes.
   void publish_removal(ChannelLog& log, RangeSet removes);
 

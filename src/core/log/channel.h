@@ -4,12 +4,14 @@
 //   committed <= appended, and committed <= visible
 //   committed never decreases, unless the channel is deleted
 //   the strokes in memory are consecutive, end at appended, and include all that are not committed
+//   unless it is idle, it is in ChannelLog::active()
 //
 // Fields with an `owner` belong to that part. All else that a part knows of a channel is private to it (channel_states.h).
 #pragma once
 
 #include <array>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -61,6 +63,9 @@ class OriginLog {
     return recent_.empty() ? appended_ + 1 : first_seq(*recent_.front());
   }
 
+  /// All its strokes are committed, none is in memory, and no client or peer is owed anything for them.
+  bool is_idle() const;
+
   PeerProgress& progress(NodeIx peer);
   /// Null when nothing is known of the peer's copy.
   const PeerProgress* find_progress(NodeIx peer) const;
@@ -75,6 +80,9 @@ class OriginLog {
   friend struct ChannelLog;
 
   const Origin* origin_ = nullptr;
+  bool is_active_ = false;       ///< in ChannelLog::active()
+  bool in_trim_ = false;         ///< in ChannelLogs::to_trim_
+  MonotonicMs appended_ms_ = 0;  ///< when a stroke was appended last
   Seq visible_ = 0;
   Seq appended_ = 0;
   Seq committed_ = 0;
@@ -137,6 +145,16 @@ struct ChannelLog {
   OriginLog& of(const Origin& origin);
   OriginLog* find(std::string_view origin);
   const OriginLog* find(std::string_view origin) const;
+
+  /// The origins that are not idle, and some that have just become so, in order. An old channel has thousands of origins whose processes
+  /// have ended, so work that is done for each stroke, turn or tick visits only these.
+  const std::vector<std::reference_wrapper<OriginLog>>& active() const {
+    return active_;
+  }
+  /// To be called whenever the origin may stop being idle.
+  void activate(OriginLog& origin_log);
+  bool has_pending_acks() const;
+
   bool is_home(NodeIx node) const {
     return contains(homes, node);
   }
@@ -146,6 +164,10 @@ struct ChannelLog {
     return joint_homes.empty() ? homes : joint_homes;
   }
 
+  /// The sum of the committed heads, which includes removed strokes.
+  std::uint64_t committed_strokes() const {
+    return committed_strokes_;
+  }
   /// The latest time of a stroke.
   TimeUs last_ts() const {
     return last_ts_;
@@ -203,6 +225,10 @@ struct ChannelLog {
 
   enum class Whereabouts : std::uint8_t { unasked, asked, asked_urgently, known, leaving };
 
+  void deactivate_idle();
+
+  std::vector<std::reference_wrapper<OriginLog>> active_;
+  std::uint64_t committed_strokes_ = 0;
   std::array<std::unique_ptr<ChannelState>, kStates> states_;
   Whereabouts whereabouts_ = Whereabouts::unasked;
   std::optional<Upkeep> stored_upkeep_;  ///< nothing: the channel counts as changed in the store
@@ -216,9 +242,7 @@ struct ChannelLog {
   MonotonicMs appended_ms_ = 0;   ///< when a stroke was appended last
   TimeUs last_removal_ts_ = 0;
   bool has_learned_hash_ = false;  ///< see learn_hash()
-  // Each keeps the channel from being listed twice.
-  bool in_trim_ = false;
-  bool in_recent_ = false;
+  bool in_recent_ = false;         ///< in ChannelLogs::recent_
 };
 
 /// A pointer to a channel that stays in memory as long as the pointer exists. Every container has these: a plain pointer or

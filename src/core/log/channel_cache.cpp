@@ -18,11 +18,6 @@ constexpr std::size_t kLooksForAll = 200;
 constexpr std::size_t kLooksForWoken = 4;
 constexpr std::size_t kPlansPerWrite = 2000;
 
-constexpr const char* kLongCursor =
-    "each restart of a node that draws in the channel adds an origin. A cursor of over 400 origins does not fit into "
-    "an HTTP request, one of over 3000 does not fit into a subscription: such clients load the channel from the start. "
-    "Restart nodes less often, or continue in a new channel";
-
 }  // namespace
 
 ChannelCache::ChannelCache(Turn& turn, const ClusterMap& cluster, const DeletedChannels& deleted, Origin own,
@@ -78,25 +73,17 @@ ChannelLog& ChannelCache::add(Channel name, std::uint64_t hash) {
 
 // ---- heads ---------------------------------------------------------------------------------------------------------
 
-void ChannelCache::count_origin(ChannelLog& log) {
-  channel_origins_max_ = std::max(channel_origins_max_, ++log.held_origins_);
-  if (log.held_origins_ == kOriginsMany + 1) warn_of_origins(log);
-}
-
-void ChannelCache::warn_of_origins(const ChannelLog& log) {
-  turn_.log(Severity::warning,
-            "channel " + log.name + " has " + std::to_string(log.held_origins_) + " origins: " + kLongCursor);
-}
-
 void ChannelCache::set_head(ChannelLog& log, OriginLog& origin_log, Seq seq, std::uint64_t running_hash) {
   require(log.deleted() || seq >= origin_log.committed_, "a head never moves back");
   require(seq <= origin_log.appended_, "committed <= appended");
   const bool held = log.held();
   log.stored_upkeep_.reset();
-  if (origin_log.committed_ == 0 && seq != 0) count_origin(log);
+  if (origin_log.committed_ == 0 && seq != 0)
+    channel_origins_max_ = std::max(channel_origins_max_, ++log.held_origins_);
   if (running_hash == kUnknownHash && origin_log.hash_committed_ != kUnknownHash)
     unknown_hashes_.push_back({&log, &origin_log});
   log.state_hash_ ^= head_hash(origin_log.origin(), origin_log.committed_, origin_log.hash_committed_);
+  log.committed_strokes_ += seq - origin_log.committed_;
   origin_log.committed_ = seq;
   origin_log.hash_committed_ = running_hash;
   log.state_hash_ ^= head_hash(origin_log.origin(), seq, running_hash);
@@ -176,9 +163,7 @@ void ChannelCache::on_looked_up(const std::vector<ChannelRef>& logs, const Looke
       give_away(log);
       continue;
     }
-    const std::uint32_t origins_max = channel_origins_max_;
     load(log, *stored);
-    if (log.held_origins_ > std::max(origins_max, kOriginsMany)) warn_of_origins(log);
     loaded_.channels.push_back({&log, stored->is_changed});
   }
 }
@@ -201,6 +186,7 @@ void ChannelCache::load(ChannelLog& log, const StoredChannel& stored) {
     origin_log.visible_ = origin_log.appended_ = origin_log.committed_ = head.seq;
     origin_log.hash_appended_ = origin_log.hash_committed_ = head.running_hash;
     origin_log.ts_ = head.ts;
+    log.committed_strokes_ += head.seq;
     log.last_ts_ = std::max(log.last_ts_, head.ts);
     if (head.has_removals) log.last_removal_ts_ = std::max(log.last_removal_ts_, head.ts);
     if (head.running_hash == kUnknownHash) unknown_hashes_.push_back({&log, &origin_log});
@@ -226,8 +212,7 @@ bool ChannelCache::is_unused(const ChannelLog& log, std::uint32_t references) {
   if (log.references_ != references || !log.is_known()) return false;
   const auto has_state = [](const auto& state) { return state != nullptr; };
   if (std::any_of(log.states_.begin(), log.states_.end(), has_state)) return false;
-  return std::all_of(log.origins.begin(), log.origins.end(), [](const auto& entry) {
-    const OriginLog& of = entry.second;
+  return std::all_of(log.active_.begin(), log.active_.end(), [](const OriginLog& of) {
     const bool is_stored = of.appended() == of.committed() && of.visible() == of.committed();
     return is_stored && of.recent_.empty() && of.pending_acks.empty();
   });
@@ -249,6 +234,7 @@ void ChannelCache::rest(const Review& review) {
   for (std::size_t left = std::min(awake_.size(), some); left > 0; --left) {
     ChannelLog* const log = awake_.front();
     awake_.pop_front();
+    log->deactivate_idle();
     if (!log->is_known() || !can_rest(*log, review(*log))) {
       awake_.push_back(log);
       continue;
@@ -293,8 +279,9 @@ void ChannelCache::give_away(ChannelLog& log) {
     if (node_of(origin) == node_of(own_)) own.raise(origin, origin_log.committed());
   }
   log.given_ = std::move(own);
+  log.active_.clear();
   log.origins.clear();
-  log.state_hash_ = log.last_removal_ts_ = log.own_back_by_ms = 0;
+  log.committed_strokes_ = log.state_hash_ = log.last_removal_ts_ = log.own_back_by_ms = 0;
   log.whereabouts_ = ChannelLog::Whereabouts::leaving;
   to_erase_.emplace_back(&log);
 }

@@ -161,8 +161,6 @@ class ChannelCache {
   void ask_for(ChannelLog& log, Urgency urgency);
   void on_looked_up(const std::vector<ChannelRef>& logs, const LookedUp& answer);
   void load(ChannelLog& log, const StoredChannel& stored);
-  void count_origin(ChannelLog& log);
-  void warn_of_origins(const ChannelLog& log);
   bool can_rest(ChannelLog& log, Need need);
   void store_plans(const Review& review);
   void erase_leaving();

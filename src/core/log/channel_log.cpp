@@ -15,6 +15,8 @@ constexpr std::size_t kRecentStrokes = 64;
 constexpr std::size_t kUsualItems = 4;
 /// Channels that trim_quiet() looks at.
 constexpr std::size_t kTrimAtOnce = 3000;
+/// In a channel that is never quiet, an origin keeps its recent strokes for this long, for clients that reconnect.
+constexpr MonotonicMs kQuietOriginMs = 10'000;
 /// A stroke that arrives this long after it was numbered has been held up, so its author may have retried it.
 constexpr TimeUs kLateStrokeUs = 1'000'000;
 
@@ -64,6 +66,12 @@ StrokePtr OriginLog::recent(Seq seq) const {
   return recent_.at(begin);
 }
 
+bool OriginLog::is_idle() const {
+  const auto is_due = [](const PeerProgress& progress) { return progress.due != 0; };
+  return recent_.empty() && visible_ == committed_ && pending_acks.empty() && !head_update_queued &&
+         std::none_of(peers.begin(), peers.end(), is_due);
+}
+
 PeerProgress& OriginLog::progress(NodeIx peer) {
   const auto it = place_of_peer(peers, peer);
   if (it != peers.end() && it->peer == peer) return *it;
@@ -91,6 +99,24 @@ OriginLog* ChannelLog::find(std::string_view origin) {
 const OriginLog* ChannelLog::find(std::string_view origin) const {
   const auto it = origins.find(origin);
   return it == origins.end() ? nullptr : &it->second;
+}
+
+void ChannelLog::activate(OriginLog& origin_log) {
+  if (std::exchange(origin_log.is_active_, true)) return;
+  const auto is_before = [&origin_log](const OriginLog& other) { return other.origin() < origin_log.origin(); };
+  active_.emplace(std::partition_point(active_.begin(), active_.end(), is_before), origin_log);
+}
+
+void ChannelLog::deactivate_idle() {
+  for (OriginLog& origin_log : active_)
+    origin_log.is_active_ = !origin_log.is_idle();
+  const auto is_inactive = [](const OriginLog& origin_log) { return !origin_log.is_active_; };
+  active_.erase(std::remove_if(active_.begin(), active_.end(), is_inactive), active_.end());
+}
+
+bool ChannelLog::has_pending_acks() const {
+  return std::any_of(active_.begin(), active_.end(),
+                     [](const OriginLog& origin_log) { return !origin_log.pending_acks.empty(); });
 }
 
 Seq ChannelLog::last_had(std::string_view origin) const {
@@ -145,6 +171,7 @@ void ChannelLogs::append(ChannelLog& log, OriginLog& origin_log, const StrokePtr
                          AwaitedBy awaited_by) {
   require(first_seq(*stroke) == origin_log.appended_ + 1, "appends follow each other");
   witnessed_.came(stroke->ts);
+  log.activate(origin_log);
   origin_log.appended_ = stroke->seq;
   origin_log.hash_appended_ = next_running_hash(origin_log.hash_appended_, *stroke);
   origin_log.ts_ = stroke->ts;
@@ -154,7 +181,7 @@ void ChannelLogs::append(ChannelLog& log, OriginLog& origin_log, const StrokePtr
     log.last_removal_ts_ = std::max(log.last_removal_ts_, stroke->ts);
     if (removes_for_good(*stroke->removes, kExpunged)) log.withheld.has_expunged = true;
   }
-  log.appended_ms_ = turn_.ms();
+  log.appended_ms_ = origin_log.appended_ms_ = turn_.ms();
   const std::uint64_t bytes = stroke_bytes(*stroke);
   recent_bytes_ += bytes;
   waiting_bytes_ += bytes;
@@ -256,10 +283,7 @@ std::vector<ChannelLogs::Appended> ChannelLogs::committed(Ticket ticket) {
       origin_log.visible_ = seq;
       appended.became_visible = true;
     }
-    if (!appended.log->in_trim_) {
-      appended.log->in_trim_ = true;
-      to_trim_.push_back(appended.log);
-    }
+    if (!std::exchange(origin_log.in_trim_, true)) to_trim_.push_back({appended.log, &origin_log});
   }
   return strokes;
 }
@@ -315,11 +339,9 @@ void ChannelLogs::trim(ChannelLog& log, OriginLog& origin_log, std::size_t keep)
 
 void ChannelLogs::trim_turn() {
   const std::size_t keep = recent_bytes_ > recent_bytes_max_ ? 0 : kRecentStrokes;
-  for (ChannelLog* log : to_trim_) {
-    log->in_trim_ = false;
-    for (auto& [origin, origin_log] : log->origins) {
-      if (origin_log.recent_.size() > keep) trim(*log, origin_log, keep);
-    }
+  for (const auto& [log, origin_log] : to_trim_) {
+    origin_log->in_trim_ = false;
+    if (origin_log->recent_.size() > keep) trim(*log, *origin_log, keep);
   }
   to_trim_.clear();
 }
@@ -329,14 +351,13 @@ void ChannelLogs::trim_quiet() {
     const auto [appended_ms, log] = recent_.front();
     if (turn_.ms() < appended_ms + kQuietMs) return;
     recent_.pop_front();
-    if (turn_.ms() < log->appended_ms_ + kQuietMs) {
-      recent_.push_back({turn_.ms(), log});
-      continue;
-    }
+    const bool trims_all = turn_.ms() >= log->appended_ms_ + kQuietMs || recent_bytes_ > recent_bytes_max_;
     log->in_recent_ = false;
-    for (auto& [origin, origin_log] : log->origins) {
-      trim(*log, origin_log, 0);
-      if (origin_log.pending_acks.empty()) origin_log.pending_acks.shrink_to_fit();
+    for (OriginLog& origin_log : log->active()) {
+      if (trims_all || turn_.ms() >= origin_log.appended_ms_ + kQuietOriginMs) {
+        trim(*log, origin_log, 0);
+        if (origin_log.pending_acks.empty()) origin_log.pending_acks.shrink_to_fit();
+      }
       log->in_recent_ = log->in_recent_ || !origin_log.recent_.empty();
     }
     if (log->in_recent_) recent_.push_back({turn_.ms(), log});

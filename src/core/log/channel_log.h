@@ -162,7 +162,7 @@ class ChannelLogs : public ChannelCache {
     ChannelRef log;
   };
   std::deque<Recent> recent_;  ///< channels with strokes in memory, by time
-  std::vector<ChannelRef> to_trim_;
+  std::vector<Head> to_trim_;
   std::uint64_t recent_bytes_max_ = kRecentBytesMax;
   std::uint64_t recent_bytes_ = 0;
 };

@@ -12,8 +12,13 @@ void ChannelCache::check_cache() const {
     require(named != nullptr && *named == log.get(), "a channel in memory is found by its name");
     require(log->is_known() || log->origins.empty(), "a channel has no heads until it is loaded");
     std::uint64_t state_hash = 0;
-    for (const auto& [origin, origin_log] : log->origins)
+    std::uint64_t strokes = 0;
+    for (const auto& [origin, origin_log] : log->origins) {
       state_hash ^= head_hash(origin, origin_log.committed(), origin_log.running_hash());
+      strokes += origin_log.committed();
+      require(origin_log.is_active_ || origin_log.is_idle(), "an origin with unfinished work is listed as active");
+    }
+    require(strokes == log->committed_strokes(), "a channel knows the sum of its committed heads");
     require(state_hash == log->state_hash(), "anti-entropy compares the hash of exactly the committed heads");
   }
 }

@@ -16,6 +16,12 @@ namespace {
 constexpr std::size_t kWithheldBytesMax = std::size_t{64} << 10;
 constexpr std::size_t kTrimmedBytesMax = std::size_t{16} << 10;
 
+/// Besides, the set may have one range of each origin, as it has after the drawing was cleared.
+bool fits(const RangeSet& set, std::size_t bytes_max, const ChannelLog& log) {
+  constexpr std::size_t origin_bytes = 128;
+  return set.memory_bytes() <= bytes_max + log.origins.size() * origin_bytes;
+}
+
 }  // namespace
 
 void Withheld::add(const ChannelLog& log, const RangeSet& removes) {
@@ -26,7 +32,7 @@ void Withheld::add(const ChannelLog& log, const RangeSet& removes) {
     for (const NumberRange& range : ranges)
       by_epoch_.add(epoch, range);
   }
-  if (by_epoch_.memory_bytes() > kWithheldBytesMax) trim(log);
+  if (!fits(by_epoch_, kWithheldBytesMax, log)) trim(log);
 }
 
 void Withheld::add_stored(const ChannelLog& log, const RangeSet& forgotten) {
@@ -41,8 +47,12 @@ void Withheld::add_stored(const ChannelLog& log, const RangeSet& forgotten) {
 void Withheld::trim(const ChannelLog& log) {
   if (empty()) return;
   std::map<std::string_view, Seq> first_recent;
-  for (const auto& [origin, origin_log] : log.origins)
-    first_recent.emplace(epoch_of(origin), origin_log.first_recent());
+  for (const auto& [epoch, ranges] : by_epoch_.entries())
+    first_recent.emplace(epoch, 0);
+  for (const auto& [origin, origin_log] : log.origins) {
+    const auto named = first_recent.find(epoch_of(origin));
+    if (named != first_recent.end() && named->second == 0) named->second = origin_log.first_recent();
+  }
   RangeSet kept;
   for (const auto& [epoch, ranges] : by_epoch_.entries()) {
     const Seq first = first_recent[epoch];
@@ -51,7 +61,7 @@ void Withheld::trim(const ChannelLog& log) {
     }
   }
   // Only removals of strokes that do not exist take that much.
-  by_epoch_ = kept.memory_bytes() <= kTrimmedBytesMax ? std::move(kept) : RangeSet();
+  by_epoch_ = fits(kept, kTrimmedBytesMax, log) ? std::move(kept) : RangeSet();
 }
 
 bool Withheld::has(const Stroke& stroke) const {

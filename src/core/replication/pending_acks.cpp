@@ -24,16 +24,18 @@ void PendingAcks::add(ChannelLog& log, const Origin& origin, PendingAck ack) {
     return other.seq == ack.seq && other.asker.conn == ack.asker.conn && other.asker.id == ack.asker.id;
   });
   if (!pending) {
+    log.activate(origin_log);
     ack.order = ++last_order_;
     acks.insert(at, std::move(ack));
     if (retried) ++log.retried_acks;
     if (!std::exchange(log.acks_listed, true)) channels_.emplace_back(&log);
     if (++size_ > max_) refuse_oldest();
   }
-  // Peers may have confirmed their copies to another node than this one.
-  if (retried) ask_for_heads(log, retried_[&log]);
   check(log, origin_log);
-  if (retried && !acks.empty()) replication_.offer_now(log);
+  if (!retried || acks.empty() || log.retried_acks == 0) return;
+  // Peers may have confirmed their copies to another node than this one.
+  ask_for_heads(log, retried_[&log]);
+  replication_.offer_now(log, origin_log);
 }
 
 /// Removes the acks for which `done` holds. It answers them.
@@ -98,7 +100,7 @@ void PendingAcks::refuse(ChannelLog& log, OriginLog& origin_log, Seq seq, Append
 }
 
 void PendingAcks::refuse_all(ChannelLog& log) {
-  for (auto& [origin, origin_log] : log.origins) {
+  for (OriginLog& origin_log : log.active()) {
     remove(log, origin_log, [&](const PendingAck& ack) {
       turn_.emit(SendError{ack.asker.conn, ack.asker.id, ErrorCode::deleted, "the channel was deleted", 0});
       return true;
@@ -112,7 +114,7 @@ void PendingAcks::refuse_oldest() {
   std::vector<std::uint64_t> orders;
   orders.reserve(size_);
   for (const ChannelRef& log : channels_) {
-    for (const auto& [origin, origin_log] : log->origins) {
+    for (const OriginLog& origin_log : log->active()) {
       for (const PendingAck& ack : origin_log.pending_acks)
         orders.push_back(ack.order);
     }
@@ -120,7 +122,7 @@ void PendingAcks::refuse_oldest() {
   const auto last = orders.begin() + static_cast<std::ptrdiff_t>(orders.size() / 16);
   std::nth_element(orders.begin(), last, orders.end());
   for (const ChannelRef& log : channels_) {
-    for (auto& [origin, origin_log] : log->origins) {
+    for (OriginLog& origin_log : log->active()) {
       if (origin_log.pending_acks.empty()) continue;
       remove(*log, origin_log, [&](const PendingAck& ack) {
         if (ack.order > *last) return false;
@@ -144,7 +146,7 @@ void PendingAcks::ask_for_heads(ChannelLog& log, MonotonicMs& asked_ms) {
 
 void PendingAcks::check_all() {
   for (const ChannelRef& log : channels_) {
-    for (auto& [origin, origin_log] : log->origins)
+    for (OriginLog& origin_log : log->active())
       check(*log, origin_log);
   }
 }
@@ -160,8 +162,7 @@ void PendingAcks::tick() {
   for (std::size_t left = std::min(channels_.size(), kTidiedPerTick); left > 0; --left) {
     const ChannelRef log = channels_.front();
     channels_.pop_front();
-    log->acks_listed = std::any_of(log->origins.begin(), log->origins.end(),
-                                   [](const auto& entry) { return !entry.second.pending_acks.empty(); });
+    log->acks_listed = log->has_pending_acks();
     if (log->acks_listed) channels_.push_back(log);
   }
   for (auto& [log, asked_ms] : retried_) {

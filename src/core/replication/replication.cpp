@@ -17,19 +17,12 @@ constexpr std::size_t kWokenOffersMax = 30'000;
 constexpr std::size_t kSearchedAtOnce = 5000;
 /// Channels whose missing strokes a report counts one by one.
 constexpr std::size_t kCountedExactly = 1000;
-/// In most channels, at most so many origins draw at the same time.
-constexpr std::size_t kUsualOrigins = 4;
 /// Of one message.
 constexpr std::size_t kHeadsBytes = std::size_t{256} << 10;
 
 /// Anti-entropy compares the channels of which both nodes are homes.
 bool is_compared(const ChannelLog& log, NodeIx peer) {
   return log.self_home && log.is_home(peer);
-}
-
-bool has_pending_acks(const ChannelLog& log) {
-  return std::any_of(log.origins.begin(), log.origins.end(),
-                     [](const auto& origin) { return !origin.second.pending_acks.empty(); });
 }
 
 }  // namespace
@@ -125,6 +118,7 @@ void Replication::queue_head_update(ChannelLog& log, OriginLog& origin_log, Node
     return !membership_.up(from) || origin != make_origin(cluster_.id(from), membership_.peer(from).epoch);
   };
   if (!log.self_home && origin != logs_.own() && !(log.homes.empty() && has_ended())) return;
+  log.activate(origin_log);
   origin_log.head_update_queued = true;
   if (!std::exchange(states_.of(log).head_update_queued, true)) head_updates_.push_back({turn_.ms(), &log});
 }
@@ -140,6 +134,7 @@ void Replication::track(NodeIx peer, ChannelLog& log, OriginLog& origin_log) {
   if (!cluster_.is_contact(peer) || copies_.has_all(peer, origin_log)) return;
   PeerProgress& progress = copies_.of(peer, origin_log);
   if (progress.due != 0) return;
+  log.activate(origin_log);
   progress.due = origin_log.committed();
   progress.due_since_ms = turn_.ms();
   const bool own = origin_log.origin() == logs_.own();
@@ -173,6 +168,10 @@ void Replication::on_confirmed(NodeIx peer, ChannelLog& log, OriginLog& origin_l
 void Replication::offer_all(NodeIx peer, ChannelLog& log) {
   for (auto& [origin, origin_log] : log.origins)
     track(peer, log, origin_log);
+  hurry_offer(peer, log);
+}
+
+void Replication::hurry_offer(NodeIx peer, ChannelLog& log) {
   if (OpenOffer* offer = find_offer(log, peer)) {
     offer->urgent = true;
     plan_offer(log, *offer, turn_.ms());
@@ -190,11 +189,13 @@ void Replication::plan_offer(ChannelLog& log, OpenOffer& offer, MonotonicMs ms) 
   peers_[offer.peer].offers.plan(log, offer.next_ms, ms);
 }
 
-void Replication::offer_now(ChannelLog& log) {
-  for (const NodeIx home : log.all_homes())
-    offer_all(home, log);
-  for (const NodeIx standin : standins_.of(log))
-    offer_all(standin, log);
+void Replication::offer_now(ChannelLog& log, OriginLog& origin_log) {
+  for (const std::vector<NodeIx>* const peers : {&log.all_homes(), &standins_.of(log)}) {
+    for (const NodeIx peer : *peers) {
+      track(peer, log, origin_log);
+      hurry_offer(peer, log);
+    }
+  }
   standins_.watch(log);
   standins_.choose(log);
   offer_to_new_standins();
@@ -210,7 +211,7 @@ std::vector<Replication::Due> Replication::due_of_home(NodeIx peer) const {
   for (ChannelLog* log : peers_[peer].offers.all()) {
     // A stand-in may never confirm: its home may be back first.
     if (!log->is_home(peer)) continue;
-    for (const auto& [origin, origin_log] : log->origins) {
+    for (const OriginLog& origin_log : log->active()) {
       const PeerProgress* progress = copies_.find(peer, origin_log);
       if (progress != nullptr && progress->due != 0) all.push_back({log, &origin_log, origin_log.committed()});
     }
@@ -228,7 +229,7 @@ void Replication::continue_search(NodeIx peer) {
   const auto search = [this, peer](ChannelLog& log) {
     if (!log.held() || !standins_.stores(peer, log)) return;
     // A pending ack does not wait for anti-entropy.
-    if (!is_compared(log, peer) || has_pending_acks(log)) offer_all(peer, log);
+    if (!is_compared(log, peer) || log.has_pending_acks()) offer_all(peer, log);
   };
   peers_[peer].after_restart.advance(Sweep::part_of(kSearchedAtOnce, logs_.channels().size()),
                                      [&](HashRange range) { logs_.for_each(range, search); });
@@ -258,13 +259,13 @@ void Replication::drop_offers(NodeIx peer) {
     if (log == nullptr) return;
     OpenOffer& offer = *find_offer(*log, peer);
     offer.next_ms = 0;
-    if (has_pending_acks(*log) || !standins_.have_confirmed(*log)) {
+    if (log->has_pending_acks() || !standins_.have_confirmed(*log)) {
       plan_offer(*log, offer, turn_.ms() + kOfferAgainMs);
       continue;
     }
     insert_sorted(dropped_for_, peer);
     erase_offer(*log, offer);
-    for (auto& [origin, origin_log] : log->origins)
+    for (OriginLog& origin_log : log->active())
       copies_.of(peer, origin_log).due = 0;
     standins_.release(*log);
   }
@@ -354,12 +355,13 @@ std::optional<MonotonicMs> Replication::add_offer(const ChannelLog& log, OpenOff
   Confirm unknown{log.name, {}};
   bool now = open.urgent;
   MonotonicMs next_ms = turn_.ms() + kOfferOthersMs;
-  for (const auto& [origin, origin_log] : log.origins) {
+  for (const OriginLog& origin_log : log.active()) {
     const PeerProgress* progress = copies_.find(open.peer, origin_log);
     if (progress == nullptr || progress->due == 0) continue;
     const MonotonicMs offer_ms = progress->due_since_ms + offer_after_ms(open.peer, origin_log);
     now = now || turn_.ms() >= offer_ms;
     next_ms = std::min(next_ms, offer_ms);
+    const Origin& origin = origin_log.origin();
     if (origin_log.running_hash() == kUnknownHash) {
       unknown.heads.set(origin, origin_log.committed());
       continue;
@@ -386,9 +388,10 @@ void Replication::send_head_updates() {
     states_.of(*log).head_update_queued = false;
     tidy(*log);
     Cursor::Map moved;
-    moved.reserve(std::min(log->origins.size(), kUsualOrigins));
-    for (auto& [origin, origin_log] : log->origins) {
-      if (std::exchange(origin_log.head_update_queued, false)) moved.emplace_back(origin, origin_log.committed());
+    moved.reserve(log->active().size());
+    for (OriginLog& origin_log : log->active()) {
+      if (std::exchange(origin_log.head_update_queued, false))
+        moved.emplace_back(origin_log.origin(), origin_log.committed());
     }
     const Confirm& confirm = confirms.emplace_back(Confirm{log->name, Cursor(std::move(moved))});
     const std::vector<NodeIx>& interested = interest_.interested(log->hash);
@@ -431,7 +434,7 @@ void Replication::report(NodeIx peer, PeerStatus& status) const {
   const Peer& of = peers_[peer];
   status.antientropy_bytes += of.offer_bytes;
   of.offers.visit_first(kCountedExactly, [&](const ChannelLog& log) {
-    for (const auto& [origin, origin_log] : log.origins) {
+    for (const OriginLog& origin_log : log.active()) {
       const PeerProgress* progress = copies_.find(peer, origin_log);
       if (progress == nullptr || progress->due == 0) continue;
       status.lag_strokes += origin_log.committed() - std::min(origin_log.committed(), progress->match);

@@ -46,9 +46,9 @@ class Replication : Basics {
   void tell_head(NodeIx peer, ChannelLog& log, OriginLog& origin_log);
   /// The peer has committed the origin's strokes up to `seq`.
   void on_confirmed(NodeIx peer, ChannelLog& log, OriginLog& origin_log, Seq seq);
-  /// A publish waits for more copies of strokes that the channel had before. They are offered to the homes at once, and
+  /// A publish waits for more copies of strokes that the origin had before. They are offered to the homes at once, and
   /// homes that are slow or down get stand-ins for them as for new strokes.
-  void offer_now(ChannelLog& log);
+  void offer_now(ChannelLog& log, OriginLog& origin_log);
   /// An earlier process has stored strokes of the channel that its homes may lack.
   void on_changed(ChannelLog& log);
   /// Offers all of the channel's strokes to the peer until it has confirmed them.
@@ -131,6 +131,8 @@ class Replication : Basics {
   /// How long the peer has to confirm strokes before they are offered.
   MonotonicMs offer_after_ms(NodeIx peer, const OriginLog& origin_log) const;
   void track(NodeIx peer, ChannelLog& log, OriginLog& origin_log);
+  /// The next tick offers whatever the peer has yet to confirm.
+  void hurry_offer(NodeIx peer, ChannelLog& log);
   void offer_to_new_standins();
   void plan_offer(ChannelLog& log, OpenOffer& offer, MonotonicMs ms);
   void send_offers(NodeIx peer);

@@ -41,7 +41,7 @@ std::optional<MonotonicMs> StandIns::awaited_since(NodeIx peer, const ChannelLog
   };
   if (const OriginLog* own = log.find(logs_.own())) look_at(*own);
   if (log.retried_acks == 0) return since;
-  for (const auto& [origin, origin_log] : log.origins) {
+  for (const OriginLog& origin_log : log.active()) {
     if (!origin_log.pending_acks.empty()) look_at(origin_log);
   }
   return since;
@@ -166,9 +166,10 @@ std::vector<NodeIx> StandIns::order(const ChannelLog& log, MonotonicMs late_sinc
 }
 
 bool StandIns::is_due(const std::vector<NodeIx>& nodes, const ChannelLog& log) const {
-  for (const auto& [origin, origin_log] : log.origins) {
+  // From the end, because a home that catches up confirms the origins in order, and each confirmation comes here.
+  for (auto origin_log = log.active().rbegin(); origin_log != log.active().rend(); ++origin_log) {
     for (const NodeIx node : nodes) {
-      const PeerProgress* progress = copies_.find(node, origin_log);
+      const PeerProgress* progress = copies_.find(node, *origin_log);
       if (progress != nullptr && progress->due != 0) return true;
     }
   }
@@ -178,7 +179,7 @@ bool StandIns::is_due(const std::vector<NodeIx>& nodes, const ChannelLog& log) c
 void StandIns::release(ChannelLog& log) {
   if (of(log).empty() || is_due(log.all_homes(), log)) return;
   // Nothing depends on what a former stand-in has not confirmed.
-  for (auto& [origin, origin_log] : log.origins) {
+  for (OriginLog& origin_log : log.active()) {
     for (const NodeIx standin : of(log))
       copies_.of(standin, origin_log).due = 0;
   }

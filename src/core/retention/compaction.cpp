@@ -47,13 +47,6 @@ std::uint64_t strokes_named(const ChannelLog& log, const RangeSet& removes) {
   return named;
 }
 
-std::uint64_t strokes_in(const ChannelLog& log) {
-  std::uint64_t strokes = 0;
-  for (const auto& [origin, origin_log] : log.origins)
-    strokes += origin_log.committed();
-  return strokes;
-}
-
 /// The document of a drawing, or the drawing of a document.
 Channel partner_of(const Channel& channel) {
   return is_document(channel) ? Channel(drawing_of(channel)) : document_channel(channel);
@@ -273,7 +266,7 @@ void Compaction::on_committed(const std::vector<ChannelLogs::Appended>& strokes,
     const Stroke& stroke = *appended.stroke;
     if (stroke.removes != nullptr) {
       log.removed_recently += strokes_named(log, *stroke.removes);
-      const bool many = log.removed_recently >= std::max(kManyRemoved, strokes_in(log) / kLargePart);
+      const bool many = log.removed_recently >= std::max(kManyRemoved, log.committed_strokes() / kLargePart);
       log.withheld.add(log, *stroke.removes);
       // Nodes merge the strokes of a document, and nobody looks for the old ones.
       const bool soon =

@@ -221,11 +221,9 @@ void CatchUp::pull_from_holders(ChannelLog& log, State& state) {
 }
 
 void CatchUp::pull_remote_heads(ChannelLog& log, State& state) {
-  if (state.remote_heads.empty()) return;
-  const Cursor have = log.appended();
   for (auto it = state.remote_heads.begin(); it != state.remote_heads.end();) {
     RemoteHead& head = it->second;
-    if (have.at(it->first) >= head.seq) {
+    if (const OriginLog* const ours = log.find(it->first); ours != nullptr && ours->appended() >= head.seq) {
       it = state.remote_heads.erase(it);
       continue;
     }
@@ -307,9 +305,11 @@ void CatchUp::note_remote_head(NodeIx peer, ChannelLog& log, const Origin& origi
     head.seq = std::max(seq, head.seq);
     head.peer = peer;
   }
-  plan_look(log, state);
+  // One message can name thousands of origins, so nothing here walks through all remote heads for each of them.
+  looks_.plan(log, state.look_ms, std::max(head.due_ms, turn_.ms() + kTickMs));
   if (head.due_ms > turn_.ms()) return;
-  replace_mute_pulls(log, state);
+  const auto asks_it = [&head](const PullInFlight& pull) { return pull.peer == head.peer; };
+  if (std::none_of(state.pulls.begin(), state.pulls.end(), asks_it)) replace_mute_pulls(log, state);
   queue(log, state);
 }
 

@@ -85,11 +85,6 @@ void add_store(const Snapshot& now, Problems& out) {
         "), so clients see different drawings. The log names them after the word fork; docs/operating/monitoring.md "
         "explains the repair.");
   }
-  if (core.channel_origins_max > kOriginsMany) {
-    out.push_back("A channel on " + core.self + " has strokes of " + std::to_string(core.channel_origins_max) +
-                  " node processes. Its cursor is long, which slows down returning clients. Restart nodes less often, "
-                  "or continue in a new channel.");
-  }
   if (core.standins != 0) {
     const std::string behind =
         peers_that(core, [](const PeerStatus& peer) { return !is_reachable(peer) || peer.lag_strokes != 0; });

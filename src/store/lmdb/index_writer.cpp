@@ -101,6 +101,17 @@ void IndexWriter::set_heads(const Channel& channel, const std::vector<StoredHead
   replace(channel, before, after);
 }
 
+bool IndexWriter::move_heads(const Channel& channel, std::uint64_t hash_change, bool has_removals) {
+  const std::optional<IndexEntry> before = entry(channel);
+  if (!before) return false;
+  IndexEntry after = *before;
+  after.state_hash ^= hash_change;
+  after.has_removals = after.has_removals || has_removals;
+  after.is_changed = true;
+  replace(channel, before, after);
+  return true;
+}
+
 void IndexWriter::add_deletion(std::string_view name, const DeletionPlace& place) {
   const std::string key = index_key(IndexKind::deletion, name);
   std::string_view known;

@@ -21,6 +21,8 @@ class IndexWriter {
 
   /// The channel has these heads now; none: it is erased.
   void set_heads(const Channel& channel, const std::vector<StoredHead>& heads);
+  /// Heads of the channel were replaced, which flips the bits `hash_change` of its state hash. False: the channel has no entry.
+  bool move_heads(const Channel& channel, std::uint64_t hash_change, bool has_removals);
   /// `name`: a core::DeletedName.
   void add_deletion(std::string_view name, const DeletionPlace& place);
   void add_revocation(const Revocation& revocation, const DeletionPlace& place);

@@ -408,11 +408,18 @@ ReadDone LmdbStore::read(const Read& read) {
 
 ReadDone LmdbStore::read_once(const Read& read) {
   const auto snapshot = snapshots_.take();
+  ReadDone done = read_strokes(*snapshot, read);
+  done.forgotten = forgotten_in(snapshot->txn, tables_, read.channel).value_or(RangeSet());
+  return done;
+}
+
+/// Leaves out ReadDone::forgotten. That can name every origin, and compaction reads the origins one by one.
+ReadDone LmdbStore::read_strokes(Snapshot& snapshot, const Read& read) {
   ReadDone done;
   done.ticket = read.ticket;
   if (read.since) {
-    for_each_log(*snapshot, read.channel, read.only, [&](const Log& log) {
-      RunReader strokes(*snapshot->strokes, RecordKind::strokes, read.channel, log.origin);
+    for_each_log(snapshot, read.channel, read.only, [&](const Log& log) {
+      RunReader strokes(*snapshot.strokes, RecordKind::strokes, read.channel, log.origin);
       done.after.set(log.origin,
                      log.head.ts < *read.since ? log.head.seq : strokes.last_before(*read.since, log.head.seq));
       return true;
@@ -422,20 +429,15 @@ ReadDone LmdbStore::read_once(const Read& read) {
   }
   Page page(read, done);
   std::optional<RemovedStrokes> removed;
-  if (read.removed != Read::Removed::none) {
-    removed.emplace(snapshot->txn, tables_, read);
-    done.forgotten = removed->forgotten();
-  } else {
-    done.forgotten = forgotten_in(snapshot->txn, tables_, read.channel).value_or(RangeSet());
-  }
-  for_each_log(*snapshot, read.channel, read.only, [&](const Log& log) {
+  if (read.removed != Read::Removed::none) removed.emplace(snapshot.txn, tables_, read);
+  for_each_log(snapshot, read.channel, read.only, [&](const Log& log) {
     done.more = read.removed == Read::Removed::alone
                     ? !removed->add_alone(log.origin, done.after.at(log.origin), log.head.seq, page)
-                    : !read_log(*snapshot, read.channel, log, removed ? &*removed : nullptr, page, done);
+                    : !read_log(snapshot, read.channel, log, removed ? &*removed : nullptr, page, done);
     return !done.more;
   });
   for (const ReadDone::Damaged& record : done.damaged)
-    check_repaired(read.channel, record, mdb_txn_id(snapshot->txn));
+    check_repaired(read.channel, record, mdb_txn_id(snapshot.txn));
   return done;
 }
 
@@ -536,7 +538,7 @@ bool LmdbStore::for_each_page(const Compact& compact, const Origin& origin, Comp
   Read read{0, compact.channel, {}, bytes_max, strokes_max, origin};
   while (read.after.at(origin) < upto) {
     const MutexLock lock(replace_mutex_);
-    ReadDone page = this->read(read);
+    ReadDone page = with_heads_mended([&] { return read_strokes(*snapshots_.take(), read); });
     answer.damaged.insert(answer.damaged.end(), page.damaged.begin(), page.damaged.end());
     while (!page.strokes.empty() && page.strokes.back()->seq > upto)
       page.strokes.pop_back();

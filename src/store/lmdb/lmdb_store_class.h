@@ -96,6 +96,7 @@ class LmdbStore final : public Store {
   void clear_dead_readers() REQUIRES(write_mutex_);
 
   ReadDone read_once(const Read& read);
+  ReadDone read_strokes(Snapshot& snapshot, const Read& read);
   template <typename Visit>
   void for_each_log(Snapshot& snapshot, const Channel& channel, const Origin& only, const Visit& visit);
   bool read_log(Snapshot& snapshot, const Channel& channel, const Log& log, RemovedStrokes* removed, Page& page,

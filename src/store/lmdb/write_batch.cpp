@@ -10,6 +10,7 @@
 #include "model/gaps.h"
 #include "model/removal_marks.h"
 #include "model/revocation_stroke.h"
+#include "model/state_hash.h"
 #include "store/lmdb/deleted_mark.h"
 #include "store/lmdb/removed_strokes.h"
 #include "store/lmdb/run_reader.h"
@@ -128,9 +129,24 @@ void WriteBatch::put_heads() {
   for (const auto& [key, head] : heads_) {
     std::array<char, kHeadValueBytes> value;
     encode_head(key, head, value.data());
+    note_head(key, head);
     put(txn_, tables_.heads, key, {value.data(), value.size()});
-    new_heads_.emplace(channel_in_head_key(key));
   }
+}
+
+void WriteBatch::note_head(std::string_view key, const Head& head) {
+  const Channel channel(channel_in_head_key(key));
+  std::string_view stored;
+  const auto old = get(txn_, tables_.heads, key, stored) ? decode_head(key, stored) : std::nullopt;
+  if (!old) {
+    new_heads_.insert(channel);
+    return;
+  }
+  const Origin origin(origin_in_head_key(key, Key::of_heads(channel).bytes()));
+  MovedHeads& moved = moved_heads_[channel];
+  moved.hash_change ^=
+      core::head_hash(origin, old->seq, old->running_hash) ^ core::head_hash(origin, head.seq, head.running_hash);
+  moved.has_removals = moved.has_removals || head.has_removals;
 }
 
 void WriteBatch::finish() {
@@ -139,6 +155,10 @@ void WriteBatch::finish() {
   ops_.flush();
   strokes_.finish();
   if (history_) history_->finish();
+  for (const auto& [channel, moved] : std::exchange(moved_heads_, {})) {
+    if (!tables_.has_index() || new_heads_.count(channel) != 0) continue;
+    if (!index_.move_heads(channel, moved.hash_change, moved.has_removals)) new_heads_.insert(channel);
+  }
   std::string made;
   while (tables_.has_index() && !new_heads_.empty()) {
     const Channel& channel = *new_heads_.begin();

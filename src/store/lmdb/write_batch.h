@@ -106,6 +106,13 @@ class WriteBatch {
   std::uint64_t pages_max() const;
 
  private:
+  struct MovedHeads {
+    std::uint64_t hash_change = 0;
+    bool has_removals = false;
+  };
+
+  /// Before the head is written: notes what finish() has to tell the index.
+  void note_head(std::string_view key, const Head& head);
   void advance_head(const Append::Item& item);
   Head& head_of(const Stroke& stroke);
   Head stored_head(const Stroke& stroke, const Key& key);
@@ -126,7 +133,10 @@ class WriteBatch {
   OpWriter ops_;
   std::optional<RunWriter> history_;
   IndexWriter index_;
-  std::set<Channel, std::less<>> new_heads_;  ///< the channels that have some, or fewer
+  std::set<Channel, std::less<>>
+      new_heads_;  ///< channels with new, mended or erased heads: all their heads are read again
+  std::map<Channel, MovedHeads>
+      moved_heads_;  ///< channels in which known origins have continued, which needs no such read
   const std::uint64_t page_bytes_;
   /// By their keys. Those of the strokes so far.
   std::map<std::string, Head, std::less<>> heads_;

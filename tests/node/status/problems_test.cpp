@@ -42,7 +42,7 @@ std::vector<std::string> problems_of(const Snapshot& now) {
 
 TEST(Problems, AHealthyNodeHasNone) {
   Snapshot now = healthy();
-  now.core.channel_origins_max = 300;
+  now.core.channel_origins_max = 5000;
   EXPECT_THAT(problems_of(now), IsEmpty());
 }
 
@@ -315,13 +315,11 @@ TEST(Problems, BytesOfDeletedStrokes) {
   EXPECT_THAT(problems_of(now), IsEmpty());
 }
 
-TEST(Problems, ForksLongCursorsAndStandIns) {
+TEST(Problems, ForksAndStandIns) {
   Snapshot now = healthy();
   now.core.forks = 2;
-  now.core.channel_origins_max = 301;
   now.core.standins = 4;
-  EXPECT_THAT(problems_of(now),
-              ElementsAre(HasSubstr("2 times"), HasSubstr("301 node processes"), HasSubstr("4 channels")));
+  EXPECT_THAT(problems_of(now), ElementsAre(HasSubstr("2 times"), HasSubstr("4 channels")));
 }
 
 TEST(Problems, DamagedStrokesNameTheirDrawingsAndTheNodesThatMayHaveThem) {
