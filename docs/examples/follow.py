@@ -70,7 +70,7 @@ def typed(op, text):
     if text == "undo":
         removes = last_own_stroke()
     elif text == "clear":
-        removes = {origin: [[1, seq]] for origin, seq in cursor.items()}
+        removes = {copy["origin"]: [[1, cursor[copy["origin"]]]] for same in copies.values() for copy in same}
     else:
         return publish(op, data=text)
     if removes:

@@ -40,8 +40,9 @@ inline constexpr Needs<Request> needs = undeclared<Request>();
 
 constexpr std::size_t kCursorEntryBytes = 128;
 
-inline std::size_t cursor_bytes(const Subscribe& subscribe) {
-  return subscribe.start.cursor.size() * kCursorEntryBytes;
+template <typename Request>
+std::size_t cursor_bytes(const Request& request) {
+  return request.start.cursor.size() * kCursorEntryBytes;
 }
 inline std::size_t stroke_bytes(const Publish& publish) {
   return publish.data.size() + (publish.removes == nullptr ? 0 : publish.removes->memory_bytes());
@@ -86,7 +87,7 @@ inline constexpr Needs<SignalSent> needs<SignalSent>{Right::write, CountsAs::sig
 template <>
 inline constexpr Needs<PresenceRequest> needs<PresenceRequest>{Right::read, CountsAs::nothing, no_bytes, no_fault};
 template <>
-inline constexpr Needs<HistoryRequest> needs<HistoryRequest>{Right::read, CountsAs::nothing, no_bytes, no_fault};
+inline constexpr Needs<HistoryRequest> needs<HistoryRequest>{Right::read, CountsAs::nothing, cursor_bytes, no_fault};
 
 /// The channel of a request, or the drawing whose file or document it is for.
 template <typename Request>

@@ -599,6 +599,7 @@ void Connection::check_deadlines(std::uint64_t tick, MonotonicMs now_ms) {
       // From now on websocketpp has a timer for it.
       if (started_) return;
       due_ms = phase_since_ms_ + (idle() ? kHttpIdleMs : kHandshakeMs);
+      if (http_ != nullptr) due_ms += http_->reader.query_bytes() / kMessageBytesPerMs;
       if (now_ms >= due_ms && (http_ == nullptr || in_tls_handshake())) return cut();
       break;
     case Phase::receiving:

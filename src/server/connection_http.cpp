@@ -92,7 +92,7 @@ void compress(HttpResponse& response, Deflater& deflater) {
 
 void Connection::read_request() {
   std::string& buffer = http_->buffer;
-  buffer.resize(std::clamp(http_->reader.body_left(), kReadBytes, kBodyReadBytes));
+  buffer.resize(std::clamp(http_->reader.body_left() + http_->reader.query_bytes(), kReadBytes, kBodyReadBytes));
   async_read_at_least(1, buffer.data(), buffer.size(), [this](const std::error_code& error, std::size_t size) {
     if (error) return websocket_->terminate(error);
     guarded([&] { on_request_read(size); });
@@ -112,16 +112,21 @@ void Connection::on_request_read(std::size_t size) {
 void Connection::continue_request() {
   const HttpReader& reader = http_->reader;
   const HttpReader::State state = reader.state();
-  if (state == HttpReader::State::head) return read_request();
+  // A complete head has its query three times: as it arrived, parsed, and in the request to the node.
+  const std::size_t query_bytes = (state == HttpReader::State::head ? 1 : 3) * reader.query_bytes();
+  const auto refuse = [this] {
+    respond(http_error(503, "unfinished requests of your address take too much memory: see limits.memory"));
+  };
+  if (state == HttpReader::State::head) return hold_bytes(query_bytes) ? read_request() : refuse();
+  // The head may name another address, for which the bytes count from now on.
+  if (phase_ == Phase::handshake) hold_bytes(0);
   if (state == HttpReader::State::complete && websocketpp::processor::is_websocket_handshake(reader.request())) {
     return start_websocket();
   }
   if (phase_ == Phase::handshake) {
     if (auto answer = begin_request()) return respond(std::move(*answer));
   }
-  if (!hold_bytes(reader.body_bytes())) {
-    return respond(http_error(503, "unfinished requests of your address take too much memory: see limits.memory"));
-  }
+  if (!hold_bytes(query_bytes + reader.body_bytes())) return refuse();
   state == HttpReader::State::complete ? ask_node() : read_request();
 }
 

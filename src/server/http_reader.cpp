@@ -13,6 +13,7 @@
 
 #include "base/text.h"
 #include "server/http.h"
+#include "server/limits.h"
 
 namespace inkmesh::server {
 namespace {
@@ -100,7 +101,10 @@ HttpReader::State HttpReader::read(std::string_view bytes) {
     head_ += bytes;
     const std::size_t end = head_.find(kBlankLine, searched);
     const std::size_t size = end == std::string::npos ? head_.size() : end + kBlankLine.size();
-    if (size > websocketpp::http::max_header_size) {
+    find_query();
+    if (query_bytes() > kCursorRequestBytesMax)
+      return refuse(431, "the request's query has more than " + std::to_string(kCursorRequestBytesMax) + " bytes");
+    if (size - query_bytes() > websocketpp::http::max_header_size) {
       return refuse(431, "the request's line and headers have more than " +
                              std::to_string(websocketpp::http::max_header_size) + " bytes");
     }
@@ -122,13 +126,34 @@ HttpReader::State HttpReader::read(std::string_view bytes) {
   return state_;
 }
 
+void HttpReader::find_query() {
+  if (query_begin_ == 0) {
+    constexpr std::string_view channels = " /channels/";
+    // Enough for a method and a path with a percent-encoded channel.
+    const std::string_view start = std::string_view(head_).substr(0, 4 * kChannelBytesMax);
+    const std::size_t space = start.find_first_of(" \r");
+    if (space == std::string_view::npos || start.substr(space, channels.size()) != channels) return;
+    const std::size_t mark = start.find_first_of("? \r", space + 1);
+    if (mark == std::string_view::npos || start[mark] != '?') return;
+    query_begin_ = query_end_ = mark + 1;
+  }
+  query_end_ = std::min(head_.find_first_of(" \r", query_end_), head_.size());
+}
+
+/// websocketpp would count the query towards its fixed limit.
+void HttpReader::parse_line(std::string line) {
+  line.erase(query_begin_, query_bytes());
+  request_.consume(line.data(), line.size());
+  request_.set_uri(request_.get_uri() + head_.substr(query_begin_, query_bytes()));
+}
+
 HttpReader::State HttpReader::parse_head() {
   const std::size_t line = head_.find(kLineEnd) + kLineEnd.size();
   const HeaderNames names(std::string_view(head_).substr(line));
   try {
     // The length of the body is checked below.
     request_.set_max_body_size(SIZE_MAX);
-    request_.consume(head_.data(), line);
+    parse_line(head_.substr(0, line));
     if (has_stray_ends(head_)) return refuse(400, "a line of the head has a CR, an LF or a zero byte");
     const std::string& version = request_.get_version();
     if (!is_version(version)) return refuse(400, "the request's line must be as in: GET /path HTTP/1.1");

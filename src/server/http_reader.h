@@ -39,6 +39,10 @@ class HttpReader {
   bool idle() const {
     return head_.empty();
   }
+  /// The bytes that are here of the query of a channel's URL. It may hold a long cursor, so it has a limit of its own.
+  std::size_t query_bytes() const {
+    return query_end_ - query_begin_;
+  }
   /// From State::body on.
   const Request& request() const {
     return request_;
@@ -68,12 +72,16 @@ class HttpReader {
   }
 
  private:
+  void find_query();
   State parse_head();
+  void parse_line(std::string line);
   State refuse(int status, std::string reason);
 
   std::size_t document_bytes_max_ = LimitSettings().document_message_bytes;
   State state_ = State::head;
   std::string head_;
+  std::size_t query_begin_ = 0;  ///< in head_; 0: it has none so far
+  std::size_t query_end_ = 0;
   Request request_;
   std::size_t body_left_ = 0;
   std::string body_;

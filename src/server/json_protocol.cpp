@@ -91,6 +91,6 @@ class JsonProtocol : public ClientProtocol {
 }  // namespace
 
 const Endpoint kJsonEndpoint = {
-    "/ws", "inkmesh.v1", false, "text frames with JSON", kFrameBytesMax, make_protocol<JsonProtocol>};
+    "/ws", "inkmesh.v1", false, "text frames with JSON", kCursorRequestBytesMax, make_protocol<JsonProtocol>};
 
 }  // namespace inkmesh::server

@@ -46,6 +46,9 @@ constexpr std::uint64_t kServeCreditUs = 2'000;
 /// The most that one read of a client counts.
 constexpr std::uint64_t kChargeUsMax = 5'000;
 
+/// Of a JSON message, and of the query of a channel's URL. Both can carry a cursor, which grows by one origin with each restart.
+constexpr std::size_t kCursorRequestBytesMax = std::size_t{512} << 10;
+
 // Sizes.
 constexpr std::size_t kHttpBytesMax = std::size_t{64} << 20;  ///< unsent bodies of HTTP answers, of the whole server
 constexpr std::size_t kAnswersBytesMin = 4'096;               ///< unsent answers that do not stop reading in any case

@@ -78,7 +78,7 @@ constexpr const char* kSubscribe = R"({"type":"subscribe","id":1,"channel":"d"})
 
 TEST_F(ClientProtocolTest, HelloGetsAWelcomeWithTheNodeAndItsLimits) {
   const std::string welcome = say(R"({"type":"hello","client":"ann"})");
-  for (const char* part : {R"("type":"welcome")", R"("node":"ws1")", R"("client":"ann")", R"("message_bytes":98304)",
+  for (const char* part : {R"("type":"welcome")", R"("node":"ws1")", R"("client":"ann")", R"("message_bytes":524288)",
                            R"("channels":12)", R"("publish_per_s":5)"}) {
     EXPECT_TRUE(has(welcome, part)) << part << " in " << welcome;
   }

@@ -67,14 +67,14 @@ TEST_F(Hazards, TextThatIsNotUtf8ClosesWith1007AndBinaryWith1003) {
 TEST_F(Hazards, AMessageOverTheLimitClosesWith1009AndOneAtTheLimitIsRead) {
   start();
   const std::string begin = R"({"type":"ping","pad":")";
-  const std::string fits = begin + std::string(kFrameBytesMax - begin.size() - 2, 'x') + "\"}";
-  ASSERT_EQ(fits.size(), kFrameBytesMax);
+  const std::string fits = begin + std::string(kCursorRequestBytesMax - begin.size() - 2, 'x') + "\"}";
+  ASSERT_EQ(fits.size(), kCursorRequestBytesMax);
   RawClient one = client();
   one.open().send_text(fits);
   EXPECT_EQ(one.read_text(), R"({"type":"pong"})");
 
   EXPECT_EQ(close_code_for(client_frame(kFin | kText, fits + " ")), 1009U);
-  const std::string half = std::string(kFrameBytesMax / 2 + 1, ' ');
+  const std::string half = std::string(kCursorRequestBytesMax / 2 + 1, ' ');
   EXPECT_EQ(close_code_for(client_frame(kText, half) + client_frame(kFin, half)), 1009U) << "in fragments";
   // An announced length of 2^63 - 1 bytes.
   EXPECT_EQ(close_code_for(std::string("\x81\xFF\x7F\xFF\xFF\xFF\xFF\xFF\xFF\xFF", 10) + "mask"), 1009U);

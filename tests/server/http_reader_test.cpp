@@ -4,6 +4,7 @@
 
 #include "inkmesh/types.h"
 #include "server/http_reader.h"
+#include "server/limits.h"
 
 namespace inkmesh::server::test::http_reader_test {
 namespace {
@@ -50,6 +51,25 @@ TEST(HttpReader, RequestsWhoseEndIsUncertainAreRefused) {
   EXPECT_EQ(status("Content-Length: 99999999999999999999\r\n"), 413);
   EXPECT_EQ(status("Content-Length: " + std::to_string(kFrameBytesMax + 1) + "\r\n"), 413);
   EXPECT_EQ(status("X: " + std::string(16'000, 'x') + "\r\n"), 431);
+}
+
+TEST(HttpReader, OnlyTheQueryOfAChannelMayBeLong) {
+  const std::string query(kCursorRequestBytesMax, 'x');
+  for (const std::size_t part : {std::size_t{7}, 2 * query.size()}) {
+    const auto status = [part](const std::string& target, const std::string& header = "x") {
+      const std::string head = "GET " + target + " HTTP/1.1\r\nHost: x\r\nX: " + header + "\r\n\r\n";
+      HttpReader reader;
+      for (std::size_t at = 0; at < head.size() && reader.state() == State::head; at += part)
+        reader.read(std::string_view(head).substr(at, part));
+      return reader.state() == State::complete && reader.request().get_uri() == target ? 200 : reader.status();
+    };
+    EXPECT_EQ(status("/channels/a/strokes?" + query), 200);
+    EXPECT_EQ(status("/channels/a/strokes?" + query + "x"), 431);
+    EXPECT_EQ(status("/channels/a/strokes?" + query, std::string(16'000, 'x')), 431);
+    EXPECT_EQ(status("/channels/a/strokes?a\nb"), 400);
+    EXPECT_EQ(status("/channels/" + query), 431);
+    EXPECT_EQ(status("/status?" + query), 431);
+  }
 }
 
 TEST(HttpReader, ABodyThatWouldHaveToBeUnpackedIsRefusedOnEveryRoute) {

@@ -98,8 +98,8 @@ TEST_F(LongMessages, TheRefusalNamesTheLimitAndFollowsEarlierMessages) {
   EXPECT_EQ(next(packing), refusal);
 
   RawClient json = client();
-  json.open().send_text(std::string(kFrameBytesMax + 1, ' '));
-  EXPECT_EQ(next(json), "1009 the message is over the limit for a message (96KiB)");
+  json.open().send_text(std::string(kCursorRequestBytesMax + 1, ' '));
+  EXPECT_EQ(next(json), "1009 the message is over the limit for a message (512KiB)");
 }
 
 TEST_F(LongMessages, AClientThatReadsOnlyAfterItsUploadGetsTheRefusal) {

@@ -154,10 +154,10 @@ export class Editor extends Emitter {
   /** Erases everything that has arrived. Strokes that others draw at this moment may stay. */
   clear() {
     const strokes = [...this.strokes, ...this.waiting];
-    if (!strokes.length) return;
-    const all = /** @type {any} */ (this.subscription.cursor);
-    for (const origin in all) all[origin] = [[1, all[origin]]];
-    this.#did(this.#do({ draw: [], erase: strokes }, all));
+    // Gaps keep `removes` forever, so origins that an earlier clear has emptied are not named again.
+    const all = /** @type {import('./number_ranges.js').Removes} */ ({});
+    for (const stroke of this.strokes) all[stroke.origin] = [[1, this.subscription._cursor[stroke.origin]]];
+    if (strokes.length) this.#did(this.#do({ draw: [], erase: strokes }, all));
   }
 
   /**
@@ -194,7 +194,7 @@ export class Editor extends Emitter {
     if (step) to.push(this.#do(step));
     this.emit('steps');
     this.#report();
-    return step !== undefined;
+    return Boolean(step);
   }
 
   /** What is left to do of a step: others may have changed its shapes, erased them or brought them back. */
@@ -310,8 +310,8 @@ export class Editor extends Emitter {
       if (stroke.client === this.client.client) this.#endWaiting(stroke.op);
     }
     // Own strokes whose number has arrived within a gap do not follow.
-    const { cursor } = this.subscription;
-    for (const [op, { ack }] of this.#waiting) if (ack && cursor[ack.origin] >= ack.seq) this.#endWaiting(op);
+    for (const { op, ack } of this.waiting)
+      if (ack && this.subscription._cursor[ack.origin] >= ack.seq) this.#endWaiting(op);
     this.#addToDrawing(strokes);
     // Own strokes that were erased before their number was known.
     const undone = drawn.filter((stroke) => this.#isOwn(stroke) && this.client._outbox.isCancelled(stroke.op));

@@ -2,7 +2,7 @@ import { Alarm } from './clock.js';
 import { Emitter } from './emitter.js';
 import { isTemporary } from './errors.js';
 
-const CURSOR_BYTES_MAX = 96_000; // as JSON; a larger one does not fit into a frame of 96 KiB
+const REQUEST_BYTES = 1_000; // more than a request takes besides its cursor
 const REPEAT_MS = 1_000; // before the drawing is requested again
 
 /**
@@ -53,7 +53,6 @@ export class Subscription extends Emitter {
   #present = new Map();
   #begin;
   #repeat;
-  #cursor;
   #requests = 0;
 
   /**
@@ -67,13 +66,14 @@ export class Subscription extends Emitter {
     this.channel = channel;
     this.#inkmesh = inkmesh;
     this.#begin = { since, live };
-    this.#cursor = cursor && { ...cursor };
+    /** @internal For code that runs with each stroke: `cursor` is a copy, which can have thousands of origins. */
+    this._cursor = cursor && { ...cursor };
     this.#repeat = new Alarm(inkmesh._clock, () => (this.state === 'waiting' ? this.ask() : this.#askPresence()));
   }
 
   /** The strokes received so far: the highest seq of each origin. @returns {Record<string, number>} */
   get cursor() {
-    return { ...this.#cursor };
+    return { ...this._cursor };
   }
 
   /**
@@ -102,7 +102,10 @@ export class Subscription extends Emitter {
   ask() {
     if (this.#isOver) return;
     const { cursor } = this;
-    const isUsable = this.#cursor && !this.#fromBeginning && JSON.stringify(cursor).length <= CURSOR_BYTES_MAX;
+    const isUsable =
+      this._cursor &&
+      !this.#fromBeginning &&
+      JSON.stringify(cursor).length + REQUEST_BYTES < this.#inkmesh._connection.welcome?.limits.message_bytes;
     const request = ++this.#requests;
     this.#setState('waiting');
     this.#inkmesh._request(
@@ -167,7 +170,7 @@ export class Subscription extends Emitter {
     if (mode !== 'delta') {
       // The node does not continue after our cursor, so the earlier strokes are discarded.
       const before = this.cursor;
-      this.#cursor = cursor;
+      this._cursor = cursor;
       this.#fromBeginning = false;
       if (Object.keys(before).length) this.emit('reset');
     }
@@ -178,9 +181,9 @@ export class Subscription extends Emitter {
 
   #strokes(strokes) {
     const fresh = strokes.filter(({ origin, seq, first = seq }) => {
-      const due = (this.#cursor[origin] ?? 0) + 1;
+      const due = (this._cursor[origin] ?? 0) + 1;
       const isDue = first <= due && due <= seq;
-      if (isDue) this.#cursor[origin] = seq;
+      if (isDue) this._cursor[origin] = seq;
       else
         this.#inkmesh.emit('violation', { what: seq < due ? 'repeated stroke' : 'missing stroke', origin, seq, due });
       if (first > due) this.#askSoon();

@@ -121,6 +121,8 @@ export class Versions {
 
   /** Whether an acknowledged stroke has arrived, or was removed before it could. */
   #isPast(ack) {
-    return Boolean(ack) && (ack.removed || this.#drawing.subscription.cursor[ack.origin] >= ack.seq);
+    const { subscription } = this.#drawing;
+    // `cursor` makes a copy, but inkmesh-client 0.3.0 has nothing else.
+    return Boolean(ack) && (ack.removed || (subscription._cursor ?? subscription.cursor)[ack.origin] >= ack.seq);
   }
 }

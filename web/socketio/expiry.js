@@ -2,6 +2,7 @@ import { httpUrl } from '../client/node_list.js';
 
 const ROUNDS = 5; // within the retention
 const ORIGINS_MAX = 200; // in one removal, which may have 48 KiB
+const ORIGINS_FEW = 20; // are removed without asking whether they have events left
 
 /**
  * Removes the strokes of the channel that are older than the retention, also those of other processes. Every process that uses the
@@ -71,7 +72,12 @@ export class Expiry {
     const { signal } = this.#stopping;
     const aborted = new Promise((_, reject) => (signal.onabort = () => reject(signal.reason)));
     const cursor = await Promise.race([this.#cursorAt(url, before), aborted]);
-    const due = Object.entries(cursor).filter(([origin, seq]) => seq > (this.#removed[origin] ?? 0));
+    let due = Object.entries(cursor).filter(([origin, seq]) => seq > (this.#removed[origin] ?? 0));
+    if (due.length > ORIGINS_FEW) {
+      // Gaps keep `removes` forever, so a new process must not remove again what its predecessors have removed.
+      const emptied = await Promise.race([this.#emptied(url), aborted]);
+      due = due.filter(([origin, seq]) => !(emptied[origin] >= seq));
+    }
     for (let i = 0; i < due.length; i += ORIGINS_MAX) {
       /** @type {Record<string, [number, number][]>} */
       const removes = {};
@@ -91,17 +97,49 @@ export class Expiry {
    * @returns {Promise<Record<string, number>>} For each origin, its last stroke before this time.
    */
   async #cursorAt(url, ts) {
-    const token = await this.#client._token.get();
-    const answer = await fetch(httpUrl(url, `channels/${this.#settings.channel}/strokes?since=${Math.floor(ts)}`), {
-      headers: token ? { authorization: `Bearer ${token}` } : {},
-      signal: AbortSignal.timeout(30_000),
-    });
-    if (!answer.ok) throw new Error(`${answer.url} answers ${answer.status}`);
-    const { strokes, cursor } = await answer.json();
+    const { strokes, cursor } = await pageOf(await this.#history(url, `since=${Math.floor(ts)}`));
     // The page's cursor is behind its strokes.
     for (const { origin, seq, ts: storedAt } of strokes) {
       if (storedAt >= ts) cursor[origin] = Math.min(cursor[origin], seq - 1);
     }
     return cursor;
   }
+
+  /**
+   * @param {string} url
+   * @returns {Promise<Record<string, number>>} For each origin, how far its log is known to have only gaps and removals.
+   */
+  async #emptied(url) {
+    /** @type {Record<string, number>} */
+    const emptied = {};
+    /** @type {Record<string, number>} Origins with events, of which no more is read. */
+    const skipped = {};
+    for (;;) {
+      const cursor = encodeURIComponent(JSON.stringify({ ...emptied, ...skipped }));
+      const answer = await this.#history(url, `cursor=${cursor}`);
+      // The URL is too long for a proxy or a node of 0.3.0. The remaining origins are removed again.
+      if ([400, 414, 431].includes(answer.status)) return emptied;
+      const { strokes, more } = await pageOf(answer);
+      for (const stroke of strokes) {
+        if ('data' in stroke) skipped[stroke.origin] = Number.MAX_SAFE_INTEGER;
+        else if (!skipped[stroke.origin]) emptied[stroke.origin] = stroke.seq;
+      }
+      if (!more) return emptied;
+    }
+  }
+
+  /** @param {string} url @param {string} query */
+  async #history(url, query) {
+    const token = await this.#client._token.get();
+    return fetch(httpUrl(url, `channels/${this.#settings.channel}/strokes?${query}`), {
+      headers: token ? { authorization: `Bearer ${token}` } : {},
+      signal: AbortSignal.timeout(30_000),
+    });
+  }
+}
+
+/** @param {Response} answer @returns {Promise<any>} */
+function pageOf(answer) {
+  if (!answer.ok) throw new Error(`${answer.url.split('?')[0]} answers ${answer.status}`);
+  return answer.json();
 }

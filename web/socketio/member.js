@@ -77,7 +77,7 @@ export class Member {
     this.#timer = setInterval(() => {
       this.log?.tick();
       if (subscription.state !== 'live') return;
-      this.#reader.tick(TICK_MS, () => subscription.cursor);
+      this.#reader.tick(TICK_MS, () => subscription._cursor);
       if (++liveTicks === INCOMPLETE_TICKS && !this.#isComplete) subscription.watchPresence();
     }, TICK_MS);
   }
@@ -217,7 +217,7 @@ export class Member {
       this.log?.lost();
       this.#settings.report('this server was cut off for longer than `retention`, and may have missed events');
     }
-    this.#reader.take(parts, () => this.#subscription.cursor, this.#expiry.now);
+    this.#reader.take(parts, () => this.#subscription._cursor, this.#expiry.now);
     if (newest > 0) this.#expiry.note(newest);
   }
 

@@ -158,20 +158,21 @@ test('if a node answers a cursor with the whole drawing, reset is emitted first'
   assert.deepEqual(violations, []);
 });
 
-test('a cursor that does not fit into a frame is left out, also with long node ids', async () => {
-  for (const [id, epochs, fits] of [
-    ['ws1', 5_000, true],
-    ['ws1', 6_000, false],
-    ['n'.repeat(32), 2_000, true],
-    ['n'.repeat(32), 2_200, false],
+test('a cursor that does not fit into a message of this node is left out, also with long node ids', async () => {
+  for (const [kib, id, epochs, fits] of [
+    [96, 'ws1', 5_000, true],
+    [96, 'ws1', 6_000, false],
+    [96, 'n'.repeat(32), 2_200, false],
+    [512, 'n'.repeat(32), 11_000, true],
+    [512, 'n'.repeat(32), 11_500, false],
   ]) {
-    const { node, events } = await open();
+    const { node, events } = await open({ prepare: ({ limits }) => (limits.message_bytes = kib * 1024) });
     await node.subscribed();
     await node.strokes(...Array.from({ length: epochs }, (_, i) => stroke(`${id}~${String(i).padStart(8, '0')}`, 1)));
     await node.reconnect();
     const [request] = node.requests;
     assert.equal(request.cursor !== undefined, fits, `${epochs} epochs of ${id}`);
-    assert.ok(JSON.stringify(request).length <= 96 * 1024);
+    assert.ok(JSON.stringify(request).length <= kib * 1024);
     await node.subscribed(fits ? 'delta' : 'full', request.cursor ?? {});
     assert.deepEqual(events, fits ? [] : ['reset']);
   }

@@ -128,6 +128,7 @@ void ClusterConnection::connect_to(const NodeUrl& url, milliseconds timeout) {
   node_ = welcome->text("node");
   const auto limits = slice_object(welcome->raw("limits"));
   publish_per_s_ = limits ? static_cast<double>(limits->number("publish_per_s").value_or(0)) : 0;
+  message_bytes_ = limits ? limits->number("message_bytes").value_or(kFrameBytesMax) : kFrameBytesMax;
   socket_ = std::move(socket);
   received_at_ = Clock::now();
   pinged_ = false;

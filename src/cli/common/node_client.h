@@ -50,6 +50,10 @@ class ClusterConnection {
   }
   /// Strokes per second that can be sent: a little less than the node accepts. `per_s_max`: no more than these; 0: no limit.
   double publish_rate(double per_s_max) const;
+  /// The longest message that the node accepts.
+  std::size_t message_bytes() const {
+    return message_bytes_;
+  }
   unsigned reconnects() const {
     return reconnects_;
   }
@@ -83,6 +87,7 @@ class ClusterConnection {
   std::unique_ptr<WebSocket> socket_;
   std::string node_;
   double publish_per_s_ = 0;  ///< that the node accepts from this connection; 0: unknown
+  std::size_t message_bytes_ = 0;
   Clock::time_point received_at_;
   bool pinged_ = false;
 };

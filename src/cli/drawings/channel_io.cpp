@@ -101,7 +101,7 @@ Received receive(ClusterConnection& connection, ChannelReader& reader, bool for_
       give_up_at = kNever;
     }
     if (Clock::now() >= subscribe_at) {
-      connection.send(reader.subscribe_message());
+      connection.send(reader.subscribe_message(connection.message_bytes()));
       subscribe_at = kNever;
     }
     const auto message = connection.receive(milliseconds(100));
@@ -128,7 +128,7 @@ WholeDrawing read_drawing(const ChannelSession& session) {
     session.progress(counted(drawing.size(), "stroke") + " read");
   });
   connection.close();
-  whole.strokes = drawing.take_painted();
+  whole.strokes = drawing.take_painted(&whole.last_left);
   whole.cursor = reader.cursor();
   return whole;
 }

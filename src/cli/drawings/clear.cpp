@@ -42,7 +42,8 @@ int run_clear(const ClearArguments& arguments) {
   }
   OrderedPublisher publisher(session);
   Op op = 0;
-  for (const std::string& removes : removals_up_to(drawing.cursor)) {
+  // Gaps keep `removes` forever, so origins that an earlier clear has emptied are not named again.
+  for (const std::string& removes : removals_up_to(drawing.last_left)) {
     if (publisher.publish(++op, {}, removes) == OrderedPublisher::Result::stopped) {
       throw std::runtime_error("stopped. A part of the drawing may be removed: the same command removes the rest");
     }

@@ -18,8 +18,8 @@
 namespace inkmesh::cli {
 namespace {
 
-/// A longer cursor does not fit into a request of kFrameBytesMax.
-constexpr std::size_t kCursorBytesMax = 96'000;
+/// Enough for a subscribe request without its cursor.
+constexpr std::size_t kSubscribeBytes = 256;
 
 ReaderStart start_of(const TailArguments& arguments) {
   ReaderStart start;
@@ -41,13 +41,13 @@ ReaderStart start_of(const TailArguments& arguments) {
 ChannelReader::ChannelReader(Channel channel, ReaderStart start)
     : channel_(std::move(channel)), start_(std::move(start)), cursor_(start_.cursor) {}
 
-std::string ChannelReader::subscribe_message() const {
+std::string ChannelReader::subscribe_message(std::size_t bytes_max) const {
   JsonWriter message;
   message.begin_object().member("type", "subscribe").member("id", 1).member("channel", channel_);
   if (has_cursor()) {
     // Without a cursor the node sends the channel from its start.
     const std::string cursor = json_of(cursor_);
-    if (cursor.size() <= kCursorBytesMax) message.key("cursor").raw(cursor);
+    if (cursor.size() + kSubscribeBytes <= bytes_max) message.key("cursor").raw(cursor);
   } else if (start_.kind == ReaderStart::Kind::since) {
     message.member("since", start_.since);
   } else if (start_.kind == ReaderStart::Kind::live) {

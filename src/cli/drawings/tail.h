@@ -37,7 +37,7 @@ class ChannelReader {
   ChannelReader(Channel channel, ReaderStart start);
 
   /// The request for a new connection: from the chosen start, later from the cursor.
-  std::string subscribe_message() const;
+  std::string subscribe_message(std::size_t bytes_max = kFrameBytesMax) const;
 
   /// Takes a message of the node. Throws std::runtime_error if the node refuses the subscription, and if the channel
   /// was deleted.

@@ -128,7 +128,7 @@ void Drawing::take(const JsonObject& entry) {
   strokes_.insert_or_assign({stroke.origin, stroke.seq}, std::move(stroke));
 }
 
-std::vector<DrawnStroke> Drawing::take_painted() {
+std::vector<DrawnStroke> Drawing::take_painted(Cursor* last_left) {
   // A removed stroke takes its duplicates with it.
   std::set<std::pair<ClientName, Op>> known;
   for (const Range& range : removed_) {
@@ -138,8 +138,10 @@ std::vector<DrawnStroke> Drawing::take_painted() {
   }
   std::vector<DrawnStroke> strokes;
   strokes.reserve(strokes_.size());
-  for (auto& [place, stroke] : strokes_)
+  for (auto& [place, stroke] : strokes_) {
+    if (last_left != nullptr) last_left->set(stroke.origin, stroke.seq);
     strokes.push_back(std::move(stroke));
+  }
   *this = Drawing();
   std::sort(strokes.begin(), strokes.end(), [](const DrawnStroke& a, const DrawnStroke& b) {
     return std::tie(a.ts, a.origin, a.seq) < std::tie(b.ts, b.origin, b.seq);

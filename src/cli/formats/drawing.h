@@ -43,7 +43,8 @@ class Drawing {
 
   /// The strokes that no removal names, in the order in which they are painted. Of duplicates there is only the first,
   /// or none if one of them is removed, and of the versions of a shape only the last. The drawing is empty after this.
-  std::vector<DrawnStroke> take_painted();
+  /// `last_left`: gets the last stroke of each origin that no removal names, which may be a hidden one.
+  std::vector<DrawnStroke> take_painted(Cursor* last_left = nullptr);
 
  private:
   struct Range {
@@ -68,6 +69,7 @@ struct WholeDrawing {
   std::vector<DrawnFile> files;      ///< those that the strokes name, if they were read
   Cursor cursor;                     ///< everything that was read, also removals and removed strokes
   bool complete = false;             ///< false: strokes or files may be missing
+  Cursor last_left = {};             ///< see Drawing::take_painted()
 };
 
 /// Why nodes would refuse a JSON value as a stroke's data; empty if they take it.

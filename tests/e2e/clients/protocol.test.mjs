@@ -65,7 +65,7 @@ suite('hello', () => {
     assert.equal(welcome.client, 'ann.B_1:2-3');
     assert.equal(welcome.limits.channels, 8);
     assert.equal(welcome.limits.publish_per_s, 20_000);
-    assert.equal(welcome.limits.message_bytes, 96 * 1024);
+    assert.equal(welcome.limits.message_bytes, 512 * 1024);
   });
 
   it('may leave out the client: the node chooses an id', async () => {
@@ -296,12 +296,12 @@ suite('publish', () => {
     await refused(wire, { type: 'signal', channel, data: `${exactly}x` }, 'too_large');
   });
 
-  it('a frame of 96 KiB is accepted, one byte more closes with 1009', async () => {
+  it('a frame of 512 KiB is accepted, one byte more closes with 1009', async () => {
     const wire = await open();
     const ping = '{"type":"ping"}';
-    wire.send(ping.padEnd(96 * 1024));
+    wire.send(ping.padEnd(512 * 1024));
     await wire.next('pong');
-    wire.send(ping.padEnd(96 * 1024 + 1));
+    wire.send(ping.padEnd(512 * 1024 + 1));
     assert.equal((await wire.closed).code, 1009);
   });
 

@@ -102,7 +102,7 @@ describe('text that is not UTF-8 closes the connection with 1007', () => {
 
 describe('sizes', () => {
   it('a length above the limit closes with 1009 before the payload arrives', async () => {
-    for (const length of [96 * 1024 + 1, 1 << 30, 2 ** 52]) {
+    for (const length of [512 * 1024 + 1, 1 << 30, 2 ** 52]) {
       assert.equal(await closeCodeAfter(frame(opcode.text, '', { length })), 1009, `${length}`);
     }
   });
@@ -114,7 +114,7 @@ describe('sizes', () => {
 
   it('fragments that exceed the limit together close with 1009', async () => {
     const frames = [frame(opcode.text, '"', { fin: false })];
-    for (let i = 0; i < 40; ++i) frames.push(frame(opcode.continuation, 'x'.repeat(4096), { fin: false }));
+    for (let i = 0; i < 130; ++i) frames.push(frame(opcode.continuation, 'x'.repeat(4096), { fin: false }));
     assert.equal(await closeCodeAfter(...frames), 1009);
   });
 

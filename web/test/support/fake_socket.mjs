@@ -7,6 +7,7 @@ export class FakeNetwork {
     const network = this;
     this.attempts = []; // every socket ever created
     this.behaviours = new Map(); // url -> 'up' (the default), 'refuse', 'hang', 'slow' (4 s until it is open)
+    this.limits = { message_bytes: 512 * 1024 };
     this.suffix = ''; // which nodes append to the client's name
     this.check = () => undefined; // token -> its seconds; undefined without access control; the reason if it is refused
     this.WebSocket = class extends FakeSocket {
@@ -79,7 +80,13 @@ class FakeSocket {
     const seconds = this.network.check(token);
     if (typeof seconds === 'string') return this.refuse(seconds);
     const name = client + this.network.suffix;
-    return this.take({ type: 'welcome', node: this.nodeId, client: name, limits: {}, token_expires_in_s: seconds });
+    return this.take({
+      type: 'welcome',
+      node: this.nodeId,
+      client: name,
+      limits: this.network.limits,
+      token_expires_in_s: seconds,
+    });
   }
 
   #renew({ id, token }) {

@@ -50,6 +50,10 @@ export class Subscription extends Emitter<SubscriptionEvents> {
     /** How many clients have the channel open. */
     total: number;
     channel: string;
+    /** @internal For code that runs with each stroke: `cursor` is a copy, which can have thousands of origins. */
+    _cursor: {
+        [x: string]: number;
+    };
     /** The strokes received so far: the highest seq of each origin. @returns {Record<string, number>} */
     get cursor(): Record<string, number>;
     /**
