@@ -934,7 +934,7 @@ components:
         | 413 | the body is too large |
         | 415 | the body is compressed, or a form |
         | 429 | too many requests or connections |
-        | 431 | the request's line and headers are over 16,000 bytes |
+        | 431 | the request's line and headers are over 16,000 bytes. The query of a channel's URL counts separately, and may have 512 KiB |
         | 501 | the method is unknown |
         | 503 | the node is overloaded or stopping |
         | 505 | the request is not HTTP/1.x |

@@ -1,3 +1,4 @@
+e2e_test(age BROWSER)
 e2e_test(lost_disk)
 e2e_test(set_back)
 e2e_test(damaged_disks)
