@@ -127,7 +127,7 @@ try {
     figure(`time to open that drawing, ${when}`, (performance.now() - began) / 1000, 's', { atMost: 3 });
   }
   assert.ok((await node.history('crowd')).complete);
-  figure('memory of that node', await memory.stop(), 'MiB', { atMost: 150 });
+  figure('memory of that node', (await memory.stop()).peak, 'MiB', { atMost: 150 });
   await mustRun(inkmesh, 'status', node.http, '--wait', '60');
 } finally {
   for (const cluster of clusters) await cluster.stop();
