@@ -62,9 +62,10 @@ enum class Capability : std::uint64_t {
   give_up = 2,       ///< NodesGivenUp
   surveys = 4,       ///< SurveyQuestion and SurveyAnswer
   witnesses = 8,     ///< Stored and Profile::witnessed, since release 0.4.0
+  backups = 16,  ///< the questions of inkmesh/backup.h, since release 0.4.0
 };
 /// Those of this release.
-constexpr std::uint64_t kCapabilities = 15;
+constexpr std::uint64_t kCapabilities = 31;
 
 /// Tells the stores of one cluster from those of another. See core/cluster/identity.h.
 struct ClusterId {
@@ -328,8 +329,9 @@ using LinkMessage =
 inline Capability capability_for(const LinkMessage& message) {
   if (std::holds_alternative<StatusWanted>(message) || std::holds_alternative<StatusReport>(message))
     return Capability::status_relay;
-  if (std::holds_alternative<SurveyQuestion>(message) || std::holds_alternative<SurveyAnswer>(message))
-    return Capability::surveys;
+  if (const auto* const asked = std::get_if<SurveyQuestion>(&message))
+    return is_for_backup(asked->question) ? Capability::backups : Capability::surveys;
+  if (std::holds_alternative<SurveyAnswer>(message)) return Capability::surveys;
   if (std::holds_alternative<Stored>(message)) return Capability::witnesses;
   return std::holds_alternative<NodesGivenUp>(message) ? Capability::give_up : Capability::none;
 }

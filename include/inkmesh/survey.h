@@ -8,6 +8,7 @@
 #include <variant>
 #include <vector>
 
+#include "inkmesh/backup.h"
 #include "inkmesh/types.h"
 
 namespace inkmesh {
@@ -21,12 +22,6 @@ constexpr std::size_t kOpenChannelsListedMax = 10;
 constexpr std::size_t kPrefixBytesMax = kChannelBytesMax;
 /// Of the digest that names a drawing: the first bytes of the SHA-256 of its channel.
 constexpr std::size_t kDrawingIdBytes = 16;
-
-/// A place in the change feed of one store.
-struct FeedPosition {
-  Epoch process;             ///< random, of the store's process that gave out the number. Empty: the start of the feed
-  std::uint64_t number = 0;  ///< of the last change that the reader has
-};
 
 /// A drawing or a document as one store has it, or a deletion.
 struct DrawingEntry {
@@ -56,7 +51,11 @@ struct ConnectionsWanted {
   std::string user = {};  ///< empty: any or none
 };
 
-using Question = std::variant<ChangesWanted, NamesWanted, ConnectionsWanted>;
+using Question = std::variant<ChangesWanted, NamesWanted, ConnectionsWanted, CopiesWanted, StrokesWanted>;
+
+inline bool is_for_backup(const Question& question) {
+  return std::holds_alternative<CopiesWanted>(question) || std::holds_alternative<StrokesWanted>(question);
+}
 
 // ---- answers ----------------------------------------------------------------------------------------------------------
 
@@ -85,7 +84,7 @@ struct ConnectionPage {
 };
 
 /// In the order of Question.
-using Findings = std::variant<ChangePage, NamePage, ConnectionPage>;
+using Findings = std::variant<ChangePage, NamePage, ConnectionPage, CopyPage, StrokePage>;
 
 // ---- between nodes ----------------------------------------------------------------------------------------------------
 

@@ -7,7 +7,7 @@ inkmesh_batch_by_folder(inkmesh_cli)
 target_compile_options(inkmesh_cli PRIVATE ${INKMESH_LESS_OPTIMIZED})
 # The command line is parsed once. Optimizing CLI11's templates would only double the time to compile them.
 set_source_files_properties(program.cpp PROPERTIES COMPILE_OPTIONS -O0)
-target_link_libraries(inkmesh_cli PUBLIC inkmesh_node inkmesh_http_client PRIVATE inkmesh_access inkmesh_config inkmesh_wire inkmesh_yjs CLI11::CLI11 ZLIB::ZLIB)
+target_link_libraries(inkmesh_cli PUBLIC inkmesh_node inkmesh_http_client PRIVATE inkmesh_access inkmesh_config inkmesh_store inkmesh_wire inkmesh_yjs CLI11::CLI11 ZLIB::ZLIB)
 
 add_executable(inkmesh ../main.cpp)
 # Of a template or inline function that several objects have, the linker keeps the first copy. From libraries alone it would take the

@@ -44,6 +44,7 @@ Run it on servers:
   inkmesh token --key FILE --channel 'drawing_*=write'   make a token for a client
   inkmesh node --config cluster.yaml --node ws1          run the node ws1
   inkmesh verify http://127.0.0.1:8081                   check the strokes on a node's disk
+  inkmesh backup http://127.0.0.1:8081 /backup/inkmesh   copy the whole cluster, or what has changed
 )";
 
 constexpr const char* kFooter =
@@ -53,8 +54,8 @@ constexpr const char* kFooter =
     "address of a board's page. yjs/ROOM is the Yjs document of a room (docs/apps/yjs.md).\n"
     "Exit codes: 0 success, 1 failure, 2 an error in the command line or in the cluster file,\n"
     "3 nobody has ever drawn on this channel, so probably its name is wrong ('inkmesh delete' exits with 1),\n"
-    "4 and 5 'inkmesh status --check' has found problems, or cannot tell,\n"
-    "5 also: the output of 'inkmesh list' or 'inkmesh changes' may be incomplete,\n"
+    "4 and 5 'inkmesh status --check' or 'inkmesh backup --check' has found problems, or cannot tell,\n"
+    "5 also: a backup, or the output of 'inkmesh list' or 'inkmesh changes', may be incomplete,\n"
     "70 a node stopped at once, because continuing could have lost or duplicated strokes.";
 
 constexpr const char* kNodeHelp = R"(Run one node of a cluster
@@ -222,6 +223,10 @@ nobody has ever drawn on the channel: then nothing is written, and the command n
 The Yjs document of a room is written as one update, for Y.applyUpdate() and for 'inkmesh import':
 
   inkmesh export http://127.0.0.1:8081 yjs/my-room --output my-room.yjs
+
+In place of the URL, the folder of 'inkmesh backup' restores one drawing or document:
+
+  inkmesh export /backup/inkmesh drawing_demo | inkmesh import http://127.0.0.1:8081 drawing_demo2
 )";
 
 constexpr const char* kImportHelp = R"(Draw a file in a channel
@@ -285,12 +290,45 @@ constexpr const char* kChangesHelp = R"(Print which drawings and documents have 
 Prints a line for each that has changed since the cursor: its id, the time of its last change, and its name. Without a
 cursor it prints all. A deletion has only the id, and passes every --prefix. Lines may repeat, and have no order.
 
-  inkmesh changes http://127.0.0.1:8081 --cursor-file backup.cursor
+  inkmesh changes http://127.0.0.1:8081 --cursor-file index.cursor
   inkmesh changes http://127.0.0.1:8081 --prefix drawing_ --follow --json
 
 The cursor file is updated after each page is printed. A line with "reset" means that a node's store does not know the
 cursor, and lists its drawings again. The command needs the same rights as 'inkmesh list'. The exit code is 5 if changes
 may be missing, because nodes do not answer: a later run with the new cursor prints them.
+)";
+
+constexpr const char* kBackupHelp = R"(Copy the whole cluster into a folder, or check such a copy
+
+Copies drawings, documents, files, history, deletions and revocations while the cluster runs. A later run copies only what
+has changed, and applies deletions. An interrupted run leaves the backup usable, and the next one continues it. The command
+needs the same rights as 'inkmesh list'.
+
+  inkmesh backup https://draw.example.org /backup/inkmesh
+
+  0   everything that was acknowledged before the start is on the disk
+  5   something may be missing, because nodes are down or resyncing
+  4   nothing is missing, but there was no space to remove deleted data from the file
+
+--check needs no cluster and changes nothing. It verifies all checksums, and prints the counts and the age:
+
+  inkmesh backup --check /backup/inkmesh --max-age 26h
+
+  0   undamaged, complete and recent enough
+  4   damaged or too old
+  5   no run has been complete yet
+
+'inkmesh restore' brings back everything, and 'inkmesh export FOLDER CHANNEL' one drawing or document.
+)";
+
+constexpr const char* kRestoreHelp = R"(Fill the store of a new node from a backup
+
+Checks the backup, and copies it to the node's storage.path, which must have no store yet. Run it on each server before the
+first start of the nodes. The cluster file may have any number of nodes, with any names and addresses.
+
+  inkmesh restore /backup/inkmesh --config /etc/inkmesh/cluster.yaml --node ws1
+
+The exit code is 5 if the backup is damaged or was never complete. The store then has all that is intact.
 )";
 
 /// Shortens CLI11's help: for a command, the first line of its text; for an option, its name, value and default.
@@ -552,6 +590,21 @@ void describe_changes(CLI::App& command, ChangesArguments& arguments) {
   command.add_flag("-f,--follow", arguments.follow, "Ask for new changes each second, until Ctrl-C");
 }
 
+void describe_backup(CLI::App& command, BackupArguments& arguments) {
+  CLI::Option* url = add(command, "URL", arguments.url, "Address of a node or of a load balancer", "");
+  add(command, "FOLDER", arguments.folder, "The backup, on a local disk; the first run creates it", "");
+  add_token(command, arguments.token);
+  CLI::Option* check = add(command, "--check", arguments.check, "Check this backup instead", "FOLDER")->excludes(url);
+  add(command, "--max-age", arguments.max_age, "With --check: the age at which it fails: 26h, 8d", "TIME")->needs(check);
+  command.add_flag("-q,--quiet", arguments.quiet, "Print only warnings and failures");
+}
+
+void describe_restore(CLI::App& command, RestoreArguments& arguments) {
+  add(command, "FOLDER", arguments.folder, "The backup, which stays unchanged", "")->required();
+  add(command, "-c,--config", arguments.config, "The cluster file", "FILE")->required();
+  add(command, "-n,--node", arguments.node, "The id of this server's node", "ID")->required();
+}
+
 /// The message for a missing or unknown command; empty for other mistakes.
 std::string command_mistake(const CLI::App& program, const std::string& word) {
   std::vector<std::string> known;
@@ -640,12 +693,14 @@ int run_program(int argc, char** argv) {
   add_command(program, chosen, "give-up", kGiveUpHelp, describe_give_up, run_give_up);
   add_command(program, chosen, "tail", kTailHelp, describe_tail, run_tail);
   add_command(program, chosen, "draw", kDrawHelp, describe_draw, run_draw);
-  add_command(program, chosen, "export", kExportHelp, describe_export, run_export);
+  add_command(program, chosen, "export", kExportHelp, describe_export, run_export_from_any);
   add_command(program, chosen, "import", kImportHelp, describe_import, run_import);
   add_command(program, chosen, "clear", kClearHelp, describe_clear, run_clear);
   add_command(program, chosen, "delete", kDeleteHelp, describe_delete, run_delete);
   add_command(program, chosen, "list", kListHelp, describe_list, run_list);
   add_command(program, chosen, "changes", kChangesHelp, describe_changes, run_changes);
+  add_command(program, chosen, "backup", kBackupHelp, describe_backup, run_backup);
+  add_command(program, chosen, "restore", kRestoreHelp, describe_restore, run_restore);
   // Commands that are added later would inherit the footer.
   program.footer(kFooter);
 

@@ -92,7 +92,29 @@ ConnectionEntry connection_entry(const ClientName& client, std::string_view user
   return {client, std::string(user), std::move(open), count};
 }
 
+std::size_t bytes_max_of(const Question& question) {
+  std::size_t bytes = 0;
+  if (const auto* const strokes = std::get_if<StrokesWanted>(&question)) {
+    for (const StrokesWanted::Item& item : strokes->items)
+      bytes += cursor_bytes_max(item.channel, item.after);
+  }
+  return bytes;
+}
+
 std::size_t bytes_max_of(const Findings& findings) {
+  std::size_t bytes = 0;
+  if (const auto* const copies = std::get_if<CopyPage>(&findings)) {
+    for (const StoredCopy& copy : copies->entries)
+      bytes += cursor_bytes_max(copy.channel, copy.heads);
+    return bytes;
+  }
+  if (const auto* const page = std::get_if<StrokePage>(&findings)) {
+    for (const Strokes& strokes : page->entries) {
+      for (const StrokePtr& stroke : strokes)
+        bytes += stroke_bytes(*stroke);
+    }
+    return bytes + page->entries.size();
+  }
   constexpr std::size_t numbers_bytes = 32;
   constexpr std::size_t entry_bytes = kFileChannelBytesMax + numbers_bytes;
   constexpr std::size_t connection_bytes = kClientBytesMax + kUserBytesMax + kOpenChannelsListedMax * entry_bytes;

@@ -77,7 +77,8 @@ inline bool count_connection(ConnectionPage& page) {
 /// `open`: all its channels.
 ConnectionEntry connection_entry(const ClientName& client, std::string_view user, std::vector<Channel> open);
 
-/// An upper bound of its size in a frame.
+// Upper bounds of the size of their lists in a frame.
+std::size_t bytes_max_of(const Question& question);
 std::size_t bytes_max_of(const Findings& findings);
 
 }  // namespace inkmesh::core

@@ -500,8 +500,10 @@ void Loop::advance_surveys() {
     step(std::move(message));
   for (surveys::Lookup& lookup : output.lookups)
     survey_lookups_.begin(std::move(lookup));
-  for (const surveys::Result& result : output.results)
+  for (surveys::Result& result : output.results) {
+    if (result.backup) result.backup->keep = parts_.config.keep;
     parts_.server.answer(result.conn, response_to(result));
+  }
 }
 
 /// A core that drains takes no more strokes. So it gets Drain only after StopLoop, which follows the last request of a client.

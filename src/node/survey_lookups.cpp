@@ -42,6 +42,12 @@ surveys::LookupDone SurveyLookups::read_store(const surveys::Lookup& lookup, Mon
   if (monotonic_ms() > asked_ms + surveys::Surveys::kWaitMs) return {lookup.ticket};
   if (const auto* const names = std::get_if<NamesWanted>(&lookup.question))
     return {lookup.ticket, store_.names(*names)};
+  if (const auto* const strokes = std::get_if<StrokesWanted>(&lookup.question))
+    return {lookup.ticket, backup_reader_.read(*strokes)};
+  if (const auto* const copies = std::get_if<CopiesWanted>(&lookup.question)) {
+    auto listed = store::list_copies(store_, *copies, asked_ms);
+    return {lookup.ticket, std::move(listed.page), listed.is_behind};
+  }
   store::ListedChanges listed = store::list_changes(store_, std::get<ChangesWanted>(lookup.question), asked_ms);
   return {lookup.ticket, std::move(listed.page), listed.is_behind};
 }

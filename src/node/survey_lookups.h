@@ -5,6 +5,7 @@
 #include "inkmesh/core.h"
 #include "node/inbox.h"
 #include "server/fair_thread.h"
+#include "store/common/backup_reader.h"
 #include "store/common/store.h"
 #include "surveys/surveys.h"
 
@@ -15,7 +16,7 @@ class SurveyLookups {
  public:
   /// All must outlive the object.
   SurveyLookups(const Core& core, const Documents& documents, store::Store& store, Inbox& inbox)
-      : core_(core), documents_(documents), store_(store), inbox_(inbox) {}
+      : core_(core), documents_(documents), store_(store), inbox_(inbox), backup_reader_(store, [&inbox](DamageFound&& damage) { inbox.put(Event{std::move(damage)}); }) {}
 
   /// The inbox gets the LookupDone. A damaged store ends the process.
   void begin(surveys::Lookup&& lookup);
@@ -27,6 +28,7 @@ class SurveyLookups {
   const Documents& documents_;
   store::Store& store_;
   Inbox& inbox_;
+  store::BackupReader backup_reader_;  ///< for thread_
   server::FairThread thread_{"surveys", 5};
 };
 

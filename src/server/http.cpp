@@ -205,6 +205,8 @@ bool is_document_path(std::string_view path) {
 
 SizeLimit body_limit(std::string_view path, std::size_t document_bytes_max) {
   if (is_document_path(path)) return {document_bytes_max, kDocumentMessageLimit};
+  // The question must fit into a frame between nodes.
+  if (path == "/backup") return {std::size_t{2} << 20, "the limit for a request of a backup"};
   constexpr std::string_view channels = "/channels/";
   const bool file = path.substr(0, channels.size()) == channels && path.find("/files") != std::string_view::npos;
   return file ? SizeLimit{kFileBytesMax, "the limit for a file"} : SizeLimit{kFrameBytesMax, "the limit for a request"};

@@ -19,6 +19,9 @@ FeedPosition position_of(const Cursor& cursor, const NodeId& node) {
 FeedPage join_changes(const Cursor& cursor, const std::vector<NodeId>& listed,
                       const std::map<NodeId, Findings>& found) {
   FeedPage page;
+  // No store can tell that the cursor is from another past if all nodes have new names, as they may after a restore.
+  const auto is_named = [&cursor](const NodeId& node) { return position_of(cursor, node).number != 0; };
+  page.is_reset = !cursor.empty() && std::none_of(listed.begin(), listed.end(), is_named);
   std::set<std::tuple<Channel, std::uint64_t, std::string>> seen;
   for (const NodeId& node : listed) {
     FeedPosition position = position_of(cursor, node);

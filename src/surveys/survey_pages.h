@@ -18,6 +18,7 @@ struct Request {
   Question question;
   /// Of the feed. For each node it has one FeedPosition, in the form of an origin and a number.
   Cursor cursor = {};
+  std::vector<NodeId> only = {};  ///< the nodes that are asked; empty: all
 };
 
 struct FeedPage {
@@ -37,7 +38,7 @@ struct ConnectionList {
   std::uint64_t total = 0;
 };
 
-/// In the order of Question.
+/// In the order of Question. The findings for a backup are not joined.
 using Page = std::variant<FeedPage, ListPage, ConnectionList>;
 
 /// For one of so many nodes.

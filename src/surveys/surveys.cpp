@@ -15,14 +15,19 @@ bool Surveys::begin(ConnId conn, Request request, MonotonicMs now_ms) {
   Survey& survey = running_[number] = Survey{conn, std::move(request), now_ms + kWaitMs, core_.hello().list_hash};
   survey.listed = core_.contacts();
   const std::size_t nodes = survey.listed.size() + 1;
+  const std::vector<NodeId>& only = survey.request.only;
+  const auto is_asked = [&only](const NodeId& node) { return only.empty() || std::count(only.begin(), only.end(), node) != 0; };
+  const Capability needed = is_for_backup(survey.request.question) ? Capability::backups : Capability::surveys;
   for (const NodeId& peer : survey.listed) {
-    if (core_.can_send(peer, Capability::surveys) != true) continue;
+    if (!is_asked(peer) || core_.can_send(peer, needed) != true) continue;
     survey.awaited.insert(peer);
     output_.messages.push_back({peer, SurveyQuestion{number, question_for(survey.request, peer, nodes)}});
   }
   survey.listed.push_back(self_);
-  survey.awaited.insert(self_);
-  take(self_, SurveyQuestion{number, question_for(survey.request, self_, nodes)});
+  if (is_asked(self_)) {
+    survey.awaited.insert(self_);
+    take(self_, SurveyQuestion{number, question_for(survey.request, self_, nodes)});
+  }
   return true;
 }
 
@@ -50,12 +55,28 @@ void Surveys::advance(MonotonicMs now_ms) {
 }
 
 void Surveys::finish(Running::iterator ended) {
-  const Survey& survey = ended->second;
+  Survey& survey = ended->second;
   Result result{survey.conn};
-  if (!survey.found.empty()) result.page = join(survey.request, survey.listed, survey.found);
+  if (is_for_backup(survey.request.question)) {
+    result.backup = answer_for_backup(survey);
+  } else if (!survey.found.empty()) {
+    result.page = join(survey.request, survey.listed, survey.found);
+  }
   result.complete = is_complete(survey);
   output_.results.push_back(std::move(result));
   running_.erase(ended);
+}
+
+BackupAnswer Surveys::answer_for_backup(Survey& survey) const {
+  // Copied stores have the id of their original until they have founded a cluster of their own.
+  const ClusterId id = core_.hello().profile.value().cluster;
+  BackupAnswer answer{id.is_of_copy ? 0 : id.value, survey.list_hash, {}, is_complete(survey)};
+  for (const NodeId& node : survey.listed) {
+    const Quality if_found = std::count(survey.whole.begin(), survey.whole.end(), node) != 0 ? Quality::whole : Quality::partial;
+    answer.nodes.push_back({node, survey.found.count(node) != 0 ? if_found : Quality::none});
+  }
+  if (!survey.found.empty()) answer.findings = std::move(survey.found.begin()->second);
+  return answer;
 }
 
 bool Surveys::is_complete(const Survey& survey) const {

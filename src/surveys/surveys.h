@@ -16,6 +16,7 @@
 #include "inkmesh/core.h"
 #include "inkmesh/event.h"
 #include "inkmesh/survey.h"
+#include "model/backup_call.h"
 #include "surveys/survey_pages.h"
 
 namespace inkmesh::surveys {
@@ -37,6 +38,7 @@ struct Result {
   std::optional<Page> page = {};  ///< nothing: no node has answered
   /// The feed and lists: the nodes that have answered have all acknowledged strokes. Connections: all nodes have answered.
   bool complete = false;
+  std::optional<BackupAnswer> backup = {};  ///< in place of `page`, for a question of a backup. The caller adds `keep`
 };
 
 /// The caller's work.
@@ -94,6 +96,7 @@ class Surveys {
 
   void reply(const NodeId& node, SurveyAnswer&& answer);
   void finish(Running::iterator ended);
+  BackupAnswer answer_for_backup(Survey& survey) const;
   bool is_complete(const Survey& survey) const;
 
   const Core& core_;

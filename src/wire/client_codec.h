@@ -78,6 +78,9 @@ void append(std::string& out, const HistoryPage&);
 /// last appended stroke.
 std::size_t append_strokes(std::string& out, const Strokes& strokes, std::size_t from);
 
+/// One stroke, removal or gap as a page of the history has it.
+std::string encode_stroke(const Stroke& stroke);
+
 /// The JSON text alone.
 template <typename Answer>
 std::string encode(const Answer& answer) {

@@ -322,6 +322,12 @@ void append(std::string& out, const HistoryPage& page) {
   put(out, R"(,"version":")", core::version_text(core::version_of(page.cursor)), R"("})");
 }
 
+std::string encode_stroke(const Stroke& stroke) {
+  std::string out = "{";
+  put_stroke_fields(out, stroke);
+  return out + '}';
+}
+
 std::size_t append_strokes(std::string& out, const Strokes& strokes, std::size_t from) {
   // A client hears nothing until a message is whole. On a line of 8 kB/s this one takes 4 s. A larger stroke is sent alone.
   constexpr std::size_t bytes_max = std::size_t{32} << 10;

@@ -72,22 +72,30 @@
 //   status_report  := request:u64 length:number byte...                              0 to 2 MiB of JSON, not parsed
 //   nodes_given_up := list_hash:u64 node*
 //
-//   survey_question := request:u64 (0x72 changes_wanted | 0x73 names_wanted | 0x74 connections_wanted)
+//   survey_question := request:u64 (0x72 changes_wanted | 0x73 names_wanted | 0x74 connections_wanted | backup_question)
 //   changes_wanted  := position prefix limit:number                                  limit: 1 to 1,000
 //   names_wanted    := of_documents:flag prefix after:(channel | 0x00) limit:number
 //   connections_wanted := (channel | 0x00) user
 //   position        := epoch number | 0x00
 //   prefix          := length:byte byte...                                           up to 128 bytes
-//   survey_answer   := request:u64 quality:byte list_hash:u64 (0x72 change_page | 0x73 name_page | 0x74 connection_page)
+//   survey_answer   := request:u64 quality:byte list_hash:u64 (0x72 change_page | 0x73 name_page | 0x74 connection_page | backup_page)
 //   change_page     := drawing* reached:position more:flag is_reset:flag
 //   name_page       := drawing* reached:(channel | 0x00)
 //   drawing         := channel version:u64 ts | 0x00 0x10 deleted_id:byte{16}
 //   connection_page := (client:text user open:channel* open_count:number)* total:number
+//
+//   backup_question := 0x75 copy_position | 0x76 (channel after:cursor (0x00 | 0x01 origin last:number))*
+//   backup_page     := 0x75 (channel cursor)* reached:copy_position more:flag is_reset:flag channels:number | 0x76 (run*)* more:flag
+//   copy_position   := is_scanned:flag scanned_upto:(channel | 0x00) position
+//   backup_request  := version node* backup_question                                 the body of POST /backup
+//   backup_answer   := version cluster:u64 list_hash:u64 (node quality:byte)* complete:flag backup_page
+//                      (channels:text days:number history_days:number)*
 #include "wire/mesh_codec.h"
 
 #include <type_traits>
 #include <utility>
 
+#include "model/feed.h"
 #include "wire/byte_archive.h"
 #include "wire/mesh_fields.h"
 
@@ -171,6 +179,22 @@ std::string encode(const GossipMessage& message) {
   const auto* delta = std::get_if<InterestDelta>(&message.body);
   const std::size_t channels = delta == nullptr ? 0 : delta->opened.size() + delta->closed.size();
   return encode_as(message, heartbeat_bytes + channels * sizeof(std::uint64_t));
+}
+
+std::string encode(const BackupRequest& request) {
+  return encode_as(request, core::bytes_max_of(request.question) + 256);
+}
+
+std::string encode(const BackupAnswer& answer) {
+  return encode_as(answer, core::bytes_max_of(answer.findings) + 1024);
+}
+
+std::optional<BackupRequest> decode_backup_request(std::string_view bytes) {
+  return decode_as<BackupRequest>(bytes);
+}
+
+std::optional<BackupAnswer> decode_backup_answer(std::string_view bytes) {
+  return decode_as<BackupAnswer>(bytes);
 }
 
 std::optional<Frame> decode_frame(std::string_view bytes) {

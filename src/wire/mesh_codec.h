@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "inkmesh/mesh_message.h"
+#include "model/backup_call.h"
 
 namespace inkmesh::wire {
 
@@ -18,6 +19,8 @@ extern const std::uint8_t kMeshVersion;
 std::string encode(const Frame& frame);
 std::string encode(const Hello& hello);
 std::string encode(const GossipMessage& message);
+std::string encode(const BackupRequest& request);
+std::string encode(const BackupAnswer& answer);
 
 /// The version of a Hello or of gossip; 0 for no bytes.
 std::uint8_t version_of(std::string_view bytes);
@@ -31,5 +34,7 @@ std::optional<NodeId> sender_of(std::string_view hello);
 std::optional<Frame> decode_frame(std::string_view bytes);
 std::optional<Hello> decode_hello(std::string_view bytes);
 std::optional<GossipMessage> decode_gossip(std::string_view bytes);
+std::optional<BackupRequest> decode_backup_request(std::string_view bytes);
+std::optional<BackupAnswer> decode_backup_answer(std::string_view bytes);
 
 }  // namespace inkmesh::wire

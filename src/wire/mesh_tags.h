@@ -42,6 +42,8 @@ constexpr std::uint8_t tag_of() {
   if (std::is_same_v<Message, ChangesWanted> || std::is_same_v<Message, ChangePage>) return 0x72;
   if (std::is_same_v<Message, NamesWanted> || std::is_same_v<Message, NamePage>) return 0x73;
   if (std::is_same_v<Message, ConnectionsWanted> || std::is_same_v<Message, ConnectionPage>) return 0x74;
+  if (std::is_same_v<Message, CopiesWanted> || std::is_same_v<Message, CopyPage>) return 0x75;
+  if (std::is_same_v<Message, StrokesWanted> || std::is_same_v<Message, StrokePage>) return 0x76;
   return 0;
 }
 template <class Message>

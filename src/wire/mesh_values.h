@@ -41,6 +41,9 @@ inline bool valid_epoch_or_none(std::string_view epoch) {
 inline Name channel_name(Channel& value) {
   return {value, valid_channel};
 }
+inline Name channel_or_none(Channel& value) {
+  return {value, [](std::string_view name) { return name.empty() || valid_channel(name); }};
+}
 inline Name origin_name(Origin& value) {
   return {value, valid_origin};
 }

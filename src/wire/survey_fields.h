@@ -5,27 +5,19 @@
 #include <string_view>
 
 #include "inkmesh/survey.h"
+#include "model/backup_call.h"
+#include "wire/backup_fields.h"
 #include "wire/byte_archive.h"
 #include "wire/mesh_tags.h"
 #include "wire/mesh_values.h"
 
 namespace inkmesh::wire {
 
-inline Name channel_or_none(Channel& value) {
-  return {value, [](std::string_view name) { return name.empty() || valid_channel(name); }};
-}
 inline Name prefix_text(std::string& value) {
   return {value, [](std::string_view prefix) { return prefix.size() <= kPrefixBytesMax; }};
 }
 inline Number entries_limit(std::uint64_t& value) {
   return {value, 1, kEntriesMax};
-}
-
-template <class Archive>
-void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, FeedPosition& m) {
-  auto& [process, number] = m;
-  ar(Name{process, valid_epoch_or_none});
-  if (!process.empty()) ar(Number{number, 1});
 }
 
 template <class Archive>
@@ -101,6 +93,11 @@ void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, SurveyQuestion& m) {
   ar(Bits64{request}, question);
 }
 
+inline SurveyAnswer::Quality take_quality(BoundedReader& ar) {
+  using Quality = SurveyAnswer::Quality;
+  return static_cast<Quality>(checked_number(ar.byte(), 0, static_cast<std::uint8_t>(Quality::whole)));
+}
+
 inline void CEREAL_SAVE_FUNCTION_NAME(ByteWriter& ar, const SurveyAnswer& m) {
   const auto& [request, quality, list_hash, findings] = m;
   ar.fixed64(request);
@@ -109,11 +106,57 @@ inline void CEREAL_SAVE_FUNCTION_NAME(ByteWriter& ar, const SurveyAnswer& m) {
   ar(findings);
 }
 inline void CEREAL_LOAD_FUNCTION_NAME(BoundedReader& ar, SurveyAnswer& m) {
-  using Quality = SurveyAnswer::Quality;
   auto& [request, quality, list_hash, findings] = m;
   request = ar.fixed64();
-  quality = static_cast<Quality>(checked_number(ar.byte(), 0, static_cast<std::uint8_t>(Quality::whole)));
+  quality = take_quality(ar);
   ar(Bits64{list_hash}, findings);
+}
+
+// ---- POST /backup ---------------------------------------------------------------------------------------------------
+
+inline void CEREAL_SAVE_FUNCTION_NAME(ByteWriter& ar, const BackupRequest& m) {
+  const auto& [nodes, question] = m;
+  ar.varint(nodes.size());
+  for (const NodeId& node : nodes)
+    put_name(ar, node);
+  ar(question);
+}
+inline void CEREAL_LOAD_FUNCTION_NAME(BoundedReader& ar, BackupRequest& m) {
+  auto& [nodes, question] = m;
+  nodes.resize(ar.count(kNameBytesMin, kEntriesMax, sizeof(NodeId)));
+  for (NodeId& node : nodes)
+    ar(Name{node, valid_node_id});
+  ar(question);
+  const auto* const strokes = std::get_if<StrokesWanted>(&question);
+  const bool is_roll_call = strokes != nullptr && strokes->items.empty();
+  if (!is_for_backup(question) || (nodes.size() != 1 && !is_roll_call)) throw Malformed("no question of a backup");
+}
+
+inline void CEREAL_SAVE_FUNCTION_NAME(ByteWriter& ar, const BackupAnswer::Node& m) {
+  put_name(ar, m.id);
+  ar.byte(static_cast<std::uint8_t>(m.quality));
+}
+inline void CEREAL_LOAD_FUNCTION_NAME(BoundedReader& ar, BackupAnswer::Node& m) {
+  ar(Name{m.id, valid_node_id});
+  m.quality = take_quality(ar);
+}
+
+inline void CEREAL_SAVE_FUNCTION_NAME(ByteWriter& ar, const KeepRule& m) {
+  put_name(ar, m.channels);
+  ar.varint(m.days);
+  ar.varint(m.history_days);
+}
+inline void CEREAL_LOAD_FUNCTION_NAME(BoundedReader& ar, KeepRule& m) {
+  ar(Name{m.channels, [](std::string_view pattern) { return !pattern.empty(); }});
+  for (std::uint32_t* const days : {&m.days, &m.history_days})
+    *days = static_cast<std::uint32_t>(checked_number(ar.varint(), 0, UINT32_MAX));
+}
+
+template <class Archive>
+void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, BackupAnswer& m) {
+  auto& [cluster, list_hash, nodes, complete, findings, keep] = m;
+  ar(Bits64{cluster}, Bits64{list_hash}, List{nodes, kNameBytesMin + 1, kEntriesMax}, complete, findings,
+     List{keep, kNameBytesMin + 2});
 }
 
 }  // namespace inkmesh::wire

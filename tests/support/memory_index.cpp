@@ -15,7 +15,7 @@ using core::DeletedChannels;
 
 void MemoryIndex::set_head(const StoredHead& head, bool is_changed) {
   Entry& entry = entries_[key_of(head.channel)];
-  if (core::is_listed(head.channel)) entry.number = numbers_.next(process_);
+  entry.number = numbers_.next(process_);
   StoredChannel& stored = entry.stored;
   auto place = std::partition_point(stored.heads.begin(), stored.heads.end(),
                                     [&head](const StoredHead& other) { return other.origin < head.origin; });
@@ -205,7 +205,7 @@ ChangePage MemoryIndex::answer(const ChangesWanted& wanted) const {
     page.more = page.entries.size() == wanted.limit;
     if (page.more) break;
     reached = number;
-    if (entry.channel.empty() || core::passes_filter(entry.channel, wanted.prefix)) page.entries.push_back(entry);
+    if (entry.channel.empty() || (core::is_listed(entry.channel) && core::passes_filter(entry.channel, wanted.prefix))) page.entries.push_back(entry);
   }
   if (page.more) page.reached.number = reached;
   return page;

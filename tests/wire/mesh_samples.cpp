@@ -111,11 +111,19 @@ FeedPosition feed_position(Random& r) {
   return r.chance(3) ? FeedPosition() : FeedPosition{r.epoch(), r.number(1)};
 }
 
+CopyPosition copy_position(Random& r) {
+  return {r.chance(2), r.chance(2) ? r.channel() : "", feed_position(r)};
+}
+
 SurveyQuestion survey_question(Random& r) {
+  const auto item = [&r] {
+    const StrokesWanted::Hole hole{r.origin(), r.number(1)};
+    return StrokesWanted::Item{r.channel(), r.cursor(3), r.chance(2) ? std::optional(hole) : std::nullopt};
+  };
   const std::vector<Question> kinds{
       ChangesWanted{feed_position(r), r.chance(2) ? "team 7/" : "", r.between(1, kEntriesMax)},
       NamesWanted{r.chance(2), r.channel().substr(0, 3), r.chance(2) ? r.channel() : "", r.between(1, kEntriesMax)},
-      ConnectionsWanted{r.chance(2) ? r.channel() : "", user_id(r)}};
+      ConnectionsWanted{r.chance(2) ? r.channel() : "", user_id(r)}, CopiesWanted{copy_position(r)}, StrokesWanted{some<StrokesWanted::Item>(r, 3, item)}};
   return {r.bits(), kinds.at(r.between(0, kinds.size() - 1))};
 }
 
@@ -130,7 +138,9 @@ SurveyAnswer survey_answer(Random& r) {
   const std::vector<Findings> kinds{
       ChangePage{some<DrawingEntry>(r, 4, entry), feed_position(r), r.chance(2), r.chance(2)},
       NamePage{some<DrawingEntry>(r, 4, entry), r.chance(2) ? r.channel() : ""},
-      ConnectionPage{some<ConnectionEntry>(r, 3, connection), r.number()}};
+      ConnectionPage{some<ConnectionEntry>(r, 3, connection), r.number()},
+      CopyPage{some<StoredCopy>(r, 3, [&r] { return StoredCopy{r.channel(), r.cursor(3)}; }), copy_position(r), r.chance(2), r.chance(2), r.number()},
+      StrokePage{some<Strokes>(r, 3, [&r] { return r.chance(3) ? Strokes() : random_run(r, 3).strokes; }), r.chance(2)}};
   return {r.bits(), static_cast<SurveyAnswer::Quality>(r.between(0, 2)), r.bits(),
           kinds.at(r.between(0, kinds.size() - 1))};
 }
@@ -194,6 +204,14 @@ INKMESH_FIELDS(DrawingEntry, channel, version, ts, deleted_id)
 INKMESH_FIELDS(ChangesWanted, after, prefix, limit)
 INKMESH_FIELDS(NamesWanted, of_documents, prefix, after, limit)
 INKMESH_FIELDS(ConnectionsWanted, channel, user)
+INKMESH_FIELDS(CopyPosition, is_scanned, scanned_upto, feed)
+INKMESH_FIELDS(CopiesWanted, after)
+INKMESH_FIELDS(StoredCopy, channel, heads)
+INKMESH_FIELDS(CopyPage, entries, reached, more, is_reset, channels)
+INKMESH_FIELDS(StrokesWanted::Hole, origin, last)
+INKMESH_FIELDS(StrokesWanted::Item, channel, after, hole)
+INKMESH_FIELDS(StrokesWanted, items)
+INKMESH_FIELDS(StrokePage, entries, more)
 INKMESH_FIELDS(ChangePage, entries, reached, more, is_reset)
 INKMESH_FIELDS(NamePage, entries, reached)
 INKMESH_FIELDS(ConnectionEntry, client, user, open, open_count)

@@ -32,27 +32,13 @@ HttpAnswer get_listing(const ListingArguments& arguments, const std::string& tar
   }
 }
 
-std::string listing_refusal(const ListingArguments& arguments, const HttpAnswer& answer) {
-  if (answer.status == 404 && starts_with(answer.message(), "this address is for operators")) {
-    return without_secrets(arguments.url) +
-           " is an admin address, and the cluster has auth: use the node's client address, and --token with the right "
-           "admin on *";
-  }
-  const char* const remedy =
-      starts_with(answer.message(), "the cluster has no auth")
-          ? "the node lists nothing at this address. Run the command on the node's own machine, with the node's IP "
-            "address and no proxy in between, or give it the node's admin address (`admin` in the cluster file)"
-          : "the request is not allowed: --token must name a token with the right admin on *";
-  return refusal_of(answer, arguments.url, "list drawings, changes or connections", remedy);
-}
-
 std::string listing_body(const ListingArguments& arguments, const std::string& target) {
   const auto deadline = std::chrono::steady_clock::now() + kListingBusyTimeout;
   for (;;) {
     HttpAnswer answer = get_listing(arguments, target);
     if (answer.status == 200) return std::move(answer.body);
     if (answer.status == 400) throw UsageError("the node refuses the request: " + printable(answer.message()));
-    const std::string refusal = printable(listing_refusal(arguments, answer));
+    const std::string refusal = printable(listing_refusal(arguments.url, answer, "list drawings, changes or connections"));
     // A load balancer answers 502 or 504 for a node that is down.
     const bool busy = answer.status == 429 || (answer.status >= 502 && answer.status <= 504);
     if (!busy) throw std::runtime_error(refusal);
@@ -69,6 +55,20 @@ auto listing_part(Optional part, const ListingArguments& arguments) {
 }
 
 }  // namespace
+
+std::string listing_refusal(const std::string& url, const HttpAnswer& answer, const std::string& action) {
+  if (answer.status == 404 && starts_with(answer.message(), "this address is for operators")) {
+    return without_secrets(url) +
+           " is an admin address, and the cluster has auth: use the node's client address, and --token with the right "
+           "admin on *";
+  }
+  const char* const remedy =
+      starts_with(answer.message(), "the cluster has no auth")
+          ? "the node lists nothing at this address. Run the command on the node's own machine, with the node's IP "
+            "address and no proxy in between, or give it the node's admin address (`admin` in the cluster file)"
+          : "the request is not allowed: --token must name a token with the right admin on *";
+  return refusal_of(answer, url, action, remedy);
+}
 
 ListingPage::ListingPage(const ListingArguments& arguments, const std::string& target, std::string_view rows)
     : body_(listing_body(arguments, target)), fields_(listing_part(slice_object(body_), arguments)) {

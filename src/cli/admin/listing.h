@@ -8,6 +8,7 @@
 
 #include "cli/common/commands.h"
 #include "cli/common/json_slice.h"
+#include "cli/common/node_http.h"
 #include "cli/common/terminal.h"
 
 namespace inkmesh::cli {
@@ -21,6 +22,9 @@ class ListingUnavailable : public std::runtime_error {
  public:
   using std::runtime_error::runtime_error;
 };
+
+/// Why a node refuses a request for names, and what to do. `action`: such as "be backed up".
+std::string listing_refusal(const std::string& url, const HttpAnswer& answer, const std::string& action);
 
 /// One answer of /channels, /documents, /connections or /changes.
 class ListingPage {

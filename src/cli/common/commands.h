@@ -15,10 +15,10 @@ constexpr int kOk = 0;
 constexpr int kFailed = 1;  ///< the command was correct and did not succeed
 constexpr int kUsage = 2;   ///< a mistake in the command line or in the cluster file
 constexpr int kUnused = 3;  ///< nobody has ever drawn on the channel, so the command had nothing to do
-/// Of `inkmesh status --check`: something is wrong or unfinished.
+/// Of `inkmesh status --check` and `inkmesh backup`: something is wrong or unfinished.
 constexpr int kHasProblems = 4;
 /// Of `inkmesh status --check`: no problem is known, but not every node gave its status. Of `inkmesh list` and `inkmesh changes`: the
-/// output may be incomplete.
+/// output may be incomplete. Of `inkmesh backup` and `inkmesh restore`: strokes may be missing.
 constexpr int kCannotTell = 5;
 
 struct NodeArguments {
@@ -168,6 +168,21 @@ struct ChangesArguments : ListingArguments {
   bool follow = false;
 };
 
+struct BackupArguments {
+  std::string url;
+  std::string token;
+  std::string folder;
+  std::string check;    ///< the folder that is checked, in place of `url` and `folder`
+  std::string max_age;  ///< for `check`, such as 26h; empty: any age passes
+  bool quiet = false;
+};
+
+struct RestoreArguments {
+  std::string folder;
+  std::string config;
+  std::string node;
+};
+
 /// Throws UsageError with the known nodes if the cluster file, which is at `path`, does not list `node`.
 void require_node(const ClusterConfig& cluster, const std::string& path, const NodeId& node);
 
@@ -192,6 +207,11 @@ int run_clear(const ClearArguments& arguments);
 int run_delete(const DeleteArguments& arguments);
 int run_list(const ListArguments& arguments);
 int run_changes(const ChangesArguments& arguments);
+int run_backup(const BackupArguments& arguments);
+int run_backup_check(const BackupArguments& arguments);
+int run_restore(const RestoreArguments& arguments);
+/// As run_export(), but `url` may also be the folder of a backup.
+int run_export_from_any(const ExportArguments& arguments);
 
 /// The part of run_delete() that changes something. Sends the request again while the node is busy. Throws
 /// std::runtime_error that says what to do.

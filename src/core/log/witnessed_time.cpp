@@ -4,11 +4,11 @@
 #include <sstream>
 
 #include "core/cluster/timing.h"
+#include "model/witnessed_entry.h"
 
 namespace inkmesh::core {
 namespace {
 
-const std::string kWitnessedEntry = "witnessed";
 /// They fit into a meta entry.
 constexpr std::size_t kSpansMax = 50;
 constexpr MonotonicMs kSaveMs = 3'600'000;

@@ -1,11 +1,11 @@
 #include "node/http/file_transfers.h"
 
 #include <algorithm>
-#include <charconv>
 #include <string_view>
 #include <utility>
 #include <variant>
 
+#include "access/file_strokes.h"
 #include "base/json_writer.h"
 #include "server/http.h"
 #include "server/limits.h"
@@ -14,47 +14,9 @@ namespace inkmesh::node {
 namespace {
 
 const ClientName kAuthor = "file";
-constexpr std::size_t kPartBytes = 48'000;
-static_assert(kPartBytes % 3 == 0 && kPartBytes / 3 * 4 + 2 <= kDataBytesMax);
 constexpr Op kPartsOnTheirWay = 8;
 constexpr std::size_t kHashedAtOnce = std::size_t{256} << 10;
 constexpr std::size_t kTransfersPerRun = 4;
-
-Op ops_of(std::size_t bytes) {
-  return 1 + (bytes + kPartBytes - 1) / kPartBytes;
-}
-
-std::string data_of(const StoreFile& file, Op op) {
-  if (op == 1) return '"' + file.type + ' ' + std::to_string(file.body.size()) + '"';
-  const std::string_view part = std::string_view(file.body).substr((op - 2) * kPartBytes, kPartBytes);
-  std::string data = "\"";
-  access::append_base64(data, part);
-  return data + '"';
-}
-
-/// The text in the quotes of a JSON string without escapes.
-std::string_view text_in(std::string_view json) {
-  return json.size() < 2 ? std::string_view() : json.substr(1, json.size() - 2);
-}
-
-/// The file, if all its parts are there.
-std::optional<server::HttpResponse> file_of(const std::map<Op, StrokePtr>& parts) {
-  const auto first = parts.find(1);
-  if (first == parts.end()) return std::nullopt;
-  const std::string_view head = text_in(first->second->data);
-  const std::size_t space = head.rfind(' ');
-  if (space == std::string_view::npos) return std::nullopt;
-  std::size_t bytes = 0;
-  std::from_chars(head.data() + space + 1, head.data() + head.size(), bytes);
-  if (parts.size() < ops_of(bytes)) return std::nullopt;
-  server::HttpResponse file;
-  file.content_type = head.substr(0, space);
-  file.body.reserve(bytes + 2);
-  for (auto part = std::next(first); part != parts.end(); ++part)
-    if (!access::append_decoded(file.body, text_in(part->second->data))) return std::nullopt;
-  if (file.body.size() != bytes) return std::nullopt;
-  return file;
-}
 
 server::HttpResponse stored_response(const std::string& name) {
   server::HttpResponse response;
@@ -114,14 +76,14 @@ void FileTransfers::advance(ConnId conn, Upload& upload, const Step& step) {
     }
     return;
   }
-  const Op ops = ops_of(body.size());
+  const Op ops = access::ops_of_file(body.size());
   while (!upload.refusal && upload.sent < ops && upload.sent - upload.answered < kPartsOnTheirWay) {
     Publish part;
     part.conn = conn;
     part.id = part.op = ++upload.sent;
     part.channel = file_channel(upload.request.drawing, upload.name);
     part.client = kAuthor;
-    part.data = data_of(upload.request, part.op);
+    part.data = access::data_of_file(upload.request.type, body, part.op);
     part.user = upload.request.user;
     step(std::move(part));
   }
@@ -150,7 +112,7 @@ void FileTransfers::on_answer(ConnId conn, Upload& upload, HttpAnswer& answer) {
   // The same bytes were stored before with another type.
   if (error != nullptr && error->code != ErrorCode::op_reused) upload.refusal = response_to(*error);
   if (const auto* ack = std::get_if<SendAck>(&answer)) upload.was_known = upload.was_known || ack->duplicate;
-  const bool done = upload.answered == ops_of(upload.request.body.size());
+  const bool done = upload.answered == access::ops_of_file(upload.request.body.size());
   if (upload.refusal && upload.answered == upload.sent) return finish(conn, std::move(*upload.refusal));
   if (!done) return resume(conn);
   if (!upload.was_known) return finish(conn, stored_response(upload.name));
@@ -169,7 +131,7 @@ void FileTransfers::on_answer(ConnId conn, Download& download, HttpAnswer& answe
     download.parts.emplace(stroke->op, std::move(stroke));
   download.cursor = std::move(page.cursor);
   if (page.more) return resume(conn);
-  auto file = file_of(download.parts);
+  auto file = access::file_of(download.parts);
   if (!file && !std::exchange(download.asked_others, true)) {
     download.ask_others = true;
     return resume(conn);
@@ -183,12 +145,13 @@ void FileTransfers::on_answer(ConnId conn, Download& download, HttpAnswer& answe
                             ? server::http_error(404, "the drawing has no such file")
                             : server::http_error(503, "nodes that may have the file do not answer: try again"));
   }
-  file->headers = {{"Cache-Control",
+  server::HttpResponse response{200, std::move(file->type), std::move(file->bytes), {}};
+  response.headers = {{"Cache-Control",
                     (download.request.is_public ? "public" : "private") + std::string(", max-age=31536000, immutable")},
                    // A file may be a page of somebody who attacks others at this address.
                    {"Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'; sandbox"},
                    {"X-Content-Type-Options", "nosniff"}};
-  finish(conn, std::move(*file));
+  finish(conn, std::move(response));
 }
 
 void FileTransfers::finish(ConnId conn, server::HttpResponse&& response) {

@@ -1,7 +1,5 @@
 // The files of drawings, such as images. A file is a channel of its own, so its strokes are numbered, replicated, and deleted with
-// the drawing like all others. Its only client is `file`. By op:
-//   1            the content type and the size, as in "image/png 5242880"
-//   2, 3, ...    the bytes, in parts of kPartBytes, as base64
+// the drawing like all others. Its only client is `file`. access/file_strokes.h has the format.
 #pragma once
 
 #include <cstddef>

@@ -15,6 +15,7 @@
 #include "server/http.h"
 #include "surveys/survey_json.h"
 #include "wire/client_codec.h"
+#include "wire/mesh_codec.h"
 #include "yjs/room_name.h"
 
 namespace inkmesh::node {
@@ -103,6 +104,14 @@ surveys::Request read_connections(const ListingQuery& query) {
   return {std::move(wanted)};
 }
 
+server::Asked<surveys::Request> read_backup(const server::HttpRequest& request) {
+  if (request.method != "POST") return server::wrong_method("POST");
+  if (!request.may_list) return request.denied("read", "/backup");
+  std::optional<BackupRequest> asked = wire::decode_backup_request(request.body);
+  if (!asked) return server::http_error(400, "this address is for `inkmesh backup` of the same release as the node");
+  return surveys::Request{std::move(asked->question), {}, std::move(asked->nodes)};
+}
+
 server::HttpResponse retry_later(const std::string& reason) {
   server::HttpResponse response = server::http_error(503, reason);
   response.headers.emplace_back("Retry-After", "1");
@@ -113,6 +122,7 @@ server::HttpResponse retry_later(const std::string& reason) {
 
 server::Asked<surveys::Request> read_listing(const server::HttpRequest& request, std::string_view path,
                                              std::string_view query) {
+  if (path == "/backup") return read_backup(request);
   if (request.method != "GET" && request.method != "HEAD") return server::wrong_method("GET, HEAD");
   if (!request.may_list) return request.denied("read", path);
   try {
@@ -125,13 +135,14 @@ server::Asked<surveys::Request> read_listing(const server::HttpRequest& request,
 }
 
 server::HttpResponse response_to(const surveys::Result& result) {
-  if (!result.page) {
+  if (!result.page && !result.backup) {
     return retry_later(
         "no node can list its drawings now, because it is starting or busy, or has no space for its index: try again");
   }
   server::HttpResponse response;
   response.headers = {{"Cache-Control", "no-store"}, {"X-Content-Type-Options", "nosniff"}};
-  response.body = surveys::to_json(*result.page, result.complete);
+  if (result.backup) response.content_type = "application/octet-stream";
+  response.body = result.backup ? wire::encode(*result.backup) : surveys::to_json(*result.page, result.complete);
   return response;
 }
 

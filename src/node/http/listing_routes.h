@@ -1,4 +1,4 @@
-// GET /changes, /channels, /documents and /connections: their requests and their answers. No state.
+// GET /changes, /channels, /documents and /connections, and POST /backup: their requests and their answers. No state.
 #pragma once
 
 #include <string_view>

@@ -8,17 +8,28 @@
 
 namespace inkmesh::store {
 
-struct ListedChanges {
-  std::optional<ChangePage> page;  ///< nothing: the store has no index
+template <typename FeedPage>
+struct Listed {
+  std::optional<FeedPage> page;  ///< nothing: the store has no index
   bool is_behind = false;          ///< the tables have no room for some strokes, which the page therefore lacks
 };
+using ListedChanges = Listed<ChangePage>;
 
 /// A page without `more` has all changes up to `asked_ms`. Any thread. May wait for a checkpoint, and may throw StoreError.
-inline ListedChanges list_changes(Store& store, const ChangesWanted& wanted, MonotonicMs asked_ms) {
+template <typename FeedPage, typename ReadPage>
+Listed<FeedPage> list_up_to(Store& store, MonotonicMs asked_ms, const ReadPage& read_page) {
   // A reader that is far behind causes no checkpoints.
-  if (std::optional<ChangePage> page = store.changes(wanted); !page || page->more) return {std::move(page)};
+  if (std::optional<FeedPage> page = read_page(); !page || page->more) return {std::move(page)};
   const bool is_behind = !store.await_tables(asked_ms);
-  return {store.changes(wanted), is_behind};
+  return {read_page(), is_behind};
+}
+
+inline ListedChanges list_changes(Store& store, const ChangesWanted& wanted, MonotonicMs asked_ms) {
+  return list_up_to<ChangePage>(store, asked_ms, [&] { return store.changes(wanted); });
+}
+
+inline Listed<CopyPage> list_copies(Store& store, const CopiesWanted& wanted, MonotonicMs asked_ms) {
+  return list_up_to<CopyPage>(store, asked_ms, [&] { return store.copies(wanted); });
 }
 
 }  // namespace inkmesh::store

@@ -141,6 +141,12 @@ class Store {
     return {};
   }
 
+  /// For a backup: adds strokes for which the log has gaps to the history. Each group is in order, and of one origin in a channel.
+  /// `removed_at`: see Compact. Only an LmdbStore can do this.
+  virtual WriteOutcome add_to_history(const std::vector<Strokes>& /*groups*/, std::uint64_t /*removed_at*/) {
+    return {WriteResult::fatal, "this store fills its history only by compaction"};
+  }
+
   // ---- once, at start, before any other thread uses the store -----------------------------------------------------
 
   /// All meta entries: name and value.
@@ -165,6 +171,10 @@ class Store {
   /// Without the strokes that only a write-ahead log has so far: see list_changes().
   virtual std::optional<ChangePage> changes(const ChangesWanted& wanted) = 0;
   virtual std::optional<NamePage> names(const NamesWanted& wanted) = 0;
+  /// For a backup: see list_copies(). Only a store on a disk answers.
+  virtual std::optional<CopyPage> copies(const CopiesWanted& /*wanted*/) {
+    return std::nullopt;
+  }
   /// Waits until the tables have all strokes that were stored at `asked_ms`: up to half a second, and for a checkpoint. False: they
   /// have no room.
   virtual bool await_tables(MonotonicMs /*asked_ms*/) {

@@ -40,6 +40,18 @@ bool HistoryTable::add_forgotten(const Channel& channel, RangeSet& forgotten) {
   return is_known || write_([&](WriteBatch& batch) { batch.forget(channel, more); }).result == WriteResult::ok;
 }
 
+WriteOutcome HistoryTable::add(const std::vector<Strokes>& groups, std::uint64_t removed_at) {
+  if (tables_.removed == 0) return {WriteResult::full, "the disk had no room for the history"};
+  return write_([&](WriteBatch& batch) {
+    for (const Strokes& strokes : groups) {
+      RunEntries entries;
+      for (const StrokePtr& stroke : strokes)
+        entries.push_back({stroke, removed_at});
+      batch.history().put(std::move(entries));
+    }
+  });
+}
+
 bool HistoryTable::shorten(const Compact& compact, const RangeSet& forgotten, Compacted& answer) {
   if (!compact.forget_before || tables_.removed == 0) return true;
   std::string from(Key::of_heads(compact.channel).bytes());

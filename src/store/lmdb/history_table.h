@@ -33,6 +33,8 @@ class HistoryTable {
   /// false when the store does not take the writes.
   bool shorten(const Compact& compact, const RangeSet& forgotten, Compacted& answer);
 
+  /// See Store::add_to_history().
+  WriteOutcome add(const std::vector<Strokes>& groups, std::uint64_t removed_at);
   /// See Store::shrink_history().
   bool shrink();
 

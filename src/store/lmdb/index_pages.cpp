@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "base/clock.h"
 #include "base/text.h"
 #include "inkmesh/effect.h"
 #include "model/feed.h"
@@ -12,14 +13,20 @@
 namespace inkmesh::store {
 namespace {
 
-/// Nothing: the channel is deleted, or this copy of it is being dropped.
-std::optional<DrawingEntry> listed_entry(const TablesView& view, const Channel& channel) {
-  const std::vector<StoredHead> heads = stored_heads(view, channel);
+/// None: the channel is deleted, or this copy of it is being dropped.
+std::vector<StoredHead> kept_heads(const TablesView& view, const Channel& channel) {
+  std::vector<StoredHead> heads = stored_heads(view, channel);
   const std::string key = entry_key(channel);
   std::string_view value;
   const IndexEntry entry = get(view.txn, view.tables.index, key, value) ? decode_entry({key, value}) : IndexEntry();
   if (heads.empty() || entry.state_hash != core::state_hash_of(heads)) throw_damaged(view.folder, "the table heads");
-  return entry.number == 0 ? std::nullopt : std::optional(core::entry_of(heads));
+  if (entry.is_deleted || entry.is_leaving) heads.clear();
+  return heads;
+}
+
+std::optional<DrawingEntry> listed_entry(const TablesView& view, const Channel& channel) {
+  const std::vector<StoredHead> heads = kept_heads(view, channel);
+  return heads.empty() ? std::nullopt : std::optional(core::entry_of(heads));
 }
 
 /// The first channel that begins with `prefix` and does not sort before `from`. Empty: there is none.
@@ -47,6 +54,23 @@ std::uint64_t known_losses(const TablesView& view) {
   return hash;
 }
 
+/// Passes the changes after the number `after` to `add` while `has_room()`. Returns the last number if there are more.
+template <typename HasRoom, typename Add>
+std::optional<std::uint64_t> read_changes(const TablesView& view, std::uint64_t after, const HasRoom& has_room, const Add& add) {
+  const std::string first = index_key(IndexKind::change, after + 1);
+  TableCursor index(view.txn, view.tables.index);
+  std::size_t records = 0;
+  for (auto record = index.find(MDB_SET_RANGE, first); record; record = index.find(MDB_NEXT), ++records) {
+    // Also the record behind the last change: a damaged key could end the feed early.
+    if (!is_index_intact(record->key, record->value) || record->key < first) throw_damaged(view.folder, "the index");
+    if (record->key.front() != first.front()) break;
+    if (!has_room() || records == core::kRecordsPerPageMax) return after;
+    after = number_in_index_key(record->key);
+    add(decode_change(*record));
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 ChangePage page_of_changes(const TablesView& view, const ChangesWanted& wanted) {
@@ -54,26 +78,52 @@ ChangePage page_of_changes(const TablesView& view, const ChangesWanted& wanted) 
   ChangePage page;
   page.reached = numbers.last();
   page.is_reset = !numbers.has_passed(wanted.after);
-  std::uint64_t number = page.is_reset ? 0 : wanted.after.number;
-  const std::string first = index_key(IndexKind::change, number + 1);
-  TableCursor index(view.txn, view.tables.index);
-  std::size_t records = 0;
-  for (auto record = index.find(MDB_SET_RANGE, first); record; record = index.find(MDB_NEXT), ++records) {
-    // Also the record behind the last change: a damaged key could end the feed early.
-    if (!is_index_intact(record->key, record->value) || record->key < first) throw_damaged(view.folder, "the index");
-    if (record->key.front() != first.front()) break;
-    if (page.entries.size() >= wanted.limit || records == core::kRecordsPerPageMax) {
-      page.reached.number = number;
-      page.more = true;
-      break;
-    }
-    number = number_in_index_key(record->key);
-    const ChangeRecord change = decode_change(*record);
+  const auto has_room = [&] { return page.entries.size() < wanted.limit; };
+  const auto cut_at = read_changes(view, page.is_reset ? 0 : wanted.after.number, has_room, [&](const ChangeRecord& change) {
     if (change.is_deletion) {
       page.entries.push_back(core::entry_of_deletion(change.name));
-    } else if (core::passes_filter(change.name, wanted.prefix)) {
+    } else if (core::is_listed(change.name) && core::passes_filter(change.name, wanted.prefix)) {
       if (auto entry = listed_entry(view, change.name)) page.entries.push_back(std::move(*entry));
     }
+  });
+  page.more = cut_at.has_value();
+  if (page.more) page.reached.number = *cut_at;
+  return page;
+}
+
+CopyPage page_of_copies(const TablesView& view, const CopiesWanted& wanted) {
+  const core::FeedNumbers numbers = read_feed_numbers(view.txn, view.tables.meta).after(known_losses(view));
+  CopyPage page;
+  page.channels = read_stamp(view.txn, view.tables.meta).channels;
+  page.is_reset = !numbers.has_passed(wanted.after.feed);
+  CopyPosition& at = page.reached = page.is_reset ? CopyPosition() : wanted.after;
+  const MonotonicMs end_ms = monotonic_ms() + kBackupPageMs;
+  std::size_t bytes = 0;
+  const auto has_room = [&] {
+    return bytes == 0 || (page.entries.size() < kEntriesMax && bytes < kBackupPageBytes && monotonic_ms() <= end_ms);
+  };
+  const auto add = [&](const Channel& channel) {
+    Cursor::Map seqs;
+    for (const StoredHead& head : kept_heads(view, channel))
+      seqs.emplace_back(head.origin, head.seq);
+    StoredCopy copy{channel, Cursor(std::move(seqs))};
+    bytes += cursor_bytes_max(channel, copy.heads);
+    if (!copy.heads.empty()) page.entries.push_back(std::move(copy));
+  };
+  if (at.is_scanned) {
+    const auto cut_at = read_changes(view, at.feed.number, has_room, [&add](const ChangeRecord& change) {
+      if (!change.is_deletion) add(change.name);
+    });
+    page.more = cut_at.has_value();
+    at.feed = {numbers.last().process, cut_at.value_or(numbers.last().number)};
+    return page;
+  }
+  if (at.scanned_upto.empty()) at.feed = numbers.last();
+  page.more = true;
+  while (!at.is_scanned && has_room()) {
+    at.scanned_upto = first_channel(view, {}, at.scanned_upto + '\1');  // in keys a zero byte follows the channel
+    at.is_scanned = at.scanned_upto.empty();
+    if (!at.is_scanned) add(at.scanned_upto);
   }
   return page;
 }

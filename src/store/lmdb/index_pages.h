@@ -6,9 +6,10 @@
 
 namespace inkmesh::store {
 
-// Both throw DamagedHead, and another StoreError for other damage.
+// All throw DamagedHead, and another StoreError for other damage.
 
 ChangePage page_of_changes(const TablesView& view, const ChangesWanted& wanted);
+CopyPage page_of_copies(const TablesView& view, const CopiesWanted& wanted);
 NamePage page_of_names(const TablesView& view, const NamesWanted& wanted);
 
 }  // namespace inkmesh::store

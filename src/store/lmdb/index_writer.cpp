@@ -164,9 +164,10 @@ bool IndexWriter::begin_to_give(const GiveAway::Item& item) {
 
 // ---- the change feed ------------------------------------------------------------------------------------------------
 
-/// A channel has at most one record in the feed. A deleted one has none, and neither has a copy that is being dropped.
+/// A channel has at most one record in the feed. A deleted one has none, and neither has a copy that is being dropped. Only backups
+/// read the records of files and of the deletions.
 void IndexWriter::renumber(const Channel& channel, const IndexEntry& was, IndexEntry* is) {
-  const bool is_in_feed = is != nullptr && !is->is_deleted && !is->is_leaving && core::is_listed(channel);
+  const bool is_in_feed = is != nullptr && !is->is_deleted && !is->is_leaving;
   if (is_in_feed && was.number != 0 && was.state_hash == is->state_hash) return;
   if (was.number != 0) remove(tables_.index, index_key(IndexKind::change, was.number));
   if (is != nullptr) is->number = is_in_feed ? add_change({channel}) : 0;
@@ -265,7 +266,7 @@ void IndexWriter::append(const std::string& key, const std::string& value) {
 
 void IndexWriter::append_entry(const Record& record) {
   IndexEntry numbered = decode_entry(record);
-  if (core::is_listed(name_in_index_key(record.key))) numbered.number = next_number();
+  numbered.number = next_number();
   append(std::string(record.key), encode_entry(record.key, numbered));
   ++more_channels_;
 }

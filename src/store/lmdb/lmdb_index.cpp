@@ -152,6 +152,11 @@ std::optional<ChangePage> LmdbStore::changes(const ChangesWanted& wanted) {
   return with_heads_mended([&] { return page_of_changes({snapshots_.take()->txn, tables_, env_.folder()}, wanted); });
 }
 
+std::optional<CopyPage> LmdbStore::copies(const CopiesWanted& wanted) {
+  if (!tables_.has_index()) return std::nullopt;
+  return with_heads_mended([&] { return page_of_copies({snapshots_.take()->txn, tables_, env_.folder()}, wanted); });
+}
+
 std::optional<NamePage> LmdbStore::names(const NamesWanted& wanted) {
   if (!tables_.has_index()) return std::nullopt;
   return with_heads_mended([&] { return page_of_names({snapshots_.take()->txn, tables_, env_.folder()}, wanted); });

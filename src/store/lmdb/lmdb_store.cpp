@@ -47,7 +47,7 @@ LmdbStore::LmdbStore(const LmdbSettings& settings)
     : env_(settings.path, settings.map_size_bytes),
       snapshots_(env_, tables_),
       history_(snapshots_, tables_, [this](const auto& fill) { return write(fill); }),
-      identity_(settings.path, settings.node) {
+      identity_(settings) {
   open_tables();
   clear_dead_readers();
   open_check();

@@ -11,6 +11,9 @@
 
 namespace inkmesh::store {
 
+/// LmdbSettings::node of the store in a backup folder. No node can have this id.
+inline constexpr const char* kBackupOwner = "(backup)";
+
 struct LmdbSettings {
   std::string path;  ///< a folder; created if it is missing
   std::uint64_t map_size_bytes = 0;
@@ -18,6 +21,7 @@ struct LmdbSettings {
   NodeId node = {};
   /// Called again and again while the index is made, with the part that is done: 0 to 100. May be empty, and may throw.
   std::function<void(unsigned percent)> on_indexing = {};
+  bool adopts_backup = false;  ///< a store of kBackupOwner becomes that of `node`
 };
 
 /// Opens or creates the store, and makes its index if that is missing or outdated. Throws StoreError if the folder is in use, on a network file system, another node's,

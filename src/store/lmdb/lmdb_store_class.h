@@ -40,6 +40,7 @@ class LmdbStore final : public Store {
   using Store::ask;
   IndexAnswer ask(const IndexQuery& query, const NewerStrokes& newer) override;
   std::optional<ChangePage> changes(const ChangesWanted& wanted) override;
+  std::optional<CopyPage> copies(const CopiesWanted& wanted) override;
   std::optional<NamePage> names(const NamesWanted& wanted) override;
   Seq head(const Channel& channel, std::string_view origin) const override;
   bool has_channel(const Channel& channel) const override;
@@ -53,6 +54,9 @@ class LmdbStore final : public Store {
     return history_.shrink();
   }
   WriteOutcome append_after_loss(const Append& strokes) override;
+  WriteOutcome add_to_history(const std::vector<Strokes>& groups, std::uint64_t removed_at) override {
+    return history_.add(groups, removed_at);
+  }
   std::optional<Checked> check_part(const std::string& from) override;
   void check_files() override;
   std::string rewrite(const ContinueRewrite& go_on) override;

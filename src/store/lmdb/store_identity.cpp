@@ -16,9 +16,7 @@ namespace {
 
 /// Version 2 added the write-ahead log. An older inkmesh would miss its strokes. Version 4 added removals and gaps, and 5 runs.
 constexpr std::uint32_t kFormat = 5;
-// Keys of the table meta.
 constexpr std::string_view kFormatKey = "format";
-constexpr std::string_view kNodeKey = "node";
 
 /// Identifies a file and tells it from its copies. The inode alone is not enough: a new file often gets the inode of
 /// one that was just removed.
@@ -96,6 +94,10 @@ void StoreIdentity::check_node(MDB_txn* txn, MDB_dbi meta) {
   if (!get(txn, meta, kNodeKey, value)) return note(kNodeKey, node_);
   const std::string owner(value.substr(0, kNodeIdBytesMax));
   if (owner == node_) return;
+  if (owner == kBackupOwner && adopts_backup_) return note(kNodeKey, node_);
+  if (owner == kBackupOwner) {
+    throw StoreError("store folder " + folder_ + " is a backup, which a node must not change. Move it away from storage.path, and run `inkmesh restore` with it.");
+  }
   throw StoreError(
       "store folder " + folder_ + " is the store of node " + owner + ", and this is node " + node_ +
       ". Give this node a storage.path of its own, or an empty folder: its peers refill it. Keep this folder for " +

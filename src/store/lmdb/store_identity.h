@@ -10,12 +10,15 @@
 
 #include "inkmesh/types.h"
 #include "store/lmdb/lmdb_env.h"
+#include "store/lmdb/lmdb_store.h"
 #include "store/lmdb/meta_checksums.h"
 
 namespace inkmesh::store {
 
 /// The key of the entry that identifies the file.
 inline constexpr std::string_view kFileKey = "inode";
+/// The key of the entry with LmdbSettings::node.
+inline constexpr std::string_view kNodeKey = "node";
 
 /// True if a later release has written the store in a format that this release does not know.
 bool is_newer_format(const MetaRecords& meta);
@@ -25,8 +28,7 @@ void note_format(MDB_txn* txn, MDB_dbi meta);
 /// Not thread-safe.
 class StoreIdentity {
  public:
-  /// `node`: see LmdbSettings.
-  StoreIdentity(std::string folder, NodeId node) : folder_(std::move(folder)), node_(std::move(node)) {}
+  explicit StoreIdentity(const LmdbSettings& settings) : folder_(settings.path), node_(settings.node), adopts_backup_(settings.adopts_backup) {}
 
   /// Throws StoreError if this node must not use the file. Writes what is missing; without room it waits for a later write.
   /// `fd`: of data.mdb.
@@ -51,6 +53,7 @@ class StoreIdentity {
 
   const std::string folder_;
   const NodeId node_;
+  const bool adopts_backup_;
   std::map<std::string, std::string, std::less<>> waiting_;
 };
 

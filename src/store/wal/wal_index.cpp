@@ -59,6 +59,10 @@ std::optional<ChangePage> WalStore::changes(const ChangesWanted& wanted) {
   return lmdb_->changes(wanted);
 }
 
+std::optional<CopyPage> WalStore::copies(const CopiesWanted& wanted) {
+  return lmdb_->copies(wanted);
+}
+
 std::optional<NamePage> WalStore::names(const NamesWanted& wanted) {
   const NewerStrokes newer = in_memtables(ListChannels{});
   std::optional<NamePage> page = lmdb_->names(wanted);

@@ -55,6 +55,7 @@ class WalStore final : public Store {
   using Store::ask;
   IndexAnswer ask(const IndexQuery& query, const NewerStrokes& newer) override;
   std::optional<ChangePage> changes(const ChangesWanted& wanted) override;
+  std::optional<CopyPage> copies(const CopiesWanted& wanted) override;
   std::optional<NamePage> names(const NamesWanted& wanted) override;
   bool await_tables(MonotonicMs asked_ms) override;
   Seq head(const Channel& channel, std::string_view origin) const override;

@@ -1,0 +1,28 @@
+// A file of a drawing as the strokes of its channel. By op:
+//   1            the content type and the size, as in "image/png 5242880"
+//   2, 3, ...    the bytes, in parts of 48,000, as base64
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "inkmesh/stroke.h"
+
+namespace inkmesh::access {
+
+struct FileContent {
+  std::string type;
+  std::string bytes;
+};
+
+/// The number of strokes for a file of that size.
+Op ops_of_file(std::size_t bytes);
+/// `op`: 1 to ops_of_file().
+std::string data_of_file(const std::string& type, std::string_view bytes, Op op);
+/// Nothing if a part is missing or malformed.
+std::optional<FileContent> file_of(const std::map<Op, StrokePtr>& parts);
+
+}  // namespace inkmesh::access

@@ -1,0 +1,146 @@
+// inkmesh backup URL FOLDER: brings a backup up to date.
+#include <unistd.h>
+
+#include <chrono>
+#include <stdexcept>
+#include <string>
+#include <thread>
+
+#include "base/clock.h"
+#include "base/text.h"
+#include "base/timer_scale.h"
+#include "cli/backup/backup_copier.h"
+#include "cli/backup/backup_folder.h"
+#include "cli/backup/backup_upkeep.h"
+#include "cli/common/commands.h"
+#include "cli/common/usage_error.h"
+
+namespace inkmesh::cli {
+namespace {
+
+/// One run of the command.
+class BackupCommand {
+ public:
+  explicit BackupCommand(const BackupArguments& arguments)
+      : path_(arguments.folder), console_("backup", arguments.quiet), call_(call_over_http(arguments.url, arguments.token, console_)) {}
+
+  int run() {
+    const BackupAnswer cluster = call_({});  // a wrong address or token creates no folder
+    BackupFolder folder(path_, BackupFolder::Use::update, console_);
+    try {
+      manifest_ = folder.manifest();
+      require_same_cluster(cluster.cluster);
+      return update(*folder.open_store(), cluster);
+    } catch (const BackupDiskFull&) {
+      throw failure("the disk of " + path_ + " is full. Free space, and run the command again. " + what_it_has());
+    } catch (const store::StoreError& error) {
+      throw failure(folder.explain(error));
+    } catch (const UsageError&) {
+      throw;
+    } catch (const std::runtime_error& error) {
+      throw failure(std::string(error.what()) + ". The next run continues. " + what_it_has());
+    }
+  }
+
+ private:
+  void require_same_cluster(std::uint64_t cluster) const {
+    if (manifest_.cluster == 0 || manifest_.cluster == cluster) return;
+    throw UsageError(path_ + " is the backup of another cluster, and was left as it is: its cluster id is " + cluster_text(manifest_.cluster) +
+                     ", and that of the nodes is " + cluster_text(cluster) +
+                     ". If the nodes have lost their disks, restore them from this folder. A restored or new cluster needs a new folder");
+  }
+
+  int update(store::Store& store, const BackupAnswer& cluster) {
+    if (manifest_.cluster == 0) require_written(store.put_meta({BackupUpkeep::planned_for(cluster.keep)}));
+    manifest_.cluster = cluster.cluster;
+    manifest_.began_us = wall_us();
+    require_written(store.put_meta({manifest_.entry()}));
+
+    const ShowProgress show = [this](double done, const std::string& text) { show_progress(done, text); };
+    const auto pause = [] { std::this_thread::sleep_for(scaled(std::chrono::seconds(2))); };
+    const CopyReport report = BackupCopier(call_, store, manifest_, show).run(pause);
+    warn_of_losses(report);
+    const std::uint64_t erased = BackupUpkeep(call_, report.cluster, store, wall_us(), show).run();
+    Manifest finished = manifest_;
+    if (report.is_complete) finished.complete_us = finished.began_us;
+    require_written(store.put_meta({finished.entry()}));
+    manifest_ = finished;
+    const bool is_purged = purge(store);
+
+    console_.clear();
+    console_.say("copied " + counted(report.strokes, "stroke") + " (" + size_text(report.bytes) + ") and applied " +
+                 counted(erased, "deletion") + ". " + path_ + " takes " + size_text(store.usage().file_bytes));
+    if (!report.is_complete) warn_incomplete(report);
+    if (!report.is_complete || report.lost != 0) return kCannotTell;
+    console_.say(what_it_has());
+    return is_purged ? kOk : kHasProblems;
+  }
+
+  /// Removes the bytes of deleted strokes from the file. False: they stay.
+  bool purge(store::Store& store) {
+    if (store.usage().deleted_since_us == 0) return true;
+    const std::string failed = store.rewrite([this](const store::RewriteProgress& progress) {
+      show_progress(static_cast<double>(progress.records) / static_cast<double>(progress.records_total + 1), "removing deleted data from the file");
+      return true;
+    });
+    if (!failed.empty())
+      console_.warn("deleted data can no longer be restored, but its bytes stay in the file until a later run: " + failed);
+    return failed.empty();
+  }
+
+  void warn_of_losses(const CopyReport& report) {
+    if (!report.reset.empty()) {
+      console_.warn("the store of " + joined({report.reset.begin(), report.reset.end()}) +
+                    " was replaced, restored or repaired since the last run, or a node was given up. If the cluster has lost "
+                    "strokes, the backup still has those that it had");
+    }
+    if (report.lost != 0) {
+      console_.warn("the cluster has LOST " + counted(report.lost, "stroke") +
+                    " to damaged disks before this backup could copy them. `inkmesh status` names the drawings");
+    }
+  }
+
+  void warn_incomplete(const CopyReport& report) {
+    std::string text = "STROKES MAY BE MISSING, because too few nodes could be read. " + what_it_has() +
+                       ". Run the command again when `inkmesh status` shows no problem";
+    for (const auto& [node, obstacle] : report.obstacles)
+      text.append("\n  ").append(node).append(" ").append(obstacle);
+    console_.warn(text);
+  }
+
+  std::string what_it_has() const {
+    if (manifest_.complete_us == 0) return "The backup has not been complete yet";
+    return "The backup has everything that was acknowledged before " + backup_time_text(manifest_.complete_us);
+  }
+
+  /// The log of a timer gets no progress bar, but a line now and then.
+  void show_progress(double done, const std::string& text) {
+    constexpr MonotonicMs line_every_ms = 10'000;
+    console_.show(done, text);
+    if (is_terminal_ || monotonic_ms() < last_line_ms_ + line_every_ms) return;
+    last_line_ms_ = monotonic_ms();
+    console_.say(text);
+  }
+
+  std::runtime_error failure(const std::string& text) {
+    console_.clear();
+    return std::runtime_error(text);
+  }
+
+  const std::string path_;
+  Console console_;
+  const CallCluster call_;
+  Manifest manifest_;
+  const bool is_terminal_ = isatty(STDERR_FILENO) != 0;
+  MonotonicMs last_line_ms_ = monotonic_ms();
+};
+
+}  // namespace
+
+int run_backup(const BackupArguments& arguments) {
+  if (!arguments.check.empty()) return run_backup_check(arguments);
+  if (arguments.folder.empty()) throw UsageError("expected `inkmesh backup URL FOLDER` or `inkmesh backup --check FOLDER`");
+  return BackupCommand(arguments).run();
+}
+
+}  // namespace inkmesh::cli

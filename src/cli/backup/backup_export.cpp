@@ -1,0 +1,132 @@
+// inkmesh export FOLDER CHANNEL: takes one drawing or document out of a backup, in the format that `inkmesh import` reads.
+#include <unistd.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "access/file_strokes.h"
+#include "base/text.h"
+#include "cli/admin/listing.h"
+#include "cli/backup/backup_folder.h"
+#include "cli/common/commands.h"
+#include "cli/common/usage_error.h"
+#include "cli/formats/drawing.h"
+#include "model/gaps.h"
+#include "model/removal_marks.h"
+#include "wire/client_codec.h"
+#include "yjs/combine.h"
+#include "yjs/outline.h"
+#include "yjs/stroke_data.h"
+
+namespace inkmesh::cli {
+namespace {
+
+Strokes stored_strokes(store::StoreFile& file, const Channel& channel) {
+  Strokes strokes;
+  file.read(channel, [&strokes](const StrokePtr& stroke) { strokes.push_back(stroke); });
+  return strokes;
+}
+
+/// Leaves out what a node would withhold: strokes that are removed permanently, and duplicates of compacted strokes.
+std::vector<DrawnStroke> painted_strokes(const Strokes& strokes) {
+  Drawing drawing;
+  RangeSet forgotten;
+  RangeSet::Entries ops;
+  for (const StrokePtr& stroke : strokes) {
+    drawing.take(slice_object(wire::encode_stroke(*stroke)).value());
+    if (stroke->removes != nullptr) core::add_forgotten(*stroke->removes, forgotten);
+    if (stroke->gap != nullptr) ops.insert(ops.end(), stroke->gap->ops.entries().begin(), stroke->gap->ops.entries().end());
+  }
+  const RangeSet compacted(std::move(ops));
+  const auto is_withheld = [&](const DrawnStroke& stroke) {
+    return core::is_forgotten(forgotten, stroke.origin, stroke.seq) || compacted.has(stroke.client, stroke.op);
+  };
+  std::vector<DrawnStroke> painted = drawing.take_painted();
+  painted.erase(std::remove_if(painted.begin(), painted.end(), is_withheld), painted.end());
+  return painted;
+}
+
+WholeDrawing drawing_in(store::StoreFile& file, const Strokes& strokes, bool is_complete) {
+  WholeDrawing drawing{painted_strokes(strokes), {}, {}, is_complete};
+  for (const StrokePtr& stroke : strokes)
+    drawing.cursor.set(stroke->origin, stroke->seq);
+  for (const std::string& name : names_of_files(drawing.strokes)) {
+    std::map<Op, StrokePtr> parts;
+    file.read(file_channel(strokes.front()->channel, name), [&parts](const StrokePtr& part) { parts.emplace(part->op, part); });
+    if (auto content = access::file_of(parts)) {
+      drawing.files.push_back({name, std::move(content->type), std::move(content->bytes)});
+    } else if (!parts.empty()) {
+      drawing.complete = false;
+    }
+  }
+  return drawing;
+}
+
+/// As one update. The rules of the room into which it is imported decide about deleted content.
+std::string document_in(const Strokes& strokes) {
+  yjs::UpdateCollector collector(SIZE_MAX);
+  std::vector<SharedBytes> updates;
+  for (const StrokePtr& stroke : strokes) {
+    auto taken = collector.take(stroke->data, stroke->origin, stroke->seq, 0);
+    if (taken.outcome == yjs::UpdateCollector::Outcome::update && std::holds_alternative<yjs::Outline>(yjs::outline_of(taken.update, SIZE_MAX)))
+      updates.push_back(std::make_shared<const std::string>(std::move(taken.update)));
+  }
+  yjs::Selection everything;
+  everything.keeps_deleted = true;
+  return yjs::combine(updates, everything).at(0);
+}
+
+int export_from_backup(BackupFolder& folder, const ExportArguments& arguments, Console& console) {
+  const bool is_room = !arguments.room.empty();
+  const std::string name = is_room ? "the room " + arguments.room : arguments.channel;
+  if (folder.file().is_deleted(arguments.channel))
+    throw std::runtime_error(name + " was deleted before the last run of this backup. Use an older generation of the folder");
+  const Strokes strokes = stored_strokes(folder.file(), is_room ? document_channel(arguments.channel) : arguments.channel);
+  const TimeUs complete_us = folder.manifest().complete_us;
+  if (strokes.empty()) {
+    console.warn("the backup has nothing of " + name + ". Is the name right? The board plan is the channel drawing_plan, and the room plan is yjs/plan");
+    return complete_us != 0 ? kUnused : kFailed;
+  }
+  bool is_complete = complete_us != 0 && std::none_of(strokes.begin(), strokes.end(), [](const StrokePtr& stroke) { return core::is_lost(*stroke); });
+  std::optional<DrawingFile> output;
+  if (!arguments.output.empty()) output.emplace(arguments.output);
+  std::string content;
+  if (is_room) {
+    const std::string update = document_in(strokes);
+    output ? output->save(update) : print_flushed(update);
+    content = size_text(update.size());
+  } else {
+    const WholeDrawing drawing = drawing_in(folder.file(), strokes, is_complete);
+    output ? output->save(arguments.channel, drawing) : write_drawing(stdout, arguments.channel, drawing);
+    content = content_of(drawing);
+    is_complete = drawing.complete;
+  }
+  console.say("wrote " + content + " of " + name + (complete_us != 0 ? " from the backup of " + backup_time_text(complete_us) : ""));
+  if (is_complete) return kOk;
+  console.warn("STROKES OR FILES MAY BE MISSING in this copy, because the backup does not have all of it");
+  return kFailed;
+}
+
+}  // namespace
+
+int run_export_from_any(const ExportArguments& arguments) {
+  // A URL needs no scheme, so `backup` could be a host as well as a folder.
+  std::error_code is_no_path;
+  const std::string& source = arguments.url;
+  if (!starts_with(source, "/") && !starts_with(source, ".") && !std::filesystem::exists(source + "/data.mdb", is_no_path))
+    return run_export(arguments);
+  if (!arguments.room.empty() && arguments.output.empty() && isatty(STDOUT_FILENO) != 0)
+    throw UsageError("a document is not text for a terminal: --output names a file for it");
+  Console console("export", arguments.quiet);
+  BackupFolder folder(source, BackupFolder::Use::read, console);
+  try {
+    return export_from_backup(folder, arguments, console);
+  } catch (const store::StoreError& error) {
+    throw std::runtime_error(folder.explain(error));
+  }
+}
+
+}  // namespace inkmesh::cli

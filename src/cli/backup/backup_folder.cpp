@@ -1,0 +1,112 @@
+#include "cli/backup/backup_folder.h"
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <sys/vfs.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <filesystem>
+#include <utility>
+
+#include "base/flush_folder.h"
+#include "base/network_file_system.h"
+#include "base/printable.h"
+#include "cli/common/usage_error.h"
+#include "store/lmdb/lmdb_store.h"
+#include "store/lmdb/map_access.h"
+
+namespace inkmesh::cli {
+
+void require_written(const store::WriteOutcome& outcome) {
+  if (outcome.result == store::WriteResult::full) throw BackupDiskFull();
+  if (outcome.result != store::WriteResult::ok) throw store::StoreError(outcome.detail);
+}
+
+BackupFolder::BackupFolder(std::string path, Use use, Console& console) : path_(std::move(path)) {
+  const auto refusal = [this](const char* what, int error) { return UsageError(path_ + what + std::strerror(error)); };
+  // A missing parent often means that the backup's disk is not mounted.
+  if (use == Use::update && mkdir(path_.c_str(), S_IRWXU) != 0 && errno != EEXIST) throw refusal(" cannot be created: ", errno);
+  lock_ = Descriptor(open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (!lock_) throw refusal(": expected the folder of a backup: ", errno);
+  // Where a file system has no locks, nobody can update the backup either.
+  const int mode = use == Use::read ? LOCK_SH : LOCK_EX;
+  if (flock(lock_.get(), mode | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
+    console.say("waiting for another command that uses " + path_);
+    if (flock(lock_.get(), mode) != 0) throw refusal(" cannot be locked: ", errno);
+  }
+  if (use == Use::update) {
+    require_usable_for_update();
+  } else if (!std::filesystem::is_regular_file(data_path())) {
+    throw UsageError(path_ + " is not a backup of inkmesh: it has no file data.mdb");
+  }
+}
+
+bool BackupFolder::has_data() const {
+  return std::filesystem::is_regular_file(data_path()) && !std::filesystem::is_empty(data_path());
+}
+
+void BackupFolder::require_usable_for_update() const {
+  struct statfs disk {};
+  const char* const remote = fstatfs(lock_.get(), &disk) == 0 ? network_file_system(static_cast<unsigned long>(disk.f_type)) : nullptr;
+  if (remote != nullptr) {
+    throw UsageError(path_ + " is on a network file system (" + remote +
+                     "), where memory-mapped files lose data. Back up to a local disk, and copy that folder afterwards");
+  }
+  if (has_data()) return;
+  // A first run that was killed may have left the store's own files.
+  for (const auto& entry : std::filesystem::directory_iterator(path_)) {
+    const std::string name = entry.path().filename();
+    if (name != "lost+found" && name != "inkmesh.lock" && name != "lock.mdb" && name != "data.hint" && name != "data.mdb")
+      throw UsageError(path_ + " is neither empty nor a backup of inkmesh: it contains " + printable(name) + ". Name a new folder");
+  }
+}
+
+store::StoreFile& BackupFolder::file() {
+  if (!file_) file_.emplace(data_path());
+  const std::string owner = file_->owner();
+  if (owner != store::kBackupOwner && !file_->is_new()) {
+    throw UsageError(path_ + " was not written by `inkmesh backup`, and was left as it is" +
+                     (valid_node_id(owner) ? ": it is the store of node " + owner + ". docs/operating/backups.md says how to restore a copy of a store" : ""));
+  }
+  if (file_->has_newer_format() || !decode_manifest(file_->meta(kManifestEntry)))
+    throw UsageError(path_ + " was written by a newer release of inkmesh. Use that release");
+  return *file_;
+}
+
+Manifest BackupFolder::manifest() {
+  return has_data() ? decode_manifest(file().meta(kManifestEntry)).value() : Manifest();
+}
+
+std::unique_ptr<store::Store> BackupFolder::open_store() {
+  if (has_data()) file();
+  file_.reset();
+  if (store::is_marked_damaged(path_)) throw store::FileDamaged("damaged, as an earlier run has found");
+  umask(S_IRWXG | S_IRWXO);
+  if (fchmod(lock_.get(), S_IRWXU) != 0) throw UsageError(path_ + " cannot be closed to other users: " + std::strerror(errno));
+  // Only the disk limits a backup. Some file systems report sizes that no address space can map.
+  constexpr std::uintmax_t tebibyte = std::uintmax_t{1} << 40;
+  const std::uintmax_t map_bytes = std::min(std::filesystem::space(path_).capacity, 32 * tebibyte);
+  auto opened = store::open_lmdb_store({path_, map_bytes >> 20U << 20U, store::kBackupOwner});
+  if (!opened->usage().has_index) throw BackupDiskFull();
+  for (const std::string& folder : {path_, path_ + "/.."}) {
+    if (const int error = flush_folder(folder); error != 0 && error != EACCES)
+      throw std::runtime_error(folder + " cannot be flushed to its disk: " + std::strerror(error));
+  }
+  return opened;
+}
+
+std::string BackupFolder::explain(const store::StoreError& error) const {
+  const std::string text = printable(error.what());
+  const std::string remedy =
+      ". Check the disk, and back up into a new folder. If the cluster is lost, use an older generation, or let "
+      "`inkmesh restore` save what is intact";
+  if (dynamic_cast<const store::FileDamaged*>(&error) != nullptr) return data_path() + " is " + text + remedy;
+  const std::size_t path_at = text.find(path_);
+  const std::string cause = text.substr(0, text.find(". ", path_at == std::string::npos ? 0 : path_at + path_.size()));
+  return cause + (store::is_marked_damaged(path_) ? remedy : "");
+}
+
+}  // namespace inkmesh::cli

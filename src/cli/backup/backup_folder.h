@@ -1,0 +1,55 @@
+// The folder of a backup: whether it is one, who may use it now, and what to say when it fails.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <stdexcept>
+#include <string>
+
+#include "base/descriptor.h"
+#include "cli/backup/manifest.h"
+#include "cli/common/terminal.h"
+#include "store/common/store.h"
+#include "store/lmdb/store_file.h"
+
+namespace inkmesh::cli {
+
+/// The backup's disk has no room for a write.
+struct BackupDiskFull : std::exception {};
+
+/// Throws BackupDiskFull or store::StoreError unless the write has succeeded.
+void require_written(const store::WriteOutcome& outcome);
+
+class BackupFolder {
+ public:
+  enum class Use {
+    read,    ///< changes nothing, and may share the folder with other readers
+    update,  ///< creates the folder if it is missing
+  };
+
+  /// Waits while another command uses the folder. Throws UsageError if it cannot be a backup.
+  BackupFolder(std::string path, Use use, Console& console);
+
+  std::string data_path() const {
+    return path_ + "/data.mdb";
+  }
+
+  // These throw store::FileDamaged, or UsageError if the file is another store or in a newer format.
+  store::StoreFile& file();
+  Manifest manifest();
+  /// For Use::update, in place of file(). May also throw BackupDiskFull or another store::StoreError.
+  std::unique_ptr<store::Store> open_store();
+
+  /// The store's messages advise the operator of a node. This is the message for a backup.
+  std::string explain(const store::StoreError& error) const;
+
+ private:
+  bool has_data() const;
+  void require_usable_for_update() const;
+
+  const std::string path_;
+  Descriptor lock_;
+  std::optional<store::StoreFile> file_;
+};
+
+}  // namespace inkmesh::cli

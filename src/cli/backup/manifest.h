@@ -1,0 +1,35 @@
+// What a backup knows about itself. It is one meta entry of the backup's store, so it is never ahead of the strokes.
+// docs/internals/storage_format.md describes the text.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "inkmesh/backup.h"
+#include "inkmesh/effect.h"
+
+namespace inkmesh::cli {
+
+inline constexpr const char* kManifestEntry = "backup";
+
+struct Manifest {
+  std::uint64_t cluster = 0;  ///< ClusterId::value; 0: nothing was copied yet
+  TimeUs began_us = 0;        ///< the start of the last run
+  TimeUs complete_us = 0;     ///< the start of the last run that has copied everything; 0: there was none
+  std::map<NodeId, CopyPosition> positions = {};
+
+  MetaEntry entry() const;
+};
+
+/// An empty text is that of a new backup. Nothing: a later release has written the text, or it is malformed.
+std::optional<Manifest> decode_manifest(std::string_view text);
+
+/// 16 hexadecimal digits, as in /status.
+std::string cluster_text(std::uint64_t cluster);
+/// In UTC: `2026-12-31T18:30:00Z`.
+std::string backup_time_text(TimeUs time_us);
+
+}  // namespace inkmesh::cli

@@ -1,0 +1,150 @@
+// inkmesh restore: makes a node's store from a backup. To its peers the node then looks like any other whose store was copied.
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstring>
+#include <filesystem>
+#include <fstream>
+#include <string>
+#include <vector>
+
+#include "base/clock.h"
+#include "base/cluster_config.h"
+#include "cli/backup/backup_folder.h"
+#include "cli/common/commands.h"
+#include "cli/common/usage_error.h"
+#include "config/config_yaml.h"
+#include "inkmesh/node_state.h"
+#include "model/witnessed_entry.h"
+#include "store/common/disk_file.h"
+#include "store/file_repair.h"
+#include "store/lmdb/map_access.h"
+
+namespace inkmesh::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+/// The store is made here and then moved, so a node never starts with a part of it.
+class StagingFolder {
+ public:
+  explicit StagingFolder(const std::string& store_folder) : path(store_folder + "/restoring") {
+    fs::remove_all(path);
+    fs::create_directory(path);
+    fs::permissions(path, fs::perms::owner_all);
+  }
+  ~StagingFolder() {
+    std::error_code left_for_next_run;
+    fs::remove_all(path, left_for_next_run);
+  }
+  StagingFolder(const StagingFolder&) = delete;
+  StagingFolder& operator=(const StagingFolder&) = delete;
+
+  const std::string path;
+};
+
+void require_no_store(const std::string& folder) {
+  for (const char* const name : {"/data.mdb", "/journal.0", "/journal.1"}) {
+    if (fs::exists(folder + name))
+      throw UsageError(folder + " already has a store, which may be newer than the backup. Stop the node, and move that folder aside");
+  }
+}
+
+/// Returns the backup's damage; empty: it has none.
+std::string check_before_restore(BackupFolder& backup, std::uint64_t map_bytes, Console& console) {
+  try {
+    // A store that is fuller than 80 % deletes its history.
+    if (const std::uint64_t needed = backup.file().used_bytes() / 4 * 5; needed > map_bytes)
+      throw UsageError("storage.map_size: expected at least " + size_text(needed) + " for this backup, found " + size_text(map_bytes));
+    backup.file().check([](const StrokePtr&) {}, [&console](double done) { console.show(done, "checking"); });
+    return {};
+  } catch (const store::FileDamaged& damage) {
+    return damage.what();
+  }
+}
+
+void copy_with_progress(const std::string& from, const std::string& to, Console& console) {
+  std::ifstream source(from, std::ios::binary);
+  std::ofstream target(to, std::ios::binary);
+  const std::uintmax_t bytes = fs::file_size(from);
+  std::vector<char> part(std::size_t{1} << 20);
+  for (std::uintmax_t done = 0; done < bytes; done += part.size()) {
+    console.show(static_cast<double>(done) / static_cast<double>(bytes), "copying " + size_text(bytes));
+    const auto size = static_cast<std::streamsize>(std::min<std::uintmax_t>(part.size(), bytes - done));
+    if (!source.read(part.data(), size)) throw std::runtime_error(from + " cannot be read: " + std::strerror(errno));
+    if (!target.write(part.data(), size).flush()) throw std::runtime_error(to + " cannot be written: " + std::strerror(errno));
+  }
+}
+
+/// Gives the copied store to the node, and flushes it. Returns what the backup knew about itself.
+Manifest adopt(store::LmdbSettings settings, bool is_damaged, Console& console) {
+  if (is_damaged) store::mark_damaged(settings.path.c_str());
+  settings.adopts_backup = true;
+  settings.on_indexing = [&console](unsigned percent) { console.show(percent / 100.0, "indexing"); };
+  const store::OpenedStore opened = store::open_repaired_store(settings, [&console](const store::RewriteProgress&) {
+    console.show(-1, "saving what is intact");
+    return true;
+  });
+  if (is_damaged && opened.store->usage().channels == 0) throw store::StoreError("no stroke is intact");
+  Manifest manifest = decode_manifest(opened.store->meta()[kManifestEntry]).value_or(Manifest());
+  NodeState state;
+  state.cluster = {manifest.cluster, 0, manifest.cluster != 0};
+  constexpr TimeUs minute_us = 60'000'000;
+  const store::WriteOutcome outcome =
+      opened.store->put_meta({{kStateEntry, encode_state(state)},
+                              {kCompleteMark, std::string(name_of(ResyncReason::restored))},
+                              core::witnessed_since_1970((manifest.began_us != 0 ? manifest.began_us : wall_us()) / minute_us),
+                              {kManifestEntry, {}}});
+  if (outcome.result != store::WriteResult::ok) throw store::StoreError(outcome.detail);
+  return manifest;
+}
+
+/// Unlike a rename, a link fails if a node has made a store meanwhile.
+void install(const std::string& file, const std::string& folder) {
+  struct stat owner {};
+  if (geteuid() == 0 && (stat(folder.c_str(), &owner) != 0 || chown(file.c_str(), owner.st_uid, owner.st_gid) != 0))
+    throw std::runtime_error(file + " cannot be given to the owner of its folder: " + std::strerror(errno));
+  fs::permissions(file, fs::perms::owner_read | fs::perms::owner_write);
+  require_no_store(folder);
+  fs::create_hard_link(file, folder + "/data.mdb");
+  store::flush_names(folder);
+}
+
+}  // namespace
+
+int run_restore(const RestoreArguments& arguments) {
+  const ClusterConfig cluster = config::load_cluster(arguments.config);
+  require_node(cluster, arguments.config, arguments.node);
+  const std::string folder = path_of(cluster.storage.path, arguments.node);
+  require_no_store(folder);
+  Console console("restore");
+  BackupFolder backup(arguments.folder, BackupFolder::Use::read, console);
+  const std::string damage = check_before_restore(backup, cluster.storage.map_size_bytes, console);
+  const std::string damaged = backup.data_path() + " is " + damage;
+
+  fs::create_directories(folder);
+  const StagingFolder staging(folder);
+  copy_with_progress(backup.data_path(), staging.path + "/data.mdb", console);
+  Manifest manifest;
+  try {
+    manifest = adopt({staging.path, cluster.storage.map_size_bytes, arguments.node}, !damage.empty(), console);
+  } catch (const store::StoreError& error) {
+    console.clear();
+    if (damage.empty()) throw;
+    const std::string cause = error.what();
+    throw std::runtime_error(damaged + ", and nothing was restored (" + cause.substr(0, cause.find(". ")) + "). Use an older generation");
+  }
+  install(staging.path + "/data.mdb", folder);
+
+  console.clear();
+  if (damage.empty() && manifest.complete_us != 0) {
+    console.say(folder + " has everything that was acknowledged before " + backup_time_text(manifest.complete_us) + ". Start the nodes once all are restored");
+    return kOk;
+  }
+  console.warn("STROKES, DELETIONS OR REVOCATIONS MAY BE MISSING, because " + (damage.empty() ? "no run of the backup was complete" : damaged) +
+               ". " + folder + " has all that is intact. To use another generation instead, delete that folder");
+  return kCannotTell;
+}
+
+}  // namespace inkmesh::cli
