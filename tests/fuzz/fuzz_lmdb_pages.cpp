@@ -5,6 +5,7 @@
 
 #include "../store/fixture.h"
 #include "store/lmdb/last_commit.h"
+#include "store/lmdb/store_file.h"
 #include "target.h"
 
 namespace {
@@ -44,6 +45,13 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
   const bool is_accepted = outline_damage(file, changed.size()).empty();
   const auto outline = find_last_commit(file, changed.size());
   expect(is_accepted ? outline.has_value() : changed != sample);
+  try {
+    unsigned strokes = 0;
+    StoreFile(path).check([&strokes](const StrokePtr&) { ++strokes; }, [](double) {});
+    expect(strokes == 70);
+  } catch (const FileDamaged&) {
+    expect(changed != sample);
+  }
   if (!outline) return 0;
   for (const auto& [name, tree] : outline->tables) {
     TreeVisitor visitor;

@@ -23,7 +23,7 @@ inkmesh_test(test_store_threads
 
 inkmesh_test(test_store_damage
   LABELS store
-  SOURCES any_damage_test.cpp changed_files_test.cpp lmdb/page_guard_test.cpp
+  SOURCES any_damage_test.cpp changed_files_test.cpp lmdb/page_guard_test.cpp lmdb/store_file_test.cpp
   LINKS inkmesh_store ${LMDB_LIBRARY}
 )
 target_include_directories(test_store_damage SYSTEM PRIVATE ${LMDB_INCLUDE_DIR})

@@ -8,6 +8,7 @@
 #include "cli/backup/backup_folder.h"
 #include "inkmesh/access.h"
 #include "model/feed.h"
+#include "model/removal_marks.h"
 #include "model/state_hash.h"
 
 namespace inkmesh::cli {
@@ -21,6 +22,14 @@ StrokesWanted::Item hole_of(const Channel& channel, const Origin& origin, Seq af
   StrokesWanted::Item item{channel, {}, StrokesWanted::Hole{origin, last}};
   item.after.set(origin, after);
   return item;
+}
+
+/// The permanently removed strokes, whichever mark they have.
+RangeSet by_epoch(const RangeSet& forgotten) {
+  RangeSet::Entries entries;
+  for (const auto& [name, ranges] : forgotten.entries())
+    entries.emplace_back(core::forgotten_epoch(name), ranges);
+  return RangeSet(std::move(entries));
 }
 
 }  // namespace
@@ -145,12 +154,29 @@ void BackupUpkeep::find_holes(const Channel& channel) {
   for (bool more = true; more;) {
     const ReadDone done = store_.read(read);
     more = done.more;
+    const RangeSet forgotten = by_epoch(done.forgotten);
     for (const StrokePtr& stroke : done.strokes) {
-      if (stroke->gap != nullptr) holes_.push_back(hole_of(channel, stroke->origin, read.after.at(stroke->origin), stroke->seq));
+      if (stroke->gap != nullptr) add_holes(*stroke, read.after.at(stroke->origin), forgotten);
       read.after.set(stroke->origin, stroke->seq);
     }
     if (holes_.size() >= kReviewedAtOnce) fill_holes();
   }
+}
+
+/// Leaves out the strokes that were removed permanently, which a node that has missed the removal would still send.
+void BackupUpkeep::add_holes(const Stroke& gap, Seq after, const RangeSet& forgotten) {
+  const auto add_up_to = [&](Seq last) {
+    if (last > after) holes_.push_back(hole_of(gap.channel, gap.origin, after, last));
+  };
+  for (const auto& [epoch, ranges] : forgotten.entries()) {
+    if (epoch != core::epoch_of(gap.origin)) continue;
+    auto range = std::partition_point(ranges.begin(), ranges.end(), [after](const NumberRange& one) { return one.last <= after; });
+    for (; range != ranges.end() && range->first <= gap.seq; ++range) {
+      add_up_to(range->first - 1);
+      after = range->last;
+    }
+  }
+  add_up_to(gap.seq);
 }
 
 /// The history is not replicated, so any node may have the only copy of a removed stroke.

@@ -31,6 +31,7 @@ class BackupUpkeep {
   void require_done(bool done);
   Compacted compact(const Compact& compaction);
   void find_holes(const Channel& channel);
+  void add_holes(const Stroke& gap, Seq after, const RangeSet& forgotten);
   void fill_holes();
   bool fill_holes_from(const NodeId& node);
 

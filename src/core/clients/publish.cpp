@@ -142,7 +142,13 @@ std::optional<Refusal> Publisher::check_removes(const ChannelLog& log, const Ran
     const OriginLog* const origin_log = log.find(name);
     return origin_log == nullptr ? 0 : origin_log->appended();
   };
-  Seq ahead_max = 0;
+  // An ended process adds no strokes. After a restore, clients may know many of its strokes that no node will ever have.
+  const auto has_ended = [this](std::string_view name) {
+    const Epoch epoch(forgotten_epoch(name).empty() ? epoch_of(name) : forgotten_epoch(name));
+    const auto runs_another = [&](NodeIx node) { return membership_.up(node) && !membership_.is_peer(node, epoch); };
+    return std::all_of(cluster_.contacts().begin(), cluster_.contacts().end(), runs_another);
+  };
+  bool is_far_ahead = false;
   for (const auto& [name, ranges] : removes.entries()) {
     const Seq last = ranges.back().last;
     const Seq appended = is_replacement_mark(name) ? last : appended_of(name);
@@ -150,9 +156,9 @@ std::optional<Refusal> Publisher::check_removes(const ChannelLog& log, const Ran
     if (is_own && last > appended) {
       return Refusal{ErrorCode::bad_message, "`removes` names strokes that nobody has drawn yet"};
     }
-    ahead_max = std::max(ahead_max, last - std::min(last, appended));
+    is_far_ahead = is_far_ahead || (last > appended + kNamedAheadMax && !has_ended(name));
   }
-  if (ahead_max <= kNamedAheadMax) return std::nullopt;
+  if (!is_far_ahead) return std::nullopt;
   return Refusal{ErrorCode::unavailable, "`removes` names strokes that this node does not have yet", kNamedAheadRetryMs,
                  true};
 }
