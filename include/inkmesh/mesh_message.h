@@ -62,7 +62,7 @@ enum class Capability : std::uint64_t {
   give_up = 2,       ///< NodesGivenUp
   surveys = 4,       ///< SurveyQuestion and SurveyAnswer
   witnesses = 8,     ///< Stored and Profile::witnessed, since release 0.4.0
-  backups = 16,  ///< the questions of inkmesh/backup.h, since release 0.4.0
+  backups = 16,      ///< the questions of inkmesh/backup.h, since release 0.4.0
 };
 /// Those of this release.
 constexpr std::uint64_t kCapabilities = 31;

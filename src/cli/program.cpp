@@ -595,7 +595,8 @@ void describe_backup(CLI::App& command, BackupArguments& arguments) {
   add(command, "FOLDER", arguments.folder, "The backup, on a local disk; the first run creates it", "");
   add_token(command, arguments.token);
   CLI::Option* check = add(command, "--check", arguments.check, "Check this backup instead", "FOLDER")->excludes(url);
-  add(command, "--max-age", arguments.max_age, "With --check: the age at which it fails: 26h, 8d", "TIME")->needs(check);
+  add(command, "--max-age", arguments.max_age, "With --check: the age at which it fails: 26h, 8d", "TIME")
+      ->needs(check);
   command.add_flag("-q,--quiet", arguments.quiet, "Print only warnings and failures");
 }
 

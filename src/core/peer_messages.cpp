@@ -306,7 +306,8 @@ void Core::Parts::on(RelayToPeer& event) {
   const auto* const report = std::get_if<StatusReport>(&event.message);
   const auto* const answer = std::get_if<SurveyAnswer>(&event.message);
   const auto* const asked = std::get_if<SurveyQuestion>(&event.message);
-  const std::size_t bytes = 4 * kChannelBytesMax + (asked == nullptr ? 0 : core::bytes_max_of(asked->question)) + (report == nullptr ? 0 : report->json.size()) +
+  const std::size_t bytes = 4 * kChannelBytesMax + (asked == nullptr ? 0 : core::bytes_max_of(asked->question)) +
+                            (report == nullptr ? 0 : report->json.size()) +
                             (answer == nullptr ? 0 : core::bytes_max_of(answer->findings));
   std::visit([&](auto& message) { links.send(*peer, std::move(message), bytes); }, event.message);
 }

@@ -16,7 +16,11 @@ class SurveyLookups {
  public:
   /// All must outlive the object.
   SurveyLookups(const Core& core, const Documents& documents, store::Store& store, Inbox& inbox)
-      : core_(core), documents_(documents), store_(store), inbox_(inbox), backup_reader_(store, [&inbox](DamageFound&& damage) { inbox.put(Event{std::move(damage)}); }) {}
+      : core_(core),
+        documents_(documents),
+        store_(store),
+        inbox_(inbox),
+        backup_reader_(store, [&inbox](DamageFound&& damage) { inbox.put(Event{std::move(damage)}); }) {}
 
   /// The inbox gets the LookupDone. A damaged store ends the process.
   void begin(surveys::Lookup&& lookup);

@@ -45,7 +45,8 @@ bool names_this_machine(const ListingCaller& caller) {
 }  // namespace
 
 bool is_listing_path(std::string_view path) {
-  return path == "/changes" || path == "/channels" || path == "/documents" || path == "/connections" || path == "/backup";
+  return path == "/changes" || path == "/channels" || path == "/documents" || path == "/connections" ||
+         path == "/backup";
 }
 
 const char* refusal_of_listing(const ListingCaller& caller) {

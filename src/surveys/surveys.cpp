@@ -16,7 +16,9 @@ bool Surveys::begin(ConnId conn, Request request, MonotonicMs now_ms) {
   survey.listed = core_.contacts();
   const std::size_t nodes = survey.listed.size() + 1;
   const std::vector<NodeId>& only = survey.request.only;
-  const auto is_asked = [&only](const NodeId& node) { return only.empty() || std::count(only.begin(), only.end(), node) != 0; };
+  const auto is_asked = [&only](const NodeId& node) {
+    return only.empty() || std::count(only.begin(), only.end(), node) != 0;
+  };
   const Capability needed = is_for_backup(survey.request.question) ? Capability::backups : Capability::surveys;
   for (const NodeId& peer : survey.listed) {
     if (!is_asked(peer) || core_.can_send(peer, needed) != true) continue;
@@ -72,7 +74,8 @@ BackupAnswer Surveys::answer_for_backup(Survey& survey) const {
   const ClusterId id = core_.hello().profile.value().cluster;
   BackupAnswer answer{id.is_of_copy ? 0 : id.value, survey.list_hash, {}, is_complete(survey)};
   for (const NodeId& node : survey.listed) {
-    const Quality if_found = std::count(survey.whole.begin(), survey.whole.end(), node) != 0 ? Quality::whole : Quality::partial;
+    const Quality if_found =
+        std::count(survey.whole.begin(), survey.whole.end(), node) != 0 ? Quality::whole : Quality::partial;
     answer.nodes.push_back({node, survey.found.count(node) != 0 ? if_found : Quality::none});
   }
   if (!survey.found.empty()) answer.findings = std::move(survey.found.begin()->second);

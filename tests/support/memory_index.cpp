@@ -205,7 +205,8 @@ ChangePage MemoryIndex::answer(const ChangesWanted& wanted) const {
     page.more = page.entries.size() == wanted.limit;
     if (page.more) break;
     reached = number;
-    if (entry.channel.empty() || (core::is_listed(entry.channel) && core::passes_filter(entry.channel, wanted.prefix))) page.entries.push_back(entry);
+    if (entry.channel.empty() || (core::is_listed(entry.channel) && core::passes_filter(entry.channel, wanted.prefix)))
+      page.entries.push_back(entry);
   }
   if (page.more) page.reached.number = reached;
   return page;

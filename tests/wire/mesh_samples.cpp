@@ -123,7 +123,8 @@ SurveyQuestion survey_question(Random& r) {
   const std::vector<Question> kinds{
       ChangesWanted{feed_position(r), r.chance(2) ? "team 7/" : "", r.between(1, kEntriesMax)},
       NamesWanted{r.chance(2), r.channel().substr(0, 3), r.chance(2) ? r.channel() : "", r.between(1, kEntriesMax)},
-      ConnectionsWanted{r.chance(2) ? r.channel() : "", user_id(r)}, CopiesWanted{copy_position(r)}, StrokesWanted{some<StrokesWanted::Item>(r, 3, item)}};
+      ConnectionsWanted{r.chance(2) ? r.channel() : "", user_id(r)}, CopiesWanted{copy_position(r)},
+      StrokesWanted{some<StrokesWanted::Item>(r, 3, item)}};
   return {r.bits(), kinds.at(r.between(0, kinds.size() - 1))};
 }
 
@@ -139,8 +140,13 @@ SurveyAnswer survey_answer(Random& r) {
       ChangePage{some<DrawingEntry>(r, 4, entry), feed_position(r), r.chance(2), r.chance(2)},
       NamePage{some<DrawingEntry>(r, 4, entry), r.chance(2) ? r.channel() : ""},
       ConnectionPage{some<ConnectionEntry>(r, 3, connection), r.number()},
-      CopyPage{some<StoredCopy>(r, 3, [&r] { return StoredCopy{r.channel(), r.cursor(3)}; }), copy_position(r), r.chance(2), r.chance(2), r.number()},
-      StrokePage{some<Strokes>(r, 3, [&r] { return r.chance(3) ? Strokes() : random_run(r, 3).strokes; }), r.chance(2)}};
+      CopyPage{some<StoredCopy>(r, 3,
+                                [&r] {
+                                  return StoredCopy{r.channel(), r.cursor(3)};
+                                }),
+               copy_position(r), r.chance(2), r.chance(2), r.number()},
+      StrokePage{some<Strokes>(r, 3, [&r] { return r.chance(3) ? Strokes() : random_run(r, 3).strokes; }),
+                 r.chance(2)}};
   return {r.bits(), static_cast<SurveyAnswer::Quality>(r.between(0, 2)), r.bits(),
           kinds.at(r.between(0, kinds.size() - 1))};
 }

@@ -38,7 +38,8 @@ std::string listing_body(const ListingArguments& arguments, const std::string& t
     HttpAnswer answer = get_listing(arguments, target);
     if (answer.status == 200) return std::move(answer.body);
     if (answer.status == 400) throw UsageError("the node refuses the request: " + printable(answer.message()));
-    const std::string refusal = printable(listing_refusal(arguments.url, answer, "list drawings, changes or connections"));
+    const std::string refusal =
+        printable(listing_refusal(arguments.url, answer, "list drawings, changes or connections"));
     // A load balancer answers 502 or 504 for a node that is down.
     const bool busy = answer.status == 429 || (answer.status >= 502 && answer.status <= 504);
     if (!busy) throw std::runtime_error(refusal);

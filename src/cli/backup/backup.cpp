@@ -22,7 +22,9 @@ namespace {
 class BackupCommand {
  public:
   explicit BackupCommand(const BackupArguments& arguments)
-      : path_(arguments.folder), console_("backup", arguments.quiet), call_(call_over_http(arguments.url, arguments.token, console_)) {}
+      : path_(arguments.folder),
+        console_("backup", arguments.quiet),
+        call_(call_over_http(arguments.url, arguments.token, console_)) {}
 
   int run() {
     const BackupAnswer cluster = call_({});  // a wrong address or token creates no folder
@@ -45,9 +47,10 @@ class BackupCommand {
  private:
   void require_same_cluster(std::uint64_t cluster) const {
     if (manifest_.cluster == 0 || manifest_.cluster == cluster) return;
-    throw UsageError(path_ + " is the backup of another cluster, and was left as it is: its cluster id is " + cluster_text(manifest_.cluster) +
-                     ", and that of the nodes is " + cluster_text(cluster) +
-                     ". If the nodes have lost their disks, restore them from this folder. A restored or new cluster needs a new folder");
+    throw UsageError(path_ + " is the backup of another cluster, and was left as it is: its cluster id is " +
+                     cluster_text(manifest_.cluster) + ", and that of the nodes is " + cluster_text(cluster) +
+                     ". If the nodes have lost their disks, restore them from this folder. A restored or new cluster "
+                     "needs a new folder");
   }
 
   int update(store::Store& store, const BackupAnswer& cluster) {
@@ -80,19 +83,22 @@ class BackupCommand {
   bool purge(store::Store& store) {
     if (store.usage().deleted_since_us == 0) return true;
     const std::string failed = store.rewrite([this](const store::RewriteProgress& progress) {
-      show_progress(static_cast<double>(progress.records) / static_cast<double>(progress.records_total + 1), "removing deleted data from the file");
+      show_progress(static_cast<double>(progress.records) / static_cast<double>(progress.records_total + 1),
+                    "removing deleted data from the file");
       return true;
     });
     if (!failed.empty())
-      console_.warn("deleted data can no longer be restored, but its bytes stay in the file until a later run: " + failed);
+      console_.warn("deleted data can no longer be restored, but its bytes stay in the file until a later run: " +
+                    failed);
     return failed.empty();
   }
 
   void warn_of_losses(const CopyReport& report) {
     if (!report.reset.empty()) {
-      console_.warn("the store of " + joined({report.reset.begin(), report.reset.end()}) +
-                    " was replaced, restored or repaired since the last run, or a node was given up. If the cluster has lost "
-                    "strokes, the backup still has those that it had");
+      console_.warn(
+          "the store of " + joined({report.reset.begin(), report.reset.end()}) +
+          " was replaced, restored or repaired since the last run, or a node was given up. If the cluster has lost "
+          "strokes, the backup still has those that it had");
     }
     if (report.lost != 0) {
       console_.warn("the cluster has LOST " + counted(report.lost, "stroke") +
@@ -139,7 +145,8 @@ class BackupCommand {
 
 int run_backup(const BackupArguments& arguments) {
   if (!arguments.check.empty()) return run_backup_check(arguments);
-  if (arguments.folder.empty()) throw UsageError("expected `inkmesh backup URL FOLDER` or `inkmesh backup --check FOLDER`");
+  if (arguments.folder.empty())
+    throw UsageError("expected `inkmesh backup URL FOLDER` or `inkmesh backup --check FOLDER`");
   return BackupCommand(arguments).run();
 }
 

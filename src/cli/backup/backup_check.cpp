@@ -61,7 +61,9 @@ std::string summary_of(const Manifest& manifest, const BackupCounts& counts, std
     text += name + value + '\n';
   };
   line("cluster", cluster_text(manifest.cluster));
-  line("complete", manifest.complete_us == 0 ? "never" : backup_time_text(manifest.complete_us) + ", " + age_text(age_of(manifest)) + " ago");
+  line("complete", manifest.complete_us == 0
+                       ? "never"
+                       : backup_time_text(manifest.complete_us) + ", " + age_text(age_of(manifest)) + " ago");
   if (manifest.began_us != manifest.complete_us) line("last run", backup_time_text(manifest.began_us) + ", incomplete");
   line("drawings", std::to_string(counts.drawings));
   line("strokes", std::to_string(counts.strokes));
@@ -79,7 +81,8 @@ std::string summary_of(const Manifest& manifest, const BackupCounts& counts, std
 
 int run_backup_check(const BackupArguments& arguments) {
   const std::optional<std::uint64_t> max_age_s = parse_duration(arguments.max_age);
-  if (!max_age_s && !arguments.max_age.empty()) throw UsageError("--max-age: expected a time such as 90m, 26h or 8d, found " + arguments.max_age);
+  if (!max_age_s && !arguments.max_age.empty())
+    throw UsageError("--max-age: expected a time such as 90m, 26h or 8d, found " + arguments.max_age);
   Console console("backup", arguments.quiet);
   BackupFolder folder(arguments.check, BackupFolder::Use::read, console);
   BackupCounts counts;
@@ -101,7 +104,8 @@ int run_backup_check(const BackupArguments& arguments) {
   const std::int64_t age_s = age_of(manifest);
   if (!max_age_s || static_cast<std::uint64_t>(std::abs(age_s)) <= *max_age_s) return kOk;
   console.warn(age_s < 0 ? "the last complete run is dated in the future. Check the clocks"
-                         : "the backup is too old: its last complete run began " + age_text(age_s) + " ago. Check the timer and its log");
+                         : "the backup is too old: its last complete run began " + age_text(age_s) +
+                               " ago. Check the timer and its log");
   return kHasProblems;
 }
 

@@ -75,7 +75,8 @@ std::string BackupCopier::copy_node(const NodeId& node) {
     if (page.is_reset) report_.reset.insert(node);
     at = page.reached;
     scanned += page.entries.size();
-    done_ = at.is_scanned ? -1 : static_cast<double>(scanned) / static_cast<double>(std::max(scanned, page.channels) + 1);
+    done_ =
+        at.is_scanned ? -1 : static_cast<double>(scanned) / static_cast<double>(std::max(scanned, page.channels) + 1);
     const bool has_answered = copy_page(node, page.entries, obstacle);
     // The next pass continues before the first channel that could not be copied.
     if (has_answered && obstacle.empty()) manifest_.positions[node] = at;
@@ -88,7 +89,8 @@ std::string BackupCopier::copy_node(const NodeId& node) {
 /// Sets `obstacle` if a channel cannot be copied. False: the node has stopped answering.
 bool BackupCopier::copy_page(const NodeId& node, const std::vector<StoredCopy>& copies, std::string& obstacle) {
   const auto show = [&] {
-    show_(done_, "reading " + node + ", " + counted(report_.strokes, "stroke") + " copied (" + size_text(report_.bytes) + ")");
+    show_(done_,
+          "reading " + node + ", " + counted(report_.strokes, "stroke") + " copied (" + size_text(report_.bytes) + ")");
   };
   show();
   LookUp look_up;
@@ -120,7 +122,8 @@ bool BackupCopier::copy_page(const NodeId& node, const std::vector<StoredCopy>& 
   return fetch_strokes(call_, node, items, [&](std::size_t item, Strokes&& strokes, bool is_last) {
     Fetch& fetch = fetches[item];
     const auto removes = [](const StrokePtr& stroke) { return stroke->removes != nullptr; };
-    const bool must_hold = !fetch.held.empty() || (!fetch.is_new && std::any_of(strokes.begin(), strokes.end(), removes));
+    const bool must_hold =
+        !fetch.held.empty() || (!fetch.is_new && std::any_of(strokes.begin(), strokes.end(), removes));
     fetch.held.insert(fetch.held.end(), strokes.begin(), strokes.end());
     const bool is_whole = is_last && items[item].after.covers(fetch.listed->heads);
     if (is_whole || !must_hold) accept(fetch);
@@ -136,7 +139,8 @@ void BackupCopier::accept(Fetch& fetch) {
     ++report_.strokes;
     report_.bytes += stroke->data.size();
     if (core::is_lost(*stroke)) ++report_.lost;
-    if (!fetch.is_new && stroke->removes != nullptr && core::removes_for_good(*stroke->removes, core::kExpunged)) expunges_ = true;
+    if (!fetch.is_new && stroke->removes != nullptr && core::removes_for_good(*stroke->removes, core::kExpunged))
+      expunges_ = true;
     std::uint64_t& running_hash = fetch.running_hashes[stroke->origin];
     running_hash = next_running_hash(running_hash, *stroke);
     unwritten_bytes_ += stroke_bytes(*stroke);

@@ -38,7 +38,8 @@ std::vector<DrawnStroke> painted_strokes(const Strokes& strokes) {
   for (const StrokePtr& stroke : strokes) {
     drawing.take(slice_object(wire::encode_stroke(*stroke)).value());
     if (stroke->removes != nullptr) core::add_forgotten(*stroke->removes, forgotten);
-    if (stroke->gap != nullptr) ops.insert(ops.end(), stroke->gap->ops.entries().begin(), stroke->gap->ops.entries().end());
+    if (stroke->gap != nullptr)
+      ops.insert(ops.end(), stroke->gap->ops.entries().begin(), stroke->gap->ops.entries().end());
   }
   const RangeSet compacted(std::move(ops));
   const auto is_withheld = [&](const DrawnStroke& stroke) {
@@ -55,7 +56,8 @@ WholeDrawing drawing_in(store::StoreFile& file, const Strokes& strokes, bool is_
     drawing.cursor.set(stroke->origin, stroke->seq);
   for (const std::string& name : names_of_files(drawing.strokes)) {
     std::map<Op, StrokePtr> parts;
-    file.read(file_channel(strokes.front()->channel, name), [&parts](const StrokePtr& part) { parts.emplace(part->op, part); });
+    file.read(file_channel(strokes.front()->channel, name),
+              [&parts](const StrokePtr& part) { parts.emplace(part->op, part); });
     if (auto content = access::file_of(parts)) {
       drawing.files.push_back({name, std::move(content->type), std::move(content->bytes)});
     } else if (!parts.empty()) {
@@ -71,7 +73,8 @@ std::string document_in(const Strokes& strokes) {
   std::vector<SharedBytes> updates;
   for (const StrokePtr& stroke : strokes) {
     auto taken = collector.take(stroke->data, stroke->origin, stroke->seq, 0);
-    if (taken.outcome == yjs::UpdateCollector::Outcome::update && std::holds_alternative<yjs::Outline>(yjs::outline_of(taken.update, SIZE_MAX)))
+    if (taken.outcome == yjs::UpdateCollector::Outcome::update &&
+        std::holds_alternative<yjs::Outline>(yjs::outline_of(taken.update, SIZE_MAX)))
       updates.push_back(std::make_shared<const std::string>(std::move(taken.update)));
   }
   yjs::Selection everything;
@@ -83,14 +86,18 @@ int export_from_backup(BackupFolder& folder, const ExportArguments& arguments, C
   const bool is_room = !arguments.room.empty();
   const std::string name = is_room ? "the room " + arguments.room : arguments.channel;
   if (folder.file().is_deleted(arguments.channel))
-    throw std::runtime_error(name + " was deleted before the last run of this backup. Use an older generation of the folder");
-  const Strokes strokes = stored_strokes(folder.file(), is_room ? document_channel(arguments.channel) : arguments.channel);
+    throw std::runtime_error(name +
+                             " was deleted before the last run of this backup. Use an older generation of the folder");
+  const Strokes strokes =
+      stored_strokes(folder.file(), is_room ? document_channel(arguments.channel) : arguments.channel);
   const TimeUs complete_us = folder.manifest().complete_us;
   if (strokes.empty()) {
-    console.warn("the backup has nothing of " + name + ". Is the name right? The board plan is the channel drawing_plan, and the room plan is yjs/plan");
+    console.warn("the backup has nothing of " + name +
+                 ". Is the name right? The board plan is the channel drawing_plan, and the room plan is yjs/plan");
     return complete_us != 0 ? kUnused : kFailed;
   }
-  bool is_complete = complete_us != 0 && std::none_of(strokes.begin(), strokes.end(), [](const StrokePtr& stroke) { return core::is_lost(*stroke); });
+  bool is_complete = complete_us != 0 && std::none_of(strokes.begin(), strokes.end(),
+                                                      [](const StrokePtr& stroke) { return core::is_lost(*stroke); });
   std::optional<DrawingFile> output;
   if (!arguments.output.empty()) output.emplace(arguments.output);
   std::string content;
@@ -104,7 +111,8 @@ int export_from_backup(BackupFolder& folder, const ExportArguments& arguments, C
     content = content_of(drawing);
     is_complete = drawing.complete;
   }
-  console.say("wrote " + content + " of " + name + (complete_us != 0 ? " from the backup of " + backup_time_text(complete_us) : ""));
+  console.say("wrote " + content + " of " + name +
+              (complete_us != 0 ? " from the backup of " + backup_time_text(complete_us) : ""));
   if (is_complete) return kOk;
   console.warn("STROKES OR FILES MAY BE MISSING in this copy, because the backup does not have all of it");
   return kFailed;
@@ -116,7 +124,8 @@ int run_export_from_any(const ExportArguments& arguments) {
   // A URL needs no scheme, so `backup` could be a host as well as a folder.
   std::error_code is_no_path;
   const std::string& source = arguments.url;
-  if (!starts_with(source, "/") && !starts_with(source, ".") && !std::filesystem::exists(source + "/data.mdb", is_no_path))
+  if (!starts_with(source, "/") && !starts_with(source, ".") &&
+      !std::filesystem::exists(source + "/data.mdb", is_no_path))
     return run_export(arguments);
   if (!arguments.room.empty() && arguments.output.empty() && isatty(STDOUT_FILENO) != 0)
     throw UsageError("a document is not text for a terminal: --output names a file for it");

@@ -28,7 +28,8 @@ void require_written(const store::WriteOutcome& outcome) {
 BackupFolder::BackupFolder(std::string path, Use use, Console& console) : path_(std::move(path)) {
   const auto refusal = [this](const char* what, int error) { return UsageError(path_ + what + std::strerror(error)); };
   // A missing parent often means that the backup's disk is not mounted.
-  if (use == Use::update && mkdir(path_.c_str(), S_IRWXU) != 0 && errno != EEXIST) throw refusal(" cannot be created: ", errno);
+  if (use == Use::update && mkdir(path_.c_str(), S_IRWXU) != 0 && errno != EEXIST)
+    throw refusal(" cannot be created: ", errno);
   lock_ = Descriptor(open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!lock_) throw refusal(": expected the folder of a backup: ", errno);
   // Where a file system has no locks, nobody can update the backup either.
@@ -50,17 +51,21 @@ bool BackupFolder::has_data() const {
 
 void BackupFolder::require_usable_for_update() const {
   struct statfs disk {};
-  const char* const remote = fstatfs(lock_.get(), &disk) == 0 ? network_file_system(static_cast<unsigned long>(disk.f_type)) : nullptr;
+  const char* const remote =
+      fstatfs(lock_.get(), &disk) == 0 ? network_file_system(static_cast<unsigned long>(disk.f_type)) : nullptr;
   if (remote != nullptr) {
-    throw UsageError(path_ + " is on a network file system (" + remote +
-                     "), where memory-mapped files lose data. Back up to a local disk, and copy that folder afterwards");
+    throw UsageError(
+        path_ + " is on a network file system (" + remote +
+        "), where memory-mapped files lose data. Back up to a local disk, and copy that folder afterwards");
   }
   if (has_data()) return;
   // A first run that was killed may have left the store's own files.
   for (const auto& entry : std::filesystem::directory_iterator(path_)) {
     const std::string name = entry.path().filename();
-    if (name != "lost+found" && name != "inkmesh.lock" && name != "lock.mdb" && name != "data.hint" && name != "data.mdb")
-      throw UsageError(path_ + " is neither empty nor a backup of inkmesh: it contains " + printable(name) + ". Name a new folder");
+    if (name != "lost+found" && name != "inkmesh.lock" && name != "lock.mdb" && name != "data.hint" &&
+        name != "data.mdb")
+      throw UsageError(path_ + " is neither empty nor a backup of inkmesh: it contains " + printable(name) +
+                       ". Name a new folder");
   }
 }
 
@@ -69,7 +74,9 @@ store::StoreFile& BackupFolder::file() {
   const std::string owner = file_->owner();
   if (owner != store::kBackupOwner && !file_->is_new()) {
     throw UsageError(path_ + " was not written by `inkmesh backup`, and was left as it is" +
-                     (valid_node_id(owner) ? ": it is the store of node " + owner + ". docs/operating/backups.md says how to restore a copy of a store" : ""));
+                     (valid_node_id(owner) ? ": it is the store of node " + owner +
+                                                 ". docs/operating/backups.md says how to restore a copy of a store"
+                                           : ""));
   }
   if (file_->has_newer_format() || !decode_manifest(file_->meta(kManifestEntry)))
     throw UsageError(path_ + " was written by a newer release of inkmesh. Use that release");
@@ -85,7 +92,8 @@ std::unique_ptr<store::Store> BackupFolder::open_store() {
   file_.reset();
   if (store::is_marked_damaged(path_)) throw store::FileDamaged("damaged, as an earlier run has found");
   umask(S_IRWXG | S_IRWXO);
-  if (fchmod(lock_.get(), S_IRWXU) != 0) throw UsageError(path_ + " cannot be closed to other users: " + std::strerror(errno));
+  if (fchmod(lock_.get(), S_IRWXU) != 0)
+    throw UsageError(path_ + " cannot be closed to other users: " + std::strerror(errno));
   // Only the disk limits a backup. Some file systems report sizes that no address space can map.
   constexpr std::uintmax_t tebibyte = std::uintmax_t{1} << 40;
   const std::uintmax_t map_bytes = std::min(std::filesystem::space(path_).capacity, 32 * tebibyte);

@@ -54,14 +54,16 @@ class HttpCall {
     if (http.status != 200) {
       const std::string refusal = printable(listing_refusal(text_, http, "be backed up"));
       // During an upgrade, a balancer may choose a node that does not know the route.
-      const bool may_pass = http.status == 429 || (http.status >= 502 && http.status <= 504) || (http.status == 404 && cluster_ != 0);
+      const bool may_pass =
+          http.status == 429 || (http.status >= 502 && http.status <= 504) || (http.status == 404 && cluster_ != 0);
       if (may_pass) throw ListingUnavailable(refusal);
       throw std::runtime_error(refusal);
     }
     std::optional<BackupAnswer> answer = wire::decode_backup_answer(http.body);
     if (!answer) throw std::runtime_error(without_secrets(text_) + " does not answer as a node of this release does");
     if (answer->cluster == 0)
-      throw ListingUnavailable("the node does not know its cluster's id, which new or restored nodes get once all have met");
+      throw ListingUnavailable(
+          "the node does not know its cluster's id, which new or restored nodes get once all have met");
     if (cluster_ != 0 && answer->cluster != cluster_) {
       throw std::runtime_error(without_secrets(text_) + " leads to two clusters, " + cluster_text(cluster_) + " and " +
                                cluster_text(answer->cluster) + ". Check the load balancer's list of nodes");
@@ -81,8 +83,9 @@ class HttpCall {
 bool advance_item(StrokesWanted::Item& item, Strokes& strokes) {
   for (StrokePtr& stroke : strokes) {
     const Seq after = item.after.at(stroke->origin);
-    const bool fits = item.hole ? stroke->origin == item.hole->origin && stroke->seq <= item.hole->last && stroke->gap == nullptr
-                                : first_seq(*stroke) <= after + 1;
+    const bool fits =
+        item.hole ? stroke->origin == item.hole->origin && stroke->seq <= item.hole->last && stroke->gap == nullptr
+                  : first_seq(*stroke) <= after + 1;
     if (!fits || stroke->channel != item.channel || stroke->seq <= after) return false;
     if (first_seq(*stroke) <= after) stroke = rest_of_gap(*stroke, after);
     item.after.set(stroke->origin, stroke->seq);
@@ -97,10 +100,12 @@ CallCluster call_over_http(const std::string& url, const std::string& token, Con
 }
 
 void refuse_answer(const NodeId& node) {
-  throw std::runtime_error("the answer of node " + node + " does not fit the question. Check the proxies in front of the nodes");
+  throw std::runtime_error("the answer of node " + node +
+                           " does not fit the question. Check the proxies in front of the nodes");
 }
 
-bool fetch_strokes(const CallCluster& call, const NodeId& node, std::vector<StrokesWanted::Item>& items, const TakeStrokes& take) {
+bool fetch_strokes(const CallCluster& call, const NodeId& node, std::vector<StrokesWanted::Item>& items,
+                   const TakeStrokes& take) {
   // Large drawings fill a page with few items, and the others would be sent again and again.
   std::size_t at_once = kEntriesMax;
   for (std::size_t next = 0; next < items.size();) {

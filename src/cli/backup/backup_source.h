@@ -45,6 +45,7 @@ using TakeStrokes = std::function<void(std::size_t item, Strokes&& strokes, bool
 
 /// Reads the items from a node, page by page. Each stroke is of its item and past its cursor, and except in a hole it follows the cursor
 /// directly. False: the node has stopped answering.
-bool fetch_strokes(const CallCluster& call, const NodeId& node, std::vector<StrokesWanted::Item>& items, const TakeStrokes& take);
+bool fetch_strokes(const CallCluster& call, const NodeId& node, std::vector<StrokesWanted::Item>& items,
+                   const TakeStrokes& take);
 
 }  // namespace inkmesh::cli

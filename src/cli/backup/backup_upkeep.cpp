@@ -34,7 +34,8 @@ RangeSet by_epoch(const RangeSet& forgotten) {
 
 }  // namespace
 
-BackupUpkeep::BackupUpkeep(const CallCluster& call, const BackupAnswer& cluster, store::Store& store, TimeUs now_us, const ShowProgress& show)
+BackupUpkeep::BackupUpkeep(const CallCluster& call, const BackupAnswer& cluster, store::Store& store, TimeUs now_us,
+                           const ShowProgress& show)
     : call_(call), cluster_(cluster), store_(store), now_us_(now_us), show_(show) {
   for (const auto& [node, quality] : cluster.nodes) {
     if (quality != SurveyAnswer::Quality::none) sources_.push_back(node);
@@ -89,7 +90,9 @@ void BackupUpkeep::review(const std::vector<Channel>& channels) {
       continue;
     }
     reviewed.items.push_back({channel, core::state_hash_of(stored.heads), {}});
-    if (std::none_of(stored.heads.begin(), stored.heads.end(), [](const StoredHead& head) { return head.has_removals; })) continue;
+    if (std::none_of(stored.heads.begin(), stored.heads.end(),
+                     [](const StoredHead& head) { return head.has_removals; }))
+      continue;
     with_removals.push_back(reviewed.items.size() - 1);
     if (!stored.is_changed && stored.upkeep.history_ms != 0) continue;
     Compact compaction = compaction_of(channel);
@@ -170,7 +173,8 @@ void BackupUpkeep::add_holes(const Stroke& gap, Seq after, const RangeSet& forgo
   };
   for (const auto& [epoch, ranges] : forgotten.entries()) {
     if (epoch != core::epoch_of(gap.origin)) continue;
-    auto range = std::partition_point(ranges.begin(), ranges.end(), [after](const NumberRange& one) { return one.last <= after; });
+    auto range = std::partition_point(ranges.begin(), ranges.end(),
+                                      [after](const NumberRange& one) { return one.last <= after; });
     for (; range != ranges.end() && range->first <= gap.seq; ++range) {
       add_up_to(range->first - 1);
       after = range->last;
@@ -192,7 +196,8 @@ bool BackupUpkeep::fill_holes_from(const NodeId& node) {
   std::vector<Strokes> found;
   std::size_t bytes = 0;
   const auto write = [&] {
-    if (std::exchange(bytes, 0) != 0) require_written(store_.add_to_history(std::exchange(found, {}), now_us_ / kUsPerMinute));
+    if (std::exchange(bytes, 0) != 0)
+      require_written(store_.add_to_history(std::exchange(found, {}), now_us_ / kUsPerMinute));
   };
   const bool has_answered = fetch_strokes(call_, node, asked, [&](std::size_t hole, Strokes&& strokes, bool) {
     for (const StrokePtr& stroke : strokes) {
@@ -205,7 +210,9 @@ bool BackupUpkeep::fill_holes_from(const NodeId& node) {
     if (bytes >= kBackupCommitBytes) write();
   });
   write();
-  const auto is_filled = [](const StrokesWanted::Item& item) { return item.after.at(item.hole->origin) == item.hole->last; };
+  const auto is_filled = [](const StrokesWanted::Item& item) {
+    return item.after.at(item.hole->origin) == item.hole->last;
+  };
   holes_.erase(std::remove_if(holes_.begin(), holes_.end(), is_filled), holes_.end());
   return has_answered;
 }

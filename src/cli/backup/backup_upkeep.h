@@ -14,7 +14,8 @@ namespace inkmesh::cli {
 class BackupUpkeep {
  public:
   /// All must outlive the object. `cluster`: a roll call of all nodes. Those that have answered are asked for their history.
-  BackupUpkeep(const CallCluster& call, const BackupAnswer& cluster, store::Store& store, TimeUs now_us, const ShowProgress& show);
+  BackupUpkeep(const CallCluster& call, const BackupAnswer& cluster, store::Store& store, TimeUs now_us,
+               const ShowProgress& show);
 
   /// Returns the number of drawings and documents that it has erased. Throws what `call` and require_written() throw.
   std::uint64_t run();

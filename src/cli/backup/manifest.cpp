@@ -15,9 +15,12 @@ constexpr std::uint64_t kBackupFormat = 1;
 std::optional<CopyPosition> decode_position(const NodeId& node, std::string_view json) {
   const auto fields = slice_object(json);
   if (!fields || !valid_node_id(node)) return std::nullopt;
-  CopyPosition position{fields->flag("scanned"), fields->text("scanned_upto"), {fields->text("process"), fields->number("number").value_or(0)}};
+  CopyPosition position{fields->flag("scanned"),
+                        fields->text("scanned_upto"),
+                        {fields->text("process"), fields->number("number").value_or(0)}};
   const auto& [process, number] = position.feed;
-  const bool is_in_feed = number == 0 ? process.empty() : number <= kNumberMax && valid_origin(make_origin(node, process));
+  const bool is_in_feed =
+      number == 0 ? process.empty() : number <= kNumberMax && valid_origin(make_origin(node, process));
   if (!is_in_feed || (!position.scanned_upto.empty() && !valid_channel(position.scanned_upto))) return std::nullopt;
   return position;
 }

@@ -47,7 +47,9 @@ class StagingFolder {
 void require_no_store(const std::string& folder) {
   for (const char* const name : {"/data.mdb", "/journal.0", "/journal.1"}) {
     if (fs::exists(folder + name))
-      throw UsageError(folder + " already has a store, which may be newer than the backup. Stop the node, and move that folder aside");
+      throw UsageError(
+          folder +
+          " already has a store, which may be newer than the backup. Stop the node, and move that folder aside");
   }
 }
 
@@ -56,7 +58,8 @@ std::string check_before_restore(BackupFolder& backup, std::uint64_t map_bytes, 
   try {
     // A store that is fuller than 80 % deletes its history.
     if (const std::uint64_t needed = backup.file().used_bytes() / 4 * 5; needed > map_bytes)
-      throw UsageError("storage.map_size: expected at least " + size_text(needed) + " for this backup, found " + size_text(map_bytes));
+      throw UsageError("storage.map_size: expected at least " + size_text(needed) + " for this backup, found " +
+                       size_text(map_bytes));
     backup.file().check([](const StrokePtr&) {}, [&console](double done) { console.show(done, "checking"); });
     return {};
   } catch (const store::FileDamaged& damage) {
@@ -73,7 +76,8 @@ void copy_with_progress(const std::string& from, const std::string& to, Console&
     console.show(static_cast<double>(done) / static_cast<double>(bytes), "copying " + size_text(bytes));
     const auto size = static_cast<std::streamsize>(std::min<std::uintmax_t>(part.size(), bytes - done));
     if (!source.read(part.data(), size)) throw std::runtime_error(from + " cannot be read: " + std::strerror(errno));
-    if (!target.write(part.data(), size).flush()) throw std::runtime_error(to + " cannot be written: " + std::strerror(errno));
+    if (!target.write(part.data(), size).flush())
+      throw std::runtime_error(to + " cannot be written: " + std::strerror(errno));
   }
 }
 
@@ -91,11 +95,11 @@ Manifest adopt(store::LmdbSettings settings, bool is_damaged, Console& console) 
   NodeState state;
   state.cluster = {manifest.cluster, 0, manifest.cluster != 0};
   constexpr TimeUs minute_us = 60'000'000;
-  const store::WriteOutcome outcome =
-      opened.store->put_meta({{kStateEntry, encode_state(state)},
-                              {kCompleteMark, std::string(name_of(ResyncReason::restored))},
-                              core::witnessed_since_1970((manifest.began_us != 0 ? manifest.began_us : wall_us()) / minute_us),
-                              {kManifestEntry, {}}});
+  const store::WriteOutcome outcome = opened.store->put_meta(
+      {{kStateEntry, encode_state(state)},
+       {kCompleteMark, std::string(name_of(ResyncReason::restored))},
+       core::witnessed_since_1970((manifest.began_us != 0 ? manifest.began_us : wall_us()) / minute_us),
+       {kManifestEntry, {}}});
   if (outcome.result != store::WriteResult::ok) throw store::StoreError(outcome.detail);
   return manifest;
 }
@@ -133,17 +137,20 @@ int run_restore(const RestoreArguments& arguments) {
     console.clear();
     if (damage.empty()) throw;
     const std::string cause = error.what();
-    throw std::runtime_error(damaged + ", and nothing was restored (" + cause.substr(0, cause.find(". ")) + "). Use an older generation");
+    throw std::runtime_error(damaged + ", and nothing was restored (" + cause.substr(0, cause.find(". ")) +
+                             "). Use an older generation");
   }
   install(staging.path + "/data.mdb", folder);
 
   console.clear();
   if (damage.empty() && manifest.complete_us != 0) {
-    console.say(folder + " has everything that was acknowledged before " + backup_time_text(manifest.complete_us) + ". Start the nodes once all are restored");
+    console.say(folder + " has everything that was acknowledged before " + backup_time_text(manifest.complete_us) +
+                ". Start the nodes once all are restored");
     return kOk;
   }
-  console.warn("STROKES, DELETIONS OR REVOCATIONS MAY BE MISSING, because " + (damage.empty() ? "no run of the backup was complete" : damaged) +
-               ". " + folder + " has all that is intact. To use another generation instead, delete that folder");
+  console.warn("STROKES, DELETIONS OR REVOCATIONS MAY BE MISSING, because " +
+               (damage.empty() ? "no run of the backup was complete" : damaged) + ". " + folder +
+               " has all that is intact. To use another generation instead, delete that folder");
   return kCannotTell;
 }
 

@@ -146,11 +146,11 @@ void FileTransfers::on_answer(ConnId conn, Download& download, HttpAnswer& answe
                             : server::http_error(503, "nodes that may have the file do not answer: try again"));
   }
   server::HttpResponse response{200, std::move(file->type), std::move(file->bytes), {}};
-  response.headers = {{"Cache-Control",
-                    (download.request.is_public ? "public" : "private") + std::string(", max-age=31536000, immutable")},
-                   // A file may be a page of somebody who attacks others at this address.
-                   {"Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'; sandbox"},
-                   {"X-Content-Type-Options", "nosniff"}};
+  response.headers = {{"Cache-Control", (download.request.is_public ? "public" : "private") +
+                                            std::string(", max-age=31536000, immutable")},
+                      // A file may be a page of somebody who attacks others at this address.
+                      {"Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'; sandbox"},
+                      {"X-Content-Type-Options", "nosniff"}};
   finish(conn, std::move(response));
 }
 

@@ -7,7 +7,9 @@
 namespace inkmesh::store {
 
 BackupReader::BackupReader(Store& store, OnDamage on_damage)
-    : store_(store), on_damage_(std::move(on_damage)), withholding_([&store](const Read& read) { return store.read(read); }) {}
+    : store_(store),
+      on_damage_(std::move(on_damage)),
+      withholding_([&store](const Read& read) { return store.read(read); }) {}
 
 StrokePage BackupReader::read(const StrokesWanted& wanted, std::size_t bytes_max) {
   const MonotonicMs end_ms = monotonic_ms() + kBackupPageMs;

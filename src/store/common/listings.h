@@ -11,7 +11,7 @@ namespace inkmesh::store {
 template <typename FeedPage>
 struct Listed {
   std::optional<FeedPage> page;  ///< nothing: the store has no index
-  bool is_behind = false;          ///< the tables have no room for some strokes, which the page therefore lacks
+  bool is_behind = false;        ///< the tables have no room for some strokes, which the page therefore lacks
 };
 using ListedChanges = Listed<ChangePage>;
 

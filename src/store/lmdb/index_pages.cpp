@@ -56,7 +56,8 @@ std::uint64_t known_losses(const TablesView& view) {
 
 /// Passes the changes after the number `after` to `add` while `has_room()`. Returns the last number if there are more.
 template <typename HasRoom, typename Add>
-std::optional<std::uint64_t> read_changes(const TablesView& view, std::uint64_t after, const HasRoom& has_room, const Add& add) {
+std::optional<std::uint64_t> read_changes(const TablesView& view, std::uint64_t after, const HasRoom& has_room,
+                                          const Add& add) {
   const std::string first = index_key(IndexKind::change, after + 1);
   TableCursor index(view.txn, view.tables.index);
   std::size_t records = 0;
@@ -79,13 +80,14 @@ ChangePage page_of_changes(const TablesView& view, const ChangesWanted& wanted) 
   page.reached = numbers.last();
   page.is_reset = !numbers.has_passed(wanted.after);
   const auto has_room = [&] { return page.entries.size() < wanted.limit; };
-  const auto cut_at = read_changes(view, page.is_reset ? 0 : wanted.after.number, has_room, [&](const ChangeRecord& change) {
-    if (change.is_deletion) {
-      page.entries.push_back(core::entry_of_deletion(change.name));
-    } else if (core::is_listed(change.name) && core::passes_filter(change.name, wanted.prefix)) {
-      if (auto entry = listed_entry(view, change.name)) page.entries.push_back(std::move(*entry));
-    }
-  });
+  const auto cut_at =
+      read_changes(view, page.is_reset ? 0 : wanted.after.number, has_room, [&](const ChangeRecord& change) {
+        if (change.is_deletion) {
+          page.entries.push_back(core::entry_of_deletion(change.name));
+        } else if (core::is_listed(change.name) && core::passes_filter(change.name, wanted.prefix)) {
+          if (auto entry = listed_entry(view, change.name)) page.entries.push_back(std::move(*entry));
+        }
+      });
   page.more = cut_at.has_value();
   if (page.more) page.reached.number = *cut_at;
   return page;

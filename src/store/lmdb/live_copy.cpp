@@ -107,7 +107,7 @@ void LiveCopy::finish(TimeUs deleted_since_us) {
     set_deleted_since(txn.get(), meta, deleted_since_us);
     if (upgrade_in(txn.get(), meta) == Upgrade::shrinking) erase(txn.get(), meta, kUpgradeKey);
     erase(txn.get(), meta, kFileKey);
-    StoreIdentity(to_->folder(), {}).check(txn.get(), meta, to_->fd(), false, true);
+    StoreIdentity(LmdbSettings{to_->folder()}).check(txn.get(), meta, to_->fd(), false, true);
     if (tables_.has_index()) write_stamp(txn.get(), meta, read_stamp(txn.get(), meta));
     write_meta_checksums(txn.get(), meta);
     commit(txn);

@@ -75,7 +75,9 @@ std::optional<CommitPage> decode_commit_page(std::string_view bytes) {
 // ---- PageFile -------------------------------------------------------------------------------------------------------
 
 PageFile::PageFile(const std::string& path, std::uint64_t page_bytes, Access access)
-    : path_(path), page_bytes_(page_bytes), fd_(open(path.c_str(), (access == Access::mend ? O_RDWR : O_RDONLY) | O_CLOEXEC)) {
+    : path_(path),
+      page_bytes_(page_bytes),
+      fd_(open(path.c_str(), (access == Access::mend ? O_RDWR : O_RDONLY) | O_CLOEXEC)) {
   if (!fd_) throw_file_error(path, "cannot be opened", errno);
   if (access == Access::mend) disk_.emplace(path);
 }

@@ -157,7 +157,8 @@ std::uint64_t StoreFile::check(const VisitStroke& visit, const std::function<voi
   for (const std::string table : kTableNames) {
     walk(table, {}, [&](std::string_view key, std::string_view value) {
       progress(static_cast<double>(++done) / static_cast<double>(all));
-      if (table == "removed" && names_in_key(key, sizeof(Seq))) in_history += entries_in_run(RecordKind::history, value);
+      if (table == "removed" && names_in_key(key, sizeof(Seq)))
+        in_history += entries_in_run(RecordKind::history, value);
       if (table != "heads" || read_log(key, value, visit) || channel_in_head_key(key) == half_erased) return;
       half_erased = channel_in_head_key(key);
       if (!is_deleted(half_erased)) throw FileDamaged("damaged in the strokes of " + half_erased);

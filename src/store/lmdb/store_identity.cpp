@@ -96,7 +96,9 @@ void StoreIdentity::check_node(MDB_txn* txn, MDB_dbi meta) {
   if (owner == node_) return;
   if (owner == kBackupOwner && adopts_backup_) return note(kNodeKey, node_);
   if (owner == kBackupOwner) {
-    throw StoreError("store folder " + folder_ + " is a backup, which a node must not change. Move it away from storage.path, and run `inkmesh restore` with it.");
+    throw StoreError("store folder " + folder_ +
+                     " is a backup, which a node must not change. Move it away from storage.path, and run `inkmesh "
+                     "restore` with it.");
   }
   throw StoreError(
       "store folder " + folder_ + " is the store of node " + owner + ", and this is node " + node_ +

@@ -28,7 +28,8 @@ void note_format(MDB_txn* txn, MDB_dbi meta);
 /// Not thread-safe.
 class StoreIdentity {
  public:
-  explicit StoreIdentity(const LmdbSettings& settings) : folder_(settings.path), node_(settings.node), adopts_backup_(settings.adopts_backup) {}
+  explicit StoreIdentity(const LmdbSettings& settings)
+      : folder_(settings.path), node_(settings.node), adopts_backup_(settings.adopts_backup) {}
 
   /// Throws StoreError if this node must not use the file. Writes what is missing; without room it waits for a later write.
   /// `fd`: of data.mdb.

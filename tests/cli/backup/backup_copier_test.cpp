@@ -90,8 +90,12 @@ TEST(BackupCopier, NamesADrawingWhoseDeletionTheClusterHasLost) {
 TEST(BackupCopier, RefusesStrokesThatItHasNotAskedFor) {
   const Origin origin = "ws0~00000000";
   const StrokePtr first = store::make_stroke("a", origin, 1);
-  const std::vector<StrokePage> wrong{{{{store::make_stroke("other", origin, 1)}}}, {{{store::make_stroke("a", origin, 2)}}},
-                                      {{Strokes{first, first}}}, {{Strokes{first}, Strokes{first}}}, {{Strokes()}, true}, {}};
+  const std::vector<StrokePage> wrong{{{{store::make_stroke("other", origin, 1)}}},
+                                      {{{store::make_stroke("a", origin, 2)}}},
+                                      {{Strokes{first, first}}},
+                                      {{Strokes{first}, Strokes{first}}},
+                                      {{Strokes()}, true},
+                                      {}};
   StoredCluster cluster;
   cluster.draw(0, "a");
   for (const StrokePage& page : wrong) {

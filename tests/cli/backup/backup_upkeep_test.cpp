@@ -57,7 +57,8 @@ TEST(BackupUpkeep, APermanentRemovalReachesTheHistoryAndAsksForARewrite) {
 
 TEST(BackupUpkeep, ADeletionTakesTheDocumentAndTheFilesAlong) {
   StoredCluster cluster;
-  for (const Channel& channel : {Channel("a"), document_channel("a"), file_channel("a", std::string(kFileNameBytes, 'f'))})
+  for (const Channel& channel :
+       {Channel("a"), document_channel("a"), file_channel("a", std::string(kFileNameBytes, 'f'))})
     cluster.draw(0, channel);
   cluster.back_up();
   cluster.delete_drawing("a");

@@ -52,7 +52,8 @@ class StoredCluster {
     store::Store& store = *nodes.at(node).store;
     Append append;
     for (const auto& [origin, log] : logs[channel])
-      append.items.insert(append.items.end(), log.begin() + static_cast<std::ptrdiff_t>(store.head(channel, origin)), log.end());
+      append.items.insert(append.items.end(), log.begin() + static_cast<std::ptrdiff_t>(store.head(channel, origin)),
+                          log.end());
     EXPECT_EQ(store::write(store, append).result, store::WriteResult::ok);
   }
   void compact(std::size_t node, const Channel& channel, bool keeps_history = true) {

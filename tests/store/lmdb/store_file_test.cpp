@@ -18,7 +18,8 @@ Channel drawing(std::uint64_t number) {
 }
 
 /// What `read` visits; nothing if it reports damage.
-std::optional<std::uint64_t> hash_of_visits(const std::string& path, const std::function<void(StoreFile&, const StoreFile::VisitStroke&)>& read) {
+std::optional<std::uint64_t> hash_of_visits(
+    const std::string& path, const std::function<void(StoreFile&, const StoreFile::VisitStroke&)>& read) {
   std::uint64_t hash = 0;
   try {
     StoreFile file(path);
