@@ -591,10 +591,10 @@ void describe_changes(CLI::App& command, ChangesArguments& arguments) {
 }
 
 void describe_backup(CLI::App& command, BackupArguments& arguments) {
-  CLI::Option* url = add(command, "URL", arguments.url, "Address of a node or of a load balancer", "");
+  add(command, "URL", arguments.url, "Address of a node or of a load balancer", "");
   add(command, "FOLDER", arguments.folder, "The backup, on a local disk; the first run creates it", "");
   add_token(command, arguments.token);
-  CLI::Option* check = add(command, "--check", arguments.check, "Check this backup instead", "FOLDER")->excludes(url);
+  CLI::Option* check = command.add_flag("--check", arguments.check, "Check the backup instead; takes only FOLDER");
   add(command, "--max-age", arguments.max_age, "With --check: the age at which it fails: 26h, 8d", "TIME")
       ->needs(check);
   command.add_flag("-q,--quiet", arguments.quiet, "Print only warnings and failures");

@@ -27,6 +27,7 @@ struct BackupAnswer {
   bool complete = false;             ///< the nodes that have answered have all acknowledged strokes
   Findings findings = StrokePage{};  ///< of the first node that has answered
   std::vector<KeepRule> keep = {};   ///< only `channels`, `days` and `history_days` are sent
+  std::uint64_t ack = 1;             ///< the fewest stores that have an acknowledged stroke
 };
 
 }  // namespace inkmesh

@@ -501,7 +501,10 @@ void Loop::advance_surveys() {
   for (surveys::Lookup& lookup : output.lookups)
     survey_lookups_.begin(std::move(lookup));
   for (surveys::Result& result : output.results) {
-    if (result.backup) result.backup->keep = parts_.config.keep;
+    if (result.backup) {
+      result.backup->keep = parts_.config.keep;
+      result.backup->ack = parts_.config.ack;
+    }
     parts_.server.answer(result.conn, response_to(result));
   }
 }

@@ -54,7 +54,7 @@ void copy_store(const LmdbSettings& settings, std::uint64_t file_bytes, Report& 
     trim_file(to);
   }
   // Checks that the new store can be opened, and writes the identity of its file and its index.
-  open_lmdb_store({folder, map_bytes, settings.node});
+  open_lmdb_store({folder, map_bytes, settings.node, {}, settings.adopts_backup});
 }
 
 [[noreturn]] void run_child(const LmdbSettings& settings, std::uint64_t file_bytes, pid_t parent, Report& report) {
@@ -168,6 +168,11 @@ void repair_file(const LmdbSettings& settings, const ContinueRewrite& go_on) {
 }  // namespace
 
 OpenedStore open_repaired_store(const LmdbSettings& settings, const ContinueRewrite& go_on) {
+  if (std::error_code unreadable; std::filesystem::exists(settings.path + kRestoringFolder, unreadable)) {
+    throw StoreError("store folder " + settings.path +
+                     ": `inkmesh restore` has not finished. Wait for it. If it was interrupted, delete this folder and "
+                     "run it again.");
+  }
   OpenedStore opened;
   std::unique_ptr<Store> lmdb = open_unless_damaged(settings);
   if (lmdb == nullptr) {

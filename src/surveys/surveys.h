@@ -38,7 +38,8 @@ struct Result {
   std::optional<Page> page = {};  ///< nothing: no node has answered
   /// The feed and lists: the nodes that have answered have all acknowledged strokes. Connections: all nodes have answered.
   bool complete = false;
-  std::optional<BackupAnswer> backup = {};  ///< in place of `page`, for a question of a backup. The caller adds `keep`
+  std::optional<BackupAnswer> backup =
+      {};  ///< in place of `page`, for a question of a backup. The caller adds `keep` and `ack`
 };
 
 /// The caller's work.

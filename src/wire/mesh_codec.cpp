@@ -89,7 +89,7 @@
 //   copy_position   := is_scanned:flag scanned_upto:(channel | 0x00) position
 //   backup_request  := version node* backup_question                                 the body of POST /backup
 //   backup_answer   := version cluster:u64 list_hash:u64 (node quality:byte)* complete:flag backup_page
-//                      (channels:text days:number history_days:number)*
+//                      (channels:text days:number history_days:number)* ack:number
 #include "wire/mesh_codec.h"
 
 #include <type_traits>

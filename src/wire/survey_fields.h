@@ -154,9 +154,9 @@ inline void CEREAL_LOAD_FUNCTION_NAME(BoundedReader& ar, KeepRule& m) {
 
 template <class Archive>
 void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, BackupAnswer& m) {
-  auto& [cluster, list_hash, nodes, complete, findings, keep] = m;
+  auto& [cluster, list_hash, nodes, complete, findings, keep, ack] = m;
   ar(Bits64{cluster}, Bits64{list_hash}, List{nodes, kNameBytesMin + 1, kEntriesMax}, complete, findings,
-     List{keep, kNameBytesMin + 2});
+     List{keep, kNameBytesMin + 2}, Number{ack, 1});
 }
 
 }  // namespace inkmesh::wire

@@ -61,8 +61,9 @@ class BackupCommand {
 
     const ShowProgress show = [this](double done, const std::string& text) { show_progress(done, text); };
     const auto pause = [] { std::this_thread::sleep_for(scaled(std::chrono::seconds(2))); };
+    const std::uint64_t lost_before = manifest_.lost;
     const CopyReport report = BackupCopier(call_, store, manifest_, show).run(pause);
-    warn_of_losses(report);
+    const bool may_have_lost = warn_of_losses(report, manifest_.lost - lost_before);
     const std::uint64_t erased = BackupUpkeep(call_, report.cluster, store, wall_us(), show).run();
     Manifest finished = manifest_;
     if (report.is_complete) finished.complete_us = finished.began_us;
@@ -72,9 +73,9 @@ class BackupCommand {
 
     console_.clear();
     console_.say("copied " + counted(report.strokes, "stroke") + " (" + size_text(report.bytes) + ") and applied " +
-                 counted(erased, "deletion") + ". " + path_ + " takes " + size_text(store.usage().file_bytes));
+                 counted(erased, "deletion") + ". " + path_ + " holds " + size_text(store.usage().used_bytes));
     if (!report.is_complete) warn_incomplete(report);
-    if (!report.is_complete || report.lost != 0) return kCannotTell;
+    if (!report.is_complete || may_have_lost) return kCannotTell;
     console_.say(what_it_has());
     return is_purged ? kOk : kHasProblems;
   }
@@ -82,28 +83,40 @@ class BackupCommand {
   /// Removes the bytes of deleted strokes from the file. False: they stay.
   bool purge(store::Store& store) {
     if (store.usage().deleted_since_us == 0) return true;
+    // This run reads the whole file anyway, and must not pass on its damage silently.
+    store::StoreFile(path_ + "/data.mdb")
+        .check([](const StrokePtr&) {}, [this](double done) { show_progress(done, "checking the file"); });
     const std::string failed = store.rewrite([this](const store::RewriteProgress& progress) {
       show_progress(static_cast<double>(progress.records) / static_cast<double>(progress.records_total + 1),
                     "removing deleted data from the file");
       return true;
     });
-    if (!failed.empty())
+    if (!failed.empty()) {
       console_.warn("deleted data can no longer be restored, but its bytes stay in the file until a later run: " +
-                    failed);
+                    failed.substr(0, failed.find(". ")) + ". That run needs " +
+                    size_text(store.usage().used_bytes / 2 * 3) + " of free space");
+    }
     return failed.empty();
   }
 
-  void warn_of_losses(const CopyReport& report) {
+  /// True if the cluster may have lost acknowledged strokes before this run could copy them.
+  bool warn_of_losses(const CopyReport& report, std::uint64_t lost) {
     if (!report.reset.empty()) {
       console_.warn(
           "the store of " + joined({report.reset.begin(), report.reset.end()}) +
           " was replaced, restored or repaired since the last run, or a node was given up. If the cluster has lost "
           "strokes, the backup still has those that it had");
     }
-    if (report.lost != 0) {
-      console_.warn("the cluster has LOST " + counted(report.lost, "stroke") +
+    if (lost != 0) {
+      console_.warn("the cluster has LOST " + counted(lost, "stroke") +
                     " to damaged disks before this backup could copy them. `inkmesh status` names the drawings");
     }
+    const bool is_quorum_reset = report.reset.size() >= report.cluster.ack;
+    if (is_quorum_reset)
+      console_.warn(
+          "STROKES MAY BE MISSING that were drawn since the last run, if only these stores had them. The next run will "
+          "not report this again");
+    return is_quorum_reset || lost != 0;
   }
 
   void warn_incomplete(const CopyReport& report) {
@@ -116,7 +129,7 @@ class BackupCommand {
 
   std::string what_it_has() const {
     if (manifest_.complete_us == 0) return "The backup has not been complete yet";
-    return "The backup has everything that was acknowledged before " + backup_time_text(manifest_.complete_us);
+    return "The backup has " + manifest_.coverage();
   }
 
   /// The log of a timer gets no progress bar, but a line now and then.
@@ -144,9 +157,9 @@ class BackupCommand {
 }  // namespace
 
 int run_backup(const BackupArguments& arguments) {
-  if (!arguments.check.empty()) return run_backup_check(arguments);
-  if (arguments.folder.empty())
+  if (arguments.url.empty() || arguments.check != arguments.folder.empty())
     throw UsageError("expected `inkmesh backup URL FOLDER` or `inkmesh backup --check FOLDER`");
+  if (arguments.check) return run_backup_check(arguments);
   return BackupCommand(arguments).run();
 }
 

@@ -84,7 +84,7 @@ int run_backup_check(const BackupArguments& arguments) {
   if (!max_age_s && !arguments.max_age.empty())
     throw UsageError("--max-age: expected a time such as 90m, 26h or 8d, found " + arguments.max_age);
   Console console("backup", arguments.quiet);
-  BackupFolder folder(arguments.check, BackupFolder::Use::read, console);
+  BackupFolder folder(arguments.url, BackupFolder::Use::read, console);
   BackupCounts counts;
   try {
     counts.in_history = folder.file().check([&counts](const StrokePtr& stroke) { counts.add(*stroke); },

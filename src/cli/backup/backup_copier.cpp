@@ -138,7 +138,7 @@ void BackupCopier::accept(Fetch& fetch) {
   for (StrokePtr& stroke : std::exchange(fetch.held, {})) {
     ++report_.strokes;
     report_.bytes += stroke->data.size();
-    if (core::is_lost(*stroke)) ++report_.lost;
+    if (core::is_lost(*stroke)) ++manifest_.lost;
     if (!fetch.is_new && stroke->removes != nullptr && core::removes_for_good(*stroke->removes, core::kExpunged))
       expunges_ = true;
     std::uint64_t& running_hash = fetch.running_hashes[stroke->origin];

@@ -50,7 +50,8 @@ std::vector<DrawnStroke> painted_strokes(const Strokes& strokes) {
   return painted;
 }
 
-WholeDrawing drawing_in(store::StoreFile& file, const Strokes& strokes, bool is_complete) {
+/// Not every text that looks like the name of a file is one, so a missing file counts only if the last run `was_interrupted`.
+WholeDrawing drawing_in(store::StoreFile& file, const Strokes& strokes, bool is_complete, bool was_interrupted) {
   WholeDrawing drawing{painted_strokes(strokes), {}, {}, is_complete};
   for (const StrokePtr& stroke : strokes)
     drawing.cursor.set(stroke->origin, stroke->seq);
@@ -60,7 +61,7 @@ WholeDrawing drawing_in(store::StoreFile& file, const Strokes& strokes, bool is_
               [&parts](const StrokePtr& part) { parts.emplace(part->op, part); });
     if (auto content = access::file_of(parts)) {
       drawing.files.push_back({name, std::move(content->type), std::move(content->bytes)});
-    } else if (!parts.empty()) {
+    } else if (!parts.empty() || was_interrupted) {
       drawing.complete = false;
     }
   }
@@ -106,7 +107,10 @@ int export_from_backup(BackupFolder& folder, const ExportArguments& arguments, C
     output ? output->save(update) : print_flushed(update);
     content = size_text(update.size());
   } else {
-    const WholeDrawing drawing = drawing_in(folder.file(), strokes, is_complete);
+    const WholeDrawing drawing =
+        drawing_in(folder.file(), strokes, is_complete, folder.manifest().began_us != complete_us);
+    if (drawing.strokes.empty())
+      console.warn(name + " was cleared before the last run of this backup. An older generation may have its strokes");
     output ? output->save(arguments.channel, drawing) : write_drawing(stdout, arguments.channel, drawing);
     content = content_of(drawing);
     is_complete = drawing.complete;

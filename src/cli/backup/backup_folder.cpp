@@ -15,6 +15,7 @@
 #include "base/network_file_system.h"
 #include "base/printable.h"
 #include "cli/common/usage_error.h"
+#include "store/common/hint_file.h"
 #include "store/lmdb/lmdb_store.h"
 #include "store/lmdb/map_access.h"
 
@@ -39,17 +40,17 @@ BackupFolder::BackupFolder(std::string path, Use use, Console& console) : path_(
     if (flock(lock_.get(), mode) != 0) throw refusal(" cannot be locked: ", errno);
   }
   if (use == Use::update) {
-    require_usable_for_update();
-  } else if (!std::filesystem::is_regular_file(data_path())) {
+    prepare_update();
+  } else if (!has_file()) {
     throw UsageError(path_ + " is not a backup of inkmesh: it has no file data.mdb");
   }
 }
 
-bool BackupFolder::has_data() const {
-  return std::filesystem::is_regular_file(data_path()) && !std::filesystem::is_empty(data_path());
+bool BackupFolder::has_file() const {
+  return std::filesystem::is_regular_file(data_path());
 }
 
-void BackupFolder::require_usable_for_update() const {
+void BackupFolder::prepare_update() const {
   struct statfs disk {};
   const char* const remote =
       fstatfs(lock_.get(), &disk) == 0 ? network_file_system(static_cast<unsigned long>(disk.f_type)) : nullptr;
@@ -58,8 +59,12 @@ void BackupFolder::require_usable_for_update() const {
         path_ + " is on a network file system (" + remote +
         "), where memory-mapped files lose data. Back up to a local disk, and copy that folder afterwards");
   }
-  if (has_data()) return;
-  // A first run that was killed may have left the store's own files.
+  if (struct stat file{}; stat(data_path().c_str(), &file) == 0 && file.st_uid != geteuid())
+    throw UsageError(
+        path_ + " belongs to another user, who could not read the files of this run. Run the command as that user");
+  constexpr std::uintmax_t header_bytes = 8192;
+  if (has_file() && std::filesystem::file_size(data_path()) >= header_bytes) return;
+  // A first run that was killed, or had no space, may have left the store's own files.
   for (const auto& entry : std::filesystem::directory_iterator(path_)) {
     const std::string name = entry.path().filename();
     if (name != "lost+found" && name != "inkmesh.lock" && name != "lock.mdb" && name != "data.hint" &&
@@ -67,6 +72,12 @@ void BackupFolder::require_usable_for_update() const {
       throw UsageError(path_ + " is neither empty nor a backup of inkmesh: it contains " + printable(name) +
                        ". Name a new folder");
   }
+  const std::string hint = path_ + "/data.hint";
+  const bool has_hint = std::filesystem::exists(hint);
+  if (has_hint && store::HintFile(hint).read() != store::HintFile::Numbers())
+    throw std::runtime_error(
+        data_path() + " was deleted or emptied, so the backup is lost. Find out why, and back up into a new folder");
+  if (has_hint) std::filesystem::remove(data_path());
 }
 
 store::StoreFile& BackupFolder::file() {
@@ -84,11 +95,11 @@ store::StoreFile& BackupFolder::file() {
 }
 
 Manifest BackupFolder::manifest() {
-  return has_data() ? decode_manifest(file().meta(kManifestEntry)).value() : Manifest();
+  return has_file() ? decode_manifest(file().meta(kManifestEntry)).value() : Manifest();
 }
 
 std::unique_ptr<store::Store> BackupFolder::open_store() {
-  if (has_data()) file();
+  if (has_file()) file();
   file_.reset();
   if (store::is_marked_damaged(path_)) throw store::FileDamaged("damaged, as an earlier run has found");
   umask(S_IRWXG | S_IRWXO);

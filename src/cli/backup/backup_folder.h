@@ -44,8 +44,8 @@ class BackupFolder {
   std::string explain(const store::StoreError& error) const;
 
  private:
-  bool has_data() const;
-  void require_usable_for_update() const;
+  bool has_file() const;
+  void prepare_update() const;
 
   const std::string path_;
   Descriptor lock_;

@@ -18,6 +18,8 @@ namespace {
 constexpr std::chrono::seconds kCallTimeout{15};
 constexpr std::chrono::seconds kOutageMax{60};
 constexpr std::chrono::milliseconds kCallPause{500};
+/// After so many answers of 404 and no other, probably no node knows the route.
+constexpr unsigned kUnknownRoutesMax = 10;
 
 class HttpCall {
  public:
@@ -33,7 +35,7 @@ class HttpCall {
       } catch (const ListingUnavailable& error) {
         const auto now = std::chrono::steady_clock::now();
         if (deadline && now >= *deadline) throw;
-        if (!deadline) console_.say(std::string(error.what()) + ". Trying again for a minute");
+        if (!deadline) console_.say(std::string(error.what()) + ". Trying again");
         deadline = deadline.value_or(now + scaled(kOutageMax));
       }
       std::this_thread::sleep_for(scaled(kCallPause));
@@ -55,7 +57,8 @@ class HttpCall {
       const std::string refusal = printable(listing_refusal(text_, http, "be backed up"));
       // During an upgrade, a balancer may choose a node that does not know the route.
       const bool may_pass =
-          http.status == 429 || (http.status >= 502 && http.status <= 504) || (http.status == 404 && cluster_ != 0);
+          http.status == 429 || (http.status >= 502 && http.status <= 504) ||
+          (http.status == 404 && !http.message().empty() && (cluster_ != 0 || ++unknown_routes_ < kUnknownRoutesMax));
       if (may_pass) throw ListingUnavailable(refusal);
       throw std::runtime_error(refusal);
     }
@@ -77,6 +80,7 @@ class HttpCall {
   std::string token_;
   Console& console_;
   std::uint64_t cluster_ = 0;
+  unsigned unknown_routes_ = 0;
 };
 
 /// Advances the item's cursor past the strokes, and cuts off the part of a gap that it had passed before. False: they are not the item's.

@@ -81,6 +81,7 @@ void BackupUpkeep::review_all() {
 void BackupUpkeep::review(const std::vector<Channel>& channels) {
   PutToRest reviewed;
   std::vector<std::size_t> with_removals;  // indices of its items
+  std::vector<std::size_t> searched;       // those for which the nodes are asked
   for (const Channel& channel : channels) {
     show_(-1, "applying removals, " + counted(++reviewed_, "channel") + " reviewed");
     const StoredChannel stored = std::get<LookedUp>(store_.ask(LookUp{{channel}})).channels.at(0);
@@ -94,14 +95,19 @@ void BackupUpkeep::review(const std::vector<Channel>& channels) {
                      [](const StoredHead& head) { return head.has_removals; }))
       continue;
     with_removals.push_back(reviewed.items.size() - 1);
-    if (!stored.is_changed && stored.upkeep.history_ms != 0) continue;
+    if (!stored.is_changed && stored.upkeep.history_ms != 0 && stored.upkeep.expiry_ms == 0) continue;
     Compact compaction = compaction_of(channel);
     for (const StoredHead& head : stored.heads)
       compaction.upto.set(head.origin, head.seq);
     compact(compaction);
-    if (compaction.removed_at != 0) find_holes(channel);
+    if (compaction.removed_at == 0) continue;
+    find_holes(channel);
+    searched.push_back(reviewed.items.size() - 1);
   }
   fill_holes();
+  // A silent node may have more of the history, so the next run asks again. A backup has no other use for this deadline.
+  for (const std::size_t index : searched)
+    reviewed.items[index].upkeep.expiry_ms = sources_.size() < cluster_.nodes.size() ? now_us_ / 1000 + 1 : 0;
   for (const std::size_t index : with_removals)
     reviewed.items[index].upkeep.history_ms = shorten_history(reviewed.items[index].channel);
   if (!reviewed.items.empty()) require_done(std::get<PutToRestDone>(store_.ask(reviewed)).done);

@@ -3,6 +3,7 @@
 #include <charconv>
 
 #include "base/json_writer.h"
+#include "base/text.h"
 #include "cli/common/json_slice.h"
 #include "config/config_values.h"
 #include "model/feed.h"
@@ -30,7 +31,7 @@ std::optional<CopyPosition> decode_position(const NodeId& node, std::string_view
 MetaEntry Manifest::entry() const {
   JsonWriter json;
   json.begin_object().member("format", kBackupFormat).member("cluster", cluster_text(cluster));
-  json.member("began", began_us).member("complete", complete_us).key("nodes").begin_object();
+  json.member("began", began_us).member("complete", complete_us).member("lost", lost).key("nodes").begin_object();
   for (const auto& [node, position] : positions) {
     json.key(node).begin_object().member("scanned", position.is_scanned).member("scanned_upto", position.scanned_upto);
     json.member("process", position.feed.process).member("number", position.feed.number).end_object();
@@ -38,11 +39,17 @@ MetaEntry Manifest::entry() const {
   return {kManifestEntry, json.end_object().end_object().take()};
 }
 
+std::string Manifest::coverage() const {
+  return "everything that was acknowledged before " + backup_time_text(complete_us) +
+         (lost == 0 ? "" : ", except " + counted(lost, "stroke") + " that the cluster had lost");
+}
+
 std::optional<Manifest> decode_manifest(std::string_view text) {
   if (text.empty()) return Manifest();
   const auto fields = slice_object(text);
   if (!fields || fields->number("format") != kBackupFormat) return std::nullopt;
-  Manifest manifest{0, fields->number("began").value_or(0), fields->number("complete").value_or(0)};
+  Manifest manifest{0, fields->number("began").value_or(0), fields->number("complete").value_or(0),
+                    fields->number("lost").value_or(0)};
   const std::string cluster = fields->text("cluster");
   std::from_chars(cluster.data(), cluster.data() + cluster.size(), manifest.cluster, 16);
   const auto nodes = slice_object(fields->raw("nodes"));

@@ -19,9 +19,12 @@ struct Manifest {
   std::uint64_t cluster = 0;  ///< ClusterId::value; 0: nothing was copied yet
   TimeUs began_us = 0;        ///< the start of the last run
   TimeUs complete_us = 0;     ///< the start of the last run that has copied everything; 0: there was none
+  std::uint64_t lost = 0;     ///< strokes that came as gaps, because no node had an intact copy
   std::map<NodeId, CopyPosition> positions = {};
 
   MetaEntry entry() const;
+  /// After a complete run: "everything that was acknowledged before ...".
+  std::string coverage() const;
 };
 
 /// An empty text is that of a new backup. Nothing: a later release has written the text, or it is malformed.

@@ -29,7 +29,7 @@ namespace fs = std::filesystem;
 /// The store is made here and then moved, so a node never starts with a part of it.
 class StagingFolder {
  public:
-  explicit StagingFolder(const std::string& store_folder) : path(store_folder + "/restoring") {
+  explicit StagingFolder(const std::string& store_folder) : path(store_folder + store::kRestoringFolder) {
     fs::remove_all(path);
     fs::create_directory(path);
     fs::permissions(path, fs::perms::owner_all);
@@ -144,8 +144,7 @@ int run_restore(const RestoreArguments& arguments) {
 
   console.clear();
   if (damage.empty() && manifest.complete_us != 0) {
-    console.say(folder + " has everything that was acknowledged before " + backup_time_text(manifest.complete_us) +
-                ". Start the nodes once all are restored");
+    console.say(folder + " has " + manifest.coverage() + ". Start the nodes once all are restored");
     return kOk;
   }
   console.warn("STROKES, DELETIONS OR REVOCATIONS MAY BE MISSING, because " +

@@ -172,7 +172,7 @@ struct BackupArguments {
   std::string url;
   std::string token;
   std::string folder;
-  std::string check;    ///< the folder that is checked, in place of `url` and `folder`
+  bool check = false;   ///< the only argument, `url`, is the folder then
   std::string max_age;  ///< for `check`, such as 26h; empty: any age passes
   bool quiet = false;
 };

@@ -14,6 +14,9 @@ namespace inkmesh::store {
 /// LmdbSettings::node of the store in a backup folder. No node can have this id.
 inline constexpr const char* kBackupOwner = "(backup)";
 
+/// Within a node's folder: where `inkmesh restore` prepares the store.
+inline constexpr const char* kRestoringFolder = "/restoring";
+
 struct LmdbSettings {
   std::string path;  ///< a folder; created if it is missing
   std::uint64_t map_size_bytes = 0;

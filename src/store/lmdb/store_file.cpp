@@ -106,7 +106,8 @@ void StoreFile::walk(const std::string& table, std::string_view prefix, const Vi
   PrefixVisitor visitor(table, prefix, visit);
   TreeWalk(parts_->pages, visitor).run(tree->second, prefix);
   if (visitor.has_lost || (prefix.empty() && visitor.records != tree->second.records))
-    throw FileDamaged("damaged in the table " + table);
+    throw FileDamaged(prefix.empty() ? "damaged in the table " + table
+                                     : "damaged in the " + table + " of " + std::string(channel_in_head_key(prefix)));
 }
 
 /// False: numbers up to the head are missing.

@@ -19,7 +19,11 @@ TEST(BackupUpkeep, CollectsTheHistoryFromWhicheverNodeHasEachPart) {
     cluster.compact(1, "a", move % 2 != 0);
   }
   cluster.page_bytes = 1;
-  cluster.back_up();
+  cluster.nodes[1].is_up = false;
+  cluster.back_up(100 * kDay);
+  EXPECT_EQ(in_history(cluster, "a"), 3U);
+  cluster.nodes[1].is_up = true;
+  cluster.back_up(101 * kDay);
   EXPECT_EQ(in_history(cluster, "a"), 6U);
 }
 
