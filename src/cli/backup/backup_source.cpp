@@ -18,8 +18,8 @@ namespace {
 constexpr std::chrono::seconds kCallTimeout{15};
 constexpr std::chrono::seconds kOutageMax{60};
 constexpr std::chrono::milliseconds kCallPause{500};
-/// After so many answers of 404 and no other, probably no node knows the route.
-constexpr unsigned kUnknownRoutesMax = 10;
+/// Without a single answer, the address is probably wrong, or all nodes are too old.
+constexpr unsigned kFirstFailuresMax = 10;
 
 class HttpCall {
  public:
@@ -43,11 +43,16 @@ class HttpCall {
   }
 
  private:
-  HttpAnswer post(const std::string& body) const {
+  /// Counts a failure that a wrong address would explain.
+  bool may_be_right() {
+    return cluster_ != 0 || ++first_failures_ < kFirstFailuresMax;
+  }
+
+  HttpAnswer post(const std::string& body) {
     try {
       return http_post(url_, "/backup", "application/octet-stream", body, kCallTimeout, token_, HttpSize::large);
     } catch (const std::runtime_error& error) {
-      if (cluster_ == 0) throw;  // the address is probably wrong
+      if (!may_be_right()) throw;
       throw ListingUnavailable(error.what());
     }
   }
@@ -56,9 +61,8 @@ class HttpCall {
     if (http.status != 200) {
       const std::string refusal = printable(listing_refusal(text_, http, "be backed up"));
       // During an upgrade, a balancer may choose a node that does not know the route.
-      const bool may_pass =
-          http.status == 429 || (http.status >= 502 && http.status <= 504) ||
-          (http.status == 404 && !http.message().empty() && (cluster_ != 0 || ++unknown_routes_ < kUnknownRoutesMax));
+      const bool may_pass = http.status == 429 || (http.status >= 502 && http.status <= 504) ||
+                            (http.status == 404 && !http.message().empty() && may_be_right());
       if (may_pass) throw ListingUnavailable(refusal);
       throw std::runtime_error(refusal);
     }
@@ -80,7 +84,7 @@ class HttpCall {
   std::string token_;
   Console& console_;
   std::uint64_t cluster_ = 0;
-  unsigned unknown_routes_ = 0;
+  unsigned first_failures_ = 0;
 };
 
 /// Advances the item's cursor past the strokes, and cuts off the part of a gap that it had passed before. False: they are not the item's.
