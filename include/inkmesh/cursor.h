@@ -12,9 +12,6 @@
 
 namespace inkmesh {
 
-/// The log warns of channels with more origins: a cursor of about 400 fills an HTTP request, one of 3000 a frame.
-constexpr std::uint32_t kOriginsMany = 300;
-
 class Cursor {
  public:
   /// Sorted. A tree would be slower: cursors of hundreds of origins are built and compared for each pull.
