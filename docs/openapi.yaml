@@ -408,6 +408,28 @@ paths:
         "503": {$ref: "#/components/responses/Unavailable"}
         default: {$ref: "#/components/responses/OtherError"}
 
+  /backup:
+    post:
+      operationId: readForBackup
+      tags: [lists]
+      summary: Answer a request of `inkmesh backup`
+      description: Needs `admin` on `*`. Only that command should call it, because the binary format is internal and may change between releases.
+      requestBody:
+        required: true
+        description: Up to 2 MiB.
+        content:
+          application/octet-stream: {}
+      responses:
+        "200":
+          description: The state of the nodes, or a page from one node's store.
+          content:
+            application/octet-stream: {}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/ListForbidden"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        default: {$ref: "#/components/responses/OtherError"}
+
   /revocations:
     post:
       operationId: revokeTokens

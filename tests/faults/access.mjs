@@ -45,6 +45,11 @@ export class Access {
     return this.signer?.token({ '*': right }, { rooms: { '*': right }, ttl: TOKEN_TTL_S, iat, ...claims });
   }
 
+  /** For an administrator's commands. */
+  environment() {
+    return { INKMESH_TOKEN: this.token(), SSL_CERT_FILE: this.tls.certificate, no_proxy: '*' };
+  }
+
   /** One request. `body`: bytes, or a value to send as JSON. Without an answer, `status` is 0 and `text` says why. */
   async call(url, { method = 'GET', body, token = this.token(), timeoutMs = ANSWER_MS } = {}) {
     const headers = token ? { authorization: `Bearer ${token}` } : {};

@@ -153,6 +153,30 @@ it('finds documents that lack an edit or differ', async () => {
     assert.ok(!agree(texts, 2), String(texts));
 });
 
+it('finds a backup that lacks an earlier stroke, or has changed one', async () => {
+  const draw = (op) => {
+    checker.publishes.set(`c ann ${op}`, { channel: 'c', text: '1', write: acknowledged() });
+    return { origin: 'ws1~a', seq: op, ts: op, client: 'ann', op, data: 1 };
+  };
+  const earlier = draw(1);
+  const began = checker.tick();
+  const later = draw(2);
+  const check = (strokes) => found(checker.backedUp('the backup', 'c', strokes, began));
+  assert.equal(await check([earlier]), '');
+  assert.match(await check([later]), /lacks 1 strokes/);
+  assert.match(await check([{ ...earlier, ts: 9 }]), /two contents/);
+});
+
+it('restored nodes must know the deletions and revocations from before the backup, but no later ones', () => {
+  const earlier = acknowledgedBan();
+  const began = checker.tick();
+  const later = Object.assign(acknowledgedBan(), { everywhereAt: checker.tick() });
+  checker.restoredTo = began;
+  const reason = (ban) => ban.reasonToRefuse(startNode().child, checker.tick(), { hasCaughtUp: true });
+  assert.match(reason(earlier), /acknowledged before/);
+  assert.equal(reason(later), undefined);
+});
+
 it('finds a former member that serves', async () => {
   assert.deepEqual(await stillServed({ call: answer(503) }, 'c'), []);
   const call = async (route) => ({ status: route === '/channels/c/strokes' ? 200 : 503 });

@@ -20,6 +20,7 @@ export class FaultChecker extends Checker {
     this.completes = 0;
     this.ticks = 0;
     this.excusedUntil = 0; // writes that were sent before this tick may be missing
+    this.restoredTo = Infinity; // after the loss of all disks: the tick at which the backup began
     this.forgetful = new Set(); // nodes that may have lost strokes which clients saw before any acknowledgement
     this.writes = {}; // kind -> the number of acknowledged writes
   }
@@ -45,8 +46,9 @@ export class FaultChecker extends Checker {
   }
   /** Whether a complete answer to a request of the tick `asked` must reflect the write. */
   isDue(write, asked = this.tick()) {
-    if (write === undefined || write.ackedAt > asked) return false;
-    return write.sentAt > this.excusedUntil || asked > this.recoveredAt;
+    const at = Math.min(asked, this.restoredTo);
+    if (write === undefined || write.ackedAt > at) return false;
+    return write.sentAt > this.excusedUntil || at > this.recoveredAt;
   }
   /** Nodes are given up, so anything written until now may be missing, until requireAllWrites(). */
   excuseEarlierWrites() {
@@ -108,6 +110,13 @@ export class FaultChecker extends Checker {
       if (ack?.channel === channel && this.isDue(write)) to[ack.origin] = Math.max(to[ack.origin] ?? 0, ack.seq);
     }
     return to;
+  }
+  /** A backup that began at the tick `began` must have the drawers' earlier strokes, unchanged. Any copy of a retried stroke counts. */
+  backedUp(where, channel, strokes, began) {
+    for (const stroke of strokes) this.content(channel, stroke, where);
+    const held = new Set(strokes.map(withPlainClient).map(({ client, op }) => key(channel, client, op)));
+    const missing = [...this.publishes].filter(([id, publish]) => publish.channel === channel && this.isDue(publish.write, began) && !held.has(id));
+    if (missing.length > 0) this.violation(`${where} lacks ${missing.length} strokes that were acknowledged before the backup, such as ${missing[0][0]}`);
   }
   complete(where, cursor, acked) {
     ++this.completes;

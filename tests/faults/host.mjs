@@ -62,7 +62,7 @@ export class Host extends Node {
     this.startedAtMs = Date.now();
     this.paused = false;
     const threads = this.setup.threads ? ['--threads', String(this.setup.threads)] : [];
-    const startsWithResync = options.includes('--restored') || !existsSync(this.dataFolder);
+    const startsWithResync = start === 1 || options.includes('--restored') || !existsSync(this.dataFolder);
     this.child = new Child('nsenter', [`--net=/run/netns/${this.lab.places.get(this.id).netns}`, '--', this.program, 'node',
       '--config', this.configFile, '--node', this.id, ...threads, ...options], {
       logFile: this.logFile,

@@ -131,6 +131,7 @@ function report(verdict, folder) {
   print(`  ${verdict.published} strokes published, ${verdict.acks} acknowledgements, ${verdict.deliveries} deliveries, ` +
     `${verdict.complete_answers} complete histories`);
   print(`  acknowledged: ${Object.entries(verdict.writes).map(([kind, count]) => `${count} ${kind}`).join(', ')}`);
+  if (verdict.backups) print(`  backups: ${Object.entries(verdict.backups).map(([outcome, count]) => `${count} ${outcome}`).join(', ')}`);
   const kinds = countKinds(verdict.evidence);
   print(`  faults: ${[...kinds].map(([kind, { times, withEffect }]) => `${kind} ${withEffect}/${times}`).join(', ')} (with effect/tried)`);
   for (const text of verdict.violations) print(`  BROKEN  ${text}`);

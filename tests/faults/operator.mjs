@@ -104,8 +104,7 @@ export class Operator {
   /** Runs inkmesh with an administrator's token. */
   async inkmesh(args) {
     const { access, journal } = this.world;
-    const env = { INKMESH_TOKEN: access.token(), SSL_CERT_FILE: access.tls.certificate, no_proxy: '*' };
-    const result = await run(inkmesh, args, { env, timeoutMs: 2 * WAIT_S * 1000 });
+    const result = await run(inkmesh, args, { env: access.environment(), timeoutMs: 2 * WAIT_S * 1000 });
     const output = `${result.stdout.slice(0, 2000)}${result.stderr.slice(-500)}`;
     journal.note('operator', { command: args.join(' '), code: result.code, output });
     return { ...result, output };

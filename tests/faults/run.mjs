@@ -15,6 +15,7 @@ import { PROCEDURES } from './procedures.mjs';
 import { Random } from './random.mjs';
 import { World } from './world.mjs';
 import { writeTimeline } from './timeline.mjs';
+import { Backups } from './workloads/backups.mjs';
 import { Documents } from './workloads/documents.mjs';
 import { Feed } from './workloads/feed.mjs';
 import { Notes } from './workloads/notes.mjs';
@@ -30,6 +31,8 @@ const DRAWERS = 5;
 const STROKE = { everyMs: 300, bytes: 4_000 };
 /** The operator's longest pause between two steps, as a share of the round. */
 const PAUSE_SHARE = 0.25;
+/** The index of the first restored node's address in the lab. */
+const RESTORED_PLACE = 40;
 
 export class Run {
   constructor({ seed, rounds, settings, folder, lengthMs, print }) {
@@ -76,6 +79,8 @@ export class Run {
     const notes = new Notes(world, random);
     this.workloads = [notes, new Feed(world, random, notes.notes), new Removals(world, random), new Documents(world, random)];
     if (this.settings.tokens) this.workloads.push(new Revocations(world, random));
+    this.backups = new Backups(world, new Random(this.seed ^ 0xbac));
+    this.workloads.push(this.backups);
     for (const workload of this.workloads) workload.start();
     this.readHistories();
     for (const round of this.rounds) await this.runRound(round);
@@ -107,7 +112,7 @@ export class Run {
   }
 
   audit() {
-    return Promise.all(this.workloads.map((workload) => workload.audit(this.world.members)));
+    return Promise.all(this.workloads.map((workload) => workload.audit?.(this.world.members)));
   }
 
   /** Begins and ends each fault at its time. */
@@ -200,6 +205,31 @@ export class Run {
     return own;
   }
 
+  /** Destroys all machines, restores a backup on new ones, and audits what was acknowledged before that backup began. */
+  async restoreEverything({ folder, began, beganMs }) {
+    const { lab, journal, checker, world: lost } = this;
+    const random = new Random(this.seed ^ 0xd15a);
+    const ids = Array.from({ length: Math.max(this.settings.replicas, random.whole(2, 4)) }, (_, i) => `new${i + 1}`);
+    this.print(`  ${this.clock()}  ALL DISKS ARE LOST: ${ids.length} new nodes get the backup of ${(beganMs / 1000).toFixed(1)} s`);
+    journal.note('restore', { nodes: ids, backup_ms: beganMs });
+    for (const [i, id] of ids.entries()) await lab.place(id, RESTORED_PLACE + i);
+    // The certificate does not name the new addresses.
+    const settings = { ...this.settings, nodes: ids.length, tls: false, balancer: false, ackZones: 0 };
+    this.world = new World({ lab, ids, shim: lost.hosts[0].shim, journal, checker, settings, program: inkmesh, access: lost.access });
+    this.ids = [...this.ids, ...ids];
+    await lost.stop();
+    await Promise.all(lost.ids.map((id) => lab.displace(id)));
+    checker.restoredTo = began;
+    const operator = new Operator(this.world, random);
+    await this.world.start(async ({ id, configFile }) => {
+      const { code, output } = await operator.inkmesh(['restore', folder, '--config', configFile, '--node', id]);
+      if (code !== 0) throw new Stuck(`inkmesh restore failed for ${id} (exit code ${code}): ${output}`);
+    });
+    await operator.status();
+    await Promise.all(this.workloads.map((workload) => workload.auditRestored(this.world.members)));
+    journal.note('restored');
+  }
+
   verdict() {
     const { checker, journal } = this;
     return {
@@ -207,6 +237,7 @@ export class Run {
       settings: this.settings,
       procedures: this.procedures,
       writes: checker.writes,
+      backups: this.backups?.outcomes,
       passed: checker.violations.length === 0,
       violations: checker.violations,
       published: checker.publishes.size,
@@ -228,6 +259,7 @@ export class Run {
       await this.preparing;
       await this.runFaults();
       await this.converge();
+      if (this.backups) await this.restoreEverything(this.backups.kept);
       return this.verdict();
     } catch (error) {
       if (!(error instanceof Stuck)) throw error;

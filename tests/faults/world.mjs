@@ -98,10 +98,14 @@ export class World {
     this.urls.splice(0, Infinity, ...this.entries.map(({ ws }) => ws));
   }
 
-  async start() {
+  /** `prepare(host)` runs before a node's first start. */
+  async start(prepare) {
     for (const host of this.hosts) host.publicKeys = [await keygen(host.id, this.lab.folder)];
     for (const host of this.members) {
       await this.configure(host);
+      await prepare?.(host);
+    }
+    for (const host of this.members) {
       host.enabled = true;
       host.start();
     }

@@ -104,7 +104,7 @@ it('with a mistake in the cluster file, a start fails once and says why', async 
 });
 
 it('a copy that root has put in place of the drawings works', async () => {
-  // The steps of docs/operating/operations.md.
+  // The steps of docs/operating/backups.md#copy-one-nodes-store.
   await inside(`mkdir -p /backup/ws1 && rm -f /backup/ws1/data.mdb
     mdb_copy /var/lib/inkmesh/ws1 /backup/ws1
     systemctl stop inkmesh@ws1

@@ -8,6 +8,7 @@ import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { Validator } from '@seriousme/openapi-schema-validator';
 import * as Y from 'yjs';
+import { exits } from '../support/backups.mjs';
 import { Cluster, projectRoot } from '../support/cluster.mjs';
 import {
   answerMistakes, call, description, exercised, mistakes, operationNamed, operations, requestMistakes, send, webhooks,
@@ -34,6 +35,7 @@ const stroke = (op) => ({ client: 'ann', op, data: { op } });
 function sampleOf({ operationId, parameters }) {
   const bodies = {
     publishStroke: stroke(1), storeFile: FILE, storeNamedFile: FILE, updateDocument: UPDATE, revokeTokens: { jti: 'a', until: timeIn(60) },
+    readForBackup: FILE,
   };
   return { given: Object.fromEntries(parameters.filter(({ required }) => required).map(({ name }) => [name, SAMPLES[name]])), body: bodies[operationId] };
 }
@@ -197,6 +199,21 @@ describe('without auth', () => {
       await call(url, id, 400, { given: { prefx: 'a' }, isWrong: true });
       await call(url, id, 403, { headers: { 'x-forwarded-for': '127.0.0.1' } });
     }
+  });
+
+  it('backups', async (test) => {
+    // The format is internal, so the request comes from the command.
+    let body;
+    const recorder = http.createServer(async (request, response) => {
+      body = Buffer.concat(await request.toArray());
+      response.writeHead(400).end();
+    });
+    await once(recorder.listen(0, '127.0.0.1'), 'listening');
+    test.after(() => recorder.close());
+    await exits(1, ['backup', `http://127.0.0.1:${recorder.address().port}`, path.join(cluster.folder, 'backup')]);
+    for (const base of [url, admin]) await call(base, 'readForBackup', 200, { body });
+    await call(url, 'readForBackup', 400, { body: FILE });
+    await call(url, 'readForBackup', 403, { body, headers: { 'x-forwarded-for': '127.0.0.1' } });
   });
 
   it('reports', async () => {

@@ -157,13 +157,14 @@ export class Cluster {
   #keys = new Map(); // node id -> public key
 
   /**
+   * `prefix`: the start of each node id.
    * `settings`: the top-level keys of cluster.yaml except `nodes`, with YAML text as values.
    * `relayed`: all connections between nodes go through relays of this process, which can cut them.
    * `timerScale`: the nodes' background timers run this many times faster (src/base/timer_scale.h).
    * `prepare`: an async function that gets the cluster before its files are written, such as `requireTokens`.
    * `withoutKeys`: why this test cannot have node keys. Otherwise all nodes have keys, as in production.
    */
-  static async create({ nodes = 3, settings = {}, env = {}, relayed = false, timerScale = 1, prepare, withoutKeys } = {}) {
+  static async create({ nodes = 3, prefix = 'ws', settings = {}, env = {}, relayed = false, timerScale = 1, prepare, withoutKeys } = {}) {
     if (withoutKeys !== undefined && !/\w \w/.test(withoutKeys)) throw new Error('withoutKeys must be a reason, in words');
     const cluster = new Cluster();
     cluster.withoutKeys = withoutKeys;
@@ -173,7 +174,7 @@ export class Cluster {
     const ports = await freePorts(nodes * 3);
     cluster.nodes = [];
     for (let i = 0; i < nodes; ++i) {
-      const node = new Node(cluster, `ws${i + 1}`, ports[i * 3]);
+      const node = new Node(cluster, `${prefix}${i + 1}`, ports[i * 3]);
       node.gossipPort = ports[i * 3 + 1];
       node.meshPort = ports[i * 3 + 2];
       cluster.nodes.push(node);

@@ -22,7 +22,8 @@ export class Ban {
     if (this.#refusals.get(process) < asked) return 'this process has refused it before';
     if (hasCaughtUp && this.checker.isDue(this.write, process.startedAt))
       return 'it was acknowledged before this process started';
-    if (this.everywhereAt < asked && !mayHaveForgotten) return 'all nodes have refused it before';
+    if (this.everywhereAt < Math.min(asked, this.checker.restoredTo) && !mayHaveForgotten)
+      return 'all nodes have refused it before';
     return undefined;
   }
 }

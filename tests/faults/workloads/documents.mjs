@@ -77,6 +77,10 @@ export class Documents extends Workload {
     return true;
   }
 
+  auditRestored(hosts) {
+    return everywhere(hosts, 'the posted document is restored', (host) => this.read(host));
+  }
+
   async audit(hosts) {
     const count = this.#typed;
     await everywhere(hosts, 'the posted document is complete', (host) => this.read(host));

@@ -59,6 +59,13 @@ export class Feed extends Workload {
     return writes.some(isMissing) ? `lacks a change of ${channel}` : undefined;
   }
 
+  /** The old cursor must yield every entry again. */
+  auditRestored(hosts) {
+    this.#listed.clear();
+    this.#deleted.clear();
+    return this.audit(hosts);
+  }
+
   async audit(hosts) {
     for (const host of hosts) await eventually(`the change feed is complete at ${host.id}`, () => this.readPage(host));
   }

@@ -10,7 +10,7 @@ const TRANSIENT = [0, 502, 503, 504, 507];
 export const everywhere = (hosts, what, probe) =>
   Promise.all(hosts.map((host) => eventually(`${what} at ${host.id}`, () => probe(host))));
 
-/** A subclass has start(), and audit(hosts), which checks all its data at these nodes while no fault is active. */
+/** A subclass has start(), and may have audit(hosts), which checks all its data at these nodes while no fault is active. */
 export class Workload {
   #loops = 0;
   #isWanted = true;
@@ -50,6 +50,11 @@ export class Workload {
       await sleep(RETRY_MS);
     }
     return undefined;
+  }
+
+  /** The audit of new nodes that were restored from a backup. No client is connected to them. */
+  auditRestored(hosts) {
+    return this.audit(hosts);
   }
 
   /** Ends the loops, and waits for their last writes. */
