@@ -30,7 +30,10 @@ const clusters = [];
 /** Starts nodes, of which the first has this many drawings of two strokes. @param {number} nodes @param {number} drawings */
 async function startFilled(nodes, drawings) {
   /** @type {any} */
-  const cluster = await Cluster.create({ nodes, settings: { replicas: nodes, ack: nodes, limits: { publish_per_s: 1_000_000 } } });
+  const cluster = await Cluster.create({
+    nodes,
+    settings: { replicas: nodes, ack: nodes, limits: { publish_per_s: 1_000_000 } },
+  });
   clusters.push(cluster);
   const [first] = cluster.nodes;
   await mkdir(first.dataFolder, { recursive: true });
@@ -69,7 +72,9 @@ async function firstRun(cluster, name) {
   const result = await backUp(cluster);
   const [ms, anonymous, mapped, file] = [result.ms, result.anonymous, result.mapped, result.file].map(Math.round);
   // Mapped pages have no goal, because the kernel takes them back when it needs memory.
-  console.log(`${name}: first run ${ms} ms, anonymous memory ${anonymous} MiB, mapped file pages ${mapped} MiB, file ${file} MiB`);
+  console.log(
+    `${name}: first run ${ms} ms, anonymous memory ${anonymous} MiB, mapped file pages ${mapped} MiB, file ${file} MiB`,
+  );
   return result;
 }
 
@@ -112,7 +117,9 @@ async function firstRunBesidePeople(cluster) {
   await Promise.all(people.map((person) => person.stop()));
   for (const [name, share] of Object.entries({ median: 0.5, p99: 0.99 })) {
     const [usual, slowed] = [quantile(without, share), quantile(during, share)];
-    console.log(`${name} from a publish to its delivery: ${usual.toFixed(1)} ms without a backup, ${slowed.toFixed(1)} ms with one`);
+    console.log(
+      `${name} from a publish to its delivery: ${usual.toFixed(1)} ms without a backup, ${slowed.toFixed(1)} ms with one`,
+    );
     // One frame of a screen. The backup shares the node's disk and cores here.
     figure(`latency that a first run adds, ${name}`, slowed - usual, 'ms', { atMost: 16 });
   }
@@ -140,14 +147,27 @@ try {
   await firstRun(few, '10,000 drawings');
   const million = await firstRunBesidePeople(many);
   assert.ok(million.strokes >= 2_000_000);
-  figure('anonymous memory of a first run: a million drawings to 100,000', million.anonymous / tenth.anonymous, 'times', { atMost: 1.5 });
+  figure(
+    'anonymous memory of a first run: a million drawings to 100,000',
+    million.anonymous / tenth.anonymous,
+    'times',
+    { atMost: 1.5 },
+  );
 
   await backUp(many); // the people's last strokes
   /** @type {number[][]} */
   const rounds = [];
-  while (rounds.length < ROUNDS) rounds.push([await msAfterTenChanges(few, 10_000), await msAfterTenChanges(many, 1_000_000)]);
-  const [fewMs, manyMs] = [0, 1].map((at) => quantile(rounds.map((times) => times[at]), 0.5));
-  console.log(`a run after ten changes: ${Math.round(fewMs)} ms with 10,000 drawings, ${Math.round(manyMs)} ms with a million`);
+  while (rounds.length < ROUNDS)
+    rounds.push([await msAfterTenChanges(few, 10_000), await msAfterTenChanges(many, 1_000_000)]);
+  const [fewMs, manyMs] = [0, 1].map((at) =>
+    quantile(
+      rounds.map((times) => times[at]),
+      0.5,
+    ),
+  );
+  console.log(
+    `a run after ten changes: ${Math.round(fewMs)} ms with 10,000 drawings, ${Math.round(manyMs)} ms with a million`,
+  );
   figure('a run after ten changes: a million drawings to 10,000', manyMs / fewMs, 'times', { atMost: 2 });
 } finally {
   for (const cluster of clusters) await cluster.stop();

@@ -1,14 +1,13 @@
 // Five nodes with 100,000 drawings and documents are backed up during kills, lose all disks, and are restored as three new nodes.
 import assert from 'node:assert/strict';
 import { randomInt } from 'node:crypto';
-import http from 'node:http';
 import path from 'node:path';
-import { buffer } from 'node:stream/consumers';
 import { destroyDisks, restore } from '../../tests/e2e/support/backups.mjs';
 import { Client } from '../../tests/e2e/support/client.mjs';
 import { Cluster, inkmesh } from '../../tests/e2e/support/cluster.mjs';
-import { Child, run, sleep, until } from '../../tests/e2e/support/process.mjs';
-import { docOf, docWith, postUpdate, updateOf } from '../../tests/e2e/support/yjs_documents.mjs';
+import { Child, run, sleep } from '../../tests/e2e/support/process.mjs';
+import { Wire } from '../../tests/e2e/support/wire.mjs';
+import { docOf, docWith, fetchUpdate, postUpdate, updateOf } from '../../tests/e2e/support/yjs_documents.mjs';
 import { figure } from './figure.mjs';
 
 const ENTRIES = Number(process.env.ENTRIES ?? 100_000);
@@ -34,9 +33,11 @@ const folder = path.join(cluster.folder, 'backup');
 /** @param {(entry: number) => Promise<void>} action */
 async function forAllEntries(action) {
   let next = 0;
-  await Promise.all(Array.from({ length: 200 }, async () => {
-    while (next < ENTRIES) await action(next++);
-  }));
+  await Promise.all(
+    Array.from({ length: 200 }, async () => {
+      while (next < ENTRIES) await action(next++);
+    }),
+  );
 }
 
 /** @param {Client[]} authors @param {number} entry */
@@ -44,7 +45,10 @@ async function write(authors, entry) {
   const data = ++writes;
   const at = randomInt(authors.length);
   if (isDocument(entry)) {
-    assert.equal((await postUpdate(cluster.nodes[at], `room_${entry}`, updateOf(docWith(String(data), 1)))).status, 201);
+    assert.equal(
+      (await postUpdate(cluster.nodes[at], `room_${entry}`, updateOf(docWith(String(data), 1)))).status,
+      201,
+    );
     acknowledged[entry].push(String(data));
   } else {
     const ack = await authors[at].publish(`drawing_${entry}`, data);
@@ -52,18 +56,27 @@ async function write(authors, entry) {
   }
 }
 
-/** What a restored node has of an entry, in the form of `acknowledged`. @param {number} entry @returns {Promise<string[]>} */
-function read(entry) {
-  const target = isDocument(entry) ? `/documents/room_${entry}` : `/channels/drawing_${entry}/strokes`;
-  return until(`${target} is complete`, async () => {
-    /** @type {http.IncomingMessage} */
-    const answer = await new Promise((resolve, reject) => http.get(restored.nodes[entry % 3].http + target, resolve).on('error', reject));
-    const body = await buffer(answer);
-    assert.equal(answer.statusCode, 200, String(body));
-    if (isDocument(entry)) return answer.headers['inkmesh-complete'] === 'true' && [...docOf(body).getMap('values').keys()];
-    const { complete, strokes } = JSON.parse(String(body));
-    return complete && strokes.map(textOf);
-  });
+/** What a restored node has of an entry, in the form of `acknowledged`. @param {Wire[]} readers @param {number} entry @returns {Promise<string[]>} */
+async function read(readers, entry) {
+  const at = entry % readers.length;
+  if (isDocument(entry))
+    return [
+      ...docOf(await fetchUpdate(restored.nodes[at % 3], `room_${entry}`))
+        .getMap('values')
+        .keys(),
+    ];
+  const channel = `drawing_${entry}`;
+  /** @type {any} */
+  const reader = readers[at];
+  reader.send({ type: 'subscribe', id: entry, channel });
+  const strokes = [];
+  for (;;) {
+    const message = await reader.next((/** @type {any} */ next) => next.channel === channel || next.id === entry);
+    assert.notEqual(message.type, 'error', message.text);
+    strokes.push(...(message.type === 'stroke' ? [message] : (message.strokes ?? [])));
+    if (message.type === 'live' && message.complete) reader.send({ type: 'unsubscribe', id: entry, channel });
+    if (message.type === 'unsubscribed') return strokes.map(textOf);
+  }
 }
 
 /** Kills one node after the other until the backup ends, beginning with the one that it talks to. */
@@ -86,7 +99,9 @@ async function backUpDuringKills() {
 async function start({ nodes }) {
   for (const node of nodes) node.start();
   await nodes[0].ready(LONG_S * 1000);
-  const { code, stdout } = await run(inkmesh, ['status', nodes[0].http, '--wait', String(LONG_S)], { timeoutMs: 2_000 * LONG_S });
+  const { code, stdout } = await run(inkmesh, ['status', nodes[0].http, '--wait', String(LONG_S)], {
+    timeoutMs: 2_000 * LONG_S,
+  });
   assert.equal(code, 0, stdout);
 }
 
@@ -111,9 +126,12 @@ try {
   for (const node of restored.nodes) await restore(folder, node);
   await start(restored);
   say('three new nodes report no problem');
+  const readers = await Promise.all(
+    Array.from({ length: 9 }, (_, i) => Wire.open(restored.urls[i % 3], { hello: `reader${i}` })),
+  );
   let missing = 0;
   await forAllEntries(async (entry) => {
-    const found = await read(entry);
+    const found = await read(readers, entry);
     missing += expected[entry].filter((text) => !found.includes(text)).length;
   });
   figure('writes from before the backup that are missing or changed', missing, 'writes', { atMost: 0 });

@@ -10,7 +10,16 @@ import { latest, unpack } from './released.mjs';
 import { STORAGE, call, fileName, read, readDocument, readHistory } from './scene.mjs';
 
 /** Gaps have no time to sort by. */
-const pictureOf = ({ strokes }) => drawn(strokes.map((stroke) => ({ ts: 0, ...stroke }))).map(({ origin, seq, ts, client, user, op, data }) => ({ origin, seq, ts, client, user, op, data }));
+const pictureOf = ({ strokes }) =>
+  drawn(strokes.map((stroke) => ({ ts: 0, ...stroke }))).map(({ origin, seq, ts, client, user, op, data }) => ({
+    origin,
+    seq,
+    ts,
+    client,
+    user,
+    op,
+    data,
+  }));
 const withoutGaps = (strokes) => strokes.filter(({ first }) => first === undefined).sort(byPaintingOrder);
 
 it(`a backup of the stores of ${latest.name} restores what clients saw then`, async (test) => {
@@ -35,11 +44,13 @@ it(`a backup of the stores of ${latest.name} restores what clients saw then`, as
   }
   for (const [channel, strokes] of Object.entries(seen.histories))
     assert.deepEqual(withoutGaps((await readHistory(node, channel)).strokes), withoutGaps(strokes), channel);
-  for (const [room, { text, delta }] of Object.entries(seen.documents)) assert.deepEqual(await readDocument(restored, 0, room, text), delta, room);
+  for (const [room, { text, delta }] of Object.entries(seen.documents))
+    assert.deepEqual(await readDocument(restored, 0, room, text), delta, room);
   assert.ok(seen.files.length > 0);
   for (const { channel, name, type } of seen.files) {
     const { bytes, headers } = await call(node, 'GET', `${channel}/files/${name}`);
     assert.deepEqual([fileName(bytes), headers.get('content-type')], [name, type]);
   }
-  for (const channel of seen.deleted) assert.equal((await call(node, 'GET', `${channel}/strokes`)).status, 410, channel);
+  for (const channel of seen.deleted)
+    assert.equal((await call(node, 'GET', `${channel}/strokes`)).status, 410, channel);
 });

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { cp, mkdir, readFile, readdir, stat, truncate, writeFile } from 'node:fs/promises';
+import { chown, cp, mkdir, readFile, readdir, stat, truncate, writeFile } from 'node:fs/promises';
 import http from 'node:http';
 import path from 'node:path';
 import { buffer } from 'node:stream/consumers';
@@ -17,7 +17,10 @@ import { damage, textOfStoredSize } from '../support/store_files.mjs';
 import { completeHistory, deleteChannel } from '../support/waits.mjs';
 
 const MIB = 1 << 20;
-const hashOf = async (folder) => createHash('sha256').update(await readFile(path.join(folder, 'data.mdb'))).digest('hex');
+const hashOf = async (folder) =>
+  createHash('sha256')
+    .update(await readFile(path.join(folder, 'data.mdb')))
+    .digest('hex');
 
 describe('with one node', () => {
   /** 12 MB, of which a run commits the first 8 MiB before it ends. */
@@ -41,11 +44,16 @@ describe('with one node', () => {
   async function proxy(test, bytes, interrupt) {
     let passed = 0;
     const server = http.createServer(async (request, response) => {
-      const answer = await fetch(node.http + request.url, { method: 'POST', body: await buffer(request), headers: { connection: 'close', 'accept-encoding': 'identity' } });
+      const answer = await fetch(node.http + request.url, {
+        method: 'POST',
+        body: await buffer(request),
+        headers: { connection: 'close', 'accept-encoding': 'identity' },
+      });
       const body = Buffer.from(await answer.arrayBuffer());
       passed += body.length;
       response.writeHead(answer.status, { 'content-length': body.length });
-      if (passed > bytes && (await interrupt())) response.write(body.subarray(0, body.length >> 1), () => response.destroy());
+      if (passed > bytes && (await interrupt()))
+        response.write(body.subarray(0, body.length >> 1), () => response.destroy());
       else response.end(body);
     });
     await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -71,9 +79,13 @@ describe('with one node', () => {
   async function mountDisk(test, bytes) {
     const folder = newFolder();
     await mkdir(folder);
-    if ((await run('mount', ['-t', 'tmpfs', '-o', `size=${bytes}`, 'tmpfs', folder])).code !== 0) return test.skip('this user may not mount');
+    if ((await run('mount', ['-t', 'tmpfs', '-o', `size=${bytes}`, 'tmpfs', folder])).code !== 0)
+      return test.skip('this user may not mount');
     test.after(() => run('umount', [folder]));
-    return { folder, remount: async (option) => assert.equal((await run('mount', ['-o', `remount,${option}`, folder])).code, 0) };
+    return {
+      folder,
+      remount: async (option) => assert.equal((await run('mount', ['-o', `remount,${option}`, folder])).code, 0),
+    };
   }
 
   async function newNode(test) {
@@ -177,6 +189,31 @@ describe('with one node', () => {
     }
   });
 
+  it('an emptied file is not taken for a new backup', async () => {
+    const folder = newFolder();
+    await cp(earlier, folder, { recursive: true });
+    await truncate(path.join(folder, 'data.mdb'));
+    assert.match((await backUp(1, folder)).stderr, /deleted or emptied/);
+  });
+
+  it(
+    "another user's backup is refused",
+    { skip: process.getuid() !== 0 && 'only root can change the owner' },
+    async () => {
+      const folder = await copyOfEarlier();
+      for (const name of [folder, path.join(folder, 'data.mdb')]) await chown(name, 65_534, 65_534);
+      assert.match((await backUp(2, folder)).stderr, /another user/);
+    },
+  );
+
+  it('a node does not start beside an unfinished restore', async (test) => {
+    const other = await newNode(test);
+    await mkdir(path.join(other.dataFolder, 'restoring'), { recursive: true });
+    other.start();
+    await until('the node has refused to start', () => !other.running);
+    assert.match(other.child.stderr, /`inkmesh restore` has not finished/);
+  });
+
   it('a missing folder and one with other files are refused', async () => {
     const folder = newFolder();
     await exits(2, ['backup', '--check', folder]);
@@ -232,7 +269,8 @@ it('nodes that have lost their disks never empty the backup', async (test) => {
   await destroyDisks(lost);
   await startAll(cluster);
   assert.deepEqual(await listAll(survivor, '/channels'), []);
-  assert.match((await backUp(0)).stderr, /ws2.*ws3 was replaced/);
+  assert.match((await backUp(5)).stderr, /ws2.*ws3 was replaced[^]*MAY BE MISSING/);
+  await backUp(0);
   assert.equal((await countsIn(folder)).strokes, DRAWINGS);
 
   const hash = await hashOf(folder);

@@ -24,7 +24,13 @@ const ROOM = '../team 7/notes';
 /** It takes more than one page. */
 const IMAGE = randomBytes(700_000);
 const UNNAMED_FILE = Buffer.from('no stroke names this file');
-const SECRETS = { stroke: 'secret-51c0', erased: 'secret-62d1', drawing: 'secret-73e2', file: 'secret-84f3', document: 'secret-95a4' };
+const SECRETS = {
+  stroke: 'secret-51c0',
+  erased: 'secret-62d1',
+  drawing: 'secret-73e2',
+  file: 'secret-84f3',
+  document: 'secret-95a4',
+};
 
 let cluster;
 let issuer;
@@ -50,7 +56,8 @@ function createCluster(options) {
   return Cluster.create({ timerScale: 10, settings, prepare, ...options });
 }
 
-const connect = (node, sub) => new InkmeshClient({ urls: [node.ws], WebSocket, token: issuer.token({ '*': 'admin' }, { sub }) });
+const connect = (node, sub) =>
+  new InkmeshClient({ urls: [node.ws], WebSocket, token: issuer.token({ '*': 'admin' }, { sub }) });
 const draw = (channel, data) => ann.publish(channel, data).acked;
 const backUp = (code = 0, more = {}) => exits(code, ['backup', url, folder], { ...env, ...more });
 const documentAt = (room) => `/documents/${encodeURIComponent(room)}`;
@@ -77,7 +84,9 @@ function completePage(node, target) {
 }
 const pictureAt = async (node, channel) => drawn((await completePage(node, `/channels/${channel}/strokes`)).strokes);
 const historyAt = async (node) =>
-  (await completePage(node, '/channels/plan/strokes?removed=1')).strokes.filter((stroke) => 'data' in stroke).sort(byPaintingOrder);
+  (await completePage(node, '/channels/plan/strokes?removed=1')).strokes
+    .filter((stroke) => 'data' in stroke)
+    .sort(byPaintingOrder);
 
 function valuesAt(node, room) {
   return until(`${room} is complete at ${node.id}`, async () => {
@@ -87,7 +96,10 @@ function valuesAt(node, room) {
 }
 
 async function assertFile(node, channel, name, bytes) {
-  assert.ok((await call(node, 'GET', `/channels/${channel}/files/${name}`, 200)).bytes.equals(bytes), `${node.id} ${name}`);
+  assert.ok(
+    (await call(node, 'GET', `/channels/${channel}/files/${name}`, 200)).bytes.equals(bytes),
+    `${node.id} ${name}`,
+  );
 }
 
 /** Strokes are compared with all their fields. */
@@ -98,9 +110,16 @@ async function assertRestored(nodes, { withHistory = nodes } = {}) {
     assert.deepEqual(await valuesAt(node, ROOM), { first: 1, second: 2 }, node.id);
     await assertFile(node, 'plan', files.image, IMAGE);
     await assertFile(node, 'only_a_file', files.unnamed, UNNAMED_FILE);
-    for (const target of ['/channels/early/strokes', '/channels/mistake/strokes', `/channels/mistake/files/${files.secret}`, documentAt('minutes')])
+    for (const target of [
+      '/channels/early/strokes',
+      '/channels/mistake/strokes',
+      `/channels/mistake/files/${files.secret}`,
+      documentAt('minutes'),
+    ])
       await call(node, 'GET', target, 410);
-    const accepted = await Promise.all(['early', 'late', 'other'].map((jti) => takes(node, issuer.token({ '*': 'read' }, { jti }))));
+    const accepted = await Promise.all(
+      ['early', 'late', 'other'].map((jti) => takes(node, issuer.token({ '*': 'read' }, { jti }))),
+    );
     assert.deepEqual(accepted, [false, false, true], node.id);
   }
 }
@@ -126,7 +145,8 @@ describe('a backup', () => {
     files.image = (await post('/channels/plan/files', IMAGE)).file;
     files.unnamed = (await post('/channels/only_a_file/files', UNNAMED_FILE)).file;
     files.secret = (await post('/channels/mistake/files', Buffer.from(SECRETS.file))).file;
-    for (const data of ['kept', 'erased early', 'erased late', SECRETS.stroke, SECRETS.erased]) acks[data] = await draw('plan', data);
+    for (const data of ['kept', 'erased early', 'erased late', SECRETS.stroke, SECRETS.erased])
+      acks[data] = await draw('plan', data);
     await post('/channels/plan/strokes', JSON.stringify({ client: 'back_end', op: 1, data: { image: files.image } }));
     await remove(acks['erased early']);
     await remove(acks[SECRETS.erased]);
@@ -138,8 +158,10 @@ describe('a backup', () => {
     await call(cluster.nodes[0], 'DELETE', '/channels/early', 200);
     await revoke('early');
     for (const node of cluster.nodes) {
-      await until(`${node.id} has the erased strokes only in its history`, async () =>
-        dataOf((await completePage(node, '/channels/plan/strokes')).strokes).filter(Boolean).length === 4);
+      await until(
+        `${node.id} has the erased strokes only in its history`,
+        async () => dataOf((await completePage(node, '/channels/plan/strokes')).strokes).filter(Boolean).length === 4,
+      );
     }
   });
 
@@ -264,6 +286,7 @@ describe('a restore', () => {
       await call(node, 'GET', '/channels/mistake2/strokes', 410);
       assert.equal((await node.status()).cluster_id, clusterId);
     }
+    assert.match((await backUp(5)).stderr, /ws2.*ws3 was replaced/);
     await backUp();
   });
 
@@ -275,7 +298,8 @@ describe('a restore', () => {
     let feedCursor;
 
     before(async () => {
-      for (const event of ['violation', 'refused', 'error']) ann.on(event, (...details) => problems.push([event, ...details]));
+      for (const event of ['violation', 'refused', 'error'])
+        ann.on(event, (...details) => problems.push([event, ...details]));
       for (const ahead of AHEAD) await draw(`ahead_${ahead}`, 'backed up');
       await backUp();
       for (const ahead of AHEAD) {
@@ -297,7 +321,10 @@ describe('a restore', () => {
     });
 
     it('resets the readers of the change feed', async () => {
-      const { reset, changes } = await completePage(cluster.nodes[0], `/changes?cursor=${encodeURIComponent(JSON.stringify(feedCursor))}`);
+      const { reset, changes } = await completePage(
+        cluster.nodes[0],
+        `/changes?cursor=${encodeURIComponent(JSON.stringify(feedCursor))}`,
+      );
       assert.equal(reset, true);
       assert.ok(changes.some(({ channel }) => channel === 'plan'));
     });
@@ -307,13 +334,22 @@ describe('a restore', () => {
         const editor = editors.get(ahead);
         const seen = [...editor.strokes];
         await post(`/channels/${editor.channel}/strokes`, JSON.stringify({ client: 'bob', op: 1, data: 'theirs' }));
-        await until('the client has resumed', () => editor.subscription.complete && editor.strokes.at(-1)?.data === 'theirs');
+        await until(
+          'the client has resumed',
+          () => editor.subscription.complete && editor.strokes.at(-1)?.data === 'theirs',
+        );
         editor.erase([seen.pop()]);
         editor.draw('mine');
         await until('all publishes are answered', () => ann.state.waiting === 0);
         assert.deepEqual(problems.splice(0), []);
-        await eventually('the client shows its edits', () => assert.deepEqual(dataOf(editor.strokes), [...dataOf(seen), 'theirs', 'mine']));
-        assert.deepEqual(dataOf(await pictureAt(cluster.nodes[2], editor.channel)), [...dataOf(seen.slice(0, 1)), 'theirs', 'mine']);
+        await eventually('the client shows its edits', () =>
+          assert.deepEqual(dataOf(editor.strokes), [...dataOf(seen), 'theirs', 'mine']),
+        );
+        assert.deepEqual(dataOf(await pictureAt(cluster.nodes[2], editor.channel)), [
+          ...dataOf(seen.slice(0, 1)),
+          'theirs',
+          'mine',
+        ]);
       });
     }
   });

@@ -14,7 +14,11 @@ export const SHORT_RETRIES = { INKMESH_TEST_TIMER_SCALE: '100' };
  */
 export async function exits(code, args, env) {
   const result = await run(inkmesh, args, { env });
-  assert.equal(result.code, code, `inkmesh ${args.join(' ')}: exit code ${result.code}\n${result.stdout.slice(0, 2_000)}${result.stderr}`);
+  assert.equal(
+    result.code,
+    code,
+    `inkmesh ${args.join(' ')}: exit code ${result.code}\n${result.stdout.slice(0, 2_000)}${result.stderr}`,
+  );
   return result;
 }
 
@@ -30,7 +34,9 @@ export const copiedBy = ({ stderr }) => Number(/copied ([\d,]+) stroke/.exec(std
  */
 export async function countsIn(folder, code = 0) {
   const { stdout } = await exits(code, ['backup', '--check', folder]);
-  return Object.fromEntries([...stdout.matchAll(/^(?!cluster)([a-z ]+?) +(\d+)$/gm)].map(([, name, count]) => [name, Number(count)]));
+  return Object.fromEntries(
+    [...stdout.matchAll(/^(?!cluster)([a-z ]+?) +(\d+)$/gm)].map(([, name, count]) => [name, Number(count)]),
+  );
 }
 
 /** @param {Node[]} nodes */
@@ -40,7 +46,8 @@ export async function destroyDisks(nodes) {
 }
 
 /** @param {string} folder @param {Node} node */
-export const restore = (folder, node, code = 0) => exits(code, ['restore', folder, '--config', node.cluster.configFile, '--node', node.id]);
+export const restore = (folder, node, code = 0) =>
+  exits(code, ['restore', folder, '--config', node.cluster.configFile, '--node', node.id]);
 
 /**
  * Starts the nodes that do not run, and waits as the manual says.

@@ -1,5 +1,5 @@
 // A timer that runs `inkmesh backup` during the faults and procedures (docs/operating/backups.md). Some runs are killed.
-import { cp, readFile } from 'node:fs/promises';
+import { cp, readFile, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { inkmesh } from '../../e2e/support/cluster.mjs';
 import { Child, run } from '../../e2e/support/process.mjs';
@@ -41,7 +41,9 @@ export class Backups extends Workload {
     const isDuringFault = journal.faults.some(({ kind, toMs }) => kind !== 'operator' && toMs === undefined);
     const generation = { folder: `${folder}.kept`, began: checker.tick(), beganMs: journal.nowMs, isDuringFault };
     // With shorter retries, more runs end while a fault lasts.
-    this.#child = new Child(inkmesh, ['backup', url, folder], { env: { ...world.access.environment(), INKMESH_TEST_TIMER_SCALE: '5' } });
+    this.#child = new Child(inkmesh, ['backup', url, folder], {
+      env: { ...world.access.environment(), INKMESH_TEST_TIMER_SCALE: '5' },
+    });
     const timer = killAfterMs && setTimeout(() => this.#kill(), killAfterMs);
     const { code, signal } = await this.#child.exited;
     clearTimeout(timer);
@@ -49,7 +51,8 @@ export class Backups extends Workload {
     const output = this.#child.stderr.slice(-1_000);
     const outcome = OUTCOMES[code ?? signal];
     journal.note('backup', { url, began_ms: generation.beganMs, code, signal, output });
-    if (!outcome || WRONG_ANSWER.test(output)) checker.violation(`inkmesh backup ended with ${code ?? signal}: ${output}`);
+    if (!outcome || WRONG_ANSWER.test(output))
+      checker.violation(`inkmesh backup ended with ${code ?? signal}: ${output}`);
     else this.outcomes[outcome] = (this.outcomes[outcome] ?? 0) + 1;
     if (code === 0) await this.#accept(generation);
     else if (this.kept) await this.#checkFolder();
@@ -60,11 +63,17 @@ export class Backups extends Workload {
     const { checker, folder } = this;
     const file = `${folder}.jsonl`;
     for (const channel of checker.channels) {
+      await rm(file, { force: true });
       const { code, stderr } = await run(inkmesh, ['export', folder, channel, '--output', file]);
       // 3: the backup has nothing of this channel.
       if (code !== 0 && code !== 3) checker.violation(`${channel} cannot be exported from the backup: ${stderr}`);
       const lines = code === 0 ? (await readFile(file, 'utf8')).trim().split('\n').slice(1) : [];
-      checker.backedUp('a complete backup', channel, lines.map((line) => JSON.parse(line)), generation.began);
+      checker.backedUp(
+        'a complete backup',
+        channel,
+        lines.map((line) => JSON.parse(line)),
+        generation.began,
+      );
     }
     if (this.kept?.isDuringFault && !generation.isDuringFault) return;
     await cp(path.join(folder, 'data.mdb'), path.join(generation.folder, 'data.mdb'));
