@@ -27,7 +27,7 @@ TEST(DocumentContent, OneRemovalCanNameAllStrokesOfAMerge) {
   DocumentContent content(1 << 20);
   for (unsigned epoch = 1; epoch <= 1200; ++epoch) {
     const Origin origin = make_origin(std::string(kNodeIdBytesMax, 'n'), epoch_from_bits(epoch));
-    const std::string data = yjs::to_stroke_data(text(epoch, 1), "edit").front();
+    const std::string data = yjs::to_stroke_data(text(static_cast<char>(epoch % 100 + 1), 1), "edit").front();
     content.add(content.take(Stroke{"document", origin, 1, 1, "ann", epoch, data}, 0).value());
   }
   const DocumentContent::Mergeable some = content.mergeable();
