@@ -37,6 +37,13 @@ class JsonProtocol : public ClientProtocol {
 
   Reply on_message(ClientState& client, std::string_view text, MonotonicMs now_ms) override {
     wire::ParsedRequest parsed = wire::parse_request(text);
+    // Releases up to 0.3.0 closed the connection for any such message, and clients may rely on that for those that are still refused.
+    if (const auto* const error = std::get_if<SendError>(&parsed); error != nullptr && text.size() > kFrameBytesMax) {
+      Reply reply;
+      reply.close_code = kCloseMessageTooBig;
+      reply.close_reason = error->message;
+      return reply;
+    }
     return std::visit([&](auto& request) { return handle(client, std::move(request), now_ms); }, parsed);
   }
 

@@ -604,7 +604,7 @@ TEST_F(CompactionTest, ASmallLimitOfStrokesIsKeptToo) {
 // ---- removals that a node accepts -----------------------------------------------------------------------------------
 
 TEST_F(CompactionTest, ARemovalOfStrokesFarAheadIsRefused) {
-  start({"me"}, {{kDrawing, kOther, 50, 7, 1}});
+  start({"me", "ws1"}, {{kDrawing, kOther, 50, 7, 1}});
   for (const RangeSet::Entries& far : {RangeSet::Entries{{kOther, {{1, 1051}}}},
                                        {{kOther, {{1, kNumberMax}}}},
                                        {{"ws8~cccccccc", {{1001, 1001}}}},
@@ -619,6 +619,13 @@ TEST_F(CompactionTest, ARemovalOfStrokesFarAheadIsRefused) {
   EXPECT_TRUE(first<Append>(turn({removal(1, {{kOther, {{1, 1050}}}, {"ws8~cccccccc", {{1000, 1000}}}})})));
 }
 
+TEST_F(CompactionTest, ARemovalMayBeFarAheadOfAProcessThatHasEnded) {
+  start({"me", "ws1"}, {{kDrawing, kOther, 50, 7, 1}});
+  run(200);
+  EXPECT_FALSE(first<Append>(turn({removal(1, {{"ws1~aaaaaaaa", {{1, 5000}}}})})));
+  EXPECT_TRUE(first<Append>(turn({removal(2, {{kOther, {{1, 5000}}}})})));
+}
+
 TEST_F(CompactionTest, ARemovalOfStrokesThatNobodyHasDrawnIsRefused) {
   start({"me"});
   store({1, 1, kDrawing, "ann", 1, "{}", false, std::nullopt});
@@ -629,7 +636,7 @@ TEST_F(CompactionTest, ARemovalOfStrokesThatNobodyHasDrawnIsRefused) {
 }
 
 TEST_F(CompactionTest, StrokesThatAreRemovedForGoodAreNamedByTheirEpoch) {
-  start({"me"}, {{kDrawing, kOther, 5000, 7, 1}});
+  start({"me", "ws1"}, {{kDrawing, kOther, 5000, 7, 1}});
   Op op = 0;
   const auto first_error = [&](RangeSet::Entries removes) {
     const auto error = first<SendError>(turn({removal(++op, std::move(removes))}));
