@@ -136,16 +136,23 @@ endforeach()
 
 # The search for a rare bug begins at the seed that has caught it last. After a change of the simulator it goes on from there.
 foreach(rare
+    answer_before_heads=43
     apply_deleted=186
+    count_dead_copies=153
+    delete_half=48
     gap_without_ops=64
     give_away_as_home=281
     give_up_at_once=67
     ignore_lost_disk=101
-    ignore_removed_removal=137
+    ignore_removed_removal=840
+    ignore_reported_duplicates=105
     keep_inflight_bytes=397
-    miss_sessions=121
+    miss_sessions=673
     number_again_after_giving=68
     resync_own_channels_only=4470
+    resynced_at_once=43
+    send_without_room=47
+    take_for_same_process=78
     take_returning_strokes_for_fork=116
     tell_what_a_late_node_has=118)
   string(REPLACE "=" ";" rare ${rare})
