@@ -18,11 +18,14 @@ FrameLimits frame_limits_of(const LimitSettings& limits, const Endpoint& endpoin
   // A program that fills a Yjs document sends a message for each value.
   const std::uint32_t messages =
       std::max(endpoint.binary ? 100'000U : 5'000U, 2 * (limits.publish_per_s + limits.signal_per_s));
-  out.fragments_max = static_cast<std::uint32_t>(64 + message_bytes_max / 64);
+  const auto fragments_of = [](std::size_t bytes) { return static_cast<std::uint32_t>(64 + bytes / 64); };
+  out.fragments_max = fragments_of(message_bytes_max);
   if (endpoint.skips_long_messages) out.skipped_bytes_max = kSkippedBytesMax;
   out.stops_before_close = true;
   out.messages = Rate{messages, messages};
-  out.extras = Rate{1'000, 2 * out.fragments_max};
+  // Only a cursor makes a JSON message longer than kFrameBytesMax, which is no reason to allow more control frames.
+  const std::size_t usual_bytes_max = endpoint.binary ? message_bytes_max : std::min(message_bytes_max, kFrameBytesMax);
+  out.extras = Rate{1'000, 2 * fragments_of(usual_bytes_max)};
   return out;
 }
 

@@ -177,8 +177,7 @@ TEST_F(Hazards, AMessageInManyFragmentsIsRead) {
 TEST_F(Hazards, UnsolicitedPongsAreLimited) {
   stop_clock();
   start();
-  // The burst allows two of the largest messages in fragments of 64 bytes.
-  EXPECT_EQ(close_code_for(repeated(client_frame(kFin | kPong, ""), 20'000)), 1013U);
+  EXPECT_EQ(close_code_for(repeated(client_frame(kFin | kPong, ""), 10'000)), 1013U);
 }
 
 TEST_F(Hazards, AFloodOfMessagesWaitsWhileOthersAreServed) {
