@@ -40,9 +40,7 @@ std::string listing_body(const ListingArguments& arguments, const std::string& t
     if (answer.status == 400) throw UsageError("the node refuses the request: " + printable(answer.message()));
     const std::string refusal =
         printable(listing_refusal(arguments.url, answer, "list drawings, changes or connections"));
-    // A load balancer answers 502 or 504 for a node that is down.
-    const bool busy = answer.status == 429 || (answer.status >= 502 && answer.status <= 504);
-    if (!busy) throw std::runtime_error(refusal);
+    if (!is_busy(answer)) throw std::runtime_error(refusal);
     if (std::chrono::steady_clock::now() >= deadline || stop_asked()) throw ListingUnavailable(refusal);
     std::this_thread::sleep_for(kListingBusyPause);
   }

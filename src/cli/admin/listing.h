@@ -23,6 +23,11 @@ class ListingUnavailable : public std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
+/// True if the same request may succeed later. A load balancer answers 502 or 504 for a node that is down.
+inline bool is_busy(const HttpAnswer& answer) {
+  return answer.status == 429 || (answer.status >= 502 && answer.status <= 504);
+}
+
 /// Why a node refuses a request for names, and what to do. `action`: such as "be backed up".
 std::string listing_refusal(const std::string& url, const HttpAnswer& answer, const std::string& action);
 

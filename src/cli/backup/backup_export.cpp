@@ -1,6 +1,4 @@
 // inkmesh export FOLDER CHANNEL: takes one drawing or document out of a backup, in the format that `inkmesh import` reads.
-#include <unistd.h>
-
 #include <algorithm>
 #include <filesystem>
 #include <map>
@@ -12,7 +10,7 @@
 #include "cli/admin/listing.h"
 #include "cli/backup/backup_folder.h"
 #include "cli/common/commands.h"
-#include "cli/common/usage_error.h"
+#include "cli/drawings/document.h"
 #include "cli/formats/drawing.h"
 #include "model/gaps.h"
 #include "model/removal_marks.h"
@@ -131,8 +129,7 @@ int run_export_from_any(const ExportArguments& arguments) {
   if (!starts_with(source, "/") && !starts_with(source, ".") &&
       !std::filesystem::exists(source + "/data.mdb", is_no_path))
     return run_export(arguments);
-  if (!arguments.room.empty() && arguments.output.empty() && isatty(STDOUT_FILENO) != 0)
-    throw UsageError("a document is not text for a terminal: --output names a file for it");
+  if (!arguments.room.empty()) require_output_for_document(arguments);
   Console console("export", arguments.quiet);
   BackupFolder folder(source, BackupFolder::Use::read, console);
   try {

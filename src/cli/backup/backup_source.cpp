@@ -61,8 +61,7 @@ class HttpCall {
     if (http.status != 200) {
       const std::string refusal = printable(listing_refusal(text_, http, "be backed up"));
       // During an upgrade, a balancer may choose a node that does not know the route.
-      const bool may_pass = http.status == 429 || (http.status >= 502 && http.status <= 504) ||
-                            (http.status == 404 && !http.message().empty() && may_be_right());
+      const bool may_pass = is_busy(http) || (http.status == 404 && !http.message().empty() && may_be_right());
       if (may_pass) throw ListingUnavailable(refusal);
       throw std::runtime_error(refusal);
     }

@@ -250,10 +250,14 @@ void report_history(const yjs::ClockRanges& history, const std::optional<HttpAns
 
 }  // namespace
 
-int export_document(const ExportArguments& arguments) {
+void require_output_for_document(const ExportArguments& arguments) {
   if (arguments.output.empty() && ::isatty(STDOUT_FILENO) != 0) {
     throw UsageError("a document is not text for a terminal: --output names a file for it");
   }
+}
+
+int export_document(const ExportArguments& arguments) {
+  require_output_for_document(arguments);
   Console console("export", arguments.quiet);
   const ChannelSession session = session_of(arguments, console);
   std::optional<DrawingFile> file;

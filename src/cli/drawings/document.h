@@ -17,6 +17,9 @@ int export_document(const ExportArguments& arguments);
 int import_document(const DrawArguments& arguments, const std::string& bytes);
 int delete_document(const DeleteArguments& arguments);
 
+/// Throws a UsageError if the exported bytes would go to a terminal.
+void require_output_for_document(const ExportArguments& arguments);
+
 /// Throws if the drawing `arguments.channel` may have a document: it would be deleted with the drawing, and is in no copy of it.
 void require_no_document(const DeleteArguments& arguments, const ChannelSession& session);
 

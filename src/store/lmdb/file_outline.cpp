@@ -8,6 +8,9 @@
 #include <string_view>
 #include <utility>
 
+#include "store/common/record.h"
+#include "store/common/run_record.h"
+#include "store/lmdb/index_records.h"
 #include "store/lmdb/store_identity.h"
 
 namespace inkmesh::store {
@@ -141,6 +144,12 @@ Outline read_outline(PageFile& file, const CommitPage& commit) {
     outline.has_meta = !meta.has_lost && meta.tables.empty();
   }
   return outline;
+}
+
+bool is_intact_in(std::string_view table, std::string_view key, std::string_view value) {
+  if (table == "removed") return is_removed_intact(key, value);
+  if (table == "index" || table == "given") return is_index_intact(key, value);
+  return table == "meta" || is_intact(key, value);
 }
 
 std::string outline_damage(PageFile& file, std::uint64_t file_bytes) {

@@ -18,6 +18,9 @@ namespace inkmesh::store {
 inline constexpr std::array<const char*, 7> kTableNames = {"meta",    "heads", "strokes", "ops",
                                                            "removed", "index", "given"};
 
+/// True if a record of that table is as it was written. Those of `meta` have no checksums of their own, and always pass.
+bool is_intact_in(std::string_view table, std::string_view key, std::string_view value);
+
 /// What can be read of these parts, as of one commit.
 struct Outline {
   CommitPage commit;

@@ -409,11 +409,12 @@ ReadDone LmdbStore::read(const Read& read) {
 ReadDone LmdbStore::read_once(const Read& read) {
   const auto snapshot = snapshots_.take();
   ReadDone done = read_strokes(*snapshot, read);
-  done.forgotten = forgotten_in(snapshot->txn, tables_, read.channel).value_or(RangeSet());
+  if (read.removed == Read::Removed::none)
+    done.forgotten = forgotten_in(snapshot->txn, tables_, read.channel).value_or(RangeSet());
   return done;
 }
 
-/// Leaves out ReadDone::forgotten. That can name every origin, and compaction reads the origins one by one.
+/// Sets ReadDone::forgotten only for the history, which needs it. It can name every origin, and compaction reads the origins one by one.
 ReadDone LmdbStore::read_strokes(Snapshot& snapshot, const Read& read) {
   ReadDone done;
   done.ticket = read.ticket;
@@ -429,7 +430,7 @@ ReadDone LmdbStore::read_strokes(Snapshot& snapshot, const Read& read) {
   }
   Page page(read, done);
   std::optional<RemovedStrokes> removed;
-  if (read.removed != Read::Removed::none) removed.emplace(snapshot.txn, tables_, read);
+  if (read.removed != Read::Removed::none) done.forgotten = removed.emplace(snapshot.txn, tables_, read).forgotten();
   for_each_log(snapshot, read.channel, read.only, [&](const Log& log) {
     done.more = read.removed == Read::Removed::alone
                     ? !removed->add_alone(log.origin, done.after.at(log.origin), log.head.seq, page)

@@ -29,6 +29,10 @@ class RemovedStrokes {
   /// Adds the history's strokes of an origin with numbers past `after`, up to `last`. Returns false when the page is full.
   bool add_alone(const Origin& origin, Seq after, Seq last, Page& page);
 
+  const RangeSet& forgotten() const {
+    return *forgotten_;
+  }
+
  private:
   StrokePtr next(const Origin& origin, Seq first, Seq last);
 

@@ -8,7 +8,6 @@
 
 #include "store/common/record.h"
 #include "store/lmdb/file_outline.h"
-#include "store/lmdb/index_records.h"
 #include "store/lmdb/map_access.h"
 
 namespace inkmesh::store {
@@ -35,20 +34,13 @@ class StoreCheck::Part final : public TreeVisitor {
   };
 
   Part(std::string_view table, const std::string& from)
-      : has_checksums_(table != "meta"),
-        is_strokes_(table == "strokes"),
-        is_heads_(table == "heads"),
-        is_history_(table == "removed"),
-        is_index_(table == "index" || table == "given"),
-        next(from) {
+      : table_(table), is_strokes_(table == "strokes"), is_heads_(table == "heads"), next(from) {
     // `from` is the last key and a 0x00.
     if (is_strokes_ && from.size() > sizeof(Seq) + 1) begin_after(std::string_view(from).substr(0, from.size() - 1));
   }
 
   bool is_intact(std::string_view key, std::string_view value) const override {
-    if (is_history_) return is_removed_intact(key, value);
-    if (is_index_) return is_index_intact(key, value);
-    return !has_checksums_ || store::is_intact(key, value);
+    return is_intact_in(table_, key, value);
   }
   void on_record(std::string_view key, std::string_view value) override {
     // LMDB finds nothing on a page whose keys are not in order.
@@ -66,11 +58,9 @@ class StoreCheck::Part final : public TreeVisitor {
   }
 
  private:
-  const bool has_checksums_;
+  const std::string table_;
   const bool is_strokes_;
   const bool is_heads_;
-  const bool is_history_;
-  const bool is_index_;
   const std::chrono::steady_clock::time_point end_ = std::chrono::steady_clock::now() + kPartTime;
   std::string log_;  ///< of the last stroke
   Seq last_ = 0;     ///< its number

@@ -8,7 +8,6 @@
 #include "store/common/record.h"
 #include "store/common/run_record.h"
 #include "store/lmdb/file_outline.h"
-#include "store/lmdb/index_records.h"
 #include "store/lmdb/store_identity.h"
 
 namespace inkmesh::store {
@@ -23,9 +22,7 @@ class PrefixVisitor final : public TreeVisitor {
       : table_(table), prefix_(prefix), visit_(visit) {}
 
   bool is_intact(std::string_view key, std::string_view value) const override {
-    if (table_ == "removed") return is_removed_intact(key, value);
-    if (table_ == "index" || table_ == "given") return is_index_intact(key, value);
-    return table_ == "meta" || store::is_intact(key, value);
+    return is_intact_in(table_, key, value);
   }
   void on_record(std::string_view key, std::string_view value) override {
     if (!on_leaf()) return;
