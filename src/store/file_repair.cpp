@@ -169,9 +169,10 @@ void repair_file(const LmdbSettings& settings, const ContinueRewrite& go_on) {
 
 OpenedStore open_repaired_store(const LmdbSettings& settings, const ContinueRewrite& go_on) {
   if (std::error_code unreadable; std::filesystem::exists(settings.path + kRestoringFolder, unreadable)) {
-    throw StoreError("store folder " + settings.path +
-                     ": `inkmesh restore` has not finished. Wait for it. If it was interrupted, delete this folder and "
-                     "run it again.");
+    throw StoreError(
+        "store folder " + settings.path +
+        ": `inkmesh restore` has not finished. Wait for it. If it failed or was interrupted, delete this folder and "
+        "run it again.");
   }
   OpenedStore opened;
   std::unique_ptr<Store> lmdb = open_unless_damaged(settings);

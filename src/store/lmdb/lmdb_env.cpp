@@ -224,8 +224,12 @@ void throw_file_damaged(const std::string& folder, const std::string& damage) {
 
 // ---- the environment ------------------------------------------------------------------------------------------------
 
-Env::Env(const std::string& folder, std::uint64_t map_size_bytes, Descriptor lock)
-    : folder_(folder), map_size_bytes_(map_size_bytes), lock_(std::move(lock)), readers_(std::in_place, folder_) {
+Env::Env(const std::string& folder, std::uint64_t map_size_bytes, Descriptor lock, bool reads_ahead)
+    : folder_(folder),
+      map_size_bytes_(map_size_bytes),
+      reads_ahead_(reads_ahead),
+      lock_(std::move(lock)),
+      readers_(std::in_place, folder_) {
   if (lock_) {
     watched_lock_ = WatchedFile(folder_ + "/inkmesh.lock");
     see_file();
@@ -299,7 +303,8 @@ void Env::open_file() {
   check(mdb_env_set_maxdbs(env_, tables_max), "cannot set the number of tables");
   check(mdb_env_set_maxreaders(env_, readers_max), "cannot set the number of readers");
   // LMDB's faster sync modes lose commits or the whole file in a power cut. MDB_NOTLS: threads share snapshots.
-  check(mdb_env_open(env_, readers_->folder().c_str(), MDB_NOTLS, 0640), "cannot open data.mdb");
+  const unsigned options = reads_ahead_ ? MDB_NOTLS : MDB_NOTLS | MDB_NORDAHEAD;
+  check(mdb_env_open(env_, readers_->folder().c_str(), options, 0640), "cannot open data.mdb");
   check(mdb_env_set_assert(env_, on_failed_assertion), "cannot set up LMDB");
   check(mdb_env_set_userctx(env_, &hooks_), "cannot set up LMDB");
   check(mdb_env_get_fd(env_, &fd_), "cannot get the file's descriptor");

@@ -121,9 +121,10 @@ class Env {
  public:
   /// Reads data.mdb as the disk has it, not as the page cache has. Throws StoreError if the folder cannot be locked, and if
   /// data.mdb is visibly damaged.
-  Env(const std::string& folder, std::uint64_t map_size_bytes) : Env(folder, map_size_bytes, lock_folder(folder)) {}
+  Env(const std::string& folder, std::uint64_t map_size_bytes, bool reads_ahead = true)
+      : Env(folder, map_size_bytes, lock_folder(folder), reads_ahead) {}
   /// `lock`: of the folder. A child process whose parent has the lock gives none.
-  Env(const std::string& folder, std::uint64_t map_size_bytes, Descriptor lock);
+  Env(const std::string& folder, std::uint64_t map_size_bytes, Descriptor lock, bool reads_ahead = true);
   ~Env();
   Env(const Env&) = delete;
   Env& operator=(const Env&) = delete;
@@ -186,6 +187,7 @@ class Env {
 
   const std::string folder_;
   const std::uint64_t map_size_bytes_;
+  const bool reads_ahead_;
   const Descriptor lock_;
   std::optional<ReaderTable> readers_;
   WriteHooks hooks_;

@@ -35,6 +35,9 @@ namespace inkmesh::store {
 namespace {
 
 constexpr std::uint64_t kMapBytesMin = std::uint64_t{256} << 10;
+/// Compaction commits, and lets other writers in, once it has read this much.
+constexpr std::size_t kCompactedBytesMax = std::size_t{4} << 20;
+constexpr std::size_t kCompactedStrokesMax = 4096;
 
 /// The disk has no room for a larger data.mdb.
 struct FileCannotGrow : LmdbError {
@@ -44,7 +47,7 @@ struct FileCannotGrow : LmdbError {
 }  // namespace
 
 LmdbStore::LmdbStore(const LmdbSettings& settings)
-    : env_(settings.path, settings.map_size_bytes),
+    : env_(settings.path, settings.map_size_bytes, settings.reads_ahead),
       snapshots_(env_, tables_),
       history_(snapshots_, tables_, [this](const auto& fill) { return write(fill); }),
       identity_(settings) {
@@ -529,25 +532,18 @@ Op LmdbStore::highest_op(const Channel& channel, const ClientName& client) {
 
 // ---- LmdbStore: compaction ------------------------------------------------------------------------------------------
 
-/// Calls `visit` with the strokes of an origin up to `compact.upto`, some thousand at a time, until it returns false. Returns
-/// false then, and when a record is damaged.
-template <typename Visit>
-bool LmdbStore::for_each_page(const Compact& compact, const Origin& origin, Compacted& answer, const Visit& visit) {
-  constexpr std::size_t bytes_max = std::size_t{4} << 20;
-  constexpr std::size_t strokes_max = 4096;
+/// Reads the next entries of an origin up to `compact.upto`, and advances `after`. Empty at the end, and at a damaged record.
+Strokes LmdbStore::next_page(const Compact& compact, const Origin& origin, Seq& after, Compacted& answer) {
   const Seq upto = compact.upto.at(origin);
-  Read read{0, compact.channel, {}, bytes_max, strokes_max, origin};
-  while (read.after.at(origin) < upto) {
-    const MutexLock lock(replace_mutex_);
-    ReadDone page = with_heads_mended([&] { return read_strokes(*snapshots_.take(), read); });
-    answer.damaged.insert(answer.damaged.end(), page.damaged.begin(), page.damaged.end());
-    while (!page.strokes.empty() && page.strokes.back()->seq > upto)
-      page.strokes.pop_back();
-    if (page.strokes.empty()) break;
-    read.after.set(origin, page.strokes.back()->seq);
-    if (!visit(page.strokes)) return false;
-  }
-  return answer.damaged.empty();
+  if (after >= upto) return {};
+  Read read{0, compact.channel, {}, kCompactedBytesMax, kCompactedStrokesMax, origin};
+  if (after != 0) read.after.set(origin, after);
+  ReadDone page = with_heads_mended([&] { return read_strokes(*snapshots_.take(), read); });
+  answer.damaged.insert(answer.damaged.end(), page.damaged.begin(), page.damaged.end());
+  while (!page.strokes.empty() && page.strokes.back()->seq > upto)
+    page.strokes.pop_back();
+  if (!page.strokes.empty()) after = page.strokes.back()->seq;
+  return std::move(page.strokes);
 }
 
 Compacted LmdbStore::compact(const Compact& compact) {
@@ -557,58 +553,90 @@ Compacted LmdbStore::compact(const Compact& compact) {
   core::NamedStrokes named(compact.upto);
   RangeSet forgotten;
   for (const auto& [origin, upto] : compact.upto.seqs()) {
-    const bool read = for_each_page(compact, origin, answer, [&](const Strokes& strokes) {
+    for (Seq after = 0; after < upto;) {
+      const MutexLock lock(replace_mutex_);
+      const Strokes strokes = next_page(compact, origin, after, answer);
+      if (strokes.empty()) break;
       named.add(strokes);
       for (const StrokePtr& stroke : strokes) {
         if (stroke->removes != nullptr) core::add_forgotten(*stroke->removes, forgotten);
       }
-      return true;
-    });
-    if (!read) return answer;
+    }
+    if (!answer.damaged.empty()) return answer;
   }
   if (!history_.add_forgotten(compact.channel, forgotten)) return answer;
   const RangeSet removed = named.take();
   core::Expiry expiry(compact);
-  answer.done = std::all_of(compact.upto.seqs().begin(), compact.upto.seqs().end(), [&](const auto& entry) {
-    return compact_origin(compact, entry.first, removed, forgotten, expiry, answer);
-  });
+  answer.done = compact_logs(compact, removed, forgotten, expiry, answer);
   if (answer.done) expiry.finish(answer);
   core::add_unnamed(forgotten, removed, compact.upto, answer.duplicates);
   answer.done = answer.done && history_.shorten(compact, forgotten, answer);
   return answer;
 }
 
-bool LmdbStore::compact_origin(const Compact& compact, const Origin& origin, const RangeSet& removed,
-                               const RangeSet& forgotten, core::Expiry& expiry, Compacted& answer) {
-  std::uint64_t running_hash = 0;
-  StrokePtr last_gap;  // the next page may add to it
-  return for_each_page(compact, origin, answer, [&](Strokes strokes) {
-    if (last_gap != nullptr) strokes.insert(strokes.begin(), last_gap);
-    const Strokes now = core::compacted(strokes, removed, running_hash);
-    find_duplicates(strokes, removed, answer.duplicates);
-    expiry.add(now);
-    last_gap = now.back()->gap == nullptr ? nullptr : now.back();
-    return write_compacted(strokes, now, compact, forgotten, answer);
-  });
+/// An old drawing has thousands of short logs, so the pages of several origins share a commit.
+bool LmdbStore::compact_logs(const Compact& compact, const RangeSet& removed, const RangeSet& forgotten,
+                             core::Expiry& expiry, Compacted& answer) {
+  constexpr std::size_t seek_strokes = 16;  // reading a page costs about as much as this many strokes
+  struct {
+    Seq after = 0;
+    std::uint64_t running_hash = 0;
+    StrokePtr last_gap;  // the next page may add to it
+  } at;
+  const auto& logs = compact.upto.seqs();
+  for (auto log = logs.begin(); log != logs.end() && answer.damaged.empty();) {
+    const MutexLock lock(replace_mutex_);
+    std::vector<CompactedPage> changed;
+    for (std::size_t strokes = 0, bytes = 0;
+         log != logs.end() && answer.damaged.empty() && strokes < kCompactedStrokesMax && bytes < kCompactedBytesMax;) {
+      Strokes old = next_page(compact, log->first, at.after, answer);
+      if (old.empty()) {
+        ++log;
+        at = {};
+        continue;
+      }
+      strokes += seek_strokes + old.size();
+      for (const StrokePtr& stroke : old)
+        bytes += stroke_bytes(*stroke);
+      if (at.last_gap != nullptr) old.insert(old.begin(), at.last_gap);
+      Strokes now = core::compacted(old, removed, at.running_hash);
+      find_duplicates(old, removed, answer.duplicates);
+      expiry.add(now);
+      at.last_gap = now.back()->gap == nullptr ? nullptr : now.back();
+      if (now != old) changed.push_back({std::move(old), std::move(now)});
+    }
+    if (!changed.empty() && !write_compacted(changed, compact, forgotten, answer)) return false;
+  }
+  return answer.damaged.empty();
 }
 
 /// Whole runs are written again, and a full store has room for few of them at once. The first ones make room for more.
-bool LmdbStore::write_compacted(const Strokes& old, const Strokes& now, const Compact& compact,
+bool LmdbStore::write_compacted(const std::vector<CompactedPage>& pages, const Compact& compact,
                                 const RangeSet& forgotten, Compacted& answer) {
-  if (now == old) return true;
-  const WriteResult result = write([&](WriteBatch& batch) { batch.replace(old, now, compact, forgotten); }).result;
-  if (result == WriteResult::full && now.size() > 1) {
-    const auto middle = now.begin() + static_cast<std::ptrdiff_t>(now.size() / 2);
-    const auto old_middle = std::partition_point(
-        old.begin(), old.end(), [&](const StrokePtr& stroke) { return stroke->seq < first_seq(**middle); });
-    return write_compacted({old.begin(), old_middle}, {now.begin(), middle}, compact, forgotten, answer) &&
-           write_compacted({old_middle, old.end()}, {middle, now.end()}, compact, forgotten, answer);
+  const WriteOutcome outcome = write([&](WriteBatch& batch) {
+    for (const CompactedPage& page : pages)
+      batch.replace(page.old, page.now, compact, forgotten);
+  });
+  if (outcome.result == WriteResult::ok) {
+    const auto is_stroke = [](const StrokePtr& stroke) { return stroke->gap == nullptr; };
+    for (const auto& [old, now] : pages) {
+      answer.removed += static_cast<std::uint64_t>(std::count_if(old.begin(), old.end(), is_stroke) -
+                                                   std::count_if(now.begin(), now.end(), is_stroke));
+    }
+    return true;
   }
-  if (result != WriteResult::ok) return false;
-  const auto is_stroke = [](const StrokePtr& stroke) { return stroke->gap == nullptr; };
-  answer.removed += static_cast<std::uint64_t>(std::count_if(old.begin(), old.end(), is_stroke) -
-                                               std::count_if(now.begin(), now.end(), is_stroke));
-  return true;
+  if (outcome.result != WriteResult::full) return false;
+  const auto write_alone = [&](const CompactedPage& page) {
+    return page.now == page.old || write_compacted({page}, compact, forgotten, answer);
+  };
+  if (pages.size() > 1) return std::all_of(pages.begin(), pages.end(), write_alone);
+  const auto& [old, now] = pages.front();
+  if (now.size() == 1) return false;
+  const auto middle = now.begin() + static_cast<std::ptrdiff_t>(now.size() / 2);
+  const auto old_middle = std::partition_point(
+      old.begin(), old.end(), [&](const StrokePtr& stroke) { return stroke->seq < first_seq(**middle); });
+  return write_alone({{old.begin(), old_middle}, {now.begin(), middle}}) &&
+         write_alone({{old_middle, old.end()}, {middle, now.end()}});
 }
 
 Erased LmdbStore::erase(const Channel& channel) {

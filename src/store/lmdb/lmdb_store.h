@@ -25,6 +25,7 @@ struct LmdbSettings {
   /// Called again and again while the index is made, with the part that is done: 0 to 100. May be empty, and may throw.
   std::function<void(unsigned percent)> on_indexing = {};
   bool adopts_backup = false;  ///< a store of kBackupOwner becomes that of `node`
+  bool reads_ahead = true;     ///< false: the kernel reads only the pages that are used, and not their neighbours
 };
 
 /// Opens or creates the store, and makes its index if that is missing or outdated. Throws StoreError if the folder is in use, on a network file system, another node's,

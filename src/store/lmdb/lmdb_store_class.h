@@ -105,11 +105,16 @@ class LmdbStore final : public Store {
   void for_each_log(Snapshot& snapshot, const Channel& channel, const Origin& only, const Visit& visit);
   bool read_log(Snapshot& snapshot, const Channel& channel, const Log& log, RemovedStrokes* removed, Page& page,
                 ReadDone& done);
-  template <typename Visit>
-  bool for_each_page(const Compact& compact, const Origin& origin, Compacted& answer, const Visit& visit);
-  bool compact_origin(const Compact& compact, const Origin& origin, const RangeSet& removed, const RangeSet& forgotten,
-                      core::Expiry& expiry, Compacted& answer);
-  bool write_compacted(const Strokes& old, const Strokes& now, const Compact& compact, const RangeSet& forgotten,
+  /// Consecutive entries of one origin, before and after compaction.
+  struct CompactedPage {
+    Strokes old;
+    Strokes now;
+  };
+  Strokes next_page(const Compact& compact, const Origin& origin, Seq& after, Compacted& answer)
+      REQUIRES(replace_mutex_);
+  bool compact_logs(const Compact& compact, const RangeSet& removed, const RangeSet& forgotten, core::Expiry& expiry,
+                    Compacted& answer);
+  bool write_compacted(const std::vector<CompactedPage>& pages, const Compact& compact, const RangeSet& forgotten,
                        Compacted& answer);
   void find_duplicates(const Strokes& strokes, const RangeSet& removed, RangeSet& duplicates);
   void list_damaged(Snapshot& snapshot, const Channel& channel, const Log& log, Seq first, ReadDone& done);

@@ -213,6 +213,34 @@ TEST(LmdbStore, AStoreOfFormat3IsOpenedAndCompacted) {
   EXPECT_TRUE(store->find_op("drawing", "ann", 7)->removed);
 }
 
+TEST(LmdbStore, TheShortLogsOfManyOriginsAreCompactedInFewCommits) {
+  constexpr std::uint64_t origins = 600;
+  const TemporaryFolder folder;
+  Strokes strokes;
+  Cursor upto;
+  for (std::uint64_t life = 0; life < origins; ++life) {
+    const Origin origin = make_origin("ws1", epoch_from_bits(life));
+    const ClientName client = "client" + std::to_string(life);
+    strokes.push_back(with_op(make_stroke("drawing", origin, 1), client, 1));
+    strokes.push_back(
+        removing(with_op(make_stroke("drawing", origin, 2), client, 2), RangeSet({{origin, {{1, 1}}}}), false));
+    upto.set(origin, 2);
+  }
+  ASSERT_EQ(write(*open_lmdb(folder), append_of(strokes)).result, WriteResult::ok);
+  const auto commits = [&folder] {
+    std::size_t number = 0;
+    with_tables(folder, [&number](MDB_txn* txn) { number = mdb_txn_id(txn); });
+    return number;
+  };
+  const std::size_t before = commits();
+  EXPECT_EQ(open_lmdb(folder)->compact({1, "drawing", upto}).removed, origins);
+  EXPECT_LT(commits() - before, 20U);
+  const Strokes left = open_lmdb(folder)->read(read_of("drawing")).strokes;
+  ASSERT_EQ(left.size(), strokes.size());
+  for (const StrokePtr& stroke : left)
+    EXPECT_EQ(stroke->gap != nullptr, stroke->seq == 1);
+}
+
 TEST(LmdbStore, TheStoreOfAnotherNodeIsRefused) {
   const TemporaryFolder folder;
   open_lmdb(folder);
