@@ -7,9 +7,10 @@ import path from 'node:path';
 import { STROKES, ageStore } from '../../tests/e2e/support/aged_store.mjs';
 import { Client } from '../../tests/e2e/support/client.mjs';
 import { Cluster, inkmesh, projectRoot } from '../../tests/e2e/support/cluster.mjs';
-import { run, sleep, until, watchMemory } from '../../tests/e2e/support/process.mjs';
+import { sleep, until, watchMemory } from '../../tests/e2e/support/process.mjs';
 import { Person, Y, sameText, yjsAddress } from '../../tests/e2e/support/yjs_people.mjs';
 import { figure } from './figure.mjs';
+import { mustRun } from './support/must_run.mjs';
 
 const WebSocket = createRequire(path.join(projectRoot, 'tests/e2e/'))('ws');
 
@@ -20,12 +21,6 @@ const LONG_MS = 1_800_000;
 
 /** @type {any[]} The old cluster, and a young one with the same strokes from a single origin. */
 const clusters = [];
-
-/** @param {string} program @param {string[]} args */
-async function mustRun(program, ...args) {
-  const { code, stdout, stderr } = await run(program, args, { timeoutMs: LONG_MS });
-  assert.equal(code, 0, stdout + stderr);
-}
 
 /** The processor time of all threads of all nodes. @param {any} cluster */
 function processorNs(cluster) {
@@ -100,7 +95,7 @@ async function typing(cluster) {
 }
 
 try {
-  await mustRun(path.join(projectRoot, 'scripts/build'), 'release', 'age_store');
+  await mustRun('scripts/build', ['release', 'age_store']);
   for (const age of [{ clients: CLIENTS }, { origins: 1 }]) {
     const prepare = async (/** @type {any} */ { nodes }) => {
       for (const node of nodes) await ageStore(node, age);
@@ -113,7 +108,7 @@ try {
   const [old] = clusters;
   const [node] = old.nodes;
   const { deletions } = await node.status();
-  await mustRun(inkmesh, 'clear', node.http, 'crowd', '--yes');
+  await mustRun(inkmesh, ['clear', node.http, 'crowd', '--yes']);
   await compacted(old, deletions.strokes + CLIENTS);
   await compare('a stroke in a cleared drawing with a million client names', drawing('crowd'));
 
@@ -123,12 +118,12 @@ try {
   const memory = await watchMemory(node.pid);
   for (const when of ['first after a restart', 'again']) {
     const began = performance.now();
-    await mustRun(inkmesh, 'tail', node.http, 'crowd', '--once');
+    await mustRun(inkmesh, ['tail', node.http, 'crowd', '--once']);
     figure(`time to open that drawing, ${when}`, (performance.now() - began) / 1000, 's', { atMost: 3 });
   }
   assert.ok((await node.history('crowd')).complete);
   figure('memory of that node', (await memory.stop()).peak, 'MiB', { atMost: 150 });
-  await mustRun(inkmesh, 'status', node.http, '--wait', '60');
+  await mustRun(inkmesh, ['status', node.http, '--wait', '60']);
 } finally {
   for (const cluster of clusters) await cluster.stop();
 }

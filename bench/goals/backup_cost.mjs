@@ -6,20 +6,15 @@ import path from 'node:path';
 import { copiedBy, destroyDisks } from '../../tests/e2e/support/backups.mjs';
 import { Canary } from '../../tests/e2e/support/canary.mjs';
 import { Client } from '../../tests/e2e/support/client.mjs';
-import { Cluster, inkmesh, projectRoot } from '../../tests/e2e/support/cluster.mjs';
-import { Child, run, sleep, until } from '../../tests/e2e/support/process.mjs';
+import { Cluster, inkmesh } from '../../tests/e2e/support/cluster.mjs';
+import { Child, sleep, until } from '../../tests/e2e/support/process.mjs';
 import { figure } from './figure.mjs';
+import { mustRun } from './support/must_run.mjs';
 
 const LONG_MS = 1_800_000;
 const ROUNDS = 15;
 /** A built fill_store, to measure without a build folder. */
 const { FILL_STORE } = process.env;
-
-/** @param {string} program @param {string[]} args */
-async function mustRun(program, args) {
-  const { code, stderr } = await run(path.resolve(projectRoot, program), args, { timeoutMs: LONG_MS });
-  assert.equal(code, 0, stderr);
-}
 
 /** @param {number[]} values @param {number} share */
 const quantile = (values, share) => values.sort((a, b) => a - b)[Math.floor(values.length * share)];

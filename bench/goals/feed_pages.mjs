@@ -1,20 +1,13 @@
 // A page of the change feed or of a list takes as long with a million drawings as with ten thousand.
 import assert from 'node:assert/strict';
 import { mkdir } from 'node:fs/promises';
-import path from 'node:path';
-import { Cluster, projectRoot } from '../../tests/e2e/support/cluster.mjs';
+import { Cluster } from '../../tests/e2e/support/cluster.mjs';
 import { getJson } from '../../tests/e2e/support/listings.mjs';
-import { run } from '../../tests/e2e/support/process.mjs';
 import { figure } from './figure.mjs';
+import { mustRun } from './support/must_run.mjs';
 
 const ROUNDS = 300;
 const SIZES = [10_000, 1_000_000];
-
-/** @param {string} program @param {string[]} args */
-async function mustRun(program, args) {
-  const { code, stderr } = await run(path.join(projectRoot, program), args, { timeoutMs: 1_800_000 });
-  assert.equal(code, 0, stderr);
-}
 
 /** @param {number[]} values */
 const median = (values) => values.sort((a, b) => a - b)[values.length >> 1];

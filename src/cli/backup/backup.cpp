@@ -61,9 +61,7 @@ class BackupCommand {
 
     const ShowProgress show = [this](double done, const std::string& text) { show_progress(done, text); };
     const auto pause = [] { std::this_thread::sleep_for(scaled(std::chrono::seconds(2))); };
-    const std::uint64_t lost_before = manifest_.lost;
     const CopyReport report = BackupCopier(call_, store, manifest_, show).run(pause);
-    const bool may_have_lost = warn_of_losses(report, manifest_.lost - lost_before);
     const std::uint64_t erased = BackupUpkeep(call_, report.cluster, store, wall_us(), show).run();
     Manifest finished = manifest_;
     if (report.is_complete) finished.complete_us = finished.began_us;
@@ -72,8 +70,15 @@ class BackupCommand {
     const bool is_purged = purge(store);
 
     console_.clear();
-    console_.say("copied " + counted(report.strokes, "stroke") + " (" + size_text(report.bytes) + ") and applied " +
-                 counted(erased, "deletion") + ". " + path_ + " holds " + size_text(store.usage().used_bytes));
+    console_.say("copied " + counted(report.strokes, "stroke") + " (" + size_text(report.bytes) + ")" +
+                 (erased == 0 ? "" : " and erased " + counted(erased, "deleted channel")) + ". " + path_ + " holds " +
+                 size_text(store.usage().used_bytes));
+    const bool may_have_lost = warn_of_losses(report);
+    if (manifest_.unreported_lost != 0 || !manifest_.reset.empty()) {
+      manifest_.unreported_lost = 0;
+      manifest_.reset.clear();
+      require_written(store.put_meta({manifest_.entry()}));
+    }
     if (!report.is_complete) warn_incomplete(report);
     if (!report.is_complete || may_have_lost) return kCannotTell;
     console_.say(what_it_has());
@@ -93,17 +98,18 @@ class BackupCommand {
     });
     if (!failed.empty()) {
       console_.warn("deleted data can no longer be restored, but its bytes stay in the file until a later run: " +
-                    failed.substr(0, failed.find(". ")) + ". That run needs " +
-                    size_text(store.usage().used_bytes / 2 * 3) + " of free space");
+                    without_remedy(failed, path_) + ". That run needs " + size_text(store.usage().used_bytes / 2 * 3) +
+                    " of free space");
     }
     return failed.empty();
   }
 
   /// True if the cluster may have lost acknowledged strokes before this run could copy them.
-  bool warn_of_losses(const CopyReport& report, std::uint64_t lost) {
-    if (!report.reset.empty()) {
+  bool warn_of_losses(const CopyReport& report) {
+    const std::uint64_t lost = manifest_.unreported_lost;
+    if (!manifest_.reset.empty()) {
       console_.warn(
-          "the store of " + joined({report.reset.begin(), report.reset.end()}) +
+          "the store of " + joined({manifest_.reset.begin(), manifest_.reset.end()}) +
           " was replaced, restored or repaired since the last run, or a node was given up. If the cluster has lost "
           "strokes, the backup still has those that it had");
     }
@@ -111,7 +117,7 @@ class BackupCommand {
       console_.warn("the cluster has LOST " + counted(lost, "stroke") +
                     " to damaged disks before this backup could copy them. `inkmesh status` names the drawings");
     }
-    const bool is_quorum_reset = report.reset.size() >= report.cluster.ack;
+    const bool is_quorum_reset = manifest_.reset.size() >= report.cluster.ack;
     if (is_quorum_reset)
       console_.warn(
           "STROKES MAY BE MISSING that were drawn since the last run, if only these stores had them. The next run will "

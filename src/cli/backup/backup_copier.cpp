@@ -72,7 +72,7 @@ std::string BackupCopier::copy_node(const NodeId& node) {
     const auto answer = ask_node<CopyPage>(call_, node, CopiesWanted{at});
     if (!answer) return kSilentNode;
     const CopyPage& page = answer->page;
-    if (page.is_reset) report_.reset.insert(node);
+    if (page.is_reset) manifest_.reset.insert(node);
     at = page.reached;
     scanned += page.entries.size();
     done_ =
@@ -138,7 +138,10 @@ void BackupCopier::accept(Fetch& fetch) {
   for (StrokePtr& stroke : std::exchange(fetch.held, {})) {
     ++report_.strokes;
     report_.bytes += stroke->data.size();
-    if (core::is_lost(*stroke)) ++manifest_.lost;
+    if (core::is_lost(*stroke)) {
+      ++manifest_.lost;
+      ++manifest_.unreported_lost;
+    }
     if (!fetch.is_new && stroke->removes != nullptr && core::removes_for_good(*stroke->removes, core::kExpunged))
       expunges_ = true;
     std::uint64_t& running_hash = fetch.running_hashes[stroke->origin];

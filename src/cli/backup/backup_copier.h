@@ -28,7 +28,6 @@ struct CopyReport {
   bool is_complete = false;   ///< the store has all that was acknowledged before the run, as far as the cluster has it
   std::uint64_t strokes = 0;  ///< that were copied, counting a gap as one
   std::uint64_t bytes = 0;    ///< of their data
-  std::set<NodeId> reset;     ///< nodes whose stores are not those that earlier runs have read
   std::map<NodeId, std::string> obstacles;  ///< why nodes did not count in the last pass, as in "is resyncing"
   BackupAnswer cluster;                     ///< the last roll call of all nodes
 };

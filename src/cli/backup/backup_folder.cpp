@@ -26,6 +26,11 @@ void require_written(const store::WriteOutcome& outcome) {
   if (outcome.result != store::WriteResult::ok) throw store::StoreError(outcome.detail);
 }
 
+std::string without_remedy(const std::string& message, const std::string& folder) {
+  const std::size_t folder_at = message.find(folder);
+  return message.substr(0, message.find(". ", folder_at == std::string::npos ? 0 : folder_at + folder.size()));
+}
+
 BackupFolder::BackupFolder(std::string path, Use use, Console& console) : path_(std::move(path)) {
   const auto refusal = [this](const char* what, int error) { return UsageError(path_ + what + std::strerror(error)); };
   // A missing parent often means that the backup's disk is not mounted.
@@ -50,6 +55,11 @@ bool BackupFolder::has_file() const {
   return std::filesystem::is_regular_file(data_path());
 }
 
+bool BackupFolder::has_header() const {
+  constexpr std::uintmax_t header_bytes = 8192;
+  return has_file() && std::filesystem::file_size(data_path()) >= header_bytes;
+}
+
 void BackupFolder::prepare_update() const {
   struct statfs disk {};
   const char* const remote =
@@ -62,8 +72,7 @@ void BackupFolder::prepare_update() const {
   if (struct stat file{}; stat(data_path().c_str(), &file) == 0 && file.st_uid != geteuid())
     throw UsageError(
         path_ + " belongs to another user, who could not read the files of this run. Run the command as that user");
-  constexpr std::uintmax_t header_bytes = 8192;
-  if (has_file() && std::filesystem::file_size(data_path()) >= header_bytes) return;
+  if (has_header()) return;
   // A first run that was killed, or had no space, may have left the store's own files.
   for (const auto& entry : std::filesystem::directory_iterator(path_)) {
     const std::string name = entry.path().filename();
@@ -108,7 +117,9 @@ std::unique_ptr<store::Store> BackupFolder::open_store() {
   // Only the disk limits a backup. Some file systems report sizes that no address space can map.
   constexpr std::uintmax_t tebibyte = std::uintmax_t{1} << 40;
   const std::uintmax_t map_bytes = std::min(std::filesystem::space(path_).capacity, 32 * tebibyte);
-  auto opened = store::open_lmdb_store({path_, map_bytes >> 20U << 20U, store::kBackupOwner});
+  store::LmdbSettings settings{path_, map_bytes >> 20U << 20U, store::kBackupOwner};
+  settings.reads_ahead = false;  // a run starts with a cold page cache, and needs a few scattered pages for each change
+  auto opened = store::open_lmdb_store(settings);
   if (!opened->usage().has_index) throw BackupDiskFull();
   for (const std::string& folder : {path_, path_ + "/.."}) {
     if (const int error = flush_folder(folder); error != 0 && error != EACCES)
@@ -120,12 +131,10 @@ std::unique_ptr<store::Store> BackupFolder::open_store() {
 std::string BackupFolder::explain(const store::StoreError& error) const {
   const std::string text = printable(error.what());
   const std::string remedy =
-      ". Check the disk, and back up into a new folder. If the cluster is lost, use an older generation, or let "
-      "`inkmesh restore` save what is intact";
+      ". Check the disk, and back up into a new folder. If the cluster is lost, use an older generation" +
+      std::string(has_header() ? ", or let `inkmesh restore` save what is intact" : "");
   if (dynamic_cast<const store::FileDamaged*>(&error) != nullptr) return data_path() + " is " + text + remedy;
-  const std::size_t path_at = text.find(path_);
-  const std::string cause = text.substr(0, text.find(". ", path_at == std::string::npos ? 0 : path_at + path_.size()));
-  return cause + (store::is_marked_damaged(path_) ? remedy : "");
+  return without_remedy(text, path_) + (store::is_marked_damaged(path_) ? remedy : "");
 }
 
 }  // namespace inkmesh::cli

@@ -20,6 +20,9 @@ struct BackupDiskFull : std::exception {};
 /// Throws BackupDiskFull or store::StoreError unless the write has succeeded.
 void require_written(const store::WriteOutcome& outcome);
 
+/// The first sentence of a message about the store in `folder`. The rest advises the operator of a node.
+std::string without_remedy(const std::string& message, const std::string& folder);
+
 class BackupFolder {
  public:
   enum class Use {
@@ -45,6 +48,7 @@ class BackupFolder {
 
  private:
   bool has_file() const;
+  bool has_header() const;
   void prepare_update() const;
 
   const std::string path_;

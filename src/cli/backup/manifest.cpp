@@ -31,7 +31,11 @@ std::optional<CopyPosition> decode_position(const NodeId& node, std::string_view
 MetaEntry Manifest::entry() const {
   JsonWriter json;
   json.begin_object().member("format", kBackupFormat).member("cluster", cluster_text(cluster));
-  json.member("began", began_us).member("complete", complete_us).member("lost", lost).key("nodes").begin_object();
+  json.member("began", began_us).member("complete", complete_us).member("lost", lost);
+  json.member("unreported_lost", unreported_lost).key("reset").begin_object();
+  for (const NodeId& node : reset)
+    json.member(node, true);
+  json.end_object().key("nodes").begin_object();
   for (const auto& [node, position] : positions) {
     json.key(node).begin_object().member("scanned", position.is_scanned).member("scanned_upto", position.scanned_upto);
     json.member("process", position.feed.process).member("number", position.feed.number).end_object();
@@ -58,6 +62,13 @@ std::optional<Manifest> decode_manifest(std::string_view text) {
     const std::optional<CopyPosition> position = decode_position(node, json);
     if (!position) return std::nullopt;
     manifest.positions[node] = *position;
+  }
+  manifest.unreported_lost = fields->number("unreported_lost").value_or(0);
+  if (const auto reset = slice_object(fields->raw("reset"))) {
+    for (const auto& [node, json] : reset->members()) {
+      if (!valid_node_id(node)) return std::nullopt;
+      manifest.reset.insert(node);
+    }
   }
   return manifest;
 }

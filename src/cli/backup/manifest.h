@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -21,6 +22,9 @@ struct Manifest {
   TimeUs complete_us = 0;     ///< the start of the last run that has copied everything; 0: there was none
   std::uint64_t lost = 0;     ///< strokes that came as gaps, because no node had an intact copy
   std::map<NodeId, CopyPosition> positions = {};
+  // Losses stay here until a run has reported them at its end, so a run that is interrupted does not hide them.
+  std::uint64_t unreported_lost = 0;  ///< a part of `lost`
+  std::set<NodeId> reset = {};        ///< nodes whose stores are not those that earlier runs have read
 
   MetaEntry entry() const;
   /// After a complete run: "everything that was acknowledged before ...".

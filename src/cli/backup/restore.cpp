@@ -26,17 +26,21 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// The store is made here and then moved, so a node never starts with a part of it.
+/// The store is made here and then moved. A node does not start while this folder exists, so a restore that fails leaves it behind, but
+/// empty: the node would otherwise start without its data.
 class StagingFolder {
  public:
   explicit StagingFolder(const std::string& store_folder) : path(store_folder + store::kRestoringFolder) {
-    fs::remove_all(path);
-    fs::create_directory(path);
+    fs::create_directories(path);
     fs::permissions(path, fs::perms::owner_all);
+    for (const auto& entry : fs::directory_iterator(path))
+      fs::remove_all(entry);
+    store::flush_names(store_folder);
   }
   ~StagingFolder() {
     std::error_code left_for_next_run;
-    fs::remove_all(path, left_for_next_run);
+    for (fs::directory_iterator entry(path, left_for_next_run), end; entry != end; entry.increment(left_for_next_run))
+      fs::remove_all(*entry, left_for_next_run);
   }
   StagingFolder(const StagingFolder&) = delete;
   StagingFolder& operator=(const StagingFolder&) = delete;
@@ -105,13 +109,16 @@ Manifest adopt(store::LmdbSettings settings, bool is_damaged, Console& console) 
 }
 
 /// Unlike a rename, a link fails if a node has made a store meanwhile.
-void install(const std::string& file, const std::string& folder) {
+void install(const StagingFolder& staging, const std::string& folder) {
+  const std::string file = staging.path + "/data.mdb";
   struct stat owner {};
   if (geteuid() == 0 && (stat(folder.c_str(), &owner) != 0 || chown(file.c_str(), owner.st_uid, owner.st_gid) != 0))
     throw std::runtime_error(file + " cannot be given to the owner of its folder: " + std::strerror(errno));
   fs::permissions(file, fs::perms::owner_read | fs::perms::owner_write);
   require_no_store(folder);
   fs::create_hard_link(file, folder + "/data.mdb");
+  store::flush_names(folder);
+  fs::remove_all(staging.path);
   store::flush_names(folder);
 }
 
@@ -127,7 +134,6 @@ int run_restore(const RestoreArguments& arguments) {
   const std::string damage = check_before_restore(backup, cluster.storage.map_size_bytes, console);
   const std::string damaged = backup.data_path() + " is " + damage;
 
-  fs::create_directories(folder);
   const StagingFolder staging(folder);
   copy_with_progress(backup.data_path(), staging.path + "/data.mdb", console);
   Manifest manifest;
@@ -136,11 +142,10 @@ int run_restore(const RestoreArguments& arguments) {
   } catch (const store::StoreError& error) {
     console.clear();
     if (damage.empty()) throw;
-    const std::string cause = error.what();
-    throw std::runtime_error(damaged + ", and nothing was restored (" + cause.substr(0, cause.find(". ")) +
+    throw std::runtime_error(damaged + ", and nothing was restored (" + without_remedy(error.what(), folder) +
                              "). Use an older generation");
   }
-  install(staging.path + "/data.mdb", folder);
+  install(staging, folder);
 
   console.clear();
   if (damage.empty() && manifest.complete_us != 0) {

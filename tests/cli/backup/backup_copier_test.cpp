@@ -68,7 +68,9 @@ TEST(BackupCopier, KeepsWhatTheClusterHasLostAndSaysSo) {
   cluster.wipe(0);
   cluster.wipe(1);
   cluster.draw(0, "b");
-  EXPECT_EQ(cluster.back_up().reset, (std::set<NodeId>{"ws0", "ws1"}));
+  cluster.back_up();
+  cluster.back_up();  // as after a run that was killed before it could report the loss
+  EXPECT_EQ(decode_manifest(cluster.backup->meta()[kManifestEntry]).value().reset, (std::set<NodeId>{"ws0", "ws1"}));
   EXPECT_EQ(cluster.backed_up("a").size(), 1U);
   EXPECT_EQ(cluster.backed_up("b").size(), 1U);
 }

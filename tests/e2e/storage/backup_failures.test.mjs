@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { chown, cp, mkdir, readFile, readdir, stat, truncate, writeFile } from 'node:fs/promises';
+import { chown, cp, mkdir, readFile, readdir, stat, symlink, truncate, writeFile } from 'node:fs/promises';
 import http from 'node:http';
 import path from 'node:path';
 import { buffer } from 'node:stream/consumers';
@@ -194,6 +194,7 @@ describe('with one node', () => {
     await cp(earlier, folder, { recursive: true });
     await truncate(path.join(folder, 'data.mdb'));
     assert.match((await backUp(1, folder)).stderr, /deleted or emptied/);
+    assert.doesNotMatch((await exits(4, ['backup', '--check', folder])).stderr, /inkmesh restore/);
   });
 
   it(
@@ -206,12 +207,20 @@ describe('with one node', () => {
     },
   );
 
-  it('a node does not start beside an unfinished restore', async (test) => {
+  it('a node does not start after a restore that has filled its disk, until a restore succeeds', async (test) => {
+    const disk = await mountDisk(test, 16 * 1024);
+    if (!disk) return;
     const other = await newNode(test);
-    await mkdir(path.join(other.dataFolder, 'restoring'), { recursive: true });
+    await mkdir(path.dirname(other.dataFolder), { recursive: true });
+    await symlink(disk.folder, other.dataFolder);
+    assert.match((await restore(earlier, other, 1)).stderr, /No space left/);
+    assert.deepEqual(await readdir(path.join(disk.folder, 'restoring')), []);
+    await disk.remount(`size=${128 * MIB}`);
     other.start();
     await until('the node has refused to start', () => !other.running);
     assert.match(other.child.stderr, /`inkmesh restore` has not finished/);
+    await restore(earlier, other);
+    assert.deepEqual(await readdir(disk.folder), ['data.mdb']);
   });
 
   it('a missing folder and one with other files are refused', async () => {
