@@ -1,5 +1,7 @@
+import { randomBytes } from 'node:crypto';
 import { Adapter } from 'socket.io-adapter';
-import { positionOf } from './recovery.js';
+import { positionOf } from './offsets.js';
+import { findSession, saveSession } from './sessions.js';
 
 const EVENT = 2; // the type of a packet in socket.io-parser
 
@@ -11,34 +13,35 @@ const EVENT = 2; // the type of a packet in socket.io-parser
 /** The adapter of one namespace. Its own sockets are served at once, whatever the state of the cluster. */
 export class InkmeshAdapter extends Adapter {
   #member;
-  /** @type {Map<string, import('./recovery.js').Position>} By id: recovered sockets that are not connected yet. */
-  #returning = new Map();
+  /** Recovered sockets that have got their missed events. */
+  #resumed = new WeakSet();
+  #isCounting = false;
 
   /** @param {import('socket.io').Namespace} namespace @param {import('./member.js').Member} member */
   constructor(namespace, member) {
     super(namespace);
     this.#member = member;
     member.attach(namespace.name, this);
+    this.on('create-room', (room) => member.roomCreated(namespace.name, room));
   }
 
   close() {
-    return this.#member.detach(this.nsp.name, this);
+    this.#member.detach(this.nsp.name, this);
   }
 
   serverCount() {
-    return this.#member.serverCount();
+    const isCounting = this.#isCounting;
+    this.#isCounting = false;
+    return isCounting ? Promise.resolve(1) : this.#member.serverCount();
   }
 
   /** @param {any} packet @param {BroadcastOptions} options */
   broadcast(packet, options) {
     // With recovery, socket.emit() comes here. If it wants an acknowledgement, it has an id, and only this server has its callback.
     if (packet.id !== undefined) return super.broadcast(packet, options);
-    if (!options.flags?.local) {
-      const event = this.#event(packet, options);
-      if (options.flags?.volatile) this.#member.send(event);
-      else this.#member.sendCounted(event);
-    }
-    this.#deliver(packet.data, options);
+    const event = this.#event(packet, options);
+    if (!options.flags?.local) this.#member.sendEvent(event);
+    if (this.hasAny(event.rooms)) this.#deliver(packet.data, options);
   }
 
   /**
@@ -48,17 +51,23 @@ export class InkmeshAdapter extends Adapter {
    * @param {(...values: any[]) => void} acknowledged
    */
   broadcastWithAck(packet, options, counted, acknowledged) {
-    if (options.flags?.local) {
-      // Socket.IO waits for a count from each server.
-      void this.serverCount().then((servers) => {
-        for (let i = 1; i < servers; ++i) counted(0);
-      });
-    } else {
-      const answer = (/** @type {string} */ result, /** @type {any} */ data) =>
-        result === 'client' ? acknowledged(data) : counted(result === 'done' ? data : 0);
-      this.#member.request(this.#event(packet, options), { answer }, options.flags?.timeout);
-    }
-    super.broadcastWithAck(packet, options, counted, acknowledged);
+    const isLocal = options.flags?.local;
+    let [own, others, answers] = [0, 0, 0];
+    /** @type {import('./requests.js').Listener} */
+    const listener = {
+      answer(result, data) {
+        if (result === 'done') others += data;
+        if (result !== 'client') return;
+        ++answers;
+        acknowledged(data);
+      },
+      awaitsClients: () => answers < others,
+      end: (missing) => missing === 0 && counted(own + others),
+    };
+    if (!isLocal) this.#member.request(this.#event(packet, options), listener, options.flags?.timeout);
+    super.broadcastWithAck(packet, options, isLocal ? counted : (clients) => (own = clients), acknowledged);
+    // Socket.IO calls serverCount() next, and waits for as many counts. Servers can come and go meanwhile, so it gets one sum.
+    this.#isCounting = true;
   }
 
   /** @param {BroadcastOptions} options @param {string[]} rooms */
@@ -83,9 +92,7 @@ export class InkmeshAdapter extends Adapter {
   async fetchSockets(options) {
     const own = super.fetchSockets(options);
     if (options.flags?.local) return own;
-    const others = await new Promise((resolve, reject) => {
-      this.#member.collect(this.#message('fetch', options), (error, lists) => (error ? reject(error) : resolve(lists)));
-    });
+    const others = await this.#member.read(this.#message('fetch', options));
     return [await own, ...others].flat();
   }
 
@@ -100,15 +107,16 @@ export class InkmeshAdapter extends Adapter {
    * Carries out the message of another process.
    *
    * @param {Message} message
-   * @param {(result: Message['result'], data?: unknown) => void} answer
+   * @param {(result: Message['result'], data?: unknown) => void} [answer] For a request.
    * @returns {boolean} False if this release does not know the type.
    */
   receive({ type, rooms, except, flags, data, request }, answer) {
-    const options = { rooms: new Set(rooms), except: new Set(except), flags };
+    const options = { rooms: new Set(rooms), except: new Set(except), flags: { compress: flags?.compress } };
     const done = (/** @type {unknown} */ value) => answer('done', value);
     if (type === 'event' && request) {
       super.broadcastWithAck({ type: EVENT, data }, options, done, (value) => answer('client', value));
-    } else if (type === 'event') this.#deliver(data, options);
+    } else if (type === 'event' && flags?.volatile) this.#deliverVolatile(data, options);
+    else if (type === 'event') this.#deliver(data, options);
     else if (type === 'join') super.addSockets(options, data);
     else if (type === 'leave') super.delSockets(options, data);
     else if (type === 'disconnect') super.disconnectSockets(options, data);
@@ -120,20 +128,16 @@ export class InkmeshAdapter extends Adapter {
 
   /** @param {{sid: string, pid: string, rooms: string[], data: unknown}} session */
   persistSession({ pid, ...state }) {
-    this.#member.sendSession(this.nsp.name, { pid, at: Date.now(), state, seen: this.#member.log.seen });
+    saveSession(this.#member, this.nsp.name, pid, state);
   }
 
-  /** @param {string} pid @param {string} offset */
+  /** The session stays until the socket is connected, because a middleware may refuse it. @param {string} pid @param {string} offset */
   async restoreSession(pid, offset) {
-    const { name: nsp } = this.nsp;
-    const { log } = this.#member;
     const position = positionOf(offset);
-    if (!position || !log.covers(position) || !(await this.#member.awaitSession(nsp, pid, position))) return null;
-    const session = log.session(nsp, pid);
-    if (!session || !log.covers(position)) return null;
-    // Otherwise the client could return to these rooms once more, after it has left them.
-    this.#member.sendSession(nsp, { pid, at: session.at + 1 });
-    this.#returning.set(session.state.sid, position);
+    if (!position || !this.#member.log.isRecent(position)) return null;
+    const session = await findSession(this.#member, this.nsp.name, pid, position);
+    if (!session) return null;
+    this.#member.log.claim(pid, offset);
     return { ...session.state, pid, missedPackets: [] };
   }
 
@@ -145,37 +149,63 @@ export class InkmeshAdapter extends Adapter {
    * @param {Set<string>} rooms
    */
   addAll(id, rooms) {
-    const position = this.#returning.get(id);
-    const socket = position && this.nsp.sockets.get(id);
-    if (socket) {
-      this.#returning.delete(id);
-      for (const data of this.#member.log.advance(position, this.nsp.name, [...socket.rooms])) {
-        socket.packet({ type: EVENT, data });
-      }
-    }
+    const socket = this.nsp.sockets.get(id);
+    if (socket && this.#member.shutdown.isClosed) this.#member.reopen(this.nsp.server._nsps.values());
+    if (socket?.recovered && !this.#resumed.has(socket)) this.#resume(socket);
     return super.addAll(id, rooms);
   }
 
-  /** @param {string} id */
-  delAll(id) {
-    this.#returning.delete(id);
-    super.delAll(id);
+  /** Whether a message for these rooms can concern a socket here. @param {string[] | undefined} rooms */
+  hasAny(rooms) {
+    return !rooms || rooms.some((room) => this.rooms.has(room));
+  }
+
+  /** @param {any} socket A recovered one. */
+  #resume(socket) {
+    const { log, settings } = this.#member;
+    const { pid } = socket;
+    this.#resumed.add(socket);
+    // Otherwise the client could return to these rooms once more, after it has left them.
+    saveSession(this.#member, this.nsp.name, pid);
+    try {
+      const position = positionOf(log.claimOf(pid));
+      if (!position || !log.covers(position, pid) || socket.rooms.size === 0)
+        throw new Error('it was lost while the middlewares ran');
+      for (const data of log.advance(position, this.nsp.name, [...socket.rooms], pid))
+        socket.packet({ type: EVENT, data });
+    } catch (error) {
+      // The client learns from a new pid that it has not recovered.
+      Object.assign(socket, { recovered: false, pid: randomBytes(15).toString('base64url') });
+      settings.report('a session cannot be recovered', error);
+    }
   }
 
   /** @param {any[]} data @param {BroadcastOptions} options */
   #deliver(data, options) {
-    const { rooms } = options;
-    if (rooms.size > 0 && ![...rooms].some((room) => this.rooms.has(room))) return;
     const { log } = this.#member;
     // Clients take the last argument for their offset if it is a string. So every event gets one, also if it is never repeated.
     super.broadcast({ type: EVENT, data: log ? [...data, log.offset] : data }, options);
+  }
+
+  /**
+   * Socket.IO drops a volatile event if the socket was written to in the same tick. Events of another server arrive in batches although
+   * they were sent apart, so they are dropped only for a client that has not taken the earlier ones.
+   *
+   * @param {any[]} data
+   * @param {BroadcastOptions} options
+   */
+  #deliverVolatile(data, options) {
+    /** @type {any} */ (this).apply(options, (/** @type {any} */ { id, conn: { transport } }) => {
+      if (!transport.writable && transport.socket?.bufferedAmount !== 0) options.except.add(id);
+    });
+    this.#deliver(data, options);
   }
 
   /** @param {any} packet @param {BroadcastOptions} options @returns {Message} */
   #event(packet, options) {
     const { volatile, compress } = options.flags ?? {};
     const flags = volatile === undefined && compress === undefined ? undefined : { volatile, compress };
-    return { ...this.#message('event', options, packet.data), flags };
+    return Object.assign(this.#message('event', options, packet.data), { flags });
   }
 
   /** @param {Message['type']} type @param {BroadcastOptions} options @param {unknown} [data] @returns {Message} */
@@ -188,5 +218,7 @@ export class InkmeshAdapter extends Adapter {
 /** What Socket.IO makes a RemoteSocket of. @param {any} socket */
 function detailsOf({ id, handshake, rooms, data }) {
   // express-session adds its store to the handshake.
-  return { id, handshake: { ...handshake, sessionStore: undefined }, rooms: [...rooms], data };
+  const copy = { ...handshake };
+  delete copy.sessionStore;
+  return { id, handshake: copy, rooms: [...rooms], data };
 }

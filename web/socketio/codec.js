@@ -1,5 +1,16 @@
-// A message as one line of JSON: `[message]`, or `[message, [[path, base64], ...]]` if it has binary data. The paths are outside of
-// the message, so no value of an application can be mistaken for binary data.
+// A message as one line of JSON: `[message]`, or `[message, [[path, base64], ...], [[path, packed], ...]]` with binary data and with values
+// that JSON would change. The paths are outside of the message, so no value of an application can be mistaken for one of these.
+// Servers of 0.3.0 ignore the second list.
+import { base64Of, pack, unpack } from './values.js';
+
+export const RESERVED_EVENTS = new Set([
+  'connect',
+  'connect_error',
+  'disconnect',
+  'disconnecting',
+  'newListener',
+  'removeListener',
+]);
 
 /**
  * @typedef {object} Targets The sockets that a message is for.
@@ -7,83 +18,117 @@
  * @property {string[]} [except]
  *
  * @typedef {object} Fields
- * @property {'event' | 'join' | 'leave' | 'disconnect' | 'emit' | 'fetch' | 'sync' | 'answer' | 'session' | 'closed'} type
+ * @property {'event' | 'join' | 'leave' | 'disconnect' | 'emit' | 'fetch' | 'sync' | 'answer' | 'session' | 'checkpoint' |
+ *     'hello' | 'closed' | 'probe' | 'mute' | 'unmute'} type
  * @property {string} [nsp] The namespace.
  * @property {any} [data] The arguments of an event, the rooms to join or leave, a session, or the content of an answer.
  * @property {{volatile?: boolean, compress?: boolean}} [flags] Of an event.
  * @property {number} [count] The sender's number of an event that recovery can repeat: 1, 2, 3 and so on.
  * @property {number} [request] The sender's number of a message that wants answers, and the same number in these.
+ * @property {boolean} [isForOld] Only servers of 0.3.0 carry it out. The others get it over their links.
  * @property {string} [to] The process that an answer is for.
  * @property {'done' | 'absent' | 'failed' | 'client'} [result] Of an answer. `client`: an acknowledgement, which follows `done`.
  *
  * @typedef {Fields & Targets} Message
  */
 
-/** @typedef {[path: string[], base64: string]} Attachment */
+/**
+ * @typedef {import('./values.js').Parser} Parser
+ * @typedef {{path: (string | number)[], binary: unknown[], packed: unknown[]}} Walk
+ */
 
 /**
  * @param {Message} message
+ * @param {Parser | boolean} [values] Keeps the values of `data` that JSON would change: see pack().
  * @returns {string} It has no line break.
  */
-export function encode(message) {
-  /** @type {Attachment[]} */
-  const attachments = [];
-  const rest = detach(message, [], attachments);
-  return JSON.stringify(attachments.length > 0 ? [rest, attachments] : [rest]);
+export function encode(message, values) {
+  /** @type {Walk} */
+  const walk = { path: ['data'], binary: [], packed: [] };
+  const data = message.data === undefined ? undefined : detach(message.data, walk, values);
+  const rest = data === message.data ? message : { ...message, data };
+  return JSON.stringify(walk.binary.length + walk.packed.length > 0 ? [rest, walk.binary, walk.packed] : [rest]);
 }
 
 /**
- * Moves binary data to `attachments`. Copies only the objects that have some.
+ * Returns what JSON carries of a value, and adds the rest to the lists. Copies only the objects that change.
  *
  * @param {any} given
- * @param {string[]} path
- * @param {Attachment[]} attachments
+ * @param {Walk} walk
+ * @param {Parser | boolean | undefined} values
  */
-function detach(given, path, attachments) {
+function detach(given, walk, values) {
+  const { path } = walk;
+  const packed = values && pack(given, values);
+  if (packed) {
+    walk.packed.push([[...path], packed]);
+    return jsonFormOf(given, walk);
+  }
   if (given === null || typeof given !== 'object') return given;
   if (given instanceof ArrayBuffer || ArrayBuffer.isView(given)) {
-    const bytes = ArrayBuffer.isView(given)
-      ? Buffer.from(given.buffer, given.byteOffset, given.byteLength)
-      : Buffer.from(given);
-    attachments.push([[...path], bytes.toString('base64')]);
+    walk.binary.push([[...path], base64Of(given)]);
     return null;
   }
   const value = typeof given.toJSON === 'function' ? given.toJSON() : given;
   if (value === null || typeof value !== 'object') return given;
+  const keys = Array.isArray(value) ? undefined : Object.keys(value);
   let copy;
-  for (const key of Object.keys(value)) {
+  for (let i = 0; i < (keys ?? value).length; ++i) {
+    const key = keys ? keys[i] : i;
     const inner = value[key];
-    if (inner === null || typeof inner !== 'object') continue;
+    if (!values && typeof inner !== 'object') continue;
     path.push(key);
-    const rest = detach(inner, path, attachments);
+    const rest = detach(inner, walk, values);
     path.pop();
-    if (rest === inner) continue;
-    copy ??= Array.isArray(value) ? [...value] : { ...value, toJSON: value === given ? value.toJSON : undefined };
+    if (Object.is(rest, inner)) continue;
+    copy ??= keys ? { ...value, toJSON: value === given ? value.toJSON : undefined } : [...value];
     copy[key] = rest;
   }
   return copy ?? given;
 }
 
+/** What stands in the place of a packed value, for servers that cannot unpack it. @param {unknown} value @param {Walk} walk */
+function jsonFormOf(value, { path, binary }) {
+  /** @type {Walk} */
+  const walk = { path: [...path], binary: [], packed: [] };
+  try {
+    const form = detach(value, walk, false);
+    JSON.stringify(form);
+    binary.push(...walk.binary);
+    return form;
+  } catch {
+    return String(value); // it is or contains a BigInt, or refers to itself
+  }
+}
+
 /**
  * @param {string} line
+ * @param {Parser} [parser]
  * @returns {Message} Binary data is in Buffers.
  * @throws {Error} If the line is no message.
  */
-export function decode(line) {
-  const [message, attachments = []] = JSON.parse(line);
-  const isList = (/** @type {unknown} */ rooms) => rooms === undefined || Array.isArray(rooms);
+export function decode(line, parser) {
+  const [message, binary = [], packed = []] = JSON.parse(line);
   if (typeof message?.type !== 'string' || !isList(message.rooms) || !isList(message.except)) {
     throw new TypeError('the line is no message');
   }
-  for (const [path, base64] of attachments) {
-    let parent;
-    let value = message;
-    for (const key of path) {
-      if (!Object.hasOwn(value, key)) throw new TypeError('binary data has no place in the message');
-      [parent, value] = [value, value[key]];
-    }
-    if (value !== null || typeof base64 !== 'string') throw new TypeError('binary data is malformed');
-    parent[path.at(-1)] = Buffer.from(base64, 'base64');
+  for (const [path, base64] of binary) {
+    replace(message, path, (old) => {
+      if (old !== null || typeof base64 !== 'string') throw new TypeError('binary data is malformed');
+      return Buffer.from(base64, 'base64');
+    });
   }
+  for (const [path, value] of packed) replace(message, path, (old) => unpack(value, parser, old));
   return message;
+}
+
+const isList = (/** @type {unknown} */ rooms) => rooms === undefined || Array.isArray(rooms);
+
+/** Never reaches a prototype. @param {any} message @param {string[]} path @param {(old: unknown) => unknown} change */
+function replace(message, path, change) {
+  let parent = path[0] === 'data' ? message : undefined;
+  for (const key of path.slice(0, -1)) parent = Object.hasOwn(parent ?? {}, key) ? parent[key] : undefined;
+  if (Object(parent) !== parent) throw new TypeError('a value has no place in the message');
+  const value = change(parent[path.at(-1)]);
+  Object.defineProperty(parent, path.at(-1), { value, writable: true, enumerable: true, configurable: true });
 }

@@ -10,6 +10,7 @@ const ORIGINS_FEW = 20; // are removed without asking whether they have events l
  * clock of this machine removes nothing.
  */
 export class Expiry {
+  #connection;
   #client;
   #settings;
   /** @type {{ts: number, at: number} | undefined} The newest timestamp of an event, and when it came by this process's clock. */
@@ -24,11 +25,12 @@ export class Expiry {
   #stopping = new AbortController();
 
   /**
-   * @param {import('../client/inkmesh_client.js').InkmeshClient} client
+   * @param {import('./connection.js').Connection} connection
    * @param {import('./settings.js').Settings} settings
    */
-  constructor(client, settings) {
-    this.#client = client;
+  constructor(connection, settings) {
+    this.#connection = connection;
+    this.#client = connection.client;
     this.#settings = settings;
   }
 
@@ -42,7 +44,7 @@ export class Expiry {
     if (ts > this.now) this.#newest = { ts, at: performance.now() };
     else if (ts > this.#newest.ts) this.#newest = { ts, at: performance.now() - (this.now - ts) / 1_000 };
     if (this.#timer || this.#stopping.signal.aborted) return;
-    this.#timer = setInterval(() => this.#begin(), this.#settings.retentionMs / ROUNDS);
+    this.#timer = setInterval(() => this.#begin(), this.#settings.retentionMs / ROUNDS).unref();
     this.#begin();
   }
 
@@ -53,6 +55,13 @@ export class Expiry {
     await this.#round;
     clearTimeout(timer);
     this.#stopping.abort();
+  }
+
+  /** Undoes stop(). */
+  resume() {
+    clearInterval(this.#timer);
+    this.#timer = undefined;
+    this.#stopping = new AbortController();
   }
 
   #begin() {
@@ -80,7 +89,7 @@ export class Expiry {
     }
     for (let i = 0; i < due.length; i += ORIGINS_MAX) {
       /** @type {Record<string, [number, number][]>} */
-      const removes = {};
+      const removes = { [`retention-${Math.floor(this.#settings.retentionMs)}~replaced`]: [[1, 1]] };
       for (const [origin, seq] of due.slice(i, i + ORIGINS_MAX)) {
         // With this mark the strokes skip the history, like those of a `keep` rule. `~expunged` would also make each node rewrite its store.
         removes[origin] = removes[`${origin.split('~').at(-1)}~outdated`] = [[1, seq]];
@@ -131,11 +140,21 @@ export class Expiry {
   /** @param {string} url @param {string} query */
   async #history(url, query) {
     const token = await this.#client._token.get();
-    return fetch(httpUrl(url, `channels/${this.#settings.channel}/strokes?${query}`), {
+    return this.#connection.fetch(httpUrl(url, `channels/${this.#settings.channel}/strokes?${query}`), {
       headers: token ? { authorization: `Bearer ${token}` } : {},
       signal: AbortSignal.timeout(30_000),
     });
   }
+}
+
+/**
+ * A removal names its sender's retention in a key that removes nothing, and that gaps do not keep.
+ *
+ * @param {object} removes
+ * @returns {number | undefined} In milliseconds.
+ */
+export function retentionOf(removes) {
+  return Number(/retention-(\d+)~replaced/.exec(Object.keys(removes).join())?.[1]) || undefined;
 }
 
 /** @param {Response} answer @returns {Promise<any>} */

@@ -1,85 +1,89 @@
 import { decode, encode } from './codec.js';
-import { connect, idOf } from './connection.js';
-import { Expiry } from './expiry.js';
-import { Reader, isPart } from './reader.js';
+import { Exchange } from './exchange.js';
+import { Inbox } from './inbox.js';
+import { Intake, RECENT_MS } from './intake.js';
 import { RecoveryLog } from './recovery.js';
 import { Requests } from './requests.js';
-import { Servers } from './servers.js';
-import { Writer } from './writer.js';
+import { SharedCalls } from './shared_calls.js';
+import { Shutdown } from './shutdown.js';
 
-const TICK_MS = 1_000;
-const INCOMPLETE_TICKS = 3; // then requests go to the servers of those nodes that answer
-const POLL_MS = 25; // while a recovery waits for events
-const RECENT_MS = 10_000; // the sender of a request from this time before the start may count on this server
+const GREETINGS_MS = 3_000; // a server that hangs must not keep a new one from becoming ready
 
 /** @typedef {import('./codec.js').Message} Message */
 
 /** One Socket.IO server among those of a channel. All its namespaces share one connection to the cluster. */
 export class Member {
-  isClosed = false;
   /** @type {RecoveryLog | undefined} With connection state recovery. */
   log;
-  #id;
-  #client;
-  #settings;
-  #subscription;
-  #writer;
-  #reader;
-  #expiry;
-  #requests = new Requests();
-  #servers = new Servers((id) => this.#requests.left(id).catch((error) => this.#failed(error)));
+  #becomeReady;
+  /** @type {Promise<void>} Resolves when this server and the others know each other. */
+  ready = new Promise((resolve) => (this.#becomeReady = resolve));
+  /** @type {{greeted: Set<string>, deadline?: number} | undefined} Until then. */
+  #joining = { greeted: new Set() };
+  #parser;
+  #exchange;
+  #intake;
+  #inbox;
+  #requests;
+  #reads = new SharedCalls();
   /** @type {Map<string, import('./adapter.js').InkmeshAdapter>} By namespace. */
   #adapters = new Map();
   #count = 0;
+  #lastRequest = 0;
+  /** @type {number | undefined} Until the strokes from before this time have arrived. */
   #startedAt = Date.now();
-  #isComplete = false; // the strokes from before the start have arrived
-  #hasForeignStrokes = false;
-  #timer;
-  /** @type {Promise<unknown>} */
-  #lastSync = Promise.resolve();
-  /** @type {Promise<unknown> | undefined} It has not begun yet. */
-  #nextSync;
 
-  /** @param {import('./settings.js').Settings} settings */
-  constructor(settings) {
-    const { channel, retentionMs, disconnectionMs, report } = settings;
-    const { id, client } = connect(settings);
-    this.#id = id;
-    this.#client = client;
-    this.#settings = settings;
-    if (disconnectionMs !== undefined) this.log = new RecoveryLog(settings);
-    this.#expiry = new Expiry(client, settings);
-    this.#writer = new Writer(id, client, settings, (ts) => this.#expiry.note(ts));
-    this.#reader = new Reader(retentionMs, {
-      line: (from, line, ts) => this.#take(from, line, Math.floor(ts / 1_000)),
-      lost: (from) => {
-        this.log?.lost();
-        report(`this server has missed events of the process ${from}: no node that it reaches has them`);
+  /** @param {import('./settings.js').Settings} settings @param {import('./values.js').Parser} [parser] Unless it is the default one. */
+  constructor(settings, parser) {
+    this.settings = settings;
+    this.#parser = parser;
+    const exchange = new Exchange(settings, 'server', {
+      direct: (from, numbered) => this.#inbox.add(from, numbered),
+      changed: (appeared) => this.#serversChanged(appeared),
+    });
+    this.#exchange = exchange;
+    this.#intake = new Intake(exchange, settings, {
+      line: (from, line, ts) => {
+        this.#take(from, line, Math.floor(ts / 1_000));
+        this.#inbox.release(from);
+      },
+      lost: (text, beforeMs) => {
+        this.log?.lost(beforeMs);
+        if (text && !this.shutdown.isClosed) settings.report(text);
+      },
+      complete: () => {
+        this.#startedAt = undefined;
+        if (this.log) this.log.isComplete = true;
       },
     });
+    this.#inbox = new Inbox(this.#intake.reader, (from, line) => this.#take(from, line));
+    this.#requests = new Requests(
+      () => ({ ids: exchange.servers.ids, isCurrent: this.#isCurrent }),
+      (error) => settings.report('the callback of a request has failed', error),
+    );
+    this.shutdown = new Shutdown(exchange, settings.report, {
+      announce: () => exchange.writer.write(encode({ type: 'closed' })),
+      hasRequests: () => this.#requests.size > 0,
+    });
+    if (settings.disconnectionMs === undefined) return;
+    this.log = new RecoveryLog(settings, {
+      id: exchange.connection.id,
+      parser,
+      hasOldServers: () => exchange.hasOldServers,
+      send: (message) => this.write(encode(message)),
+    });
+    exchange.connection.on('tick', () => this.log.tick());
+  }
 
-    const subscription = client.subscribe(channel, { since: 1_000 * (this.#startedAt - (this.log ? retentionMs : 0)) });
-    this.#subscription = subscription;
-    subscription.on('strokes', (strokes) => this.#read(strokes));
-    subscription.on('live', ({ complete }) => {
-      if (this.#isComplete || !complete) return;
-      this.#isComplete = true;
-      if (this.log) this.log.isComplete = true;
-      // Only now the node has the answers of its peers, and knows their clients.
-      subscription.watchPresence();
-    });
-    subscription.on('presence', (people) => {
-      this.#servers.update(new Set(people.map((person) => idOf(person.client)).filter((one) => one && one !== id)));
-    });
-    subscription.on('refused', ({ message }) => report(`this server cannot read the channel ${channel}: ${message}`));
-    subscription.on('deleted', () => report(`the channel ${channel} was deleted: choose another one`));
-    let liveTicks = 0;
-    this.#timer = setInterval(() => {
-      this.log?.tick();
-      if (subscription.state !== 'live') return;
-      this.#reader.tick(TICK_MS, () => subscription._cursor);
-      if (++liveTicks === INCOMPLETE_TICKS && !this.#isComplete) subscription.watchPresence();
-    }, TICK_MS);
+  /** @returns {import('./index.js').State} */
+  get state() {
+    if (this.shutdown.isClosed) return 'closed';
+    if (this.#joining) return 'connecting';
+    return this.#isCurrent ? 'connected' : 'reconnecting';
+  }
+
+  get #isCurrent() {
+    return this.#exchange.presence.isCurrent && !this.#joining;
   }
 
   /** @param {string} nsp @param {import('./adapter.js').InkmeshAdapter} adapter */
@@ -87,65 +91,80 @@ export class Member {
     this.#adapters.set(nsp, adapter);
   }
 
-  /**
-   * After the last namespace, waits until the nodes have stored all messages, and ends the connection.
-   *
-   * @param {string} nsp
-   * @param {import('./adapter.js').InkmeshAdapter} adapter
-   */
-  async detach(nsp, adapter) {
+  /** Closes after the last namespace. @param {string} nsp @param {import('./adapter.js').InkmeshAdapter} adapter */
+  detach(nsp, adapter) {
     if (this.#adapters.get(nsp) !== adapter) return;
     this.#adapters.delete(nsp);
-    if (this.#adapters.size > 0) return;
-    this.isClosed = true;
-    this.send({ type: 'closed' });
-    await this.#writer.flush().catch((error) => this.#settings.report('other servers may miss the last events', error));
-    this.#writer.stop();
-    await this.#expiry.stop();
-    clearInterval(this.#timer);
-    this.#client.close();
-    this.#servers.stop();
+    // io.close() waits later. Meanwhile Socket.IO would accept clients that nobody serves.
+    if (this.#adapters.size === 0) void this.shutdown.close();
   }
 
-  /** @param {Message} message For all other servers. */
-  send(message) {
-    this.#writer.write(encode(message));
-  }
-
-  /** @param {Message} event For all other servers, and for recovery. */
-  sendCounted(event) {
-    const message = { ...event, count: this.#count + 1 };
-    const line = encode(message);
-    if (!this.#writer.write(line)) return this.log?.lost();
-    ++this.#count;
-    this.log?.addEvent(this.#id, message, line, Date.now());
-  }
-
-  /** @param {string} nsp @param {import('./recovery.js').StoredSession} session */
-  sendSession(nsp, session) {
-    /** @type {Message} */
-    const message = { type: 'session', nsp, data: session };
-    try {
-      const line = encode(message);
-      this.log.addSession(message, line);
-      this.#writer.write(line);
-    } catch (error) {
-      this.#settings.report('a session cannot be recovered, because its socket.data is no JSON', error);
-    }
+  /** A client has connected, so the server runs, even if it had closed. @param {Iterable<import('socket.io').Namespace>} namespaces */
+  reopen(namespaces) {
+    for (const { name, adapter } of namespaces) this.attach(name, /** @type {any} */ (adapter));
+    this.shutdown.isClosed = false;
+    if (this.#exchange.connection.isClosed) this.#startedAt = Date.now();
+    this.#exchange.connection.open();
+    this.#exchange.expiry.resume();
+    this.#greet([]);
   }
 
   /** @returns {Promise<number>} With this server. */
   async serverCount() {
-    return (await this.#servers.list()).size + 1;
+    if (!this.shutdown.isClosed) await this.ready;
+    return this.#exchange.servers.ids.length + 1;
+  }
+
+  // ---- sending --------------------------------------------------------------------------------------------------------
+
+  /** Stores a line for all other servers. @param {string} line @returns {boolean} False if it is dropped, which is reported. */
+  write(line) {
+    this.shutdown.stayConnected();
+    return this.#exchange.writer.write(line);
+  }
+
+  /** @param {Message} command It may change the sockets of other servers. */
+  send(command) {
+    this.#reads.startAll();
+    if (command.type === 'join') this.#exchange.muted.reset();
+    this.write(encode(command));
+  }
+
+  /** @param {Message} event Without acknowledgements. */
+  sendEvent(event) {
+    this.shutdown.stayConnected();
+    if (event.flags?.volatile) return this.#exchange.sendVolatile(event, encode(event, this.#parser));
+    event.count = this.#count + 1;
+    const line = encode(event, this.#parser);
+    if (!this.write(line)) return this.log?.lost();
+    ++this.#count;
+    this.log?.addEvent(this.#exchange.connection.id, event, line, Date.now());
   }
 
   /**
+   * An event with acknowledgements keeps its place among the other events, so it is stored unless it is volatile. No other request is.
+   *
    * @param {Message} message
    * @param {import('./requests.js').Listener} listener
    * @param {number} [timeoutMs]
    */
-  request(message, listener, timeoutMs = this.#settings.timeoutMs) {
-    this.send({ ...message, request: this.#requests.open(this.#servers.list(), timeoutMs, listener) });
+  request(message, listener, timeoutMs = this.settings.timeoutMs) {
+    const request = ++this.#lastRequest;
+    const isEvent = message.type === 'event';
+    const line = encode({ ...message, request }, isEvent ? this.#parser : undefined);
+    if (isEvent && !message.flags?.volatile) {
+      this.write(line);
+      return this.#requests.open(request, timeoutMs, listener);
+    }
+    this.shutdown.stayConnected();
+    const exchange = this.#exchange;
+    const after = exchange.writer.written;
+    let oldServers = 0;
+    const ask = (/** @type {string} */ id) => {
+      if (!exchange.servers.get(id).isOld) exchange.sendTo(id, line, after);
+      else if (++oldServers === 1) exchange.sendToOld(line);
+    };
+    this.#requests.open(request, timeoutMs, { ...listener, ask });
   }
 
   /**
@@ -162,99 +181,116 @@ export class Member {
         else if (result === 'failed') error = new Error(`another server cannot answer: ${data}`);
       },
       end: (missing) => {
-        let reason = missing === undefined ? 'no inkmesh node answers' : `missing ${missing} responses`;
-        if (this.#client.state.phase === 'refused') reason = 'the inkmesh nodes refuse the option `token`';
+        let reason = this.#exchange.presence.isCurrent
+          ? `missing ${missing ?? 'some'} responses`
+          : 'no inkmesh node answers';
+        if (this.#exchange.connection.client.state.phase === 'refused')
+          reason = 'the inkmesh nodes refuse the option `token`';
         done(missing === 0 ? error : new Error(`timeout reached: ${reason}`), answers);
       },
     });
   }
 
-  /**
-   * Waits for a session, and for the events that its client has had.
-   *
-   * @param {string} nsp
-   * @param {string} pid
-   * @param {import('./recovery.js').Position} position
-   * @returns {Promise<boolean>} False if they do not come.
-   */
-  async awaitSession(nsp, pid, position) {
-    const deadline = performance.now() + this.#settings.timeoutMs;
-    if (!this.log.session(nsp, pid)) await this.#sync();
-    for (;;) {
-      const session = this.log.session(nsp, pid);
-      if (this.#isComplete && (!session || this.log.hasReached(position, session))) return Boolean(session);
-      if (this.isClosed || performance.now() > deadline) return false;
-      await new Promise((resolve) => setTimeout(resolve, POLL_MS));
-    }
+  /** Collects the answers to a request that changes nothing. @param {Message} message @returns {Promise<any[]>} */
+  read(message) {
+    const call = () =>
+      new Promise((resolve, reject) =>
+        this.collect(message, (error, answers) => (error ? reject(error) : resolve(answers))),
+      );
+    return this.#reads.run(encode(message), call);
   }
 
-  /** Waits for all that the other servers have sent until now. Clients that return at the same time share a request. */
-  #sync() {
-    this.#nextSync ??= this.#lastSync = this.#lastSync.then(() => {
-      this.#nextSync = undefined;
-      return new Promise((resolve) => this.collect({ type: 'sync' }, resolve));
-    });
-    return this.#nextSync;
+  /** @param {string} nsp @param {string} room It has its first socket at this server. */
+  roomCreated(nsp, room) {
+    if (!this.#exchange.muted.unmute(nsp, room)) return;
+    const line = encode({ type: 'unmute', nsp, rooms: [room] });
+    for (const id of this.#exchange.links.senders) this.#exchange.sendTo(id, line, 0);
   }
 
-  /** @param {import('../client/drawing.js').Stroke[]} strokes */
-  #read(strokes) {
-    const parts = [];
-    let newest = 0;
-    for (const { data, ts } of strokes) {
-      if (isPart(data)) {
-        newest = Math.max(newest, ts);
-        if (data.from !== this.#id) parts.push({ ...data, ts });
-      } else if (data !== undefined && !this.#hasForeignStrokes) {
-        this.#hasForeignStrokes = true;
-        this.#settings.report(
-          `another program writes to ${this.#settings.channel}, whose strokes this adapter removes`,
-        );
+  // ---- the other servers ----------------------------------------------------------------------------------------------
+
+  /** @param {string[]} appeared */
+  #serversChanged(appeared) {
+    const { servers, presence } = this.#exchange;
+    if (appeared.length > 0) this.#greet(appeared);
+    const joining = this.#joining;
+    if (joining && presence.isCurrent) {
+      joining.deadline ??= performance.now() + GREETINGS_MS;
+      const isAwaited = (/** @type {string} */ id) =>
+        !joining.greeted.has(id) && !servers.get(id).isOld && !servers.get(id).absence;
+      if (!servers.ids.some(isAwaited) || performance.now() > joining.deadline) {
+        this.#joining = undefined;
+        this.#becomeReady();
       }
     }
-    // Only a gap has no timestamp. The reader alone would miss the loss of a sender's last events.
-    if (this.#isComplete && strokes.some(({ ts }) => ts === undefined)) {
-      this.log?.lost();
-      this.#settings.report('this server was cut off for longer than `retention`, and may have missed events');
-    }
-    this.#reader.take(parts, () => this.#subscription._cursor, this.#expiry.now);
-    if (newest > 0) this.#expiry.note(newest);
+    this.#requests.check();
   }
 
-  /** @param {string} from @param {string} line @param {number} at When it was stored, in milliseconds. */
-  #take(from, line, at) {
+  /** @param {string[]} greeted */
+  #greet(greeted) {
+    const data = { greeted, absent: this.#exchange.servers.absent };
+    this.#exchange.writer.write(encode(this.shutdown.isClosed ? { type: 'closed' } : { type: 'hello', data }));
+  }
+
+  /** @param {string} from @param {Message} message `hello` or `closed` */
+  #takeGreeting(from, { type, data }) {
+    const { servers, connection } = this.#exchange;
+    servers.setClosed(from, type === 'closed');
+    if (data?.greeted.includes(connection.id)) {
+      this.#joining?.greeted.add(from);
+      servers.learn(data.absent);
+    }
+    this.#serversChanged([]);
+  }
+
+  // ---- receiving ------------------------------------------------------------------------------------------------------
+
+  /** @param {string} from @param {string} line @param {number} [storedAt] In milliseconds. Undefined for the line of a link. */
+  #take(from, line, storedAt) {
     try {
-      const message = decode(line);
-      const { type, nsp, count, request, to } = message;
-      if (type === 'event' && Number.isSafeInteger(count)) this.log?.addEvent(from, message, line, at);
-      if (type === 'session') this.log?.addSession(message, line);
-      else if (type === 'closed') this.#servers.closed(from);
-      else if (type === 'answer') {
-        if (to === this.#id) this.#requests.answered(from, message).catch((error) => this.#failed(error));
-      } else {
-        // What happened before the start is only for recovery.
-        const ageMs = this.#isComplete ? 0 : this.#startedAt - at;
-        const adapter = ageMs > 0 ? undefined : this.#adapters.get(nsp);
-        const answer = (result, data) => this.#answer(from, request, result, data);
-        if (!adapter?.receive(message, answer) && request && ageMs < RECENT_MS) answer('absent');
-      }
+      const message = decode(line, this.#parser);
+      const { type, to, isForOld } = message;
+      if (isForOld) return;
+      if (type === 'hello' || type === 'closed') this.#takeGreeting(from, message);
+      else if (type === 'mute' || type === 'unmute') this.#exchange.muted.take(from, message);
+      else if (type === 'session') this.log?.addSession(message, line);
+      else if (type === 'checkpoint') this.log?.checkpoints.add(from, message.data);
+      else if (type !== 'answer') this.#carryOut(from, message, line, storedAt);
+      else if (to === this.#exchange.connection.id) this.#requests.answered(from, message);
     } catch (error) {
-      this.#failed(error);
+      this.settings.report('a message of another process could not be handled', error);
     }
   }
 
-  /** @param {string} to @param {number} request @param {Message['result']} result @param {unknown} [data] */
-  #answer(to, request, result, data) {
+  /** @param {string} from @param {Message} message @param {string} line @param {number} [storedAt] */
+  #carryOut(from, message, line, storedAt) {
+    const { type, nsp, rooms, count, request } = message;
+    const isStored = storedAt !== undefined;
+    if (isStored && type === 'event' && Number.isSafeInteger(count)) this.log?.addEvent(from, message, line, storedAt);
+    // What happened before the start is only for recovery.
+    const ageMs = isStored && this.#startedAt ? this.#startedAt - storedAt : 0;
+    const adapter = ageMs > 0 ? undefined : this.#adapters.get(nsp);
+    if (request) {
+      const isOld = isStored && this.#intake.reader.linesOf(from) === undefined;
+      const answer = (result, data) => this.#answer({ type: 'answer', to: from, request, result, data }, type, isOld);
+      if (!adapter?.receive(message, answer) && ageMs < RECENT_MS) answer('absent');
+    } else if (adapter?.hasAny(rooms)) {
+      adapter.receive(message);
+    } else if (!isStored && this.#exchange.muted.mute(message)) {
+      this.#exchange.sendTo(from, encode({ type: 'mute', nsp, rooms }), 0);
+    }
+  }
+
+  /** @param {Message} answer @param {Message['type']} type Of the request. @param {boolean} isOld Its sender reads only strokes. */
+  #answer(answer, type, isOld) {
+    const send = (/** @type {string} */ line) => (isOld ? this.write(line) : this.#exchange.sendTo(answer.to, line));
+    this.shutdown.stayConnected();
     try {
-      this.send({ type: 'answer', to, request, result, data });
+      const values = type === 'event' ? this.#parser : type === 'fetch';
+      if (!send(encode(answer, values))) throw new RangeError('64 MiB of answers would wait');
     } catch (error) {
-      this.#settings.report('the answer to another server is no JSON', error);
-      if (result === 'done') this.send({ type: 'answer', to, request, result: 'failed', data: error.message });
+      if (answer.result === 'done') send(encode({ ...answer, result: 'failed', data: error.message }));
+      this.settings.report('the answer to another server cannot be sent', error);
     }
-  }
-
-  /** @param {unknown} error */
-  #failed(error) {
-    this.#settings.report('a message of another process could not be handled', error);
   }
 }

@@ -1,28 +1,44 @@
-const HELD_MAX = 64 << 20; // characters of one sender that wait for an earlier part, or for the end of their line
+import { isId } from './connection.js';
+import { LineJoiner, QUEUE_MAX } from './lines.js';
+import { CLOCK_ERROR_MS } from './settings.js';
+
 const HELD_MS_MAX = 60_000;
+const SENDERS_MAX = 500_000;
+/** A reader knows an idle sender for at least this long. */
+export const REMEMBERED_MS = 600_000;
 
 /**
  * @typedef {import('./writer.js').Part & {ts: number}} StoredPart
  *
  * @typedef {object} Sender
  * @property {number | undefined} next The number of its next part. Undefined before the first one.
- * @property {Map<number, StoredPart>} held Parts that came before their predecessors.
- * @property {number} heldLength
- * @property {number} heldMs
- * @property {number} idleMs
- * @property {string | undefined} line The beginning of the current line. Undefined if that is missing.
+ * @property {number | undefined} lines How many of its lines have passed. Undefined for a process of 0.3.0.
+ * @property {LineJoiner} joiner
+ * @property {number} ts Of its latest part.
+ * @property {number} heardAt By the reader's ticks.
+ *
+ * @typedef {{parts: Map<number, StoredPart>, length: number, since: number}} Held Parts that came before their predecessors.
  */
 
 /**
  * Turns strokes into the lines of each sender, once and in order.
  *
- * After a failover, a sender's strokes have several origins, so they can arrive in any order, and one of them twice. A part whose
- * predecessor is missing waits, unless the cursor has passed the predecessor: then that is older than the subscription, or removed.
+ * After a failover, a sender's strokes have several origins, so they can arrive in any order, and some of them twice. A part whose
+ * predecessor is missing waits, unless the predecessor is older than the subscription, or removed.
  */
 export class Reader {
-  /** @type {Map<string, Sender>} */
+  /**
+   * The cursor tells whether an acknowledged predecessor may still come. A pending one was sent at about the time of the part, so it is
+   * awaited if the part's timestamp is at least this one.
+   */
+  wholeSince = 0;
+  /** @type {Map<string, Sender>} The longest idle first. */
   #senders = new Map();
-  #retentionMs;
+  /** @type {Map<Sender, Held>} */
+  #held = new Map();
+  #now = 0;
+  #forgottenTs = -Infinity;
+  #rememberedMs;
   #listener;
 
   /**
@@ -32,79 +48,94 @@ export class Reader {
    * @param {(from: string) => void} listener.lost Lines of this sender will never arrive.
    */
   constructor(retentionMs, listener) {
-    this.#retentionMs = retentionMs;
+    this.#rememberedMs = Math.max(REMEMBERED_MS, 2 * retentionMs);
     this.#listener = listener;
   }
 
-  /**
-   * @param {StoredPart[]} parts
-   * @param {() => Record<string, number>} cursor Returns the subscription's cursor, which includes these parts.
-   * @param {number} now The time of the nodes, in microseconds.
-   */
-  take(parts, cursor, now) {
+  /** @param {string} from @returns {number | undefined} How many of its lines have passed, if it counts them. */
+  linesOf(from) {
+    return this.#senders.get(from)?.lines;
+  }
+
+  /** @param {StoredPart[]} parts @param {Record<string, number>} cursor The subscription's, which includes these parts. */
+  take(parts, cursor) {
     for (const part of parts) {
-      let sender = this.#senders.get(part.from);
-      if (!sender) {
-        // A node that was down for long can bring a second copy of a stroke whose sender is forgotten.
-        if (part.ts < now - 1_000 * this.#retentionMs) continue;
-        sender = { next: undefined, held: new Map(), heldLength: 0, heldMs: 0, idleMs: 0, line: '' };
-        this.#senders.set(part.from, sender);
-      }
-      sender.idleMs = 0;
-      if (part.n < (sender.next ?? 0) || sender.held.has(part.n)) continue;
-      sender.held.set(part.n, part);
-      sender.heldLength += part.text.length;
+      const sender = this.#senderOf(part);
+      if (!sender || part.n < sender.next) continue;
+      if (!this.#held.has(sender) && part.n === (sender.next ?? 1)) this.#split(sender, part);
+      else this.#hold(sender, part);
     }
-    for (const sender of this.#senders.values()) this.#release(sender, cursor);
+    for (const [sender, held] of this.#held) this.#release(sender, held, cursor);
   }
 
   /**
    * Gives up parts that do not come, and forgets idle senders.
    *
    * @param {number} ms For so long the subscription has been live since the last call.
-   * @param {() => Record<string, number>} cursor
+   * @param {Record<string, number>} cursor
    */
   tick(ms, cursor) {
-    for (const [from, sender] of this.#senders) {
-      sender.idleMs += ms;
-      if (sender.held.size > 0) sender.heldMs += ms;
-      this.#release(sender, cursor);
-      if (sender.held.size === 0 && sender.idleMs > 2 * this.#retentionMs) this.#senders.delete(from);
+    this.#now += ms;
+    this.take([], cursor);
+    for (const [from, { heardAt, ts }] of this.#senders) {
+      const isIdle = heardAt < this.#now - this.#rememberedMs;
+      if (!isIdle && this.#senders.size <= SENDERS_MAX) break;
+      this.#senders.delete(from);
+      if (isIdle) this.#forgottenTs = Math.max(this.#forgottenTs, ts + 1_000 * CLOCK_ERROR_MS);
     }
   }
 
-  /** @param {Sender} sender @param {() => Record<string, number>} cursor */
-  #release(sender, cursor) {
-    while (sender.held.size > 0) {
-      let part = sender.held.get(sender.next);
-      if (!part) {
-        part = [...sender.held.values()].reduce((a, b) => (a.n < b.n ? a : b));
-        const mayCome = part.after && !(cursor()[part.after[0]] >= part.after[1]);
-        if (mayCome && sender.heldMs < HELD_MS_MAX && sender.heldLength < HELD_MAX) return;
-        if (mayCome || sender.next !== undefined) this.#listener.lost(part.from);
-        sender.line = part.continues ? undefined : '';
-      }
-      sender.held.delete(part.n);
-      sender.heldLength -= part.text.length;
-      sender.heldMs = 0;
-      sender.next = part.n + 1;
-      this.#split(sender, part);
+  /** @param {StoredPart} part */
+  #senderOf({ from, ts }) {
+    let sender = this.#senders.get(from);
+    // A node that was down for long can bring a second copy of a stroke whose sender is forgotten.
+    if (!sender && ts <= this.#forgottenTs) return undefined;
+    sender ??= { next: undefined, lines: undefined, joiner: new LineJoiner(), ts, heardAt: -1 };
+    sender.ts = Math.max(sender.ts, ts);
+    if (sender.heardAt !== this.#now) {
+      sender.heardAt = this.#now;
+      this.#senders.delete(from);
+      this.#senders.set(from, sender);
     }
+    return sender;
   }
 
   /** @param {Sender} sender @param {StoredPart} part */
-  #split(sender, { from, text, ts }) {
-    const ends = text.split('\n');
-    const rest = ends.pop();
-    for (const end of ends) {
-      if (sender.line !== undefined) this.#listener.line(from, sender.line + end, ts);
-      sender.line = '';
+  #hold(sender, part) {
+    const held = this.#held.get(sender) ?? { parts: new Map(), length: 0, since: this.#now };
+    this.#held.set(sender, held);
+    if (!held.parts.has(part.n)) held.length += part.text.length;
+    held.parts.set(part.n, part);
+  }
+
+  /** @param {Sender} sender @param {Held} held @param {Record<string, number>} cursor */
+  #release(sender, held, cursor) {
+    while (held.parts.size > 0) {
+      let part = held.parts.get(sender.next);
+      if (!part) {
+        part = [...held.parts.values()].reduce((a, b) => (a.n < b.n ? a : b));
+        const { after, pending, ts } = part;
+        const mayCome = (after && !(cursor[after[0]] >= after[1])) || (pending && ts >= this.wholeSince);
+        if (mayCome && this.#now < held.since + HELD_MS_MAX && held.length < QUEUE_MAX) return;
+        if (mayCome || sender.next !== undefined) this.#listener.lost(part.from);
+        sender.joiner.skipTo(part);
+      }
+      held.parts.delete(part.n);
+      held.length -= part.text.length;
+      held.since = this.#now;
+      this.#split(sender, part);
     }
-    if (sender.line === undefined) return;
-    sender.line += rest;
-    if (sender.line.length <= HELD_MAX) return;
-    sender.line = undefined;
-    this.#listener.lost(from);
+    this.#held.delete(sender);
+  }
+
+  /** @param {Sender} sender @param {StoredPart} part */
+  #split(sender, part) {
+    sender.next = part.n + 1;
+    sender.lines = part.line;
+    for (const line of sender.joiner.add(part)) {
+      if (sender.lines !== undefined) ++sender.lines;
+      if (line !== undefined) this.#listener.line(part.from, line, part.ts);
+    }
   }
 }
 
@@ -113,8 +144,8 @@ export class Reader {
  * @returns {data is import('./writer.js').Part}
  */
 export function isPart(data) {
-  const { from, n, after, text } = data ?? {};
+  const { from, n, after, line = 0, text } = data ?? {};
   const hasPlace = after === undefined || (typeof after?.[0] === 'string' && Number.isSafeInteger(after[1]));
-  const hasSender = typeof from === 'string' && /^[\w-]{8}$/.test(from);
-  return hasSender && Number.isSafeInteger(n) && n > 0 && hasPlace && typeof text === 'string';
+  const hasNumbers = Number.isSafeInteger(n) && n > 0 && Number.isSafeInteger(line);
+  return isId(from) && hasNumbers && hasPlace && typeof text === 'string';
 }

@@ -1,28 +1,33 @@
 // Connection state recovery at any server.
 //
-// The events of different senders have no common order, so a client's offset has a count for each sender: `mk3v1p2c.Xq3_f9Zk4z.b7Hd-20p1`
-// is the time of the offset, then sender `Xq3_f9Zk` up to event 4z, and sender `b7Hd-20p` up to event 1. Numbers are in base 36. An
-// offset leaves out senders that have been idle for the retention. The log is shorter than that, so it has no event of theirs.
+// An offset (offsets.js) leaves out senders that have been idle for the retention. The log is shorter than that, so it has no event of theirs.
 import { decode } from './codec.js';
+import { Checkpoints, NO_OFFSET, SENDERS_MAX, offsetOf } from './offsets.js';
 import { CLOCK_ERROR_MS } from './settings.js';
 
 const LOG_BYTES_MAX = 64 << 20;
 const ENTRY_BYTES = 200; // of memory beside the line
-const SENDERS_MAX = 256; // in an offset
-/** The offset with which no session can be recovered. */
-const NO_OFFSET = '0';
-const OFFSET = new RegExp(`^[0-9a-z]{1,10}(\\.[\\w-]{8}[0-9a-z]{1,10}){0,${SENDERS_MAX}}$`);
+const CHECKPOINT_SENDERS = 8; // fewer are not worth a checkpoint
+const REGULAR_RETURNS = 3; // a sender that has returned from this many checkpoints ...
+const REGULAR_IDLE_MS = 2_000; // ... goes into the next one only after this idle time
+const SWEEP_MS = 5_000;
 
 /**
- * @typedef {object} Position What a client has received.
- * @property {number} at When, in milliseconds since 1970.
- * @property {Map<string, number>} counts By sender.
+ * @typedef {import('./offsets.js').Position} Position
+ *
+ * @typedef {object} Host The server of the log.
+ * @property {string} id
+ * @property {import('./values.js').Parser} [parser]
+ * @property {() => boolean} hasOldServers Those of 0.3.0 know no checkpoints.
+ * @property {(message: import('./codec.js').Message) => boolean} send To all servers. False: it was dropped.
  *
  * @typedef {object} StoredSession
  * @property {string} pid
  * @property {number} at When the client was disconnected. Of several with one `pid`, the latest counts.
  * @property {{sid: string, rooms: string[], data: unknown}} [state] Missing once the session is in use again.
- * @property {[sender: string, count: number][]} [seen] The latest events that its server had.
+ * @property {[sender: string, count: number][]} [seen] The latest events that its server had, with those of `checkpoint`.
+ * @property {import('./offsets.js').CheckpointName} [checkpoint]
+ * @property {number} [logMs] The length of its server's log.
  *
  * @typedef {object} Entry An event, or with `pid` a session.
  * @property {number} at
@@ -33,12 +38,15 @@ const OFFSET = new RegExp(`^[0-9a-z]{1,10}(\\.[\\w-]{8}[0-9a-z]{1,10}){0,${SENDE
  * @property {string[]} [rooms]
  * @property {string[]} [except]
  * @property {string} [pid]
+ * @property {number} [logMs]
+ * @property {string} [offset]
  *
  * @typedef {object} Sender
  * @property {number} count Of its latest event.
  * @property {number} at When that was sent.
  * @property {number} dropped The log has its events after this one.
  * @property {number} droppedAt When that was sent. 0 if this server never had it.
+ * @property {number} checkpoints How many of this server have its count.
  */
 
 /** The recent events and sessions of all servers. */
@@ -51,7 +59,14 @@ export class RecoveryLog {
   #senders = new Map();
   /** @type {Map<string, Entry>} By pid. */
   #sessions = new Map();
+  /** @type {Map<string, number>} The counts that no checkpoint of this server has. */
+  #listed = new Map();
+  checkpoints = new Checkpoints();
+  #checkpointAt = 0;
+  #isOverfull = false;
+  #sweptAt = 0;
   #lostAt = 0;
+  #host;
   #settings;
   #logMs;
   #now;
@@ -59,10 +74,12 @@ export class RecoveryLog {
   isComplete = false;
 
   /**
-   * @param {Pick<import('./settings.js').Settings, 'retentionMs' | 'disconnectionMs'>} settings
+   * @param {Pick<import('./settings.js').Settings, 'retentionMs' | 'disconnectionMs' | 'report'>} settings
+   * @param {Host} host
    * @param {() => number} [now]
    */
-  constructor(settings, now = Date.now) {
+  constructor(settings, host, now = Date.now) {
+    this.#host = host;
     this.#settings = settings;
     this.#logMs = settings.retentionMs - CLOCK_ERROR_MS;
     this.#now = now;
@@ -70,12 +87,29 @@ export class RecoveryLog {
 
   /** The offset of a client that has all events so far. */
   get offset() {
-    return this.isComplete ? offsetOf(this.#now(), this.#senders.size, this.#counts(0)) : NO_OFFSET;
+    if (!this.isComplete) return NO_OFFSET;
+    const offset = offsetOf(this.#position());
+    const wasOverfull = this.#isOverfull;
+    this.#isOverfull = offset === NO_OFFSET || this.#lacksCheckpoints;
+    if (this.#isOverfull && !wasOverfull)
+      this.#settings.report('too many processes send at once, so clients cannot recover');
+    return offset;
   }
 
-  /** The counts of the senders that were active lately: a server that takes over a session must have these events. */
-  get seen() {
-    return this.#counts(this.#now() - CLOCK_ERROR_MS);
+  /**
+   * The next record of a session. It is later than the last one, whatever the clocks say.
+   *
+   * @param {string} pid
+   * @param {StoredSession['state']} state
+   * @returns {StoredSession}
+   */
+  nextSession(pid, state) {
+    const least = (this.#sessions.get(pid)?.at ?? 0) + 1;
+    if (!state) return { pid, at: least };
+    const { at, counts, checkpoint } = this.#position();
+    // A server that takes over the session must have the events of the senders that were active lately.
+    const seen = [...counts].filter(([from]) => this.#senders.get(from).at >= at - CLOCK_ERROR_MS);
+    return { pid, at: Math.max(at, least), state, seen, checkpoint, logMs: this.#logMs };
   }
 
   /**
@@ -85,23 +119,34 @@ export class RecoveryLog {
    * @param {number} at
    */
   addEvent(from, { nsp, rooms, except, count }, line, at) {
-    const sender = this.#senders.get(from) ?? { dropped: count - 1, droppedAt: 0 };
+    const sender = this.#senders.get(from) ?? { dropped: count - 1, droppedAt: 0, checkpoints: 0 };
+    this.#listed.set(from, count);
     this.#senders.set(from, Object.assign(sender, { count, at }));
     this.#add({ at, line, nsp, from, count, rooms, except });
   }
 
   /** @param {import('./codec.js').Message} message With a StoredSession. @param {string} line */
-  addSession({ nsp, data: { pid, at } }, line) {
+  addSession({ nsp, data: { pid, at, logMs = this.#sessions.get(pid)?.logMs } }, line) {
     if (!Number.isFinite(at) || typeof pid !== 'string') throw new TypeError('the session is malformed');
     if (at < this.#sessions.get(pid)?.at) return;
-    const entry = { at, line, nsp, pid };
+    const entry = { at, line, nsp, pid, logMs, offset: this.claimOf(pid) };
     this.#sessions.set(pid, entry);
     this.#add(entry);
   }
 
-  /** This server lacks some events, so earlier offsets are of no use here. */
-  lost() {
-    this.#lostAt = this.#now();
+  /** Keeps the offset of a returning client while middlewares run. @param {string} pid @param {string} offset */
+  claim(pid, offset) {
+    if (this.#sessions.has(pid)) this.#sessions.get(pid).offset = offset;
+  }
+
+  /** @param {string} pid */
+  claimOf(pid) {
+    return this.#sessions.get(pid)?.offset ?? NO_OFFSET;
+  }
+
+  /** This server lacks some events, so earlier offsets are of no use here. @param {number} [before] */
+  lost(before = this.#now()) {
+    this.#lostAt = Math.max(this.#lostAt, before);
   }
 
   /**
@@ -122,19 +167,31 @@ export class RecoveryLog {
    * @param {Position} position
    * @param {StoredSession} session
    */
-  hasReached({ counts }, { seen }) {
+  hasReached(position, { at, seen, checkpoint }) {
     const countOf = (/** @type {string} */ from) => this.#senders.get(from)?.count;
+    // A checkpoint that is older than the log may be older than this server's subscription.
+    const isKnown = ([server, time] = ['', 0]) =>
+      time <= Math.max(this.checkpoints.latest(server), this.#now() - this.#logMs);
+    const recent = this.checkpoints.countsOf(checkpoint).filter(([, , sentAt]) => sentAt >= at - CLOCK_ERROR_MS);
     return (
-      seen.every(([from, count]) => countOf(from) >= count) &&
-      ![...counts].some(([from, count]) => countOf(from) < count)
+      isKnown(checkpoint) &&
+      isKnown(position.checkpoint) &&
+      [...seen, ...recent].every(([from, count]) => countOf(from) >= count) &&
+      ![...this.#countsAt(position)].some(([from, count]) => countOf(from) < count)
     );
   }
 
-  /** Whether the log has all events after a position. @param {Position} position */
-  covers({ at, counts }) {
-    if (at <= this.#lostAt || at < this.#now() - this.#logMs) return false;
+  /** Whether a position is worth waiting for its session. @param {Position} position */
+  isRecent({ at }) {
+    return at > this.#lostAt && at >= this.#now() - this.#logMs;
+  }
+
+  /** Whether the log has all events after a position. @param {Position} position @param {string} [pid] */
+  covers(position, pid) {
+    if (!this.isRecent(position) || (position.checkpoint && this.#lacksCheckpoints)) return false;
+    const counts = this.#countsAt(position, pid);
     return [...this.#senders].every(([from, { dropped, droppedAt }]) =>
-      counts.has(from) ? counts.get(from) >= dropped : droppedAt <= at - this.#logMs,
+      counts.has(from) ? counts.get(from) >= dropped : droppedAt <= position.at - this.#logMsOf(pid),
     );
   }
 
@@ -144,10 +201,11 @@ export class RecoveryLog {
    * @param {Position} position
    * @param {string} nsp
    * @param {string[]} rooms Those of the client.
+   * @param {string} [pid]
    * @returns {any[][]} The arguments of the client's events on the way, each with its offset.
    */
-  advance(position, nsp, rooms) {
-    const { counts } = position;
+  advance(position, nsp, rooms, pid) {
+    const counts = this.#countsAt(position, pid);
     const isNew = (/** @type {Entry} */ { from, count }) => count > (counts.get(from) ?? 0);
     let missing = 0;
     for (const [from, { count, dropped }] of this.#senders) {
@@ -161,10 +219,11 @@ export class RecoveryLog {
     const events = [];
     for (const entry of this.#entries.slice(begin)) {
       if (!isNew(entry)) continue;
-      counts.set(entry.from, entry.count);
+      position.counts.set(entry.from, entry.count);
       if (entry.nsp !== nsp || entry.except?.some(isOwn) || (entry.rooms && !entry.rooms.some(isOwn))) continue;
-      events.push([...decode(entry.line).data, offsetOf(position.at, counts.size, counts)]);
+      events.push([...decode(entry.line, this.#host.parser).data, offsetOf(position)]);
     }
+    events.at(-1)?.splice(-1, 1, this.offset);
     return events;
   }
 
@@ -172,14 +231,62 @@ export class RecoveryLog {
   tick() {
     const now = this.#now();
     while (this.#entries[this.#first]?.at < now - this.#logMs) this.#dropFirst();
+    if (Math.abs(now - this.#sweptAt) < SWEEP_MS) return;
+    this.#sweptAt = now;
+    this.checkpoints.dropBefore(now - 2 * this.#settings.retentionMs);
     for (const [from, { at, count, dropped }] of this.#senders) {
-      if (dropped === count && at < now - this.#settings.retentionMs) this.#senders.delete(from);
+      if (dropped !== count || at >= now - this.#settings.retentionMs) continue;
+      this.#senders.delete(from);
+      this.#listed.delete(from);
     }
   }
 
-  /** @param {number} since @returns {[string, number][]} */
-  #counts(since) {
-    return [...this.#senders].filter(([, { at }]) => at >= since).map(([from, { count }]) => [from, count]);
+  get #lacksCheckpoints() {
+    return this.checkpoints.overflowAt > this.#now() - this.#settings.retentionMs;
+  }
+
+  /** @returns {Position} The end of the log. */
+  #position() {
+    const at = this.#now();
+    if (this.#host.hasOldServers() && this.#senders.size <= SENDERS_MAX)
+      return { at, counts: new Map([...this.#senders].map(([from, { count }]) => [from, count])) };
+    if (this.#listed.size >= CHECKPOINT_SENDERS) this.#makeCheckpoint(at);
+    const isWhole = this.#listed.size === this.#senders.size;
+    return { at, counts: this.#listed, checkpoint: isWhole ? undefined : [this.#host.id, this.#checkpointAt] };
+  }
+
+  /** @param {number} now */
+  #makeCheckpoint(now) {
+    /** @type {import('./offsets.js').Checkpoint} */
+    const data = { at: Math.max(now, this.#checkpointAt + 1), counts: [] };
+    for (const [from, count] of this.#listed) {
+      const { at, checkpoints } = this.#senders.get(from);
+      if (checkpoints < REGULAR_RETURNS || at < now - REGULAR_IDLE_MS) data.counts.push([from, count, at]);
+    }
+    if (data.counts.length < CHECKPOINT_SENDERS || !this.#host.send({ type: 'checkpoint', data })) return;
+    this.#checkpointAt = data.at;
+    this.checkpoints.add(this.#host.id, data);
+    for (const [from] of data.counts) {
+      this.#listed.delete(from);
+      ++this.#senders.get(from).checkpoints;
+    }
+  }
+
+  /** The shorter of this log and that of the session's server. @param {string} [pid] */
+  #logMsOf(pid) {
+    return Math.min(this.#logMs, this.#sessions.get(pid)?.logMs ?? Infinity);
+  }
+
+  /** @param {Position} position @param {string} [pid] @returns {Map<string, number>} The client's counts of all senders. */
+  #countsAt({ at, counts: listed, checkpoint }, pid) {
+    const counts = new Map();
+    // A server with a shorter retention has left out senders whose events are still in this log.
+    const logMs = this.#logMsOf(pid);
+    for (const entry of logMs < this.#logMs ? this.#entries : []) {
+      if (entry?.from && entry.at < at - logMs) counts.set(entry.from, entry.count);
+    }
+    for (const [from, count] of [...this.checkpoints.countsOf(checkpoint), ...listed]) counts.set(from, count);
+    return counts;
   }
 
   /** @param {Entry} entry */
@@ -201,25 +308,4 @@ export class RecoveryLog {
     const sender = this.#senders.get(entry.from);
     if (sender) Object.assign(sender, { dropped: entry.count, droppedAt: entry.at });
   }
-}
-
-/** @param {number} at @param {number} senders @param {Iterable<[string, number]>} counts */
-function offsetOf(at, senders, counts) {
-  if (senders > SENDERS_MAX) return NO_OFFSET;
-  let offset = at.toString(36);
-  for (const [from, count] of counts) offset += `.${from}${count.toString(36)}`;
-  return offset;
-}
-
-/**
- * @param {string} offset From a client, so it may be any text.
- * @returns {Position | undefined}
- */
-export function positionOf(offset) {
-  if (offset === NO_OFFSET || !OFFSET.test(offset)) return undefined;
-  const [at, ...counts] = offset.split('.');
-  return {
-    at: parseInt(at, 36),
-    counts: new Map(counts.map((text) => [text.slice(0, 8), parseInt(text.slice(8), 36)])),
-  };
 }

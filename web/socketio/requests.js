@@ -1,70 +1,82 @@
 /**
  * @typedef {object} Listener
- * @property {(result: string, data: any) => void} answer Gets one answer of each server, and the acknowledgements of their clients. The
- *     result for a server that is gone is `absent`.
- * @property {(missing: number | undefined) => void} [end] Gets 0 when all servers have answered. After the time limit it gets the
- *     number of the others, or undefined if they are unknown. Without this function, answers are taken until the time limit.
+ * @property {(id: string) => void} [ask] Sends the request to a server. Is called once for each, also for one that appears meanwhile.
+ * @property {(result: string, data: any) => void} answer Gets one answer of each server, and the acknowledgements of their clients.
+ * @property {(missing: number | undefined) => void} end Gets 0 when all servers have answered. After the time limit it gets the
+ *     number of the others, or undefined if they are unknown.
+ * @property {() => boolean} [awaitsClients] While this is true, the request stays open although all servers have answered.
  *
- * @typedef {object} Request
- * @property {Listener} listener
- * @property {NodeJS.Timeout} timer
- * @property {Promise<void>} listed Resolves when `asked` and `silent` are set.
- * @property {Set<string>} [asked]
- * @property {Set<string>} [silent]
+ * @typedef {{listener: Listener, timer: NodeJS.Timeout, asked: Set<string>, answered: Set<string>}} Request
  */
 
-/** The requests of this server that wait for answers. Each ends after its time limit. */
+/** The requests of this server that wait for answers. One succeeds only when every server of a current list has answered. */
 export class Requests {
-  /** @type {Map<number, Request>} */
+  /** @type {Map<number, Request>} By number. */
   #open = new Map();
-  #last = 0;
+  #list;
+  #failed;
 
   /**
-   * @param {Promise<Set<string>>} servers Those that have to answer.
-   * @param {number} timeoutMs
-   * @param {Listener} listener
-   * @returns {number} The number of the request.
+   * @param {() => {ids: string[], isCurrent: boolean}} list Returns the other servers.
+   * @param {(error: unknown) => void} failed Gets what a listener throws at its end.
    */
-  open(servers, timeoutMs, listener) {
-    const number = ++this.#last;
+  constructor(list, failed) {
+    this.#list = list;
+    this.#failed = failed;
+  }
+
+  get size() {
+    return this.#open.size;
+  }
+
+  /** @param {number} number A new one. @param {number} timeoutMs @param {Listener} listener It ends later than this call. */
+  open(number, timeoutMs, listener) {
+    const timer = setTimeout(() => this.#end(number, this.#ask(request, this.#list().ids) || undefined), timeoutMs);
     /** @type {Request} */
-    const request = {
-      listener,
-      timer: setTimeout(() => this.#end(number), timeoutMs).unref(),
-      listed: servers.then((ids) => {
-        request.asked = ids;
-        request.silent = new Set(ids);
-        if (ids.size === 0) this.#end(number);
-      }),
-    };
+    const request = { listener, timer: timer.unref(), asked: new Set(), answered: new Set() };
     this.#open.set(number, request);
-    return number;
+    if (this.#ask(request, this.#list().ids) === 0) queueMicrotask(() => this.check([number]));
   }
 
-  /**
-   * @param {string} from
-   * @param {Pick<import('./codec.js').Message, 'request' | 'result' | 'data'>} answer
-   * @returns {Promise<void>} Rejects if the listener throws.
-   */
-  async answered(from, { request: number, result, data }) {
-    await this.#open.get(number)?.listed;
+  /** @param {string} from @param {Pick<import('./codec.js').Message, 'request' | 'result' | 'data'>} answer */
+  answered(from, { request: number, result, data }) {
     const request = this.#open.get(number);
-    if (!request || !(result === 'client' ? request.asked.has(from) : request.silent.delete(from))) return;
+    // A server answers once, and its clients after it.
+    if (!request || request.answered.has(from) !== (result === 'client')) return;
+    request.answered.add(from);
     request.listener.answer(result, data);
-    if (request.silent.size === 0 && request.listener.end) this.#end(number);
+    this.check([number]);
   }
 
-  /** @param {string} id A server that is gone. */
-  async left(id) {
-    await Promise.all([...this.#open.keys()].map((request) => this.answered(id, { request, result: 'absent' })));
+  /** The list of servers may have changed. @param {number[]} [numbers] */
+  check(numbers = [...this.#open.keys()]) {
+    const { ids, isCurrent } = this.#list();
+    for (const number of numbers) {
+      const request = this.#open.get(number);
+      if (request && this.#ask(request, ids) === 0 && isCurrent && !request.listener.awaitsClients?.())
+        this.#end(number, 0);
+    }
   }
 
-  /** @param {number} number */
-  #end(number) {
-    const request = this.#open.get(number);
-    if (!request) return;
+  /** @param {Request} request @param {string[]} ids @returns {number} How many of them have not answered. */
+  #ask({ listener, asked, answered }, ids) {
+    const silent = ids.filter((id) => !answered.has(id));
+    for (const id of silent) {
+      if (!asked.has(id)) listener.ask?.(id);
+      asked.add(id);
+    }
+    return silent.length;
+  }
+
+  /** @param {number} number @param {number | undefined} missing */
+  #end(number, missing) {
+    const { timer, listener } = this.#open.get(number);
     this.#open.delete(number);
-    clearTimeout(request.timer);
-    request.listener.end?.(request.silent?.size);
+    clearTimeout(timer);
+    try {
+      listener.end(missing);
+    } catch (error) {
+      this.#failed(error);
+    }
   }
 }

@@ -1,144 +1,216 @@
-const TEXT_BYTES_MAX = 65_000; // as JSON. The rest of a stroke's 64 KiB is for its other fields
-const WAITING_MAX = 64 << 20; // characters
+import { InkmeshError, isTemporary } from '../client/errors.js';
+import { TICK_MS } from './connection.js';
+import { LineQueue } from './lines.js';
+import { Pacer } from './pacer.js';
+
+const WINDOW_PARTS = 256; // without an acknowledgement
+const WINDOW_LENGTH = 1 << 20; // their characters
+/** No part is sent while an earlier one has waited this long for its acknowledgement. */
+export const WINDOW_MS = 4_000;
+const ACK_MS = 2_000; // without any acknowledgement, the node may be cut off from its peers. Doubled whenever all nodes were tried
+const ACK_MS_MAX = 16_000;
+const RETRY_MS = 500;
 const REFUSED_MS = 5_000; // a new token may allow the publish
-const BURST_MS = 1_000; // a writer that was idle may use the rate of this time at once
 
 /**
- * The `data` of a stroke: the next part of a process's text, which has one message in each line.
+ * The `data` of a stroke: the next piece of a process's text, which has one message in each line.
  *
  * @typedef {object} Part
  * @property {string} from The id of the process.
  * @property {number} n 1, 2, 3 and so on.
- * @property {[origin: string, seq: number]} [after] The stroke with the part before.
+ * @property {[origin: string, seq: number]} [after] The stroke with the last acknowledged part.
+ * @property {number} [pending] The number of parts between that one and this one.
+ * @property {number} [line] The number of lines that end before this part. Processes of 0.3.0 do not count them.
  * @property {boolean} [continues] The text begins within a line.
  * @property {string} text
+ *
+ * @typedef {import('./lines.js').Piece & {line: number, sentAt?: number, ack?: {origin?: string, seq?: number}}} Unacknowledged
  */
 
 /**
- * Publishes the messages of this process. One stroke is under way at a time, with all that has gathered, so each stroke can name its
- * predecessor. The client repeats it at another node if its node fails.
+ * Publishes the durable messages of this process, with a sliding window. After a refusal or a failover it starts again at the first
+ * unacknowledged part, with new ops: the next node then has the parts in order, and readers drop second copies by their number.
  */
 export class Writer {
-  #id;
-  #client;
+  /** False while a server of 0.3.0 reads, which expects each part to name its direct predecessor. */
+  mayPipeline = true;
+  #connection;
   #settings;
-  #waiting = '';
-  /** @type {Part | undefined} It has no acknowledgement yet. */
-  #part;
-  #op = 0;
-  /** @type {Omit<Part, 'from' | 'text'>} */
-  #next = { n: 1 };
-  #isBusy = false;
-  #isStopped = false;
+  #stored;
+  #queue = new LineQueue();
+  #pacer = new Pacer(() => this.#pump());
+  /** @type {Unacknowledged[]} */
+  #window = [];
+  #windowLength = 0;
+  #acknowledged = 0; // parts
+  /** @type {Part['after']} */
+  #after;
+  /** `sent`: parts of the window. Until `isProven` by an acknowledgement, that is only one. */
+  #attempt = { sent: 0, isProven: false };
+  #op = 0; // the client's own ops are timestamps
+  #stalledMs = 0;
+  #failovers = 0; // since the last acknowledgement
+  #isScheduled = false;
   #isFull = false;
   #isRefused = false;
-  #dueAt = -Infinity; // of the next stroke, by the node's rate
-  /** @type {NodeJS.Timeout | undefined} */
-  #timer;
-  /** @type {Set<() => void>} */
-  #flushes = new Set();
+  /** @type {Map<() => void, number>} The lines for which each waits, in ascending order. */
+  #waiters = new Map();
 
   /**
-   * @param {string} id
-   * @param {import('../client/inkmesh_client.js').InkmeshClient} client
+   * @param {import('./connection.js').Connection} connection
    * @param {import('./settings.js').Settings} settings
    * @param {(ts: number) => void} stored Gets the timestamp of each acknowledged stroke.
    */
-  constructor(id, client, settings, stored) {
-    this.#id = id;
-    this.#client = client;
+  constructor(connection, settings, stored) {
+    this.#connection = connection;
     this.#settings = settings;
-    // Not the promise of publish(): it also rejects while a token is refused, although the client keeps the stroke.
-    client.on('ack', ({ op }, { origin, seq, ts }) => {
-      if (op !== this.#op) return;
-      this.#next.after = origin ? [origin, seq] : undefined;
-      this.#part = undefined;
-      this.#isRefused = false;
-      if (ts) stored(ts);
-      this.#continue();
-    });
-    client.on('refused', ({ op }, error) => {
-      if (op !== this.#op) return;
-      if (!this.#isRefused) settings.report(`the nodes refuse events for the channel ${settings.channel}`, error);
-      this.#isRefused = true;
-      this.#timer = setTimeout(() => this.#publish(), REFUSED_MS);
+    this.#stored = stored;
+    connection.on('tick', () => this.#tick());
+    connection.on('changed', () => {
+      this.#stalledMs = 0;
+      this.#startAgain();
     });
   }
 
-  /**
-   * @param {string} line
-   * @returns {boolean} False if it is dropped, because too much waits or the writer has stopped.
-   */
+  /** The number of lines so far. */
+  get written() {
+    return this.#queue.added;
+  }
+
+  get isIdle() {
+    return this.#storedLines === this.written;
+  }
+
+  /** @param {string} line @returns {boolean} False if it is dropped, because too much waits. */
   write(line) {
-    if (this.#isStopped) return false;
-    if (this.#waiting.length + line.length >= WAITING_MAX) {
-      if (!this.#isFull) this.#settings.report('64 MiB would wait for the nodes: other servers miss events');
+    if (!this.#queue.add(line)) {
+      const isNews = !this.#isFull;
       this.#isFull = true;
+      if (isNews) this.#settings.report('64 MiB would wait for the nodes: other servers miss events');
       return false;
     }
-    this.#waiting += `${line}\n`;
-    if (!this.#isBusy) setImmediate(() => this.#continue());
-    this.#isBusy = true;
+    if (this.#isScheduled || this.#pacer.isWaiting) return true;
+    this.#isScheduled = true;
+    setImmediate(() => {
+      this.#isScheduled = false;
+      this.#pump();
+    });
     return true;
   }
 
-  /** @returns {Promise<void>} Resolves when the nodes have stored everything. Rejects after the time limit for requests. */
+  /**
+   * @param {() => void} done Is called when the nodes have stored all lines so far.
+   * @returns {() => void} Cancels the call.
+   */
+  whenStored(done) {
+    if (this.isIdle) done();
+    else this.#waiters.set(done, this.written);
+    return () => this.#waiters.delete(done);
+  }
+
+  /** @returns {Promise<void>} Resolves when the nodes have stored all lines so far. Rejects after the time limit for requests. */
   flush() {
-    if (!this.#isBusy) return Promise.resolve();
     return new Promise((resolve, reject) => {
-      const done = () => {
-        clearTimeout(timer);
-        resolve();
-      };
       const { timeoutMs } = this.#settings;
       const timer = setTimeout(() => {
-        this.#flushes.delete(done);
+        cancel();
         reject(new Error(`the nodes have not stored all events within ${timeoutMs} ms`));
       }, timeoutMs);
-      this.#flushes.add(done);
+      const cancel = this.whenStored(() => {
+        clearTimeout(timer);
+        resolve();
+      });
     });
   }
 
-  stop() {
-    this.#isStopped = true;
-    clearTimeout(this.#timer);
+  get #storedLines() {
+    return this.#window[0]?.line ?? this.#queue.taken;
   }
 
-  #continue() {
-    if (this.#isStopped) return;
-    if (this.#waiting === '') {
-      this.#isBusy = this.#isFull = false;
-      for (const done of this.#flushes) done();
-      this.#flushes.clear();
-      return;
+  get #hasRoom() {
+    const { sent, isProven } = this.#attempt;
+    if (sent === 0) return true;
+    if (!isProven || !this.mayPipeline || performance.now() > this.#window[0].sentAt + WINDOW_MS) return false;
+    return sent < this.#window.length || (sent < WINDOW_PARTS && this.#windowLength < WINDOW_LENGTH);
+  }
+
+  #pump() {
+    const { id: from, client, limits } = this.#connection;
+    const attempt = this.#attempt;
+    const hasMore = () => attempt.sent < this.#window.length || this.#queue.length > 0;
+    while (limits && !this.#pacer.isWaiting && hasMore() && this.#hasRoom) {
+      const pending = attempt.sent++;
+      const part = (this.#window[pending] ??= this.#nextPart());
+      const { line, continues, text } = part;
+      const n = this.#acknowledged + pending + 1;
+      /** @type {Part} */
+      const data = { from, n, after: this.#after, pending: pending || undefined, line, continues, text };
+      part.sentAt = performance.now();
+      client._request({ type: 'publish', channel: this.#settings.channel, op: ++this.#op, data }, (answer) => {
+        if (attempt !== this.#attempt) return;
+        if (answer.type === 'ack') this.#acknowledge(part, answer);
+        else this.#refused(answer);
+      });
+      this.#pacer.sent(limits.publish_per_s);
     }
-    // A publish above the node's rate would cost a pause of half a second. A twentieth of the rate is left for removals.
-    const rate = 0.95 * (this.#client._connection.welcome?.limits.publish_per_s ?? Infinity);
-    const now = performance.now();
-    this.#dueAt = Math.max(this.#dueAt, now - BURST_MS) + 1_000 / rate;
-    if (this.#dueAt > now) this.#timer = setTimeout(() => this.#publish(), this.#dueAt - now);
-    else this.#publish();
   }
 
-  #publish() {
-    if (!this.#part) {
-      const text = beginningOf(this.#waiting);
-      this.#waiting = this.#waiting.slice(text.length);
-      this.#part = { from: this.#id, ...this.#next, text };
-      this.#next = { n: this.#part.n + 1, continues: !text.endsWith('\n') || undefined };
+  /** @returns {Unacknowledged} */
+  #nextPart() {
+    const line = this.#queue.taken;
+    const { continues, text } = this.#queue.take();
+    this.#windowLength += text.length;
+    return { line, continues, text, sentAt: 0, ack: undefined };
+  }
+
+  /** @param {Unacknowledged} part @param {{origin?: string, seq?: number, ts?: number}} ack */
+  #acknowledge(part, ack) {
+    part.ack = ack;
+    while (this.#window[0]?.ack) {
+      const { ack: place, text } = this.#window.shift();
+      this.#after = place.origin ? [place.origin, place.seq] : undefined;
+      this.#windowLength -= text.length;
+      ++this.#acknowledged;
+      --this.#attempt.sent;
     }
-    this.#op = this.#client.publish(this.#settings.channel, this.#part).op;
+    this.#attempt.isProven = true;
+    this.#stalledMs = this.#failovers = 0;
+    this.#isRefused = false;
+    this.#isFull &&= this.#queue.length > 0;
+    if (ack.ts) this.#stored(ack.ts);
+    for (const [done, lines] of this.#waiters) {
+      if (lines > this.#storedLines) break;
+      this.#waiters.delete(done);
+      done();
+    }
+    this.#pump();
   }
-}
 
-/** As much of a text as fits into a stroke. @param {string} text */
-function beginningOf(text) {
-  if (text.length * 6 < TEXT_BYTES_MAX) return text; // no character takes more than 6 bytes
-  for (let length = Math.min(text.length, TEXT_BYTES_MAX); ; ) {
-    // Nodes would replace half of a surrogate pair.
-    const beginning = text.slice(0, (text.codePointAt(length - 1) ?? 0) > 0xffff ? length - 1 : length);
-    const bytes = Buffer.byteLength(JSON.stringify(beginning));
-    if (bytes <= TEXT_BYTES_MAX) return beginning;
-    length = Math.floor((0.98 * length * TEXT_BYTES_MAX) / bytes);
+  /** @param {{code: string, message: string, retry_ms?: number}} error */
+  #refused({ code, message, retry_ms: retryMs = RETRY_MS }) {
+    const wasRefused = this.#isRefused;
+    this.#isRefused = !isTemporary(code);
+    this.#pacer.wait(this.#isRefused ? REFUSED_MS : retryMs);
+    this.#startAgain();
+    const { channel, report } = this.#settings;
+    if (this.#isRefused && !wasRefused)
+      report(`the nodes refuse events for the channel ${channel}`, new InkmeshError(code, message));
+  }
+
+  #startAgain() {
+    this.#attempt = { sent: 0, isProven: false };
+    for (const part of this.#window) part.ack = undefined;
+    this.#pump();
+  }
+
+  #tick() {
+    if (!this.#connection.limits || this.#window.length === 0 || this.#isRefused) return;
+    const rounds = this.#failovers / this.#connection.client.nodes.length;
+    this.#stalledMs += TICK_MS;
+    if (this.#stalledMs < Math.min(ACK_MS * 2 ** Math.floor(rounds), ACK_MS_MAX)) return;
+    ++this.#failovers;
+    this.#connection.failOver();
+    if (rounds === 1)
+      this.#settings.report('no node stores events, so they wait in this process. See `inkmesh status`');
   }
 }

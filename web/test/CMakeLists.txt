@@ -1,6 +1,6 @@
 file(GLOB unit_tests CONFIGURE_DEPENDS *.test.js)
 add_test(NAME web.unit COMMAND ${NODE_JS} --test ${unit_tests} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/..)
-set_tests_properties(web.unit PROPERTIES LABELS web PROCESSORS 3 COST 60 TIMEOUT ${INKMESH_TEST_TIMEOUT_S})
+set_tests_properties(web.unit PROPERTIES LABELS web PROCESSORS 3 COST 60 TIMEOUT ${INKMESH_TEST_TIMEOUT_S} ${INKMESH_NO_EXTRA_CERTIFICATES})
 
 # With a browser, but without nodes.
 inkmesh_js_test(web.package package/package.test.js BROWSER LONG LABELS web FIXTURES e2e_packages)
@@ -18,6 +18,6 @@ foreach(file ${browser_tests})
 endforeach()
 
 # With real nodes, but without a browser.
-foreach(name adapter package)
+foreach(name adapter field package)
   inkmesh_js_test(web.socketio.${name} socketio/${name}.test.js LABELS web FIXTURES e2e_packages)
 endforeach()

@@ -1,10 +1,14 @@
 // The parts of inkmesh-socketio that need no cluster.
 import assert from 'node:assert/strict';
+import { EventEmitter } from 'node:events';
 import { test } from 'node:test';
 import { decode, encode } from '../socketio/codec.js';
+import { Links } from '../socketio/links.js';
+import { positionOf } from '../socketio/offsets.js';
 import { Reader, isPart } from '../socketio/reader.js';
-import { RecoveryLog, positionOf } from '../socketio/recovery.js';
+import { RecoveryLog } from '../socketio/recovery.js';
 import { Requests } from '../socketio/requests.js';
+import { Servers } from '../socketio/servers.js';
 import { settingsOf } from '../socketio/settings.js';
 import { Writer } from '../socketio/writer.js';
 
@@ -17,9 +21,9 @@ function reading(cursor = {}) {
   const reader = new Reader(5 * MINUTE, { line: (_, line) => got.push(line), lost: () => got.push('lost') });
   const take = ([origin, seq], n, after, text = `${n}\n`, more = {}) => {
     cursor[origin] = seq;
-    reader.take([{ from: A, n, after, text, ts: 1e9, ...more }], () => cursor, 1e9);
+    reader.take([{ from: A, n, after, text, ts: 1e9, ...more }], cursor);
   };
-  return { got, take, tick: (ms) => reader.tick(ms, () => cursor) };
+  return { got, take, tick: (ms) => reader.tick(ms, cursor) };
 }
 
 test('parts that overtake each other after a failover are sorted, and second copies are dropped', () => {
@@ -55,33 +59,87 @@ test('an old copy from a forgotten sender is not delivered again', () => {
   const { got, take, tick } = reading();
   take(['x', 1], 1);
   tick(11 * MINUTE);
-  take(['y', 1], 1, undefined, '1\n', { ts: 1e9 - 11_000 * MINUTE });
-  take(['x', 2], 2, ['x', 1]);
+  take(['y', 1], 1, undefined, '1\n', { ts: 1e9 + 1e6 });
+  take(['x', 2], 2, ['x', 1], '2\n', { ts: 1e9 + 11_000 * MINUTE });
   assert.deepEqual(got, ['1', '2']);
 });
 
 test('a writer without a node keeps 64 MiB, and reports once that it drops more', () => {
   const reports = [];
-  const writer = new Writer(A, { on() {} }, { report: (text) => reports.push(text) }, assert.fail);
+  const writer = new Writer({ on() {} }, { report: (text) => reports.push(text) }, assert.fail);
   const line = 'x'.repeat(1 << 20);
   assert.equal(Array.from({ length: 70 }, () => writer.write(line)).filter(Boolean).length, 63);
   assert.equal(reports.length, 1);
-  writer.stop();
 });
 
-test('a request ends when a silent server is gone, and ignores servers that it has not asked', async () => {
-  const requests = new Requests();
+test('a part waits for a predecessor that a node has refused', () => {
+  const { got, take } = reading({ x: 6 });
+  take(['x', 7], 8, ['x', 6], '8\n', { pending: 1 });
+  take(['x', 8], 7, ['x', 6]);
+  assert.deepEqual(got, ['7', '8']);
+});
+
+test('a request asks servers that appear, and succeeds only with a current list', () => {
+  const list = { ids: [A], isCurrent: false };
+  const requests = new Requests(() => list, assert.fail);
   const got = [];
-  const listener = { answer: (result) => got.push(result), end: (missing) => got.push(missing) };
-  const request = requests.open(Promise.resolve(new Set([A, B])), MINUTE, listener);
-  for (const from of [A, A, 'stranger']) await requests.answered(from, { request, result: 'done' });
-  await requests.left(B);
-  assert.deepEqual(got, ['done', 'absent', 0]);
+  const note = (value) => got.push(value);
+  requests.open(1, MINUTE, { ask: note, answer: note, end: note });
+  for (const from of [A, A]) requests.answered(from, { request: 1, result: 'done' });
+  Object.assign(list, { ids: [A, B], isCurrent: true });
+  requests.check();
+  assert.deepEqual(got, [A, 'done', B]);
+  list.ids = [A];
+  requests.check();
+  assert.deepEqual(got, [A, 'done', B, 0]);
 });
 
-function recovering() {
+test('a server that has vanished is given up soon only if its node is up', () => {
+  for (const [unreachable, ms, mayServe] of [
+    [[], 3_000, false],
+    [['ws3'], 10_000, false],
+    [['ws2'], MINUTE, true],
+  ]) {
+    const left = [];
+    const servers = new Servers(A, (...event) => left.push(event));
+    servers.update([{ client: `socketio:${B}.2`, node: 'ws2' }]);
+    servers.update([]);
+    servers.tick(ms - 1, unreachable);
+    assert.deepEqual(servers.ids, [B]);
+    servers.tick(1, unreachable);
+    assert.deepEqual([servers.ids, left], [[], [[B, mayServe]]]);
+  }
+});
+
+test('links deliver each line once and in order while signals are lost, repeated and reordered', async () => {
+  let seed = 7;
+  const random = (below) => (seed = (seed * 48_271) % 0x7fffffff) % below;
+  const signals = [];
+  const ends = [A, B].map((id) => {
+    const client = { _connection: { send: ({ data }) => signals.push({ client: id, data }) } };
+    const connection = Object.assign(new EventEmitter(), { id, client, limits: { signal_per_s: 1e9 } });
+    const got = [];
+    return { connection, got, links: new Links(connection, 'channel', (_, line) => got.push(line)) };
+  });
+  const lines = Array.from({ length: 300 }, (_, i) => `${i}${'😀"'.repeat(random(30) === 0 ? 50_000 : random(9))}`);
+  for (let step = 0; ends.some(({ got }) => got.length < lines.length); ++step) {
+    assert.ok(step < 10_000, 'the links are stuck');
+    if (step < lines.length) [B, A].forEach((to, i) => ends[i].links.write(to, to, lines[step]));
+    if (step % 3 === 0) for (const { connection } of ends) connection.emit('tick');
+    await new Promise(setImmediate);
+    for (const signal of signals.splice(0)) {
+      assert.ok(Buffer.byteLength(JSON.stringify(signal.data)) <= 65_536);
+      if (random(10) === 0) signals.push(signal);
+      if (random(10) > 0) for (const { links } of ends) links.take(signal);
+    }
+  }
+  for (const { got } of ends) assert.deepEqual(got, lines);
+});
+
+function recovering({ retentionMs = 5 * MINUTE, send = assert.fail } = {}) {
   const clock = { now: 1e12 };
-  const log = new RecoveryLog({ retentionMs: 5 * MINUTE, disconnectionMs: 2 * MINUTE }, () => clock.now);
+  const host = { id: 'a_server', hasOldServers: () => false, send };
+  const log = new RecoveryLog({ retentionMs, disconnectionMs: 2 * MINUTE }, host, () => clock.now);
   log.isComplete = true;
   const add = (from, count, line) => {
     const event = { type: 'event', nsp: '/', data: [`${from.at(-1)}${count}`], count };
@@ -137,6 +195,40 @@ test('an idle sender leaves the offsets, and its next event is recovered', () =>
   assert.equal(missed(offset)[0][0], 'a2');
 });
 
+test('senders that have gone leave the offsets, which stay exact at a server with another order', () => {
+  const checkpoints = [];
+  const [first, second] = [recovering({ send: ({ data }) => checkpoints.push(data) }), recovering()];
+  const senders = Array.from({ length: 300 }, (_, i) => `gone${1000 + i}`);
+  const offsets = senders.map((from) => (first.add(from, 1), first.log.offset));
+  assert.ok(offsets.every(({ length }) => length < 100));
+  second.log.isComplete = false; // it makes no offsets of its own
+  for (const from of [...senders].reverse()) second.add(from, 1, encode({ type: 'event', data: [from] }));
+  assert.equal(second.log.hasReached(positionOf(offsets[100]), { seen: [] }), false);
+  for (const checkpoint of checkpoints) second.log.checkpoints.add('a_server', checkpoint);
+  for (const i of [0, 7, 8, 100, 299]) {
+    assert.equal(second.log.hasReached(positionOf(offsets[i]), { seen: [] }), true);
+    assert.deepEqual(
+      second.missed(offsets[i]).map(([from]) => from),
+      senders.slice(i + 1).reverse(),
+    );
+  }
+});
+
+test('a server with a longer retention does not repeat the events of senders that another has forgotten', () => {
+  const servers = [recovering(), recovering({ retentionMs: 60 * MINUTE })];
+  for (const { add, pass } of servers) {
+    add(A, 1);
+    pass(6 * MINUTE);
+  }
+  const [{ log: short }, { log, add }] = servers;
+  log.addSession({ nsp: '/', data: short.nextSession('pid', {}) }, '');
+  add(A, 2);
+  assert.deepEqual(
+    log.advance(positionOf(short.offset), '/', [], 'pid').map(([name]) => name),
+    ['a2'],
+  );
+});
+
 test('a session belongs to its namespace, expires, and is not brought back by a late copy', () => {
   const { log, pass } = recovering();
   const add = (data) => log.addSession({ nsp: '/', data }, encode({ type: 'session', data }));
@@ -183,7 +275,7 @@ test('mutated lines, parts and offsets are refused or well-formed, and reach no 
     const message = attempt(() => decode(mutated(line)));
     if (message) assert.ok(typeof message.type === 'string' && Array.isArray(message.rooms ?? []));
     const data = attempt(() => JSON.parse(mutated(part)));
-    if (isPart(data)) reader.take([{ ...data, ts: 0 }], () => ({ x: i % 2 }), 0);
+    if (isPart(data)) reader.take([{ ...data, ts: 0 }], { x: i % 2 });
     const position = positionOf(mutated(log.offset));
     if (position) assert.ok([position.at, ...position.counts.values()].every(Number.isSafeInteger));
   }

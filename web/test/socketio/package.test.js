@@ -63,6 +63,12 @@ import { Emitter, createAdapter, type Options } from 'inkmesh-socketio';
 const options: Options = { discover: 'http://127.0.0.1:8081', token: async () => 'token' };
 new Server({ adapter: createAdapter(options) }).adapter(createAdapter(options));
 new Emitter(options).of('/admin').to(['a', 'b']).emit('event', 1);
+const typed = new Emitter<{ price: (cents: number) => void }>(options).of('/shop').to('a').volatile;
+typed.emit('price', 7);
+// @ts-expect-error
+typed.emit('price', 'seven');
+const adapter = createAdapter(options);
+adapter.ready.then(() => adapter.state === 'connected');
 // @ts-expect-error
 createAdapter({ channel: 7 });
 `;

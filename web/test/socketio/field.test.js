@@ -1,0 +1,126 @@
+// What teams meet when they replace the Redis adapter: deploys, hanging nodes, large answers, and back ends in other languages.
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { after, before, test } from 'node:test';
+import { Cluster, projectRoot } from '../../../tests/e2e/support/cluster.mjs';
+import { run, until } from '../../../tests/e2e/support/process.mjs';
+import { Emitter } from '../../socketio/index.js';
+import { Application, arrived } from './application.mjs';
+
+let cluster;
+before(async () => {
+  cluster = await Cluster.start();
+});
+after(() => cluster?.stop());
+
+/** Two servers at two nodes, and a client at the second. */
+async function twoServers(t, options) {
+  const application = new Application(options);
+  t.after(() => application.stop());
+  const [a, b] = await application.serveAll(cluster.nodes.slice(0, 2));
+  return { application, a, b, client: await application.connect(b) };
+}
+
+/** Runs a server that closes during an HTTP request. `ending` is the rest of its program. */
+function runClosingServer({ channel }, ending) {
+  const source = `import { once } from 'node:events';
+    import { createServer, get } from 'node:http';
+    import { setTimeout as sleep } from 'node:timers/promises';
+    import { Server } from 'socket.io';
+    import { createAdapter } from './socketio/index.js';
+    const adapter = createAdapter({ discover: '${cluster.nodes[2].http}', channel: '${channel}', requestsTimeout: 60000 });
+    const http = createServer().listen(0, '127.0.0.1');
+    const io = new Server(http, { adapter });
+    console.log(adapter.state, await adapter.ready.then(() => adapter.state));
+    get({ host: '127.0.0.1', port: http.address().port, agent: false }, (answer) => answer.resume());
+    const [, response] = await once(http, 'request');
+    sleep(200).then(() => io.emit('event', 'request') && response.end());
+    ${ending}`;
+  return run(process.execPath, ['--input-type=module', '-e', source], { cwd: `${projectRoot}/web` });
+}
+
+test('what a server sends during and after io.close() arrives, and its process ends', async (t) => {
+  const { application, client } = await twoServers(t);
+  const late = await runClosingServer(
+    application,
+    `await io.close();
+     await sleep(300);
+     io.emit('event', adapter.state);
+     io.emit('event', (await io.fetchSockets()).length);`,
+  );
+  assert.deepEqual([late.code, late.stdout, late.stderr], [0, 'connecting connected\n', '']);
+  await arrived([client], 1);
+  assert.deepEqual(client.got.splice(0), ['request', 'closed', 1]);
+
+  const hasty = await runClosingServer(application, `io.close(() => io.emit('event', 'too late') && process.exit());`);
+  await arrived([client], 'request');
+  assert.match(hasty.stderr, /may miss the last events/);
+});
+
+test('requests, answers and volatile events reach no disk, and large answers leave room for events', async (t) => {
+  const { application, a, b, client } = await twoServers(t);
+  const secret = `secret${randomBytes(150_000).toString('hex')}`;
+  await application.connect(b, '/', { secret });
+  b.on('ask', (text, answer) => answer(text));
+  client.on('ask', (answer) => answer('secret of a client'));
+  const fetches = Array.from({ length: 150 }, (_, i) => a.emit('event', i) && a.except(`room${i % 10}`).fetchSockets());
+  for (const sockets of await Promise.all(fetches)) assert.ok(sockets[1].handshake.auth.secret === secret);
+  assert.deepEqual(await a.serverSideEmitWithAck('ask', 'secret request'), ['secret request']);
+  assert.deepEqual(await a.to(client.id).timeout(60_000).emitWithAck('ask'), ['secret of a client']);
+  const emitter = new Emitter({ discover: cluster.nodes[2].http, ...application.options });
+  for (let i = 0; i < 100; ++i) emitter.volatile.emit('event', `secret ${i}`);
+  await emitter.close();
+  await arrived([client], 'secret 99');
+  assert.equal(client.got.length, 250);
+  assert.doesNotMatch(JSON.stringify(await cluster.nodes[0].history(application.channel)), /secret/);
+});
+
+test('volatile events skip a server without their room, until a socket joins it', async (t) => {
+  const { a, b, client } = await twoServers(t);
+  const seen = t.mock.method(b.of('/').adapter, 'hasAny');
+  for (let i = 0; i < 5; ++i) {
+    a.to('room').volatile.emit('event', 'unwanted');
+    await a.fetchSockets();
+  }
+  assert.ok(seen.mock.calls.filter(({ arguments: [rooms] }) => rooms).length < 5);
+  b.sockets.sockets.get(client.id).join('room');
+  await a.fetchSockets();
+  a.to('room').volatile.emit('event', 'wanted');
+  await arrived([client], 'wanted');
+});
+
+test('a back end posts events over HTTP, and a misspelled field sends nothing', async (t) => {
+  const { application, client } = await twoServers(t);
+  const post = async (op, data) => {
+    const url = `${cluster.nodes[2].http}/channels/${application.channel}/strokes`;
+    assert.ok((await fetch(url, { method: 'POST', body: JSON.stringify({ client: 'billing', op, data }) })).ok);
+  };
+  await post(1, { event: 'event', args: ['for everybody'], room: 'other' });
+  await post(2, { event: 'event', args: ['for everybody'], rooms: [] });
+  await post(3, { event: 'event', args: ['other room'], rooms: ['other'] });
+  for (let i = 0; i < 2; ++i) await post(4, { event: 'event', args: [{ id: 7 }], rooms: [client.id] });
+  await post(5, { event: 'event', args: ['end'], namespace: '/' });
+  await arrived([client], 'end');
+  assert.deepEqual(client.got, [{ id: 7 }, 'end']);
+  assert.match(application.errors.join(), /billing has posted with op 1 is not delivered.*found "room"/);
+});
+
+test('a request waits for a server whose node hangs, and gets its clients after the failover', async (t) => {
+  const { application, a, client } = await twoServers(t);
+  const bound = await application.serve(cluster.nodes[1], { stay: true });
+  const stranded = await application.connect(bound);
+  await application.acquainted(application.servers);
+  process.kill(cluster.nodes[1].pid, 'SIGSTOP');
+  const sockets = a.fetchSockets();
+  try {
+    a.emit('event', 'meanwhile');
+    await arrived([client], 'meanwhile');
+    await until('the other server reports it', () =>
+      application.errors.some((text) => text.includes('no node answers')),
+    );
+  } finally {
+    process.kill(cluster.nodes[1].pid, 'SIGCONT');
+  }
+  assert.deepEqual((await sockets).map(({ id }) => id).sort(), [client.id, stranded.id].sort());
+  await arrived([stranded], 'meanwhile');
+});
