@@ -43,7 +43,3 @@ if(NOT INKMESH_SANITIZE)
     PASS_REGULAR_EXPRESSION "error: .*declare what this request needs")
   set_tests_properties(server.request_with_needs server.request_without_needs PROPERTIES LABELS server TIMEOUT ${INKMESH_TEST_TIMEOUT_S})
 endif()
-
-add_executable(server_bench EXCLUDE_FROM_ALL server_bench.cpp raw_client.cpp)
-target_include_directories(server_bench PRIVATE ${CMAKE_SOURCE_DIR}/tests)
-target_link_libraries(server_bench PRIVATE inkmesh_server)
