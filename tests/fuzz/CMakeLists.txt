@@ -13,14 +13,23 @@ target_link_libraries(inkmesh_fuzzed INTERFACE inkmesh_test_code inkmesh_allowan
 
 if(NOT INKMESH_SANITIZE)
   inkmesh_test(test_allowance LABELS fuzz LINKS inkmesh_allowance)
-  add_library(inkmesh_replay STATIC replay.cpp)
-  target_link_libraries(inkmesh_replay PUBLIC inkmesh_allowance)
+  list(JOIN targets "," names)
+  list(TRANSFORM targets REPLACE ".+" "fuzz_\\0.cpp" OUTPUT_VARIABLE sources)
+  add_custom_command(OUTPUT all_targets.cpp
+    COMMAND ${CMAKE_COMMAND} -DTARGETS=${names} -DOUTPUT=all_targets.cpp -P ${CMAKE_CURRENT_SOURCE_DIR}/all_targets.cmake
+    DEPENDS all_targets.cmake ${sources}
+    VERBATIM)
+  add_executable(replay replay.cpp ${CMAKE_CURRENT_BINARY_DIR}/all_targets.cpp)
+  set_target_properties(replay PROPERTIES UNITY_BUILD OFF)
+  target_include_directories(replay PRIVATE .)
+  target_link_libraries(replay PRIVATE inkmesh_fuzzed)
+  inkmesh_labels_need(fuzz replay)
   foreach(name ${targets})
-    add_executable(replay_${name} fuzz_${name}.cpp)
-    target_link_libraries(replay_${name} PRIVATE inkmesh_replay inkmesh_fuzzed)
-    inkmesh_labels_need(fuzz replay_${name})
+    # Never built: it gives editors and clang-tidy a compile command for the source.
+    add_library(fuzz_${name} OBJECT EXCLUDE_FROM_ALL fuzz_${name}.cpp)
+    target_link_libraries(fuzz_${name} PRIVATE inkmesh_fuzzed)
     add_test(NAME fuzz.${name}
-      COMMAND replay_${name} ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name} ${CMAKE_CURRENT_SOURCE_DIR}/regressions/${name})
+      COMMAND replay ${name} ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name} ${CMAKE_CURRENT_SOURCE_DIR}/regressions/${name})
     set_tests_properties(fuzz.${name} PROPERTIES LABELS fuzz TIMEOUT ${INKMESH_TEST_TIMEOUT_S})
   endforeach()
 elseif(INKMESH_SANITIZE MATCHES address)

@@ -14,6 +14,7 @@
 namespace {
 
 namespace fs = std::filesystem;
+using inkmesh::fuzz::EntryPoint;
 
 /// The most prefixes of a file.
 constexpr std::size_t kPrefixesMax = 512;
@@ -28,13 +29,13 @@ std::vector<fs::path> files_in(const fs::path& folder) {
 }
 
 /// Runs on a copy of that size, so that a sanitizer detects reads past its end.
-void run(const std::string& bytes, std::size_t size) {
+void run(EntryPoint target, const std::string& bytes, std::size_t size) {
   const auto copy = std::make_unique<std::uint8_t[]>(size);
   std::copy_n(bytes.begin(), size, copy.get());
-  LLVMFuzzerTestOneInput(copy.get(), size);
+  target(copy.get(), size);
 }
 
-bool replay(const fs::path& path) {
+bool replay(EntryPoint target, const fs::path& path) {
   std::ifstream in(path, std::ios::binary);
   const std::string bytes{std::istreambuf_iterator<char>(in), {}};
   if (!in.good() && !in.eof()) {
@@ -43,22 +44,27 @@ bool replay(const fs::path& path) {
   }
   // Printed before the run, which may abort.
   std::fprintf(stderr, "%s: %zu bytes\n", path.c_str(), bytes.size());
-  run(bytes, bytes.size());
+  run(target, bytes, bytes.size());
   const std::size_t step = bytes.size() / kPrefixesMax + 1;
   for (std::size_t size = 0; size < bytes.size(); size += step)
-    run(bytes, size);
+    run(target, bytes, size);
   return true;
 }
 
 }  // namespace
 
 int main(int argc, char** argv) {
+  const EntryPoint target = argc > 1 ? inkmesh::fuzz::entry_point_of(argv[1]) : nullptr;
+  if (target == nullptr) {
+    std::fprintf(stderr, "usage: replay NAME FOLDER..., where tests/fuzz/fuzz_NAME.cpp is a fuzz target\n");
+    return 2;
+  }
   std::size_t replayed = 0;
-  for (int i = 1; i < argc; ++i) {
+  for (int i = 2; i < argc; ++i) {
     // git does not keep a folder without findings.
     if (!fs::exists(argv[i])) continue;
     for (const fs::path& path : files_in(argv[i])) {
-      if (!replay(path)) return 1;
+      if (!replay(target, path)) return 1;
       ++replayed;
     }
   }

@@ -15,6 +15,11 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t siz
 
 namespace inkmesh::fuzz {
 
+using EntryPoint = int (*)(const std::uint8_t* bytes, std::size_t size);
+
+/// The entry point in fuzz_NAME.cpp, or null. all_targets.cmake generates this function for replay.cpp.
+EntryPoint entry_point_of(std::string_view name);
+
 inline void expect(bool holds, const char* file = __builtin_FILE(), int line = __builtin_LINE()) {
   if (holds) return;
   std::fprintf(stderr, "%s:%d: check failed\n", file, line);
