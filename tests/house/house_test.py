@@ -39,6 +39,17 @@ class AllFiles(unittest.TestCase):
                       for violation in rule(path, text)]
         self.assertEqual(violations, [], '\n' + '\n'.join(violations))
 
+    def test_a_folder_that_lists_its_test_sources_lists_all(self):
+        texts = dict(files())
+        unlisted = []
+        for path in texts:
+            if path.startswith('tests/') and path.endswith('_test.cpp'):
+                _, folder, source = path.split('/', 2)
+                words = texts[f'tests/{folder}/CMakeLists.txt'].split()
+                if 'SOURCES' in words and source not in words:
+                    unlisted.append(path)
+        self.assertEqual(unlisted, [], 'these tests are never built')
+
     def test_the_list_of_files_is_not_empty(self):
         paths = [path for path, _ in files()]
         for path in ('include/inkmesh/core.h', 'src/core/core.cpp', 'scripts/test', 'README.md'):

@@ -12,10 +12,13 @@ inkmesh_test(test_wire LABELS wire
     mesh_codec_test.cpp
     mesh_hostile_test.cpp
     mesh_samples.cpp
+    note_codec_test.cpp
     random_values.cpp
     readable_test.cpp
   LINKS inkmesh_wire inkmesh_source_folder
 )
 target_include_directories(test_wire SYSTEM PRIVATE ${RAPIDJSON_INCLUDE_DIR})
+# Without optimization, making random input takes longer than parsing it.
+set_source_files_properties(random_values.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON COMPILE_OPTIONS -O1)
 # GCC would inline its operator delete into the tests, and take free() for a mistake.
 set_source_files_properties(allocations.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
