@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <thread>
 
+#include "server/limits.h"
 #include "server_fixture.h"
 
 namespace inkmesh::server::test::hazards_test {
@@ -156,8 +157,10 @@ TEST_F(Hazards, AFloodOfEmptyFragmentsIsClosedWhileOthersAreServed) {
   attack.join();
   EXPECT_LT(growth_since(memory), memory_slack(10 * kMegabyte));
   EXPECT_EQ(server->stats().closed_for_abuse, 1U);
+  // The burst is 3,200 short fragments. With a running clock, the timeout of a message would also close with 1013.
+  stop_clock();
   RawClient reading = client();
-  reading.open().send_raw(client_frame(kText, "{") + repeated(client_frame(0, ""), 3'000));
+  reading.open().send_raw(client_frame(kText, "{") + repeated(client_frame(0, ""), 3'201));
   EXPECT_EQ(reading.read_close(), 1013U);
 }
 
