@@ -8,6 +8,9 @@ find_program(NODE_JS NAMES node nodejs REQUIRED)
 # The timeout only ends a test that hangs.
 set(INKMESH_TEST_TIMEOUT_S 900)
 
+# For tests that connect only to this machine. With extra certificates, each Node.js process takes 0.15 s of CPU time longer to start.
+set(INKMESH_NO_EXTRA_CERTIFICATES ENVIRONMENT_MODIFICATION NODE_EXTRA_CA_CERTS=unset:)
+
 # Options for the sources and programs of tests. The libraries that they test stay optimized.
 add_library(inkmesh_test_code INTERFACE)
 target_include_directories(inkmesh_test_code INTERFACE ${CMAKE_SOURCE_DIR}/tests)
@@ -49,6 +52,14 @@ function(inkmesh_test name)
   inkmesh_labels_need("${arg_LABELS}" ${name})
 endfunction()
 
+# inkmesh_link_first(PROGRAM LIBRARY...): for tests that spend their time in these libraries. The linker keeps the first copy of each
+# template and inline function, so the libraries would otherwise call the unoptimized copies from the tests.
+function(inkmesh_link_first program)
+  list(TRANSFORM ARGN REPLACE ".+" "$<TARGET_FILE:\\0>" OUTPUT_VARIABLE files)
+  list(JOIN files "," files)
+  target_link_options(${program} PRIVATE "LINKER:--whole-archive,${files},--no-whole-archive")
+endfunction()
+
 # inkmesh_js_test(NAME FILE [LABELS ...] [FIXTURES ...] [BUSY] [BROWSER] [LONG]): a file for Node's test runner. It finds the
 # programs of this build in its environment. Exit status 77 says that this machine does not allow the test.
 #   BUSY     it keeps a core busy for most of its time
@@ -82,6 +93,7 @@ function(inkmesh_js_test name file)
     LABELS "${arg_LABELS}"
     FIXTURES_REQUIRED "${arg_FIXTURES}"
     ENVIRONMENT "${environment}"
+    ${INKMESH_NO_EXTRA_CERTIFICATES}
     PROCESSORS ${slots}
     COST ${cost}
     TIMEOUT ${INKMESH_TEST_TIMEOUT_S}

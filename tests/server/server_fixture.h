@@ -18,18 +18,10 @@
 
 #include "raw_client.h"
 #include "server/server.h"
+#include "support/sanitizers.h"
 #include "support/test_clock.h"
 
 namespace inkmesh::server::test {
-
-// GCC defines macros for its sanitizers, and Clang has features.
-#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-constexpr bool kSanitized = true;
-#elif defined(__has_feature)
-constexpr bool kSanitized = __has_feature(address_sanitizer) || __has_feature(thread_sanitizer);
-#else
-constexpr bool kSanitized = false;
-#endif
 
 /// How long a test looks for something that must not happen, where no later event proves it. Some ticks of the server.
 constexpr Millis kGlance{150};

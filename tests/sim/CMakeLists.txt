@@ -42,6 +42,7 @@ add_test(NAME sim.scale COMMAND inkmesh_scale --nodes 3,20 --seconds 2)
 set_tests_properties(sim.scale PROPERTIES LABELS sim TIMEOUT ${INKMESH_TEST_TIMEOUT_S})
 
 inkmesh_test(test_sim LABELS sim LINKS inkmesh_simulation inkmesh_source_folder)
+inkmesh_link_first(test_sim inkmesh_core inkmesh_memory_store inkmesh_simulation inkmesh_model)
 inkmesh_labels_need(sim inkmesh_scale)
 
 # sim_run(LABEL NAME FIRST_SEED SEEDS [OPTION...]): random runs. Their seeds are the same each time, so that a change is judged by its

@@ -1,19 +1,24 @@
 // Runs with random faults: they repeat exactly, and the checker finds violations. CMakeLists.txt has the runs of many seeds.
 #include <gtest/gtest.h>
 
+#include <set>
+
 #include "options.h"
 #include "run.h"
+#include "support/sanitizers.h"
 
 namespace inkmesh::sim::runs_test {
 namespace {
 
-TEST(Runs, TheSameSeedGivesTheSameTrace) {
-  for (std::uint64_t seed = 1; seed <= 12; ++seed) {
+TEST(Runs, TheSameSeedGivesTheSameTraceAndOtherSeedsGiveOthers) {
+  std::set<std::uint64_t> traces;
+  for (std::uint64_t seed = 1; seed <= random_rounds(12); ++seed) {
     const Options options = draw_options(seed);
     const Result first = run(options);
     const Result second = run(options);
     EXPECT_EQ(first.trace_hash, second.trace_hash) << describe(options);
     EXPECT_EQ(first.steps, second.steps) << describe(options);
+    EXPECT_TRUE(traces.insert(first.trace_hash).second) << describe(options);
   }
 }
 
@@ -22,10 +27,6 @@ TEST(Runs, RecordingDoesNotChangeARun) {
   const Result recorded = run(options, true);
   EXPECT_EQ(recorded.trace_hash, run(options).trace_hash);
   EXPECT_FALSE(recorded.history.empty());
-}
-
-TEST(Runs, OtherSeedsGiveOtherTraces) {
-  EXPECT_NE(run(draw_options(1)).trace_hash, run(draw_options(2)).trace_hash);
 }
 
 TEST(Checker, FindsViolations) {

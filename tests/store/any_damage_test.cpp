@@ -14,6 +14,7 @@
 #include "store/file_repair.h"
 #include "store/stroke_data.h"
 #include "support/patience.h"
+#include "support/sanitizers.h"
 
 namespace inkmesh::store::any_damage_test {
 namespace {
@@ -243,7 +244,7 @@ class Trial {
 TEST(AnyDamage, HasNoEffectIsRepairedOrIsRefusedWithARemedyThatWorks) {
   const unsigned first = from_environment("INKMESH_SEED", 1);
   std::map<std::string, unsigned> outcomes;
-  for (unsigned seed = first; seed < first + from_environment("INKMESH_SEEDS", 60); ++seed) {
+  for (unsigned seed = first; seed < first + from_environment("INKMESH_SEEDS", random_rounds(60)); ++seed) {
     Trial trial(seed);
     const std::string outcome = trial.run();
     if (outcome.empty()) ADD_FAILURE() << "INKMESH_SEED=" << seed << " INKMESH_SEEDS=1\n" << trial.story();

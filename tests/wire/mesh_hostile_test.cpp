@@ -4,6 +4,7 @@
 
 #include "allocations.h"
 #include "mesh_samples.h"
+#include "support/sanitizers.h"
 #include "wire/mesh_codec.h"
 
 namespace inkmesh::wire::mesh_hostile_test {
@@ -54,7 +55,7 @@ void attack(const std::string& bytes, bool (*decode)(std::string_view)) {
 }
 
 TEST(MeshHostile, PrefixesAndChangedBytesOfFrames) {
-  for (std::uint64_t seed = 1; seed <= 12; ++seed) {
+  for (std::uint64_t seed = 1; seed <= random_rounds(12); ++seed) {
     Random random(seed);
     for (const LinkMessage& message : test::one_of_each(random)) {
       const Frame frame{{message}};
@@ -84,7 +85,7 @@ TEST(MeshHostile, PrefixesAndChangedBytesOfHellos) {
 TEST(MeshHostile, RandomMutations) {
   Random random(7);
   std::size_t understood = 0;
-  for (int round = 0; round < 20'000; ++round) {
+  for (unsigned round = 0; round < random_rounds(20'000); ++round) {
     std::string bytes = encode(test::random_frame(random));
     for (std::uint64_t n = random.between(1, 4); n > 0; --n) {
       bytes[random.between(0, bytes.size() - 1)] = static_cast<char>(random.between(0, 255));

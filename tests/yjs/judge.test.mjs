@@ -10,7 +10,7 @@ import * as Y from 'yjs';
 import { editedBySeveral, typedByOne } from './people.mjs';
 import { Tool, fileOf, measure } from './tool.mjs';
 
-const rounds = Number(process.env.YJS_ROUNDS ?? 320);
+const rounds = Number(process.env.YJS_ROUNDS ?? (process.env.INKMESH_SANITIZE ? 80 : 320));
 const firstSeed = Number(process.env.YJS_SEED ?? process.env.INKMESH_SEED ?? 1);
 const tool = new Tool();
 after(() => tool.end());

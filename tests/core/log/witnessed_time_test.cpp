@@ -11,6 +11,8 @@
 #include <variant>
 #include <vector>
 
+#include "support/sanitizers.h"
+
 namespace inkmesh::core::witnessed_time_test {
 namespace {
 
@@ -168,7 +170,7 @@ TEST(WitnessedTime, ARefilledStoreWritesTheRecordSeldom) {
 
 /// Any clocks, any processes: what counts as old is old.
 TEST(WitnessedTime, ErrsOnlyOnTheSideOfKeepingLonger) {
-  for (unsigned seed = 1; seed <= 40; ++seed) {
+  for (unsigned seed = 1; seed <= random_rounds(40); ++seed) {
     std::mt19937 random(seed);
     const auto below = [&random](std::int64_t most) {
       return static_cast<std::int64_t>(random() % static_cast<std::uint64_t>(most));
@@ -192,8 +194,12 @@ TEST(WitnessedTime, ErrsOnlyOnTheSideOfKeepingLonger) {
           machine.run(below(10 * kDay), below(2) == 0);
       }
       for (const std::uint32_t days : {1U, 30U}) {
-        for (const Machine::Drawn& stroke : machine.old(days))
-          ASSERT_GE(machine.real_s - stroke.came_s, days * kDay - 60) << "seed " << seed << ", step " << i;
+        // Strokes are in the order of their arrival, so the last old one is the youngest.
+        const TimeUs before = machine.time->older_than(days);
+        const auto youngest = std::find_if(machine.strokes.rbegin(), machine.strokes.rend(),
+                                           [before](const Machine::Drawn& stroke) { return stroke.ts < before; });
+        if (youngest == machine.strokes.rend()) continue;
+        ASSERT_GE(machine.real_s - youngest->came_s, days * kDay - 60) << "seed " << seed << ", step " << i;
       }
     }
   }

@@ -26,6 +26,7 @@ class CompactionTest : public testing::Test {
   void start(std::vector<NodeId> nodes, std::vector<StoredHead> heads = {}, MonotonicMs compact_after_ms = 3'600'000) {
     CoreSettings settings = two_nodes();
     settings.replicas = settings.ack = static_cast<std::uint32_t>(nodes.size());
+    is_alone_ = nodes.size() == 1;
     settings.nodes = std::move(nodes);
     settings.compact_after_ms = compact_after_ms;
     settings.keep = keep_;
@@ -47,7 +48,8 @@ class CompactionTest : public testing::Test {
     for (const MonotonicMs end = ms_ + duration_ms; ms_ < end;) {
       ms_ += 50;
       const Effects effects =
-          turn({GossipReceived{GossipMessage{"ws1", "aaaaaaaa", Heartbeat{}}}, answer_of("ws1"), Tick{}});
+          is_alone_ ? turn({Tick{}})
+                    : turn({GossipReceived{GossipMessage{"ws1", "aaaaaaaa", Heartbeat{}}}, answer_of("ws1"), Tick{}});
       if (asks(effects)) {
         ++asked_;
         if (head_of_ws1_ != 0) turn({frame_of("ws1", {heads_of(kDrawing, kOwn, head_of_ws1_)})});
@@ -102,6 +104,7 @@ class CompactionTest : public testing::Test {
   std::unique_ptr<IndexedCore> core_;
   std::vector<KeepRule> keep_;
   MonotonicMs ms_ = 1000;
+  bool is_alone_ = false;
   int asked_ = 0;
   Seq head_of_ws1_ = 0;  ///< 0: it does not answer
   std::vector<Compact> forgets_;
@@ -506,6 +509,7 @@ class WithheldStrokesTest : public CompactionTest {
     index.set_head({kDrawing, origin, head, 7, 1, true}, is_changed);
     CoreSettings settings = two_nodes();
     settings.keep = keep_;
+    is_alone_ = false;
     core_ = std::make_unique<IndexedCore>(std::move(index), settings);
   }
   static Subscribe subscribe(StartAt start = {}) {

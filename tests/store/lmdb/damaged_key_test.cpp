@@ -106,11 +106,19 @@ TEST(DamagedBranchKey, MakesNoIntactStrokeCountAsDamaged) {
   ASSERT_EQ(write(*open_lmdb(folder), make_noise("plan_m", kOrigins[0], 1, strokes, kOwnRunBytes)).result,
             WriteResult::ok);
   const std::string whole = file_bytes(folder.file());
+  // A key begins with the name of its channel.
+  std::vector<std::size_t> names;
+  for (std::size_t at = whole.find("plan_m"); at != std::string::npos; at = whole.find("plan_m", at + 1))
+    names.push_back(at);
   // The first key of a leaf is also in the branch page.
   std::vector<std::size_t> places;
   for (Seq seq = 1; seq <= strokes; ++seq) {
     const std::string key(Key::of_stroke("plan_m", kOrigins[0], seq).bytes());
-    if (whole.find(key) != whole.rfind(key)) places.insert(places.end(), {whole.find(key), whole.rfind(key)});
+    std::vector<std::size_t> copies;
+    for (const std::size_t at : names) {
+      if (whole.compare(at, key.size(), key) == 0) copies.push_back(at);
+    }
+    if (copies.size() > 1) places.insert(places.end(), {copies.front(), copies.back()});
   }
   ASSERT_GE(places.size(), 4U);
   for (const std::size_t at : places) {

@@ -16,6 +16,7 @@
 #include "store/stored_bytes.h"
 #include "store/stroke_data.h"
 #include "support/memory_store.h"
+#include "support/sanitizers.h"
 
 namespace inkmesh::store::differential_test {
 namespace {
@@ -279,7 +280,8 @@ class Trial {
 
 TEST(Differential, AnLmdbStoreAnswersAsAMemoryStoreDoes) {
   const unsigned first = from_environment("INKMESH_SEED", 1);
-  for (unsigned seed = first; seed < first + from_environment("INKMESH_SEEDS", 10) && !HasFailure(); ++seed) {
+  for (unsigned seed = first; seed < first + from_environment("INKMESH_SEEDS", random_rounds(10)) && !HasFailure();
+       ++seed) {
     SCOPED_TRACE("INKMESH_SEED=" + std::to_string(seed) + " INKMESH_SEEDS=1");
     Trial(seed).run();
   }

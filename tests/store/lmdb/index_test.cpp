@@ -101,13 +101,17 @@ void expect_right_sums(Store& store, const NodeList& list, std::uint64_t other_l
     if (cluster.is_shared(cluster.find("ws2").value_or(0), channel_hash(head.channel)))
       channels[head.channel].push_back(head);
   }
+  std::multimap<std::uint64_t, std::uint64_t> states;  // by the hash of the channel
+  for (const auto& [channel, heads] : channels) {
+    const std::uint64_t hash = channel_hash(channel);
+    states.emplace(hash, core::state_of(hash, core::state_hash_of(heads)));
+  }
   for (std::size_t next = 0; next < query.ranges.size(); ++next) {
     const HashRange range = query.ranges[next].range();
     RangeSum expected;
-    for (const auto& [channel, heads] : channels) {
-      const std::uint64_t hash = channel_hash(channel);
-      if (hash < range.first || hash > range.last) continue;
-      expected.hash ^= core::state_of(hash, core::state_hash_of(heads));
+    const auto end = states.upper_bound(range.last);
+    for (auto state = states.lower_bound(range.first); state != end; ++state) {
+      expected.hash ^= state->second;
       ++expected.channels;
     }
     ASSERT_EQ(summed.sums.at(next).channels, expected.channels) << "depth " << query.ranges[next].depth;

@@ -237,7 +237,11 @@ test('the app in ten lines of inkmesh-excalidraw runs in a new Vite project', as
   const home = await project('excalidraw', {
     'index.html': `<!doctype html><div id="root"></div><script type="module" src="/main.jsx"></script>`,
     'main.jsx': main,
-    'vite.config.js': "export default { esbuild: { jsx: 'automatic' } };",
+    // Excalidraw loads Mermaid on demand, and bundling it would take most of the time. tests/apps bundles everything.
+    'vite.config.js': `export default {
+  esbuild: { jsx: 'automatic' },
+  build: { rollupOptions: { external: ['@excalidraw/mermaid-to-excalidraw'] } },
+};`,
     'typed.ts': `import { useInkmesh } from 'inkmesh-excalidraw';
 export const waiting = (id: string): number => useInkmesh(id, { nodes: ['ws://a/ws'], readOnly: true }).state.waiting;
 useInkmesh('drawing_x', { nodes: 8081 });
