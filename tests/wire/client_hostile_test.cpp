@@ -5,6 +5,7 @@
 
 #include "allocations.h"
 #include "random_values.h"
+#include "support/sanitizers.h"
 #include "wire/client_codec.h"
 #include "wire/json_scanner.h"
 
@@ -178,7 +179,7 @@ void damage(Random& random, std::string& text) {
 TEST(ClientHostile, DamagedMessages) {
   Random random(5);
   std::size_t requests = 0;
-  constexpr std::size_t rounds = 100'000;
+  constexpr std::size_t rounds = random_rounds(100'000);
   for (std::size_t round = 0; round < rounds; ++round) {
     std::string text = random_request(random);
     for (std::uint64_t n = random.between(1, 3); n > 0; --n)
