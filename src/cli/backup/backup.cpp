@@ -2,6 +2,7 @@
 #include <unistd.h>
 
 #include <chrono>
+#include <set>
 #include <stdexcept>
 #include <string>
 #include <thread>
@@ -76,7 +77,7 @@ class BackupCommand {
     const bool may_have_lost = warn_of_losses(report);
     if (manifest_.unreported_lost != 0 || !manifest_.reset.empty()) {
       manifest_.unreported_lost = 0;
-      manifest_.reset.clear();
+      if (report.obstacles.empty()) manifest_.reset.clear();
       require_written(store.put_meta({manifest_.entry()}));
     }
     if (!report.is_complete) warn_incomplete(report);
@@ -117,11 +118,17 @@ class BackupCommand {
       console_.warn("the cluster has LOST " + counted(lost, "stroke") +
                     " to damaged disks before this backup could copy them. `inkmesh status` names the drawings");
     }
-    const bool is_quorum_reset = manifest_.reset.size() >= report.cluster.ack;
-    if (is_quorum_reset)
-      console_.warn(
-          "STROKES MAY BE MISSING that were drawn since the last run, if only these stores had them. The next run will "
-          "not report this again");
+    // A store that was reset cannot vouch for a node that is away: the two may have had the only copies.
+    std::set<NodeId> unread = manifest_.reset;
+    for (const auto& [node, obstacle] : report.obstacles)
+      unread.insert(node);
+    const bool is_quorum_reset = !manifest_.reset.empty() && unread.size() >= report.cluster.ack;
+    if (is_quorum_reset) {
+      console_.warn("STROKES MAY BE MISSING that were drawn since the last run, if only " +
+                    joined({unread.begin(), unread.end()}) + " had them. " +
+                    (report.obstacles.empty() ? "The next run will not report this again"
+                                              : "Run the command again when all nodes answer"));
+    }
     return is_quorum_reset || lost != 0;
   }
 

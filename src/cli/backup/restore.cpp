@@ -129,12 +129,12 @@ int run_restore(const RestoreArguments& arguments) {
   require_node(cluster, arguments.config, arguments.node);
   const std::string folder = path_of(cluster.storage.path, arguments.node);
   require_no_store(folder);
+  const StagingFolder staging(folder);
   Console console("restore");
   BackupFolder backup(arguments.folder, BackupFolder::Use::read, console);
   const std::string damage = check_before_restore(backup, cluster.storage.map_size_bytes, console);
   const std::string damaged = backup.data_path() + " is " + damage;
 
-  const StagingFolder staging(folder);
   copy_with_progress(backup.data_path(), staging.path + "/data.mdb", console);
   Manifest manifest;
   try {

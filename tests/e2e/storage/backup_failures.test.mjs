@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
 import { chown, cp, mkdir, readFile, readdir, stat, symlink, truncate, writeFile } from 'node:fs/promises';
 import http from 'node:http';
 import path from 'node:path';
@@ -184,7 +183,7 @@ describe('with one node', () => {
       assert.match((await exits(4, ['backup', '--check', folder])).stderr, /data\.mdb/);
       assert.match((await backUp(1, folder)).stderr, /data\.mdb/);
       await restore(folder, target, 1);
-      assert.ok(!existsSync(path.join(target.dataFolder, 'data.mdb')));
+      assert.deepEqual(await readdir(target.dataFolder), ['restoring']);
       assert.equal(await hashOf(folder), hash);
     }
   });

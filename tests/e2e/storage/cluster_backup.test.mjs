@@ -286,6 +286,10 @@ describe('a restore', () => {
       await call(node, 'GET', '/channels/mistake2/strokes', 410);
       assert.equal((await node.status()).cluster_id, clusterId);
     }
+    // One replaced store at a time must not hide that both were replaced.
+    await lost[1].stop();
+    assert.match((await backUp(5)).stderr, /ws2 was replaced[^]*if only ws2.*ws3 had them/);
+    await startAll(cluster);
     assert.match((await backUp(5)).stderr, /ws2.*ws3 was replaced/);
     await backUp();
   });

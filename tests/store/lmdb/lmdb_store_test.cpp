@@ -218,9 +218,9 @@ TEST(LmdbStore, TheShortLogsOfManyOriginsAreCompactedInFewCommits) {
   const TemporaryFolder folder;
   Strokes strokes;
   Cursor upto;
-  for (std::uint64_t life = 0; life < origins; ++life) {
-    const Origin origin = make_origin("ws1", epoch_from_bits(life));
-    const ClientName client = "client" + std::to_string(life);
+  for (std::uint64_t start = 0; start < origins; ++start) {
+    const Origin origin = make_origin("ws1", epoch_from_bits(start));
+    const ClientName client = "client" + std::to_string(start);
     strokes.push_back(with_op(make_stroke("drawing", origin, 1), client, 1));
     strokes.push_back(
         removing(with_op(make_stroke("drawing", origin, 2), client, 2), RangeSet({{origin, {{1, 1}}}}), false));
