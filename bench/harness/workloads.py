@@ -95,6 +95,8 @@ WORKLOADS = [
     Workload("pairs-9", "9 nodes, 54 drawings with 2 people each at 2 of the nodes, 5 strokes/s per person",
              ["mesh", "--drawings", "54", "--people", "2", "--rate", "5"], nodes=9, servers_cpus="free",
              plots=("link_bytes_per_stroke", "cpu_us_per_delivery", "latency"), short=False, warm=4),
+    Workload("mesh-pairs", "150 drawings with 2 people each, so that each drawing is at two of 6 nodes",
+             ["mesh", "--drawings", "150", "--people", "2", "--rate", "5"], nodes=6, servers_cpus="free", short=False),
     Workload("mesh-5", "The same 300 drawings on 5 nodes",
              ["mesh", "--drawings", "300", "--rate", "5"], nodes=5, servers_cpus="free", short=False, series=((NODES, 5),)),
     Workload("mesh-9", "The same on 9 nodes",

@@ -122,6 +122,7 @@ struct SendPresence {
   std::shared_ptr<const std::vector<Present>> clients;  ///< at most 200; shared by all answers until something changes
   std::size_t total = 0;                                ///< of all present clients
   std::size_t credit_bytes = 0;                         ///< as in DeliverStrokes
+  std::vector<NodeId> unreachable = {};                 ///< the nodes whose clients may be missing
 };
 
 /// Changes of the list that SendPresence began.

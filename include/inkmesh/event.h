@@ -114,6 +114,7 @@ struct SignalSent {
   ConnId conn = 0;
   Channel channel;
   Signal signal;
+  ClientName to = {};  ///< only this subscriber gets it; empty: all do
 };
 
 struct PresenceRequest {

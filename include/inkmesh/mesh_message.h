@@ -63,9 +63,10 @@ enum class Capability : std::uint64_t {
   surveys = 4,       ///< SurveyQuestion and SurveyAnswer
   witnesses = 8,     ///< Stored and Profile::witnessed, since release 0.4.0
   backups = 16,      ///< the questions of inkmesh/backup.h, since release 0.4.0
+  addressed = 32,    ///< AddressedSignal, since release 0.4.0
 };
 /// Those of this release.
-constexpr std::uint64_t kCapabilities = 31;
+constexpr std::uint64_t kCapabilities = 63;
 
 /// Tells the stores of one cluster from those of another. See core/cluster/identity.h.
 struct ClusterId {
@@ -272,6 +273,12 @@ struct SignalMessage {
   Signal signal;
 };
 
+/// A signal for one client of the receiver.
+struct AddressedSignal {
+  ClientName to;
+  SignalMessage message;
+};
+
 struct PresenceEntry {
   ConnId conn = 0;
   ClientName client;
@@ -320,10 +327,10 @@ struct NodesGivenUp {
   std::vector<NodeId> nodes;
 };
 
-using LinkMessage =
-    std::variant<InterestWant, InterestFull, StrokeRun, Pull, PullDone, Heads, Fetch, StoreFull, Digest, DigestReply,
-                 HandoverQuery, HandoverDone, OpQuery, OpAnswer, SignalMessage, PresenceFull, PresenceDelta,
-                 PresenceWant, Note, StatusWanted, StatusReport, NodesGivenUp, SurveyQuestion, SurveyAnswer, Stored>;
+using LinkMessage = std::variant<InterestWant, InterestFull, StrokeRun, Pull, PullDone, Heads, Fetch, StoreFull, Digest,
+                                 DigestReply, HandoverQuery, HandoverDone, OpQuery, OpAnswer, SignalMessage,
+                                 PresenceFull, PresenceDelta, PresenceWant, Note, StatusWanted, StatusReport,
+                                 NodesGivenUp, SurveyQuestion, SurveyAnswer, Stored, AddressedSignal>;
 
 /// What a peer must have announced to be sent the message.
 inline Capability capability_for(const LinkMessage& message) {
@@ -333,6 +340,7 @@ inline Capability capability_for(const LinkMessage& message) {
     return is_for_backup(asked->question) ? Capability::backups : Capability::surveys;
   if (std::holds_alternative<SurveyAnswer>(message)) return Capability::surveys;
   if (std::holds_alternative<Stored>(message)) return Capability::witnesses;
+  if (std::holds_alternative<AddressedSignal>(message)) return Capability::addressed;
   return std::holds_alternative<NodesGivenUp>(message) ? Capability::give_up : Capability::none;
 }
 

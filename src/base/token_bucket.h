@@ -18,10 +18,10 @@ struct Rate {
 /// Starts with a whole burst. Each call names the rate, so that a reload can change it for all buckets at once.
 class TokenBucket {
  public:
-  /// Counts one; false when the rate is used up. `now_ms` never goes back.
-  bool take(const Rate& rate, MonotonicMs now_ms) {
+  /// Counts one, or so many thousandths of one; false when the rate is used up. `now_ms` never goes back.
+  bool take(const Rate& rate, MonotonicMs now_ms, std::uint32_t milli = 1000) {
     if (!ready(rate, now_ms) && !lends_) return false;
-    used_milli_ += 1000;
+    used_milli_ += milli;
     return true;
   }
 

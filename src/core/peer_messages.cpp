@@ -133,6 +133,7 @@ void Core::Parts::take(NodeIx peer, LinkMessage& message) {
                  [&](PresenceDelta& one) { presence.on_delta(peer, one); },
                  [&](PresenceWant& one) { presence.on_want(peer, one); },
                  [&](SignalMessage& one) { signals.on_peer(peer, one); },
+                 [&](AddressedSignal& one) { signals.on_peer(one); },
                  [&](StatusWanted& one) { relay(std::move(one)); },
                  [&](StatusReport& one) { relay(std::move(one)); },
                  [&](SurveyQuestion& one) { relay(std::move(one)); },

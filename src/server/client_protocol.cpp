@@ -120,8 +120,7 @@ const char* ClientProtocol::refresh(ClientState& client, MonotonicMs since_ms) {
 // ---- requests -------------------------------------------------------------------------------------------------------
 
 std::optional<SendError> ClientProtocol::check(ClientState& client, const access::Access& access, Right right,
-                                               CountsAs counts_as, const Channel& channel, MonotonicMs now_ms) {
-  if (auto refused = count(client, counts_as, now_ms)) return refused;
+                                               const Channel& channel) {
   if (!client.opened) {
     if (auto refused = open(client, {})) return refused;
   }
@@ -130,12 +129,13 @@ std::optional<SendError> ClientProtocol::check(ClientState& client, const access
   return refusal(ErrorCode::forbidden, denial(access, verb_of(right), channel));
 }
 
-std::optional<SendError> ClientProtocol::count(ClientState& client, CountsAs what, MonotonicMs now_ms) const {
+std::optional<SendError> ClientProtocol::count(ClientState& client, CountsAs what, std::uint32_t weight,
+                                               MonotonicMs now_ms) const {
   if (what == CountsAs::nothing) return std::nullopt;
   const bool publish = what == CountsAs::publish;
   TokenBucket& bucket = publish ? client.publishes : client.signals;
   const Rate& rate = publish ? publish_rate_ : signal_rate_;
-  if (bucket.take(rate, now_ms)) return std::nullopt;
+  if (bucket.take(rate, now_ms, weight)) return std::nullopt;
   return refusal(ErrorCode::rate_limited,
                  "more than " + std::to_string(rate.per_s) + (publish ? " publishes a second" : " signals a second"),
                  std::clamp(bucket.wait_ms(rate, now_ms), kRateRetryMsMin, kRateRetryMsMax));

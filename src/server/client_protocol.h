@@ -145,7 +145,8 @@ class ClientProtocol {
   std::optional<SendError> pass_on(ClientState& client, const access::Access& access, Request request,
                                    MonotonicMs now_ms) {
     constexpr const Needs<Request>& needed = needs<Request>;
-    if (auto refused = check(client, access, needed.right, needed.counts_as, request.channel, now_ms)) return refused;
+    if (auto refused = count(client, needed.counts_as, weight_of(request), now_ms)) return refused;
+    if (auto refused = check(client, access, needed.right, request.channel)) return refused;
     if (const char* fault = needed.fault(request)) return SendError{0, std::nullopt, ErrorCode::bad_message, fault};
     request.conn = client.conn;
     set_author(request, client);
@@ -171,9 +172,9 @@ class ClientProtocol {
   static std::enable_if_t<!std::is_base_of_v<OfNewcomer, Request>> set_author(Request& /*request*/,
                                                                               const ClientState& /*client*/) {}
 
-  std::optional<SendError> check(ClientState& client, const access::Access& access, Right right, CountsAs counts_as,
-                                 const Channel& channel, MonotonicMs now_ms);
-  std::optional<SendError> count(ClientState& client, CountsAs what, MonotonicMs now_ms) const;
+  std::optional<SendError> check(ClientState& client, const access::Access& access, Right right,
+                                 const Channel& channel);
+  std::optional<SendError> count(ClientState& client, CountsAs what, std::uint32_t weight, MonotonicMs now_ms) const;
   std::optional<SendError> pass_on(Allowed<Event>&& request);
   std::optional<SendError> pass_on(Allowed<DocumentRequest>&& request);
   ClientName random_name();

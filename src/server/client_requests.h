@@ -56,6 +56,18 @@ std::size_t no_bytes(const Request& /*request*/) {
   return 0;
 }
 
+/// How much of its rate a request uses, in thousandths.
+template <typename Request>
+std::uint32_t weight_of(const Request& /*request*/) {
+  return 1000;
+}
+/// An addressed signal has no fan-out, so only its bytes count: the largest one weighs as much as any other signal.
+inline std::uint32_t weight_of(const SignalSent& sent) {
+  constexpr std::size_t step = 4096;
+  if (sent.to.empty()) return 1000;
+  return static_cast<std::uint32_t>((signal_bytes(sent) + step - 1) / step * step * 1000 / kDataBytesMax);
+}
+
 // The faults of requests.
 
 inline const char* stroke_fault(const Publish& publish) {
@@ -66,6 +78,7 @@ inline const char* stroke_fault(const Publish& publish) {
 }
 inline const char* signal_fault(const SignalSent& sent) {
   if (!sent.signal.key.empty() && !valid_client(sent.signal.key)) return "key must be 1 to 64 of A-Z a-z 0-9 _ . : -";
+  if (!sent.to.empty() && !valid_client(sent.to)) return "to must be the name of a client";
   return sent.signal.data.empty() || sent.signal.data.size() > kDataBytesMax ? "data is missing or too large" : nullptr;
 }
 /// Names and numbers alone.

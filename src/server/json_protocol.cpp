@@ -61,7 +61,8 @@ class JsonProtocol : public ClientProtocol {
       return answer(SendError{0, std::nullopt, ErrorCode::bad_message, "hello must be the first request", 0});
     }
     if (const auto refused = open(client, std::move(hello))) return answer_refused(*refused);
-    const wire::Limits told{endpoint().message_bytes_max, limits().channels_per_connection, limits().publish_per_s};
+    const wire::Limits told{endpoint().message_bytes_max, limits().channels_per_connection, limits().publish_per_s,
+                            limits().signal_per_s};
     return Reply{wire::encode_welcome(node(), client.name, told, expires_in_s(client.access))};
   }
 

@@ -46,6 +46,7 @@ struct Limits {
   std::size_t message_bytes = 0;
   std::size_t channels = 0;
   std::size_t publish_per_s = 0;
+  std::size_t signal_per_s = 0;
 };
 
 /// `token_expires_in_s`: nothing without a token.

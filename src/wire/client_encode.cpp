@@ -216,7 +216,8 @@ std::string encode_welcome(const NodeId& node, const ClientName& client, const L
   std::string out;
   make_room(out, node.size() + client.size());
   put(out, R"({"type":"welcome","node":")", node, R"(","client":")", client, R"(","limits":{"message_bytes":)",
-      limits.message_bytes, R"(,"channels":)", limits.channels, R"(,"publish_per_s":)", limits.publish_per_s, "}");
+      limits.message_bytes, R"(,"channels":)", limits.channels, R"(,"publish_per_s":)", limits.publish_per_s,
+      R"(,"signal_per_s":)", limits.signal_per_s, "}");
   if (token_expires_in_s) put(out, R"(,"token_expires_in_s":)", *token_expires_in_s);
   put(out, "}");
   return out;
@@ -291,6 +292,9 @@ void append(std::string& out, const SendPresence& answer) {
   make_room(out, answer.channel.size() + bytes_of(*answer.clients));
   put(out, R"({"type":"presence","id":)", answer.id, R"(,"channel":")", answer.channel, R"(","clients":)");
   put_present(out, *answer.clients);
+  for (const NodeId& node : answer.unreachable)
+    put(out, std::string_view(&node == &answer.unreachable.front() ? R"(,"unreachable":[")" : R"(",")"), node);
+  if (!answer.unreachable.empty()) put(out, R"("])");
   put(out, R"(,"total":)", answer.total, "}");
 }
 

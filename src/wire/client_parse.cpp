@@ -32,12 +32,13 @@ enum Field : std::size_t {
   removes,
   user_name,
   user_color,
+  signal_to,
   field_count
 };
 
-constexpr std::array<std::string_view, field_count> kFieldNames = {"type",  "id",  "channel", "cursor", "since",
-                                                                   "live",  "op",  "data",    "retry",  "client",
-                                                                   "token", "key", "removes", "name",   "color"};
+constexpr std::array<std::string_view, field_count> kFieldNames = {
+    "type",  "id",     "channel", "cursor", "since",   "live", "op",    "data",
+    "retry", "client", "token",   "key",    "removes", "name", "color", "to"};
 
 static_assert(kDataDepthMax <= 64);
 
@@ -339,7 +340,8 @@ bool read(Reader& in, DeleteChannel& out) {
 
 bool read(Reader& in, SignalSent& out) {
   return in.channel_name(out.channel) && in.any_json(data, out.signal.data) &&
-         (!in.has(signal_key) || in.short_name(signal_key, out.signal.key));
+         (!in.has(signal_key) || in.short_name(signal_key, out.signal.key)) &&
+         (!in.has(signal_to) || in.short_name(signal_to, out.to));
 }
 
 bool read(Reader& in, PresenceRequest& out) {

@@ -67,6 +67,7 @@
 //   present        := conn:u64 client user name:text color:text
 //   presence_delta := channel from:counter joined:present* left:u64*
 //   presence_want  := channel
+//   addressed      := to:client signal
 //   note           := signal                                                         see note_codec.h
 //   status_wanted  := request:u64 (channel | 0x00)
 //   status_report  := request:u64 length:number byte...                              0 to 2 MiB of JSON, not parsed

@@ -176,6 +176,12 @@ void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, SignalMessage& m) {
 }
 
 template <class Archive>
+void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, AddressedSignal& m) {
+  auto& [to, message] = m;
+  ar(client_name(to), message);
+}
+
+template <class Archive>
 void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, User& m) {
   auto& [id, name, color] = m;
   ar(user_id(id));

@@ -34,6 +34,7 @@ constexpr std::uint8_t tag_of() {
   if (std::is_same_v<Message, PresenceFull>) return 0x51;
   if (std::is_same_v<Message, PresenceDelta>) return 0x52;
   if (std::is_same_v<Message, PresenceWant>) return 0x53;
+  if (std::is_same_v<Message, AddressedSignal>) return 0x54;
   if (std::is_same_v<Message, StatusWanted>) return 0x60;
   if (std::is_same_v<Message, StatusReport>) return 0x61;
   if (std::is_same_v<Message, NodesGivenUp>) return 0x62;

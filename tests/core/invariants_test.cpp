@@ -192,7 +192,9 @@ class RandomInput {
   LinkMessage about_clients() {
     const std::vector<PresenceEntry> people = {{1 + below(3), client()}};
     return pick<LinkMessage>({InterestWant{}, InterestFull{below(4), {channel_hash(channel())}},
-                              SignalMessage{channel(), {client(), "k", "1"}}, PresenceFull{channel(), below(4), people},
+                              SignalMessage{channel(), {client(), "k", "1"}},
+                              AddressedSignal{client(), {channel(), {client(), "", "1"}}},
+                              PresenceFull{channel(), below(4), people},
                               PresenceDelta{channel(), below(4), people, {1 + below(3)}}, PresenceWant{channel()}});
   }
 

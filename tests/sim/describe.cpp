@@ -171,6 +171,7 @@ std::string describe(const LinkMessage& message) {
                              : join("op-answer #", m.request, " ", m.origin, ":", m.seq);
           },
           [](const SignalMessage& m) { return join("signal ", m.channel, " ", m.signal.client); },
+          [](const AddressedSignal& m) { return join("signal ", m.message.channel, " to ", m.to); },
           [](const PresenceFull& m) {
             return join("presence-full ", m.channel, " v", m.version, " ", m.present.size(), " present");
           },

@@ -31,12 +31,13 @@ SendPresence presence(std::vector<Present> clients) {
 }
 
 TEST(ClientEncode, Welcome) {
-  EXPECT_EQ(encode_welcome("ws1", "ann", {98304, 256, 200}, std::nullopt),
+  EXPECT_EQ(encode_welcome("ws1", "ann", {98304, 256, 200, 50}, std::nullopt),
             R"({"type":"welcome","node":"ws1","client":"ann",)"
-            R"("limits":{"message_bytes":98304,"channels":256,"publish_per_s":200}})");
-  EXPECT_EQ(encode_welcome("ws1", "ann", {98304, 256, 200}, 60),
-            R"({"type":"welcome","node":"ws1","client":"ann",)"
-            R"("limits":{"message_bytes":98304,"channels":256,"publish_per_s":200},"token_expires_in_s":60})");
+            R"("limits":{"message_bytes":98304,"channels":256,"publish_per_s":200,"signal_per_s":50}})");
+  EXPECT_EQ(
+      encode_welcome("ws1", "ann", {98304, 256, 200, 50}, 60),
+      R"({"type":"welcome","node":"ws1","client":"ann",)"
+      R"("limits":{"message_bytes":98304,"channels":256,"publish_per_s":200,"signal_per_s":50},"token_expires_in_s":60})");
   EXPECT_EQ(encode_renewed(7, 3600), R"({"type":"token","id":7,"token_expires_in_s":3600})");
 }
 
@@ -104,6 +105,10 @@ TEST(ClientEncode, Presence) {
   EXPECT_EQ(encode(presence({{"ann", "ws1"}, {"bob", "ws2"}})),
             R"({"type":"presence","id":3,"channel":"c",)"
             R"("clients":[{"client":"ann","node":"ws1"},{"client":"bob","node":"ws2"}],"total":2})");
+  SendPresence partial = presence({});
+  partial.unreachable = {"ws2", "ws3"};
+  EXPECT_EQ(encode(partial),
+            R"({"type":"presence","id":3,"channel":"c","clients":[],"unreachable":["ws2","ws3"],"total":0})");
   EXPECT_EQ(encode(presence({})), R"({"type":"presence","id":3,"channel":"c","clients":[],"total":0})");
   EXPECT_EQ(encode(SendPresenceChange{nullptr, "c", {{"ann", "ws1"}}, {}, 250}),
             R"({"type":"presence","channel":"c","joined":[{"client":"ann","node":"ws1"}],"left":[],"total":250})");

@@ -188,6 +188,7 @@ INKMESH_FIELDS(OpQuery, request, channel, client, op)
 INKMESH_FIELDS(OpAnswer, request, found, origin, seq, ts, data_hash, removed)
 INKMESH_FIELDS(Signal, client, key, data, user)
 INKMESH_FIELDS(SignalMessage, channel, signal)
+INKMESH_FIELDS(AddressedSignal, to, message)
 INKMESH_FIELDS(User, id, name, color)
 INKMESH_FIELDS(PresenceEntry, conn, client, user)
 INKMESH_FIELDS(PresenceFull, channel, version, present)
@@ -336,6 +337,7 @@ std::vector<LinkMessage> one_of_each(Random& r) {
   all.push_back(survey_question(r));
   all.push_back(survey_answer(r));
   all.push_back(Stored{r.bits() >> 11U});
+  all.push_back(AddressedSignal{r.client(), {r.channel(), {r.client(), "", r.json(3), user_id(r)}}});
   return all;
 }
 

@@ -13,8 +13,8 @@ ClientParts::ClientParts(const CoreSettings& given, const Basics& basics, Member
       orphans(basics, publisher),
       history_pages(basics, sync.catch_up, orphans, given.limits.history_pages),
       subscriptions(basics, connections, fan_out, sync.catch_up, orphans),
-      signals(basics, connections, push.in_flight, fan_out),
-      presence(basics, connections) {}
+      presence(basics, connections),
+      signals(basics, connections, push.in_flight, fan_out, presence) {}
 
 void ClientParts::tick() {
   repeated.tick();

@@ -32,8 +32,8 @@ struct ClientParts {
   Orphans orphans;
   HistoryPages history_pages;
   Subscriptions subscriptions;
-  Signals signals;
   Presence presence;
+  Signals signals;
   BusyChannels busy;
 };
 

@@ -102,6 +102,7 @@ void Presence::join(ConnId conn, const ClientName& client, const UserPtr& user, 
     followed.joined.emplace(conn, person);
   }
   add(log, followed, person, cluster_.self());
+  followed.counts.at({client, cluster_.self()}).ours.push_back(conn);
 }
 
 void Presence::leave(ConnId conn, ChannelLog& log) {
@@ -124,6 +125,8 @@ void Presence::leave(ConnId conn, ChannelLog& log) {
   const Person person = ours->second;
   followed.ours.erase(ours);
   if (followed.joined.erase(conn) == 0) followed.left.push_back(conn);
+  std::vector<ConnId>& named = followed.counts.at({person.client, cluster_.self()}).ours;
+  named.erase(std::find(named.begin(), named.end(), conn));
   subtract(log, followed, person, cluster_.self());
 }
 
@@ -136,6 +139,21 @@ void Presence::request(const PresenceRequest& event, ChannelLog& log) {
   Followed& followed = follow(log);
   followed.requests.push_back(event);
   note_change(log, followed);
+}
+
+Presence::Places Presence::places_of(const ClientName& client, const Channel& channel) {
+  Places places;
+  const Followed* const followed = find(channel);
+  if (followed == nullptr) return places;
+  for (auto at = followed->counts.lower_bound({client, NodeIx{0}});
+       at != followed->counts.end() && at->first.first == client; ++at) {
+    if (at->first.second == cluster_.self()) {
+      places.conn = at->second.ours.back();
+    } else {
+      places.peers.push_back(at->first.second);
+    }
+  }
+  return places;
 }
 
 // ---- the peers' sets ------------------------------------------------------------------------------------------------
@@ -366,7 +384,11 @@ void Presence::answer(const PresenceRequest& event, const ChannelLog& log, Follo
     return;
   }
   turn_bytes_ += bytes;
-  turn_.emit(SendPresence{event.conn, event.id, log.name, std::move(clients), followed.total, bytes});
+  SendPresence reply{event.conn, event.id, log.name, std::move(clients), followed.total, bytes};
+  for (const NodeIx peer : cluster_.peers()) {
+    if (!membership_.reachable(peer)) reply.unreachable.push_back(cluster_.id(peer));
+  }
+  turn_.emit(std::move(reply));
 }
 
 // ---- messages to peers ----------------------------------------------------------------------------------------------

@@ -37,6 +37,13 @@ class Presence : Basics {
   /// Answered at the end of the turn. From then on the connection is told each change.
   void request(const PresenceRequest& event, ChannelLog& log);
 
+  /// Where a client has the channel open.
+  struct Places {
+    ConnId conn = 0;  ///< the one that has joined last at this node; 0: none
+    std::vector<NodeIx> peers;
+  };
+  Places places_of(const ClientName& client, const Channel& channel);
+
   // The peers' sets.
   void on_full(NodeIx peer, const PresenceFull& full);
   void on_delta(NodeIx peer, const PresenceDelta& delta);
@@ -62,7 +69,8 @@ class Presence : Basics {
   };
   struct Count {
     std::uint32_t connections = 0;
-    UserPtr user;  ///< of the latest connection
+    UserPtr user;              ///< of the latest connection
+    std::vector<ConnId> ours;  ///< in the order of joining; empty at another node
   };
   struct PeerSet {
     std::uint64_t version = 0;

@@ -22,15 +22,51 @@ std::size_t bytes_of(const Signal& signal) {
 
 }  // namespace
 
-Signals::Signals(const Basics& basics, Connections& connections, const InFlight& in_flight, const FanOut& fan_out)
-    : Basics(basics), connections_(connections), in_flight_(in_flight), fan_out_(fan_out) {}
+Signals::Signals(const Basics& basics, Connections& connections, const InFlight& in_flight, const FanOut& fan_out,
+                 Presence& presence)
+    : Basics(basics), connections_(connections), in_flight_(in_flight), fan_out_(fan_out), presence_(presence) {}
 
 void Signals::on_client(SignalSent& event) {
+  if (!event.to.empty()) return route(event);
   add(event.channel, QueuedSignal{event.conn, std::move(event.signal)}, connections_.share(event.conn));
 }
 
 void Signals::on_peer(NodeIx peer, const SignalMessage& message) {
   if (logs_.find(message.channel) != nullptr) add(message.channel, QueuedSignal{0, message.signal}, peer);
+}
+
+void Signals::on_peer(AddressedSignal& addressed) {
+  auto& [channel, signal] = addressed.message;
+  deliver_now(channel, std::move(signal), presence_.places_of(addressed.to, channel).conn);
+}
+
+void Signals::route(SignalSent& event) {
+  Presence::Places places = presence_.places_of(event.to, event.channel);
+  // The recipient may just have subscribed, or no client of this node has the channel open.
+  if (places.conn == 0 && places.peers.empty()) {
+    for (const NodeIx peer : interest_.interested(channel_hash(event.channel)))
+      places.peers.push_back(peer);
+  }
+  for (const NodeIx peer : places.peers) {
+    if (!membership_.up(peer) || !in_flight_.has_room(peer)) continue;
+    SignalMessage message{event.channel, event.signal};
+    if (membership_.understands(peer, Capability::addressed)) {
+      links_.send(peer, AddressedSignal{event.to, std::move(message)}, bytes_of(event.signal));
+    } else {
+      links_.send(peer, std::move(message), bytes_of(event.signal));
+    }
+    ++forwarded_[peer];
+  }
+  deliver_now(event.channel, std::move(event.signal), places.conn);
+}
+
+/// Only one connection gets it. Otherwise many connections with one name would make a fan-out that no budget limits.
+void Signals::deliver_now(const Channel& channel, Signal&& signal, ConnId conn) {
+  if (conn == 0) return;
+  ChannelSignals alone;
+  alone.channel = channel;
+  alone.sending.push_back({0, std::move(signal)});
+  deliver(alone, {conn}, 0);
 }
 
 void Signals::add(const Channel& channel, QueuedSignal&& next, std::uint64_t share) {

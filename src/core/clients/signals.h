@@ -9,6 +9,8 @@
 // A larger audience is served in parts of some hundred subscribers, and other channels between them. The channel whose
 // author's address has caused the fewest writes is next. All signals from one peer count for one address: the peer has
 // chosen fairly between its own clients.
+//
+// An addressed signal costs one write, so it does not wait. Presence knows where its recipient is.
 #pragma once
 
 #include <cstddef>
@@ -22,6 +24,7 @@
 #include "base/token_bucket.h"
 #include "core/clients/connections.h"
 #include "core/clients/fan_out.h"
+#include "core/clients/presence.h"
 #include "core/log/basics.h"
 #include "core/replication/in_flight.h"
 #include "inkmesh/event.h"
@@ -31,12 +34,14 @@ namespace inkmesh::core {
 
 class Signals : Basics {
  public:
-  Signals(const Basics& basics, Connections& connections, const InFlight& in_flight, const FanOut& fan_out);
+  Signals(const Basics& basics, Connections& connections, const InFlight& in_flight, const FanOut& fan_out,
+          Presence& presence);
 
   /// From a client of this node: goes to the other subscribers here, and to interested peers.
   void on_client(SignalSent& event);
   /// From a peer: goes to the subscribers here.
   void on_peer(NodeIx peer, const SignalMessage& message);
+  void on_peer(AddressedSignal& addressed);
 
   /// Signals of this node's clients that were sent to the peer.
   std::uint64_t forwarded(NodeIx peer) const {
@@ -73,6 +78,8 @@ class Signals : Basics {
   };
 
   void add(const Channel& channel, QueuedSignal&& next, std::uint64_t share);
+  void route(SignalSent& event);
+  void deliver_now(const Channel& channel, Signal&& signal, ConnId conn);
   void drop(ChannelSignals& signals, std::size_t at);
   std::int64_t start(ChannelSignals& signals);
   std::int64_t forward(const ChannelSignals& signals);
@@ -82,6 +89,7 @@ class Signals : Basics {
   Connections& connections_;
   const InFlight& in_flight_;
   const FanOut& fan_out_;
+  Presence& presence_;
   std::unordered_map<Channel, std::unique_ptr<ChannelSignals>> channels_;  ///< channels with signals
   FairQueue by_writes_;                                                    ///< the same, by writes
   std::size_t bytes_ = 0;                                                  ///< of all waiting signals

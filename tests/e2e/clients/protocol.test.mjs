@@ -296,6 +296,23 @@ suite('publish', () => {
     await refused(wire, { type: 'signal', channel, data: `${exactly}x` }, 'too_large');
   });
 
+  it('an addressed signal reaches only its recipient, and small ones count as less than others', async () => {
+    const channel = freshChannel();
+    const readers = await Promise.all([0, 0, 1, 1].map((node, i) => open(node, { hello: `reader${i}` })));
+    for (const reader of readers) {
+      reader.send({ type: 'subscribe', id: 1, channel });
+      await reader.next((message) => message.type === 'live' && message.complete);
+    }
+    for (const sender of [await open(0), await open(2)]) {
+      for (let data = 0; data < 300; ++data) sender.send({ type: 'signal', channel, to: `reader${2 * (data % 2)}`, data });
+      sender.send({ type: 'signal', channel, to: 'nobody', data: 'lost' });
+      sender.send({ type: 'signal', channel, data: 'for all' });
+      for (let data = 0; data < 300; ++data) assert.equal((await readers[2 * (data % 2)].next('signal')).data, data);
+      for (const reader of readers) assert.equal((await reader.next('signal')).data, 'for all');
+    }
+    await refused(readers[0], { type: 'signal', channel, to: ['reader1'], data: 1 }, 'bad_message');
+  });
+
   it('a frame of 512 KiB is accepted, one byte more closes with 1009', async () => {
     const wire = await open();
     const ping = '{"type":"ping"}';
