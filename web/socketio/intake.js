@@ -38,9 +38,8 @@ export class Intake {
     });
     const now = Date.now();
     this.reader.wholeSince = 1_000 * (now - RECENT_MS) + PENDING_US;
-    const subscription = exchange.subscribe({
-      since: 1_000 * (now - (disconnectionMs === undefined ? RECENT_MS : retentionMs)),
-    });
+    this.reader.since = 1_000 * (now - (disconnectionMs === undefined ? RECENT_MS : retentionMs));
+    const subscription = exchange.subscribe({ since: this.reader.since });
     subscription.on('strokes', (strokes) => this.#read(strokes, subscription._cursor));
     subscription.on('live', ({ complete }) => {
       this.isComplete ||= complete;

@@ -32,6 +32,8 @@ export class Reader {
    * awaited if the part's timestamp is at least this one.
    */
   wholeSince = 0;
+  /** The timestamp at which the subscription starts. */
+  since = 0;
   /** @type {Map<string, Sender>} The longest idle first. */
   #senders = new Map();
   /** @type {Map<Sender, Held>} */
@@ -113,11 +115,12 @@ export class Reader {
     while (held.parts.size > 0) {
       let part = held.parts.get(sender.next);
       if (!part) {
+        this.#dropLateCopies(held);
         part = [...held.parts.values()].reduce((a, b) => (a.n < b.n ? a : b));
         const { after, pending, ts } = part;
         const mayCome = (after && !(cursor[after[0]] >= after[1])) || (pending && ts >= this.wholeSince);
         if (mayCome && this.#now < held.since + HELD_MS_MAX && held.length < QUEUE_MAX) return;
-        if (mayCome || sender.next !== undefined) this.#listener.lost(part.from);
+        if (mayCome || (sender.next !== undefined && !(after?.[2] < this.since))) this.#listener.lost(part.from);
         sender.joiner.skipTo(part);
       }
       held.parts.delete(part.n);
@@ -126,6 +129,24 @@ export class Reader {
       this.#split(sender, part);
     }
     this.#held.delete(sender);
+  }
+
+  /**
+   * A node that hung stores what it had received when it resumes, with new timestamps. If the first copies are older than the
+   * subscription, the neighbours of such a part never come.
+   *
+   * @param {Held} held It keeps at least its last part.
+   */
+  #dropLateCopies(held) {
+    let first = 0;
+    for (const { n, after, pending } of held.parts.values()) {
+      if (after?.[2] < this.since) first = Math.max(first, pending > 0 ? n - pending : n);
+    }
+    for (const { n, text } of held.parts.values()) {
+      if (n >= first) continue;
+      held.parts.delete(n);
+      held.length -= text.length;
+    }
   }
 
   /** @param {Sender} sender @param {StoredPart} part */

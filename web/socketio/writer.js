@@ -18,13 +18,13 @@ const REFUSED_MS = 5_000; // a new token may allow the publish
  * @typedef {object} Part
  * @property {string} from The id of the process.
  * @property {number} n 1, 2, 3 and so on.
- * @property {[origin: string, seq: number]} [after] The stroke with the last acknowledged part.
+ * @property {[origin: string, seq: number, ts?: number]} [after] The stroke with the last acknowledged part. 0.3.0 gives no `ts`.
  * @property {number} [pending] The number of parts between that one and this one.
  * @property {number} [line] The number of lines that end before this part. Processes of 0.3.0 do not count them.
  * @property {boolean} [continues] The text begins within a line.
  * @property {string} text
  *
- * @typedef {import('./lines.js').Piece & {line: number, sentAt?: number, ack?: {origin?: string, seq?: number}}} Unacknowledged
+ * @typedef {import('./lines.js').Piece & {line: number, sentAt?: number, ack?: {origin?: string, seq?: number, ts?: number}}} Unacknowledged
  */
 
 /**
@@ -168,7 +168,7 @@ export class Writer {
     part.ack = ack;
     while (this.#window[0]?.ack) {
       const { ack: place, text } = this.#window.shift();
-      this.#after = place.origin ? [place.origin, place.seq] : undefined;
+      this.#after = place.origin ? [place.origin, place.seq, place.ts] : undefined;
       this.#windowLength -= text.length;
       ++this.#acknowledged;
       --this.#attempt.sent;
