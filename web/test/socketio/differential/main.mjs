@@ -1,0 +1,48 @@
+import { parseArgs } from 'node:util';
+import { GROUP, scriptOf } from './script.mjs';
+import { describe, shrink } from './shrink.mjs';
+import { play } from './stage.mjs';
+
+const USAGE = `Compares several Socket.IO servers with one, by random scripts.
+  --seed N        the first seed (0)
+  --seeds N       how many (1)
+  --adapter NAME  current, released or mixed (current, and mixed for every fifth seed)
+  --clusters N    how many run at once, each with ${GROUP} seeds (3)
+  --no-shrink     do not shrink the first failure`;
+
+const [text, flag] = [{ type: 'string' }, { type: 'boolean' }];
+const { values } = parseArgs({
+  options: { seed: text, seeds: text, adapter: text, clusters: text, 'no-shrink': flag, help: flag },
+});
+const [first, count, clusters] = [values.seed ?? 0, values.seeds ?? 1, values.clusters ?? 3].map(Number);
+const hasNumbers = [first, count - 1, clusters - 1].every((number) => Number.isInteger(number) && number >= 0);
+if (values.help || !hasNumbers || ![undefined, 'current', 'released', 'mixed'].includes(values.adapter)) {
+  console.log(USAGE);
+  process.exit(values.help ? 0 : 2);
+}
+
+const failed = [];
+function report(script, failure) {
+  failed.push([script, failure]);
+  console.log(describe(script, failure));
+}
+
+let [next, done] = [first, 0];
+async function work() {
+  while (next < first + count) {
+    const length = Math.min(GROUP - (next % GROUP), first + count - next);
+    const scripts = Array.from({ length }, () => scriptOf(next++, values.adapter));
+    await play(scripts, { failed: report });
+    console.log(`${(done += length)} seeds, ${failed.length} failed`);
+  }
+}
+await Promise.all(Array.from({ length: clusters }, work));
+
+if (failed.length > 0 && !values['no-shrink']) {
+  const { script, failure } = await shrink(...failed[0]);
+  const { steps, ...setup } = script;
+  console.log(`Shrunk to ${steps.length} steps:`);
+  for (const line of [setup, ...steps]) console.log(`  ${JSON.stringify(line)}`);
+  console.log(describe(script, failure));
+}
+process.exitCode = failed.length > 0 ? 1 : 0;
