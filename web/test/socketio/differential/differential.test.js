@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe as suite, test } from 'node:test';
+import { Reader } from '../../../socketio/reader.js';
 import { GROUP, scriptOf } from './script.mjs';
 import { describe } from './shrink.mjs';
 import { play } from './stage.mjs';
@@ -20,4 +21,21 @@ suite('several Socket.IO servers behave as one', { concurrency: true }, () => {
     assert.equal(scripts[0].steps[lateEvent.step].type, 'stop');
     assert.match(refusedClient.message, /several have .*refused.*recovered: false/);
   });
+});
+
+// Seed 20 finds this only with the right timing.
+test('a late copy from a node that hung neither blocks a new reader nor counts as a loss', () => {
+  function read(copy, predecessorTs) {
+    const got = [];
+    const reader = new Reader(300_000, { line: (_, line) => got.push(line), lost: () => got.push('lost') });
+    reader.since = 100;
+    const take = (part) => reader.take([{ from: 'sender-a', ts: 200, ...part }], { a: 9, b: 9 });
+    take({ ...copy, text: 'copy\n' });
+    take({ n: 12, after: ['b', 7, predecessorTs], text: 'new\n' });
+    return got;
+  }
+  assert.deepEqual(read({ n: 1 }, 90), ['copy', 'new']);
+  assert.deepEqual(read({ n: 5, after: ['a', 4, 50] }, 90), ['copy', 'new']);
+  assert.deepEqual(read({ n: 6, after: ['a', 4, 50], pending: 1 }, 90), ['new']);
+  assert.deepEqual(read({ n: 5, after: ['a', 4, 50] }, 110), ['copy', 'lost', 'new']);
 });
