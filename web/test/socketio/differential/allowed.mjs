@@ -37,3 +37,5 @@ export function valuesFor(parser) {
 //    A report that events wait is no difference, because they must still arrive.
 export const isTimeout = (error) => /timeout reached|timed out/.test(error.message);
 export const isDelayReport = (error) => /events for other servers wait|they wait in this process/.test(error.message);
+// Nor is a report that a fault has postponed the removal of expired events.
+export const isExpiryReport = (error) => /old events stay on the nodes until the next attempt/.test(error.message);

@@ -116,6 +116,7 @@ export class ManyServers extends World {
   #options(owner) {
     const onError = (error) => {
       if (owner.isKilled || allowed.isDelayReport(error)) return;
+      if (this.run.duringFault && allowed.isExpiryReport(error)) return;
       this.run.fail(new Difference('onError', `${owner.name}: ${error.message}`));
     };
     return { channel: this.#channel, onError };
