@@ -34,7 +34,8 @@ th,td{text-align:right;padding:4px 8px;border-bottom:1px solid var(--line);white
 th:first-child,td:first-child,.name{text-align:left}th{font-weight:600}code{font-size:12.5px}
 """
 
-COLUMNS = ("cpu_us_per_delivery", "memory_mib", "cpu_us_per_stroke", "loop_us_per_stroke", "machine_us_per_stroke",
+COLUMNS = ("cpu_us_per_delivery", "socketio_us_per_delivery",
+           "memory_mib", "cpu_us_per_stroke", "loop_us_per_stroke", "machine_us_per_stroke",
            "deliveries_per_s", "acks_per_s", "flushes_per_s", "written_kib_per_s", "written_bytes_per_stroke", "written_to_data", "disk_share",
            "disk_share_scattered", "disk_grouped", "disk_scattered", "disk_single", "latency_p50", "latency_p99",
            "latency_p999", "drawings_per_s", "cpu_us_per_drawing", "caught_up_per_s", "catchup_p50", "slow_caught_up_ms", "all_live_ms",

@@ -189,11 +189,12 @@ def _socketio(running, nodes):
 
 
 def socketio_on_inkmesh(binary: Path) -> Servers:
-    """Socket.IO with the adapter of web/socketio. Each server has an inkmesh node of its own, with the default rate of publishes."""
+    """Socket.IO with the adapter of web/socketio. The servers share up to three inkmesh nodes, which have the default rate of publishes."""
     return Servers('socketio-inkmesh', 'socketio', functools.partial(_socketio_inkmesh, Inkmesh(binary)))
 
 
-def _socketio_inkmesh(inkmesh: Inkmesh, running: Running, nodes: int) -> None:
+def _socketio_inkmesh(inkmesh: Inkmesh, running: Running, servers: int) -> None:
+    nodes = min(servers, 3)
     ports = _free_ports(3 * nodes)
     config = running.folder / 'cluster.yaml'
     config.write_text(inkmesh.config([HOST] * nodes, ports, running.folder, {'publish_per_s': 200}))
@@ -203,8 +204,8 @@ def _socketio_inkmesh(inkmesh: Inkmesh, running: Running, nodes: int) -> None:
         running.wait(f'ws{i + 1}', lambda i=i: Inkmesh.ready(f'ws://{HOST}:{ports[i]}'))
     running.link_ports = ports[:nodes] + ports[2 * nodes:]
     running.copies = nodes
-    _node_servers(running, nodes, 'socketio', [], path=SOCKETIO_PATH,
-                  own=[['--inkmesh', f'http://{HOST}:{port}'] for port in ports[:nodes]])
+    _node_servers(running, servers, 'socketio', [], path=SOCKETIO_PATH,
+                  own=[['--inkmesh', f'http://{HOST}:{ports[i % nodes]}'] for i in range(servers)])
 
 
 def _redis(running, appendonly=False):

@@ -109,6 +109,14 @@ Exit codes: 0 all runs are valid, also if goals are missed, 1 a run failed, 2 th
     return options
 
 
+def count_socketio(result: dict[str, Any]) -> None:
+    """For Socket.IO, adds the CPU time of its servers without Redis or the inkmesh nodes."""
+    figures = result["figures"]
+    if result.get("dialect") == "socketio" and figures.get("deliveries") and "servers" in figures:
+        own_us = sum(server["cpu_us"] for name, server in figures["servers"].items() if name.startswith("node"))
+        figures["socketio_us_per_delivery"] = own_us / figures["deliveries"]
+
+
 def contestants(options: argparse.Namespace) -> list[Servers]:
     chosen: list[Servers] = []
     for text in options.inkmesh or [str(ROOT / "build/release/inkmesh")]:
@@ -173,6 +181,7 @@ def check(result: dict[str, Any], running: Any, workload: Workload) -> None:
     """Adds what only the servers know. Other servers than inkmesh have no homes."""
     traffic.check(result, running, workload)
     disk.compare_with_data(result, running)
+    count_socketio(result)
     if running.homes is not None:
         disk.count_flushes(result, running.urls)
 

@@ -21,6 +21,7 @@ class Metric:
 
 METRICS = {
     "cpu_us_per_delivery": Metric("CPU of all servers, per delivery", "µs", ("cpu_us_per_delivery",)),
+    "socketio_us_per_delivery": Metric("CPU of the Socket.IO servers alone, per delivery", "µs", ("socketio_us_per_delivery",)),
     "cpu_us_per_stroke": Metric("CPU of all servers, per stroke", "µs", ("cpu_us_per_stroke",)),
     "loop_us_per_stroke": Metric("CPU of the nodes' loops, per stroke", "µs", ("loop_us_per_stroke",)),
     "machine_us_per_stroke": Metric("CPU of the machine less the generator, per stroke", "µs", ("machine_us_per_stroke",)),

@@ -4,6 +4,7 @@ import { positionOf } from './offsets.js';
 import { findSession, saveSession } from './sessions.js';
 
 const EVENT = 2; // the type of a packet in socket.io-parser
+const SLOW_MS = 250;
 
 /**
  * @typedef {import('socket.io-adapter').BroadcastOptions} BroadcastOptions
@@ -22,11 +23,12 @@ export class InkmeshAdapter extends Adapter {
     super(namespace);
     this.#member = member;
     member.attach(namespace.name, this);
+    if (namespace.name === '/' && member.shutdown.isClosed) member.reopen([]);
     this.on('create-room', (room) => member.roomCreated(namespace.name, room));
   }
 
   close() {
-    this.#member.detach(this.nsp.name, this);
+    return this.#member.detach(this.nsp.name, this);
   }
 
   serverCount() {
@@ -171,12 +173,20 @@ export class InkmeshAdapter extends Adapter {
       const position = positionOf(log.claimOf(pid));
       if (!position || !log.covers(position, pid) || socket.rooms.size === 0)
         throw new Error('it was lost while the middlewares ran');
-      for (const data of log.advance(position, this.nsp.name, [...socket.rooms], pid))
-        socket.packet({ type: EVENT, data });
+      for (const data of log.advance(position, this.nsp.name, [...socket.rooms], pid)) this.#replay(socket, data);
     } catch (error) {
       // The client learns from a new pid that it has not recovered.
       Object.assign(socket, { recovered: false, pid: randomBytes(15).toString('base64url') });
       settings.report('a session cannot be recovered', error);
+    }
+  }
+
+  /** An emitter may have sent a value that the parser refuses. No other client has got it either. @param {any} socket @param {any[]} data */
+  #replay(socket, data) {
+    try {
+      socket.packet({ type: EVENT, data });
+    } catch (error) {
+      this.#member.settings.report('an event cannot be replayed', error);
     }
   }
 
@@ -187,18 +197,16 @@ export class InkmeshAdapter extends Adapter {
     super.broadcast({ type: EVENT, data: log ? [...data, log.offset] : data }, options);
   }
 
-  /**
-   * Socket.IO drops a volatile event if the socket was written to in the same tick. Events of another server arrive in batches although
-   * they were sent apart, so they are dropped only for a client that has not taken the earlier ones.
-   *
-   * @param {any[]} data
-   * @param {BroadcastOptions} options
-   */
+  /** @param {any[]} data @param {BroadcastOptions} options */
   #deliverVolatile(data, options) {
-    /** @type {any} */ (this).apply(options, (/** @type {any} */ { id, conn: { transport } }) => {
-      if (!transport.writable && transport.socket?.bufferedAmount !== 0) options.except.add(id);
+    const { log } = this.#member;
+    const packet = { type: EVENT, nsp: this.nsp.name, data: log ? [...data, log.offset] : data };
+    const frames = this.nsp.server.encoder.encode(packet);
+    /** @type {any} */ (this).apply(options, (/** @type {any} */ socket) => {
+      if (isSlow(socket.conn)) return;
+      socket.notifyOutgoingListeners(packet);
+      socket.client.writeToEngine(frames, { preEncoded: true, compress: options.flags.compress });
     });
-    this.#deliver(data, options);
   }
 
   /** @param {any} packet @param {BroadcastOptions} options @returns {Message} */
@@ -221,4 +229,19 @@ function detailsOf({ id, handshake, rooms, data }) {
   const copy = { ...handshake };
   delete copy.sessionStore;
   return { id, handshake: copy, rooms: [...rooms], data };
+}
+
+/** @type {WeakMap<unknown[], number>} Engine.IO replaces a connection's buffer whenever its transport takes the packets. */
+const bufferedSince = new WeakMap();
+
+/**
+ * Socket.IO drops a volatile event while the previous write is under way. Events of another server arrive in batches although they were
+ * sent apart, so they are dropped only for a client that has not taken its packets for some time.
+ *
+ * @param {{writeBuffer: unknown[]}} connection
+ */
+function isSlow({ writeBuffer }) {
+  if (writeBuffer.length === 0) return false;
+  if (!bufferedSince.has(writeBuffer)) bufferedSince.set(writeBuffer, performance.now());
+  return performance.now() > bufferedSince.get(writeBuffer) + SLOW_MS;
 }

@@ -1,6 +1,6 @@
-// A message as one line of JSON: `[message]`, or `[message, [[path, base64], ...], [[path, packed], ...]]` with binary data and with values
+// A message as one line of JSON: `[message]`, or `[message, [[path, base64], ...], [[shared, path, packed], ...]]` with binary data and with values
 // that JSON would change. The paths are outside of the message, so no value of an application can be mistaken for one of these.
-// Servers of 0.3.0 ignore the second list.
+// In the second list, which servers of 0.3.0 ignore, a path continues the first `shared` keys of the one before.
 import { base64Of, pack, unpack } from './values.js';
 
 export const RESERVED_EVENTS = new Set([
@@ -25,6 +25,7 @@ export const RESERVED_EVENTS = new Set([
  * @property {{volatile?: boolean, compress?: boolean}} [flags] Of an event.
  * @property {number} [count] The sender's number of an event that recovery can repeat: 1, 2, 3 and so on.
  * @property {number} [request] The sender's number of a message that wants answers, and the same number in these.
+ * @property {number} [timeoutMs] How long the sender of a request waits.
  * @property {boolean} [isForOld] Only servers of 0.3.0 carry it out. The others get it over their links.
  * @property {string} [to] The process that an answer is for.
  * @property {'done' | 'absent' | 'failed' | 'client'} [result] Of an answer. `client`: an acknowledgement, which follows `done`.
@@ -34,7 +35,7 @@ export const RESERVED_EVENTS = new Set([
 
 /**
  * @typedef {import('./values.js').Parser} Parser
- * @typedef {{path: (string | number)[], binary: unknown[], packed: unknown[]}} Walk
+ * @typedef {{path: (string | number)[], binary: unknown[], packed: unknown[], last?: (string | number)[]}} Walk
  */
 
 /**
@@ -61,7 +62,9 @@ function detach(given, walk, values) {
   const { path } = walk;
   const packed = values && pack(given, values);
   if (packed) {
-    walk.packed.push([[...path], packed]);
+    const shared = path.findIndex((key, i) => key !== walk.last?.[i]);
+    walk.packed.push([shared, path.slice(shared), packed]);
+    walk.last = [...path];
     return jsonFormOf(given, walk);
   }
   if (given === null || typeof given !== 'object') return given;
@@ -118,7 +121,11 @@ export function decode(line, parser) {
       return Buffer.from(base64, 'base64');
     });
   }
-  for (const [path, value] of packed) replace(message, path, (old) => unpack(value, parser, old));
+  let path = [];
+  for (const [shared, rest, value] of packed) {
+    path = [...path.slice(0, shared), ...rest];
+    replace(message, path, (old) => unpack(value, parser, old));
+  }
   return message;
 }
 

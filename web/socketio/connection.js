@@ -8,6 +8,7 @@ import { InkmeshClient } from '../client/inkmesh_client.js';
 export const TICK_MS = 250;
 const PING_MS = 750; // of silence
 const SILENCE_MS = 2_000; // then the node counts as failed. Servers of 0.3.0 give this one up after 4 s
+const ABNORMAL_CLOSURE = 1006;
 const NEW_TOKEN_MS = 5_000; // a page rests for minutes after refusals, but a server cannot
 
 /**
@@ -101,6 +102,7 @@ export class Connection extends EventEmitter {
     const heard = () => (this.#silentMs = 0);
     socket.on('message', heard).on('pong', heard);
     socket.on('error', () => (this.#hasFailed = true));
+    socket.on('close', (code) => (this.#hasFailed ||= code === ABNORMAL_CLOSURE));
   }
 
   #startTicks() {

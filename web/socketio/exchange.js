@@ -49,6 +49,7 @@ export class Exchange {
           `the server ${id} has been out of reach for a minute. Requests leave out its clients until it returns`,
         );
     });
+    this.connection.on('changed', () => !this.connection.limits && this.servers.disturbed());
     this.connection.on('tick', () => {
       if (!this.presence?.isCurrent) return;
       this.servers.tick(TICK_MS, this.presence.unreachable);
@@ -85,11 +86,12 @@ export class Exchange {
    * @param {string} id
    * @param {string} line
    * @param {number} [after] It is handled after this many durable lines of this process. By default, after all so far.
+   * @param {number} [deadline] By performance.now(). It is dropped if it still waits then.
    * @returns {boolean} False if it is dropped, because too much waits.
    */
-  sendTo(id, line, after = this.writer.written) {
+  sendTo(id, line, after = this.writer.written, deadline = Infinity) {
     if (after > 0 && Date.now() > this.#probedAt + REMEMBERED_MS / 2) this.probe();
-    return this.links.write(id, this.servers.get(id)?.client, Inbox.numbered(after, line));
+    return this.links.write(id, this.servers.get(id)?.client, Inbox.numbered(after, line), deadline);
   }
 
   /** Stores a message that only servers of 0.3.0 carry out. @param {string} line */
@@ -133,6 +135,10 @@ export class Exchange {
   /** @param {import('../client/subscription.js').Subscription} subscription */
   #update({ present, total }) {
     const appeared = this.servers.update(present);
+    for (const id of appeared.filter((one) => this.servers.wasGivenUp(one)))
+      this.#settings.report(
+        `the server ${id} is back after it seemed dead. Requests have left out its clients meanwhile`,
+      );
     for (const id of appeared) this.links.resume(id, this.servers.get(id).client);
     this.hasOldServers = this.servers.ids.some((id) => this.servers.get(id).isOld);
     this.writer.mayPipeline = !this.hasOldServers;

@@ -19,16 +19,32 @@ export class LineQueue {
   taken = 0;
   /** @type {string[]} With their line breaks. Those before `#first` are taken. */
   #lines = [];
+  /** @type {Map<number, number>} By the numbers of the lines that have one, from 0. */
+  #deadlines = new Map();
   #first = 0;
   #offset = 0; // in the first line
 
-  /** @param {string} line @returns {boolean} False if the queue has no room for it. */
-  add(line) {
+  /** @param {string} line @param {number} [deadline] For expire(). @returns {boolean} False if the queue has no room for it. */
+  add(line, deadline = Infinity) {
     if (this.length + line.length >= QUEUE_MAX) return false;
     this.#lines.push(`${line}\n`);
     this.length += line.length + 1;
+    if (deadline < Infinity) this.#deadlines.set(this.added, deadline);
     ++this.added;
     return true;
+  }
+
+  /** Empties the lines whose deadline has passed, except the first, which may be on its way. @param {number} now */
+  expire(now) {
+    for (const [number, deadline] of this.#deadlines) {
+      if (number > this.taken) {
+        if (deadline > now) continue;
+        const at = this.#first + number - this.taken;
+        this.length -= this.#lines[at].length - 1;
+        this.#lines[at] = '\n';
+      }
+      this.#deadlines.delete(number);
+    }
   }
 
   /** @returns {Piece} */

@@ -93,13 +93,14 @@ export class Links {
    * @param {string} id
    * @param {string | undefined} address Its client name, if known. Otherwise the line waits for resume() or for a signal from it.
    * @param {string} line
+   * @param {number} [deadline] By performance.now(). It is dropped if it still waits then.
    * @returns {boolean} False if it is dropped, because too much waits.
    */
-  write(id, address, line) {
+  write(id, address, line, deadline) {
     const link = this.#linkOf(id, address);
     if (link.unacknowledged.length === 0 && link.queue.length === 0) link.idleMs = 0;
     this.#schedule(link);
-    return link.queue.add(line);
+    return link.queue.add(line, deadline);
   }
 
   /** The processes from which lines have come lately. */
@@ -142,7 +143,7 @@ export class Links {
     if (n === base && n > link.expected) link.joiner.skipTo({ continues, text });
     else if (n !== link.expected) return;
     link.expected = n + 1;
-    for (const line of link.joiner.add({ text })) if (line !== undefined) this.#received(from, line);
+    for (const line of link.joiner.add({ text })) if (line) this.#received(from, line);
   }
 
   /** @param {string} id @param {string | undefined} address */
@@ -203,6 +204,7 @@ export class Links {
     for (const link of this.#links.values()) {
       if (link.sent > 0) link.stalledMs += TICK_MS;
       if (link.stalledMs >= Math.max(RETRANSMIT_MS, link.idleMs / 4)) link.rewind();
+      link.queue.expire(performance.now());
       link.idleMs += TICK_MS;
       if (link.idleMs > IDLE_MS) this.#links.delete(link.id);
       else if (link.owesAck || this.#maySend(link)) this.#schedule(link);

@@ -63,7 +63,7 @@ export class Member {
     );
     this.shutdown = new Shutdown(exchange, settings.report, {
       announce: () => exchange.writer.write(encode({ type: 'closed' })),
-      hasRequests: () => this.#requests.size > 0,
+      requests: this.#requests,
     });
     if (settings.disconnectionMs === undefined) return;
     this.log = new RecoveryLog(settings, {
@@ -92,14 +92,13 @@ export class Member {
   }
 
   /** Closes after the last namespace. @param {string} nsp @param {import('./adapter.js').InkmeshAdapter} adapter */
-  detach(nsp, adapter) {
+  async detach(nsp, adapter) {
     if (this.#adapters.get(nsp) !== adapter) return;
     this.#adapters.delete(nsp);
-    // io.close() waits later. Meanwhile Socket.IO would accept clients that nobody serves.
-    if (this.#adapters.size === 0) void this.shutdown.close();
+    if (this.#adapters.size === 0) await this.shutdown.close();
   }
 
-  /** A client has connected, so the server runs, even if it had closed. @param {Iterable<import('socket.io').Namespace>} namespaces */
+  /** The server runs again after it has closed. @param {Iterable<import('socket.io').Namespace>} namespaces */
   reopen(namespaces) {
     for (const { name, adapter } of namespaces) this.attach(name, /** @type {any} */ (adapter));
     this.shutdown.isClosed = false;
@@ -151,10 +150,15 @@ export class Member {
   request(message, listener, timeoutMs = this.settings.timeoutMs) {
     const request = ++this.#lastRequest;
     const isEvent = message.type === 'event';
-    const line = encode({ ...message, request }, isEvent ? this.#parser : undefined);
+    const line = encode({ ...message, request, timeoutMs }, isEvent ? this.#parser : undefined);
     if (isEvent && !message.flags?.volatile) {
       this.write(line);
-      return this.#requests.open(request, timeoutMs, listener);
+      // A server that starts later may never read the event. It answers this instead.
+      const known = this.#exchange.servers.ids;
+      const ask = (/** @type {string} */ id) => {
+        if (!known.includes(id)) this.write(encode({ type: 'sync', request }));
+      };
+      return this.#requests.open(request, timeoutMs, { ...listener, ask });
     }
     this.shutdown.stayConnected();
     const exchange = this.#exchange;
@@ -272,7 +276,9 @@ export class Member {
     const adapter = ageMs > 0 ? undefined : this.#adapters.get(nsp);
     if (request) {
       const isOld = isStored && this.#intake.reader.linesOf(from) === undefined;
-      const answer = (result, data) => this.#answer({ type: 'answer', to: from, request, result, data }, type, isOld);
+      const deadline = performance.now() + (message.timeoutMs ?? Infinity);
+      const answer = (result, data) =>
+        this.#answer({ type: 'answer', to: from, request, result, data }, type, isOld, deadline);
       if (!adapter?.receive(message, answer) && ageMs < RECENT_MS) answer('absent');
     } else if (adapter?.hasAny(rooms)) {
       adapter.receive(message);
@@ -281,9 +287,15 @@ export class Member {
     }
   }
 
-  /** @param {Message} answer @param {Message['type']} type Of the request. @param {boolean} isOld Its sender reads only strokes. */
-  #answer(answer, type, isOld) {
-    const send = (/** @type {string} */ line) => (isOld ? this.write(line) : this.#exchange.sendTo(answer.to, line));
+  /**
+   * @param {Message} answer
+   * @param {Message['type']} type Of the request.
+   * @param {boolean} isOld Its sender reads only strokes.
+   * @param {number} deadline By performance.now(). Its sender no longer waits then.
+   */
+  #answer(answer, type, isOld, deadline) {
+    const send = (/** @type {string} */ line) =>
+      isOld ? this.write(line) : this.#exchange.sendTo(answer.to, line, undefined, deadline);
     this.shutdown.stayConnected();
     try {
       const values = type === 'event' ? this.#parser : type === 'fetch';

@@ -11,6 +11,8 @@
 
 /** The requests of this server that wait for answers. One succeeds only when every server of a current list has answered. */
 export class Requests {
+  /** How many have reached their time limit. */
+  timeouts = 0;
   /** @type {Map<number, Request>} By number. */
   #open = new Map();
   #list;
@@ -73,6 +75,7 @@ export class Requests {
     const { timer, listener } = this.#open.get(number);
     this.#open.delete(number);
     clearTimeout(timer);
+    if (missing !== 0) ++this.timeouts;
     try {
       listener.end(missing);
     } catch (error) {

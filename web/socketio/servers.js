@@ -1,17 +1,18 @@
 import { serverNamed } from './connection.js';
 
 // How long a server that has left without closing is awaited. It cannot have lost its node if that is up, so it must have died.
-const ALL_UP_MS = 3_000;
-const OWN_UP_MS = 10_000; // it may be trying the nodes that are down
+const CALM_WAIT_MS = 3_000; // if no node has failed since shortly before it left
+const SHORTLY_MS = 10_000;
+const WAIT_MS = 10_000; // it may be trying nodes that are down, or that are busy after their return
 const AWAITED_MS_MAX = 60_000; // it may have died together with its node
-const CLOSED_MAX = 1_000;
+const REMEMBERED_MAX = 1_000; // servers that have closed, or were given up
 
 /**
  * @typedef {object} Peer Another server.
  * @property {string} client Its name at the nodes.
  * @property {string} node Where it was last.
  * @property {boolean} isOld It has the adapter of 0.3.0.
- * @property {{ms: number, ownUpMs: number, allUpMs: number}} [absence] While presence does not list it.
+ * @property {{ms: number, ownUpMs: number}} [absence] While presence does not list it.
  */
 
 /** The other Socket.IO servers of the channel. A server counts until it has closed or died, not only while presence lists it. */
@@ -20,6 +21,9 @@ export class Servers {
   #known = new Map();
   /** @type {Set<string>} They have no clients, but connect again if their application still sends. */
   #closed = new Set();
+  /** @type {Set<string>} */
+  #givenUp = new Set();
+  #calmMs = Infinity; // since a node was last out of reach
   #ownId;
   #left;
 
@@ -60,7 +64,7 @@ export class Servers {
     for (const [id, peer] of this.#known) {
       if (present.has(id)) continue;
       if (this.#closed.has(id)) this.#remove(id, false);
-      else peer.absence ??= { ms: 0, ownUpMs: 0, allUpMs: 0 };
+      else peer.absence ??= { ms: 0, ownUpMs: 0 };
     }
     return appeared;
   }
@@ -70,8 +74,9 @@ export class Servers {
     for (const { client, node, absence } of absent) {
       const { id, isOld } = serverNamed(client);
       if (id === this.#ownId || this.#known.has(id) || this.#closed.has(id)) continue;
-      const [ms, ownUpMs, allUpMs] = [absence.ms, absence.ownUpMs, absence.allUpMs].map((value) => Number(value) || 0);
-      this.#known.set(id, { client, node, isOld, absence: { ms, ownUpMs, allUpMs } });
+      this.disturbed(); // this process does not know what happened then
+      const [ms, ownUpMs] = [absence.ms, absence.ownUpMs].map((value) => Number(value) || 0);
+      this.#known.set(id, { client, node, isOld, absence: { ms, ownUpMs } });
     }
   }
 
@@ -79,21 +84,31 @@ export class Servers {
   setClosed(id, isClosed) {
     this.#closed.delete(id);
     if (!isClosed) return;
-    this.#closed.add(id);
-    if (this.#closed.size > CLOSED_MAX) this.#closed.delete(this.#closed.values().next().value);
+    remember(this.#closed, id);
     if (this.#known.get(id)?.absence) this.#remove(id, false);
   }
 
   /** @param {number} ms For so long presence has been current. @param {string[]} unreachable The nodes whose clients it lacks. */
   tick(ms, unreachable) {
+    this.#calmMs = unreachable.length > 0 ? 0 : this.#calmMs + ms;
     for (const [id, { node, absence }] of this.#known) {
       if (!absence) continue;
       absence.ms += ms;
       absence.ownUpMs = unreachable.includes(node) ? 0 : absence.ownUpMs + ms;
-      absence.allUpMs = unreachable.length > 0 ? 0 : absence.allUpMs + ms;
-      const hasDied = absence.allUpMs >= ALL_UP_MS || absence.ownUpMs >= OWN_UP_MS;
+      const hasDied = absence.ownUpMs >= (this.#calmMs > absence.ms + SHORTLY_MS ? CALM_WAIT_MS : WAIT_MS);
+      if (hasDied) remember(this.#givenUp, id);
       if (hasDied || absence.ms >= AWAITED_MS_MAX) this.#remove(id, !hasDied);
     }
+  }
+
+  /** This process has lost its own node, so others may have lost theirs. */
+  disturbed() {
+    this.#calmMs = 0;
+  }
+
+  /** True once for a server that was wrongly taken for dead. @param {string} id */
+  wasGivenUp(id) {
+    return this.#givenUp.delete(id) && !this.#closed.has(id);
   }
 
   /** Forgets all servers, because nobody watches presence any more. */
@@ -106,4 +121,9 @@ export class Servers {
     this.#known.delete(id);
     this.#left(id, mayServe);
   }
+}
+
+/** @param {Set<string>} ids @param {string} id */
+function remember(ids, id) {
+  if (ids.add(id).size > REMEMBERED_MAX) ids.delete(ids.values().next().value);
 }

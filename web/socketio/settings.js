@@ -52,7 +52,14 @@ export function settingsOf(options, disconnectionMs) {
     disconnectionMs,
     report(text, cause) {
       const reason = cause instanceof Error ? `: ${cause.message}` : '';
-      onError(new Error(`inkmesh-socketio: ${text}${reason}`, { cause }));
+      try {
+        onError(new Error(`inkmesh-socketio: ${text}${reason}`, { cause }));
+      } catch (error) {
+        // It becomes an uncaught exception, but only after the rest of the batch has been delivered.
+        queueMicrotask(() => {
+          throw error;
+        });
+      }
     },
   };
 }

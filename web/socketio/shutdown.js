@@ -9,6 +9,7 @@ export class Shutdown {
   /** @type {Promise<void> | undefined} */
   #draining;
   #reportedLines = 0;
+  #earlierTimeouts = 0;
   #exchange;
   #report;
   #member;
@@ -16,7 +17,7 @@ export class Shutdown {
   /**
    * @param {import('./exchange.js').Exchange} exchange
    * @param {import('./settings.js').Settings['report']} report
-   * @param {{announce: () => void, hasRequests: () => boolean}} member `announce` tells the other servers that this one has closed.
+   * @param {{announce: () => void, requests: import('./requests.js').Requests}} member `announce` tells the other servers that this one has closed.
    */
   constructor(exchange, report, member) {
     this.#exchange = exchange;
@@ -45,11 +46,14 @@ export class Shutdown {
     if (!this.isClosed || this.#draining !== undefined) return;
     this.#exchange.connection.open();
     this.#member.announce();
+    this.#earlierTimeouts = this.#member.requests.timeouts;
     this.#draining = this.#drain();
   }
 
   get #isBusy() {
-    return !this.#exchange.writer.isIdle || this.#member.hasRequests();
+    // Requests that keep timing out would overlap forever.
+    const { size, timeouts } = this.#member.requests;
+    return !this.#exchange.writer.isIdle || (size > 0 && timeouts === this.#earlierTimeouts);
   }
 
   #reportUnsent = () => {

@@ -3,11 +3,12 @@ import { deserialize, serialize } from 'node:v8';
 
 const EVENT = 2; // the type of a packet in socket.io-parser
 /** @type {Set<unknown>} */
-const CLONED = new Set([Date, Map, Set, RegExp]);
+const CLONED = new Set([Map, Set, RegExp]);
 
 /**
  * @typedef {{Encoder: new () => any, Decoder: new () => any}} Parser A server's option `parser`.
- * @typedef {string | (string | [base64: string])[]} Packed A structured clone in base64, or the frames of a parser.
+ * @typedef {{odd: string} | {bigint: string} | {date: string} | {clone: string} | (string | [base64: string])[]} Packed A list has the
+ *     frames of a parser.
  */
 
 /** @param {ArrayBuffer | ArrayBufferView} binary */
@@ -30,11 +31,17 @@ export function pack(value, how) {
       type === 'number' ? !Number.isFinite(value) || Object.is(value, -0) : type === 'bigint' || type === 'undefined';
     if (!isOdd) return undefined;
     if (type === 'bigint' && how !== true) framesOf(value, how); // throws at the sender unless the parser carries it
-    return base64Of(serialize(value));
+    return type === 'bigint' ? { bigint: `${value}` } : { odd: value === 0 ? '-0' : `${value}` };
   }
   const kind = value && Object.getPrototypeOf(value)?.constructor;
   if (!kind || kind === Object || kind === Array || kind === Buffer) return undefined;
-  return how !== true ? framesOf(value, how) : CLONED.has(kind) ? base64Of(serialize(value)) : undefined;
+  if (how !== true) return framesOf(value, how);
+  if (kind === Date) return { date: `${value.getTime()}` };
+  try {
+    return CLONED.has(kind) ? { clone: base64Of(serialize(value)) } : undefined;
+  } catch {
+    return undefined; // it has functions or timers, which mean nothing at another server. JSON leaves them out
+  }
 }
 
 /** @param {unknown} value @param {Parser} parser @returns {Packed} */
@@ -49,7 +56,10 @@ function framesOf(value, { Encoder }) {
  * @param {unknown} json What JSON has made of the value, which is right for a server with the default parser.
  */
 export function unpack(packed, parser, json) {
-  if (typeof packed === 'string') return deserialize(Buffer.from(packed, 'base64'));
+  if ('odd' in packed) return packed.odd === 'undefined' ? undefined : Number(packed.odd);
+  if ('bigint' in packed) return BigInt(packed.bigint);
+  if ('date' in packed) return new Date(Number(packed.date));
+  if ('clone' in packed) return deserialize(Buffer.from(packed.clone, 'base64'));
   if (!parser) return json;
   let value = json;
   const decoder = new parser.Decoder();

@@ -1,6 +1,6 @@
 import { InkmeshError, isTemporary } from '../client/errors.js';
 import { TICK_MS } from './connection.js';
-import { LineQueue } from './lines.js';
+import { LineQueue, QUEUE_MAX } from './lines.js';
 import { Pacer } from './pacer.js';
 
 const WINDOW_PARTS = 256; // without an acknowledgement
@@ -84,7 +84,7 @@ export class Writer {
   /** @param {string} line @returns {boolean} False if it is dropped, because too much waits. */
   write(line) {
     if (!this.#queue.add(line)) {
-      const isNews = !this.#isFull;
+      const isNews = !this.#isFull || line.length >= QUEUE_MAX;
       this.#isFull = true;
       if (isNews) this.#settings.report('64 MiB would wait for the nodes: other servers miss events');
       return false;

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { EventEmitter } from 'node:events';
 import { test } from 'node:test';
 import { decode, encode } from '../socketio/codec.js';
+import { LineQueue } from '../socketio/lines.js';
 import { Links } from '../socketio/links.js';
 import { positionOf } from '../socketio/offsets.js';
 import { Reader, isPart } from '../socketio/reader.js';
@@ -109,6 +110,15 @@ test('a server that has vanished is given up soon only if its node is up', () =>
     servers.tick(1, unreachable);
     assert.deepEqual([servers.ids, left], [[], [[B, mayServe]]]);
   }
+});
+
+test('after an outage of all nodes, a server gets more time to return', () => {
+  const servers = new Servers(A, assert.fail);
+  servers.update([{ client: `socketio:${B}.2`, node: 'ws2' }]);
+  servers.disturbed();
+  servers.update([]);
+  servers.tick(9_999, []);
+  assert.deepEqual(servers.ids, [B]);
 });
 
 test('links deliver each line once and in order while signals are lost, repeated and reordered', async () => {
@@ -238,6 +248,27 @@ test('a session belongs to its namespace, expires, and is not brought back by a 
   assert.equal(log.session('/', 'free').state.sid, 'free');
   pass(2 * MINUTE + 1);
   assert.equal(log.session('/', 'free'), undefined);
+});
+
+test('values that JSON would change survive, in proportion to their size', () => {
+  const data = [
+    new Date(7),
+    new Map([[1n, /x/g]]),
+    { none: undefined, ['k'.repeat(2_000)]: Array(500).fill(-0) },
+    NaN,
+    2n,
+  ];
+  const line = encode({ type: 'answer', data }, true);
+  assert.deepEqual(decode(line).data, data);
+  assert.ok(line.length < 20_000);
+  assert.deepEqual(decode(encode({ type: 'answer', data: new Map([['timer', () => {}]]) }, true)).data, {});
+});
+
+test('answers that nobody waits for any more leave the queue', () => {
+  const queue = new LineQueue();
+  for (const [line, deadline] of [['begun', 1], ['late', 1], ['awaited', 3], ['always']]) queue.add(line, deadline);
+  queue.expire(2);
+  assert.deepEqual([queue.take().text, queue.length], ['begun\n\nawaited\nalways\n', 0]);
 });
 
 test('wrong options are named', () => {

@@ -55,6 +55,18 @@ test('what a server sends during and after io.close() arrives, and its process e
   const hasty = await runClosingServer(application, `io.close(() => io.emit('event', 'too late') && process.exit());`);
   await arrived([client], 'request');
   assert.match(hasty.stderr, /may miss the last events/);
+
+  await runClosingServer(application, `io.emit('event', 'own way'); await io.of('/').adapter.close(); process.exit();`);
+  await arrived([client], 'own way');
+});
+
+test('a server that has closed counts again when it gets the adapter again', async (t) => {
+  const { application, a, b } = await twoServers(t);
+  await b.close();
+  await application.acquainted([a]);
+  b.adapter(b.adapter()).on('ask', (answer) => answer('here'));
+  await application.acquainted([a, b]);
+  assert.deepEqual(await a.serverSideEmitWithAck('ask'), ['here']);
 });
 
 test('requests, answers and volatile events reach no disk, and large answers leave room for events', async (t) => {
