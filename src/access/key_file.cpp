@@ -23,7 +23,6 @@ namespace {
 
 using namespace std::string_view_literals;
 
-constexpr std::size_t kFoundMax = 100;
 /// Enough for a certificate in a JWK in a JWKS that is stored as base64.
 constexpr unsigned kNestingMax = 8;
 constexpr unsigned kJsonDepthMax = 16;
@@ -110,6 +109,20 @@ auto from_der(std::string_view der, Decode decode) {
   return std::unique_ptr<std::remove_pointer_t<decltype(object)>, Freed<Free>>(object);
 }
 
+/// Removes a certificate from the beginning of `der`. Null: there is none. In `BEGIN TRUSTED CERTIFICATE` it is followed by the
+/// purposes for which it is trusted or rejected.
+CertificatePtr take_certificate(std::string_view& der) {
+  const auto* const begin = reinterpret_cast<const unsigned char*>(der.data());
+  for (const auto decode : {d2i_X509_AUX, d2i_X509}) {
+    const unsigned char* end = begin;
+    if (CertificatePtr certificate{decode(nullptr, &end, static_cast<long>(der.size()))}) {
+      der.remove_prefix(static_cast<std::size_t>(end - begin));
+      return certificate;
+    }
+  }
+  return nullptr;
+}
+
 /// PKCS#1, as in `BEGIN RSA PUBLIC KEY`.
 EVP_PKEY* d2i_rsa_public_key(EVP_PKEY** key, const unsigned char** at, long size) {
   return d2i_PublicKey(EVP_PKEY_RSA, key, at, size);
@@ -147,7 +160,7 @@ class KeyReader {
     file_.has_unusable_public_key = file_.has_unusable_public_key || is_public;
   }
   static void add(std::vector<FoundKey>& keys, FoundKey&& key) {
-    if (key.key && keys.size() < kFoundMax) keys.push_back(std::move(key));
+    if (key.key) keys.push_back(std::move(key));
   }
   void add_key_of(const CertificatePtr& certificate, const std::string& id) {
     add(file_.public_keys, {KeyPtr(X509_get_pubkey(certificate.get())), id, {}});
@@ -160,9 +173,10 @@ class KeyReader {
       add(file_.public_keys, {key_of_point("P-256", der), id, {}});
     } else if (der.substr(0, 1) != "\x30") {  // every other form is a SEQUENCE of ASN.1
       return false;
-    } else if (CertificatePtr certificate = from_der<X509_free>(der, d2i_X509)) {
+    } else if (CertificatePtr certificate = take_certificate(der)) {
       if (!is_in_chain) add_key_of(certificate, id);
-      if (file_.certificates.size() < kFoundMax) file_.certificates.push_back(std::move(certificate));
+      for (; certificate; certificate = take_certificate(der))
+        file_.certificates.push_back(std::move(certificate));
     } else if (KeyPtr general = from_der<EVP_PKEY_free>(der, d2i_PUBKEY)) {
       add(file_.public_keys, {std::move(general), id, {}});
     } else if (KeyPtr rsa = from_der<EVP_PKEY_free>(der, d2i_rsa_public_key)) {
@@ -232,12 +246,12 @@ class KeyReader {
     if (contains(label, "PARAMETERS") || contains(label, "CRL")) return;
     if (contains(block.substr(0, end), "ENCRYPTED")) return note(kWithPassword, false);
     const auto der = end == std::string_view::npos ? std::nullopt : decode_any_base64(unwrapped(block.substr(0, end)));
-    const std::size_t certificates_before = file_.certificates.size();
+    const auto found = [this] { return file_.certificates.size() + file_.public_keys.size(); };
+    const std::size_t found_before = found();
     if (!der || !read_der(*der, id, true)) note(kDamaged, !contains(label, "PRIVATE"));
-    if (contains(label, "CERTIFICATE") && !contains(label, "REQUEST") &&
-        file_.certificates.size() == certificates_before) {
-      file_.has_damaged_certificate = true;
-    }
+    const bool is_needed = (contains(label, "CERTIFICATE") && !contains(label, "REQUEST")) ||
+                           contains(label, "PKCS7") || contains(label, "PUBLIC KEY");
+    if (is_needed && found() == found_before) file_.is_incomplete = true;
   }
 
   /// Tries each run of base64 or hex, so that quotes, `NAME=` and XML around it do not matter.
@@ -306,6 +320,7 @@ class KeyReader {
   void read_object(std::string_view object, unsigned nesting) {
     JwkMembers members;
     for_each_member(object, [&members](const std::string& name, const wire::JsonSlice& value) {
+      if (value.kind == wire::JsonKind::null) return;
       // Of the list x5c only the first string counts: the others are certificates of issuers.
       const bool is_string = value.kind == wire::JsonKind::string;
       if (is_string || name == "x5c" || name == "key_ops") {
@@ -320,7 +335,7 @@ class KeyReader {
   void read_jwk(JwkMembers& members) {
     if (members["kty"] == "oct") {
       const auto secret = decode_any_base64(members["k"]);
-      if (secret && file_.secrets.size() < kFoundMax) file_.secrets.push_back(*secret);
+      if (secret) file_.secrets.push_back(*secret);
       return;
     }
     const bool is_private = members.count("d") != 0;
@@ -373,6 +388,16 @@ KeyFile parse_key_file(std::string_view contents) {
   KeyReader reader;
   reader.read(contents, {}, 0);
   return reader.take();
+}
+
+std::string shown_path(const std::string& path) {
+  constexpr std::size_t secret_bytes_min = 32;
+  // Base64 has slashes, too. But a relative path seldom has both digits and capitals, and no extension.
+  const auto has = [&path](const char* any) { return path.find_first_of(any) != std::string::npos; };
+  const bool is_encoded = has("+=") || (path[0] != '/' && has("0123456789") && has("ABCDEFGHIJKLMNOPQRSTUVWXYZ"));
+  const std::string name = is_encoded ? path : path.substr(path.rfind('/') + 1);
+  const bool may_be_secret = has("\n\"") || (name.size() >= secret_bytes_min && !contains(name, "."));
+  return may_be_secret ? "a file whose name looks like a secret (save the secret in a file, and name that)" : path;
 }
 
 std::string describe(const EVP_PKEY* key) {

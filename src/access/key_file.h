@@ -27,7 +27,8 @@ struct KeyFile {
   /// A part that was recognized and cannot be used, with the remedy: "a PKCS#12 archive. Extract ...". Empty: none.
   std::string unusable;
   bool has_unusable_public_key = false;
-  bool has_damaged_certificate = false;
+  /// A certificate or a public key in PEM could not be read, so the rest is not all that the file was meant to say.
+  bool is_incomplete = false;
 
   /// True if the file has a public key, usable or not, and nothing that is secret.
   bool is_public() const;
@@ -35,8 +36,11 @@ struct KeyFile {
   std::string description() const;
 };
 
-/// Reads at most 100 keys and 100 certificates. Does not throw for any contents.
+/// Reads all keys and certificates: read_file() limits their number. Does not throw for any contents.
 KeyFile parse_key_file(std::string_view contents);
+
+/// The name of a missing file, for a message. It is left out if it may be the secret or the key that belongs into the file.
+std::string shown_path(const std::string& path);
 
 /// "a 2048-bit RSA key".
 std::string describe(const EVP_PKEY* key);

@@ -43,10 +43,13 @@ std::string read_file(const std::string& path) {
   constexpr std::size_t kFileBytesMax = std::size_t{1} << 20;
   errno = 0;
   std::ifstream in(path, std::ios::binary);
-  std::string text(kFileBytesMax, '\0');
+  std::string text(kFileBytesMax + 1, '\0');
   in.read(text.data(), static_cast<std::streamsize>(text.size()));
-  if (!in.eof())
-    throw file_error(path, errno != 0 ? "cannot be read: " + std::string(std::strerror(errno)) : "too long");
+  if (in) throw file_error(path, "too long: a file with keys or certificates may have at most 1 MiB");
+  if (!in.eof()) {
+    const std::string reason = std::strerror(errno);
+    throw file_error(shown_path(path), "cannot be read: " + reason);
+  }
   text.resize(static_cast<std::size_t>(in.gcount()));
   return text;
 }

@@ -55,6 +55,8 @@ class Members {
       if (!scanner.value(slice)) break;
       members_.emplace_back(text_of(key), slice);
     }
+    if (scanner.too_deep())
+      fail(what + " has a value that is nested more than " + std::to_string(kDepthMax) + " levels deep");
     if (scanner.fault() != nullptr || !scanner.end()) fail(what + " is not valid JSON");
   }
 
@@ -73,6 +75,14 @@ class Members {
     return {};
   }
 
+  /// As text(), for a value that revocations name, and that therefore must not get lost.
+  std::string identifier(std::string_view name) {
+    std::string value = text(name);
+    if (error_.empty() && value.empty() && has(name) && !wire::unescape(find(name)->text))
+      fail(std::string(name) + " is not valid Unicode: it has half of a surrogate pair");
+    return value;
+  }
+
  protected:
   void fail(std::string error) {
     if (error_.empty()) error_ = std::move(error);
@@ -81,13 +91,13 @@ class Members {
   static std::string text_of(std::string_view quoted) {
     return wire::unescape(quoted).value_or(std::string());
   }
-  /// Of two members with one name, parsers take different ones. So neither counts.
+  /// Of two members with one name, parsers take different ones. So neither counts. Serializers write null for an absent value.
   const wire::JsonSlice* find(std::string_view name) {
     const auto has_name = [&](const auto& member) { return member.first == name; };
     const auto found = std::find_if(members_.begin(), members_.end(), has_name);
     if (found == members_.end()) return nullptr;
     if (std::any_of(found + 1, members_.end(), has_name)) fail("the token has " + std::string(name) + " twice");
-    return &found->second;
+    return found->second.kind == wire::JsonKind::null ? nullptr : &found->second;
   }
 
  private:
@@ -128,6 +138,11 @@ class Claims : public Members {
  public:
   explicit Claims(std::string_view json) : Members(json, "the token's payload") {}
 
+  /// Without its key and its digests.
+  Token token() {
+    return {identifier("jti"), user(), rights(), rooms(), seconds("iat"), seconds("exp")};
+  }
+
   /// Some libraries write fractions of a second.
   std::int64_t seconds(std::string_view name) {
     constexpr double max = 253'402'300'800;  // the year 10000
@@ -135,7 +150,8 @@ class Claims : public Members {
     if (slice == nullptr) return 0;
     const double value = slice->kind == wire::JsonKind::number ? std::atof(std::string(slice->text).c_str()) : -1;
     if (value >= 0 && value <= max) return static_cast<std::int64_t>(std::floor(value));
-    fail(std::string(name) + " must be a time in seconds since 1970");
+    fail(std::string(name) + " must be a time in seconds since 1970" +
+         (value > max ? ", not in milliseconds" : ", as a number"));
     return 0;
   }
 
@@ -178,6 +194,7 @@ class Claims : public Members {
   template <typename Fault>
   std::shared_ptr<const Rights> rights_in(const std::string& member, const Fault& fault) {
     auto rights = std::make_shared<Rights>();
+    if (find(member)->text == "[]") return rights;  // an empty map of PHP
     wire::JsonScanner scanner(find(member)->text, kDepthMax);
     if (!scanner.begin_object()) fail(member + R"( must be an object such as {"drawing_abc":"write"})");
     std::string_view key;
@@ -195,9 +212,8 @@ class Claims : public Members {
     return rights;
   }
 
- public:
   UserPtr user() {
-    User user{text("sub"), text("name"), text("color")};
+    User user{identifier("sub"), text("name"), text("color")};
     if (user.id.empty() || !error().empty()) return nullptr;
     user.name = shortened(user.name, kUserNameBytesMax);
     if (!valid_user(user.id)) fail("sub must be 1 to 128 bytes without control characters");
@@ -206,6 +222,10 @@ class Claims : public Members {
     return std::make_shared<const User>(std::move(user));
   }
 };
+
+std::string token_too_long() {
+  return "the token is longer than " + std::to_string(kTokenBytesMax) + " bytes";
+}
 
 /// 12 of the characters that clients' names may have.
 std::string name_suffix(std::string_view user) {
@@ -252,7 +272,7 @@ TokenChecker::TokenChecker(const AuthSettings& settings, std::shared_ptr<const R
 }
 
 std::variant<TokenPtr, std::string> TokenChecker::check(const std::string& text, std::int64_t now_s) const {
-  if (text.size() > kTokenBytesMax) return "the token is longer than " + std::to_string(kTokenBytesMax) + " bytes";
+  if (text.size() > kTokenBytesMax) return token_too_long();
   const auto jws = parse_jws(text);
   if (!jws) {
     const std::string mistake(why_no_jws(text));
@@ -283,13 +303,7 @@ bool TokenChecker::has_signed(const std::string& text) const {
 std::variant<TokenPtr, std::string> TokenChecker::check_claims(std::string_view json, std::uint64_t signed_by,
                                                                std::int64_t now_s) const {
   Claims claims(json);
-  auto token = std::make_shared<Token>();
-  token->id = claims.text("jti");
-  token->issued_s = claims.seconds("iat");
-  token->expires_s = claims.seconds("exp");
-  token->user = claims.user();
-  token->rights = claims.rights();
-  token->rooms = claims.rooms();
+  auto token = std::make_shared<Token>(claims.token());
   token->key = signed_by;
   if (!token->id.empty()) token->id_digest = id_digest(token->id);
   if (token->user != nullptr) token->user_digest = user_digest(token->user->id);
@@ -344,6 +358,14 @@ std::string sign_token(const std::string& claims, TokenAlgorithm algorithm, cons
   if (found.signature.algorithm() != algorithm)
     throw std::runtime_error("this is no key for " + std::string(name_of(algorithm)));
   return sign_token(claims, found.signature, id);
+}
+
+std::string why_malformed(const std::string& token) {
+  if (token.size() > kTokenBytesMax) return token_too_long();
+  const Jws jws = parse_jws(token).value();
+  Claims claims(jws.payload);
+  claims.token();
+  return claims.error();
 }
 
 std::variant<Access, std::string> access_with(const TokenChecker* tokens, const std::optional<std::string>& token,

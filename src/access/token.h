@@ -124,6 +124,9 @@ std::string sign_token(const std::string& claims, const SignatureKey& key, const
 std::string sign_token(const std::string& claims, TokenAlgorithm algorithm, const std::string& key,
                        const std::string& id);
 
+/// Why nodes refuse a result of sign_token(), whatever their keys and the time are. Empty: for no such reason.
+std::string why_malformed(const std::string& token);
+
 /// The rights of a client with this token, or without one; or the reason why it may do nothing. `tokens`: null without
 /// `auth`.
 std::variant<Access, std::string> access_with(const TokenChecker* tokens, const std::optional<std::string>& token,

@@ -14,6 +14,8 @@ namespace inkmesh::access {
 namespace {
 
 constexpr std::size_t kSecretBytesMin = 32;
+/// In one file. A token without a kid is checked with each of them.
+constexpr std::size_t kKeysOfFileMax = 100;
 
 /// Nothing if tokens cannot use the key.
 std::optional<TokenAlgorithm> algorithm_of(const FoundKey& found) {
@@ -87,6 +89,10 @@ std::vector<TokenKey> checking_secrets(const std::string& contents, const KeyFil
 
 std::vector<TokenKey> checking_keys(TokenAlgorithm algorithm, const std::string& contents) {
   KeyFile file = parse_key_file(contents);
+  if (const std::size_t count = file.public_keys.size() + file.secrets.size(); count > kKeysOfFileMax) {
+    throw std::runtime_error("expected at most " + std::to_string(kKeysOfFileMax) + " keys in a file, found " +
+                             std::to_string(count) + ". Remove those that sign no tokens for this cluster");
+  }
   if (algorithm == TokenAlgorithm::hs256) return checking_secrets(contents, file);
   if (!file.private_keys.empty() || contents.find("PRIVATE KEY") != std::string::npos) {
     throw std::runtime_error(
@@ -95,7 +101,7 @@ std::vector<TokenKey> checking_keys(TokenAlgorithm algorithm, const std::string&
   }
   if (!file.secrets.empty())
     throw std::runtime_error("expected only public keys, found a secret for HS256. Put it in a file of its own");
-  if (file.public_keys.empty()) {
+  if (file.public_keys.empty() || file.is_incomplete) {
     throw std::runtime_error("expected a public key or a certificate in PEM, DER, base64, JWK or JWKS, found " +
                              file.description());
   }

@@ -42,14 +42,11 @@ WebhookSecrets load_webhook_secrets(const std::string& path) {
 
 std::shared_ptr<X509_STORE> load_authorities(const std::string& path) {
   const KeyFile file = parse_key_file(read_file(path));
-  if (file.has_damaged_certificate) throw std::runtime_error(path + ": has a damaged certificate");
-  if (file.certificates.empty())
+  if (file.certificates.empty() || file.is_incomplete)
     throw std::runtime_error(path + ": expected certificates as PEM, found " + file.description());
   const OwnErrors none_left;
   std::shared_ptr<X509_STORE> store(X509_STORE_new(), X509_STORE_free);
   if (!store) throw std::bad_alloc();
-  // An intermediate authority is enough, as for curl.
-  X509_STORE_set_flags(store.get(), X509_V_FLAG_PARTIAL_CHAIN);
   for (const CertificatePtr& certificate : file.certificates) {
     if (X509_STORE_add_cert(store.get(), certificate.get()) != 1)
       throw std::runtime_error(path + ": " + openssl_error());

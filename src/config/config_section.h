@@ -48,6 +48,10 @@ inline std::string shown(const YAML::Node& value) {
   if (value.IsNull()) return "nothing";
   if (value.IsSequence()) return value.size() == 0 ? "an empty list" : "a list";
   if (value.IsMap()) return value.size() == 0 ? "an empty map" : "a map";
+  // The second mark begins each private Ed25519 key in base64.
+  for (const char* mark : {"PRIVATE KEY", "MC4CAQAwBQYDK2Vw", "whsec_"}) {
+    if (value.Scalar().find(mark) != std::string::npos) return "a secret, which belongs in a file of its own";
+  }
   constexpr std::size_t kShownBytesMax = 60;
   std::string text = value.Scalar().substr(0, kShownBytesMax);
   std::replace_if(
@@ -58,9 +62,12 @@ inline std::string shown(const YAML::Node& value) {
 /// `advice`: a sentence without its period; empty: none.
 inline void refuse(const Entry& entry, const std::string& expected, Mistakes& mistakes,
                    const std::string& advice = {}) {
+  constexpr std::size_t secret_bytes_min = 32;
+  const bool may_be_secret = (entry.key == "auth" || entry.key.rfind("auth.keys", 0) == 0) && entry.value.IsScalar() &&
+                             entry.value.Scalar().size() >= secret_bytes_min;
+  const std::string found = may_be_secret ? "a text that may be a secret" : shown(entry.value);
   mistakes.push_back(
-      {entry.line, entry.key,
-       "expected " + expected + ", found " + shown(entry.value) + (advice.empty() ? "" : ". " + advice)});
+      {entry.line, entry.key, "expected " + expected + ", found " + found + (advice.empty() ? "" : ". " + advice)});
 }
 
 /// Reads one map. finish() reports the keys that were not asked for.

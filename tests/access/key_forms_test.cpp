@@ -24,6 +24,7 @@
 #include "access/tls.h"
 #include "access/token.h"
 #include "access/token_keys.h"
+#include "access/webhook_keys.h"
 
 namespace inkmesh::access::key_forms_test {
 namespace {
@@ -412,6 +413,59 @@ TEST_F(KeyForms, TlsNamesWhatItFindsInsteadOfItsFiles) {
   EXPECT_THAT(tls_verdict(certificate + certificate.substr(0, 100), key), HasSubstr("cut off"));
   EXPECT_THAT(tls_verdict(rsa().certificate_pem() + certificate, key), HasSubstr("own certificate first"));
   EXPECT_THAT(tls_verdict(certificate, ec.private_pem(EVP_aes_128_cbc())), HasSubstr("with a password"));
+}
+
+TEST_F(KeyForms, EachAuthorityOfABundleCountsUnlessItIsRejected) {
+  const auto trust_in_last = [this](const std::string& bundle) {
+    WebhookSettings hook;
+    hook.secret_file = file("whsec_" + std::string(32, 'A'));
+    hook.ca_file = file(bundle, "bundle");
+    return outcome([&] {
+      const WebhookKeys keys = load_webhook_keys(hook);
+      const std::unique_ptr<X509_STORE_CTX, Freed<X509_STORE_CTX_free>> check(X509_STORE_CTX_new());
+      const KeyFile shown = parse_key_file(ec.certificate_pem());
+      X509_STORE_CTX_init(check.get(), keys.authorities.get(), shown.certificates.at(0).get(), nullptr);
+      X509_STORE_CTX_set_default(check.get(), "ssl_server");
+      if (X509_verify_cert(check.get()) != 1)
+        throw std::runtime_error(X509_verify_cert_error_string(X509_STORE_CTX_get_error(check.get())));
+    });
+  };
+  std::string bundle;
+  for (int n = 0; n < 150; ++n)
+    bundle += "# An authority\n" + rsa().certificate_pem();
+  bundle += ec.certificate_pem();
+  bundle.resize(std::size_t{1} << 20, '\n');
+  EXPECT_EQ(trust_in_last(bundle), "accepted");
+  EXPECT_THAT(trust_in_last(bundle + "\n"), HasSubstr("at most 1 MiB"));
+  EXPECT_EQ(trust_in_last(rsa().certificate_der() + ec.certificate_der()), "accepted");
+  EXPECT_THAT(trust_in_last(ec.certificate_pem() + bundle.substr(0, 200)), HasSubstr("cut off"));
+  X509_add1_reject_object(ec.certificate.get(), OBJ_nid2obj(NID_server_auth));
+  EXPECT_EQ(trust_in_last(written([this](BIO* out) { PEM_write_bio_X509_AUX(out, ec.certificate.get()); })),
+            "certificate rejected");
+}
+
+TEST_F(KeyForms, NoKeyForTokensIsLeftOutSilently) {
+  const std::string other = curve().public_pem();
+  std::string others;
+  for (int n = 0; n < 99; ++n)
+    others += other;
+  const auto with = [this](const std::string& contents) {
+    return verdict(TokenAlgorithm::es256, contents, ec.token());
+  };
+  EXPECT_EQ(with(others + ec.public_pem()), "accepted");
+  EXPECT_THAT(with(others + other + ec.public_pem()), HasSubstr("at most 100 keys in a file, found 101"));
+  EXPECT_THAT(with(other + ec.public_pem().substr(0, 100)), HasSubstr("cut off"));
+  EXPECT_EQ(with(ec.jwk(R"(,"key_ops":null,"x5c":null,"d":null,"alg":null,"use":null)")), "accepted");
+}
+
+TEST_F(KeyForms, ASecretInPlaceOfItsFileIsNotRepeated) {
+  const std::string base64_secret = "q8Zr/0Lx1mN4tYb7/Kc2Vd9Hs5Wf3Gj6/PaEuRiOoT0";
+  for (const std::string& secret :
+       {hex(std::string(32, 'x')), base64_secret, "/" + base64_secret + "=", ec.private_pem(), ec.private_jwk()})
+    EXPECT_THAT(outcome([&] { read_secret(secret); }), ::testing::StartsWith("a file whose name looks like a secret"));
+  for (const char* path :
+       {"secret", "/run/credentials/Inkmesh2/the_token_secret", "a-long-name-for-the-file-of-Team-7.secret"})
+    EXPECT_EQ(shown_path(path), path);
 }
 
 TEST_F(KeyForms, ANodeTakesItsKeyInEachForm) {

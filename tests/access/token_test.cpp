@@ -189,6 +189,44 @@ TEST_F(TokenTest, WrongClaimsAreNamed) {
   EXPECT_EQ(verdict(hs256(R"({"aud":["x","inkmesh"],"exp":1800000060,"channels":{}})")), "accepted");
 }
 
+TEST_F(TokenTest, NullIsAbsent) {
+  EXPECT_EQ(verdict(hs256(claims(R"(,"sub":"u42","name":null,"color":null)"))), "accepted");
+  EXPECT_EQ(verdict(hs256(claims(R"(,"sub":null,"jti":null,"iat":null,"nbf":null,"rooms":null)"))), "accepted");
+  EXPECT_EQ(verdict(hs256(claims(R"(,"rooms":[])"))), "accepted");
+  const SignatureKey key(kSecret);
+  EXPECT_EQ(verdict(key.sign(R"({"alg":"HS256","kid":null,"typ":null,"crit":null})", claims())), "accepted");
+  refuses(key.sign(R"({"alg":null})", claims()), "no none key");
+  refuses(hs256(R"({"aud":"inkmesh","exp":null,"channels":{}})"), "no time of expiry");
+  refuses(hs256(R"({"aud":null,"exp":1800000060,"channels":{}})"), "audience (aud)");
+  refuses(hs256(R"({"aud":"inkmesh","exp":1800000060,"channels":null,"rooms":null})"), "channels is missing");
+  refuses(hs256(claims(R"(,"sub":null,"sub":"u42")")), "sub twice");
+}
+
+TEST_F(TokenTest, WrongUnitsAndFormsAreNamed) {
+  refuses(hs256(claims("", kNow * 1'000)), "exp must be a time in seconds since 1970, not in milliseconds");
+  refuses(hs256(claims(R"(,"iat":1800000000000)")), "not in milliseconds");
+  refuses(hs256(claims(R"(,"nbf":"1800000000")")), "as a number");
+  refuses(hs256(claims(R"(,"sub":"u\ud83d")")), "sub is not valid Unicode");
+  refuses(hs256(claims(R"(,"jti":"u\ud83d")")), "jti is not valid Unicode");
+  refuses(hs256(claims(R"(,"rooms":["plan"])")), "rooms must be an object");
+}
+
+TEST_F(TokenTest, AllLimitsCanBeReachedTogetherAndAreNamed) {
+  const auto token = [](std::size_t sub, std::size_t color, std::size_t depth, std::size_t name) {
+    return hs256(claims(R"(,"sub":")" + std::string(sub, 'u') + R"(","color":")" + std::string(color, 'c') +
+                        R"(","x":)" + std::string(depth, '[') + std::string(depth, ']') + R"(,"name":")" +
+                        std::string(name, 'n') + '"'));
+  };
+  std::size_t name = 5'700;
+  while (token(128, 32, 16, name).size() < 8'192)
+    ++name;
+  EXPECT_EQ(verdict(token(128, 32, 16, name)), "accepted");
+  refuses(token(128, 32, 16, name + 1), "8192 bytes");
+  refuses(token(129, 32, 16, 1), "128 bytes");
+  refuses(token(128, 33, 16, 1), "32 bytes");
+  refuses(token(128, 32, 17, 1), "16 levels");
+}
+
 TEST_F(TokenTest, RevokedTokensAreRefused) {
   const std::string token = hs256(claims(R"(,"sub":"u42","jti":"5f0c","iat":1799999000)"));
   settings.revoked = {{"5f0c", "", 0}};

@@ -115,6 +115,16 @@ std::string path_mistakes(const std::string& lines) {
   return mistakes.empty() ? "none" : mistakes[0].key + ": " + mistakes[0].text;
 }
 
+TEST(ConfigForms, ASecretInTheWrongPlaceIsNotRepeated) {
+  const std::string secret(40, 'Q');
+  for (const std::string& line :
+       {"auth: " + secret, "auth: {keys: " + secret + "}", "auth: {keys: [" + secret + "]}",
+        "tls: -----BEGIN PRIVATE KEY----- " + secret, "    key: MC4CAQAwBQYDK2VwBCIEI" + secret}) {
+    EXPECT_THAT(mistakes_in(kOneNode + line + "\n"),
+                ::testing::AllOf(HasSubstr("a secret"), ::testing::Not(HasSubstr("QQQ"))));
+  }
+}
+
 TEST(ConfigForms, PathsThatNeedAShellAreRefused) {
   const Cases cases = {
       {"storage: {path: ~nobody/data}", "storage.path: ~ is not expanded"},

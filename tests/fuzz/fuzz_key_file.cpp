@@ -37,8 +37,9 @@ void check_as_webhook_secrets(const std::string& contents) {
 int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
   const std::string contents(fuzz::text_of(bytes, size));
   const access::KeyFile file = access::parse_key_file(contents);
-  expect(file.public_keys.size() <= 100 && file.certificates.size() <= 100 && !file.description().empty());
+  expect(!file.description().empty());
   const bool is_public = is_taken(TokenAlgorithm::rs256, contents) || is_taken(TokenAlgorithm::es256, contents);
+  expect(!is_public || (file.public_keys.size() <= 100 && !file.is_incomplete));
   expect(!(is_public && is_taken(TokenAlgorithm::hs256, contents)));
   check_as_webhook_secrets(contents);
   expect(ERR_peek_error() == 0);

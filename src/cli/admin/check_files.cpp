@@ -15,6 +15,7 @@
 #include <utility>
 
 #include "access/certificate.h"
+#include "access/key_file.h"
 #include "access/node_key.h"
 #include "access/openssl.h"
 #include "access/tls.h"
@@ -110,7 +111,7 @@ class Checks {
   void read(const std::vector<std::string>& files, const std::function<void()>& check) {
     const auto missing = std::find_if(files.begin(), files.end(), is_missing);
     if (node_.empty() && missing != files.end()) {
-      found_.warnings.push_back(*missing +
+      found_.warnings.push_back(access::shown_path(*missing) +
                                 " is not on this machine, so it was not checked. Run this command on a server, too");
       return;
     }
