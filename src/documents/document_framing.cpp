@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/json_writer.h"
 #include "server/close_codes.h"
 #include "yjs/lib0.h"
 #include "yjs/messages.h"
@@ -46,6 +47,14 @@ class MessageEncoder {
   }
   Framed operator()(const told::AwarenessWanted& /*wanted*/) const {
     return plain(yjs::AwarenessWanted{});
+  }
+  /// Hocuspocus has no warnings, and a denial would end the room. Apps commonly parse their stateless messages as JSON.
+  Framed operator()(const told::AwarenessDropped& dropped) const {
+    const std::string text = "others do not see this awareness state: " + dropped.reason;
+    if (!is_hocuspocus_) return plain(yjs::PermissionDenied{text});
+    JsonWriter json;
+    json.begin_object().member("type", "inkmesh.awareness_dropped").member("message", text);
+    return plain(yjs::Stateless{json.end_object().take()});
   }
   Framed operator()(const told::Stateless& stateless) const {
     return only_for_hocuspocus(yjs::Stateless{stateless.text});

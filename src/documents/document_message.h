@@ -37,6 +37,10 @@ struct Awareness {
   yjs::AwarenessEntries entries;
 };
 struct AwarenessWanted {};
+/// Others do not get a state that the client has sent. The person stays in the room.
+struct AwarenessDropped {
+  std::string reason;
+};
 struct Stateless {
   std::string text;
 };
@@ -45,6 +49,6 @@ struct Stateless {
 
 using DocumentMessage =
     std::variant<told::Admitted, told::TokenWanted, told::Rejected, told::StateWanted, told::Content, told::Saved,
-                 told::NotSaved, told::Awareness, told::AwarenessWanted, told::Stateless>;
+                 told::NotSaved, told::Awareness, told::AwarenessWanted, told::AwarenessDropped, told::Stateless>;
 
 }  // namespace inkmesh::node

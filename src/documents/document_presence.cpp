@@ -118,8 +118,21 @@ void DocumentPresence::ask_if_doubtful(Seat& seat) {
   if (std::exchange(seat.is_doubtful_, false)) clients_.send(seat.to_, told::AwarenessWanted{});
 }
 
-bool DocumentPresence::take(Seat& seat, const yjs::AwarenessEntries& entries) {
-  const yjs::Awareness::Changes changes = awareness_.take(seat.sender_, entries, context_.now_ms);
+void DocumentPresence::warn(Seat& seat, std::string reason) {
+  if (!std::exchange(seat.is_warned_, true)) clients_.send(seat.to_, told::AwarenessDropped{std::move(reason)});
+}
+
+bool DocumentPresence::take(Seat& seat, const server::AwarenessChange& change) {
+  const yjs::Awareness::Changes changes = awareness_.take(seat.sender_, change.entries, context_.now_ms);
+  context_.dropped.awareness += change.left_out;
+  if (changes.is_own_dropped) {
+    warn(seat, "the room has reached its limit of " + std::to_string(yjs::kAwarenessEntriesMax) + " states or " +
+                   std::to_string(yjs::kAwarenessBytesMax >> 20U) + " MiB");
+  } else if (change.left_out != 0) {
+    warn(seat, "it must be a JSON object of at most " + std::to_string(yjs::kAwarenessStateBytes >> 10U) + " KiB");
+  } else if (!changes.news.empty()) {
+    seat.is_warned_ = false;
+  }
   seat.has_returned_ = seat.has_returned_ || changes.has_returned;
   apply(seat, changes);
   if (seat.presence_ != nullptr && seat.told_ == 0) listen(seat);

@@ -54,6 +54,7 @@ class Seat : public FairQueue::Member {
   bool has_returned_ = false;
   bool knows_others_ = false;
   bool is_doubtful_ = false;  ///< see DocumentPresence::take()
+  bool is_warned_ = false;    ///< it knows that a state was dropped, and none has been taken since
 };
 
 /// The people of all documents who are to be told about awareness. Each change costs a write for each person. While there are too many, a
@@ -101,7 +102,7 @@ class DocumentPresence {
   void ask_if_doubtful(Seat& seat);
 
   /// False: the client's own entry may be an old one from its queue.
-  bool take(Seat& seat, const yjs::AwarenessEntries& entries);
+  bool take(Seat& seat, const server::AwarenessChange& change);
   /// Sends the text to all Hocuspocus clients in the room.
   void broadcast(const std::string& text);
 
@@ -130,6 +131,7 @@ class DocumentPresence {
   /// Returns the bytes that it has sent.
   std::size_t tell(Seat& seat);
   void apply(const Seat& seat, const yjs::Awareness::Changes& changes);
+  void warn(Seat& seat, std::string reason);
   void take_signal(const Signal& signal);
   void signal(std::string key, std::string data);
   void signal(const yjs::AwarenessEntries& entries);

@@ -310,8 +310,7 @@ void Person::take(const Uploads::Outcome& outcome) {
 
 void Person::take(const server::AwarenessChange& change) {
   if (!is_present_) return seat_.overhear(change.entries);
-  context_.dropped.awareness += change.left_out;
-  if (!document_->presence().take(seat_, change.entries)) document_->wake_later();
+  if (!document_->presence().take(seat_, change)) document_->wake_later();
 }
 
 void Person::take(const server::AwarenessRequest& /*request*/) {

@@ -210,6 +210,7 @@ class YjsProtocol : public ClientProtocol {
     const auto room = state.rooms.find(std::string(named->name));
     if (room == state.rooms.end()) return {};
     if (has_type<yjs::Stateless>(named->message)) return report(client, *room, StatelessMessage{});
+    if (has_type<yjs::AwarenessSent>(named->message)) return report(client, *room, AwarenessChange{{}, {}, 1});
     const bool is_step2 = has_type<yjs::SyncStep2>(named->message);
     if (!is_step2 && !has_type<yjs::Edit>(named->message)) return {};
     if (Reply reply = reopen(client, *room); reply.close_code != 0) return reply;

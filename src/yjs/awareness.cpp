@@ -112,7 +112,9 @@ Awareness::Changes Awareness::take(Sender& sender, const AwarenessEntries& entri
     if (is_own && !entry.state.empty()) sender.own = entry.client;
     if (sender.own == entry.client) {
       if (!sender.has_sent_own) changes.has_returned = is_known;
+      const std::size_t dropped_before = changes.dropped;
       take_own(sender, entry, now_ms, changes);
+      changes.is_own_dropped = changes.dropped != dropped_before;
       sender.has_sent_own = true;
     } else {
       take_other(sender, entry, now_ms, changes);

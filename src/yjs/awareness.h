@@ -23,7 +23,8 @@
 
 namespace inkmesh::yjs {
 
-constexpr std::size_t kAwarenessStateBytes = std::size_t{16} * 1024;
+/// With its client and its clock, a state fits into one signal.
+constexpr std::size_t kAwarenessStateBytes = std::size_t{60} * 1024;
 constexpr std::size_t kAwarenessEntriesMax = 1'000;
 /// Of all states in a document.
 constexpr std::size_t kAwarenessBytesMax = std::size_t{1} << 20;
@@ -63,6 +64,7 @@ class Awareness {
     bool has_returned = false;  ///< the person's first own entry was known from another connection
     bool may_be_old =
         false;  ///< its own entry has another state without a higher clock, so either state may be the latest
+    bool is_own_dropped = false;  ///< its own entry is among the `dropped`
   };
   /// A person of this node.
   struct Sender {

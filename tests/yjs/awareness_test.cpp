@@ -218,6 +218,14 @@ TEST(Awareness, APersonIsToldWhatHasChangedSince) {
       << "he may still have her";
 }
 
+TEST(Awareness, APersonLearnsWhenTheRoomHasNoPlaceForItsOwnState) {
+  People awareness;
+  for (YjsClient client = 1; client <= kAwarenessEntriesMax; ++client)
+    ASSERT_FALSE(awareness.take(std::to_string(client), {{client, 1, "{}"}}, 0).is_own_dropped);
+  EXPECT_TRUE(awareness.take("late", {{5'000, 1, "{}"}}, 0).is_own_dropped);
+  EXPECT_FALSE(awareness.take("1", {{5'000, 1, "{}"}, {1, 2, "{}"}}, 0).is_own_dropped);
+}
+
 TEST(Awareness, OnePersonLeavesRoomForOthers) {
   People awareness;
   for (YjsClient client = 0; client < kAwarenessEntriesMax; ++client)

@@ -46,6 +46,12 @@ async function droppedStateless() {
   return (await answer.json()).documents.dropped.stateless;
 }
 
+/** Gives the page a state whose JSON has exactly so many bytes. */
+function setState(page, name, bytes) {
+  const state = { user: { name }, selected: '' };
+  page.provider.awareness.setLocalState({ ...state, selected: 'x'.repeat(bytes - JSON.stringify(state).length) });
+}
+
 describe('people in a document', () => {
   before(async () => {
     cluster = await Cluster.create({ nodes: 2, settings: { documents: `[${RULES}]` } });
@@ -85,6 +91,33 @@ describe('people in a document', () => {
         leave(page, ann, bob);
       });
     }
+
+    itWith(ALL_CLIENTS, 'the largest state is shown, and a person with a larger one is told once and goes on editing', async (client) => {
+      const room = `large-${client}`;
+      const [page, ann] = await Promise.all([enter(client, 0, room, 'Cem'), enter('provider-4.8', 1, room, 'Ann')]);
+      const warnings = () => page.denials ?? page.stateless.length;
+      for (const round of [1, 2]) {
+        setState(page, `Cem${round}`, 60 << 10);
+        await sees(ann, `Cem${round}`);
+        setState(page, 'Large', (60 << 10) + 1);
+        await until('a warning', () => warnings() === round);
+        setState(page, 'Larger', 100 << 10);
+        page.write('x');
+        await ann.shows('x'.repeat(round));
+        await settle(page, ann, page);
+        assert.equal(warnings(), round);
+      }
+      for (const text of page.stateless ?? []) assert.match(JSON.parse(text).message, /at most 60 KiB/);
+      assert.deepEqual([page.closes, page.refusals, ann.stateless], [[], [], []]);
+      leave(page, ann);
+    });
+
+    it('a deeply nested state reaches the other node', async () => {
+      const [page, ann] = await Promise.all([enter('provider-4.8', 0, 'deep', 'Cem'), enter('provider-4.8', 1, 'deep', 'Ann')]);
+      page.provider.awareness.setLocalState({ user: { name: 'Deep' }, tree: JSON.parse('['.repeat(999) + ']'.repeat(999)) });
+      await sees(ann, 'Deep');
+      leave(page, ann);
+    });
 
     itWith(ALL_CLIENTS, 'a reader is present where a rule asks for it', async (client) => {
       const room = `open-${client}`;
