@@ -20,8 +20,10 @@
 #include "cli/admin/no_listener.h"
 #include "cli/common/channel_name.h"
 #include "cli/common/commands.h"
+#include "cli/common/node_url.h"
 #include "cli/common/terminal.h"
 #include "cli/common/usage_error.h"
+#include "config/config_values.h"
 #include "config/config_yaml.h"
 #include "node/process/version.h"
 
@@ -357,6 +359,24 @@ CLI::Option* add(CLI::App& command, const std::string& names, Value& value, cons
   return command.add_option(names, value, help)->type_name(type);
 }
 
+/// For check(). CLI11 alone would read 010 as 8, and name no unit in its message.
+CLI::Validator number_of(const std::string& unit, std::uint64_t min, std::uint64_t max) {
+  const auto read = [=](const std::string& text) {
+    const auto number = config::parse_whole(text);
+    if (!number || *number < min || *number > max) {
+      return "expected a whole number of " + unit + ", from " + std::to_string(min) + " to " + std::to_string(max) +
+             ", found " + text;
+    }
+    return std::string();
+  };
+  return {read, ""};
+}
+
+/// For check(), where a command would succeed without a precaution or a filter that the caller has asked for.
+std::string not_empty(const std::string& value) {
+  return value.empty() ? "the value is empty. Is a variable of the shell not set?" : "";
+}
+
 void add_channel_name(CLI::App& command, ChannelArguments& arguments) {
   const auto named = [&arguments](const std::string& text) {
     try {
@@ -450,10 +470,10 @@ void describe_restart(CLI::App& command, RestartArguments& arguments) {
   add(command, "NODE", arguments.node, "The node's id, as in inkmesh@ws1", "")->required();
   add(command, "--turn", arguments.turn_s,
       "Seconds between two nodes, the same on all servers. Their clocks must differ by less", "SECONDS")
-      ->check(CLI::Range(10U, 3'600U))
+      ->check(number_of("seconds", 10, 3'600))
       ->capture_default_str();
   add(command, "--give-up", arguments.patience_h, "Hours after which the command gives up", "HOURS")
-      ->check(CLI::Range(0U, 1'000U))
+      ->check(number_of("hours", 0, 1'000))
       ->capture_default_str();
 }
 
@@ -470,6 +490,7 @@ void describe_token(CLI::App& command, TokenArguments& arguments) {
       ->take_all();
   add(command, "--ttl", arguments.ttl, "How long it is valid: 90s, 15m, 1h, 30d", "TIME")->capture_default_str();
   CLI::Option* check = add(command, "--check", arguments.check, "Explain whether nodes accept this token", "TOKEN");
+  check->excludes("--key", "--kid", "--audience", "--user", "--jti", "--name", "--color", "--channel", "--ttl");
   add(command, "-c,--config", arguments.config, "The cluster file, for --check", "FILE")->needs(check);
   arguments.config = "cluster.yaml";
 }
@@ -496,7 +517,7 @@ void describe_status(CLI::App& command, StatusArguments& arguments) {
   command.add_flag("--details", arguments.details, "Print more columns, the peers of the asked node, and deletions");
   command.add_flag("--check", arguments.check, "Exit with 0 only if all nodes answer and have no problem");
   add(command, "--wait", arguments.wait_s, "As --check, but wait up to this long for it to pass", "SECONDS")
-      ->check(CLI::Range(0U, 30U * 86'400U));
+      ->check(number_of("seconds", 0, std::uint64_t{30} * 86'400));
   command.add_flag("--json", arguments.json,
                    "Print the node's own status as JSON; with --check or --wait, the verdict and all nodes");
   command.add_flag("--one", arguments.one, "Do not ask the other nodes");
@@ -521,7 +542,7 @@ void describe_tail(CLI::App& command, TailArguments& arguments) {
   CLI::App* start = command.add_option_group("start", "Where to start; by default with the first stroke");
   add(*start, "--cursor", arguments.cursor, "After this cursor, which an earlier run has printed", "JSON");
   add(*start, "--since", arguments.since, "With strokes from this time on, in microseconds since 1970", "TIME")
-      ->check(CLI::Range(std::uint64_t{0}, kNumberMax));
+      ->check(number_of("microseconds since 1970", 0, kNumberMax));
   start->add_flag("--live", arguments.live, "With new strokes");
   start->require_option(0, 1);
   command.add_flag(
@@ -559,7 +580,8 @@ void describe_delete(CLI::App& command, DeleteArguments& arguments) {
   add_channel(command, arguments);
   command.add_flag("-y,--yes", arguments.yes, "Do not ask");
   add(command, "--export", arguments.copy,
-      "Make a copy just before, as 'inkmesh export' does. Strokes drawn while it is made may be lost", "FILE");
+      "Make a copy just before, as 'inkmesh export' does. Strokes drawn while it is made may be lost", "FILE")
+      ->check(not_empty);
 }
 
 CLI::Option* add_listing(CLI::App& command, ListingArguments& arguments) {
@@ -577,8 +599,12 @@ void describe_list(CLI::App& command, ListArguments& arguments) {
   CLI::Option* documents = command.add_flag("--documents", arguments.documents, "Only documents")->excludes(drawings);
   CLI::Option* connections = command.add_flag("--connections", arguments.connections, "List connections instead")
                                  ->excludes(prefix, drawings, documents);
-  add(command, "--channel", arguments.channel, "Only connections that have this open", "CHANNEL")->needs(connections);
-  add(command, "--user", arguments.user, "Only connections of this user (sub)", "ID")->needs(connections);
+  add(command, "--channel", arguments.channel, "Only connections that have this open", "CHANNEL")
+      ->check(not_empty)
+      ->needs(connections);
+  add(command, "--user", arguments.user, "Only connections of this user (sub)", "ID")
+      ->check(not_empty)
+      ->needs(connections);
 }
 
 void describe_changes(CLI::App& command, ChangesArguments& arguments) {
@@ -586,6 +612,7 @@ void describe_changes(CLI::App& command, ChangesArguments& arguments) {
   CLI::Option* cursor =
       add(command, "--cursor", arguments.cursor, "Start after this cursor, which an earlier run has printed", "JSON");
   add(command, "--cursor-file", arguments.cursor_file, "Start after the cursor in this file, and keep it there", "FILE")
+      ->check(not_empty)
       ->excludes(cursor);
   command.add_flag("-f,--follow", arguments.follow, "Ask for new changes each second, until Ctrl-C");
 }
@@ -596,6 +623,7 @@ void describe_backup(CLI::App& command, BackupArguments& arguments) {
   add_token(command, arguments.token);
   CLI::Option* check = command.add_flag("--check", arguments.check, "Check the backup instead; takes only FOLDER");
   add(command, "--max-age", arguments.max_age, "With --check: the age at which it fails: 26h, 8d", "TIME")
+      ->check(not_empty)
       ->needs(check);
   command.add_flag("-q,--quiet", arguments.quiet, "Print only warnings and failures");
 }
@@ -649,19 +677,37 @@ void add_command(CLI::App& program, std::function<int()>& chosen, const char* na
   command->callback([&chosen, arguments, run] { chosen = [arguments, run] { return run(*arguments); }; });
 }
 
-int run_safely(const std::function<int()>& command) {
+/// An error repeats a misplaced word of the command line, which may have a token or a password.
+std::string without_credentials(std::string message, const std::vector<std::string>& words) {
+  const auto replace = [&message](const std::string& secret, const std::string& shown) {
+    for (std::size_t at = 0; (at = message.find(secret, at)) != std::string::npos; at += shown.size())
+      message.replace(at, secret.size(), shown);
+  };
+  for (const std::string& word : words) {
+    const std::string token = word.substr(std::min(word.find("eyJ"), word.size()));  // the base64 of {"
+    if (word.find("://") != std::string::npos && word.find('@') != std::string::npos)
+      replace(word, without_secrets(word));
+    if (std::count(token.begin(), token.end(), '.') >= 2) replace(token, "(a token)");
+  }
+  return message;
+}
+
+int run_safely(const std::function<int()>& command, const std::vector<std::string>& words) {
+  const auto report = [&words](const std::string& message) {
+    std::cerr << journal_prefix(Severity::error) << without_credentials(message, words) << '\n';
+  };
   try {
     const int code = command();
     if (std::fflush(stdout) != 0 || std::ferror(stdout) != 0) refuse_output();
     return code;
   } catch (const UsageError& error) {
-    std::cerr << journal_prefix(Severity::error) << "inkmesh: " << error.what() << '\n';
+    report(std::string("inkmesh: ") + error.what());
     return kUsage;
   } catch (const config::ConfigError& error) {
-    std::cerr << journal_prefix(Severity::error) << error.what() << '\n';
+    report(error.what());
     return kUsage;
   } catch (const std::exception& error) {
-    std::cerr << journal_prefix(Severity::error) << "inkmesh: " << with_listener_advice(error.what()) << '\n';
+    report("inkmesh: " + with_listener_advice(error.what()));
     return kFailed;
   }
 }
@@ -717,14 +763,14 @@ int run_program(int argc, char** argv) {
     const std::string mistake = is_answer && first.rfind('-', 0) == 0 ? "" : command_mistake(program, first);
     if (mistake.empty() && is_answer) return program.exit(error);
     if (mistake.empty()) {
-      std::cerr << error.what() << '\n'
+      std::cerr << without_credentials(error.what(), words) << '\n'
                 << example_of(program) << "'inkmesh help " << first << "' explains the command.\n";
     } else {
-      std::cerr << mistake << '\n';
+      std::cerr << without_credentials(mistake, words) << '\n';
     }
     return kUsage;
   }
-  return run_safely(chosen);
+  return run_safely(chosen, words);
 }
 
 }  // namespace inkmesh::cli

@@ -79,10 +79,6 @@ void set_time_limit(Transfer& transfer, const Request& request) {
 CURLcode perform_until(const Transfer& transfer, const std::atomic<bool>& cancelled) {
   constexpr int poll_ms = 50;
   const Libcurl& curl = libcurl();
-#if LIBCURL_VERSION_NUM >= 0x075700
-  // Otherwise the end of a transfer waits for a silent name server. A library before 7.87 refuses the option, and does wait.
-  curl.easy_setopt(transfer.handle(), CURLOPT_QUICK_EXIT, 1L);
-#endif
   const auto end = [&](CURLM* ended) {
     curl.multi_remove_handle(ended, transfer.handle());
     curl.multi_cleanup(ended);
@@ -137,9 +133,11 @@ Response perform(const Site& site, const Request& request) {
                                                      : libcurl().easy_perform(transfer.handle());
   if (arrival.is_too_large)
     transfer.fail("the answer is larger than " + std::to_string(request.answer_mib_max) + " MiB");
-  // libcurl reports a single header of more than 100 KiB as a lack of memory.
-  const bool is_head_too_large = arrival.head_bytes > kHeadBytesMax || code == CURLE_OUT_OF_MEMORY;
-  if (!arrival.is_cut) transfer.check(is_head_too_large ? CURLE_WEIRD_SERVER_REPLY : code);
+  // libcurl reports a single header of more than 100 KiB as a lack of memory, and later releases as CURLE_TOO_LARGE.
+  constexpr int too_large = 100;
+  if (arrival.head_bytes > kHeadBytesMax || code == CURLE_OUT_OF_MEMORY || static_cast<int>(code) == too_large)
+    transfer.fail("this is not an HTTP server, or the headers of its answer are larger than 64 KiB");
+  if (!arrival.is_cut) transfer.check(code);
   return response_of(transfer, std::move(arrival.body));
 }
 

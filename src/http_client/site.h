@@ -11,7 +11,8 @@ struct x509_store_st;  // OpenSSL's X509_STORE
 
 namespace inkmesh::http_client {
 
-/// Its certificate is checked against the authorities that OpenSSL finds: the system's, SSL_CERT_FILE and SSL_CERT_DIR.
+/// Its certificate is checked against the authorities that OpenSSL finds: the system's, SSL_CERT_FILE and SSL_CERT_DIR. Those
+/// of CURL_CA_BUNDLE count, too.
 struct Site {
   Address address;
   bool tls = false;

@@ -9,6 +9,7 @@
 
 #include "access/openssl.h"
 #include "base/cluster_config.h"
+#include "base/text.h"
 
 namespace inkmesh::http_client {
 namespace {
@@ -18,22 +19,48 @@ using std::chrono::milliseconds;
 /// libcurl waits half of this time for a silent address of a name, before it tries the next one of the same family.
 constexpr milliseconds kConnectTimeoutMax{10'000};
 
-/// libcurl would ignore SSL_CERT_FILE and SSL_CERT_DIR, and parse the system's file again for each request.
-X509_STORE* authorities() {
-  static X509_STORE* const store = [] {
-    X509_STORE* const made = X509_STORE_new();
-    if (made != nullptr) X509_STORE_set_default_paths(made);
-    return made;
-  }();
-  return store;
+struct Authorities {
+  X509_STORE* store = nullptr;
+  /// For a certificate that none of them has signed.
+  std::string advice = "SSL_CERT_FILE can name a file with more authorities";
+};
+
+Authorities load_authorities() {
+  const access::OwnErrors none_left;
+  Authorities found{X509_STORE_new()};
+  if (found.store == nullptr) return found;
+  const auto value_of = [](const char* variable) {
+    const char* const value = std::getenv(variable);
+    return std::string(value != nullptr ? value : "");
+  };
+  const auto load = [&](const char* variable) {
+    const std::string file = value_of(variable);
+    if (file.empty() || X509_STORE_load_file(found.store, file.c_str()) == 1) return;
+    found.advice = std::string(variable) + " must name a file with certificates in PEM: " + access::openssl_error();
+  };
+  if (value_of("CURL_CA_BUNDLE") != value_of("SSL_CERT_FILE")) load("CURL_CA_BUNDLE");
+  if (value_of("SSL_CERT_FILE").empty()) X509_STORE_load_file(found.store, X509_get_default_cert_file());
+  load("SSL_CERT_FILE");
+  const std::string folders = value_of("SSL_CERT_DIR");
+  X509_STORE_load_path(found.store, folders.empty() ? X509_get_default_cert_dir() : folders.c_str());
+  return found;
+}
+
+/// Unlike the program curl, libcurl would ignore the environment. It would also parse the system's file again for each request.
+const Authorities& authorities() {
+  static const Authorities loaded = load_authorities();
+  return loaded;
 }
 
 /// `own`: Site::authorities.
 CURLcode set_up_tls(CURL* /*handle*/, void* given, void* own) {
   auto* const context = static_cast<SSL_CTX*>(given);
-  X509_STORE* const accepted = own != nullptr ? static_cast<X509_STORE*>(own) : authorities();
+  X509_STORE* const accepted = own != nullptr ? static_cast<X509_STORE*>(own) : authorities().store;
   if (accepted == nullptr) return CURLE_OUT_OF_MEMORY;
-  SSL_CTX_set1_cert_store(context, accepted);
+  // libcurl changes the context's main store, before or after this call, depending on its release. It leaves this one alone.
+  SSL_CTX_set1_verify_cert_store(context, accepted);
+  // An intermediate authority is enough, as for curl.
+  X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), X509_V_FLAG_PARTIAL_CHAIN);
   // The unsent bytes of a stream grow and move between two attempts to send them.
   SSL_CTX_set_mode(context, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
   return CURLE_OK;
@@ -66,6 +93,10 @@ Transfer::Transfer(Site site, const std::string& target, milliseconds timeout)
   set(CURLOPT_PATH_AS_IS, 1L);  // ".." is a valid name of a channel
   set(CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_1_1});
   set(CURLOPT_NOSIGNAL, 1L);
+#if LIBCURL_VERSION_NUM >= 0x075700
+  // Otherwise the end of a transfer waits for a silent name server. A library before 7.87 refuses the option, and does wait.
+  libcurl().easy_setopt(handle(), CURLOPT_QUICK_EXIT, 1L);
+#endif
   set(CURLOPT_OPENSOCKETFUNCTION, &open_socket);
   set(CURLOPT_CONNECTTIMEOUT_MS, static_cast<long>(std::clamp(timeout, milliseconds(1), kConnectTimeoutMax).count()));
   if (!site_.may_use_proxy) set(CURLOPT_PROXY, "");
@@ -97,7 +128,9 @@ std::string Transfer::reason_for(CURLcode code) const {
       return error != 0 ? std::strerror(error) : detail;
     }
     case CURLE_OPERATION_TIMEDOUT:
-      return "no answer in time";
+      return starts_with(detail, "Resolving") || starts_with(detail, "Failed to resolve")
+                 ? "no answer in time from the name server"
+                 : "no answer in time";
     case CURLE_GOT_NOTHING:
       return "the connection closed before an answer";
     case CURLE_PARTIAL_FILE:
@@ -129,7 +162,7 @@ void Transfer::refuse_certificate() const {
     case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
     case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
     case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
-      fail(site_.authorities ? reason : reason + ". SSL_CERT_FILE can name a file with more authorities");
+      fail(site_.authorities ? reason : reason + ". " + authorities().advice);
     default:
       fail(reason);
   }

@@ -27,14 +27,15 @@ std::int64_t before_of(const RevokeArguments& arguments, std::int64_t now_s) {
   // `iat` has whole seconds, so tokens of this second are revoked only by the next one.
   if (arguments.before == "now") return now_s + 1;
   if (const auto time_s = config::parse_time(arguments.before)) return *time_s;
-  throw UsageError("--before: expected now, or a time such as 2026-12-31T18:30:00Z, found " + arguments.before);
+  throw UsageError("--before: expected now, or a time with its zone, such as 2026-12-31T18:30:00Z, found " +
+                   arguments.before);
 }
 
 std::int64_t until_of(const RevokeArguments& arguments, std::int64_t now_s) {
   if (const auto span_s = parse_duration(arguments.until)) return now_s + 1 + static_cast<std::int64_t>(*span_s);
   if (const auto time_s = config::parse_time(arguments.until)) return *time_s;
-  throw UsageError("--until: expected a duration such as 1h or 30d, or a time such as 2026-12-31T18:30:00Z, found " +
-                   arguments.until);
+  throw UsageError("--until: expected " + kDurationExpected +
+                   ", or a time with its zone, such as 2026-12-31T18:30:00Z, found " + arguments.until);
 }
 
 /// Returns the body of the answer.

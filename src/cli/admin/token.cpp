@@ -46,7 +46,7 @@ void add_rights(JsonWriter& json, std::string_view member,
 
 std::string claims_of(const TokenArguments& arguments) {
   const auto ttl = parse_duration(arguments.ttl);
-  if (!ttl) throw UsageError("--ttl: expected a duration such as 90s, 15m, 1h or 30d, found " + arguments.ttl);
+  if (!ttl) throw UsageError("--ttl: expected " + kDurationExpected + ", found " + arguments.ttl);
   const auto now = static_cast<std::uint64_t>(wall_s());
   JsonWriter json;
   json.begin_object().member("aud", arguments.audience).member("iat", now).member("exp", now + *ttl);
@@ -94,7 +94,12 @@ int make(const TokenArguments& arguments) {
   if (arguments.channels.empty()) throw UsageError("--channel is missing, as in --channel 'drawing_*=write'");
   const std::string claims = claims_of(arguments);
   const access::TokenKey key = key_in(arguments.key);
-  std::cout << access::sign_token(claims, key.signature, arguments.id.empty() ? key.id : arguments.id) << '\n';
+  const std::string token = access::sign_token(claims, key.signature, arguments.id.empty() ? key.id : arguments.id);
+  if (const std::string reason = access::why_malformed(token); !reason.empty())
+    throw UsageError("nodes would refuse this token: " + reason);
+  if (arguments.user.empty() && !(arguments.name.empty() && arguments.color.empty()))
+    std::cerr << "Warning: nodes show --name and --color only for a token with --user.\n";
+  std::cout << token << '\n';
   return kOk;
 }
 

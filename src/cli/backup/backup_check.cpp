@@ -82,7 +82,7 @@ std::string summary_of(const Manifest& manifest, const BackupCounts& counts, std
 int run_backup_check(const BackupArguments& arguments) {
   const std::optional<std::uint64_t> max_age_s = parse_duration(arguments.max_age);
   if (!max_age_s && !arguments.max_age.empty())
-    throw UsageError("--max-age: expected a time such as 90m, 26h or 8d, found " + arguments.max_age);
+    throw UsageError("--max-age: expected " + kDurationExpected + ", found " + arguments.max_age);
   Console console("backup", arguments.quiet);
   BackupFolder folder(arguments.url, BackupFolder::Use::read, console);
   BackupCounts counts;

@@ -25,6 +25,11 @@ ReaderStart start_of(const TailArguments& arguments) {
   ReaderStart start;
   if (arguments.live) start.kind = ReaderStart::Kind::live;
   if (arguments.since) {
+    // As microseconds these are times before 1974. Smaller numbers are a way to say "from the start".
+    if (*arguments.since >= 1'000'000'000 && *arguments.since < 100'000'000'000'000) {
+      throw UsageError("--since: expected microseconds since 1970, as date +%s%6N prints them, found " +
+                       std::to_string(*arguments.since) + ", which looks like seconds or milliseconds");
+    }
     start.kind = ReaderStart::Kind::since;
     start.since = *arguments.since;
   }

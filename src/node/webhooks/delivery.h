@@ -32,4 +32,11 @@ std::optional<Delivery> next_delivery(store::Store& store, const NodeId& node, c
 /// The pause after so many failures in a row, from 1 on. It doubles from 1 s to 5 min, less up to a quarter that `random` chooses.
 std::chrono::milliseconds retry_pause(std::uint64_t failures, std::uint64_t random);
 
+/// A receiver that asks for a longer pause is called after this one.
+constexpr std::chrono::minutes kAskedPauseMax{60};
+
+/// The pause that the header Retry-After asks for (RFC 9110, section 10.2.3); 0 if it is empty or malformed. A time counts from the
+/// answer's header Date, because the clocks may differ, or else from `now_s`.
+std::chrono::seconds asked_pause(const std::string& retry_after, const std::string& date, std::int64_t now_s);
+
 }  // namespace inkmesh::node

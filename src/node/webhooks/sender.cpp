@@ -27,8 +27,11 @@ std::string as_printable(std::string text) {
 }
 
 /// The body and the Location of an answer may repeat the URL, so only the status is told.
-std::string explain_answer(const Address& address, int status) {
+std::string explain_answer(const Address& address, int status, std::chrono::seconds asked) {
   std::string text = format_address(address) + ": answered with status " + std::to_string(status);
+  // Without the seconds, because each new text is logged.
+  if (asked.count() > 0) text += ", and asked for a pause (Retry-After)";
+  if (asked > kAskedPauseMax) text += ", which nodes limit to " + std::to_string(kAskedPauseMax.count()) + " minutes";
   if (status / 100 == 3) text += ". Nodes follow no redirects: put the final address into url";
   if (status == 401 || status == 403) text += ". Compare the secrets and the clocks of both sides";
   return text;
@@ -103,8 +106,8 @@ WebhookSender::Pause WebhookSender::attempt(const Webhook& hook) {
       const MutexLock lock(mutex_);
       if (!lagging_since_ms_) lagging_since_ms_ = monotonic_ms();
     }
-    const std::string error = post(hook, *pending_);
-    if (!error.empty()) return worker_.stopping() ? Pause{0} : note_failure(settings.id, error);
+    if (const auto failed = post(hook, *pending_))
+      return worker_.stopping() ? Pause{0} : std::max(note_failure(settings.id, failed->error), failed->asked);
   }
   marks_.put(key_, pending_->reached);
   note_success(settings.id, *pending_);
@@ -113,7 +116,7 @@ WebhookSender::Pause WebhookSender::attempt(const Webhook& hook) {
   return std::chrono::seconds(more ? 0 : settings.every_s);
 }
 
-std::string WebhookSender::post(const Webhook& hook, const Delivery& delivery) const {
+std::optional<WebhookSender::FailedCall> WebhookSender::post(const Webhook& hook, const Delivery& delivery) const {
   http_client::Site site{hook.settings.address, hook.settings.tls};
   site.authorities = hook.keys.authorities;
   http_client::Request request;
@@ -129,10 +132,12 @@ std::string WebhookSender::post(const Webhook& hook, const Delivery& delivery) c
     request.headers = {"Content-Type: application/json", "webhook-id: " + delivery.id,
                        "webhook-timestamp: " + std::to_string(now_s),
                        "webhook-signature: " + hook.keys.secrets.sign(delivery.id, now_s, delivery.body)};
-    const int answered = http_client::perform(site, request).status;
-    return answered / 100 == 2 ? std::string() : explain_answer(site.address, answered);
+    http_client::Response answer = http_client::perform(site, request);
+    if (answer.status / 100 == 2) return std::nullopt;
+    const std::chrono::seconds asked = asked_pause(answer.headers["retry-after"], answer.headers["date"], wall_s());
+    return FailedCall{explain_answer(site.address, answer.status, asked), std::min<Pause>(asked, kAskedPauseMax)};
   } catch (const std::runtime_error& error) {
-    return as_printable(error.what());
+    return FailedCall{as_printable(error.what())};
   }
 }
 

@@ -44,6 +44,10 @@ class WebhookSender {
 
  private:
   using Pause = std::chrono::milliseconds;
+  struct FailedCall {
+    std::string error;
+    Pause asked{0};  ///< the receiver wants no call for so long
+  };
 
   void run();
   /// The settings for the next attempt. Nothing: the object ends.
@@ -52,8 +56,8 @@ class WebhookSender {
   Pause attempt(const Webhook& hook);
   Pause note_failure(const std::string& id, const std::string& error);
   void note_success(const std::string& id, const Delivery& delivery);
-  /// Returns why the call has failed; empty: it has not.
-  std::string post(const Webhook& hook, const Delivery& delivery) const;
+  /// Nothing: the receiver has accepted the delivery.
+  std::optional<FailedCall> post(const Webhook& hook, const Delivery& delivery) const;
 
   const std::string key_;
   const NodeId node_;

@@ -1,6 +1,8 @@
+e2e_test(command_arguments)
 e2e_test(command_connections)
 e2e_test(command_excalidraw BROWSER)
 e2e_test(command_files)
+e2e_test(command_libcurl)
 e2e_test(command_lists)
 e2e_test(command_names)
 e2e_test(command_restart)

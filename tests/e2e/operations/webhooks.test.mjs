@@ -9,6 +9,7 @@ import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { receiver } from '../fixtures/webhook_receiver.mjs';
 import { Cluster, inkmesh } from '../support/cluster.mjs';
+import { WITH_LIBCURL, makeChain } from '../support/libcurl.mjs';
 import { run, until } from '../support/process.mjs';
 import { makeCertificate } from '../support/tokens.mjs';
 
@@ -89,7 +90,7 @@ before(async () => {
   main = await Receiver.start();
   unlisted = await Receiver.start();
   const proxy = unlisted.url;
-  const env = { http_proxy: proxy, https_proxy: proxy, all_proxy: proxy, no_proxy: '', NO_PROXY: '' };
+  const env = { ...WITH_LIBCURL, http_proxy: proxy, https_proxy: proxy, all_proxy: proxy, no_proxy: '', NO_PROXY: '' };
   cluster = await Cluster.start({ nodes: 2, timerScale: 20, env });
   [ws1] = cluster.nodes;
   secretFile = path.join(cluster.folder, 'hook.secret');
@@ -150,6 +151,24 @@ it('a call is repeated with its id and body after errors, cut connections and re
   assert.deepEqual([...bodies.values()].map((different) => different.size), [1, 1]);
   assert.equal(new Set(main.attempts.slice(from).map(({ id }) => id)).size, 2);
   await until('the error is gone', async () => (await statusOf('main')).error === '');
+});
+
+it('a receiver gets the pause that it asks for, up to a limit that is named, and until a reload', async () => {
+  const times = new Map(); // id -> when its calls came
+  main.trouble = (request, response) => {
+    const id = request.headers['webhook-id'];
+    times.set(id, [...times.get(id) ?? [], performance.now()]);
+    const [status, seconds] = times.get(id).length === 1 ? [429, 20] : [503, 86_400];
+    response.writeHead(status, { 'Retry-After': seconds }).end();
+  };
+  await draw('drawing_paused');
+  await failsWith('main', /status 503.*Retry-After.*60 minutes/);
+  await until('both nodes have called twice', () => [...times.values()].flat().length === 4);
+  // The timers run 20 times faster.
+  for (const [first, second] of times.values()) assert.ok(second - first >= 1000, `the pause was ${second - first} ms`);
+  main.trouble = undefined;
+  await reload(mainHook());
+  await main.hears('drawing_paused');
 });
 
 it('a 2xx counts although its body never ends', async () => {
@@ -233,14 +252,16 @@ it('another prefix begins at the start of the feed', async () => {
 });
 
 it('a certificate is accepted only if an authority of ca_file has signed it', async () => {
-  const files = await makeCertificate(cluster.folder, 'receiver');
+  const files = await makeChain(cluster.folder);
   const other = await makeCertificate(cluster.folder, 'other');
   const secure = await Receiver.start({ cert: await readFile(files.certificate), key: await readFile(files.key) });
   await reload(hook('system', secure), hook('other', secure, { ca_file: other.certificate, insecure: true }));
   await failsWith('system', /certificate is not accepted/);
   await failsWith('other', /certificate is not accepted/);
   assert.deepEqual(secure.attempts, []);
-  await reload(hook('other', secure, { ca_file: files.certificate }));
+  const bundle = path.join(cluster.folder, 'bundle.pem');
+  await writeFile(bundle, (await readFile(other.certificate, 'utf8')).repeat(150) + await readFile(files.intermediate, 'utf8'));
+  await reload(hook('other', secure, { ca_file: bundle }));
   await secure.hears('chat');
 });
 

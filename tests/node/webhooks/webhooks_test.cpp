@@ -69,6 +69,18 @@ TEST(WebhookDelivery, PausesDoubleUpToFiveMinutes) {
   EXPECT_EQ(retry_pause(UINT64_MAX, 0).count(), 300'000);
 }
 
+TEST(WebhookDelivery, RetryAfterIsReadInEachForm) {
+  constexpr std::int64_t now_s = 784'111'717;
+  for (const char* minute : {"60", "060", "59.2", "Sun, 06 Nov 1994 08:49:37 GMT", "Sunday, 06-Nov-94 08:49:37 GMT",
+                             "Sun Nov  6 08:49:37 1994", "1994-11-06T08:49:37Z"}) {
+    EXPECT_EQ(asked_pause(minute, "", now_s).count(), 60) << minute;
+    EXPECT_EQ(asked_pause(minute, "Sun, 06 Nov 1994 08:48:37 GMT", now_s + 999).count(), 60) << minute;
+  }
+  for (const char* none : {"", "0", "-5", "soon", "nan", "Sat, 05 Nov 1994 08:49:37 GMT"})
+    EXPECT_EQ(asked_pause(none, "", now_s).count(), 0) << none;
+  EXPECT_GT(asked_pause(std::string(400, '9'), "", now_s), kAskedPauseMax);
+}
+
 TEST(WebhookMarks, BelongToAnIdAUrlAndAPrefix) {
   const WebhookSettings hook;
   const auto keeps_mark = [&hook](void (*change)(WebhookSettings&)) {

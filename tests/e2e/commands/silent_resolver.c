@@ -1,0 +1,9 @@
+// For LD_PRELOAD: no lookup of a name ever ends, and none leaves the process.
+#include <unistd.h>
+
+struct addrinfo;
+
+int getaddrinfo(const char* name, const char* service, const struct addrinfo* hints, struct addrinfo** found) {
+  for (;;)
+    pause();
+}
