@@ -7,12 +7,12 @@ const IV_BYTES = 12;
  * What a message is for. It is authenticated with the message, so a node cannot store a signal as a stroke. The channel is not part of
  * it: `inkmesh import` may bring a backup back under another name. Boards have keys of their own instead.
  *
- * @typedef {'stroke' | 'signal' | 'name' | 'file' | 'copy' | 'kept'} Purpose
+ * @typedef {'stroke' | 'signal' | 'name' | 'file' | 'copy' | 'kept' | `${string} ${string}`} Purpose
  *
  * The data of a stroke or a signal, as nodes see it. `files`: the hashes of the files that the data names. `inkmesh export` looks
  * for them.
  *
- * @typedef {{sealed: string, files?: string[]}} Sealed
+ * @typedef {{sealed: string, files?: string[], indexed?: true}} Sealed
  */
 
 /** @returns {value is Sealed} */

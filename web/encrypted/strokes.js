@@ -1,7 +1,9 @@
+import { openIndexed, sealIndexed } from './indexed.js';
 import { isSealed } from './sealer.js';
 
 /** Nodes take 64 KiB of data, and encrypted data is a third larger. */
 export const DATA_BYTES_MAX = 48_000;
+const SEALED_BYTES_MAX = 64 * 1024;
 
 /** How nodes name files: the SHA-256 of their bytes. */
 const FILE = /^[0-9a-f]{64}$/;
@@ -50,8 +52,12 @@ export class Strokes {
    */
   async seal(purpose, data) {
     const files = [...this.#filesIn(data)];
-    const sealed = await this.#sealer.sealText(purpose, JSON.stringify(data));
-    return files.length > 0 ? { sealed, files } : { sealed };
+    const text = JSON.stringify(data);
+    const sealed = await this.#sealer.sealText(purpose, text);
+    if (files.length === 0) return { sealed };
+    // Clients of 0.3.0 read only this form, so it is used whenever it fits.
+    if (JSON.stringify({ sealed, files }).length <= SEALED_BYTES_MAX) return { sealed, files };
+    return sealIndexed(this.#sealer, purpose, text, files);
   }
 
   #filesIn(value, found = new Set()) {
@@ -91,7 +97,9 @@ export class Strokes {
    */
   async open(purpose, data) {
     if (!isSealed(data)) return undefined;
-    const text = await this.#sealer.openText(purpose, data.sealed);
+    const text = await (data.indexed
+      ? openIndexed(this.#sealer, purpose, data)
+      : this.#sealer.openText(purpose, data.sealed));
     // Nodes could add a text to `files`, to learn whether somebody will write it.
     for (const name of Array.isArray(data.files) ? data.files : []) {
       if (FILE.test(name) && text?.includes(name)) this.addFile(name);

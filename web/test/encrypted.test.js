@@ -4,6 +4,9 @@ import { after, before, test } from 'node:test';
 import WebSocket from 'ws';
 import { InkmeshClient, open } from '../client/inkmesh.js';
 import { encrypted, newKey } from '../encrypted/index.js';
+import { readKey } from '../encrypted/key.js';
+import { Sealer } from '../encrypted/sealer.js';
+import { Strokes } from '../encrypted/strokes.js';
 import { URLS, createClient } from './support/client_fixture.mjs';
 import { FakeCluster } from './support/fake_cluster.mjs';
 import { FakeClock } from './support/fake_clock.mjs';
@@ -348,6 +351,30 @@ test('what the client accepts is not too large for nodes when it is encrypted', 
   const bytes = JSON.stringify(network.last.of('publish')[0].data).length;
   assert.ok(bytes > 60_000 && bytes < 65_536, `${bytes} bytes`);
   client.close();
+});
+
+test('the largest data fits with any number of files, and a node cannot change which files it names', async () => {
+  const sealer = new Sealer(await readKey(await newKey({ crypto }), crypto), crypto);
+  for (const count of [21, 22, 30, 710]) {
+    const [writer, reader] = [new Strokes(sealer), new Strokes(sealer)];
+    const files = Array.from({ length: count }, (_, i) => sha256(String(i)));
+    for (const name of files) writer.addFile(name);
+    const data = { files, [files[0]]: `\x001\x00"${files[1]}`, secret: 'a'.repeat(64), filler: '' };
+    data.filler = 'x'.repeat(48_000 - JSON.stringify(data).length);
+    const sealed = await writer.seal('stroke', data);
+    assert.ok(JSON.stringify(sealed).length <= 65_536, `${count} files`);
+    assert.deepEqual([await reader.open('stroke', sealed), sealed.files, reader.files], [{ data }, files, files]);
+    assert.equal('indexed' in sealed, count > 21, 'what fits keeps the released form');
+    if (!sealed.indexed) continue;
+    for (const change of [
+      { files: [...files].reverse() },
+      { files: files.slice(1) },
+      { files: null },
+      { indexed: false },
+    ])
+      assert.equal(await reader.open('stroke', { ...sealed, ...change }), undefined);
+    assert.equal(await reader.open('signal', sealed), undefined);
+  }
 });
 
 test('without a storage, as in private windows, everything else works', async () => {

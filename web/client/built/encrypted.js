@@ -504,8 +504,23 @@ var EncryptedStorage = class {
   }
 };
 
+// encrypted/indexed.js
+var MARK = "\0";
+var withFiles = (purpose, files) => `${purpose} ${JSON.stringify(files)}`;
+async function sealIndexed(sealer, purpose, json, files) {
+  const indices = new Map(files.map((name, index) => [`"${name}"`, MARK + index + MARK]));
+  const text = json.replace(/"[0-9a-f]{64}"/g, (quoted) => indices.get(quoted) ?? quoted);
+  return { sealed: await sealer.sealText(withFiles(purpose, files), text), files, indexed: true };
+}
+async function openIndexed(sealer, purpose, { sealed, files }) {
+  if (!Array.isArray(files)) return void 0;
+  const text = await sealer.openText(withFiles(purpose, files), sealed);
+  return text?.split(MARK).map((part, at) => at % 2 ? JSON.stringify(files[Number(part)]) : part).join("");
+}
+
 // encrypted/strokes.js
 var DATA_BYTES_MAX = 48e3;
+var SEALED_BYTES_MAX = 64 * 1024;
 var FILE = /^[0-9a-f]{64}$/;
 var Strokes = class {
   /** The name of this client on its strokes. @type {string | undefined} */
@@ -541,8 +556,11 @@ var Strokes = class {
    */
   async seal(purpose, data) {
     const files = [...this.#filesIn(data)];
-    const sealed = await this.#sealer.sealText(purpose, JSON.stringify(data));
-    return files.length > 0 ? { sealed, files } : { sealed };
+    const text = JSON.stringify(data);
+    const sealed = await this.#sealer.sealText(purpose, text);
+    if (files.length === 0) return { sealed };
+    if (JSON.stringify({ sealed, files }).length <= SEALED_BYTES_MAX) return { sealed, files };
+    return sealIndexed(this.#sealer, purpose, text, files);
   }
   #filesIn(value, found = /* @__PURE__ */ new Set()) {
     if (typeof value === "string" && this.#files.has(value)) found.add(value);
@@ -577,7 +595,7 @@ var Strokes = class {
    */
   async open(purpose, data) {
     if (!isSealed(data)) return void 0;
-    const text = await this.#sealer.openText(purpose, data.sealed);
+    const text = await (data.indexed ? openIndexed(this.#sealer, purpose, data) : this.#sealer.openText(purpose, data.sealed));
     for (const name of Array.isArray(data.files) ? data.files : []) {
       if (FILE.test(name) && text?.includes(name)) this.addFile(name);
     }

@@ -30,7 +30,7 @@ export class Sealer {
  * The data of a stroke or a signal, as nodes see it. `files`: the hashes of the files that the data names. `inkmesh export` looks
  * for them.
  */
-export type Purpose = "stroke" | "signal" | "name" | "file" | "copy" | "kept";
+export type Purpose = "stroke" | "signal" | "name" | "file" | "copy" | "kept" | `${string} ${string}`;
 /**
  * What a message is for. It is authenticated with the message, so a node cannot store a signal as a stroke. The channel is not part of
  * it: `inkmesh import` may bring a backup back under another name. Boards have keys of their own instead.
@@ -38,4 +38,5 @@ export type Purpose = "stroke" | "signal" | "name" | "file" | "copy" | "kept";
 export type Sealed = {
     sealed: string;
     files?: string[];
+    indexed?: true;
 };
