@@ -16,6 +16,7 @@ import datetime
 import hashlib
 import hmac
 import http.client
+import inspect
 import json
 import logging
 import math
@@ -41,6 +42,13 @@ _ROWS_AT_ONCE = 200
 _WORK_SLICE_S = 2  # then the feed has its turn
 _PAUSE_MAX_S = 300
 _AVOID_S = 60  # a node that let a request time out, while others are left
+_TOKEN_BYTES_MAX = 8192
+_YEAR_S = 366 * 86_400
+_YEAR_2000_S = 946_684_800
+_YEAR_10000_S = 253_402_300_800
+# Applications may add their own claims, but these names are mistakes if they stand in place of ours.
+_LOOKALIKES = {"ttl_s": "(ttl|expir|lifetime|max_?age|valid_?(for|until)).*|until", "sub": "subject|user(_?id)?", "jti": "(jwt|token)_?id",
+               "nbf": "not_?before", "channels": "channel", "rooms": "room", "color": "colour"}
 
 
 class Error(Exception):
@@ -121,19 +129,87 @@ def _json(value: Any) -> str:
 
 
 def _part(name: str | bytes) -> str:
-    if not name:
-        raise ValueError("the name of a channel or room must not be empty")
+    _check("a channel or room", isinstance(name, (str, bytes)) and name, "a string that is not empty")
     return urllib.parse.quote(name, safe="")
 
 
 def _target(path: str, **query: Any) -> str:
-    given = {name: _json(value) if isinstance(value, dict) else value for name, value in query.items() if value}
+    given = {name: _json(value) if isinstance(value, dict) else value for name, value in query.items() if value not in (None, "", {})}
     return f"{path}?{urllib.parse.urlencode(given, quote_via=urllib.parse.quote)}" if given else path
 
 
-def _rfc3339(moment: datetime.datetime | float) -> str:
-    seconds = moment.timestamp() if isinstance(moment, datetime.datetime) else moment
-    return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(math.ceil(seconds)))
+def _check(name: str, is_valid: object, expected: str) -> None:
+    """The error never shows the value, which may be a secret in the wrong place."""
+    if not is_valid:
+        raise ValueError(f"{name} must be {expected}")
+
+
+def _is_number(value: Any, lowest: float, highest: float = math.inf) -> bool:
+    return hasattr(value, "__float__") and not isinstance(value, bool) and lowest <= value <= highest
+
+
+def _check_flags(**flags: Any) -> None:
+    for name, value in flags.items():
+        _check(name, value in (True, False, None), "True or False")
+
+
+def _check_texts(**texts: Any) -> None:
+    for name, value in texts.items():
+        _check(name, value is None or isinstance(value, str), "a string")
+
+
+def _check_functions(**functions: Any) -> None:
+    """Calling an async function would succeed without running it."""
+    for name, value in functions.items():
+        _check(name, value is None or (callable(value) and not inspect.iscoroutinefunction(value)), "a function that is not async")
+
+
+def _check_claims(claims: dict[str, Any]) -> None:
+    """A mistake is reported here, because otherwise only a user's page would see it."""
+    _check_texts(**{name: claims.get(name) for name in ("sub", "name", "color", "jti")})
+    for name, value in claims.items():
+        if name in ("channels", "rooms"):
+            _check(name, isinstance(value, dict) and all(right in ("read", "write", "admin") for right in value.values()),
+                   "rights such as {'drawing_7': 'write'}, with read, write or admin")
+        elif name in ("exp", "iat", "nbf"):
+            _check(name, _is_number(value, 0, _YEAR_10000_S), "seconds since 1970 (not milliseconds)")
+        elif name == "sub":
+            _check(name, 0 < len(value.encode()) <= 128, "a string of 1 to 128 bytes")
+        elif name == "color":
+            _check(name, len(value.encode()) <= 32, "a string of up to 32 bytes")
+        for ours, pattern in _LOOKALIKES.items():
+            if ours not in claims and re.fullmatch(pattern, name, re.IGNORECASE):
+                raise ValueError(f"nodes would ignore the claim {name}: use {ours}")
+    if "channels" not in claims and "rooms" not in claims:
+        raise ValueError("a token needs channels or rooms")
+    if "exp" in claims and "ttl_s" in claims:
+        raise ValueError("a token takes either exp or ttl_s")
+
+
+def _bearer_of(token: str | bytes | None) -> str:
+    """Checked here, because the error of http.client would contain the token."""
+    text = token.decode("latin-1") if isinstance(token, bytes) else token or ""
+    _check("token", isinstance(text, str) and re.fullmatch("[!-~]*", text.strip()), 'one line of ASCII, without spaces and without "Bearer"')
+    return text.strip()
+
+
+def _is_address(url: str) -> bool:
+    try:
+        parts = urllib.parse.urlsplit(url)
+        return bool(re.fullmatch(r"(?i)https?://[^?#@,\s]+", url) and parts.hostname and parts.port != 0)
+    except ValueError:  # its message may contain a part of a password
+        return False
+
+
+def _rfc3339(name: str, moment: datetime.datetime | float) -> str:
+    if isinstance(moment, datetime.datetime):
+        # now() and utcnow() cannot be told apart, and they agree only where local time is UTC all year.
+        _check(name, moment.utcoffset() is not None or time.timezone == time.altzone == 0,
+               "a datetime with a time zone, such as datetime.now(timezone.utc)")
+        moment = moment.timestamp()
+    _check(name, _is_number(moment, _YEAR_2000_S, _YEAR_10000_S - 1),
+           "a datetime or seconds since 1970 (not milliseconds), in the years 2000 to 9999")
+    return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(math.ceil(moment)))
 
 
 def _object_of(response: http.client.HTTPResponse, body: bytes) -> dict[str, Any]:
@@ -168,10 +244,10 @@ class _Nodes:
     """HTTP with failover. http.client, unlike urllib, gives the token neither to proxies of the environment nor to redirects."""
 
     def __init__(self, urls: Iterable[str], token: Callable[[], str | None], timeout_s: float, tls: ssl.SSLContext | None) -> None:
-        self._urls = [urllib.parse.urlsplit(url) for url in urls]
-        if not self._urls or any(url.scheme not in ("http", "https") or not url.hostname or url.port == 0 or url.query
-                                 or url.username for url in self._urls):
-            raise ValueError("nodes must be one or more addresses such as http://127.0.0.1:8081")
+        addresses = [str(url).strip() for url in urls]
+        _check("nodes", addresses and all(map(_is_address, addresses)),
+               "an address such as http://127.0.0.1:8081 or a list of them, without password, query or fragment")
+        self._urls = [urllib.parse.urlsplit(address) for address in addresses]
         self._token, self._timeout_s, self._tls = token, timeout_s, tls
         self._current = 0
         self._avoid_until = [0.0] * len(self._urls)
@@ -255,11 +331,17 @@ class Client:
     def __init__(self, nodes: str | Iterable[str], *, secret: str | bytes | None = None, key_id: str | None = None,
                  audience: str = "inkmesh", token: str | Callable[[], str] | None = None, timeout_s: float = 20,
                  retry_s: float = 30, tls: ssl.SSLContext | None = None) -> None:
-        self._secret = secret.strip().encode() if isinstance(secret, str) else secret and secret.strip()
+        _check("secret", secret is None or isinstance(secret, (str, bytes, bytearray)), "a string or bytes")
+        _check_texts(key_id=key_id, audience=audience)
+        _check("timeout_s", timeout_s is None or _is_number(timeout_s, 0.001, _YEAR_S), "a number of seconds from 0.001 to a year")
+        _check("retry_s", _is_number(retry_s, 0), "a number of seconds from 0")
+        _check("tls", tls is None or hasattr(tls, "wrap_socket"), "an SSLContext, such as ssl.create_default_context(cafile=FILE)")
+        _check_functions(token=token if callable(token) else None)
+        self._secret = secret.strip().encode(errors="surrogateescape") if isinstance(secret, str) else secret and secret.strip()
         if self._secret is not None and len(self._secret) < 32:
             raise ValueError("the secret must have at least 32 bytes: pass the text of the file, not its name")
         self._key_id, self._audience, self._given_token, self._retry_s = key_id, audience, token, retry_s
-        self._nodes = _Nodes([nodes] if isinstance(nodes, str) else nodes, self._own_token, timeout_s, tls)
+        self._nodes = _Nodes(nodes if isinstance(nodes, Iterable) and not isinstance(nodes, str) else [nodes], self._own_token, timeout_s, tls)
 
     def close(self) -> None:
         """Closes the connection of this thread. A later call opens another one."""
@@ -267,37 +349,42 @@ class Client:
 
     def _own_token(self) -> str | None:
         if self._given_token is not None:
-            return self._given_token() if callable(self._given_token) else self._given_token.strip()
+            return _bearer_of(self._given_token() if callable(self._given_token) else self._given_token)
         return self.token("inkmesh:backend", channels={"*": "admin"}, ttl_s=600) if self._secret else None
 
     def token(self, sub: str | None = None, *, channels: dict[str, str] | None = None, rooms: dict[str, str] | None = None,
-              ttl_s: int = 3600, **claims: Any) -> str:
-        """Signs a token for a user or a link. Rights are `read`, `write` and `admin`. Further claims: `name`, `color`, `jti`."""
+              ttl_s: float | None = None, **claims: Any) -> str:
+        """Signs a token for a user or a link, valid for `ttl_s` or an hour.
+        Rights are `read`, `write` and `admin`. Further claims: `name`, `color`, `jti`."""
         if self._secret is None:
             raise ValueError("token() needs a client with a secret")
-        if channels is None and rooms is None:
-            raise ValueError("a token needs channels or rooms")
-        for rights in (channels or {}, rooms or {}):
-            if not isinstance(rights, dict) or any(right not in ("read", "write", "admin") for right in rights.values()):
-                raise ValueError(f"expected rights such as {{'drawing_7': 'write'}}, with read, write or admin, found {rights!r}")
-        if not isinstance(sub, (str, type(None))):
-            raise ValueError(f"sub must be a string, found {sub!r}")
+        wanted: dict[str, Any] = {"sub": sub, "channels": channels, "rooms": rooms, "ttl_s": ttl_s, **claims}
+        given = {name: value for name, value in wanted.items() if value is not None}
+        _check_claims(given)
+        now, valid_s = int(time.time()), given.pop("ttl_s", 3600)
+        _check("ttl_s", _is_number(valid_s, -now, _YEAR_10000_S - now) and abs(valid_s - now) >= _YEAR_S,
+               "a number of seconds from now, not a point in time")
 
         def encoded(data: bytes) -> str:
             return base64.urlsafe_b64encode(data).rstrip(b"=").decode()
 
-        now = int(time.time())
         parts: list[dict[str, Any]] = [
             {"alg": "HS256", "typ": "JWT", "kid": self._key_id},
-            {"aud": self._audience, "iat": now, "exp": now + ttl_s, "sub": sub, "channels": channels, "rooms": rooms, **claims}]
+            {"aud": self._audience, "iat": now, "exp": now + valid_s, **given}]
         signed = ".".join(encoded(_json({name: value for name, value in part.items() if value is not None}).encode())
                           for part in parts)
-        return f"{signed}.{encoded(hmac.digest(self._secret, signed.encode(), 'sha256'))}"
+        token = f"{signed}.{encoded(hmac.digest(self._secret, signed.encode(), 'sha256'))}"
+        if len(token) > _TOKEN_BYTES_MAX:
+            raise ValueError(f"the token has {len(token)} bytes, but nodes accept {_TOKEN_BYTES_MAX}: grant a prefix such as team7:*")
+        return token
 
     def publish(self, channel: str, data: Any = _NOTHING, *, removes: dict[str, list[list[int]]] | None = None,
                 client: str = "backend", op: int | None = None) -> dict[str, Any]:
         """Adds a stroke, and returns its ack. All attempts have the same op, so the stroke is drawn once.
         Without `op` it is random. Pass your own to repeat a publish safely after an Error or a crash."""
+        _check("op", op is None or (isinstance(op, int) and _is_number(op, 1, 2**53 - 1)), "an integer from 1 to 2^53 - 1")
+        _check("removes", not removes or isinstance(removes, dict), "a dict such as {origin: [[first, last]]}")
+        _check_texts(client=client)
         stroke: dict[str, Any] = {"client": client, "op": secrets.randbelow(2**53 - 1) + 1 if op is None else op}
         if data is not _NOTHING:
             stroke["data"] = data
@@ -308,6 +395,8 @@ class Client:
 
     def history(self, channel: str, *, cursor: dict[str, int] | None = None, partial: bool = False) -> History:
         """All strokes of a drawing, or those after a cursor. With `partial`, an incomplete read is no Error."""
+        _check("cursor", cursor is None or isinstance(cursor, (dict, str)), "the cursor of an earlier history")
+        _check_flags(partial=partial)
         return self._history(channel, cursor, partial, self._retry_s)
 
     def _history(self, channel: str, cursor: dict[str, int] | None, partial: bool, retry_s: float) -> History:
@@ -329,6 +418,9 @@ class Client:
 
     def document(self, room: str, *, version: str | None = None, partial: bool = False) -> Document:
         """A document of Yjs. `version`: that of the caller's copy. With `partial`, an incomplete read is no Error."""
+        _check("version", version is None or (isinstance(version, str) and re.fullmatch(r"\w*", version)),
+               "the version of a document, without quotes")
+        _check_flags(partial=partial)
         return self._document(room, version, partial, self._retry_s)
 
     def _document(self, room: str | bytes, version: str | None, partial: bool, retry_s: float) -> Document:
@@ -356,6 +448,7 @@ class Client:
                 raise _incomplete()
             return page
 
+        _check_texts(prefix=prefix)
         page: dict[str, Any] = {"more": True, "after": None}
         while page["more"]:
             page = self._nodes.call("GET", _target(path, prefix=prefix, after=page["after"]), retry_s, read)
@@ -363,21 +456,23 @@ class Client:
 
     def connections(self, *, channel: str | None = None, room: str | None = None, user: str | None = None) -> dict[str, Any]:
         """{connections, total, complete}, with up to 200 connections."""
-        if "" in (channel, room, user):
-            raise ValueError("a filter of connections must not be empty")
+        for name, value in (("channel", channel), ("room", room), ("user", user)):
+            _check(name, value != "" and not isinstance(value, (bool, list, tuple, set, dict)), "one name that is not empty")
         return self._nodes.call("GET", _target("/connections", channel=channel, room=room, user=user), self._retry_s)
 
     def revoke(self, *, sub: str | None = None, jti: str | None = None, until: datetime.datetime | float,
                before: datetime.datetime | float | None = None) -> dict[str, Any]:
         """Ends the tokens of a user, or those with an id, that were issued before `before`. `until`: when the last of them expires.
+        Both are datetimes with a time zone, or seconds since 1970.
 
         `iat` has whole seconds. So without `before` it is the next whole second, and the call returns when that has begun: all
         earlier tokens are revoked, and new ones are valid."""
         if (sub is None) == (jti is None):
             raise ValueError("revoke() needs either sub or jti")
+        _check_texts(sub=sub, jti=jti)
         next_second = int(time.time()) + 1
         body = {"jti" if sub is None else "sub": jti if sub is None else sub,
-                "before": _rfc3339(next_second if before is None else before), "until": _rfc3339(until)}
+                "before": _rfc3339("before", next_second if before is None else before), "until": _rfc3339("until", until)}
         answer = self._nodes.call("POST", "/revocations", self._retry_s, body=lambda _: body)
         while before is None and (left_s := next_second - time.time()) > 0:
             time.sleep(left_s)
@@ -390,13 +485,14 @@ class Client:
         target = f"/documents/{_part(room or '')}" if channel is None else f"/channels/{_part(channel)}"
         self._nodes.call("DELETE", target, self._retry_s)
 
-    def follow(self, store: Store, *, prefix: str = "", feed: bool = True, until_idle: bool = False, every_s: float = 1,
-               stop: threading.Event | None = None, room_of: Callable[[str], str | None] | None = None,
+    def follow(self, store: Store, *, prefix: str = "", feed: bool = True, from_now: bool = False, until_idle: bool = False,
+               every_s: float = 1, stop: threading.Event | None = None, room_of: Callable[[str], str | None] | None = None,
                on_error: Callable[[Exception, Row | None], None] | None = None) -> None:
         """Keeps a store equal to the cluster. The process may be killed at any moment.
 
         prefix      only channels and rooms that begin so
         feed        False: only does the work that add_changes() has stored, for example in a receiver of webhooks
+        from_now    a new store skips what has changed before the call. A store with a cursor continues from there
         until_idle  returns when the store has all that was acknowledged before the call, and no work is left
         every_s     the pause while there is nothing to do
         stop        set it to make the call return
@@ -404,7 +500,16 @@ class Client:
         on_error    is told of each failure that will be tried again, and of each unknown room. By default they are logged
 
         Raises Error if the nodes refuse the feed, for example for a wrong token."""
-        _Reader(self, store, prefix, room_of, on_error or _log_failure, stop or threading.Event()).run(feed, until_idle, every_s)
+        _check("store", hasattr(store, "transaction") and hasattr(store, "save"), "a Store, with save() and remove()")
+        _check_functions(save=store.save, remove=getattr(store, "remove", None), room_of=room_of, on_error=on_error)
+        _check_texts(prefix=prefix)
+        _check_flags(feed=feed, from_now=from_now, until_idle=until_idle)
+        _check("every_s", _is_number(every_s, 0, _YEAR_S), "a number of seconds from 0 to a year")
+        _check("stop", stop is None or (hasattr(stop, "wait") and not inspect.iscoroutinefunction(stop.wait)), "a threading.Event")
+        if from_now and not feed:
+            raise ValueError("from_now needs the feed")
+        reader = _Reader(self, store, prefix or "", room_of, on_error or _log_failure, stop or threading.Event())
+        reader.run(feed, from_now, until_idle, every_s)
 
 
 # ---- the reader of the feed -----------------------------------------------------------------------------------------------
@@ -500,8 +605,15 @@ class SqliteStore:
 
 def add_changes(store: Store, changes: Iterable[dict[str, Any]], *, reset: bool = False) -> None:
     """Stores entries, such as those of a webhook, as work for follow(). `reset`: also has it compare all rows with the lists."""
+    entries = list(changes)
+    _check("changes", all(map(_is_change, entries)), "a list of entries, each with id, and with deleted or channel and version")
+    _check_flags(reset=reset)
     with store.transaction():
-        _add(store, changes, reset)
+        _add(store, entries, bool(reset))
+
+
+def _is_change(entry: Any) -> bool:
+    return bool(hasattr(entry, "get") and entry.get("id") and (entry.get("deleted") or (entry.get("channel") and entry.get("version"))))
 
 
 def _state_of(store: Store) -> dict[str, Any]:
@@ -510,7 +622,8 @@ def _state_of(store: Store) -> dict[str, Any]:
 
 
 def _key_of(entry: dict[str, Any]) -> str:
-    return entry["id"] + (_DOCUMENT_KEY if "room" in entry else "")
+    # Models of a webhook's body often give drawings a room of None.
+    return entry["id"] + (_DOCUMENT_KEY if "room" in entry and entry["channel"].startswith("yjs:") else "")
 
 
 def _named(row: Row, entry: dict[str, Any]) -> Row:
@@ -551,11 +664,11 @@ class _Reader:
         self._failed: dict[str, tuple[float, float]] = {}  # for rows with work: the last pause, and its end
         self._seen: set[str] = set()  # the keys of _failed that still had work in this pass
 
-    def run(self, feed: bool, until_idle: bool, every_s: float) -> None:
+    def run(self, feed: bool, from_now: bool, until_idle: bool, every_s: float) -> None:
         while not self._stop.is_set():
             more, is_current = False, False
             try:
-                more, complete = self._take_page() if feed else (False, True)
+                more, complete = self._take_page(from_now) if feed else (False, True)
                 if not more:
                     self._compare()
                     is_current = complete
@@ -573,10 +686,12 @@ class _Reader:
         with self._store.transaction():
             return self._store.rows(after, _ROWS_AT_ONCE, only_work)
 
-    def _take_page(self) -> tuple[bool, bool]:
+    def _take_page(self, from_now: bool) -> tuple[bool, bool]:
         with self._store.transaction():
             state = _state_of(self._store)
         cursor = state["cursor"] if state["prefix"] == self._prefix else None  # it has passed the entries of other prefixes
+        if cursor is None and from_now:
+            cursor = "now"
         page = self._client._nodes.call("GET", _target("/changes", cursor=cursor, prefix=self._prefix), 0)
         with self._store.transaction():
             _add(self._store, page["changes"], page.get("reset", False), cursor=page["cursor"], prefix=self._prefix)

@@ -1,13 +1,15 @@
-import { createHmac, randomBytes } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { FLAG, OBJECT, TEXT, TIME, TIMER, check, isObject, jsonOf, optionsOf, refuseSurplus } from './arguments.js';
 import { channelPath, documentPath, withQuery } from './names.js';
 import { Nodes } from './nodes.js';
 import { Reader } from './reader.js';
 import { readDocument, readHistory, readList } from './reads.js';
+import { bearerOf, keyOfSecret, signToken } from './tokens.js';
 
 /**
  * @typedef {object} Options
- * @property {string} [secret] The text of an HS256 `secret_file`. The client signs its own tokens with it, and those of `token()`.
+ * @property {string | Uint8Array} [secret] The content of an HS256 `secret_file`. The client signs its own tokens with it, and those of `token()`.
  * @property {string} [keyId] The `id` of that key.
  * @property {string} [audience] `auth.audience` of the cluster.
  * @property {string | (() => string | Promise<string>)} [token] In place of `secret`: a token with `admin` on `*`, or a function
@@ -20,35 +22,57 @@ import { readDocument, readHistory, readList } from './reads.js';
 /** @typedef {Record<string, 'read' | 'write' | 'admin'>} Rights */
 /** @typedef {{node: string, client: string, user?: string, open: {channel: string, room?: string | null}[], open_count: number}} Connection */
 
-/** @param {string} name @param {Date | number} value */
-function timeOf(name, value) {
-  const time = new Date(value);
-  if (Number.isNaN(time.getTime())) throw new TypeError(`${name} must be a Date, or milliseconds since 1970`);
-  return time.toISOString();
-}
+/** @typedef {import('./arguments.js').Kind} Kind */
+
+/** @param {unknown} value */
+const isTextOrBytes = (value) => typeof value === 'string' || value instanceof Uint8Array;
+
+/** @type {Record<string, Kind>} */
+const SETTINGS = {
+  secret: ['a string or a Buffer', isTextOrBytes],
+  keyId: TEXT,
+  audience: TEXT,
+  token: ['a string, or a function that returns one', (value) => isTextOrBytes(value) || typeof value === 'function'],
+  timeoutMs: TIMER,
+  retryMs: ['a number of milliseconds from 0', (value) => typeof value === 'number' && value >= 0],
+  ca: [
+    'certificates in PEM: pass the text of the file, not its name',
+    (value) => !value || String(value).includes('-----BEGIN'),
+  ],
+};
+/** @type {Kind} */
+const OP = ['an integer from 1 to 2^53 - 1', (value) => Number.isSafeInteger(value) && value > 0];
+/** @type {Kind} */
+const CURSOR = ['the cursor of an earlier history', (value) => isObject(value) || typeof value === 'string'];
+/** @type {Kind} */
+const VERSION = [
+  'the version of a document, without quotes',
+  (value) => typeof value === 'string' && /^\w*$/.test(value),
+];
+/** @type {Kind} */
+const FILTER = [
+  'one name that is not empty',
+  (value) => (typeof value === 'string' && value !== '') || Number.isSafeInteger(value),
+];
 
 /** The calls of a back end. A call that fails at one node is repeated at the others, and at last rejects with a CallError. */
 export class Client {
   #nodes;
-  #secret;
-  #keyId;
-  #audience;
+  #signer;
   #retryMs;
 
   /**
    * @param {string | string[]} nodes The client addresses of some nodes, or of a load balancer.
    * @param {Options} [options]
    */
-  constructor(nodes, { secret, keyId, audience = 'inkmesh', token, timeoutMs = 20_000, retryMs = 30_000, ca } = {}) {
-    this.#secret = secret?.trim();
-    if (this.#secret !== undefined && Buffer.byteLength(this.#secret) < 32)
-      throw new TypeError('the secret must have at least 32 bytes: pass the text of the file, not its name');
-    this.#keyId = keyId;
-    this.#audience = audience;
+  constructor(nodes, options) {
+    const settings = optionsOf('new Client()', options, SETTINGS);
+    const { secret, keyId, audience = 'inkmesh', token, timeoutMs = 20_000, retryMs = 30_000, ca } = settings;
+    if (secret !== undefined) this.#signer = { key: keyOfSecret(secret), keyId, audience };
     this.#retryMs = retryMs;
     const ownToken = async () => {
-      if (token !== undefined) return typeof token === 'function' ? token() : token.trim();
-      return this.#secret && this.token({ sub: 'inkmesh:backend', channels: { '*': 'admin' }, ttlS: 600 });
+      if (token !== undefined) return bearerOf(typeof token === 'function' ? await token() : token);
+      return this.#signer && this.token({ sub: 'inkmesh:backend', channels: { '*': 'admin' }, ttlS: 600 });
     };
     this.#nodes = new Nodes([nodes].flat(), { token: ownToken, timeoutMs, ca });
   }
@@ -62,20 +86,13 @@ export class Client {
    * Signs a token for a user or a link. `ttlS`: how long it is valid, by default an hour.
    *
    * @param {{sub?: string, channels?: Rights, rooms?: Rights, ttlS?: number, name?: string, color?: string, jti?: string}} claims
+   * @param {...never} surplus
    * @returns {string}
    */
-  token({ ttlS = 3600, ...claims }) {
-    if (!this.#secret) throw new TypeError('token() needs a client with a secret');
-    if (!claims.channels && !claims.rooms)
-      throw new TypeError("a token needs channels or rooms, as in token({ sub: 'u42', channels: { a: 'write' } })");
-    const now = Math.floor(Date.now() / 1000);
-    const signed = [
-      { alg: 'HS256', typ: 'JWT', kid: this.#keyId },
-      { aud: this.#audience, iat: now, exp: now + ttlS, ...claims },
-    ]
-      .map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'))
-      .join('.');
-    return `${signed}.${createHmac('sha256', this.#secret).update(signed).digest('base64url')}`;
+  token(claims, ...surplus) {
+    if (!this.#signer) throw new TypeError('token() needs a client with a secret');
+    refuseSurplus('token()', surplus);
+    return signToken(claims, this.#signer);
   }
 
   /**
@@ -88,10 +105,15 @@ export class Client {
    * @returns {Promise<{channel: string, origin: string, seq: number, ts: number, copies: number, duplicate?: true}
    *   | {channel: string, removed: true, origin?: undefined, seq?: undefined}>}
    */
-  async publish(channel, data, { removes, client = 'backend', op } = {}) {
+  async publish(channel, data, options) {
+    const {
+      removes,
+      client = 'backend',
+      op,
+    } = optionsOf('publish()', options, { removes: OBJECT, client: TEXT, op: OP });
     const drawn = op ?? (Number(randomBytes(8).readBigUInt64BE() >> 11n) || 1);
     // The caller may change `data` between two attempts.
-    const members = JSON.stringify({ client, op: drawn, data, removes }).slice(1);
+    const members = jsonOf({ client, op: drawn, data, removes }).slice(1);
     return this.#nodes.call(`${channelPath(channel)}/strokes`, {
       method: 'POST',
       retryMs: this.#retryMs,
@@ -106,8 +128,10 @@ export class Client {
    * @param {{cursor?: Record<string, number>, partial?: boolean}} [options] `partial`: an incomplete read is no error.
    * @returns {Promise<import('./reads.js').History>}
    */
-  history(channel, options) {
-    return readHistory(this.#nodes, channel, { ...options, retryMs: this.#retryMs });
+  async history(channel, options) {
+    const resultFields = ['strokes', 'visible', 'version', 'complete'];
+    const given = optionsOf('history()', options, { cursor: CURSOR, partial: FLAG }, resultFields);
+    return readHistory(this.#nodes, channel, { ...given, retryMs: this.#retryMs });
   }
 
   /**
@@ -118,16 +142,19 @@ export class Client {
    * @returns {Promise<import('./reads.js').Document>}
    */
   async document(room, options) {
-    return readDocument(this.#nodes, documentPath(room), { ...options, retryMs: this.#retryMs });
+    const given = optionsOf('document()', options, { version: VERSION, partial: FLAG }, ['update', 'complete']);
+    return readDocument(this.#nodes, documentPath(room), { ...given, retryMs: this.#retryMs });
   }
 
   /**
    * All drawings, by name.
    *
    * @param {string} [prefix]
+   * @param {...never} surplus
    * @returns {AsyncGenerator<import('./reads.js').Entry, void>}
    */
-  channels(prefix = '') {
+  channels(prefix = '', ...surplus) {
+    refuseSurplus('channels()', surplus);
     return readList(this.#nodes, '/channels', { prefix, retryMs: this.#retryMs });
   }
 
@@ -135,9 +162,11 @@ export class Client {
    * All documents.
    *
    * @param {string} [prefix]
+   * @param {...never} surplus
    * @returns {AsyncGenerator<import('./reads.js').Entry, void>}
    */
-  documents(prefix = '') {
+  documents(prefix = '', ...surplus) {
+    refuseSurplus('documents()', surplus);
     return readList(this.#nodes, '/documents', { prefix, retryMs: this.#retryMs });
   }
 
@@ -145,9 +174,9 @@ export class Client {
    * @param {{channel?: string, room?: string, user?: string}} [filter]
    * @returns {Promise<{connections: Connection[], total: number, complete: boolean}>} With up to 200 connections.
    */
-  async connections(filter = {}) {
-    if (Object.values(filter).includes('')) throw new TypeError('a filter of connections must not be empty');
-    return this.#nodes.call(withQuery('/connections', filter), { retryMs: this.#retryMs });
+  async connections(filter) {
+    const given = optionsOf('connections()', filter, { channel: FILTER, room: FILTER, user: FILTER });
+    return this.#nodes.call(withQuery('/connections', given), { retryMs: this.#retryMs });
   }
 
   /**
@@ -158,17 +187,17 @@ export class Client {
    *
    * @param {{sub?: string, jti?: string, until: Date | number, before?: Date | number}} tokens A number is in
    *   milliseconds since 1970.
+   * @param {...never} surplus
    * @returns {Promise<{sub?: string, jti?: string, before: string, until: string, copies: number}>}
    */
-  async revoke({ sub, jti, until, before }) {
+  async revoke(tokens, ...surplus) {
+    refuseSurplus('revoke()', surplus);
+    const kinds = { sub: TEXT, jti: TEXT, until: TIME, before: TIME };
+    const { sub, jti, until, before } = optionsOf('revoke()', tokens, kinds, ['before', 'copies']);
+    check('until', until, TIME);
     if ((sub === undefined) === (jti === undefined)) throw new TypeError('revoke() needs either sub or jti');
     const nextSecond = (Math.floor(Date.now() / 1000) + 1) * 1000;
-    const body = JSON.stringify({
-      sub,
-      jti,
-      before: timeOf('before', before ?? nextSecond),
-      until: timeOf('until', until),
-    });
+    const body = JSON.stringify({ sub, jti, before: new Date(before ?? nextSecond), until: new Date(until) });
     const answer = await this.#nodes.call('/revocations', { method: 'POST', retryMs: this.#retryMs, body: () => body });
     while (!before && Date.now() < nextSecond) await sleep(nextSecond - Date.now());
     return answer;
@@ -178,10 +207,13 @@ export class Client {
    * Deletes a drawing or a document permanently. Its name can never be used again.
    *
    * @param {string | {room: string}} name A channel, or a room.
+   * @param {...never} surplus
    * @returns {Promise<void>}
    */
-  async delete(name) {
-    const path = typeof name === 'string' ? channelPath(name) : documentPath(name.room);
+  async delete(name, ...surplus) {
+    refuseSurplus('delete()', surplus);
+    if (typeof name !== 'string') optionsOf('delete()', name, { room: TEXT }, ['id', 'channel', 'version', 'ts']);
+    const path = typeof name === 'string' ? channelPath(name) : documentPath(name?.room);
     await this.#nodes.call(path, { method: 'DELETE', retryMs: this.#retryMs });
   }
 
@@ -193,7 +225,7 @@ export class Client {
    * @param {import('./reader.js').FollowOptions} [options]
    * @returns {Promise<void>}
    */
-  follow(store, options = {}) {
+  async follow(store, options) {
     return new Reader(this.#nodes, store, options).run();
   }
 }

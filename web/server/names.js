@@ -44,7 +44,7 @@ export const documentPathOfChannel = (channel) =>
  */
 export function withQuery(path, query) {
   const given = Object.entries(query)
-    .filter(([, value]) => value)
+    .filter(([, value]) => (value ?? '') !== '')
     .map(([name, value]) => `${name}=${encodeURIComponent(typeof value === 'string' ? value : JSON.stringify(value))}`);
   return given.length > 0 ? `${path}?${given.join('&')}` : path;
 }

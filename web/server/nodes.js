@@ -64,6 +64,21 @@ export function objectOf({ status, body }) {
  * @property {Record<string, string>} [headers]
  */
 
+const badNodes = () =>
+  new TypeError(
+    'nodes must be an address such as http://127.0.0.1:8081 or a list of them, without password, query or fragment',
+  );
+
+/** @param {string} address */
+function urlOf(address) {
+  if (!/^https?:\/\/[^?#@,\s]+$/i.test(String(address).trim())) throw badNodes();
+  try {
+    return new URL(address);
+  } catch {
+    throw badNodes(); // the original error contains the address
+  }
+}
+
 export class Nodes {
   /** @type {{url: URL, agent: http.Agent, avoidUntil: number}[]} */
   #nodes;
@@ -76,11 +91,10 @@ export class Nodes {
    * @param {{token: () => Promise<string | undefined>, timeoutMs: number, ca?: string}} options
    */
   constructor(urls, { token, timeoutMs, ca }) {
-    if (urls.length === 0 || !urls.every((url) => /^https?:\/\/[^?#@]+$/.test(url)))
-      throw new TypeError('nodes must be one or more addresses such as http://127.0.0.1:8081');
-    this.#nodes = urls.map((url) => ({
-      url: new URL(url),
-      agent: new (url.startsWith('https:') ? https : http).Agent({ keepAlive: true, ...(ca && { ca }) }),
+    if (urls.length === 0) throw badNodes();
+    this.#nodes = urls.map(urlOf).map((url) => ({
+      url,
+      agent: new (url.protocol === 'https:' ? https : http).Agent({ keepAlive: true, ...(ca && { ca }) }),
       avoidUntil: 0,
     }));
     this.#token = token;

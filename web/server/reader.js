@@ -1,5 +1,6 @@
 // One call of follow(). Each request gets one round of attempts, so that a failure delays the other work only briefly.
 import { setTimeout as sleep } from 'node:timers/promises';
+import { FLAG, FUNCTION, TEXT, TIMER, check, optionsOf } from './arguments.js';
 import { documentPath, documentPathOfChannel, withQuery } from './names.js';
 import { CallError, isRefusal } from './nodes.js';
 import { readDocument, readHistory, readList } from './reads.js';
@@ -11,6 +12,7 @@ import { addPage, isDocument, keyOf, namesOf, stateOf } from './rows.js';
  * @typedef {object} FollowOptions
  * @property {string} [prefix] Only channels and rooms that begin so.
  * @property {boolean} [feed] False: only does the work that `addChanges()` has stored, for example in a receiver of webhooks.
+ * @property {boolean} [fromNow] A new store skips what has changed before the call. A store with a cursor continues from there.
  * @property {boolean} [untilIdle] Returns when the store has all that was acknowledged before the call, and no work is left.
  * @property {number} [everyMs] The pause while there is nothing to do: 1,000.
  * @property {AbortSignal} [signal] Makes the call return.
@@ -19,6 +21,18 @@ import { addPage, isDocument, keyOf, namesOf, stateOf } from './rows.js';
  * @property {(error: Error, row?: Row) => void} [onError] Is told of each failure that will be tried again, and of each unknown
  *   room. By default they go to the console.
  */
+
+/** @type {Record<string, import('./arguments.js').Kind>} */
+const OPTIONS = {
+  prefix: TEXT,
+  feed: FLAG,
+  fromNow: FLAG,
+  untilIdle: FLAG,
+  everyMs: TIMER,
+  signal: ['an AbortSignal', (value) => typeof value.aborted === 'boolean'],
+  roomOf: FUNCTION,
+  onError: FUNCTION,
+};
 
 /** Of a drawing or document without strokes. */
 const EMPTY_VERSION = '0'.repeat(16);
@@ -47,12 +61,20 @@ export class Reader {
   /**
    * @param {import('./nodes.js').Nodes} nodes
    * @param {import('./rows.js').Store} store
-   * @param {FollowOptions} options
+   * @param {FollowOptions} [options]
    */
-  constructor(nodes, store, { prefix = '', feed = true, everyMs = 1_000, onError = logFailure, ...others }) {
+  constructor(nodes, store, options) {
+    check('store.transaction', store?.transaction, FUNCTION);
     this.#nodes = nodes;
     this.#store = store;
-    this.#options = { prefix, feed, everyMs, onError, ...others };
+    this.#options = {
+      prefix: '',
+      feed: true,
+      everyMs: 1_000,
+      onError: logFailure,
+      ...optionsOf('follow()', options, OPTIONS),
+    };
+    if (this.#options.fromNow && !this.#options.feed) throw new TypeError('fromNow needs the feed');
   }
 
   async run() {
@@ -81,9 +103,10 @@ export class Reader {
   }
 
   async #takePage() {
-    const { prefix } = this.#options;
+    const { prefix, fromNow } = this.#options;
     const state = await this.#store.transaction(stateOf);
-    const cursor = state.prefix === prefix ? state.cursor : null; // it has passed the entries of other prefixes
+    const stored = state.prefix === prefix ? state.cursor : null; // it has passed the entries of other prefixes
+    const cursor = stored ?? (fromNow ? 'now' : null);
     const page = await this.#nodes.call(withQuery('/changes', { cursor, prefix }), { retryMs: 0 });
     await this.#store.transaction((transaction) => addPage(transaction, page, { cursor: page.cursor, prefix }));
     if (!page.complete) this.#nodes.next(); // this node may be cut off

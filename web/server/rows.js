@@ -1,4 +1,5 @@
 // What a reader of the feed keeps in its store, and how entries become work.
+import { FLAG, optionsOf } from './arguments.js';
 
 /** @typedef {import('./reads.js').Entry | {id: string, deleted: true}} Change */
 
@@ -53,10 +54,16 @@ const DOCUMENT_KEY = '-doc';
 export const isDocument = ({ key }) => key.endsWith(DOCUMENT_KEY);
 
 /** @param {import('./reads.js').Entry} entry */
-export const keyOf = (entry) => entry.id + ('room' in entry ? DOCUMENT_KEY : '');
+export const keyOf = (entry) => entry.id + ('room' in entry && entry.channel.startsWith('yjs:') ? DOCUMENT_KEY : '');
 
 /** @param {import('./reads.js').Entry} entry */
 export const namesOf = ({ channel, room = null }) => ({ channel, room });
+
+/** Models of a webhook's body often fill absent fields with null or false. @param {any} entry @returns {entry is {deleted: true}} */
+const isDeletion = (entry) => Boolean(entry.deleted);
+
+/** @param {any} entry */
+const isChange = (entry) => Boolean(entry?.id && (entry.deleted || (entry.channel && entry.version)));
 
 /** @param {string} key @returns {Row} */
 const newRow = (key) => ({ key, channel: '', room: null, version: null, listed: 0, done: 0, deleted: false });
@@ -73,7 +80,7 @@ export async function stateOf(transaction) {
  */
 export async function addPage(transaction, { changes, reset }, position) {
   for (const entry of changes) {
-    if ('deleted' in entry) {
+    if (isDeletion(entry)) {
       for (const key of [entry.id, entry.id + DOCUMENT_KEY]) {
         const row = (await transaction.get(key)) ?? newRow(key);
         if (!row.deleted) await transaction.put({ ...row, deleted: true, listed: row.channel ? row.listed + 1 : 0 });
@@ -99,5 +106,10 @@ export async function addPage(transaction, { changes, reset }, position) {
  * @param {{reset?: boolean}} [options] `reset`: also has it compare all rows with the lists.
  * @returns {Promise<void>}
  */
-export const addChanges = (store, changes, { reset } = {}) =>
-  store.transaction((transaction) => addPage(transaction, { changes, reset }));
+export async function addChanges(store, changes, options) {
+  const { reset } = optionsOf('addChanges()', options, { reset: FLAG }, ['node', 'changes']);
+  const entries = changes?.[Symbol.iterator] && [...changes];
+  if (!entries?.every(isChange))
+    throw new TypeError('changes must be a list of entries, each with id, and with deleted or channel and version');
+  await store.transaction((transaction) => addPage(transaction, { changes: entries, reset }));
+}

@@ -10,7 +10,11 @@ import { Cluster } from '../support/cluster.mjs';
 import { Issuer } from '../support/tokens.mjs';
 import { eventually } from '../support/waits.mjs';
 
-const PROGRAMS = { Python: ['python3', 'library.py'], JavaScript: [process.execPath, 'library.mjs'] };
+// The interpreters that run the libraries. CI also sets these variables to the oldest versions that the manual names.
+export const PYTHON = process.env.INKMESH_TEST_PYTHON || 'python3';
+export const NODE = process.env.INKMESH_TEST_NODE || process.execPath;
+
+const PROGRAMS = { Python: [PYTHON, 'library.py'], JavaScript: [NODE, 'library.mjs'] };
 export const LANGUAGES = Object.keys(PROGRAMS);
 
 export class Library {

@@ -31,9 +31,10 @@ const OWN = {
   documents: (prefix) => all(client.documents(prefix)),
   token: (sub, claims) => client.token({ sub, ...claims }),
   revoke: ({ until, ...tokens }) => client.revoke({ ...tokens, until: 1000 * until }),
-  follow: ({ rooms = [], until_idle: untilIdle, ...options }) => client.follow(store, {
+  follow: ({ rooms = [], until_idle: untilIdle, from_now: fromNow, ...options }) => client.follow(store, {
     ...options,
     untilIdle,
+    fromNow,
     everyMs: 100,
     roomOf: (channel) => rooms.find((room) => channelOfRoom(room) === channel),
     onError: (error, row) => errors.push(`${row?.channel ?? 'feed'} ${error.code ?? 'own'}`),

@@ -4,10 +4,10 @@ import { cp, mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { shapeOf } from '../../../web/client/drawing.js';
-import { projectRoot } from '../support/cluster.mjs';
+import { Cluster, projectRoot } from '../support/cluster.mjs';
 import { run, until } from '../support/process.mjs';
 import { Wire } from '../support/wire.mjs';
-import { LANGUAGES, Library, ODD_ROOMS, addText, mockServer, startCluster, textOf } from './libraries.mjs';
+import { LANGUAGES, Library, NODE, ODD_ROOMS, PYTHON, addText, mockServer, startCluster, textOf } from './libraries.mjs';
 
 let cluster, issuer, nodes, admin;
 before(async () => {
@@ -49,12 +49,12 @@ describe('docs/apps/back_ends.md', () => {
     assert.equal(served, source);
   });
 
-  it('Python', () => check('python3', 'example.py', blocks('python').filter((block) => !block.includes('revoke')).join('')));
+  it('Python', () => check(PYTHON, 'example.py', blocks('python').filter((block) => !block.includes('revoke')).join('')));
 
   it('Python revokes', async () => {
     const wire = await connect(issuer.token({ '*': 'read' }, { sub: 'u42' }));
     const [client] = blocks('python')[0].split(/^token = /m);
-    await check('python3', 'example.py', client + blocks('python').find((block) => block.includes('revoke')));
+    await check(PYTHON, 'example.py', client + blocks('python').find((block) => block.includes('revoke')));
     assert.equal((await wire.closed).code, 4401);
   });
 
@@ -65,7 +65,7 @@ describe('docs/apps/back_ends.md', () => {
     assert.equal((await run('tar', ['xzf', 'client.tgz'], { cwd: home })).code, 0);
     await symlink('package', path.join(home, 'inkmesh-client'));
     await cp(path.join(projectRoot, 'docs/examples/json_store.mjs'), path.join(cluster.folder, 'json_store.mjs'));
-    await check(process.execPath, 'example.mjs', blocks('js')[0]);
+    await check(NODE, 'example.mjs', blocks('js')[0]);
   });
 });
 
@@ -134,6 +134,17 @@ for (const language of LANGUAGES) {
       await library.call('delete', [gone]);
       await assert.rejects(library.call('history', [gone]), { code: 'deleted' });
       await until('only one is listed', async () => (await library.call('channels', [`${language}:`])).map(({ channel }) => channel).join() === kept);
+    });
+
+    it('follows the feed from now on, and continues from its cursor the next time', async (test) => {
+      const single = await Cluster.start({ nodes: 1 }); // at a second node, a late copy of the old stroke would be a change
+      const reader = open([single.nodes[0].http]);
+      test.after(() => reader.kill().then(() => single.stop()));
+      for (const [name, copied] of [['old', []], ['new', ['new']]]) {
+        await reader.call('publish', [name, name]);
+        await reader.call('follow', [], { from_now: true, until_idle: true });
+        assert.deepEqual(Object.values(await reader.call('copies')).map(({ visible }) => visible[0].data), copied);
+      }
     });
 
     it('signs tokens that nodes accept, and finds their connections', async () => {

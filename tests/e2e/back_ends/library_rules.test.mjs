@@ -122,6 +122,15 @@ for (const language of LANGUAGES) {
       assert.deepEqual([node.reads.join(), await library.versions()], ['a,b,a,b,a', { a: '1' }]);
     });
 
+    it('takes entries whose absent fields a model has filled with null or false', async (test) => {
+      const node = await scriptedNode(test);
+      const library = await open(test, [node.url]);
+      node.versions = { a: '1', b: '1' };
+      await library.call('add_changes', [[{ ...entry('a', '1'), deleted: false }, { ...entry('b', '1'), deleted: null, room: null }]]);
+      await library.call('follow', [], { feed: false, until_idle: true });
+      assert.deepEqual(await library.versions(), { a: '1', b: '1' });
+    });
+
     it('continues while drawings fail, and tries them again', async (test) => {
       const node = await scriptedNode(test);
       const library = await open(test, [node.url]);

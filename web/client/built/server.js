@@ -37,8 +37,61 @@ __export(index_exports, {
 module.exports = __toCommonJS(index_exports);
 
 // server/client.js
-var import_node_crypto2 = require("node:crypto");
+var import_node_crypto3 = require("node:crypto");
 var import_promises3 = require("node:timers/promises");
+
+// server/arguments.js
+var YEAR_2000_MS = Date.UTC(2e3, 0);
+var YEAR_10000_MS = Date.UTC(1e4, 0);
+var TIMER_MS_MAX = 2 ** 31 - 1;
+var WITHOUT_JSON = ["Map", "Set", "Promise", "ArrayBuffer", "Blob", "File"];
+var classOf = (value) => Object.prototype.toString.call(value).slice("[object ".length, -1);
+var isObject = (value) => classOf(value) === "Object";
+var TEXT = ["a string", (value) => typeof value === "string"];
+var OBJECT = ["a plain object", isObject];
+var FLAG = ["true or false", (value) => [true, false, 0, 1].includes(value)];
+var FUNCTION = ["a function", (value) => typeof value === "function"];
+var TIMER = [
+  `a number of milliseconds from 0 to ${TIMER_MS_MAX}`,
+  (value) => typeof value === "number" && value >= 0 && value <= TIMER_MS_MAX
+];
+var TIME = [
+  "a Date, milliseconds since 1970 (not seconds) or a string with a time zone, in the years 2000 to 9999",
+  (value) => {
+    if (typeof value === "string" && !/^\d{4}-\d\d-\d\d$|:\d\d.*(Z|GMT|UTC|[+-]\d\d)/i.test(value)) return false;
+    const ms = new Date(value).getTime();
+    return ms >= YEAR_2000_MS && ms < YEAR_10000_MS;
+  }
+];
+function check(name, value, [expected, accepts]) {
+  if (!accepts(value)) throw new TypeError(`${name} must be ${expected}`);
+}
+function optionsOf(call, options, kinds, resultFields = []) {
+  const given = options ?? {};
+  const known = Object.keys(kinds);
+  if (!isObject(given)) throw new TypeError(`${call} takes its options as an object: { ${known.join(", ")} }`);
+  const isSet = (name) => given[name] !== void 0 && given[name] !== null;
+  const allowed = resultFields.every((name) => name in given) ? [...known, ...resultFields] : known;
+  const unknown = Object.keys(given).find((name) => isSet(name) && !allowed.includes(name));
+  if (unknown !== void 0) throw new TypeError(`${call} has no option ${unknown}, only ${known.join(", ")}`);
+  const checked = {};
+  for (const name of known.filter(isSet)) {
+    check(name, given[name], kinds[name]);
+    checked[name] = given[name];
+  }
+  return checked;
+}
+function refuseSurplus(call, surplus) {
+  const [name] = surplus.filter(isObject).flatMap(Object.keys);
+  if (name !== void 0) throw new TypeError(`${call} takes one argument, so ${name} would have no effect`);
+}
+var jsonOf = (fields) => JSON.stringify(fields, (name, value) => {
+  if (typeof value === "number" && !Number.isFinite(value))
+    throw new TypeError(`the field ${name} is ${value}, which JSON cannot represent`);
+  if (typeof value === "object" && WITHOUT_JSON.includes(classOf(value)))
+    throw new TypeError(`the field ${name} has the type ${classOf(value)}, which JSON cannot represent`);
+  return value;
+});
 
 // server/names.js
 var import_node_crypto = require("node:crypto");
@@ -56,7 +109,7 @@ var channelPath = (channel) => `/channels/${part(channel)}`;
 var documentPath = (room) => `/documents/${part(room)}`;
 var documentPathOfChannel = (channel) => channel.startsWith(LONG_ROOM) ? void 0 : `/documents/${channel.slice(ROOM.length).replaceAll(":", "%")}`;
 function withQuery(path, query) {
-  const given = Object.entries(query).filter(([, value]) => value).map(([name, value]) => `${name}=${encodeURIComponent(typeof value === "string" ? value : JSON.stringify(value))}`);
+  const given = Object.entries(query).filter(([, value]) => (value ?? "") !== "").map(([name, value]) => `${name}=${encodeURIComponent(typeof value === "string" ? value : JSON.stringify(value))}`);
   return given.length > 0 ? `${path}?${given.join("&")}` : path;
 }
 
@@ -90,6 +143,17 @@ function objectOf({ status, body }) {
   if (value && typeof value === "object" && status >= 200 && status < 300) return value;
   throw value?.code ? new CallError(value.code, value.message, status) : foreign();
 }
+var badNodes = () => new TypeError(
+  "nodes must be an address such as http://127.0.0.1:8081 or a list of them, without password, query or fragment"
+);
+function urlOf(address) {
+  if (!/^https?:\/\/[^?#@,\s]+$/i.test(String(address).trim())) throw badNodes();
+  try {
+    return new URL(address);
+  } catch {
+    throw badNodes();
+  }
+}
 var Nodes = class {
   /** @type {{url: URL, agent: http.Agent, avoidUntil: number}[]} */
   #nodes;
@@ -101,11 +165,10 @@ var Nodes = class {
    * @param {{token: () => Promise<string | undefined>, timeoutMs: number, ca?: string}} options
    */
   constructor(urls, { token, timeoutMs, ca }) {
-    if (urls.length === 0 || !urls.every((url) => /^https?:\/\/[^?#@]+$/.test(url)))
-      throw new TypeError("nodes must be one or more addresses such as http://127.0.0.1:8081");
-    this.#nodes = urls.map((url) => ({
-      url: new URL(url),
-      agent: new (url.startsWith("https:") ? import_node_https.default : import_node_http.default).Agent({ keepAlive: true, ...ca && { ca } }),
+    if (urls.length === 0) throw badNodes();
+    this.#nodes = urls.map(urlOf).map((url) => ({
+      url,
+      agent: new (url.protocol === "https:" ? import_node_https.default : import_node_http.default).Agent({ keepAlive: true, ...ca && { ca } }),
       avoidUntil: 0
     }));
     this.#token = token;
@@ -407,6 +470,7 @@ function readDocument(nodes, path, { version, partial, retryMs }) {
   return nodes.call(path, { retryMs, read, headers: version ? { "if-none-match": `W/"${version}"` } : {} });
 }
 async function* readList(nodes, path, { prefix, retryMs }) {
+  check("prefix", prefix ?? "", TEXT);
   const read = (answer) => {
     const page = objectOf(answer);
     if (!page.complete) throw incomplete();
@@ -419,15 +483,17 @@ async function* readList(nodes, path, { prefix, retryMs }) {
 // server/rows.js
 var DOCUMENT_KEY = "-doc";
 var isDocument = ({ key }) => key.endsWith(DOCUMENT_KEY);
-var keyOf = (entry) => entry.id + ("room" in entry ? DOCUMENT_KEY : "");
+var keyOf = (entry) => entry.id + ("room" in entry && entry.channel.startsWith("yjs:") ? DOCUMENT_KEY : "");
 var namesOf = ({ channel, room = null }) => ({ channel, room });
+var isDeletion = (entry) => Boolean(entry.deleted);
+var isChange = (entry) => Boolean(entry?.id && (entry.deleted || entry.channel && entry.version));
 var newRow = (key) => ({ key, channel: "", room: null, version: null, listed: 0, done: 0, deleted: false });
 async function stateOf(transaction) {
   return { cursor: null, prefix: "", resets: 0, compared: 0, ...JSON.parse(await transaction.getState() ?? "{}") };
 }
 async function addPage(transaction, { changes, reset }, position) {
   for (const entry of changes) {
-    if ("deleted" in entry) {
+    if (isDeletion(entry)) {
       for (const key2 of [entry.id, entry.id + DOCUMENT_KEY]) {
         const row2 = await transaction.get(key2) ?? newRow(key2);
         if (!row2.deleted) await transaction.put({ ...row2, deleted: true, listed: row2.channel ? row2.listed + 1 : 0 });
@@ -443,9 +509,25 @@ async function addPage(transaction, { changes, reset }, position) {
   const changed = JSON.stringify({ ...state, ...position, resets: state.resets + (reset ? 1 : 0) });
   if (changed !== JSON.stringify(state)) await transaction.putState(changed);
 }
-var addChanges = (store, changes, { reset } = {}) => store.transaction((transaction) => addPage(transaction, { changes, reset }));
+async function addChanges(store, changes, options) {
+  const { reset } = optionsOf("addChanges()", options, { reset: FLAG }, ["node", "changes"]);
+  const entries = changes?.[Symbol.iterator] && [...changes];
+  if (!entries?.every(isChange))
+    throw new TypeError("changes must be a list of entries, each with id, and with deleted or channel and version");
+  await store.transaction((transaction) => addPage(transaction, { changes: entries, reset }));
+}
 
 // server/reader.js
+var OPTIONS = {
+  prefix: TEXT,
+  feed: FLAG,
+  fromNow: FLAG,
+  untilIdle: FLAG,
+  everyMs: TIMER,
+  signal: ["an AbortSignal", (value) => typeof value.aborted === "boolean"],
+  roomOf: FUNCTION,
+  onError: FUNCTION
+};
 var EMPTY_VERSION = "0".repeat(16);
 var ROWS_AT_ONCE = 200;
 var WORK_SLICE_MS = 2e3;
@@ -467,12 +549,20 @@ var Reader = class {
   /**
    * @param {import('./nodes.js').Nodes} nodes
    * @param {import('./rows.js').Store} store
-   * @param {FollowOptions} options
+   * @param {FollowOptions} [options]
    */
-  constructor(nodes, store, { prefix = "", feed = true, everyMs = 1e3, onError = logFailure, ...others }) {
+  constructor(nodes, store, options) {
+    check("store.transaction", store?.transaction, FUNCTION);
     this.#nodes = nodes;
     this.#store = store;
-    this.#options = { prefix, feed, everyMs, onError, ...others };
+    this.#options = {
+      prefix: "",
+      feed: true,
+      everyMs: 1e3,
+      onError: logFailure,
+      ...optionsOf("follow()", options, OPTIONS)
+    };
+    if (this.#options.fromNow && !this.#options.feed) throw new TypeError("fromNow needs the feed");
   }
   async run() {
     const { feed, untilIdle, everyMs, signal, onError } = this.#options;
@@ -498,9 +588,10 @@ var Reader = class {
     return this.#store.transaction(async (transaction) => transaction.rows(after, ROWS_AT_ONCE, true));
   }
   async #takePage() {
-    const { prefix } = this.#options;
+    const { prefix, fromNow } = this.#options;
     const state = await this.#store.transaction(stateOf);
-    const cursor = state.prefix === prefix ? state.cursor : null;
+    const stored = state.prefix === prefix ? state.cursor : null;
+    const cursor = stored ?? (fromNow ? "now" : null);
     const page = await this.#nodes.call(withQuery("/changes", { cursor, prefix }), { retryMs: 0 });
     await this.#store.transaction((transaction) => addPage(transaction, page, { cursor: page.cursor, prefix }));
     if (!page.complete) this.#nodes.next();
@@ -605,32 +696,124 @@ var Reader = class {
   }
 };
 
-// server/client.js
-function timeOf(name, value) {
-  const time = new Date(value);
-  if (Number.isNaN(time.getTime())) throw new TypeError(`${name} must be a Date, or milliseconds since 1970`);
-  return time.toISOString();
+// server/tokens.js
+var import_node_crypto2 = require("node:crypto");
+var TOKEN_BYTES_MAX = 8192;
+var YEAR_S = 366 * 86400;
+var RIGHTS = [
+  "rights such as { drawing_7: 'write' }, with read, write or admin",
+  (value) => isObject(value) && Object.values(value).every((right) => ["read", "write", "admin", void 0].includes(right))
+];
+var SECONDS = [
+  "seconds since 1970 (not milliseconds)",
+  (value) => typeof value === "number" && value >= 0 && 1e3 * value <= YEAR_10000_MS
+];
+var CLAIMS = {
+  sub: [
+    "a string of 1 to 128 bytes",
+    (value) => typeof value === "string" && value !== "" && Buffer.byteLength(value) <= 128
+  ],
+  color: ["a string of up to 32 bytes", (value) => typeof value === "string" && Buffer.byteLength(value) <= 32],
+  name: TEXT,
+  jti: TEXT,
+  channels: RIGHTS,
+  rooms: RIGHTS,
+  exp: SECONDS,
+  iat: SECONDS,
+  nbf: SECONDS
+};
+var LOOKALIKES = {
+  ttlS: /^(ttl|expir|lifetime|max_?age|valid_?(for|until)|until$)/i,
+  sub: /^(subject|user(_?id)?)$/i,
+  jti: /^(jwt|token)_?id$/i,
+  nbf: /^not_?before$/i,
+  channels: /^channel$/,
+  rooms: /^room$/,
+  color: /^colour$/
+};
+function keyOfSecret(secret) {
+  const bytes = typeof secret === "string" ? Buffer.from(secret.trim()) : Buffer.from(secret);
+  const key = Buffer.from(bytes.toString("latin1").replace(/^[\t-\r ]+|[\t-\r ]+$/g, ""), "latin1");
+  if (key.length < 32)
+    throw new TypeError("the secret must have at least 32 bytes: pass the text of the file, not its name");
+  return key;
 }
+function bearerOf(token) {
+  const text = token instanceof Uint8Array ? Buffer.from(token).toString() : token ?? "";
+  if (typeof text !== "string" || !/^[!-~]*$/.test(text.trim()))
+    throw new TypeError('token must be one line of ASCII, without spaces and without "Bearer"');
+  return text.trim();
+}
+function checkClaims(claims) {
+  for (const [name, value] of Object.entries(claims)) {
+    if (Object.hasOwn(CLAIMS, name)) check(name, value, CLAIMS[name]);
+    const meant = Object.keys(LOOKALIKES).find((ours) => !(ours in claims) && LOOKALIKES[ours].test(name));
+    if (meant) throw new TypeError(`nodes would ignore the claim ${name}: use ${meant}`);
+  }
+  if (!claims.channels && !claims.rooms)
+    throw new TypeError("a token needs channels or rooms, as in token({ sub: 'u42', channels: { a: 'write' } })");
+  if ("exp" in claims && "ttlS" in claims) throw new TypeError("a token takes either exp or ttlS");
+}
+function signToken(wanted, { key, keyId, audience }) {
+  check("the argument of token()", wanted, OBJECT);
+  const given = Object.fromEntries(Object.entries(wanted).filter(([, value]) => value !== void 0 && value !== null));
+  checkClaims(given);
+  const { ttlS = 3600, ...claims } = given;
+  const now = Math.floor(Date.now() / 1e3);
+  if (!Number.isFinite(ttlS) || Math.abs(ttlS - now) < YEAR_S || 1e3 * (now + ttlS) > YEAR_10000_MS)
+    throw new TypeError("ttlS must be a number of seconds from now, not a point in time");
+  const signed = [
+    { alg: "HS256", typ: "JWT", kid: keyId },
+    { aud: audience, iat: now, exp: now + ttlS, ...claims }
+  ].map((part2) => Buffer.from(jsonOf(part2)).toString("base64url")).join(".");
+  const token = `${signed}.${(0, import_node_crypto2.createHmac)("sha256", key).update(signed).digest("base64url")}`;
+  if (token.length > TOKEN_BYTES_MAX)
+    throw new TypeError(
+      `the token has ${token.length} bytes, but nodes accept ${TOKEN_BYTES_MAX}: grant a prefix such as team7:*`
+    );
+  return token;
+}
+
+// server/client.js
+var isTextOrBytes = (value) => typeof value === "string" || value instanceof Uint8Array;
+var SETTINGS = {
+  secret: ["a string or a Buffer", isTextOrBytes],
+  keyId: TEXT,
+  audience: TEXT,
+  token: ["a string, or a function that returns one", (value) => isTextOrBytes(value) || typeof value === "function"],
+  timeoutMs: TIMER,
+  retryMs: ["a number of milliseconds from 0", (value) => typeof value === "number" && value >= 0],
+  ca: [
+    "certificates in PEM: pass the text of the file, not its name",
+    (value) => !value || String(value).includes("-----BEGIN")
+  ]
+};
+var OP = ["an integer from 1 to 2^53 - 1", (value) => Number.isSafeInteger(value) && value > 0];
+var CURSOR = ["the cursor of an earlier history", (value) => isObject(value) || typeof value === "string"];
+var VERSION2 = [
+  "the version of a document, without quotes",
+  (value) => typeof value === "string" && /^\w*$/.test(value)
+];
+var FILTER = [
+  "one name that is not empty",
+  (value) => typeof value === "string" && value !== "" || Number.isSafeInteger(value)
+];
 var Client = class {
   #nodes;
-  #secret;
-  #keyId;
-  #audience;
+  #signer;
   #retryMs;
   /**
    * @param {string | string[]} nodes The client addresses of some nodes, or of a load balancer.
    * @param {Options} [options]
    */
-  constructor(nodes, { secret, keyId, audience = "inkmesh", token, timeoutMs = 2e4, retryMs = 3e4, ca } = {}) {
-    this.#secret = secret?.trim();
-    if (this.#secret !== void 0 && Buffer.byteLength(this.#secret) < 32)
-      throw new TypeError("the secret must have at least 32 bytes: pass the text of the file, not its name");
-    this.#keyId = keyId;
-    this.#audience = audience;
+  constructor(nodes, options) {
+    const settings = optionsOf("new Client()", options, SETTINGS);
+    const { secret, keyId, audience = "inkmesh", token, timeoutMs = 2e4, retryMs = 3e4, ca } = settings;
+    if (secret !== void 0) this.#signer = { key: keyOfSecret(secret), keyId, audience };
     this.#retryMs = retryMs;
     const ownToken = async () => {
-      if (token !== void 0) return typeof token === "function" ? token() : token.trim();
-      return this.#secret && this.token({ sub: "inkmesh:backend", channels: { "*": "admin" }, ttlS: 600 });
+      if (token !== void 0) return bearerOf(typeof token === "function" ? await token() : token);
+      return this.#signer && this.token({ sub: "inkmesh:backend", channels: { "*": "admin" }, ttlS: 600 });
     };
     this.#nodes = new Nodes([nodes].flat(), { token: ownToken, timeoutMs, ca });
   }
@@ -642,18 +825,13 @@ var Client = class {
    * Signs a token for a user or a link. `ttlS`: how long it is valid, by default an hour.
    *
    * @param {{sub?: string, channels?: Rights, rooms?: Rights, ttlS?: number, name?: string, color?: string, jti?: string}} claims
+   * @param {...never} surplus
    * @returns {string}
    */
-  token({ ttlS = 3600, ...claims }) {
-    if (!this.#secret) throw new TypeError("token() needs a client with a secret");
-    if (!claims.channels && !claims.rooms)
-      throw new TypeError("a token needs channels or rooms, as in token({ sub: 'u42', channels: { a: 'write' } })");
-    const now = Math.floor(Date.now() / 1e3);
-    const signed = [
-      { alg: "HS256", typ: "JWT", kid: this.#keyId },
-      { aud: this.#audience, iat: now, exp: now + ttlS, ...claims }
-    ].map((part2) => Buffer.from(JSON.stringify(part2)).toString("base64url")).join(".");
-    return `${signed}.${(0, import_node_crypto2.createHmac)("sha256", this.#secret).update(signed).digest("base64url")}`;
+  token(claims, ...surplus) {
+    if (!this.#signer) throw new TypeError("token() needs a client with a secret");
+    refuseSurplus("token()", surplus);
+    return signToken(claims, this.#signer);
   }
   /**
    * Adds a stroke, and returns its ack. All attempts have the same op, so the stroke is drawn once.
@@ -665,9 +843,14 @@ var Client = class {
    * @returns {Promise<{channel: string, origin: string, seq: number, ts: number, copies: number, duplicate?: true}
    *   | {channel: string, removed: true, origin?: undefined, seq?: undefined}>}
    */
-  async publish(channel, data, { removes, client = "backend", op } = {}) {
-    const drawn = op ?? (Number((0, import_node_crypto2.randomBytes)(8).readBigUInt64BE() >> 11n) || 1);
-    const members = JSON.stringify({ client, op: drawn, data, removes }).slice(1);
+  async publish(channel, data, options) {
+    const {
+      removes,
+      client = "backend",
+      op
+    } = optionsOf("publish()", options, { removes: OBJECT, client: TEXT, op: OP });
+    const drawn = op ?? (Number((0, import_node_crypto3.randomBytes)(8).readBigUInt64BE() >> 11n) || 1);
+    const members = jsonOf({ client, op: drawn, data, removes }).slice(1);
     return this.#nodes.call(`${channelPath(channel)}/strokes`, {
       method: "POST",
       retryMs: this.#retryMs,
@@ -681,8 +864,10 @@ var Client = class {
    * @param {{cursor?: Record<string, number>, partial?: boolean}} [options] `partial`: an incomplete read is no error.
    * @returns {Promise<import('./reads.js').History>}
    */
-  history(channel, options) {
-    return readHistory(this.#nodes, channel, { ...options, retryMs: this.#retryMs });
+  async history(channel, options) {
+    const resultFields = ["strokes", "visible", "version", "complete"];
+    const given = optionsOf("history()", options, { cursor: CURSOR, partial: FLAG }, resultFields);
+    return readHistory(this.#nodes, channel, { ...given, retryMs: this.#retryMs });
   }
   /**
    * A document of Yjs.
@@ -692,33 +877,38 @@ var Client = class {
    * @returns {Promise<import('./reads.js').Document>}
    */
   async document(room, options) {
-    return readDocument(this.#nodes, documentPath(room), { ...options, retryMs: this.#retryMs });
+    const given = optionsOf("document()", options, { version: VERSION2, partial: FLAG }, ["update", "complete"]);
+    return readDocument(this.#nodes, documentPath(room), { ...given, retryMs: this.#retryMs });
   }
   /**
    * All drawings, by name.
    *
    * @param {string} [prefix]
+   * @param {...never} surplus
    * @returns {AsyncGenerator<import('./reads.js').Entry, void>}
    */
-  channels(prefix = "") {
+  channels(prefix = "", ...surplus) {
+    refuseSurplus("channels()", surplus);
     return readList(this.#nodes, "/channels", { prefix, retryMs: this.#retryMs });
   }
   /**
    * All documents.
    *
    * @param {string} [prefix]
+   * @param {...never} surplus
    * @returns {AsyncGenerator<import('./reads.js').Entry, void>}
    */
-  documents(prefix = "") {
+  documents(prefix = "", ...surplus) {
+    refuseSurplus("documents()", surplus);
     return readList(this.#nodes, "/documents", { prefix, retryMs: this.#retryMs });
   }
   /**
    * @param {{channel?: string, room?: string, user?: string}} [filter]
    * @returns {Promise<{connections: Connection[], total: number, complete: boolean}>} With up to 200 connections.
    */
-  async connections(filter = {}) {
-    if (Object.values(filter).includes("")) throw new TypeError("a filter of connections must not be empty");
-    return this.#nodes.call(withQuery("/connections", filter), { retryMs: this.#retryMs });
+  async connections(filter) {
+    const given = optionsOf("connections()", filter, { channel: FILTER, room: FILTER, user: FILTER });
+    return this.#nodes.call(withQuery("/connections", given), { retryMs: this.#retryMs });
   }
   /**
    * Ends the tokens of a user, or those with an id, that were issued before `before`. `until`: when the last of them expires.
@@ -728,17 +918,17 @@ var Client = class {
    *
    * @param {{sub?: string, jti?: string, until: Date | number, before?: Date | number}} tokens A number is in
    *   milliseconds since 1970.
+   * @param {...never} surplus
    * @returns {Promise<{sub?: string, jti?: string, before: string, until: string, copies: number}>}
    */
-  async revoke({ sub, jti, until, before }) {
+  async revoke(tokens, ...surplus) {
+    refuseSurplus("revoke()", surplus);
+    const kinds = { sub: TEXT, jti: TEXT, until: TIME, before: TIME };
+    const { sub, jti, until, before } = optionsOf("revoke()", tokens, kinds, ["before", "copies"]);
+    check("until", until, TIME);
     if (sub === void 0 === (jti === void 0)) throw new TypeError("revoke() needs either sub or jti");
     const nextSecond = (Math.floor(Date.now() / 1e3) + 1) * 1e3;
-    const body = JSON.stringify({
-      sub,
-      jti,
-      before: timeOf("before", before ?? nextSecond),
-      until: timeOf("until", until)
-    });
+    const body = JSON.stringify({ sub, jti, before: new Date(before ?? nextSecond), until: new Date(until) });
     const answer = await this.#nodes.call("/revocations", { method: "POST", retryMs: this.#retryMs, body: () => body });
     while (!before && Date.now() < nextSecond) await (0, import_promises3.setTimeout)(nextSecond - Date.now());
     return answer;
@@ -747,10 +937,13 @@ var Client = class {
    * Deletes a drawing or a document permanently. Its name can never be used again.
    *
    * @param {string | {room: string}} name A channel, or a room.
+   * @param {...never} surplus
    * @returns {Promise<void>}
    */
-  async delete(name) {
-    const path = typeof name === "string" ? channelPath(name) : documentPath(name.room);
+  async delete(name, ...surplus) {
+    refuseSurplus("delete()", surplus);
+    if (typeof name !== "string") optionsOf("delete()", name, { room: TEXT }, ["id", "channel", "version", "ts"]);
+    const path = typeof name === "string" ? channelPath(name) : documentPath(name?.room);
     await this.#nodes.call(path, { method: "DELETE", retryMs: this.#retryMs });
   }
   /**
@@ -761,7 +954,7 @@ var Client = class {
    * @param {import('./reader.js').FollowOptions} [options]
    * @returns {Promise<void>}
    */
-  follow(store, options = {}) {
+  async follow(store, options) {
     return new Reader(this.#nodes, store, options).run();
   }
 };

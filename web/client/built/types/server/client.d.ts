@@ -4,16 +4,17 @@ export class Client {
      * @param {string | string[]} nodes The client addresses of some nodes, or of a load balancer.
      * @param {Options} [options]
      */
-    constructor(nodes: string | string[], { secret, keyId, audience, token, timeoutMs, retryMs, ca }?: Options);
+    constructor(nodes: string | string[], options?: Options);
     /** Closes the connections. A later call opens another one. */
     close(): void;
     /**
      * Signs a token for a user or a link. `ttlS`: how long it is valid, by default an hour.
      *
      * @param {{sub?: string, channels?: Rights, rooms?: Rights, ttlS?: number, name?: string, color?: string, jti?: string}} claims
+     * @param {...never} surplus
      * @returns {string}
      */
-    token({ ttlS, ...claims }: {
+    token(claims: {
         sub?: string;
         channels?: Rights;
         rooms?: Rights;
@@ -21,7 +22,7 @@ export class Client {
         name?: string;
         color?: string;
         jti?: string;
-    }): string;
+    }, ...surplus: never[]): string;
     /**
      * Adds a stroke, and returns its ack. All attempts have the same op, so the stroke is drawn once.
      *
@@ -32,7 +33,7 @@ export class Client {
      * @returns {Promise<{channel: string, origin: string, seq: number, ts: number, copies: number, duplicate?: true}
      *   | {channel: string, removed: true, origin?: undefined, seq?: undefined}>}
      */
-    publish(channel: string, data: unknown, { removes, client, op }?: {
+    publish(channel: string, data: unknown, options?: {
         removes?: Record<string, number[][]>;
         client?: string;
         op?: number;
@@ -75,16 +76,18 @@ export class Client {
      * All drawings, by name.
      *
      * @param {string} [prefix]
+     * @param {...never} surplus
      * @returns {AsyncGenerator<import('./reads.js').Entry, void>}
      */
-    channels(prefix?: string): AsyncGenerator<import("./reads.js").Entry, void>;
+    channels(prefix?: string, ...surplus: never[]): AsyncGenerator<import("./reads.js").Entry, void>;
     /**
      * All documents.
      *
      * @param {string} [prefix]
+     * @param {...never} surplus
      * @returns {AsyncGenerator<import('./reads.js').Entry, void>}
      */
-    documents(prefix?: string): AsyncGenerator<import("./reads.js").Entry, void>;
+    documents(prefix?: string, ...surplus: never[]): AsyncGenerator<import("./reads.js").Entry, void>;
     /**
      * @param {{channel?: string, room?: string, user?: string}} [filter]
      * @returns {Promise<{connections: Connection[], total: number, complete: boolean}>} With up to 200 connections.
@@ -106,14 +109,15 @@ export class Client {
      *
      * @param {{sub?: string, jti?: string, until: Date | number, before?: Date | number}} tokens A number is in
      *   milliseconds since 1970.
+     * @param {...never} surplus
      * @returns {Promise<{sub?: string, jti?: string, before: string, until: string, copies: number}>}
      */
-    revoke({ sub, jti, until, before }: {
+    revoke(tokens: {
         sub?: string;
         jti?: string;
         until: Date | number;
         before?: Date | number;
-    }): Promise<{
+    }, ...surplus: never[]): Promise<{
         sub?: string;
         jti?: string;
         before: string;
@@ -124,11 +128,12 @@ export class Client {
      * Deletes a drawing or a document permanently. Its name can never be used again.
      *
      * @param {string | {room: string}} name A channel, or a room.
+     * @param {...never} surplus
      * @returns {Promise<void>}
      */
     delete(name: string | {
         room: string;
-    }): Promise<void>;
+    }, ...surplus: never[]): Promise<void>;
     /**
      * Keeps a store equal to the cluster. The process may be killed at any moment. Rejects if the nodes refuse the feed, for example
      * for a wrong token.
@@ -142,9 +147,9 @@ export class Client {
 }
 export type Options = {
     /**
-     * The text of an HS256 `secret_file`. The client signs its own tokens with it, and those of `token()`.
+     * The content of an HS256 `secret_file`. The client signs its own tokens with it, and those of `token()`.
      */
-    secret?: string;
+    secret?: string | Uint8Array;
     /**
      * The `id` of that key.
      */
@@ -182,3 +187,4 @@ export type Connection = {
     }[];
     open_count: number;
 };
+export type Kind = import("./arguments.js").Kind;

@@ -18,14 +18,6 @@ export class CallError extends Error {
     status: number;
 }
 export function isRefusal(error: unknown): error is CallError;
-/**
- * @typedef {object} Call
- * @property {number} retryMs Each node is asked once. No further round begins after this time.
- * @property {string} [method]
- * @property {(answer: Answer) => any} [read] Makes the result. After a CallError the next node is asked.
- * @property {(isRepeat: boolean) => string} [body] It is told whether an earlier attempt may have arrived.
- * @property {Record<string, string>} [headers]
- */
 export class Nodes {
     /**
      * @param {string[]} urls

@@ -2,9 +2,9 @@ export class Reader {
     /**
      * @param {import('./nodes.js').Nodes} nodes
      * @param {import('./rows.js').Store} store
-     * @param {FollowOptions} options
+     * @param {FollowOptions} [options]
      */
-    constructor(nodes: import("./nodes.js").Nodes, store: import("./rows.js").Store, { prefix, feed, everyMs, onError, ...others }: FollowOptions);
+    constructor(nodes: import("./nodes.js").Nodes, store: import("./rows.js").Store, options?: FollowOptions);
     run(): Promise<void>;
     #private;
 }
@@ -18,6 +18,10 @@ export type FollowOptions = {
      * False: only does the work that `addChanges()` has stored, for example in a receiver of webhooks.
      */
     feed?: boolean;
+    /**
+     * A new store skips what has changed before the call. A store with a cursor continues from there.
+     */
+    fromNow?: boolean;
     /**
      * Returns when the store has all that was acknowledged before the call, and no work is left.
      */

@@ -9,15 +9,23 @@ export function addPage(transaction: Transaction, { changes, reset }: {
     changes: Iterable<Change>;
     reset?: boolean;
 }, position?: Partial<State>): Promise<void>;
+/**
+ * Stores entries, such as those of a webhook, as work for `follow()`.
+ *
+ * @param {Store} store
+ * @param {Change[]} changes
+ * @param {{reset?: boolean}} [options] `reset`: also has it compare all rows with the lists.
+ * @returns {Promise<void>}
+ */
+export function addChanges(store: Store, changes: Change[], options?: {
+    reset?: boolean;
+}): Promise<void>;
 export function isDocument({ key }: Row): boolean;
 export function keyOf(entry: import("./reads.js").Entry): string;
 export function namesOf({ channel, room }: import("./reads.js").Entry): {
     channel: string;
     room: string;
 };
-export function addChanges(store: Store, changes: Change[], { reset }?: {
-    reset?: boolean;
-}): Promise<void>;
 export type Change = import("./reads.js").Entry | {
     id: string;
     deleted: true;

@@ -1,0 +1,39 @@
+/** @param {string} name @param {unknown} value @param {Kind} kind */
+export function check(name: string, value: unknown, [expected, accepts]: Kind): void;
+/**
+ * @template {object} T
+ * @param {string} call
+ * @param {T | undefined} options
+ * @param {Record<string, Kind>} kinds All options of the call.
+ * @param {string[]} [resultFields] An object with all of these fields is an earlier result, as in `document(room, copy)`, so they
+ *   are not taken for options.
+ * @returns {Partial<T>} Without the options that are null or undefined.
+ */
+export function optionsOf<T extends unknown>(call: string, options: T | undefined, kinds: Record<string, Kind>, resultFields?: string[]): Partial<T>;
+/**
+ * Refuses options after the only argument of a call, as in `delete(name, { ifMatch })`.
+ *
+ * @param {string} call
+ * @param {unknown[]} surplus
+ */
+export function refuseSurplus(call: string, surplus: unknown[]): void;
+export const YEAR_10000_MS: number;
+export function isObject(value: unknown): boolean;
+/** @type {Kind} */
+export const TEXT: Kind;
+/** @type {Kind} */
+export const OBJECT: Kind;
+/** @type {Kind} */
+export const FLAG: Kind;
+/** @type {Kind} */
+export const FUNCTION: Kind;
+/** @type {Kind} */
+export const TIMER: Kind;
+/**
+ * Seconds instead of milliseconds give a time in 1970, and microseconds one after the year 9999.
+ *
+ * @type {Kind}
+ */
+export const TIME: Kind;
+export function jsonOf(fields: object): string;
+export type Kind = [expected: string, accepts: (value: any) => boolean];

@@ -1,0 +1,99 @@
+// Checks of what callers pass. An error names the argument but never shows its value, which may be a secret in the wrong place.
+
+/** @typedef {[expected: string, accepts: (value: any) => boolean]} Kind */
+
+const YEAR_2000_MS = Date.UTC(2000, 0);
+export const YEAR_10000_MS = Date.UTC(10_000, 0);
+/** Node runs longer timers after 1 ms. */
+const TIMER_MS_MAX = 2 ** 31 - 1;
+/** JSON.stringify() turns these into `{}`. */
+const WITHOUT_JSON = ['Map', 'Set', 'Promise', 'ArrayBuffer', 'Blob', 'File'];
+
+/** @param {unknown} value */
+const classOf = (value) => Object.prototype.toString.call(value).slice('[object '.length, -1);
+
+/** @param {unknown} value */
+export const isObject = (value) => classOf(value) === 'Object';
+
+/** @type {Kind} */
+export const TEXT = ['a string', (value) => typeof value === 'string'];
+/** @type {Kind} */
+export const OBJECT = ['a plain object', isObject];
+/** @type {Kind} */
+export const FLAG = ['true or false', (value) => [true, false, 0, 1].includes(value)];
+/** @type {Kind} */
+export const FUNCTION = ['a function', (value) => typeof value === 'function'];
+/** @type {Kind} */
+export const TIMER = [
+  `a number of milliseconds from 0 to ${TIMER_MS_MAX}`,
+  (value) => typeof value === 'number' && value >= 0 && value <= TIMER_MS_MAX,
+];
+/**
+ * Seconds instead of milliseconds give a time in 1970, and microseconds one after the year 9999.
+ *
+ * @type {Kind}
+ */
+export const TIME = [
+  'a Date, milliseconds since 1970 (not seconds) or a string with a time zone, in the years 2000 to 9999',
+  (value) => {
+    if (typeof value === 'string' && !/^\d{4}-\d\d-\d\d$|:\d\d.*(Z|GMT|UTC|[+-]\d\d)/i.test(value)) return false;
+    const ms = new Date(value).getTime();
+    return ms >= YEAR_2000_MS && ms < YEAR_10000_MS;
+  },
+];
+
+/** @param {string} name @param {unknown} value @param {Kind} kind */
+export function check(name, value, [expected, accepts]) {
+  if (!accepts(value)) throw new TypeError(`${name} must be ${expected}`);
+}
+
+/**
+ * @template {object} T
+ * @param {string} call
+ * @param {T | undefined} options
+ * @param {Record<string, Kind>} kinds All options of the call.
+ * @param {string[]} [resultFields] An object with all of these fields is an earlier result, as in `document(room, copy)`, so they
+ *   are not taken for options.
+ * @returns {Partial<T>} Without the options that are null or undefined.
+ */
+export function optionsOf(call, options, kinds, resultFields = []) {
+  const given = options ?? {};
+  const known = Object.keys(kinds);
+  if (!isObject(given)) throw new TypeError(`${call} takes its options as an object: { ${known.join(', ')} }`);
+  const isSet = (/** @type {string} */ name) => given[name] !== undefined && given[name] !== null;
+  const allowed = resultFields.every((name) => name in given) ? [...known, ...resultFields] : known;
+  const unknown = Object.keys(given).find((name) => isSet(name) && !allowed.includes(name));
+  if (unknown !== undefined) throw new TypeError(`${call} has no option ${unknown}, only ${known.join(', ')}`);
+  const checked = {};
+  for (const name of known.filter(isSet)) {
+    check(name, given[name], kinds[name]);
+    checked[name] = given[name];
+  }
+  return checked;
+}
+
+/**
+ * Refuses options after the only argument of a call, as in `delete(name, { ifMatch })`.
+ *
+ * @param {string} call
+ * @param {unknown[]} surplus
+ */
+export function refuseSurplus(call, surplus) {
+  const [name] = surplus.filter(isObject).flatMap(Object.keys);
+  if (name !== undefined) throw new TypeError(`${call} takes one argument, so ${name} would have no effect`);
+}
+
+/**
+ * JSON.stringify(), but it refuses values whose content would be lost.
+ *
+ * @param {object} fields
+ * @returns {string}
+ */
+export const jsonOf = (fields) =>
+  JSON.stringify(fields, (name, value) => {
+    if (typeof value === 'number' && !Number.isFinite(value))
+      throw new TypeError(`the field ${name} is ${value}, which JSON cannot represent`);
+    if (typeof value === 'object' && WITHOUT_JSON.includes(classOf(value)))
+      throw new TypeError(`the field ${name} has the type ${classOf(value)}, which JSON cannot represent`);
+    return value;
+  });
