@@ -233,7 +233,10 @@ bool Awareness::leaves_room(std::string_view person, const AwarenessEntry& entry
     ++entries;
     bytes += known.state.size();
   }
-  const std::size_t bytes_left = kAwarenessBytesMax - std::min(kAwarenessBytesMax, state_bytes_);
+  const auto replaced = entries_.find(entry.client);
+  const std::size_t all_bytes =
+      state_bytes_ + entry.state.size() - (replaced == entries_.end() ? 0 : replaced->second.state.size());
+  const std::size_t bytes_left = kAwarenessBytesMax - std::min(kAwarenessBytesMax, all_bytes);
   return entries <= kAwarenessEntriesMax - present_.size() && (bytes == 0 || bytes <= bytes_left);
 }
 
