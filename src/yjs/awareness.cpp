@@ -223,7 +223,7 @@ bool Awareness::is_present(YjsClient client, std::string_view person) const {
   return found != entries_.end() && !found->second.state.empty() && found->second.person == person;
 }
 
-/// True if all entries of the person, with this one, take no more than what is left for others.
+/// True if this is the person's only entry, or if all its entries, with this one, take no more than what is left for others.
 bool Awareness::leaves_room(std::string_view person, const AwarenessEntry& entry) const {
   std::size_t bytes = entry.state.size();
   if (present_.size() < kAwarenessEntriesMax / 2 && state_bytes_ + bytes < kAwarenessBytesMax / 2) return true;
@@ -237,7 +237,7 @@ bool Awareness::leaves_room(std::string_view person, const AwarenessEntry& entry
   const std::size_t all_bytes =
       state_bytes_ + entry.state.size() - (replaced == entries_.end() ? 0 : replaced->second.state.size());
   const std::size_t bytes_left = kAwarenessBytesMax - std::min(kAwarenessBytesMax, all_bytes);
-  return entries <= kAwarenessEntriesMax - present_.size() && (bytes == 0 || bytes <= bytes_left);
+  return entries <= kAwarenessEntriesMax - present_.size() && (entries == 0 || bytes <= bytes_left);
 }
 
 /// False: there is no room.

@@ -226,6 +226,17 @@ TEST(Awareness, APersonLearnsWhenTheRoomHasNoPlaceForItsOwnState) {
   EXPECT_FALSE(awareness.take("1", {{5'000, 1, "{}"}, {1, 2, "{}"}}, 0).is_own_dropped);
 }
 
+TEST(Awareness, ARoomCanBeFilledToItsLastByteAndStatesStillChange) {
+  People awareness;
+  for (const std::uint64_t clock : {1U, 2U}) {
+    for (std::size_t left = kAwarenessBytesMax; left > 0; left -= std::min(left, kAwarenessStateBytes)) {
+      const std::string state = R"({"x":")" + std::string(std::min(left, kAwarenessStateBytes) - 8, 'x') + R"("})";
+      EXPECT_EQ(awareness.take(std::to_string(left), {{left, clock, state}}, 0).news.size(), 1U) << left;
+    }
+  }
+  EXPECT_TRUE(awareness.take("ann", {kAnn}, 0).is_own_dropped);
+}
+
 TEST(Awareness, OnePersonLeavesRoomForOthers) {
   People awareness;
   for (YjsClient client = 0; client < kAwarenessEntriesMax; ++client)
