@@ -17,7 +17,9 @@ info:
       `auth` also the lists. Other paths get 404 there.
     - **`HEAD`** works wherever `GET` does.
     - **`OPTIONS`** at any path answers a CORS preflight with 204, and any other request as `GET /readyz` does.
-    - **A body** needs `Content-Length`. It must not be compressed, partial or a form. JSON bodies may have any other `Content-Type`.
+    - **A body** has a `Content-Length` or is chunked. It must not be compressed, partial or a form. JSON bodies may have any other `Content-Type`.
+    - **Parameters** that are misspelled, have two values or belong to another operation get 400. A cache buster such as `_=123` is ignored.
+    - **Conditions.** Every `GET` evaluates `If-Match` (412) and `If-None-Match` (304). A write with a condition gets 400 and changes nothing.
     - **Long answers** are compressed for clients that send `Accept-Encoding: gzip`.
 servers:
   - url: http://127.0.0.1:8081
@@ -64,13 +66,13 @@ paths:
       parameters:
         - name: cursor
           in: query
-          description: Start after this cursor. Not together with `since`.
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/Cursor"}
+          description: Start after this cursor. Not together with `since`. Nodes also accept the object as JSON, in `cursor=`.
+          style: deepObject
+          explode: true
+          schema: {$ref: "#/components/schemas/Cursor"}
         - name: since
           in: query
-          description: Start at this time.
+          description: Start at this time, in microseconds. A value that looks like seconds or milliseconds gets 400.
           schema: {$ref: "#/components/schemas/Timestamp"}
         - name: removed
           in: query
@@ -312,10 +314,15 @@ paths:
       parameters:
         - name: cursor
           in: query
-          description: That of the page before. Without it, the feed lists everything.
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/FeedCursor"}
+          description: |
+            That of the page before. Without it, the feed lists everything. Nodes also accept the object as JSON, in `cursor=`.
+            `cursor=now` returns no changes, and the cursor for this moment.
+          style: deepObject
+          explode: true
+          schema:
+            oneOf:
+              - {$ref: "#/components/schemas/FeedCursor"}
+              - {type: string, enum: [now]}
         - name: prefix
           in: query
           description: |
@@ -947,17 +954,19 @@ components:
 
         | status | reason |
         | --- | --- |
-        | 400 | the request is not valid HTTP |
+        | 400 | the request is not valid HTTP, or has a parameter, condition or body that the operation cannot honour |
         | 401 | the token is not valid |
         | 403 | the page's origin is not allowed |
         | 404 | an `admin` address does not serve this path |
         | 405 | the path does not take this method |
-        | 411 | the body has no `Content-Length` |
+        | 411 | an HTTP/1.0 request has a chunked body |
+        | 412 | `If-Match` does not name the current strong `ETag` |
         | 413 | the body is too large |
         | 415 | the body is compressed, or a form |
+        | 417 | `Expect` is not `100-continue` |
         | 429 | too many requests or connections |
         | 431 | the request's line and headers are over 16,000 bytes. The query of a channel's URL counts separately, and may have 512 KiB |
-        | 501 | the method is unknown |
+        | 501 | the method or transfer coding is unknown |
         | 503 | the node is overloaded or stopping |
         | 505 | the request is not HTTP/1.x |
       headers:
@@ -1055,7 +1064,7 @@ components:
           description: Later releases may add codes.
           examples:
             [bad_message, bad_channel, bad_method, unauthorized, forbidden, not_found, op_reused, deleted, length_required, too_large,
-             upgrade_required, rate_limited, too_many_channels, unavailable, storage_full]
+             precondition_failed, upgrade_required, rate_limited, too_many_channels, unavailable, storage_full]
         message: {type: string, description: For people. It may change.}
         retry_ms:
           $ref: "#/components/schemas/Count"
@@ -1180,7 +1189,9 @@ components:
         more: {type: boolean, description: Ask again at once.}
         complete:
           type: boolean
-          description: If `more` is false, all strokes and deletions that were acknowledged before the call have been listed.
+          description: |
+            If `more` is false, all strokes and deletions that were acknowledged before the call have been listed. With `cursor=now`, every
+            node has reported its position. Otherwise that cursor misses nothing either, but later pages may also list older changes.
         reset:
           type: boolean
           description: The cluster may have lost strokes or deletions, and a node lists everything again. Compare your copy with the lists.
@@ -1247,7 +1258,7 @@ components:
         jti: {type: string, minLength: 1, maxLength: 8192, description: The id of a token. Many tokens may share one.}
         before:
           $ref: "#/components/schemas/Time"
-          description: Only tokens whose `iat` is before this time. Use the clock that signs the tokens. At most 15 minutes ahead.
+          description: Only tokens whose `iat` is before this time. Use the clock that signs the tokens. From the year 2000 to 15 minutes ahead.
         until:
           $ref: "#/components/schemas/Time"
           description: When the last of these tokens expires. The revocation ends then.

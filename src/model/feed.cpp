@@ -18,6 +18,7 @@ std::uint64_t FeedNumbers::next(const Epoch& process) {
 }
 
 bool FeedNumbers::has_passed(const FeedPosition& position) const {
+  if (position.number == kNumberMax) return true;  // stands for the current end of any store's feed
   if (position.number == 0) return true;
   return std::any_of(ends_.begin(), ends_.end(), [&position](const FeedPosition& end) {
     return end.process == position.process && position.number <= end.number;

@@ -453,7 +453,6 @@ server::HttpResponse Loop::report(Report kind, std::string_view target) {
   }
   if (kind == Report::begin_verify) parts_.store_threads.verify();
   server::HttpResponse response;
-  response.headers.emplace_back("Cache-Control", "no-store");
   if (kind == Report::verify || kind == Report::begin_verify) {
     response.status = kind == Report::verify ? 200 : 202;
     response.body = verify_json(snapshot());
@@ -463,20 +462,20 @@ server::HttpResponse Loop::report(Report kind, std::string_view target) {
     response.content_type = kMetricsContentType;
     response.body = metrics_text(snapshot());
   } else {
-    response.body = status_json(parts_.config, snapshot(), parameter_of(target, "channel"));
+    response.body = status_json(parts_.config, snapshot(), server::parameter_of(target, "channel"));
   }
   return response;
 }
 
 /// False: the request is for this node's own status.
 bool Loop::relay_status(const server::HttpRequest& request) {
-  const NodeId peer = parameter_of(request.target, "node");
+  const NodeId peer = server::parameter_of(request.target, "node");
   if (peer.empty() || peer == parts_.core.hello().node) return false;
   const std::optional<bool> can_ask = parts_.core.can_send(peer, Capability::status_relay);
   if (!can_ask) {
     parts_.server.answer(request.conn, server::http_error(404, "there is no node with this id in the cluster"));
-  } else if (auto wanted = status_relay_.begin(request.conn, peer, *can_ask, parameter_of(request.target, "channel"),
-                                               now_.monotonic_ms)) {
+  } else if (auto wanted = status_relay_.begin(request.conn, peer, *can_ask,
+                                               server::parameter_of(request.target, "channel"), now_.monotonic_ms)) {
     step(RelayToPeer{peer, std::move(*wanted)});
   }
   return true;

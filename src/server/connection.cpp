@@ -9,6 +9,7 @@
 #include <variant>
 
 #include "base/clock.h"
+#include "server/http_syntax.h"
 #include "server/limits.h"
 #include "server/proxy_protocol.h"
 #include "server/refusal_texts.h"
@@ -213,7 +214,7 @@ void Connection::on_open() {
   if (protocol_->endpoint().binary) client_.conn |= kConnBinaryBit;
   enter_frames();
   reads_compressed_ = !websocket_->get_response_header("Sec-WebSocket-Extensions").empty();
-  const std::string target = websocket_->get_request().get_uri();
+  const std::string target = normal_target(origin_form(websocket_->get_request().get_uri()));
   client_.bearer = bearer_token(websocket_->get_request().get_header("Authorization")).value_or("");
   forget_request();
   check_again(phase_since_ms_ + std::min<MonotonicMs>(kTokenCheckMs, shard_->limits_.idle_ms));

@@ -15,6 +15,8 @@
 #include <asio/post.hpp>
 
 #include "server/connection.h"
+#include "server/http_semantics.h"
+#include "server/http_syntax.h"
 #include "server/limits.h"
 #include "server/listing_gate.h"
 #include "server/missing_page.h"
@@ -47,10 +49,16 @@ bool only_reads(std::string_view method) {
 HttpResponse preflight_answer() {
   HttpResponse answer;
   answer.status = 204;
-  answer.headers = {{"Access-Control-Allow-Methods", kMethods},
-                    {"Access-Control-Allow-Headers", "Authorization, Content-Type, If-None-Match"},
-                    {"Access-Control-Max-Age", "86400"}};
+  answer.headers = {
+      {"Access-Control-Allow-Methods", kMethods},
+      {"Access-Control-Allow-Headers",
+       "Authorization, Content-Type, If-None-Match, If-Match, If-Unmodified-Since, Cache-Control, Pragma"},
+      {"Access-Control-Max-Age", "86400"}};
   return answer;
+}
+
+bool has_token_parameter(std::string_view target) {
+  return !parameter_of(target, "token").empty() || !parameter_of(target, "access_token").empty();
 }
 
 /// The remedy if a request has its token where the node does not look for it; else empty.
@@ -77,7 +85,8 @@ bool is_mistyped(const HttpReader::Request& request, int status) {
 /// Histories, metrics and the like. Images are compressed already.
 bool is_compressible(const HttpResponse& response) {
   const std::string_view type = response.content_type;
-  const bool text = type.substr(0, 16) == "application/json" || type.substr(0, 5) == "text/";
+  const bool text =
+      equal_in_any_case(type.substr(0, 16), "application/json") || equal_in_any_case(type.substr(0, 5), "text/");
   return text && response.body.size() >= kCompressedBytesMin && response.body.size() <= kCompressedBodyBytesMax;
 }
 
@@ -126,6 +135,7 @@ void Connection::continue_request() {
   if (phase_ == Phase::handshake) {
     if (auto answer = begin_request()) return respond(std::move(*answer));
   }
+  if (state == HttpReader::State::refused) return respond(http_error(reader.status(), reader.reason()));
   if (!hold_bytes(query_bytes + reader.body_bytes())) return refuse();
   state == HttpReader::State::complete ? ask_node() : read_request();
 }
@@ -161,6 +171,7 @@ std::optional<HttpResponse> Connection::begin_request() {
   if (admin_ && !request.get_header("Origin").empty()) return http_error(403, "pages may not use this address");
   if (const char* refusal = is_open_listing ? refusal_of_listing(listing_caller()) : nullptr)
     return http_error(403, refusal);
+  if (auto refusal = refusal_of_headers(request)) return refusal;
   HttpRequest& asked = http_->asked;
   asked.conn = id() | kConnHttpBit;
   asked.method = request.get_method();
@@ -174,9 +185,9 @@ std::optional<HttpResponse> Connection::begin_request() {
     asked.method = "GET";
     asked.target = "/readyz";
   }
-  const OwnHeaders headers{request.get_header("Accept-Encoding"), request.get_header("If-None-Match")};
   if (shard_->protocol_at(path_of(asked.target)) != nullptr) return upgrade_required();
-  if (auto own = route_http(asked.method, asked.target, headers, shard_->shared_.files)) return own;
+  if (auto own = route_http(asked.method, asked.target, request.get_header("Accept-Encoding"), shard_->shared_.files))
+    return own;
 
   const auto* tokens = admin_ ? nullptr : shard_->tokens_.get();
   std::optional<std::string> token = bearer_token(request.get_header("Authorization"));
@@ -187,6 +198,9 @@ std::optional<HttpResponse> Connection::begin_request() {
     if (path_of(asked.target) != "/readyz") return http_error(503, reason ? *reason : access::kRevocationsUnknown);
     token.reset();
   }
+  // Where anonymous clients may write, the call would succeed without its author.
+  if (tokens != nullptr && !token && !only_reads(asked.method) && has_token_parameter(asked.target))
+    return http_error(401, "the URL has a token" + misplaced_token(request));
   auto access = access::access_with(tokens, token, wall_s());
   if (auto* allowed = std::get_if<access::Access>(&access)) {
     asked.access = std::move(*allowed);
@@ -251,7 +265,6 @@ void Connection::answer(HttpResponse&& response) {
   if (phase_ != Phase::waiting) return;
   hold_answer(response);
   if (!is_compressible(response)) return respond(std::move(response));
-  response.headers.emplace_back("Vary", "Accept-Encoding, Origin");
   if (!accepts_gzip(http_->reader.request().get_header("Accept-Encoding"))) return respond(std::move(response));
   const auto kept = std::make_shared<HttpResponse>(std::move(response));
   const bool taken = shard_->shared_.compression.run(
@@ -287,6 +300,9 @@ void Connection::hold_answer(HttpResponse& response) {
 }
 
 void Connection::respond(HttpResponse&& response) {
+  apply_conditions(http_->reader.request(), response);
+  // The part of a refused body that has arrived is not counted while the socket lingers, so it must be freed.
+  http_->reader.take_body();
   hold_answer(response);
   set_phase(Phase::answering);
   check_again(phase_since_ms_ + kHttpWriteMs);
@@ -298,10 +314,6 @@ void Connection::respond(HttpResponse&& response) {
     const std::string& origin = reader.request().get_header("Origin");
     if (!origin.empty() && !admin_ && allows_page(reader.request())) {
       response.headers.emplace_back("Access-Control-Allow-Origin", origin);
-      const auto varies = [](const auto& header) { return header.first == "Vary"; };
-      if (std::none_of(response.headers.begin(), response.headers.end(), varies)) {
-        response.headers.emplace_back("Vary", "Origin");
-      }
     }
     if (reader.request().get_method() == "OPTIONS") response.headers.emplace_back("Allow", kMethods);
     const bool memory_short = shard_->shared_.memory_short.load(std::memory_order_relaxed);

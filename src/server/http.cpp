@@ -2,7 +2,6 @@
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
-#include <strings.h>
 
 #include <algorithm>
 #include <charconv>
@@ -14,7 +13,10 @@
 
 #include "base/clock.h"
 #include "base/json_writer.h"
+#include "base/query.h"
 #include "base/text.h"
+#include "server/http_semantics.h"
+#include "server/http_syntax.h"
 #include "server/limits.h"
 
 namespace inkmesh::server {
@@ -59,10 +61,6 @@ bool is_port(std::string_view text) {
   return error == std::errc{} && stop == end;
 }
 
-bool equal_in_any_case(std::string_view a, std::string_view b) {
-  return a.size() == b.size() && strncasecmp(a.data(), b.data(), a.size()) == 0;
-}
-
 /// `https://draw.example.org:8443/path`, or parts of it. What is missing is empty.
 struct Place {
   std::string_view scheme;
@@ -94,19 +92,7 @@ bool comes_from(const Place& origin, const Place& place) {
 
 /// A page asks for itself as one file when its others could not be loaded: `/?board=plan&whole=1`.
 bool wants_whole(std::string_view target) {
-  return target.find("?whole=1") != std::string_view::npos || target.find("&whole=1") != std::string_view::npos;
-}
-
-/// An answer without the file if the client has it: its header If-None-Match names the file's ETag.
-HttpResponse unless_known(const HttpResponse& file, std::string_view if_none_match) {
-  const auto tag =
-      std::find_if(file.headers.begin(), file.headers.end(), [](const auto& header) { return header.first == "ETag"; });
-  if (tag == file.headers.end()) return file;
-  if (!names_tag(if_none_match, tag->second)) return file;
-  HttpResponse unchanged;
-  unchanged.status = 304;
-  unchanged.headers = file.headers;
-  return unchanged;
+  return parameter_of(target, "whole") == "1";
 }
 
 /// Where the host begins in `http://host/path`; 0: the target is no whole address.
@@ -138,17 +124,29 @@ std::string_view path_of(std::string_view target) {
   return target.substr(0, target.find('?'));
 }
 
+std::string parameter_of(std::string_view target, std::string_view name) {
+  target = target.substr(0, target.find('#'));
+  const std::size_t mark = target.find('?');
+  if (mark == std::string_view::npos) return {};
+  for (std::string_view query = target.substr(mark + 1); !query.empty();) {
+    const QueryParameter parameter = take_parameter(query);
+    if (parameter.name == name) return parameter.value.value_or(std::string());
+  }
+  return {};
+}
+
 bool valid_websocket_key(std::string_view key) {
   return key.size() == 24 && key.substr(22) == "==" && std::all_of(key.begin(), key.begin() + 22, is_base64);
 }
 
 std::string error_json(int status, std::string_view message) {
-  constexpr std::array<std::pair<int, const char*>, 10> codes = {{
+  constexpr std::array<std::pair<int, const char*>, 11> codes = {{
       {401, "unauthorized"},
       {403, "forbidden"},
       {404, "not_found"},
       {405, "bad_method"},
       {411, "length_required"},
+      {412, "precondition_failed"},
       {413, "too_large"},
       {426, "upgrade_required"},
       {429, "rate_limited"},
@@ -208,20 +206,9 @@ SizeLimit body_limit(std::string_view path, std::size_t document_bytes_max) {
   // The question must fit into a frame between nodes.
   if (path == "/backup") return {std::size_t{2} << 20, "the limit for a request of a backup"};
   constexpr std::string_view channels = "/channels/";
-  const bool file = path.substr(0, channels.size()) == channels && path.find("/files") != std::string_view::npos;
+  const bool file =
+      path.substr(0, channels.size()) == channels && path.find("/files", channels.size()) != std::string_view::npos;
   return file ? SizeLimit{kFileBytesMax, "the limit for a file"} : SizeLimit{kFrameBytesMax, "the limit for a request"};
-}
-
-bool names_tag(std::string_view if_none_match, std::string_view tag) {
-  return if_none_match.find(tag) != std::string_view::npos || trim(if_none_match) == "*";
-}
-
-bool accepts_gzip(std::string_view accept_encoding) {
-  const std::size_t at = accept_encoding.find("gzip");
-  if (at == std::string_view::npos) return false;
-  const std::string_view rest = accept_encoding.substr(at, accept_encoding.find(',', at) - at);
-  const std::size_t quality = rest.find("q=0");
-  return quality == std::string_view::npos || rest.find_first_of("123456789", quality) != std::string_view::npos;
 }
 
 std::string http_date(std::int64_t seconds) {
@@ -260,26 +247,26 @@ std::string head_of(const HttpResponse& response, bool keep) {
   if (response.status != 204 && response.status != 304) add("Content-Length", std::to_string(response.body.size()));
   for (const auto& [name, value] : response.headers)
     add(name, value);
-  return head + "\r\n";
+  return head + cache_header_lines(response) + "\r\n";
 }
 
-std::optional<HttpResponse> route_http(const std::string& method, std::string_view target, const OwnHeaders& headers,
-                                       const HttpFiles& files) {
+std::optional<HttpResponse> route_http(const std::string& method, std::string_view target,
+                                       std::string_view accept_encoding, const HttpFiles& files) {
   const std::string path(path_of(target));
   const bool healthz = path == "/healthz";
-  const bool gzip = accepts_gzip(headers.accept_encoding);
+  const bool gzip = accepts_gzip(accept_encoding);
   const HttpResponse* file = files && wants_whole(target) ? files(path + "?whole=1", gzip) : nullptr;
   if (files && file == nullptr) file = files(path, gzip);
   if (!healthz && file == nullptr) return std::nullopt;
   if (method != "GET" && method != "HEAD") return wrong_method("GET, HEAD");
-  if (!healthz) return unless_known(*file, headers.if_none_match);
+  if (!healthz) return *file;
   HttpResponse healthy;
   healthy.body = "{\"ok\":true}";
   return healthy;
 }
 
 const char* reason_of(int status) {
-  constexpr std::array<std::pair<int, const char*>, 32> reasons = {{
+  constexpr std::array<std::pair<int, const char*>, 34> reasons = {{
       {200, "OK"},
       {201, "Created"},
       {202, "Accepted"},
@@ -300,8 +287,10 @@ const char* reason_of(int status) {
       {409, "Conflict"},
       {410, "Gone"},
       {411, "Length Required"},
+      {412, "Precondition Failed"},
       {413, "Content Too Large"},
       {415, "Unsupported Media Type"},
+      {417, "Expectation Failed"},
       {422, "Unprocessable Content"},
       {426, "Upgrade Required"},
       {429, "Too Many Requests"},
@@ -322,10 +311,8 @@ bool Pages::allow(std::string_view origin, std::string_view host, std::string_vi
   if (std::find(origins_.begin(), origins_.end(), origin) != origins_.end()) return true;
   const Place page = place_of(origin);
   if (comes_from(page, place_of(host))) return true;
-  while (!forwarded_host.empty()) {
-    const std::string_view one = forwarded_host.substr(0, forwarded_host.find(','));
-    if (comes_from(page, place_of(trim(one)))) return true;
-    forwarded_host.remove_prefix(std::min(forwarded_host.size(), one.size() + 1));
+  for (const std::string_view one : list_elements(forwarded_host)) {
+    if (comes_from(page, place_of(one))) return true;
   }
   return std::any_of(own_addresses_.begin(), own_addresses_.end(),
                      [&page](const std::string& address) { return comes_from(page, place_of(address)); });

@@ -26,6 +26,9 @@ std::string_view origin_form(std::string_view target);
 /// The part of a target before `?`, in origin form.
 std::string_view path_of(std::string_view target);
 
+/// The decoded value of a parameter in a target such as `/status?channel=drawing_demo`; empty: there is none.
+std::string parameter_of(std::string_view target, std::string_view name);
+
 /// The host that a request is for: the Host header, unless the target has `http://host` before it.
 std::string_view host_of(std::string_view target, std::string_view host);
 
@@ -53,22 +56,9 @@ std::string http_date(std::int64_t seconds);
 /// connection within kHttpIdleMs.
 std::string head_of(const HttpResponse& response, bool keep);
 
-/// True if a request's If-None-Match has this ETag, weak or strong. `tag`: with its quotes.
-bool names_tag(std::string_view if_none_match, std::string_view tag);
-
-/// `accept_encoding`: the header of a request.
-bool accepts_gzip(std::string_view accept_encoding);
-
-/// The headers of a request that the server's own answers depend on. Empty ones are missing.
-struct OwnHeaders {
-  std::string_view accept_encoding;
-  std::string_view if_none_match;
-};
-
 /// The server's answer for /healthz and files. Nothing for other paths: the node answers them.
-/// `headers`: see OwnHeaders.
-std::optional<HttpResponse> route_http(const std::string& method, std::string_view target, const OwnHeaders& headers,
-                                       const HttpFiles& files);
+std::optional<HttpResponse> route_http(const std::string& method, std::string_view target,
+                                       std::string_view accept_encoding, const HttpFiles& files);
 
 /// `Not Found` for 404.
 const char* reason_of(int status);

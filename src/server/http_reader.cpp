@@ -1,18 +1,16 @@
 #include "server/http_reader.h"
 
-#include <strings.h>
-
 #include <algorithm>
-#include <array>
 #include <charconv>
 #include <system_error>
 #include <utility>
+#include <vector>
 
 #include <websocketpp/http/constants.hpp>
-#include <websocketpp/utilities.hpp>
 
 #include "base/text.h"
 #include "server/http.h"
+#include "server/http_syntax.h"
 #include "server/limits.h"
 
 namespace inkmesh::server {
@@ -20,8 +18,7 @@ namespace {
 
 constexpr std::string_view kLineEnd = "\r\n";
 constexpr std::string_view kBlankLine = "\r\n\r\n";
-/// websocketpp refuses requests without a Host, which HTTP/1.0 does not require.
-constexpr std::string_view kHost = "Host: localhost\r\n";
+constexpr const char* kNoRequest = "this is no HTTP/1.1 request with a Host";
 
 /// Some servers end a line at a lone CR or LF, or a value at a zero byte (RFC 9110, section 5.5).
 bool has_stray_ends(std::string_view head) {
@@ -31,20 +28,17 @@ bool has_stray_ends(std::string_view head) {
   return false;
 }
 
-/// What websocketpp does not tell about headers: it drops spaces around their names, and joins those with one name.
+/// What websocketpp does not tell about headers: it has no reason for a space in a name, and joins those with one name.
 struct HeaderNames {
   explicit HeaderNames(std::string_view headers) {
     for (std::size_t end = 0; (end = headers.find(kLineEnd)) != std::string_view::npos;) {
       const std::string_view name = headers.substr(0, headers.find_first_of(":\r"));
       if (name.find_first_of(" \t") != std::string_view::npos) have_spaces = true;
-      if (is(name, "Host")) ++hosts;
-      if (is(name, "Content-Length")) ++lengths;
-      if (is(name, "Transfer-Encoding")) ++codings;
+      if (equal_in_any_case(name, "Host")) ++hosts;
+      if (equal_in_any_case(name, "Content-Length")) ++lengths;
+      if (equal_in_any_case(name, "Transfer-Encoding")) ++codings;
       headers.remove_prefix(end + kLineEnd.size());
     }
-  }
-  static bool is(std::string_view name, std::string_view wanted) {
-    return name.size() == wanted.size() && strncasecmp(name.data(), wanted.data(), name.size()) == 0;
   }
 
   bool have_spaces = false;
@@ -52,6 +46,17 @@ struct HeaderNames {
   std::size_t lengths = 0;
   std::size_t codings = 0;
 };
+
+/// Not by consume(), which counts a byte too many for each line, and so refuses a head just within the limit. False: a line has no colon.
+bool add_headers(std::string_view lines, HttpReader::Request& request) {
+  for (std::size_t end = 0; (end = lines.find(kLineEnd)) != 0; lines.remove_prefix(end + kLineEnd.size())) {
+    const std::string_view line = lines.substr(0, end);
+    const std::size_t colon = line.find(':');
+    if (colon == std::string_view::npos) return false;
+    request.append_header(std::string(line.substr(0, colon)), std::string(trim(line.substr(colon + 1))));
+  }
+  return true;
+}
 
 /// `draw.example.org:8081`, `[::1]`: the characters of RFC 3986, section 3.2.2.
 bool is_host(std::string_view text) {
@@ -75,20 +80,13 @@ bool is_target(std::string_view target, std::string_view method) {
 
 /// True if a list of codings has one that changes the bytes. Some clients put their charset into this header.
 bool has_content_coding(std::string_view codings) {
-  constexpr std::array<std::string_view, 3> plain = {"identity", "utf-8", "utf8"};
-  while (!codings.empty()) {
-    const std::string_view coding = codings.substr(0, codings.find(','));
-    const auto is_it = [coding](std::string_view name) {
-      return trim(coding).empty() || HeaderNames::is(trim(coding), name);
-    };
-    if (std::none_of(plain.begin(), plain.end(), is_it)) return true;
-    codings.remove_prefix(std::min(codings.size(), coding.size() + 1));
-  }
-  return false;
+  const std::vector<std::string_view> elements = list_elements(codings);
+  return std::any_of(elements.begin(), elements.end(),
+                     [](std::string_view coding) { return !has_token("identity, utf-8, utf8", coding); });
 }
 
 bool is_form(std::string_view content_type) {
-  return HeaderNames::is(trim(content_type.substr(0, content_type.find(';'))), "multipart/form-data");
+  return equal_in_any_case(without_parameters(content_type), "multipart/form-data");
 }
 
 }  // namespace
@@ -115,7 +113,9 @@ HttpReader::State HttpReader::read(std::string_view bytes) {
     const std::string after = std::exchange(rest_, {});
     return read(after);
   }
-  if (state_ == State::body) {
+  if (state_ == State::body && chunks_) {
+    read_chunks(bytes);
+  } else if (state_ == State::body) {
     const std::string_view part = bytes.substr(0, body_left_);
     body_ += part;
     body_left_ -= part.size();
@@ -124,6 +124,27 @@ HttpReader::State HttpReader::read(std::string_view bytes) {
   }
   rest_ += bytes;
   return state_;
+}
+
+void HttpReader::read_chunks(std::string_view& bytes) {
+  switch (chunks_->read(bytes, body_)) {
+    case ChunkedBody::Result::incomplete:
+      break;
+    case ChunkedBody::Result::complete:
+      body_left_ = 0;
+      state_ = State::complete;
+      break;
+    case ChunkedBody::Result::malformed:
+      refuse(400, "the request has Transfer-Encoding: chunked, but its body is not a valid series of chunks");
+      break;
+    case ChunkedBody::Result::too_large:
+      refuse_long_body();
+      break;
+    case ChunkedBody::Result::too_much_metadata:
+      refuse(431, "the body's chunk extensions and trailers have more than " +
+                      std::to_string(ChunkedBody::kMetadataBytesMax) + " bytes");
+      break;
+  }
 }
 
 void HttpReader::find_query() {
@@ -144,15 +165,13 @@ void HttpReader::find_query() {
 void HttpReader::parse_line(std::string line) {
   line.erase(query_begin_, query_bytes());
   request_.consume(line.data(), line.size());
-  request_.set_uri(request_.get_uri() + head_.substr(query_begin_, query_bytes()));
+  request_.set_uri(normal_target(request_.get_uri() + head_.substr(query_begin_, query_bytes())));
 }
 
 HttpReader::State HttpReader::parse_head() {
   const std::size_t line = head_.find(kLineEnd) + kLineEnd.size();
   const HeaderNames names(std::string_view(head_).substr(line));
   try {
-    // The length of the body is checked below.
-    request_.set_max_body_size(SIZE_MAX);
     parse_line(head_.substr(0, line));
     if (has_stray_ends(head_)) return refuse(400, "a line of the head has a CR, an LF or a zero byte");
     const std::string& version = request_.get_version();
@@ -160,29 +179,40 @@ HttpReader::State HttpReader::parse_head() {
     if (version[5] != '1') return refuse(505, "this server speaks HTTP/1.1");
     if (names.have_spaces) return refuse(400, "the name of a header has a space");
     if (names.hosts > 1 || names.lengths > 1) return refuse(400, "Host and Content-Length may be there only once");
-    if (version == "HTTP/1.0" && names.hosts == 0) request_.consume(kHost.data(), kHost.size());
-    request_.consume(head_.data() + line, head_.size() - line);
+    if (version == "HTTP/1.0" && names.hosts == 0) request_.append_header("Host", "localhost");
+    if (!add_headers(std::string_view(head_).substr(line), request_) || request_.get_header("Host").empty())
+      return refuse(400, kNoRequest);
   } catch (const websocketpp::http::exception&) {
-    return refuse(400, "this is no HTTP/1.1 request with a Host");
+    return refuse(400, kNoRequest);
   }
   if (!is_host(request_.get_header("Host"))) return refuse(400, "Host must be a name or an address");
   if (!is_target(request_.get_uri(), request_.get_method())) {
     return refuse(400, "the request's address must begin with a slash");
   }
-  if (names.codings > 0) {
-    return refuse(411, "a body must come with Content-Length, and without Transfer-Encoding");
-  }
+  return begin_body(names.lengths > 0, names.codings > 0);
+}
+
+/// Finds out where the body ends (RFC 9112, section 6.3), and whether a route could use it.
+HttpReader::State HttpReader::begin_body(bool has_length, bool has_coding) {
   const std::string& length = request_.get_header("Content-Length");
   const bool is_number = std::all_of(length.begin(), length.end(), [](char c) { return c >= '0' && c <= '9'; });
-  if (!is_number || (names.lengths > 0 && length.empty())) {
+  if (!is_number || (has_length && length.empty())) {
     return refuse(400, "Content-Length must be a whole number");
   }
   const auto parsed = std::from_chars(length.data(), length.data() + length.size(), body_left_);
-  const std::string_view path = path_of(request_.get_uri());
-  const SizeLimit limit = body_limit(path, document_bytes_max_);
-  if (parsed.ec == std::errc::result_out_of_range || body_left_ > limit.bytes) {
-    const char* const advice = is_document_path(path) ? ": send it as several smaller updates, or raise the limit" : "";
-    return refuse(413, over_limit("the body", limit) + advice);
+  const std::size_t bytes_max = body_limit(path_of(request_.get_uri()), document_bytes_max_).bytes;
+  if (parsed.ec == std::errc::result_out_of_range || body_left_ > bytes_max) return refuse_long_body();
+  if (has_coding) {
+    // After a refusal so much is read and dropped, because many clients read the answer only when they have sent everything.
+    body_left_ = std::max(bytes_max, kFileBytesMax);
+    const std::vector<std::string_view> codings = list_elements(request_.get_header("Transfer-Encoding"));
+    if (has_length) return refuse(400, "send either Content-Length or Transfer-Encoding, not both");
+    if (request_.get_version() == "HTTP/1.0")
+      return refuse(411, "in HTTP/1.0, a body must come with Content-Length, and without Transfer-Encoding");
+    const bool ends_chunked = !codings.empty() && equal_in_any_case(codings.back(), "chunked");
+    if (!ends_chunked || codings.size() > 1)
+      return refuse(ends_chunked ? 501 : 400, "Transfer-Encoding may only be chunked");
+    chunks_.emplace(bytes_max);
   }
   if (body_left_ == 0) return state_ = State::body;
   // No route unpacks a body. It would be stored as it is, or refused for a wrong reason.
@@ -199,6 +229,12 @@ HttpReader::State HttpReader::parse_head() {
   return state_ = State::body;
 }
 
+HttpReader::State HttpReader::refuse_long_body() {
+  const std::string_view path = path_of(request_.get_uri());
+  const char* const advice = is_document_path(path) ? ": send it as several smaller updates, or raise the limit" : "";
+  return refuse(413, over_limit("the body", body_limit(path, document_bytes_max_)) + advice);
+}
+
 HttpReader::State HttpReader::refuse(int status, std::string reason) {
   status_ = status;
   reason_ = std::move(reason);
@@ -212,14 +248,11 @@ HttpReader::State HttpReader::next() {
 }
 
 bool keeps_connection(const HttpReader::Request& request) {
-  constexpr std::string_view close = "close";
-  const std::string& connection = request.get_header("Connection");
-  return request.get_version() == "HTTP/1.1" &&
-         websocketpp::utility::ci_find_substr(connection, close.data(), close.size()) == connection.end();
+  return request.get_version() == "HTTP/1.1" && !has_token(request.get_header("Connection"), "close");
 }
 
 bool awaits_continue(const HttpReader::Request& request) {
-  return request.get_version() != "HTTP/1.0" && HeaderNames::is(request.get_header("Expect"), "100-continue");
+  return request.get_version() != "HTTP/1.0" && has_token(request.get_header("Expect"), "100-continue");
 }
 
 }  // namespace inkmesh::server

@@ -3,12 +3,14 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include <websocketpp/http/request.hpp>
 
 #include "inkmesh/config.h"
+#include "server/chunked_body.h"
 
 namespace inkmesh::server {
 
@@ -47,7 +49,7 @@ class HttpReader {
   const Request& request() const {
     return request_;
   }
-  /// The missing bytes of the body, also of one that is refused for its length or its form.
+  /// The missing bytes of the body, also of one that is refused for its length or its form. An estimate for a chunked body.
   std::size_t body_left() const {
     return body_left_;
   }
@@ -75,6 +77,9 @@ class HttpReader {
   void find_query();
   State parse_head();
   void parse_line(std::string line);
+  State begin_body(bool has_length, bool has_coding);
+  void read_chunks(std::string_view& bytes);
+  State refuse_long_body();
   State refuse(int status, std::string reason);
 
   std::size_t document_bytes_max_ = LimitSettings().document_message_bytes;
@@ -84,6 +89,7 @@ class HttpReader {
   std::size_t query_end_ = 0;
   Request request_;
   std::size_t body_left_ = 0;
+  std::optional<ChunkedBody> chunks_;
   std::string body_;
   std::string rest_;
   int status_ = 0;

@@ -1,13 +1,11 @@
 #include "server/listing_gate.h"
 
-#include <strings.h>
-
 #include <algorithm>
 #include <iterator>
 #include <optional>
-#include <string>
 
 #include "base/ip_network.h"
+#include "server/http_syntax.h"
 
 namespace inkmesh::server {
 namespace {
@@ -16,20 +14,18 @@ bool is_loopback_ip(const IpAddress& address) {
   return parse_network("127.0.0.0/8")->contains(address) || parse_network("::1")->contains(address);
 }
 
-bool is_word(std::string_view text, const char* word) {
-  return strcasecmp(std::string(text).c_str(), word) == 0;
-}
-
 bool is_from_other_page(const ListingCaller& caller) {
   const std::string_view site = caller.header("Sec-Fetch-Site");
   return !caller.header("Origin").empty() || !(site.empty() || site == "none" || site == "same-origin");
 }
 
 /// Without headers of its own, nginx speaks HTTP/1.0, or has `Connection: upgrade` in each request if it passes WebSockets on.
+/// Java's client lists `Upgrade` with another token, and is no proxy.
 bool has_trace_of_proxy(const ListingCaller& caller) {
   constexpr const char* headers[] = {
       "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "Forwarded", "X-Real-IP", "CF-Connecting-IP", "Via"};
-  return caller.has_proxy_header || caller.version != "HTTP/1.1" || is_word(caller.header("Connection"), "upgrade") ||
+  return caller.has_proxy_header || caller.version != "HTTP/1.1" ||
+         equal_in_any_case(caller.header("Connection"), "upgrade") ||
          std::any_of(std::begin(headers), std::end(headers),
                      [&](const char* name) { return !caller.header(name).empty(); });
 }
@@ -39,7 +35,7 @@ bool names_this_machine(const ListingCaller& caller) {
   if (const std::optional<IpAddress> address = parse_ip(caller.host))
     return caller.is_at_admin_address || is_loopback_ip(*address) || *address == caller.own;
   const std::string_view name = caller.host.substr(0, caller.host.find(':'));
-  return caller.is_at_admin_address ? name.find('.') == std::string_view::npos : is_word(name, "localhost");
+  return caller.is_at_admin_address ? name.find('.') == std::string_view::npos : equal_in_any_case(name, "localhost");
 }
 
 }  // namespace

@@ -2,13 +2,16 @@
 
 #include <algorithm>
 #include <string>
+#include <vector>
 
-#include "base/text.h"
+#include "server/http_syntax.h"
 
 namespace inkmesh::server {
 
 bool asks_for_page(std::string_view accept) {
-  return accept == "text/html" || starts_with(accept, "text/html,application/xhtml+xml");
+  const std::vector<std::string_view> types = list_elements(accept);
+  return !types.empty() && equal_in_any_case(types[0], "text/html") &&
+         (types.size() == 1 || equal_in_any_case(types[1], "application/xhtml+xml"));
 }
 
 HttpResponse missing_page(int status, std::string_view path) {
@@ -19,7 +22,6 @@ HttpResponse missing_page(int status, std::string_view path) {
   HttpResponse page;
   page.status = status;
   page.content_type = "text/html; charset=utf-8";
-  page.headers = {{"Cache-Control", "no-store"}};
   if (status == 401) page.headers.emplace_back("WWW-Authenticate", "Bearer");
   page.body = R"(<!doctype html>
 <html lang="en">

@@ -80,6 +80,8 @@ struct HttpResponse {
   std::string content_type = "application/json";
   std::string body;
   std::vector<std::pair<std::string, std::string>> headers;
+  /// False if the route has found that If-None-Match must not apply, as for a document of which other nodes may have more.
+  bool may_become_304 = true;
 };
 
 /// A client's request over HTTP, or the answer that refuses it.

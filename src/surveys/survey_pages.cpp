@@ -82,7 +82,8 @@ Question question_for(const Request& request, const NodeId& node, std::size_t no
   constexpr std::uint64_t names_of_all_nodes_max = 4 * kEntriesMax;
   Question question = request.question;
   if (auto* const changes = std::get_if<ChangesWanted>(&question)) {
-    changes->after = position_of(request.cursor, node);
+    changes->after =
+        request.starts_now ? FeedPosition{epoch_from_bits(0), kNumberMax} : position_of(request.cursor, node);
     changes->limit = std::max<std::uint64_t>(changes->limit / nodes, 1);
   } else if (auto* const names = std::get_if<NamesWanted>(&question)) {
     names->limit = std::clamp<std::uint64_t>(names_of_all_nodes_max / nodes, 1, names->limit);
@@ -91,6 +92,7 @@ Question question_for(const Request& request, const NodeId& node, std::size_t no
 }
 
 Page join(const Request& request, const std::vector<NodeId>& listed, const std::map<NodeId, Findings>& found) {
+  if (request.starts_now) return FeedPage{{}, join_changes({}, listed, found).cursor};
   if (std::holds_alternative<ChangesWanted>(request.question)) return join_changes(request.cursor, listed, found);
   if (const auto* const names = std::get_if<NamesWanted>(&request.question)) return join_names(*names, found);
   return join_connections(found);

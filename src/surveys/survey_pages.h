@@ -19,6 +19,7 @@ struct Request {
   /// Of the feed. For each node it has one FeedPosition, in the form of an origin and a number.
   Cursor cursor = {};
   std::vector<NodeId> only = {};  ///< the nodes that are asked; empty: all
+  bool starts_now = false;        ///< in place of `cursor`: the page has no changes, and the cursor of the feed's end
 };
 
 struct FeedPage {

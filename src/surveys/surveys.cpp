@@ -83,6 +83,12 @@ BackupAnswer Surveys::answer_for_backup(Survey& survey) const {
 }
 
 bool Surveys::is_complete(const Survey& survey) const {
+  if (survey.request.starts_now) {
+    // A node of 0.3.0 answers with its first page. As with a silent node, the reader later gets older changes too, and misses none.
+    const auto is_at_end = [](const auto& answer) { return !std::get<ChangePage>(answer.second).more; };
+    return survey.found.size() == survey.listed.size() &&
+           std::all_of(survey.found.begin(), survey.found.end(), is_at_end);
+  }
   if (std::holds_alternative<ConnectionsWanted>(survey.request.question))
     return survey.found.size() == survey.listed.size();
   const bool has_own_answer = std::count(survey.whole.begin(), survey.whole.end(), self_) != 0;

@@ -177,6 +177,10 @@ class Reader {
   bool has(Field field) const {
     return !slices_[field].absent();
   }
+  /// Serializers of typed languages write null for an optional field that is not set.
+  void treat_null_as_absent(Field field) {
+    if (slices_[field].kind == JsonKind::null) slices_[field] = {};
+  }
   bool good() const {
     return !error_;
   }
@@ -377,6 +381,8 @@ ParsedRequest parse_request(std::string_view text) {
 
 std::variant<Publish, SendError> parse_http_publish(std::string_view channel_name, std::string_view body) {
   Reader in(body);
+  in.treat_null_as_absent(removes);
+  in.treat_null_as_absent(retry);
   Publish publish;
   publish.channel = channel_name;
   if (in.good() && !valid_client_channel(channel_name)) {

@@ -121,7 +121,7 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
   request.method = fuzz::cut(line, ' ');
   request.target = line;
   request.body = rest;
-  if (const auto own = server::route_http(request.method, request.target, {line, rest}, files)) check(*own);
+  if (const auto own = server::route_http(request.method, request.target, rest, files)) check(*own);
   check_as_revocation(request);
   auto action = fuzz::within(kGrowth, size, [&] { return node::route(std::move(request)); });
   std::visit([](auto& what) { check(what); }, action);

@@ -7,6 +7,7 @@ inkmesh_test(test_server
     timed_waits.cpp
     tls_client.cpp
     arrived_test.cpp
+    chunked_body_test.cpp
     client_protocol_test.cpp
     compression_test.cpp
     deflate_test.cpp
@@ -17,6 +18,7 @@ inkmesh_test(test_server
     hazards_test.cpp
     held_frames_test.cpp
     http_reader_test.cpp
+    http_syntax_test.cpp
     http_test.cpp
     missing_page_test.cpp
     limits_test.cpp

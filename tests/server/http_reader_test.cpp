@@ -47,10 +47,12 @@ TEST(HttpReader, RequestsWhoseEndIsUncertainAreRefused) {
   EXPECT_EQ(status("X: a\nContent-Length: 3\r\n"), 400);
   EXPECT_EQ(status("X: a\rContent-Length: 3\r\n"), 400);
   EXPECT_EQ(status(std::string("X: a\0b\r\n", 8)), 400);
-  EXPECT_EQ(status("Content-Length: 3\r\nTransfer-Encoding: chunked\r\n"), 411);
+  EXPECT_EQ(status("Content-Length: 3\r\nTransfer-Encoding: chunked\r\n"), 400);
   EXPECT_EQ(status("Content-Length: 99999999999999999999\r\n"), 413);
   EXPECT_EQ(status("Content-Length: " + std::to_string(kFrameBytesMax + 1) + "\r\n"), 413);
   EXPECT_EQ(status("X: " + std::string(16'000, 'x') + "\r\n"), 431);
+  EXPECT_EQ(status("X: " + std::string(15'966, 'x') + "\r\n"), 0) << "a head of exactly 16,000 bytes";
+  EXPECT_EQ(status("X: " + std::string(15'967, 'x') + "\r\n"), 431);
 }
 
 TEST(HttpReader, OnlyTheQueryOfAChannelMayBeLong) {
@@ -85,7 +87,7 @@ TEST(HttpReader, ABodyThatWouldHaveToBeUnpackedIsRefusedOnEveryRoute) {
       EXPECT_EQ(status(std::string("Content-Encoding: ") + coding), 415) << route << ' ' << coding;
     EXPECT_EQ(status("Content-Type: Multipart/Form-Data; boundary=a"), 415);
     EXPECT_EQ(status("Content-Range: bytes 0-2/9"), 400);
-    EXPECT_EQ(status("Transfer-Encoding: gzip"), 411);
+    EXPECT_EQ(status("Transfer-Encoding: gzip"), 400);
     // Some clients put a charset there.
     for (const char* coding : {"", "Identity", "UTF-8", "utf8"})
       EXPECT_EQ(status(std::string("Content-Encoding: ") + coding), 0) << coding;
@@ -111,7 +113,7 @@ TEST(HttpReader, RequestsThatServersCouldReadInTwoWaysAreRefused) {
   EXPECT_EQ(status(line + "Host: x\r\nX: a\r\n b: c\r\n"), 400) << "a value on two lines";
   EXPECT_EQ(status(line + "Host: x\r\nContent-Length:\r\n"), 400);
   EXPECT_EQ(status(line + "Host: x\r\nContent-Length:\r\nContent-Length: 3\r\n"), 400);
-  EXPECT_EQ(status(line + "Host: x\r\nTransfer-Encoding:\r\n"), 411);
+  EXPECT_EQ(status(line + "Host: x\r\nTransfer-Encoding:\r\n"), 400);
 
   const auto status_of = [&](const std::string& begin) { return status(begin + "\r\nHost: x\r\n"); };
   for (const char* good : {"GET http://x/a HTTP/1.1", "GET HTTPS://x HTTP/1.1", "GET http://x?a HTTP/1.1",

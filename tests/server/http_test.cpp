@@ -84,15 +84,9 @@ TEST(HttpRoute, AnswersHealthzAndFilesAndLeavesTheRest) {
   EXPECT_EQ(route_http("GET", "/?board=abc", {}, files)->body, "<html>");
   EXPECT_EQ(route_http("POST", "/", {}, files)->status, 405);
   for (const char* accepted : {"gzip", "br, gzip;q=0.5", "deflate,gzip ; q=1.0"})
-    EXPECT_EQ(route_http("GET", "/", {accepted, {}}, files)->body, "gz") << accepted;
+    EXPECT_EQ(route_http("GET", "/", accepted, files)->body, "gz") << accepted;
   for (const char* accepted : {"", "br", "gzip;q=0", "gzip;q=0.000, br;q=1"})
-    EXPECT_EQ(route_http("GET", "/", {accepted, {}}, files)->body, "<html>") << accepted;
-  const auto unchanged = route_http("GET", "/", {{}, R"("b2", "a1")"}, files);
-  EXPECT_EQ(unchanged->status, 304);
-  EXPECT_EQ(unchanged->body, "");
-  EXPECT_EQ(unchanged->headers, page.headers);
-  EXPECT_EQ(route_http("GET", "/", {{}, R"("b2")"}, files)->status, 200);
-  EXPECT_EQ(route_http("GET", "/", {{}, "*"}, files)->status, 304);
+    EXPECT_EQ(route_http("GET", "/", accepted, files)->body, "<html>") << accepted;
   EXPECT_FALSE(route_http("GET", "/status", {}, files));
   EXPECT_FALSE(route_http("GET", "/status", {}, HttpFiles()));
 }
@@ -107,7 +101,7 @@ TEST(HttpRoute, APageIsOneFileIfItsAddressSaysSo) {
   };
   for (const char* address : {"/?whole=1", "/?board=a&whole=1", "/?whole=1&board=a"})
     EXPECT_EQ(route_http("GET", address, {}, files)->body, "whole page") << address;
-  for (const char* address : {"/", "/?board=whole", "/licenses.txt?whole=1"})
+  for (const char* address : {"/", "/?board=whole", "/?whole=10", "/licenses.txt?whole=1"})
     EXPECT_EQ(route_http("GET", address, {}, files)->body, "page") << address;
 }
 
@@ -253,7 +247,8 @@ TEST_F(Http, LargeBodiesAreRefusedUnread) {
   EXPECT_LT(growth_since(memory), memory_slack(std::size_t{8} << 20U));
   EXPECT_EQ(answer_to(get("/x", "Content-Length: 18446744073709551615\r\n", "POST")).rfind("HTTP/1.1 413 ", 0), 0U);
   EXPECT_EQ(answer_to(get("/x", "Content-Length: -1\r\n", "POST")).rfind("HTTP/1.1 400 ", 0), 0U);
-  EXPECT_EQ(answer_to(get("/x", "Transfer-Encoding: chunked\r\n", "POST")).rfind("HTTP/1.1 411 ", 0), 0U);
+  EXPECT_EQ(answer_to(get("/x", "Transfer-Encoding: chunked\r\n", "POST") + "2000000\r\n").rfind("HTTP/1.1 413 ", 0),
+            0U);
 }
 
 TEST_F(Http, AConnectionServesManyRequests) {
@@ -423,13 +418,12 @@ TEST_F(Http, OnlyAClientThatWaitsGets100Continue) {
   RawClient waiting = client();
   waiting.send_raw(head("1.1", "100-Continue"));
   EXPECT_EQ(waiting.read_head().substr(9, 3), "100");
-  for (const std::string& request : {head("1.0", "100-continue"), head("1.1", "something")}) {
-    RawClient one = client();
-    one.send_raw(request);
-    EXPECT_EQ(one.read_some(kGlance), "") << request;
-    one.send_raw("abc");
-    EXPECT_EQ(one.read_head().substr(9, 3), "200") << request;
-  }
+  RawClient old = client();
+  old.send_raw(head("1.0", "100-continue"));
+  EXPECT_EQ(old.read_some(kGlance), "");
+  old.send_raw("abc");
+  EXPECT_EQ(old.read_head().substr(9, 3), "200");
+  EXPECT_EQ(answer_to(head("1.1", "something")).substr(9, 3), "417");
 }
 
 TEST_F(Http, PagesBehindAProxyAreOwnPages) {

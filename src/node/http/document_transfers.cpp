@@ -9,6 +9,7 @@
 #include "base/json_writer.h"
 #include "model/feed.h"
 #include "server/http.h"
+#include "server/http_syntax.h"
 #include "server/limits.h"
 #include "yjs/update.h"
 
@@ -36,7 +37,6 @@ constexpr const char* kNodesAway = "nodes that may have the document do not answ
 server::HttpResponse saved_response(const Channel& drawing) {
   server::HttpResponse response;
   response.status = 201;
-  response.headers = {{"Cache-Control", "no-store"}};
   response.body = JsonWriter().begin_object().member("channel", drawing).member("saved", true).end_object().take();
   return response;
 }
@@ -49,11 +49,11 @@ std::string tag_of(const Cursor& strokes) {
 server::HttpResponse document_response(std::string update, const Cursor& strokes, bool complete) {
   server::HttpResponse response;
   response.content_type = "application/octet-stream";
-  response.headers = {{"Cache-Control", "no-store"},
-                      {"X-Content-Type-Options", "nosniff"},
+  response.headers = {{"X-Content-Type-Options", "nosniff"},
                       {std::string(kCompleteHeader), complete ? "true" : "false"},
                       {"ETag", "W/" + tag_of(strokes)},
                       {"Access-Control-Expose-Headers", std::string(kCompleteHeader) + ", ETag"}};
+  response.may_become_304 = false;  // read_on() decides, before the document is loaded
   response.body = std::move(update);
   return response;
 }

@@ -42,7 +42,6 @@ server::HttpResponse response_of(const web::File& file, bool gzip) {
   // The names of these contain a hash. Browsers ask for others each time: after an upgrade they must not combine old and new.
   response.headers = {{"Cache-Control", is_hashed(file.path) ? "public, max-age=31536000, immutable" : "no-cache"},
                       {"ETag", "\"" + std::string(file.hash) + (gzip ? "-gzip\"" : "\"")},
-                      {"Vary", "Accept-Encoding, Origin"},
                       {"X-Content-Type-Options", "nosniff"}};
   if (gzip) response.headers.emplace_back("Content-Encoding", "gzip");
   return response;
@@ -52,7 +51,7 @@ server::HttpResponse response_of(const web::File& file, bool gzip) {
 server::HttpResponse redirect_to(std::string_view file) {
   server::HttpResponse response;
   response.status = 302;
-  response.headers = {{"Location", std::string(file)}, {"Cache-Control", "no-store"}};
+  response.headers = {{"Location", std::string(file)}};
   return response;
 }
 
@@ -64,8 +63,6 @@ class Files {
       files_.emplace(file.path, &file);
     for (const web::Redirect& redirect : web::all_redirects())
       redirects_.emplace(redirect.path, redirect_to(redirect.file));
-    for (server::HttpResponse* missing : {&missing_, &missing_package_})
-      missing->headers.emplace_back("Cache-Control", "no-store");
   }
 
   const server::HttpResponse* find(const std::string& path, bool accepts_gzip) {
@@ -86,7 +83,6 @@ class Files {
  private:
   std::map<std::string_view, const web::File*> files_;
   std::map<std::string_view, server::HttpResponse> redirects_;
-  /// A cache between browser and nodes must not keep it: the node of another release may have the file.
   server::HttpResponse missing_ = server::http_error(404, "this release has no such file: load the page again");
   server::HttpResponse missing_package_ =
       server::http_error(404,

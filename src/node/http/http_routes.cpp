@@ -1,7 +1,6 @@
 #include "node/http/http_routes.h"
 
 #include <algorithm>
-#include <charconv>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -10,12 +9,12 @@
 
 #include "base/json_writer.h"
 #include "base/percent_encoding.h"
-#include "base/query.h"
 #include "base/reserved_names.h"
 #include "base/unicode_text.h"
 #include "inkmesh/core_status.h"
 #include "model/history_channel.h"
 #include "node/http/listing_routes.h"
+#include "node/http/request_input.h"
 #include "node/status/status_json.h"
 #include "server/http.h"
 #include "server/listing_gate.h"
@@ -37,7 +36,6 @@ HttpResponse json_response(int status, std::string body) {
   HttpResponse response;
   response.status = status;
   response.body = std::move(body);
-  response.headers.emplace_back("Cache-Control", "no-store");
   return response;
 }
 
@@ -62,49 +60,38 @@ std::pair<std::string_view, std::string_view> split_target(std::string_view targ
   return {target.substr(0, mark), target.substr(mark + 1)};
 }
 
-std::optional<TimeUs> parse_time(std::string_view text) {
-  TimeUs time = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), time);
-  if (error != std::errc() || end != text.data() + text.size() || time > kNumberMax) return std::nullopt;
-  return time;
+TimeUs read_since(std::string_view digits) {
+  // As microseconds, these are times before 1974. As seconds or milliseconds, they are times after 2001.
+  constexpr TimeUs other_unit_min = 1'000'000'000;
+  constexpr TimeUs other_unit_max = 100'000'000'000'000;
+  const std::string rule = "since must be a whole number of microseconds since 1970";
+  const std::optional<TimeUs> since = parse_whole_number(digits);
+  if (!since) throw BadRequest(rule);
+  if (*since >= other_unit_min && *since < other_unit_max)
+    throw BadRequest(rule + ", but looks like seconds or milliseconds");
+  return *since;
 }
 
-struct HistoryQuery {
+StartAt read_history_start(const QueryParameters& query) {
   StartAt start;
-  bool removed = false;
-};
-
-/// Where the history page starts and what it has, or the error for a wrong query.
-std::variant<HistoryQuery, HttpResponse> parse_history(std::string_view query) {
-  HistoryQuery asked;
-  StartAt& start = asked.start;
-  // One by one, because a hostile query can have thousands.
-  while (!query.empty()) {
-    const QueryParameter parameter = take_parameter(query);
-    if (!parameter.value) return refusal(ErrorCode::bad_message, "the query is not valid percent-encoding");
-    if (parameter.name == "removed") {
-      if (*parameter.value != "0" && *parameter.value != "1")
-        return refusal(ErrorCode::bad_message, "removed must be 1, for removed strokes too, or 0");
-      asked.removed = *parameter.value == "1";
-      continue;
-    }
-    const bool cursor = parameter.name == "cursor";
-    if (!cursor && parameter.name != "since") continue;
-    if (start.kind != StartAt::Kind::full)
-      return refusal(ErrorCode::bad_message, "give one cursor or one since, not both");
-    if (cursor) {
-      auto parsed = wire::parse_cursor(*parameter.value);
-      if (!parsed) return refusal(ErrorCode::bad_message, "cursor must be a JSON object of origins and seqs");
-      start.kind = StartAt::Kind::cursor;
-      start.cursor = std::move(*parsed);
-    } else {
-      const auto time = parse_time(*parameter.value);
-      if (!time) return refusal(ErrorCode::bad_message, "since must be a whole number of microseconds since 1970");
-      start.kind = StartAt::Kind::since;
-      start.since = *time;
-    }
+  if (query.has("cursor") && query.has("since")) throw BadRequest("give one cursor or one since, not both");
+  if (query.has("cursor")) {
+    std::optional<Cursor> cursor = query.cursor();
+    if (!cursor) throw BadRequest("cursor must be a JSON object of origins and seqs");
+    start.kind = StartAt::Kind::cursor;
+    start.cursor = std::move(*cursor);
+  } else if (query.has("since")) {
+    start.kind = StartAt::Kind::since;
+    start.since = read_since(query.text("since"));
   }
-  return asked;
+  return start;
+}
+
+/// An ignored argument might have narrowed the deletion, or be the rest of a room's name after an unescaped `?`.
+Asked<DeleteChannel> deletion_of(const Channel& drawing, const HttpRequest& request, std::string_view query) {
+  expect_no_parameters(query, Extras::cache_busters);
+  expect_no_body(request.body);
+  return DeleteChannel{request.conn, 0, drawing};
 }
 
 /// The most parts of an address: /channels/{channel}/strokes/{client}/{op}
@@ -136,13 +123,15 @@ std::optional<std::vector<std::string>> parts_of(std::string_view path) {
 // Each function reads one kind of request, of a client that has the right to it.
 
 Asked<DeleteChannel> read_deletion(HttpRequest& request, const ChannelAddress& address) {
-  return DeleteChannel{request.conn, 0, address.channel()};
+  return deletion_of(address.channel(), request, address.query);
 }
 
 Asked<Publish> read_publish(HttpRequest& request, const ChannelAddress& address) {
+  expect_no_parameters(address.query);
   request.body = as_utf8(request.body);  // .NET and PowerShell send a byte order mark, or UTF-16
   auto parsed = wire::parse_http_publish(address.channel(), request.body);
   if (const auto* error = std::get_if<SendError>(&parsed)) return response_to(*error);
+  check_stroke_fields(request.body, address.channel());
   auto& publish = std::get<Publish>(parsed);
   auto name = access::full_name(request.access, publish.client);
   if (!name) {
@@ -155,8 +144,10 @@ Asked<Publish> read_publish(HttpRequest& request, const ChannelAddress& address)
 }
 
 Asked<Publish> read_removal(HttpRequest& request, const ChannelAddress& address) {
+  expect_no_parameters(address.query);
+  expect_no_body(request.body);
   const std::string& client = address.parts[3];
-  const auto op = parse_time(address.parts[4]);
+  const auto op = parse_whole_number(address.parts[4]);
   if (!valid_client(client) || !op || *op == 0) {
     return refusal(ErrorCode::bad_message,
                    "the address must end with the client and the op of a stroke, as in /strokes/ann/17");
@@ -173,10 +164,11 @@ Asked<Publish> read_removal(HttpRequest& request, const ChannelAddress& address)
 }
 
 Asked<HistoryRequest> read_history(HttpRequest& request, const ChannelAddress& address) {
-  auto parsed = parse_history(address.query);
-  if (auto* response = std::get_if<HttpResponse>(&parsed)) return std::move(*response);
-  auto& asked = std::get<HistoryQuery>(parsed);
-  return HistoryRequest{request.conn, address.channel(), std::move(asked.start), false, asked.removed};
+  expect_no_body(request.body);
+  const QueryParameters query(address.query, {"cursor", "since", "removed"});
+  const std::string removed = query.has("removed") ? query.text("removed") : "0";
+  if (removed != "0" && removed != "1") throw BadRequest("removed must be 1, for removed strokes too, or 0");
+  return HistoryRequest{request.conn, address.channel(), read_history_start(query), false, removed == "1"};
 }
 
 /// The answer to an address that must name a file and does not. Nothing: it does.
@@ -187,12 +179,14 @@ std::optional<HttpResponse> wrong_file_name(const ChannelAddress& address) {
   return refusal(ErrorCode::bad_message, "the address must end with the SHA-256 of the file, 64 digits of 0-9 a-f");
 }
 
+/// The name determines the bytes, so no parameter could change the result.
 Asked<LoadFile> read_load(HttpRequest& request, const ChannelAddress& address) {
   if (auto wrong = wrong_file_name(address)) return std::move(*wrong);
   return LoadFile{request.conn, address.channel(), address.parts[3], request.access.token == nullptr};
 }
 
 Asked<StoreFile> read_store(HttpRequest& request, const ChannelAddress& address) {
+  expect_no_parameters(address.query);
   const bool named = address.parts.size() > 3;
   if (named) {
     if (auto wrong = wrong_file_name(address)) return std::move(*wrong);
@@ -265,7 +259,7 @@ HttpResponse refusal_of_update(const yjs::Refusal& fault) {
 }
 
 /// The rest of the path is the room, as it is for WebSockets.
-HttpAction route_document(HttpRequest& request, std::string_view encoded_room) {
+HttpAction route_document(HttpRequest& request, std::string_view encoded_room, std::string_view query) {
   const std::optional<std::string> room = decode(encoded_room);
   if (!room || room->empty() || room->size() > kRoomBytesMax) {
     return refusal(ErrorCode::bad_channel, "the address must end with the name of a room, of 1 to 1000 bytes");
@@ -277,6 +271,8 @@ HttpAction route_document(HttpRequest& request, std::string_view encoded_room) {
   };
   if (is_read(request.method)) {
     return allow(LoadDocument(), [&] {
+      expect_no_parameters(query);
+      expect_no_body(request.body);
       return Asked<LoadDocument>(LoadDocument{request.conn, drawing, request.share, *room, request.if_none_match});
     });
   }
@@ -288,10 +284,11 @@ HttpAction route_document(HttpRequest& request, std::string_view encoded_room) {
           "edits of a document are not removed one by one: delete the text in an editor, or the whole document with "
           "DELETE /documents/ROOM. In the name of a room, write %2F for each slash");
     }
-    return allow(Event(), [&] { return Asked<DeleteChannel>(DeleteChannel{request.conn, 0, drawing}); });
+    return allow(Event(), [&] { return deletion_of(drawing, request, query); });
   }
   if (request.method != "POST") return server::wrong_method("GET, HEAD, POST, DELETE");
   return allow(StoreDocument(), [&]() -> Asked<StoreDocument> {
+    expect_no_parameters(query);
     auto checked = server::CheckedUpdate::check(request.body);
     if (const auto* const fault = std::get_if<yjs::Refusal>(&checked)) {
       return refusal_of_update(*fault);
@@ -328,23 +325,35 @@ constexpr ReportRoute kReportRoutes[] = {
     {"/give-up", "POST", Right::admin, Report::give_up, std::nullopt},
 };
 
-HttpAction route_report(const HttpRequest& request, std::string_view path) {
+Report read_report(Report report, const HttpRequest& request, std::string_view query) {
+  // A load balancer would take a refusal for a failed node.
+  if (report == Report::ready) return report;
+  std::vector<std::string> known;
+  if (report == Report::status || report == Report::nodes) known = {"node", "channel"};
+  if (report == Report::give_up) known = {"nodes"};
+  static_cast<void>(QueryParameters(query, known));
+  expect_no_body(request.body);
+  return report;
+}
+
+HttpAction route_report(const HttpRequest& request, std::string_view path, std::string_view query) {
   std::string methods;
   for (const ReportRoute& route : kReportRoutes) {
     if (route.path != path) continue;
     const bool reads = route.method == "GET";
     methods.append(methods.empty() ? "" : ", ").append(reads ? "GET, HEAD" : route.method);
     if (reads ? !is_read(request.method) : route.method != request.method) continue;
-    if (route.right == Right::none || request.access.may(route.right, {})) return route.report;
-    if (route.without_right) return *route.without_right;
+    if (route.right == Right::none || request.access.may(route.right, {}))
+      return read_report(route.report, request, query);
+    // Also with `node`: `inkmesh status` learns from this answer which node behind a balancer has refused its token.
+    if (route.without_right) return read_report(*route.without_right, request, query);
     return request.denied(reads ? "read" : "begin", path);
   }
   return methods.empty() ? server::http_error(404, "there is nothing at this address") : server::wrong_method(methods);
 }
 
-}  // namespace
-
-HttpAction route(HttpRequest&& request) {
+/// Throws BadRequest.
+HttpAction route_by_path(HttpRequest& request) {
   const auto [path, query] = split_target(request.target);
   constexpr std::string_view channels = "/channels/";
   if (path.substr(0, channels.size()) == channels) {
@@ -353,22 +362,28 @@ HttpAction route(HttpRequest&& request) {
     if (auto action = route_channel(request, {std::move(*parts), query})) return std::move(*action);
   }
   constexpr std::string_view documents = "/documents/";
-  if (path.substr(0, documents.size()) == documents) return route_document(request, path.substr(documents.size()));
+  if (path.substr(0, documents.size()) == documents)
+    return route_document(request, path.substr(documents.size()), query);
   if (server::is_listing_path(path)) return as_action(read_listing(request, path, query));
-  if (path == "/revocations") return as_action(read_revocation(request));
-  return route_report(request, path);
+  if (path == "/revocations") {
+    expect_no_parameters(query);
+    return as_action(read_revocation(request));
+  }
+  return route_report(request, path, query);
 }
 
-std::string parameter_of(std::string_view target, std::string_view name) {
-  for (std::string_view query = split_target(target).second; !query.empty();) {
-    QueryParameter parameter = take_parameter(query);
-    if (parameter.name == name) return parameter.value.value_or(std::string());
+}  // namespace
+
+HttpAction route(HttpRequest&& request) {
+  try {
+    return route_by_path(request);
+  } catch (const BadRequest& error) {
+    return server::http_error(400, error.what());
   }
-  return {};
 }
 
 std::variant<HttpResponse, GiveUpNodes> read_give_up(std::string_view target, const CoreStatus& core) {
-  const std::string names = parameter_of(target, "nodes");
+  const std::string names = server::parameter_of(target, "nodes");
   GiveUpNodes event;
   for (std::size_t at = 0; at <= names.size();) {
     const NodeId& node = event.nodes.emplace_back(names.substr(at, names.find(',', at) - at));

@@ -75,9 +75,6 @@ using HttpAnswer = std::variant<SendAck, SendDeleted, SendError, HistoryPage>;
 /// The server itself answers /healthz and the pages, see server/http.h.
 HttpAction route(server::HttpRequest&& request);
 
-/// The decoded value of a parameter in a target such as `/status?channel=drawing_demo`; empty: there is none.
-std::string parameter_of(std::string_view target, std::string_view name);
-
 /// The event for `/give-up?nodes=ws4,ws5`, or the refusal if one of these is neither missing nor given up already.
 std::variant<server::HttpResponse, GiveUpNodes> read_give_up(std::string_view target, const CoreStatus& core);
 

@@ -9,6 +9,7 @@
 namespace inkmesh::node {
 
 /// `path`: one for which server::is_listing_path() holds. Checks the caller's right.
+/// Throws BadRequest.
 server::Asked<surveys::Request> read_listing(const server::HttpRequest& request, std::string_view path,
                                              std::string_view query);
 

@@ -3,6 +3,7 @@
 #include "base/json_writer.h"
 #include "base/unicode_text.h"
 #include "config/config_values.h"
+#include "node/http/request_input.h"
 #include "node/process/logging.h"
 #include "server/http.h"
 #include "wire/json_scanner.h"
@@ -14,6 +15,8 @@ namespace {
 constexpr std::size_t kTokenIdBytesMax = 8192;
 /// The end of the year 9999.
 constexpr std::int64_t kRevocationTimeMaxS = 253'402'300'799;
+/// The start of 2000. Seconds that were taken for milliseconds give a time in January 1970.
+constexpr std::int64_t kPlausibleTimeMinS = 946'684'800;
 /// More than clocks differ, and less than time zones do.
 constexpr std::int64_t kBeforeAheadMaxS = 900;
 
@@ -41,10 +44,14 @@ std::string read_revocation_body(std::string_view json, RevocationBody& body) {
   for (wire::JsonSlice value; scanner.next_member(key) && scanner.value(value);) {
     const std::string name = wire::unescape(key).value_or(std::string());
     std::optional<std::string>* const member = body.member(name);
-    if (member == nullptr) return "the body may have only the fields sub, jti, before and until";
+    if (member == nullptr)
+      return "the body may have only the fields sub, jti, before and until, not " + shown_name(name);
     if (*member) return "the body has " + name + " twice";
+    if (value.kind == wire::JsonKind::null) continue;
     if (value.kind == wire::JsonKind::string) *member = wire::unescape(value.text);
-    if (!*member) return name + " must be a string";
+    const bool is_time = name == "before" || name == "until";
+    if (!*member)
+      return name + " must be a string" + (is_time ? " such as 2026-12-31T18:30:00Z, not seconds or milliseconds" : "");
   }
   if (scanner.fault() == nullptr && scanner.end()) return {};
   return "the body is not valid JSON, at byte " + std::to_string(scanner.fault_at());
@@ -68,9 +75,14 @@ std::string read_revocation_call(std::string_view json, RevocationCall& call) {
   if (!body.until) return "until is missing: the time at which the last of these tokens expires";
   call.tokens = {body.jti.value_or(""), body.sub.value_or(""), body.before ? revocation_time(*body.before) : 0};
   call.until_s = revocation_time(*body.until);
-  const std::string expected = " must be a time after 1970 as in RFC 3339, such as 2026-12-31T18:30:00Z";
+  const std::string expected =
+      " must be a time after 1970 as in RFC 3339, with a time zone, such as 2026-12-31T18:30:00Z";
   if (body.before && call.tokens.before_s == 0) return "before" + expected;
-  return call.until_s == 0 ? "until" + expected : std::string();
+  if (call.until_s == 0) return "until" + expected;
+  const std::string too_early =
+      " is earlier than the year 2000, so this would revoke nothing: check whether seconds were taken for milliseconds";
+  if (body.before && call.tokens.before_s < kPlausibleTimeMinS) return "before" + too_early;
+  return call.until_s < kPlausibleTimeMinS ? "until" + too_early : std::string();
 }
 
 Revocation revocation_of(const RevocationCall& call) {
@@ -137,7 +149,6 @@ bool RevocationCalls::take(const SendAck& ack) {
   server::HttpResponse response;
   response.status = 201;
   response.body = json.member("until", until).member("copies", ack.copies).end_object().take();
-  response.headers.emplace_back("Cache-Control", "no-store");
   answer_(ack.conn, std::move(response));
   return true;
 }

@@ -29,7 +29,6 @@ void StatusRelay::take(const NodeId& peer, StatusReport&& report) {
                              504, "the status of " + peer + " is too large for the mesh: ask it on its own server"));
   }
   server::HttpResponse response;
-  response.headers.emplace_back("Cache-Control", "no-store");
   response.body = std::move(report.json);
   answer_(conn, std::move(response));
 }

@@ -1,5 +1,6 @@
 e2e_test(monitoring)
 e2e_test(openapi)
+e2e_test(http_rules)
 e2e_test(operator_reload)
 e2e_test(operator_certificate)
 e2e_test(operator_status)

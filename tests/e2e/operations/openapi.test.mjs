@@ -6,6 +6,7 @@ import { readFile, readdir, writeFile } from 'node:fs/promises';
 import http from 'node:http';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { isDeepStrictEqual } from 'node:util';
 import { Validator } from '@seriousme/openapi-schema-validator';
 import * as Y from 'yjs';
 import { exits } from '../support/backups.mjs';
@@ -201,6 +202,22 @@ describe('without auth', () => {
     }
   });
 
+  it('the feed from now on', async () => {
+    const read = (given) => until('a complete page', async () => {
+      const { json } = await call(url, 'listChanges', 200, { given });
+      return json.complete && json;
+    });
+    // The nodes may still be copying earlier changes, which moves the end of the feed.
+    const now = await until('the cursor is that of the last page', async () => {
+      const page = await read({ cursor: 'now', limit: 1 });
+      return isDeepStrictEqual(page.cursor, (await read({})).cursor) && page;
+    });
+    assert.deepEqual(now, { changes: [], cursor: now.cursor, more: false, complete: true });
+    await call(url, 'publishStroke', 201, { given: { channel: 'later' }, body: stroke(1) });
+    const { changes, reset } = await read({ cursor: now.cursor });
+    assert.ok(!reset && changes.some(({ channel }) => channel === 'later'));
+  });
+
   it('backups', async (test) => {
     // The format is internal, so the request comes from the command.
     let body;
@@ -257,9 +274,11 @@ describe('without auth', () => {
 
   it('errors that any path has', async () => {
     const publish = { given: { channel: 'drawing_a' }, body: stroke(5) };
-    await call(url, 'publishStroke', 411, { ...publish, headers: { 'transfer-encoding': 'chunked' } });
+    await call(url, 'publishStroke', 201, { ...publish, headers: { 'transfer-encoding': 'chunked' } });
     await call(url, 'publishStroke', 415, { ...publish, headers: { 'content-encoding': 'gzip' } });
     await call(admin, 'publishStroke', 404, publish);
+    await call(url, 'checkHealth', 412, { headers: { 'if-match': '"a"' } });
+    await call(url, 'checkHealth', 417, { headers: { expect: 'more' } });
     await call(url, 'checkHealth', 431, { headers: { long: 'x'.repeat(16_000) } });
     await call(url, 'checkHealth', 501, { method: 'PURGE' });
     const options = (/** @type {Record<string, string>} */ headers) => send(url, operationNamed('checkHealth'), { method: 'OPTIONS', headers });
@@ -285,6 +304,7 @@ describe('without auth', () => {
     await second.kill();
     await call(url, 'readStatus', 504, { given: { node: 'ws2' } });
     for (const id of LISTS) assert.equal((await call(url, id, 200)).json.complete, false, id);
+    assert.equal((await call(url, 'listChanges', 200, { given: { cursor: 'now' } })).json.complete, false);
     await cluster.writeList([first]);
     await first.stop();
     first.start();

@@ -82,8 +82,8 @@ export function mistakes(schema, value) {
  */
 export function requestMistakes(operation, { given = {}, body }) {
   const found = Object.keys(given).filter((name) => !operation.parameters.some((each) => each.name === name)).map((name) => `${name} is unknown`);
-  for (const { name, required, schema, content } of operation.parameters) {
-    if (name in given) found.push(...mistakes(schema ?? content['application/json'].schema, given[name]));
+  for (const { name, required, schema } of operation.parameters) {
+    if (name in given) found.push(...mistakes(schema, given[name]));
     else if (required) found.push(`${name} is missing`);
   }
   const wanted = resolved(operation.requestBody);
@@ -132,7 +132,8 @@ export function send(base, operation, { given = {}, body, token, headers: more, 
     const parameter = operation.parameters.find((each) => each.name === name);
     if (parameter?.in === 'path') route = route.replace(`{${name}}`, encodeURIComponent(String(value)));
     else if (parameter?.in === 'header') headers[name] = String(value);
-    else query.append(name, parameter?.content ? JSON.stringify(value) : String(value));
+    else if (parameter?.style !== 'deepObject' || typeof value === 'string') query.append(name, String(value));
+    else for (const [key, entry] of Object.entries(value)) query.append(`${name}[${key}]`, String(entry));
   }
   const url = base + route + (String(query) && `?${query}`);
   return new Promise((resolve, reject) => {

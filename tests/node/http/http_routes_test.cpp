@@ -7,6 +7,7 @@
 
 #include "inkmesh/core_status.h"
 #include "node/http/http_routes.h"
+#include "server/http.h"
 
 namespace inkmesh::node::http_routes_test {
 namespace {
@@ -55,10 +56,10 @@ void expect_error(HttpAction action, int status, std::string_view code) {
 }
 
 TEST(HttpRoutes, FindsTheChannelThatAStatusIsAskedFor) {
-  EXPECT_EQ(parameter_of("/status?pretty&channel=drawing%5Fdemo&x=1", "channel"), "drawing_demo");
-  EXPECT_EQ(parameter_of("/status?channel=%zz", "channel"), "");
-  EXPECT_EQ(parameter_of("/status?channels=a", "channel"), "");
-  EXPECT_EQ(parameter_of("/status", "channel"), "");
+  EXPECT_EQ(server::parameter_of("/status?pretty&channel=drawing%5Fdemo&x=1", "channel"), "drawing_demo");
+  EXPECT_EQ(server::parameter_of("/status?channel=%zz", "channel"), "");
+  EXPECT_EQ(server::parameter_of("/status?channels=a", "channel"), "");
+  EXPECT_EQ(server::parameter_of("/status", "channel"), "");
 }
 
 TEST(HttpRoutes, ReportsHaveTheirPaths) {
@@ -101,7 +102,7 @@ TEST(HttpRoutes, RightsToARoomCountForItsDocument) {
     server::HttpRequest request;
     request.method = method;
     request.target = "/documents/" + room;
-    request.body = kUpdate;
+    if (method == "POST") request.body = kUpdate;
     request.access.token = token;
     request.access.rights = std::make_shared<Rights>();
     return route(std::move(request));
@@ -226,7 +227,7 @@ TEST(HttpRoutes, RemovedStrokesAreAPartOfTheHistoryIfTheQuerySaysSo) {
 TEST(HttpRoutes, AnInvalidQueryIsRefusedWithTheReason) {
   for (const char* query : {"cursor=", "cursor=5", "cursor=%7B", "cursor=%ZZ", "cursor=%7", "cursor",
                             "since=", "since=-1", "since=1.5", "since=9007199254740992", "since=x", "since=1&cursor={}",
-                            "cursor={}&cursor={}", "removed=", "removed=yes", "removed=%Z"}) {
+                            R"(cursor={}&cursor={"a":1})", "removed=", "removed=yes", "removed=%Z"}) {
     expect_error(ask("GET", std::string("/channels/a/strokes?") + query), 400, "bad_message");
   }
   expect_error(ask("GET", "/channels/a%00b/strokes"), 400, "bad_channel");

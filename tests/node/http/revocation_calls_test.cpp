@@ -63,6 +63,12 @@ TEST_F(RevocationCallsTest, MistakesOfTheBodyAreNamed) {
            {R"({"jti":"a","befor":"2027-01-01","until":"2028-01-01"})", "only the fields"},
            {R"({"jti":"a","before":"1970-01-01","until":"2028-01-01"})", "before must be a time"},
            {R"({"jti":"a","until":"2028-01-01T12:00:00"})", "until must be a time"},
+           {R"({"sub":"a","before":"1970-01-21T19:39:21.600Z","until":"2028-01-01"})",
+            "seconds were taken for milliseconds"},
+           {R"({"jti":"a","until":"1970-01-21T19:39:21.600Z"})", "until is earlier than the year 2000"},
+           {R"({"sub":"a","before":1798761600,"until":"2028-01-01"})", "not seconds or milliseconds"},
+           {R"({"sub":"a","before":"2027-01-01T00:00:00","until":"2028-01-01"})", "time zone"},
+           {R"({"sub":"a","jti":null,"before":null,"until":"2028-01-01"})", "before is missing"},
        }) {
     const server::HttpResponse answer = refusal_of(post(body));
     EXPECT_EQ(answer.status, 400) << body;

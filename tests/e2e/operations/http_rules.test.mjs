@@ -1,0 +1,221 @@
+// Properties of every operation in docs/openapi.yaml: equal spellings get equal answers, caches are told what to do, and no part of a
+// request that would change its result is ignored.
+import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
+import { after, before, describe, it } from 'node:test';
+import { Cluster } from '../support/cluster.mjs';
+import { operationNamed, operations } from '../support/openapi.mjs';
+import { Issuer } from '../support/tokens.mjs';
+import { docWith, updateOf } from '../support/yjs_documents.mjs';
+import { exchange } from './http_spellings.mjs';
+
+const SPELLINGS = 12;
+const FILE = 'long enough to be compressed '.repeat(100);
+const BODIES = {
+  publishStroke: JSON.stringify({ client: 'ann', op: 1, data: FILE }),
+  storeFile: FILE,
+  storeNamedFile: FILE,
+  updateDocument: updateOf(docWith('a', 'b')),
+  revokeTokens: JSON.stringify({ jti: 'lost', until: '2200-01-01T00:00:00Z' }),
+  readForBackup: 'internal',
+};
+const QUERIES = {
+  readHistory: ['since=0'],
+  listChanges: ['prefix=pl'],
+  listDocuments: ['prefix=team%207'],
+  giveUpNodes: ['nodes=ws9'],
+};
+/** These succeed only for `inkmesh backup`, or after the loss of a node. */
+const FAILURES = { readForBackup: 400, giveUpNodes: 409 };
+/** Their bodies differ between two identical calls. Each removal is a new stroke. */
+const VOLATILE = [
+  'removeStroke',
+  'readStatus',
+  'readMetrics',
+  'readDiskCheck',
+  'startDiskCheck',
+  'listChanges',
+  'listConnections',
+];
+const HANDSHAKE = {
+  connection: ['keep-alive', 'upgrade'],
+  upgrade: ['websocket'],
+  'sec-websocket-version': '13',
+  'sec-websocket-key': 'dGhlIHNhbXBsZSBub25jZQ==',
+};
+
+describe('the rules of HTTP', () => {
+  const values = {
+    channel: 'plan',
+    room: 'team 7/plan',
+    op: 1,
+    name: createHash('sha256').update(FILE).digest('hex'),
+    file: 'boards',
+  };
+  let cluster, token, asset;
+
+  /** Sends a correct request for an operation, with these changes. */
+  function ask(id, { given, query = QUERIES[id] ?? [], headers, body = BODIES[id] ?? '', method, seed } = {}) {
+    const operation = operationNamed(id);
+    const own = { deleteDrawing: { channel: 'gone' }, deleteDocument: { room: 'gone' }, readAsset: { file: asset } }[
+      id
+    ];
+    const path = operation.route.replace(/\{(\w+)\}/g, (_, name) =>
+      encodeURIComponent({ ...values, ...own, ...given }[name]),
+    );
+    const all = {
+      authorization: `Bearer ${token}`,
+      'content-type': 'text/plain',
+      ...(operation.responses[101] && HANDSHAKE),
+      ...headers,
+    };
+    return exchange(
+      cluster.nodes[0].http,
+      { method: method ?? operation.method, path, query, headers: all, body: Buffer.from(body) },
+      seed,
+    );
+  }
+
+  async function assertRefused(id, changes, status, cause) {
+    const { status: actual, body } = await ask(id, changes);
+    assert.equal(actual, status, `${cause}: ${body.slice(0, 200)}`);
+    assert.ok(JSON.parse(body).message.includes(cause), body);
+    assert.ok(!body.includes(token.slice(-20)), 'the error has the token');
+  }
+
+  before(async () => {
+    cluster = await Cluster.create({ nodes: 1 });
+    const issuer = await Issuer.create(cluster.folder);
+    cluster.settings.auth = { keys: `[${issuer.yaml}]`, anonymous: '{open: write}' };
+    token = issuer.token({ '*': 'admin' }, { rooms: { '*': 'admin' } });
+    await cluster.writeConfig();
+    cluster.nodes[0].start();
+    await cluster.nodes[0].ready();
+    for (const id of ['publishStroke', 'storeFile', 'updateDocument']) assert.equal((await ask(id)).status, 201);
+    values.client = JSON.parse((await ask('readHistory')).body).strokes[0].client;
+    asset = /assets\/([\w.-]+)/.exec((await ask('readStaticFile')).body)[1];
+  });
+  after(() => cluster?.stop());
+
+  for (const [index, { operationId: id, method, tags, parameters, requestBody, responses }] of operations.entries()) {
+    const isStatic = tags.includes('pages') || id === 'readFile';
+    const comparable = ({ status, headers, body }) => ({
+      status,
+      headers: { ...headers, date: '', ...(VOLATILE.includes(id) && { 'content-length': '' }) },
+      body: VOLATILE.includes(id) ? '' : body,
+    });
+
+    it(`${id}: equal spellings get equal answers`, async () => {
+      const { status, headers: first } = await ask(id);
+      assert.ok(id in FAILURES ? status === FAILURES[id] : status < 300, `status ${status}`);
+      const variants = [
+        { 'accept-encoding': ['br', 'gzip;q=0.5'], origin: 'https://app.example.org' },
+        { 'accept-encoding': ['gzip;q=0', 'br'] },
+        { 'if-none-match': ['"a,b"', first.etag ?? '"c"'] },
+        { authorization: 'Bearer wrong', accept: ['text/html', 'application/xhtml+xml'] },
+      ];
+      let seed = index * 1000;
+      for (const headers of variants) {
+        const expected = comparable(await ask(id, { headers }));
+        for (let i = 0; i < SPELLINGS; ++i)
+          assert.deepEqual(comparable(await ask(id, { headers, seed: ++seed })), expected, `seed ${seed}`);
+      }
+    });
+
+    it(`${id}: every status tells caches what to do`, async () => {
+      const headerSets = [
+        { authorization: 'Bearer wrong' },
+        { 'if-none-match': '*' },
+        { 'if-match': '"a"' },
+        { 'sec-websocket-key': 'a' },
+      ];
+      for (const changes of [
+        { given: { channel: 'gone', room: 'gone', file: 'none' } },
+        { given: { name: 'a'.repeat(64), op: 9, file: 'inkmesh-client.tgz' } },
+        ...[method, 'PATCH', 'PURGE', 'OPTIONS'].map((other) => ({ method: other })),
+        ...headerSets.map((headers) => ({ headers })),
+      ]) {
+        const { status, headers } = await ask(id, changes);
+        if (status === 101) continue;
+        const mayBeKept = isStatic && [200, 304].includes(status) && changes.method !== 'OPTIONS';
+        assert.match(headers['cache-control'], mayBeKept ? /^no-cache$|immutable$/ : /^no-store$/, `status ${status}`);
+        assert.match(headers.vary, /^Accept-Encoding, Origin(, Accept)?$/, `status ${status}`);
+      }
+    });
+
+    if (responses[101]) continue;
+
+    it(`${id}: conditions and expectations are evaluated or refused`, async () => {
+      await assertRefused(id, { headers: { expect: 'more' } }, 417, 'Expect');
+      await assertRefused(id, { headers: { 'x-http-method-override': 'PATCH' } }, 400, 'Override');
+      if (method !== 'GET') {
+        for (const [name, value] of [
+          ['If-Match', '"a"'],
+          ['If-Match', ''],
+          ['If-None-Match', '*'],
+          ['If-Unmodified-Since', new Date().toUTCString()],
+        ]) {
+          await assertRefused(id, { headers: { [name]: value } }, 400, name);
+        }
+        return;
+      }
+      const plain = await ask(id);
+      assert.deepEqual(comparable(await ask(id, { method: 'HEAD' })), { ...comparable(plain), body: '' });
+      const { etag = '*' } = plain.headers;
+      const unchanged = await ask(id, { headers: { 'if-none-match': ['"a"', etag] } });
+      assert.deepEqual([unchanged.status, unchanged.body, unchanged.headers.etag], [304, '', plain.headers.etag]);
+      assert.equal((await ask(id, { headers: { 'if-none-match': '"a"', 'if-match': '*' } })).status, 200);
+      assert.equal((await ask(id, { headers: { 'if-match': etag } })).status, etag.startsWith('W/') ? 412 : 200);
+      await assertRefused(id, { headers: { 'if-match': '"a"', 'if-none-match': etag } }, 412, 'If-Match');
+    });
+
+    it(`${id}: cache busters change nothing`, async () => {
+      const query = [...(QUERIES[id] ?? []), '_=1798761600000', 't=1', 'nocache', '0.731'];
+      assert.deepEqual(comparable(await ask(id, { query })), comparable(await ask(id)));
+    });
+
+    if (isStatic || ['checkHealth', 'checkReadiness'].includes(id)) continue;
+
+    it(`${id}: arguments that it cannot honour are refused by name`, async () => {
+      const own = parameters.filter((each) => each.in === 'query').map(({ name }) => name);
+      const foreign = ['cursor', 'limit', 'node', 'dry_run'].filter((name) => !own.includes(name));
+      for (const name of [...foreign, ...own.flatMap((each) => [each.toUpperCase(), each.slice(0, -1), `${each}s`])]) {
+        await assertRefused(id, { query: [`${name}=${token}`] }, 400, `parameter, ${name}.`);
+      }
+      await assertRefused(id, { query: [`user.${token}`] }, 400, 'unknown parameter');
+      for (const name of own) await assertRefused(id, { query: [`${name}=1`, `${name}=0`] }, 400, `${name} twice`);
+      if (!requestBody) await assertRefused(id, { body: '{"limit":1}' }, 400, 'no body');
+    });
+  }
+
+  it('a conditional write changes nothing', async () => {
+    const given = { room: values.room };
+    const { body } = await ask('readDocument');
+    await ask('deleteDocument', { given, headers: { 'if-match': 'W/"0000000000000000"' } });
+    await ask('updateDocument', { body: updateOf(docWith('c', 'd')), headers: { 'if-none-match': '*' } });
+    assert.equal((await ask('readDocument')).body, body);
+  });
+
+  it('an anonymous call does not succeed by ignoring a token', async () => {
+    const anonymous = { given: { channel: 'open' }, headers: { authorization: '' } };
+    assert.equal((await ask('publishStroke', anonymous)).status, 201);
+    await assertRefused('publishStroke', { ...anonymous, query: [`access_token=${token}`] }, 401, 'Authorization');
+  });
+
+  it('the largest bodies work in chunks, and one byte more names the limit', async () => {
+    const given = { channel: 'files'.padEnd(128, 'x') };
+    const stroke = JSON.stringify({
+      client: 'c'.repeat(52),
+      op: Number.MAX_SAFE_INTEGER,
+      data: 'x'.repeat(65_534),
+      retry: true,
+    });
+    for (const [id, body, limit] of [
+      ['publishStroke', stroke.padEnd(96 << 10), '96KiB'],
+      ['storeFile', 'x'.repeat(10 << 20), '10MiB'],
+    ]) {
+      assert.equal((await ask(id, { given, body, seed: 1 })).status, 201);
+      for (const seed of [1, 2, 3]) await assertRefused(id, { given, body: `${body} `, seed }, 413, limit);
+    }
+  });
+});
