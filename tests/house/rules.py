@@ -210,7 +210,8 @@ def marks(path, text):
 
 def length(path, text):
     lines = text.count('\n')
-    if path.endswith(CODE) and lines > LINES_MAX:
+    is_bundle = path.startswith('web/client/built/')  # generated from sources that keep the rule
+    if path.endswith(CODE) and lines > LINES_MAX and not is_bundle:
         yield f'has {lines} lines, more than {LINES_MAX}: a file has one purpose'
 
 

@@ -29,6 +29,7 @@ import ssl
 import threading
 import time
 import urllib.parse
+import warnings
 from typing import Any, Callable, ContextManager, Iterable, Iterator, Protocol
 
 __all__ = ["Client", "Document", "Error", "History", "Row", "SqliteStore", "Store", "add_changes", "channel_of_room"]
@@ -203,9 +204,12 @@ def _is_address(url: str) -> bool:
 
 def _rfc3339(name: str, moment: datetime.datetime | float) -> str:
     if isinstance(moment, datetime.datetime):
-        # now() and utcnow() cannot be told apart, and they agree only where local time is UTC all year.
-        _check(name, moment.utcoffset() is not None or time.timezone == time.altzone == 0,
-               "a datetime with a time zone, such as datetime.now(timezone.utc)")
+        # A naive datetime is local time. But it may come from utcnow(), unless local time is UTC or it names this moment.
+        is_clear = moment.utcoffset() is not None or time.timezone == time.altzone == 0
+        if not is_clear and abs(moment.timestamp() - time.time()) > 600:
+            expected = "a datetime with a time zone, such as datetime.now(timezone.utc)"
+            _check(name, name == "until", expected)  # programs for 0.3.0 pass now() plus the lifetime of their tokens
+            warnings.warn(f"{name} is taken as local time. It should be {expected}", stacklevel=3)
         moment = moment.timestamp()
     _check(name, _is_number(moment, _YEAR_2000_S, _YEAR_10000_S - 1),
            "a datetime or seconds since 1970 (not milliseconds), in the years 2000 to 9999")

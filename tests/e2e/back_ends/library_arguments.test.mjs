@@ -69,7 +69,7 @@ const REFUSED = [
 
   ...[
     [/^before must.*time zone/, 'until=2e9, before=datetime.utcnow()', "until: 2e12, before: '2026-12-01T10:00:00'"],
-    [/^until must.*time zone/, 'until=datetime.now()', "until: '2033-12-01 10:00'"],
+    [/^before must.*time zone/, 'until=2e9, before=datetime(2026, 1, 1)', "until: 2e12, before: '2026-01-01 10:00'"],
     [/^before must.*\(not \w*seconds/, 'until=2e9, before=1000 * time()', 'until: 2e12, before: Date.now() / 1000'],
     [/^before must/, 'until=2e9, before=True', 'until: 2e12, before: new Date(Date.now() / 1000)'],
     [/^before must/, 'until=2e9, before=0', 'until: 2e12, before: 0'],
@@ -159,8 +159,10 @@ for (const [language, column] of [['Python', 1], ['JavaScript', 2]]) {
   });
 }
 
-it('Python takes a naive datetime only where local time is UTC all year', async (test) => {
+it('Python takes a naive datetime only where it cannot be mistaken for UTC', async (test) => {
   const calls = ["mesh.revoke(sub='u', until=2e9, before=datetime(2026, 12, 1))"];
   assert.match((await evaluate(test, 'Python', calls, 'UTC0')).sent[0], /"before":"2026-12-01T00:00:00Z"/);
   assert.match((await evaluate(test, 'Python', calls, 'GMT0BST,M3.5.0/1,M10.5.0')).results[0].error, /time zone/);
+  const local = ["mesh.revoke(sub='u', until=datetime(2033, 1, 1, 1), before=datetime.now())"];
+  assert.match((await evaluate(test, 'Python', local, 'CET-1')).sent[0], /"until":"2033-01-01T00:00:00Z"/);
 });
