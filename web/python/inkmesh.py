@@ -48,8 +48,8 @@ _YEAR_S = 366 * 86_400
 _YEAR_2000_S = 946_684_800
 _YEAR_10000_S = 253_402_300_800
 # Applications may add their own claims, but these names are mistakes if they stand in place of ours.
-_LOOKALIKES = {"ttl_s": "(ttl|expir|lifetime|max_?age|valid_?(for|until)).*|until", "sub": "subject|user(_?id)?", "jti": "(jwt|token)_?id",
-               "nbf": "not_?before", "channels": "channel", "rooms": "room", "color": "colour"}
+_LOOKALIKES = {"ttl_s": "(ttl|expir(es|y|ation)|lifetime|max_?age|valid_?(for|until)).*|until", "sub": "subject|user(_?id)?",
+               "jti": "(jwt|token)_?id", "nbf": "not_?before", "channels": "channel", "rooms": "room", "color": "colour"}
 
 
 class Error(Exception):
@@ -175,11 +175,12 @@ def _check_claims(claims: dict[str, Any]) -> None:
         elif name in ("exp", "iat", "nbf"):
             _check(name, _is_number(value, 0, _YEAR_10000_S), "seconds since 1970 (not milliseconds)")
         elif name == "sub":
-            _check(name, 0 < len(value.encode()) <= 128, "a string of 1 to 128 bytes")
+            _check(name, len(value.encode()) <= 128, "a string of up to 128 bytes")
         elif name == "color":
             _check(name, len(value.encode()) <= 32, "a string of up to 32 bytes")
         for ours, pattern in _LOOKALIKES.items():
-            if ours not in claims and re.fullmatch(pattern, name, re.IGNORECASE):
+            is_own = "exp" in claims if ours == "ttl_s" else ours in ("channels", "rooms") and not isinstance(value, dict)
+            if ours not in claims and not is_own and re.fullmatch(pattern, name, re.IGNORECASE):
                 raise ValueError(f"nodes would ignore the claim {name}: use {ours}")
     if "channels" not in claims and "rooms" not in claims:
         raise ValueError("a token needs channels or rooms")

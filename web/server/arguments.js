@@ -47,6 +47,14 @@ export function check(name, value, [expected, accepts]) {
   if (!accepts(value)) throw new TypeError(`${name} must be ${expected}`);
 }
 
+/** Unknown options that ask for something: a range, a filter, a condition or a lifetime. With `~`, it is an origin of a cursor. */
+const MEANINGFUL =
+  /^(since|until|before|after|from|limit|offset|prefix|channel|user|removed|if_?(none_?)?match|etag|dry|ttl|expir|timeout|signal)|~/i;
+const WARNINGS_MAX = 100;
+/** @type {Set<string>} */
+const warned = new Set();
+const startOf = (/** @type {string} */ name) => name.slice(0, 3).toLowerCase();
+
 /**
  * @template {object} T
  * @param {string} call
@@ -62,8 +70,17 @@ export function optionsOf(call, options, kinds, resultFields = []) {
   if (!isObject(given)) throw new TypeError(`${call} takes its options as an object: { ${known.join(', ')} }`);
   const isSet = (/** @type {string} */ name) => given[name] !== undefined && given[name] !== null;
   const allowed = resultFields.every((name) => name in given) ? [...known, ...resultFields] : known;
-  const unknown = Object.keys(given).find((name) => isSet(name) && !allowed.includes(name));
-  if (unknown !== undefined) throw new TypeError(`${call} has no option ${unknown}, only ${known.join(', ')}`);
+  for (const name of Object.keys(given).filter((one) => isSet(one) && !allowed.includes(one))) {
+    const text = `${call} has no option ${name}, only ${known.join(', ')}`;
+    const isCondition = name === 'version' && call === 'delete()';
+    if (isCondition || MEANINGFUL.test(name) || known.some((own) => startOf(own) === startOf(name)))
+      throw new TypeError(text);
+    // Programs pass their own records, such as `{ room, title }`.
+    if (warned.size < WARNINGS_MAX && !warned.has(text)) {
+      warned.add(text);
+      process.emitWarning(text);
+    }
+  }
   const checked = {};
   for (const name of known.filter(isSet)) {
     check(name, given[name], kinds[name]);

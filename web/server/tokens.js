@@ -20,10 +20,7 @@ const SECONDS = [
 ];
 /** @type {Record<string, Kind>} */
 const CLAIMS = {
-  sub: [
-    'a string of 1 to 128 bytes',
-    (value) => typeof value === 'string' && value !== '' && Buffer.byteLength(value) <= 128,
-  ],
+  sub: ['a string of up to 128 bytes', (value) => typeof value === 'string' && Buffer.byteLength(value) <= 128],
   color: ['a string of up to 32 bytes', (value) => typeof value === 'string' && Buffer.byteLength(value) <= 32],
   name: TEXT,
   jti: TEXT,
@@ -36,7 +33,7 @@ const CLAIMS = {
 
 /** Applications may add their own claims, but these names are mistakes if they stand in place of ours. */
 const LOOKALIKES = {
-  ttlS: /^(ttl|expir|lifetime|max_?age|valid_?(for|until)|until$)/i,
+  ttlS: /^(ttl|expir(es|y|ation)|lifetime|max_?age|valid_?(for|until)|until$)/i,
   sub: /^(subject|user(_?id)?)$/i,
   jti: /^(jwt|token)_?id$/i,
   nbf: /^not_?before$/i,
@@ -67,7 +64,8 @@ function checkClaims(claims) {
   for (const [name, value] of Object.entries(claims)) {
     if (Object.hasOwn(CLAIMS, name)) check(name, value, CLAIMS[name]);
     const meant = Object.keys(LOOKALIKES).find((ours) => !(ours in claims) && LOOKALIKES[ours].test(name));
-    if (meant) throw new TypeError(`nodes would ignore the claim ${name}: use ${meant}`);
+    const isOwn = meant === 'ttlS' ? 'exp' in claims : ['channels', 'rooms'].includes(meant) && !isObject(value);
+    if (meant && !isOwn) throw new TypeError(`nodes would ignore the claim ${name}: use ${meant}`);
   }
   if (!claims.channels && !claims.rooms)
     throw new TypeError("a token needs channels or rooms, as in token({ sub: 'u42', channels: { a: 'write' } })");

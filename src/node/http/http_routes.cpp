@@ -167,8 +167,10 @@ Asked<HistoryRequest> read_history(HttpRequest& request, const ChannelAddress& a
   expect_no_body(request.body);
   const QueryParameters query(address.query, {"cursor", "since", "removed"});
   const std::string removed = query.has("removed") ? query.text("removed") : "0";
-  if (removed != "0" && removed != "1") throw BadRequest("removed must be 1, for removed strokes too, or 0");
-  return HistoryRequest{request.conn, address.channel(), read_history_start(query), false, removed == "1"};
+  const bool wants_removed = removed == "1" || removed == "true" || removed == "True";
+  if (!wants_removed && removed != "0" && removed != "false" && removed != "False")
+    throw BadRequest("removed must be 1, for removed strokes too, or 0");
+  return HistoryRequest{request.conn, address.channel(), read_history_start(query), false, wants_removed};
 }
 
 /// The answer to an address that must name a file and does not. Nothing: it does.
@@ -260,6 +262,7 @@ HttpResponse refusal_of_update(const yjs::Refusal& fault) {
 
 /// The rest of the path is the room, as it is for WebSockets.
 HttpAction route_document(HttpRequest& request, std::string_view encoded_room, std::string_view query) {
+  if (request.target.find('#') != std::string::npos) throw BadRequest("a # in a room must be written as %23");
   const std::optional<std::string> room = decode(encoded_room);
   if (!room || room->empty() || room->size() > kRoomBytesMax) {
     return refusal(ErrorCode::bad_channel, "the address must end with the name of a room, of 1 to 1000 bytes");
@@ -326,8 +329,8 @@ constexpr ReportRoute kReportRoutes[] = {
 };
 
 Report read_report(Report report, const HttpRequest& request, std::string_view query) {
-  // A load balancer would take a refusal for a failed node.
-  if (report == Report::ready) return report;
+  // A load balancer would take a refusal for a failed node, and scrapers add parameters of their own.
+  if (report == Report::ready || (report == Report::metrics && query == "format=prometheus")) return report;
   std::vector<std::string> known;
   if (report == Report::status || report == Report::nodes) known = {"node", "channel"};
   if (report == Report::give_up) known = {"nodes"};

@@ -24,10 +24,16 @@ constexpr std::string_view kMeaningfulNames[] = {
     "limit",    "method",    "node",    "nodes",  "offset",  "op",          "order",          "page",
     "pagesize", "pagetoken", "perpage", "prefix", "removed", "removes",     "replace",        "retry",
     "reverse",  "room",      "seq",     "since",  "skip",    "sort",        "start",          "sub",
-    "to",       "ttl",       "until",   "user",   "version"};
+    "to",       "ttl",       "until",   "user",   "version", "maxresults",  "mode",           "next",
+    "overwrite"};
 
-constexpr std::string_view kCacheBusters[] = {"cb",        "nonce", "pretty", "r",       "rand", "random",
-                                              "requestid", "rnd",   "t",      "traceid", "v"};
+/// These ask for something also as the start of a name, as in `after_seq` and `startTime`.
+constexpr std::string_view kMeaningfulStarts[] = {"after", "before", "since", "start", "until"};
+
+/// With what tracing and API gateways add.
+constexpr std::string_view kCacheBusters[] = {"apikey",    "apiversion", "timestamp", "ts",      "cb",
+                                              "nonce",     "pretty",     "r",         "rand",    "random",
+                                              "requestid", "rnd",        "t",         "traceid", "v"};
 
 template <typename Names>
 bool is_among(const Names& names, std::string_view name) {
@@ -57,17 +63,24 @@ bool resembles(std::string_view a, std::string_view b) {
   return (a.size() <= 1 && b.size() <= 1) || (a.size() == 2 && b.size() == 2 && a[0] == b[1] && a[1] == b[0]);
 }
 
-bool is_tolerated(std::string_view name, const std::vector<std::string>& known, Extras extras) {
+bool is_tolerated(std::string_view name, std::string_view value, const std::vector<std::string>& known, Extras extras) {
   const std::string stem = stem_of(name);
+  // These describe the answer that the caller gets anyway.
+  if ((name == "format" && value == "json") || (name == "limit" && value == "1000" && is_among(known, "since")))
+    return true;
+  const auto is_start = [&stem](std::string_view start) { return starts_with(stem, start); };
+  if (std::any_of(std::begin(kMeaningfulStarts), std::end(kMeaningfulStarts), is_start)) return false;
   // As in `sinse`, `since_ms` and `nextCursor`.
   const auto is_meant = [&stem](const std::string& own) {
     return resembles(stem, own) || starts_with(stem, own) || ends_with(stem, own);
   };
   if (is_among(kMeaningfulNames, stem) || std::any_of(known.begin(), known.end(), is_meant)) return false;
   const bool is_number = name.find_first_not_of("0123456789.") == std::string_view::npos;
-  return extras == Extras::meaningless || is_number || starts_with(name, "_") || starts_with(name, "utm_") ||
-         is_among(kCacheBusters, stem) || stem.find("cache") != std::string::npos ||
-         stem.find("bust") != std::string::npos;
+  if (extras == Extras::meaningless) return true;
+  // Without a value it may be the end of a room's name, as in `plan?v2`, unless it is a random number.
+  if (value.empty()) return stem == "nocache" || (is_number && name.size() > 4);
+  return is_number || starts_with(name, "_") || starts_with(name, "utm_") || is_among(kCacheBusters, stem) ||
+         stem.find("cache") != std::string::npos || stem.find("bust") != std::string::npos;
 }
 
 /// Nothing: the parameter is no entry of a cursor.
@@ -97,7 +110,7 @@ QueryParameters::QueryParameters(std::string_view query, const std::vector<std::
       if (!parameter.value) throw BadRequest("the query is not valid percent-encoding in " + own);
       const auto kept = (origin ? cursor_entries_ : values_).emplace(origin.value_or(name), *parameter.value).first;
       if (kept->second != *parameter.value) throw BadRequest("the query has " + own + " twice");
-    } else if (!is_tolerated(name, known, extras)) {
+    } else if (!is_tolerated(name, parameter.value.value_or(""), known, extras)) {
       throw BadRequest("the query has an unknown parameter, " + shown_name(name) + ". This address takes " +
                        (known.empty() ? "none" : joined(known)));
     } else if (++extra_count > kExtraParametersMax) {
@@ -147,7 +160,8 @@ void expect_no_parameters(std::string_view query, Extras extras) {
 }
 
 void expect_no_body(std::string_view body) {
-  if (body != "null" && body.find_first_not_of("{}\" \t\r\n") != std::string_view::npos)
+  if (starts_with(body, "null")) body.remove_prefix(4);
+  if (body.find_first_not_of("{}[]\" \t\r\n") != std::string_view::npos)
     throw BadRequest("this call takes no body: its arguments belong in the URL");
 }
 
@@ -163,10 +177,12 @@ void check_stroke_fields(std::string_view body, std::string_view channel) {
     if (is_among(fields, name)) {
       if (given.emplace(name, value.text).first->second != value.text)
         throw BadRequest("the body has " + name + " twice");
-    } else if (value.kind != wire::JsonKind::null) {
+    } else if (value.kind != wire::JsonKind::null && value.text != "false" && value.text != R"("")") {
       if (name == "channel" && !is_json_string(value, channel))
         throw BadRequest("the body names another channel than the URL");
       const std::string stem = stem_of(name);
+      if (stem == "dryrun" || stem == "ttl" || stem == "ifmatch")
+        throw BadRequest("the body has the field " + shown_name(name) + ", which a publish does not support");
       for (const std::string_view field : fields) {
         if (resembles(stem, field)) lookalikes.emplace(field, name);
       }

@@ -58,7 +58,6 @@ const REFUSED = [
     [/^nbf must be seconds/, 'nbf=datetime.now()', 'nbf: new Date()'],
     [/either exp or ttl/, 'exp=2e9, ttl_s=60', 'exp: 2e9, ttlS: 60'],
     [/^sub must/, 'sub=42', 'sub: 42'],
-    [/^sub must/, "sub=''", "sub: ''"],
     [/128 bytes/, "sub='é' * 65", "sub: 'é'.repeat(65)"],
     [/32 bytes/, "color='c' * 33", "color: 'c'.repeat(33)"],
     [/^rooms must/, "rooms={'a': secret}", 'rooms: { a: secret }'],
@@ -109,6 +108,8 @@ const REFUSED = [
 
 /** What the request contains, the call in Python, and the call in JavaScript. */
 const HONOURED = [
+  [/^\/documents\/b /, "Client(url, token=mesh.token('', channels=rights, room='b', exp=2e9, expires_at='May')).delete(room='b')",
+    "new Client(url, { token: mesh.token({ sub: '', channels: rights, room: 'b', exp: 2e9, expiresAt: 'May' }) }).delete({ room: 'b', title: 'B' })"],
   [/"before":"2026-12-01T08:00:00(.000)?Z","until":"2033-05-18T03:33:20/,
     "mesh.revoke(sub='u', jti=None, until=2e9, before=datetime.fromisoformat('2026-12-01T10:00+02:00'))",
     "mesh.revoke({ sub: 'u', jti: null, until: new Date(2e12), before: '2026-12-01T10:00+02:00' })"],

@@ -44,6 +44,7 @@ TEST(RequestInput, AParameterThatWouldChangeAHistoryIsNamed) {
                                             {"nextCursor=1", "nextCursor"},
                                             {"cursor.a=1", "cursor.a"},
                                             {"limit=5", "limit"},
+                                            {"after_seq=1", "after_seq"},
                                             {"removed=1&removed=0", "removed twice"},
                                             {"cursor[]=1", "cursor[ORIGIN]"},
                                             {"cursor[a~00000000]=1.5", "whole number"},
@@ -55,7 +56,8 @@ TEST(RequestInput, AParameterThatWouldChangeAHistoryIsNamed) {
                                             {"since=1798761600000000000", "microseconds"}}) {
     EXPECT_THAT(error_of("GET", kStrokes + query), HasSubstr(message)) << query;
   }
-  for (const char* query : {"ts=1&ts=2", "0.731", "source=app", "since=1", "removed=1&removed=1"})
+  for (const char* query :
+       {"ts=1&ts=2", "0.731", "source=app", "format=json&limit=1000", "removed=true", "since=1", "removed=1&removed=1"})
     EXPECT_EQ(error_of("GET", kStrokes + query), "");
 }
 
@@ -70,7 +72,11 @@ TEST(RequestInput, TheLimitOnUnknownParametersIsNamed) {
 TEST(RequestInput, ADeletionToleratesOnlyCacheBusters) {
   EXPECT_THAT(error_of("DELETE", "/documents/what?next"), HasSubstr("next"));
   EXPECT_THAT(error_of("DELETE", "/channels/a?older_than=7"), HasSubstr("older_than"));
-  EXPECT_EQ(error_of("DELETE", "/channels/a?_=1&cacheBuster=2&17", "{}"), "");
+  EXPECT_EQ(error_of("DELETE", "/channels/a?_=1&cacheBuster=2&1798761600&ts=1", "{}"), "");
+  for (const char* room : {"k?2", "k?v2", "k?_draft", "k?robust", "k#2"})
+    EXPECT_NE(error_of("DELETE", std::string("/documents/") + room), "") << room;
+  for (const char* nothing : {"null\n", "[]"})
+    EXPECT_EQ(error_of("DELETE", "/channels/a", nothing), "");
 }
 
 TEST(RequestInput, AFieldThatWouldChangeAStrokeIsNamed) {
@@ -79,12 +85,13 @@ TEST(RequestInput, AFieldThatWouldChangeAStrokeIsNamed) {
   };
   for (const auto& [field, message] : Cases{{R"("remove":{})", "remove: write removes"},
                                             {R"("Retry":true)", "Retry"},
+                                            {R"("dry_run":true)", "dry_run"},
                                             {R"("data":2)", "data twice"},
                                             {R"("channel":"b")", "another channel"}}) {
     EXPECT_THAT(error_with(field), HasSubstr(message));
   }
-  for (const char* fields :
-       {R"("removes":null,"retry":null)", R"("type":"publish","id":1,"channel":"a")", R"("date":1,"op":1)"})
+  for (const char* fields : {R"("removes":null,"retry":null)", R"("type":"publish","id":1,"channel":"a")",
+                             R"("date":1,"op":1)", R"("channel":"","removed":false)"})
     EXPECT_EQ(error_with(fields), "");
 }
 
