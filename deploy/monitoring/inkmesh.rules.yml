@@ -93,7 +93,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The disk of {{ $labels.instance }} damages strokes again and again"
-          description: "They were repaired with copies from other nodes. docs/operating/operations.md says how to move the store to another disk."
+          description: "They were repaired with copies from other nodes. docs/operating/cluster_changes.md says how to move the store to another disk."
       - alert: InkmeshFork
         expr: increase(inkmesh_forks_total[1h]) > 0
         labels: {severity: critical}

@@ -138,7 +138,7 @@ TEST_F(StatusTest, ReceivedStrokesWithFutureTimesNameTheirNode) {
   EXPECT_EQ(ahead(), "ws1 10 ");
 }
 
-// What docs/operating/operations.md tells the operator of forks: each is counted and named, and changes nothing.
+// What docs/operating/monitoring.md tells the operator of forks: each is counted and named, and changes nothing.
 
 TEST_F(StatusTest, StrokesOfThisOriginThatItNeverNumberedAreReportedAndNotStored) {
   says("ws1", run_of("me~bbbbbbbb", now.wall_us));

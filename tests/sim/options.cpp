@@ -164,7 +164,7 @@ void draw_reload(Random random, Options& options, bool is_wanted) {
   if (leaves) options.disk_loss_per_mille = options.swap_per_mille = 0;
   options.damage_every_us = 0;
   if (options.changed_nodes < options.ack) return;
-  // As docs/operating/operations.md says: a node that stays must not forget such nodes before they have moved their strokes.
+  // As docs/operating/cluster_changes.md says: a node that stays must not forget such nodes before they have moved their strokes.
   options.backup_every_us = 0;
   if (leaves) return;
   // New nodes that could acknowledge a stroke by themselves must hear from the others that they are joining.

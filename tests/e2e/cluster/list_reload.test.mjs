@@ -1,4 +1,4 @@
-// The node list changes by reloads, as in docs/operating/operations.md: three nodes with keys become six, four and one, while 60 drawings are in use.
+// The node list changes by reloads, as in docs/operating/cluster_changes.md: three nodes with keys become six, four and one, while 60 drawings are in use.
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import { BackgroundLoad } from '../support/background_load.mjs';

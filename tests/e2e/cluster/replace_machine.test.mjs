@@ -1,4 +1,4 @@
-// A machine is replaced by one with other addresses and an empty disk, as docs/operating/operations.md describes it. Nothing is lost,
+// A machine is replaced by one with other addresses and an empty disk, as docs/operating/cluster_changes.md describes it. Nothing is lost,
 // and people draw on.
 import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';

@@ -1,4 +1,4 @@
-// `replicas` and `ack` of a running cluster change as in docs/operating/operations.md: all nodes get the new file and restart one after the
+// `replicas` and `ack` of a running cluster change as in docs/operating/cluster_changes.md: all nodes get the new file and restart one after the
 // other while clients draw. No stroke is lost or repeated, and new strokes have the new number of copies.
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
