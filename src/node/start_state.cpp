@@ -73,7 +73,7 @@ void require_accepted(const StartPlan& plan, const StartFacts& facts) {
         "the node list has changed since this node ran last, and the cluster file lacks " +
         joined(plan.state.unaccounted(facts.file.nodes)) +
         ", which may have the only copies of strokes. The store does not have their addresses. Start once with the "
-        "former cluster file, and then remove them as in 'Change the cluster' in docs/operating/operations.md");
+        "former cluster file, and then remove them as in 'Change the cluster' in docs/operating/cluster_changes.md");
   }
 }
 

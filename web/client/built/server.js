@@ -66,14 +66,26 @@ var TIME = [
 function check(name, value, [expected, accepts]) {
   if (!accepts(value)) throw new TypeError(`${name} must be ${expected}`);
 }
+var MEANINGFUL = /^(since|until|before|after|from|limit|offset|prefix|channel|user|removed|if_?(none_?)?match|etag|dry|ttl|expir|timeout|signal)|~/i;
+var WARNINGS_MAX = 100;
+var warned = /* @__PURE__ */ new Set();
+var startOf = (name) => name.slice(0, 3).toLowerCase();
 function optionsOf(call, options, kinds, resultFields = []) {
   const given = options ?? {};
   const known = Object.keys(kinds);
   if (!isObject(given)) throw new TypeError(`${call} takes its options as an object: { ${known.join(", ")} }`);
   const isSet = (name) => given[name] !== void 0 && given[name] !== null;
   const allowed = resultFields.every((name) => name in given) ? [...known, ...resultFields] : known;
-  const unknown = Object.keys(given).find((name) => isSet(name) && !allowed.includes(name));
-  if (unknown !== void 0) throw new TypeError(`${call} has no option ${unknown}, only ${known.join(", ")}`);
+  for (const name of Object.keys(given).filter((one) => isSet(one) && !allowed.includes(one))) {
+    const text = `${call} has no option ${name}, only ${known.join(", ")}`;
+    const isCondition = name === "version" && call === "delete()";
+    if (isCondition || MEANINGFUL.test(name) || known.some((own) => startOf(own) === startOf(name)))
+      throw new TypeError(text);
+    if (warned.size < WARNINGS_MAX && !warned.has(text)) {
+      warned.add(text);
+      process.emitWarning(text);
+    }
+  }
   const checked = {};
   for (const name of known.filter(isSet)) {
     check(name, given[name], kinds[name]);
@@ -709,10 +721,7 @@ var SECONDS = [
   (value) => typeof value === "number" && value >= 0 && 1e3 * value <= YEAR_10000_MS
 ];
 var CLAIMS = {
-  sub: [
-    "a string of 1 to 128 bytes",
-    (value) => typeof value === "string" && value !== "" && Buffer.byteLength(value) <= 128
-  ],
+  sub: ["a string of up to 128 bytes", (value) => typeof value === "string" && Buffer.byteLength(value) <= 128],
   color: ["a string of up to 32 bytes", (value) => typeof value === "string" && Buffer.byteLength(value) <= 32],
   name: TEXT,
   jti: TEXT,
@@ -723,7 +732,7 @@ var CLAIMS = {
   nbf: SECONDS
 };
 var LOOKALIKES = {
-  ttlS: /^(ttl|expir|lifetime|max_?age|valid_?(for|until)|until$)/i,
+  ttlS: /^(ttl|expir(es|y|ation)|lifetime|max_?age|valid_?(for|until)|until$)/i,
   sub: /^(subject|user(_?id)?)$/i,
   jti: /^(jwt|token)_?id$/i,
   nbf: /^not_?before$/i,
@@ -748,7 +757,8 @@ function checkClaims(claims) {
   for (const [name, value] of Object.entries(claims)) {
     if (Object.hasOwn(CLAIMS, name)) check(name, value, CLAIMS[name]);
     const meant = Object.keys(LOOKALIKES).find((ours) => !(ours in claims) && LOOKALIKES[ours].test(name));
-    if (meant) throw new TypeError(`nodes would ignore the claim ${name}: use ${meant}`);
+    const isOwn = meant === "ttlS" ? "exp" in claims : ["channels", "rooms"].includes(meant) && !isObject(value);
+    if (meant && !isOwn) throw new TypeError(`nodes would ignore the claim ${name}: use ${meant}`);
   }
   if (!claims.channels && !claims.rooms)
     throw new TypeError("a token needs channels or rooms, as in token({ sub: 'u42', channels: { a: 'write' } })");
