@@ -4,6 +4,7 @@
 struct addrinfo;
 
 int getaddrinfo(const char* name, const char* service, const struct addrinfo* hints, struct addrinfo** found) {
+  (void)name, (void)service, (void)hints, (void)found;
   for (;;)
     pause();
 }
