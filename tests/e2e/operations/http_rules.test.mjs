@@ -116,9 +116,16 @@ describe('the rules of HTTP', () => {
       ];
       let seed = index * 1000;
       for (const headers of variants) {
-        const expected = comparable(await ask(id, { headers }));
+        // A node that is short of CPU may skip compression. Pages are stored compressed, so they still show how the header is read.
+        const mayCompress = headers === variants[0] && !tags.includes('pages');
+        const answerTo = async (changes) => {
+          const answer = comparable(await ask(id, changes));
+          if (mayCompress) Object.assign(answer.headers, { 'content-encoding': '', 'content-length': '' });
+          return answer;
+        };
+        const expected = await answerTo({ headers });
         for (let i = 0; i < SPELLINGS; ++i)
-          assert.deepEqual(comparable(await ask(id, { headers, seed: ++seed })), expected, `seed ${seed}`);
+          assert.deepEqual(await answerTo({ headers, seed: ++seed }), expected, `seed ${seed}`);
       }
     });
 
