@@ -2,8 +2,8 @@ import { randomBytes } from 'node:crypto';
 import { Adapter } from 'socket.io-adapter';
 import { positionOf } from './offsets.js';
 import { findSession, saveSession } from './sessions.js';
+import { EVENT } from './values.js';
 
-const EVENT = 2; // the type of a packet in socket.io-parser
 const SLOW_MS = 250;
 
 /**
@@ -190,17 +190,20 @@ export class InkmeshAdapter extends Adapter {
     }
   }
 
+  /** Clients take the last argument for their offset if it is a string. So every event gets one, also if it is never repeated. @param {any[]} data */
+  #packetOf(data) {
+    const { log } = this.#member;
+    return { type: EVENT, nsp: this.nsp.name, data: log ? [...data, log.offset] : data };
+  }
+
   /** @param {any[]} data @param {BroadcastOptions} options */
   #deliver(data, options) {
-    const { log } = this.#member;
-    // Clients take the last argument for their offset if it is a string. So every event gets one, also if it is never repeated.
-    super.broadcast({ type: EVENT, data: log ? [...data, log.offset] : data }, options);
+    super.broadcast(this.#packetOf(data), options);
   }
 
   /** @param {any[]} data @param {BroadcastOptions} options */
   #deliverVolatile(data, options) {
-    const { log } = this.#member;
-    const packet = { type: EVENT, nsp: this.nsp.name, data: log ? [...data, log.offset] : data };
+    const packet = this.#packetOf(data);
     const frames = this.nsp.server.encoder.encode(packet);
     /** @type {any} */ (this).apply(options, (/** @type {any} */ socket) => {
       if (isSlow(socket.conn)) return;

@@ -12,6 +12,9 @@ export const RESERVED_EVENTS = new Set([
   'removeListener',
 ]);
 
+/** `/admin` for `admin`, as in io.of(). @param {string} name */
+export const namespaceNamed = (name) => name.replace(/^\/?/, '/');
+
 /**
  * @typedef {object} Targets The sockets that a message is for.
  * @property {string[]} [rooms] Without rooms: all sockets of the namespace.

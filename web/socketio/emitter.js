@@ -1,4 +1,4 @@
-import { RESERVED_EVENTS, decode, encode } from './codec.js';
+import { RESERVED_EVENTS, decode, encode, namespaceNamed } from './codec.js';
 import { Exchange } from './exchange.js';
 import { Inbox } from './inbox.js';
 import { settingsOf } from './settings.js';
@@ -137,7 +137,7 @@ export class Emitter extends Selection {
 
   /** @param {string} namespace @returns {Selection<Events, ServerEvents>} */
   of(namespace) {
-    return new Selection((message) => this.#write(message), { nsp: namespace.replace(/^\/?/, '/') });
+    return new Selection((message) => this.#write(message), { nsp: namespaceNamed(namespace) });
   }
 
   /** @returns {Promise<void>} Resolves when the nodes have stored all events so far. Rejects after `requestsTimeout`. */

@@ -1,6 +1,6 @@
 // Events that a back end publishes over HTTP, without this library.
 import { createHash } from 'node:crypto';
-import { RESERVED_EVENTS, encode } from './codec.js';
+import { RESERVED_EVENTS, encode, namespaceNamed } from './codec.js';
 
 /**
  * Each event counts as the only one of its own sender, so a retry is dropped like any second copy.
@@ -26,7 +26,7 @@ export function postedPart({ client, op, data }) {
   expect(typeof (namespace ?? '') === 'string', '`namespace` to be a string');
   expect(rooms === undefined || (isRooms(rooms) && rooms.length > 0), '`rooms` to be a list with at least one name');
   expect(isRooms(except ?? []), '`except` to be a list of names');
-  const nsp = (namespace ?? '').replace(/^\/?/, '/');
+  const nsp = namespaceNamed(namespace ?? '');
   const line = encode({
     type: 'event',
     nsp,

@@ -1,7 +1,7 @@
 // Values that JSON would change, such as a Date, a Map or NaN.
 import { deserialize, serialize } from 'node:v8';
 
-const EVENT = 2; // the type of a packet in socket.io-parser
+export const EVENT = 2; // the type of a packet in socket.io-parser
 /** @type {Set<unknown>} */
 const CLONED = new Set([Map, Set, RegExp]);
 

@@ -1,5 +1,6 @@
 // inkmesh tail: prints the strokes of a channel as lines of JSON.
 #include "cli/drawings/tail.h"
+#include "model/timestamp_unit.h"
 
 #include <algorithm>
 #include <cstdio>
@@ -25,8 +26,7 @@ ReaderStart start_of(const TailArguments& arguments) {
   ReaderStart start;
   if (arguments.live) start.kind = ReaderStart::Kind::live;
   if (arguments.since) {
-    // As microseconds these are times before 1974. Smaller numbers are a way to say "from the start".
-    if (*arguments.since >= 1'000'000'000 && *arguments.since < 100'000'000'000'000) {
+    if (looks_like_seconds_or_ms(*arguments.since)) {
       throw UsageError("--since: expected microseconds since 1970, as date +%s%6N prints them, found " +
                        std::to_string(*arguments.since) + ", which looks like seconds or milliseconds");
     }

@@ -13,6 +13,7 @@
 #include "base/unicode_text.h"
 #include "inkmesh/core_status.h"
 #include "model/history_channel.h"
+#include "model/timestamp_unit.h"
 #include "node/http/listing_routes.h"
 #include "node/http/request_input.h"
 #include "node/status/status_json.h"
@@ -61,14 +62,10 @@ std::pair<std::string_view, std::string_view> split_target(std::string_view targ
 }
 
 TimeUs read_since(std::string_view digits) {
-  // As microseconds, these are times before 1974. As seconds or milliseconds, they are times after 2001.
-  constexpr TimeUs other_unit_min = 1'000'000'000;
-  constexpr TimeUs other_unit_max = 100'000'000'000'000;
   const std::string rule = "since must be a whole number of microseconds since 1970";
   const std::optional<TimeUs> since = parse_whole_number(digits);
   if (!since) throw BadRequest(rule);
-  if (*since >= other_unit_min && *since < other_unit_max)
-    throw BadRequest(rule + ", but looks like seconds or milliseconds");
+  if (looks_like_seconds_or_ms(*since)) throw BadRequest(rule + ", but looks like seconds or milliseconds");
   return *since;
 }
 

@@ -46,8 +46,8 @@ export async function requireTokens(cluster) {
  * @param {string} anonymous The rights of clients without one, as in cluster.yaml.
  * @returns {Promise<{cluster: Cluster, issuer: Issuer}>}
  */
-export async function startWithTokens(anonymous) {
-  const cluster = await Cluster.create({ nodes: 2 });
+export async function startWithTokens(anonymous, nodes = 2) {
+  const cluster = await Cluster.create({ nodes });
   const issuer = await Issuer.create(cluster.folder);
   cluster.settings.auth = { keys: `[${issuer.yaml}]`, anonymous };
   await cluster.writeConfig();

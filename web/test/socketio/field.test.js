@@ -2,33 +2,36 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, before, test } from 'node:test';
-import { Cluster, projectRoot } from '../../../tests/e2e/support/cluster.mjs';
+import { projectRoot } from '../../../tests/e2e/support/cluster.mjs';
 import { run, until } from '../../../tests/e2e/support/process.mjs';
+import { startWithTokens } from '../../../tests/e2e/support/tokens.mjs';
+import { Client } from '../../server/index.js';
 import { Emitter } from '../../socketio/index.js';
 import { Application, arrived } from './application.mjs';
 
-let cluster;
+let cluster, issuer;
 before(async () => {
-  cluster = await Cluster.start();
+  ({ cluster, issuer } = await startWithTokens('{}', 3));
 });
 after(() => cluster?.stop());
 
 /** Two servers at two nodes, and a client at the second. */
-async function twoServers(t, options) {
-  const application = new Application(options);
+async function twoServers(t) {
+  const application = new Application();
+  application.options.token = issuer.token({ [application.channel]: 'write' });
   t.after(() => application.stop());
   const [a, b] = await application.serveAll(cluster.nodes.slice(0, 2));
   return { application, a, b, client: await application.connect(b) };
 }
 
 /** Runs a server that closes during an HTTP request. `ending` is the rest of its program. */
-function runClosingServer({ channel }, ending) {
+function runClosingServer({ channel, options }, ending) {
   const source = `import { once } from 'node:events';
     import { createServer, get } from 'node:http';
     import { setTimeout as sleep } from 'node:timers/promises';
     import { Server } from 'socket.io';
     import { createAdapter } from './socketio/index.js';
-    const adapter = createAdapter({ discover: '${cluster.nodes[2].http}', channel: '${channel}', requestsTimeout: 60000 });
+    const adapter = createAdapter({ discover: '${cluster.nodes[2].http}', channel: '${channel}', token: '${options.token}', requestsTimeout: 60000 });
     const http = createServer().listen(0, '127.0.0.1');
     const io = new Server(http, { adapter });
     console.log(adapter.state, await adapter.ready.then(() => adapter.state));
@@ -84,7 +87,10 @@ test('requests, answers and volatile events reach no disk, and large answers lea
   await emitter.close();
   await arrived([client], 'secret 99');
   assert.equal(client.got.length, 250);
-  assert.doesNotMatch(JSON.stringify(await cluster.nodes[0].history(application.channel)), /secret/);
+  const backEnd = new Client(cluster.nodes[0].http, { token: application.options.token });
+  const stored = JSON.stringify((await backEnd.history(application.channel)).strokes);
+  assert.match(stored, /event\W+149/);
+  assert.doesNotMatch(stored, /secret/);
 });
 
 test('volatile events skip a server without their room, until a socket joins it', async (t) => {
@@ -105,7 +111,10 @@ test('a back end posts events over HTTP, and a misspelled field sends nothing', 
   const { application, client } = await twoServers(t);
   const post = async (op, data) => {
     const url = `${cluster.nodes[2].http}/channels/${application.channel}/strokes`;
-    assert.ok((await fetch(url, { method: 'POST', body: JSON.stringify({ client: 'billing', op, data }) })).ok);
+    const headers = { authorization: `Bearer ${application.options.token}` };
+    assert.ok(
+      (await fetch(url, { method: 'POST', headers, body: JSON.stringify({ client: 'billing', op, data }) })).ok,
+    );
   };
   await post(1, { event: 'event', args: ['for everybody'], room: 'other' });
   await post(2, { event: 'event', args: ['for everybody'], rooms: [] });
@@ -114,7 +123,7 @@ test('a back end posts events over HTTP, and a misspelled field sends nothing', 
   await post(5, { event: 'event', args: ['end'], namespace: '/' });
   await arrived([client], 'end');
   assert.deepEqual(client.got, [{ id: 7 }, 'end']);
-  assert.match(application.errors.join(), /billing has posted with op 1 is not delivered.*found "room"/);
+  assert.match(application.errors.join(), /billing\w{12} has posted with op 1 is not delivered.*found "room"/);
 });
 
 test('a request waits for a server whose node hangs, and gets its clients after the failover', async (t) => {
