@@ -139,7 +139,7 @@ export class InkmeshAdapter extends Adapter {
     if (!position || !this.#member.log.isRecent(position)) return null;
     const session = await findSession(this.#member, this.nsp.name, pid, position);
     if (!session) return null;
-    this.#member.log.claim(pid, offset);
+    this.#member.log.claim(pid, { offset, hasRooms: session.state.rooms.length > 0 });
     return { ...session.state, pid, missedPackets: [] };
   }
 
@@ -170,8 +170,10 @@ export class InkmeshAdapter extends Adapter {
     // Otherwise the client could return to these rooms once more, after it has left them.
     saveSession(this.#member, this.nsp.name, pid);
     try {
-      const position = positionOf(log.claimOf(pid));
-      if (!position || !log.covers(position, pid) || socket.rooms.size === 0)
+      const claim = log.claimOf(pid);
+      const position = claim && positionOf(claim.offset);
+      // The end of an earlier attempt of the same client deletes the rooms of their common id.
+      if (!position || !log.covers(position, pid) || (claim.hasRooms && !this.sids.has(socket.id)))
         throw new Error('it was lost while the middlewares ran');
       for (const data of log.advance(position, this.nsp.name, [...socket.rooms], pid)) this.#replay(socket, data);
     } catch (error) {

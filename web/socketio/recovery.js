@@ -15,6 +15,8 @@ const SWEEP_MS = 5_000;
 /**
  * @typedef {import('./offsets.js').Position} Position
  *
+ * @typedef {{offset: string, hasRooms: boolean}} Claim What a returning client has presented, and whether its session has rooms.
+ *
  * @typedef {object} Host The server of the log.
  * @property {string} id
  * @property {import('./values.js').Parser} [parser]
@@ -39,7 +41,7 @@ const SWEEP_MS = 5_000;
  * @property {string[]} [except]
  * @property {string} [pid]
  * @property {number} [logMs]
- * @property {string} [offset]
+ * @property {Claim} [claim]
  *
  * @typedef {object} Sender
  * @property {number} count Of its latest event.
@@ -129,19 +131,19 @@ export class RecoveryLog {
   addSession({ nsp, data: { pid, at, logMs = this.#sessions.get(pid)?.logMs } }, line) {
     if (!Number.isFinite(at) || typeof pid !== 'string') throw new TypeError('the session is malformed');
     if (at < this.#sessions.get(pid)?.at) return;
-    const entry = { at, line, nsp, pid, logMs, offset: this.claimOf(pid) };
+    const entry = { at, line, nsp, pid, logMs, claim: this.claimOf(pid) };
     this.#sessions.set(pid, entry);
     this.#add(entry);
   }
 
-  /** Keeps the offset of a returning client while middlewares run. @param {string} pid @param {string} offset */
-  claim(pid, offset) {
-    if (this.#sessions.has(pid)) this.#sessions.get(pid).offset = offset;
+  /** Keeps a claim while middlewares run. @param {string} pid @param {Claim} claim */
+  claim(pid, claim) {
+    if (this.#sessions.has(pid)) this.#sessions.get(pid).claim = claim;
   }
 
   /** @param {string} pid */
   claimOf(pid) {
-    return this.#sessions.get(pid)?.offset ?? NO_OFFSET;
+    return this.#sessions.get(pid)?.claim;
   }
 
   /** This server lacks some events, so earlier offsets are of no use here. @param {number} [before] */

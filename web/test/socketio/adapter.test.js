@@ -191,6 +191,20 @@ withServers(
   },
 );
 
+withServers(
+  'a socket without rooms recovers',
+  { server: { connectionStateRecovery: {} } },
+  async ({ servers: [a, b], clients: [client] }) => {
+    a.socketsLeave(client.id);
+    await until('the client has an offset', () => a.emit('event', 'before') && client._lastOffset?.includes('.'));
+    await interrupt(client, a);
+    a.emit('event', 'missed');
+    await reconnect(client, b);
+    assert.equal(client.recovered, true);
+    await arrived([client], 'missed');
+  },
+);
+
 withServers('an emitter', {}, async ({ application, servers, clients }) => {
   const told = new Promise((resolve) => servers[2].on('tell', resolve));
   servers[0].of('/admin');
