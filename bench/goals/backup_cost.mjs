@@ -123,6 +123,8 @@ async function firstRunBesidePeople(cluster) {
 
 /** @param {any} cluster @param {number} drawings */
 async function msAfterTenChanges(cluster, drawings) {
+  // A node delays a run that follows another within half a second, whatever its size. Without a pause, the rounds would measure that.
+  await sleep(1_000);
   const author = new Client({ urls: cluster.urls });
   for (let i = 0; i < 10; ++i) await author.publish(`drawing-${String(randomInt(drawings)).padStart(12, '0')}`, i);
   await author.close();
