@@ -86,7 +86,7 @@ std::size_t DocumentPresence::tell(Seat& seat) {
     clients_.wait(seat.to_);
     return 0;
   }
-  awareness_.review_own(seat.sender_);
+  if (awareness_.review_own(seat.sender_)) clients_.send(seat.to_, told::AwarenessWanted{});
   // A Hocuspocus client keeps its entries when it is rejected.
   const bool is_blank = seat.to_.client.dialect != server::Dialect::hocuspocus;
   yjs::Awareness::News news = awareness_.newer({seat.told_, seat.sender_.own, is_blank}, clients_.part_bytes());

@@ -21,6 +21,8 @@ constexpr std::uint64_t kLostMs = 3'000;
 constexpr std::uint64_t kEndedMs = 60'000;
 /// Clients have one entry of their own, and tabs of a browser tell each other theirs. What a client sends back is no news.
 constexpr std::size_t kNewsMax = 16;
+/// Two connections of one Yjs client both own its entry, and would otherwise take it from each other forever.
+constexpr unsigned kReclaimsMax = 2;
 
 /// The state of an entry: an object, or empty for `null`. Nothing for all else.
 std::optional<std::string_view> read_state(std::string_view json) {
@@ -135,13 +137,15 @@ void Awareness::take_own(Sender& sender, const AwarenessEntry& entry, std::uint6
     return;
   }
   const bool is_same = entry.state == known.state;
+  const bool reclaims = std::exchange(sender.is_reclaiming, false) && known.person != sender.name;
+  if (entry.clock > known.clock) sender.reclaims = 0;
   if (entry.clock > known.clock || (entry.clock == known.clock && is_same && known.person != sender.name)) {
     // The queue may have the state of an earlier provider of the same document, whose clock was higher.
     const bool may_be_old = sender.may_send_old && sender.has_sent_own;
     changes.may_be_old = changes.may_be_old || may_be_old;
     sender.is_proven = sender.is_proven || entry.clock > known.clock;
     if (accept(sender.name, entry, now_ms, changes)) entries_.at(entry.client).is_current = !may_be_old;
-  } else if (!is_same || (sender.is_new && entry.clock < known.clock)) {
+  } else if (!is_same || ((sender.is_new || reclaims) && entry.clock < known.clock)) {
     changes.may_be_old = changes.may_be_old || (!is_same && found != entries_.end());
     sender.is_proven = sender.is_proven || found == entries_.end();
     renew(sender, {entry.client, known.clock, entry.state}, found == entries_.end(), now_ms, changes);
@@ -159,12 +163,18 @@ void Awareness::take_other(const Sender& sender, const AwarenessEntry& entry, st
   accept(has_owner ? std::string(found->second.person) : sender.name, entry, now_ms, changes);
 }
 
-void Awareness::review_own(Sender& sender) const {
-  const auto found =
-      sender.own && sender.has_sent_own && !sender.is_proven ? entries_.find(*sender.own) : entries_.end();
-  if (found == entries_.end() || found->second.state.empty() || found->second.person == sender.name) return;
-  sender.own.reset();
-  sender.has_sent_own = false;
+bool Awareness::review_own(Sender& sender) const {
+  const auto found = sender.own && sender.has_sent_own ? entries_.find(*sender.own) : entries_.end();
+  if (found == entries_.end() || found->second.state.empty() || found->second.person == sender.name) return false;
+  if (!sender.is_proven) {
+    sender.own.reset();
+    sender.has_sent_own = false;
+    return false;
+  }
+  if (sender.is_reclaiming || sender.reclaims == kReclaimsMax) return false;
+  ++sender.reclaims;
+  sender.is_reclaiming = true;
+  return true;
 }
 
 Awareness::Changes Awareness::renew(const Sender& sender, std::uint64_t now_ms) {

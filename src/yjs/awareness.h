@@ -72,16 +72,19 @@ class Awareness {
     std::optional<YjsClient> own = {};  ///< its own entry, if that is known
     bool is_new = true;                 ///< the client has just connected: the next entry that it sends is its own
     bool has_sent_own = false;
-    bool is_proven = false;     ///< it was the first to send its own entry with some clock, which no echo is
-    bool may_send_old = false;  ///< its socket may still send what it has queued, also for providers that are gone
+    bool is_proven = false;      ///< it was the first to send its own entry with some clock, which no echo is
+    bool may_send_old = false;   ///< its socket may still send what it has queued, also for providers that are gone
+    bool is_reclaiming = false;  ///< it was asked for its own entry, which another person holds
+    unsigned reclaims = 0;       ///< how often it was asked since it last raised the clock
   };
 
   /// Takes the entries that a person sent. Its own entry counts whatever its clock is. The others were sent back, or come from other tabs
   /// of the browser. The entries of one person may take as much room as they leave for others.
   Changes take(Sender& sender, const AwarenessEntries& entries, std::uint64_t now_ms);
-  /// A client without a state may begin with an echo from its queue, which take() mistakes for its own entry. This corrects that once the
-  /// owner has taken the entry back.
-  void review_own(Sender& sender) const;
+  /// A client without a state may begin with an echo from its queue, which take() mistakes for its own entry. Call this for each person
+  /// after a change. True: the person is the real owner, and must be asked for its entry. Its answer takes the entry back, and the next
+  /// call for the other person corrects the mistake.
+  [[nodiscard]] bool review_own(Sender& sender) const;
   /// Renews the person's own entry, if it is present.
   Changes renew(const Sender& sender, std::uint64_t now_ms);
 

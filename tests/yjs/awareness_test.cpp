@@ -32,6 +32,9 @@ class People : public Awareness {
   Changes renew(const std::string& person) {
     return Awareness::renew(senders_.at(person), 0);
   }
+  bool must_ask(const std::string& person) {
+    return review_own(senders_.at(person));
+  }
 
  private:
   std::map<std::string, Sender> senders_;
@@ -40,6 +43,39 @@ class People : public Awareness {
 /// What a newcomer is told.
 AwarenessEntries all(const Awareness& awareness) {
   return awareness.newer({}, SIZE_MAX).entries;
+}
+
+TEST(Awareness, TheOwnerTakesItsEntryBackFromAClientThatBeganWithAnEcho) {
+  for (const bool is_remote : {false, true}) {
+    People people;
+    people.take("ann", {kAnn}, 0);
+    EXPECT_FALSE(people.must_ask("ann"));
+    if (is_remote) {
+      people.take_signal("ws2", later(kAnn), 0);
+    } else {
+      people.take("bob", {kAnn}, 0);
+      people.renew("bob");
+    }
+    EXPECT_TRUE(people.must_ask("ann"));
+    EXPECT_FALSE(people.must_ask("ann"));
+    EXPECT_EQ(people.take("ann", {kAnn}, 0).news, AwarenessEntries{later(later(kAnn))});
+    EXPECT_TRUE(people.is_present(kAnn.client, "ann"));
+  }
+}
+
+TEST(Awareness, TwoConnectionsOfOneClientStopTakingTheEntryFromEachOther) {
+  People people;
+  people.take("first", {kAnn}, 0);
+  people.take("second", {later(kAnn)}, 0);
+  int answers = 0;
+  for (int round = 0; round < 10; ++round) {
+    for (const char* person : {"first", "second"}) {
+      if (!people.must_ask(person)) continue;
+      people.take(person, {later(kAnn)}, 0);
+      ++answers;
+    }
+  }
+  EXPECT_EQ(answers, 4);
 }
 
 TEST(Awareness, EntriesAreReadAndWritten) {
