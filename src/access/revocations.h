@@ -13,6 +13,9 @@
 
 namespace inkmesh::access {
 
+/// How far a revocation's `before` may lie ahead: more than clocks differ, and less than time zones do.
+constexpr std::int64_t kBeforeAheadMaxS = 900;
+
 /// The first bytes of the SHA-256 of `sub:` and the user's id.
 TokenDigest user_digest(std::string_view sub);
 /// The same of `jti:` and the token's id.

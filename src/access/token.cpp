@@ -223,6 +223,11 @@ class Claims : public Members {
   }
 };
 
+/// True if `iat` is later than any revocation's `before` can be, as when the signer took local time for UTC.
+bool is_postdated(const Token& token, std::int64_t now_s) {
+  return token.issued_s > now_s + kBeforeAheadMaxS;
+}
+
 std::string token_too_long() {
   return "the token is longer than " + std::to_string(kTokenBytesMax) + " bytes";
 }
@@ -319,21 +324,23 @@ std::variant<TokenPtr, std::string> TokenChecker::check_claims(std::string_view 
 
 const char* TokenChecker::refusal(const Token& token, std::int64_t now_s) const {
   if (now_s > token.expires_s + kClockToleranceS) return kExpired.data();
-  if (is_revoked(token, now_s)) return kRevoked;
+  if (is_revoked(token, now_s))
+    return is_postdated(token, now_s) ? "the token was revoked, because its iat lies in the future" : kRevoked;
   const bool has_key = std::any_of(keys_.begin(), keys_.end(), [&](const Key& key) { return key.hash == token.key; });
   return has_key ? nullptr : "the key that signed the token is not in use any more";
 }
 
 bool TokenChecker::is_revoked(const Token& token, std::int64_t now_s) const {
-  const auto names = [&token](const RevokedTokens& revoked) {
-    if (revoked.before_s != 0 && token.issued_s >= revoked.before_s) return false;
+  const std::int64_t issued_s = is_postdated(token, now_s) ? 0 : token.issued_s;
+  const auto names = [&](const RevokedTokens& revoked) {
+    if (revoked.before_s != 0 && issued_s >= revoked.before_s) return false;
     if (!revoked.token_id.empty()) return revoked.token_id == token.id;
     return token.user != nullptr && token.user->id == revoked.user;
   };
   if (std::any_of(revoked_.begin(), revoked_.end(), names)) return true;
   if (revocations_version() == 0) return false;
-  return (!token.id.empty() && revocations_->revokes(token.id_digest, token.issued_s, now_s)) ||
-         (token.user != nullptr && revocations_->revokes(token.user_digest, token.issued_s, now_s));
+  return (!token.id.empty() && revocations_->revokes(token.id_digest, issued_s, now_s)) ||
+         (token.user != nullptr && revocations_->revokes(token.user_digest, issued_s, now_s));
 }
 
 bool TokenChecker::knows_revocations() const {

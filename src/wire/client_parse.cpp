@@ -177,9 +177,10 @@ class Reader {
   bool has(Field field) const {
     return !slices_[field].absent();
   }
-  /// Serializers of typed languages write null for an optional field that is not set.
-  void treat_null_as_absent(Field field) {
-    if (slices_[field].kind == JsonKind::null) slices_[field] = {};
+  /// Serializers of typed languages write null or an empty map for a field that is not set, and PHP an empty list.
+  void treat_empty_as_absent(Field field) {
+    const JsonSlice& value = slices_[field];
+    if (value.kind == JsonKind::null || value.text == "{}" || value.text == "[]") slices_[field] = {};
   }
   bool good() const {
     return !error_;
@@ -381,8 +382,8 @@ ParsedRequest parse_request(std::string_view text) {
 
 std::variant<Publish, SendError> parse_http_publish(std::string_view channel_name, std::string_view body) {
   Reader in(body);
-  in.treat_null_as_absent(removes);
-  in.treat_null_as_absent(retry);
+  in.treat_empty_as_absent(removes);
+  in.treat_empty_as_absent(retry);
   Publish publish;
   publish.channel = channel_name;
   if (in.good() && !valid_client_channel(channel_name)) {

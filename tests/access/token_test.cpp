@@ -245,6 +245,16 @@ TEST_F(TokenTest, LinksWithOneIdAreRevokedUpToATime) {
   EXPECT_EQ(verdict(hs256(claims(R"(,"jti":"links:7","iat":1799999001)"))), "accepted");
 }
 
+TEST_F(TokenTest, AnIssueTimeInTheFutureDoesNotEscapeARevocation) {
+  const auto issued_in = [&](int seconds) {
+    return hs256(claims(R"(,"sub":"u42","iat":)" + std::to_string(kNow + seconds)));
+  };
+  EXPECT_EQ(verdict(issued_in(3600)), "accepted");
+  settings.revoked = {{"", "u42", kNow}};
+  refuses(issued_in(3600), "iat lies in the future");
+  EXPECT_EQ(verdict(issued_in(900)), "accepted");
+}
+
 TEST_F(TokenTest, ATokenEndsWithItsKey) {
   const auto checked = TokenChecker(settings).check(hs256(claims()), kNow);
   const TokenPtr token = std::get<TokenPtr>(checked);

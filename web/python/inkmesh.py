@@ -181,7 +181,10 @@ def _check_claims(claims: dict[str, Any]) -> None:
         for ours, pattern in _LOOKALIKES.items():
             is_own = "exp" in claims if ours == "ttl_s" else ours in ("channels", "rooms") and not isinstance(value, dict)
             if ours not in claims and not is_own and re.fullmatch(pattern, name, re.IGNORECASE):
-                raise ValueError(f"nodes would ignore the claim {name}: use {ours}")
+                text = f"nodes would ignore the claim {name}: use {ours}"
+                if ours != "sub":  # the application may read its own user claim from a token that is anonymous for the nodes
+                    raise ValueError(text)
+                warnings.warn(text, stacklevel=3)
     if "channels" not in claims and "rooms" not in claims:
         raise ValueError("a token needs channels or rooms")
     if "exp" in claims and "ttl_s" in claims:

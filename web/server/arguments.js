@@ -49,11 +49,18 @@ export function check(name, value, [expected, accepts]) {
 
 /** Unknown options that ask for something: a range, a filter, a condition or a lifetime. With `~`, it is an origin of a cursor. */
 const MEANINGFUL =
-  /^(since|until|before|after|from|limit|offset|prefix|channel|user|removed|if_?(none_?)?match|etag|dry|ttl|expir|timeout|signal)|~/i;
+  /^(since|until|before|after|from|limit|offset|prefix|channel|user|removed|if_?(none|match|un|mod|ver|empty)|older|newer|only|unless|where|keep|soft|etag|dry|ttl|expir|timeout|signal)|~/i;
 const WARNINGS_MAX = 100;
 /** @type {Set<string>} */
 const warned = new Set();
 const startOf = (/** @type {string} */ name) => name.slice(0, 3).toLowerCase();
+
+/** @param {string} text About an argument that may be the application's own, and so cannot be refused. */
+export function warnOnce(text) {
+  if (warned.size >= WARNINGS_MAX || warned.has(text)) return;
+  warned.add(text);
+  process.emitWarning(text);
+}
 
 /**
  * @template {object} T
@@ -76,15 +83,14 @@ export function optionsOf(call, options, kinds, resultFields = []) {
     if (isCondition || MEANINGFUL.test(name) || known.some((own) => startOf(own) === startOf(name)))
       throw new TypeError(text);
     // Programs pass their own records, such as `{ room, title }`.
-    if (warned.size < WARNINGS_MAX && !warned.has(text)) {
-      warned.add(text);
-      process.emitWarning(text);
-    }
+    warnOnce(text);
   }
   const checked = {};
   for (const name of known.filter(isSet)) {
-    check(name, given[name], kinds[name]);
-    checked[name] = given[name];
+    // Durations often come from environment variables.
+    const isDigits = name.endsWith('Ms') && typeof given[name] === 'string' && /^\d+$/.test(given[name]);
+    checked[name] = isDigits ? Number(given[name]) : given[name];
+    check(name, checked[name], kinds[name]);
   }
   return checked;
 }

@@ -1,6 +1,6 @@
 // Signs tokens, and checks those that the caller supplies. A mistake is reported here, because otherwise only a user's page would see it.
 import { createHmac } from 'node:crypto';
-import { OBJECT, TEXT, YEAR_10000_MS, check, isObject, jsonOf } from './arguments.js';
+import { OBJECT, TEXT, YEAR_10000_MS, check, isObject, jsonOf, warnOnce } from './arguments.js';
 
 /** @typedef {import('./arguments.js').Kind} Kind */
 
@@ -65,7 +65,11 @@ function checkClaims(claims) {
     if (Object.hasOwn(CLAIMS, name)) check(name, value, CLAIMS[name]);
     const meant = Object.keys(LOOKALIKES).find((ours) => !(ours in claims) && LOOKALIKES[ours].test(name));
     const isOwn = meant === 'ttlS' ? 'exp' in claims : ['channels', 'rooms'].includes(meant) && !isObject(value);
-    if (meant && !isOwn) throw new TypeError(`nodes would ignore the claim ${name}: use ${meant}`);
+    if (!meant || isOwn) continue;
+    const text = `nodes would ignore the claim ${name}: use ${meant}`;
+    // The application may read its own user claim from a token that is anonymous for the nodes.
+    if (meant !== 'sub') throw new TypeError(text);
+    warnOnce(text);
   }
   if (!claims.channels && !claims.rooms)
     throw new TypeError("a token needs channels or rooms, as in token({ sub: 'u42', channels: { a: 'write' } })");

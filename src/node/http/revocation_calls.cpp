@@ -17,8 +17,6 @@ constexpr std::size_t kTokenIdBytesMax = 8192;
 constexpr std::int64_t kRevocationTimeMaxS = 253'402'300'799;
 /// The start of 2000. Seconds that were taken for milliseconds give a time in January 1970.
 constexpr std::int64_t kPlausibleTimeMinS = 946'684'800;
-/// More than clocks differ, and less than time zones do.
-constexpr std::int64_t kBeforeAheadMaxS = 900;
 
 struct RevocationBody {
   std::optional<std::string> sub;
@@ -112,7 +110,7 @@ std::optional<Revoke> RevocationCalls::begin(RevocationCall&& call, std::int64_t
                                         config::format_time(now_s)));
     return std::nullopt;
   }
-  if (call.tokens.before_s > now_s + kBeforeAheadMaxS) {
+  if (call.tokens.before_s > now_s + access::kBeforeAheadMaxS) {
     answer_(call.conn,
             server::http_error(400,
                                "before is more than 15 minutes ahead, so tokens that are not signed yet would "

@@ -40,7 +40,7 @@ const REFUSED = [
   [/positional|as an object/, 'Client(url, secret)', 'new Client(url, secret)'],
   [/argument 'timeout'|no option timeout,/, 'Client(url, timeout=5)', 'new Client(url, { timeout: 5 })'],
   [/^timeout\w+ must/, 'Client(url, timeout_s=0)', 'new Client(url, { timeoutMs: 2 ** 31 })'],
-  [/^retry\w+ must/, "Client(url, retry_s=float('nan'))", "new Client(url, { retryMs: '5000' })"],
+  [/^retry\w+ must/, "Client(url, retry_s=float('nan'))", "new Client(url, { retryMs: '5s' })"],
   [/^(tls|ca) must/, "Client(url, tls='ca.pem')", "new Client(url, { ca: 'ca.pem' })"],
   [/^secret must/, 'Client(url, secret=[secret])', 'new Client(url, { secret: Promise.resolve(secret) })'],
   [/^key\w+ must/, 'Client(url, key_id=1)', 'new Client(url, { keyId: 1 })'],
@@ -50,7 +50,6 @@ const REFUSED = [
   ...[
     [/claim expires\w+: use ttl/, 'expires_in=60', 'expiresIn: 60'],
     [/claim ttl\w*: use ttl/, 'ttl=60', 'ttlMs: 60_000'],
-    [/use sub/, "user_id='u'", "userId: 'u'"],
     [/use rooms/, 'room=rights', 'room: rights'],
     [/^ttl\w+ must/, 'ttl_s=timedelta(hours=1)', "ttlS: '60'"],
     [/not a point in time/, 'ttl_s=time() + 60', 'ttlS: Date.now() / 1000 + 60'],
@@ -94,6 +93,8 @@ const REFUSED = [
   [/^user must/, 'mesh.connections(user=[])', 'mesh.connections({ user: NaN })'],
   [/version/, "mesh.delete(room='a', version='1')", "mesh.delete({ room: 'a', version: '1' })"],
   [/version/, "mesh.delete('a', version='1')", "mesh.delete('a', { version: '1' })"],
+  ...['olderThan', 'ifEmpty', 'soft', 'keepFiles']
+    .map((name) => [new RegExp(name), `mesh.delete(room='a', ${name}=1)`, `mesh.delete({ room: 'a', ${name}: 1 })`]),
   [/channel/, "mesh.delete('a', room='b')", "mesh.delete({ channel: 'a', room: 'b' })"],
 
   [/^store/, "mesh.follow(SqliteStore(':memory:'))", "mesh.follow({ prefix: 'a' })"],
@@ -114,7 +115,7 @@ const HONOURED = [
     "mesh.revoke(sub='u', jti=None, until=2e9, before=datetime.fromisoformat('2026-12-01T10:00+02:00'))",
     "mesh.revoke({ sub: 'u', jti: null, until: new Date(2e12), before: '2026-12-01T10:00+02:00' })"],
   [/"until":"9999-12-31T23:59:59/, "mesh.revoke(jti='j', until=253402300799, before=1e9)", "mesh.revoke({ jti: 'j', until: 253402300799e3, before: 1e12 })"],
-  [/ Bearer abc $/, "Client(url.upper(), token=lambda: b'abc\\n').delete('a')", "new Client(new URL(url), { token: async () => 'abc\\n' }).delete('a')"],
+  [/ Bearer abc $/, "Client(url.upper(), token=lambda: b'abc\\n').delete('a')", "new Client(new URL(url), { timeoutMs: '60000', token: async () => 'abc\\n' }).delete('a')"],
   [/^\/connections\?user=0 /, 'mesh.connections(user=0, room=None)', 'mesh.connections({ user: 0, room: null, other: undefined })'],
   [/"op":9007199254740991/, "mesh.publish('a', 1, op=2 ** 53 - 1)", "mesh.publish('a', 1, { op: 2 ** 53 - 1 })"],
   [/cursor=%7B%22o%22%3A1%7D /, `mesh.history('a', cursor='{"o":1}')`,
@@ -127,7 +128,7 @@ async function evaluate(test, language, calls, zone = 'CET-1') {
   const { code, stdout, stderr } = await run(...COMMANDS[language](url, calls), { cwd: path.join(projectRoot, 'web/python'), env: { TZ: zone } });
   assert.equal(code, 0, stderr);
   const sent = requests.map(({ target, headers, body }) => `${target} ${headers.authorization} ${body}`);
-  return { results: stdout.trim().split('\n').map((line) => JSON.parse(line)), sent };
+  return { results: stdout.trim().split('\n').map((line) => JSON.parse(line)), sent, stderr };
 }
 
 for (const [language, column] of [['Python', 1], ['JavaScript', 2]]) {
@@ -145,6 +146,13 @@ for (const [language, column] of [['Python', 1], ['JavaScript', 2]]) {
       const { results, sent } = await evaluate(test, language, HONOURED.map((row) => row[column]));
       assert.deepEqual(results.filter(({ error }) => error), []);
       for (const [i, [expected]] of HONOURED.entries()) assert.match(sent[i], expected);
+    });
+
+    it('signs a user claim without sub as 0.3.0 did, but warns', async (test) => {
+      const call = language === 'Python' ? "mesh.token(rooms=rights, user_id='u')" : "mesh.token({ rooms: rights, user_id: 'u' })";
+      const { results: [{ value }], stderr } = await evaluate(test, language, [call]);
+      assert.equal(JSON.parse(Buffer.from(value.split('.')[1], 'base64url')).user_id, 'u');
+      assert.match(stderr, /ignore the claim user_id: use sub/);
     });
 
     it("signs the application's own claims, with a secret as text or bytes", async (test) => {

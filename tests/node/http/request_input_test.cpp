@@ -90,8 +90,9 @@ TEST(RequestInput, AFieldThatWouldChangeAStrokeIsNamed) {
                                             {R"("channel":"b")", "another channel"}}) {
     EXPECT_THAT(error_with(field), HasSubstr(message));
   }
-  for (const char* fields : {R"("removes":null,"retry":null)", R"("type":"publish","id":1,"channel":"a")",
-                             R"("date":1,"op":1)", R"("channel":"","removed":false)"})
+  for (const char* fields :
+       {R"("removes":null,"retry":null)", R"("removes":{})", R"("removes":[])",
+        R"("type":"publish","id":1,"channel":"a")", R"("date":1,"op":1)", R"("channel":"","removed":false)"})
     EXPECT_EQ(error_with(fields), "");
 }
 

@@ -66,10 +66,15 @@ var TIME = [
 function check(name, value, [expected, accepts]) {
   if (!accepts(value)) throw new TypeError(`${name} must be ${expected}`);
 }
-var MEANINGFUL = /^(since|until|before|after|from|limit|offset|prefix|channel|user|removed|if_?(none_?)?match|etag|dry|ttl|expir|timeout|signal)|~/i;
+var MEANINGFUL = /^(since|until|before|after|from|limit|offset|prefix|channel|user|removed|if_?(none|match|un|mod|ver|empty)|older|newer|only|unless|where|keep|soft|etag|dry|ttl|expir|timeout|signal)|~/i;
 var WARNINGS_MAX = 100;
 var warned = /* @__PURE__ */ new Set();
 var startOf = (name) => name.slice(0, 3).toLowerCase();
+function warnOnce(text) {
+  if (warned.size >= WARNINGS_MAX || warned.has(text)) return;
+  warned.add(text);
+  process.emitWarning(text);
+}
 function optionsOf(call, options, kinds, resultFields = []) {
   const given = options ?? {};
   const known = Object.keys(kinds);
@@ -81,15 +86,13 @@ function optionsOf(call, options, kinds, resultFields = []) {
     const isCondition = name === "version" && call === "delete()";
     if (isCondition || MEANINGFUL.test(name) || known.some((own) => startOf(own) === startOf(name)))
       throw new TypeError(text);
-    if (warned.size < WARNINGS_MAX && !warned.has(text)) {
-      warned.add(text);
-      process.emitWarning(text);
-    }
+    warnOnce(text);
   }
   const checked = {};
   for (const name of known.filter(isSet)) {
-    check(name, given[name], kinds[name]);
-    checked[name] = given[name];
+    const isDigits = name.endsWith("Ms") && typeof given[name] === "string" && /^\d+$/.test(given[name]);
+    checked[name] = isDigits ? Number(given[name]) : given[name];
+    check(name, checked[name], kinds[name]);
   }
   return checked;
 }
@@ -758,7 +761,10 @@ function checkClaims(claims) {
     if (Object.hasOwn(CLAIMS, name)) check(name, value, CLAIMS[name]);
     const meant = Object.keys(LOOKALIKES).find((ours) => !(ours in claims) && LOOKALIKES[ours].test(name));
     const isOwn = meant === "ttlS" ? "exp" in claims : ["channels", "rooms"].includes(meant) && !isObject(value);
-    if (meant && !isOwn) throw new TypeError(`nodes would ignore the claim ${name}: use ${meant}`);
+    if (!meant || isOwn) continue;
+    const text = `nodes would ignore the claim ${name}: use ${meant}`;
+    if (meant !== "sub") throw new TypeError(text);
+    warnOnce(text);
   }
   if (!claims.channels && !claims.rooms)
     throw new TypeError("a token needs channels or rooms, as in token({ sub: 'u42', channels: { a: 'write' } })");

@@ -1,5 +1,7 @@
 /** @param {string} name @param {unknown} value @param {Kind} kind */
 export function check(name: string, value: unknown, [expected, accepts]: Kind): void;
+/** @param {string} text About an argument that may be the application's own, and so cannot be refused. */
+export function warnOnce(text: string): void;
 /**
  * @template {object} T
  * @param {string} call
