@@ -210,9 +210,10 @@ def _rfc3339(name: str, moment: datetime.datetime | float) -> str:
     if isinstance(moment, datetime.datetime):
         # A naive datetime is local time. But it may come from utcnow(), unless local time is UTC or it names this moment.
         is_clear = moment.utcoffset() is not None or time.timezone == time.altzone == 0
-        if not is_clear and abs(moment.timestamp() - time.time()) > 600:
+        ahead_s = moment.timestamp() - time.time()
+        if not is_clear and (name == "until" or abs(ahead_s) > 600):
             expected = "a datetime with a time zone, such as datetime.now(timezone.utc)"
-            _check(name, name == "until", expected)  # programs for 0.3.0 pass now() plus the lifetime of their tokens
+            _check(name, name == "until" and ahead_s > 0, expected)  # programs for 0.3.0 pass now() plus the lifetime of their tokens
             warnings.warn(f"{name} is taken as local time. It should be {expected}", stacklevel=3)
         moment = moment.timestamp()
     _check(name, _is_number(moment, _YEAR_2000_S, _YEAR_10000_S - 1),

@@ -49,7 +49,10 @@ export function check(name, value, [expected, accepts]) {
 
 /** Unknown options that ask for something: a range, a filter, a condition or a lifetime. With `~`, it is an origin of a cursor. */
 const MEANINGFUL =
-  /^(since|until|before|after|from|limit|offset|prefix|channel|user|removed|if_?(none|match|un|mod|ver|empty)|older|newer|only|unless|where|keep|soft|etag|dry|ttl|expir|timeout|signal)|~/i;
+  /^(since|until|before|after|from|limit|offset|prefix|channel|user|removed|if_?(none_?)?match|etag|dry|ttl|expir|timeout|signal)|~/i;
+/** Fields that only describe something, and so cannot be meant to change a write. */
+const DESCRIPTIVE =
+  /^(_?id|title|name|label|description|reason|comment|note|owner(_?id)?|(created|updated)(_?(at|by))?)$/i;
 const WARNINGS_MAX = 100;
 /** @type {Set<string>} */
 const warned = new Set();
@@ -67,11 +70,11 @@ export function warnOnce(text) {
  * @param {string} call
  * @param {T | undefined} options
  * @param {Record<string, Kind>} kinds All options of the call.
- * @param {string[]} [resultFields] An object with all of these fields is an earlier result, as in `document(room, copy)`, so they
- *   are not taken for options.
+ * @param {{resultFields?: string[], writes?: boolean}} [traits] An object with all `resultFields` is an earlier result, as in
+ *   `document(room, copy)`, so they are not taken for options. A call that `writes` cannot be undone, so it tolerates less.
  * @returns {Partial<T>} Without the options that are null or undefined.
  */
-export function optionsOf(call, options, kinds, resultFields = []) {
+export function optionsOf(call, options, kinds, { resultFields = [], writes = false } = {}) {
   const given = options ?? {};
   const known = Object.keys(kinds);
   if (!isObject(given)) throw new TypeError(`${call} takes its options as an object: { ${known.join(', ')} }`);
@@ -79,8 +82,11 @@ export function optionsOf(call, options, kinds, resultFields = []) {
   const allowed = resultFields.every((name) => name in given) ? [...known, ...resultFields] : known;
   for (const name of Object.keys(given).filter((one) => isSet(one) && !allowed.includes(one))) {
     const text = `${call} has no option ${name}, only ${known.join(', ')}`;
-    const isCondition = name === 'version' && call === 'delete()';
-    if (isCondition || MEANINGFUL.test(name) || known.some((own) => startOf(own) === startOf(name)))
+    if (
+      (writes && !DESCRIPTIVE.test(name)) ||
+      MEANINGFUL.test(name) ||
+      known.some((own) => startOf(own) === startOf(name))
+    )
       throw new TypeError(text);
     // Programs pass their own records, such as `{ room, title }`.
     warnOnce(text);

@@ -110,7 +110,7 @@ export class Client {
       removes,
       client = 'backend',
       op,
-    } = optionsOf('publish()', options, { removes: OBJECT, client: TEXT, op: OP });
+    } = optionsOf('publish()', options, { removes: OBJECT, client: TEXT, op: OP }, { writes: true });
     const drawn = op ?? (Number(randomBytes(8).readBigUInt64BE() >> 11n) || 1);
     // The caller may change `data` between two attempts.
     const members = jsonOf({ client, op: drawn, data, removes }).slice(1);
@@ -130,7 +130,7 @@ export class Client {
    */
   async history(channel, options) {
     const resultFields = ['strokes', 'visible', 'version', 'complete'];
-    const given = optionsOf('history()', options, { cursor: CURSOR, partial: FLAG }, resultFields);
+    const given = optionsOf('history()', options, { cursor: CURSOR, partial: FLAG }, { resultFields });
     return readHistory(this.#nodes, channel, { ...given, retryMs: this.#retryMs });
   }
 
@@ -142,7 +142,12 @@ export class Client {
    * @returns {Promise<import('./reads.js').Document>}
    */
   async document(room, options) {
-    const given = optionsOf('document()', options, { version: VERSION, partial: FLAG }, ['update', 'complete']);
+    const given = optionsOf(
+      'document()',
+      options,
+      { version: VERSION, partial: FLAG },
+      { resultFields: ['update', 'complete'] },
+    );
     return readDocument(this.#nodes, documentPath(room), { ...given, retryMs: this.#retryMs });
   }
 
@@ -193,7 +198,10 @@ export class Client {
   async revoke(tokens, ...surplus) {
     refuseSurplus('revoke()', surplus);
     const kinds = { sub: TEXT, jti: TEXT, until: TIME, before: TIME };
-    const { sub, jti, until, before } = optionsOf('revoke()', tokens, kinds, ['before', 'copies']);
+    const { sub, jti, until, before } = optionsOf('revoke()', tokens, kinds, {
+      resultFields: ['before', 'copies'],
+      writes: true,
+    });
     check('until', until, TIME);
     if ((sub === undefined) === (jti === undefined)) throw new TypeError('revoke() needs either sub or jti');
     const nextSecond = (Math.floor(Date.now() / 1000) + 1) * 1000;
@@ -212,7 +220,8 @@ export class Client {
    */
   async delete(name, ...surplus) {
     refuseSurplus('delete()', surplus);
-    if (typeof name !== 'string') optionsOf('delete()', name, { room: TEXT }, ['id', 'channel', 'version', 'ts']);
+    if (typeof name !== 'string')
+      optionsOf('delete()', name, { room: TEXT }, { resultFields: ['id', 'channel', 'version', 'ts'], writes: true });
     const path = typeof name === 'string' ? channelPath(name) : documentPath(name?.room);
     await this.#nodes.call(path, { method: 'DELETE', retryMs: this.#retryMs });
   }

@@ -107,7 +107,7 @@ export async function addPage(transaction, { changes, reset }, position) {
  * @returns {Promise<void>}
  */
 export async function addChanges(store, changes, options) {
-  const { reset } = optionsOf('addChanges()', options, { reset: FLAG }, ['node', 'changes']);
+  const { reset } = optionsOf('addChanges()', options, { reset: FLAG }, { resultFields: ['node', 'changes'] });
   const entries = changes?.[Symbol.iterator] && [...changes];
   if (!entries?.every(isChange))
     throw new TypeError('changes must be a list of entries, each with id, and with deleted or channel and version');

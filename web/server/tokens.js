@@ -88,7 +88,7 @@ export function signToken(wanted, { key, keyId, audience }) {
   const { ttlS = 3600, ...claims } = given;
   const now = Math.floor(Date.now() / 1000);
   if (!Number.isFinite(ttlS) || Math.abs(ttlS - now) < YEAR_S || 1000 * (now + ttlS) > YEAR_10000_MS)
-    throw new TypeError('ttlS must be a number of seconds from now, not a point in time');
+    throw new TypeError('ttlS must be a number of seconds from now, not a point in time or a string');
   const signed = [
     { alg: 'HS256', typ: 'JWT', kid: keyId },
     { aud: audience, iat: now, exp: now + ttlS, ...claims },

@@ -19,25 +19,34 @@ constexpr std::size_t kExtraParametersMax = 100;
 
 /// The parameters and fields of all routes, and what other APIs call paging, conditions and trial runs. As stem_of() returns them.
 constexpr std::string_view kMeaningfulNames[] = {
-    "after",    "before",    "channel", "client", "count",   "cursor",      "data",           "dryrun",
-    "end",      "filter",    "format",  "from",   "ifmatch", "ifnonematch", "includeremoved", "jti",
-    "limit",    "method",    "node",    "nodes",  "offset",  "op",          "order",          "page",
-    "pagesize", "pagetoken", "perpage", "prefix", "removed", "removes",     "replace",        "retry",
-    "reverse",  "room",      "seq",     "since",  "skip",    "sort",        "start",          "sub",
-    "to",       "ttl",       "until",   "user",   "version", "maxresults",  "mode",           "next",
-    "overwrite"};
+    "after",   "before", "channel",        "client",   "count",     "cursor",     "data",   "end",     "filter",
+    "format",  "from",   "includeremoved", "jti",      "limit",     "method",     "node",   "nodes",   "offset",
+    "op",      "order",  "page",           "pagesize", "pagetoken", "perpage",    "prefix", "removed", "removes",
+    "replace", "retry",  "reverse",        "room",     "seq",       "since",      "skip",   "sort",    "start",
+    "sub",     "to",     "until",          "user",     "version",   "maxresults", "mode",   "next",    "overwrite",
+    "first",   "last",   "latest",         "tail"};
 
 /// These ask for something also as the start of a name, as in `after_seq` and `startTime`.
 constexpr std::string_view kMeaningfulStarts[] = {"after", "before", "since", "start", "until"};
 
-/// With what tracing and API gateways add.
-constexpr std::string_view kCacheBusters[] = {"apikey",    "apiversion", "timestamp", "ts",      "cb",
-                                              "nonce",     "pretty",     "r",         "rand",    "random",
-                                              "requestid", "rnd",        "t",         "traceid", "v"};
+/// The starts of names that ask for a condition, a trial run or a lifetime, in a query or a body.
+constexpr std::string_view kUnsupportedStarts[] = {"ifmatch",      "ifno",    "ifunmod",  "ifversion",
+                                                   "ifseq",        "ifempty", "expected", "dryrun",
+                                                   "validateonly", "ttl",     "expire",   "ephemeral"};
+
+/// With what tracing, audit logs and API gateways add.
+constexpr std::string_view kCacheBusters[] = {"apikey", "apiversion", "timestamp", "ts",     "cb",        "nonce",
+                                              "pretty", "r",          "rand",      "random", "requestid", "rnd",
+                                              "t",      "traceid",    "v",         "reason", "comment"};
 
 template <typename Names>
 bool is_among(const Names& names, std::string_view name) {
   return std::find(std::begin(names), std::end(names), name) != std::end(names);
+}
+
+template <typename Starts>
+bool starts_with_any(std::string_view stem, const Starts& starts) {
+  return std::any_of(std::begin(starts), std::end(starts), [stem](auto start) { return starts_with(stem, start); });
 }
 
 /// The letters before any subscript, in lower case: `dryrun` for `dry_run`, `dryRun` and `dry-run[0]`.
@@ -68,8 +77,7 @@ bool is_tolerated(std::string_view name, std::string_view value, const std::vect
   // These describe the answer that the caller gets anyway.
   if ((name == "format" && value == "json") || (name == "limit" && value == "1000" && is_among(known, "since")))
     return true;
-  const auto is_start = [&stem](std::string_view start) { return starts_with(stem, start); };
-  if (std::any_of(std::begin(kMeaningfulStarts), std::end(kMeaningfulStarts), is_start)) return false;
+  if (starts_with_any(stem, kMeaningfulStarts) || starts_with_any(stem, kUnsupportedStarts)) return false;
   // As in `sinse`, `since_ms` and `nextCursor`.
   const auto is_meant = [&stem](const std::string& own) {
     return resembles(stem, own) || starts_with(stem, own) || ends_with(stem, own);
@@ -181,7 +189,7 @@ void check_stroke_fields(std::string_view body, std::string_view channel) {
       if (name == "channel" && !is_json_string(value, channel))
         throw BadRequest("the body names another channel than the URL");
       const std::string stem = stem_of(name);
-      if (stem == "dryrun" || stem == "ttl" || stem == "ifmatch")
+      if (starts_with_any(stem, kUnsupportedStarts))
         throw BadRequest("the body has the field " + shown_name(name) + ", which a publish does not support");
       for (const std::string_view field : fields) {
         if (resembles(stem, field)) lookalikes.emplace(field, name);

@@ -71,12 +71,15 @@ const REFUSED = [
     [/^before must.*\(not \w*seconds/, 'until=2e9, before=1000 * time()', 'until: 2e12, before: Date.now() / 1000'],
     [/^before must/, 'until=2e9, before=True', 'until: 2e12, before: new Date(Date.now() / 1000)'],
     [/^before must/, 'until=2e9, before=0', 'until: 2e12, before: 0'],
+    [/^until must.*time zone/, 'until=datetime.utcnow() + timedelta(hours=1)', "until: '2033-01-01T10:00:00'"],
+    [/issuedBefore/, 'until=2e9, issuedBefore=1e9', 'until: 2e12, issuedBefore: 1e12'],
     [/^until must/, 'until=3600', 'until: 3_600_000'],
     [/^until must/, 'until=1e6 * time()', 'until: 1000 * Date.now()'],
     [/^until must/, 'until=None', 'until: null'],
     [/argument 'channel'|no option channel/, "until=2e9, channel='a'", "until: 2e12, channel: 'a'"],
   ].map(([message, python, js]) => [message, `mesh.revoke(sub='u', ${python})`, `mesh.revoke({ sub: 'u', ${js} })`]),
 
+  [/idempotencyKey/, "mesh.publish('a', 1, idempotencyKey='k')", "mesh.publish('a', 1, { idempotencyKey: 'k' })"],
   [/^op must/, "mesh.publish('a', 1, op=2 ** 53)", "mesh.publish('a', 1, { op: 2 ** 53 })"],
   [/^removes must/, "mesh.publish('a', 1, removes=[1])", "mesh.publish('a', 1, { removes: new Map() })"],
   [/JSON/, "mesh.publish('a', [float('nan')])", "mesh.publish('a', [NaN])"],
@@ -93,7 +96,7 @@ const REFUSED = [
   [/^user must/, 'mesh.connections(user=[])', 'mesh.connections({ user: NaN })'],
   [/version/, "mesh.delete(room='a', version='1')", "mesh.delete({ room: 'a', version: '1' })"],
   [/version/, "mesh.delete('a', version='1')", "mesh.delete('a', { version: '1' })"],
-  ...['olderThan', 'ifEmpty', 'soft', 'keepFiles']
+  ...['olderThan', 'ifEmpty', 'permanent', 'expectedVersion']
     .map((name) => [new RegExp(name), `mesh.delete(room='a', ${name}=1)`, `mesh.delete({ room: 'a', ${name}: 1 })`]),
   [/channel/, "mesh.delete('a', room='b')", "mesh.delete({ channel: 'a', room: 'b' })"],
 

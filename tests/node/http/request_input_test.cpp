@@ -44,6 +44,8 @@ TEST(RequestInput, AParameterThatWouldChangeAHistoryIsNamed) {
                                             {"nextCursor=1", "nextCursor"},
                                             {"cursor.a=1", "cursor.a"},
                                             {"limit=5", "limit"},
+                                            {"last=1", "last"},
+                                            {"if_version=1", "if_version"},
                                             {"after_seq=1", "after_seq"},
                                             {"removed=1&removed=0", "removed twice"},
                                             {"cursor[]=1", "cursor[ORIGIN]"},
@@ -72,7 +74,7 @@ TEST(RequestInput, TheLimitOnUnknownParametersIsNamed) {
 TEST(RequestInput, ADeletionToleratesOnlyCacheBusters) {
   EXPECT_THAT(error_of("DELETE", "/documents/what?next"), HasSubstr("next"));
   EXPECT_THAT(error_of("DELETE", "/channels/a?older_than=7"), HasSubstr("older_than"));
-  EXPECT_EQ(error_of("DELETE", "/channels/a?_=1&cacheBuster=2&1798761600&ts=1", "{}"), "");
+  EXPECT_EQ(error_of("DELETE", "/channels/a?_=1&cacheBuster=2&1798761600&ts=1&reason=gdpr", "{}"), "");
   for (const char* room : {"k?2", "k?v2", "k?_draft", "k?robust", "k#2"})
     EXPECT_NE(error_of("DELETE", std::string("/documents/") + room), "") << room;
   for (const char* nothing : {"null\n", "[]"})
@@ -86,6 +88,8 @@ TEST(RequestInput, AFieldThatWouldChangeAStrokeIsNamed) {
   for (const auto& [field, message] : Cases{{R"("remove":{})", "remove: write removes"},
                                             {R"("Retry":true)", "Retry"},
                                             {R"("dry_run":true)", "dry_run"},
+                                            {R"("expected_version":1)", "expected_version"},
+                                            {R"("ttl_seconds":1)", "ttl_seconds"},
                                             {R"("data":2)", "data twice"},
                                             {R"("channel":"b")", "another channel"}}) {
     EXPECT_THAT(error_with(field), HasSubstr(message));

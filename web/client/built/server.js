@@ -66,7 +66,8 @@ var TIME = [
 function check(name, value, [expected, accepts]) {
   if (!accepts(value)) throw new TypeError(`${name} must be ${expected}`);
 }
-var MEANINGFUL = /^(since|until|before|after|from|limit|offset|prefix|channel|user|removed|if_?(none|match|un|mod|ver|empty)|older|newer|only|unless|where|keep|soft|etag|dry|ttl|expir|timeout|signal)|~/i;
+var MEANINGFUL = /^(since|until|before|after|from|limit|offset|prefix|channel|user|removed|if_?(none_?)?match|etag|dry|ttl|expir|timeout|signal)|~/i;
+var DESCRIPTIVE = /^(_?id|title|name|label|description|reason|comment|note|owner(_?id)?|(created|updated)(_?(at|by))?)$/i;
 var WARNINGS_MAX = 100;
 var warned = /* @__PURE__ */ new Set();
 var startOf = (name) => name.slice(0, 3).toLowerCase();
@@ -75,7 +76,7 @@ function warnOnce(text) {
   warned.add(text);
   process.emitWarning(text);
 }
-function optionsOf(call, options, kinds, resultFields = []) {
+function optionsOf(call, options, kinds, { resultFields = [], writes = false } = {}) {
   const given = options ?? {};
   const known = Object.keys(kinds);
   if (!isObject(given)) throw new TypeError(`${call} takes its options as an object: { ${known.join(", ")} }`);
@@ -83,8 +84,7 @@ function optionsOf(call, options, kinds, resultFields = []) {
   const allowed = resultFields.every((name) => name in given) ? [...known, ...resultFields] : known;
   for (const name of Object.keys(given).filter((one) => isSet(one) && !allowed.includes(one))) {
     const text = `${call} has no option ${name}, only ${known.join(", ")}`;
-    const isCondition = name === "version" && call === "delete()";
-    if (isCondition || MEANINGFUL.test(name) || known.some((own) => startOf(own) === startOf(name)))
+    if (writes && !DESCRIPTIVE.test(name) || MEANINGFUL.test(name) || known.some((own) => startOf(own) === startOf(name)))
       throw new TypeError(text);
     warnOnce(text);
   }
@@ -525,7 +525,7 @@ async function addPage(transaction, { changes, reset }, position) {
   if (changed !== JSON.stringify(state)) await transaction.putState(changed);
 }
 async function addChanges(store, changes, options) {
-  const { reset } = optionsOf("addChanges()", options, { reset: FLAG }, ["node", "changes"]);
+  const { reset } = optionsOf("addChanges()", options, { reset: FLAG }, { resultFields: ["node", "changes"] });
   const entries = changes?.[Symbol.iterator] && [...changes];
   if (!entries?.every(isChange))
     throw new TypeError("changes must be a list of entries, each with id, and with deleted or channel and version");
@@ -777,7 +777,7 @@ function signToken(wanted, { key, keyId, audience }) {
   const { ttlS = 3600, ...claims } = given;
   const now = Math.floor(Date.now() / 1e3);
   if (!Number.isFinite(ttlS) || Math.abs(ttlS - now) < YEAR_S || 1e3 * (now + ttlS) > YEAR_10000_MS)
-    throw new TypeError("ttlS must be a number of seconds from now, not a point in time");
+    throw new TypeError("ttlS must be a number of seconds from now, not a point in time or a string");
   const signed = [
     { alg: "HS256", typ: "JWT", kid: keyId },
     { aud: audience, iat: now, exp: now + ttlS, ...claims }
@@ -864,7 +864,7 @@ var Client = class {
       removes,
       client = "backend",
       op
-    } = optionsOf("publish()", options, { removes: OBJECT, client: TEXT, op: OP });
+    } = optionsOf("publish()", options, { removes: OBJECT, client: TEXT, op: OP }, { writes: true });
     const drawn = op ?? (Number((0, import_node_crypto3.randomBytes)(8).readBigUInt64BE() >> 11n) || 1);
     const members = jsonOf({ client, op: drawn, data, removes }).slice(1);
     return this.#nodes.call(`${channelPath(channel)}/strokes`, {
@@ -882,7 +882,7 @@ var Client = class {
    */
   async history(channel, options) {
     const resultFields = ["strokes", "visible", "version", "complete"];
-    const given = optionsOf("history()", options, { cursor: CURSOR, partial: FLAG }, resultFields);
+    const given = optionsOf("history()", options, { cursor: CURSOR, partial: FLAG }, { resultFields });
     return readHistory(this.#nodes, channel, { ...given, retryMs: this.#retryMs });
   }
   /**
@@ -893,7 +893,12 @@ var Client = class {
    * @returns {Promise<import('./reads.js').Document>}
    */
   async document(room, options) {
-    const given = optionsOf("document()", options, { version: VERSION2, partial: FLAG }, ["update", "complete"]);
+    const given = optionsOf(
+      "document()",
+      options,
+      { version: VERSION2, partial: FLAG },
+      { resultFields: ["update", "complete"] }
+    );
     return readDocument(this.#nodes, documentPath(room), { ...given, retryMs: this.#retryMs });
   }
   /**
@@ -940,7 +945,10 @@ var Client = class {
   async revoke(tokens, ...surplus) {
     refuseSurplus("revoke()", surplus);
     const kinds = { sub: TEXT, jti: TEXT, until: TIME, before: TIME };
-    const { sub, jti, until, before } = optionsOf("revoke()", tokens, kinds, ["before", "copies"]);
+    const { sub, jti, until, before } = optionsOf("revoke()", tokens, kinds, {
+      resultFields: ["before", "copies"],
+      writes: true
+    });
     check("until", until, TIME);
     if (sub === void 0 === (jti === void 0)) throw new TypeError("revoke() needs either sub or jti");
     const nextSecond = (Math.floor(Date.now() / 1e3) + 1) * 1e3;
@@ -958,7 +966,8 @@ var Client = class {
    */
   async delete(name, ...surplus) {
     refuseSurplus("delete()", surplus);
-    if (typeof name !== "string") optionsOf("delete()", name, { room: TEXT }, ["id", "channel", "version", "ts"]);
+    if (typeof name !== "string")
+      optionsOf("delete()", name, { room: TEXT }, { resultFields: ["id", "channel", "version", "ts"], writes: true });
     const path = typeof name === "string" ? channelPath(name) : documentPath(name?.room);
     await this.#nodes.call(path, { method: "DELETE", retryMs: this.#retryMs });
   }

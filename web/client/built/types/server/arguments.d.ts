@@ -7,11 +7,14 @@ export function warnOnce(text: string): void;
  * @param {string} call
  * @param {T | undefined} options
  * @param {Record<string, Kind>} kinds All options of the call.
- * @param {string[]} [resultFields] An object with all of these fields is an earlier result, as in `document(room, copy)`, so they
- *   are not taken for options.
+ * @param {{resultFields?: string[], writes?: boolean}} [traits] An object with all `resultFields` is an earlier result, as in
+ *   `document(room, copy)`, so they are not taken for options. A call that `writes` cannot be undone, so it tolerates less.
  * @returns {Partial<T>} Without the options that are null or undefined.
  */
-export function optionsOf<T extends unknown>(call: string, options: T | undefined, kinds: Record<string, Kind>, resultFields?: string[]): Partial<T>;
+export function optionsOf<T extends unknown>(call: string, options: T | undefined, kinds: Record<string, Kind>, { resultFields, writes }?: {
+    resultFields?: string[];
+    writes?: boolean;
+}): Partial<T>;
 /**
  * Refuses options after the only argument of a call, as in `delete(name, { ifMatch })`.
  *
