@@ -1,4 +1,9 @@
 // inkmesh_sim: runs the simulated cluster with given seeds. See kHelp.
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
 #include <chrono>
 #include <csignal>
 #include <cstdint>
@@ -8,6 +13,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/invariant.h"
 #include "history.h"
 #include "options.h"
 #include "parse_number.h"
@@ -28,11 +34,20 @@ constexpr unsigned kShrinkRuns = 1000;
 /// The interval of progress reports.
 constexpr auto kReportEvery = std::chrono::minutes(1);
 
-/// Set by SIGINT and SIGTERM: no further seed starts.
-volatile std::sig_atomic_t g_stop = 0;
+struct Search {
+  std::uint64_t ran = 0;
+  std::uint64_t failed = 0;
+  std::uint64_t steps = 0;
+  std::uint64_t acks = 0;
+  std::uint64_t due = 0;
+  inkmesh::sim::SimUs slowest_us = 0;
+  volatile std::sig_atomic_t stop = 0;  ///< set by SIGINT and SIGTERM: no further seed starts
+};
+/// In memory that child processes share.
+Search* g_search = nullptr;
 
 void request_stop(int) {
-  g_stop = 1;
+  g_search->stop = 1;
 }
 
 void print_seed_and_exit(int) {
@@ -67,7 +82,7 @@ constexpr std::string_view kHelp =
     "  --back-end    in each run a back end follows the change feed and reads the lists\n"
     "  --verbose     print the whole history of a single seed\n"
     "  --shrink      simplify a failing run before printing its history\n"
-    "  --keep-going  continue after a failing seed, and print one line for each\n"
+    "  --keep-going  continue after a seed that fails or crashes, and print one line for each\n"
     "  --lines N     the most lines of a failing run's history (default 60)\n"
     "Exits with 0 when all promises held, with 1 when one was broken, and with 2 for invalid options.\n";
 
@@ -147,27 +162,11 @@ void explain(const Options& options, const Arguments& arguments) {
             << inkmesh::sim::history(result, {arguments.lines, arguments.verbose});
 }
 
-}  // namespace
-
-int main(int argc, char** argv) {
-  Arguments arguments;
-  if (!parse(argc, argv, arguments)) return 2;
-  if (arguments.help) {
-    std::cout << kHelp;
-    return 0;
-  }
-  std::signal(SIGABRT, print_seed_and_exit);
-  std::signal(SIGINT, request_stop);
-  std::signal(SIGTERM, request_stop);
-  const auto begin = std::chrono::steady_clock::now();
-  std::uint64_t ran = 0;
-  std::uint64_t failed = 0;
-  std::uint64_t steps = 0;
-  std::uint64_t acks = 0;
-  std::uint64_t due = 0;
-  inkmesh::sim::SimUs slowest_us = 0;
-  auto reported_at = begin;
-  for (std::uint64_t seed = arguments.seed; seed < arguments.seed + arguments.seeds && g_stop == 0; ++seed) {
+/// Runs the seeds that are left.
+void run_seeds(const Arguments& arguments) {
+  auto& [ran, failed, steps, acks, due, slowest_us, stop] = *g_search;
+  auto reported_at = std::chrono::steady_clock::now();
+  for (std::uint64_t seed = arguments.seed + ran; seed < arguments.seed + arguments.seeds && stop == 0; ++seed) {
     if (const auto now = std::chrono::steady_clock::now(); now >= reported_at + kReportEvery) {
       reported_at = now;
       std::cerr << ran << " of " << arguments.seeds << " seeds, " << failed << " failed\n";
@@ -198,9 +197,53 @@ int main(int argc, char** argv) {
     explain(options, arguments);
     break;
   }
+}
+
+/// Runs them in a child process, and starts another one after a crash.
+void run_seeds_despite_crashes(const Arguments& arguments) {
+  while (g_search->ran < arguments.seeds && g_search->stop == 0) {
+    const pid_t child = fork();
+    if (child == 0) {
+      prctl(PR_SET_PDEATHSIG, SIGKILL);
+      run_seeds(arguments);
+      std::exit(0);
+    }
+    int status = 0;
+    inkmesh::require(child > 0 && waitpid(child, &status, 0) == child, "no child process");
+    if (status == 0) return;
+    ++g_search->failed;
+    if (g_search->ran == arguments.seeds) return;  // a sanitizer has reported a leak at the exit
+    const std::uint64_t seed = arguments.seed + g_search->ran++;
+    std::cout << "seed " << seed << " FAILED: the process crashed\n  repeat: " << again(seed, arguments.overrides)
+              << std::endl;
+  }
+}
+
+}  // namespace
+
+int main(int argc, char** argv) {
+  Arguments arguments;
+  if (!parse(argc, argv, arguments)) return 2;
+  if (arguments.help) {
+    std::cout << kHelp;
+    return 0;
+  }
+  void* const shared = mmap(nullptr, sizeof(Search), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+  inkmesh::require(shared != MAP_FAILED, "no shared memory");
+  g_search = new (shared) Search;
+  std::signal(SIGINT, request_stop);
+  std::signal(SIGTERM, request_stop);
+  const auto begin = std::chrono::steady_clock::now();
+  if (arguments.keep_going) {
+    run_seeds_despite_crashes(arguments);
+  } else {
+    std::signal(SIGABRT, print_seed_and_exit);
+    run_seeds(arguments);
+  }
+  const auto& [ran, failed, steps, acks, due, slowest_us, stop] = *g_search;
   const double seconds = std::chrono::duration<double>(std::chrono::steady_clock::now() - begin).count();
   if (arguments.shrink && failed == 0) std::cout << "no promise was broken: there is nothing to simplify\n";
-  if (g_stop != 0) std::cout << "stopped before the last seed\n";
+  if (stop != 0) std::cout << "stopped before the last seed\n";
   std::cout << ran << " seeds, " << failed << " failed; " << acks << " acks, " << due << " of them due within 1 s, "
             << steps << " events, " << seconds << " s; slowest convergence " << slowest_us / 1000 << " ms; "
             << per_second(ran, seconds) << " seeds and " << per_second(steps, seconds) << " events a second\n";
