@@ -166,7 +166,7 @@ std::optional<Connection::Refusal> Connection::upgrade_refusal() {
   if (shard_->tokens_ != nullptr && !shard_->tokens_->knows_revocations())
     return Refusal{503, access::kRevocationsUnknown};
   if (!count_forwarded_address(request)) return Refusal{429, kManyOfAddress, true};
-  if (!take_place()) return Refusal{503, "too many connections", true};
+  if (!take_place()) return Refusal{503, kManyConnections, true};
   return std::nullopt;
 }
 
@@ -214,7 +214,7 @@ void Connection::on_open() {
   if (protocol_->endpoint().binary) client_.conn |= kConnBinaryBit;
   enter_frames();
   reads_compressed_ = !websocket_->get_response_header("Sec-WebSocket-Extensions").empty();
-  const std::string target = normal_target(origin_form(websocket_->get_request().get_uri()));
+  const std::string target(origin_form(websocket_->get_request().get_uri()));
   client_.bearer = bearer_token(websocket_->get_request().get_header("Authorization")).value_or("");
   forget_request();
   check_again(phase_since_ms_ + std::min<MonotonicMs>(kTokenCheckMs, shard_->limits_.idle_ms));

@@ -165,7 +165,9 @@ class Connection : public Transport, public FairQueue::Member {
 
   // Reasons of refusals.
   static constexpr const char* kForeignPage = "pages at this origin may not use the node: see origins";
-  static constexpr const char* kManyOfAddress = "too many connections from this address";
+  static constexpr const char* kManyOfAddress =
+      "too many connections from this address: see limits.connections_per_address";
+  static constexpr const char* kManyConnections = "too many connections: see limits.connections and limits.memory";
 
   /// Runs a callback. An exception (out of memory) ends only this connection.
   template <typename Body>

@@ -124,7 +124,9 @@ void Connection::continue_request() {
   // A complete head has its query three times: as it arrived, parsed, and in the request to the node.
   const std::size_t query_bytes = (state == HttpReader::State::head ? 1 : 3) * reader.query_bytes();
   const auto refuse = [this] {
-    respond(http_error(503, "unfinished requests of your address take too much memory: see limits.memory"));
+    respond(http_error(503,
+                       "this request, with other unfinished requests of your address, does not fit into free memory. "
+                       "If it also fails alone, split it or raise limits.memory"));
   };
   if (state == HttpReader::State::head) return hold_bytes(query_bytes) ? read_request() : refuse();
   // The head may name another address, for which the bytes count from now on.
@@ -159,7 +161,7 @@ std::optional<HttpResponse> Connection::begin_request() {
   const bool probe = is_probe(path_of(request.get_uri()));
   if (shard_->draining_ || (!take_place() && !probe)) {
     shard_->stats_.refused.add(1);
-    return http_error(503, shard_->draining_ ? "the node is stopping" : "too many connections");
+    return http_error(503, shard_->draining_ ? "the node is stopping" : kManyConnections);
   }
   if (!allows_page(request)) return http_error(403, kForeignPage);
   if (!is_method(request.get_method())) return http_error(501, "the node does not know this method");
@@ -378,7 +380,10 @@ void Connection::end_request() {
 void Connection::start_websocket() {
   started_ = true;
   if (!admin_) protocol_ = shard_->protocol_at(path_of(http_->reader.request().get_uri()));
-  unread(http_->reader.take_bytes());
+  // websocketpp counts too many bytes for each line and each read of a head. So it gets the parsed head, and reads only a placeholder
+  // for the last line, with the CR LF CR LF after which FrameWalk expects frames.
+  const_cast<HttpReader::Request&>(websocket_->get_request()) = http_->reader.request();
+  unread("Parsed: yes\r\n\r\n" + http_->reader.bytes_after_head());
   websocket_->start();
   http_.reset();
 }

@@ -60,9 +60,9 @@ class HttpReader {
   std::string take_body() {
     return std::move(body_);
   }
-  /// State::complete: all bytes from the begin of the request on, for another reader.
-  std::string take_bytes() {
-    return head_ + body_ + rest_;
+  /// State::complete: all bytes behind the head, for another reader.
+  std::string bytes_after_head() const {
+    return body_ + rest_;
   }
 
   /// State::refused: the HTTP status, and the reason for developers.

@@ -72,6 +72,23 @@ TEST_F(Handshake, InvalidRequestsAreRefused) {
             "HTTP/1.1 431 Request Header Fields Too Large");
 }
 
+TEST_F(Handshake, TheHeadMayHave16000BytesInAnyNumberOfLines) {
+  start();
+  for (const int lines : {0, 30, 2'000}) {
+    std::string headers;
+    for (int i = 0; i < lines; ++i)
+      headers += "X: y\r\n";
+    const std::string target = "/ws?" + std::string(16'000 - upgrade_request("/ws?", headers).size(), 'x');
+    RawClient one = client();
+    one.send_raw(upgrade_request(target, headers) + client_frame(kFin | kText, R"({"type":"ping"})"));
+    ASSERT_EQ(status_line(one.read_head()), "HTTP/1.1 101 Switching Protocols") << lines;
+    EXPECT_EQ(one.read_text(), R"({"type":"pong"})");
+    RawClient beyond = client();
+    beyond.send_raw(upgrade_request(target + "x", headers));
+    EXPECT_NE(beyond.read_all().find("more than 16000 bytes"), std::string::npos) << lines;
+  }
+}
+
 TEST_F(Handshake, FramesSentWithTheRequestAreRead) {
   start();
   RawClient one = client();

@@ -154,7 +154,7 @@ TEST(HttpReader, AnotherReaderGetsAllBytes) {
   const std::string request = "GET /ws HTTP/1.1\r\nHost: x\r\n\r\n";
   HttpReader reader;
   ASSERT_EQ(reader.read(request + "frames"), State::complete);
-  EXPECT_EQ(reader.take_bytes(), request + "frames");
+  EXPECT_EQ(reader.bytes_after_head(), "frames");
 }
 
 TEST(HttpReader, TheClientDecidesWhetherTheConnectionStays) {
