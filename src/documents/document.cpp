@@ -133,7 +133,8 @@ std::optional<server::Rejection> Document::make_room_for(const yjs::Outline& new
   // edits at other nodes, and lets people delete a little longer than they can insert.
   const std::size_t ranges_max = yjs::kRangesMax / 20 * (news.inserted.empty() ? 19 : 18);
   if (content_.summary().ranges() + std::min(ranges, news.ranges()) > ranges_max)
-    return full("the document's history has too many separate deletions: copy the content to a new room");
+    return full(
+        "the document's history has too many separate deletions (limit: 900,000): copy the content to a new room");
   const std::size_t limit = context_.settings.limits.document_bytes;
   // Deleting is the way out of a full document.
   if (news.inserted.empty() || content_.size() + bytes <= limit) return std::nullopt;

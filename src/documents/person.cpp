@@ -6,6 +6,7 @@
 #include <variant>
 #include <vector>
 
+#include "base/json_writer.h"
 #include "server/close_codes.h"
 #include "yjs/combine.h"
 
@@ -37,6 +38,15 @@ std::vector<SharedBytes> news_in(const server::CheckedUpdatePtr& update, const y
   for (std::string& piece : yjs::combine({whole}, selection, kStoredPiece))
     pieces.push_back(share_bytes(std::move(piece)));
   return pieces;
+}
+
+/// Hocuspocus has no error for a stateless message, and a denial would end the room.
+told::Stateless stateless_too_long() {
+  const std::string limit = std::to_string(server::kStatelessBytesMax >> 10U) + " KiB";
+  JsonWriter json;
+  json.begin_object().member("type", "inkmesh.stateless_dropped");
+  return {
+      json.member("message", "nobody got this stateless message: it may have at most " + limit).end_object().take()};
 }
 
 /// True if the document has some of the update's clocks.
@@ -318,8 +328,10 @@ void Person::take(const server::AwarenessRequest& /*request*/) {
 }
 
 void Person::take(const server::StatelessMessage& message) {
-  if (message.text && is_present_ && document_->rule().stateless) return document_->presence().broadcast(*message.text);
+  const bool is_allowed = is_present_ && document_->rule().stateless;
+  if (is_allowed && message.text) return document_->presence().broadcast(*message.text);
   ++context_.dropped.stateless;
+  if (is_allowed) clients_.send(to_, stateless_too_long());
 }
 
 /// After a change of its rights, or of the document's rule.

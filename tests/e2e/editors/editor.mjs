@@ -260,6 +260,7 @@ export class HocuspocusEditor extends Editor {
   }
 
   #onStateless(payload) {
+    if (this.room.hasRule && payload.includes('inkmesh.stateless_dropped') && this.room.longStateless-- > 0) return;
     const id = payload.trim();
     this.run.count('stateless messages');
     if (!this.room.hasRule || !this.room.stateless.has(id)) this.run.fail('stateless', `${this.label} got a message that is not for its room`);
@@ -269,7 +270,8 @@ export class HocuspocusEditor extends Editor {
 
   sendStateless(bytes) {
     const id = String(this.run.now());
-    this.room.stateless.add(id);
+    if (bytes > 32 << 10) ++this.room.longStateless;
+    else this.room.stateless.add(id);
     this.provider.sendStateless(id.padEnd(bytes));
   }
 

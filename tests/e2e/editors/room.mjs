@@ -15,6 +15,8 @@ export class Room {
   edits = [];
   /** The ids of the stateless messages that were sent. */
   stateless = new Set();
+  /** How many were too long, and have not been reported to their senders yet. */
+  longStateless = 0;
   #unaudited = [];
   #isAuditing = false;
 

@@ -160,12 +160,14 @@ describe('people in a document', () => {
     });
   });
 
-  it('other stateless messages are dropped and counted', async () => {
-    for (const [room, right, text] of [
+  it('other stateless messages are dropped and counted, and the sender of a long one is told the limit', async () => {
+    const tooLong = '{"type":"inkmesh.stateless_dropped","message":"nobody got this stateless message: it may have at most 32 KiB"}';
+    for (const [room, right, text, told = []] of [
       ['no-rule', 'write', 'hello'],
       ['open-but-quiet', 'write', 'hello'],
       ['writers-only', 'read', 'hello'],
-      ['open-long', 'write', 'x'.repeat((32 << 10) + 1)],
+      ['open-long', 'write', 'x'.repeat((32 << 10) + 1), [tooLong]],
+      ['open-umlauts', 'read', 'ä'.repeat((16 << 10) + 1), [tooLong]],
     ]) {
       const [sender, ann] = await Promise.all([enter('provider-4.8', 0, room, 'Cem', right), enter('provider-4.8', 0, room, 'Ann')]);
       const dropped = await droppedStateless();
@@ -173,7 +175,7 @@ describe('people in a document', () => {
       await until(`the count for ${room}`, async () => (await droppedStateless()) === dropped + 1);
       await settle(sender, ann, sender);
       await ann.roundTrip();
-      assert.deepEqual([ann.stateless, sender.stateless, sender.closes], [[], [], []], room);
+      assert.deepEqual([ann.stateless, sender.stateless, sender.closes], [[], told, []], room);
       leave(sender, ann);
     }
   });
