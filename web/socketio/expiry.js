@@ -1,8 +1,11 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { httpUrl } from '../client/node_list.js';
 
 const ROUNDS = 5; // within the retention
 const ORIGINS_MAX = 200; // in one removal, which may have 48 KiB
 const ORIGINS_FEW = 20; // are removed without asking whether they have events left
+const BUSY_RETRIES = 5;
+const BUSY_MS = 1_000; // a node's Retry-After
 
 /**
  * Removes the strokes of the channel that are older than the retention, also those of other processes. Every process that uses the
@@ -137,8 +140,23 @@ export class Expiry {
     }
   }
 
-  /** @param {string} url @param {string} query */
+  /**
+   * Servers that start together read their pages together, which can be more than a node sends at once.
+   *
+   * @param {string} url
+   * @param {string} query
+   */
   async #history(url, query) {
+    for (let retries = 0; ; ++retries) {
+      const answer = await this.#request(url, query);
+      if (answer.status !== 503 || retries === BUSY_RETRIES) return answer;
+      await answer.body?.cancel();
+      await sleep(BUSY_MS * (1 + Math.random()), undefined, { signal: this.#stopping.signal });
+    }
+  }
+
+  /** @param {string} url @param {string} query */
+  async #request(url, query) {
     const token = await this.#client._token.get();
     return this.#connection.fetch(httpUrl(url, `channels/${this.#settings.channel}/strokes?${query}`), {
       headers: token ? { authorization: `Bearer ${token}` } : {},

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { EventEmitter } from 'node:events';
 import { test } from 'node:test';
 import { decode, encode } from '../socketio/codec.js';
+import { Expiry } from '../socketio/expiry.js';
 import { LineQueue } from '../socketio/lines.js';
 import { Links } from '../socketio/links.js';
 import { positionOf } from '../socketio/offsets.js';
@@ -146,10 +147,10 @@ test('links deliver each line once and in order while signals are lost, repeated
   for (const { got } of ends) assert.deepEqual(got, lines);
 });
 
-function recovering({ retentionMs = 5 * MINUTE, send = assert.fail } = {}) {
+function recovering({ retentionMs = 5 * MINUTE, send = assert.fail, report = assert.fail } = {}) {
   const clock = { now: 1e12 };
   const host = { id: 'a_server', hasOldServers: () => false, send };
-  const log = new RecoveryLog({ retentionMs, disconnectionMs: 2 * MINUTE }, host, () => clock.now);
+  const log = new RecoveryLog({ retentionMs, disconnectionMs: 2 * MINUTE, report }, host, () => clock.now);
   log.isComplete = true;
   const add = (from, count, line) => {
     const event = { type: 'event', nsp: '/', data: [`${from.at(-1)}${count}`], count };
@@ -192,6 +193,38 @@ test('no session is recovered if events after its offset are gone', () => {
     lose(server);
     assert.equal(server.log.covers(position), false, `${lose}`);
   }
+});
+
+test('a session is recovered with 256 processes that send all the time, and not with more', () => {
+  for (const length of [256, 257]) {
+    const reports = [];
+    const { log, add, missed } = recovering({ send: () => true, report: (text) => reports.push(text) });
+    const senders = Array.from({ length }, (_, i) => `busy${1000 + i}`);
+    let offset;
+    for (let count = 1; count <= 10; ++count) {
+      for (const from of senders) {
+        add(from, count);
+        ({ offset } = log);
+      }
+    }
+    for (const from of senders) add(from, 11);
+    assert.equal(positionOf(offset) && missed(offset).length, length === 256 ? 256 : undefined);
+    assert.equal(
+      reports.some((text) => text.includes('too many processes')),
+      length > 256,
+    );
+  }
+});
+
+test('parts wait behind a missing one until they have 64 MiB, and then the loss is reported', () => {
+  const { got, take } = reading();
+  const text = '\n'.padStart(1 << 20);
+  take(['x', 1], 1);
+  for (let seq = 1; seq <= 64; ++seq) {
+    assert.equal(got.length, 1);
+    take(['y', seq], seq + 2, seq === 1 ? ['x', 2] : ['y', seq - 1], text);
+  }
+  assert.deepEqual([got[1], got.length], ['lost', 66]);
 });
 
 test('an idle sender leaves the offsets, and its next event is recovered', () => {
@@ -269,6 +302,21 @@ test('answers that nobody waits for any more leave the queue', () => {
   for (const [line, deadline] of [['begun', 1], ['late', 1], ['awaited', 3], ['always']]) queue.add(line, deadline);
   queue.expire(2);
   assert.deepEqual([queue.take().text, queue.length], ['begun\n\nawaited\nalways\n', 0]);
+});
+
+test('old events are removed without a report if the node is busy at first', async () => {
+  const answers = [new Response('', { status: 503 }), new Response('{"strokes":[],"cursor":{"x":7}}')];
+  const removed = [];
+  const client = {
+    state: { phase: 'connected', url: 'ws://127.0.0.1/ws' },
+    _token: { get() {} },
+    publish: (_channel, _data, { removes }) => ({ acked: removed.push(removes.x) }),
+  };
+  const settings = { channel: 'app', retentionMs: 5 * MINUTE, timeoutMs: MINUTE, report: assert.fail };
+  const expiry = new Expiry({ client, fetch: () => answers.shift() }, settings);
+  expiry.note(1e15);
+  await expiry.stop();
+  assert.deepEqual(removed, [[[1, 7]]]);
 });
 
 test('wrong options are named', () => {
