@@ -65,6 +65,7 @@ endfunction()
 #   BUSY     it keeps a core busy for most of its time
 #   BROWSER  it starts Chromium, and gets the label `browser`. Implies BUSY
 #   LONG     it takes more than half a minute, so it starts early
+# A test with the label `soak` runs only with the CTest configuration of that name.
 function(inkmesh_js_test name file)
   cmake_parse_arguments(PARSE_ARGV 2 arg "BUSY;BROWSER;LONG" "" "LABELS;FIXTURES")
   set(slots 1)
@@ -88,7 +89,11 @@ function(inkmesh_js_test name file)
     INKMESH_ARTIFACTS=${CMAKE_BINARY_DIR}/artifacts
     INKMESH_SANITIZE=${INKMESH_SANITIZE})
   get_filename_component(file ${file} ABSOLUTE)
-  add_test(NAME ${name} COMMAND ${NODE_JS} --test-reporter=spec ${file} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+  set(only "")
+  if("soak" IN_LIST arg_LABELS)
+    set(only CONFIGURATIONS soak)
+  endif()
+  add_test(NAME ${name} ${only} COMMAND ${NODE_JS} --test-reporter=spec ${file} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
   set_tests_properties(${name} PROPERTIES
     LABELS "${arg_LABELS}"
     FIXTURES_REQUIRED "${arg_FIXTURES}"

@@ -7,6 +7,7 @@ import net from 'node:net';
 import path from 'node:path';
 import { text as textOf } from 'node:stream/consumers';
 import { after, before, describe, it } from 'node:test';
+import tls from 'node:tls';
 import { HocuspocusProvider, HocuspocusProviderWebsocket } from '@hocuspocus/provider';
 import * as encoding from 'lib0/encoding';
 import WebSocket from 'ws';
@@ -20,6 +21,8 @@ import { Issuer } from '../support/tokens.mjs';
 import { Wire } from '../support/wire.mjs';
 import { Person, Y, yjsAddress } from '../support/yjs_people.mjs';
 
+/** The certificate and key from largest_values_tls.test.mjs. */
+const TLS = JSON.parse(process.env.INKMESH_TEST_TLS ?? 'null');
 const KiB = 1024;
 const MiB = 1024 * KiB;
 const INTEGER_MAX = Number.MAX_SAFE_INTEGER;
@@ -57,6 +60,9 @@ before(async () => {
     created.settings.auth = { keys: `[${issuer.yaml}]` };
     created.settings.documents = `[${Array.from({ length: 999 }, (_, i) => `{rooms: r${i}}, `).join('')}{rooms: "*", stateless: true}]`;
     token = created.adminToken = longestToken();
+    if (!TLS) return;
+    created.settings.tls = TLS;
+    for (const node of created.nodes) Object.assign(node, { http: node.http.replace(':', 's:'), ws: node.ws.replace(':', 's:') });
   };
   cluster = await Cluster.start({ prefix: 'n'.repeat(31), prepare });
   assert.equal(token.length, 8_192);
@@ -125,7 +131,7 @@ describe('drawings', () => {
   it('200 people in presence and in the list of connections', async (test) => {
     const channel = channelOf('presence');
     const reader = await connect(test, 1, 'reader', channel);
-    await Promise.all(Array.from({ length: 199 }, (_, i) => connect(test, 0, `c${i}`, channel)));
+    for (let i = 0; i < 199; ++i) await connect(test, 0, `c${i}`, channel); // a handshake has only 3 s
     const { clients } = await until('all are present', async () => {
       const answer = await reader.ask({ type: 'presence', id: 2, channel });
       return answer.total === 200 && answer;
@@ -162,6 +168,21 @@ describe('drawings', () => {
     }
   });
 
+  it('bursts of 2,000 publishes, 100 pings of each kind and 100 mistakes on one connection', async (test) => {
+    const channel = channelOf('burst');
+    const [author, reader] = [await connect(test, 0, 'ann'), await connect(test, 1, 'bob', channel)];
+    for (let op = 1; op <= 2_000; ++op) author.send({ type: 'publish', id: op, channel, op, data: op });
+    for (let i = 0; i < 100; ++i) {
+      author.send({ type: 'ping' });
+      author.socket.ping();
+      author.send({ type: 'subscribe', id: 0, channel: `${channel}:` });
+    }
+    await until('all are answered', () => author.received.length === 2_200 || author.closeCode);
+    const count = (kind) => author.received.filter(({ type, code = type }) => code === kind).length;
+    assert.deepEqual([count('ack'), count('pong'), count('bad_channel'), author.closeCode], [2_000, 100, 100, undefined]);
+    assert.equal((await reader.strokes(channel, 2_000)).at(-1).data, 2_000);
+  });
+
   it('a cursor of 512 KiB in a subscribe, and in a URL beside 16,000 bytes of headers', async (test) => {
     const channel = channelOf('cursor');
     const wire = await connect(test, 1, 'ann');
@@ -174,7 +195,7 @@ describe('drawings', () => {
 
     const query = `${new URLSearchParams({ cursor: JSON.stringify(cursorOf(18_000)) })}`.padEnd(512 * KiB, '+');
     const head = `GET ${pathOf(channel, 'strokes')}? HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nAuthorization: Bearer ${token}\r\nCookie: `;
-    const socket = net.connect(cluster.nodes[2].port, '127.0.0.1');
+    const socket = (TLS ? tls : net).connect(cluster.nodes[2].port, '127.0.0.1');
     await once(socket, 'connect');
     socket.write(`${head.padEnd(16_000 - 4, 'x').replace(' HTTP', `${query} HTTP`)}\r\n\r\n`);
     const [status, body] = (await textOf(socket)).split('\r\n\r\n');
@@ -298,6 +319,18 @@ describe('documents in rooms with names of 1,000 bytes', () => {
       await until('the state arrives', () => isShown(person));
     }
     assert.ok(people.every(isShown));
+  });
+
+  it('a handshake of 16,000 bytes, with the token in its URL', async (test) => {
+    const head = [`GET /yjs/${encodeURIComponent(roomOf('cookie'))}?token=${token} HTTP/1.1`, 'Host: localhost', 'Connection: Upgrade',
+      'Upgrade: websocket', 'Sec-WebSocket-Version: 13', `Sec-WebSocket-Key: ${randomBytes(16).toString('base64')}`,
+      'Sec-WebSocket-Extensions: permessage-deflate', 'Cookie: '].join('\r\n');
+    for (const [bytes, expected] of [[16_000, /^HTTP\/1.1 101 .*permessage-deflate/s], [16_001, /^HTTP\/1.1 431 /]]) {
+      const socket = (TLS ? tls : net).connect(cluster.nodes[0].port, '127.0.0.1');
+      test.after(() => socket.destroy());
+      socket.write(`${head.padEnd(bytes - 4, 'x')}\r\n\r\n`);
+      assert.match(String(await once(socket, 'data')), expected);
+    }
   });
 
   it('a frame of 64 messages', async (test) => {

@@ -9,14 +9,15 @@ import { completeHistory, deleteChannel } from '../support/waits.mjs';
 
 /** Asks a node for all pages of a channel with removed strokes. */
 async function historyOf(node, channel) {
-  const strokes = [];
+  const [strokes, pages] = [[], []];
   for (let cursor = {}; ; ) {
     const query = new URLSearchParams({ removed: '1', cursor: JSON.stringify(cursor) });
     const { status, text } = await httpGet(`${node.http}/channels/${channel}/strokes?${query}`);
     assert.equal(status, 200, text);
     const page = JSON.parse(text);
     strokes.push(...page.strokes);
-    if (!page.more) return { strokes, complete: page.complete };
+    pages.push(page.strokes.length);
+    if (!page.more) return { strokes, pages, complete: page.complete };
     cursor = page.cursor;
   }
 }
@@ -80,6 +81,23 @@ it('every node tells a drawing as it was written, after the strokes were deleted
   }
   await until('a store reports its history', async () =>
     (await Promise.all(cluster.nodes.map((node) => node.status()))).some(({ store }) => store.history_strokes > 0));
+});
+
+it('a page has up to 2,000 strokes, kept and removed, and the next page has the rest', async (test) => {
+  const channel = 'drawing_pages';
+  const second = new Client({ urls: cluster.urls.slice(1), name: 'second', silenceMs: PATIENCE_MS });
+  test.after(() => second.close());
+  const acks = await Promise.all(range(1, 2_001).map((i) => (i <= 1_001 ? author : second).publish(channel, { i })));
+  await author.publish(channel, undefined, removesOf(acks.slice(0, 1_001)));
+  for (const node of cluster.nodes) {
+    await compacted(node, channel, range(1_002, 2_001));
+    const { strokes, pages } = await until(`${node.id} has the complete history`, async () => {
+      const history = await historyOf(node, channel);
+      return history.complete && history;
+    });
+    assert.deepEqual(dataOf(strokes), range(1, 2_001), node.id);
+    assert.ok(pages.every((length) => length <= 2_000), `${pages}`);
+  }
 });
 
 it('a home that has lost its disk, and one that was away, tell it as well', async () => {
