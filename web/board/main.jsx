@@ -1,10 +1,11 @@
 // The board that every node serves at `/`: Excalidraw with the hook of inkmesh-excalidraw.
 import { get, set } from 'idb-keyval';
-import { useEffect, useRef, useState, useSyncExternalStore } from 'react';
+import { useEffect, useReducer, useRef, useState, useSyncExternalStore } from 'react';
 import { createRoot } from 'react-dom/client';
 import { Excalidraw, Footer, MainMenu, WelcomeScreen } from '@excalidraw/excalidraw';
-import { addressOf, atNode, homeAddress, newName, pageAddress, readAddress, showAddress } from '../common/address.js';
+import { addressOf, homeAddress, newName, pageAddress, readAddress, showAddress } from '../common/address.js';
 import { Frame } from '../common/frame.js';
+import { Reachable } from '../common/reachable.js';
 import { language, loadTexts } from '../common/texts.js';
 import { chooseTheme, currentTheme, watchTheme } from '../common/theme.js';
 import { isPersonal, readClaims, readToken } from '../common/token.js';
@@ -36,19 +37,16 @@ if (navigator.standalone !== undefined) document.querySelector('[name=viewport]'
 
 /** The WebSocket address of the node to which the board is connected. */
 let connected;
-/** The page's own node may be gone, so links lead to that one. */
-const reachable = (href) => atNode(href, home, connected);
+const links = new Reachable(() => connected);
+const reachable = (href) => links.link(href);
 const linkWith = (shared, element) => addressOf(reachable(pageAddress().href), address.board, shared, element);
 
 let wasPartMissing = false;
 addEventListener('part_missing', () => (wasPartMissing = true));
 const texts = await loadTexts();
 const kind = encryption ? 'encrypted' : 'board';
-const frame = new Frame(
-  texts,
-  { kind, name: address.board, token, key: encryption?.layer?.key, stay: address.stay },
-  linkWith,
-);
+const place = { kind, name: address.board, token, key: encryption?.layer?.key, stay: address.stay };
+const frame = new Frame(texts, place, linkWith);
 document.body.prepend(frame.header.element);
 
 function readAddressOrExplain() {
@@ -120,6 +118,8 @@ function Board({ replace, layer }) {
     window.inkmesh = { client, state, excalidraw }; // for tests, see web/README.md
   }, [client, state, excalidraw]);
 
+  const [, showLinks] = useReducer((times) => times + 1, 0);
+  links.changed = showLinks;
   connected = isLive ? client.state.url : undefined;
   const readOnly = props.viewModeEnabled === true;
   useFrame({ drawing, excalidraw, state, readOnly, error });
@@ -140,14 +140,15 @@ function Board({ replace, layer }) {
             api.current = given;
             setExcalidraw(given);
             props.excalidrawAPI(given);
-            keepView(given, address.board);
+            keepView(given, place);
             drawByKeyboard(given);
           }}
           initialData={async () => {
             await props.initialData();
             const before = api.current.getAppState();
             // The person may have chosen a tool while the board was opening.
-            const appState = { ...recallView(address.board, before), activeTool: before.activeTool };
+            // The editor would keep its first `name` for saved files. With an empty one it follows the property.
+            const appState = { ...recallView(place, before), activeTool: before.activeTool, name: '' };
             return { appState, libraryItems: loadLibrary() };
           }}
           generateLinkForSelection={(element) => linkWith(isPersonal(claims) ? undefined : token, element)}
@@ -156,7 +157,7 @@ function Board({ replace, layer }) {
           }
           theme={theme}
           langCode={language}
-          name={frame.title || address.board}
+          name={frame.fileName}
           autoFocus
           handleKeyboardGlobally
           validateEmbeddable={false}
@@ -258,6 +259,7 @@ function useFrame({ drawing, excalidraw, state, readOnly, error }) {
   useEffect(() => {
     if (!drawing) return;
     frame.follow(drawing);
+    setTitle(frame.title);
     frame.on('rename', setTitle);
     drawing.on('changed', () => setTitle(frame.title));
     drawing.subscription.on('live', ({ complete }) => setIsComplete(complete));

@@ -15,12 +15,22 @@ export async function previewOf(api, withWords) {
   if (all.length === 0) return {};
   const bySize = [...all].sort((a, b) => b.width + b.height - a.width - a.height);
   const largest = new Set(bySize.slice(0, ELEMENTS_MAX));
-  const canvas = await exportToCanvas({
-    elements: all.filter((element) => largest.has(element)),
-    files: api.getFiles(),
-    appState: { exportBackground: false },
-    maxWidthOrHeight: THUMBNAIL_PX,
-  });
+  const shown = all.filter((element) => largest.has(element));
+  const files = api.getFiles();
+  /** @param {typeof shown} elements @returns {Promise<HTMLCanvasElement>} */
+  const paint = (elements) =>
+    exportToCanvas({ elements, files, appState: { exportBackground: false }, maxWidthOrHeight: THUMBNAIL_PX });
+  /** The editor inverts SVG images with the drawing. @param {typeof shown[0]} element */
+  const isPhoto = (element) => element.type === 'image' && files[element.fileId]?.mimeType.includes('svg') === false;
+  const canvas = await paint(shown);
+  let photos;
+  if (shown.some(isPhoto)) {
+    // Invisible elements still count for the size of the picture. A frame would pass its opacity on to its photos.
+    photos = await paint(shown.map((one) => (isPhoto(one) || one.type === 'frame' ? one : { ...one, opacity: 0 })));
+    const context = photos.getContext('2d');
+    context.resetTransform();
+    Object.assign(context, { globalAlpha: 1, globalCompositeOperation: 'source-in' }).drawImage(canvas, 0, 0);
+  }
   const words = withWords ? all.flatMap((element) => (element.type === 'text' ? element.originalText : [])) : [];
-  return { canvas, words: words.join(' ') };
+  return { canvas, photos, words: words.join(' ') };
 }

@@ -1,24 +1,23 @@
 // The person's tools and the part of the board that they see. The browser keeps both for the next visit.
 import { recall, remember } from '../common/memory.js';
+import { lastView, setLastView } from '../common/views.js';
 
 const SAVE_MS = 500;
 const TOOLS = /^(currentItem.*|gridModeEnabled|objectsSnapModeEnabled)$/;
-const PLACE = ['scrollX', 'scrollY', 'zoom'];
 
 /**
- * Excalidraw's `appState` for the beginning. The place is that of the last visited board only. Values that the editor would not
- * survive are left out.
+ * Excalidraw's `appState` for the beginning. Values that the editor would not survive are left out.
  *
- * @param {string} board
+ * @param {import('../boards/entries.js').Place} board
  * @param {object} defaults The `appState` of a new editor.
  */
 export function recallView(board, defaults) {
-  const { tools, place } = recall('view');
+  const { tools } = recall('view');
   const isRight = ([name, value]) =>
     TOOLS.test(name) && (name.endsWith('Arrowhead') || typeof value === typeof defaults[name]);
-  const { scrollX, scrollY, zoom } = (place?.board === board && place.at) || {};
-  const isPlace = [scrollX, scrollY, zoom?.value].every(Number.isFinite);
-  return { ...Object.fromEntries(Object.entries(tools ?? {}).filter(isRight)), ...(isPlace && place.at) };
+  const view = lastView(board);
+  const at = view && { scrollX: view.x, scrollY: view.y, zoom: { value: view.scale } };
+  return { ...Object.fromEntries(Object.entries(tools ?? {}).filter(isRight)), ...at };
 }
 
 /** @param {import('@excalidraw/excalidraw/types').ExcalidrawImperativeAPI} api */
@@ -29,8 +28,9 @@ export function keepView(api, board) {
     timer = undefined;
     const all = Object.entries(api.getAppState());
     const tools = Object.fromEntries(all.filter(([name]) => TOOLS.test(name)));
-    const at = Object.fromEntries(all.filter(([name]) => PLACE.includes(name)));
-    remember('view', { tools, place: { board, at } });
+    remember('view', { tools });
+    const { scrollX: x, scrollY: y, zoom } = api.getAppState();
+    setLastView(board, { x, y, scale: zoom.value });
   };
   api.onChange((_, { isLoading }) => {
     if (!isLoading) timer ??= setTimeout(save, SAVE_MS);

@@ -37,7 +37,9 @@ function previewOf(entry) {
   preview.append(entry.kind === 'text' && entry.words ? element('p', { dir: 'auto' }, entry.words) : icon(entry.kind));
   if (entry.kind === 'text') return preview;
   thumbnailOf(entry).then(
-    (src) => src && preview.replaceChildren(element('img', { src, alt: '', decoding: 'async' })),
+    (layers) =>
+      layers.length > 0 &&
+      preview.replaceChildren(...layers.map((src) => element('img', { src, alt: '', decoding: 'async' }))),
     (error) => console.warn('inkmesh: no thumbnail:', error),
   );
   return preview;
@@ -57,9 +59,9 @@ export function cardOf(entry, texts, buttons = []) {
   const content = [
     previewOf(entry),
     element('bdi', { className: 'heading', title }, title),
-    element('span', { className: 'facts' }, icon(kind), element('span', { className: 'unseen' }, `${label}, `), time),
+    element('span', { className: 'facts' }, icon(kind), label),
+    element('span', { className: 'facts' }, time),
   ];
-  content[2].title = label;
   // The cluster lists encrypted boards, but has no keys.
   const link = kind === 'encrypted' && !key ? element('div') : element('a', { href: linkTo(entry) });
   link.className = 'open';

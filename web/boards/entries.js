@@ -1,5 +1,5 @@
 // The boards, pads and texts that this browser has opened. They are kept in IndexedDB, and never sent anywhere.
-import { createStore, del, get, promisifyRequest, set, values } from 'idb-keyval';
+import { createStore, del, delMany, get, getMany, promisifyRequest, setMany, values } from 'idb-keyval';
 
 /**
  * @typedef {object} Place What a link to a page consists of.
@@ -15,10 +15,12 @@ import { createStore, del, get, promisifyRequest, set, values } from 'idb-keyval
  * @property {number} [changedAt] The last change that this browser has seen, in milliseconds since 1970.
  * @property {boolean} [mayWrite] With the token of the entry. Undefined unless a node accepted it at its last use.
  * @property {boolean} [isPinned]
- * @property {Record<string, boolean>} [unsaved] Of a text, by textDatabase(): the copy has edits that no node has confirmed.
+ * @property {Record<string, boolean>} [unsaved] For each copy of a text, by textDatabase(): it has edits that no node has confirmed.
  *
  * @typedef {Place & Facts & {addedAt: number}} Entry
  */
+
+export const WORDS_LENGTH_MAX = 500;
 
 const ENTRIES = createStore('inkmesh-boards', 'entries');
 /** Apart from the entries, so that a list of thousands is read quickly. */
@@ -30,41 +32,61 @@ export const idOf = ({ kind, name }) => `${kind} ${name}`;
 /** @returns {Promise<Entry[]>} Rejects if the browser keeps nothing. */
 export const allEntries = async () => values(ENTRIES);
 
+/** @param {Place} place @returns {Promise<Entry | undefined>} */
+export const entryOf = async (place) => get(idOf(place), ENTRIES);
+
+/** Asks the browser not to clear the site's storage by itself. It may refuse, and without HTTPS there is no way to ask. */
+export function askForLastingStorage() {
+  navigator.storage?.persist?.().catch((error) => console.warn('inkmesh: no lasting storage:', error));
+}
+
 /**
- * Changes an entry in one transaction, because other tabs do so, too.
+ * Changes entries in one transaction, because other tabs change them, too.
  *
- * @param {Place} place
- * @param {(entry: Entry | undefined) => Entry | undefined} change Returns undefined to leave it as it is.
+ * @template {Place} Given
+ * @param {Given[]} places All different.
+ * @param {(entry: Entry | undefined, place: Given) => Entry | undefined} change Returns undefined to leave an entry as it is.
  * @returns {Promise<void>}
  */
-export async function changeEntry(place, change) {
+export async function changeEntries(places, change) {
   await ENTRIES('readwrite', (store) => {
-    const request = store.get(idOf(place));
-    const changed = promisifyRequest(request).then((entry) => {
-      const next = change(entry);
-      if (next) store.put(next, idOf(place));
-    });
-    return Promise.all([changed, promisifyRequest(store.transaction)]);
+    for (const place of places) {
+      const request = store.get(idOf(place));
+      request.onsuccess = () => {
+        const next = change(request.result, place);
+        if (next) store.put(next, idOf(place));
+      };
+    }
+    return promisifyRequest(store.transaction);
   });
 }
 
+/** @param {Place} place @param {(entry: Entry | undefined) => Entry | undefined} change */
+export const changeEntry = (place, change) => changeEntries([place], change);
+
+/** The keys of a thumbnail's layers: the whole picture, and its photos, which the dark theme must not invert. @param {Place} place */
+const layersOf = (place) => [idOf(place), `photos ${idOf(place)}`];
+
 /** @param {Place} place */
 export async function removeEntry(place) {
-  await Promise.all([del(idOf(place), ENTRIES), del(idOf(place), THUMBNAILS)]);
+  await Promise.all([del(idOf(place), ENTRIES), delMany(layersOf(place), THUMBNAILS)]);
 }
 
-/** @param {Place} place @returns {Promise<string | undefined>} A `data:` URL. */
-export const thumbnailOf = async (place) => get(idOf(place), THUMBNAILS);
+/** @param {Place} place @returns {Promise<string[]>} Its layers as `data:` URLs. None for an empty drawing. */
+export const thumbnailOf = async (place) => (await getMany(layersOf(place), THUMBNAILS)).filter(Boolean);
 
 /**
  * Does nothing if the entry was forgotten meanwhile.
  *
  * @param {Place} place
- * @param {string | undefined} picture A `data:` URL. Undefined for an empty drawing.
+ * @param {string[]} layers As thumbnailOf() returns them.
  */
-export async function keepThumbnail(place, picture) {
-  if (picture && (await get(idOf(place), ENTRIES))) await set(idOf(place), picture, THUMBNAILS);
-  else await del(idOf(place), THUMBNAILS);
+export async function keepThumbnail(place, layers) {
+  if (await entryOf(place))
+    await setMany(
+      layersOf(place).map((key, i) => [key, layers[i] ?? '']),
+      THUMBNAILS,
+    );
 }
 
 /**

@@ -1,8 +1,39 @@
 // The addresses to which the start page leads.
 import { channelOf, homeAddress, newName } from '../common/address.js';
-import { hasExpired, mayWrite, mayWriteRoom, readClaims } from '../common/token.js';
+import { hasExpired, readClaims } from '../common/token.js';
+import { hasRight } from '../excalidraw/rights.js';
 
 const PAGES = { board: '', encrypted: 'encrypted', pad: 'pad', text: 'text' };
+const ROOM_BYTES_MAX = 1_000;
+
+/** Whether a page has an address with exactly this name. @param {{kind: unknown, name: unknown}} place */
+export function isPlace({ kind, name }) {
+  if (typeof kind !== 'string' || !Object.hasOwn(PAGES, kind)) return false;
+  if (typeof name !== 'string' || !name || name !== name.trim() || /\p{Cs}/u.test(name)) return false;
+  if (kind === 'text') return new TextEncoder().encode(name).length <= ROOM_BYTES_MAX;
+  try {
+    return Boolean(channelOf(name, kind === 'encrypted'));
+  } catch {
+    return false; // the name is too long
+  }
+}
+
+/**
+ * The first token that has not expired, and gives one of the rights at a place.
+ *
+ * @param {import('./entries.js').Place} place
+ * @param {string[]} tokens
+ * @param {string[]} [rights]
+ */
+function tokenFor({ kind, name }, tokens, rights = ['write', 'admin']) {
+  const channel = kind === 'text' ? `yjs:${name}` : channelOf(name, kind === 'encrypted');
+  return tokens.find((token) => {
+    const { channels, rooms } = readClaims(token);
+    const allows =
+      hasRight(channels ?? {}, channel, rights) || (kind === 'text' && hasRight(rooms ?? {}, name, rights));
+    return allows && !hasExpired(token);
+  });
+}
 
 /** @param {import('./entries.js').Place} place */
 export function linkTo({ kind, name, token, key, stay }) {
@@ -20,10 +51,23 @@ export function linkTo({ kind, name, token, key, stay }) {
  */
 export function linkToNew(kind, tokens, stay) {
   const name = newName();
-  const allows = (/** @type {ReturnType<typeof readClaims>} */ claims) =>
-    kind === 'text' ? mayWriteRoom(claims, name) : mayWrite(claims, channelOf(name, kind === 'encrypted'));
-  const token = tokens.find((one) => allows(readClaims(one)) && !hasExpired(one));
+  const token = tokenFor({ kind, name }, tokens);
   if (kind !== 'encrypted') return linkTo({ kind, name, token, stay });
   // That page chooses its name and key itself.
   return `${homeAddress()}encrypted${stay ? '?stay=1' : ''}#new=empty${token ? `&token=${token}` : ''}`;
+}
+
+/**
+ * The address for a typed name, with the best token. The name of a board also finds an encrypted board of the list.
+ *
+ * @param {import('./entries.js').Place} place
+ * @param {import('./entries.js').Entry[]} entries
+ * @param {string[]} tokens
+ */
+export function linkToNamed(place, entries, tokens) {
+  const listed = (/** @type {string} */ kind) =>
+    entries.find((entry) => entry.kind === kind && entry.name === place.name);
+  const found = listed(place.kind) || (place.kind === 'board' && listed('encrypted')) || place;
+  const candidates = [found.token, ...tokens].filter(Boolean);
+  return linkTo({ ...found, token: tokenFor(found, candidates) ?? tokenFor(found, candidates, ['read']) });
 }

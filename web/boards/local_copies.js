@@ -3,6 +3,7 @@
 import { promisifyRequest } from 'idb-keyval';
 import { channelOf } from '../common/address.js';
 import { recall, remember } from '../common/memory.js';
+import { setLastView } from '../common/views.js';
 import { textDatabase } from './entries.js';
 
 /** @typedef {import('./entries.js').Entry} Entry */
@@ -14,7 +15,26 @@ const STORES = [
   { database: 'inkmesh-images', store: 'unsent', isUnsaved: true, channel: ([channel]) => channel },
 ];
 
-const databaseNames = async () => (await indexedDB.databases()).map(({ name }) => name);
+/** @param {string} name @returns {Promise<IDBDatabase | undefined>} Undefined if the database does not exist. */
+function openExisting(name) {
+  const request = indexedDB.open(name);
+  request.onupgradeneeded = () => request.transaction.abort(); // it would be created without its stores
+  return new Promise((resolve, reject) => {
+    request.onsuccess = () => resolve(request.result);
+    request.onerror = (event) => {
+      event.preventDefault();
+      if (request.error.name === 'AbortError') resolve(undefined);
+      else reject(request.error);
+    };
+  });
+}
+
+/** The names of a text's copies. Firefox 115 cannot list databases, so the entry names them, too. @param {Entry} entry */
+async function textDatabases({ name, unsaved }) {
+  const listed = ((await indexedDB.databases?.()) ?? []).map((database) => database.name);
+  const all = new Set([textDatabase(name), ...Object.keys(unsaved ?? {}), ...listed]);
+  return [...all].filter((database) => database.startsWith(textDatabase(name)));
+}
 
 /** @param {Entry} entry Of a board or pad. */
 const channelOfEntry = ({ kind, name }) => channelOf(name, kind === 'encrypted');
@@ -24,9 +44,9 @@ const channelOfEntry = ({ kind, name }) => channelOf(name, kind === 'encrypted')
  * @param {(channel: string, cursor: IDBCursorWithValue) => void} visit Is called for each record.
  */
 async function forRecords(stores, visit) {
-  const existing = await databaseNames(); // to open another one would create it without its stores
-  for (const { database, store, channel } of stores.filter((one) => existing.includes(one.database))) {
-    const connection = await promisifyRequest(indexedDB.open(database));
+  for (const { database, store, channel } of stores) {
+    const connection = await openExisting(database);
+    if (!connection) continue;
     try {
       const transaction = connection.transaction(store, 'readwrite');
       const request = transaction.objectStore(store).openCursor();
@@ -57,13 +77,14 @@ export async function findUnsaved() {
  * @param {Entry} entry
  */
 export async function removeCopies(entry) {
+  setLastView(entry, undefined);
   if (entry.kind === 'text') {
-    const names = (await databaseNames()).filter((name) => name.startsWith(textDatabase(entry.name)));
+    const names = await textDatabases(entry);
     await Promise.all(names.map((name) => promisifyRequest(indexedDB.deleteDatabase(name))));
     return;
   }
   const wanted = channelOfEntry(entry);
   await forRecords(STORES, (channel, cursor) => channel === wanted && cursor.delete());
-  const { tools, place } = recall('view');
+  const { tools, place } = recall('view'); // release 0.3.0 kept the last view here
   if (place?.board === entry.name) remember('view', { tools });
 }

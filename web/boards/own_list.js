@@ -2,6 +2,7 @@
 import { element, iconButton, setText } from '../common/dom.js';
 import { readToken } from '../common/token.js';
 import { cardOf, headingOf } from './cards.js';
+import { confirmAction } from './dialog.js';
 import { allEntries, changeEntry, idOf, removeEntry } from './entries.js';
 import { findUnsaved, removeCopies } from './local_copies.js';
 import { Search } from './search.js';
@@ -84,14 +85,18 @@ export class OwnList {
   #cardOf(entry) {
     const texts = this.#texts;
     /** @param {'pin' | 'forget'} name @param {() => Promise<void>} action */
-    const button = (name, action) =>
-      iconButton(name, texts[name], {
-        ariaLabel: `${texts[name]}: ${headingOf(entry, texts)}`,
-        onclick: () => action().catch((error) => setText(this.#note, `${texts[name]}: ${error.message}`)),
-      });
-    const pin = button('pin', () => this.#pin(entry));
-    pin.ariaPressed = String(entry.isPinned === true);
-    const card = cardOf(entry, texts, [pin, button('forget', () => this.#forget(entry))]);
+    const acting = (name, action) => ({
+      ariaLabel: `${texts[name]}: ${headingOf(entry, texts)}`,
+      onclick: () => action().catch((error) => setText(this.#note, `${texts[name]}: ${error.message}`)),
+    });
+    const ariaPressed = String(entry.isPinned === true);
+    const pin = iconButton('pin', texts.pin, { ariaPressed, ...acting('pin', () => this.#pin(entry)) });
+    const forget = {
+      className: 'control',
+      title: texts.forgetQuestion,
+      ...acting('forget', () => this.#forget(entry)),
+    };
+    const card = cardOf(entry, texts, [pin, element('button', forget, texts.forget)]);
     if (this.#isUnsaved(entry))
       card.querySelector('time').replaceWith(element('span', { className: 'warning' }, texts.notSaved));
     return card;
@@ -125,27 +130,13 @@ export class OwnList {
   #confirm(entry, isUnsaved) {
     const texts = this.#texts;
     const warnings = [isUnsaved && texts.forgetUnsaved, entry.key && texts.forgetKey].filter(Boolean);
-    const form = element(
-      'form',
-      { method: 'dialog' },
-      element('button', { className: 'control', autofocus: true }, texts.cancel),
-      element('button', { className: 'control danger', value: 'forget' }, texts.forget),
-    );
-    const dialog = element(
-      'dialog',
-      { className: 'panel', ariaLabel: texts.forget },
-      element('h2', {}, `${texts.forget}: `, element('bdi', {}, headingOf(entry, texts))),
-      element('p', {}, texts.forgetQuestion),
-      ...warnings.map((warning) => element('p', { className: 'warning', role: 'alert' }, warning)),
-      form,
-    );
-    document.body.append(dialog);
-    dialog.showModal();
-    return new Promise((resolve) => {
-      dialog.addEventListener('close', () => {
-        dialog.remove();
-        resolve(dialog.returnValue === 'forget');
-      });
+    const subject = headingOf(entry, texts);
+    return confirmAction(texts, {
+      action: texts.forget,
+      subject,
+      text: texts.forgetQuestion,
+      warnings,
+      tone: 'danger',
     });
   }
 }

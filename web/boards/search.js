@@ -9,13 +9,16 @@ const fold = (text) => text.normalize('NFKD').replace(/\p{M}/gu, '').toUpperCase
 /** @param {Entry} entry In milliseconds since 1970. */
 export const timeOf = ({ changedAt, addedAt }) => changedAt ?? addedAt;
 
+/** "New" was tried and left. The entry stays, because its link may have been shared. @param {Entry} entry */
+const isBlank = ({ name, title, words, changedAt }) => isGenerated(name) && !title && !words && !changedAt;
+
 export class Search {
   #indexed;
 
   /** @param {Entry[]} entries */
   constructor(entries) {
-    const pinned = (/** @type {Entry} */ { isPinned }) => (isPinned ? 1 : 0);
-    const sorted = [...entries].sort((a, b) => pinned(b) - pinned(a) || timeOf(b) - timeOf(a));
+    const rank = (/** @type {Entry} */ entry) => (entry.isPinned ? 2 : Number(!isBlank(entry)));
+    const sorted = [...entries].sort((a, b) => rank(b) - rank(a) || timeOf(b) - timeOf(a));
     this.#indexed = sorted.map((entry) => {
       const { title = '', name, words = '' } = entry;
       const heading = fold(`${title} ${isGenerated(name) ? '' : name}`);
@@ -24,8 +27,8 @@ export class Search {
   }
 
   /**
-   * The entries that have all words of the query: pinned ones first, then by their last change. Those with the words in their title
-   * or name come before those with the words in their content.
+   * The entries that have all words of the query: pinned ones first, blank ones last, otherwise by their last change. Those with
+   * the words in their title or name come before those with the words in their content.
    *
    * @param {string} query
    * @returns {Entry[]}

@@ -1,16 +1,15 @@
 // Keeps the start page's entry for an open board, pad or text up to date.
 import { hasExpired, readClaims } from '../common/token.js';
-import { changeEntry, keepThumbnail, removeEntry } from './entries.js';
+import { WORDS_LENGTH_MAX, askForLastingStorage, changeEntry, keepThumbnail, removeEntry } from './entries.js';
 
 /** The longest side of a thumbnail, in pixels. */
 export const THUMBNAIL_PX = 400;
-const WORDS_LENGTH_MAX = 500;
 const PREVIEW_MS = 700; // after a change. A tab that is closed has no time for it
 const PREVIEW_SHARE = 50; // painting takes time from the person who draws, so the next one is so many times later
 
 /**
  * @typedef {import('./entries.js').Entry} Entry
- * @typedef {{canvas?: HTMLCanvasElement, words?: string}} Preview
+ * @typedef {{canvas?: HTMLCanvasElement, photos?: HTMLCanvasElement, words?: string}} Preview `photos`: the parts of `canvas` that show photos.
  */
 
 /**
@@ -71,7 +70,10 @@ export class Visit {
     this.#isShut = false;
     const { token, stay } = this.#place;
     this.#change((entry) => (hasBetterToken(entry, token, mayWrite) ? entry : { ...entry, token, stay, mayWrite }));
-    if (isFirst) this.changed(0);
+    if (!isFirst) return;
+    this.changed(0);
+    // Not at each visit, because Firefox asks the person.
+    void this.before.then((entry) => entry ?? askForLastingStorage());
   }
 
   /** The link does not open the drawing. A link that never has leaves no entry, and does not spoil that of a better one. */
@@ -123,12 +125,12 @@ export class Visit {
     if (at === 0 && this.#noted.mayWrite === undefined) return this.#writing;
     return this.#write(async () => {
       const began = performance.now();
-      const { canvas, words = '' } = await this.preview();
-      const picture = canvas?.toDataURL('image/webp', 0.7);
+      const { canvas, photos, words = '' } = await this.preview();
+      const layers = [canvas, photos].filter(Boolean).map((layer) => layer.toDataURL('image/webp', 0.7));
       this.#previewMs = Math.min(Math.max(PREVIEW_MS, PREVIEW_SHARE * (performance.now() - began)), 30_000);
       const line = words.replace(/\s+/g, ' ').trim().slice(0, WORDS_LENGTH_MAX);
       await changeEntry(this.#place, (entry) => entry && { ...entry, words: line });
-      await keepThumbnail(this.#place, picture);
+      await keepThumbnail(this.#place, layers);
     });
   }
 

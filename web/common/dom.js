@@ -7,13 +7,14 @@ export const ICONS = {
   close: 'M6 6l12 12M18 6L6 18',
   copy: 'M9 9h11v11H9zM5 15H4V4h11v1',
   encrypted: 'M5 11h14v9H5zM8 11V8a4 4 0 0 1 8 0v3',
-  forget: 'M8 8l8 8M16 8l-8 8M21 12a9 9 0 1 1-18 0 9 9 0 0 1 18 0',
   history: 'M4 12a8 8 0 1 0 2.5-5.8L4 8.5M4 4v4.5h4.5M12 8v4.5l3 2',
+  load: 'M3 19V5h6l2 3h10v11zM12 16v-5M9.5 13l2.5-2.5 2.5 2.5',
   new: 'M12 5v14M5 12h14',
   pad: 'M4 20l1-5L16 4q1.5-1.5 3 0l1 1q1.5 1.5 0 3L9 19zM14 6l4 4',
   pause: 'M8 5v14M16 5v14',
   pin: 'M9 4h6v6l3 4H6l3-4zM12 14v7',
   play: 'M8 5l11 7-11 7z',
+  save: 'M12 4v11M8 11l4 4 4-4M5 20h14',
   share: 'M12 15V4M8 8l4-4 4 4M6 12H5v8h14v-8h-1',
   text: 'M6 3h8l4 4v14H6zM9 12h6M9 16h6',
 };
@@ -26,7 +27,12 @@ export const ICONS = {
  * @returns {HTMLElementTagNameMap[Tag]}
  */
 export function element(tag, properties = {}, ...children) {
-  const made = Object.assign(document.createElement(tag), properties);
+  const made = document.createElement(tag);
+  for (const [name, value] of Object.entries(properties)) {
+    // Firefox 115 has these only as attributes.
+    if (/^(role$|aria)/.test(name)) made.setAttribute(name.replace('aria', 'aria-').toLowerCase(), value);
+    else made[name] = value;
+  }
   made.append(...children);
   return made;
 }
@@ -36,7 +42,7 @@ export function icon(name) {
   const [svg, path] = ['svg', 'path'].map((tag) => document.createElementNS('http://www.w3.org/2000/svg', tag));
   svg.setAttribute('viewBox', '0 0 24 24');
   svg.setAttribute('class', 'icon');
-  svg.ariaHidden = 'true';
+  svg.setAttribute('aria-hidden', 'true');
   path.setAttribute('d', ICONS[name]);
   svg.append(path);
   return svg;

@@ -2,16 +2,19 @@
 import { Visit } from '../boards/visit.js';
 import { Emitter } from '../client/emitter.js';
 import { homeAddress, isGenerated } from './address.js';
+import { fileNameOf } from './files.js';
 import { Header } from './header.js';
 import { useShortcutKeys } from './keys.js';
+import { rightsInWords } from './link_words.js';
 import { ownLook, renameSelf } from './look.js';
 import { describe } from './mark.js';
 import { keepForOffline } from './offline.js';
 import { PeoplePanel } from './people_panel.js';
 import { SharePanel } from './share_panel.js';
+import { language } from './texts.js';
 import './theme.js';
 import { DrawingTitle, cleanTitle } from './title.js';
-import { isPersonal, readClaims, wideRights } from './token.js';
+import { isPersonal, readClaims } from './token.js';
 
 const SLOW_MS = 5_000; // then the mark tells how many changes wait
 const LEAVE_MS = 500; // how long the way to the start page waits for the last thumbnail
@@ -27,12 +30,16 @@ const LEAVE_MS = 500; // how long the way to the start page waits for the last t
 export class Frame {
   header;
   people;
+  share;
   visit;
   /** This person's name and colour. */
   look;
   /** Empty if there is none. */
   title = '';
   #texts;
+  #placeholder;
+  /** Undefined until a node has accepted the link. @type {boolean | undefined} */
+  #mayWrite;
   #events = new Emitter();
   /** @type {[import('./mark.js').PageState, Error | undefined]} */
   #shown;
@@ -61,16 +68,18 @@ export class Frame {
       goTo: (person) => this.#events.emit('goTo', person),
     });
     const isEncrypted = kind === 'encrypted';
-    const allows = `${isEncrypted ? texts.encryptedDetail : texts.share} ${wideRights(claims).length > 0 ? texts.shareWide : ''}`;
-    const share = isPersonal(claims)
-      ? new SharePanel(texts, () => linkWith(), texts.sharePersonal)
-      : new SharePanel(texts, () => linkWith(token), allows);
+    this.share = new SharePanel(texts, {
+      link: () => linkWith(isPersonal(claims) ? undefined : token),
+      explain: () => rightsInWords(claims, this.#mayWrite, texts, language) + (isEncrypted ? ` ${texts.onlyKey}` : ''),
+      name: isEncrypted || token ? undefined : name,
+    });
+    this.#placeholder = isGenerated(name) ? texts.untitled : cleanTitle(name);
     this.header = new Header(texts, {
       home: `${homeAddress()}boards${stay ? '?stay=1' : ''}${token ? `#token=${token}` : ''}`,
-      placeholder: isGenerated(name) ? texts.untitled : cleanTitle(name),
-      isEncrypted,
+      placeholder: this.#placeholder,
+      kind,
       people: this.people,
-      share,
+      share: this.share,
       rename: (title) => this.rename(title),
       done: () => this.#events.emit('done'),
     });
@@ -88,6 +97,11 @@ export class Frame {
    */
   on(name, listener) {
     return this.#events.on(name, listener);
+  }
+
+  /** The name of saved files, without an extension. */
+  get fileName() {
+    return fileNameOf(this.title || this.#placeholder);
   }
 
   /** Asks the page to store another title. @param {string} title */
@@ -113,6 +127,7 @@ export class Frame {
     const { connection, readOnly } = state;
     const isShut = Boolean(error) || connection === 'refused' || connection === 'deleted';
     const isLive = !isShut && connection === 'live';
+    if (isLive && !state.error) this.#mayWrite = !readOnly;
     this.header.showState(describe(state, this.#texts, error, this.#isSlow), { isShut, isLive, readOnly });
     if (connection === 'deleted') this.visit.deleted();
     else if (isShut) this.visit.refused();

@@ -1,5 +1,6 @@
 // The header of board, pad and text: the way to the start page, the title, whether changes are saved, the people, and sharing.
 import { element, icon, setText } from './dom.js';
+import { isComposing } from './keys.js';
 import { direction, language } from './texts.js';
 import { TITLE_LENGTH_MAX } from './title.js';
 
@@ -25,17 +26,21 @@ export class Header {
    * @param {object} options
    * @param {string} options.home The address of the start page.
    * @param {string} options.placeholder Stands for a missing title.
-   * @param {boolean} options.isEncrypted
+   * @param {import('../boards/entries.js').Place['kind']} options.kind
    * @param {import('./people_panel.js').PeoplePanel} options.people
    * @param {import('./share_panel.js').SharePanel} options.share
    * @param {(title: string) => void} options.rename
    * @param {() => void} options.done The person has finished with the title, and wants to go on in the editor.
    */
-  constructor(texts, { home, placeholder, isEncrypted, people, share, rename, done }) {
+  constructor(texts, { home, placeholder, kind, people, share, rename, done }) {
     this.#people = people;
     this.#share = share;
-    const label = { title: texts.boards, ariaLabel: texts.boards };
-    this.home = element('a', { className: 'control', href: home, ...label }, icon('boards'));
+    this.home = element(
+      'a',
+      { className: 'control home', href: home },
+      icon('boards'),
+      element('span', {}, texts.boards),
+    );
     const input = element('input', { id: 'title', type: 'text', dir: 'auto', ariaLabel: texts.title, placeholder });
     this.#input = Object.assign(input, { maxLength: TITLE_LENGTH_MAX, readOnly: true, autocomplete: 'off' });
     const finish = () => {
@@ -49,7 +54,7 @@ export class Header {
     input.addEventListener('blur', finish);
     document.addEventListener('visibilitychange', () => document.hidden && finish());
     input.addEventListener('keydown', (event) => {
-      if (event.isComposing || !['Enter', 'Escape'].includes(event.key)) return;
+      if (isComposing(event) || !['Enter', 'Escape'].includes(event.key)) return;
       event.preventDefault();
       if (event.key === 'Escape') this.#isEdited = false;
       input.blur();
@@ -63,10 +68,19 @@ export class Header {
     for (const type of KEYBOARD_EVENTS) this.element.addEventListener(type, keep);
 
     const state = element('p', { className: 'state' }, this.#mark, this.#detail);
-    const lock = { className: 'lock', title: texts.encryptedDetail };
-    if (isEncrypted) state.prepend(element('span', lock, icon('encrypted'), texts.encrypted));
+    const about = { className: 'kind', title: kind === 'encrypted' ? texts.encryptedDetail : texts[kind] };
+    state.prepend(element('span', about, icon(kind), element('span', {}, texts[kind])));
     const name = element('div', { className: 'name' }, this.#heading, element('label', {}, input, icon('pad')), state);
-    this.element.append(this.home, name, this.actions, people.button, people.panel, share.button, share.panel);
+    this.element.append(
+      this.home,
+      name,
+      this.actions,
+      people.question,
+      people.button,
+      people.panel,
+      share.button,
+      share.panel,
+    );
     this.showTitle('');
   }
 
@@ -75,6 +89,7 @@ export class Header {
     this.#title = title;
     if (!this.#isEdited && this.#input.value !== title) this.#input.value = title;
     const shown = title || this.#input.placeholder;
+    this.#input.size = Math.max(shown.length, 12); // for browsers without `field-sizing`
     setText(this.#heading, shown);
     document.title = `${shown} · inkmesh`;
   }
@@ -85,12 +100,13 @@ export class Header {
    */
   showState({ tone, text, detail = '', advice = detail }, { isShut, isLive, readOnly }) {
     this.#mark.dataset.tone = tone;
-    this.#mark.ariaLive = tone === 'bad' ? 'polite' : 'off';
+    this.#mark.setAttribute('aria-live', tone === 'bad' ? 'polite' : 'off');
     this.#mark.title = this.#detail.title = detail;
     setText(this.#mark, text);
     setText(this.#detail, advice);
     this.#input.readOnly = isShut || readOnly;
     this.#share.button.hidden = isShut;
     this.#people.button.hidden = !isLive;
+    this.element.classList.toggle('live', isLive);
   }
 }

@@ -30,3 +30,6 @@ export function useShortcutKeys() {
   addEventListener('keydown', translate, true);
   addEventListener('keyup', translate, true);
 }
+
+/** Whether a key belongs to an input method. Safari ends the composition before it reports the last key. @param {KeyboardEvent} event */
+export const isComposing = (event) => event.isComposing || event.keyCode === 229;

@@ -56,11 +56,24 @@ export function renameSelf(wanted, claims) {
   return { name: cleanName(name), color: colorOf({ name, color: claims.color }) };
 }
 
+/** Whether a name is one that renameSelf() gives to people who have chosen none. @param {string} name */
+export const isMadeUp = (name) => FIRST.some((first) => SECOND.some((second) => name === `${first} ${second}`));
+
+/** Whether black letters are easier to read on a colour than white ones. @param {string} color `#rrggbb` */
+export function isLight(color) {
+  const [red, green, blue] = [1, 3, 5].map((at) => (parseInt(color.slice(at, at + 2), 16) / 255) ** 2.2);
+  return 0.2126 * red + 0.7152 * green + 0.0722 * blue > 0.18;
+}
+
 /** One or two letters for an avatar, in any script. */
 export function initials(name) {
   const words = name.split(/\s+/u).filter(Boolean);
   const letters = words.length > 1 ? [words[0], words[words.length - 1]] : words;
-  const firstOf = (word) => new Intl.Segmenter().segment(word)[Symbol.iterator]().next().value.segment;
+  // Firefox 115 has no Segmenter. The pattern keeps flags, accents and joined emoji whole.
+  const firstOf = (word) =>
+    Intl.Segmenter
+      ? [...new Intl.Segmenter().segment(word)][0].segment
+      : /\p{RI}{2}|.(\p{M}|\p{EMod}|\u200d.)*/u.exec(word)[0];
   return letters.map((word) => firstOf(word).toLocaleUpperCase()).join('');
 }
 

@@ -33,7 +33,7 @@ export function describe(state, texts, error, isSlow) {
   if (readOnly) return { tone: 'good', text: texts.viewOnly };
   if (waiting > 0 && isSlow) return { tone: 'busy', text: count(texts.waiting, waiting), ...withReason(texts.goOn) };
   if (waiting > 0) return { tone: 'busy', text: texts.saving };
-  return { tone: 'good', text: copies === undefined ? texts.savedAll : count(texts.saved, copies) };
+  return { tone: 'good', text: texts.savedAll, detail: copies ? count(texts.saved, copies) : '', advice: '' };
 }
 
 /** @param {string | string[]} text Some languages have one for the number 1 and one for the others. */

@@ -1,7 +1,8 @@
 // The part of the header that shows who is present, and lets a person choose a name.
 import { element } from './dom.js';
-import { colorOf, initials } from './look.js';
+import { colorOf, initials, isLight, isMadeUp } from './look.js';
 import { count } from './mark.js';
+import { Popup } from './popup.js';
 
 const AVATARS_MAX = 3;
 
@@ -15,14 +16,17 @@ const AVATARS_MAX = 3;
 
 /** @param {string} letters A style shows them: as text they would have to be part of the button's name. */
 function avatarWith(letters) {
-  const avatar = element('span', { className: 'avatar' });
+  const avatar = element('span', { className: 'avatar', ariaHidden: 'true' });
   avatar.dataset.letters = letters;
   return avatar;
 }
 
 export class PeoplePanel {
   button = element('button', { id: 'avatars', type: 'button', className: 'control', hidden: true });
-  panel = element('section', { id: 'people', className: 'panel', popover: 'auto' });
+  panel = element('section', { id: 'people', className: 'panel' });
+  /** Asks for a name until the person has chosen one. It is in the header, so it covers no tool and takes no focus. */
+  question = element('button', { id: 'ask-name', type: 'button', className: 'control', hidden: true });
+  #popup = new Popup(this.button, this.panel);
   #list = element('ul', { id: 'list' });
   #texts;
   #goTo;
@@ -37,10 +41,19 @@ export class PeoplePanel {
   constructor(texts, { name, rename, goTo }) {
     this.#texts = texts;
     this.#goTo = goTo;
-    this.button.popoverTargetElement = this.panel;
     if (name !== undefined) {
       const input = element('input', { id: 'name', type: 'text', dir: 'auto', maxLength: 33, value: name });
-      input.addEventListener('change', () => (input.value = rename(input.value)));
+      input.addEventListener('change', () => {
+        input.value = rename(input.value);
+        this.question.hidden = !isMadeUp(input.value);
+      });
+      this.question.hidden = !isMadeUp(name);
+      this.question.append(texts.askName);
+      this.question.addEventListener('click', () => {
+        this.#popup.open();
+        input.focus();
+        input.select();
+      });
       this.panel.append(element('label', {}, texts.yourName, input));
     }
     this.panel.append(this.#list);
@@ -55,7 +68,7 @@ export class PeoplePanel {
     const rest = (/** @type {number} */ shown) => (total > shown ? [avatarWith(`+${total - shown}`)] : []);
     const few = people.slice(0, total > AVATARS_MAX ? AVATARS_MAX - 1 : AVATARS_MAX);
     this.button.replaceChildren(...few.map((person) => this.#avatarOf(person)), ...rest(few.length));
-    this.button.ariaLabel = this.panel.ariaLabel = count(this.#texts.people, total);
+    for (const part of [this.button, this.panel]) part.setAttribute('aria-label', count(this.#texts.people, total));
     const buttons = () => [...this.#list.querySelectorAll('button')];
     const focused = buttons().find((button) => button === document.activeElement)?.value;
     const rows = [...people.map((person) => this.#rowOf(person)), ...rest(people.length)];
@@ -73,6 +86,7 @@ export class PeoplePanel {
     const title = this.#nameOf(person);
     const avatar = Object.assign(avatarWith(initials(title)), { title });
     avatar.style.setProperty('--person', colorOf(person));
+    if (isLight(colorOf(person))) avatar.style.color = '#000'; // a token may choose any colour
     return avatar;
   }
 
@@ -82,7 +96,7 @@ export class PeoplePanel {
     if (person.isSelf)
       return element('div', { className: 'person' }, ...content, element('small', {}, this.#texts.you));
     const onclick = () => {
-      this.panel.hidePopover();
+      this.#popup.close();
       this.#goTo(person);
     };
     const title = this.#texts.goThere;

@@ -13,8 +13,7 @@ function show(wanted) {
   const choice = wanted === 'light' || wanted === 'dark' ? wanted : 'system';
   const bySystem = system.matches ? 'dark' : 'light';
   theme = { choice, shown: choice === 'system' ? bySystem : choice };
-  const { style, dataset } = document.documentElement;
-  style.colorScheme = dataset.theme = theme.shown;
+  document.documentElement.dataset.theme = theme.shown;
   for (const listener of listeners) listener();
 }
 

@@ -20,11 +20,6 @@ export function mayDelete(claims, channel) {
   return hasRight(claims.channels ?? {}, channel, ['admin']);
 }
 
-/** Whether a token with these claims allows writing in a room of Yjs whose name is also valid in a channel. */
-export function mayWriteRoom(claims, room) {
-  return hasRight(claims.rooms ?? {}, room, ['write', 'admin']) || mayWrite(claims, `yjs:${room}`);
-}
-
 /** Whether a token with these claims allows listing all drawings. */
 export const mayList = (claims) => claims.channels?.['*'] === 'admin';
 

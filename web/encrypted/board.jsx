@@ -36,6 +36,7 @@ export function EncryptedBoard() {
   const { cover, texts, frame, excalidraw, state } = useBoard();
   const { wrongKey, otherKey, sealed, plain } = useSyncExternalStore(reading.subscribe, reading.get);
   const [known, setKnown] = useState(0); // so many unread changes the person has taken note of
+  const [isNew, setIsNew] = useState(encryption?.isNew);
   const isCopied = useRef(false);
   const isOpen = ['live', 'offline'].includes(state.connection);
   useEffect(() => {
@@ -51,6 +52,18 @@ export function EncryptedBoard() {
     );
   }, [isOpen, excalidraw, texts]);
   const unread = sealed + plain;
+  if (isNew && isOpen && unread <= known) {
+    const copy = () => {
+      setIsNew(false);
+      frame.share.popup.open();
+    };
+    return (
+      <p className="notice" role="status">
+        {texts.onlyKey} <button onClick={copy}>{texts.copy}</button>{' '}
+        <button onClick={() => setIsNew(false)}>{texts.close}</button>
+      </p>
+    );
+  }
   return (
     unread > known && (
       <p className="notice" role="alert">

@@ -1,14 +1,18 @@
 // The key of the page's board. `/encrypted` is the page of encrypted boards, and their key stands behind the `#` of its address, which
 // browsers do not send: `/encrypted?board=abc123#key=…`.
-import { newName, pageAddress, showAddress } from '../common/address.js';
+import { entryOf } from '../boards/entries.js';
+import { newName, pageAddress, readAddress, showAddress } from '../common/address.js';
 import { encrypted, newKey } from './index.js';
 
 const PAGE = 'encrypted';
+const KEY_LENGTH = 48;
+const LIST_MS = 5_000; // some browsers never answer
 
 /**
  * @typedef {object} Encryption
  * @property {import('./index.js').EncryptedLayer} [layer] Undefined if there is a problem.
  * @property {'no_crypto' | 'bad_key'} [problem] Why the board cannot be shown.
+ * @property {boolean} [isNew] This visit has made the key.
  * @property {boolean} isCopy The board is new, and gets what the page shows that opened this one.
  */
 
@@ -52,13 +56,27 @@ async function readEncryption() {
   const secrets = new URLSearchParams(location.hash.slice(1));
   const isCopy = secrets.get('new') === 'copy';
   try {
-    if (secrets.has('new')) await nameBoard(secrets);
+    const isNew = secrets.has('new');
+    if (isNew) await nameBoard(secrets);
+    else await completeFromList(secrets).catch((error) => console.warn('inkmesh: the list cannot be read:', error));
     const layer = encrypted(secrets.get('key') ?? '', { unread: report });
     await layer.ready;
-    return { layer, isCopy };
+    return { layer, isNew, isCopy };
   } catch (error) {
     return { problem: error.code, isCopy };
   }
+}
+
+/** Completes a link that has lost its end, if the start page's list has the key. @param {URLSearchParams} secrets */
+async function completeFromList(secrets) {
+  const given = secrets.get('key') ?? '';
+  if (given.length >= KEY_LENGTH) return;
+  const listed = entryOf({ kind: 'encrypted', name: readAddress(location.search, true).board });
+  const entry = await Promise.race([listed, new Promise((resolve) => setTimeout(resolve, LIST_MS))]);
+  if (!entry?.key?.startsWith(given)) return;
+  secrets.set('key', entry.key);
+  if (entry.token && !secrets.has('token')) secrets.set('token', entry.token);
+  showAddress(Object.assign(pageAddress(), { hash: secrets.toString() }));
 }
 
 /** Gives a new board its name and its key, in the page's address. */

@@ -1,5 +1,6 @@
 // The history of a board: an old scene in the same editor, and the bar with the time line below it.
 import { CaptureUpdateAction, Excalidraw, getCommonBounds, getDataURL } from '@excalidraw/excalidraw';
+import { currentTheme, watchTheme } from '../common/theme.js';
 import { createRoot } from 'react-dom/client';
 import { randomClient } from '../client/identity.js';
 import { componentOf } from '../excalidraw/undo.js';
@@ -69,22 +70,25 @@ class BoardHistory extends HistoryPage {
   }
 
   open() {
-    const { language, theme } = this.options;
+    const { language } = this.options;
     const { scrollX, scrollY, zoom, viewBackgroundColor } = this.#api.getAppState();
     const appState = { scrollX, scrollY, zoom, viewBackgroundColor };
     const elements = structuredClone(this.#api.getSceneElements());
-    this.#root.render(
-      <Excalidraw
-        excalidrawAPI={(viewer) => this.#begin(viewer)}
-        initialData={{ appState, elements, files: this.#api.getFiles() }}
-        viewModeEnabled
-        handleKeyboardGlobally={false}
-        theme={theme}
-        langCode={language}
-        validateEmbeddable={false}
-        UIOptions={UI_OPTIONS}
-      />,
-    );
+    const render = () =>
+      this.#root.render(
+        <Excalidraw
+          excalidrawAPI={(viewer) => this.#begin(viewer)}
+          initialData={{ appState, elements, files: this.#api.getFiles() }}
+          viewModeEnabled
+          handleKeyboardGlobally={false}
+          theme={currentTheme().shown}
+          langCode={language}
+          validateEmbeddable={false}
+          UIOptions={UI_OPTIONS}
+        />,
+      );
+    render();
+    this.ends.push(watchTheme(render));
   }
 
   #begin(viewer) {

@@ -4,11 +4,11 @@ import { Icon } from '../board/icon.jsx';
 
 /** The entry "History" of the board's menu. */
 export function HistoryEntry() {
-  const { client, channel, excalidraw: api, frame, texts, language, theme, readOnly } = useBoard();
+  const { client, channel, excalidraw: api, frame, texts, language, readOnly } = useBoard();
   if (!client) return null;
   const show = async () => {
     const { openHistory } = await import('./board.jsx');
-    openHistory({ api, client, channel, title: frame.title, texts, language, theme, readOnly });
+    openHistory({ api, client, channel, title: frame.title, texts, language, readOnly });
   };
   return (
     <MainMenu.Item icon={<Icon name="history" />} onSelect={show}>

@@ -15,7 +15,6 @@ const NEWS_MS = 1_000; // how often changes of others reach an open history
  * @property {string} title Empty if the drawing has none.
  * @property {import('./panel.js').Texts} texts
  * @property {string} language Such as "de-DE".
- * @property {'light' | 'dark'} theme
  * @property {boolean} readOnly The person may only look.
  *
  * What a kind of drawing needs besides.
@@ -53,13 +52,12 @@ export class HistoryPage {
    * @param {KindOptions} kind
    */
   constructor(options, { today, kindOf, prepare }) {
-    const { title, texts, language, theme, readOnly } = options;
+    const { title, texts, language, readOnly } = options;
     this.options = options;
     this.timeline = new Timeline({ prepare });
     this.#kindOf = kindOf;
     this.panel = new Panel({ title, texts, language, colorOf: (person) => this.colorOf(person), readOnly });
     this.#page = element('div', { className: 'history' }, this.panel.heading, this.picture, this.panel.element);
-    this.#page.style.colorScheme = theme;
     this.#page.setAttribute('role', 'dialog');
     this.#page.setAttribute('aria-modal', 'true');
     this.#page.setAttribute('aria-label', texts.history);
@@ -114,8 +112,13 @@ export class HistoryPage {
         signal: this.#end.signal,
       });
       this.#isRead = true;
-      this.panel.note = !complete ? texts.historyIncomplete : this.timeline.forgotten > 0 ? texts.historyForgotten : '';
       this.#update();
+      const hint = this.#steps.length > 1 ? texts.historyHint : '';
+      this.panel.note = !complete
+        ? texts.historyIncomplete
+        : this.timeline.forgotten > 0
+          ? texts.historyForgotten
+          : hint;
       this.panel.focus();
     } catch (error) {
       if (!this.isClosed) this.panel.note = `${texts.cannotOpen}: ${error.message}`;

@@ -242,8 +242,10 @@ export class Panel extends Emitter {
   }
 
   #showStep() {
-    const { slider, when, what } = this.#parts;
+    const { slider, when, what, back } = this.#parts;
     const step = this.#steps[this.chosen];
+    // Today, only what the last step has deleted can come back.
+    back.classList.toggle('offered', this.chosen < this.#steps.length - 1 || step?.counts.removed > 0);
     slider.disabled = this.#steps.length < 2;
     this.#line.mark(this.chosen);
     when.textContent = step ? this.#format.time(step.ts) : '';

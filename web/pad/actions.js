@@ -1,3 +1,4 @@
+import { lastView, setLastView } from '../common/views.js';
 import { around, boxOf } from './ink.js';
 
 const ZOOM = 1.25;
@@ -8,7 +9,7 @@ const REST_MS = 300;
 
 /**
  * Installs the buttons and the keys for changes of the drawing and of the view. The page opens where this tab was before a
- * reload, or with the whole drawing.
+ * reload, or where the person last moved the view to, or with the whole drawing.
  *
  * @param {object} parts
  * @param {import('../client/inkmesh.js').Editor} parts.drawing
@@ -16,8 +17,9 @@ const REST_MS = 300;
  * @param {import('./view.js').View} parts.view
  * @param {import('./tools.js').Tools} parts.tools
  * @param {import('./status.js').Status} parts.status
+ * @param {import('../boards/entries.js').Place} parts.pad
  */
-export function installActions({ drawing, hand, view, tools, status }) {
+export function installActions({ drawing, hand, view, tools, status, pad }) {
   const button = (id) => document.getElementById(id);
   /** While a line is drawn, a change ends it without a trace. */
   const change = (run) => () => {
@@ -73,12 +75,18 @@ export function installActions({ drawing, hand, view, tools, status }) {
   });
 
   addEventListener('pagehide', () => hand.end()); // an unfinished line is kept
-  const opened = history.state ?? overview();
+  const kept = history.state ?? lastView(pad);
+  let opened = kept ?? overview();
   view.set(opened);
-  if (!history.state) drawing.subscription.once('live').then(() => view.place === opened && view.set(overview()));
+  if (!kept) drawing.subscription.once('live').then(() => view.place === opened && view.set((opened = overview())));
+  const keep = () => view.place !== opened && setLastView(pad, view.place);
+  addEventListener('pagehide', keep);
   let timer;
   view.on('changed', () => {
     clearTimeout(timer);
-    timer = setTimeout(() => history.replaceState(view.place, ''), REST_MS);
+    timer = setTimeout(() => {
+      history.replaceState(view.place, '');
+      keep();
+    }, REST_MS);
   });
 }

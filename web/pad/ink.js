@@ -1,5 +1,6 @@
 // A line on the board: its format as a stroke, which README.md describes for other programs, and how it is painted.
 import { getStroke } from 'perfect-freehand';
+import { onDarkPaper } from './dark_ink.js';
 
 /** A longer line becomes several strokes, so that the JSON of each stays below 64 KiB. */
 export const POINTS_MAX = 2_000;
@@ -131,7 +132,7 @@ export function paint(context, ink, { x, y, scale }, dark = false) {
   context.setTransform(scale, 0, 0, scale, (startX - x) * scale, (startY - y) * scale);
   context.globalCompositeOperation = ink.color ? 'source-over' : 'destination-out';
   context.fillStyle = ink.color ?? '#000000';
-  if (dark && ink.color) context.fillStyle = `oklch(from ${ink.color} max(l, 1.15 - l) c h)`;
+  if (dark && ink.color) context.fillStyle = onDarkPaper(ink.color);
   if (ink.width * scale >= THIN_PX) {
     ink.path ??= trace(new Path2D(), outline(ink));
     context.fill(ink.path);

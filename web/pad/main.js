@@ -1,10 +1,10 @@
 // The handwriting pad: a small, complete application of the client library. Read this file first, then ink.js and hand.js.
 import { open } from '../client/inkmesh.js';
-import { addressOf, atNode, homeAddress, pageAddress, readAddress, showAddress } from '../common/address.js';
+import { addressOf, homeAddress, pageAddress, readAddress, showAddress } from '../common/address.js';
 import { iconButton } from '../common/dom.js';
 import { Frame } from '../common/frame.js';
+import { Reachable } from '../common/reachable.js';
 import { language, loadTexts } from '../common/texts.js';
-import { currentTheme } from '../common/theme.js';
 import { mayWrite, readClaims, readToken } from '../common/token.js';
 import { installActions } from './actions.js';
 import { Gone } from './gone.js';
@@ -60,11 +60,11 @@ async function start() {
 
   const texts = await loadTexts();
   const home = homeAddress();
-  const linkWith = (shared) => {
-    const { node, url } = drawing.client.state;
-    return addressOf(atNode(pageAddress().href, home, node && url), board, shared);
-  };
-  const frame = new Frame(texts, { kind: 'pad', name: board, token, stay }, linkWith);
+  let client;
+  const links = new Reachable(() => client?.state.node && client.state.url);
+  const linkWith = (shared) => addressOf(links.link(pageAddress().href), board, shared);
+  const pad = { kind: 'pad', name: board, token, stay };
+  const frame = new Frame(texts, pad, linkWith);
   document.querySelector('main').after(frame.header.element);
   const options = {
     discover: home,
@@ -75,6 +75,7 @@ async function start() {
   };
   const author = () => claims.name ?? frame.look.name;
   const { drawing, gone, prepare, restore } = await openDrawing(channel, options, author);
+  ({ client } = drawing);
 
   const readOnly = token !== undefined && !mayWrite(claims, channel);
   const words = { notice: $('notice'), elsewhere: $('elsewhere'), toast: $('toast') };
@@ -93,7 +94,7 @@ async function start() {
   new Pointers($('stage'), hand, view, (place) => status.mayDraw && live.pointAt(place));
   drawWithKeys($('stage'), $('cross'), hand, view);
   const people = new People($('pointers'), drawing, live, view);
-  installActions({ drawing, hand, view, tools, status });
+  installActions({ drawing, hand, view, tools, status, pad });
 
   frame.follow(drawing);
   frame.visit.preview = () => previewOf(drawing);
@@ -102,10 +103,9 @@ async function start() {
   frame.on('goTo', (person) => people.goTo(person));
   const showHistory = async () => {
     const { openHistory } = await import('./history.js');
-    const theme = currentTheme().shown;
     const inWords = { texts: language === 'en' ? { ...texts, ...LINES } : texts, language };
     openHistory(
-      { client: drawing.client, channel, title: frame.title, ...inWords, theme, readOnly: !status.mayDraw },
+      { client: drawing.client, channel, title: frame.title, ...inWords, readOnly: !status.mayDraw },
       { drawing, view, prepare, restore, say: (text) => status.say(text) },
     );
   };

@@ -1,4 +1,5 @@
 import { recall, remember } from '../common/memory.js';
+import { onDarkPaper } from './dark_ink.js';
 
 /** The radio buttons for the tool, the colour and the width. The last two are kept for the next visit. */
 export class Tools {
@@ -8,12 +9,26 @@ export class Tools {
   constructor(form) {
     this.#buttons = form.elements;
     const { tool, color, width } = this.#buttons;
-    for (const button of color) button.parentElement.style.setProperty('--ink', button.value);
+    for (const {
+      parentElement: { style },
+      value,
+    } of color) {
+      style.setProperty('--ink', value);
+      style.setProperty('--ink-on-dark', onDarkPaper(value));
+    }
     const kept = recall('pen');
     color.value = kept.color ?? color.value;
     width.value = kept.width ?? width.value;
+    // For the styles, because Firefox 115 has no :has().
+    const show = () => {
+      document.body.dataset.tool = tool.value;
+      for (const button of [...tool, ...color, ...width])
+        button.parentElement.classList.toggle('chosen', button.checked);
+    };
+    show();
     form.addEventListener('change', ({ target }) => {
       if (target.name === 'color') tool.value = 'pen';
+      show();
       remember('pen', { color: color.value, width: width.value });
     });
     form.addEventListener('submit', (event) => event.preventDefault());

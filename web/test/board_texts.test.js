@@ -34,8 +34,9 @@ test('the mark tells whether changes are safe', async () => {
     const { tone, text } = describe({ ...live, ...more }, texts, undefined, isSlow);
     return `${tone}: ${text}`;
   };
-  assert.equal(mark({}), 'good: saved on 2 nodes');
-  assert.equal(mark({ copies: 1 }), 'good: saved on 1 node');
+  assert.equal(mark({}), 'good: saved');
+  assert.equal(describe(live, texts).detail, 'saved on 2 nodes');
+  assert.equal(describe({ ...live, copies: 1 }, texts).detail, 'saved on 1 node');
   assert.equal(mark({ copies: undefined }), 'good: saved');
   assert.equal(mark({ isIncomplete: true }), 'busy: parts are missing');
   assert.equal(mark({ waiting: 1 }), 'busy: saving');

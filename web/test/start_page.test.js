@@ -1,13 +1,17 @@
 // The parts of the start page and of the header that need no browser.
 import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { Search } from '../boards/search.js';
 import { boardOf, channelOf, isGenerated, newName } from '../common/address.js';
+import { fileNameOf } from '../common/files.js';
 import { shortcutKey } from '../common/keys.js';
-import { colorOf } from '../common/look.js';
+import { isLocal, rightsInWords } from '../common/link_words.js';
+import { colorOf, initials } from '../common/look.js';
 import { cleanTitle } from '../common/title.js';
 import { isPersonal } from '../common/token.js';
 import { reveal } from '../history/reveal.js';
+import { onDarkPaper } from '../pad/dark_ink.js';
 
 test('a search finds words in any order and case, titles before contents, and pinned and new ones first', () => {
   const entries = [
@@ -89,4 +93,60 @@ test('the history moves the view only for a change that is covered, and then sho
     assert.ok(next.scale <= 1);
     assert.equal(reveal(box, next, free, 0.1), undefined);
   }
+});
+
+test('what was tried and left comes after all work, unless it is pinned', () => {
+  const facts = [{ changedAt: 1 }, { title: 'a' }, { words: 'b' }, { name: 'maths' }, { isPinned: true }, {}];
+  const entries = facts.map((more, addedAt) => ({ name: newName(), addedAt: addedAt + 1, ...more }));
+  assert.deepEqual(
+    new Search(entries).find('').map((entry) => entries.indexOf(entry)),
+    [4, 3, 2, 1, 0, 5],
+  );
+});
+
+test('every title gives a file name that all systems accept', () => {
+  for (const [title, name] of [
+    ['Beds', 'Beds'],
+    ['7b: 1/2 or 3\\4?', '7b 1 2 or 3 4'],
+    ['../.plan v1.2.', 'plan v1.2'],
+    ['Con', 'Con_'],
+    ['nul.txt', 'nul_.txt'],
+    ['Contract', 'Contract'],
+    ['???', 'inkmesh'],
+    [`a${'😀'.repeat(99)}`, `a${'😀'.repeat(49)}`],
+  ])
+    assert.equal(fileNameOf(title), name);
+});
+
+test('Share says what a link allows, and whether other devices can use it', async () => {
+  const texts = JSON.parse(await readFile(new URL('../common/languages/en.json', import.meta.url), 'utf8'));
+  for (const [claims, mayWrite, words] of [
+    [{}, true, /can view and edit\.$/],
+    [{}, undefined, /can join\.$/],
+    [{ channels: { a: 'read' }, exp: 2e9 }, false, /but not edit\. Valid until May 1\d, 2033/],
+    [{ rooms: { a: 'admin' }, exp: 1e99 }, true, /permanent deletion\.$/],
+    [{ channels: { 'a*': 'write' } }, true, /other drawings\.$/],
+    [{ sub: 'ann', exp: 2e9 }, true, /need their own\.$/],
+  ])
+    assert.match(rightsInWords(claims, mayWrite, texts, 'en'), words);
+  for (const host of ['localhost:80', 'a.localhost', '127.0.1.1', '[::1]', '0.0.0.0'])
+    assert.ok(isLocal(`http://${host}/`), host);
+  for (const host of ['192.168.1.127', 'localhost.example', '[fd00::1]']) assert.ok(!isLocal(`http://${host}/`), host);
+});
+
+test('initials are the same without Intl.Segmenter', (t) => {
+  const names = ['ann lee', 'e\u0301va', '👩🏽‍🎨x', '🇩🇪🇫🇷', '王小明', 'किरण'];
+  const [{ Segmenter }, wanted] = [Intl, names.map(initials)];
+  t.after(() => (Intl.Segmenter = Segmenter));
+  Intl.Segmenter = undefined;
+  assert.deepEqual(names.map(initials), wanted);
+});
+
+test('on dark paper, dark ink is light and light ink stays', () => {
+  assert.ok(
+    onDarkPaper('#1c1e26')
+      .match(/\d+/g)
+      .every((part) => part > 200),
+  );
+  assert.equal(onDarkPaper('#f9c80e'), '#f9c80e');
 });

@@ -8,11 +8,14 @@ import StarterKit from '@tiptap/starter-kit';
 import * as Y from 'yjs';
 import { textDatabase } from '../boards/entries.js';
 import { linkTo } from '../boards/links.js';
-import { atNode, homeAddress } from '../common/address.js';
+import { homeAddress } from '../common/address.js';
 import { Frame } from '../common/frame.js';
+import { Popup } from '../common/popup.js';
+import { Reachable } from '../common/reachable.js';
 import { language, loadTexts } from '../common/texts.js';
 import { cleanTitle } from '../common/title.js';
 import { readClaims, readToken } from '../common/token.js';
+import { lastView, setLastView } from '../common/views.js';
 import { download } from './download.js';
 import { showNodes } from './nodes.js';
 import { Route } from './route.js';
@@ -39,9 +42,8 @@ const texts = { ...(await loadTexts()), goOn: language === 'en' ? 'You can go on
 const route = new Route(homeAddress(), stay);
 /** @type {import('../boards/entries.js').Place} */
 const place = { kind: 'text', name: room, token, stay };
-const frame = new Frame(texts, place, (shared) =>
-  atNode(linkTo({ ...place, token: shared }), homeAddress(), route.socket),
-);
+const links = new Reachable(() => route.socket);
+const frame = new Frame(texts, place, (shared) => links.link(linkTo({ ...place, token: shared })));
 document.body.prepend(frame.header.element);
 
 // ---- the document ---------------------------------------------------------------------------------------------------
@@ -67,6 +69,17 @@ const editor = new Editor({
   ],
 });
 
+let isOpen = false;
+/** Puts the cursor into an empty text, and scrolls any other to where the person left it. */
+function showOpened() {
+  isOpen = true;
+  if (editor.isEmpty && editor.isEditable && document.activeElement === document.body) editor.view.focus();
+  if (scrollY === 0) scrollTo(0, lastView(place)?.y ?? 0);
+  const keep = () => setLastView(place, scrollY > 0 ? { x: 0, y: scrollY, scale: 1 } : undefined);
+  addEventListener('pagehide', keep);
+  document.addEventListener('visibilitychange', keep);
+}
+
 const noteUnsaved = (/** @type {boolean} */ isUnsaved) => frame.visit.noteUnsaved(database, isUnsaved);
 // A refused edit would be sent again at each visit, and all later ones depend on it.
 $('discard').textContent = texts.discard;
@@ -82,6 +95,7 @@ watchSaving(provider, { copy, isUnsaved: before?.unsaved?.[database] === true, n
   const isEditable = !state.readOnly && state.connection !== 'refused' && state.connection !== 'deleted';
   if (editor.isEditable !== isEditable) editor.setEditable(isEditable);
   $('formats').hidden = !isEditable;
+  if (!isOpen && state.connection !== 'opening') showOpened();
 });
 
 // ---- the header, and the entry on the start page --------------------------------------------------------------------
@@ -146,14 +160,18 @@ for (const tool of tools) {
   tool.addEventListener('click', formats[tool.dataset.format ?? '']);
 }
 editor.on('transaction', () => {
-  for (const tool of tools) if (tool.ariaPressed) tool.ariaPressed = `${editor.isActive(tool.dataset.format ?? '')}`;
+  for (const tool of tools)
+    if (tool.hasAttribute('aria-pressed'))
+      tool.setAttribute('aria-pressed', `${editor.isActive(tool.dataset.format ?? '')}`);
 });
 
-$('download').title = $('download').ariaLabel = $('files').ariaLabel = texts.download;
+$('download').title = texts.download;
+for (const id of ['download', 'files']) $(id).setAttribute('aria-label', texts.download);
+const files = new Popup($('download'), $('files'));
 for (const button of $('files').querySelectorAll('button')) {
   button.addEventListener('click', () => {
-    $('files').hidePopover();
-    download(editor, frame.title || room, button.value);
+    files.close();
+    download(editor, frame, button.value);
   });
 }
 

@@ -31,7 +31,7 @@ export async function showNodes(place, connected) {
       const id = button.value;
       button.textContent = `${isRunning(id) ? 'Kill' : 'Start'} ${id}`;
       button.dataset.running = `${isRunning(id)}`;
-      button.ariaCurrent = `${id === connected()}`;
+      button.setAttribute('aria-current', `${id === connected()}`);
       button.title = id === connected() ? 'This page is connected to it' : '';
     }
   }

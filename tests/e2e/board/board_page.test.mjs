@@ -96,9 +96,10 @@ it('a name that is too long is cut, and does not keep its person away', async ()
 
 it('opens with nonsense in the memory', async () => {
   const tools = { currentItemOpacity: {}, currentItemBackgroundColor: null };
-  const value = JSON.stringify({ tools, place: { board: 'other', at: { scrollX: 'a', scrollY: null, zoom: { value: 'b' } } } });
+  const views = { 'board other': { x: 'a', y: null, scale: 'b' } };
+  const values = { 'inkmesh.view': JSON.stringify({ tools }), 'inkmesh.views': JSON.stringify(views) };
   await ann.page.goto(`${http}/readyz`);
-  await ann.page.evaluate((text) => localStorage.setItem('inkmesh.view', text), value);
+  await ann.page.evaluate((items) => void Object.assign(localStorage, items), values);
   await ann.show(http, 'other');
   await ann.draw('r', [900, 500], [1000, 600]);
   await allHold([ann], 1);
@@ -132,7 +133,7 @@ it('everything has room from the width of a small tablet on, and nothing moves w
 it('on a phone, the page speaks the language of the browser', async () => {
   const phone = await open('phone', { viewport: { width: 390, height: 800 }, hasTouch: true, isMobile: true, locale: 'de-AT' });
   await phone.add(shape('box'));
-  await until('the mark', async () => (await phone.page.locator('.mark').textContent()) === 'auf 1 Knoten gespeichert');
+  await until('the mark', async () => (await phone.page.locator('.mark').getAttribute('title')) === 'auf 1 Knoten gespeichert');
   await phone.page.getByTestId('main-menu-trigger').click();
   await phone.page.getByText('Neue Tafel').waitFor();
   assert.deepEqual(phone.errors, []);

@@ -36,7 +36,7 @@ it('the mark tells whether changes are safe', async () => {
   await show(ann, 'mark');
   const shows = (text) => until(String(text), async () => text.test(await mark(ann)));
   await ann.add(shape('first'));
-  await shows(/^saved on [23] nodes$/);
+  await ann.page.getByTitle(/^saved on [23] nodes$/).getByText(/^saved$/).waitFor();
   await ann.disconnect();
   await shows(/^offline$/);
   await ann.add(shape('second', { x: 450 }), shape('third', { x: 600 }));
@@ -47,7 +47,7 @@ it('the mark tells whether changes are safe', async () => {
   await ann.handedOver();
   await shows(/^offline: 2 changes waiting$/);
   await ann.connect();
-  await shows(/^saved on [23] nodes$/);
+  await ann.page.getByTitle(/^saved on [23] nodes$/).getByText(/^saved$/).waitFor();
   await stored('mark', 3);
 });
 

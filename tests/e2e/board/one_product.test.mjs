@@ -61,7 +61,7 @@ it('all see a title at once and as text, and it travels with export and import',
   await open(bob, 'pad?board=t');
   await post(node, 'drawing_t', { data: { title: 'x'.repeat(10_000), gone: [] } });
   await hasTitle(bob, 'x'.repeat(200));
-  const isWithinPhone = () => bob.page.evaluate(() => [...document.querySelectorAll('header > :not([popover]), .card')]
+  const isWithinPhone = () => bob.page.evaluate(() => [...document.querySelectorAll('header > :not(.panel), .card')]
     .every((part) => part.getBoundingClientRect().right <= innerWidth));
   assert.ok(await isWithinPhone());
   await goHome(bob.page);

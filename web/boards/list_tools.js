@@ -1,0 +1,71 @@
+// "Save list" and "Load list" on the start page.
+import { element, icon } from '../common/dom.js';
+import { saveFile } from '../common/files.js';
+import { count } from '../common/mark.js';
+import { confirmAction } from './dialog.js';
+import { allEntries, changeEntries } from './entries.js';
+import { hasOtherKey, merged, readList, writeList } from './list_file.js';
+
+export class ListTools {
+  #texts;
+  #loaded;
+  #result = element('p', { id: 'list-result', role: 'status' });
+
+  /**
+   * @param {HTMLElement} place
+   * @param {import('../common/texts.js').Texts} texts
+   * @param {() => Promise<void>} loaded Shows the changed list.
+   */
+  constructor(place, texts, loaded) {
+    this.#texts = texts;
+    this.#loaded = loaded;
+    const fail = (/** @type {Error} */ error) => this.#say(`${texts.noList} (${error.message})`, true);
+    const input = element('input', { id: 'list-file', type: 'file', hidden: true });
+    input.addEventListener('change', async () => {
+      if (input.files.length > 0) await this.#load(input.files[0]).catch(fail);
+      input.value = ''; // so that the same file can be chosen again
+    });
+    const className = 'control outlined';
+    place.append(
+      element('p', { className: 'hint' }, texts.listHint),
+      element(
+        'button',
+        { id: 'save-list', className, onclick: () => this.#save().catch(fail) },
+        icon('save'),
+        texts.saveList,
+      ),
+      element('button', { className, onclick: () => input.click() }, icon('load'), texts.loadList),
+      input,
+      this.#result,
+    );
+  }
+
+  async #save() {
+    const { saveList: action, listHint: text, listKeys } = this.#texts;
+    const file = writeList(await allEntries()); // before the click, after which Safari allows a download only briefly
+    if (await confirmAction(this.#texts, { action, text, warnings: [listKeys], tone: 'primary' }))
+      saveFile(file, `inkmesh-list-${new Date().toISOString().slice(0, 10)}.json`);
+  }
+
+  /** @param {File} file */
+  async #load(file) {
+    const texts = this.#texts;
+    const entries = await readList(file).catch((error) => this.#say(`${texts.listBad} (${error.message})`, true));
+    if (!entries) return;
+    let [added, conflicts] = [0, 0];
+    await changeEntries(entries, (kept, entry) => {
+      if (!kept) added += 1;
+      if (hasOtherKey(kept, entry)) conflicts += 1;
+      return merged(kept, entry);
+    });
+    await this.#loaded();
+    const skipped = conflicts > 0 ? ` ${count(texts.listOtherKey, conflicts)}` : '';
+    this.#say(count(texts.listLoaded, added) + skipped, conflicts > 0);
+  }
+
+  /** @param {string} text @param {boolean} isWarning */
+  #say(text, isWarning) {
+    this.#result.textContent = text;
+    this.#result.classList.toggle('warning', isWarning);
+  }
+}

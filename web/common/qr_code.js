@@ -1,0 +1,23 @@
+// QR codes. Pages load this file only when Share opens.
+import { encode } from 'uqr';
+
+const BYTES_MAX = 2_953; // of the largest QR code
+const QUIET_ZONE = 4; // modules, as the standard demands
+
+/**
+ * @param {string} link
+ * @returns {SVGElement | undefined} Black on white in every theme. Undefined if the link does not fit.
+ */
+export function qrCodeOf(link) {
+  if (new TextEncoder().encode(link).length > BYTES_MAX) return undefined;
+  const { data, size } = encode(link, { border: QUIET_ZONE, boostEcc: true });
+  const squares = data.flatMap((row, y) => row.map((isDark, x) => (isDark ? `M${x} ${y}h1v1h-1z` : '')));
+  const [svg, path] = ['svg', 'path'].map((tag) => document.createElementNS('http://www.w3.org/2000/svg', tag));
+  svg.setAttribute('viewBox', `0 0 ${size} ${size}`);
+  svg.setAttribute('shape-rendering', 'crispEdges');
+  svg.setAttribute('aria-hidden', 'true');
+  svg.style.cssText = 'background: #fff; color-scheme: only light; forced-color-adjust: none';
+  path.setAttribute('d', squares.join(''));
+  svg.append(path);
+  return svg;
+}
