@@ -25,6 +25,8 @@ faults. Each procedure must end, and the promises in docs/reference/protocol.md 
                                               recovery times with one fault at a time
   scripts/faults --stay clock                 one permanent fault: the other nodes must make progress
   scripts/faults --stay all --seconds 15      each fault that can be permanent, one run after the other
+  scripts/faults --steady --minutes 120       mixed load without faults: memory, descriptors and stores must stop growing
+  scripts/faults --false-peer --minutes 30    one node sends well-formed but false messages: no node may crash or hang
 
   --seed N        decides all that no other option sets (default 1)
   --seconds N     length of the faulty part of a run (default 60)
@@ -37,6 +39,8 @@ faults. Each procedure must end, and the promises in docs/reference/protocol.md 
   --longest N     the longest fault in seconds, 1 to 30 (default 30)
   --only A,B      use only these faults
   --stay FAULT    one permanent fault; all: each of them in turn
+  --steady        one run of --minutes (default 120) in the production set-up. Takes only --seed and --out besides
+  --false-peer    runs of a few seconds on loopback, without root. Takes only --seed, --minutes and --out besides
   --list          print all faults and procedures
   --out FOLDER    for history.jsonl, verdict.json, timeline.html and the logs of the nodes (default build/faults)
   --help          print this text
@@ -48,6 +52,8 @@ the machine does not allow network namespaces or mounts.
 `;
 
 const SKIPPED = 77;
+/** A search gives up after the harness has failed in so many runs. */
+const UNFINISHED_MAX = 10;
 
 class UsageError extends Error {}
 
@@ -61,13 +67,17 @@ function whole(values, name, low, high) {
 
 function options() {
   const text = (value) => ({ type: 'string', ...(value === undefined ? {} : { default: value }) });
-  const { values } = parseArgs({
+  const { values, tokens } = parseArgs({
+    tokens: true,
     options: {
       seed: text('1'), seconds: text('60'), minutes: text(), nodes: text(), replicas: text(), 'at-once': text('3'), longest: text('30'),
       setup: text(), procedures: text(), only: text(), stay: text(), out: text(path.join(projectRoot, 'build/faults')),
-      list: { type: 'boolean' }, help: { type: 'boolean', short: 'h' },
+      steady: { type: 'boolean' }, 'false-peer': { type: 'boolean' }, list: { type: 'boolean' }, help: { type: 'boolean', short: 'h' },
     },
   });
+  const mode = ['steady', 'false-peer'].find((name) => values[name]);
+  const unused = mode && tokens.find(({ name }) => ![mode, 'minutes', 'seed', 'out', 'help'].includes(name));
+  if (unused) throw new UsageError(`--${mode} does not take ${unused.rawName}`);
   if (values.setup !== undefined && !SETUPS[values.setup]) throw new UsageError(`--setup ${values.setup}: expected production or plain`);
   const sizes = ['nodes', 'replicas'].filter((name) => values[name] !== undefined).map((name) => [name, whole(values, name, 2, 9)]);
   return {
@@ -119,11 +129,12 @@ function countKinds(evidence, kinds = new Map()) {
   return kinds;
 }
 
-function reportTotals({ runs, failed, published, acks, deliveries, violations, kinds, procedures }) {
+function reportTotals({ runs, failed, unfinished, published, acks, deliveries, violations, kinds, procedures }) {
   print('\nfault             tried    with effect');
   for (const [kind, { times, withEffect }] of [...kinds].sort()) print(`${kind.padEnd(16)} ${String(times).padStart(6)} ${String(withEffect).padStart(14)}`);
   print(`procedures that ended: ${[...new Set(procedures)].sort().map((name) => `${name} ${procedures.filter((other) => other === name).length}`).join(', ')}`);
   if (failed.length > 0) print(`failed seeds: ${failed.join(', ')}`);
+  if (unfinished.length > 0) print(`seeds without a verdict, because the harness failed: ${unfinished.join(', ')}`);
   print(`${runs} runs, ${runs - failed.length} passed: ${published} strokes published, ${acks} acknowledgements, ${deliveries} deliveries, ${violations} promises broken`);
 }
 
@@ -170,6 +181,7 @@ async function main() {
     for (const [name, { summary }] of Object.entries(PROCEDURES)) print(`${name.padEnd(14)} ${summary}`);
     return 0;
   }
+  if (wanted['false-peer']) return (await import('./false_peer/search.mjs')).search(wanted, print);
   const obstacle = await obstacleToLab();
   if (obstacle) {
     process.stderr.write(`scripts/faults: cannot run here: ${obstacle}\n`);
@@ -177,11 +189,11 @@ async function main() {
   }
   await enterOwnNetwork();
   // Imported here because they need npm packages, which --help and --list do not.
-  const [{ Run }, { PermanentFaultRun }] = await Promise.all([import('./run.mjs'), import('./permanent.mjs')]);
+  const [{ Run }, { PermanentFaultRun }, { SteadyRun }] = await Promise.all([import('./run.mjs'), import('./permanent.mjs'), import('./steady.mjs')]);
   await removeLeftovers();
   const untilMs = Date.now() + (wanted.minutes ?? 0) * 60_000;
   const samples = new Map();
-  const totals = { runs: 0, failed: [], procedures: [], published: 0, acks: 0, deliveries: 0, violations: 0, kinds: new Map() };
+  const totals = { runs: 0, failed: [], unfinished: [], procedures: [], published: 0, acks: 0, deliveries: 0, violations: 0, kinds: new Map() };
   let current;
   let interrupted = false;
   for (const signal of ['SIGINT', 'SIGTERM']) {
@@ -199,6 +211,18 @@ async function main() {
     process.stderr.write(`scripts/faults: ${error.stack}\n`);
     leave(3);
   });
+  // After a signal, leave() ends the process.
+  const verdictOf = (run) => (current = run).go().finally(() => interrupted && new Promise(() => {}));
+  if (wanted.steady) {
+    const { seed, minutes = 120 } = wanted;
+    const folder = path.join(wanted.out, `steady-${seed}`);
+    await rm(folder, { recursive: true, force: true });
+    print(`${minutes} minutes of mixed load: ${describeSetup(SETUPS.production)}`);
+    const { passed, violations } = await verdictOf(new SteadyRun({ seed, folder, lengthMs: minutes * 60_000, print }));
+    for (const text of violations) print(`BROKEN  ${text}`);
+    print(`${passed ? 'steady' : 'FAILED'}: the samples are in ${folder}/history.jsonl`);
+    return passed ? 0 : 1;
+  }
   for (let n = 0; ; ++n) {
     const seed = wanted.seed + n;
     const stays = wanted.stay?.[n % wanted.stay.length];
@@ -211,18 +235,19 @@ async function main() {
     const folder = path.join(wanted.out, stays ? `stay-${stays}-${seed}` : `seed-${seed}`);
     await rm(folder, { recursive: true, force: true });
     print(`seed ${seed}: ${describeSetup(settings)}; ${stays ? `${stays} permanently` : `${rounds.length} rounds`}, ${wanted.seconds} s`);
-    current = new (stays ? PermanentFaultRun : Run)({ seed, rounds, settings, folder, lengthMs, print });
     let verdict;
     try {
-      verdict = await current.go();
+      verdict = await verdictOf(new (stays ? PermanentFaultRun : Run)({ seed, rounds, settings, folder, lengthMs, print }));
     } catch (error) {
-      if (interrupted) return new Promise(() => {});
-      throw error;
+      if (!wanted.minutes) throw error;
+      print(`  THE HARNESS FAILED  ${error.stack}`);
+      if (totals.unfinished.push(seed) === UNFINISHED_MAX || Date.now() >= untilMs) break;
+      continue;
     }
-    if (interrupted) return new Promise(() => {});
     report(verdict, folder);
     ++totals.runs;
     if (!verdict.passed) totals.failed.push(seed);
+    if (wanted.minutes) print(`  ${totals.runs} runs, ${totals.failed.length} failed, ${Math.max(0, Math.ceil((untilMs - Date.now()) / 60_000))} minutes left`);
     totals.procedures.push(...verdict.procedures);
     for (const count of ['published', 'acks', 'deliveries']) totals[count] += verdict[count];
     totals.violations += verdict.violations.length;
@@ -232,9 +257,10 @@ async function main() {
     }
     if (Date.now() >= untilMs && n + 1 >= (wanted.stay?.length ?? 1)) break;
   }
-  if (totals.runs > 1) reportTotals(totals);
+  if (totals.runs > 1 || wanted.minutes) reportTotals(totals);
   reportSamples(samples);
-  return totals.failed.length === 0 ? 0 : 1;
+  if (totals.failed.length > 0) return 1;
+  return totals.unfinished.length > 0 ? 3 : 0;
 }
 
 try {

@@ -43,7 +43,7 @@ export class Run {
     this.evidence = [];
   }
 
-  async prepare() {
+  async startCluster() {
     await mkdir(this.folder, { recursive: true });
     this.lab = await Lab.create(this.ids);
     this.journal = new Journal(path.join(this.folder, 'history.jsonl'));
@@ -59,6 +59,10 @@ export class Run {
     await this.world.start();
     this.operator = new Operator(this.world, new Random(this.seed ^ 0x09e7));
     await this.operator.status();
+  }
+
+  async prepare() {
+    await this.startCluster();
     const random = new Random(this.seed ^ 0x5eed);
     for (let i = 0; i < DRAWERS; ++i) {
       // One client in five only reads.
@@ -252,14 +256,18 @@ export class Run {
     };
   }
 
+  async exercise() {
+    await this.runFaults();
+    await this.converge();
+    if (this.backups) await this.restoreEverything(this.backups.kept);
+  }
+
   /** The whole run. Always removes its namespaces and mounts. */
   async go() {
     try {
       this.preparing = this.prepare();
       await this.preparing;
-      await this.runFaults();
-      await this.converge();
-      if (this.backups) await this.restoreEverything(this.backups.kept);
+      await this.exercise();
       return this.verdict();
     } catch (error) {
       if (!(error instanceof Stuck)) throw error;

@@ -90,5 +90,6 @@ export function clusterFile(
   // A small map grows in small steps, so that a full disk has an effect within seconds.
   lines.push('  map_size: 64MiB');
   if (settings.compacts) lines.push('  compact_after_minutes: 0');
+  if (settings.keep) lines.push(`keep: ${JSON.stringify(settings.keep)}`);
   return `${lines.join('\n')}\n`;
 }
