@@ -41,6 +41,11 @@ bool DocumentContent::names(const RangeSet& strokes, std::uint64_t number) const
 }
 
 std::optional<DocumentContent::Arrived> DocumentContent::take(const Stroke& stroke, MonotonicMs now_ms) {
+  // No node numbers that many strokes, but a peer's false gap can lead there. number_of() would name another origin.
+  if (stroke.seq > kSeqMax) {
+    ++useless_;
+    return std::nullopt;
+  }
   const std::size_t bytes_before = stored_bytes_;
   if (yjs::is_part_named(stroke.data, kMergePrefix))
     merge_awaited_ms_ = stroke.removes == nullptr ? now_ms + kNextPartMs : 0;

@@ -36,6 +36,22 @@ TEST(DocumentContent, OneRemovalCanNameAllStrokesOfAMerge) {
   EXPECT_LE(removal.to_bytes().size(), kRemovesBytesMax);
 }
 
+TEST(DocumentContent, AMergeNamesOnlyRealStrokesWhateverTheirNumbers) {
+  constexpr Seq highest = (Seq{1} << 40) - 1;
+  DocumentContent content(1 << 20);
+  const std::string edit = yjs::to_stroke_data(text(1, 1), "edit").front();
+  content.add(content.take(Stroke{"document", kOrigin, highest, 1, "ann", 1, edit}, 0).value());
+  for (const Seq seq : {highest + 1, 3 * highest, kNumberMax}) {
+    for (const std::string& data : {edit, first_part().data})
+      ASSERT_FALSE(content.take(Stroke{"document", kOrigin, seq, 1, "ann", 2, data}, 0)) << seq;
+  }
+  EXPECT_EQ(content.useless_strokes(), 6U);
+  const DocumentContent::Mergeable all = content.mergeable();
+  const RangeSet removal = content.removal_of(all, merge_updates(all.input), 2 * kHourMs, 0);
+  EXPECT_EQ(removal.size(), 1U);
+  EXPECT_TRUE(removal.has(kOrigin, highest));
+}
+
 TEST(DocumentContent, RemovedPartsLeaveTheMemory) {
   DocumentContent content(1 << 20);
   content.take(first_part(), 0);
