@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <sys/file.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <exception>
 #include <utility>
@@ -20,6 +21,9 @@ namespace {
 /// A node that has started catches up with its peers first.
 constexpr std::chrono::seconds kLookAtStore{5};
 constexpr std::chrono::hours kRewriteAgain{1};
+/// Compaction normally takes 30 s, but waits while the channel's other homes are down. So the delay doubles.
+constexpr std::chrono::seconds kAwaitCompaction{40};
+constexpr unsigned kDoublingsMax = 10;
 constexpr std::chrono::seconds kUpgradeAgain{600};
 constexpr std::chrono::seconds kLogRewrite{10};
 constexpr TimeUs kHalfDayUs = TimeUs{12} * 3600 * 1'000'000;
@@ -67,6 +71,7 @@ void Rewriter::run() {
 }
 
 bool Rewriter::is_due(TimeUs deleted_at_start_us) const {
+  if (Clock::now() < repeat_at_) return false;
   const TimeUs since_us = store_.usage().deleted_since_us;
   const MutexLock lock(mutex_);
   return since_us != 0 && (since_us == deleted_at_start_us || wall_us() >= since_us + within_days_ * kHalfDayUs);
@@ -99,7 +104,15 @@ std::optional<std::string> Rewriter::rewrite(const char* running) {
          {"file_bytes_before", before.file_bytes},
          {"file_bytes", store_.usage().file_bytes}});
   };
-  if (before.deleted_since_us != 0) log_end("the bytes of deleted strokes were removed from the disk");
+  if (before.deleted_since_us != 0 && store_.usage().deleted_since_us == before.deleted_since_us) {
+    log_end(
+        "some permanently removed strokes stay on the disk until they are compacted, which needs another home to be "
+        "up. The node rewrites its store again later");
+    repeat_at_ = Clock::now() + scaled(kAwaitCompaction) * (1U << std::min(repeats_++, kDoublingsMax));
+  } else if (before.deleted_since_us != 0) {
+    log_end("the bytes of deleted strokes were removed from the disk");
+    repeats_ = 0;
+  }
   if (before.upgrade == store::Upgrade::shrinking) log_end("the store's upgrade is complete");
   const MutexLock lock(mutex_);
   failure_.clear();

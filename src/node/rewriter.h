@@ -43,6 +43,9 @@ class Rewriter {
   store::Store& store_;
   const std::string folder_;
   const bool is_store_new_;  ///< it has no bytes from before the start
+  // Only for the thread: rewrites in a row that had to copy permanently removed strokes, and the earliest time of the next one.
+  unsigned repeats_ = 0;
+  Clock::time_point repeat_at_;
 
   mutable Mutex mutex_;
   std::uint32_t within_days_ GUARDED_BY(mutex_);

@@ -81,7 +81,7 @@ void DurableState::log_resync() {
   const std::optional<ResyncReason> reason = needs_resync();
   if (!reason) return;
   turn_.log(Severity::warning, std::string(text_of(*reason)) +
-                                   ": resyncing. Histories stay `complete: false` until every peer has been reached");
+                                   ": resyncing. Histories may be `complete: false` until every peer has been reached");
 }
 
 }  // namespace inkmesh::core

@@ -56,8 +56,8 @@ void add_resync(const CoreStatus& core, Problems& out) {
   }
   std::string reason(name_of(core.resync_reason));
   std::replace(reason.begin(), reason.end(), '_', ' ');
-  std::string text =
-      core.self + " is resyncing its store (" + reason + "). Until this ends, it reports no history as complete.";
+  std::string text = core.self + " is resyncing its store (" + reason +
+                     "). Until this ends, it reports a history as complete only if another home confirms it.";
   if (!missing.empty()) text += " It still has to compare its store with " + joined(missing) + ".";
   out.push_back(std::move(text));
 }

@@ -30,7 +30,7 @@ class LiveCopy {
     return progress_;
   }
   /// After the last step, while writers still wait: the new file gets its identity, and is flushed and closed.
-  /// `deleted_since_us`: see StoreUsage.
+  /// `deleted_since_us`: see StoreUsage. If permanently removed strokes were copied, the old file's time stays instead.
   void finish(TimeUs deleted_since_us);
 
  private:
@@ -53,6 +53,7 @@ class LiveCopy {
   std::string last_key_;     ///< that was copied of that table; empty: none
   std::uint64_t bytes_ = 0;  ///< that the transaction may add to the new file
   RewriteProgress progress_;
+  bool has_expunged_ = false;
 };
 
 }  // namespace inkmesh::store

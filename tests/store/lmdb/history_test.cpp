@@ -259,6 +259,24 @@ TEST_F(HistoryOnDisk, AReadSinceATimeFindsItsFirstStrokeInALongGap) {
   }
 }
 
+TEST_F(HistoryOnDisk, ARewriteBeforeCompactionDoesNotReportPermanentRemovalsAsErased) {
+  Store& store = *store_;
+  const auto deleted_since_after_rewrite = [&store] {
+    EXPECT_EQ(store.rewrite([](const RewriteProgress&) { return true; }), "");
+    return store.usage().deleted_since_us;
+  };
+  Seq removals = 1;
+  // Stroke 4 is in the history, and stroke 7 in the log.
+  for (const Seq seq : {Seq{4}, Seq{7}}) {
+    ASSERT_EQ(write(store, append_of({removal(++removals, {{seq, seq}}, true)})).result, WriteResult::ok);
+    ASSERT_EQ(store.put_meta({{kDeletedEntry, "17"}}).result, WriteResult::ok);
+    EXPECT_EQ(deleted_since_after_rewrite(), 17U) << seq;
+    ASSERT_TRUE(compact(store, 9, removals, 100).done);
+    ASSERT_TRUE(forget(store, 0).done);
+    EXPECT_EQ(deleted_since_after_rewrite(), 0U) << seq;
+  }
+}
+
 TEST_F(HistoryOnDisk, ItMakesRoom) {
   EXPECT_TRUE(store_->shrink_history());
   EXPECT_FALSE(store_->shrink_history());
