@@ -7,6 +7,7 @@ import { cp, mkdir, readFile, readdir, rm, symlink, writeFile } from 'node:fs/pr
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
+import { ESBUILD_TARGETS, OLDEST, lowerStyles } from './browsers.mjs';
 import { embed, WHOLE } from './embed.mjs';
 import { addReleased } from './keep_release.mjs';
 import { licensesOf } from './licenses.mjs';
@@ -70,12 +71,15 @@ const ownColors = {
 const LATER_BYTES_MAX = 100_000;
 const LATER_PART = path.join(here, 'common/later_part.js');
 
-/** Each `import()` of the page goes through common/later_part.js. */
+/** Each `import()` of the page goes through common/later_part.js, and the page's script ends with an event for common/start_notice.js. */
 const laterParts = {
   name: 'later-parts',
   setup({ onLoad }) {
     onLoad({ filter: /\.jsx?$/ }, async ({ path: file }) => {
-      return { contents: withLaterParts(await readFile(file, 'utf8')), loader: path.extname(file).slice(1) };
+      const end = /^\w+\/main\.jsx?$/.test(path.relative(here, file))
+        ? `\n;dispatchEvent(new Event('page_started'));`
+        : '';
+      return { contents: withLaterParts(await readFile(file, 'utf8')) + end, loader: path.extname(file).slice(1) };
     });
   },
 };
@@ -88,7 +92,7 @@ function withLaterParts(text) {
 const common = {
   bundle: true,
   format: 'esm',
-  target: ['es2022'],
+  target: ['es2022', ...ESBUILD_TARGETS],
   charset: 'utf8',
   legalComments: 'inline',
   logLevel: 'warning',
@@ -102,7 +106,7 @@ const ofPages = {
   jsx: 'automatic',
   define: { 'process.env.NODE_ENV': '"production"' },
   alias: { 'inkmesh-client': './client/inkmesh.js' },
-  plugins: [ownFonts, ownColors, laterParts],
+  plugins: [ownFonts, ownColors, laterParts, lowerStyles],
 };
 
 /**
@@ -152,14 +156,14 @@ function withImports(outputs, scripts, isWanted = (kind) => kind === 'import-sta
 /**
  * Links to the scripts that the page's script imports, because browsers load all at the same time, and to those that the page may need later,
  * for common/later_part.js. Languages are not among these: the page loads the person's own at once. Neither are large ones, which only make
- * pictures with fonts smaller.
+ * pictures with fonts smaller, or the QR code, without which Share still shows the link.
  */
 function linksToScripts(outputs, folder) {
   const own = Object.keys(outputs).filter((output) => outputs[output].entryPoint?.match(/main\.jsx?$/));
   const needed = withImports(outputs, own);
   const bytesOf = (script) =>
     withImports(outputs, [script]).reduce((sum, file) => sum + (needed.includes(file) ? 0 : outputs[file].bytes), 0);
-  const later = withImports(outputs, own, (_, source) => !/\/(locales|languages)\//.test(source)).filter(
+  const later = withImports(outputs, own, (_, source) => !/\/(locales|languages)\/|qr_code/.test(source)).filter(
     (file) => outputs[file].entryPoint && !needed.includes(file) && bytesOf(file) <= LATER_BYTES_MAX,
   );
   const link = (rel) => (file) =>
@@ -191,16 +195,25 @@ async function wholePage(name, html) {
     .replaceAll('"icon.svg"', `"data:image/svg+xml;base64,${icon}"`);
 }
 
-/** Puts common/whole_page.js into a page, before everything that may be missing. */
+/** Puts the scripts that watch a page's start into its HTML, before everything that may be missing. */
 async function withGuard(html) {
-  const { outputFiles } = await build({
-    ...ofPages,
-    format: 'iife',
-    write: false,
-    entryPoints: ['common/whole_page.js'],
-  });
-  const guard = outputFiles[0].text.trim();
-  return allow(html, '', guard).replace('    <title>', () => `    <script>${guard}</script>\n    <title>`);
+  const oldest = Object.fromEntries(Object.entries(OLDEST).map(([name, version]) => [name, Number(version)]));
+  for (const [file, target] of [
+    ['common/start_notice.js', 'es5'],
+    ['common/whole_page.js', common.target],
+  ]) {
+    const { outputFiles } = await build({
+      ...ofPages,
+      target,
+      define: { 'globalThis.OLDEST_BROWSERS': JSON.stringify(oldest) },
+      format: 'iife',
+      write: false,
+      entryPoints: [file],
+    });
+    const guard = outputFiles[0].text.trim();
+    html = allow(html, '', guard).replace('    <title>', () => `    <script>${guard}</script>\n    <title>`);
+  }
+  return html;
 }
 
 /** Adds styles and scripts within the HTML to the page's Content-Security-Policy, if it has one. */

@@ -1,7 +1,21 @@
 // Keeps pages for times without a network. offline_worker.js returns them then. Browsers allow this only over HTTPS and on localhost.
 import { homeAddress } from './address.js';
 
-/** Keeps this page, and the start page with its files. The files of the other pages stay in the browser's HTTP cache. */
+/**
+ * The addresses of the files that pages need to start.
+ *
+ * @param {Response[]} pages
+ */
+async function filesOf(pages) {
+  const texts = await Promise.all(pages.map((page) => page.clone().text()));
+  const names = texts
+    .join()
+    .replace(/<link rel="later"[^>]*>/g, '')
+    .matchAll(/"(assets\/[\w.-]+)"/g);
+  return [...new Set([...names].map(([, name]) => homeAddress() + name))];
+}
+
+/** Keeps this page and the start page, with the files that they need to start. Fonts and later parts stay in the HTTP cache. */
 export async function keepForOffline() {
   const home = homeAddress();
   try {
@@ -11,8 +25,7 @@ export async function keepForOffline() {
       [`${home}boards`, location.origin + location.pathname].map((page) => fetch(page)),
     );
     if (!start.ok || !own.ok) return; // an error page must not replace a kept page
-    const names = (await start.clone().text()).matchAll(/"(assets\/[\w.-]+)"/g);
-    const files = [...new Set([...names].map(([, name]) => home + name))];
+    const files = await filesOf([start, own]);
     const kept = (await cache.keys()).map(({ url }) => url);
     await cache.addAll(files.filter((file) => !kept.includes(file)));
     for (const page of [start, own]) {
@@ -20,7 +33,10 @@ export async function keepForOffline() {
       const before = await cache.match(page.url, { ignoreVary: true });
       if (before?.headers.get('etag') !== page.headers.get('etag')) await cache.put(page.url, page);
     }
-    for (const url of kept) if (url.startsWith(`${home}assets/`) && !files.includes(url)) await cache.delete(url);
+    const isFile = (/** @type {string} */ url) => url.startsWith(`${home}assets/`);
+    const pages = (await cache.keys()).filter(({ url }) => !isFile(url));
+    const needed = await filesOf(await Promise.all(pages.map((page) => cache.match(page, { ignoreVary: true }))));
+    for (const url of kept) if (isFile(url) && !needed.includes(url)) await cache.delete(url);
   } catch (error) {
     console.warn('inkmesh: the pages are not kept for offline use:', error.message); // the next page tries again
   }

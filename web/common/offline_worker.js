@@ -6,6 +6,11 @@ const worker = /** @type {any} */ (globalThis);
 const home = worker.registration.scope;
 const ANSWER_MS = 3_000; // a bad network often gives no error
 const OURS = /^(|pad|text|encrypted|boards|assets\/.+)$/;
+const NOT_KEPT = `<!doctype html><html lang="en"><meta name="viewport" content="width=device-width"><title>inkmesh</title>
+<p style="margin:2em;font:18px/1.5 sans-serif">The server does not answer, and this browser has no copy of this page.
+Check your connection, and reload.`;
+
+const notKept = () => new Response(NOT_KEPT, { status: 503, headers: { 'content-type': 'text/html; charset=utf-8' } });
 
 /**
  * @param {Request} request
@@ -13,7 +18,7 @@ const OURS = /^(|pad|text|encrypted|boards|assets\/.+)$/;
  */
 async function answer(request, address) {
   const kept = await caches.match(address, { cacheName: `inkmesh ${home}`, ignoreVary: true });
-  if (!kept) return fetch(request);
+  if (!kept) return request.mode === 'navigate' ? fetch(request).catch(notKept) : fetch(request);
   if (address.startsWith(`${home}assets/`)) return kept; // its name has a hash of its content
   const late = new Promise((resolve) => setTimeout(resolve, ANSWER_MS));
   const response = await Promise.race([fetch(request).catch(() => undefined), late]);

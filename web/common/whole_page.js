@@ -12,18 +12,21 @@ const wasWhole = shown !== location.search;
 if (wasWhole) history.replaceState(null, '', location.pathname + shown + location.hash);
 
 let isLoading = false;
-async function load() {
+async function load(isFirst = true) {
   const address = wholeAddress();
   const withoutPassword = location.origin + location.pathname + address; // fetch() refuses one
   const answer = await fetch(withoutPassword, { method: 'HEAD' }).catch(() => ({ ok: false }));
-  if (answer.ok) location.replace(address);
-  else setTimeout(load, AGAIN_MS);
+  if (answer.ok) return location.replace(address);
+  if (isFirst) dispatchEvent(new Event('page_missing')); // for start_notice.js
+  setTimeout(load, AGAIN_MS, false);
 }
 
 addEventListener(
   'error',
   ({ target }) => {
     if (isLoading || !(target instanceof HTMLScriptElement || target instanceof HTMLLinkElement)) return;
+    // Extensions and school filters add scripts of their own, which may fail each time.
+    if (!target.matches('[src^="assets/"], [href^="assets/"]')) return;
     isLoading = true;
     setTimeout(load, wasWhole ? AGAIN_MS : 0);
   },
