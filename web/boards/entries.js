@@ -50,14 +50,16 @@ export function askForLastingStorage() {
  */
 export async function changeEntries(places, change) {
   await ENTRIES('readwrite', (store) => {
-    for (const place of places) {
-      const request = store.get(idOf(place));
-      request.onsuccess = () => {
-        const next = change(request.result, place);
+    const changes = places.map(async (place) => {
+      const next = change(await promisifyRequest(store.get(idOf(place))), place);
+      try {
         if (next) store.put(next, idOf(place));
-      };
-    }
-    return promisifyRequest(store.transaction);
+      } catch (error) {
+        store.transaction.abort(); // all or nothing
+        throw error;
+      }
+    });
+    return Promise.all([...changes, promisifyRequest(store.transaction)]);
   });
 }
 

@@ -4,7 +4,8 @@ import { saveFile } from '../common/files.js';
 import { count } from '../common/mark.js';
 import { confirmAction } from './dialog.js';
 import { allEntries, changeEntries } from './entries.js';
-import { hasOtherKey, merged, readList, writeList } from './list_file.js';
+
+/** @typedef {typeof import('./list_file.js')} Format */
 
 export class ListTools {
   #texts;
@@ -19,10 +20,9 @@ export class ListTools {
   constructor(place, texts, loaded) {
     this.#texts = texts;
     this.#loaded = loaded;
-    const fail = (/** @type {Error} */ error) => this.#say(`${texts.noList} (${error.message})`, true);
     const input = element('input', { id: 'list-file', type: 'file', hidden: true });
     input.addEventListener('change', async () => {
-      if (input.files.length > 0) await this.#load(input.files[0]).catch(fail);
+      if (input.files.length > 0) await this.#run((format) => this.#load(format, input.files[0]));
       input.value = ''; // so that the same file can be chosen again
     });
     const className = 'control outlined';
@@ -30,7 +30,7 @@ export class ListTools {
       element('p', { className: 'hint' }, texts.listHint),
       element(
         'button',
-        { id: 'save-list', className, onclick: () => this.#save().catch(fail) },
+        { id: 'save-list', className, onclick: () => this.#run((format) => this.#save(format)) },
         icon('save'),
         texts.saveList,
       ),
@@ -40,15 +40,27 @@ export class ListTools {
     );
   }
 
-  async #save() {
+  /**
+   * The format is loaded only when needed, because every board fetches the start page for offline use.
+   *
+   * @param {(format: Format) => Promise<void>} action
+   */
+  async #run(action) {
+    /** @param {string} text @returns {(error: Error) => void} */
+    const failWith = (text) => (error) => this.#say(`${text} (${error.message})`, true);
+    await import('./list_file.js').then(action, failWith(this.#texts.partMissing)).catch(failWith(this.#texts.noList));
+  }
+
+  /** @param {Format} format */
+  async #save({ writeList }) {
     const { saveList: action, listHint: text, listKeys } = this.#texts;
     const file = writeList(await allEntries()); // before the click, after which Safari allows a download only briefly
     if (await confirmAction(this.#texts, { action, text, warnings: [listKeys], tone: 'primary' }))
       saveFile(file, `inkmesh-list-${new Date().toISOString().slice(0, 10)}.json`);
   }
 
-  /** @param {File} file */
-  async #load(file) {
+  /** @param {Format} format @param {File} file */
+  async #load({ hasOtherKey, merged, readList }, file) {
     const texts = this.#texts;
     const entries = await readList(file).catch((error) => this.#say(`${texts.listBad} (${error.message})`, true));
     if (!entries) return;

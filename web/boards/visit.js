@@ -81,7 +81,11 @@ export class Visit {
     if (this.#isShut) return;
     this.#isShut = true;
     this.#change((entry) => (entry.token === this.#place.token ? { ...entry, mayWrite: undefined } : entry));
-    if (this.#noted.mayWrite !== undefined || this.#changedAt > 0) return;
+    if (this.#noted.mayWrite === undefined && this.#changedAt === 0) this.withdraw();
+  }
+
+  /** Removes the entry if this visit has added it. */
+  withdraw() {
     void this.#write(async () => (await this.before) ?? removeEntry(this.#place));
   }
 

@@ -72,6 +72,7 @@ export class Frame {
       link: () => linkWith(isPersonal(claims) ? undefined : token),
       explain: () => rightsInWords(claims, this.#mayWrite, texts, language) + (isEncrypted ? ` ${texts.onlyKey}` : ''),
       name: isEncrypted || token ? undefined : name,
+      kind: texts[kind],
     });
     this.#placeholder = isGenerated(name) ? texts.untitled : cleanTitle(name);
     this.header = new Header(texts, {

@@ -16,7 +16,8 @@ export function qrCodeOf(link) {
   svg.setAttribute('viewBox', `0 0 ${size} ${size}`);
   svg.setAttribute('shape-rendering', 'crispEdges');
   svg.setAttribute('aria-hidden', 'true');
-  svg.style.cssText = 'background: #fff; color-scheme: only light; forced-color-adjust: none';
+  svg.style.cssText =
+    'height: auto; fill: #000; stroke: none; background: #fff; color-scheme: only light; forced-color-adjust: none';
   path.setAttribute('d', squares.join(''));
   svg.append(path);
   return svg;

@@ -19,8 +19,9 @@ export class SharePanel {
    * @param {() => string} options.link
    * @param {() => string} options.explain Returns what the link allows.
    * @param {string} [options.name] If the name is enough to join from the start page.
+   * @param {string} options.kind What to choose there, in words.
    */
-  constructor(texts, { link, explain, name }) {
+  constructor(texts, { link, explain, name, kind }) {
     const ariaLabel = texts.shareButton;
     this.#texts = texts;
     this.#field = element('textarea', { readOnly: true, rows: 1, dir: 'ltr', ariaLabel: texts.link });
@@ -33,7 +34,9 @@ export class SharePanel {
     );
     this.panel = element('section', { id: 'sharing', className: 'panel', ariaLabel }, explanation, local, this.#field);
     if (name)
-      this.panel.append(element('p', { className: 'by-name' }, `${texts.openByName}: `, element('bdi', {}, name)));
+      this.panel.append(
+        element('p', { className: 'by-name' }, `${texts.openByName} (${kind}): `, element('bdi', {}, name)),
+      );
     this.panel.append(element('div', { className: 'copy' }, copy, this.#copied), this.#code);
     this.button = element('button', { id: 'share', type: 'button', className: 'control primary', ariaLabel });
     this.button.append(icon('share'), element('span', {}, ariaLabel));

@@ -45,6 +45,11 @@ export function EncryptedBoard() {
     return () => cover();
   }, [wrongKey]);
   useEffect(() => {
+    // In the list, a wrong key would complete other links, and keep a loaded list from adding the right key. Without sealed strokes,
+    // only the local copy has another key.
+    if (wrongKey && sealed > 0 && !encryption.isNew) frame.visit.withdraw();
+  }, [wrongKey, sealed]);
+  useEffect(() => {
     if (!encryption?.isCopy || isCopied.current || !isOpen || !excalidraw) return;
     isCopied.current = true;
     takeOver(excalidraw, (title) => frame.rename(title)).then(

@@ -1,5 +1,6 @@
 import { element } from '../common/dom.js';
 import { colorOf } from '../common/look.js';
+import { watchTheme } from '../common/theme.js';
 import { readHistory } from './load.js';
 import { Panel } from './panel.js';
 import { reveal } from './reveal.js';
@@ -66,6 +67,7 @@ export class HistoryPage {
     this.panel.on('back', () => this.#bringBack());
     this.panel.on('remove', () => this.removeForGood());
     this.panel.on('close', () => this.close());
+    this.ends.push(watchTheme(() => this.#update())); // canvases do not follow the styles
     this.#leaveToday([...today]);
     document.body.append(this.#page);
   }
@@ -112,13 +114,8 @@ export class HistoryPage {
         signal: this.#end.signal,
       });
       this.#isRead = true;
+      this.panel.note = !complete ? texts.historyIncomplete : this.timeline.forgotten > 0 ? texts.historyForgotten : '';
       this.#update();
-      const hint = this.#steps.length > 1 ? texts.historyHint : '';
-      this.panel.note = !complete
-        ? texts.historyIncomplete
-        : this.timeline.forgotten > 0
-          ? texts.historyForgotten
-          : hint;
       this.panel.focus();
     } catch (error) {
       if (!this.isClosed) this.panel.note = `${texts.cannotOpen}: ${error.message}`;

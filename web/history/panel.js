@@ -142,6 +142,7 @@ export class Panel extends Emitter {
     const wasLast = this.chosen >= this.#steps.length - 1;
     const before = this.#steps[this.chosen]?.ts;
     this.#steps = steps;
+    if (steps.length > 1 && !this.#note) this.note = this.#texts.historyHint;
     slider.max = Math.max(steps.length - 1, 0);
     slider.value = wasLast
       ? slider.max

@@ -191,6 +191,8 @@ it('a wrong, a cut off and a missing key are explained, and never look like an e
   for (const [address, reason] of Object.entries(expected)) {
     await bob.visit(address, { wait: false });
     await until(`${address}: ${reason}`, async () => reason.test(await text(bob)));
+    const entry = `encrypted ${new URL(link).searchParams.get('board')}`;
+    await until('the link leaves no entry', async () => !(await bob.kept()).some(({ store, key }) => store === 'entries' && key === entry));
   }
 });
 

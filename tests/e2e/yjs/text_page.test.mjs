@@ -128,7 +128,7 @@ it('the page fits a phone, and its text can be downloaded', async () => {
   for (const [format, content] of [['Markdown', /^[^<]*milk/], ['HTML', /<title>a &lt;list&gt;<\/title>\n<.*milk/]]) {
     await phone.page.getByRole('button', { name: 'Download' }).click();
     const [file] = await Promise.all([phone.page.waitForEvent('download'), phone.page.getByRole('button', { name: format }).click()]);
-    assert.match(file.suggestedFilename(), /^a .list.\.(md|html)$/);
+    assert.match(file.suggestedFilename(), /^a list\.(md|html)$/);
     assert.match(await readFile(await file.path(), 'utf8'), content);
   }
   await phone.close();

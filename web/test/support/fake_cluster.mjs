@@ -147,7 +147,7 @@ class FakeNode {
 
   async answer(request, response) {
     const { pathname } = new URL(request.url, 'http://node');
-    if (pathname === '/readyz') {
+    if (pathname === '/readyz' || pathname === '/healthz') {
       response.setHeader('Access-Control-Allow-Origin', '*');
       response.end('ready\n');
       return;
