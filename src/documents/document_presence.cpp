@@ -40,9 +40,9 @@ std::optional<std::string> stateless_in(std::string_view data) {
 
 }  // namespace
 
-void Seat::overhear(const yjs::AwarenessEntries& entries) {
-  if (entries.empty()) return;
-  if (std::exchange(sender_.is_new, false) && !entries.front().state.empty()) sender_.own = entries.front().client;
+void Seat::overhear(const yjs::AwarenessEntries& entries, const DocumentPresence* presence) {
+  const yjs::Awareness nobody;
+  (presence == nullptr ? nobody : presence->awareness_).overhear(sender_, entries);
 }
 
 AwarenessQueue::AwarenessQueue(DocumentContext& context) : context_(context) {}
@@ -86,24 +86,34 @@ std::size_t DocumentPresence::tell(Seat& seat) {
     clients_.wait(seat.to_);
     return 0;
   }
-  if (awareness_.review_own(seat.sender_)) clients_.send(seat.to_, told::AwarenessWanted{});
   // A Hocuspocus client keeps its entries when it is rejected.
   const bool is_blank = seat.to_.client.dialect != server::Dialect::hocuspocus;
-  yjs::Awareness::News news = awareness_.newer({seat.told_, seat.sender_.own, is_blank}, clients_.part_bytes());
+  yjs::Awareness::News news =
+      awareness_.newer({seat.told_, seat.sender_.own_client(), is_blank}, clients_.part_bytes());
+  std::size_t bytes = 0;
+  if (const auto question = awareness_.question(seat.sender_, seat.told_, news.up_to)) {
+    bytes = send(seat, {question->end});
+    clients_.send(seat.to_, told::AwarenessWanted{});
+    if (question->state) news.entries.push_back(*question->state);
+  }
   seat.told_ = news.up_to;
   listen(seat);
-  if (news.entries.empty()) return 0;
+  return bytes + send(seat, std::move(news.entries));
+}
+
+std::size_t DocumentPresence::send(Seat& seat, yjs::AwarenessEntries entries) {
+  if (entries.empty()) return 0;
   seat.knows_others_ = true;
   std::size_t bytes = 0;
-  for (const yjs::AwarenessEntry& entry : news.entries)
+  for (const yjs::AwarenessEntry& entry : entries)
     bytes += sizeof entry.client + entry.state.size();
-  clients_.send(seat.to_, told::Awareness{std::move(news.entries)});
+  clients_.send(seat.to_, told::Awareness{std::move(entries)});
   return bytes;
 }
 
 void DocumentPresence::ask_if_absent(Seat& seat) {
   // The node may have dropped the entry of a Hocuspocus client unseen.
-  const bool is_absent = seat.sender_.own ? !awareness_.is_present(*seat.sender_.own, seat.sender_.name)
+  const bool is_absent = seat.sender_.own ? !awareness_.is_present(seat.sender_.own->client, seat.sender_.name)
                                           : seat.to_.client.dialect == server::Dialect::hocuspocus;
   if (!is_absent) return;
   // Its entry is the first one in the answer. Once it has been told of others, an echo could come before that.
@@ -178,7 +188,7 @@ void DocumentPresence::plan_renewal() {
 void DocumentPresence::renew_own() {
   renew_ms_ = kNoDeadline;
   renewed_ms_ = context_.now_ms;
-  for (const Seat* const seat : seats_) {
+  for (Seat* const seat : seats_) {
     if (!seat->sender_.may_send_old && clients_.has_room(seat->to_))
       apply(*seat, awareness_.renew(seat->sender_, context_.now_ms));
   }
@@ -232,14 +242,8 @@ void DocumentPresence::take_signal(const Signal& one) {
   if (const auto text = stateless_in(one.data)) return tell_stateless(*text);
   const auto entry = yjs::from_signal(one.data);
   if (!entry) return;
-  const yjs::Awareness::Signalled result = awareness_.take_signal(one.client, *entry, context_.now_ms);
-  // The other node's person is there, or it would not have sent the entry. That node then finds it displaced, as below.
-  if (result.ended) signal({*result.ended});
-  if (result.displaced.empty() || result.displaced == one.client) return;
-  // If the client is still here, it answers, and its entry is renewed.
-  const auto is_displaced = [&result](const Seat* seat) { return seat->sender_.name == result.displaced; };
-  const auto seat = std::find_if(seats_.begin(), seats_.end(), is_displaced);
-  if (seat != seats_.end()) clients_.send((*seat)->to_, told::AwarenessWanted{});
+  // The other node's person is there, or it would not have sent the entry. That node passes the end on, and the person raises its clock.
+  if (const auto end = awareness_.take_signal(one.client, *entry, context_.now_ms)) signal({*end});
 }
 
 void DocumentPresence::on_nodes(const SendPresenceChange& change) {

@@ -39,8 +39,8 @@ class Seat : public FairQueue::Member {
   bool has_returned() const {
     return has_returned_;
   }
-  /// Entries that are not passed on. They tell which one to ask for later.
-  void overhear(const yjs::AwarenessEntries& entries);
+  /// Entries that are not passed on. They tell which one to ask for later. `presence`: null outside a document.
+  void overhear(const yjs::AwarenessEntries& entries, const DocumentPresence* presence);
 
  private:
   friend class DocumentPresence;
@@ -127,9 +127,11 @@ class DocumentPresence {
 
  private:
   friend class AwarenessQueue;
+  friend class Seat;
 
-  /// Returns the bytes that it has sent.
+  /// These return the bytes that they have sent.
   std::size_t tell(Seat& seat);
+  std::size_t send(Seat& seat, yjs::AwarenessEntries entries);
   void apply(const Seat& seat, const yjs::Awareness::Changes& changes);
   void warn(Seat& seat, std::string reason);
   void take_signal(const Signal& signal);

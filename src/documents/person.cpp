@@ -319,7 +319,7 @@ void Person::take(const Uploads::Outcome& outcome) {
 // ---- presence -------------------------------------------------------------------------------------------------------
 
 void Person::take(const server::AwarenessChange& change) {
-  if (!is_present_) return seat_.overhear(change.entries);
+  if (!is_present_) return seat_.overhear(change.entries, document_ == nullptr ? nullptr : &document_->presence());
   if (!document_->presence().take(seat_, change)) document_->wake_later();
 }
 

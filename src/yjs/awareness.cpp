@@ -22,7 +22,7 @@ constexpr std::uint64_t kEndedMs = 60'000;
 /// Clients have one entry of their own, and tabs of a browser tell each other theirs. What a client sends back is no news.
 constexpr std::size_t kNewsMax = 16;
 /// Two connections of one Yjs client both own its entry, and would otherwise take it from each other forever.
-constexpr unsigned kReclaimsMax = 2;
+constexpr unsigned kAnswersMax = 4;
 
 /// The state of an entry: an object, or empty for `null`. Nothing for all else.
 std::optional<std::string_view> read_state(std::string_view json) {
@@ -42,6 +42,26 @@ bool read_safe_integer(const wire::JsonSlice& value, std::uint64_t& number) {
   const char* const end = value.text.data() + value.text.size();
   const auto [at, error] = std::from_chars(value.text.data(), end, number);
   return error == std::errc() && at == end && number <= kNumberMax;
+}
+
+/// Somebody else holds the entry, and the person has sent it with the present clock. False: that may be an echo.
+bool takes_back(Awareness::Claim& claim, bool is_same_state) {
+  // A state is echoed once. An owner that echoes sends it twice: when it raises its clock, and as its answer.
+  if (is_same_state && !std::exchange(claim.is_asked, true)) return false;
+  claim.is_asked = false;
+  ++claim.answers;
+  // A client that insists to the last answer keeps its claim.
+  claim.is_proven = claim.is_proven || !is_same_state || claim.answers >= kAnswersMax;
+  return true;
+}
+
+/// Once a client has answered a Question without the entry, it may echo the Question's state.
+void end_message(Awareness::Sender& sender, const AwarenessEntries& entries) {
+  sender.is_new = false;
+  if (!sender.own || sender.own->is_proven) return;
+  const auto is_claimed = [&sender](const AwarenessEntry& entry) { return entry.client == sender.own_client(); };
+  if (std::none_of(entries.begin(), entries.end(), is_claimed) && std::exchange(sender.own->is_asked, false))
+    ++sender.own->answers;
 }
 
 }  // namespace
@@ -106,14 +126,12 @@ std::optional<AwarenessEntry> from_signal(std::string_view data) {
 Awareness::Changes Awareness::take(Sender& sender, const AwarenessEntries& entries, std::uint64_t now_ms) {
   Changes changes;
   for (const AwarenessEntry& entry : entries) {
-    // A client that had no state when it connected is the first to know its entry, and so is a provider that replaces another one.
-    const auto found = entries_.find(entry.client);
-    const bool is_known = found != entries_.end();
-    const bool appears = !is_known || (found->second.state.empty() && entry.clock > found->second.clock);
-    const bool is_own = sender.own ? sender.is_new && !is_known : sender.is_new || appears;
-    if (is_own && !entry.state.empty()) sender.own = entry.client;
-    if (sender.own == entry.client) {
-      if (!sender.has_sent_own) changes.has_returned = is_known;
+    const YjsClient claimed = sender.own_client().value_or(entry.client);
+    if (identify(sender, entry)) {
+      // The entry of a replaced provider may have come from the queue after that provider's Close.
+      if (claimed != entry.client && is_present(claimed, sender.name))
+        changes.news.push_back(end(*entries_.find(claimed), now_ms));
+      if (!sender.has_sent_own) changes.has_returned = entries_.count(entry.client) != 0;
       const std::size_t dropped_before = changes.dropped;
       take_own(sender, entry, now_ms, changes);
       changes.is_own_dropped = changes.dropped != dropped_before;
@@ -123,8 +141,42 @@ Awareness::Changes Awareness::take(Sender& sender, const AwarenessEntries& entri
     }
     sender.is_new = false;
   }
-  sender.is_new = false;
+  end_message(sender, entries);
   return changes;
+}
+
+void Awareness::overhear(Sender& sender, const AwarenessEntries& entries) const {
+  for (const AwarenessEntry& entry : entries) {
+    identify(sender, entry);
+    sender.is_new = false;
+  }
+  end_message(sender, entries);
+}
+
+/// Updates the person's claim. True: the entry is its own.
+bool Awareness::identify(Sender& sender, const AwarenessEntry& entry) const {
+  if (sender.own && sender.own->client == entry.client) {
+    // A queue may have a series of echoes.
+    if (entry.clock > sender.own->clock && (!sender.may_send_old || entry.state.empty())) sender.own->is_proven = true;
+    sender.own->clock = std::max(sender.own->clock, entry.clock);
+    return true;
+  }
+  if (entry.state.empty()) return false;
+  // A client that had no state when it connected is the first to know its entry, and so is a provider that replaces another one.
+  const auto found = entries_.find(entry.client);
+  const bool is_known = found != entries_.end();
+  const bool appears = !is_known || (found->second.state.empty() && entry.clock > found->second.clock);
+  const bool corrects =
+      appears && sender.own && !sender.own->is_proven && !sender.may_send_old && contested(sender) != nullptr;
+  const bool is_own = sender.own ? (sender.is_new && !is_known) || corrects : sender.is_new || appears;
+  if (is_own) sender.own = Claim{entry.client, entry.clock};
+  return is_own;
+}
+
+/// The entry that the person claims, if somebody else holds it or has ended it. Otherwise null.
+const Awareness::Known* Awareness::contested(const Sender& sender) const {
+  const auto found = sender.own ? entries_.find(sender.own->client) : entries_.end();
+  return found == entries_.end() || found->second.person == sender.name ? nullptr : &found->second;
 }
 
 void Awareness::take_own(Sender& sender, const AwarenessEntry& entry, std::uint64_t now_ms, Changes& changes) {
@@ -137,17 +189,22 @@ void Awareness::take_own(Sender& sender, const AwarenessEntry& entry, std::uint6
     return;
   }
   const bool is_same = entry.state == known.state;
-  const bool reclaims = std::exchange(sender.is_reclaiming, false) && known.person != sender.name;
-  if (entry.clock > known.clock) sender.reclaims = 0;
+  Claim& claim = *sender.own;
+  if (entry.clock > known.clock) {
+    claim.is_asked = false;
+    claim.answers = 0;
+  } else if (sender.has_sent_own && !sender.is_new && contested(sender) != nullptr) {
+    if (entry.clock < known.clock || known.state.empty() || !takes_back(claim, is_same)) return;
+    changes.may_be_old = changes.may_be_old || sender.may_send_old;
+    return renew(sender, entry, false, now_ms, changes);
+  }
   if (entry.clock > known.clock || (entry.clock == known.clock && is_same && known.person != sender.name)) {
     // The queue may have the state of an earlier provider of the same document, whose clock was higher.
     const bool may_be_old = sender.may_send_old && sender.has_sent_own;
     changes.may_be_old = changes.may_be_old || may_be_old;
-    sender.is_proven = sender.is_proven || entry.clock > known.clock;
     if (accept(sender.name, entry, now_ms, changes)) entries_.at(entry.client).is_current = !may_be_old;
-  } else if (!is_same || ((sender.is_new || reclaims) && entry.clock < known.clock)) {
+  } else if (!is_same || (sender.is_new && entry.clock < known.clock)) {
     changes.may_be_old = changes.may_be_old || (!is_same && found != entries_.end());
-    sender.is_proven = sender.is_proven || found == entries_.end();
     renew(sender, {entry.client, known.clock, entry.state}, found == entries_.end(), now_ms, changes);
   } else if (entry.clock == known.clock && !sender.may_send_old) {
     found->second.is_current = true;
@@ -163,23 +220,28 @@ void Awareness::take_other(const Sender& sender, const AwarenessEntry& entry, st
   accept(has_owner ? std::string(found->second.person) : sender.name, entry, now_ms, changes);
 }
 
-bool Awareness::review_own(Sender& sender) const {
-  const auto found = sender.own && sender.has_sent_own ? entries_.find(*sender.own) : entries_.end();
-  if (found == entries_.end() || found->second.state.empty() || found->second.person == sender.name) return false;
-  if (!sender.is_proven) {
+std::optional<Awareness::Question> Awareness::question(Sender& sender, std::uint64_t known, std::uint64_t up_to) const {
+  const Known* const entry = contested(sender);
+  if (entry == nullptr || entry->change <= known || entry->change > up_to) return std::nullopt;
+  Claim& claim = *sender.own;
+  claim.clock = std::max(claim.clock, entry->clock);
+  if (entry->state.empty()) return Question{{claim.client, entry->clock, {}}};
+  const bool gives_up = claim.answers >= kAnswersMax;
+  if (gives_up && claim.is_proven) return std::nullopt;
+  Question asked{{claim.client, std::max<std::uint64_t>(entry->clock, 1) - 1, {}}};
+  // An owner that has hidden its state does not raise its clock, and would accept this state.
+  if (!claim.is_proven) asked.state = AwarenessEntry{claim.client, entry->clock, entry->state};
+  claim.is_asked = true;
+  if (gives_up) {
     sender.own.reset();
     sender.has_sent_own = false;
-    return false;
   }
-  if (sender.is_reclaiming || sender.reclaims == kReclaimsMax) return false;
-  ++sender.reclaims;
-  sender.is_reclaiming = true;
-  return true;
+  return asked;
 }
 
-Awareness::Changes Awareness::renew(const Sender& sender, std::uint64_t now_ms) {
+Awareness::Changes Awareness::renew(Sender& sender, std::uint64_t now_ms) {
   Changes changes;
-  const auto found = sender.own ? entries_.find(*sender.own) : entries_.end();
+  const auto found = sender.own ? entries_.find(sender.own->client) : entries_.end();
   if (found == entries_.end() || found->second.state.empty() || found->second.person != sender.name) return changes;
   renew(sender, {found->first, found->second.clock, found->second.state}, found->second.is_current, now_ms, changes);
   return changes;
@@ -188,12 +250,13 @@ Awareness::Changes Awareness::renew(const Sender& sender, std::uint64_t now_ms) 
 /// The owner learns the clock in one of two ways. Its own state with a higher clock changes nothing for its app, but is safe only if
 /// the owner is known to be at the clock before: a newer state would be overwritten. The end of its entry is always safe, because a
 /// client answers that by raising the clock, but its app sees an event.
-void Awareness::renew(const Sender& sender, const AwarenessEntry& last, bool is_current, std::uint64_t now_ms,
+void Awareness::renew(Sender& sender, const AwarenessEntry& last, bool is_current, std::uint64_t now_ms,
                       Changes& changes) {
   if (last.clock == kNumberMax) return;
   const AwarenessEntry renewed{last.client, last.clock + 1, last.state};
   if (!accept(sender.name, renewed, now_ms, changes)) return;
   changes.answer.push_back(is_current ? renewed : AwarenessEntry{last.client, last.clock, {}});
+  sender.own->clock = std::max(sender.own->clock, changes.answer.back().clock);
 }
 
 /// False: the entry is beyond a limit.
@@ -207,25 +270,23 @@ bool Awareness::accept(std::string_view person, const AwarenessEntry& entry, std
   return is_taken;
 }
 
-Awareness::Signalled Awareness::take_signal(std::string_view node, const AwarenessEntry& entry, std::uint64_t now_ms) {
-  Signalled result;
+std::optional<AwarenessEntry> Awareness::take_signal(std::string_view node, const AwarenessEntry& entry,
+                                                     std::uint64_t now_ms) {
   const auto found = entries_.find(entry.client);
   if (found == entries_.end()) {
     if (!entry.state.empty()) apply(node, entry, now_ms);
-    return result;
+    return std::nullopt;
   }
   const Known& known = found->second;
   if (known.state.empty() && entry.clock <= known.clock) {
-    if (!entry.state.empty()) result.ended = AwarenessEntry{entry.client, known.clock, {}};
-    return result;
+    if (entry.state.empty()) return std::nullopt;
+    return AwarenessEntry{entry.client, known.clock, {}};
   }
   // With the same clock, the entry has ended, or its client has moved to that node.
   const bool is_news =
       entry.clock > known.clock || (entry.clock == known.clock && (entry.state.empty() || known.person != node));
-  if (!is_news) return result;
-  if (!known.state.empty() && known.state != entry.state) result.displaced = known.person;
-  apply(node, entry, now_ms);
-  return result;
+  if (is_news) apply(node, entry, now_ms);
+  return std::nullopt;
 }
 
 bool Awareness::is_present(YjsClient client, std::string_view person) const {

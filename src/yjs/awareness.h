@@ -6,6 +6,11 @@
 //
 // A client remembers the clocks of ended entries, so an entry comes back only with a higher clock. Its owner would raise the clock
 // within 15 s. A node does not wait for that: it renews the entry, which means that it raises the clock and tells the owner.
+//
+// No message says which entry is a client's own, so a node guesses. A client without a state may begin with an echo, and a dead connection
+// may deliver late. Several people can therefore claim an entry, while one of them holds it. Two rules make a wrong guess harmless:
+//   - A person who claims an entry without holding it is told of its changes, in a way that cannot replace an owner's state (Question).
+//   - An old clock counts only from the holder, or in a client's first entry. From anybody else it is an echo, or late.
 #pragma once
 
 #include <cstddef>
@@ -66,35 +71,48 @@ class Awareness {
         false;  ///< its own entry has another state without a higher clock, so either state may be the latest
     bool is_own_dropped = false;  ///< its own entry is among the `dropped`
   };
+  /// The entry that a person seems to own.
+  struct Claim {
+    YjsClient client = 0;
+    std::uint64_t clock = 0;  ///< the highest that the person has sent or was told
+    bool is_proven = false;   ///< the person has sent what no echo can be, such as a higher clock
+    bool is_asked = false;    ///< if it sends the holder's state next, that is an answer and no echo
+    unsigned answers = 0;     ///< since the person last sent a clock that was new to the node
+  };
   /// A person of this node.
   struct Sender {
     std::string name;
-    std::optional<YjsClient> own = {};  ///< its own entry, if that is known
-    bool is_new = true;                 ///< the client has just connected: the next entry that it sends is its own
+    std::optional<Claim> own = {};
+    bool is_new = true;  ///< the client has just connected: the next entry that it sends is its own
     bool has_sent_own = false;
-    bool is_proven = false;      ///< it was the first to send its own entry with some clock, which no echo is
-    bool may_send_old = false;   ///< its socket may still send what it has queued, also for providers that are gone
-    bool is_reclaiming = false;  ///< it was asked for its own entry, which another person holds
-    unsigned reclaims = 0;       ///< how often it was asked since it last raised the clock
+    bool may_send_old = false;  ///< its socket may still send what it has queued, also for providers that are gone
+
+    std::optional<YjsClient> own_client() const {
+      return own ? std::optional(own->client) : std::nullopt;
+    }
   };
 
-  /// Takes the entries that a person sent. Its own entry counts whatever its clock is. The others were sent back, or come from other tabs
+  /// Takes the entries that a person sent. All but its own were sent back, or come from other tabs
   /// of the browser. The entries of one person may take as much room as they leave for others.
   Changes take(Sender& sender, const AwarenessEntries& entries, std::uint64_t now_ms);
-  /// A client without a state may begin with an echo from its queue, which take() mistakes for its own entry. Call this for each person
-  /// after a change. True: the person is the real owner, and must be asked for its entry. Its answer takes the entry back, and the next
-  /// call for the other person corrects the mistake.
-  [[nodiscard]] bool review_own(Sender& sender) const;
+  /// For a person whom others may not see: only learns from the entries which one is its own.
+  void overhear(Sender& sender, const AwarenessEntries& entries) const;
   /// Renews the person's own entry, if it is present.
-  Changes renew(const Sender& sender, std::uint64_t now_ms);
+  Changes renew(Sender& sender, std::uint64_t now_ms);
 
-  struct Signalled {
-    /// The entry has ended here with this clock, so people here would ignore what the other node has sent.
-    std::optional<AwarenessEntry> ended = {};
-    std::string displaced = {};  ///< the person whose state the signal has replaced by another one. Empty: none
+  /// Three messages: `end`, a query for the client's entries, and `state`. If the entry is at clock 6, `end` has clock 5. The owner reacts
+  /// by raising its clock to 6, takes the entry back with its answer, and ignores `state`, whose clock is not higher. Any other client
+  /// removes the entry, answers without it, and accepts `state`.
+  struct Question {
+    AwarenessEntry end;
+    std::optional<AwarenessEntry> state = {};  ///< nothing if the entry has ended, or the claim is proven
   };
-  /// Takes an entry that another node signalled. `node`: who signalled it there.
-  Signalled take_signal(std::string_view node, const AwarenessEntry& entry, std::uint64_t now_ms);
+  /// What a person is sent if somebody else has changed its own entry, which newer() leaves out. `known`, `up_to`: as in that call.
+  std::optional<Question> question(Sender& sender, std::uint64_t known, std::uint64_t up_to) const;
+
+  /// Takes an entry that another node signalled. `node`: who signalled it there. Returns the entry's end if people here would ignore the
+  /// signal because of that end.
+  std::optional<AwarenessEntry> take_signal(std::string_view node, const AwarenessEntry& entry, std::uint64_t now_ms);
 
   /// True if the client's entry has not ended, and is that of this person.
   bool is_present(YjsClient client, std::string_view person) const;
@@ -147,9 +165,11 @@ class Awareness {
   using Entry = ByClient::value_type;
   using ByTime = std::set<std::pair<std::uint64_t, YjsClient>>;
 
+  bool identify(Sender& sender, const AwarenessEntry& entry) const;
+  const Known* contested(const Sender& sender) const;
   void take_own(Sender& sender, const AwarenessEntry& entry, std::uint64_t now_ms, Changes& changes);
   void take_other(const Sender& sender, const AwarenessEntry& entry, std::uint64_t now_ms, Changes& changes);
-  void renew(const Sender& sender, const AwarenessEntry& last, bool is_current, std::uint64_t now_ms, Changes& changes);
+  void renew(Sender& sender, const AwarenessEntry& last, bool is_current, std::uint64_t now_ms, Changes& changes);
   bool accept(std::string_view person, const AwarenessEntry& entry, std::uint64_t now_ms, Changes& changes);
   bool leaves_room(std::string_view person, const AwarenessEntry& entry) const;
   bool apply(std::string_view person, const AwarenessEntry& entry, std::uint64_t now_ms);

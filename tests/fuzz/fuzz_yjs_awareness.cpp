@@ -20,7 +20,7 @@ void check_rules(const AwarenessEntries& entries) {
   Awareness::Sender ann{"ann"};
   awareness.take(ann, entries, 0);
   // Bob has an entry of his own, and sends those of others.
-  Awareness::Sender bob{"bob", kNumberMax + 1, false};
+  Awareness::Sender bob{"bob", Awareness::Claim{kNumberMax + 1}, false};
   // Each message brings some news at most.
   std::size_t messages = 0;
   while (!awareness.take(bob, entries, 1).news.empty())

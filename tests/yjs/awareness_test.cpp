@@ -32,9 +32,6 @@ class People : public Awareness {
   Changes renew(const std::string& person) {
     return Awareness::renew(senders_.at(person), 0);
   }
-  bool must_ask(const std::string& person) {
-    return review_own(senders_.at(person));
-  }
 
  private:
   std::map<std::string, Sender> senders_;
@@ -43,39 +40,6 @@ class People : public Awareness {
 /// What a newcomer is told.
 AwarenessEntries all(const Awareness& awareness) {
   return awareness.newer({}, SIZE_MAX).entries;
-}
-
-TEST(Awareness, TheOwnerTakesItsEntryBackFromAClientThatBeganWithAnEcho) {
-  for (const bool is_remote : {false, true}) {
-    People people;
-    people.take("ann", {kAnn}, 0);
-    EXPECT_FALSE(people.must_ask("ann"));
-    if (is_remote) {
-      people.take_signal("ws2", later(kAnn), 0);
-    } else {
-      people.take("bob", {kAnn}, 0);
-      people.renew("bob");
-    }
-    EXPECT_TRUE(people.must_ask("ann"));
-    EXPECT_FALSE(people.must_ask("ann"));
-    EXPECT_EQ(people.take("ann", {kAnn}, 0).news, AwarenessEntries{later(later(kAnn))});
-    EXPECT_TRUE(people.is_present(kAnn.client, "ann"));
-  }
-}
-
-TEST(Awareness, TwoConnectionsOfOneClientStopTakingTheEntryFromEachOther) {
-  People people;
-  people.take("first", {kAnn}, 0);
-  people.take("second", {later(kAnn)}, 0);
-  int answers = 0;
-  for (int round = 0; round < 10; ++round) {
-    for (const char* person : {"first", "second"}) {
-      if (!people.must_ask(person)) continue;
-      people.take(person, {later(kAnn)}, 0);
-      ++answers;
-    }
-  }
-  EXPECT_EQ(answers, 4);
 }
 
 TEST(Awareness, EntriesAreReadAndWritten) {
@@ -125,7 +89,7 @@ TEST(Awareness, ALateEchoDoesNotBringACursorBack) {
   awareness.take("ann", {kAnn}, 0);
   EXPECT_EQ(awareness.left("ann", 1'000), AwarenessEntries{kAnnLeft});
   EXPECT_TRUE(awareness.left("ann", 1'000).empty());
-  Awareness::Sender bob{"bob", kBob.client, false};
+  Awareness::Sender bob{"bob", Awareness::Claim{kBob.client}, false};
   EXPECT_TRUE(awareness.Awareness::take(bob, {kAnn}, 50'000).news.empty());
   EXPECT_TRUE(all(awareness).empty());
   EXPECT_EQ(awareness.next_ms(), 61'000U);
@@ -184,6 +148,19 @@ TEST(Awareness, ANewProviderOfTheSameDocumentCountsOnFromTheOldOne) {
   EXPECT_EQ(changes.answer, AwarenessEntries{kAnnLeft});
 }
 
+TEST(Awareness, ANewProviderOfAnotherDocumentEndsTheEntryOfItsPredecessor) {
+  Awareness awareness;
+  Awareness::Sender socket{"socket"};
+  awareness.take(socket, {kAnn}, 0);
+  socket.is_new = true;
+  EXPECT_EQ(awareness.take(socket, {kBob}, 0).news, (AwarenessEntries{kAnnLeft, kBob}));
+
+  awareness.take_signal("ws2", kBob, 0);
+  socket.is_new = true;
+  const AwarenessEntries third{{3, 1, "{}"}};
+  EXPECT_EQ(awareness.take(socket, third, 0).news, third) << "that predecessor has moved to another node";
+}
+
 TEST(Awareness, OnlyItsOwnerEndsAnEntryWithTheSameClock) {
   People awareness;
   awareness.take("ann", {kAnn}, 0);
@@ -207,10 +184,11 @@ TEST(Awareness, ACursorMovesToAnotherNode) {
   awareness.take_signal("ws1", kAnn, 0);
   EXPECT_EQ(awareness.last_change(), 1U);
   awareness.lost("ws1", 1'000);
-  EXPECT_EQ(awareness.take_signal("ws2", kAnn, 2'000).displaced, "");
+  EXPECT_EQ(awareness.take_signal("ws2", kAnn, 2'000), std::nullopt);
   EXPECT_TRUE(awareness.advance(4'000).empty());
-  EXPECT_EQ(awareness.take_signal("ws1", kAnnLeft, 5'000).displaced, "ws2");
-  EXPECT_EQ(awareness.take_signal("ws2", kAnn, 5'000).ended, kAnnLeft);
+  EXPECT_TRUE(awareness.is_present(kAnn.client, "ws2"));
+  EXPECT_EQ(awareness.take_signal("ws1", kAnnLeft, 5'000), std::nullopt);
+  EXPECT_EQ(awareness.take_signal("ws2", kAnn, 5'000), kAnnLeft);
   EXPECT_TRUE(all(awareness).empty());
 }
 

@@ -1,0 +1,226 @@
+// Several connections claim one awareness entry. The clients follow the rules of y-protocols, with and without echoes.
+#include <gmock/gmock.h>
+
+#include <list>
+#include <tuple>
+
+#include "documents_fixture.h"
+
+namespace inkmesh::node::document_presence_test {
+namespace {
+
+constexpr yjs::YjsClient kAnnsId = 7;
+constexpr yjs::YjsClient kBobsId = 8;
+constexpr yjs::YjsClient kCemsId = 9;
+const ConnId kAnnAgain = person(4);
+
+std::string cursor_at(int place) {
+  return R"({"at":)" + std::to_string(place) + "}";
+}
+
+/// The parameters: clients send back what they hear, as all but Hocuspocus 4 do; the second claim is made at another node.
+class ClaimsTest : public DocumentsTest, public ::testing::WithParamInterface<std::tuple<bool, bool>> {
+ protected:
+  struct Provider {
+    Node& node;
+    ConnId conn;
+    yjs::YjsClient id;
+    std::map<yjs::YjsClient, yjs::AwarenessEntry> entries = {};
+    bool reads = true;
+
+    std::string state_of(yjs::YjsClient client) {
+      return entries[client].state;
+    }
+  };
+
+  Node& second_node() {
+    return std::get<1>(GetParam()) ? two_ : one_;
+  }
+
+  /// `first`: the provider's own entry, or an echo from its queue, of which it has kept only the clock.
+  Provider& connect(Node& node, ConnId conn, yjs::YjsClient id, const yjs::AwarenessEntry& first,
+                    bool may_write = true) {
+    Provider& provider = providers_.emplace_back(Provider{node, conn, id});
+    provider.entries[first.client] = {first.client, first.clock, first.client == id ? first.state : ""};
+    ask(node, admit(conn, kName, may_write));
+    sync(node, conn, {}, kName);
+    show(node, conn, {first}, kName);
+    reply(node, conn, kNothing, kName);
+    return provider;
+  }
+  Provider& arrive(Node& node, ConnId conn, yjs::YjsClient id, bool may_write = true) {
+    Provider& provider = connect(node, conn, id, {id, 1, cursor_at(0)}, may_write);
+    rest();
+    return provider;
+  }
+  void set_state(Provider& provider, const std::string& state) {
+    yjs::AwarenessEntry& own = provider.entries[provider.id];
+    own = {provider.id, own.clock + 1, state};
+    show(provider.node, provider.conn, {own}, kName);
+  }
+  void close(Provider& provider) {
+    provider.reads = false;
+    ask(provider.node, of<server::CloseDocument>(provider.conn, kName));
+  }
+
+  /// The providers handle their messages until there are no more.
+  void rest() {
+    for (int round = 0; round < 50; ++round) {
+      pass(100);
+      bool is_quiet = true;
+      for (Provider& provider : providers_) {
+        if (!provider.reads) continue;
+        for (const std::string& message : std::exchange(provider.node.messages[provider.conn], {})) {
+          handle(provider, message);
+          is_quiet = false;
+        }
+      }
+      if (is_quiet) return;
+    }
+    FAIL() << "the messages do not end";
+  }
+
+ private:
+  void handle(Provider& provider, std::string_view bytes) {
+    const auto parsed = yjs::parse_message(bytes.substr(1 + kName.size()));
+    const auto* const message = std::get_if<yjs::ClientMessage>(&parsed);
+    yjs::AwarenessEntries answer;
+    if (std::get_if<yjs::AwarenessWanted>(message) != nullptr) {
+      for (const auto& [client, entry] : provider.entries)
+        if (!entry.state.empty()) answer.push_back(entry);
+      show(provider.node, provider.conn, answer, kName);
+    } else if (const auto* const sent = std::get_if<yjs::AwarenessSent>(message)) {
+      const auto entries = std::get<yjs::AwarenessEntries>(yjs::read_awareness(sent->entries));
+      for (const yjs::AwarenessEntry& entry : entries)
+        if (accept(provider, entry)) answer.push_back(provider.entries[entry.client]);
+      if (std::get<0>(GetParam()) && !answer.empty()) show(provider.node, provider.conn, answer, kName);
+    }
+  }
+
+  /// As applyAwarenessUpdate() does.
+  static bool accept(Provider& provider, const yjs::AwarenessEntry& entry) {
+    yjs::AwarenessEntry& known = provider.entries[entry.client];
+    const bool ends = entry.state.empty() && !known.state.empty();
+    if (entry.clock < known.clock || (entry.clock == known.clock && !ends)) return false;
+    if (ends && entry.client == provider.id) {
+      known.clock = entry.clock + 1;
+    } else {
+      known = entry;
+    }
+    return true;
+  }
+
+  std::list<Provider> providers_;
+};
+
+INSTANTIATE_TEST_SUITE_P(EchoesAndNodes, ClaimsTest, ::testing::Combine(::testing::Bool(), ::testing::Bool()));
+
+// Seed 7554 of the editors' random test.
+TEST_P(ClaimsTest, ALateEchoOnADeadConnectionDoesNotReplaceTheStateOfItsSuccessor) {
+  Provider& cem = arrive(one_, kCem, kCemsId);
+  Provider& dead = arrive(one_, kAnn, kAnnsId);
+  dead.reads = false;
+  Provider& ann = connect(second_node(), kAnnAgain, kAnnsId, {kAnnsId, 1, cursor_at(1)});
+  rest();
+  show(one_, kAnn, {dead.entries[kAnnsId]}, kName);
+  EXPECT_THAT(cursors(one_, kCem, kName), ::testing::IsEmpty());
+  rest();
+  EXPECT_EQ(ann.state_of(kAnnsId), cursor_at(1));
+  EXPECT_EQ(cem.state_of(kAnnsId), cursor_at(1));
+}
+
+TEST_P(ClaimsTest, LateMovesOnADeadConnectionDoNotReplaceTheStateOfItsSuccessor) {
+  Provider& cem = arrive(two_, kCem, kCemsId);
+  Provider& dead = arrive(one_, kAnn, kAnnsId);
+  dead.reads = false;
+  Provider& ann = connect(second_node(), kAnnAgain, kAnnsId, {kAnnsId, 1, cursor_at(1)});
+  for (int place = 10; place < 30; ++place)
+    set_state(dead, cursor_at(place));
+  rest();
+  close(dead);
+  rest();
+  EXPECT_EQ(ann.state_of(kAnnsId), cursor_at(1));
+  EXPECT_EQ(cem.state_of(kAnnsId), cursor_at(1));
+}
+
+TEST_P(ClaimsTest, ALateEndOnADeadConnectionDoesNotHideItsSuccessor) {
+  Provider& cem = arrive(two_, kCem, kCemsId);
+  arrive(one_, kAnn, kAnnsId).reads = false;
+  arrive(second_node(), kAnnAgain, kAnnsId);
+  show(one_, kAnn, {{kAnnsId, 20, ""}}, kName);
+  rest();
+  EXPECT_EQ(cem.state_of(kAnnsId), cursor_at(0));
+}
+
+TEST_P(ClaimsTest, AnOwnerThatHasHiddenItsStateDoesNotGetAnOldOne) {
+  arrive(one_, kAnn, kAnnsId).reads = false;
+  Provider& ann = arrive(second_node(), kAnnAgain, kAnnsId);
+  set_state(ann, "");
+  show(one_, kAnn, {{kAnnsId, 20, cursor_at(1)}}, kName);
+  rest();
+  EXPECT_EQ(ann.state_of(kAnnsId), "");
+}
+
+// Seed 8294.
+TEST_P(ClaimsTest, AReaderWhoseEchoFollowsForceSyncSeesThatPersonLeave) {
+  Provider& bob = arrive(second_node(), kBob, kBobsId, false);
+  Provider& ann = arrive(one_, kAnn, kAnnsId);
+  ASSERT_EQ(bob.state_of(kAnnsId), cursor_at(0));
+  sync(bob.node, kBob, {}, kName);
+  show(bob.node, kBob, {bob.entries[kAnnsId]}, kName);
+  close(ann);
+  rest();
+  EXPECT_EQ(bob.state_of(kAnnsId), "");
+}
+
+// Seed 137, with an owner that has reconnected and has not raised its clock since.
+TEST_P(ClaimsTest, TheOwnerTakesItsEntryBackFromAClientThatBeganWithAnEcho) {
+  Provider& cem = arrive(two_, kCem, kCemsId);
+  Provider& dead = arrive(one_, kAnn, kAnnsId);
+  Provider& ann = connect(one_, kAnnAgain, kAnnsId, dead.entries[kAnnsId]);
+  close(dead);
+  rest();
+  Provider& bob = connect(second_node(), kBob, kBobsId, cem.entries[kAnnsId]);
+  rest();
+  arrive(one_, person(5), 10);  // the nodes renew all entries
+  EXPECT_EQ(bob.state_of(kAnnsId), cursor_at(0));
+  close(ann);
+  rest();
+  EXPECT_EQ(bob.state_of(kAnnsId), "");
+  EXPECT_EQ(cem.state_of(kAnnsId), "");
+}
+
+TEST_P(ClaimsTest, WritersAndReadersThatBeganWithAnEchoSeeEachMoveOfItsOwner) {
+  Provider& ann = arrive(one_, kAnn, kAnnsId);
+  Provider& writer = connect(second_node(), kBob, kBobsId, ann.entries[kAnnsId]);
+  Provider& reader = connect(second_node(), kCem, kCemsId, ann.entries[kAnnsId], false);
+  for (int place = 1; place < 10; ++place) {
+    set_state(ann, cursor_at(place));
+    rest();
+    for (Provider* const viewer : {&ann, &writer, &reader})
+      EXPECT_EQ(viewer->state_of(kAnnsId), cursor_at(place)) << viewer->id;
+  }
+}
+
+TEST_P(ClaimsTest, AClientThatBeganWithAnEchoOwnsTheStateThatItSetsLater) {
+  Provider& ann = arrive(one_, kAnn, kAnnsId);
+  Provider& bob = connect(second_node(), kBob, kBobsId, ann.entries[kAnnsId]);
+  rest();
+  set_state(bob, cursor_at(1));
+  EXPECT_THAT(cursors(bob.node, kBob, kName), ::testing::IsEmpty());
+  rest();
+  EXPECT_EQ(ann.state_of(kBobsId), cursor_at(1));
+}
+
+TEST_P(ClaimsTest, TwoLiveProvidersOfOneClientStopTakingTheEntryFromEachOther) {
+  Provider& first = arrive(one_, kAnn, kAnnsId);
+  Provider& second = arrive(second_node(), kAnnAgain, kAnnsId);
+  set_state(first, cursor_at(1));
+  set_state(second, cursor_at(2));
+  rest();
+  EXPECT_EQ(first.state_of(kAnnsId), cursor_at(1));
+  EXPECT_EQ(second.state_of(kAnnsId), cursor_at(2));
+}
+
+}  // namespace
+}  // namespace inkmesh::node::document_presence_test
