@@ -41,6 +41,8 @@ constexpr std::int64_t kRenewalS = 10;
 constexpr std::int64_t kClosedRoomS = 60;
 /// Rooms of one connection that wait for their first token. The node's documents do not know them, so nothing else counts their memory.
 constexpr std::ptrdiff_t kUnansweredRoomsMax = 32;
+/// Rooms of one connection that are remembered although they exceed limits.documents_per_connection.
+constexpr std::size_t kExcessRoomsMax = 32;
 
 constexpr std::string_view kRoomForbidden = "the client may not open this room any more";
 constexpr std::string_view kAuthIsNew = "the cluster has auth now: send a token";
@@ -111,6 +113,9 @@ struct Room {
   bool sends_tokens = false;  ///< the client has sent one for this room, or an empty one
   MonotonicMs step1_ms = 0;   ///< when the last sync step 1 came that had no token before it
   std::int64_t closed_s = 0;  ///< when the client has closed it, see CloseDocument; 0: it is open
+  /// It was denied as one room too many, and does not count toward that limit. Its edits are counted, as in any denied room, because the
+  /// client awaits their answers when it rejoins.
+  bool is_excess = false;
 };
 
 struct YjsState : ProtocolState {
@@ -371,19 +376,21 @@ class YjsProtocol : public ClientProtocol {
     if (yjs::document_of(name).size() > kRoomBytesMax || name.size() > kRoomBytesMax + kSessionBytesMax)
       return turn_away(client, name, "the room's name must have 1 to 1000 bytes");
     YjsState::Rooms& rooms = state_of(client).rooms;
-    const auto is_closed = [](const NamedRoom& room) { return room.second.closed_s != 0; };
-    if (rooms.count(name) == 0 && rooms.size() >= limits().documents_per_connection) {
-      const auto closed = std::find_if(rooms.begin(), rooms.end(), is_closed);
-      if (closed == rooms.end()) {
-        return turn_away(client, name,
-                         "too many documents on one connection: limits.documents_per_connection is " +
-                             std::to_string(limits().documents_per_connection));
-      }
+    const auto known = rooms.find(name);
+    bool is_excess = (known == rooms.end() || known->second.is_excess) && is_full(rooms);
+    const auto frees_place = [](const NamedRoom& one) { return one.second.closed_s != 0 && !one.second.is_excess; };
+    const auto closed = is_excess ? std::find_if(rooms.begin(), rooms.end(), frees_place) : rooms.end();
+    if (closed != rooms.end()) {
       if (Reply reply = forget(client, closed); reply.close_code != 0) return reply;
+      is_excess = false;
     }
+    if (is_excess && known == rooms.end() && count_excess(rooms) >= kExcessRoomsMax)
+      return turn_away(client, name, too_many_rooms());
     NamedRoom& room = *rooms.try_emplace(name, yjs::document_of(name)).first;
     room.second.sends_tokens = sent.has_value();
     room.second.closed_s = 0;
+    room.second.is_excess = is_excess;
+    if (is_excess) return deny(client, room, {kCloseBadRequest, too_many_rooms()});
     const bool was_inside = room.second.may(Right::read);
     auto rejection =
         take_token(client, room.second, sent && !sent->empty() ? std::optional(std::string(*sent)) : std::nullopt);
@@ -394,6 +401,21 @@ class YjsProtocol : public ClientProtocol {
       return answer(client, room, std::move(rejection));
     room.second.asked_s = wall_s();
     return {};
+  }
+
+  static std::size_t count_excess(const YjsState::Rooms& rooms) {
+    const auto is_excess = [](const NamedRoom& room) { return room.second.is_excess; };
+    return static_cast<std::size_t>(std::count_if(rooms.begin(), rooms.end(), is_excess));
+  }
+
+  bool is_full(const YjsState::Rooms& rooms) const {
+    const std::size_t limit = limits().documents_per_connection;
+    return rooms.size() >= limit && rooms.size() - count_excess(rooms) >= limit;
+  }
+
+  std::string too_many_rooms() const {
+    return "too many documents on one connection: limits.documents_per_connection is " +
+           std::to_string(limits().documents_per_connection);
   }
 
   Reply forget(ClientState& client, YjsState::Rooms::iterator room) {

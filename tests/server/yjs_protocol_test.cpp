@@ -291,10 +291,23 @@ TEST_F(YjsProtocol, ARoomOverTheLimitIsDeniedWithTheLimitsName) {
   for (const char* const room : {"first", "second"})
     send(one, yjs::with_name(room, yjs::encode(yjs::TokenSent{})));
   EXPECT_THAT(request<Deny>(2).rejection.reason, ::testing::HasSubstr("limits.documents_per_connection is 1"));
-  request<CloseDocument>(3);
+  send(one, yjs::with_name("second", yjs::encode(yjs::Edit{kUpdate})));
+  request<DroppedEdit>(3);
   send(one, yjs::with_name("first", yjs::encode(yjs::DocumentClosed{})));
   send(one, yjs::with_name("second", yjs::encode(yjs::TokenSent{})));
   EXPECT_EQ(request<Admit>(6).room, "second") << "a closed room makes way";
+}
+
+TEST_F(YjsProtocol, Only32RoomsOverTheLimitAreRemembered) {
+  settings.limits.documents_per_connection = 1;
+  start();
+  RawClient one = at("/yjs");
+  for (int room = 0; room <= 33; ++room)
+    send(one, yjs::with_name(std::to_string(room), yjs::encode(yjs::TokenSent{})));
+  EXPECT_EQ(request<CloseDocument>(35).name, "33");
+  send(one, yjs::with_name("1", yjs::encode(yjs::DocumentClosed{})));
+  send(one, yjs::with_name("2", yjs::encode(yjs::TokenSent{})));
+  EXPECT_EQ(request<Deny>(37).name, "2") << "a denied room frees no place";
 }
 
 TEST_F(YjsProtocol, ABusyNodeAsksTheClientToComeBack) {

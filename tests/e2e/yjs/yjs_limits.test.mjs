@@ -193,7 +193,13 @@ describe('a node with low limits', () => {
       await fourth.enterAgain();
       await fourth.saved();
       assert.deepEqual(new Set(fourth.claims), new Set(['text']));
-      leave(owner, fourth, ...pages);
+      const fifth = openPage(client, node, `fifth-${client}`, { socket });
+      await fifth.refused(/limits\.documents_per_connection is 3/);
+      fifth.write('typed while refused');
+      fourth.leave();
+      await fifth.enterAgain();
+      await fifth.saved();
+      leave(owner, fifth, ...pages);
     });
   });
 
