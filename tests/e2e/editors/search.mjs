@@ -64,8 +64,13 @@ export class Search {
       if (this.failed.length >= this.failuresMax) return;
       const run = await new Run(this.nodes, makeSteps(), this.runOptions).play();
       for (const [what, count] of Object.entries(run.counts)) this.counts[what] = (this.counts[what] ?? 0) + count;
-      if (run.failure) this.failed.push({ seed, run });
-      else ++this.passed;
+      if (run.failure) {
+        this.failed.push({ seed, run });
+        // A long search may be interrupted before its final report.
+        console.log((await report(seed, run)).split('\n')[0]);
+      } else {
+        ++this.passed;
+      }
     });
   }
 
