@@ -59,6 +59,7 @@ const ownColors = {
       for (const [pattern, replacement] of [
         [/=\(([\w$]+),([\w$]+)\)=>(?=`hsl\(\$\{Math\.abs\()/, '=($1,$2)=>$2?.color?.background??'],
         [/fillStyle=[\w$]+(?=,[\w$]+\.fillText\([^()]*actualBoundingBoxAscent)/, 'fillStyle="#fff"'], // the name at a pointer
+        [/import\("canvas-roundrect-polyfill"\)/, 'void 0'], // no supported browser needs it
       ]) {
         if (!pattern.test(text)) throw new Error(`${file} has changed: adapt ${pattern}`);
         text = text.replace(pattern, replacement);
@@ -157,15 +158,18 @@ function withImports(outputs, scripts, isWanted = (kind) => kind === 'import-sta
  * Links to the scripts that the page's script imports, because browsers load all at the same time, and to those that the page may need later,
  * for common/later_part.js. Languages are not among these: the page loads the person's own at once. Neither are large ones, which only make
  * pictures with fonts smaller, or the QR code, without which Share still shows the link.
+ * Of browser-fs-access, the page loads at once what this browser needs.
  */
 function linksToScripts(outputs, folder) {
   const own = Object.keys(outputs).filter((output) => outputs[output].entryPoint?.match(/main\.jsx?$/));
   const needed = withImports(outputs, own);
   const bytesOf = (script) =>
     withImports(outputs, [script]).reduce((sum, file) => sum + (needed.includes(file) ? 0 : outputs[file].bytes), 0);
-  const later = withImports(outputs, own, (_, source) => !/\/(locales|languages)\/|qr_code/.test(source)).filter(
-    (file) => outputs[file].entryPoint && !needed.includes(file) && bytesOf(file) <= LATER_BYTES_MAX,
-  );
+  const later = withImports(
+    outputs,
+    own,
+    (_, source) => !/\/(locales|languages)\/|qr_code|browser-fs-access/.test(source),
+  ).filter((file) => outputs[file].entryPoint && !needed.includes(file) && bytesOf(file) <= LATER_BYTES_MAX);
   const link = (rel) => (file) =>
     `    <link rel="${rel}" href="${path.relative(folder, path.resolve(here, file))}" />\n`;
   return [...needed.filter((file) => !own.includes(file)).map(link('modulepreload')), ...later.map(link('later'))].join(

@@ -31,6 +31,8 @@ export class Visit {
   before;
   /** Makes a preview of the content. The page sets it. @type {() => Preview | Promise<Preview>} */
   preview = () => ({});
+  /** Whether the browser has refused to store the entry. It is known once `before` is. */
+  isUnkept = false;
   #place;
   /** What this visit has stored. @type {import('./entries.js').Facts} */
   #noted = {};
@@ -54,7 +56,11 @@ export class Visit {
     /** @type {Entry | undefined} */
     let before;
     const add = (/** @type {Entry | undefined} */ entry) => (before = entry) ?? { ...place, addedAt: Date.now() };
-    this.before = this.#write(() => changeEntry(place, add)).then(() => before);
+    let isKept = false;
+    this.before = this.#write(() => changeEntry(place, add).then(() => (isKept = true))).then(() => {
+      this.isUnkept = !isKept;
+      return before;
+    });
     document.addEventListener('visibilitychange', () => document.hidden && void this.flush());
   }
 

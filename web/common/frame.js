@@ -86,6 +86,7 @@ export class Frame {
     });
     this.header.home.addEventListener('click', (event) => this.#leave(event));
     this.showState({ connection: 'opening', waiting: 0, readOnly: true });
+    void this.visit.before.then(() => this.showState(...this.#shown));
     useShortcutKeys();
     void keepForOffline();
   }
@@ -129,7 +130,10 @@ export class Frame {
     const isShut = Boolean(error) || connection === 'refused' || connection === 'deleted';
     const isLive = !isShut && connection === 'live';
     if (isLive && !state.error) this.#mayWrite = !readOnly;
-    this.header.showState(describe(state, this.#texts, error, this.#isSlow), { isShut, isLive, readOnly });
+    const mark = describe(state, this.#texts, error, this.#isSlow);
+    if (this.visit.isUnkept && !isShut && !readOnly && !state.error && !state.overdue)
+      mark.advice = mark.detail = this.#texts.storageFailed;
+    this.header.showState(mark, { isShut, isLive, readOnly });
     if (connection === 'deleted') this.visit.deleted();
     else if (isShut) this.visit.refused();
     else if (isLive) this.visit.opened(!readOnly);

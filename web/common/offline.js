@@ -2,20 +2,18 @@
 import { homeAddress } from './address.js';
 
 /**
- * The addresses of the files that pages need to start.
+ * The addresses of the files that pages name.
  *
  * @param {Response[]} pages
  */
-async function filesOf(pages) {
+async function filesOf(pages, { withLaterParts = true } = {}) {
   const texts = await Promise.all(pages.map((page) => page.clone().text()));
-  const names = texts
-    .join()
-    .replace(/<link rel="later"[^>]*>/g, '')
-    .matchAll(/"(assets\/[\w.-]+)"/g);
-  return [...new Set([...names].map(([, name]) => homeAddress() + name))];
+  const html = withLaterParts ? texts.join() : texts.join().replace(/<link rel="later"[^>]*>/g, '');
+  const names = html.matchAll(/"(assets\/[\w.-]+)"/g);
+  return [...names].map(([, name]) => homeAddress() + name);
 }
 
-/** Keeps this page and the start page, with the files that they need to start. Fonts and later parts stay in the HTTP cache. */
+/** Keeps this page and the start page, with the files that they name. Fonts and translations stay in the HTTP cache. */
 export async function keepForOffline() {
   const home = homeAddress();
   try {
@@ -25,7 +23,7 @@ export async function keepForOffline() {
       [`${home}boards`, location.origin + location.pathname].map((page) => fetch(page)),
     );
     if (!start.ok || !own.ok) return; // an error page must not replace a kept page
-    const files = await filesOf([start, own]);
+    const files = [...new Set([...(await filesOf([start], { withLaterParts: false })), ...(await filesOf([own]))])];
     const kept = (await cache.keys()).map(({ url }) => url);
     await cache.addAll(files.filter((file) => !kept.includes(file)));
     for (const page of [start, own]) {
