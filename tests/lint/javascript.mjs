@@ -4,9 +4,11 @@ import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { ESLint } from 'eslint';
+import compat from 'eslint-plugin-compat';
 import reactHooks from 'eslint-plugin-react-hooks';
 import ts from 'typescript';
 import { parser, plugin } from 'typescript-eslint';
+import { QUERIES } from '../../web/browsers.mjs';
 
 const here = path.dirname(fileURLToPath(import.meta.url));
 const root = path.resolve(here, '../..');
@@ -124,6 +126,13 @@ async function* ruleFaults() {
         languageOptions: { parser, parserOptions: { programs: [ts.createProgram([GLOBALS, ...files], OPTIONS)] } },
         plugins: { '@typescript-eslint': plugin },
         rules: RULES,
+      },
+      {
+        files: ['**/web/*/**/*.{js,jsx}'],
+        ignores: ['web/{server,socketio,test}/**'], // these run in Node.js
+        plugins: { compat },
+        settings: { browsers: QUERIES, lintAllEsApis: true },
+        rules: { 'compat/compat': 'error' },
       },
       {
         files: ['**/*.{jsx,tsx}'],

@@ -16,6 +16,8 @@ SAMPLES = (
     ('TS2551', 'types.js', "/** @param {{string}} text */\nexport const size = (text) => text.{};\n", 'lenght', 'length'),
     ('no-floating-promises', 'promises.js',
      'const load = async () => 1;\nexport async function twice() {{\n  {}\n}}\n', 'load();', 'await load();'),
+    ('compat/compat', 'web/page/recent.js', 'export const stream = new {};\n', "CompressionStream('gzip')", 'TransformStream()'),
+    ('no-unsupported-browser-features', 'recent.css', '{} {{\n  color: light-dark(red, blue);\n}}\n', 'p:has(a)', 'p a'),
     ('F821', 'names.py', 'size = 1\nprint({})\n', 'sise', 'size'),
     ('arg-type', 'types.py', 'def half(size: int) -> int:\n    return size // 2\n\n\nprint(half({}))\n', '"1"', '1'),
 )
@@ -25,6 +27,7 @@ def lint(folder: str, samples: list[tuple[str, str]]) -> subprocess.CompletedPro
     files = []
     for name, text in samples:
         files.append(Path(folder, name))
+        files[-1].parent.mkdir(parents=True, exist_ok=True)
         files[-1].write_text(text)
     return subprocess.run([ROOT / 'scripts/lint', *files], capture_output=True, text=True)
 
@@ -59,6 +62,17 @@ class Lint(unittest.TestCase):
     def test_files_without_faults_pass(self) -> None:
         done = lint(self.folder, [(name, text.format(right)) for _, name, text, _, right in SAMPLES])
         self.assertEqual((done.returncode, done.stdout), (0, 'No findings.\n'), done.stderr)
+
+    def test_a_built_page_may_use_only_what_the_oldest_browsers_have(self) -> None:
+        page = Path(self.folder, 'page.html')
+        page.write_text('<style>p:has(a){color:light-dark(red,blue);inset:0}</style><script type="module">'
+                        'a.showPopover();indexedDB.databases();new Intl.Segmenter;a.toSorted();URL.canParse(a);a.ariaLabel=1;'
+                        'new RegExp("(?<=a)b");a.at(-1);Object.hasOwn(a,"b");structuredClone(a)</script>')
+        done = subprocess.run(['node', ROOT / 'tests/lint/bundles.mjs', page], capture_output=True, text=True)
+        self.assertEqual(done.returncode, 1)
+        self.assertEqual(set(re.findall(r'lacks (\S+)', done.stdout)),
+                         {'css-has', 'light-dark', '.showPopover', '.databases', 'Intl.Segmenter', '.toSorted', 'URL.canParse',
+                          '.ariaLabel', 'lookbehind'}, done.stderr)
 
     def test_a_use_without_the_lock_is_found(self) -> None:
         text = """#include "base/mutex.h"
