@@ -5,8 +5,8 @@ import { PATIENCE_MS, until } from './process.mjs';
 
 const POLL_MS = 100;
 
-/** A PNG of random pixels, which cannot be compressed: 3 bytes for each. */
-export function png(width, height) {
+/** A PNG with 3 bytes for each pixel. Without `rowAt(y)` they are random, and cannot be compressed. */
+export function png(width, height, rowAt = () => randomBytes(width * 3)) {
   const table = Array.from({ length: 256 }, (_, n) => {
     let value = n;
     for (let k = 0; k < 8; ++k) value = value & 1 ? 0xedb88320 ^ (value >>> 1) : value >>> 1;
@@ -25,7 +25,7 @@ export function png(width, height) {
   const header = Buffer.from([0, 0, 0, 0, 0, 0, 0, 0, 8, 2, 0, 0, 0]);
   header.writeUInt32BE(width, 0);
   header.writeUInt32BE(height, 4);
-  const pixels = Buffer.concat(Array.from({ length: height }, () => Buffer.concat([Buffer.from([0]), randomBytes(width * 3)])));
+  const pixels = Buffer.concat(Array.from({ length: height }, (_, y) => Buffer.concat([Buffer.from([0]), rowAt(y)])));
   const start = Buffer.from([0x89, 0x50, 0x4e, 0x47, 0x0d, 0x0a, 0x1a, 0x0a]);
   return Buffer.concat([start, chunk('IHDR', header), chunk('IDAT', deflateSync(pixels, { level: 0 })), chunk('IEND', Buffer.alloc(0))]);
 }

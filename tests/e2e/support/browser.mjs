@@ -8,7 +8,7 @@ import { PATIENCE_MS, patience, sleep, until } from './process.mjs';
 
 /** The headless shell comes first: it has no user interface of its own, which Chromium builds for each profile. */
 const PROGRAMS = ['chromium-headless-shell', 'chromium'];
-const FLAGS = [
+export const FLAGS = [
   '--disable-quic', '--no-first-run', '--disable-background-networking', '--disable-component-update', '--disable-sync',
   '--host-resolver-rules=MAP board.test 127.0.0.1', // a page at that name is no secure context
   // Fewer processes and threads, and no emulated GPU, save processor time. The second feature is Playwright's own choice.
@@ -17,7 +17,7 @@ const FLAGS = [
   '--js-flags=--single-threaded-gc --min-semi-space-size=32',
 ];
 
-function findChromium() {
+export function findChromium() {
   const folders = (process.env.PATH ?? '').split(path.delimiter);
   const found = PROGRAMS.flatMap((name) => folders.map((folder) => path.resolve(folder, name))).find((file) => existsSync(file));
   if (!found) throw new Error(`neither ${PROGRAMS.join(' nor ')} is on the PATH: install one, or set CHROMIUM_BIN`);

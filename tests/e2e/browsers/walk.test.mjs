@@ -1,0 +1,281 @@
+// One walk through all pages, in any browser: see README.md. Each step continues where the last one has ended.
+import assert from 'node:assert/strict';
+import { mkdir } from 'node:fs/promises';
+import path from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { parseArgs } from 'node:util';
+import { Key } from 'selenium-webdriver';
+import { png } from '../support/board_files.mjs';
+import { Cluster, artifactFolder } from '../support/cluster.mjs';
+import { sleep } from '../support/process.mjs';
+import { completeHistory } from '../support/waits.mjs';
+import { startBrowser } from './engines.mjs';
+import { Person } from './person.mjs';
+import { startProxy } from './proxy.mjs';
+
+const { browser = 'chromium', screenshots } = parseArgs({ options: { browser: { type: 'string' }, screenshots: { type: 'string' } } }).values;
+const [DESK, PHONE] = [1280, 390];
+const HOME = '.page-header > a';
+/** WebKitGTK's driver has only a mouse, and that of Firefox has no pen. */
+const FINGER = browser === 'webkit' ? 'mouse' : 'touch';
+const PEN = browser === 'chromium' ? 'pen' : 'mouse';
+
+let cluster, proxy, teacher, pupil;
+let hasFailed = false;
+const people = new Set();
+const links = {};
+
+async function arrive(privacy, width) {
+  const person = new Person(await startBrowser(browser, { proxy: proxy.port, privacy }));
+  people.add(person);
+  await person.resize(width);
+  return person;
+}
+
+function leave(person) {
+  people.delete(person);
+  return person.driver.quit();
+}
+
+function step(name, action) {
+  it(name, async (test) => {
+    if (hasFailed) return test.skip('an earlier step has failed');
+    try {
+      await action();
+      for (const person of people) await person.assertNoErrors();
+    } catch (error) {
+      hasFailed = true;
+      const folder = await artifactFolder(`walk_${browser}`);
+      test.diagnostic(`screenshots are in ${folder}`);
+      await Promise.allSettled([...people].map((person, i) => person.screenshot(path.join(folder, `${i}.png`))));
+      throw error;
+    }
+  });
+}
+
+async function picture(name, person = teacher) {
+  if (!screenshots) return;
+  await mkdir(screenshots, { recursive: true });
+  for (const width of [PHONE, DESK]) {
+    await person.resize(width);
+    await person.run(() => new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve))));
+    await sleep(700); // transitions
+    await person.screenshot(path.join(screenshots, `${name}-${width}.png`));
+  }
+}
+
+const saved = (person) => person.sees('.mark[data-tone=good]');
+
+async function hasShapes(person, ...types) {
+  await person.until(`the board has [${types}]`, (wanted) => {
+    const { excalidraw, state } = window.inkmesh;
+    const shown = excalidraw.getSceneElements().map(({ type }) => type).sort().join();
+    if (shown !== wanted) throw new Error(`it has [${shown}]`);
+    return state.connection === 'live' && !excalidraw.getAppState().isLoading;
+  }, types.sort().join());
+  await saved(person);
+}
+
+const hasLines = (person, count) => person.until(`the pad has ${count} lines`, (wanted) => {
+  const { board } = window.inkmesh;
+  return board.strokes().filter(({ drawable }) => drawable).length === wanted && board.state().subscription === 'live';
+}, count);
+
+const hasTool = (person, tool) =>
+  person.until(`the tool is ${tool}`, (type) => window.inkmesh.excalidraw.getAppState().activeTool.type === type, tool);
+
+async function draw(person, tool, [x, y], pointer) {
+  await person.click(`[data-testid=toolbar-${tool}]`);
+  await hasTool(person, tool);
+  await person.drag([[x, y], [x + 40, y + 30], [x + 80, y + 60]], pointer);
+  await hasTool(person, 'selection');
+}
+
+async function create(kind, title) {
+  await teacher.follow('#new a[href]', `New ${kind}`);
+  await saved(teacher);
+  await teacher.fill('#title', title, Key.RETURN);
+}
+
+/** Returns the link that Share shows. */
+async function share(name) {
+  await teacher.click('#share');
+  await teacher.sees('#qr svg');
+  const link = await teacher.run(() => document.querySelector('#sharing textarea').value);
+  if (name) await picture(name);
+  await closePanel(teacher, '#sharing');
+  return link;
+}
+
+async function closePanel(person, selector) {
+  await person.type(Key.ESCAPE);
+  await person.until(`${selector} is closed`, (panel) => document.querySelector(panel).getClientRects().length === 0, selector);
+}
+
+describe(`all pages in ${browser}`, () => {
+  before(async () => {
+    cluster = await Cluster.start();
+    proxy = await startProxy(cluster.nodes[1]);
+    const arriving = [arrive('usual', DESK), arrive('private', PHONE)];
+    await Promise.allSettled(arriving); // after() must know both
+    [teacher, pupil] = await Promise.all(arriving);
+  });
+  after(async () => {
+    try {
+      await Promise.all([...people].map(leave));
+    } finally {
+      await cluster?.stop();
+    }
+  });
+
+  step('a new board gets a title and a shape', async () => {
+    await teacher.open(`${cluster.nodes[0].http}/boards`);
+    await create('board', 'Garden');
+    await hasShapes(teacher);
+    await draw(teacher, 'rectangle', [290, 250]);
+    await hasShapes(teacher, 'rectangle');
+    const colour = await teacher.run(() => getComputedStyle(document.querySelector('.page-header')).backgroundColor);
+    assert.equal(colour, 'rgb(255, 255, 255)', 'light-dark() works');
+  });
+
+  step('a second person opens the shared link in a narrow private window, takes a name and draws', async () => {
+    links.board = await share('share');
+    await pupil.open(links.board);
+    await hasShapes(pupil, 'rectangle');
+    await pupil.sees('#title', 'Garden');
+    await pupil.click('#avatars');
+    await pupil.fill('#name', 'Ben', Key.RETURN);
+    await closePanel(pupil, '#people');
+    await draw(pupil, 'ellipse', [60, 400], FINGER);
+    await hasShapes(teacher, 'rectangle', 'ellipse');
+    await teacher.click('#avatars');
+    await teacher.sees('#people', 'Ben');
+    await picture('people');
+    await closePanel(teacher, '#people');
+  });
+
+  step('a dropped image reaches the other person', async () => {
+    await teacher.run((bytes) => {
+      const dataTransfer = new DataTransfer();
+      dataTransfer.items.add(new File([new Uint8Array(bytes)], 'photo.png', { type: 'image/png' }));
+      const drop = new MouseEvent('drop', { bubbles: true, cancelable: true, clientX: 320, clientY: 400 });
+      document.querySelector('.excalidraw-container').dispatchEvent(Object.assign(drop, { dataTransfer }));
+    }, [...png(40, 20)]);
+    await hasShapes(pupil, 'rectangle', 'ellipse', 'image');
+    await pupil.until('the image can be shown', async () => {
+      const image = Object.assign(new Image(), { src: Object.values(window.inkmesh.excalidraw.getFiles())[0].dataURL });
+      await image.decode();
+      return image.width === 40;
+    });
+    await picture('board');
+  });
+
+  step('the history brings back a deleted shape', async () => {
+    await pupil.click('[aria-label=Undo]');
+    await hasShapes(teacher, 'rectangle', 'image');
+    await teacher.click('[data-testid=main-menu-trigger]');
+    await teacher.click('.dropdown-menu-item', 'History');
+    await teacher.sees('.history-line input:focus');
+    await teacher.type(Key.END, Key.ARROW_LEFT);
+    await picture('history');
+    await teacher.click('.history-back');
+    await hasShapes(pupil, 'rectangle', 'ellipse', 'image');
+  });
+
+  step('both go on when their node is killed, and a reload shows everything', async () => {
+    const node = cluster.node(await teacher.until('a node', () => window.inkmesh.state.node));
+    await node.kill();
+    await draw(teacher, 'diamond', [500, 300]);
+    await hasShapes(pupil, 'rectangle', 'ellipse', 'image', 'diamond');
+    node.start();
+    await cluster.ready();
+    await teacher.reload();
+    await hasShapes(teacher, 'rectangle', 'ellipse', 'image', 'diamond');
+    await teacher.sees('#title', 'Garden');
+  });
+
+  step('an encrypted board is drawn on by keyboard, and opens with its link', async () => {
+    await teacher.follow(HOME);
+    await create('encrypted board', 'Marks');
+    await hasShapes(teacher);
+    await teacher.type('r');
+    await hasTool(teacher, 'rectangle');
+    await teacher.type(Key.RETURN);
+    await hasShapes(teacher, 'rectangle');
+    await picture('encrypted');
+    links.encrypted = await share();
+    await pupil.open(links.encrypted);
+    await hasShapes(pupil, 'rectangle');
+    await pupil.sees('#title', 'Marks');
+  });
+
+  step('a pad takes lines from a pen, a finger and the keyboard', async () => {
+    await teacher.follow(HOME);
+    await create('pad', 'Sketch');
+    await teacher.type(Key.RETURN, Key.ARROW_RIGHT, Key.ARROW_DOWN, Key.RETURN);
+    await teacher.drag([[140, 250], [200, 320], [300, 240]], PEN);
+    links.pad = await share();
+    await pupil.open(links.pad);
+    await hasLines(pupil, 2);
+    await pupil.drag([[100, 400], [180, 450], [260, 400]], FINGER);
+    await hasLines(teacher, 3);
+    const { strokes } = await completeHistory(cluster.nodes[0], `drawing_${new URL(links.pad).searchParams.get('board')}`);
+    assert.deepEqual(strokes.filter(({ data }) => data?.p?.length === 1), [], 'no line has become a dot');
+    await picture('pad');
+  });
+
+  step('two people write a text', async () => {
+    await teacher.follow(HOME);
+    await create('text', 'Notes');
+    await teacher.sees('.tiptap:focus');
+    await teacher.type('Apples');
+    links.text = await share();
+    await pupil.open(links.text);
+    await pupil.sees('.tiptap', 'Apples');
+    await saved(pupil);
+    await pupil.click('.tiptap');
+    await pupil.type(' pears');
+    await teacher.sees('.tiptap', 'pears');
+    await picture('text');
+    await pupil.assertNoErrors();
+    await leave(pupil);
+  });
+
+  step('the start page lists all four and opens a card, and the cluster page shows the nodes', async () => {
+    await teacher.follow(HOME);
+    for (const title of ['Garden', 'Marks', 'Sketch', 'Notes']) await teacher.sees('.card .heading', title);
+    await picture('start');
+    await teacher.follow('.card a', 'Sketch');
+    await hasLines(teacher, 3);
+    await teacher.open(`${cluster.nodes[0].http}/mesh`);
+    for (const { id } of cluster.nodes) await teacher.sees('#nodes', id);
+    await picture('mesh');
+  });
+
+  step('the editors work over plain HTTP with cookies and storage blocked', async () => {
+    const guest = await arrive('blocked', DESK);
+    const join = async (link) => {
+      const { pathname, search } = new URL(link);
+      await teacher.open(link);
+      await guest.open(`${proxy.insecure}${pathname}${search}&stay=1`);
+      await saved(guest);
+    };
+    await join(links.board);
+    assert.equal(await guest.run(() => window.isSecureContext), false);
+    await assert.rejects(guest.run(() => window.localStorage.length));
+    await hasShapes(guest, 'rectangle', 'ellipse', 'image', 'diamond');
+    await draw(guest, 'arrow', [800, 450]);
+    await hasShapes(teacher, 'rectangle', 'ellipse', 'image', 'diamond', 'arrow');
+    await picture('blocked', guest);
+    await join(links.pad);
+    await hasLines(guest, 3);
+    await guest.drag([[500, 400], [600, 450]]);
+    await hasLines(teacher, 4);
+    await join(links.text);
+    await guest.click('.tiptap');
+    await guest.type(' plums');
+    await teacher.sees('.tiptap', 'plums');
+    await guest.follow(HOME);
+    await guest.sees('#new a[href]', 'New board');
+  });
+});
