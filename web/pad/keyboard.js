@@ -51,6 +51,6 @@ export function drawWithKeys(stage, cross, hand, view) {
     show();
   });
   stage.addEventListener('blur', leave);
-  stage.addEventListener('pointerdown', leave);
+  stage.addEventListener('pointerdown', leave, true); // before the pointer starts its own line, which this would end
   view.on('changed', show);
 }
