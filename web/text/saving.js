@@ -14,6 +14,7 @@ const OFFLINE_MS = 5_000; // a shorter time without a connection is no news
  */
 export async function openCopy(database, doc) {
   try {
+    if (!globalThis.indexedDB) return undefined; // blocked storage throws here; y-indexeddb would leave that unhandled
     const copy = new IndexeddbPersistence(database, doc);
     const late = new Promise((resolve) => setTimeout(resolve, OPEN_MS, copy));
     return await Promise.race([copy._db.then(() => copy.whenSynced), late]);

@@ -98,11 +98,8 @@ const ENGINES = {
     const screen = start('Xvfb', ['-displayfd', '1', '-screen', '0', '1400x900x24', '-fbdir', folder, '-nolisten', 'tcp']);
     const [display] = await until('Xvfb has a display', () => /^\d+(?=\n)/.exec(screen.stdout));
     start('WebKitWebDriver', [`--port=${port}`], { DISPLAY: `:${display}`, WEBKIT_DISABLE_COMPOSITING_MODE: '1', NO_AT_BRIDGE: '1' });
-    const address = `127.0.0.1:${proxy}`;
-    return [await driverAt(port), {
-      proxy: { proxyType: 'manual', httpProxy: address, sslProxy: address, noProxy: ['127.0.0.1'] },
-      'webkitgtk:browserOptions': { args: ['--automation', ...privacy] },
-    }];
+    const args = ['--automation', `--proxy=http://127.0.0.1:${proxy}`, '--ignore-host=127.0.0.1', ...privacy];
+    return [await driverAt(port), { 'webkitgtk:browserOptions': { args } }];
   },
 };
 

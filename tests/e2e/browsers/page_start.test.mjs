@@ -111,6 +111,7 @@ describe('the start of a page', () => {
       await page.goto(`${node.http}/${name}`);
       await saved(page);
       await page.locator('.detail', { hasText: 'cannot store' }).waitFor();
+      assert.deepEqual(errors, [], `/${name}`);
     }
     await goHome(page);
     await page.getByText('does not let the page keep a list').waitFor();

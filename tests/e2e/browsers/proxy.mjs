@@ -20,6 +20,14 @@ export async function startProxy({ port }) {
     socket.write('HTTP/1.1 200 OK\r\n\r\n');
     pipeline(socket, net.connect(port, '127.0.0.1'), socket, () => socket.destroy());
   });
+  // A WebSocket may also come without CONNECT.
+  server.on('upgrade', ({ url, headers }, socket) => {
+    if (headers.host !== named) return void socket.destroy();
+    const onward = net.connect(port, '127.0.0.1');
+    const lines = Object.entries(headers).map(([name, value]) => `${name}: ${value}\r\n`);
+    onward.write(`GET ${url.replace(/^\w+:\/\/[^/]+/, '')} HTTP/1.1\r\n${lines.join('')}\r\n`);
+    pipeline(socket, onward, socket, () => socket.destroy());
+  });
   await once(server.listen(0, '127.0.0.1').unref(), 'listening');
   return { port: server.address().port, insecure: `http://${named}` };
 }
