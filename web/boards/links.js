@@ -58,7 +58,8 @@ export function linkToNew(kind, tokens, stay) {
 }
 
 /**
- * The address for a typed name, with the best token. The name of a board also finds an encrypted board of the list.
+ * The address for a typed name, with the best token. The name of a board also finds an encrypted board of the list. People take titles
+ * for names, so a listed title opens its entry instead of an empty board.
  *
  * @param {import('./entries.js').Place} place
  * @param {import('./entries.js').Entry[]} entries
@@ -67,7 +68,11 @@ export function linkToNew(kind, tokens, stay) {
 export function linkToNamed(place, entries, tokens) {
   const listed = (/** @type {string} */ kind) =>
     entries.find((entry) => entry.kind === kind && entry.name === place.name);
-  const found = listed(place.kind) || (place.kind === 'board' && listed('encrypted')) || place;
+  const found =
+    listed(place.kind) ||
+    (place.kind === 'board' && listed('encrypted')) ||
+    entries.find((entry) => entry.title === place.name) ||
+    place;
   const candidates = [found.token, ...tokens].filter(Boolean);
   return linkTo({ ...found, token: tokenFor(found, candidates) ?? tokenFor(found, candidates, ['read']) });
 }

@@ -68,6 +68,15 @@ function decode(bytes) {
   }
 }
 
+/** Browsers' own messages are for programmers, and may quote a key. @param {string} text */
+function parse(text) {
+  try {
+    return JSON.parse(text.trim());
+  } catch (cause) {
+    throw new Error('it is cut off, or is not JSON', { cause });
+  }
+}
+
 /** @param {any} given @param {Crypto} crypto @returns {Promise<Entry>} */
 async function readEntry(given, crypto) {
   // As the address of a board does. The name of a room is taken as it is.
@@ -91,7 +100,7 @@ async function readEntry(given, crypto) {
  */
 export async function readList(file, crypto = globalThis.crypto) {
   if (file.size > FILE_BYTES_MAX) throw new Error(`it has more than ${FILE_BYTES_MAX / 2 ** 20} MiB`);
-  const list = JSON.parse(decode(new Uint8Array(await file.arrayBuffer())).trim());
+  const list = parse(decode(new Uint8Array(await file.arrayBuffer())));
   if (list?.type !== TYPE || !Array.isArray(list.entries)) throw new Error('it was not made by "Save list"');
   if (list.version !== VERSION) throw new Error(`this release reads only version ${VERSION}`);
   if (list.entries.length > ENTRIES_MAX) throw new Error(`it has more than ${ENTRIES_MAX} entries`);
@@ -114,7 +123,7 @@ export async function readList(file, crypto = globalThis.crypto) {
 export const hasOtherKey = (kept, loaded) => Boolean(kept?.key && loaded.key && kept.key !== loaded.key);
 
 /**
- * A loaded entry only fills gaps. It never replaces a key, and replaces a token only if that has expired.
+ * A loaded entry only fills gaps. It never replaces a key, and replaces a token only if that has expired, was refused, or allows less.
  *
  * @param {Entry | undefined} kept
  * @param {Entry} loaded
@@ -123,7 +132,8 @@ export const hasOtherKey = (kept, loaded) => Boolean(kept?.key && loaded.key && 
 export function merged(kept, loaded) {
   if (!kept) return loaded;
   if (hasOtherKey(kept, loaded)) return kept;
-  const isUsable = (/** @type {Entry} */ { token }) => token && !hasExpired(token);
-  const { token, mayWrite } = isUsable(loaded) && !isUsable(kept) ? loaded : kept;
+  const worthOf = (/** @type {Entry} */ { token, mayWrite }) =>
+    token && !hasExpired(token) ? [undefined, false, true].indexOf(mayWrite) : -1;
+  const { token, mayWrite } = worthOf(loaded) > worthOf(kept) ? loaded : kept;
   return { ...loaded, ...kept, key: kept.key ?? loaded.key, token, mayWrite };
 }

@@ -86,7 +86,8 @@ export class Visit {
   refused() {
     if (this.#isShut) return;
     this.#isShut = true;
-    this.#change((entry) => (entry.token === this.#place.token ? { ...entry, mayWrite: undefined } : entry));
+    const { token, key } = this.#place;
+    this.#change((entry) => (entry.token === token && entry.key === key ? { ...entry, mayWrite: undefined } : entry));
     if (this.#noted.mayWrite === undefined && this.#changedAt === 0) this.withdraw();
   }
 

@@ -67,7 +67,7 @@ export class Header {
     };
     for (const type of KEYBOARD_EVENTS) this.element.addEventListener(type, keep);
 
-    const state = element('p', { className: 'state' }, this.#mark, this.#detail);
+    const state = element('p', { className: 'state', tabIndex: -1 }, this.#mark, this.#detail);
     const about = { className: 'kind', title: kind === 'encrypted' ? texts.encryptedDetail : texts[kind] };
     state.prepend(element('span', about, icon(kind), element('span', {}, texts[kind])));
     const name = element('div', { className: 'name' }, this.#heading, element('label', {}, input, icon('pad')), state);

@@ -67,13 +67,13 @@ async function readEncryption() {
   }
 }
 
-/** Completes a link that has lost its end, if the start page's list has the key. @param {URLSearchParams} secrets */
+/** Completes a link that has lost its end or gained a full stop, if the start page's list has the key. @param {URLSearchParams} secrets */
 async function completeFromList(secrets) {
   const given = secrets.get('key') ?? '';
-  if (given.length >= KEY_LENGTH) return;
+  if (given.length === KEY_LENGTH) return;
   const listed = entryOf({ kind: 'encrypted', name: readAddress(location.search, true).board });
   const entry = await Promise.race([listed, new Promise((resolve) => setTimeout(resolve, LIST_MS))]);
-  if (!entry?.key?.startsWith(given)) return;
+  if (!entry?.key?.startsWith(given.slice(0, KEY_LENGTH))) return;
   secrets.set('key', entry.key);
   if (entry.token && !secrets.has('token')) secrets.set('token', entry.token);
   showAddress(Object.assign(pageAddress(), { hash: secrets.toString() }));

@@ -78,6 +78,28 @@ test('a loaded entry replaces neither a key nor a token that still works', () =>
     assert.equal(merged({ ...SECRET, [field]: kept }, { ...SECRET, [field]: loaded })[field], wanted);
 });
 
+test('a loaded token replaces one that was refused or allows less', () => {
+  const [refused, reads, writes] = [undefined, false, true].map((mayWrite) => ({
+    ...SECRET,
+    token: tokenOf({ jti: `${mayWrite}` }),
+    mayWrite,
+  }));
+  for (const [worse, better] of [
+    [refused, reads],
+    [reads, writes],
+  ])
+    assert.deepEqual([merged(worse, better), merged(better, worse)], [better, better]);
+});
+
+test('a typed title opens its entry, unless another entry has that name', () => {
+  const [typed, titled] = [
+    { kind: 'board', name: 'Marks' },
+    { ...SECRET, title: 'Marks' },
+  ];
+  assert.equal(new URL(linkToNamed(typed, [titled], [])).hash, `#key=${key}`);
+  assert.equal(new URL(linkToNamed(typed, [titled, typed], [])).search, '?board=Marks');
+});
+
 test('a typed name gets the key and the best token of the list', () => {
   const tokens = [{ 'drawing_m*': 'read' }, { drawing_maths: 'write' }].map((channels) => tokenOf({ channels }));
   const hashes = ['maths', 'music', 'art', 'secret'].map(

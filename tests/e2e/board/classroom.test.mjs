@@ -137,6 +137,9 @@ it('an encrypted board keeps its key, view and photo, names its files, and moves
   }
   assert.equal(await pupil.page.getByRole('link', { name: 'Beds' }).getAttribute('href'), link);
 
+  await teacher.visit(`${link}).`);
+  assert.equal(page.url(), link);
+  await goHome(page);
   await teacher.visit(link.split('#')[0]);
   await teacher.holds(1);
   assert.deepEqual([page.url(), await teacher.place('photo'), await page.locator('.notice').count()], [link, [560, 520], 0]);
