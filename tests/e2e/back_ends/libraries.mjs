@@ -45,8 +45,8 @@ export class Library {
 
   /** Open calls never end. */
   kill() {
+    this.process.kill('SIGKILL'); // first, because the process ends by itself when its input closes
     this.process.stdin.destroy();
-    this.process.kill('SIGKILL');
     return this.ended;
   }
 }

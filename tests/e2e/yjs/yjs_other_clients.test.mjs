@@ -91,7 +91,7 @@ describe('other implementations of Yjs', () => {
   });
   after(() => cluster?.stop());
 
-  describe('at nodes that see each other', { concurrency: true }, () => {
+  describe('at nodes that see each other', () => {
     for (const [kind, edit] of [
       ['a letter', (page) => page.write('x')],
       ['a deletion', (page) => page.text.delete(1, 2)],
