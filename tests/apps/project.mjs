@@ -7,6 +7,8 @@ import { succeed } from './command.mjs';
 
 const here = path.dirname(fileURLToPath(import.meta.url));
 const TYPES = { '.html': 'text/html; charset=utf-8', '.js': 'text/javascript', '.css': 'text/css', '.woff2': 'font/woff2' };
+/** Each project pins its direct dependencies. This date pins the indirect ones, in place of a lock file for each project. */
+const PUBLISHED_BEFORE = '2026-12-24';
 
 const npm = (cwd, ...args) => succeed(cwd, 'npm', [...args, '--no-audit', '--no-fund', '--no-update-notifier']);
 export const npmInstall = (cwd, ...packages) => npm(cwd, 'install', ...packages);
@@ -24,7 +26,7 @@ export async function freshProject(folder, name, node, packages) {
   const home = path.join(folder, name);
   await cp(path.join(here, name), home, { recursive: true, filter: (file) => !file.endsWith('node_modules') });
   // From npm's cache, which keeps them between runs. It may have packages of another build at a node's address, so not these.
-  await npm(home, 'ci', '--prefer-offline');
+  await npm(home, 'install', '--prefer-offline', `--before=${PUBLISHED_BEFORE}`);
   if (packages.length > 0) await npmInstall(home, ...packages.map((one) => `${node}/${one}.tgz`));
   return home;
 }
