@@ -3,11 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "model/removal_marks.h"
 #include "store/common/record.h"
 #include "store/lmdb/deleted_mark.h"
 #include "store/lmdb/index_records.h"
-#include "store/lmdb/removed_strokes.h"
 #include "store/lmdb/store_copy.h"
 #include "store/lmdb/store_identity.h"
 #include "store/lmdb/store_upgrade.h"
@@ -19,34 +17,6 @@ namespace {
 constexpr std::uint64_t kCopiedBytesPerStep = std::uint64_t{4} << 20;
 /// A changed record may touch a page on each level of its tree, and split it.
 constexpr std::uint64_t kPagesPerChange = 4;
-
-/// Finds strokes that a person has removed permanently, and that still await compaction, in records that it gets in key order.
-class ExpungedFinder {
- public:
-  ExpungedFinder(MDB_txn* txn, const Tables& tables) : txn_(txn), tables_(tables) {}
-
-  bool finds_in(MDB_dbi table, std::string_view key, std::string_view value) {
-    if (table != tables_.strokes && table != tables_.removed) return false;
-    const auto names = names_in_key(key, sizeof(Seq));
-    if (!names) return false;
-    if (names->channel != channel_) {
-      channel_ = names->channel;
-      forgotten_ = forgotten_in(txn_, tables_, channel_).value_or(RangeSet());
-    }
-    if (!core::removes_for_good(forgotten_, core::kExpunged)) return false;
-    const RunEntries run = decode_run(table == tables_.strokes ? RecordKind::strokes : RecordKind::history, key, value);
-    return std::any_of(run.begin(), run.end(), [this](const RunEntry& entry) {
-      const Stroke& stroke = *entry.stroke;
-      return !stroke.data.empty() && core::is_marked(forgotten_, stroke.origin, stroke.seq, core::kExpunged);
-    });
-  }
-
- private:
-  MDB_txn* txn_;
-  const Tables& tables_;
-  Channel channel_;
-  RangeSet forgotten_;  ///< of channel_
-};
 
 }  // namespace
 
@@ -105,14 +75,13 @@ void LiveCopy::copy_next(MDB_txn* from, MDB_txn* to) {
   constexpr std::uint64_t header_bytes = 16;
   TableCursor source(from, copied_[next_table_].from);
   TableCursor target(to, copied_[next_table_].to);
-  ExpungedFinder expunged(from, tables_);
   auto record = last_key_.empty() ? source.find(MDB_FIRST) : source.find(MDB_SET_RANGE, last_key_);
   if (record && record->key == last_key_) record = source.find(MDB_NEXT);
   for (std::uint64_t copied = 0; record && copied < kCopiedBytesPerStep; record = source.find(MDB_NEXT)) {
     if (record->key <= last_key_) throw_damaged(from_.folder(), "a page");
     MDB_val value = to_val(record->value);
     check(target.put(record->key, value, MDB_APPEND), "cannot copy a record");
-    has_expunged_ = has_expunged_ || expunged.finds_in(copied_[next_table_].from, record->key, record->value);
+    has_expunged_ = has_expunged_ || expunged_.finds_in(from, copied_[next_table_].from, record->key, record->value);
     last_key_ = record->key;
     const std::uint64_t bytes = record->key.size() + record->value.size() + header_bytes;
     copied += bytes;

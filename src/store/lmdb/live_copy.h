@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "store/common/store.h"
+#include "store/lmdb/expunged_finder.h"
 #include "store/lmdb/lmdb_env.h"
 
 namespace inkmesh::store {
@@ -53,6 +54,7 @@ class LiveCopy {
   std::string last_key_;     ///< that was copied of that table; empty: none
   std::uint64_t bytes_ = 0;  ///< that the transaction may add to the new file
   RewriteProgress progress_;
+  ExpungedFinder expunged_{tables_};
   bool has_expunged_ = false;
 };
 

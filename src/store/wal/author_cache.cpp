@@ -24,13 +24,15 @@ CachedAuthor* AuthorCache::find(std::string_view channel, std::string_view clien
 
 CachedAuthor& AuthorCache::insert(std::string_view channel, std::string_view client, const CachedAuthor& author) {
   Entry made{Channel(channel), ClientName(client), author};  // first, because `author` may be in older_
-  if (recent_.entries.size() >= half_) {
-    older_ = std::exchange(recent_, {});
-    ++version_;
-  }
+  if (recent_.entries.size() >= half_) forget_idle();
   Entry& entry = recent_.entries.emplace_back(std::move(made));
   recent_.slots.insert(Slot{name_of(channel, client).hash, &entry});
   return entry.author;
+}
+
+void AuthorCache::forget_idle() {
+  older_ = std::exchange(recent_, {});
+  ++version_;
 }
 
 }  // namespace inkmesh::store

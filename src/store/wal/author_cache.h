@@ -28,6 +28,8 @@ class AuthorCache {
   CachedAuthor* find(std::string_view channel, std::string_view client);
   /// Adds a client that find() has not found.
   CachedAuthor& insert(std::string_view channel, std::string_view client, const CachedAuthor& author);
+  /// Forgets the clients that were not used since the previous call, or since the cache was last full.
+  void forget_idle();
   /// The results of find() and insert() are valid while this number stays the same.
   std::uint64_t version() const {
     return version_;

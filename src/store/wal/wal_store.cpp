@@ -29,6 +29,8 @@ constexpr const char* kPositionEntry = "appends";
 constexpr const char* kSegmentsEntry = "segments";
 
 constexpr std::size_t kCachedAuthorsMax = 32'768;
+/// The cache follows the number of active clients. Its limit alone would let a quiet node's memory grow for days.
+constexpr std::chrono::minutes kAuthorIdle{10};
 
 /// LMDB's pages take up to twice the bytes of strokes that do not compress.
 constexpr std::uint64_t kPagesFactor = 2;
@@ -604,6 +606,10 @@ WriteOutcome WalStore::checkpoint() {
     sealed_generation_ = 0;
     checkpointed_ = 0;
     if (failure_.result == WriteResult::full) failure_ = {};
+    if (Clock::now() >= forget_authors_at_) {
+      authors_.forget_idle();
+      forget_authors_at_ = Clock::now() + kAuthorIdle;
+    }
   }
   checkpoint_done_.notify_all();
   return {};

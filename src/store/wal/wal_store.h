@@ -161,6 +161,7 @@ class WalStore final : public Store {
   std::uint64_t strokes_ GUARDED_BY(mutex_) = 0;            ///< stored, in all places
   std::uint64_t channels_ GUARDED_BY(mutex_) = 0;
   AuthorCache authors_ GUARDED_BY(mutex_);
+  Clock::time_point forget_authors_at_ GUARDED_BY(mutex_);
   /// Why LMDB takes no strokes: full (tried again each second) or fatal (for good).
   WriteOutcome failure_ GUARDED_BY(mutex_);
 

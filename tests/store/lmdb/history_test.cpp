@@ -266,8 +266,14 @@ TEST_F(HistoryOnDisk, ARewriteBeforeCompactionDoesNotReportPermanentRemovalsAsEr
     return store.usage().deleted_since_us;
   };
   Seq removals = 1;
-  // Stroke 4 is in the history, and stroke 7 in the log.
-  for (const Seq seq : {Seq{4}, Seq{7}}) {
+  // Stroke 4 is in the history, and the others in the log. From stroke 8 on, the ranges are too many for the channel's record.
+  for (const Seq seq : {Seq{4}, Seq{7}, Seq{8}, Seq{1}}) {
+    for (Seq next = 100; seq == 8 && next < 42'000;) {
+      RangeSet::Ranges scattered;
+      for (; scattered.size() < 400; next += 2)
+        scattered.push_back({next, next});
+      ASSERT_EQ(write(store, append_of({removal(++removals, scattered, true)})).result, WriteResult::ok);
+    }
     ASSERT_EQ(write(store, append_of({removal(++removals, {{seq, seq}}, true)})).result, WriteResult::ok);
     ASSERT_EQ(store.put_meta({{kDeletedEntry, "17"}}).result, WriteResult::ok);
     EXPECT_EQ(deleted_since_after_rewrite(), 17U) << seq;

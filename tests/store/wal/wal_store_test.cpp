@@ -585,6 +585,20 @@ TEST(AuthorCache, AFullCacheForgetsTheLessRecentlyUsedHalf) {
   EXPECT_EQ(authors.find("drawin", "gann"), nullptr);
 }
 
+TEST(AuthorCache, OnlyIdleClientsAreForgotten) {
+  AuthorCache authors(400, 7);
+  authors.insert("drawing", "ann", {5});
+  authors.insert("drawing", "bob", {6});
+  for (int round = 0; round < 2; ++round) {
+    const std::uint64_t version = authors.version();
+    authors.forget_idle();
+    EXPECT_NE(authors.version(), version);
+    ASSERT_NE(authors.find("drawing", "ann"), nullptr);
+  }
+  EXPECT_EQ(authors.find("drawing", "ann")->highest_op, 5U);
+  EXPECT_EQ(authors.find("drawing", "bob"), nullptr);
+}
+
 TEST(AuthorCache, AnEntryStaysInPlaceWhileTheVersionIsTheSame) {
   AuthorCache authors(400, 7);
   const CachedAuthor* const first = &authors.insert("drawing", "ann", {1});
