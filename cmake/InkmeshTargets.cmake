@@ -49,22 +49,6 @@ endif()
 # even in unnamed namespaces.
 set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)
 
-# inkmesh_batch_by_folder(TARGET): a batch for each folder instead, so that less is compiled after an edit. A source that has a
-# UNITY_GROUP already keeps it.
-function(inkmesh_batch_by_folder target)
-  set_target_properties(${target} PROPERTIES UNITY_BUILD_MODE GROUP)
-  get_target_property(sources ${target} SOURCES)
-  foreach(source ${sources})
-    get_source_file_property(group ${source} UNITY_GROUP)
-    if(NOT group)
-      get_filename_component(path ${source} ABSOLUTE)
-      cmake_path(GET path PARENT_PATH folder)
-      cmake_path(GET folder FILENAME group)
-      set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${group})
-    endif()
-  endforeach()
-endfunction()
-
 # inkmesh_library(NAME [SOURCE...]): a static library. Without sources it has all those in the current folder and below it.
 function(inkmesh_library name)
   set(sources ${ARGN})
@@ -73,8 +57,4 @@ function(inkmesh_library name)
   endif()
   add_library(${name} STATIC ${sources})
   target_link_libraries(${name} PUBLIC inkmesh_common)
-  # Builds with sanitizers mostly start from scratch.
-  if(NOT INKMESH_SANITIZE)
-    inkmesh_batch_by_folder(${name})
-  endif()
 endfunction()

@@ -2,8 +2,16 @@ find_package(CLI11 REQUIRED)
 find_package(ZLIB REQUIRED)
 
 inkmesh_library(inkmesh_cli)
-# Also with sanitizers: a fuzzer of one small parser would otherwise link the whole node, and scan its coverage after each input.
-inkmesh_batch_by_folder(inkmesh_cli)
+if(INKMESH_SANITIZE)
+  # A batch for each folder. A fuzzer of one small parser would otherwise link the whole node, and scan its coverage after each input.
+  set_target_properties(inkmesh_cli PROPERTIES UNITY_BUILD_MODE GROUP)
+  get_target_property(sources inkmesh_cli SOURCES)
+  foreach(source ${sources})
+    cmake_path(GET source PARENT_PATH folder)
+    cmake_path(GET folder FILENAME group)
+    set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${group})
+  endforeach()
+endif()
 target_compile_options(inkmesh_cli PRIVATE ${INKMESH_LESS_OPTIMIZED})
 # The command line is parsed once. Optimizing CLI11's templates would only double the time to compile them.
 set_source_files_properties(program.cpp PROPERTIES COMPILE_OPTIONS -O0)

@@ -1,13 +1,15 @@
 #include "config/config_values.h"
 
+#include <regex.h>
 #include <algorithm>
 #include <array>
 #include <charconv>
 #include <ctime>
 #include <limits>
 #include <numeric>
-#include <regex>
+#include <stdexcept>
 #include <utility>
+#include <vector>
 
 #include "base/board_name.h"
 #include "base/ip_network.h"
@@ -22,11 +24,36 @@ bool is_digit(char c) {
   return c >= '0' && c <= '9';
 }
 
+/// The groups of a POSIX extended expression that matches all of `text`, after the whole text. Empty if it does not match.
+/// std::regex would take longer to compile than the rest of this file.
+std::vector<std::string> groups_of(const char* expression, std::string_view text) {
+  regex_t form;
+  if (regcomp(&form, expression, REG_EXTENDED) != 0)
+    throw std::logic_error(std::string("cannot compile ") + expression);
+  std::vector<regmatch_t> spans(form.re_nsub + 1);
+  const bool is_found = regexec(&form, std::string(text).c_str(), spans.size(), spans.data(), 0) == 0;
+  regfree(&form);
+  std::vector<std::string> groups;
+  if (!is_found || static_cast<std::size_t>(spans[0].rm_eo - spans[0].rm_so) != text.size()) return groups;
+  for (const regmatch_t& span : spans)
+    groups.push_back(span.rm_so < 0 ? std::string()
+                                    : std::string(text.begin() + span.rm_so, text.begin() + span.rm_eo));
+  return groups;
+}
+
 /// True for labels of letters, digits, hyphens and underscores (which container networks use), joined by dots.
 bool is_host_name(std::string_view text) {
   // "300.1.1.1" and "8081" are wrong addresses, not names.
-  static const std::regex form(R"((?=.*[A-Za-z_-])\w[\w-]{0,62}(\.\w[\w-]{0,62})*)");
-  return text.size() <= kHostBytesMax && std::regex_match(text.begin(), text.end(), form);
+  if (text.size() > kHostBytesMax || text.find_first_not_of("0123456789.") == std::string_view::npos) return false;
+  constexpr std::size_t label_bytes_max = 63;
+  std::size_t label_bytes = 0;
+  for (const char c : text) {
+    const bool is_word = is_digit(c) || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_';
+    if (!is_word && (label_bytes == 0 || (c != '-' && c != '.'))) return false;
+    label_bytes = c == '.' ? 0 : label_bytes + 1;
+    if (label_bytes > label_bytes_max) return false;
+  }
+  return label_bytes != 0;
 }
 
 constexpr std::int64_t kDayS = 86'400;
@@ -85,11 +112,13 @@ bool is_wildcard(const Address& address) {
 
 std::optional<std::int64_t> parse_time(std::string_view text) {
   constexpr std::size_t bytes_max = 100;
-  static const std::regex form(
-      R"((\d{4})-(\d\d)-(\d\d)(?:[Tt ](\d\d):(\d\d):(\d\d)(?:\.(\d+))?(?:[Zz]|([+-])(\d\d):(\d\d)))?)");
-  std::cmatch part;
-  if (text.size() > bytes_max || !std::regex_match(text.data(), text.data() + text.size(), part, form)) return {};
-  const auto number = [&part](std::size_t at) { return part[at].matched ? std::stoi(part[at].str()) : 0; };
+  if (text.size() > bytes_max) return {};
+  const std::vector<std::string> part = groups_of(
+      "([0-9]{4})-([0-9]{2})-([0-9]{2})"
+      R"(([Tt ]([0-9]{2}):([0-9]{2}):([0-9]{2})(\.[0-9]+)?([Zz]|([+-])([0-9]{2}):([0-9]{2})))?)",
+      text);
+  if (part.empty()) return {};
+  const auto number = [&part](std::size_t at) { return part[at].empty() ? 0 : std::stoi(part[at]); };
   tm date{};
   date.tm_year = number(1) - 1900;
   date.tm_mon = number(2) - 1;
@@ -98,12 +127,12 @@ std::optional<std::int64_t> parse_time(std::string_view text) {
   const std::int64_t midnight = timegm(&date);
   // timegm() turns February 30 into March 2.
   const bool is_date = date.tm_mon == given.tm_mon && date.tm_mday == given.tm_mday;
-  const int second = number(6);
-  if (!is_date || number(4) > 23 || number(5) > 59 || second > 60 || number(9) > 23 || number(10) > 59) return {};
-  const int offset_minutes = (number(9) * 60 + number(10)) * (part[8] == "-" ? -1 : 1);
-  const bool has_fraction = part[7].str().find_first_not_of('0') != std::string::npos;
+  const int second = number(7);
+  if (!is_date || number(5) > 23 || number(6) > 59 || second > 60 || number(11) > 23 || number(12) > 59) return {};
+  const int offset_minutes = (number(11) * 60 + number(12)) * (part[10] == "-" ? -1 : 1);
+  const bool has_fraction = part[8].find_first_not_of(".0") != std::string::npos;
   const std::int64_t seconds =
-      midnight + 60 * (number(4) * 60 + number(5) - offset_minutes) + second + (has_fraction ? 1 : 0);
+      midnight + 60 * (number(5) * 60 + number(6) - offset_minutes) + second + (has_fraction ? 1 : 0);
   // A leap second ends a day in UTC. It has the number of the second after it.
   const bool ends_day = seconds % kDayS == 0 || (seconds - 1) % kDayS == 0;
   return second < 60 || ends_day ? std::optional(seconds) : std::nullopt;

@@ -25,9 +25,7 @@ set(simulation_sources
 )
 list(TRANSFORM simulation_sources PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
 # It has a deliberate bug, so it is compiled twice. The other sources need not be.
-set_source_files_properties(disk.cpp PROPERTIES UNITY_GROUP disk)
-# It reads constants from the headers of the core's parts, which change often.
-set_source_files_properties(bounds.cpp PROPERTIES UNITY_GROUP bounds)
+set_source_files_properties(disk.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 inkmesh_library(inkmesh_simulation ${simulation_sources})
 target_link_libraries(inkmesh_simulation PUBLIC inkmesh_memory_store inkmesh_core inkmesh_documents inkmesh_surveys inkmesh_jemalloc)
 
