@@ -88,7 +88,7 @@ export function clusterFile(
     `  durability: ${settings.durability}`,
   );
   // A small map grows in small steps, so that a full disk has an effect within seconds.
-  lines.push('  map_size: 64MiB');
+  if (!settings.hasDefaultMap) lines.push('  map_size: 64MiB');
   if (settings.compacts) lines.push('  compact_after_minutes: 0');
   if (settings.keep) lines.push(`keep: ${JSON.stringify(settings.keep)}`);
   return `${lines.join('\n')}\n`;

@@ -42,7 +42,7 @@ export class SteadyRun extends Run {
 
   /** @param {{ seed: number, folder: string, lengthMs: number, print: (line: string) => void }} options */
   constructor(options) {
-    const settings = { ...SETUPS.production, keep: KEEP };
+    const settings = { ...SETUPS.production, keep: KEEP, hasDefaultMap: true };
     super({ ...options, settings, rounds: [{ ids: nodeIds(settings.nodes) }] });
   }
 

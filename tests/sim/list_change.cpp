@@ -84,7 +84,9 @@ void RollingChange::give_file(NodeIndex node) {
   // A restart in place of a reload would go on without nodes that may have the only copies.
   const bool must_reload = options.list_change == ListChange::leave && options.changed_nodes >= options.ack &&
                            options.restart_per_mille == 0;
-  if (options.by_reload && must_reload && !each.up())
+  // A node that has met nobody would start without the old list. The change then stops and gives a remedy: see members_test.cpp.
+  const bool would_skip = options.list_change == ListChange::leave && each.state().has_met_nobody();
+  if (options.by_reload && (must_reload || would_skip) && !each.up())
     return world_.agenda().after(100_ms, [this, node] { give_file(node); });
   if (!subjects_.empty()) each.set_list(list_);
   if (options.list_change == ListChange::copies) each.set_copies(options.next_replicas, options.next_ack);

@@ -229,7 +229,7 @@ void add_warnings(Text& text, const Snapshot& now) {
              !now.reload.failure.empty() || !now.reload.renewal_failure.empty());
   if (now.store_full_in_s) {
     text.gauge("store_full_in_seconds",
-               "Time until the store refuses strokes, at the rate of the last days. Absent if it does not fill.",
+               "Time until the store refuses strokes, at its recent rate. Absent if it does not fill.",
                *now.store_full_in_s);
   }
   text.gauge("verify_running", "1 while the node checks all strokes on its disk.", now.verify.began_us != 0);

@@ -96,7 +96,7 @@ void add_room(const Snapshot& now, Warnings& out) {
   const bool fills = now.store_full_in_s && *now.store_full_in_s < kFillingWarningS;
   if (percent < kNearlyFullPercent && !fills) return;
   std::string text = "The store of " + self + " is " + std::to_string(percent) + " % full.";
-  if (fills) text += " At the rate of the last days, it will be out of space in " + span(*now.store_full_in_s) + ".";
+  if (fills) text += " At its recent rate, it will be out of space in " + span(*now.store_full_in_s) + ".";
   out.push_back({"room", text + " At 90 % it refuses new strokes. " + advice_for_room(self)});
 }
 
