@@ -18,7 +18,6 @@
 
 #include "inkmesh/access.h"
 #include "inkmesh/cursor.h"
-#include "inkmesh/mesh_note.h"
 #include "inkmesh/signal.h"
 #include "inkmesh/stroke.h"
 #include "inkmesh/survey.h"
@@ -58,15 +57,16 @@ struct GossipMessage {
 /// A group of messages that not every release understands. The bits are sent, and never reused.
 enum class Capability : std::uint64_t {
   none = 0,
-  status_relay = 1,  ///< StatusWanted and StatusReport
+  status_relay = 1,  ///< only release 0.3.0 checks it, before it asks for a status
   give_up = 2,       ///< NodesGivenUp
   surveys = 4,       ///< SurveyQuestion and SurveyAnswer
   witnesses = 8,     ///< Stored and Profile::witnessed, since release 0.4.0
   backups = 16,      ///< the questions of inkmesh/backup.h, since release 0.4.0
   addressed = 32,    ///< AddressedSignal, since release 0.4.0
+  own_tags = 64,     ///< needs none of the forms in wire/legacy_messages.h, since release 0.4.0
 };
 /// Those of this release.
-constexpr std::uint64_t kCapabilities = 63;
+constexpr std::uint64_t kCapabilities = 127;
 
 /// Tells the stores of one cluster from those of another. See core/cluster/identity.h.
 struct ClusterId {
@@ -103,6 +103,10 @@ struct Profile {
   Standing standing = Standing::member;
   std::uint64_t addresses = 0;   ///< see CoreSettings
   StorePosition witnessed = {};  ///< in answers: what the sender remembers of the caller's store
+
+  bool has(Capability capability) const {
+    return (capabilities & static_cast<std::uint64_t>(capability)) != 0;
+  }
 };
 
 /// Introduces a process to the other end of a connection.
@@ -204,12 +208,59 @@ struct Fetch {
   Seq last = 0;
 };
 
+/// The sender has no intact copy of that stroke. Answers a Fetch.
+struct LacksStroke {
+  Channel channel;
+  Origin origin;
+  Seq seq = 0;
+};
+
+/// Asks for the running hash of an origin at `seq`. See core/sync/running_hashes.h.
+struct HashWanted {
+  Channel channel;
+  Origin origin;
+  Seq seq = 0;
+};
+
+struct HashFound {
+  Channel channel;
+  Origin origin;
+  Seq seq = 0;
+  std::uint64_t hash = 0;
+};
+
 /// The sender's store was full: it did not store strokes that it got. It needs a stand-in.
 struct StoreFull {};
 
 /// The sender's store has made so many commits. The receiver remembers that as a StorePosition.
 struct Stored {
   std::uint64_t commits = 0;
+};
+
+// ---- links: removed strokes ----------------------------------------------------------------------------------------
+
+/// Asks for the removed strokes past a cursor that the receiver has in its history. Answered by HistoryRuns and one HistoryDone.
+struct HistoryPull {
+  std::uint64_t request = 0;
+  Channel channel;
+  Cursor cursor;
+};
+
+struct HistoryRun {
+  std::uint64_t request = 0;
+  StrokeRun run;
+};
+
+struct HistoryDone {
+  std::uint64_t request = 0;
+  Channel channel;
+  bool more = false;          ///< the history continues behind the last run
+  bool needs_resync = false;  ///< the sender may have lost its history with its disk
+};
+
+/// Strokes of the channel were removed permanently. See core/retention/former_readers.h.
+struct Expunged {
+  Channel channel;
 };
 
 // ---- links: anti-entropy ------------------------------------------------------------------------------------------
@@ -304,22 +355,37 @@ struct PresenceWant {
   Channel channel;
 };
 
-// ---- links: operation ---------------------------------------------------------------------------------------------
+// ---- links: the node list ------------------------------------------------------------------------------------------
 
-/// Asks for the receiver's GET /status.
-struct StatusWanted {
-  std::uint64_t request = 0;
-  Channel channel;  ///< as in `/status?channel=`; may be empty
+/// The sender's progress in a change of the node list. See core/rebalance/list_change.h.
+struct ListProgress {
+  /// The numbers are sent.
+  enum class Stage : std::uint8_t { waiting = 0, moved = 1, taken = 2 };
+
+  std::uint64_t list_hash = 0;  ///< of the sender's next list, or of the one that it has taken; 0: there is no change
+  Stage stage = Stage::waiting;
+  bool receiver_joins = false;  ///< the receiver is only on that list
 };
 
-struct StatusReport {
-  std::uint64_t request = 0;
-  std::string json;  ///< empty: it is larger than kStatusBytesMax
-};
-constexpr std::size_t kStatusBytesMax = std::size_t{2} << 20;
+/// The sender is joining, and has acknowledged strokes before it knew that. See Membership::note_uncounted().
+struct Uncounted {};
 
-/// Messages between the processes around two cores. The cores only pass them on.
-using RelayedMessage = std::variant<StatusWanted, StatusReport, SurveyQuestion, SurveyAnswer>;
+/// The sender is about to drop its copies of these channels. See core/rebalance/extra_copies.h.
+struct DroppingCopies {
+  std::vector<Channel> channels;  ///< their names take less than kDataBytesMax
+};
+
+/// Ends a batch of DroppingCopies, and asks the receiver to agree.
+struct MayDropCopies {
+  std::uint64_t batch = 0;
+  std::uint64_t list_hash = 0;
+};
+
+/// The sender no longer counts the receiver's copies of that batch.
+struct DropCopies {
+  std::uint64_t batch = 0;
+  std::uint64_t list_hash = 0;
+};
 
 /// The operator has declared these nodes lost: the change to that list does not wait for them.
 struct NodesGivenUp {
@@ -327,15 +393,23 @@ struct NodesGivenUp {
   std::vector<NodeId> nodes;
 };
 
-using LinkMessage = std::variant<InterestWant, InterestFull, StrokeRun, Pull, PullDone, Heads, Fetch, StoreFull, Digest,
-                                 DigestReply, HandoverQuery, HandoverDone, OpQuery, OpAnswer, SignalMessage,
-                                 PresenceFull, PresenceDelta, PresenceWant, Note, StatusWanted, StatusReport,
-                                 NodesGivenUp, SurveyQuestion, SurveyAnswer, Stored, AddressedSignal>;
+// ---- links: operation ----------------------------------------------------------------------------------------------
+
+/// The sender has a health problem, so the receiver must not send its clients there. See core/clients/admission.h.
+struct Unfit {};
+
+/// Messages between the processes around two cores. The cores only pass them on.
+using RelayedMessage = std::variant<SurveyQuestion, SurveyAnswer>;
+
+using LinkMessage =
+    std::variant<InterestWant, InterestFull, StrokeRun, Pull, PullDone, Heads, Fetch, StoreFull, Digest, DigestReply,
+                 HandoverQuery, HandoverDone, OpQuery, OpAnswer, SignalMessage, PresenceFull, PresenceDelta,
+                 PresenceWant, HistoryPull, HistoryRun, HistoryDone, NodesGivenUp, SurveyQuestion, SurveyAnswer, Stored,
+                 AddressedSignal, Unfit, LacksStroke, HashWanted, HashFound, Expunged, ListProgress, Uncounted,
+                 DroppingCopies, MayDropCopies, DropCopies>;
 
 /// What a peer must have announced to be sent the message.
 inline Capability capability_for(const LinkMessage& message) {
-  if (std::holds_alternative<StatusWanted>(message) || std::holds_alternative<StatusReport>(message))
-    return Capability::status_relay;
   if (const auto* const asked = std::get_if<SurveyQuestion>(&message))
     return is_for_backup(asked->question) ? Capability::backups : Capability::surveys;
   if (std::holds_alternative<SurveyAnswer>(message)) return Capability::surveys;

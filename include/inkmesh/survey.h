@@ -51,7 +51,12 @@ struct ConnectionsWanted {
   std::string user = {};  ///< empty: any or none
 };
 
-using Question = std::variant<ChangesWanted, NamesWanted, ConnectionsWanted, CopiesWanted, StrokesWanted>;
+/// Asks one node for its GET /status, so that one address is enough to see all nodes.
+struct StatusWanted {
+  Channel channel = {};  ///< as in `/status?channel=`; may be empty
+};
+
+using Question = std::variant<ChangesWanted, NamesWanted, ConnectionsWanted, CopiesWanted, StrokesWanted, StatusWanted>;
 
 inline bool is_for_backup(const Question& question) {
   return std::holds_alternative<CopiesWanted>(question) || std::holds_alternative<StrokesWanted>(question);
@@ -83,8 +88,13 @@ struct ConnectionPage {
   std::uint64_t total = 0;                    ///< that match the question
 };
 
+struct StatusReport {
+  std::string json = {};  ///< empty: it is larger than kStatusBytesMax
+};
+constexpr std::size_t kStatusBytesMax = std::size_t{2} << 20;
+
 /// In the order of Question.
-using Findings = std::variant<ChangePage, NamePage, ConnectionPage, CopyPage, StrokePage>;
+using Findings = std::variant<ChangePage, NamePage, ConnectionPage, CopyPage, StrokePage, StatusReport>;
 
 // ---- between nodes ----------------------------------------------------------------------------------------------------
 

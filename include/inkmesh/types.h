@@ -40,17 +40,31 @@ using TimeUs = std::uint64_t;
 using MonotonicMs = std::uint64_t;
 
 /// A WebSocket connection or an HTTP request of this node. Never used twice in a process.
-/// Bits 56..63: the server shard; bit 55: set for an HTTP request; bit 54: for a client that reads binary frames; bit 53: the node itself
-/// reads a document, for all its people; the rest: a counter.
+/// From the highest bits down, it holds the server shard, the ConnKind and a counter, so sorted ids are grouped by shard and kind.
 using ConnId = std::uint64_t;
 
+/// Who gets the answers for a ConnId.
+enum class ConnKind : std::uint8_t {
+  text,      ///< a WebSocket client that reads JSON
+  document,  ///< the node itself, which reads a Yjs document for all its editors
+  binary,    ///< a WebSocket client that reads binary frames
+  http,      ///< an HTTP request
+  transfer,  ///< the upload or download of a Yjs document for an HTTP request
+};
+
 constexpr unsigned kConnShardShift = 56;
-constexpr ConnId kConnHttpBit = ConnId{1} << 55;
+constexpr unsigned kConnKindShift = 53;
+constexpr ConnId kConnCounterMax = (ConnId{1} << kConnKindShift) - 1;
 
-constexpr ConnId kConnDocumentBit = ConnId{1} << 53;
-
+constexpr ConnKind kind_of(ConnId conn) {
+  return static_cast<ConnKind>(conn >> kConnKindShift & 7U);
+}
+/// The id with the same shard and counter as `conn`.
+constexpr ConnId conn_as(ConnKind kind, ConnId conn) {
+  return (conn & ~(ConnId{7} << kConnKindShift)) | ConnId{static_cast<std::uint8_t>(kind)} << kConnKindShift;
+}
 constexpr bool is_http(ConnId conn) {
-  return (conn & kConnHttpBit) != 0;
+  return kind_of(conn) == ConnKind::http || kind_of(conn) == ConnKind::transfer;
 }
 constexpr unsigned shard_of(ConnId conn) {
   return static_cast<unsigned>(conn >> kConnShardShift);

@@ -77,15 +77,23 @@ struct Core::Parts final : core::Router,
 
   // Messages of a frame.
   void take(core::NodeIx peer, LinkMessage& message);
-  void on(core::NodeIx peer, const Fetch& message);
-  void on(core::NodeIx peer, const InterestWant& message);
-  void on(core::NodeIx peer, StrokeRun& message);
+  /// Passes a message to on() together with its channel. If that is cold, the message waits, and passes take() again once it is loaded.
+  template <typename Message>
+  void with_log(core::NodeIx peer, Message& message, const Channel& channel, core::Urgency urgency);
+  void on(core::NodeIx peer, StrokeRun& run, core::ChannelLog& log);
+  void on(core::NodeIx peer, const Fetch& fetch, core::ChannelLog& log);
+  void on(core::NodeIx peer, const Confirm& confirm, core::ChannelLog& log);
+  void on(core::NodeIx peer, const Offer& offer, core::ChannelLog& log);
+  void on(core::NodeIx peer, const HeadsWanted& wanted, core::ChannelLog& log);
+  void on(core::NodeIx peer, Pull& pull, core::ChannelLog& log);
+  void on(core::NodeIx peer, HistoryPull& pull, core::ChannelLog& log);
+  void on(core::NodeIx peer, const PullDone& done, core::ChannelLog& log);
+  void on(core::NodeIx peer, const HashWanted& wanted, core::ChannelLog& log);
+  void on(core::NodeIx peer, const Expunged& notice, core::ChannelLog& log);
   void on(core::NodeIx peer, Pull& message);
-  void on(core::NodeIx peer, const PullDone& message);
-  void on(core::NodeIx peer, const Heads& message);
+  void on(core::NodeIx peer, Heads& message);
+  void on(core::NodeIx peer, const InterestWant& message);
   void on(core::NodeIx peer, const HandoverQuery& message);
-  void on(core::NodeIx peer, const OpAnswer& message);
-  void on(core::NodeIx peer, const Note& note);
   void on(core::NodeIx peer, const ListProgress& progress);
 
   /// The sender of a message. Nothing: the message comes from a process that is no peer, and is ignored.
@@ -95,9 +103,6 @@ struct Core::Parts final : core::Router,
   void on_interest(core::NodeIx peer, const core::Interest::Change& change);
   /// Records of the channel are damaged on the disk.
   void want_repairs(const Channel& channel, const std::vector<ReadDone::Damaged>& records);
-  void on(core::NodeIx peer, const Confirm& confirm);
-  void on(core::NodeIx peer, const Offer& offer);
-  void on(core::NodeIx peer, const HeadsWanted& wanted);
   void leave(ConnId conn, core::ChannelLog& log);
 
   // A change of the node list.

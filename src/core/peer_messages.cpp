@@ -1,13 +1,13 @@
 // Takes connections of peers and their messages to the parts that they are for.
 #include <algorithm>
 #include <optional>
+#include <type_traits>
 #include <utility>
 #include <variant>
 
 #include "core/parts.h"
 #include "model/feed.h"
 #include "model/gaps.h"
-#include "model/history_channel.h"
 #include "model/removal_marks.h"
 
 namespace inkmesh {
@@ -117,9 +117,34 @@ void Core::Parts::on(FrameReceived& event) {
     take(*peer, message);
 }
 
+template <typename Message>
+void Core::Parts::with_log(NodeIx peer, Message& message, const Channel& channel, Urgency urgency) {
+  ChannelLog& log = logs.wake(channel, urgency);
+  if (log.is_known()) return on(peer, message, log);
+  if constexpr (std::is_constructible_v<Heads::Entry, Message>) {
+    delayed.delay(peer, log, Heads{{std::move(message)}});
+  } else {
+    delayed.delay(peer, log, std::move(message));
+  }
+}
+
 void Core::Parts::take(NodeIx peer, LinkMessage& message) {
   const auto relay = [&](RelayedMessage&& one) { turn.emit(RelayFromPeer{cluster.id(peer), std::move(one)}); };
   std::visit(Cases{
+                 [&](StrokeRun& one) { with_log(peer, one, one.channel(), Urgency::urgent); },
+                 [&](PullDone& one) { with_log(peer, one, one.channel, Urgency::urgent); },
+                 [&](HistoryPull& one) { with_log(peer, one, one.channel, Urgency::urgent); },
+                 [&](Fetch& one) { with_log(peer, one, one.channel, Urgency::background); },
+                 [&](HashWanted& one) { with_log(peer, one, one.channel, Urgency::background); },
+                 [&](Expunged& one) { with_log(peer, one, one.channel, Urgency::background); },
+                 [&](HistoryRun& one) {
+                   received_strokes[peer] += one.run.strokes.size();
+                   history_pages.on_run(peer, one);
+                 },
+                 [&](HistoryDone& one) { history_pages.on_done(peer, one); },
+                 [&](LacksStroke& one) { repairs.on_lacks(peer, one); },
+                 [&](HashFound& one) { hashes.on_answer(one); },
+                 [&](Unfit&) { admission.on_unfit(peer); },
                  [&](StoreFull&) { membership.set_full(peer, true); },
                  [&](Stored& one) { witnesses.on_report(peer, one); },
                  [&](InterestFull& one) { on_interest(peer, interest.apply(peer, one)); },
@@ -129,16 +154,19 @@ void Core::Parts::take(NodeIx peer, LinkMessage& message) {
                  },
                  [&](HandoverDone& one) { anti_entropy.on_handover_done(peer, one); },
                  [&](OpQuery& one) { pull_server.on_op_query(peer, one); },
+                 [&](OpAnswer& one) { publish_all(repeated.on_answer(peer, one)); },
                  [&](PresenceFull& one) { presence.on_full(peer, one); },
                  [&](PresenceDelta& one) { presence.on_delta(peer, one); },
                  [&](PresenceWant& one) { presence.on_want(peer, one); },
                  [&](SignalMessage& one) { signals.on_peer(peer, one); },
                  [&](AddressedSignal& one) { signals.on_peer(one); },
-                 [&](StatusWanted& one) { relay(std::move(one)); },
-                 [&](StatusReport& one) { relay(std::move(one)); },
                  [&](SurveyQuestion& one) { relay(std::move(one)); },
                  [&](SurveyAnswer& one) { relay(std::move(one)); },
                  [&](NodesGivenUp& one) { list_change.on_given_up(one); },
+                 [&](Uncounted&) { membership.note_uncounted(); },
+                 [&](DroppingCopies& one) { extra_copies.on_dropping(peer, one); },
+                 [&](MayDropCopies& one) { extra_copies.on_question(peer, one); },
+                 [&](DropCopies& one) { extra_copies.on_answer(peer, one); },
                  [&](auto& other) { on(peer, other); },
              },
              message);
@@ -146,16 +174,9 @@ void Core::Parts::take(NodeIx peer, LinkMessage& message) {
 
 // ---- strokes and heads ----------------------------------------------------------------------------------------------
 
-void Core::Parts::on(NodeIx peer, StrokeRun& run) {
-  if (const auto question = core::question_of(run.channel())) {
-    received_strokes[peer] += run.strokes.size();
-    return history_pages.on_run(peer, *question, run);
-  }
-  ChannelLog* const known = delayed.known(peer, run.channel(), Urgency::urgent, [&] { return std::move(run); });
-  if (known == nullptr) return;
+void Core::Parts::on(NodeIx peer, StrokeRun& run, ChannelLog& log) {
   received_strokes[peer] += run.strokes.size();
   if (run.repair) return repairs.on_run(peer, run);
-  ChannelLog& log = *known;
   if (log.deleted()) return;
   // accept() may replace the run's strokes.
   const StrokePtr held = run.strokes.back();
@@ -183,40 +204,39 @@ void Core::Parts::on(NodeIx peer, StrokeRun& run) {
   if (origin == logs.own() && log.own_back_by_ms != 0) delayed.resume();
 }
 
-void Core::Parts::on(NodeIx peer, const Fetch& fetch) {
-  if (delayed.known(peer, fetch.channel, Urgency::background, [&] { return fetch; }) == nullptr) return;
+void Core::Parts::on(NodeIx peer, const Fetch& fetch, ChannelLog& /*log*/) {
   if (!repairs.on_fetch(peer, fetch)) pull_server.on_fetch(peer, fetch);
 }
 
-void Core::Parts::on(NodeIx peer, const Heads& message) {
-  for (const Heads::Entry& entry : message.entries)
-    std::visit([&](const auto& one) { on(peer, one); }, entry);
+void Core::Parts::on(NodeIx peer, Heads& message) {
+  // Only homes and subscribers' nodes need to know the heads of a cold channel.
+  const auto needs_heads = [this](const Channel& channel) {
+    if (logs.is_in_memory(channel)) return true;
+    const std::uint64_t hash = channel_hash(channel);
+    return core::contains(cluster.homes(hash), cluster.self()) || interest.ours(hash);
+  };
+  for (Heads::Entry& entry : message.entries) {
+    const auto* const confirm = std::get_if<Confirm>(&entry);
+    if (confirm != nullptr && !needs_heads(confirm->channel)) continue;
+    std::visit([&](auto& one) { with_log(peer, one, one.channel, Urgency::background); }, entry);
+  }
 }
 
-void Core::Parts::on(NodeIx peer, const Confirm& confirm) {
-  if (!logs.is_in_memory(confirm.channel)) {
-    // Only homes and subscribers' nodes need to know its heads.
-    const std::uint64_t hash = channel_hash(confirm.channel);
-    if (!core::contains(cluster.homes(hash), cluster.self()) && !interest.ours(hash)) return;
-  }
-  ChannelLog* const log = delayed.known(peer, confirm.channel, Urgency::background, [&] { return Heads{{confirm}}; });
-  if (log == nullptr || log->deleted()) return;
+void Core::Parts::on(NodeIx peer, const Confirm& confirm, ChannelLog& log) {
+  if (log.deleted()) return;
   // A publish waits here for copies of strokes that this node may not have yet.
-  const bool awaited = log->retried_acks != 0;
+  const bool awaited = log.retried_acks != 0;
   for (const auto& [origin, seq] : confirm.heads.seqs()) {
-    OriginLog& ours = log->of(origin);
-    replication.on_confirmed(peer, *log, ours, seq);
-    if (seq > ours.appended() && (awaited || log->self_home || interest.ours(log->hash)))
-      catch_up.note_remote_head(peer, *log, origin, seq, awaited ? 0 : core::kOnItsWayMs);
+    OriginLog& ours = log.of(origin);
+    replication.on_confirmed(peer, log, ours, seq);
+    if (seq > ours.appended() && (awaited || log.self_home || interest.ours(log.hash)))
+      catch_up.note_remote_head(peer, log, origin, seq, awaited ? 0 : core::kOnItsWayMs);
   }
 }
 
-void Core::Parts::on(NodeIx peer, const Offer& offer) {
-  ChannelLog* const known = delayed.known(peer, offer.channel, Urgency::background, [&] { return Heads{{offer}}; });
-  if (known == nullptr) return;
+void Core::Parts::on(NodeIx peer, const Offer& offer, ChannelLog& log) {
   // The peer waits for an answer until it has the deletion. A node that joins does not compare deletions with it.
-  if (known->deleted()) return replication.offer_all(peer, logs.at(kDeletionsChannel));
-  ChannelLog& log = *known;
+  if (log.deleted()) return replication.offer_all(peer, logs.at(kDeletionsChannel));
   for (const auto& [origin, seq] : offer.heads.seqs()) {
     OriginLog& ours = log.of(origin);
     replication.on_confirmed(peer, log, ours, seq);
@@ -226,34 +246,43 @@ void Core::Parts::on(NodeIx peer, const Offer& offer) {
   divergence.compare(peer, log, offer);
 }
 
-void Core::Parts::on(NodeIx peer, const HeadsWanted& wanted) {
-  ChannelLog* const log = delayed.known(peer, wanted.channel, Urgency::background, [&] { return Heads{{wanted}}; });
-  if (log == nullptr) return;
-  for (auto& [origin, origin_log] : log->origins) {
-    if (origin_log.committed() != 0) replication.tell_head(peer, *log, origin_log);
+void Core::Parts::on(NodeIx peer, const HeadsWanted& /*wanted*/, ChannelLog& log) {
+  for (auto& [origin, origin_log] : log.origins) {
+    if (origin_log.committed() != 0) replication.tell_head(peer, log, origin_log);
   }
 }
 
 void Core::Parts::on(NodeIx peer, Pull& message) {
   const std::uint64_t hash = channel_hash(message.channel);
   if (message.interested) on_interest(peer, interest.add_provisional(peer, hash));
-  const Channel channel = core::question_of(message.channel) ? Channel(drawing_of(message.channel)) : message.channel;
-  if (logs.has_nothing_at_rest(hash) && !logs.is_in_memory(channel)) return pull_server.on_pull_of_new(peer, message);
-  ChannelLog* const log = delayed.known(peer, channel, Urgency::urgent, [&] { return message; });
-  if (log != nullptr) pull_server.on_pull(peer, *log, std::move(message));
+  if (logs.has_nothing_at_rest(hash) && !logs.is_in_memory(message.channel))
+    return pull_server.on_pull_of_new(peer, message);
+  with_log(peer, message, message.channel, Urgency::urgent);
 }
 
-void Core::Parts::on(NodeIx peer, const PullDone& message) {
-  if (const auto question = core::question_of(message.channel)) {
-    return history_pages.on_pull_done(peer, *question, message);
-  }
-  ChannelLog* const log = delayed.known(peer, message.channel, Urgency::urgent, [&] { return message; });
-  if (log == nullptr || log->deleted()) return;
-  catch_up.on_pull_done(peer, *log, message);
-  repairs.on_heads(peer, log->name, message.heads);
-  if (log->name != kDeletionsChannel) return;
-  deletions.on_heads(peer, message.heads);
-  lost_revocations.on_answer(peer, message);
+void Core::Parts::on(NodeIx peer, Pull& pull, ChannelLog& log) {
+  pull_server.on_pull(peer, log, std::move(pull));
+}
+
+void Core::Parts::on(NodeIx peer, HistoryPull& pull, ChannelLog& log) {
+  pull_server.on_pull(peer, log, std::move(pull));
+}
+
+void Core::Parts::on(NodeIx peer, const PullDone& done, ChannelLog& log) {
+  if (log.deleted()) return;
+  catch_up.on_pull_done(peer, log, done);
+  repairs.on_heads(peer, log.name, done.heads);
+  if (log.name != kDeletionsChannel) return;
+  deletions.on_heads(peer, done.heads);
+  lost_revocations.on_answer(peer, done);
+}
+
+void Core::Parts::on(NodeIx peer, const HashWanted& wanted, ChannelLog& /*log*/) {
+  hashes.on_question(peer, wanted);
+}
+
+void Core::Parts::on(NodeIx /*peer*/, const Expunged& /*notice*/, ChannelLog& log) {
+  former_readers.on_notice(log);
 }
 
 // ---- the other messages ---------------------------------------------------------------------------------------------
@@ -269,33 +298,6 @@ void Core::Parts::on(NodeIx peer, const HandoverQuery& message) {
   anti_entropy.on_handover_query(peer, message);
 }
 
-void Core::Parts::on(NodeIx peer, const OpAnswer& message) {
-  publish_all(repeated.on_answer(peer, message));
-}
-
-void Core::Parts::on(NodeIx peer, const Note& note) {
-  const auto is_loaded = [&](const Channel& channel) {
-    return delayed.known(peer, channel, Urgency::background, [&] { return note; }) != nullptr;
-  };
-  std::visit(Cases{
-                 [&](const Unfit&) { admission.on_unfit(peer); },
-                 [&](const LacksStroke& one) { repairs.on_lacks(peer, one); },
-                 [&](const HashWanted& one) {
-                   if (is_loaded(one.channel)) hashes.on_question(peer, one);
-                 },
-                 [&](const HashFound& one) { hashes.on_answer(one); },
-                 [&](const Expunged& one) {
-                   if (is_loaded(one.channel)) former_readers.on_note(one.channel);
-                 },
-                 [&](const ListProgress& one) { on(peer, one); },
-                 [&](const Uncounted&) { membership.note_uncounted(); },
-                 [&](const DroppingCopies& one) { extra_copies.on_dropping(peer, one); },
-                 [&](const MayDropCopies& one) { extra_copies.on_question(peer, one); },
-                 [&](const DropCopies& one) { extra_copies.on_answer(peer, one); },
-             },
-             note.body);
-}
-
 void Core::Parts::on(NodeIx peer, const ListProgress& progress) {
   list_change.on_progress(peer, progress);
   hellos.update_role();
@@ -304,11 +306,9 @@ void Core::Parts::on(NodeIx peer, const ListProgress& progress) {
 void Core::Parts::on(RelayToPeer& event) {
   const auto peer = cluster.find(event.peer);
   if (!peer || !membership.reachable(*peer)) return;
-  const auto* const report = std::get_if<StatusReport>(&event.message);
   const auto* const answer = std::get_if<SurveyAnswer>(&event.message);
   const auto* const asked = std::get_if<SurveyQuestion>(&event.message);
   const std::size_t bytes = 4 * kChannelBytesMax + (asked == nullptr ? 0 : core::bytes_max_of(asked->question)) +
-                            (report == nullptr ? 0 : report->json.size()) +
                             (answer == nullptr ? 0 : core::bytes_max_of(answer->findings));
   std::visit([&](auto& message) { links.send(*peer, std::move(message), bytes); }, event.message);
 }

@@ -38,7 +38,8 @@ std::optional<DocumentNews> take_document_news(Effect& effect) {
   return std::visit(
       [](auto& any) -> std::optional<DocumentNews> {
         if constexpr (std::is_constructible_v<DocumentNews, decltype(std::move(any))>) {
-          if ((conn_of(any) & kConnDocumentBit) != 0) return DocumentNews(std::move(any));
+          const ConnKind kind = kind_of(conn_of(any));
+          if (kind == ConnKind::document || kind == ConnKind::transfer) return DocumentNews(std::move(any));
         }
         return std::nullopt;
       },

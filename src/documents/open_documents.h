@@ -52,7 +52,7 @@ class OpenDocuments {
   Uploads& uploads_;
   std::map<Channel, std::unique_ptr<Document>> by_channel_;
   std::map<ConnId, Document*> by_conn_;
-  ConnId last_conn_ = kConnDocumentBit;
+  ConnId last_conn_ = conn_as(ConnKind::document, 0);
   Notes too_large_;
   Notes nearly_full_;
   MonotonicMs next_log_ms_ = 0;

@@ -132,8 +132,8 @@ void Dialler::received(Connection::Kind kind, std::string_view body) {
     return redial();
   }
   // Release 0.3.0 answers the first Hello without showing it to its core.
-  const auto witnesses = static_cast<std::uint64_t>(Capability::witnesses);
-  if (first && hello->profile && (hello->profile->capabilities & witnesses) == 0) say_hello();
+  if (first && hello->profile && !hello->profile->has(Capability::witnesses)) say_hello();
+  is_legacy_ = !hello->profile || !hello->profile->has(Capability::own_tags);
   is_accepted_ = hello->accepts == parts_.self.epoch;
   parts_.intake.add(PeerAnswered{*hello});
   if (first) on_answer_(*hello);

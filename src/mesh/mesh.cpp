@@ -195,7 +195,8 @@ void Mesh::send(const SendFrame& effect) {
   if (peer == impl_->peers.end()) throw std::logic_error("frame for '" + effect.peer + "', which is no peer");
   Dialler& link = *peer->second.link;
   // If the link leads to another process by now, the core is about to get PeerDisconnected.
-  if (effect.epoch.empty() || effect.epoch == link.epoch()) link.send(wire::encode(effect.frame));
+  if (!effect.epoch.empty() && effect.epoch != link.epoch()) return;
+  link.send(link.is_legacy() ? wire::encode_legacy(effect.frame) : wire::encode(effect.frame));
 }
 
 void Mesh::send(const SendGossip& effect) {

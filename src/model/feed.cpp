@@ -103,6 +103,7 @@ std::size_t bytes_max_of(const Question& question) {
 }
 
 std::size_t bytes_max_of(const Findings& findings) {
+  if (const auto* const status = std::get_if<StatusReport>(&findings)) return status->json.size();
   std::size_t bytes = 0;
   if (const auto* const copies = std::get_if<CopyPage>(&findings)) {
     for (const StoredCopy& copy : copies->entries)
@@ -119,8 +120,9 @@ std::size_t bytes_max_of(const Findings& findings) {
   constexpr std::size_t numbers_bytes = 32;
   constexpr std::size_t entry_bytes = kFileChannelBytesMax + numbers_bytes;
   constexpr std::size_t connection_bytes = kClientBytesMax + kUserBytesMax + kOpenChannelsListedMax * entry_bytes;
-  const std::size_t entries = std::visit([](const auto& page) { return page.entries.size(); }, findings);
-  return entries * (std::holds_alternative<ConnectionPage>(findings) ? connection_bytes : entry_bytes);
+  if (const auto* const changes = std::get_if<ChangePage>(&findings)) return changes->entries.size() * entry_bytes;
+  if (const auto* const names = std::get_if<NamePage>(&findings)) return names->entries.size() * entry_bytes;
+  return std::get<ConnectionPage>(findings).entries.size() * connection_bytes;
 }
 
 }  // namespace inkmesh::core

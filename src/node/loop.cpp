@@ -76,8 +76,6 @@ Loop::Loop(Parts parts)
       revocation_calls_(
           parts_.revocations,
           [this](ConnId conn, server::HttpResponse&& response) { parts_.server.answer(conn, std::move(response)); }),
-      status_relay_(
-          [this](ConnId conn, server::HttpResponse&& response) { parts_.server.answer(conn, std::move(response)); }),
       documents_(
           "yjs-" + parts_.core.hello().epoch, [this](const Channel& channel) { return parts_.core.visible(channel); },
           document_sizes()),
@@ -115,7 +113,7 @@ void Loop::delay_turn() {
 
 bool Loop::events_wait() const {
   const bool taken = !received_.empty() || !answers_.empty() || !mail_.empty() || files_.waits() ||
-                     documents_.has_events() || !status_wanted_.empty() || surveys_.has_output();
+                     documents_.has_events() || surveys_.has_output();
   return taken || parts_.mesh.waits() || parts_.inbox.waiting() > 0 || parts_.server.clients_wait();
 }
 
@@ -162,8 +160,6 @@ void Loop::turn() {
 
   now_ = read_clocks();
   take_events();
-  report_to_peers();
-  status_relay_.expire(now_.monotonic_ms);
   advance_surveys();
   drain_when_stored();
   if (now_.monotonic_ms >= memory_checked_ms_ + kCheckMemoryMs) check_memory();
@@ -471,24 +467,18 @@ server::HttpResponse Loop::report(Report kind, std::string_view target) {
 bool Loop::relay_status(const server::HttpRequest& request) {
   const NodeId peer = server::parameter_of(request.target, "node");
   if (peer.empty() || peer == parts_.core.hello().node) return false;
-  const std::optional<bool> can_ask = parts_.core.can_send(peer, Capability::status_relay);
+  const std::optional<bool> can_ask = parts_.core.can_send(peer, Capability::surveys);
+  const Channel channel = server::parameter_of(request.target, "channel");
+  const surveys::Request asked{StatusWanted{valid_channel(channel) ? channel : Channel()}, {}, {peer}};
   if (!can_ask) {
     parts_.server.answer(request.conn, server::http_error(404, "there is no node with this id in the cluster"));
-  } else if (auto wanted = status_relay_.begin(request.conn, peer, *can_ask,
-                                               server::parameter_of(request.target, "channel"), now_.monotonic_ms)) {
-    step(RelayToPeer{peer, std::move(*wanted)});
+  } else if (!*can_ask) {
+    parts_.server.answer(request.conn, server::http_error(504, "this node has no link to " + peer));
+  } else if (!surveys_.begin(request.conn, asked, now_.monotonic_ms)) {
+    parts_.server.answer(request.conn,
+                         server::http_error(503, "too many requests wait for the status of other nodes: try again"));
   }
   return true;
-}
-
-void Loop::report_to_peers() {
-  if (status_wanted_.empty()) return;
-  const Snapshot now = snapshot();
-  for (const auto& [peer, wanted] : std::exchange(status_wanted_, {})) {
-    std::string json = status_json(parts_.config, now, wanted.channel);
-    if (json.size() > kStatusBytesMax) json.clear();
-    step(RelayToPeer{peer, StatusReport{wanted.request, std::move(json)}});
-  }
 }
 
 void Loop::advance_surveys() {
@@ -497,8 +487,16 @@ void Loop::advance_surveys() {
   surveys::Output output = surveys_.take_output();
   for (RelayToPeer& message : output.messages)
     step(std::move(message));
-  for (surveys::Lookup& lookup : output.lookups)
-    survey_lookups_.begin(std::move(lookup));
+  std::optional<Snapshot> now;
+  for (surveys::Lookup& lookup : output.lookups) {
+    if (const auto* const wanted = std::get_if<StatusWanted>(&lookup.question)) {
+      StatusReport status{status_json(parts_.config, now ? *now : now.emplace(snapshot()), wanted->channel)};
+      if (status.json.size() > kStatusBytesMax) status.json.clear();
+      surveys_.take(surveys::LookupDone{lookup.ticket, std::move(status)});
+    } else {
+      survey_lookups_.begin(std::move(lookup));
+    }
+  }
   for (surveys::Result& result : output.results) {
     if (result.backup) {
       result.backup->keep = parts_.config.keep;
@@ -603,14 +601,7 @@ void Loop::submit(MeshRequest&& request) {
 
 /// The core takes no event while its effects are applied, so a question waits for the next turn.
 void Loop::take_relayed(RelayFromPeer&& relayed) {
-  if (auto* question = std::get_if<SurveyQuestion>(&relayed.message))
-    return surveys_.take(relayed.peer, std::move(*question));
-  if (auto* answer = std::get_if<SurveyAnswer>(&relayed.message))
-    return surveys_.take(relayed.peer, std::move(*answer));
-  if (auto* report = std::get_if<StatusReport>(&relayed.message))
-    return status_relay_.take(relayed.peer, std::move(*report));
-  if (status_wanted_.size() < StatusRelay::kWaitingMax)
-    status_wanted_.emplace_back(std::move(relayed.peer), std::get<StatusWanted>(std::move(relayed.message)));
+  std::visit([&](auto& message) { surveys_.take(relayed.peer, std::move(message)); }, relayed.message);
 }
 
 void Loop::write_log(const LogLine& line) {

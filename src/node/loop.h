@@ -22,7 +22,6 @@
 #include "node/http/document_transfers.h"
 #include "node/http/file_transfers.h"
 #include "node/http/http_routes.h"
-#include "node/http/status_relay.h"
 #include "node/inbox.h"
 #include "node/rewriter.h"
 #include "node/status/snapshot.h"
@@ -123,7 +122,6 @@ class Loop : private EffectSink {
   void serve(server::HttpRequest&& request);
   server::HttpResponse report(Report kind, std::string_view target);
   bool relay_status(const server::HttpRequest& request);
-  void report_to_peers();
   void advance_surveys();
   void drain_when_stored();
   bool stopped() const;
@@ -155,8 +153,6 @@ class Loop : private EffectSink {
   Batch<Mail> mail_;                      ///< from clients
   FileTransfers files_;
   RevocationCalls revocation_calls_;
-  StatusRelay status_relay_;
-  std::vector<std::pair<NodeId, StatusWanted>> status_wanted_;  ///< by peers, in the last turn
   Documents documents_;
   DocumentTransfers document_transfers_;
   server::FairThread document_jobs_{"documents", 5};  ///< ends before the documents

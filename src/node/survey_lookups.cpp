@@ -8,7 +8,6 @@
 #include "base/clock.h"
 #include "node/node.h"
 #include "node/process/logging.h"
-#include "server/outgoing.h"
 #include "store/common/listings.h"
 
 namespace inkmesh::node {
@@ -16,7 +15,7 @@ namespace {
 
 /// The core also has a connection for each open document, and those of Yjs clients without their rooms.
 bool is_json_client(ConnId conn) {
-  return (conn & (kConnDocumentBit | server::kConnBinaryBit)) == 0;
+  return kind_of(conn) == ConnKind::text;
 }
 
 }  // namespace

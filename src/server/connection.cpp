@@ -211,7 +211,7 @@ bool Connection::take_place() {
 
 void Connection::on_open() {
   set_phase(Phase::open);
-  if (protocol_->endpoint().binary) client_.conn |= kConnBinaryBit;
+  if (protocol_->endpoint().binary) client_.conn = conn_as(ConnKind::binary, client_.conn);
   enter_frames();
   reads_compressed_ = !websocket_->get_response_header("Sec-WebSocket-Extensions").empty();
   const std::string target(origin_form(websocket_->get_request().get_uri()));

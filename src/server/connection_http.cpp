@@ -175,7 +175,7 @@ std::optional<HttpResponse> Connection::begin_request() {
     return http_error(403, refusal);
   if (auto refusal = refusal_of_headers(request)) return refusal;
   HttpRequest& asked = http_->asked;
-  asked.conn = id() | kConnHttpBit;
+  asked.conn = conn_as(ConnKind::http, id());
   asked.method = request.get_method();
   asked.target = origin_form(request.get_uri());
   asked.content_type = request.get_header("Content-Type");

@@ -12,10 +12,8 @@ namespace inkmesh::server {
 
 class CompressedFrames;
 
-/// Set in the ConnId of a client that reads binary frames. The counter does not reach it.
-constexpr ConnId kConnBinaryBit = ConnId{1} << 54;
 constexpr bool is_binary(ConnId conn) {
-  return (conn & kConnBinaryBit) != 0;
+  return kind_of(conn) == ConnKind::binary;
 }
 
 /// Frames for one or more connections. All of them share the buffer. If some read text frames and others binary ones, each

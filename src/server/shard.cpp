@@ -26,9 +26,9 @@ constexpr std::size_t kFlushesPerClockRead = 16;
 constexpr std::size_t kHandshakesOfShare = 8;   // so many at once are many for one address
 constexpr int kSocketUnsentBytes = 128 * 1024;  // more waits in the outbox, where it is counted
 
-/// Connections are found without the bits that say what the client reads.
+/// Connections are found by shard and counter, because their kind is not known when they are accepted.
 ConnId number_of(ConnId conn) {
-  return conn & ~(kConnHttpBit | kConnBinaryBit);
+  return conn_as(ConnKind::text, conn);
 }
 
 bool is_crowd(const Outgoing& frames) {
@@ -179,9 +179,9 @@ const std::vector<Connection*>& Shard::find_all(const std::shared_ptr<const std:
       if (known.list == list && known.binary == binary) return known.connections;
     }
   }
-  const ConnId begin = (ConnId{index_} << kConnShardShift) | (binary ? kConnBinaryBit : 0);
+  const ConnId begin = conn_as(binary ? ConnKind::binary : ConnKind::text, ConnId{index_} << kConnShardShift);
   const auto first = std::lower_bound(list->begin(), list->end(), begin);
-  const auto last = std::lower_bound(first, list->end(), begin + kConnBinaryBit);
+  const auto last = std::lower_bound(first, list->end(), begin + kConnCounterMax);
   const bool many = static_cast<std::size_t>(last - first) >= kManyRecipients;
   Found& made = many ? found_[found_next_++ % found_.size()] : found_once_;
   made.list = many ? list : nullptr;

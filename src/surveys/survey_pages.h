@@ -39,7 +39,7 @@ struct ConnectionList {
   std::uint64_t total = 0;
 };
 
-/// In the order of Question. The findings for a backup are not joined.
+/// In the order of Question. A status and the findings for a backup are not joined.
 using Page = std::variant<FeedPage, ListPage, ConnectionList>;
 
 /// For one of so many nodes.

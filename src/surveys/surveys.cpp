@@ -5,12 +5,24 @@
 
 namespace inkmesh::surveys {
 
+namespace {
+
 using Quality = SurveyAnswer::Quality;
+
+bool is_status(const Question& question) {
+  return std::holds_alternative<StatusWanted>(question);
+}
+
+}  // namespace
 
 // ---- asking ---------------------------------------------------------------------------------------------------------
 
 bool Surveys::begin(ConnId conn, Request request, MonotonicMs now_ms) {
-  if (running_.size() >= kRunningMax) return false;
+  const auto is_alike = [&request](const auto& other) {
+    return is_status(other.second.request.question) == is_status(request.question);
+  };
+  const auto alike = static_cast<std::size_t>(std::count_if(running_.begin(), running_.end(), is_alike));
+  if (alike >= (is_status(request.question) ? kStatusesMax : kRunningMax)) return false;
   const std::uint64_t number = ++last_request_;
   Survey& survey = running_[number] = Survey{conn, std::move(request), now_ms + kWaitMs, core_.hello().list_hash};
   survey.listed = core_.contacts();
@@ -61,6 +73,9 @@ void Surveys::finish(Running::iterator ended) {
   Result result{survey.conn};
   if (is_for_backup(survey.request.question)) {
     result.backup = answer_for_backup(survey);
+  } else if (is_status(survey.request.question)) {
+    result.status_of = survey.request.only.at(0);
+    if (!survey.found.empty()) result.status = std::get<StatusReport>(std::move(survey.found.begin()->second));
   } else if (!survey.found.empty()) {
     result.page = join(survey.request, survey.listed, survey.found);
   }
@@ -101,7 +116,9 @@ void Surveys::take(const NodeId& peer, SurveyQuestion&& asked) {
   SurveyAnswer answer{asked.request, Quality::none, core_.hello().list_hash};
   // A node that was away would list drawings that were deleted meanwhile.
   const bool is_ready = core_.knows_deletions() || std::holds_alternative<ConnectionsWanted>(asked.question);
-  if (!is_ready || lookups_.size() >= kLookupsMax) return reply(peer, std::move(answer));
+  const bool answers =
+      is_status(asked.question) ? lookups_.size() < kStatusesMax : is_ready && lookups_.size() < kLookupsMax;
+  if (!answers) return reply(peer, std::move(answer));
   // Decided before the store is read, because a resync may end meanwhile.
   answer.quality = core_.may_lack_strokes() ? Quality::partial : Quality::whole;
   lookups_.emplace(++last_ticket_, Asker{peer, std::move(answer)});

@@ -39,7 +39,9 @@ struct Result {
   /// The feed and lists: the nodes that have answered have all acknowledged strokes. Connections: all nodes have answered.
   bool complete = false;
   std::optional<BackupAnswer> backup =
-      {};  ///< in place of `page`, for a question of a backup. The caller adds `keep` and `ack`
+      {};                 ///< in place of `page`, for a question of a backup. The caller adds `keep` and `ack`
+  NodeId status_of = {};  ///< for StatusWanted: the node that was asked
+  std::optional<StatusReport> status = {};  ///< in place of `page`, its answer
 };
 
 /// The caller's work.
@@ -58,11 +60,13 @@ class Surveys {
   static constexpr std::size_t kRunningMax = 16;
   /// For all nodes together. Further questions are refused.
   static constexpr std::size_t kLookupsMax = 128;
+  /// Replaces both limits for StatusWanted, which reads no store and must also work while back ends keep a node busy.
+  static constexpr std::size_t kStatusesMax = 1024;
 
   /// `core` must outlive the object. `seed`: random, so that an answer to an earlier process matches no request.
   Surveys(const Core& core, std::uint64_t seed) : core_(core), self_(core.hello().node), last_request_(seed) {}
 
-  /// A Result for `conn` follows within kWaitMs. False: kRunningMax are running.
+  /// A Result for `conn` follows within kWaitMs. False: too many are running. For StatusWanted, `only` names one node.
   bool begin(ConnId conn, Request request, MonotonicMs now_ms);
   void take(const NodeId& peer, SurveyQuestion&& asked);
   /// Ignores an answer that nobody waits for.

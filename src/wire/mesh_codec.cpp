@@ -52,6 +52,12 @@
 //   offer          := channel heads:cursor 0x01 hash:u64                        heads: at least one
 //   heads_wanted   := channel 0x00 0x01 hash:u64                                hash: 0, and not read
 //   fetch          := channel origin first:seq last:seq
+//   lacks_stroke, hash_wanted := channel origin number
+//   hash_found     := channel origin number hash:u64
+//   history_pull   := request:u64 channel cursor
+//   history_run    := request:u64 run
+//   history_done   := request:u64 channel more:flag needs_resync:flag
+//   expunged       := channel
 //   store_full     :=
 //   stored         := commits:number
 //   digest         := comparison:u64 digest_node*
@@ -68,18 +74,23 @@
 //   presence_delta := channel from:counter joined:present* left:u64*
 //   presence_want  := channel
 //   addressed      := to:client signal
-//   note           := signal                                                         see note_codec.h
-//   status_wanted  := request:u64 (channel | 0x00)
-//   status_report  := request:u64 length:number byte...                              0 to 2 MiB of JSON, not parsed
+//   unfit, uncounted :=
+//   list_progress  := list_hash:u64 stage:byte receiver_joins:flag
+//   dropping_copies := channel*
+//   may_drop_copies, drop_copies := batch:u64 list_hash:u64
 //   nodes_given_up := list_hash:u64 node*
 //
-//   survey_question := request:u64 (0x72 changes_wanted | 0x73 names_wanted | 0x74 connections_wanted | backup_question)
+//   survey_question := request:u64 (0x72 changes_wanted | 0x73 names_wanted | 0x74 connections_wanted | backup_question |
+//                      0x77 status_wanted)
+//   status_wanted   := channel | 0x00
 //   changes_wanted  := position prefix limit:number                                  limit: 1 to 1,000
 //   names_wanted    := of_documents:flag prefix after:(channel | 0x00) limit:number
 //   connections_wanted := (channel | 0x00) user
 //   position        := epoch number | 0x00
 //   prefix          := length:byte byte...                                           up to 128 bytes
-//   survey_answer   := request:u64 quality:byte list_hash:u64 (0x72 change_page | 0x73 name_page | 0x74 connection_page | backup_page)
+//   survey_answer   := request:u64 quality:byte list_hash:u64 (0x72 change_page | 0x73 name_page | 0x74 connection_page | backup_page |
+//                      0x77 status_report)
+//   status_report   := length:number byte...                                         0 to 2 MiB of JSON, not parsed
 //   change_page     := drawing* reached:position more:flag is_reset:flag
 //   name_page       := drawing* reached:(channel | 0x00)
 //   drawing         := channel version:u64 ts | 0x00 0x10 deleted_id:byte{16}
@@ -101,13 +112,6 @@
 #include "wire/mesh_fields.h"
 
 namespace inkmesh::wire {
-
-#ifndef INKMESH_MESH_VERSION
-#define INKMESH_MESH_VERSION 7  // a test builds another one
-#endif
-
-const std::uint8_t kMeshVersion = INKMESH_MESH_VERSION;
-
 namespace {
 
 /// The memory that decoding one message may allocate. The largest valid frame needs a fraction of it.
@@ -147,7 +151,6 @@ std::optional<Message> decode_as(std::string_view bytes) {
     std::optional<Message> message(std::in_place);
     ar(*message);
     if (ar.remaining() != 0) return std::nullopt;
-    if constexpr (std::is_same_v<Message, Frame>) read_notes(ar, *message);
     return message;
   } catch (const Malformed&) {
     return std::nullopt;
@@ -169,6 +172,17 @@ std::optional<NodeId> sender_of(std::string_view hello) {
 
 std::string encode(const Frame& frame) {
   return encode_as(frame, bytes_of(frame));
+}
+
+std::string encode_legacy(const Frame& frame) {
+  ByteWriter ar(bytes_of(frame));
+  ar.varint(frame.messages.size());
+  for (const LinkMessage& message : frame.messages) {
+    if (legacy::write_status(ar, message)) continue;
+    const std::optional<LinkMessage> wrapped = legacy::wrap(message);
+    ar(wrapped ? *wrapped : message);
+  }
+  return ar.take();
 }
 
 std::string encode(const Hello& hello) {

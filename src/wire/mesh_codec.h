@@ -21,6 +21,8 @@ std::string encode(const Hello& hello);
 std::string encode(const GossipMessage& message);
 std::string encode(const BackupRequest& request);
 std::string encode(const BackupAnswer& answer);
+/// For a peer without Capability::own_tags. decode_frame() reads both forms.
+std::string encode_legacy(const Frame& frame);
 
 /// The version of a Hello or of gossip; 0 for no bytes.
 std::uint8_t version_of(std::string_view bytes);

@@ -10,9 +10,9 @@
 
 #include "inkmesh/mesh_message.h"
 #include "wire/byte_archive.h"
+#include "wire/legacy_messages.h"
 #include "wire/mesh_tags.h"
 #include "wire/mesh_values.h"
-#include "wire/note_codec.h"
 #include "wire/survey_fields.h"
 
 namespace inkmesh::wire {
@@ -104,6 +104,50 @@ template <class Archive>
 void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, Stored& m) {
   auto& [commits] = m;
   ar(Number{commits});
+}
+
+template <class Archive>
+void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, LacksStroke& m) {
+  auto& [channel, origin, seq] = m;
+  ar(channel_name(channel), origin_name(origin), Number{seq});
+}
+
+template <class Archive>
+void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, HashWanted& m) {
+  auto& [channel, origin, seq] = m;
+  ar(channel_name(channel), origin_name(origin), Number{seq});
+}
+
+template <class Archive>
+void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, HashFound& m) {
+  auto& [channel, origin, seq, hash] = m;
+  ar(channel_name(channel), origin_name(origin), Number{seq}, Bits64{hash});
+}
+
+// ---- links: removed strokes ----------------------------------------------------------------------------------------
+
+template <class Archive>
+void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, HistoryPull& m) {
+  auto& [request, channel, cursor] = m;
+  ar(Bits64{request}, channel_name(channel), cursor);
+}
+
+template <class Archive>
+void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, HistoryRun& m) {
+  auto& [request, run] = m;
+  ar(Bits64{request}, run);
+}
+
+template <class Archive>
+void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, HistoryDone& m) {
+  auto& [request, channel, more, needs_resync] = m;
+  ar(Bits64{request}, channel_name(channel), more, needs_resync);
+}
+
+template <class Archive>
+void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, Expunged& m) {
+  auto& [channel] = m;
+  ar(channel_name(channel));
 }
 
 // ---- links: anti-entropy --------------------------------------------------------------------------------------------
@@ -221,37 +265,36 @@ void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, PresenceWant& m) {
   ar(channel_name(channel));
 }
 
-inline void CEREAL_SAVE_FUNCTION_NAME(ByteWriter& ar, const Note& m) {
-  ar(signal_of(m));
-}
-
-// ---- links: operation -----------------------------------------------------------------------------------------------
+// ---- links: the node list ------------------------------------------------------------------------------------------
 
 template <class Archive>
-void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, StatusWanted& m) {
-  auto& [request, channel] = m;
-  ar(Bits64{request}, channel_or_none(channel));
+void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, ListProgress& m) {
+  auto& [list_hash, stage, receiver_joins] = m;
+  ar(Bits64{list_hash}, EnumByte{stage, ListProgress::Stage::taken}, receiver_joins);
 }
 
 template <class Archive>
-void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, StatusReport& m) {
-  auto& [request, json] = m;
-  ar(Bits64{request}, Json{json, 0, kStatusBytesMax});
+void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, DroppingCopies& m) {
+  auto& [channels] = m;
+  ar(NameList{channels, valid_channel});
 }
 
-inline void CEREAL_SAVE_FUNCTION_NAME(ByteWriter& ar, const NodesGivenUp& m) {
-  const auto& [list_hash, nodes] = m;
-  ar.fixed64(list_hash);
-  ar.varint(nodes.size());
-  for (const NodeId& node : nodes)
-    put_name(ar, node);
+template <class Archive>
+void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, MayDropCopies& m) {
+  auto& [batch, list_hash] = m;
+  ar(Bits64{batch}, Bits64{list_hash});
 }
-inline void CEREAL_LOAD_FUNCTION_NAME(BoundedReader& ar, NodesGivenUp& m) {
+
+template <class Archive>
+void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, DropCopies& m) {
+  auto& [batch, list_hash] = m;
+  ar(Bits64{batch}, Bits64{list_hash});
+}
+
+template <class Archive>
+void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, NodesGivenUp& m) {
   auto& [list_hash, nodes] = m;
-  list_hash = ar.fixed64();
-  nodes.resize(ar.count(kNameBytesMin, SIZE_MAX, sizeof(NodeId)));
-  for (NodeId& node : nodes)
-    ar(Name{node, valid_node_id});
+  ar(Bits64{list_hash}, NameList{nodes, valid_node_id});
 }
 
 // ---- whole messages -------------------------------------------------------------------------------------------------
@@ -262,16 +305,6 @@ void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, GossipMessage& m) {
   ar(Name{node, valid_node_id}, Name{epoch, valid_epoch}, body);
 }
 
-struct StandingByte {
-  Standing& value;
-};
-inline void CEREAL_SAVE_FUNCTION_NAME(ByteWriter& ar, const StandingByte& standing) {
-  ar.byte(static_cast<std::uint8_t>(standing.value));
-}
-inline void CEREAL_LOAD_FUNCTION_NAME(BoundedReader& ar, StandingByte& standing) {
-  standing.value = static_cast<Standing>(checked_number(ar.byte(), 0, static_cast<std::uint8_t>(Standing::verified)));
-}
-
 template <class Archive>
 void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, Profile& m) {
   auto& [capabilities, cluster, has_agreed_list, is_removed, has_uncounted, may_lack_strokes, standing, addresses,
@@ -279,8 +312,8 @@ void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, Profile& m) {
   auto& [value, parent, is_of_copy] = cluster;
   ar(Bits64{capabilities}, Bits64{value}, Bits64{parent}, is_of_copy, has_agreed_list, is_removed, has_uncounted,
      may_lack_strokes);
-  ar(StandingByte{standing}, Bits64{addresses});
-  if ((capabilities & static_cast<std::uint64_t>(Capability::witnesses)) == 0) return;
+  ar(EnumByte{standing, Standing::verified}, Bits64{addresses});
+  if (!m.has(Capability::witnesses)) return;
   auto& [epoch, commits] = witnessed;
   ar(Name{epoch, valid_epoch_or_none}, Number{commits});
 }
@@ -306,20 +339,17 @@ void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, Hello& m) {
   ar(OptionalProfile{profile});
 }
 
+inline void CEREAL_LOAD_FUNCTION_NAME(BoundedReader& ar, LinkMessage& message) {
+  const std::uint8_t tag = ar.byte();
+  if (legacy::read_status(ar, tag, message)) return;
+  load_body(ar, tag, message);
+  legacy::unwrap(ar, message);
+}
+
 template <class Archive>
 void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, Frame& m) {
   auto& [messages] = m;
   ar(List{messages, 1});
-}
-
-/// Replaces the signals that are notes. Any other signal of the channel of deletions stays one, and has no subscriber.
-inline void read_notes(BoundedReader& ar, Frame& frame) {
-  for (LinkMessage& message : frame.messages) {
-    const auto* const signal = std::get_if<SignalMessage>(&message);
-    if (signal == nullptr || signal->channel != kDeletionsChannel) continue;
-    ar.charge(signal->signal.data.size() / kNameBytesMin * sizeof(Channel));
-    if (std::optional<Note> note = note_of(*signal)) message = std::move(*note);
-  }
 }
 
 }  // namespace inkmesh::wire

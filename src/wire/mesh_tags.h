@@ -24,20 +24,32 @@ constexpr std::uint8_t tag_of() {
   if (std::is_same_v<Message, Fetch>) return 0x25;
   if (std::is_same_v<Message, StoreFull>) return 0x27;
   if (std::is_same_v<Message, Stored>) return 0x28;
+  if (std::is_same_v<Message, LacksStroke>) return 0x29;
+  if (std::is_same_v<Message, HashWanted>) return 0x2A;
+  if (std::is_same_v<Message, HashFound>) return 0x2B;
+  if (std::is_same_v<Message, HistoryPull>) return 0x2C;
+  if (std::is_same_v<Message, HistoryRun>) return 0x2D;
+  if (std::is_same_v<Message, HistoryDone>) return 0x2E;
+  if (std::is_same_v<Message, Expunged>) return 0x2F;
   if (std::is_same_v<Message, Digest>) return 0x30;
   if (std::is_same_v<Message, DigestReply>) return 0x31;
   if (std::is_same_v<Message, HandoverQuery>) return 0x33;
   if (std::is_same_v<Message, HandoverDone>) return 0x34;
   if (std::is_same_v<Message, OpQuery>) return 0x40;
   if (std::is_same_v<Message, OpAnswer>) return 0x41;
-  if (std::is_same_v<Message, SignalMessage> || std::is_same_v<Message, Note>) return 0x50;
+  if (std::is_same_v<Message, SignalMessage>) return 0x50;
   if (std::is_same_v<Message, PresenceFull>) return 0x51;
   if (std::is_same_v<Message, PresenceDelta>) return 0x52;
   if (std::is_same_v<Message, PresenceWant>) return 0x53;
   if (std::is_same_v<Message, AddressedSignal>) return 0x54;
-  if (std::is_same_v<Message, StatusWanted>) return 0x60;
-  if (std::is_same_v<Message, StatusReport>) return 0x61;
+  // 0x60 and 0x61: see legacy_messages.cpp.
   if (std::is_same_v<Message, NodesGivenUp>) return 0x62;
+  if (std::is_same_v<Message, Unfit>) return 0x63;
+  if (std::is_same_v<Message, ListProgress>) return 0x64;
+  if (std::is_same_v<Message, Uncounted>) return 0x65;
+  if (std::is_same_v<Message, DroppingCopies>) return 0x66;
+  if (std::is_same_v<Message, MayDropCopies>) return 0x67;
+  if (std::is_same_v<Message, DropCopies>) return 0x68;
   if (std::is_same_v<Message, SurveyQuestion>) return 0x70;
   if (std::is_same_v<Message, SurveyAnswer>) return 0x71;
   if (std::is_same_v<Message, ChangesWanted> || std::is_same_v<Message, ChangePage>) return 0x72;
@@ -45,6 +57,7 @@ constexpr std::uint8_t tag_of() {
   if (std::is_same_v<Message, ConnectionsWanted> || std::is_same_v<Message, ConnectionPage>) return 0x74;
   if (std::is_same_v<Message, CopiesWanted> || std::is_same_v<Message, CopyPage>) return 0x75;
   if (std::is_same_v<Message, StrokesWanted> || std::is_same_v<Message, StrokePage>) return 0x76;
+  if (std::is_same_v<Message, StatusWanted> || std::is_same_v<Message, StatusReport>) return 0x77;
   return 0;
 }
 template <class Message>
@@ -64,20 +77,19 @@ void CEREAL_SAVE_FUNCTION_NAME(ByteWriter& ar, const std::variant<Messages...>& 
 /// Reads a `Message` if the tag is its own. Otherwise reads nothing and returns false.
 template <class Message, class Any>
 bool load_if_tagged(BoundedReader& ar, std::uint8_t tag, Any& any) {
-  // A note is read as a signal first: see read_notes().
-  if constexpr (std::is_same_v<Message, Note>) {
-    return false;
-  } else {
-    if (tag != kTag<Message>) return false;
-    ar(any.template emplace<Message>());
-    return true;
-  }
+  if (tag != kTag<Message>) return false;
+  ar(any.template emplace<Message>());
+  return true;
+}
+
+template <class... Messages>
+void load_body(BoundedReader& ar, std::uint8_t tag, std::variant<Messages...>& any) {
+  if (!(load_if_tagged<Messages>(ar, tag, any) || ...)) throw Malformed("an unknown tag");
 }
 
 template <class... Messages>
 void CEREAL_LOAD_FUNCTION_NAME(BoundedReader& ar, std::variant<Messages...>& any) {
-  const std::uint8_t tag = ar.byte();
-  if (!(load_if_tagged<Messages>(ar, tag, any) || ...)) throw Malformed("an unknown tag");
+  load_body(ar, ar.byte(), any);
 }
 
 }  // namespace inkmesh::wire

@@ -79,6 +79,42 @@ inline void CEREAL_LOAD_FUNCTION_NAME(BoundedReader& ar, Bits64List& list) {
     value = ar.fixed64();
 }
 
+/// A list of nodes or channels.
+struct NameList {
+  std::vector<std::string>& values;
+  bool (*valid)(std::string_view);
+  std::size_t count_max = SIZE_MAX;
+};
+
+inline void CEREAL_SAVE_FUNCTION_NAME(ByteWriter& ar, const NameList& list) {
+  ar.varint(list.values.size());
+  for (const std::string& name : list.values)
+    put_name(ar, name);
+}
+inline void CEREAL_LOAD_FUNCTION_NAME(BoundedReader& ar, NameList& list) {
+  list.values.resize(ar.count(kNameBytesMin, list.count_max, sizeof(std::string)));
+  for (std::string& name : list.values)
+    ar(Name{name, list.valid});
+}
+
+/// An enumerator from 0 to `last`, as one byte.
+template <class Enum>
+struct EnumByte {
+  Enum& value;
+  Enum last;
+};
+template <class Enum>
+EnumByte(Enum&, Enum) -> EnumByte<Enum>;
+
+template <class Enum>
+void CEREAL_SAVE_FUNCTION_NAME(ByteWriter& ar, const EnumByte<Enum>& field) {
+  ar.byte(static_cast<std::uint8_t>(field.value));
+}
+template <class Enum>
+void CEREAL_LOAD_FUNCTION_NAME(BoundedReader& ar, EnumByte<Enum>& field) {
+  field.value = static_cast<Enum>(checked_number(ar.byte(), 0, static_cast<std::uint8_t>(field.last)));
+}
+
 inline void CEREAL_SAVE_FUNCTION_NAME(ByteWriter& ar, const Cursor& cursor) {
   ar.varint(cursor.size());
   for (const auto& [origin, seq] : cursor.seqs()) {

@@ -62,21 +62,11 @@ void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, NamePage& m) {
   ar(List{entries, kDrawingEntryBytesMin, kEntriesMax}, channel_or_none(reached));
 }
 
-inline void CEREAL_SAVE_FUNCTION_NAME(ByteWriter& ar, const ConnectionEntry& m) {
-  const auto& [client, user, open, open_count] = m;
-  put_name(ar, client);
-  put_name(ar, user);
-  ar.varint(open.size());
-  for (const Channel& channel : open)
-    put_name(ar, channel);
-  ar.varint(open_count);
-}
-inline void CEREAL_LOAD_FUNCTION_NAME(BoundedReader& ar, ConnectionEntry& m) {
+template <class Archive>
+void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, ConnectionEntry& m) {
   auto& [client, user, open, open_count] = m;
   ar(Name{client, [](std::string_view name) { return valid_text(name, kClientBytesMax); }}, user_id(user));
-  open.resize(ar.count(kNameBytesMin, kOpenChannelsListedMax, sizeof(Channel)));
-  for (Channel& channel : open)
-    ar(channel_name(channel));
+  ar(NameList{open, valid_channel, kOpenChannelsListedMax});
   ar(Number{open_count, open.size()});
 }
 
@@ -88,28 +78,27 @@ void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, ConnectionPage& m) {
 }
 
 template <class Archive>
+void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, StatusWanted& m) {
+  auto& [channel] = m;
+  ar(channel_or_none(channel));
+}
+
+template <class Archive>
+void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, StatusReport& m) {
+  auto& [json] = m;
+  ar(Json{json, 0, kStatusBytesMax});
+}
+
+template <class Archive>
 void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, SurveyQuestion& m) {
   auto& [request, question] = m;
   ar(Bits64{request}, question);
 }
 
-inline SurveyAnswer::Quality take_quality(BoundedReader& ar) {
-  using Quality = SurveyAnswer::Quality;
-  return static_cast<Quality>(checked_number(ar.byte(), 0, static_cast<std::uint8_t>(Quality::whole)));
-}
-
-inline void CEREAL_SAVE_FUNCTION_NAME(ByteWriter& ar, const SurveyAnswer& m) {
-  const auto& [request, quality, list_hash, findings] = m;
-  ar.fixed64(request);
-  ar.byte(static_cast<std::uint8_t>(quality));
-  ar.fixed64(list_hash);
-  ar(findings);
-}
-inline void CEREAL_LOAD_FUNCTION_NAME(BoundedReader& ar, SurveyAnswer& m) {
+template <class Archive>
+void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, SurveyAnswer& m) {
   auto& [request, quality, list_hash, findings] = m;
-  request = ar.fixed64();
-  quality = take_quality(ar);
-  ar(Bits64{list_hash}, findings);
+  ar(Bits64{request}, EnumByte{quality, SurveyAnswer::Quality::whole}, Bits64{list_hash}, findings);
 }
 
 // ---- POST /backup ---------------------------------------------------------------------------------------------------
@@ -123,22 +112,16 @@ inline void CEREAL_SAVE_FUNCTION_NAME(ByteWriter& ar, const BackupRequest& m) {
 }
 inline void CEREAL_LOAD_FUNCTION_NAME(BoundedReader& ar, BackupRequest& m) {
   auto& [nodes, question] = m;
-  nodes.resize(ar.count(kNameBytesMin, kEntriesMax, sizeof(NodeId)));
-  for (NodeId& node : nodes)
-    ar(Name{node, valid_node_id});
-  ar(question);
+  ar(NameList{nodes, valid_node_id, kEntriesMax}, question);
   const auto* const strokes = std::get_if<StrokesWanted>(&question);
   const bool is_roll_call = strokes != nullptr && strokes->items.empty();
   if (!is_for_backup(question) || (nodes.size() != 1 && !is_roll_call)) throw Malformed("no question of a backup");
 }
 
-inline void CEREAL_SAVE_FUNCTION_NAME(ByteWriter& ar, const BackupAnswer::Node& m) {
-  put_name(ar, m.id);
-  ar.byte(static_cast<std::uint8_t>(m.quality));
-}
-inline void CEREAL_LOAD_FUNCTION_NAME(BoundedReader& ar, BackupAnswer::Node& m) {
-  ar(Name{m.id, valid_node_id});
-  m.quality = take_quality(ar);
+template <class Archive>
+void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, BackupAnswer::Node& m) {
+  auto& [id, quality] = m;
+  ar(Name{id, valid_node_id}, EnumByte{quality, SurveyAnswer::Quality::whole});
 }
 
 inline void CEREAL_SAVE_FUNCTION_NAME(ByteWriter& ar, const KeepRule& m) {

@@ -16,7 +16,6 @@
 #include "inkmesh/core_status.h"
 #include "model/deleted_channels.h"
 #include "model/gaps.h"
-#include "model/history_channel.h"
 #include "model/revocation_stroke.h"
 #include "support/memory_store.h"
 #include "wire/mesh_codec.h"
@@ -92,6 +91,9 @@ class RandomInput {
         return note();
       case 11:
         return about_clients();
+      case 12:
+        return pick<LinkMessage>({HistoryPull{request(), channel(), cursor()}, HistoryRun{request(), run()},
+                                  HistoryDone{request(), channel(), one_in(4), one_in(4)}});
       default:
         return run();
     }
@@ -106,7 +108,6 @@ class RandomInput {
     return pick<Channel>({"a", "b", "c", "short_history"});
   }
   Channel channel() {
-    if (one_in(10)) return core::history_channel(drawing(), 1 + below(200));
     return one_in(8) ? kDeletionsChannel : drawing();
   }
   /// Also the node's own, and that of its last process.
@@ -181,12 +182,11 @@ class RandomInput {
   }
 
   LinkMessage note() {
-    return pick<LinkMessage>({Note{Unfit{}}, Note{LacksStroke{channel(), origin(), number()}},
-                              Note{HashWanted{channel(), origin(), number()}},
-                              Note{HashFound{channel(), origin(), number(), random_()}}, Note{Expunged{channel()}},
-                              Note{Uncounted{}}, Note{DroppingCopies{{drawing()}}},
-                              Note{MayDropCopies{request(), random_()}}, Note{DropCopies{request(), random_()}},
-                              NodesGivenUp{random_(), {peer()}}, Stored{random_() % 100}});
+    return pick<LinkMessage>(
+        {Unfit{}, LacksStroke{channel(), origin(), number()}, HashWanted{channel(), origin(), number()},
+         HashFound{channel(), origin(), number(), random_()}, Expunged{channel()}, Uncounted{},
+         DroppingCopies{{drawing()}}, MayDropCopies{request(), random_()}, DropCopies{request(), random_()},
+         NodesGivenUp{random_(), {peer()}}, Stored{random_() % 100}});
   }
 
   LinkMessage about_clients() {
@@ -268,6 +268,7 @@ class Node {
     ASSERT_TRUE(wire::decode_frame(wire::encode(frame))) << "the node sends a frame that its peers refuse";
     for (const LinkMessage& message : frame.messages) {
       if (const auto* const pull = std::get_if<Pull>(&message)) input_.note_request(pull->request);
+      if (const auto* const pull = std::get_if<HistoryPull>(&message)) input_.note_request(pull->request);
       if (const auto* const query = std::get_if<OpQuery>(&message)) input_.note_request(query->request);
       if (const auto* const digest = std::get_if<Digest>(&message)) input_.note_request(digest->comparison);
       if (const auto* const query = std::get_if<HandoverQuery>(&message)) input_.note_request(query->token);

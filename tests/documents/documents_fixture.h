@@ -37,7 +37,7 @@ inline std::string text(char client, std::size_t letters) {
 }
 
 inline ConnId person(ConnId number) {
-  return server::kConnBinaryBit | number;
+  return conn_as(ConnKind::binary, number);
 }
 
 inline const ConnId kAnn = person(1);

@@ -1,16 +1,11 @@
 # Tests from outside: real processes, independent clients, browsers.
 
 # The program with another version of the mesh protocol, as a later release may have it: for the tests of upgrades. The
-# linker takes this mesh_codec.cpp instead of the library's.
-find_path(CEREAL_INCLUDE_DIR cereal/cereal.hpp REQUIRED)
-add_executable(inkmesh_other_version $<TARGET_OBJECTS:inkmesh> ${CMAKE_SOURCE_DIR}/src/wire/mesh_codec.cpp)
-set_source_files_properties(${CMAKE_SOURCE_DIR}/src/wire/mesh_codec.cpp PROPERTIES
+# linker takes this mesh_version.cpp instead of the library's.
+add_executable(inkmesh_other_version $<TARGET_OBJECTS:inkmesh> ${CMAKE_SOURCE_DIR}/src/wire/mesh_version.cpp)
+set_source_files_properties(${CMAKE_SOURCE_DIR}/src/wire/mesh_version.cpp PROPERTIES
   COMPILE_DEFINITIONS INKMESH_MESH_VERSION=250)
-target_include_directories(inkmesh_other_version SYSTEM PRIVATE ${CEREAL_INCLUDE_DIR})
 target_link_libraries(inkmesh_other_version PRIVATE inkmesh_common inkmesh_cli inkmesh_wire)
-if(INKMESH_SANITIZE)
-  target_compile_options(inkmesh_other_version PRIVATE ${INKMESH_NOT_OPTIMIZED})
-endif()
 
 add_test(NAME e2e.install
   COMMAND ${CMAKE_COMMAND} -DFOLDER=${CMAKE_CURRENT_SOURCE_DIR} -P ${CMAKE_CURRENT_SOURCE_DIR}/npm_ci.cmake)

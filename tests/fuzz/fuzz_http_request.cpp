@@ -17,7 +17,7 @@ using namespace inkmesh;
 using fuzz::expect;
 
 constexpr fuzz::Growth kGrowth{24, 8192};
-constexpr ConnId kConn = kConnHttpBit | 7;
+constexpr ConnId kConn = conn_as(ConnKind::http, 7);
 
 void check(const server::HttpResponse& response) {
   expect(response.status >= 200 && response.status <= 599 && !response.body.empty());

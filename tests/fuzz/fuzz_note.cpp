@@ -1,10 +1,9 @@
-// A note between nodes, given as its key, a newline, and its data. It is refused, or comes back the same from a frame.
+// A message in the text form of release 0.3.0, given as its key, a newline, and its data. It is refused, or survives both encodings.
 #include <algorithm>
 #include <string>
 
 #include "target.h"
 #include "wire/mesh_codec.h"
-#include "wire/note_codec.h"
 
 namespace {
 
@@ -19,11 +18,11 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
   const std::string_view key = text.substr(0, text.find('\n'));
   const std::string_view data = text.substr(std::min(key.size() + 1, size), kDataBytesMax);
   const SignalMessage signal{kDeletionsChannel, {"node", std::string(key), std::string(data)}};
-  const auto note = fuzz::within(kGrowth, size, [&] { return wire::note_of(signal); });
-  if (!note) return 0;
+  if (!valid_client(key)) return 0;
   const std::string sent = wire::encode(Frame{{signal}});
-  const auto received = wire::decode_frame(sent);
-  fuzz::expect(received && received->messages.size() == 1 && std::holds_alternative<Note>(received->messages[0]));
-  fuzz::expect(wire::encode(*received) == sent && wire::encode(Frame{{*note}}) == sent);
+  const auto received = fuzz::within(kGrowth, size, [&] { return wire::decode_frame(sent); });
+  if (!received) return 0;
+  const auto again = wire::decode_frame(wire::encode(*received));
+  fuzz::expect(again && wire::encode_legacy(*again) == sent);
   return 0;
 }

@@ -131,19 +131,19 @@ TEST(Effects, JsonIsWrittenOnlyIfAClientReadsIt) {
   Noted noted;
   Effects effects;
   effects.emplace_back(
-      DeliverStrokes{conns({server::kConnBinaryBit | 1, server::kConnBinaryBit | 2}), {stroke(1)}, 300});
-  effects.emplace_back(DeliverSignals{conns({server::kConnBinaryBit | 1}), "drawing_a", {{"ann", "", "1"}}, 99});
-  effects.emplace_back(SendPresenceChange{conns({server::kConnBinaryBit | 1}), "drawing_a", {{"bob", "ws2"}}, {}, 2});
+      DeliverStrokes{conns({conn_as(ConnKind::binary, 1), conn_as(ConnKind::binary, 2)}), {stroke(1)}, 300});
+  effects.emplace_back(DeliverSignals{conns({conn_as(ConnKind::binary, 1)}), "drawing_a", {{"ann", "", "1"}}, 99});
+  effects.emplace_back(SendPresenceChange{conns({conn_as(ConnKind::binary, 1)}), "drawing_a", {{"bob", "ws2"}}, {}, 2});
   apply_effects(effects, noted.buffer, noted);
   EXPECT_THAT(noted.batches, IsEmpty());
-  effects.emplace_back(DeliverStrokes{conns({1, server::kConnBinaryBit | 1}), {stroke(1)}, 300});
+  effects.emplace_back(DeliverStrokes{conns({1, conn_as(ConnKind::binary, 1)}), {stroke(1)}, 300});
   apply_effects(effects, noted.buffer, noted);
   EXPECT_THAT(noted.batches, SizeIs(1));
 }
 
 TEST(Effects, DocumentsGetOnlyTheAnswersForThem) {
   Noted noted;
-  for (const ConnId conn : {kConnDocumentBit | 1, server::kConnBinaryBit | 1}) {
+  for (const ConnId conn : {conn_as(ConnKind::document, 1), conn_as(ConnKind::binary, 1)}) {
     Effects effects;
     effects.emplace_back(SendAck{conn, 2, "drawing_a", "ws1~5k2m9x1q", 43, 1'763'890'000'000'123, 2, false});
     apply_effects(effects, noted.buffer, noted);
@@ -196,7 +196,7 @@ TEST(Effects, ShortAnswersCarryNoCost) {
 TEST(Effects, AnswersToHttpRequestsAreResponses) {
   Noted noted;
   Effects effects;
-  const ConnId http = kConnHttpBit | 5;
+  const ConnId http = conn_as(ConnKind::http, 5);
   effects.emplace_back(SendAck{http, 0, "drawing_a", "ws1~5k2m9x1q", 43, 1'763'890'000'000'123, 2, false});
   effects.emplace_back(SendError{http, std::nullopt, ErrorCode::storage_full, "full", 500});
   effects.emplace_back(HistoryPage{http, "drawing_a", {stroke(1)}, {}, false, true});

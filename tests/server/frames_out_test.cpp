@@ -149,7 +149,7 @@ TEST_F(FramesOut, FramesForAClosedConnectionAreDropped) {
   std::sort(both.begin(), both.end());
   send(both, "x", 3);
   server->close(gone, 4401, "late");
-  server->answer(gone | kConnHttpBit, HttpResponse{});
+  server->answer(conn_as(ConnKind::http, gone), HttpResponse{});
   EXPECT_EQ(two.read_text(), "x");
   ASSERT_TRUE(node.wait([&] { return node.written[here] == 3; }));
   EXPECT_EQ(node.look([&] { return node.written.count(gone); }), 0U);

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "model/deleted_channels.h"
-#include "model/history_channel.h"
 #include "places.h"
 
 namespace inkmesh::sim {
@@ -84,12 +83,6 @@ void Checker::check_new(const ChannelRecord& record, const Stroke& stroke) {
 void Checker::observed(const StrokePtr& stroke) {
   // What a gap stands for was observed before it was removed.
   if (stroke->gap != nullptr) return;
-  if (core::question_of(stroke->channel)) {
-    // A removed stroke in an answer to another node.
-    auto removed = std::make_shared<Stroke>(*stroke);
-    removed->channel = drawing_of(stroke->channel);
-    return observed(removed);
-  }
   ChannelRecord& record = channels_[stroke->channel];
   std::vector<StrokePtr>& strokes = record.strokes[stroke->origin];
   if (stroke->seq == 0 || !valid_origin(stroke->origin)) {

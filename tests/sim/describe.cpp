@@ -25,7 +25,7 @@ std::string join(const Parts&... parts) {
 }
 
 std::string conn_text(ConnId conn) {
-  return join(is_http(conn) ? "http" : "conn", conn & (kConnHttpBit - 1));
+  return join(is_http(conn) ? "http" : "conn", conn & kConnCounterMax);
 }
 
 std::string mode_text(Mode mode) {
@@ -179,14 +179,12 @@ std::string describe(const LinkMessage& message) {
             return join("presence-delta ", m.channel, " from v", m.from, " +", m.joined.size(), " -", m.left.size());
           },
           [](const PresenceWant& m) { return join("presence-want ", m.channel); },
-          [](const Note& m) {
-            const auto* const progress = std::get_if<ListProgress>(&m.body);
-            if (progress == nullptr) return join("note of kind ", m.body.index());
-            return join("list ", progress->list_hash, " stage ", static_cast<int>(progress->stage));
-          },
+          [](const HistoryPull& m) { return join("history-pull #", m.request, " ", m.channel); },
+          [](const HistoryRun& m) { return join("history-run #", m.request, " ", describe(m.run.strokes)); },
+          [](const ListProgress& m) { return join("list ", m.list_hash, " stage ", static_cast<int>(m.stage)); },
           [](const Stored& m) { return join("stored ", m.commits); },
           [](const NodesGivenUp& m) { return join("given-up ", m.nodes.size(), " nodes"); },
-          [](const auto&) -> std::string { return "another message"; },
+          [&](const auto&) { return join("message of kind ", message.index()); },
       },
       message);
 }

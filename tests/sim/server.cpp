@@ -36,7 +36,7 @@ void Server::end(ConnId conn) {
 }
 
 void Server::ask_history(const Channel& channel, const StartAt& start, PageSink sink, bool removed) {
-  const ConnId conn = kConnHttpBit | ++last_conn_;
+  const ConnId conn = conn_as(ConnKind::http, ++last_conn_);
   pages_.emplace(conn, std::move(sink));
   feed_(HistoryRequest{conn, channel, start, false, removed});
 }

@@ -398,6 +398,8 @@ void SimNode::look_up(const surveys::Lookup& lookup) {
     done.findings = store_.changes(*changes);
   } else if (const auto* names = std::get_if<NamesWanted>(&lookup.question)) {
     done.findings = store_.names(*names);
+  } else if (const auto* status = std::get_if<StatusWanted>(&lookup.question)) {
+    done.findings = StatusReport{id() + " " + status->channel};
   } else {
     ConnectionPage page;
     core_->list_connections(
@@ -506,7 +508,8 @@ void SimNode::check(const Effect& effect) {
       checker.observed(stroke);
   } else if (const auto* frame = std::get_if<SendFrame>(&effect)) {
     for (const LinkMessage& message : frame->frame.messages) {
-      if (const auto* run = std::get_if<StrokeRun>(&message)) {
+      const auto* removed = std::get_if<HistoryRun>(&message);
+      if (const auto* run = removed != nullptr ? &removed->run : std::get_if<StrokeRun>(&message)) {
         for (const StrokePtr& stroke : run->strokes)
           checker.observed(stroke);
       }

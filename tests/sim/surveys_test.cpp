@@ -58,6 +58,29 @@ std::set<Channel> draw(Scene& scene, NodeIndex node, const std::string& prefix, 
   return channels;
 }
 
+TEST(PeerStatus, ComesFromTheAskedNodeOrNotAtAll) {
+  Scene scene(calm(3, 2, 2));
+  const surveys::Request request{StatusWanted{"drawing"}, {}, {"ws3"}};
+  EXPECT_EQ(ask(scene, 0, request).status.value().json, "ws3 drawing");
+  scene.world.node(2).crash(false);
+  const surveys::Result silent = ask(scene, 0, request);
+  EXPECT_EQ(silent.status_of, "ws3");
+  EXPECT_FALSE(silent.status);
+}
+
+TEST(PeerStatus, HasItsOwnBoundSoThatListsNeverBlockIt) {
+  Scene scene(calm(3, 2, 2));
+  std::map<NodeId, std::size_t> results;
+  const auto count = [&results](const surveys::Result& result) { ++results[result.status_of]; };
+  for (std::size_t i = 0; i <= surveys::Surveys::kStatusesMax; ++i) {
+    scene.world.node(0).survey({NamesWanted{}}, count);
+    scene.world.node(0).survey({StatusWanted{}, {}, {"ws3"}}, count);
+  }
+  scene.world.run_for(4_s);
+  EXPECT_EQ(results[""], surveys::Surveys::kRunningMax);
+  EXPECT_EQ(results["ws3"], surveys::Surveys::kStatusesMax);
+}
+
 TEST(Feed, HasEachChangeOnceAtAnyNodeAlsoAfterRestarts) {
   Scene scene(calm(5, 2, 2));
   Reader reader;

@@ -9,10 +9,10 @@ inkmesh_test(test_wire LABELS wire
     client_parse_test.cpp
     fuzz_seeds_test.cpp
     json_scanner_test.cpp
+    legacy_messages_test.cpp
     mesh_codec_test.cpp
     mesh_hostile_test.cpp
     mesh_samples.cpp
-    note_codec_test.cpp
     random_values.cpp
     readable_test.cpp
   LINKS inkmesh_wire inkmesh_source_folder

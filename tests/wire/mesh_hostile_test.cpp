@@ -191,7 +191,7 @@ TEST(MeshHostile, OversizeFramesAndUnknownTagsAndVersionsAreRefused) {
   std::size_t known = 0;
   for (unsigned tag = 0; tag < 256; ++tag)
     known += decode_frame(std::string{'\x01', static_cast<char>(tag)}) ? 1U : 0U;
-  EXPECT_EQ(known, 2U) << "of the messages, interest_want and store_full alone have no body";
+  EXPECT_EQ(known, 4U) << "of the messages, interest_want, store_full, unfit and uncounted alone have no body";
   EXPECT_FALSE(decode_frame(std::string(kLinkFrameBytesMax + 1, '\x10')));
   EXPECT_FALSE(decode_frame(""));
   EXPECT_FALSE(decode_gossip(""));

@@ -94,21 +94,6 @@ Fetch fetch(Random& random) {
   return {random.channel(), random.origin(), first, random.number(first)};
 }
 
-Note note(Random& r) {
-  const std::vector<Note::Body> kinds{
-      Unfit{},
-      LacksStroke{r.channel(), r.origin(), r.number(1)},
-      HashWanted{r.channel(), r.origin(), r.number(1)},
-      HashFound{r.channel(), r.origin(), r.number(1), r.bits()},
-      Expunged{r.channel()},
-      ListProgress{r.bits(), static_cast<ListProgress::Stage>(r.between(0, 2)), r.chance(2)},
-      Uncounted{},
-      DroppingCopies{some<Channel>(r, 4, [&r] { return r.channel(); })},
-      MayDropCopies{r.bits(), r.bits()},
-      DropCopies{r.bits(), r.bits()}};
-  return {kinds.at(r.between(0, std::variant_size_v<Note::Body> - 1))};
-}
-
 FeedPosition feed_position(Random& r) {
   return r.chance(3) ? FeedPosition() : FeedPosition{r.epoch(), r.number(1)};
 }
@@ -125,8 +110,10 @@ SurveyQuestion survey_question(Random& r) {
   const std::vector<Question> kinds{
       ChangesWanted{feed_position(r), r.chance(2) ? "team 7/" : "", r.between(1, kEntriesMax)},
       NamesWanted{r.chance(2), r.channel().substr(0, 3), r.chance(2) ? r.channel() : "", r.between(1, kEntriesMax)},
-      ConnectionsWanted{r.chance(2) ? r.channel() : "", user_id(r)}, CopiesWanted{copy_position(r)},
-      StrokesWanted{some<StrokesWanted::Item>(r, 3, item)}};
+      ConnectionsWanted{r.chance(2) ? r.channel() : "", user_id(r)},
+      CopiesWanted{copy_position(r)},
+      StrokesWanted{some<StrokesWanted::Item>(r, 3, item)},
+      StatusWanted{r.chance(2) ? r.channel() : ""}};
   return {r.bits(), kinds.at(r.between(0, kinds.size() - 1))};
 }
 
@@ -147,6 +134,7 @@ SurveyAnswer survey_answer(Random& r) {
                                   return StoredCopy{r.channel(), r.cursor(3)};
                                 }),
                copy_position(r), r.chance(2), r.chance(2), r.number()},
+      StatusReport{r.chance(4) ? std::string() : r.json(3)},
       StrokePage{some<Strokes>(r, 3, [&r] { return r.chance(3) ? Strokes() : random_run(r, 3).strokes; }),
                  r.chance(2)}};
   return {r.bits(), static_cast<SurveyAnswer::Quality>(r.between(0, 2)), r.bits(),
@@ -255,14 +243,24 @@ std::vector<LinkMessage> one_of_each(Random& r) {
   all.push_back(
       PresenceDelta{r.channel(), r.number(), some<PresenceEntry>(r, 4, [&r] { return present(r); }), hashes(r)});
   all.push_back(PresenceWant{r.channel()});
-  all.push_back(note(r));
-  all.push_back(StatusWanted{r.bits(), r.chance(2) ? r.channel() : Channel{}});
-  all.push_back(StatusReport{r.bits(), r.chance(4) ? std::string() : r.json(3)});
+  all.push_back(HistoryPull{r.bits(), r.channel(), r.cursor(4)});
+  all.push_back(HistoryRun{r.bits(), random_run(r, 5)});
+  all.push_back(HistoryDone{r.bits(), r.channel(), r.chance(2), r.chance(2)});
   all.push_back(NodesGivenUp{r.bits(), some<NodeId>(r, 4, [&r] { return r.node(); })});
   all.push_back(survey_question(r));
   all.push_back(survey_answer(r));
   all.push_back(Stored{r.bits() >> 11U});
   all.push_back(AddressedSignal{r.client(), {r.channel(), {r.client(), "", r.json(3), user_id(r)}}});
+  all.push_back(Unfit{});
+  all.push_back(LacksStroke{r.channel(), r.origin(), r.number(1)});
+  all.push_back(HashWanted{r.channel(), r.origin(), r.number(1)});
+  all.push_back(HashFound{r.channel(), r.origin(), r.number(1), r.bits()});
+  all.push_back(Expunged{r.channel()});
+  all.push_back(ListProgress{r.bits(), static_cast<ListProgress::Stage>(r.between(0, 2)), r.chance(2)});
+  all.push_back(Uncounted{});
+  all.push_back(DroppingCopies{some<Channel>(r, 4, [&r] { return r.channel(); })});
+  all.push_back(MayDropCopies{r.bits(), r.bits()});
+  all.push_back(DropCopies{r.bits(), r.bits()});
   return all;
 }
 

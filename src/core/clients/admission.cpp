@@ -82,7 +82,7 @@ void Admission::tick(State state) {
   if (!unfit || turn_.ms() < told_ms_ + kHeartbeatMs) return;
   told_ms_ = turn_.ms();
   for (const NodeIx node : cluster_.peers()) {
-    if (membership_.reachable(node)) links_.send(node, Note{Unfit{}});
+    if (membership_.reachable(node)) links_.send(node, Unfit{});
   }
 }
 

@@ -6,7 +6,6 @@
 
 #include "core/cluster/timing.h"
 #include "model/gaps.h"
-#include "model/history_channel.h"
 #include "model/removal_marks.h"
 
 namespace inkmesh::core {
@@ -172,29 +171,26 @@ void HistoryPages::fill(HistoryPage page, const ReadDone& done) {
   remove(filling.missing, cluster_.self());
   if (filling.asked.empty()) return finish(std::move(filling));
   const Ticket question = turn_.next_ticket();
-  const Channel channel = history_channel(log.name, question);
   for (const NodeIx peer : filling.asked)
-    links_.send(peer, Pull{question, channel, wanted, false}, channel.size() + 32 + wanted.size() * 40);
+    links_.send(peer, HistoryPull{question, log.name, wanted}, kFileChannelBytesMax + 32 + wanted.size() * 40);
   fillings_.emplace(question, std::move(filling));
 }
 
-void HistoryPages::on_run(NodeIx peer, std::uint64_t question, const StrokeRun& run) {
-  const auto it = fillings_.find(question);
-  if (it == fillings_.end()) return;
+void HistoryPages::on_run(NodeIx peer, const HistoryRun& part) {
+  const StrokeRun& run = part.run;
+  const auto it = fillings_.find(part.request);
+  if (it == fillings_.end() || it->second.page.channel != run.channel()) return;
   Filling& filling = it->second;
   filling.last[peer] = Place(run.origin(), run.strokes.back()->seq);
   for (const StrokePtr& stroke : run.strokes) {
     const Place place(stroke->origin, stroke->seq);
     if (stroke->gap != nullptr || is_forgotten(filling.forgotten, stroke->origin, stroke->seq)) continue;
-    if (filling.found.count(place) != 0) continue;
-    auto removed = std::make_shared<Stroke>(*stroke);
-    removed->channel = filling.page.channel;
-    filling.found.emplace(place, std::move(removed));
+    filling.found.emplace(place, stroke);
   }
 }
 
-void HistoryPages::on_pull_done(NodeIx peer, std::uint64_t question, const PullDone& done) {
-  const auto it = fillings_.find(question);
+void HistoryPages::on_done(NodeIx peer, const HistoryDone& done) {
+  const auto it = fillings_.find(done.request);
   if (it == fillings_.end()) return;
   Filling& filling = it->second;
   remove(filling.asked, peer);

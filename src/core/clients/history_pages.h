@@ -35,9 +35,8 @@ class HistoryPages : Basics {
 
   /// Answered by one HistoryPage.
   void request(HistoryRequest request);
-  /// A part of the answer to `question`: see history_channel().
-  void on_run(NodeIx peer, std::uint64_t question, const StrokeRun& run);
-  void on_pull_done(NodeIx peer, std::uint64_t question, const PullDone& done);
+  void on_run(NodeIx peer, const HistoryRun& part);
+  void on_done(NodeIx peer, const HistoryDone& done);
   /// At the end of a turn: the channels of the first waiting pages may be complete now. The others wait for the next tick.
   void flush();
   void tick();

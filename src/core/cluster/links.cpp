@@ -34,7 +34,8 @@ void Links::send(NodeIx peer, LinkMessage&& message, std::size_t bytes) {
   link.next_bytes += bytes;
 }
 
-void Links::send_strokes(NodeIx peer, const Strokes& strokes, std::size_t run_bytes, bool repair) {
+void Links::send_strokes(NodeIx peer, const Strokes& strokes, std::size_t run_bytes, bool repair,
+                         std::optional<std::uint64_t> history_request) {
   auto first = strokes.begin();
   std::size_t bytes = 0;
   for (std::size_t i = 0; i < strokes.size(); ++i) {
@@ -43,7 +44,10 @@ void Links::send_strokes(NodeIx peer, const Strokes& strokes, std::size_t run_by
                       first_seq(*strokes[i + 1]) != strokes[i]->seq + 1;
     if (!last && bytes < run_bytes) continue;
     const auto end = strokes.begin() + static_cast<std::ptrdiff_t>(i + 1);
-    send(peer, StrokeRun{Strokes(std::exchange(first, end), end), repair}, std::exchange(bytes, 0));
+    StrokeRun run{Strokes(std::exchange(first, end), end), repair};
+    send(peer,
+         history_request ? LinkMessage(HistoryRun{*history_request, std::move(run)}) : LinkMessage(std::move(run)),
+         std::exchange(bytes, 0));
   }
 }
 

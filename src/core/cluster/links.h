@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "core/cluster/cluster_map.h"
@@ -21,8 +22,9 @@ class Links {
   /// A leaving node that moves its strokes confirms no copies to another leaving node.
   /// `bytes`: about the message's encoded size; frames are bounded by it.
   void send(NodeIx peer, LinkMessage&& message, std::size_t bytes = 64);
-  /// The strokes in runs of about `run_bytes`.
-  void send_strokes(NodeIx peer, const Strokes& strokes, std::size_t run_bytes, bool repair = false);
+  /// The strokes in runs of about `run_bytes`. `history_request`: of the HistoryPull that they answer.
+  void send_strokes(NodeIx peer, const Strokes& strokes, std::size_t run_bytes, bool repair = false,
+                    std::optional<std::uint64_t> history_request = {});
   /// Emits the turn's frames.
   void flush();
 

@@ -190,8 +190,7 @@ class Membership {
   }
   bool understands(NodeIx peer, Capability capability) const {
     const std::optional<Profile>& profile = peers_[peer].profile;
-    const auto bits = static_cast<std::uint64_t>(capability);
-    return bits == 0 || (profile && (profile->capabilities & bits) == bits);
+    return capability == Capability::none || (profile && profile->has(capability));
   }
   /// Reachable, or its link was lost a moment ago: it may come back at once, as after a reset. Otherwise the peer is probably
   /// dead, though not yet down.

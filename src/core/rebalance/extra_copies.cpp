@@ -107,8 +107,8 @@ void ExtraCopies::tell() {
   silent_ = cluster_.peers();
   for (const NodeIx peer : silent_) {
     for (const DroppingCopies& note : notes)
-      links_.send(peer, Note{note}, note.channels.size() * kChannelBytesMax);
-    links_.send(peer, Note{MayDropCopies{number_, cluster_.list_hash()}});
+      links_.send(peer, note, note.channels.size() * kChannelBytesMax);
+    links_.send(peer, MayDropCopies{number_, cluster_.list_hash()});
   }
   sessions_ = membership_.sessions();
   enter(Stage::telling);
@@ -151,7 +151,7 @@ void ExtraCopies::on_dropping(NodeIx peer, const DroppingCopies& dropping) {
 
 void ExtraCopies::on_question(NodeIx peer, const MayDropCopies& question) {
   if (question.list_hash != cluster_.list_hash() || !is_list_steady()) return;
-  links_.send(peer, Note{DropCopies{question.batch, question.list_hash}});
+  links_.send(peer, DropCopies{question.batch, question.list_hash});
 }
 
 }  // namespace inkmesh::core

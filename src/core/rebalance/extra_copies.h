@@ -8,7 +8,7 @@
 // Only homes count, and only their present processes. Homes never give a channel away. So two nodes cannot each rely on the other.
 // Nothing goes while a node is away, needs a resync, or has another list. A channel that is named meanwhile stays.
 //
-// Peers are told in notes (inkmesh/mesh_note.h).
+// The messages are DroppingCopies, MayDropCopies and DropCopies.
 #pragma once
 
 #include <cstdint>

@@ -23,7 +23,7 @@ void ListChange::tell(NodeIx peer) {
   if (!has_told_ || !membership_.reachable(peer)) return;
   const Layout* const next = cluster_.next();
   const std::uint64_t hash = next != nullptr ? next->hash() : stage_ == Stage::taken ? cluster_.list_hash() : 0;
-  links_.send(peer, Note{ListProgress{hash, stage_, !cluster_.layout().has(peer)}});
+  links_.send(peer, ListProgress{hash, stage_, !cluster_.layout().has(peer)});
   if (next == nullptr) return;
   std::vector<NodeId> lost = lost_.listed();
   if (!lost.empty()) links_.send(peer, NodesGivenUp{hash, std::move(lost)});
@@ -39,7 +39,7 @@ void ListChange::on_progress(NodeIx peer, ListProgress progress) {
   // Until the peer's Hello has the new hash: see joins().
   if (peers_[peer].receiver_joins && progress.list_hash == peers_[peer].list_hash) progress.receiver_joins = true;
   peers_[peer] = progress;
-  if (joins() && has_acknowledged()) links_.send(peer, Note{Uncounted{}});
+  if (joins() && has_acknowledged()) links_.send(peer, Uncounted{});
 }
 
 void ListChange::note_strokes(bool has_own) {

@@ -16,7 +16,7 @@
 // the list is in force. A node that leaves sends its clients away from `moving` on. The others do not wait for leaving nodes that are
 // down, unless these may have the only copies of a stroke and were not given up (lost_nodes.h). Only nodes that are down can leave while others join.
 //
-// Nodes tell each other their stage in notes (inkmesh/mesh_note.h).
+// Nodes tell each other their stage with ListProgress.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,7 @@
 #include "core/retention/former_readers.h"
 
+#include <algorithm>
+
 #include "model/removal_marks.h"
 
 namespace inkmesh::core {
@@ -8,6 +10,8 @@ namespace {
 /// For all peers together. A peer that is not told learns of the removal when its clients open the channel again.
 constexpr std::size_t kUntoldMax = 100'000;
 constexpr std::size_t kToldPerTick = 50;
+/// By then a lost connection has been noticed, or the peer has stored the removal.
+constexpr MonotonicMs kNoticeRecentMs = 60'000;
 
 }  // namespace
 
@@ -15,12 +19,12 @@ void FormerReaders::on_removal(const ChannelLog& log, const Stroke& removal) {
   const bool tells = log.homes.empty() ? removal.origin == logs_.own() : log.self_home;
   if (!tells || log.deleted() || !removes_for_good(*removal.removes, kExpunged)) return;
   for (const NodeIx peer : cluster_.peers()) {
-    if (!log.is_home(peer) && untold_[peer].size() < kUntoldMax / cluster_.size()) untold_[peer].insert(log.name);
+    if (!log.is_home(peer) && peers_[peer].untold.size() < kUntoldMax / cluster_.size())
+      peers_[peer].untold.insert(log.name);
   }
 }
 
-void FormerReaders::on_note(const Channel& channel) {
-  ChannelLog& log = logs_.at(channel);
+void FormerReaders::on_notice(ChannelLog& log) {
   // Free pages of the store may still have the strokes.
   if (log.given()) turn_.emit(MetaEntry{kDeletedEntry, std::to_string(turn_.now().wall_us)});
   if (log.held() && !catch_up_.up_to_date(log)) catch_up_.request_round(log);
@@ -28,9 +32,17 @@ void FormerReaders::on_note(const Channel& channel) {
 
 void FormerReaders::tick() {
   for (const NodeIx peer : cluster_.peers()) {
-    std::set<Channel>& channels = untold_[peer];
-    for (std::size_t left = kToldPerTick; left > 0 && !channels.empty() && membership_.reachable(peer); --left)
-      links_.send(peer, Note{Expunged{channels.extract(channels.begin()).value()}});
+    auto& [untold, recent, session] = peers_[peer];
+    const bool may_be_lost = std::exchange(session, membership_.session(peer)) != membership_.session(peer);
+    for (; !recent.empty() && (may_be_lost || turn_.ms() >= recent.front().first + kNoticeRecentMs);
+         recent.pop_front()) {
+      if (may_be_lost) untold.insert(std::move(recent.front().second));
+    }
+    const std::size_t recent_max = std::min(recent.size() + kToldPerTick, kUntoldMax / cluster_.size());
+    while (recent.size() < recent_max && !untold.empty() && membership_.reachable(peer)) {
+      recent.emplace_back(turn_.ms(), untold.extract(untold.begin()).value());
+      links_.send(peer, Expunged{recent.back().second});
+    }
   }
 }
 

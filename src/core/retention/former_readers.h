@@ -1,10 +1,14 @@
 // Former readers: a node keeps the strokes that it got while its clients had a channel open, and gets no later ones. But strokes that a
 // person removes for good must leave every disk. No node knows the former readers of a channel. So the homes tell all peers of such
 // a removal, and a peer that holds the channel catches up.
+//
+// A notice has no answer. A lost frame and a crash of the peer both begin a new session, and the recent notices are then sent again.
 #pragma once
 
+#include <cstdint>
+#include <deque>
 #include <set>
-#include <vector>
+#include <utility>
 
 #include "core/log/basics.h"
 #include "core/sync/catch_up.h"
@@ -18,16 +22,22 @@ class FormerReaders : Basics {
   /// A stroke with `removes` was committed here.
   void on_removal(const ChannelLog& log, const Stroke& removal);
   /// A peer has a stroke that removes others of the channel for good.
-  void on_note(const Channel& channel);
+  void on_notice(ChannelLog& log);
   void tick();
   /// The node is no peer any more.
   void forget(NodeIx peer) {
-    untold_[peer].clear();
+    peers_[peer] = {};
   }
 
  private:
+  struct Peer {
+    std::set<Channel> untold;                            ///< a peer that is down is told when it is back
+    std::deque<std::pair<MonotonicMs, Channel>> recent;  ///< the notices sent in `session`, oldest first
+    std::uint32_t session = 0;
+  };
+
   CatchUp& catch_up_;
-  ByPeer<std::set<Channel>> untold_;  ///< by peer. A peer that is down is told when it is back
+  ByPeer<Peer> peers_;
 };
 
 }  // namespace inkmesh::core

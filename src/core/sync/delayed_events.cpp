@@ -150,7 +150,7 @@ bool DelayedEvents::behind() const {
 
 // ---- peers ----------------------------------------------------------------------------------------------------------
 
-void DelayedEvents::delay(NodeIx peer, ChannelLog& log, LinkMessage message) {
+void DelayedEvents::delay(NodeIx peer, const ChannelLog& log, LinkMessage message) {
   if (peer_bytes_ > peer_bytes_max_) return;
   peer_bytes_ += delayed_bytes(message);
   messages_[log.name].push_back({peer, membership_.session(peer), std::move(message)});

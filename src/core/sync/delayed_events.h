@@ -48,14 +48,8 @@ class DelayedEvents : Basics {
 
   // ---- peers --------------------------------------------------------------------------------------------------------
 
-  /// The channel if it is known. Null: `take_message()`, which returns a LinkMessage, was called, and the message waits.
-  template <typename TakeMessage>
-  ChannelLog* known(NodeIx peer, const Channel& channel, Urgency urgency, TakeMessage&& take_message) {
-    ChannelLog& log = logs_.wake(channel, urgency);
-    if (log.is_known()) return &log;
-    delay(peer, log, take_message());
-    return nullptr;
-  }
+  /// Keeps a message until its channel is loaded.
+  void delay(NodeIx peer, const ChannelLog& log, LinkMessage message);
   /// The channel is known now: fetches what its publishes need, and passes on its messages, unless another process is their sender by now.
   void resume(ChannelLog& log, const std::function<void(NodeIx, LinkMessage&)>& take);
   /// Drops the peer's messages about the channel.
@@ -80,7 +74,6 @@ class DelayedEvents : Basics {
   void fetch_own(ChannelLog& log);
   Clients::iterator resume(Clients::iterator client);
   void on_op_found(OfClient& delayed, const OpFound& found);
-  void delay(NodeIx peer, ChannelLog& log, LinkMessage message);
 
   CatchUp& catch_up_;
   const std::uint64_t peer_bytes_max_;

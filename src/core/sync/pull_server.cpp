@@ -1,9 +1,5 @@
 #include "core/sync/pull_server.h"
 
-#include <memory>
-
-#include "model/history_channel.h"
-
 namespace inkmesh::core {
 namespace {
 
@@ -13,31 +9,26 @@ constexpr std::size_t kPullReadBytes = kPullBytesMax / 2;
 constexpr std::size_t kPullReadStrokes = 4096;
 constexpr std::size_t kPullRunBytes = std::size_t{256} << 10;
 
-/// The same strokes in the answer to a question for removed ones.
-Strokes under_name(const Strokes& strokes, const Channel& channel) {
-  Strokes renamed;
-  renamed.reserve(strokes.size());
-  for (const StrokePtr& stroke : strokes) {
-    auto copy = std::make_shared<Stroke>(*stroke);
-    copy->channel = channel;
-    renamed.push_back(std::move(copy));
-  }
-  return renamed;
-}
-
 }  // namespace
 
 void PullServer::on_pull(NodeIx node, ChannelLog& log, Pull pull) {
+  begin(node, {log.name, std::nullopt}, {&log, std::move(pull)});
+}
+
+void PullServer::on_pull(NodeIx node, ChannelLog& log, HistoryPull pull) {
+  begin(node, {log.name, pull.request}, {&log, Pull{pull.request, log.name, std::move(pull.cursor)}});
+}
+
+void PullServer::begin(NodeIx node, const Key& key, OpenPull pull) {
   Peer& peer = peers_[node];
-  const Channel channel = pull.channel;
-  const bool again = !peer.pulls.insert_or_assign(channel, OpenPull{&log, std::move(pull)}).second;
+  const bool again = !peer.pulls.insert_or_assign(key, std::move(pull)).second;
   if (again) return;
   if (peer.reads < kPullReadsMax) {
-    read(node, channel);
+    read(node, key);
   } else if (peer.waiting.size() < waiting_max_) {
-    peer.waiting.push_back(channel);
+    peer.waiting.push_back(key);
   } else {
-    peer.pulls.erase(channel);
+    peer.pulls.erase(key);
   }
 }
 
@@ -45,11 +36,11 @@ void PullServer::on_pull_of_new(NodeIx peer, const Pull& pull) {
   send_done(peer, pull, {}, false, true);
 }
 
-void PullServer::read(NodeIx node, const Channel& channel) {
-  const bool of_history = question_of(channel).has_value();
-  const auto& [log, pull] = peers_[node].pulls.at(channel);
+void PullServer::read(NodeIx node, const Key& key) {
+  const bool of_history = key.second.has_value();
+  const auto& [log, pull] = peers_[node].pulls.at(key);
   if (log->deleted() || (of_history && log->withheld.has_no_history) || pull.cursor.covers(log->committed())) {
-    finish(node, channel, false, true);
+    finish(node, key, false, true);
     return;
   }
   Read read;
@@ -57,7 +48,7 @@ void PullServer::read(NodeIx node, const Channel& channel) {
   if (of_history) read.removed = Read::Removed::alone;
   read.after = pull.cursor;
   read.limit_strokes = kPullReadStrokes;
-  start_read({node, channel}, std::move(read));
+  start_read({node, key}, std::move(read));
 }
 
 void PullServer::on_fetch(NodeIx node, const Fetch& fetch) {
@@ -67,7 +58,7 @@ void PullServer::on_fetch(NodeIx node, const Fetch& fetch) {
   read.only = fetch.origin;
   read.after.set(fetch.origin, fetch.first - 1);
   read.limit_strokes = static_cast<std::size_t>(fetch.last - fetch.first + 1);
-  start_read({node, fetch.channel, fetch}, std::move(read));
+  start_read({node, {}, fetch}, std::move(read));
 }
 
 void PullServer::start_read(Reading reading, Read read) {
@@ -83,27 +74,32 @@ void PullServer::on_read(const Reading& reading, const ReadDone& done) {
   --peer.reads;
   answer(reading, done);
   while (peer.reads < kPullReadsMax && !peer.waiting.empty()) {
-    const Channel next = std::move(peer.waiting.front());
+    const Key next = std::move(peer.waiting.front());
     peer.waiting.pop_front();
     if (peer.pulls.count(next) != 0) read(reading.peer, next);
   }
 }
 
 void PullServer::answer(const Reading& reading, const ReadDone& done) {
-  const auto& [peer, channel, fetch] = reading;
+  const auto& [peer, key, fetch] = reading;
   if (fetch) {
     links_.send_strokes(peer, done.strokes, kPullRunBytes, true);
-    if (done.strokes.empty()) links_.send(peer, Note{LacksStroke{fetch->channel, fetch->origin, fetch->first}});
-  } else if (peers_[peer].pulls.count(channel) != 0) {
-    links_.send_strokes(peer, question_of(channel) ? under_name(done.strokes, channel) : done.strokes, kPullRunBytes);
-    finish(peer, channel, done.more, done.damaged.empty());
+    if (done.strokes.empty()) links_.send(peer, LacksStroke{fetch->channel, fetch->origin, fetch->first});
+  } else if (peers_[peer].pulls.count(key) != 0) {
+    links_.send_strokes(peer, done.strokes, kPullRunBytes, false, key.second);
+    finish(peer, key, done.more, done.damaged.empty());
   }
 }
 
 /// `complete`: every committed stroke past the cursor was sent.
-void PullServer::finish(NodeIx peer, const Channel& channel, bool more, bool complete) {
-  const auto pull = peers_[peer].pulls.find(channel);
-  send_done(peer, pull->second.pull, question_of(channel) ? Cursor() : pull->second.log->committed(), more, complete);
+void PullServer::finish(NodeIx peer, const Key& key, bool more, bool complete) {
+  const auto pull = peers_[peer].pulls.find(key);
+  if (key.second) {
+    links_.send(peer, HistoryDone{*key.second, key.first, more, anti_entropy_.needs_resync()},
+                kFileChannelBytesMax + 32);
+  } else {
+    send_done(peer, pull->second.pull, pull->second.log->committed(), more, complete);
+  }
   peers_[peer].pulls.erase(pull);
 }
 

@@ -24,6 +24,7 @@ class PullServer : Basics {
 
   /// `log`: the channel whose strokes it asks for.
   void on_pull(NodeIx peer, ChannelLog& log, Pull pull);
+  void on_pull(NodeIx peer, ChannelLog& log, HistoryPull pull);
   /// This node has nothing of the channel.
   void on_pull_of_new(NodeIx peer, const Pull& pull);
   void on_fetch(NodeIx peer, const Fetch& fetch);
@@ -39,9 +40,11 @@ class PullServer : Basics {
   }
 
  private:
+  /// Pulls with the same key share a read: the channel, and the request of a HistoryPull.
+  using Key = std::pair<Channel, std::optional<std::uint64_t>>;
   struct Reading {
     NodeIx peer = 0;
-    Channel channel;
+    Key key;
     std::optional<Fetch> fetch = {};  ///< nothing: for a Pull
   };
   struct OpenPull {
@@ -50,16 +53,17 @@ class PullServer : Basics {
   };
   struct Peer {
     std::size_t reads = 0;
-    std::map<Channel, OpenPull> pulls;  ///< the latest of each channel that is being read or waits
-    std::deque<Channel> waiting;
+    std::map<Key, OpenPull> pulls;  ///< the latest of each key that is being read or waits
+    std::deque<Key> waiting;
   };
 
-  void read(NodeIx peer, const Channel& channel);
+  void begin(NodeIx peer, const Key& key, OpenPull pull);
+  void read(NodeIx peer, const Key& key);
   void start_read(Reading reading, Read read);
   void on_read(const Reading& reading, const ReadDone& done);
   void answer(const Reading& reading, const ReadDone& done);
   void on_op_found(NodeIx peer, std::uint64_t request, const OpFound& found);
-  void finish(NodeIx peer, const Channel& channel, bool more, bool complete);
+  void finish(NodeIx peer, const Key& key, bool more, bool complete);
   void send_done(NodeIx peer, const Pull& pull, Cursor heads, bool more, bool complete);
 
   const AntiEntropy& anti_entropy_;

@@ -172,7 +172,7 @@ bool Repairs::on_fetch(NodeIx peer, const Fetch& fetch) {
   const auto it = wanted_.find({fetch.channel, fetch.origin, fetch.first});
   if (it == wanted_.end()) return false;
   note_lacks(peer, it, false);
-  links_.send(peer, Note{LacksStroke{fetch.channel, fetch.origin, fetch.first}});
+  links_.send(peer, LacksStroke{fetch.channel, fetch.origin, fetch.first});
   return true;
 }
 

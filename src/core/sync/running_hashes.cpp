@@ -39,7 +39,7 @@ bool RunningHashes::ask(Unknown& unknown) const {
   }
   if (peers.empty()) return false;
   links_.send(peers[unknown.tries++ % peers.size()],
-              Note{HashWanted{log->name, origin_log->origin(), origin_log->committed()}});
+              HashWanted{log->name, origin_log->origin(), origin_log->committed()});
   // All nodes may have taken the strokes over since the loss. Then nobody knows the hash, and all have the same unknown one.
   if (unknown.tries % peers.size() == 0) unknown.pause_ms = std::min(2 * unknown.pause_ms, kHashRestMs);
   return true;
@@ -50,7 +50,7 @@ void RunningHashes::on_question(NodeIx peer, const HashWanted& wanted) const {
   const ChannelLog* const log = logs_.find(channel);
   const OriginLog* const origin_log = log == nullptr ? nullptr : log->find(origin);
   if (origin_log == nullptr || origin_log->committed() != seq || origin_log->running_hash() == kUnknownHash) return;
-  links_.send(peer, Note{HashFound{channel, origin, seq, origin_log->running_hash()}});
+  links_.send(peer, HashFound{channel, origin, seq, origin_log->running_hash()});
 }
 
 void RunningHashes::on_answer(const HashFound& found) {

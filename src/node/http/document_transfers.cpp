@@ -16,8 +16,6 @@
 namespace inkmesh::node {
 namespace {
 
-/// A connection may have another request when the answers for the last one come. So each transfer has a number of its own.
-constexpr ConnId kTransferBits = kConnHttpBit | kConnDocumentBit;
 /// For strokes that other nodes may have. Then the copy has what is here.
 constexpr MonotonicMs kWaitForNodesMs = 5'000;
 constexpr MonotonicMs kGiveUpMs = 8'000;
@@ -85,7 +83,8 @@ void DocumentTransfers::begin(server::Allowed<LoadDocument>&& request, Monotonic
 void DocumentTransfers::begin(Transfer&& transfer, std::string room, std::string user) {
   // The server has answered the last request of this connection, if that is still here.
   if (const auto last = find(transfer.http); last != transfers_.end()) end(last->first);
-  const ConnId conn = kTransferBits | ++last_conn_;
+  // A connection may have another request when the answers for the last one come. So each transfer has a number of its own.
+  const ConnId conn = conn_as(ConnKind::transfer, ++last_conn_);
   transfer.begin_ms = now_ms_;
   transfer.bytes += kTransferBytes;
   server::Admit admit;

@@ -12,7 +12,6 @@
 #include "base/reserved_names.h"
 #include "base/unicode_text.h"
 #include "inkmesh/core_status.h"
-#include "model/history_channel.h"
 #include "model/timestamp_unit.h"
 #include "node/http/listing_routes.h"
 #include "node/http/request_input.h"
@@ -20,6 +19,7 @@
 #include "server/http.h"
 #include "server/listing_gate.h"
 #include "wire/client_codec.h"
+#include "wire/legacy_messages.h"
 #include "yjs/room_name.h"
 
 namespace inkmesh::node {
@@ -174,7 +174,7 @@ Asked<HistoryRequest> read_history(HttpRequest& request, const ChannelAddress& a
 std::optional<HttpResponse> wrong_file_name(const ChannelAddress& address) {
   const std::string& name = address.parts[3];
   const Channel channel = file_channel(address.channel(), name);
-  if (valid_file_name(name) && !core::question_of(channel) && !is_document(channel)) return std::nullopt;
+  if (valid_file_name(name) && !wire::legacy::history_request_of(channel) && !is_document(channel)) return std::nullopt;
   return refusal(ErrorCode::bad_message, "the address must end with the SHA-256 of the file, 64 digits of 0-9 a-f");
 }
 

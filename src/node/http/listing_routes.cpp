@@ -82,6 +82,17 @@ server::Asked<surveys::Request> read_backup(const server::HttpRequest& request, 
   return surveys::Request{std::move(asked->question), {}, std::move(asked->nodes)};
 }
 
+server::HttpResponse status_response(const NodeId& node, const std::optional<StatusReport>& report) {
+  if (!report)
+    return server::http_error(
+        504, node + " did not answer within " + std::to_string(surveys::Surveys::kWaitMs / 1000) + " s");
+  if (report->json.empty())
+    return server::http_error(504, "the status of " + node + " is too large for the mesh: ask it on its own server");
+  server::HttpResponse response;
+  response.body = report->json;
+  return response;
+}
+
 }  // namespace
 
 server::Asked<surveys::Request> read_listing(const server::HttpRequest& request, std::string_view path,
@@ -97,6 +108,7 @@ server::Asked<surveys::Request> read_listing(const server::HttpRequest& request,
 }
 
 server::HttpResponse response_to(const surveys::Result& result) {
+  if (!result.status_of.empty()) return status_response(result.status_of, result.status);
   if (!result.page && !result.backup) {
     return server::http_error(
         503,

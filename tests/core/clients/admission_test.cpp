@@ -111,7 +111,7 @@ class Admission : public testing::Test {
     if (!to.up) return;
     std::vector<LinkMessage> messages;
     for (LinkMessage& message : frame.frame.messages) {
-      const bool is_note = std::holds_alternative<Note>(message);
+      const bool is_note = std::holds_alternative<Unfit>(message);
       if (!is_note || (!to.is_old && !nodes_[id].is_old)) messages.push_back(std::move(message));
     }
     to.inbox.emplace_back(FrameReceived{id, nodes_[id].core->hello().epoch, {std::move(messages)}});

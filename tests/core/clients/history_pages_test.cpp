@@ -11,7 +11,6 @@
 
 #include "core/two_nodes.h"
 #include "inkmesh/core.h"
-#include "model/history_channel.h"
 #include "model/removal_marks.h"
 
 namespace inkmesh::history_pages_test {
@@ -66,6 +65,7 @@ class HistoryPagesTest : public testing::Test {
       if (sent == nullptr) continue;
       for (const LinkMessage& message : sent->frame.messages) {
         if (const auto* pull = std::get_if<Pull>(&message)) pulls_.push_back(*pull);
+        if (const auto* pull = std::get_if<HistoryPull>(&message)) questions_.push_back(*pull);
       }
     }
     return effects;
@@ -77,10 +77,6 @@ class HistoryPagesTest : public testing::Test {
       turn({GossipReceived{GossipMessage{"ws1", "aaaaaaaa", Heartbeat{0, 0, 1'000'000, false, false}}},
             answer_of("ws1"), Tick{}});
       for (const Pull& pull : std::exchange(pulls_, {})) {
-        if (core::question_of(pull.channel)) {
-          questions_.push_back(pull);
-          continue;
-        }
         PullDone done{pull.request, pull.channel, {}, false, true};
         if (pull.channel == kDrawing) done.heads = Cursor(Cursor::Map{{kA, 10}, {kB, 10}});
         turn({frame_of("ws1", {std::move(done)})});
@@ -89,9 +85,9 @@ class HistoryPagesTest : public testing::Test {
   }
 
   /// Asks for the history. The store answers with these strokes. Returns the question to the peer.
-  std::optional<Pull> ask(Strokes strokes, bool more = false, RangeSet forgotten = {}) {
+  std::optional<HistoryPull> ask(Strokes strokes, bool more = false, RangeSet forgotten = {}) {
     reads_.clear();
-    turn({HistoryRequest{kConnHttpBit, kDrawing, {}, false, true}});
+    turn({HistoryRequest{conn_as(ConnKind::http, 0), kDrawing, {}, false, true}});
     for (int i = 0; i < 40 && reads_.empty(); ++i)
       tick(50);
     if (reads_.size() != 1 || reads_.front().removed != Read::Removed::in_place) return std::nullopt;
@@ -105,11 +101,11 @@ class HistoryPagesTest : public testing::Test {
     if (pages_.empty()) tick(50);
     return questions_.empty() ? std::nullopt : std::optional(questions_.front());
   }
-  void answer(const Pull& question, const std::vector<std::pair<Origin, Seq>>& removed, bool more = false) {
+  void answer(const HistoryPull& question, const std::vector<std::pair<Origin, Seq>>& removed, bool more = false) {
     std::vector<LinkMessage> messages;
     for (const auto& [origin, seq] : removed)
-      messages.emplace_back(StrokeRun{{stroke(question.channel, origin, seq)}, false});
-    messages.emplace_back(PullDone{question.request, question.channel, {}, more, true});
+      messages.emplace_back(HistoryRun{question.request, {{stroke(question.channel, origin, seq)}, false}});
+    messages.emplace_back(HistoryDone{question.request, question.channel, more});
     turn({frame_of("ws1", std::move(messages))});
   }
 
@@ -129,7 +125,7 @@ class HistoryPagesTest : public testing::Test {
   MonotonicMs ms_ = 1100;
   std::vector<Read> reads_;
   std::vector<Pull> pulls_;
-  std::vector<Pull> questions_;
+  std::vector<HistoryPull> questions_;
   std::vector<HistoryPage> pages_;
 };
 
@@ -190,7 +186,7 @@ TEST_F(HistoryPagesTest, WithoutAnAnswerTheHistoryIsNotComplete) {
   EXPECT_TRUE(pages_.back().complete);
   pages_.clear();
   reads_.clear();
-  turn({HistoryRequest{kConnHttpBit, kDrawing, {StartAt::Kind::cursor, cursor, 0}, false, true}});
+  turn({HistoryRequest{conn_as(ConnKind::http, 0), kDrawing, {StartAt::Kind::cursor, cursor, 0}, false, true}});
   for (int i = 0; i < 40 && reads_.empty(); ++i)
     tick(50);
   ASSERT_EQ(reads_.size(), 1U);
@@ -204,9 +200,8 @@ TEST_F(HistoryPagesTest, WithoutAnAnswerTheHistoryIsNotComplete) {
 }
 
 TEST_F(HistoryPagesTest, APeerIsAnsweredFromTheHistoryAlone) {
-  const Channel channel = core::history_channel(kDrawing, 77);
   reads_.clear();
-  turn({frame_of("ws1", {Pull{77, channel, Cursor(Cursor::Map{{kA, 1}, {kB, kNumberMax}}), false}})});
+  turn({frame_of("ws1", {HistoryPull{77, kDrawing, Cursor(Cursor::Map{{kA, 1}, {kB, kNumberMax}})}})});
   ASSERT_EQ(reads_.size(), 1U);
   EXPECT_EQ(reads_.front().channel, kDrawing);
   EXPECT_EQ(reads_.front().removed, Read::Removed::alone);
@@ -217,10 +212,10 @@ TEST_F(HistoryPagesTest, APeerIsAnsweredFromTheHistoryAlone) {
   std::vector<std::size_t> runs;
   for (const SendFrame& sent : all<SendFrame>(effects)) {
     for (const LinkMessage& message : sent.frame.messages) {
-      const auto* run = std::get_if<StrokeRun>(&message);
+      const auto* run = std::get_if<HistoryRun>(&message);
       if (run == nullptr) continue;
-      EXPECT_EQ(run->channel(), channel);
-      runs.push_back(run->strokes.size());
+      EXPECT_EQ(run->request, 77U);
+      runs.push_back(run->run.strokes.size());
     }
   }
   EXPECT_EQ(runs, (std::vector<std::size_t>{2, 1})) << "a run has no holes";
@@ -242,7 +237,7 @@ TEST(HistoryOfNodesThatAreLeft, HasWhatTheyKnow) {
     return effects;
   };
   turn({answer_of("ws1")});
-  const Effects asked = turn({HistoryRequest{kConnHttpBit, kDrawing, {}, false, true}});
+  const Effects asked = turn({HistoryRequest{conn_as(ConnKind::http, 0), kDrawing, {}, false, true}});
   EXPECT_FALSE(first<Read>(asked)) << "ws1 may know of removals";
   const auto frame = first<SendFrame>(asked);
   ASSERT_TRUE(frame);
@@ -254,16 +249,6 @@ TEST(HistoryOfNodesThatAreLeft, HasWhatTheyKnow) {
   const auto append = first<Append>(answered);
   ASSERT_TRUE(append);
   EXPECT_TRUE(first<Read>(turn({Committed{append->ticket}})));
-}
-
-TEST(HistoryChannel, IsAFileThatNoDrawingHas) {
-  const Channel channel = core::history_channel("drawing", 1'234'567);
-  EXPECT_TRUE(valid_channel(channel)) << "nodes of earlier releases can read it";
-  EXPECT_EQ(core::question_of(channel), 1'234'567U);
-  EXPECT_EQ(core::question_of(core::history_channel("drawing", UINT64_MAX)), UINT64_MAX);
-  EXPECT_FALSE(core::question_of("drawing"));
-  EXPECT_FALSE(core::question_of(file_channel("drawing", std::string(64, '7'))));
-  EXPECT_FALSE(core::question_of(file_channel("drawing", std::string(60, '0') + "abcd")));
 }
 
 TEST(RemovalMarks, HaveTheFormOfOriginsAndAreNone) {

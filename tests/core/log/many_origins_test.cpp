@@ -61,10 +61,10 @@ TEST_F(ManyOrigins, OneCursorIsAcceptedWithLittleMemoryAndCausesNoWarning) {
 TEST_F(ManyOrigins, FewerPagesMayWaitWithLongCursors) {
   const StartAt at = after_all();
   ConnId conn = 1;
-  while (all<SendError>(turn(HistoryRequest{conn | kConnHttpBit, "drawing", at, true})).empty())
+  while (all<SendError>(turn(HistoryRequest{conn_as(ConnKind::http, conn), "drawing", at, true})).empty())
     ++conn;
   EXPECT_EQ(conn, 102U);
-  EXPECT_TRUE(all<SendError>(turn(HistoryRequest{conn | kConnHttpBit, "drawing", {}, true})).empty());
+  EXPECT_TRUE(all<SendError>(turn(HistoryRequest{conn_as(ConnKind::http, conn), "drawing", {}, true})).empty());
 }
 
 TEST_F(ManyOrigins, ExpiredStrokesAreRemovedInPartsThatFitAMessage) {

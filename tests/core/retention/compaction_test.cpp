@@ -546,7 +546,8 @@ TEST_F(WithheldStrokesTest, WithoutAHistoryANewProcessFindsTheRemovalsBeforeItSe
     served({ConnOpened{1, "ann"}}, stored);
     served({}, stored);
     EXPECT_EQ(served({subscribe()}, stored), (std::vector<Seq>{2, 3}));
-    EXPECT_EQ(served({HistoryRequest{kConnHttpBit, kDrawing, {}, true, true}}, stored), std::vector<Seq>{});
+    EXPECT_EQ(served({HistoryRequest{conn_as(ConnKind::http, 0), kDrawing, {}, true, true}}, stored),
+              std::vector<Seq>{});
   }
 }
 

@@ -19,9 +19,7 @@ void commit_removal(ThreeNodes& nodes, const Channel& channel, Seq seq, const Or
 }
 
 std::size_t notes_for(ThreeNodes& nodes, const NodeId& peer) {
-  const std::vector<Note> notes = nodes.take<Note>(peer);
-  const auto is_expunged = [](const Note& note) { return std::holds_alternative<Expunged>(note.body); };
-  return static_cast<std::size_t>(std::count_if(notes.begin(), notes.end(), is_expunged));
+  return nodes.take<Expunged>(peer).size();
 }
 
 TEST(FormerReaders, AHomeTellsOtherNodesOfARemovalForGoodWhenTheyAreUp) {
@@ -41,13 +39,32 @@ TEST(FormerReaders, AHomeTellsOtherNodesOfARemovalForGoodWhenTheyAreUp) {
   EXPECT_EQ(notes_for(nodes, "ws1"), 0U) << "a home has the removal";
 }
 
+TEST(FormerReaders, ANoticeIsRepeatedUntilASessionHasOutlivedIt) {
+  ThreeNodes nodes;
+  nodes.run(1500);
+  commit_removal(nodes, nodes.channel_of({"me", "ws1"}), 1, "aaaaaaaa~expunged");
+  nodes.run(200);
+  EXPECT_EQ(notes_for(nodes, "ws2"), 1U);
+  nodes.turn({PeerDisconnected{"ws2"}});
+  nodes.run(1000);
+  EXPECT_EQ(notes_for(nodes, "ws2"), 1U) << "the frame may be lost";
+  nodes.up = {"ws1"};
+  nodes.run(90'000);
+  nodes.up = {"ws1", "ws2"};
+  nodes.run(61'000);
+  EXPECT_EQ(notes_for(nodes, "ws2"), 1U) << "the peer may have crashed before it stored the removal";
+  nodes.turn({PeerDisconnected{"ws2"}});
+  nodes.run(1000);
+  EXPECT_EQ(notes_for(nodes, "ws2"), 0U);
+}
+
 TEST(FormerReaders, OnlyANodeThatHoldsTheChannelCatchesUp) {
   const Channel held = ThreeNodes().channel_of({"ws1", "ws2"});
   const Channel other = ThreeNodes().channel_of({"ws2", "ws1"});
   ThreeNodes nodes({{held, kOrigin, 1, 7, 1000}});
   nodes.run(1500);
   for (const Channel& channel : {held, other})
-    nodes.turn({frame_of("ws1", {Note{Expunged{channel}}})});
+    nodes.turn({frame_of("ws1", {Expunged{channel}})});
   std::vector<Channel> pulled;
   for (const char* const peer : {"ws1", "ws2"}) {
     for (const Pull& pull : nodes.take<Pull>(peer))

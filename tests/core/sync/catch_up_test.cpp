@@ -126,7 +126,7 @@ TEST_F(CatchUpTest, MorePullsAreInFlightWithEachEmptyAnswer) {
 }
 
 TEST_F(CatchUpTest, AHistoryPageOfAnEmptyChannelIsComplete) {
-  step(HistoryRequest{kConnHttpBit, kChannel, {}});
+  step(HistoryRequest{conn_as(ConnKind::http, 0), kChannel, {}});
   end_turn();
   ms += 200;
   while (!asked.empty())

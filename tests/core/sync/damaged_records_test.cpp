@@ -244,7 +244,7 @@ TEST_F(DamagedRecords, APeerWithTheSameDamageIsToldSo) {
   const auto sent = all<SendFrame>(effects);
   ASSERT_EQ(sent.size(), 1U);
   EXPECT_EQ(sent[0].peer, "ws2");
-  const auto& lacks = std::get<LacksStroke>(std::get<Note>(sent[0].frame.messages.at(0)).body);
+  const auto& lacks = std::get<LacksStroke>(sent[0].frame.messages.at(0));
   EXPECT_EQ(lacks.channel, "drawing");
   EXPECT_EQ(lacks.origin, "ws9~cccccccc");
   EXPECT_EQ(lacks.seq, 7U);
@@ -253,7 +253,7 @@ TEST_F(DamagedRecords, APeerWithTheSameDamageIsToldSo) {
 }
 
 TEST_F(DamagedRecords, PeersThatSayThatTheyHaveNoneAreBelieved) {
-  const LinkMessage lacks = Note{LacksStroke{"drawing", "ws9~cccccccc", 7}};
+  const LinkMessage lacks = LacksStroke{"drawing", "ws9~cccccccc", 7};
   run(6000, {{"ws1", lacks}, {"ws2", lacks}});
   EXPECT_EQ(repairs_.size(), 1U);
 }

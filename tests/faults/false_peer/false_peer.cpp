@@ -56,7 +56,6 @@ class FalsePeer {
     print_alternatives(GossipBody());
     print_alternatives(LinkMessage());
     print_alternatives(Heads::Entry());
-    print_alternatives(Note::Body());
     print_alternatives(Question());
     print_alternatives(Findings());
     // Some kinds stay mostly true in a run, so that exchanges get far enough to meet the false ones.
@@ -84,8 +83,8 @@ class FalsePeer {
       if (random_.chance(4)) earlier_.insert_or_assign(message.index(), message);
     }
     // Messages that nobody has asked for: old ones again, and kinds that real traffic rarely has.
-    const LinkMessage with_most_forms = random_.chance(2) ? LinkMessage(Note()) : LinkMessage(StrokeRun());
-    for (const std::size_t kind : {with_most_forms.index(), random_.between(0, one_in_.size() - 1)}) {
+    const auto any_kind = [this] { return random_.between(0, one_in_.size() - 1); };
+    for (const std::size_t kind : {random_.chance(2) ? any_kind() : LinkMessage(StrokeRun()).index(), any_kind()}) {
       if (random_.chance(one_in_[kind] / 3))
         add_false(earlier_.count(kind) != 0 && random_.chance(2) ? earlier_.at(kind) : invented(kind));
     }

@@ -14,7 +14,7 @@ using ::testing::IsEmpty;
 using ::testing::Pair;
 using ::testing::SizeIs;
 
-constexpr ConnId kRequest = kConnHttpBit | 9;
+constexpr ConnId kRequest = conn_as(ConnKind::http, 9);
 
 class DocumentTransfersTest : public DocumentsTest {
  protected:

@@ -9,7 +9,7 @@
 namespace inkmesh::node::file_transfers_test {
 namespace {
 
-constexpr ConnId kConn = kConnHttpBit | 9;
+constexpr ConnId kConn = conn_as(ConnKind::http, 9);
 const std::string kTestName =
     "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08";  // sha256sum of `test`
 

@@ -16,7 +16,7 @@ using ::testing::Contains;
 using ::testing::HasSubstr;
 using ::testing::Pair;
 
-constexpr ConnId kConn = kConnHttpBit | 9;
+constexpr ConnId kConn = conn_as(ConnKind::http, 9);
 
 HttpAction ask(std::string method, std::string target, std::string body = "") {
   server::HttpRequest request;

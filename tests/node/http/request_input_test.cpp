@@ -15,7 +15,7 @@ using Cases = std::map<std::string, std::string>;
 const std::string kStrokes = "/channels/a/strokes?";
 
 HttpAction ask(const std::string& method, const std::string& target, const std::string& body = "") {
-  server::HttpRequest request{kConnHttpBit, method, target, body, {}};
+  server::HttpRequest request{conn_as(ConnKind::http, 0), method, target, body, {}};
   request.may_list = true;
   return route(std::move(request));
 }

@@ -13,7 +13,7 @@ namespace {
 
 using testing::HasSubstr;
 
-constexpr ConnId kConn = kConnHttpBit | 9;
+constexpr ConnId kConn = conn_as(ConnKind::http, 9);
 constexpr std::int64_t kNewYear = 1'798'761'600;  // 2027-01-01
 
 server::HttpRequest post(std::string body, const std::string& pattern = "*", Right right = Right::admin) {
