@@ -8,7 +8,7 @@ import { onOne } from './one_host.mjs';
 /** Peers hear of a node's writes within a second, and store that within five more. */
 const WITNESS_MS = 8_000;
 const STORE_FAILURE_CODES = [1, 70];
-const RESYNC = /resync(ing|s)\b/g;
+const RESYNC = /resync(ing|s)\b|missing strokes are fetched|They are fetched/g;
 
 const JOURNAL_DAMAGE = {
   emptied: (file) => truncate(file),
