@@ -116,12 +116,14 @@ void Surveys::take(const NodeId& peer, SurveyQuestion&& asked) {
   SurveyAnswer answer{asked.request, Quality::none, core_.hello().list_hash};
   // A node that was away would list drawings that were deleted meanwhile.
   const bool is_ready = core_.knows_deletions() || std::holds_alternative<ConnectionsWanted>(asked.question);
-  const bool answers =
-      is_status(asked.question) ? lookups_.size() < kStatusesMax : is_ready && lookups_.size() < kLookupsMax;
+  const bool of_status = is_status(asked.question);
+  const auto is_alike = [of_status](const auto& other) { return other.second.of_status == of_status; };
+  const auto alike = static_cast<std::size_t>(std::count_if(lookups_.begin(), lookups_.end(), is_alike));
+  const bool answers = of_status ? alike < kStatusesMax : is_ready && alike < kLookupsMax;
   if (!answers) return reply(peer, std::move(answer));
   // Decided before the store is read, because a resync may end meanwhile.
   answer.quality = core_.may_lack_strokes() ? Quality::partial : Quality::whole;
-  lookups_.emplace(++last_ticket_, Asker{peer, std::move(answer)});
+  lookups_.emplace(++last_ticket_, Asker{peer, std::move(answer), of_status});
   output_.lookups.push_back({last_ticket_, std::move(asked.question)});
 }
 

@@ -97,6 +97,7 @@ class Surveys {
   struct Asker {
     NodeId node;
     SurveyAnswer answer;  ///< so far
+    bool of_status = false;
   };
 
   void reply(const NodeId& node, SurveyAnswer&& answer);

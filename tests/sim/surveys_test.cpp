@@ -68,17 +68,26 @@ TEST(PeerStatus, ComesFromTheAskedNodeOrNotAtAll) {
   EXPECT_FALSE(silent.status);
 }
 
-TEST(PeerStatus, HasItsOwnBoundSoThatListsNeverBlockIt) {
+TEST(PeerStatus, AndListsHaveSeparateBounds) {
   Scene scene(calm(3, 2, 2));
-  std::map<NodeId, std::size_t> results;
-  const auto count = [&results](const surveys::Result& result) { ++results[result.status_of]; };
-  for (std::size_t i = 0; i <= surveys::Surveys::kStatusesMax; ++i) {
-    scene.world.node(0).survey({NamesWanted{}}, count);
-    scene.world.node(0).survey({StatusWanted{}, {}, {"ws3"}}, count);
+  scene.world.run_for(2_s);
+  for (const bool lists_first : {true, false}) {
+    std::size_t statuses = 0;
+    std::size_t lists = 0;
+    const auto count = [&](const surveys::Result& result) {
+      if (result.status) ++statuses;
+      if (result.page && result.complete) ++lists;
+    };
+    for (const bool is_list : {lists_first, !lists_first}) {
+      const surveys::Request request =
+          is_list ? surveys::Request{ConnectionsWanted{}} : surveys::Request{StatusWanted{}, {}, {"ws3"}};
+      for (std::size_t i = 0; i <= surveys::Surveys::kStatusesMax; ++i)
+        scene.world.node(0).survey(request, count);
+    }
+    scene.world.run_for(4_s);
+    EXPECT_EQ(lists, surveys::Surveys::kRunningMax);
+    EXPECT_EQ(statuses, surveys::Surveys::kStatusesMax);
   }
-  scene.world.run_for(4_s);
-  EXPECT_EQ(results[""], surveys::Surveys::kRunningMax);
-  EXPECT_EQ(results["ws3"], surveys::Surveys::kStatusesMax);
 }
 
 TEST(Feed, HasEachChangeOnceAtAnyNodeAlsoAfterRestarts) {

@@ -58,6 +58,9 @@ void publish_all(Console& console, std::size_t count, const char* changes, const
       if (publish(done) == OrderedPublisher::Result::stopped) throw std::runtime_error("stopped");
     } catch (const std::runtime_error& error) {
       console.clear();
+      if (std::string_view(error.what()).rfind("deleted:", 0) == 0)
+        throw std::runtime_error(std::string(error.what()) +
+                                 ". Its name cannot be used again, so import under another name");
       throw std::runtime_error(std::string(error.what()) + " (" + state + done_and_next + ")");
     }
   }

@@ -52,7 +52,7 @@ void HistoryPages::request(HistoryRequest request) {
 /// A page is read from the store: strokes that were pulled count once they are committed.
 bool HistoryPages::is_complete(ChannelLog& log, const PendingPage& page) const {
   if (!catch_up_.complete(log, page.round)) return false;
-  const Cursor& heads = *catch_up_.complete_heads(log);
+  const Cursor& heads = catch_up_.complete_heads(log);
   return log.committed().covers(heads) && orphans_.may_complete(log, heads);
 }
 

@@ -454,7 +454,7 @@ void Subscriptions::serve_awaiting(ChannelLog& log) {
 void Subscriptions::tell_live(const Client& client, ChannelLog& log, Subscriber& subscriber) {
   if (subscriber.told_complete) return;
   const bool caught_up = catch_up_.complete(log, subscriber.round);
-  const bool complete = caught_up && orphans_.may_complete(log, *catch_up_.complete_heads(log));
+  const bool complete = caught_up && orphans_.may_complete(log, catch_up_.complete_heads(log));
   const bool waits = caught_up ? turn_.ms() < subscriber.since_ms + kAnswerMs : awaits_complete(log, subscriber);
   if (complete || (!subscriber.told_live && !waits)) {
     const Cursor cursor = subscriber.state == State::following ? log.visible() : *subscriber.cursor;

@@ -8,7 +8,7 @@
 //
 // A home asks every peer after its own start, after the peer's, and after a broken link whether it has everything that
 // the peer holds for it (HandoverQuery). The peer answers once that is so (HandoverDone). When all reachable peers have
-// answered, no acknowledged stroke can be missing here: the home counts as complete.
+// answered, and the unreachable or resyncing ones are no quorum, no acknowledged stroke can be missing here: the home is up to date.
 //
 // A store that is new, restored or damaged needs a resync: it may lack strokes that this node has acknowledged, and a
 // stroke may be left in a single copy elsewhere. Until every node of the cluster has confirmed that all homes have

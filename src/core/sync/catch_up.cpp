@@ -50,9 +50,10 @@ bool CatchUp::is_in_round(const ChannelLog& log) const {
   return state != nullptr && state->running;
 }
 
-const Cursor* CatchUp::complete_heads(const ChannelLog& log) const {
+const Cursor& CatchUp::complete_heads(const ChannelLog& log) const {
   const State* state = find(log);
-  return state == nullptr ? nullptr : &state->complete_heads;
+  require(state != nullptr, "a complete channel remembers its round");
+  return state->complete_heads;
 }
 
 bool CatchUp::up_to_date(const ChannelLog& log) const {
@@ -287,6 +288,7 @@ void CatchUp::send(ChannelLog& log, PullInFlight& pull) {
 }
 
 void CatchUp::drop(State& state, std::size_t at) {
+  require(in_flight_ >= state.pulls.size(), "each open pull counts against the limit");
   state.pulls.erase(state.pulls.begin() + static_cast<std::ptrdiff_t>(at));
   --in_flight_;
 }

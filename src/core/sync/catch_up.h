@@ -56,8 +56,8 @@ class CatchUp : Basics {
   /// True once the round has ended, or a later one, and all that the peers have answered is on this node's disk. More cannot
   /// be had while can_complete() is false.
   bool asked(const ChannelLog& log, Round round) const;
-  /// The heads that the last complete round found; null: there was none.
-  const Cursor* complete_heads(const ChannelLog& log) const;
+  /// The heads that the last complete round found. Only while complete() is true.
+  const Cursor& complete_heads(const ChannelLog& log) const;
   /// True while the channel was complete once and every new stroke has been sent to this node since.
   bool up_to_date(const ChannelLog& log) const;
   /// False while too few nodes can be reached for any round to be complete.

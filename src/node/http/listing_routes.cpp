@@ -84,8 +84,8 @@ server::Asked<surveys::Request> read_backup(const server::HttpRequest& request, 
 
 server::HttpResponse status_response(const NodeId& node, const std::optional<StatusReport>& report) {
   if (!report)
-    return server::http_error(
-        504, node + " did not answer within " + std::to_string(surveys::Surveys::kWaitMs / 1000) + " s");
+    return server::http_error(504, node + " has lost its link, or did not answer within " +
+                                       std::to_string(surveys::Surveys::kWaitMs / 1000) + " s");
   if (report->json.empty())
     return server::http_error(504, "the status of " + node + " is too large for the mesh: ask it on its own server");
   server::HttpResponse response;
