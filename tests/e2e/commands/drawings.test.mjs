@@ -103,7 +103,7 @@ describe('export and import', () => {
     const deleted = await tool('delete', third.http, from, '--export', fileOf(from), '--yes');
     assert.equal(deleted.code, 0, deleted.stderr);
     assert.match(deleted.stderr, /wrote 1 stroke and 1 file to/);
-    await writeFile(fileOf('one_stroke'), '{"data":1}\n');
+    await writeFile(fileOf('one_stroke'), '{"format":"inkmesh drawing","version":1}\n{"data":1}\n');
     assert.match((await tool('import', third.http, from, fileOf('one_stroke'))).stderr, /import under another name/);
     const imported = await tool('import', second.http, to, fileOf(from));
     assert.equal(imported.code, 0, imported.stderr);
