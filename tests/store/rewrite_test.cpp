@@ -397,7 +397,7 @@ TEST_F(Rewrite, ASmallDiskGivesItUp) {
     constexpr int cannot_mount = 2;
     const TemporaryFolder disk;
     if (unshare(CLONE_NEWNS) != 0 || mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0 ||
-        mount("tmpfs", disk.path().c_str(), "tmpfs", 0, "size=12m") != 0) {
+        mount("tmpfs", disk.path().c_str(), "tmpfs", 0, "size=12m,nr_inodes=32") != 0) {
       _exit(cannot_mount);
     }
     std::filesystem::copy_file(folder_.file(), disk.file());
@@ -405,7 +405,16 @@ TEST_F(Rewrite, ASmallDiskGivesItUp) {
     const std::uint64_t free_bytes = std::filesystem::space(disk.path()).available;
     std::ofstream(disk.path() + "/other") << std::string(free_bytes - kMiB / 4, 'x');
     const Rewritten opened = open_rewritten(disk);
-    const bool is_given_up = !opened.is_rewritten && opened.rewrite_failure.find("no space") != std::string::npos;
+    const auto names_space = [](const std::string& failure) { return failure.find("no space") != std::string::npos; };
+    bool is_given_up = names_space(opened.rewrite_failure);
+    // With one more free inode each time, every folder and file of the copy fails in turn.
+    std::filesystem::remove(disk.path() + "/other");
+    const auto filler = [&disk](int number) { return disk.path() + "/filler" + std::to_string(number); };
+    int fillers = 0;
+    while (std::ofstream(filler(fillers)))
+      ++fillers;
+    for (std::string failure; is_given_up && !(failure = opened.store->rewrite(go_on)).empty();)
+      is_given_up = names_space(failure) && std::filesystem::remove(filler(--fillers));
     const bool is_whole = opened.store->read(read_of(kKept)).strokes.size() == 1'000;
     _exit(is_given_up && is_whole ? 0 : 1);
   }

@@ -38,8 +38,12 @@ std::string LmdbStore::rewrite(const ContinueRewrite& go_on) {
     if (is_marked_damaged(env_.folder()) || env_.get() == nullptr) throw;
     const auto* const of_lmdb = dynamic_cast<const LmdbError*>(&problem);
     const bool is_full = of_lmdb != nullptr && means_full(of_lmdb->code);
-    failure = is_full ? no_room_for_rewrite(needed_bytes) : problem.what() + std::string(".");
+    failure = is_full ? no_room_for_rewrite(needed_bytes) : problem.what();
   }
+  // The disk can also fill while the folder, a lock file or the new file's name is created.
+  if (failure.find(std::generic_category().message(ENOSPC)) != std::string::npos)
+    failure = no_room_for_rewrite(needed_bytes);
+  if (!failure.empty() && failure.back() != '.') failure += '.';
   {
     const MutexLock lock(write_mutex_);
     env_.hooks().changes = nullptr;
