@@ -113,11 +113,13 @@ std::size_t DocumentPresence::send(Seat& seat, yjs::AwarenessEntries entries) {
 
 void DocumentPresence::ask_if_absent(Seat& seat) {
   // The node may have dropped the entry of a Hocuspocus client unseen.
-  const bool is_absent = seat.sender_.own ? !awareness_.is_present(seat.sender_.own->client, seat.sender_.name)
-                                          : seat.to_.client.dialect == server::Dialect::hocuspocus;
-  if (!is_absent) return;
+  const bool is_hocuspocus = seat.to_.client.dialect == server::Dialect::hocuspocus;
+  const std::optional<yjs::Awareness::Claim>& own = seat.sender_.own;
+  const bool is_absent = own ? !awareness_.is_present(own->client, seat.sender_.name) : is_hocuspocus;
+  const bool may_be_echo = is_hocuspocus && seat.has_returned_ && own && !own->is_proven;
+  if (!is_absent && !may_be_echo) return;
   // Its entry is the first one in the answer. Once it has been told of others, an echo could come before that.
-  if (!seat.sender_.own && !seat.knows_others_) {
+  if (!own && !seat.knows_others_) {
     seat.sender_.is_new = true;
     seat.own_by_ms_ = context_.now_ms + kOwnEntryMs;
   }
@@ -133,7 +135,8 @@ void DocumentPresence::warn(Seat& seat, std::string reason) {
 }
 
 bool DocumentPresence::take(Seat& seat, const server::AwarenessChange& change) {
-  const yjs::Awareness::Changes changes = awareness_.take(seat.sender_, change.entries, context_.now_ms);
+  yjs::Awareness::Changes changes = awareness_.take(seat.sender_, change.entries, context_.now_ms);
+  if (change.entries.empty() && change.left_out == 0) changes.news = awareness_.disclaim(seat.sender_, context_.now_ms);
   context_.dropped.awareness += change.left_out;
   if (changes.is_own_dropped) {
     warn(seat, "the room has reached its limit of " + std::to_string(yjs::kAwarenessEntriesMax) + " states or " +
@@ -153,10 +156,10 @@ bool DocumentPresence::take(Seat& seat, const server::AwarenessChange& change) {
 void DocumentPresence::apply(const Seat& seat, const yjs::Awareness::Changes& changes) {
   context_.dropped.awareness += changes.dropped;
   if (!changes.answer.empty()) clients_.send(seat.to_, told::Awareness{changes.answer});
-  if (changes.has_returned) renew_all();
-  if (changes.news.empty()) return;
+  // The news go first. Otherwise the node that held the entry would answer with it, and each node would take the other for its holder.
   signal(changes.news);
-  plan();
+  if (changes.has_returned) renew_all();
+  if (!changes.news.empty()) plan();
 }
 
 void DocumentPresence::hide(const Seat& seat) {

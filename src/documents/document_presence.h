@@ -35,7 +35,7 @@ class Seat : public FairQueue::Member {
   void on_sync_answer() {
     sender_.is_new = sender_.may_send_old = false;
   }
-  /// True if its entry was known from another connection.
+  /// True if its entries show that it has been here before.
   bool has_returned() const {
     return has_returned_;
   }
@@ -96,7 +96,7 @@ class DocumentPresence {
   void repeat(Seat& seat);
   /// The person may have seen the others before, and so ignores their present clocks: all nodes renew the entries of their people.
   void renew_all();
-  /// Asks the client for its entry, unless that is present, or the client has none.
+  /// Asks the client for its entry, unless that is present and no echo from its queue, or the client has none.
   void ask_if_absent(Seat& seat);
   /// The same if take() has returned false since the last call.
   void ask_if_doubtful(Seat& seat);

@@ -98,6 +98,7 @@ void Person::take(const server::CloseDocument& /*close*/) {
   disown_uploads();
   if (may_send_old_) may_mix_providers_ = true;
   has_closed_ = true;
+  counted_.reset();
   // The provider is gone with its counter, unless this is an old message from the queue.
   if (was_in_step_) receipts_.restart(0);
   if (state_ == State::outside || is_greeted_) return exit(false);
@@ -149,9 +150,10 @@ void Person::take(server::SyncRequest&& request) {
   // Of several without an answer between them, any one may have set the client's counter, and tell what it has now.
   const auto vector = std::make_shared<const yjs::StateVector>(std::move(request.vector));
   const bool is_one_of_several = is_repeated && vector_ != nullptr;
+  const bool is_old = !was_in_step_ && counted_ && yjs::clock_of(*vector, counted_->client) <= counted_->clock;
   if (is_one_of_several && may_send_old_ && uncounted_->size() < kUnitedClientsMax) {
     uncounted_ = std::make_shared<const yjs::StateVector>(yjs::united(*uncounted_, *vector));
-  } else if (is_hocuspocus()) {
+  } else if (is_hocuspocus() && !is_old) {
     uncounted_ = vector;
   }
   vector_ = is_one_of_several ? std::make_shared<const yjs::StateVector>(yjs::common_part(*vector_, *vector)) : vector;
@@ -163,7 +165,7 @@ void Person::take(server::SyncRequest&& request) {
     unstored_ = {};
     is_warned_ = false;
     if (state_ != State::outside) exchange();
-    if (!may_send_old_ || is_successor) receipts_.restart(1);
+    if ((!may_send_old_ && !is_old) || is_successor) receipts_.restart(1);
   }
   download_.request(vector_, !is_request() && (state_ == State::outside || state_ == State::exchanging));
   count_memory();
@@ -171,12 +173,14 @@ void Person::take(server::SyncRequest&& request) {
 }
 
 /// False for an edit that the client has made before its last step 1, and that it sends only now because it had no connection.
-bool Person::is_counted(const yjs::Outline& edit) const {
+bool Person::count_edit(const yjs::Outline& edit) {
   if (!is_hocuspocus() || !has_requested_) return false;
   const auto is_older = [this](const yjs::ClockRange& range) {
     return range.first.clock < yjs::clock_of(*uncounted_, range.first.client);
   };
-  return uncounted_ == nullptr || std::none_of(edit.inserted.begin(), edit.inserted.end(), is_older);
+  if (uncounted_ != nullptr && std::any_of(edit.inserted.begin(), edit.inserted.end(), is_older)) return false;
+  if (!edit.inserted.empty()) counted_ = edit.inserted.front().first;
+  return true;
 }
 
 /// True if it had nothing at its step 1, and has not answered since.
@@ -199,7 +203,7 @@ bool Person::completes(const yjs::Outline& step2) const {
 void Person::take(const server::EditRequest& edit) {
   const yjs::Outline& outline = edit.update->outline;
   Receipts::Pending pending;
-  if (!edit.is_step2 && is_counted(outline)) pending.answers = 1;
+  if (!edit.is_step2 && count_edit(outline)) pending.answers = 1;
   const bool is_stored = state_ != State::outside && upload(edit, pending);
   if (state_ != State::in_step && std::exchange(pending.answers, 0) != 0) receipts_.withhold_one();
   if (!is_stored) return;
@@ -272,7 +276,7 @@ Echo Person::echo_of_step2(const yjs::Outline& update) const {
 
 void Person::take(const server::DroppedEdit& edit) {
   const auto* const outline = std::get_if<yjs::Outline>(&edit.update);
-  if (!edit.is_step2 && is_counted(outline == nullptr ? yjs::Outline() : *outline)) receipts_.withhold_one();
+  if (!edit.is_step2 && count_edit(outline == nullptr ? yjs::Outline() : *outline)) receipts_.withhold_one();
   if (state_ == State::outside) return;
   if (outline == nullptr) {
     const auto& rejection = std::get<server::Rejection>(edit.update);
@@ -344,10 +348,11 @@ void Person::update_presence() {
 }
 
 /// Once the client has answered. Its entry may have been dropped while it was outside, or ended by an old message from its queue. And it
-/// may have been here before, unless it has nothing of a document that has something.
+/// may have been here before, unless it has nothing of a document that has something. Even then, a provider that has replaced another one
+/// may have heard what was sent to that one.
 void Person::meet_others() {
   if (is_present_) document_->presence().ask_if_absent(seat_);
-  const bool is_newcomer = is_blank() && !document_->content().empty() && !seat_.has_returned();
+  const bool is_newcomer = is_blank() && !document_->content().empty() && !seat_.has_returned() && !may_mix_providers_;
   if (!std::exchange(has_met_, true) && !is_newcomer) document_->presence().renew_all();
 }
 

@@ -22,6 +22,7 @@
 
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "documents/document.h"
@@ -114,7 +115,7 @@ class Person final : public Participant {
   void exchange();
   void exit(bool may_return);
   void disown_uploads();
-  bool is_counted(const yjs::Outline& edit) const;
+  bool count_edit(const yjs::Outline& edit);
   bool is_blank() const;
   bool completes(const yjs::Outline& step2) const;
   void on_step2(const yjs::Outline& update);
@@ -146,6 +147,8 @@ class Person final : public Participant {
   std::shared_ptr<const yjs::StateVector> vector_;
   /// What it had at most when it set its counter. Null in `in_step`.
   std::shared_ptr<const yjs::StateVector> uncounted_;
+  /// The last insertion that it has counted since a Close. A step 1 that lacks it is from the queue, and has not reset the counter.
+  std::optional<yjs::Id> counted_;
   UnstoredEdits unstored_;
   bool has_requested_ = false;  ///< it has ever sent step 1
   bool may_send_old_ = true;    ///< it has not answered the node yet, so messages from its queue may follow

@@ -131,7 +131,7 @@ Awareness::Changes Awareness::take(Sender& sender, const AwarenessEntries& entri
       // The entry of a replaced provider may have come from the queue after that provider's Close.
       if (claimed != entry.client && is_present(claimed, sender.name))
         changes.news.push_back(end(*entries_.find(claimed), now_ms));
-      if (!sender.has_sent_own) changes.has_returned = entries_.count(entry.client) != 0;
+      if (!sender.has_sent_own || claimed != entry.client) changes.has_returned = entries_.count(entry.client) != 0;
       const std::size_t dropped_before = changes.dropped;
       take_own(sender, entry, now_ms, changes);
       changes.is_own_dropped = changes.dropped != dropped_before;
@@ -153,6 +153,13 @@ void Awareness::overhear(Sender& sender, const AwarenessEntries& entries) const 
   end_message(sender, entries);
 }
 
+AwarenessEntries Awareness::disclaim(const Sender& sender, std::uint64_t now_ms) {
+  if (!sender.own || sender.own->is_proven || !is_present(sender.own->client, sender.name)) return {};
+  Entry& entry = *entries_.find(sender.own->client);
+  entry.second.person.clear();
+  return {end(entry, now_ms)};
+}
+
 /// Updates the person's claim. True: the entry is its own.
 bool Awareness::identify(Sender& sender, const AwarenessEntry& entry) const {
   if (sender.own && sender.own->client == entry.client) {
@@ -168,7 +175,9 @@ bool Awareness::identify(Sender& sender, const AwarenessEntry& entry) const {
   const bool appears = !is_known || (found->second.state.empty() && entry.clock > found->second.clock);
   const bool corrects =
       appears && sender.own && !sender.own->is_proven && !sender.may_send_old && contested(sender) != nullptr;
-  const bool is_own = sender.own ? (sender.is_new && !is_known) || corrects : sender.is_new || appears;
+  // A provider whose token is late has brought its entry before its step 1.
+  const bool is_source = !is_known || found->second.person == sender.name;
+  const bool is_own = sender.own ? (sender.is_new && is_source) || corrects : sender.is_new || appears;
   if (is_own) sender.own = Claim{entry.client, entry.clock};
   return is_own;
 }
@@ -215,6 +224,7 @@ void Awareness::take_own(Sender& sender, const AwarenessEntry& entry, std::uint6
 void Awareness::take_other(const Sender& sender, const AwarenessEntry& entry, std::uint64_t now_ms, Changes& changes) {
   if (sender.may_send_old && !entry.state.empty()) return;
   const auto found = entries_.find(entry.client);
+  if (sender.may_send_old && found != entries_.end() && entry.clock == found->second.clock) changes.has_returned = true;
   if (found == entries_.end() ? entry.state.empty() : entry.clock <= found->second.clock) return;
   const bool has_owner = found != entries_.end() && !found->second.state.empty();
   accept(has_owner ? std::string(found->second.person) : sender.name, entry, now_ms, changes);

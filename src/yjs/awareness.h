@@ -66,7 +66,7 @@ class Awareness {
     AwarenessEntries news;      ///< for the other nodes. People here get them from newer()
     AwarenessEntries answer;    ///< for the person: with this, its client counts on from the renewed clock
     std::size_t dropped = 0;    ///< entries beyond a limit
-    bool has_returned = false;  ///< the person's first own entry was known from another connection
+    bool has_returned = false;  ///< the person was here before: it claims a known entry, or its queue ends one
     bool may_be_old =
         false;  ///< its own entry has another state without a higher clock, so either state may be the latest
     bool is_own_dropped = false;  ///< its own entry is among the `dropped`
@@ -97,6 +97,9 @@ class Awareness {
   Changes take(Sender& sender, const AwarenessEntries& entries, std::uint64_t now_ms);
   /// For a person whom others may not see: only learns from the entries which one is its own.
   void overhear(Sender& sender, const AwarenessEntries& entries) const;
+  /// The person's client has no state at all, so an entry that it holds without proof was an echo. Returns that entry's end. Nobody holds
+  /// it then, so all who claim it get a Question, and an owner brings it back.
+  AwarenessEntries disclaim(const Sender& sender, std::uint64_t now_ms);
   /// Renews the person's own entry, if it is present.
   Changes renew(Sender& sender, std::uint64_t now_ms);
 

@@ -53,6 +53,18 @@ class ClaimsTest : public DocumentsTest, public ::testing::WithParamInterface<st
     rest();
     return provider;
   }
+  /// Bob has nothing of the document, but got the entry of Ann on a closing socket, and has kept her clock. His queue comes next.
+  Provider& connect_after_hearing_of(Provider& ann) {
+    edit(ann.node, ann.conn, letter(1, 0, 'a'), kName);
+    join(second_node(), kCem);
+    rest();
+    Provider& bob = providers_.emplace_back(Provider{second_node(), kBob, kBobsId});
+    bob.entries[ann.id] = {ann.id, ann.entries[ann.id].clock, ""};
+    open(bob.node, kBob, kName);
+    sync(bob.node, kBob, {}, kName);
+    set_state(bob, cursor_at(1));
+    return bob;
+  }
   void set_state(Provider& provider, const std::string& state) {
     yjs::AwarenessEntry& own = provider.entries[provider.id];
     own = {provider.id, own.clock + 1, state};
@@ -210,6 +222,80 @@ TEST_P(ClaimsTest, AClientThatBeganWithAnEchoOwnsTheStateThatItSetsLater) {
   EXPECT_THAT(cursors(bob.node, kBob, kName), ::testing::IsEmpty());
   rest();
   EXPECT_EQ(ann.state_of(kBobsId), cursor_at(1));
+}
+
+// Seed 404.
+TEST_P(ClaimsTest, AClientThatBeganWithAnEchoDoesNotKeepAPersonWhoIsGone) {
+  Provider& cem = arrive(two_, kCem, kCemsId);
+  Provider& ann = arrive(one_, kAnn, kAnnsId);
+  ann.reads = false;
+  Provider& bob = connect(second_node(), kBob, kBobsId, ann.entries[kAnnsId]);
+  bob.entries[kCemsId] = {kCemsId, cem.entries[kCemsId].clock + 1, ""};  // he sees nobody yet when he is asked
+  rest();
+  close(ann);
+  rest();
+  EXPECT_EQ(bob.state_of(kAnnsId), "");
+  EXPECT_EQ(cem.state_of(kAnnsId), "");
+}
+
+TEST_P(ClaimsTest, AnEmptyAnswerFromTheQueueDoesNotHideAnOwner) {
+  Provider& cem = arrive(two_, kCem, kCemsId);
+  connect(second_node(), kAnn, kAnnsId, {kAnnsId, 1, cursor_at(1)});
+  show(second_node(), kAnn, {}, kName);
+  rest();
+  EXPECT_EQ(cem.state_of(kAnnsId), cursor_at(1));
+}
+
+// Seeds 5583 and 6843 have the signs of both this test and the next one.
+TEST_P(ClaimsTest, ABlankProviderThatHasReplacedAnotherSeesThoseItHasHeardOf) {
+  Provider& bob = connect_after_hearing_of(arrive(one_, kAnn, kAnnsId));
+  ask(bob.node, server::CloseDocument{of<server::OfDocument>(kBob, kName), false});
+  open(bob.node, kBob, kName);
+  reply(bob.node, kBob, kNothing, kName);
+  rest();
+  EXPECT_EQ(bob.state_of(kAnnsId), cursor_at(0));
+}
+
+TEST_P(ClaimsTest, ABlankProviderWhoseQueueEndsAnEntrySeesItAgain) {
+  Provider& bob = connect_after_hearing_of(arrive(one_, kAnn, kAnnsId));
+  show(bob.node, kBob, {bob.entries[kAnnsId]}, kName);
+  reply(bob.node, kBob, kNothing, kName);
+  rest();
+  EXPECT_EQ(bob.state_of(kAnnsId), cursor_at(0));
+}
+
+// Seed 8349.
+TEST_P(ClaimsTest, ASuccessorOwnsTheEntryThatItSentBeforeItsLateToken) {
+  Provider& ann = arrive(one_, kAnn, 6);
+  ask(one_, server::CloseDocument{of<server::OfDocument>(kAnn, kName), false});
+  ann.id = kAnnsId;
+  ann.entries = {{kAnnsId, {kAnnsId, 1, cursor_at(1)}}};
+  open(one_, kAnn, kName);
+  reply(one_, kAnn, kNothing, kName);
+  rest();
+  Provider& bob = connect(second_node(), kBob, kBobsId, {kBobsId, 1, cursor_at(0)});
+  bob.entries[kAnnsId] = {kAnnsId, 1, ""};
+  rest();
+  sync(one_, kAnn, {}, kName);
+  show(one_, kAnn, {ann.entries[kAnnsId]}, kName);
+  reply(one_, kAnn, kNothing, kName);
+  rest();
+  EXPECT_EQ(bob.state_of(kAnnsId), cursor_at(1));
+}
+
+// Seed 2492. Until Ann sends a state, the node cannot tell her from Bob, who must get her old one.
+TEST_P(ClaimsTest, AnOwnerThatConnectedWithoutAStateCanReplaceTheOldOneThatItGets) {
+  Provider& dead = arrive(one_, kAnn, kAnnsId);
+  dead.reads = false;
+  Provider& bob = connect(second_node(), kBob, kBobsId, {kBobsId, 0, ""});
+  Provider& ann = connect(second_node(), kAnnAgain, kAnnsId, {kAnnsId, 0, ""});
+  rest();
+  ASSERT_EQ(bob.state_of(kAnnsId), cursor_at(0));
+  ASSERT_EQ(ann.state_of(kAnnsId), cursor_at(0));
+  set_state(ann, cursor_at(1));
+  rest();
+  EXPECT_EQ(ann.state_of(kAnnsId), cursor_at(1));
+  EXPECT_EQ(bob.state_of(kAnnsId), cursor_at(1));
 }
 
 TEST_P(ClaimsTest, TwoLiveProvidersOfOneClientStopTakingTheEntryFromEachOther) {

@@ -174,6 +174,30 @@ TEST_F(PersonTest, AnOldStep1NeitherHidesContentNorCountsQueuedEdits) {
   EXPECT_THAT(saved(), ElementsAre(true));
 }
 
+// Seed 9607 of the editors' random test.
+TEST_F(PersonTest, AStep1ThatLacksACountedEditKeepsTheCountAfterARefusal) {
+  open(one_, kAnn, kName);
+  ann_syncs();
+  edit(one_, kAnn, letter(1, 0, 'a'), kName);
+  deny();
+  drop(one_, kAnn, letter(1, 1, 'b'), false, kName);
+  open(one_, kAnn, kName);
+  ann_syncs();
+  ann_syncs();
+  reply(one_, kAnn, text(1, 2), kName);
+  EXPECT_THAT(saved(), ElementsAre(true, true, true));
+}
+
+TEST_F(PersonTest, AStep1ThatHasTheCountedEditsResetsTheCountAfterARefusal) {
+  deny();
+  ann_syncs();
+  drop(one_, kAnn, letter(1, 0, 'a'), false, kName);
+  open(one_, kAnn, kName);
+  ann_syncs({{1, 1}});
+  reply(one_, kAnn, letter(1, 0, 'a'), kName);
+  EXPECT_THAT(saved(), ElementsAre(true));
+}
+
 TEST_F(PersonTest, AnOldStep2ForAnotherNodeSavesNothing) {
   open(one_, kAnn, kName);
   ann_syncs({{1, 2}});

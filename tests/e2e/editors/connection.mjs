@@ -2,7 +2,9 @@
 import { readFileSync } from 'node:fs';
 import * as decoding from 'lib0/decoding';
 import WebSocket from 'ws';
+import * as Y from 'yjs';
 import { resetSocket } from '../support/reset.mjs';
+import { isRefusable } from './editor.mjs';
 import { LIMITS } from './nodes.mjs';
 
 const TYPES = { 1: 'awareness', 3: 'query', 5: 'stateless', 7: 'close' };
@@ -48,6 +50,10 @@ export class Exchange {
   countsTooMany = false;
   /** The provider has sent awareness while it had a state. */
   hasShownState = false;
+  /** The provider had no state at its first step 1. @type {boolean | null} */
+  beganHidden = null;
+  /** The provider has sent an insertion that it has counted. A queued step 1 lacks it, and so shows its age. */
+  hasCountedInsertion = false;
   /** A tokenless step 1 was followed by awareness, as from a provider of release 2 that has no token. */
   looksTokenless = false;
   #hasEarlyStep1 = false;
@@ -63,7 +69,9 @@ export class Exchange {
 
   noteQueued(type) {
     this.hasQueuedEnd ||= type === 'close' || type === 'step2';
-    if (type !== 'step1' || !this.hasQueuedEnd) return;
+    // The refusal of a token may still be on its way.
+    const looksNew = this.hasQueuedEnd || ([...this.tokens].some(isRefusable) && !this.hasCountedInsertion);
+    if (type !== 'step1' || !looksNew) return;
     this.hasQueuedRestart = true;
     this.countsTooMany ||= this.editsOpen;
   }
@@ -154,7 +162,10 @@ export class Connection extends WebSocket {
       if (this.#isFirstMessage) exchange.noteQueued(type);
       const looksCounted = type === 'update' && (exchange.hasQueuedRestart || !this.editorOf(name)?.hasAnnounced(message.detail));
       if (looksCounted) exchange.uncountedSince = this.app.run.now();
+    } else if (type === 'update' && exchange.syncOpen) {
+      exchange.hasCountedInsertion ||= Y.parseUpdateMeta(message.detail).from.size > 0;
     }
+    if (type === 'close') exchange.hasCountedInsertion = false;
     this.oversize ||= bytes > LIMITS.messageBytes;
     this.#log('>', message);
     exchange.noteSent(type);
@@ -171,7 +182,7 @@ export class Connection extends WebSocket {
       this.exchange(message.name).noteReceived(message.type);
       super.emit(event, ...values);
       this.editorOf(message.name)?.noteReceived(this);
-      this.editorOf(message.name)?.hideAgain(this);
+      this.editorOf(message.name)?.restoreState(this);
     } catch (error) {
       this.app.run.fail('message', `${this.label} cannot handle a message: ${error.stack}`);
     }

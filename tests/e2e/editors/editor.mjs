@@ -104,9 +104,11 @@ export class Editor {
   }
 
   /** A provider without a state cannot tell a node its client id, so it takes its state from an earlier connection for the present one. */
-  hideAgain(connection) {
-    const wasUnknown = !connection.exchange(this.wireName).hasShownState;
-    if (wasUnknown && this.state === null && this.awareness.getLocalState() !== null) this.moveCursor(true);
+  restoreState(connection) {
+    const { hasShownState, beganHidden } = connection.exchange(this.wireName);
+    const taken = this.awareness.getLocalState();
+    const wasUnknown = (!hasShownState && this.state === null) || (beganHidden && taken?.cursor < connection.began);
+    if (wasUnknown && !isDeepStrictEqual(taken, this.state)) this.moveCursor(this.state === null);
   }
 
   noteLeftovers() {
@@ -114,6 +116,7 @@ export class Editor {
   }
 
   noteSent(type, connection) {
+    if (type === 'step1') connection.exchange(this.wireName).beganHidden ??= this.state === null;
     if (type === 'awareness' && this.state !== null) connection.exchange(this.wireName).hasShownState = true;
     if (type === 'step2' || (type === 'step1' && this.copy.edits.length === 0)) this.sentAllOn = connection;
   }
