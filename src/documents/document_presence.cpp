@@ -245,6 +245,8 @@ void DocumentPresence::take_signal(const Signal& one) {
   if (const auto text = stateless_in(one.data)) return tell_stateless(*text);
   const auto entry = yjs::from_signal(one.data);
   if (!entry) return;
+  // The owner has missed a renewal at its previous node, and has reached the same clock by itself.
+  if (awareness_.contradicts(*entry)) signal(kAskKey, kAskForRenewal);
   // The other node's person is there, or it would not have sent the entry. That node passes the end on, and the person raises its clock.
   if (const auto end = awareness_.take_signal(one.client, *entry, context_.now_ms)) signal({*end});
 }

@@ -299,6 +299,12 @@ std::optional<AwarenessEntry> Awareness::take_signal(std::string_view node, cons
   return std::nullopt;
 }
 
+bool Awareness::contradicts(const AwarenessEntry& entry) const {
+  const auto found = entries_.find(entry.client);
+  if (found == entries_.end() || entry.state.empty() || found->second.state.empty()) return false;
+  return entry.clock == found->second.clock && entry.state != found->second.state;
+}
+
 bool Awareness::is_present(YjsClient client, std::string_view person) const {
   const auto found = entries_.find(client);
   return found != entries_.end() && !found->second.state.empty() && found->second.person == person;

@@ -117,6 +117,8 @@ class Awareness {
   /// signal because of that end.
   std::optional<AwarenessEntry> take_signal(std::string_view node, const AwarenessEntry& entry, std::uint64_t now_ms);
 
+  /// True if the entry's clock is known with another state. Clients that have seen that state ignore the entry.
+  bool contradicts(const AwarenessEntry& entry) const;
   /// True if the client's entry has not ended, and is that of this person.
   bool is_present(YjsClient client, std::string_view person) const;
   /// The number of entries that have not ended.

@@ -264,6 +264,21 @@ TEST_P(ClaimsTest, ABlankProviderWhoseQueueEndsAnEntrySeesItAgain) {
   EXPECT_EQ(bob.state_of(kAnnsId), cursor_at(0));
 }
 
+// Seed 478.
+TEST_P(ClaimsTest, AStateIsSeenAlthoughAnotherNodeHasUsedItsClock) {
+  Provider& cem = arrive(one_, kCem, kCemsId);
+  Provider& ann = arrive(two_, kAnn, kAnnsId);
+  const yjs::AwarenessEntry missed{kAnnsId, ann.entries[kAnnsId].clock + 1, cursor_at(0)};
+  const Signal renewal{"yjs-third", yjs::signal_key(missed), yjs::signal_data(missed)};
+  one_.documents.take(
+      DeliverSignals{std::make_shared<const std::vector<ConnId>>(1, one_.subscriber), channel_, {renewal}, 1}, now_ms_);
+  rest();
+  ASSERT_EQ(cem.entries[kAnnsId], missed);
+  set_state(ann, cursor_at(1));
+  rest();
+  EXPECT_EQ(cem.state_of(kAnnsId), cursor_at(1));
+}
+
 // Seed 8349.
 TEST_P(ClaimsTest, ASuccessorOwnsTheEntryThatItSentBeforeItsLateToken) {
   Provider& ann = arrive(one_, kAnn, 6);
