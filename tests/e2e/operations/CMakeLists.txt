@@ -1,4 +1,5 @@
 e2e_test(monitoring)
+e2e_test(peer_status)
 e2e_test(openapi)
 e2e_test(http_rules)
 e2e_test(operator_reload)
