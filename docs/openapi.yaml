@@ -605,7 +605,7 @@ paths:
           schema: {type: array, minItems: 1, items: {type: string}}
       responses:
         "200":
-          description: The node's status.
+          description: The node's status, once the decision is on its disk. If that takes 8 s, the answer is a 503, and you should send the request again.
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Status"}

@@ -168,6 +168,7 @@ void Loop::turn() {
   if (now_.monotonic_ms >= parts_.core.next_wakeup()) step(Tick{});
   parts_.core.end_turn(now_, effects_);
   apply_effects(effects_, frames_, *this);
+  release_responses();
   // After the effects, which may have the last of the revocations that this node has missed.
   if (const bool knows = parts_.core.knows_revocations(); knows != parts_.revocations.is_complete())
     parts_.revocations.mark_complete(knows);
@@ -413,9 +414,10 @@ void Loop::note_list() {
 void Loop::serve(server::HttpRequest&& request) {
   const ConnId conn = request.conn;
   HttpAction action = route(std::move(request));
-  if (const auto* kind = std::get_if<Report>(&action);
-      kind != nullptr && *kind == Report::status && relay_status(request))
-    return;
+  if (const auto* kind = std::get_if<Report>(&action)) {
+    if (*kind == Report::status && relay_status(request)) return;
+    if (*kind == Report::give_up) return give_up(conn, request.target);
+  }
   if (auto* survey = std::get_if<surveys::Request>(&action)) {
     if (!surveys_.begin(conn, std::move(*survey), now_.monotonic_ms)) parts_.server.answer(conn, too_many_listings());
     return;
@@ -442,11 +444,6 @@ void Loop::serve(server::HttpRequest&& request) {
 
 server::HttpResponse Loop::report(Report kind, std::string_view target) {
   if (kind == Report::ready) return readiness(parts_.core.status());
-  if (kind == Report::give_up) {
-    auto asked = read_give_up(target, parts_.core.status());
-    if (auto* refusal = std::get_if<server::HttpResponse>(&asked)) return std::move(*refusal);
-    step(std::get<GiveUpNodes>(std::move(asked)));
-  }
   if (kind == Report::begin_verify) parts_.store_threads.verify();
   server::HttpResponse response;
   if (kind == Report::verify || kind == Report::begin_verify) {
@@ -461,6 +458,20 @@ server::HttpResponse Loop::report(Report kind, std::string_view target) {
     response.body = status_json(parts_.config, snapshot(), server::parameter_of(target, "channel"));
   }
   return response;
+}
+
+void Loop::give_up(ConnId conn, std::string_view target) {
+  auto asked = read_give_up(target, parts_.core.status());
+  if (auto* refusal = std::get_if<server::HttpResponse>(&asked)) return parts_.server.answer(conn, std::move(*refusal));
+  step(std::get<GiveUpNodes>(std::move(asked)));
+  held_.hold(conn, report(Report::status, target), now_.monotonic_ms);
+}
+
+/// The store does not wake the loop after a MetaEntry, but the core's next tick does.
+void Loop::release_responses() {
+  if (held_.empty()) return;
+  for (auto& [conn, response] : held_.release(parts_.store_threads.stats().meta, now_.monotonic_ms))
+    parts_.server.answer(conn, std::move(response));
 }
 
 /// False: the request is for this node's own status.

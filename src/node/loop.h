@@ -21,6 +21,7 @@
 #include "node/effects.h"
 #include "node/http/document_transfers.h"
 #include "node/http/file_transfers.h"
+#include "node/http/held_responses.h"
 #include "node/http/http_routes.h"
 #include "node/inbox.h"
 #include "node/rewriter.h"
@@ -121,6 +122,8 @@ class Loop : private EffectSink {
   void note_list();
   void serve(server::HttpRequest&& request);
   server::HttpResponse report(Report kind, std::string_view target);
+  void give_up(ConnId conn, std::string_view target);
+  void release_responses();
   bool relay_status(const server::HttpRequest& request);
   void advance_surveys();
   void drain_when_stored();
@@ -152,6 +155,7 @@ class Loop : private EffectSink {
   Batch<Event> answers_;                  ///< of the store
   Batch<Mail> mail_;                      ///< from clients
   FileTransfers files_;
+  HeldResponses held_;
   RevocationCalls revocation_calls_;
   Documents documents_;
   DocumentTransfers document_transfers_;

@@ -80,6 +80,10 @@ void StoreThreads::submit(Repair&& repair) {
 }
 
 void StoreThreads::submit(MetaEntry&& entry) {
+  {
+    const MutexLock lock(stats_mutex_);
+    ++stats_.meta.submitted;
+  }
   enqueue(Write{std::move(entry), 0, 0});
 }
 
@@ -226,6 +230,7 @@ void StoreThreads::commit(std::vector<Write>& group) {
       auto& entry = std::get<MetaEntry>(write.request);
       unwritten_meta_[entry.name] = std::move(entry.value);
     }
+    meta_taken_ += group.size();
     write_meta();
   } else {
     commit_appends(group);
@@ -239,7 +244,10 @@ WriteOutcome StoreThreads::write_meta() {
   for (const auto& [name, value] : unwritten_meta_)
     entries.push_back({name, value});
   WriteOutcome outcome = timed(0, [&] { return store_.put_meta(entries); });
-  if (outcome.result == WriteResult::ok) unwritten_meta_.clear();
+  if (outcome.result != WriteResult::ok) return outcome;
+  unwritten_meta_.clear();
+  const MutexLock lock(stats_mutex_);
+  stats_.meta.flushed = meta_taken_;
   return outcome;
 }
 

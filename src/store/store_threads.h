@@ -25,7 +25,14 @@
 
 namespace inkmesh::store {
 
+/// MetaEntries since the start of the process. They are flushed in the order in which they were submitted.
+struct MetaCounts {
+  std::uint64_t submitted = 0;
+  std::uint64_t flushed = 0;
+};
+
 struct StoreThreadStats {
+  MetaCounts meta;
   std::uint64_t commits = 0;
   std::uint64_t strokes = 0;
   std::uint64_t commit_us_total = 0;
@@ -142,6 +149,7 @@ class StoreThreads {
   // The writer's thread only.
   /// The latest value of each MetaEntry for which the store has had no room. No later append is stored before them.
   std::map<std::string, std::string> unwritten_meta_;
+  std::uint64_t meta_taken_ = 0;    ///< MetaEntries that have left writes_
   std::optional<Failure> failure_;  ///< appends up to its generation fail
   std::string fatal_error_;         ///< not empty: the writer ends
   StoreFill fill_;                  ///< what was last reported

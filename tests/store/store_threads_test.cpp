@@ -198,6 +198,8 @@ TEST(StoreThreads, AMetaEntryWaitsForRoomAndNoAppendOvertakesIt) {
     threads.submit(numbered(ticket, 1, ticket));
     EXPECT_EQ(answers.next<AppendFailed>().ticket, ticket);
   }
+  EXPECT_EQ(threads.stats().meta.submitted, 2U);
+  EXPECT_EQ(threads.stats().meta.flushed, 0U);
   store.is_full = false;
   for (const auto end = Clock::now() + kPatience; store.meta().empty() && Clock::now() < end;)
     std::this_thread::sleep_for(std::chrono::milliseconds(10));
@@ -205,6 +207,7 @@ TEST(StoreThreads, AMetaEntryWaitsForRoomAndNoAppendOvertakesIt) {
   threads.submit(numbered(3, 1, 3));
   EXPECT_EQ(answers.next<Committed>().ticket, 3U);
   EXPECT_EQ(store.position(), 1U);
+  EXPECT_EQ(threads.stats().meta.flushed, 2U);
 }
 
 TEST(StoreThreads, ASpareCopyWaitsForOtherWritesAndIsStoredWithoutThem) {

@@ -17,7 +17,7 @@
 namespace inkmesh::cli {
 namespace {
 
-constexpr std::chrono::milliseconds kGiveUpTimeout{10'000};
+constexpr std::chrono::milliseconds kGiveUpTimeout{15'000};
 
 /// The nodes of `named` that are not given up yet. Throws std::runtime_error unless these are all that the change lacks: the
 /// estimate is for all of them together.
@@ -40,6 +40,22 @@ std::vector<NodeId> still_missing(const NodeStatus& status, const std::vector<No
   return missing;
 }
 
+/// Explains what may be lost, and asks unless `yes` is set. Throws if the operator does not agree.
+void confirm_loss(const NodeStatus& status, const std::vector<NodeId>& missing, bool yes) {
+  const std::uint64_t percent = status.object("list_change").number("at_risk_percent").value_or(0);
+  std::cout << "Without " << joined(missing)
+            << ", this may be missing, and the drawings will still be called complete:\n";
+  if (percent != 0)
+    std::cout << "- about " << percent << " % of all drawings and documents, which have no other home\n";
+  std::cout << "- in any drawing, strokes whose other copies were on a node that was down or has lost its disk\n"
+            << "- deletions and revocations that no other node has stored: repeat recent ones\n"
+            << "If a disk turns up, add its node to the cluster file again: its strokes return." << std::endl;
+  if (!yes) {
+    require_terminal();
+    if (!agreed("Give up " + joined(missing) + "?")) throw std::runtime_error("nothing was given up");
+  }
+}
+
 }  // namespace
 
 int run_give_up(const GiveUpArguments& arguments) {
@@ -49,29 +65,19 @@ int run_give_up(const GiveUpArguments& arguments) {
   }
   const NodeStatus status = ask_one_node(url, arguments.token);
   const std::vector<NodeId> missing = still_missing(status, arguments.nodes);
-  if (missing.empty()) {
-    std::cout << "Given up before: " << joined(arguments.nodes) << ".\n";
-    return kOk;
-  }
-  const std::uint64_t percent = status.object("list_change").number("at_risk_percent").value_or(0);
-  std::cout << "Without " << joined(missing)
-            << ", this may be missing, and the drawings will still be called complete:\n";
-  if (percent != 0)
-    std::cout << "- about " << percent << " % of all drawings and documents, which have no other home\n";
-  std::cout << "- in any drawing, strokes whose other copies were on a node that was down or has lost its disk\n"
-            << "- deletions and revocations that no other node has stored: repeat recent ones\n"
-            << "If a disk turns up, add its node to the cluster file again: its strokes return." << std::endl;
-  if (!arguments.yes) {
-    require_terminal();
-    if (!agreed("Give up " + joined(missing) + "?")) throw std::runtime_error("nothing was given up");
-  }
+  if (!missing.empty()) confirm_loss(status, missing, arguments.yes);
+  // Also for nodes that were given up before, because only this request tells that the decision is on the disk.
   std::string target = "/give-up?nodes=";
-  for (const NodeId& node : missing)
-    target += node + (&node == &missing.back() ? "" : ",");
+  for (const NodeId& node : arguments.nodes)
+    target += node + (&node == &arguments.nodes.back() ? "" : ",");
   const HttpAnswer answer = http_post(url, target, "application/json", {}, kGiveUpTimeout, arguments.token);
   if (answer.status != 200) {
     throw std::runtime_error(refusal_of(answer, arguments.url, "give up nodes",
                                         "this token may not give up nodes: it needs the right admin on *"));
+  }
+  if (missing.empty()) {
+    std::cout << "Given up before: " << joined(arguments.nodes) << ".\n";
+    return kOk;
   }
   std::cout << "Given up: " << joined(missing)
             << ". The change continues: inkmesh status URL --wait 3600 waits for its end.\n";
