@@ -67,8 +67,9 @@ void copy_store(const LmdbSettings& settings, std::uint64_t file_bytes, Report& 
     report.is_complete = true;
     _exit(0);
   } catch (const std::exception& error) {
+    const auto* of_store = dynamic_cast<const StoreError*>(&error);
+    report.no_room = of_store != nullptr && means_full(of_store->code);
     const auto* lmdb = dynamic_cast<const LmdbError*>(&error);
-    report.no_room = lmdb != nullptr && means_full(lmdb->code);
     const bool is_errno = lmdb != nullptr && lmdb->code > 0;
     const std::string text = error.what() + std::string(is_errno ? ". Check the disk." : "");
     std::strncpy(report.failure.data(), text.c_str(), report.failure.size() - 1);

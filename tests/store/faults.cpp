@@ -1,6 +1,7 @@
 #include "faults.h"
 
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -17,6 +18,7 @@ Faults faults;
 FaultsEnd::~FaultsEnd() {
   faults.fdatasync_errno = 0;
   faults.fallocate_errno = 0;
+  faults.mkdir_errno = 0;
   faults.write_errno = 0;
   faults.direct_write_errno = 0;
   faults.write_short = false;
@@ -57,6 +59,10 @@ int fdatasync(int fd) {
 
 int fallocate(int fd, int mode, off_t offset, off_t length) {
   return fails(faults.fallocate_errno) ? -1 : static_cast<int>(syscall(SYS_fallocate, fd, mode, offset, length));
+}
+
+int mkdir(const char* path, mode_t mode) noexcept {
+  return fails(faults.mkdir_errno) ? -1 : mkdirat(AT_FDCWD, path, mode);
 }
 
 ssize_t pwrite(int fd, const void* bytes, size_t count, off_t offset) {

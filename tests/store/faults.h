@@ -1,4 +1,4 @@
-// Faults of the disk. This program replaces fdatasync, fallocate, pwrite and writev of the C library, for LMDB too.
+// Faults of the disk. This program replaces fdatasync, fallocate, mkdir, pwrite and writev of the C library, for LMDB too.
 #pragma once
 
 #include <atomic>
@@ -8,6 +8,7 @@ namespace inkmesh::store {
 struct Faults {
   std::atomic<int> fdatasync_errno{0};  ///< every call fails with it; 0: none
   std::atomic<int> fallocate_errno{0};
+  std::atomic<int> mkdir_errno{0};
   std::atomic<int> write_errno{0};           ///< pwrite and writev
   std::atomic<int> direct_write_errno{0};    ///< pwrite with O_DIRECT
   std::atomic<bool> write_short{false};      ///< pwrite and writev write one byte less

@@ -111,5 +111,17 @@ TEST_F(LiveRewrite, AStopOrAFullDiskLeavesTheStoreAsItWas) {
   EXPECT_EQ(store_->read(read_of("kept")).strokes.size(), kKept);
 }
 
+TEST_F(LiveRewrite, EveryWayToRunOutOfSpaceGetsTheSameRemedy) {
+  for (std::atomic<int>* const call : {&faults.mkdir_errno, &faults.fallocate_errno}) {
+    for (const int error : {ENOSPC, EDQUOT, EFBIG}) {
+      *call = error;
+      EXPECT_THAT(store_->rewrite([](const RewriteProgress&) { return true; }),
+                  testing::HasSubstr("no space for the new file"))
+          << error;
+      *call = 0;
+    }
+  }
+}
+
 }  // namespace
 }  // namespace inkmesh::store::live_rewrite_test

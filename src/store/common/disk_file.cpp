@@ -62,8 +62,8 @@ void flush_names(const std::string& folder) {
 }
 
 void throw_file_error(const std::string& path, const std::string& problem, int error) {
-  throw StoreError("store " + path + ": " + problem + ": " + std::generic_category().message(error) +
-                   advice(error, path));
+  throw StoreError(
+      "store " + path + ": " + problem + ": " + std::generic_category().message(error) + advice(error, path), error);
 }
 
 bool means_full(int error) {

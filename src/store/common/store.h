@@ -30,7 +30,8 @@ namespace inkmesh::store {
 
 /// The store cannot be opened or cannot be trusted. what() names the file, the reason and the remedy.
 struct StoreError : std::runtime_error {
-  using std::runtime_error::runtime_error;
+  explicit StoreError(const std::string& text, int code_ = 0) : std::runtime_error(text), code(code_) {}
+  int code;  ///< an errno, or a negative code of LMDB. 0: no call has failed
 };
 
 /// The result of a write. Nothing of a refused write is stored.
@@ -45,6 +46,7 @@ struct WriteOutcome {
   std::string detail;                            ///< for an operator; empty when ok
   std::vector<Channel> duplicates = {};          ///< see Committed
   std::vector<std::string> lost_deletions = {};  ///< the same
+  bool is_disk_full = false;                     ///< with WriteResult::full. False: the map is full
 };
 
 /// What is left to do for a store that an earlier release has written. It serves everything meanwhile.

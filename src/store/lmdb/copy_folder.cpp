@@ -31,6 +31,7 @@ std::string replace_file(const std::string& folder) {
   // LMDB's table of readers has the number of the old file's last commit. LMDB creates it anew.
   std::filesystem::remove(folder + "/lock.mdb", error);
   if (!error) std::filesystem::rename(folder_of_copy(folder) + "/data.mdb", folder + "/data.mdb", error);
+  if (means_full(error.value())) return no_room_for_rewrite(0);
   if (error) return "the new file cannot replace data.mdb: " + error.message() + ".";
   flush_names(folder);
   return {};

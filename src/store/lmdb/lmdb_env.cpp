@@ -27,12 +27,18 @@ namespace inkmesh::store {
 
 namespace {
 
-[[noreturn]] void refuse(const std::string& folder, const std::string& problem) {
-  throw StoreError("store folder " + folder + ": " + problem);
+[[noreturn]] void refuse(const std::string& folder, const std::string& problem, int error = 0) {
+  throw StoreError("store folder " + folder + ": " + problem, error);
 }
 
 std::string error_text(int error) {
   return std::generic_category().message(error);
+}
+
+/// For a file that open() has just failed on.
+[[noreturn]] void refuse_file(const std::string& folder, const char* name, const char* problem) {
+  const int error = errno;
+  refuse(folder, problem + error_text(error) + advice(error, folder + "/" + name), error);
 }
 
 /// The process id in the lock file, for the message only.
@@ -50,9 +56,11 @@ void create_folder(const std::string& folder) {
   std::filesystem::create_directories(folder, error);
   if (error) {
     const bool is_denied = error.value() == EACCES || error.value() == EPERM;
-    refuse(folder, "cannot be made: " + error.message() +
-                       (is_denied ? ". Make it as root: `install -d -m 750 -o " + own_user() + " " + folder + "`."
-                                  : ". Check storage.path."));
+    refuse(folder,
+           "cannot be made: " + error.message() +
+               (is_denied ? ". Make it as root: `install -d -m 750 -o " + own_user() + " " + folder + "`."
+                          : ". Check storage.path."),
+           error.value());
   }
   struct statfs info {};
   if (statfs(folder.c_str(), &info) != 0) refuse(folder, "cannot be read: " + error_text(errno));
@@ -132,7 +140,7 @@ std::vector<std::string> keys_with(MDB_txn* txn, MDB_dbi table, std::string_view
 Descriptor lock_folder(const std::string& folder) {
   create_folder(folder);
   Descriptor lock(open((folder + "/inkmesh.lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0640));
-  if (!lock) refuse(folder, "cannot open inkmesh.lock: " + error_text(errno) + advice(errno, folder + "/inkmesh.lock"));
+  if (!lock) refuse_file(folder, "inkmesh.lock", "cannot open inkmesh.lock: ");
   if (flock(lock.get(), LOCK_EX | LOCK_NB) != 0) {
     if (errno != EWOULDBLOCK) refuse(folder, "cannot lock inkmesh.lock: " + error_text(errno));
     refuse(folder,
@@ -198,7 +206,7 @@ void on_failed_assertion(MDB_env* /*env*/, const char* assertion) {
 
 }  // namespace
 
-LmdbError::LmdbError(int code_, const std::string& problem) : StoreError(text_of(code_, problem)), code(code_) {}
+LmdbError::LmdbError(int code_, const std::string& problem) : StoreError(text_of(code_, problem), code_) {}
 
 namespace {
 
@@ -246,7 +254,7 @@ void Env::see_file() const {
   const std::string path = folder_ + "/data.mdb";
   const Descriptor file(::open(path.c_str(), O_RDWR | O_CLOEXEC));
   if (!file && errno == ENOENT) return;
-  if (!file) refuse(folder_, "data.mdb cannot be opened: " + error_text(errno) + advice(errno, path));
+  if (!file) refuse_file(folder_, "data.mdb", "data.mdb cannot be opened: ");
   see_disk(file.get(), path);
   const std::uint64_t bytes = size_of_data(file.get());
   if (bytes == 0) return;

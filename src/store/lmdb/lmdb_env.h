@@ -38,7 +38,6 @@ constexpr std::string_view kEntryPrefix = "note:";
 
 struct LmdbError : StoreError {
   LmdbError(int code_, const std::string& problem);
-  int code;  ///< LMDB's, or an errno
 };
 
 /// Throws LmdbError unless `code` is 0.

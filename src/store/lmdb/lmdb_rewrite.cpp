@@ -36,13 +36,8 @@ std::string LmdbStore::rewrite(const ContinueRewrite& go_on) {
   } catch (const StoreError& problem) {
     const MutexLock lock(write_mutex_);
     if (is_marked_damaged(env_.folder()) || env_.get() == nullptr) throw;
-    const auto* const of_lmdb = dynamic_cast<const LmdbError*>(&problem);
-    const bool is_full = of_lmdb != nullptr && means_full(of_lmdb->code);
-    failure = is_full ? no_room_for_rewrite(needed_bytes) : problem.what();
+    failure = means_full(problem.code) ? no_room_for_rewrite(needed_bytes) : problem.what();
   }
-  // The disk can also fill while the folder, a lock file or the new file's name is created.
-  if (failure.find(std::generic_category().message(ENOSPC)) != std::string::npos)
-    failure = no_room_for_rewrite(needed_bytes);
   if (!failure.empty() && failure.back() != '.') failure += '.';
   {
     const MutexLock lock(write_mutex_);
@@ -61,7 +56,9 @@ Changes::Keys LmdbStore::take_changes() {
 std::string LmdbStore::copy_and_replace(const ContinueRewrite& go_on) {
   const TimeUs began_us = wall_us();
   // Entries that have waited for room describe the old file.
-  if (const WriteOutcome outcome = write([](WriteBatch&) {}); outcome.result != WriteResult::ok) return outcome.detail;
+  const WriteOutcome outcome = write([](WriteBatch&) {});
+  if (outcome.is_disk_full) throw StoreError(outcome.detail, ENOSPC);
+  if (outcome.result != WriteResult::ok) return outcome.detail;
   {
     const MutexLock lock(write_mutex_);
     env_.hooks().changes = &changes_;

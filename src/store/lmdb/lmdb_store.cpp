@@ -316,8 +316,10 @@ WriteOutcome LmdbStore::outcome_of(const LmdbError& error) {
       open_tables(false);
     });
   }
-  return {WriteResult::full,
-          detail + ". Free space on its disk: the node then accepts strokes again, without a restart."};
+  WriteOutcome outcome{WriteResult::full,
+                       detail + ". Free space on its disk: the node then accepts strokes again, without a restart."};
+  outcome.is_disk_full = true;
+  return outcome;
 }
 
 /// To LMDB a disk that fills up during a commit looks like a broken one. So the room for a commit is reserved before
