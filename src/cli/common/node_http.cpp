@@ -75,6 +75,11 @@ std::string CertificateOutOfDate::explain(const std::string& owner, bool has_exp
                 "another certificate.");
 }
 
+std::string HttpAnswer::code() const {
+  const auto error = slice_object(body);
+  return error ? error->text("code") : "";
+}
+
 std::string HttpAnswer::message() const {
   const auto error = slice_object(body);
   return error ? error->text("message") : "";

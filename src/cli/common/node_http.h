@@ -28,6 +28,8 @@ struct HttpAnswer {
 
   /// The node's explanation of an error; empty: none.
   std::string message() const;
+  /// The protocol's code of an error; empty: none.
+  std::string code() const;
 };
 
 /// Why a node refuses a request that needs the right admin, and what to do. `action`: such as "delete drawings". `needs`: such as

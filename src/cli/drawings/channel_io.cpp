@@ -13,6 +13,7 @@
 #include "base/text.h"
 #include "cli/common/json_slice.h"
 #include "cli/common/usage_error.h"
+#include "cli/drawings/refusal.h"
 
 namespace inkmesh::cli {
 namespace {
@@ -178,7 +179,8 @@ void store_files(const ChannelSession& session, const std::vector<DrawnFile>& fi
       return http_post(url, "/channels/" + session.channel + "/files", file.type, file.bytes, kFileTimeout,
                        session.settings.token);
     });
-    if (answer.status != 201) throw std::runtime_error("the file " + file.name + " is refused: " + reason_of(answer));
+    if (answer.status != 201)
+      throw_refusal(answer.code(), "the file " + file.name + " is refused: " + reason_of(answer));
   }
   connection.close();
 }
@@ -250,7 +252,7 @@ std::optional<OrderedPublisher::Result> OrderedPublisher::wait_for_answer(Op op)
     // An earlier run has published it, at another place of the drawing.
     if (id == op && code == "op_reused") return Result::known;
     const std::string reason = code + ": " + answer->text("message");
-    if (id != op || (code != "rate_limited" && code != "unavailable")) throw std::runtime_error(reason);
+    if (id != op || (code != "rate_limited" && code != "unavailable")) throw_refusal(code, reason);
     pause(milliseconds(std::clamp<std::uint64_t>(answer->number("retry_ms").value_or(0), 50, 10'000)));
     if (code == "unavailable") {
       report_(reason + ". Trying another node");

@@ -20,6 +20,7 @@
 #include "cli/common/terminal.h"
 #include "cli/common/usage_error.h"
 #include "cli/drawings/channel_io.h"
+#include "cli/drawings/refusal.h"
 #include "cli/formats/drawing.h"
 #include "yjs/combine.h"
 #include "yjs/compact.h"
@@ -67,7 +68,7 @@ ReadDocument read_document(const ChannelArguments& arguments, const ChannelSessi
   ClusterConnection connection(session.settings, session.report);
   HttpAnswer answer = ask(connection, session.report, [&](const NodeUrl& url) { return get_document(url, arguments); });
   connection.close();
-  if (answer.status != 200) throw std::runtime_error(refusal_text(answer, arguments));
+  if (answer.status != 200) throw_refusal(answer.code(), refusal_text(answer, arguments));
   const bool is_empty = answer.body == yjs::write({});
   return {std::move(answer.body), answer.complete, is_empty};
 }
@@ -172,12 +173,12 @@ void send_file(const std::string& bytes, const ChannelArguments& arguments, Clus
     const char* const advice = advice_on_body_limit(answer);
     const bool is_too_large = advice != nullptr && refused_bytes >= kPieceBytesMin;
     if (!is_too_large || refused_bytes > size.bytes) {
-      throw std::runtime_error(
-          refusal_text(answer, arguments) +
-          (is_too_large
-               ? ". The file has a single value of " + size_text(refused_bytes) + ", which cannot be cut. " + advice
-               : "") +
-          (has_stored ? ". A part of the file is stored: the same command completes it later" : ""));
+      throw_refusal(answer.code(),
+                    refusal_text(answer, arguments) +
+                        (is_too_large ? ". The file has a single value of " + size_text(refused_bytes) +
+                                            ", which cannot be cut. " + advice
+                                      : "") +
+                        (has_stored ? ". A part of the file is stored: the same command completes it later" : ""));
     }
     // Nodes do not store again what they have, so all pieces are sent again.
     size.bytes = refused_bytes / 2;

@@ -14,6 +14,7 @@
 #include "cli/common/usage_error.h"
 #include "cli/drawings/channel_io.h"
 #include "cli/drawings/document.h"
+#include "cli/drawings/refusal.h"
 #include "cli/formats/drawing.h"
 #include "cli/formats/scene.h"
 
@@ -47,6 +48,15 @@ int import_strokes(const DrawArguments& arguments, const std::string& text, cons
   return kOk;
 }
 
+int with_remedy(const std::function<int()>& import) {
+  try {
+    return import();
+  } catch (const DrawingDeleted& error) {
+    throw std::runtime_error(std::string(error.what()) +
+                             ". Its name cannot be used again, so import under another name");
+  }
+}
+
 }  // namespace
 
 void publish_all(Console& console, std::size_t count, const char* changes, const std::string& done_and_next,
@@ -56,11 +66,11 @@ void publish_all(Console& console, std::size_t count, const char* changes, const
     console.show(static_cast<double>(done) / static_cast<double>(count), state);
     try {
       if (publish(done) == OrderedPublisher::Result::stopped) throw std::runtime_error("stopped");
+    } catch (const DrawingDeleted&) {
+      console.clear();
+      throw;
     } catch (const std::runtime_error& error) {
       console.clear();
-      if (std::string_view(error.what()).rfind("deleted:", 0) == 0)
-        throw std::runtime_error(std::string(error.what()) +
-                                 ". Its name cannot be used again, so import under another name");
       throw std::runtime_error(std::string(error.what()) + " (" + state + done_and_next + ")");
     }
   }
@@ -80,12 +90,12 @@ ClientName importer(const std::string& begin, const Channel& channel, const std:
 int import_drawing(const DrawArguments& arguments, const std::string& bytes) {
   const std::string name = arguments.file == "-" ? "standard input" : arguments.file;
   const std::string text = text_of_drawing(bytes, name);
-  return is_scene(text) ? import_scene(arguments, text, name) : import_strokes(arguments, text, name);
+  return with_remedy([&] { return (is_scene(text) ? import_scene : import_strokes)(arguments, text, name); });
 }
 
 int run_import(const DrawArguments& arguments) {
   const std::string bytes = read_bytes(arguments.file);
-  if (!arguments.room.empty()) return import_document(arguments, bytes);
+  if (!arguments.room.empty()) return with_remedy([&] { return import_document(arguments, bytes); });
   if (is_document_file(bytes)) {
     throw UsageError((arguments.file == "-" ? "standard input" : arguments.file) +
                      ": this is a Yjs document. Write yjs/ROOM in place of the channel");

@@ -14,6 +14,7 @@
 #include "cli/common/usage_error.h"
 #include "cli/drawings/channel_io.h"
 #include "cli/drawings/document.h"
+#include "cli/drawings/refusal.h"
 #include "config/config_values.h"
 
 namespace inkmesh::cli {
@@ -83,7 +84,7 @@ ReaderNews ChannelReader::take(std::string_view text) {
       if (const auto stroke = slice_object(raw)) take_stroke(*stroke, news);
     }
   } else if (type == "deleted") {
-    throw std::runtime_error(channel_ + " was deleted");
+    throw DrawingDeleted(channel_ + " was deleted");
   } else if (type == "subscribed") {
     take_subscribed(*message, news);
   } else if (type == "live") {
@@ -147,7 +148,8 @@ void ChannelReader::take_stroke(const JsonObject& stroke, ReaderNews& news) {
 void ChannelReader::take_error(const JsonObject& message, ReaderNews& news) {
   const std::string text = message.text("code") + ": " + message.text("message");
   const auto retry_ms = message.number("retry_ms");
-  if (!retry_ms || *retry_ms == 0 || message.number("id") != std::uint64_t{1}) throw std::runtime_error(text);
+  if (!retry_ms || *retry_ms == 0 || message.number("id") != std::uint64_t{1})
+    throw_refusal(message.text("code"), text);
   news.retry_ms = static_cast<std::uint32_t>(std::min<std::uint64_t>(*retry_ms, 10'000));
   news.note = text;
 }

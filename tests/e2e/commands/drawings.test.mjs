@@ -10,6 +10,7 @@ import { Cluster, httpGet, inkmesh } from '../support/cluster.mjs';
 import { Child, run, until } from '../support/process.mjs';
 import { Splitter } from '../support/splitter.mjs';
 import { Wire } from '../support/wire.mjs';
+import { docWith, updateOf } from '../support/yjs_documents.mjs';
 import { completeHistory, nameMissingFiles, stallingLine } from './scenarios.mjs';
 
 let cluster;
@@ -104,7 +105,16 @@ describe('export and import', () => {
     assert.equal(deleted.code, 0, deleted.stderr);
     assert.match(deleted.stderr, /wrote 1 stroke and 1 file to/);
     await writeFile(fileOf('one_stroke'), '{"format":"inkmesh drawing","version":1}\n{"data":1}\n');
-    assert.match((await tool('import', third.http, from, fileOf('one_stroke'))).stderr, /import under another name/);
+    const box = { id: 'box', type: 'rectangle', x: 0, y: 0, width: 9, height: 9, version: 1, versionNonce: 1 };
+    await writeFile(fileOf('scene'), JSON.stringify({ type: 'excalidraw', version: 2, elements: [box] }));
+    await writeFile(fileOf('document'), updateOf(docWith('title', 'plan')));
+    assert.equal((await tool('import', third.http, `yjs/${from}`, fileOf('document'))).code, 0);
+    assert.equal((await tool('delete', third.http, `yjs/${from}`, '--yes')).code, 0);
+    for (const [command, target, name] of [
+      ['import', from, 'one_stroke'], ['import', from, from], ['import', from, 'scene'], ['draw', from, 'scene'], ['import', `yjs/${from}`, 'document'],
+    ]) {
+      assert.match((await tool(command, third.http, target, fileOf(name))).stderr, /import under another name/);
+    }
     const imported = await tool('import', second.http, to, fileOf(from));
     assert.equal(imported.code, 0, imported.stderr);
     assert.match(imported.stderr, /added 1 stroke and 1 file to/);
