@@ -50,7 +50,12 @@ class StateWriter {
 
  private:
   void write(const std::string& text) {
-    out_ << ' ' << std::quoted(text);
+    // std::quoted() creates a stream for each text, so it gets only those that need escapes.
+    if (text.find_first_of("\"\\") == std::string::npos) {
+      out_ << " \"" << text << '"';
+    } else {
+      out_ << ' ' << std::quoted(text);
+    }
   }
   void write(ResyncReason reason) {
     write(std::string(name_of(reason)));
