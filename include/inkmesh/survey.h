@@ -1,5 +1,5 @@
-// What back ends can ask a cluster: which drawings have changed, which exist, and who is connected. A node puts such a question to
-// all nodes and joins their answers (src/surveys). These are the question to one node, and that node's answer.
+// What back ends can ask a cluster: which drawings have changed, which exist, who is connected, and how a node is doing. A node puts such a
+// question to its peers and joins their answers (src/surveys). These are the question to one node, and that node's answer.
 #pragma once
 
 #include <cstddef>

@@ -12,7 +12,7 @@ constexpr std::size_t kGivenAtOnce = 1000;
 /// A client that names a channel waits until the store has erased it, and those that go with it.
 constexpr std::size_t kErasedChannelsMax = 128;
 constexpr Seq kErasedStrokesMax = 4000;
-/// With the longest names, a note stays far below kDataBytesMax.
+/// With the longest names, a message stays far below kDataBytesMax.
 constexpr std::size_t kChannelsPerNote = 128;
 /// A confirmed offer ends when it would be repeated.
 constexpr MonotonicMs kOfferingMs = 3 * kOfferAgainMs;

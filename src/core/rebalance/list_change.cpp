@@ -17,7 +17,7 @@ ListChange::ListChange(const Basics& basics, DurableState& state, LostNodes& los
       has_agreed_list_(state->agreed_list == cluster_.list_hash()),
       has_peer_strokes_(state->acknowledged_under == cluster_.list_hash()) {}
 
-// ---- notes ----------------------------------------------------------------------------------------------------------
+// ---- messages -------------------------------------------------------------------------------------------------------
 
 void ListChange::tell(NodeIx peer) {
   if (!has_told_ || !membership_.reachable(peer)) return;
@@ -142,12 +142,12 @@ bool ListChange::may_follow(NodeIx peer) const {
   return is_agreed || cluster_.leaves() || can_do_without([this](NodeIx node) { return still_holds(node); });
 }
 
-/// Follows a peer that has the next list in force. Its note may come after its Hello.
+/// Follows a peer that has the next list in force. Its ListProgress may come after its Hello.
 ListChange::Step ListChange::follow() {
   bool is_in_force = false;
   for (const NodeIx peer : cluster_.peers()) {
     if (has_reached(peer, Stage::taken)) return Step::take;
-    // The peers send no more notes to a node that has left.
+    // The peers send no more ListProgress to a node that has left.
     if (cluster_.leaves() && stage_ == Stage::moved && membership_.has_next_list(peer)) return Step::take;
     is_in_force = is_in_force || (membership_.has_next_list(peer) && may_follow(peer));
   }
