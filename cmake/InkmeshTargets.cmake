@@ -45,8 +45,7 @@ if(NOT INKMESH_SANITIZE)
 endif()
 
 # In a unity build, the sources of a target are compiled as one batch. A compiler spends most of its time on headers and templates,
-# above all on the variants Event and Effect, and the sources of a batch share that work. So they cannot use one name for two things,
-# even in unnamed namespaces.
+# and the sources of a batch share that work. So they cannot use one name for two things, even in unnamed namespaces.
 set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)
 
 # inkmesh_library(NAME [SOURCE...]): a static library. Without sources it has all those in the current folder and below it.

@@ -322,11 +322,20 @@ struct Halt {
   bool cannot_start = false;  ///< another process already runs as this node
 };
 
-using Effect =
-    std::variant<SendSubscribed, SendLive, SendUnsubscribed, DeliverStrokes, DeliverSignals, SendAck, SendDeleted,
-                 SendError, SendPresence, SendPresenceChange, HistoryPage, SendGoAway, TakeClients, Append, Repair,
-                 Compact, Erase, MetaEntry, Read, FindOp, SendGossip, SendFrame, SendHello, Redial, ProbePeer, LogLine,
-                 Halt, SetPeers, AskIndex, RelayFromPeer, TokensRevoked>;
+/// Used like its std::variant. It is a struct only to keep the build quick (src/model/variants.cpp).
+struct Effect
+    : std::variant<SendSubscribed, SendLive, SendUnsubscribed, DeliverStrokes, DeliverSignals, SendAck, SendDeleted,
+                   SendError, SendPresence, SendPresenceChange, HistoryPage, SendGoAway, TakeClients, Append, Repair,
+                   Compact, Erase, MetaEntry, Read, FindOp, SendGossip, SendFrame, SendHello, Redial, ProbePeer,
+                   LogLine, Halt, SetPeers, AskIndex, RelayFromPeer, TokensRevoked> {
+  using variant::variant;
+  Effect();
+  Effect(const Effect& other);
+  Effect(Effect&& other) noexcept;
+  Effect& operator=(const Effect& other);
+  Effect& operator=(Effect&& other) noexcept;
+  ~Effect();
+};
 
 using Effects = std::vector<Effect>;
 

@@ -333,11 +333,20 @@ struct Tick {};
 /// The node is about to stop: it stops being ready. What is pending goes on.
 struct Drain {};
 
-using Event =
-    std::variant<ConnOpened, AccessChanged, ConnClosed, SendCredit, Subscribe, Unsubscribe, Publish, DeleteChannel,
-                 SignalSent, PresenceRequest, HistoryRequest, Committed, AppendFailed, ReadDone, OpFound, Compacted,
-                 Erased, DamageFound, StoreFill, FreeMemory, Impaired, GossipReceived, FrameReceived, PeerAnswered,
-                 PeerDisconnected, PeerDialled, OtherVersion, StrangerRefused, LimitsChanged, Tick, Drain, ListChanged,
-                 IndexAnswered, RelayToPeer, GiveUpNodes, Revoke, KeyRefused>;
+/// Used like its std::variant. It is a struct only to keep the build quick (src/model/variants.cpp).
+struct Event
+    : std::variant<ConnOpened, AccessChanged, ConnClosed, SendCredit, Subscribe, Unsubscribe, Publish, DeleteChannel,
+                   SignalSent, PresenceRequest, HistoryRequest, Committed, AppendFailed, ReadDone, OpFound, Compacted,
+                   Erased, DamageFound, StoreFill, FreeMemory, Impaired, GossipReceived, FrameReceived, PeerAnswered,
+                   PeerDisconnected, PeerDialled, OtherVersion, StrangerRefused, LimitsChanged, Tick, Drain,
+                   ListChanged, IndexAnswered, RelayToPeer, GiveUpNodes, Revoke, KeyRefused> {
+  using variant::variant;
+  Event();
+  Event(const Event& other);
+  Event(Event&& other) noexcept;
+  Event& operator=(const Event& other);
+  Event& operator=(Event&& other) noexcept;
+  ~Event();
+};
 
 }  // namespace inkmesh

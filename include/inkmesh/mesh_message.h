@@ -401,12 +401,21 @@ struct Unfit {};
 /// Messages between the processes around two cores. The cores only pass them on.
 using RelayedMessage = std::variant<SurveyQuestion, SurveyAnswer>;
 
-using LinkMessage =
-    std::variant<InterestWant, InterestFull, StrokeRun, Pull, PullDone, Heads, Fetch, StoreFull, Digest, DigestReply,
-                 HandoverQuery, HandoverDone, OpQuery, OpAnswer, SignalMessage, PresenceFull, PresenceDelta,
-                 PresenceWant, HistoryPull, HistoryRun, HistoryDone, NodesGivenUp, SurveyQuestion, SurveyAnswer, Stored,
-                 AddressedSignal, Unfit, LacksStroke, HashWanted, HashFound, Expunged, ListProgress, Uncounted,
-                 DroppingCopies, MayDropCopies, DropCopies>;
+/// Used like its std::variant. It is a struct only to keep the build quick (src/model/variants.cpp).
+struct LinkMessage
+    : std::variant<InterestWant, InterestFull, StrokeRun, Pull, PullDone, Heads, Fetch, StoreFull, Digest, DigestReply,
+                   HandoverQuery, HandoverDone, OpQuery, OpAnswer, SignalMessage, PresenceFull, PresenceDelta,
+                   PresenceWant, HistoryPull, HistoryRun, HistoryDone, NodesGivenUp, SurveyQuestion, SurveyAnswer,
+                   Stored, AddressedSignal, Unfit, LacksStroke, HashWanted, HashFound, Expunged, ListProgress,
+                   Uncounted, DroppingCopies, MayDropCopies, DropCopies> {
+  using variant::variant;
+  LinkMessage();
+  LinkMessage(const LinkMessage& other);
+  LinkMessage(LinkMessage&& other) noexcept;
+  LinkMessage& operator=(const LinkMessage& other);
+  LinkMessage& operator=(LinkMessage&& other) noexcept;
+  ~LinkMessage();
+};
 
 /// What a peer must have announced to be sent the message.
 inline Capability capability_for(const LinkMessage& message) {

@@ -29,6 +29,7 @@ target_link_libraries(inkmesh_mutant_tests PRIVATE inkmesh_simulation inkmesh_so
 add_library(inkmesh_mutated OBJECT ${mutants}/tests/sim/disk.cpp)
 foreach(library inkmesh_model inkmesh_core inkmesh_documents inkmesh_surveys)
   get_target_property(sources ${library} SOURCES)
+  list(FILTER sources EXCLUDE REGEX "/variants\\.cpp$")
   foreach(source ${sources})
     if(source IN_LIST original_sources)
       string(REPLACE ${CMAKE_SOURCE_DIR}/ ${mutants}/ source ${source})

@@ -20,7 +20,7 @@ TEST(MeshCodec, EveryTypeOfMessageComesBackAsItWas) {
   for (std::uint64_t seed = 1; seed <= 300; ++seed) {
     Random random(seed);
     const auto all = test::one_of_each(random);
-    ASSERT_EQ(all.size(), std::variant_size_v<LinkMessage>);
+    ASSERT_EQ(all.size(), std::variant_size_v<LinkMessage::variant>);
     for (std::size_t i = 0; i < all.size(); ++i) {
       ASSERT_EQ(all[i].index(), i);
       const Frame frame = frame_with(all[i]);

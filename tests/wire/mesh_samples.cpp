@@ -186,6 +186,9 @@ bool equal(const T& a, const T& b) {
   } else if constexpr (std::is_arithmetic_v<T> || std::is_enum_v<T> || std::is_same_v<T, std::string> ||
                        std::is_same_v<T, Cursor> || std::is_same_v<T, RangeSet>) {
     return a == b;
+  } else if constexpr (std::is_same_v<T, LinkMessage>) {
+    using Base = const LinkMessage::variant&;
+    return equal(static_cast<Base>(a), static_cast<Base>(b));
   } else {
     const auto x = fields(a);
     return all_equal(x, fields(b), std::make_index_sequence<std::tuple_size_v<std::decay_t<decltype(x)>>>{});

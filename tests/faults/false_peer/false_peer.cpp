@@ -59,7 +59,7 @@ class FalsePeer {
     print_alternatives(Question());
     print_alternatives(Findings());
     // Some kinds stay mostly true in a run, so that exchanges get far enough to meet the false ones.
-    for (std::size_t kind = 0; kind < std::variant_size_v<LinkMessage>; ++kind)
+    for (std::size_t kind = 0; kind < std::variant_size_v<LinkMessage::variant>; ++kind)
       one_in_.push_back(random_.chance(2) ? 3 : 30);
   }
 

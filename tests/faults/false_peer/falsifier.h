@@ -187,6 +187,9 @@ class Falsifier {
     if (value) walk(field, *value);
     if (is_target()) value.reset();
   }
+  void walk(std::string_view field, LinkMessage& message) {
+    walk(field, static_cast<LinkMessage::variant&>(message));
+  }
   template <class... Values>
   void walk(std::string_view field, std::variant<Values...>& any) {
     std::visit([this, field](auto& value) { this->walk(field, value); }, any);
