@@ -140,11 +140,12 @@ bool valid_websocket_key(std::string_view key) {
 }
 
 std::string error_json(int status, std::string_view message) {
-  constexpr std::array<std::pair<int, const char*>, 11> codes = {{
+  constexpr std::array<std::pair<int, const char*>, 12> codes = {{
       {401, "unauthorized"},
       {403, "forbidden"},
       {404, "not_found"},
       {405, "bad_method"},
+      {410, "deleted"},
       {411, "length_required"},
       {412, "precondition_failed"},
       {413, "too_large"},
