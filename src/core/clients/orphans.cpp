@@ -106,15 +106,20 @@ void Orphans::on_read(const std::shared_ptr<Search>& search, Read::Removed part,
   for (const StrokePtr& entry : done.strokes) {
     search->finder.add(*entry);
     (of_log ? search->in_log : search->in_history).raise(entry->origin, entry->seq);
+    if (entry->removes != nullptr) search->removals.raise(entry->origin, entry->seq);
   }
   for (const auto& removes : std::exchange(state.removed_meanwhile, {}))
     search->finder.add_removes(*removes);
   search->is_damaged = search->is_damaged || !done.damaged.empty();
   if (done.more) return read(search, part);
   state.has_history = state.has_history || removes_for_good(done.forgotten, kExpunged);
-  if (state.is_stale) return read(search, Read::Removed::none);
+  // The store may be ahead of its reports. An orphan whose removal was read counts as removed, so readers must be able to get that removal.
+  const ChannelLog& log = *search->log;
+  const bool is_ahead =
+      !log.deleted() && log.appended().covers(search->removals) && !log.committed().covers(search->removals);
+  if (state.is_stale || is_ahead) return read(search, Read::Removed::none);
+  if (of_log) search->finder.add_removes(done.forgotten);
   if (of_log && state.has_history) return read(search, Read::Removed::alone);
-  search->finder.add_removes(done.forgotten);
   finish(*search);
 }
 

@@ -49,6 +49,7 @@ class Orphans : Basics {
     DuplicateFinder finder = {};
     Cursor in_log = {};  ///< read up to here
     Cursor in_history = {};
+    Cursor removals = {};  ///< the last removal of each origin that was read
     bool is_damaged = false;
   };
 
