@@ -239,12 +239,14 @@ void CatchUp::pull_remote_heads(ChannelLog& log, State& state) {
   }
 }
 
+bool CatchUp::is_mute(const PullInFlight& pull) const {
+  return !pull.answered && turn_.ms() >= pull.sent_ms + kPullMuteMs + membership_.delay_ms(pull.peer);
+}
+
 /// The peers of all pulls are silent: they may be cut off, and a publisher may wait for strokes that another peer has
 /// offered meanwhile. That peer is pulled from first, and the silent ones are asked again afterwards.
 void CatchUp::replace_mute_pulls(ChannelLog& log, State& state) {
-  const auto mute = [this](const PullInFlight& pull) {
-    return turn_.ms() >= pull.sent_ms + kPullMuteMs + membership_.delay_ms(pull.peer) && !pull.answered;
-  };
+  const auto mute = [this](const PullInFlight& pull) { return is_mute(pull); };
   if (state.pulls.empty() || !std::all_of(state.pulls.begin(), state.pulls.end(), mute)) return;
   const auto offered = std::find_if(state.remote_heads.begin(), state.remote_heads.end(), [&](const auto& entry) {
     const RemoteHead& head = entry.second;
@@ -301,7 +303,11 @@ void CatchUp::note_remote_head(NodeIx peer, ChannelLog& log, const Origin& origi
   State& state = states_[&log];
   state.used_ms = turn_.ms();
   RemoteHead& head = state.remote_heads[origin];
-  if (seq > head.seq || !membership_.up(head.peer)) {
+  // The peer that was first to offer these strokes may have died since, and it takes over a second to notice that.
+  const bool is_in_doubt = std::any_of(state.pulls.begin(), state.pulls.end(), [&](const PullInFlight& pull) {
+    return pull.peer == head.peer && peer != head.peer && (seq == head.seq ? !pull.answered : is_mute(pull));
+  });
+  if (seq > head.seq || !membership_.up(head.peer) || is_in_doubt) {
     const MonotonicMs due_ms = turn_.ms() + delay_ms;
     head.due_ms = head.seq == 0 ? due_ms : std::min(head.due_ms, due_ms);
     head.seq = std::max(seq, head.seq);

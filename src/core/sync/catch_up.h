@@ -156,6 +156,7 @@ class CatchUp : Basics {
   void advance(ChannelLog& log, State& state);
   void pull_from_holders(ChannelLog& log, State& state);
   void pull_remote_heads(ChannelLog& log, State& state);
+  bool is_mute(const PullInFlight& pull) const;
   void replace_mute_pulls(ChannelLog& log, State& state);
   void pull(ChannelLog& log, State& state, NodeIx peer);
   void send(ChannelLog& log, PullInFlight& pull);

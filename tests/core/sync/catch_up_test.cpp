@@ -7,6 +7,7 @@
 #include <variant>
 #include <vector>
 
+#include "core/cluster/timing.h"
 #include "core/two_nodes.h"
 #include "inkmesh/core.h"
 
@@ -245,6 +246,28 @@ TEST_F(CatchUpTest, ASilentPullGivesWayToAPeerThatOffersStrokes) {
   end_turn();
   ASSERT_EQ(asked.size(), 1U);
   EXPECT_EQ(asked.front().peer, other);
+}
+
+// The first peer may have died after its offer. That is noticed only after the second in which the publish must be acknowledged.
+TEST_F(CatchUpTest, StrokesThatTwoPeersOfferComeFromTheSecondIfTheFirstIsSilent) {
+  open();
+  while (!asked.empty())
+    answer_all_with_nothing();
+  const auto wait = [this](MonotonicMs duration_ms) {
+    ms += duration_ms;
+    step(Tick{});
+    end_turn();
+  };
+  say(peer(1), {run(kOrigin, 2)});
+  end_turn();
+  ASSERT_EQ(std::exchange(asked, {}).size(), 1U);
+  wait(50);
+  say(peer(2), {run(kOrigin, 2)});
+  wait(50);
+  EXPECT_TRUE(asked.empty()) << "the first peer may still answer";
+  wait(core::kRoundAgainMs);
+  ASSERT_EQ(asked.size(), 1U);
+  EXPECT_EQ(asked.front().peer, peer(2));
 }
 
 }  // namespace
