@@ -84,9 +84,12 @@ void Core::Parts::on(const OtherVersion& event) {
 }
 
 void Core::Parts::on(const StrangerRefused& event) {
-  turn.log_repeated(Severity::warning, "stranger refused",
-                    "a connection to the mesh address was refused, from " + event.address + ": " + event.reason +
-                        ". If a node runs there, compare its key with the cluster file");
+  // The cluster file of a removed node is out of date, so its keys are no guide.
+  const char* const advice =
+      state->removed_by().empty() ? ". If a node runs there, compare its key with the cluster file" : "";
+  turn.log_repeated(
+      Severity::warning, "stranger refused",
+      "a connection to the mesh address was refused, from " + event.address + ": " + event.reason + advice);
 }
 
 void Core::Parts::on(const GossipReceived& event) {
@@ -197,7 +200,7 @@ void Core::Parts::on(NodeIx peer, StrokeRun& run, ChannelLog& log) {
     repairs.on_accepted(run.strokes);
   }
   if (accepted != Accepted::ahead) catch_up.on_run(peer, log, origin);
-  if (accepted == Accepted::known && last.seq <= origin_log.committed()) replication.tell_head(peer, log, origin_log);
+  if (accepted != Accepted::appended) replication.confirm_when_committed(peer, log, origin_log, last.seq);
   if (accepted == Accepted::ahead) catch_up.note_remote_head(peer, log, origin, last.seq, 0);
   if (accepted == Accepted::busy) catch_up.note_remote_head(peer, log, origin, last.seq, core::kRoundAgainMs);
   // Publishes may have waited for these strokes.
@@ -240,7 +243,7 @@ void Core::Parts::on(NodeIx peer, const Offer& offer, ChannelLog& log) {
   for (const auto& [origin, seq] : offer.heads.seqs()) {
     OriginLog& ours = log.of(origin);
     replication.on_confirmed(peer, log, ours, seq);
-    if (ours.committed() >= seq) replication.tell_head(peer, log, ours);
+    replication.confirm_when_committed(peer, log, ours, seq);
     catch_up.note_remote_head(peer, log, origin, seq, 0);
   }
   divergence.compare(peer, log, offer);

@@ -20,7 +20,8 @@ struct PeerProgress {
   // Owner: Replication.
   Seq due = 0;  ///< the peer has to store the strokes up to here and has not confirmed them; 0: nothing is due
   MonotonicMs due_since_ms = 0;
-  bool confirm = false;  ///< the turn tells the peer our head
+  Seq confirm_up_to = 0;  ///< the peer waits until this node has committed the strokes up to here; 0: it waits for none
+  bool confirm = false;   ///< the turn tells the peer our head
 };
 
 }  // namespace inkmesh::core

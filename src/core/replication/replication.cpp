@@ -92,7 +92,10 @@ void Replication::on_committed(const std::vector<ChannelLogs::Appended>& strokes
   for (const ChannelLogs::Appended& stroke : strokes) {
     ChannelLog& log = *stroke.log;
     OriginLog& origin_log = *stroke.origin_log;
-    if (stroke.from != kFromClient) tell_head(stroke.from, log, origin_log);
+    if (stroke.from != kFromClient) {
+      tell_head(stroke.from, log, origin_log);
+      confirm_to_waiting_peers(log, origin_log);
+    }
     queue_head_update(log, origin_log, stroke.from);
     for (const NodeIx home : log.all_homes())
       track(home, log, origin_log);
@@ -106,6 +109,20 @@ void Replication::tell_head(NodeIx peer, ChannelLog& log, OriginLog& origin_log)
   std::vector<ChannelLogs::Head>& confirms = peers_[peer].confirms;
   if (confirms.empty()) confirms_to_.push_back(peer);
   if (!std::exchange(copies_.of(peer, origin_log).confirm, true)) confirms.push_back({&log, &origin_log});
+}
+
+void Replication::confirm_when_committed(NodeIx peer, ChannelLog& log, OriginLog& origin_log, Seq seq) {
+  if (seq <= origin_log.committed()) return tell_head(peer, log, origin_log);
+  Seq& up_to = copies_.of(peer, origin_log).confirm_up_to;
+  up_to = std::max(up_to, seq);
+}
+
+void Replication::confirm_to_waiting_peers(ChannelLog& log, OriginLog& origin_log) {
+  for (PeerProgress& progress : origin_log.peers) {
+    if (progress.confirm_up_to == 0) continue;
+    if (progress.confirm_up_to <= origin_log.committed()) progress.confirm_up_to = 0;
+    tell_head(progress.peer, log, origin_log);
+  }
 }
 
 void Replication::queue_head_update(ChannelLog& log, OriginLog& origin_log, NodeIx from) {

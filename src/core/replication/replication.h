@@ -1,8 +1,8 @@
 // Replication: sees to it that the nodes which have to store a channel have all of its strokes, whichever node numbered them. These are its
 // homes and stand-ins. New strokes come to them by themselves (forwarding.h).
 //
-//   confirm    a node that has committed strokes tells their sender its head. Half a second later, homes and the origin tell it to
-//              all homes and interested nodes, which ask for the strokes that they lack
+//   confirm    a node that has committed strokes tells its head to each peer that has sent or offered them. Half a second later, homes
+//              and the origin tell it to all homes and interested nodes, which ask for the strokes that they lack
 //   offer      a node that holds strokes which a home has not confirmed tells the home its heads, until the home has
 //              confirmed them. The home asks for those that it lacks
 //
@@ -44,6 +44,8 @@ class Replication : Basics {
   void on_committed(const std::vector<ChannelLogs::Appended>& strokes);
   /// The turn tells the peer this node's head of the origin.
   void tell_head(NodeIx peer, ChannelLog& log, OriginLog& origin_log);
+  /// The peer has sent or offered the origin's strokes up to `seq`. Confirms them when they are committed, whichever peer they come from.
+  void confirm_when_committed(NodeIx peer, ChannelLog& log, OriginLog& origin_log, Seq seq);
   /// The peer has committed the origin's strokes up to `seq`.
   void on_confirmed(NodeIx peer, ChannelLog& log, OriginLog& origin_log, Seq seq);
   /// A publish waits for more copies of strokes that the origin had before. They are offered to the homes at once, and
@@ -128,6 +130,7 @@ class Replication : Basics {
   /// Erases a state without any of those. To be called when one of them ends.
   void tidy(ChannelLog& log);
   void erase_offer(ChannelLog& log, const OpenOffer& offer);
+  void confirm_to_waiting_peers(ChannelLog& log, OriginLog& origin_log);
   /// How long the peer has to confirm strokes before they are offered.
   MonotonicMs offer_after_ms(NodeIx peer, const OriginLog& origin_log) const;
   void track(NodeIx peer, ChannelLog& log, OriginLog& origin_log);

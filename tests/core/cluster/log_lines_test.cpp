@@ -42,6 +42,21 @@ TEST(LogLines, AFullDiskIsReportedOnceInTenSecondsWithACount) {
   EXPECT_NE(lines[1].find("more such lines in 10 s)"), std::string::npos) << lines[1];
 }
 
+TEST(LogLines, OnlyAMemberIsAdvisedToCompareAStrangersKey) {
+  for (const bool is_removed : {false, true}) {
+    CoreSettings settings = two_nodes();
+    settings.state.nodes["ws1"].has_removed_us = is_removed;
+    IndexedCore core(settings, {});
+    start(core);
+    Effects effects;
+    core.step(StrangerRefused{"192.0.2.7", "its key is not listed"}, Now{2000, 1'000'000}, effects);
+    const auto line = first<LogLine>(effects);
+    ASSERT_TRUE(line);
+    EXPECT_NE(line->text.find("192.0.2.7"), std::string::npos) << line->text;
+    EXPECT_EQ(line->text.find("compare its key") == std::string::npos, is_removed) << line->text;
+  }
+}
+
 TEST(LogLines, CausesAreLimitedOneByOneAndTheLastLineIsNotLost) {
   core::Turn turn;
   Effects effects;

@@ -1,12 +1,14 @@
-// A node takes gaps from its peer: it keeps what it has, and takes the rest.
+// What a node takes from the runs of its peers, and whom it tells.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
 #include <variant>
 #include <vector>
 
+#include "core/three_nodes.h"
 #include "core/two_nodes.h"
 #include "inkmesh/core.h"
 
@@ -101,6 +103,43 @@ TEST_F(GapRunTest, ARefusedGapIsTakenBackAsAWhole) {
   const Effects again = receive({gap(44, 49), stroke(50)});
   EXPECT_EQ(appended(again), (Places{{46, 49}, {50, 50}}));
   EXPECT_EQ(all<Append>(again).front().items[0].running_hash, 1049U);
+}
+
+// An author waits at ws1, but ws2 is first to deliver the strokes. Without a confirmation, ws1 would ask again only after a second.
+TEST(Confirmations, ReachEachPeerThatHasSentOrOfferedTheStrokes) {
+  const Channel channel = ThreeNodes().channel_of({"ws1", "ws2"});
+  const auto run_of = [&](Seq seq) {
+    return StrokeRun{{std::make_shared<Stroke>(Stroke{channel, kOrigin, seq, seq, "ann", seq, "{}"})}, false};
+  };
+  const auto confirmed = [&](ThreeNodes& nodes) {
+    Seq seq = 0;
+    for (const Heads& heads : nodes.take<Heads>("ws1")) {
+      for (const Heads::Entry& entry : heads.entries) {
+        if (const auto* confirm = std::get_if<Confirm>(&entry)) seq = std::max(seq, confirm->heads.at(kOrigin));
+      }
+    }
+    return seq;
+  };
+  for (const LinkMessage& message : {LinkMessage(offer_of(channel, kOrigin, 2, 7)), LinkMessage(run_of(2))}) {
+    for (const bool is_early : {true, false}) {
+      SCOPED_TRACE(testing::Message() << "message " << message.index() << ", early " << is_early);
+      ThreeNodes nodes;
+      nodes.run(1500);
+      const auto relay = [&](Seq seq) {
+        return first<Append>(nodes.turn({frame_of("ws2", {run_of(seq)})})).value().ticket;
+      };
+      if (is_early) nodes.turn({frame_of("ws1", {message})});
+      const std::vector<Ticket> tickets = {relay(1), relay(2)};
+      if (!is_early) nodes.turn({frame_of("ws1", {message})});
+      EXPECT_EQ(confirmed(nodes), 0U) << "nothing is on the disk yet";
+      for (const Seq seq : {1U, 2U}) {
+        nodes.turn({Committed{tickets[seq - 1]}});
+        EXPECT_EQ(confirmed(nodes), seq);
+      }
+      nodes.turn({Committed{relay(3)}});
+      EXPECT_EQ(confirmed(nodes), 0U) << "ws1 waits for no more";
+    }
+  }
 }
 
 }  // namespace
