@@ -188,7 +188,10 @@ void Faults::damage() {
   const StrokePtr record = world_.node(node).store().intact(head.channel, head.origin, seq);
   if (record == nullptr) return;
   const std::vector<NodeIndex> homes = world_.homes(head.channel);
-  const bool gives_copies_away = options_.replicas != 0 && options_.extra_copies_ms != Options().extra_copies_ms;
+  const bool drops_soon = options_.extra_copies_ms != Options().extra_copies_ms;
+  // After a change of the cluster file, the intact copy of any home may be an extra copy.
+  if (drops_soon && options_.list_change != ListChange::none) return;
+  const bool gives_copies_away = options_.replicas != 0 && drops_soon;
   for (Seq each = first_seq(*record); each <= record->seq; ++each) {
     if (!world_.checker().has_other_copy(node, head.channel, head.origin, each)) return;
     // An extra copy may be given away before a node finds the damage.

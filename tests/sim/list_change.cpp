@@ -41,6 +41,10 @@ bool RollingChange::is_subject(NodeIndex node) const {
   return std::find(subjects_.begin(), subjects_.end(), node) != subjects_.end();
 }
 
+bool RollingChange::is_joining(NodeIndex node) const {
+  return world_.options().list_change == ListChange::join && is_subject(node);
+}
+
 void RollingChange::begin() {
   if (over_) return;
   const Options& options = world_.options();
@@ -70,7 +74,10 @@ void RollingChange::remove() {
 
 void RollingChange::roll() {
   if (over_ || waiting_.empty()) return;
-  const auto next = waiting_.begin() + static_cast<std::ptrdiff_t>(random_.below(waiting_.size()));
+  auto next = waiting_.begin() + static_cast<std::ptrdiff_t>(random_.below(waiting_.size()));
+  // The manual says to start new nodes last. With keys, a member cannot hear of what they acknowledge before it has the file.
+  const Options& options = world_.options();
+  if (is_joining(*next) && options.has_keys && options.changed_nodes >= options.ack) next = waiting_.begin();
   const NodeIndex node = *next;
   waiting_.erase(next);
   give_file(node);

@@ -18,6 +18,8 @@ class RollingChange {
 
   /// Gives the file to the remaining nodes at once. A change that has not begun never does.
   void end();
+  /// True if the change adds this node.
+  bool is_joining(NodeIndex node) const;
 
  private:
   void choose_subjects();
@@ -36,7 +38,7 @@ class RollingChange {
   Random random_;
   std::vector<NodeIndex> subjects_;   ///< the nodes that join or leave
   std::vector<NodeId> list_;          ///< the new node list
-  std::vector<NodeIndex> waiting_;    ///< do not have the file yet
+  std::vector<NodeIndex> waiting_;    ///< do not have the file yet. Joining nodes come last
   std::vector<NodeId> lost_;          ///< switched off
   std::optional<NodeIndex> retired_;  ///< the one that boots again
   bool begun_ = false;

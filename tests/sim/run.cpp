@@ -231,12 +231,18 @@ void free_memory(World& world) {
 /// Some node must take clients: never is everybody sent away from everywhere. A node may learn late that another one is down.
 class AdmissionWatch {
  public:
-  explicit AdmissionWatch(World& world) : world_(world), taken_at_(world.now()) {
+  AdmissionWatch(World& world, const RollingChange& change) : world_(world), change_(change), taken_at_(world.now()) {
     look();
   }
 
  private:
   static constexpr SimUs kNoticedUs = 6_s;
+
+  static bool is_key_refused(SimNode& node) {
+    const std::vector<std::string> reasons = node.core().status().not_ready_reasons;
+    return std::any_of(reasons.begin(), reasons.end(),
+                       [](const std::string& reason) { return reason.rfind("keys:", 0) == 0; });
+  }
 
   void look() {
     bool any_up = false;
@@ -248,6 +254,7 @@ class AdmissionWatch {
         continue;
       }
       // Nodes that join or leave take none, whatever becomes of the others.
+      if (change_.is_joining(i) && is_key_refused(node)) continue;
       const ListChangeStatus change = node.core().list_change();
       const bool is_removed = node.core().hello().profile.value_or(Profile{}).is_removed;
       any_up = any_up || !(is_removed || change.leaves || change.stage == ListChangeStatus::Stage::joining);
@@ -260,6 +267,7 @@ class AdmissionWatch {
   }
 
   World& world_;
+  const RollingChange& change_;
   SimUs taken_at_;
 };
 
@@ -310,7 +318,7 @@ Result run(const Options& options, bool record) {
   if (options.has_other_cluster) other.emplace(world, world.random().split()).act_at_random();
   std::optional<BackEnd> back_end;
   if (options.has_back_end) back_end.emplace(world, world.random().split());
-  const AdmissionWatch admission(world);
+  const AdmissionWatch admission(world, change);
   world.run_until(options.faults_us);
   if (!world.failed()) {
     if (other) other->end();

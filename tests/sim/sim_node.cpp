@@ -189,6 +189,7 @@ void SimNode::open_documents() {
 void SimNode::crash(bool machine) {
   if (!up()) return;
   if (wiring_.trace.recording()) record({}, machine ? "crashes with its machine" : "crashes");
+  cancel_crash();  // the disk may still finish a commit
   disk_->crash();
   // Without its list, a node refuses a file that lacks nodes.
   const bool may_forget = wiring_.options.list_change != ListChange::leave && !wiring_.options.remembers_list;
@@ -206,7 +207,6 @@ void SimNode::crash(bool machine) {
   storing_.clear();
   reading_.clear();
   storing_bytes_ = 0;
-  cancel_crash();
   wiring_.network.node_stopped(index_, !machine);
   server_.crash(machine ? 2_s : 20_ms);
   if (on_crash) on_crash();
