@@ -299,8 +299,9 @@ bool reload(Running& node, Inbox& inbox) {
 }
 
 /// Takes a changed certificate, with the settings in use: a mistake in the cluster file must not let a certificate expire.
-/// A reload that failed because of the certificate is made up for.
-void renew_certificate(Running& node, Inbox& inbox) {
+/// A reload that failed because of the certificate is made up for. `after_reload`: a reload has just failed, perhaps for lack of a key
+/// that has arrived since.
+void renew_certificate(Running& node, Inbox& inbox, bool after_reload) {
   std::string failure;
   try {
     take_settings(node, node.config, inbox);
@@ -315,7 +316,7 @@ void renew_certificate(Running& node, Inbox& inbox) {
   }
   node.state.renewal_failure = std::move(failure);
   if (node.state.renewal_failure.empty()) {
-    if (node.reload_waits) reload(node, inbox);
+    if (node.reload_waits || after_reload) reload(node, inbox);
   } else if (node.state.renewal_failure == node.state.failure) {
     node.reload_waits = true;
   }
@@ -331,7 +332,8 @@ int wait_for_stop(const ProcessSignals& signals, Running node, Inbox& inbox) {
     if (!node.options.reload) continue;
     const bool is_renewed = std::exchange(certificate, certificate_times(node.config)) != certificate;
     const bool is_taken = signal == SIGHUP && reload(node, inbox);
-    if (!is_taken && (is_renewed || !node.state.renewal_failure.empty())) renew_certificate(node, inbox);
+    if (!is_taken && (is_renewed || !node.state.renewal_failure.empty()))
+      renew_certificate(node, inbox, signal == SIGHUP);
   }
 }
 
