@@ -44,7 +44,7 @@ struct DeletionPlace {
   Seq seq = 0;
 };
 
-/// The plans of core/retention/compaction.h for a channel, which the store keeps while the channel is at rest.
+/// The deadlines of core/retention/compaction.h for a channel, which the store keeps while the channel is cold.
 struct Upkeep {
   bool has_duplicates = false;       ///< some stroke has the (client, op) of another one
   std::uint64_t expiry_ms = 0;       ///< when it is looked at for its KeepRule; 0: not planned
@@ -70,7 +70,7 @@ struct StoredChannel {
   Upkeep upkeep = {};
   bool is_changed = false;           ///< it has got strokes since its last PutToRest
   bool is_leaving = false;           ///< a GiveAway has begun to erase its strokes, and must be repeated
-  std::optional<Cursor> given = {};  ///< GiveAway::Item::own. Nothing: it was never given away
+  std::optional<Cursor> given = {};  ///< GiveAway::Item::own. Nothing: this node has never dropped its copy
 };
 
 /// The part of the index that a starting core needs.
@@ -82,7 +82,7 @@ struct StoreAtStart {
   std::uint64_t position = 0;       ///< see Committed
 };
 
-// Meta entries of the core. A store that makes its index anew deletes them.
+// Meta entries of the core. A store that rebuilds its index deletes them.
 inline constexpr const char* kSearchedMark = "searched";  ///< see core/sync/home_search.h
 inline constexpr const char* kPlannedMark = "planned";    ///< see core/retention/compaction.h
 

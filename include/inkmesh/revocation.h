@@ -27,9 +27,9 @@ struct Revocation {
   }
 };
 
-/// A node refuses further revocations while so many are in force.
+/// A node refuses further revocations while this many are in force.
 constexpr std::size_t kRevocationsInForceMax = 100'000;
-/// A node keeps so many in memory, those that end last. So ended ones apply again if the clock was ahead and is corrected.
+/// A node keeps this many in memory, those that end last. So ended ones apply again if the clock was ahead and is corrected.
 constexpr std::size_t kRevocationsKept = 2 * kRevocationsInForceMax;
 
 }  // namespace inkmesh

@@ -1,5 +1,5 @@
 // The clocks of Yjs. Each Yjs client (a page load has one) numbers what it inserts: letter by letter, value by value. Its
-// next number is its clock. An inserted thing is named by its client and clock for ever, and a document is known by the
+// next number is its clock. An inserted thing is named by its client and clock forever, and a document is known by the
 // clocks that it has.
 //
 // Everything in src/yjs is pure: no sockets, threads, clock or disk. Objects belong to one thread at a time.

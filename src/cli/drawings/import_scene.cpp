@@ -89,7 +89,7 @@ int import_scene(const DrawArguments& arguments, const std::string& text, const 
         "file again, use another --client");
   }
   if (planned.gone > 0) {
-    console.say("left out " + counted(planned.gone, "element") + " that somebody removed from this board for good");
+    console.say("left out " + counted(planned.gone, "element") + " that somebody permanently removed from this board");
   }
   if (scene.files_missing > 0) {
     console.say(

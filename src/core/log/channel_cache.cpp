@@ -11,10 +11,10 @@
 namespace inkmesh::core {
 namespace {
 
-/// So many channels rest() looks at, and one in so many. So it comes to each within 10 s.
+/// One call of rest() checks a fixed number of channels plus a fraction of all, so that it reaches each within 10 s.
 constexpr std::size_t kLookedAtOnce = 20;
 constexpr std::size_t kLooksForAll = 200;
-/// Further looks for each channel that was woken: a pass over the store must not outrun rest().
+/// Further checks for each channel that was loaded, because a pass over the store must not load faster than rest() evicts.
 constexpr std::size_t kLooksForWoken = 4;
 constexpr std::size_t kPlansPerWrite = 2000;
 

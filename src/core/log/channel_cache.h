@@ -1,4 +1,4 @@
-// The channels in memory. A channel that no part uses is evicted ("at rest"): only the store knows it. So "not in memory" never means
+// The channels in memory. A channel that no part uses is evicted by rest() and is then cold: only the store has it. So "not in memory" never means
 // "no strokes".
 //
 //              wake()          LookedUp            unused, and the store has its deadlines
@@ -54,7 +54,7 @@ class ChannelCache {
   }
   /// In the first turn: asks the store which drawings it has.
   void ask_for_filter();
-  /// Nothing of the drawing with that hash is at rest. False: something may be.
+  /// True if the drawing with that hash has no cold channel. False: it may have one.
   bool has_nothing_at_rest(std::uint64_t hash) const {
     return is_filter_whole_ && filter_.lacks(hash);
   }
@@ -90,13 +90,13 @@ class ChannelCache {
 
   enum class Need {
     none,
-    owed,  ///< a home that is down lacks strokes of it: at rest it must count as changed
+    owed,  ///< a home that is down lacks strokes of it: it must count as changed when it is evicted
     in_memory,
   };
   using Review = std::function<Need(ChannelLog&)>;
   /// Looks at some channels, and puts those to rest that nobody uses. `review(log)` comes first, and tells what the parts need.
   void rest(const Review& review);
-  /// All its strokes are committed, and nothing refers to it but so many ChannelRefs.
+  /// All its strokes are committed, and only the given number of ChannelRefs refer to it.
   static bool is_unused(const ChannelLog& log, std::uint32_t references);
   /// Has the store erase the channel. is_unused() must hold, with the caller's reference.
   void give_away(ChannelLog& log);
@@ -104,7 +104,7 @@ class ChannelCache {
   bool is_giving_away() const {
     return !to_erase_.empty() || is_erasing_;
   }
-  /// The channel lacks strokes that this process has numbered and given away. It must not number any until they are back.
+  /// The channel lacks strokes that this process has numbered and then dropped with an extra copy. It must not number any until they are back.
   bool lacks_own(const ChannelLog& log) const {
     if (!log.given_) return false;
     const OriginLog* const own = log.find(own_);
@@ -115,7 +115,7 @@ class ChannelCache {
     return given_away_;
   }
 
-  /// The list in force or the next one is another one, or strokes begin to move: sets the homes of all channels anew.
+  /// Recomputes the homes of all channels. Call it when the list in force or the next list changes, or strokes start to move.
   void follow_lists();
 
   /// For the constructor of ChannelStates.

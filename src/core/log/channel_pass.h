@@ -1,4 +1,4 @@
-// A pass over the channels of the store, also those at rest, in the order of their hashes.
+// A pass over the channels of the store, including cold ones, in the order of their hashes.
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,5 @@
-// Wakes the channels at rest that need this node: the changed ones after its start and after a home's long absence, then each one shortly
-// before its next planned look, and deleted ones of which the store still has strokes. The other parts act when a channel is known.
+// Loads cold channels that have background work: those with unconfirmed changes (after a start, or a home's long absence), those whose
+// compaction or retention is due, and deleted ones that still have strokes. The other parts do the work once a channel is loaded.
 #pragma once
 
 #include <cstddef>
@@ -12,16 +12,16 @@
 
 namespace inkmesh::core {
 
-/// A channel is woken so long before its look.
+/// How long before its deadline a channel is loaded.
 constexpr MonotonicMs kWakeEarlyMs = kMinuteMs;
-/// A channel whose look comes within this time stays in memory. So the store gets no plan that DueChannels has passed already.
+/// A channel with a deadline within this time stays in memory, so the store gets no deadline that DueChannels has already passed.
 constexpr MonotonicMs kNearLookMs = 2 * kWakeEarlyMs;
 
 class DueChannels : Basics {
  public:
   DueChannels(const Basics& basics, const WitnessedTime& witnessed) : Basics(basics), witnessed_(witnessed) {}
 
-  /// The parts that act on woken channels have done most of those so far.
+  /// Backpressure: true if the parts that do the work can take more channels.
   struct Room {
     bool for_changed = false;
     bool for_looks = false;

@@ -1,4 +1,4 @@
-// What all passes over the store's channels share: they list the channels page by page, and wake a few at a time.
+// What all passes over the store's channels share: they list the channels page by page, and load a few at a time.
 #pragma once
 
 #include <algorithm>
@@ -28,7 +28,7 @@ class PagedPass {
   bool has_page() const {
     return page_.is_open() || !listed_.empty();
   }
-  /// The same, or a woken channel is not known yet.
+  /// Also true while a channel is still loading.
   bool is_busy() const {
     return has_page() || !waking_.empty();
   }
@@ -38,8 +38,8 @@ class PagedPass {
     page_ = logs.store().ask<Page>(std::move(query));
   }
 
-  /// Calls `on_page(page)` if the page has arrived, and `step_for(channel)` for its next channels while fewer than `room` are waking.
-  /// Returns the woken channels that are known now.
+  /// Calls `on_page(page)` if the page has arrived, and `step_for(channel)` for its next channels while fewer than `room` are loading.
+  /// Returns the channels that have finished loading.
   template <typename OnPage, typename StepFor>
   std::vector<ChannelRef> advance(ChannelLogs& logs, std::size_t room, const OnPage& on_page, const StepFor& step_for) {
     if (std::optional<Page> page = page_.take()) {

@@ -17,7 +17,7 @@ constexpr std::size_t kChannelsPerNote = 128;
 /// A confirmed offer ends when it would be repeated.
 constexpr MonotonicMs kOfferingMs = 3 * kOfferAgainMs;
 constexpr MonotonicMs kTellingMs = kAnswerMs + kRoundTripMaxMs;
-/// So many passes begin in the time for which a copy stays.
+/// The number of passes in the time for which an extra copy is kept.
 constexpr MonotonicMs kPassesPerKeep = 4;
 constexpr MonotonicMs kFirstPassMaxMs = 10 * kMinuteMs;
 

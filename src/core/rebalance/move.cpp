@@ -8,7 +8,7 @@
 namespace inkmesh::core {
 namespace {
 
-/// About so many channels are offered and not confirmed.
+/// The approximate limit on channels that are offered and not yet confirmed.
 constexpr std::size_t kMovedAtOnce = 128;
 
 }  // namespace

@@ -2,7 +2,7 @@
 // it. Only a few channels are on their way at once, so that clients do not notice. Newer strokes go to these homes by themselves
 // (ChannelLog::all_homes()).
 //
-// Where both nodes are homes already, one comparison of anti-entropy takes the place of the offers. So channels that keep their homes stay at rest.
+// Where both nodes are homes already, one comparison of anti-entropy takes the place of the offers. So channels that keep their homes stay cold.
 #pragma once
 
 #include <vector>
@@ -20,7 +20,7 @@ class Move : Basics {
   Move(const Basics& basics, Replication& replication, AntiEntropy& anti_entropy)
       : Basics(basics), replication_(replication), anti_entropy_(anti_entropy) {}
 
-  /// Also anew, when another process is a home: its disk may be another one.
+  /// Call it again when a home has restarted, because that home may have a new disk.
   void begin();
   void end() {
     offering_ = {};

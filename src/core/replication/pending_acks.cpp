@@ -108,8 +108,8 @@ void PendingAcks::refuse_all(ChannelLog& log) {
   }
 }
 
-/// A stroke that was lost for good never gets its copies. A sixteenth of all acks go at once, because each time all are
-/// looked at.
+/// A stroke that was permanently lost never gets its copies. Each call drops a sixteenth of all pending acks, because it has to
+/// visit all of them.
 void PendingAcks::refuse_oldest() {
   std::vector<std::uint64_t> orders;
   orders.reserve(size_);

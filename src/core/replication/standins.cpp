@@ -8,8 +8,8 @@
 namespace inkmesh::core {
 namespace {
 
-/// Channels that may need a stand-in: so many are looked at in one tick. For the first 2 s after a stroke they come with
-/// each tick, then less often.
+/// The limit on channels that one tick checks for a stand-in. A channel is checked on each tick for 2 s after a stroke,
+/// and then less often.
 constexpr std::size_t kWatchedPerTick = 2000;
 constexpr MonotonicMs kWatchedOftenMs = 2'000;
 constexpr MonotonicMs kWatchedAgainMs = 500;

@@ -46,7 +46,7 @@ class Deletions : Basics {
   void replace(std::string lost) {
     append(std::move(lost));
   }
-  /// Returns the channels in memory that the stroke deletes: the caller lets all parts forget them. Those at rest are woken.
+  /// Returns the channels in memory that the stroke deletes: the caller lets all parts forget them. Cold ones are loaded.
   /// `is_stored`: false if the store has refused the stroke.
   std::vector<ChannelLog*> learn(const Stroke& deletion, bool is_stored);
   /// The store has to erase the deleted channel.
@@ -73,7 +73,7 @@ class Deletions : Basics {
   std::size_t erasing() const {
     return std::max<std::size_t>(erasures_.size(), at_rest_.running() ? 1 : 0);
   }
-  /// False while so many wait for the store that no further ones should be woken.
+  /// False while too many deleted channels wait for the store, so that no more should be loaded.
   bool has_room() const;
   /// Deleted drawings.
   std::uint64_t size() const {

@@ -1,5 +1,5 @@
 // Former readers: a node keeps the strokes that it got while its clients had a channel open, and gets no later ones. But strokes that a
-// person removes for good must leave every disk. No node knows the former readers of a channel. So the homes tell all peers of such
+// person removes permanently must leave every disk. No node knows the former readers of a channel. So the homes tell all peers of such
 // a removal, and a peer that holds the channel catches up.
 //
 // A notice has no answer. A lost frame and a crash of the peer both begin a new session, and the recent notices are then sent again.
@@ -21,7 +21,7 @@ class FormerReaders : Basics {
 
   /// A stroke with `removes` was committed here.
   void on_removal(const ChannelLog& log, const Stroke& removal);
-  /// A peer has a stroke that removes others of the channel for good.
+  /// A peer has a stroke that permanently removes others of the channel.
   void on_notice(ChannelLog& log);
   void tick();
   /// The node is no peer any more.

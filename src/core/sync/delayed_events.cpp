@@ -13,7 +13,7 @@ namespace {
 /// The rough size of an event or a message without its strokes.
 constexpr std::uint64_t kDelayedBytes = 512;
 constexpr std::uint64_t kDelayedBehindBytes = std::uint64_t{1} << 20;
-/// A publish waits so long for strokes that this node has given away. Then it is refused.
+/// How long a publish waits for this node's own strokes to return after it has dropped its copy. Then the publish is refused.
 constexpr MonotonicMs kOwnBackMs = kPullSilentMs + kReplyMs;
 
 template <typename One, typename... Kinds>

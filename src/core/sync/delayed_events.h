@@ -43,7 +43,7 @@ class DelayedEvents : Basics {
   bool clients_wait() const {
     return !clients_.empty();
   }
-  /// So many wait that no further requests of clients should be taken.
+  /// True if too many events wait, so that no more requests of clients should be read.
   bool behind() const;
 
   // ---- peers --------------------------------------------------------------------------------------------------------

@@ -1,6 +1,6 @@
-// The search for extra copies at rest that their homes lack. Anti-entropy compares only what two homes share.
+// The search for cold extra copies that their homes lack. Anti-entropy compares only what two homes share.
 //
-// The homes have confirmed each channel at rest that does not count as changed. A restart of either node leaves that true. So the whole
+// The homes have confirmed each cold channel that does not count as changed. A restart of either node leaves that true. So the whole
 // store is searched only
 //   - for a peer whose store may have lost strokes,
 //   - for all peers, if a node list comes in force without a move, or if the index is new.
@@ -35,7 +35,7 @@ class HomeSearch : Basics {
   /// With each tick and each answer of the index.
   void advance();
 
-  /// Further strokes may have to be offered to the peer, of channels in memory or at rest.
+  /// Further strokes may have to be offered to the peer, of loaded or cold channels.
   bool searches(NodeIx peer) const {
     return replication_.searches(peer) || replication_.has_dropped(peer) || !due_.has_woken_changed() ||
            !peers_[peer].offering.is_done();

@@ -65,11 +65,11 @@ std::string list_change_text(const ClusterConfig& config, const CoreStatus& core
              "must run, and those of an older release need an upgrade. "
              "If a node is permanently lost, remove its entry in the same file.";
     case Stage::moving:
-      return "The node list changes: " + self + " has given " + std::to_string(change.percent) +
+      return "The node list changes: " + self + " has handed off " + std::to_string(change.percent) +
              " % of its drawings to their new homes" + (others.empty() ? "." : ", and is sending to " + others + ".") +
              keep;
     case Stage::moved:
-      return "The node list changes: " + self + " has given all drawings to their new homes" +
+      return "The node list changes: " + self + " has handed off all drawings to their new homes" +
              (others.empty() ? "." : ", and waits for " + others + ".") + keep;
     case Stage::joining:
       return self + " joins the cluster. It accepts clients once the other nodes have given it its drawings.";

@@ -28,7 +28,7 @@ void remove_copy(const std::string& folder) {
 
 std::string replace_file(const std::string& folder) {
   std::error_code error;
-  // LMDB's table of readers has the number of the old file's last commit. LMDB creates it anew.
+  // LMDB's table of readers has the number of the old file's last commit. LMDB creates it again.
   std::filesystem::remove(folder + "/lock.mdb", error);
   if (!error) std::filesystem::rename(folder_of_copy(folder) + "/data.mdb", folder + "/data.mdb", error);
   if (means_full(error.value())) return no_room_for_rewrite(0);

@@ -11,7 +11,7 @@
 namespace inkmesh::store {
 namespace {
 
-/// Of the index alone. A start makes an index of another version anew.
+/// Of the index alone. A start rebuilds an index of another version.
 constexpr std::uint64_t kIndexVersion = 2;
 constexpr std::size_t kKeyHeadBytes = 1 + sizeof(std::uint64_t);
 
@@ -156,7 +156,7 @@ DueChannel decode_due(const Record& record) {
   return {number_in_index_key(record.key), Channel(name_in_index_key(record.key)), has_history};
 }
 
-// ---- deletions, and channels that were given away -------------------------------------------------------------------
+// ---- deletions, and dropped extra copies ----------------------------------------------------------------------------
 
 std::string encode_deletion(std::string_view key, const DeletionPlace& place) {
   return BodyWriter().text(place.origin).numbers({place.seq}).value(key);

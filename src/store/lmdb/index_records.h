@@ -1,7 +1,7 @@
 // The bytes of the tables index and given. docs/internals/storage_format.md has their layout.
 //
 // The index follows from the tables heads and strokes, and is written in the same transactions. Each transaction renews its stamp. So a
-// start sees when another program has written since, such as an older release, and makes the index anew.
+// start sees when another program has written since, such as an older release, and rebuilds the index.
 //
 // The functions that decode throw LmdbError for a damaged record: the next start repairs the store.
 #pragma once
@@ -58,7 +58,7 @@ IndexEntry decode_entry(const Record& record);
 std::string encode_due(std::string_view key, bool has_history);
 DueChannel decode_due(const Record& record);
 
-// ---- deletions, and channels that were given away -------------------------------------------------------------------
+// ---- deletions, and dropped extra copies ----------------------------------------------------------------------------
 
 std::string encode_deletion(std::string_view key, const DeletionPlace& place);
 DeletionPlace decode_deletion(const Record& record);

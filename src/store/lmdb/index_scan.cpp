@@ -38,7 +38,7 @@ void add_entry(const TablesView& view, std::vector<StoredHead>& heads, IndexReco
   IndexEntry entry{core::state_hash_of(heads)};
   for (const StoredHead& head : heads) {
     entry.has_removals = entry.has_removals || head.has_removals;
-    // The core asks its peers for such a hash when it wakes the channel.
+    // The core asks its peers for such a hash when it loads the channel.
     entry.is_changed = entry.is_changed || head.running_hash == core::kUnknownHash;
   }
   if (entry.has_removals && !entry.is_changed) {

@@ -129,7 +129,7 @@ void IndexWriter::add_deletion(std::string_view name, const DeletionPlace& place
     after.is_deleted = true;
     replace(channel, before, after);
   }
-  // Free pages may have the strokes of a copy that was given away.
+  // Free pages may have the strokes of a dropped extra copy.
   for (const std::string& given : keys_with(txn_, tables_.given, std::string(name), SIZE_MAX)) {
     remove(tables_.given, given);
     mark_deleted(txn_, tables_.meta, wall_us());

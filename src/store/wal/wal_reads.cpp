@@ -37,7 +37,7 @@ ReadDone WalStore::read(const Read& read) {
   return done;
 }
 
-/// The strokes that removals on their way to LMDB remove for good.
+/// The strokes that removals on their way to LMDB remove permanently.
 RangeSet WalStore::forgotten_in_memtables(const Channel& channel) const {
   RangeSet forgotten;
   const MutexLock lock(mutex_);
