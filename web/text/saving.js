@@ -4,18 +4,56 @@ import { IndexeddbPersistence, fetchUpdates } from 'y-indexeddb';
 const OPEN_MS = 3_000; // a busy browser answers late, and some never do
 const OFFLINE_MS = 5_000; // a shorter time without a connection is no news
 
+/** A copy that stops, and emits `lost`, when its database misses an update. y-indexeddb alone would go on, and throw at each edit. */
+class Copy extends IndexeddbPersistence {
+  #isLost = false;
+
+  /** @param {string} database @param {import('yjs').Doc} doc */
+  constructor(database, doc) {
+    super(database, doc);
+    // A closed database throws before its `close` event. That would hide the update from later listeners, such as the provider.
+    const store = this._storeUpdate;
+    doc.off('update', store);
+    this._storeUpdate = (update, origin) => {
+      try {
+        store(update, origin);
+      } catch (error) {
+        console.warn('inkmesh: the copy of the text cannot be written:', error);
+        this.#lose();
+      }
+    };
+    doc.on('update', this._storeUpdate);
+    // `close`: the site's data was cleared. `versionchange`: "Forget" deletes the database. `abort`: a write has failed.
+    const watch = (/** @type {IDBDatabase} */ db) => {
+      for (const type of ['close', 'versionchange', 'abort']) db.addEventListener(type, () => this.#lose());
+    };
+    this._db.then(watch, () => {}); // openCopy() reports the failure
+  }
+
+  /** Whether the edits survive a reload. */
+  get isKept() {
+    return this.synced && !this.#isLost;
+  }
+
+  #lose() {
+    this.#isLost = true;
+    void this.destroy();
+    this.emit('lost', []);
+  }
+}
+
 /**
  * Loads the browser's copy of a text, and keeps it up to date.
  *
  * @param {string} database
  * @param {import('yjs').Doc} doc
- * @returns {Promise<IndexeddbPersistence | undefined>} Undefined if the browser keeps nothing. After 3 s the copy is returned even if
+ * @returns {Promise<Copy | undefined>} Undefined if the browser keeps nothing. After 3 s the copy is returned even if
  *     it is still loading: see its `synced`.
  */
 export async function openCopy(database, doc) {
   try {
     if (!globalThis.indexedDB) return undefined; // blocked storage throws here; y-indexeddb would leave that unhandled
-    const copy = new IndexeddbPersistence(database, doc);
+    const copy = new Copy(database, doc);
     const late = new Promise((resolve) => setTimeout(resolve, OPEN_MS, copy));
     return await Promise.race([copy._db.then(() => copy.whenSynced), late]);
   } catch (error) {
@@ -29,7 +67,7 @@ export async function openCopy(database, doc) {
  *
  * @param {import('@hocuspocus/provider').HocuspocusProvider} provider
  * @param {object} local
- * @param {IndexeddbPersistence | undefined} local.copy
+ * @param {Copy | undefined} local.copy
  * @param {boolean} local.isUnsaved The copy has edits of an earlier visit that no node has confirmed.
  * @param {(isUnsaved: boolean) => void} local.noteUnsaved Keeps that for the next visit, and for the start page.
  * @param {(state: import('../common/mark.js').PageState) => void} report
@@ -37,7 +75,6 @@ export async function openCopy(database, doc) {
 export function watchSaving(provider, { copy, isUnsaved, noteUnsaved }, report) {
   /** @type {import('../common/mark.js').PageState} */
   const state = { connection: 'opening', waiting: isUnsaved ? 1 : 0, readOnly: false };
-  let isKept = false;
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   let timer;
   let isAdmitted = false;
@@ -45,7 +82,7 @@ export function watchSaving(provider, { copy, isUnsaved, noteUnsaved }, report) 
   /** Tabs share the copy. What a closed one has left in it is loaded, and so sent, before the copy counts as saved. */
   const noteSaved = async () => {
     if (copy && !copy.synced) return;
-    if (isKept) await fetchUpdates(copy);
+    if (copy?.isKept) await fetchUpdates(copy);
     if (isSaved()) noteUnsaved(false);
   };
   /** @param {Partial<typeof state>} [change] */
@@ -56,7 +93,7 @@ export function watchSaving(provider, { copy, isUnsaved, noteUnsaved }, report) 
     if (state.waiting > 0) noteUnsaved(true);
     else if (isSaved())
       noteSaved().catch((error) => console.warn('inkmesh: the copy of the text cannot be read:', error));
-    report({ ...state, overdue: !isKept && state.connection === 'offline' ? state.waiting : 0 });
+    report({ ...state, overdue: !copy?.isKept && state.connection === 'offline' ? state.waiting : 0 });
   };
   const isOver = () => state.error || state.connection === 'refused' || state.connection === 'deleted';
   const awaitConnection = () => {
@@ -88,15 +125,10 @@ export function watchSaving(provider, { copy, isUnsaved, noteUnsaved }, report) 
     else update({ connection: 'refused', reason });
   });
   void copy?.whenSynced.then(() => {
-    isKept = true;
-    // "Forget" on the start page deletes the database. The next edit must not fail for it.
-    copy.db.addEventListener('versionchange', () => {
-      isKept = false;
-      void copy.destroy();
-    });
     update({ waiting: Math.max(state.waiting, isUnsaved ? 1 : 0) }); // a late copy brings its unsaved edits only now
   });
-  addEventListener('beforeunload', (event) => state.waiting > 0 && !isKept && event.preventDefault());
+  copy?.on('lost', () => update());
+  addEventListener('beforeunload', (event) => state.waiting > 0 && !copy?.isKept && event.preventDefault());
   awaitConnection();
   update();
 }

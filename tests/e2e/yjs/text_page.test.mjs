@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFile, rm } from 'node:fs/promises';
 import { after, before, it } from 'node:test';
+import { clearSiteData } from '../board/site_data.mjs';
 import { launch, stallDatabase, watch } from '../support/browser.mjs';
 import { Cluster, temporaryFolder } from '../support/cluster.mjs';
 import { startDev } from '../support/dev.mjs';
@@ -70,6 +71,8 @@ class TextWindow {
     await this.page.context().close();
   }
 }
+
+const warnsOfUnload = (page) => page.evaluate(() => !dispatchEvent(new Event('beforeunload', { cancelable: true })));
 
 async function sameText(windows, expected) {
   let texts;
@@ -178,9 +181,54 @@ it('a copy that the browser opens late gives back unsaved edits and keeps new on
   assert.doesNotMatch(await ann.html(), /earlier/);
   await answer();
   await sameText([ann], /^(?=.*earlier)(?=.*later)/);
-  await until('the page relies on its copy', () => ann.page.evaluate(() => dispatchEvent(new Event('beforeunload', { cancelable: true }))));
+  await until('the page relies on its copy', async () => !(await warnsOfUnload(ann.page)));
   await ann.page.reload();
   await sameText([ann], /^(?=.*earlier)(?=.*later)/);
+  await ann.close();
+});
+
+for (const [loss, lose] of Object.entries({
+  "the site's data is cleared": clearSiteData,
+  // As between the browser's closing it and the event.
+  'the database is closed without an event': (page) => page.evaluate(() => globalThis.copyDatabase.close()),
+  'a write fails': (page) => page.evaluate(() => globalThis.copyDatabase.transaction('updates', 'readwrite').abort()),
+})) {
+  it(`${loss}: edits are still sent, and those that are only in the page get a warning`, async () => {
+    const ann = new TextWindow(await browser.newPage());
+    await ann.page.addInitScript(() => {
+      const { transaction } = IDBDatabase.prototype;
+      IDBDatabase.prototype.transaction = function (...parameters) {
+        if (this.name.startsWith('inkmesh-text')) globalThis.copyDatabase = this;
+        return transaction.apply(this, parameters);
+      };
+    });
+    await ann.page.goto(`${cluster.urls[0]}/text?room=${encodeURIComponent(loss)}`);
+    await saved(ann.page);
+    await lose(ann.page);
+    await ann.editor.fill('online');
+    assert.deepEqual(ann.errors, []);
+    await until('the node has the edit', async () => {
+      const answer = await fetch(`${cluster.urls[0]}/documents/${encodeURIComponent(loss)}`);
+      return (await answer.text()).includes('online');
+    });
+    await saved(ann.page);
+    await ann.page.evaluate(() => globalThis.inkmesh.provider.disconnect());
+    await ann.editor.fill('offline');
+    assert.ok(await warnsOfUnload(ann.page));
+    await ann.close();
+  });
+}
+
+it("offline edits are called not saved as soon as the site's data is cleared", async () => {
+  const ann = await TextWindow.open(0, 'cleared offline', 'Ann');
+  await ann.page.evaluate(() => globalThis.inkmesh.provider.disconnect());
+  await ann.editor.fill('offline');
+  await ann.page.locator('.mark', { hasText: /^offline: \d changes? waiting/ }).waitFor();
+  await clearSiteData(ann.page);
+  await ann.page.locator('.mark', { hasText: 'not saved' }).waitFor();
+  assert.ok(await warnsOfUnload(ann.page));
+  await ann.page.evaluate(() => globalThis.inkmesh.provider.connect());
+  await saved(ann.page);
   await ann.close();
 });
 
