@@ -382,11 +382,7 @@ export class ExcalidrawBinding {
     const due = [...this.#scenes.values()].flatMap((scene) => scene.due);
     const { waiting, state } = this.#client;
     const unkept = waiting.slice(waiting.length - state.unkept); // the storage keeps them in their order
-    this.#overdue.look(
-      due,
-      unkept.map(({ op }) => op),
-      Date.now(),
-    );
+    this.#overdue.look(due, [...unkept.map(({ op }) => op), ...this.#images.unkept], Date.now());
     if (this.#overdue.count > 0) this.#store((element, scene) => scene.isFinished(element), SLICE_MS);
     this.#later('report', SHOW_MS);
   }

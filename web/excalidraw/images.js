@@ -27,8 +27,9 @@ export class Images {
   #layer;
   /**
    * Images without a stroke, by id. Refused ones are not sent again before the page is loaded again. `reason`: why.
+   * `isKept`: the browser's database has it.
    *
-   * @type {Map<string, {file: ImageFile, state: 'unsent' | 'published' | 'refused', reason?: string}>}
+   * @type {Map<string, {file: ImageFile, state: 'unsent' | 'published' | 'refused', reason?: string, isKept?: boolean}>}
    */
   #own = new Map();
   /** All images that the editor has had: it loses them when a file is opened, and when it is unmounted. @type {Map<string, ImageFile>} */
@@ -52,7 +53,7 @@ export class Images {
     this.#drawing = drawing;
     this.#onNews = onNews;
     this.#layer = layer?.seal ? /** @type {Seal} */ (layer) : PLAIN;
-    this.#restore();
+    void this.#restore();
   }
 
   /** The number of images that others do not have yet. */
@@ -60,15 +61,20 @@ export class Images {
     return [...this.#own.values()].filter(({ state }) => state !== 'refused').length;
   }
 
+  /** The ids of images that a reload would lose. */
+  get unkept() {
+    return [...this.#own].filter(([, { state, isKept }]) => state === 'unsent' && !isKept).map(([id]) => id);
+  }
+
   /** Images from before a reload. */
   async #restore() {
     try {
-      this.#database = createStore('inkmesh-images', 'unsent');
+      this.#database = watchedStore(() => this.#keepAgain());
       for (const [key, kept] of await entries(this.#database)) {
         const [channel, id] = /** @type {string[]} */ (key);
         if (channel !== this.#drawing.channel) continue;
         const file = await this.#layer.open(kept).catch(() => undefined); // sealed with another key
-        if (file && !this.#own.has(id)) this.#own.set(id, { file, state: 'unsent' });
+        if (file && !this.#own.has(id)) this.#own.set(id, { file, state: 'unsent', isKept: true });
       }
     } catch {
       this.#database = undefined; // private windows have none: unsent images last as long as the page
@@ -94,14 +100,27 @@ export class Images {
       this.#known.set(id, files[id]);
       if (stored.has(id) || this.#own.has(id)) continue;
       this.#own.set(id, { file: files[id], state: 'unsent' });
-      this.#inDatabase(async (database) => {
-        const kept = await this.#layer.seal(files[id]);
-        // It may have been sent meanwhile.
-        if (this.#own.has(id)) await set([this.#drawing.channel, id], kept, database);
-      });
+      this.#write(id);
       isNews = true;
     }
     if (isNews) this.#onNews();
+  }
+
+  /** @param {string} id Of an own image. */
+  #write(id) {
+    const image = this.#own.get(id);
+    image.isKept = false;
+    this.#inDatabase(async (database) => {
+      const kept = await this.#layer.seal(image.file);
+      if (!this.#own.has(id)) return; // it was sent meanwhile
+      const put = () => set([this.#drawing.channel, id], kept, database);
+      await put().catch(put); // while the browser clears the site's data, it also closes new connections
+      image.isKept = true;
+    });
+  }
+
+  #keepAgain() {
+    if (!this.#isClosed) for (const id of this.#own.keys()) this.#write(id);
   }
 
   /**
@@ -117,14 +136,14 @@ export class Images {
       this.#own.delete(id);
       this.#inDatabase((database) => del([this.#drawing.channel, id], database));
     }
-    this.#send();
+    void this.#send();
     const elements = /** @type {readonly any[]} */ (api.getSceneElements());
     this.error = elements.map(({ fileId }) => this.#own.get(fileId)?.reason).find(Boolean);
     const present = api.getFiles();
     const missing = new Set(elements.map(({ fileId }) => fileId).filter((id) => id && !present[id]));
     const known = [...missing].filter((id) => this.#known.has(id));
     if (known.length > 0) api.addFiles(/** @type {any} */ (known.map((id) => this.#known.get(id))));
-    for (const id of missing) if (!this.#known.has(id) && stored.has(id)) this.#fetch(id, stored.get(id));
+    for (const id of missing) if (!this.#known.has(id) && stored.has(id)) void this.#fetch(id, stored.get(id));
   }
 
   async #fetch(id, hash) {
@@ -162,12 +181,13 @@ export class Images {
     if ([...this.#own.values()].some(({ state }) => state === 'unsent')) this.#tryLater();
   }
 
-  /** Calls load() again after a while. */
+  /** After a while, calls load() again, and repeats the writes to the database that have failed. */
   #tryLater() {
     if (this.#isClosed) return;
     this.#retry ??= setTimeout(() => {
       this.#retry = undefined;
       this.#requested.clear();
+      for (const id of this.unkept) this.#write(id);
       this.#onNews();
     }, this.#retryMs);
     this.#retryMs = Math.min(2 * this.#retryMs, RETRY_MS_MAX);
@@ -181,6 +201,21 @@ export class Images {
     this.#isClosed = true;
     clearTimeout(this.#retry);
   }
+}
+
+/**
+ * The store of unsent images. idb-keyval opens it again after the browser has closed it, but tells nobody.
+ *
+ * @param {() => void} onLost Called when the store may have lost everything, as when the site's data is cleared.
+ * @returns {import('idb-keyval').UseStore}
+ */
+function watchedStore(onLost) {
+  const useStore = createStore('inkmesh-images', 'unsent');
+  return (mode, use) =>
+    useStore(mode, (store) => {
+      store.transaction.db.addEventListener('close', onLost); // adding it again has no effect
+      return use(store);
+    });
 }
 
 function dataUrlOf(blob) {

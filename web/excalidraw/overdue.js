@@ -9,12 +9,13 @@ export class Overdue {
 
   /**
    * @param {readonly {id: string, versionNonce: number}[]} elements The finished changes that the client does not have yet.
-   * @param {readonly number[]} unkept The ops of changes that the client has, but neither a node nor the browser's storage.
+   * @param {readonly (number | string)[]} unkept The ops of the client's changes, and the ids of images, that neither a node nor the
+   *     browser's storage has.
    * @param {number} now In ms.
    */
   look(elements, unkept, now) {
     const keys = elements.map(({ id, versionNonce }) => `${id} ${versionNonce}`);
-    for (const op of unkept) keys.push(`op ${op}`);
+    for (const key of unkept) keys.push(`unkept ${key}`);
     this.#since = new Map(keys.map((key) => [key, this.#since.get(key) ?? now]));
     this.count = [...this.#since.values()].filter((since) => now - since >= OVERDUE_MS).length;
   }

@@ -6,6 +6,7 @@ import { drop, images, inserted, png, showsImage } from '../support/board_files.
 import { launch } from '../support/browser.mjs';
 import { Cluster } from '../support/cluster.mjs';
 import { until } from '../support/process.mjs';
+import { clearSiteData } from './site_data.mjs';
 
 let cluster;
 let browser;
@@ -51,4 +52,27 @@ it('an image of 5 MB that was inserted offline is sent after a reload', async ()
   await ann.page.unroute(/\/files$/);
   await showsImage(bob, hash);
   await allHold([ann, bob], 1);
+});
+
+it("an unsent image is kept again after the site's data is cleared, and is overdue if that fails", async () => {
+  await show(ann, 0, 'cleared');
+  await ann.page.route(/\/files$/, (route) => route.abort());
+  await drop(ann, 'photo.png', png(200, 100));
+  await inserted(ann);
+  const isKept = async () => (await ann.kept()).some(({ store }) => store === 'unsent');
+  await until('the browser has the image', isKept);
+  await clearSiteData(ann.page);
+  await until('the browser has the image again', isKept);
+
+  await ann.page.evaluate(() => {
+    const { put } = IDBObjectStore.prototype;
+    IDBObjectStore.prototype.put = function (...parameters) {
+      if (this.name === 'unsent') throw new DOMException('the disk is full', 'QuotaExceededError');
+      return put.apply(this, parameters);
+    };
+  });
+  await clearSiteData(ann.page);
+  await until('the image is overdue', async () => (await ann.state()).overdue === 1);
+  await ann.page.unroute(/\/files$/);
+  await ann.saved();
 });
