@@ -36,7 +36,10 @@ export class Frame {
   look;
   /** Empty if there is none. */
   title = '';
+  /** Whether a node has shown that the cluster has no `auth`. Then a token neither limits a link nor grants anything. */
+  areTokensIgnored = false;
   #texts;
+  #hasToken;
   #placeholder;
   /** Undefined until a node has accepted the link. @type {boolean | undefined} */
   #mayWrite;
@@ -56,6 +59,7 @@ export class Frame {
     const { kind, name, token, stay } = place;
     const claims = readClaims(token);
     this.#texts = texts;
+    this.#hasToken = token !== undefined;
     this.look = ownLook(claims);
     this.visit = new Visit(place);
     this.people = new PeoplePanel(texts, {
@@ -68,9 +72,11 @@ export class Frame {
       goTo: (person) => this.#events.emit('goTo', person),
     });
     const isEncrypted = kind === 'encrypted';
+    const rights = () =>
+      this.areTokensIgnored ? texts.shareEdit : rightsInWords(claims, this.#mayWrite, texts, language);
     this.share = new SharePanel(texts, {
       link: () => linkWith(isPersonal(claims) ? undefined : token),
-      explain: () => rightsInWords(claims, this.#mayWrite, texts, language) + (isEncrypted ? ` ${texts.onlyKey}` : ''),
+      explain: () => rights() + (isEncrypted ? ` ${texts.onlyKey}` : ''),
       name: isEncrypted || token ? undefined : name,
       kind: texts[kind],
     });
@@ -174,6 +180,13 @@ export class Frame {
     };
     subscription.on('presence', showPeople);
     showPeople();
+
+    const noteAuth = () => {
+      const { welcome } = client._connection;
+      if (welcome) this.areTokensIgnored = this.#hasToken && welcome.token_expires_in_s === undefined;
+    };
+    client.on('state', noteAuth);
+    noteAuth();
 
     /** @param {readonly {ts?: number}[]} strokes */
     const noteTime = (strokes) =>

@@ -45,6 +45,7 @@ const place = { kind: 'text', name: room, token, stay };
 const links = new Reachable(() => route.socket);
 const frame = new Frame(texts, place, (shared) => links.link(linkTo({ ...place, token: shared })));
 document.body.prepend(frame.header.element);
+route.learnedAuth = (hasAuth) => (frame.areTokensIgnored = !hasAuth);
 
 // ---- the document ---------------------------------------------------------------------------------------------------
 

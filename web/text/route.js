@@ -3,6 +3,8 @@
 import { NodeList, httpUrl, webSocketUrl } from '../client/node_list.js';
 
 export class Route {
+  /** Is called with each node's answer to whether the cluster has `auth`. @type {(hasAuth: boolean) => void} */
+  learnedAuth = () => {};
   #list;
   #current;
   #stays;
@@ -53,7 +55,9 @@ export class Route {
     const { url } = this.#current;
     try {
       const answer = await fetch(httpUrl(url, 'status'), { signal: AbortSignal.timeout(5_000) });
-      const { node, nodes } = await answer.json();
+      const { node, nodes, version, token_keys: tokenKeys } = await answer.json();
+      // With `auth`, only administrators get more than the nodes, and their answer names the keys.
+      this.learnedAuth(version === undefined || tokenKeys !== undefined);
       if (!this.#stays) this.#list.learn(nodes, httpUrl(url, ''));
       this.#current = this.#list.entries.find((entry) => entry.url === url) ?? this.#current;
       this.#current.id ??= node;

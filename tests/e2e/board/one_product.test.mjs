@@ -10,6 +10,7 @@ import { launch } from '../support/browser.mjs';
 import { Cluster, inkmesh } from '../support/cluster.mjs';
 import { assertAccessible, goHome, rename, saved, titles } from '../support/pages.mjs';
 import { run, until } from '../support/process.mjs';
+import { startWithTokens } from '../support/tokens.mjs';
 
 const MARKUP = '<img src=x onerror="throw 1">';
 
@@ -116,6 +117,25 @@ it('shortcuts work with a Russian keyboard layout', async () => {
   await press('я', 'KeyZ', 2);
   await lines(0);
   await session.detach();
+});
+
+it("Share names a token's limits only if the cluster enforces them", async (test) => {
+  const { cluster: guarded, issuer } = await startWithTokens('{}', 1);
+  test.after(() => guarded.stop());
+  const token = issuer.token({ '*': 'write' }, { sub: '' });
+  for (const [base, words] of [[guarded.nodes[0].http, /other drawings\. Valid until/], [node.http, /can view and edit\.$/]]) {
+    for (const address of ['?board=share', 'pad?board=share', 'text?room=share']) {
+      // A text learns it from /status, which may answer after Share has opened.
+      await Promise.all([ann.page.waitForResponse(/\/status$/), open(ann, `${base}/${address}#token=${token}`)]);
+      await until(`Share says ${words} at ${address}`, async () => {
+        await ann.page.click('#share');
+        const text = await ann.page.locator('#sharing p').first().textContent();
+        await ann.page.keyboard.press('Escape');
+        return words.test(text);
+      });
+    }
+  }
+  await ann.leave();
 });
 
 /** A proxy that serves the node below /draw/, to those who know the password. */
