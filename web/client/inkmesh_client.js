@@ -314,8 +314,7 @@ export class InkmeshClient extends Emitter {
    * @returns {Promise<string>} Its SHA-256 in hex, for download().
    */
   async upload(channel, blob) {
-    const { file } = await this.#http(`${pathOf(channel)}/files`, json, blob.size, { method: 'POST', body: blob });
-    return file;
+    return (await this.#http(`${pathOf(channel)}/files`, json, blob.size, { method: 'POST', body: blob })).file;
   }
 
   /**
@@ -356,7 +355,7 @@ export class InkmeshClient extends Emitter {
    * @param {RequestInit} [options]
    * @returns {Promise<any>} What `read` returns.
    */
-  async #http(path, read, bytes = 0, options = {}) {
+  async #http(path, read, bytes = 0, options) {
     const fetch = this._fetch;
     const token = await this._token.get();
     let reason = NO_ANSWER;
@@ -380,6 +379,7 @@ export class InkmeshClient extends Emitter {
           answer
             .clone()
             .body.pipeTo(new WritableStream({ write }))
+            .finally(() => silence.clear()) // a body that read() ignores may end after this call
             .catch(() => {});
         if (answer.ok) return await read(answer);
         // A load balancer answers without JSON. Only its limit for files is lasting.

@@ -94,6 +94,17 @@ test('a channel is deleted over HTTP', async () => {
   client.close();
 });
 
+test('an answer that is not read leaves no timer, which would keep a process alive', async () => {
+  let body;
+  const { client, clock } = await open(() => new Response(new ReadableStream({ start: (stream) => (body = stream) })));
+  await client.deleteChannel('drawing_a');
+  client.close();
+  body.enqueue(new TextEncoder().encode('{}'));
+  body.close();
+  await clock.advance(0);
+  assert.equal(clock.timers, 0);
+});
+
 test('a history is read page by page, also when a node dies in between', async () => {
   const page = (seq, more) => json(200, { strokes: [{ origin: 'a', seq }], cursor: { a: seq }, more, complete: true });
   const answers = [() => page(1, true), () => Promise.reject(new TypeError('Failed to fetch')), () => page(2, false)];
