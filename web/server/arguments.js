@@ -1,6 +1,9 @@
 // Checks of what callers pass. An error names the argument but never shows its value, which may be a secret in the wrong place.
 
-/** @typedef {[expected: string, accepts: (value: any) => boolean]} Kind */
+/**
+ * @typedef {[expected: string, accepts: (value: any) => boolean, convert?: (value: any) => unknown]} Kind `convert` is applied to an
+ *   option before it is checked.
+ */
 
 const YEAR_2000_MS = Date.UTC(2000, 0);
 export const YEAR_10000_MS = Date.UTC(10_000, 0);
@@ -15,6 +18,9 @@ const classOf = (value) => Object.prototype.toString.call(value).slice('[object 
 /** @param {unknown} value */
 export const isObject = (value) => classOf(value) === 'Object';
 
+/** Durations often come from environment variables. @param {unknown} value */
+const digitsToNumber = (value) => (typeof value === 'string' && /^\d+$/.test(value) ? Number(value) : value);
+
 /** @type {Kind} */
 export const TEXT = ['a string', (value) => typeof value === 'string'];
 /** @type {Kind} */
@@ -24,9 +30,16 @@ export const FLAG = ['true or false', (value) => [true, false, 0, 1].includes(va
 /** @type {Kind} */
 export const FUNCTION = ['a function', (value) => typeof value === 'function'];
 /** @type {Kind} */
+export const DURATION = [
+  'a number of milliseconds from 0',
+  (value) => typeof value === 'number' && value >= 0,
+  digitsToNumber,
+];
+/** @type {Kind} */
 export const TIMER = [
   `a number of milliseconds from 0 to ${TIMER_MS_MAX}`,
   (value) => typeof value === 'number' && value >= 0 && value <= TIMER_MS_MAX,
+  digitsToNumber,
 ];
 /**
  * Seconds instead of milliseconds give a time in 1970, and microseconds one after the year 9999.
@@ -93,9 +106,8 @@ export function optionsOf(call, options, kinds, { resultFields = [], writes = fa
   }
   const checked = {};
   for (const name of known.filter(isSet)) {
-    // Durations often come from environment variables.
-    const isDigits = name.endsWith('Ms') && typeof given[name] === 'string' && /^\d+$/.test(given[name]);
-    checked[name] = isDigits ? Number(given[name]) : given[name];
+    const [, , convert] = kinds[name];
+    checked[name] = convert ? convert(given[name]) : given[name];
     check(name, checked[name], kinds[name]);
   }
   return checked;

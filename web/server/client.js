@@ -1,6 +1,18 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { FLAG, OBJECT, TEXT, TIME, TIMER, check, isObject, jsonOf, optionsOf, refuseSurplus } from './arguments.js';
+import {
+  DURATION,
+  FLAG,
+  OBJECT,
+  TEXT,
+  TIME,
+  TIMER,
+  check,
+  isObject,
+  jsonOf,
+  optionsOf,
+  refuseSurplus,
+} from './arguments.js';
 import { channelPath, documentPath, withQuery } from './names.js';
 import { Nodes } from './nodes.js';
 import { Reader } from './reader.js';
@@ -34,7 +46,7 @@ const SETTINGS = {
   audience: TEXT,
   token: ['a string, or a function that returns one', (value) => isTextOrBytes(value) || typeof value === 'function'],
   timeoutMs: TIMER,
-  retryMs: ['a number of milliseconds from 0', (value) => typeof value === 'number' && value >= 0],
+  retryMs: DURATION,
   ca: [
     'certificates in PEM: pass the text of the file, not its name',
     (value) => !value || String(value).includes('-----BEGIN'),

@@ -47,13 +47,20 @@ var TIMER_MS_MAX = 2 ** 31 - 1;
 var WITHOUT_JSON = ["Map", "Set", "Promise", "ArrayBuffer", "Blob", "File"];
 var classOf = (value) => Object.prototype.toString.call(value).slice("[object ".length, -1);
 var isObject = (value) => classOf(value) === "Object";
+var digitsToNumber = (value) => typeof value === "string" && /^\d+$/.test(value) ? Number(value) : value;
 var TEXT = ["a string", (value) => typeof value === "string"];
 var OBJECT = ["a plain object", isObject];
 var FLAG = ["true or false", (value) => [true, false, 0, 1].includes(value)];
 var FUNCTION = ["a function", (value) => typeof value === "function"];
+var DURATION = [
+  "a number of milliseconds from 0",
+  (value) => typeof value === "number" && value >= 0,
+  digitsToNumber
+];
 var TIMER = [
   `a number of milliseconds from 0 to ${TIMER_MS_MAX}`,
-  (value) => typeof value === "number" && value >= 0 && value <= TIMER_MS_MAX
+  (value) => typeof value === "number" && value >= 0 && value <= TIMER_MS_MAX,
+  digitsToNumber
 ];
 var TIME = [
   "a Date, milliseconds since 1970 (not seconds) or a string with a time zone, in the years 2000 to 9999",
@@ -90,8 +97,8 @@ function optionsOf(call, options, kinds, { resultFields = [], writes = false } =
   }
   const checked = {};
   for (const name of known.filter(isSet)) {
-    const isDigits = name.endsWith("Ms") && typeof given[name] === "string" && /^\d+$/.test(given[name]);
-    checked[name] = isDigits ? Number(given[name]) : given[name];
+    const [, , convert] = kinds[name];
+    checked[name] = convert ? convert(given[name]) : given[name];
     check(name, checked[name], kinds[name]);
   }
   return checked;
@@ -798,7 +805,7 @@ var SETTINGS = {
   audience: TEXT,
   token: ["a string, or a function that returns one", (value) => isTextOrBytes(value) || typeof value === "function"],
   timeoutMs: TIMER,
-  retryMs: ["a number of milliseconds from 0", (value) => typeof value === "number" && value >= 0],
+  retryMs: DURATION,
   ca: [
     "certificates in PEM: pass the text of the file, not its name",
     (value) => !value || String(value).includes("-----BEGIN")

@@ -33,6 +33,8 @@ export const FLAG: Kind;
 /** @type {Kind} */
 export const FUNCTION: Kind;
 /** @type {Kind} */
+export const DURATION: Kind;
+/** @type {Kind} */
 export const TIMER: Kind;
 /**
  * Seconds instead of milliseconds give a time in 1970, and microseconds one after the year 9999.
@@ -41,4 +43,8 @@ export const TIMER: Kind;
  */
 export const TIME: Kind;
 export function jsonOf(fields: object): string;
-export type Kind = [expected: string, accepts: (value: any) => boolean];
+/**
+ * `convert` is applied to an
+ *   option before it is checked.
+ */
+export type Kind = [expected: string, accepts: (value: any) => boolean, convert?: (value: any) => unknown];
