@@ -124,6 +124,7 @@ export const hasOtherKey = (kept, loaded) => Boolean(kept?.key && loaded.key && 
 
 /**
  * A loaded entry only fills gaps. It never replaces a key, and replaces a token only if that has expired, was refused, or allows less.
+ * Unlike in visit.js, no node has just accepted the loaded token, so a later `exp` in it is no reason to give up one that works.
  *
  * @param {Entry | undefined} kept
  * @param {Entry} loaded
