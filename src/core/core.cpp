@@ -392,6 +392,7 @@ void Core::Parts::on(const AppendFailed& event) {
     // A nearly full store takes deletions, but not together with other strokes. So they come back sooner.
     const bool is_deletion = appended.log->name == kDeletionsChannel;
     if (is_deletion) deletions_of_peers.push_back(appended.stroke);
+    replication.confirm_when_committed(appended.from, *appended.log, *appended.origin_log, stroke.seq);
     catch_up.note_remote_head(appended.from, *appended.log, stroke.origin, stroke.seq,
                               is_deletion ? core::kRoundAgainMs : core::kAnswerMs);
   }

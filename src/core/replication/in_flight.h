@@ -1,7 +1,7 @@
 // The bytes of strokes that are on their way to each peer: sent, and not confirmed. They are bounded, so that a slow peer costs a bounded
 // amount of memory.
 //
-// Confirmations may be lost, and a peer never confirms strokes that it had from another node. So the node begins to count from 0 again
+// Confirmations may be lost, and a peer may never store the strokes, for example when its disk is full. So the node counts from 0 again
 // when a connection was lost, and when nothing has changed for kInflightMs. Later confirmations of earlier strokes then free nothing.
 #pragma once
 

@@ -105,13 +105,23 @@ TEST_F(GapRunTest, ARefusedGapIsTakenBackAsAWhole) {
   EXPECT_EQ(all<Append>(again).front().items[0].running_hash, 1049U);
 }
 
-// An author waits at ws1, but ws2 is first to deliver the strokes. Without a confirmation, ws1 would ask again only after a second.
-TEST(Confirmations, ReachEachPeerThatHasSentOrOfferedTheStrokes) {
-  const Channel channel = ThreeNodes().channel_of({"ws1", "ws2"});
-  const auto run_of = [&](Seq seq) {
-    return StrokeRun{{std::make_shared<Stroke>(Stroke{channel, kOrigin, seq, seq, "ann", seq, "{}"})}, false};
-  };
-  const auto confirmed = [&](ThreeNodes& nodes) {
+/// ws1 has numbered strokes, but this node stores them from ws2. Without a confirmation, an author at ws1 would wait a second for its
+/// next offer, and ws1 would count the strokes as in flight.
+struct Relayed {
+  ThreeNodes nodes;
+  const Channel channel = nodes.channel_of({"ws1", "ws2"});
+
+  Relayed() {
+    nodes.run(1500);
+  }
+  StrokeRun run_of(Seq seq) const {
+    return {{std::make_shared<Stroke>(Stroke{channel, kOrigin, seq, seq, "ann", seq, "{}"})}, false};
+  }
+  Ticket append(const NodeId& from, Seq seq) {
+    return first<Append>(nodes.turn({frame_of(from, {run_of(seq)})})).value().ticket;
+  }
+  /// The highest number that ws1 was told since the last call.
+  Seq confirmed() {
     Seq seq = 0;
     for (const Heads& heads : nodes.take<Heads>("ws1")) {
       for (const Heads::Entry& entry : heads.entries) {
@@ -119,27 +129,36 @@ TEST(Confirmations, ReachEachPeerThatHasSentOrOfferedTheStrokes) {
       }
     }
     return seq;
-  };
-  for (const LinkMessage& message : {LinkMessage(offer_of(channel, kOrigin, 2, 7)), LinkMessage(run_of(2))}) {
+  }
+};
+
+TEST(Confirmations, ReachEachPeerThatHasSentOrOfferedTheStrokes) {
+  for (const bool is_offer : {true, false}) {
     for (const bool is_early : {true, false}) {
-      SCOPED_TRACE(testing::Message() << "message " << message.index() << ", early " << is_early);
-      ThreeNodes nodes;
-      nodes.run(1500);
-      const auto relay = [&](Seq seq) {
-        return first<Append>(nodes.turn({frame_of("ws2", {run_of(seq)})})).value().ticket;
-      };
-      if (is_early) nodes.turn({frame_of("ws1", {message})});
-      const std::vector<Ticket> tickets = {relay(1), relay(2)};
-      if (!is_early) nodes.turn({frame_of("ws1", {message})});
-      EXPECT_EQ(confirmed(nodes), 0U) << "nothing is on the disk yet";
+      SCOPED_TRACE(testing::Message() << "offer " << is_offer << ", early " << is_early);
+      Relayed scene;
+      const LinkMessage message =
+          is_offer ? LinkMessage(offer_of(scene.channel, kOrigin, 2, 7)) : LinkMessage(scene.run_of(2));
+      if (is_early) scene.nodes.turn({frame_of("ws1", {message})});
+      const std::vector<Ticket> tickets = {scene.append("ws2", 1), scene.append("ws2", 2)};
+      if (!is_early) scene.nodes.turn({frame_of("ws1", {message})});
+      EXPECT_EQ(scene.confirmed(), 0U) << "nothing is on the disk yet";
       for (const Seq seq : {1U, 2U}) {
-        nodes.turn({Committed{tickets[seq - 1]}});
-        EXPECT_EQ(confirmed(nodes), seq);
+        scene.nodes.turn({Committed{tickets[seq - 1]}});
+        EXPECT_EQ(scene.confirmed(), seq);
       }
-      nodes.turn({Committed{relay(3)}});
-      EXPECT_EQ(confirmed(nodes), 0U) << "ws1 waits for no more";
+      scene.nodes.turn({Committed{scene.append("ws2", 3)}});
+      EXPECT_EQ(scene.confirmed(), 0U) << "ws1 waits for no more";
     }
   }
+}
+
+TEST(Confirmations, ReachAPeerWhoseStrokesTheStoreHadRefused) {
+  Relayed scene;
+  scene.nodes.turn({AppendFailed{scene.append("ws1", 1), AppendError::full}});
+  EXPECT_EQ(scene.confirmed(), 0U);
+  scene.nodes.turn({Committed{scene.append("ws2", 1)}});
+  EXPECT_EQ(scene.confirmed(), 1U);
 }
 
 }  // namespace
