@@ -190,6 +190,7 @@ void ChannelLogs::append(ChannelLog& log, OriginLog& origin_log, const StrokePtr
     recent_.push_back({turn_.ms(), &log});
   }
   pending_ops_.insert(*stroke);
+  if (stroke->gap != nullptr) pending_gaps_.emplace(log.name, stroke->gap.get());
   if (next_.items.empty()) {
     next_.awaited_by = awaited_by;
     next_.items.reserve(kUsualItems);
@@ -276,6 +277,7 @@ std::vector<ChannelLogs::Appended> ChannelLogs::committed(Ticket ticket) {
     OriginLog& origin_log = *appended.origin_log;
     waiting_bytes_ -= stroke_bytes(*appended.stroke);
     pending_ops_.erase(*appended.stroke);
+    if (appended.stroke->gap != nullptr) pending_gaps_.erase(pending_gaps_.lower_bound(appended.log->name));
     if (appended.log->deleted()) continue;
     require(first_seq(*appended.stroke) == origin_log.committed_ + 1, "strokes are committed in order, without a hole");
     set_head(*appended.log, origin_log, seq, appended.running_hash);
@@ -302,6 +304,7 @@ std::vector<ChannelLogs::Appended> ChannelLogs::take_back(Ticket ticket) {
   next_ = Append{};
   ++generation_;
   pending_ops_.clear();
+  pending_gaps_.clear();
   waiting_bytes_ = 0;
   for (const Appended& appended : strokes) {
     OriginLog& origin_log = *appended.origin_log;
@@ -322,8 +325,12 @@ void ChannelLogs::hide_uncommitted(OriginLog& origin_log) {
 
 std::optional<KnownOp> ChannelLogs::pending_op(const Channel& channel, const ClientName& client, Op op) const {
   const Stroke* const stroke = pending_ops_.find(channel, client, op);
-  if (stroke == nullptr) return std::nullopt;
-  return KnownOp{stroke->origin, stroke->seq, stroke->ts, data_hash(stroke->data, stroke->removes.get())};
+  if (stroke != nullptr)
+    return KnownOp{stroke->origin, stroke->seq, stroke->ts, data_hash(stroke->data, stroke->removes.get())};
+  const auto [first, end] = pending_gaps_.equal_range(channel);
+  if (std::none_of(first, end, [&](const auto& entry) { return entry.second->ops.has(client, op); }))
+    return std::nullopt;
+  return KnownOp{{}, 0, 0, 0, true};
 }
 
 // ---- memory ---------------------------------------------------------------------------------------------------------

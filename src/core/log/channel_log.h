@@ -12,7 +12,9 @@
 #include <algorithm>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <optional>
+#include <string_view>
 #include <vector>
 
 #include "core/log/channel_cache.h"
@@ -110,7 +112,7 @@ class ChannelLogs : public ChannelCache {
   /// The running hash of the committed head, where it is unknown. Does nothing while strokes are on their way to the store.
   void learn_hash(ChannelLog& log, OriginLog& origin_log, std::uint64_t running_hash);
 
-  /// What is known of an op whose stroke is on its way to the store.
+  /// What is known of an op whose stroke, or the gap that has replaced it, is on its way to the store.
   std::optional<KnownOp> pending_op(const Channel& channel, const ClientName& client, Op op) const;
 
   // ---- memory -------------------------------------------------------------------------------------------------------
@@ -156,7 +158,8 @@ class ChannelLogs : public ChannelCache {
   std::uint64_t waiting_bytes_ = 0;
   Ticket last_append_ = 0;
   std::uint64_t generation_ = 1;
-  OpIndex pending_ops_{turn_.hash_seed()};  ///< of the strokes in appended_ and waiting_
+  OpIndex pending_ops_{turn_.hash_seed()};                    ///< of the strokes in appended_ and waiting_
+  std::multimap<std::string_view, const Gap*> pending_gaps_;  ///< the gaps among them, by channel and then in order
   struct Recent {
     MonotonicMs appended_ms = 0;  ///< when a stroke was appended last, or later
     ChannelRef log;

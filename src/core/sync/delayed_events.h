@@ -73,6 +73,7 @@ class DelayedEvents : Basics {
   bool is_ready(const ChannelLog* log, const Event& event) const;
   void fetch_own(ChannelLog& log);
   Clients::iterator resume(Clients::iterator client);
+  void note_removed_ops(const Stroke& gap);
   void on_op_found(OfClient& delayed, const OpFound& found);
 
   CatchUp& catch_up_;

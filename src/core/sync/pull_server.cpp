@@ -125,8 +125,8 @@ void PullServer::on_op_query(NodeIx peer, const OpQuery& query) {
   } else if (pending->origin == logs_.own() && logs_.durability() == Durability::sync) {
     uncommitted_.emplace_back(peer, query);
   } else {
-    links_.send(peer,
-                OpAnswer{query.request, true, pending->origin, pending->seq, pending->ts, pending->data_hash, false});
+    links_.send(peer, OpAnswer{query.request, true, pending->origin, pending->seq, pending->ts, pending->data_hash,
+                               pending->removed});
   }
 }
 

@@ -1,6 +1,8 @@
 // Events wait while the store looks for their channel or their op.
 #include <gtest/gtest.h>
 
+#include <memory>
+#include <optional>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -60,6 +62,31 @@ TEST_F(DelayedEventsTest, AClientsRequestsKeepTheirOrderAndOthersDoNotWait) {
 TEST_F(DelayedEventsTest, AClientThatHasLeftMeanwhileLeavesNoSubscription) {
   answer(turn({Subscribe{1, 1, "resting", {}}, ConnClosed{1}}));
   EXPECT_EQ(core_.status().subscriptions, 1U) << "that of the other client";
+}
+
+// The stroke was removed and compacted at ws1. A second copy would show it again.
+TEST_F(DelayedEventsTest, AnOpIsKnownAtEachStepOfItsGapsWayToTheStore) {
+  answer(turn({Subscribe{2, 2, "resting", {}}}));
+  Stroke gap{"resting", "ws1~cccccccc", 8, 8, {}, 0, {}};
+  gap.gap = std::make_shared<const Gap>(Gap{6, 99, RangeSet({{"ann", {{1, 3}}}})});
+  const auto append = first<Append>(turn({frame_of("ws1", {StrokeRun{{std::make_shared<const Stroke>(gap)}, false}})}));
+  ASSERT_TRUE(append);
+  const auto expect_removed = [](const Effects& effects) {
+    EXPECT_FALSE(first<Append>(effects));
+    EXPECT_TRUE(first<SendAck>(effects).value_or(SendAck{}).removed);
+  };
+  expect_removed(turn({publish(1, "resting", 1)}));
+  const auto told = first<SendFrame>(turn({frame_of("ws1", {OpQuery{7, "resting", "ann", 2}})}));
+  ASSERT_TRUE(told);
+  EXPECT_TRUE(std::get<OpAnswer>(told->frame.messages.front()).removed);
+
+  Publish unread = publish(1, "resting", 3);
+  unread.is_op_unread = true;
+  const auto find = first<FindOp>(turn({unread}));
+  ASSERT_TRUE(find);
+  turn({Committed{append->ticket}});
+  expect_removed(turn({OpFound{find->ticket, std::nullopt}}));
+  EXPECT_TRUE(first<Append>(turn({publish(1, "resting", 4)}))) << "the gap has no such op";
 }
 
 TEST_F(DelayedEventsTest, AnOpThatIsCommittedMeanwhileIsKnown) {
