@@ -234,6 +234,27 @@ TEST(ListChange, ANewNodeCountsForHistoriesOnlyOnceItHasRun) {
   EXPECT_FALSE(user.subscription(drawing(3)).complete) << "ws3 and ws4 would be a quorum of the next list";
 }
 
+TEST(ListChange, AStrokeIsNotLostWhileANewNodeThatHasRunIsDown) {
+  for (const bool has_run : {false, true}) {
+    Cluster cluster(calm(5, 2, 2), 3);
+    World& world = cluster.world;
+    // ws5 stays off, so the change waits.
+    cluster.reload(first(5));
+    if (has_run) cluster.start(3);
+    world.run_for(3_s);
+    world.node(3).set_absent(true);
+    world.node(3).crash(true);
+    ASSERT_TRUE(world.damage_everywhere(drawing(0), world.node(0).origin(), 1));
+    world.client("reader", 0).subscribe(drawing(0));
+    world.run_for(10_s);
+    EXPECT_EQ(world.node(0).store().damaged(), has_run ? 1U : 0U);
+    if (!has_run) continue;
+    cluster.start(3);
+    world.run_for(15_s);
+    EXPECT_EQ(world.node(0).store().damaged(), 0U) << "ws4 has answered that it has no copy";
+  }
+}
+
 TEST(ListChange, ANewNodeReplacesADeadOneInOneChange) {
   Cluster cluster(calm(4, 2, 2), 3);
   cluster.world.switch_off(2);

@@ -230,21 +230,24 @@ class Membership {
   bool has_next_list(NodeIx peer) const {
     return cluster_.next() != nullptr && peers_[peer].list_hash == cluster_.next()->hash();
   }
-  /// See ClusterMap. Before the move, a node that joins holds nothing unless it was ever heard.
+  /// Before the move, a node that joins holds nothing unless it was ever heard.
+  bool may_store(NodeIx joining) const {
+    return cluster_.moving_to() != nullptr || peers_[joining].was_heard;
+  }
+  /// See ClusterMap.
   template <typename IsNamed>
   bool could_acknowledge(IsNamed&& is_named) const {
-    return cluster_.could_acknowledge(
-        is_named, [this](NodeIx node) { return cluster_.moving_to() != nullptr || peers_[node].was_heard; });
+    return cluster_.could_acknowledge(is_named, [this](NodeIx node) { return may_store(node); });
   }
   /// A node is present that has another node list, replicas or ack, or is not on our list: there may be copies that we
   /// do not know of, and other nodes may see a channel's homes elsewhere.
   bool lists_differ() const {
     return has_uncounted() || has_other_lists();
   }
-  /// The same without note_uncounted(). False: holders() are all nodes that may have strokes.
+  /// The same without note_uncounted(). False: may_hold() names all nodes that may have strokes.
   bool has_other_lists() const;
-  const std::vector<NodeIx>& holders() const {
-    return has_uncounted() ? cluster_.contacts() : cluster_.peers();
+  bool may_hold(NodeIx contact) const {
+    return cluster_.layout().has(contact) || has_uncounted() || may_store(contact);
   }
   /// The other version of the mesh protocol that the peer uses; 0: none, or the peer is silent.
   std::uint8_t other_version(NodeIx peer) const {

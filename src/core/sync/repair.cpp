@@ -90,8 +90,8 @@ void Repairs::ask(const Record& record, Wanted& wanted) {
   // In the channel's order, homes first. The first one alone, because it has a copy most likely.
   const std::size_t most = wanted.tries == 0 ? 1 : std::max(kPeersAtOnce, cluster_.size() / 4);
   std::vector<NodeIx> order = cluster_.order(channel_hash(record.channel));
-  std::copy_if(membership_.holders().begin(), membership_.holders().end(), std::back_inserter(order),
-               [this](NodeIx node) { return !cluster_.layout().has(node); });
+  std::copy_if(cluster_.contacts().begin(), cluster_.contacts().end(), std::back_inserter(order),
+               [this](NodeIx node) { return !cluster_.layout().has(node) && membership_.may_hold(node); });
   // While a node is away that may have a copy, the word of the others that they have none need not be fresh.
   const bool waits = std::any_of(order.begin(), order.end(), [&](NodeIx peer) {
     return peer != cluster_.self() && !membership_.up(peer) && !membership_.is_left_behind(peer) &&
@@ -147,9 +147,9 @@ bool Repairs::lacks(NodeIx peer, const Record& record, const Wanted& wanted) con
 }
 
 bool Repairs::nobody_has(const Record& record, const Wanted& wanted) const {
-  for (const NodeIx peer : membership_.holders()) {
+  for (const NodeIx peer : cluster_.contacts()) {
     // The move waits for the repair, so the repair cannot wait for the end of the move.
-    if (membership_.is_left_behind(peer)) continue;
+    if (membership_.is_left_behind(peer) || !membership_.may_hold(peer)) continue;
     if (wanted.answers[peer].lacks_ms < wanted.settled_ms || !lacks(peer, record, wanted)) return false;
   }
   return true;
