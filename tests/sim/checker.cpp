@@ -193,6 +193,10 @@ void Checker::complete(const NodeId& id, const Channel& channel, const Cursor& c
 
 // ---- for the faults
 
+bool Checker::has_stored_strokes(const NodeId& node) const {
+  return disks_[static_cast<std::size_t>(std::find(ids_.begin(), ids_.end(), node) - ids_.begin())]->position() != 0;
+}
+
 bool Checker::has_other_copy(NodeIndex node, const Channel& channel, const Origin& origin, Seq seq) const {
   for (NodeIndex other = 0; other < disks_.size(); ++other) {
     if (other != node && disks_[other]->intact(channel, origin, seq)) return true;

@@ -32,6 +32,7 @@ class Checker {
   Checker(const Agenda& agenda, const Options& options) : agenda_(agenda), options_(options) {}
 
   /// Adds the disk of the next node. It must outlive the checker.
+  bool has_stored_strokes(const NodeId& node) const;
   void add_disk(const NodeId& node, const store::MemoryStore& disk) {
     ids_.push_back(node);
     disks_.push_back(&disk);

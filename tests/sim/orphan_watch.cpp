@@ -65,12 +65,20 @@ Cursor OrphanWatch::committed(const Channel& channel, SimUs before) const {
   return heads;
 }
 
+/// Only a node with the copy in its history can match it (docs/reference/reliability.md, "Removed strokes that can reappear").
+bool OrphanWatch::is_from_peers_history(const Stroke& stroke) const {
+  const StrokePtr stored = disk_.intact(stroke.channel, stroke.origin, stroke.seq);
+  return stored != nullptr && stored->gap != nullptr &&
+         !disk_.has_in_history(stroke.channel, stroke.origin, stroke.seq);
+}
+
 void OrphanWatch::check_data(const NodeId& node, const Strokes& strokes, SimUs now) {
   const Checker::ChannelRecord* const record = strokes.empty() ? nullptr : record_of(strokes.front()->channel);
   if (record == nullptr) return;
   for (const StrokePtr& sent : strokes) {
     for (const auto& [copy, other] : record->duplicates) {
       if (sent->data.empty() || sent->seq != copy->seq || sent->origin != copy->origin) continue;
+      if (is_from_peers_history(*copy)) continue;
       const Cursor heads = committed(copy->channel, now);
       if (reaches(heads, *other) &&
           is_listed(*record, heads, core::marked_name(other->origin, core::kExpunged), other->seq))

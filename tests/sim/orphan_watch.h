@@ -33,6 +33,7 @@ class OrphanWatch {
   const Checker::ChannelRecord* record_of(const Channel& channel) const;
   /// The strokes on the disk whose commit the core has learned of before that time.
   Cursor committed(const Channel& channel, SimUs before) const;
+  bool is_from_peers_history(const Stroke& stroke) const;
   void check_data(const NodeId& node, const Strokes& strokes, SimUs now);
   void check_complete(const NodeId& node, const Channel& channel, const Cursor& cursor, SimUs now);
 

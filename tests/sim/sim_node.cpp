@@ -14,6 +14,7 @@ namespace inkmesh::sim {
 namespace {
 
 constexpr std::uint64_t kTurnsPerInvariantCheck = 16;
+constexpr std::size_t kBacklogTurns = 64;
 constexpr TimeUs kWallBaseUs = 1'763'890'000'000'000;
 
 /// An event that waits this long for its turn is trouble.
@@ -306,7 +307,9 @@ void SimNode::schedule_tick() {
 void SimNode::take_turn() {
   std::vector<Event> events = std::exchange(inbox_, {});
   std::vector<SimUs> fed_at = std::exchange(fed_at_, {});
-  const std::size_t limit = 1 + random_.below(wiring_.options.events_per_turn_max);
+  // As in a node, a backlog makes turns longer. Otherwise the slowest nodes would never recover from a crowd of clients.
+  const std::size_t limit =
+      std::max(1 + random_.below(wiring_.options.events_per_turn_max), events.size() / kBacklogTurns);
   if (events.size() > limit) {
     inbox_.assign(std::make_move_iterator(events.begin() + static_cast<std::ptrdiff_t>(limit)),
                   std::make_move_iterator(events.end()));
@@ -500,6 +503,18 @@ void SimNode::mix(const Effect& effect) {
   }
 }
 
+/// A member with an empty disk starts with the new list in force. It can then acknowledge together with a joining node, of which this
+/// node has never heard (docs/reference/reliability.md, "Nodes with the wrong node list").
+bool SimNode::knows_every_quorum() {
+  if (wiring_.options.list_change != ListChange::join || !wiring_.checker.has_lost_a_disk()) return true;
+  const std::vector<NodeId>& listed = core_->list_in_force().nodes;
+  const NodeState stored = state();
+  return std::all_of(wiring_.ids.begin(), wiring_.ids.end(), [&](const NodeId& node) {
+    return std::count(listed.begin(), listed.end(), node) != 0 || stored.has_met(node) ||
+           !wiring_.checker.has_stored_strokes(node);
+  });
+}
+
 void SimNode::check(const Effect& effect) {
   Checker& checker = wiring_.checker;
   orphan_watch_.on_effect(id(), effect, wiring_.agenda.now());
@@ -536,12 +551,12 @@ void SimNode::check(const Effect& effect) {
     wiring_.ack_watch.on_subscribed(index_, subscribed->channel);
   } else if (const auto* live = std::get_if<SendLive>(&effect)) {
     const auto opening = openings_.find({live->conn, live->channel});
-    if (live->complete && opening != openings_.end() && opening->second.whole) {
+    if (live->complete && opening != openings_.end() && opening->second.whole && knows_every_quorum()) {
       checker.complete(id(), live->channel, live->cursor, opening->second.at);
     }
   } else if (const auto* page = std::get_if<HistoryPage>(&effect)) {
     const auto opening = openings_.find({page->conn, page->channel});
-    if (page->complete && !page->more && opening != openings_.end() && opening->second.whole) {
+    if (page->complete && !page->more && opening != openings_.end() && opening->second.whole && knows_every_quorum()) {
       checker.complete(id(), page->channel, page->cursor, opening->second.at);
     }
   }

@@ -268,6 +268,7 @@ class SimNode {
   void apply(Effect& effect);
   void note(const Effect& effect);
   void mix(const Effect& effect);
+  bool knows_every_quorum();
   void check(const Effect& effect);
   void record(const Channel& channel, const std::string& text);
   void stored(const Append& append);

@@ -527,6 +527,12 @@ StrokePtr MemoryStore::intact(const Channel& channel, std::string_view origin, S
   return record.damaged ? nullptr : record.stroke;
 }
 
+bool MemoryStore::has_in_history(const Channel& channel, const Origin& origin, Seq seq) const {
+  const Lock lock(mutex_);
+  const auto found = channels_.find(channel);
+  return found != channels_.end() && found->second.history.count({origin, seq}) != 0;
+}
+
 std::uint64_t MemoryStore::damaged() const {
   const Lock lock(mutex_);
   return damaged_;

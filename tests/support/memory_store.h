@@ -65,6 +65,7 @@ class MemoryStore : public Store {
 
   /// The stored stroke; null when it is damaged or not stored.
   StrokePtr intact(const Channel& channel, std::string_view origin, Seq seq) const;
+  bool has_in_history(const Channel& channel, const Origin& origin, Seq seq) const;
   /// The number of damaged strokes.
   std::uint64_t damaged() const;
 
