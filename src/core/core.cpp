@@ -386,6 +386,7 @@ void Core::Parts::on(const AppendFailed& event) {
     if (appended.origin_log->visible() >= stroke.seq) {
       subscriptions.rewind(*appended.log);
       logs.hide_uncommitted(*appended.origin_log);
+      close_document(*appended.log);
     }
     if (full && !told[appended.from]) links.send(appended.from, StoreFull{});
     told[appended.from] = true;
@@ -399,6 +400,17 @@ void Core::Parts::on(const AppendFailed& event) {
   // They hold all the same: the peers have them on their disks. What they delete makes room.
   for (const StrokePtr& deletion : deletions_of_peers)
     on_deletion(*deletion, false);
+}
+
+/// An open Yjs document cannot forget strokes that the store has refused, and no disk may have them later. It would neither pass them on
+/// nor ask its editors for them again. So it closes, and the editors send what they have when they reconnect.
+void Core::Parts::close_document(const ChannelLog& log) {
+  if (!is_document(log.name)) return;
+  for (const ConnId conn : fan_out.next_subscribers(log, 0, SIZE_MAX)) {
+    if (kind_of(conn) != ConnKind::document) continue;
+    turn.emit(
+        SendError{conn, std::nullopt, ErrorCode::storage_full, "the node could not store edits that it has shown"});
+  }
 }
 
 void Core::Parts::on(ReadDone& event) {

@@ -113,6 +113,7 @@ struct Core::Parts final : core::Router,
   void update_contacts(const std::vector<core::NodeIx>& before);
 
   void forget_deleted(core::ChannelLog& log, const DeletionPlace& deletion);
+  void close_document(const core::ChannelLog& log);
   void on_woken(core::ChannelLog& log, bool is_changed);
   /// The passes over the store go on.
   void advance_passes();

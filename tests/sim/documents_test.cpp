@@ -62,5 +62,31 @@ TEST(Documents, SavedEditsSurviveTheLossOfAnyOneMachine) {
   }
 }
 
+TEST(Documents, EditsThatWereShownButNotStoredComeBackFromTheirReaders) {
+  Scene scene(with_people(3, 2, 2));
+  World& world = scene.world;
+  Person& author = world.person(kDrawing, 0);
+  Person& reader = world.person(kDrawing, 1);
+  author.write(1);
+  ASSERT_TRUE(scene.converges(3_s));
+  const auto refuse_writes = [&world](unsigned times) {
+    for (const NodeIndex node : {1U, 2U})
+      world.node(node).store().refuse_next(store::WriteResult::full, times);
+  };
+  refuse_writes(1000);
+  author.write(1);
+  ASSERT_TRUE(world.run_until_true([&] { return reader.summary() == author.summary(); }, 1_s));
+  author.leave();
+  world.node(0).crash(true);
+  world.lose_disk(0);
+  world.run_for(100_ms);
+  refuse_writes(0);
+  world.node(0).start();
+  world.run_for(15_s);
+  const Person& newcomer = world.person(kDrawing, 0);
+  ASSERT_TRUE(scene.converges(10_s));
+  EXPECT_EQ(newcomer.summary(), author.summary());
+}
+
 }  // namespace
 }  // namespace inkmesh::sim::documents_test

@@ -67,6 +67,7 @@ foreach(pair
     show_before_op_check=Orphans.ANodeReturnsBeforeOrAfterCompaction
     forget_duplicates=Orphans.BothCopiesAreColdOrTheirNodesHaveRestarted
     keep_duplicate_in_history=Orphans.APermanentRemovalReachesACopyInTheHistory
+    keep_refused_edits=Documents.EditsThatWereShownButNotStoredComeBackFromTheirReaders
     count_machines_too_early=Places.HomesMoveWhenTheLastNodeKnowsTheMachines
     leave_without_moving=ListChange.ThreeNodesGrowToSixAndShrinkToFourWhilePeopleDraw
     move_without_comparison=ListChange.AHomeThatStaysHasAllStrokesBeforeAnotherOneLeaves
