@@ -142,8 +142,7 @@ void ExtraCopies::on_dropping(NodeIx peer, const DroppingCopies& dropping) {
     delayed_.forget(peer, channel);
     ChannelLog* const log = logs_.find(channel);
     if (log == nullptr) continue;
-    for (auto& [origin, origin_log] : log->origins)
-      copies_.of(peer, origin_log).match = 0;
+    replication_.on_dropped(peer, *log);
     // A home may have answered in this round before it had the peer's strokes. The question keeps them at the peer.
     if (catch_up_.is_in_round(*log)) copies_.ask(peer, *log);
   }

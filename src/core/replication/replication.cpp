@@ -182,6 +182,15 @@ void Replication::on_confirmed(NodeIx peer, ChannelLog& log, OriginLog& origin_l
   }
 }
 
+void Replication::on_dropped(NodeIx peer, ChannelLog& log) {
+  for (auto& [origin, origin_log] : log.origins) {
+    PeerProgress& progress = copies_.of(peer, origin_log);
+    in_flight_.forget(progress);
+    progress.inflight_bytes = 0;
+    progress.match = 0;
+  }
+}
+
 void Replication::offer_all(NodeIx peer, ChannelLog& log) {
   for (auto& [origin, origin_log] : log.origins)
     track(peer, log, origin_log);

@@ -48,6 +48,8 @@ class Replication : Basics {
   void confirm_when_committed(NodeIx peer, ChannelLog& log, OriginLog& origin_log, Seq seq);
   /// The peer has committed the origin's strokes up to `seq`.
   void on_confirmed(NodeIx peer, ChannelLog& log, OriginLog& origin_log, Seq seq);
+  /// The peer may drop its copy of the channel: its confirmations no longer count, and no more are expected.
+  void on_dropped(NodeIx peer, ChannelLog& log);
   /// A publish waits for more copies of strokes that the origin had before. They are offered to the homes at once, and
   /// homes that are slow or down get stand-ins for them as for new strokes.
   void offer_now(ChannelLog& log, OriginLog& origin_log);

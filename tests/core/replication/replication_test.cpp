@@ -11,6 +11,7 @@
 #include "core/three_nodes.h"
 #include "core/two_nodes.h"
 #include "inkmesh/core.h"
+#include "inkmesh/core_status.h"
 
 namespace inkmesh::replication_test {
 namespace {
@@ -159,6 +160,18 @@ TEST(Confirmations, ReachAPeerWhoseStrokesTheStoreHadRefused) {
   EXPECT_EQ(scene.confirmed(), 0U);
   scene.nodes.turn({Committed{scene.append("ws2", 1)}});
   EXPECT_EQ(scene.confirmed(), 1U);
+}
+
+TEST(Confirmations, AreNotAwaitedFromAPeerThatDropsItsCopy) {
+  ThreeNodes nodes;
+  const Channel channel = nodes.channel_of({"me", "ws1"});
+  nodes.run(1500);
+  const auto append = first<Append>(nodes.turn({ConnOpened{1, "ann"}, Publish{1, 1, channel, "ann", 1, "{}"}}));
+  ASSERT_TRUE(append);
+  nodes.turn({Committed{append->ticket}});
+  ASSERT_GT(nodes.core->status().peers.front().inflight_bytes, 0U);
+  nodes.turn({frame_of("ws1", {DroppingCopies{{channel}}})});
+  EXPECT_EQ(nodes.core->status().peers.front().inflight_bytes, 0U);
 }
 
 }  // namespace
