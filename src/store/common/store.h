@@ -46,7 +46,7 @@ struct WriteOutcome {
   std::string detail;                            ///< for an operator; empty when ok
   std::vector<Channel> duplicates = {};          ///< see Committed
   std::vector<std::string> lost_deletions = {};  ///< the same
-  bool is_disk_full = false;                     ///< with WriteResult::full. False: the map is full
+  int disk_error = 0;  ///< with WriteResult::full: the errno of a full disk or quota. 0: the map is full
 };
 
 /// What is left to do for a store that an earlier release has written. It serves everything meanwhile.

@@ -12,9 +12,12 @@ std::string folder_of_copy(const std::string& folder) {
   return folder + "/data.new";
 }
 
-std::string no_room_for_rewrite(std::uint64_t needed_bytes) {
-  return "the disk has no space for the new file. Free " + std::to_string((needed_bytes >> 20U) + 1) +
-         " MiB on it, and wait up to an hour or restart the node.";
+std::string no_room_for_rewrite(std::uint64_t needed_bytes, int error) {
+  const std::string size = std::to_string((needed_bytes >> 20U) + 1) + " MiB";
+  // With a quota, `df` still shows free space.
+  const std::string remedy =
+      error == EDQUOT ? " (quota exceeded). Free space or raise the quota by " + size : ". Free " + size + " on it";
+  return "the disk has no space for the new file" + remedy + ", and wait up to an hour or restart the node.";
 }
 
 void remove_copy(const std::string& folder) {
@@ -31,7 +34,7 @@ std::string replace_file(const std::string& folder) {
   // LMDB's table of readers has the number of the old file's last commit. LMDB creates it again.
   std::filesystem::remove(folder + "/lock.mdb", error);
   if (!error) std::filesystem::rename(folder_of_copy(folder) + "/data.mdb", folder + "/data.mdb", error);
-  if (means_full(error.value())) return no_room_for_rewrite(0);
+  if (means_full(error.value())) return no_room_for_rewrite(0, error.value());
   if (error) return "the new file cannot replace data.mdb: " + error.message() + ".";
   flush_names(folder);
   return {};

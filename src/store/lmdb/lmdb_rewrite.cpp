@@ -36,7 +36,7 @@ std::string LmdbStore::rewrite(const ContinueRewrite& go_on) {
   } catch (const StoreError& problem) {
     const MutexLock lock(write_mutex_);
     if (is_marked_damaged(env_.folder()) || env_.get() == nullptr) throw;
-    failure = means_full(problem.code) ? no_room_for_rewrite(needed_bytes) : problem.what();
+    failure = means_full(problem.code) ? no_room_for_rewrite(needed_bytes, problem.code) : problem.what();
   }
   if (!failure.empty() && failure.back() != '.') failure += '.';
   {
@@ -57,7 +57,7 @@ std::string LmdbStore::copy_and_replace(const ContinueRewrite& go_on) {
   const TimeUs began_us = wall_us();
   // Entries that have waited for room describe the old file.
   const WriteOutcome outcome = write([](WriteBatch&) {});
-  if (outcome.is_disk_full) throw StoreError(outcome.detail, ENOSPC);
+  if (outcome.disk_error != 0) throw StoreError(outcome.detail, outcome.disk_error);
   if (outcome.result != WriteResult::ok) return outcome.detail;
   {
     const MutexLock lock(write_mutex_);

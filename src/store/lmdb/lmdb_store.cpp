@@ -318,7 +318,7 @@ WriteOutcome LmdbStore::outcome_of(const LmdbError& error) {
   }
   WriteOutcome outcome{WriteResult::full,
                        detail + ". Free space on its disk: the node then accepts strokes again, without a restart."};
-  outcome.is_disk_full = true;
+  outcome.disk_error = error.code;
   return outcome;
 }
 
