@@ -133,9 +133,8 @@ struct ChannelLog {
   Withheld withheld;
   DuplicateSearch duplicate_search;  ///< owner: Orphans
 
-  MonotonicMs own_back_by_ms =
-      0;                    ///< owner: DelayedEvents; until then publishes wait for the strokes of a dropped copy
-  bool is_touched = false;  ///< ChannelLogs::wake() sets it, ExtraCopies clears it
+  MonotonicMs own_back_by_ms = 0;  ///< owner: DelayedEvents; publishes wait until then for a dropped copy
+  bool is_touched = false;         ///< ChannelLogs::wake() sets it, ExtraCopies clears it
 
   /// False while the store is asked for its heads, or gives it away. Nothing but its name and homes may be used then.
   bool is_known() const {
