@@ -1,6 +1,6 @@
 // Certificates that cannot work are refused at the start, by `inkmesh check` and on a reload.
 import assert from 'node:assert/strict';
-import { readFile } from 'node:fs/promises';
+import { open, readFile, rename } from 'node:fs/promises';
 import path from 'node:path';
 import tls from 'node:tls';
 import { afterEach, it } from 'node:test';
@@ -62,4 +62,23 @@ it('after a reload with a wrong key the old certificate stays in use', async () 
   await cluster.writeConfig();
   process.kill(node.pid, 'SIGHUP');
   await until('the new certificate is in use', async () => await subject() === 'rsa');
+});
+
+it('a reload is repeated if the key of its certificate arrives right after the node has read the old one', async () => {
+  const { node, rsa, curve } = await create();
+  cluster.settings.tls = curve;
+  await cluster.writeConfig();
+  node.start();
+  await node.ready();
+  // A named pipe tells the test when the node reads the key.
+  const oldKey = await readFile(curve.key);
+  assert.equal((await run('mkfifo', [`${curve.key}.pipe`])).code, 0);
+  await rename(`${curve.key}.pipe`, curve.key);
+  await rename(rsa.certificate, curve.certificate);
+  process.kill(node.pid, 'SIGHUP');
+  const pipe = await open(curve.key, 'w');
+  await rename(rsa.key, curve.key);
+  await pipe.writeFile(oldKey);
+  await pipe.close();
+  await until('the reload succeeds', async () => /were read again and are in use/.test(await readFile(node.logFile, 'utf8')));
 });
