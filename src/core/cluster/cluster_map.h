@@ -73,10 +73,10 @@ class ClusterMap {
   /// cluster all others, otherwise the homes and their first stand-ins.
   std::vector<NodeIx> likely_holders(std::uint64_t channel_hash) const;
 
-  /// True if a stroke may have been acknowledged although only the peers with `is_named(peer)` have it. `may_store(node)`: a node
+  /// True if a stroke may have been acknowledged although only the peers with `is_named(peer)` have it. `may_have_joined(node)`: a node
   /// that joins may have strokes of which this node knows nothing.
-  template <typename IsNamed, typename MayStore>
-  bool could_acknowledge(IsNamed&& is_named, MayStore&& may_store) const {
+  template <typename IsNamed, typename MayHaveJoined>
+  bool could_acknowledge(IsNamed&& is_named, MayHaveJoined&& may_have_joined) const {
     Quorum quorum(layout_);
     bool one_stays = false;
     for (const NodeIx peer : peers_) {
@@ -88,7 +88,7 @@ class ClusterMap {
     // That peer may have the next list in force by now, and count the nodes that join.
     Quorum of_next(*next_);
     for (const NodeIx contact : contacts_) {
-      if (layout_.has(contact) ? is_named(contact) : may_store(contact)) of_next.add(contact);
+      if (layout_.has(contact) ? is_named(contact) : may_have_joined(contact)) of_next.add(contact);
     }
     return of_next.is_reached();
   }

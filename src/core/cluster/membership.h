@@ -231,13 +231,13 @@ class Membership {
     return cluster_.next() != nullptr && peers_[peer].list_hash == cluster_.next()->hash();
   }
   /// Before the move, a node that joins holds nothing unless it was ever heard.
-  bool may_store(NodeIx joining) const {
+  bool may_have_joined(NodeIx joining) const {
     return cluster_.moving_to() != nullptr || peers_[joining].was_heard;
   }
   /// See ClusterMap.
   template <typename IsNamed>
   bool could_acknowledge(IsNamed&& is_named) const {
-    return cluster_.could_acknowledge(is_named, [this](NodeIx node) { return may_store(node); });
+    return cluster_.could_acknowledge(is_named, [this](NodeIx node) { return may_have_joined(node); });
   }
   /// A node is present that has another node list, replicas or ack, or is not on our list: there may be copies that we
   /// do not know of, and other nodes may see a channel's homes elsewhere.
@@ -247,7 +247,7 @@ class Membership {
   /// The same without note_uncounted(). False: may_hold() names all nodes that may have strokes.
   bool has_other_lists() const;
   bool may_hold(NodeIx contact) const {
-    return cluster_.layout().has(contact) || has_uncounted() || may_store(contact);
+    return cluster_.layout().has(contact) || has_uncounted() || may_have_joined(contact);
   }
   /// The other version of the mesh protocol that the peer uses; 0: none, or the peer is silent.
   std::uint8_t other_version(NodeIx peer) const {
