@@ -78,6 +78,14 @@ struct KnownOp {
   TimeUs ts = 0;
   std::uint64_t data_hash = 0;
   bool removed = false;  ///< it was removed, and only that is known of it
+
+  static KnownOp of(const Stroke& stroke) {
+    return {stroke.origin, stroke.seq, stroke.ts, inkmesh::data_hash(stroke.data, stroke.removes.get())};
+  }
+  /// Of a stroke that was removed permanently: a gap keeps only its op.
+  static KnownOp of_gap() {
+    return {{}, 0, 0, 0, true};
+  }
 };
 
 struct Publish {

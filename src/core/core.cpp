@@ -87,13 +87,6 @@ void Core::Parts::take(Event& event, ChannelLog* log) {
              event);
 }
 
-void Core::Parts::publish_all(std::vector<Publish>&& publishes) {
-  for (Publish& publish : publishes) {
-    ChannelLog& log = logs.at(publish.channel);
-    publisher.publish(log, std::move(publish));
-  }
-}
-
 void Core::end_turn(const Now& now, Effects& effects) {
   parts_->turn.begin(now, effects);
   parts_->end_turn();

@@ -37,9 +37,8 @@ struct Core::Parts final : core::Router,
   Parts(const CoreSettings& given, const StoreAtStart& stored);
 
   /// Takes an event to its part, now or once its channel is known.
-  void admit(Event& event);
+  void admit(Event& event) override;
   void take(Event& event, core::ChannelLog* log) override;
-  void publish_all(std::vector<Publish>&& publishes) override;
   void on_deletion(const Stroke& deletion, bool is_stored) override;
 
   // Events from clients.

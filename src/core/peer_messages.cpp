@@ -157,7 +157,7 @@ void Core::Parts::take(NodeIx peer, LinkMessage& message) {
                  },
                  [&](HandoverDone& one) { anti_entropy.on_handover_done(peer, one); },
                  [&](OpQuery& one) { pull_server.on_op_query(peer, one); },
-                 [&](OpAnswer& one) { publish_all(repeated.on_answer(peer, one)); },
+                 [&](OpAnswer& one) { repeated.on_answer(peer, one); },
                  [&](PresenceFull& one) { presence.on_full(peer, one); },
                  [&](PresenceDelta& one) { presence.on_delta(peer, one); },
                  [&](PresenceWant& one) { presence.on_want(peer, one); },

@@ -307,7 +307,7 @@ std::optional<KnownOp> MemoryStore::find_op(const Channel& channel, const Client
   const Lock lock(mutex_);
   const auto found = channels_.find(channel);
   if (found == channels_.end()) return std::nullopt;
-  if (found->second.removed_ops.has(client, op)) return KnownOp{{}, 0, 0, 0, true};
+  if (found->second.removed_ops.has(client, op)) return KnownOp::of_gap();
   const auto entry = found->second.ops.find(OpKey{client, op});
   return entry == found->second.ops.end() ? std::nullopt : std::optional(entry->second);
 }

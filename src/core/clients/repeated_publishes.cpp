@@ -9,16 +9,6 @@
 
 namespace inkmesh::core {
 
-std::vector<Publish> RepeatedPublishes::with_answer(std::vector<Publish> publishes,
-                                                    const std::optional<KnownOp>& known) {
-  for (Publish& publish : publishes) {
-    publish.retry = false;
-    publish.known = known;
-    channels_.erase(channels_.find(&logs_.at(publish.channel)));
-  }
-  return publishes;
-}
-
 /// A home is waited for while its link may only have been reset, another peer while its link stands.
 bool RepeatedPublishes::may_answer(NodeIx peer, const ChannelLog& log) const {
   return log.is_home(peer) ? membership_.lately_reachable(peer) : membership_.reachable(peer);
@@ -88,7 +78,7 @@ void RepeatedPublishes::ask(Publish publish) {
     return;
   }
   const std::vector<NodeIx> peers = peers_to_ask(log);
-  if (peers.empty() || questions_.size() >= max_) return look_up({std::move(publish)});
+  if (peers.empty() || questions_.size() >= max_) return publish_again({std::move(publish)}, std::nullopt);
   const std::uint64_t request = ++last_request_;
   for (const NodeIx peer : peers)
     send(peer, request, publish);
@@ -109,15 +99,15 @@ void RepeatedPublishes::on_session(NodeIx peer) {
   }
 }
 
-std::vector<Publish> RepeatedPublishes::on_answer(NodeIx peer, const OpAnswer& answer) {
+void RepeatedPublishes::on_answer(NodeIx peer, const OpAnswer& answer) {
   doubts_.answered(peer);
   const auto question = questions_.find(answer.request);
-  if (question == questions_.end() || question->second.asked.erase(peer) == 0) return {};
+  if (question == questions_.end() || question->second.asked.erase(peer) == 0) return;
   if (answer.found) {
-    return with_answer(take(question), KnownOp{answer.origin, answer.seq, answer.ts, answer.data_hash, answer.removed});
+    publish_again(take(question), KnownOp{answer.origin, answer.seq, answer.ts, answer.data_hash, answer.removed});
+  } else if (question->second.asked.empty()) {
+    publish_again(take(question), std::nullopt);
   }
-  if (question->second.asked.empty()) look_up(take(question));
-  return {};
 }
 
 void RepeatedPublishes::tick() {
@@ -130,7 +120,7 @@ void RepeatedPublishes::tick() {
       if (late) doubts_.doubt(*peer);
       peer = late || !may_answer(*peer, log) ? asked.erase(peer) : std::next(peer);
     }
-    if (asked.empty()) look_up(take(question));
+    if (asked.empty()) publish_again(take(question), std::nullopt);
   }
 }
 
@@ -141,14 +131,16 @@ std::vector<Publish> RepeatedPublishes::take(Questions::iterator question) {
   return publishes;
 }
 
-// ---- the store is asked ---------------------------------------------------------------------------------------------
-
-void RepeatedPublishes::look_up(std::vector<Publish> publishes) {
-  const Publish& first = publishes.front();
-  FindOp find{0, first.channel, first.client, first.op};
-  store_.send(std::move(find), [this, publishes = std::move(publishes)](const OpFound& found) mutable {
-    router_.publish_all(with_answer(std::move(publishes), found.known));
-  });
+/// `known`: what a peer has answered. Without that, the store is asked again, because catch-up may have brought the stroke meanwhile.
+void RepeatedPublishes::publish_again(std::vector<Publish> publishes, const std::optional<KnownOp>& known) {
+  for (Publish& publish : publishes) {
+    channels_.erase(channels_.find(&logs_.at(publish.channel)));
+    publish.retry = false;
+    publish.known = known;
+    publish.is_op_unread = !known;
+    Event again = std::move(publish);
+    router_.admit(again);
+  }
 }
 
 }  // namespace inkmesh::core

@@ -6,7 +6,7 @@
 //                            |                                                    ^
 //                            +-- no peer does, or kHoldRetryMs passed --> FindOp --+
 //
-// FindOp finds a stroke that has come through catch-up meanwhile.
+// DelayedEvents sends the FindOp. It finds a stroke that has come through catch-up meanwhile, or is committed during the read.
 #pragma once
 
 #include <cstdint>
@@ -46,8 +46,7 @@ class RepeatedPublishes : Basics {
   bool has_room(ConnId conn) const;
   void add(Publish publish);
 
-  /// Returns what is to be published again: with `known` as it was found, and without `retry`.
-  std::vector<Publish> on_answer(NodeIx peer, const OpAnswer& answer);
+  void on_answer(NodeIx peer, const OpAnswer& answer);
 
   /// Questions to the peer, or its answers, may be lost.
   void on_session(NodeIx peer);
@@ -86,9 +85,8 @@ class RepeatedPublishes : Basics {
   Publish take_next();
   void ask(Publish publish);
   void send(NodeIx peer, std::uint64_t request, const Publish& publish);
-  void look_up(std::vector<Publish> publishes);
   std::vector<Publish> take(Questions::iterator question);
-  std::vector<Publish> with_answer(std::vector<Publish> publishes, const std::optional<KnownOp>& known);
+  void publish_again(std::vector<Publish> publishes, const std::optional<KnownOp>& known);
 
   Membership& doubts_;  ///< of peers that leave a question unanswered
   CatchUp& catch_up_;

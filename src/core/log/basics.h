@@ -1,8 +1,6 @@
 // The objects that nearly all parts of the core use. They inherit it, so their constructors name only what is special to them.
 #pragma once
 
-#include <vector>
-
 #include "core/cluster/cluster_map.h"
 #include "core/cluster/interest.h"
 #include "core/cluster/links.h"
@@ -17,8 +15,8 @@ class Router {
  public:
   /// Takes an event to its part. `log`: the channel that the event names, which is loaded; null if it needs none.
   virtual void take(Event& event, ChannelLog* log) = 0;
-  /// Publishes that have waited for the peers or the store.
-  virtual void publish_all(std::vector<Publish>&& publishes) = 0;
+  /// Takes an event as if it had just arrived, so it may have to wait for the store first.
+  virtual void admit(Event& event) = 0;
   /// `deletion`: a stroke of kDeletionsChannel. `is_stored`: false if the store has refused it.
   virtual void on_deletion(const Stroke& deletion, bool is_stored) = 0;
 

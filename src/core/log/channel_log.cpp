@@ -325,12 +325,11 @@ void ChannelLogs::hide_uncommitted(OriginLog& origin_log) {
 
 std::optional<KnownOp> ChannelLogs::pending_op(const Channel& channel, const ClientName& client, Op op) const {
   const Stroke* const stroke = pending_ops_.find(channel, client, op);
-  if (stroke != nullptr)
-    return KnownOp{stroke->origin, stroke->seq, stroke->ts, data_hash(stroke->data, stroke->removes.get())};
+  if (stroke != nullptr) return KnownOp::of(*stroke);
   const auto [first, end] = pending_gaps_.equal_range(channel);
   if (std::none_of(first, end, [&](const auto& entry) { return entry.second->ops.has(client, op); }))
     return std::nullopt;
-  return KnownOp{{}, 0, 0, 0, true};
+  return KnownOp::of_gap();
 }
 
 // ---- memory ---------------------------------------------------------------------------------------------------------

@@ -140,7 +140,7 @@ void DelayedEvents::on_committed(const std::vector<ChannelLogs::Appended>& strok
     const auto [first, end] = publishes_.equal_range(OpOfPublish(stroke.channel, stroke.client, stroke.op));
     for (auto same = first; same != end; ++same) {
       std::optional<KnownOp>& known = same->second->known;
-      if (!known) known = KnownOp{stroke.origin, stroke.seq, stroke.ts, data_hash(stroke.data, stroke.removes.get())};
+      if (!known) known = KnownOp::of(stroke);
     }
   }
 }
@@ -149,7 +149,7 @@ void DelayedEvents::note_removed_ops(const Stroke& gap) {
   auto next = publishes_.lower_bound(OpOfPublish(gap.channel, {}, 0));
   for (; next != publishes_.end() && next->second->channel == gap.channel; ++next) {
     Publish& publish = *next->second;
-    if (!publish.known && gap.gap->ops.has(publish.client, publish.op)) publish.known = KnownOp{{}, 0, 0, 0, true};
+    if (!publish.known && gap.gap->ops.has(publish.client, publish.op)) publish.known = KnownOp::of_gap();
   }
 }
 

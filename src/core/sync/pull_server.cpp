@@ -121,12 +121,11 @@ void PullServer::on_op_query(NodeIx peer, const OpQuery& query) {
   const std::optional<KnownOp> pending = logs_.pending_op(query.channel, query.client, query.op);
   if (!pending) {
     store_.send(FindOp{0, query.channel, query.client, query.op},
-                [this, peer, request = query.request](const OpFound& found) { on_op_found(peer, request, found); });
+                [this, peer, request = query.request](const OpFound& found) { answer_op(peer, request, found.known); });
   } else if (pending->origin == logs_.own() && logs_.durability() == Durability::sync) {
     uncommitted_.emplace_back(peer, query);
   } else {
-    links_.send(peer, OpAnswer{query.request, true, pending->origin, pending->seq, pending->ts, pending->data_hash,
-                               pending->removed});
+    answer_op(peer, query.request, pending);
   }
 }
 
@@ -135,12 +134,10 @@ void PullServer::on_store_answered() {
     on_op_query(peer, query);
 }
 
-void PullServer::on_op_found(NodeIx peer, std::uint64_t request, const OpFound& found) {
+void PullServer::answer_op(NodeIx peer, std::uint64_t request, const std::optional<KnownOp>& known) {
   OpAnswer answer;
   answer.request = request;
-  if (const auto& known = found.known) {
-    answer = OpAnswer{request, true, known->origin, known->seq, known->ts, known->data_hash, known->removed};
-  }
+  if (known) answer = OpAnswer{request, true, known->origin, known->seq, known->ts, known->data_hash, known->removed};
   links_.send(peer, std::move(answer), 96);
 }
 

@@ -62,7 +62,7 @@ class PullServer : Basics {
   void start_read(Reading reading, Read read);
   void on_read(const Reading& reading, const ReadDone& done);
   void answer(const Reading& reading, const ReadDone& done);
-  void on_op_found(NodeIx peer, std::uint64_t request, const OpFound& found);
+  void answer_op(NodeIx peer, std::uint64_t request, const std::optional<KnownOp>& known);
   void finish(NodeIx peer, const Key& key, bool more, bool complete);
   void send_done(NodeIx peer, const Pull& pull, Cursor heads, bool more, bool complete);
 

@@ -519,12 +519,12 @@ bool LmdbStore::has_channel(const Channel& channel) const {
 std::optional<KnownOp> LmdbStore::find_op(const Channel& channel, const ClientName& client, Op op) {
   const auto snapshot = snapshots_.take();
   const std::optional<OpSpan> span = OpReader(snapshot->txn, tables_).find(channel, client, op);
-  if (span && span->is_removed()) return KnownOp{{}, 0, 0, 0, true};
+  if (span && span->is_removed()) return KnownOp::of_gap();
   const StrokePtr stroke =
       span ? RunReader(*snapshot->strokes, RecordKind::strokes, channel, span->origin).at(span->seq) : nullptr;
   // With a damaged record the op is unknown. A retry is then stored a second time, and clients draw it once.
   if (stroke == nullptr || stroke->client != client || stroke->op != op) return std::nullopt;
-  return KnownOp{stroke->origin, stroke->seq, stroke->ts, data_hash(stroke->data, stroke->removes.get())};
+  return KnownOp::of(*stroke);
 }
 
 Op LmdbStore::highest_op(const Channel& channel, const ClientName& client) {

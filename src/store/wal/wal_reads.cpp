@@ -101,8 +101,7 @@ std::optional<KnownOp> WalStore::find_op(const Channel& channel, const ClientNam
     if (op > paged_in_author(channel, client).highest_op) return std::nullopt;
     const Stroke* stroke = sealed_.find_op(channel, client, op);
     if (stroke == nullptr) stroke = active_.find_op(channel, client, op);
-    if (stroke != nullptr)
-      pending = KnownOp{stroke->origin, stroke->seq, stroke->ts, data_hash(stroke->data, stroke->removes.get())};
+    if (stroke != nullptr) pending = KnownOp::of(*stroke);
   }
   if (auto stored = lmdb_->find_op(channel, client, op)) return stored;
   return pending;

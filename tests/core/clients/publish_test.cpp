@@ -1,6 +1,7 @@
 // The way of a publish: it is new, known, refused, or peers are asked about it.
 #include <gtest/gtest.h>
 
+#include <memory>
 #include <string>
 #include <utility>
 #include <variant>
@@ -36,6 +37,12 @@ struct PublishTest : testing::Test {
     removal.removes_op = true;
     return removal;
   }
+  /// The peer sends ann's stroke with this op as its number. Returns the store's answer.
+  Committed arrives(Op op) {
+    const auto stroke = std::make_shared<const Stroke>(Stroke{"drawing", kPeer, op, op, "ann", op, "{}"});
+    turn({frame_of("ws1", {StrokeRun{{stroke}, false}})});
+    return {all<Append>(effects).at(0).ticket};
+  }
   /// The questions that the turn sent to the peer.
   std::vector<OpQuery> questions() const {
     std::vector<OpQuery> questions;
@@ -45,6 +52,12 @@ struct PublishTest : testing::Test {
       }
     }
     return questions;
+  }
+  /// The answer to the turn's first question.
+  OpAnswer unknown_to_peer() const {
+    OpAnswer answer;
+    answer.request = questions().at(0).request;
+    return answer;
   }
   ErrorCode error() const {
     const auto error = first<SendError>(effects);
@@ -76,16 +89,32 @@ TEST_F(PublishTest, ARepeatedPublishOfAStrokeThatAPeerHasIsNotStoredAgain) {
 TEST_F(PublishTest, ARepeatedPublishThatNoNodeKnowsIsStoredOnce) {
   turn({publish(5, true), publish(5, true)});
   ASSERT_EQ(questions().size(), 1U) << "one question for one op";
-  OpAnswer answer;
-  answer.request = questions()[0].request;
-  turn({frame_of("ws1", {answer})});
-  // The stroke may have come from another node meanwhile.
-  const auto find = first<FindOp>(effects);
-  ASSERT_TRUE(find);
-  turn({OpFound{find->ticket, std::nullopt}});
+  turn({frame_of("ws1", {unknown_to_peer()})});
   const auto append = first<Append>(effects);
   ASSERT_TRUE(append);
   EXPECT_EQ(append->items.size(), 1U);
+}
+
+TEST_F(PublishTest, ARepeatedPublishFindsAStrokeThatCameWhileThePeersWereAsked) {
+  turn({publish(1, true)});
+  const OpAnswer unknown = unknown_to_peer();
+  turn({arrives(1)});
+  turn({frame_of("ws1", {unknown})});
+  turn({OpFound{all<FindOp>(effects).at(0).ticket, KnownOp{kPeer, 1, 1, data_hash("{}")}}});
+  EXPECT_FALSE(first<Append>(effects));
+  EXPECT_EQ(core.status().duplicates, 1U);
+}
+
+TEST_F(PublishTest, ARepeatedPublishFindsAStrokeThatIsCommittedWhileTheStoreIsAsked) {
+  turn({publish(2, true)});
+  const OpAnswer unknown = unknown_to_peer();
+  turn({arrives(1)});
+  turn({frame_of("ws1", {unknown})});
+  const OpFound too_early{all<FindOp>(effects).at(0).ticket, std::nullopt};
+  turn({arrives(2)});
+  turn({too_early});
+  EXPECT_FALSE(first<Append>(effects));
+  EXPECT_EQ(core.status().duplicates, 1U);
 }
 
 TEST_F(PublishTest, APeerThatDoesNotAnswerDelaysARepeatedPublishOnlyForAWhile) {
@@ -93,7 +122,7 @@ TEST_F(PublishTest, APeerThatDoesNotAnswerDelaysARepeatedPublishOnlyForAWhile) {
   ASSERT_EQ(questions().size(), 1U);
   ms += 300;
   turn({Tick{}});
-  EXPECT_TRUE(first<FindOp>(effects));
+  EXPECT_TRUE(first<Append>(effects));
   EXPECT_EQ(core.status().held_publishes, 0U);
 }
 

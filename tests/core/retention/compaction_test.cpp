@@ -656,7 +656,7 @@ TEST_F(CompactionTest, StrokesThatAreRemovedForGoodAreNamedByTheirEpoch) {
 TEST_F(CompactionTest, ARepeatedPublishOfARemovedStrokeIsAnsweredWithRemoved) {
   start({"me"});
   Publish again{1, 5, kDrawing, "ann", 1, "{}", true, std::nullopt};
-  again.known = KnownOp{{}, 0, 0, 0, true};
+  again.known = KnownOp::of_gap();
   const Effects effects = turn({again});
   EXPECT_FALSE(first<Append>(effects));
   const auto ack = first<SendAck>(effects);
