@@ -17,10 +17,6 @@ const char* name_of(WriteResult result) {
   return result == WriteResult::full ? "injected: the map is full" : "injected: the write failed";
 }
 
-KnownOp known_op(const Stroke& stroke) {
-  return {stroke.origin, stroke.seq, stroke.ts, data_hash(stroke.data, stroke.removes.get())};
-}
-
 }  // namespace
 
 // ---- writing --------------------------------------------------------------------------------------------------------
@@ -70,7 +66,7 @@ bool MemoryStore::put(const Append::Item& item) {
   if (stroke.removes != nullptr) core::add_forgotten(*stroke.removes, channel.forgotten);
   const bool duplicate =
       has_op(stroke) && (channel.removed_ops.has(stroke.client, stroke.op) ||
-                         !channel.ops.try_emplace(OpKey{stroke.client, stroke.op}, known_op(stroke)).second);
+                         !channel.ops.try_emplace(OpKey{stroke.client, stroke.op}, KnownOp::of(stroke)).second);
   StrokePtr kept = item.stroke;
   if (kept->duplicate != duplicate) {
     auto marked = std::make_shared<Stroke>(stroke);
@@ -152,7 +148,7 @@ WriteOutcome MemoryStore::repair(const Repair& repair) {
     replace(found->second, stroke);
     if (stroke->gap != nullptr) channel->second.removed_ops.add(stroke->gap->ops);
     if (stroke->removes != nullptr) core::add_forgotten(*stroke->removes, channel->second.forgotten);
-    if (has_op(*stroke)) channel->second.ops.try_emplace(OpKey{stroke->client, stroke->op}, known_op(*stroke));
+    if (has_op(*stroke)) channel->second.ops.try_emplace(OpKey{stroke->client, stroke->op}, KnownOp::of(*stroke));
     index_.add_deletion(*stroke);
     if (stroke->channel != kDeletionsChannel || stroke->gap == nullptr) continue;
     for (std::string& deletion : index_.deletions_in(*stroke))

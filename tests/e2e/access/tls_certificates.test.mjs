@@ -24,6 +24,15 @@ async function create() {
   return { node, rsa, curve: await makeCertificate(cluster.folder) };
 }
 
+async function startWithCurve() {
+  const { node, rsa, curve } = await create();
+  cluster.settings.tls = curve;
+  await cluster.writeConfig();
+  node.start();
+  await node.ready();
+  return { node, rsa, curve };
+}
+
 const refusal = /tls\.key is not the private key of the first certificate in \S+rsa\.pem/;
 
 it('a key of another kind prevents the start, and check names both files', async () => {
@@ -40,11 +49,7 @@ it('a key of another kind prevents the start, and check names both files', async
 });
 
 it('after a reload with a wrong key the old certificate stays in use', async () => {
-  const { node, rsa, curve } = await create();
-  cluster.settings.tls = curve;
-  await cluster.writeConfig();
-  node.start();
-  await node.ready();
+  const { node, rsa, curve } = await startWithCurve();
   const subject = () => new Promise((resolve, reject) => {
     const socket = tls.connect({ port: node.port, host: '127.0.0.1', rejectUnauthorized: false }, () => {
       resolve(socket.getPeerCertificate().subject.CN);
@@ -65,11 +70,7 @@ it('after a reload with a wrong key the old certificate stays in use', async () 
 });
 
 it('a reload is repeated if the key of its certificate arrives right after the node has read the old one', async () => {
-  const { node, rsa, curve } = await create();
-  cluster.settings.tls = curve;
-  await cluster.writeConfig();
-  node.start();
-  await node.ready();
+  const { node, rsa, curve } = await startWithCurve();
   // A named pipe tells the test when the node reads the key.
   const oldKey = await readFile(curve.key);
   assert.equal((await run('mkfifo', [`${curve.key}.pipe`])).code, 0);
