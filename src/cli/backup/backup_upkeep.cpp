@@ -91,6 +91,8 @@ void BackupUpkeep::review(const std::vector<Channel>& channels) {
       continue;
     }
     reviewed.items.push_back({channel, core::state_hash_of(stored.heads), {}});
+    // A backup cannot publish the removal of an orphan, so a restored node has to search for them.
+    reviewed.items.back().upkeep.has_duplicates = stored.heads.size() > 1;
     if (std::none_of(stored.heads.begin(), stored.heads.end(),
                      [](const StoredHead& head) { return head.has_removals; }))
       continue;

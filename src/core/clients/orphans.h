@@ -10,7 +10,8 @@
 //     ^                                                                                            | it has removals, and
 //     +------------------------------ searching: the log is read once <----------------------------+ a reader or a commit
 //
-// Most drawings never have a duplicate. They are searched only if they were in use when the node stopped, and at a permanent removal.
+// Only a search may clear Upkeep::has_duplicates of a drawing with several origins. So a new index, a backup and the index of 0.3.0 have
+// it set. Otherwise a drawing without duplicates is searched only if it was in use when the node stopped, and at a permanent removal.
 #pragma once
 
 #include <cstddef>

@@ -15,7 +15,8 @@ namespace {
 constexpr std::uint64_t kIndexVersion = 2;
 constexpr std::size_t kKeyHeadBytes = 1 + sizeof(std::uint64_t);
 
-enum EntryFlag : std::uint64_t { removals = 1, changed = 2, leaving = 4, deleted = 8, duplicates = 16 };
+/// 0.3.0 set 16 for only some of the channels with duplicates, so an entry without `no_duplicates` may have them.
+enum EntryFlag : std::uint64_t { removals = 1, changed = 2, leaving = 4, deleted = 8, no_duplicates = 32 };
 
 /// Checksums are those of a longer key. So the repair of a store never takes such a record for a head or an op.
 std::string checked_key(std::string_view key) {
@@ -125,7 +126,7 @@ std::string encode_entry(std::string_view key, const IndexEntry& entry) {
   const std::uint64_t flags = flag(entry.has_removals, EntryFlag::removals) |
                               flag(entry.is_changed, EntryFlag::changed) | flag(entry.is_leaving, EntryFlag::leaving) |
                               flag(entry.is_deleted, EntryFlag::deleted) |
-                              flag(upkeep.has_duplicates, EntryFlag::duplicates);
+                              flag(!upkeep.has_duplicates, EntryFlag::no_duplicates);
   return BodyWriter()
       .numbers(
           {entry.state_hash, flags, upkeep.expiry_ms, upkeep.history_ms, upkeep.history_from, upkeep.added_recently})
@@ -143,7 +144,7 @@ IndexEntry decode_entry(const Record& record) {
           has(EntryFlag::changed),
           has(EntryFlag::leaving),
           has(EntryFlag::deleted),
-          {has(EntryFlag::duplicates), body.number(), body.number(), body.number(), body.number()},
+          {!has(EntryFlag::no_duplicates), body.number(), body.number(), body.number(), body.number()},
           body.number()};
 }
 

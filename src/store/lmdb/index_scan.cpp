@@ -36,6 +36,7 @@ StoredHead head_in(const TablesView& view, const Record& record) {
 void add_entry(const TablesView& view, std::vector<StoredHead>& heads, IndexRecords& records) {
   if (heads.empty()) return;
   IndexEntry entry{core::state_hash_of(heads)};
+  entry.upkeep.has_duplicates = heads.size() > 1;  // until the core has searched the channel
   for (const StoredHead& head : heads) {
     entry.has_removals = entry.has_removals || head.has_removals;
     // The core asks its peers for such a hash when it loads the channel.

@@ -280,6 +280,31 @@ TEST(IndexOnDisk, IsMadeAnewOnlyAfterAnotherProgramHasWritten) {
   expect_right_sums(*store, kThree);
 }
 
+TEST(IndexOnDisk, ANewIndexRulesOutDuplicatesOnlyInDrawingsWithOneOrigin) {
+  const TemporaryFolder folder;
+  {
+    const auto store = open_lmdb(folder);
+    draw(*store, kA, 0, 3);
+    draw(*store, kB, 0, 1);
+    ASSERT_TRUE(put_to_rest(*store, drawing(0), {}));
+  }
+  EXPECT_FALSE(look_up(*open_lmdb(folder), drawing(0)).upkeep.has_duplicates);
+  erase_behind_the_index(folder, drawing(2));
+  const auto store = open_lmdb(folder);
+  EXPECT_TRUE(look_up(*store, drawing(0)).upkeep.has_duplicates);
+  EXPECT_FALSE(look_up(*store, drawing(1)).upkeep.has_duplicates);
+}
+
+TEST(IndexOnDisk, AnEntryOfRelease030DoesNotRuleOutDuplicates) {
+  const std::string key = entry_key("drawing");
+  for (const char flags : {char{1}, char{1 + 16}}) {
+    const std::string value = with_checksum(key + "index", std::string{7, flags, 0, 0, 0, 0, 9});
+    const IndexEntry entry = decode_entry({key, value});
+    EXPECT_TRUE(entry.has_removals && entry.upkeep.has_duplicates);
+    EXPECT_EQ(entry.number, 9U);
+  }
+}
+
 TEST(IndexOnDisk, AStoreWithoutRoomForItGivesTheSameAnswers) {
   const TemporaryFolder folder;
   std::uint64_t used_bytes = 0;
