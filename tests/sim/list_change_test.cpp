@@ -377,6 +377,7 @@ TEST(Places, AMachineThatBurnsTakesNoStrokeAndStopsNobody) {
 TEST(Places, RemovedStrokesStayUntilAnotherMachineHasTheRemoval) {
   Options options = on_machines(2);
   options.replicas = 4;
+  options.ack = 1;  // or the quorum alone would ask for another machine
   options.compact_after_ms = 1000;
   Scene scene(options);
   SimClient& author = scene.world.client("author", 0);

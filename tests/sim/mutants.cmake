@@ -61,6 +61,7 @@ foreach(pair
     ignore_zones=Places.WithAckZonesAZoneThatBurnsTakesNoStroke
     compact_at_once=Places.RemovedStrokesStayUntilAnotherMachineHasTheRemoval
     compact_beside_own_machine=Places.RemovedStrokesStayUntilAnotherMachineHasTheRemoval
+    compact_without_quorum=RetriedRemoval.IsNotAcknowledgedWithTooFewCopies
     complete_with_orphan=Orphans.NodesThatCannotPublishTheRemovalHideTheCopyAndAreNotComplete
     serve_orphan=Orphans.NodesThatCannotPublishTheRemovalHideTheCopyAndAreNotComplete
     serve_during_search=Orphans.ANodeReturnsBeforeOrAfterCompaction

@@ -302,11 +302,21 @@ bool Compaction::has_copy_elsewhere(const ChannelLog& log, const Cursor& upto) c
          std::any_of(others.begin(), others.end(), [&](NodeIx home) { return copies_.has(home, log, upto); });
 }
 
+/// A gap answers the retries of its strokes with an acknowledgement, so they need as many copies as for any other.
+bool Compaction::has_quorum(const ChannelLog& log, const Cursor& upto) const {
+  Quorum quorum = cluster_.quorum();
+  quorum.add(cluster_.self());
+  for (const NodeIx home : log.all_homes()) {
+    if (home != cluster_.self() && copies_.has(home, log, upto)) quorum.add(home);
+  }
+  return log.homes.empty() || quorum.is_reached();
+}
+
 void Compaction::begin(ChannelLog& log) {
   Job& job = jobs_.emplace(&log, Job{log.committed(), turn_.ms(), 0}).first->second;
   if (idle_days(log.name) != 0) job.partner = &logs_.wake(partner_of(log.name), Urgency::background);
-  for (const NodeIx home : other_homes(log)) {
-    if (membership_.up(home)) copies_.ask(home, log);
+  for (const NodeIx home : log.all_homes()) {
+    if (home != cluster_.self() && membership_.up(home)) copies_.ask(home, log);
   }
 }
 
@@ -332,7 +342,7 @@ bool Compaction::continue_job(ChannelLog& log, Job& job) {
   if (log.deleted()) return false;
   const bool knows_use = !job.partner || (*job.partner)->is_known();
   if (knows_use && !std::exchange(job.is_idle_checked, true)) check_idle(log);
-  if (!knows_use || !has_copy_elsewhere(log, job.upto)) {
+  if (!knows_use || !has_copy_elsewhere(log, job.upto) || !has_quorum(log, job.upto)) {
     const bool is_late = turn_.ms() >= job.began_ms + kAnswerMs;
     if (is_late) plan(log, turn_.scaled(kCompactAgainMs));
     return !is_late;

@@ -2,13 +2,14 @@
 // channel's KeepRule. Deleted strokes go to the history, which only readers of the history see. This part also decides when they
 // leave it.
 //
-//   a removal was committed                                another home has all
+//   a removal was committed                                enough homes have all
 //   -----------------------> due, after some time --> asked --------------------> Compact --> Compacted
 //                             ^                         |
-//                             +-------------------------+ none has it, or a record is damaged: again later
+//                             +-------------------------+ too few have it, or a record is damaged: again later
 //
 // The removals must be on the disk of another home first. Otherwise a node could pass on a gap and then fail with the only
-// removal that explains it: other nodes would show the stroke for ever. For the history a node needs no other one.
+// removal that explains it: other nodes would show the stroke for ever. They must also have the copies that an acknowledgement needs,
+// because the retry of a compacted removal is acknowledged at once. For the history a node needs no other one.
 // Until then, readers get no strokes that were removed permanently (model/withholding_reader.h, core/log/withheld.h). A new process
 // learns of such removals from the store: it reads each channel that has changed and has removals.
 //
@@ -129,6 +130,7 @@ class Compaction : Basics {
   void forget_next();
   void on_forgotten(ChannelLog& log, const Compacted& event);
   bool has_copy_elsewhere(const ChannelLog& log, const Cursor& upto) const;
+  bool has_quorum(const ChannelLog& log, const Cursor& upto) const;
   std::vector<NodeIx> other_homes(const ChannelLog& log) const;
   bool leads(const ChannelLog& log) const;
 
