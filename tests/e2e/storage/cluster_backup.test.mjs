@@ -14,6 +14,7 @@ import { startHaproxy } from '../support/balancer.mjs';
 import { byPaintingOrder, drawn } from '../support/checker.mjs';
 import { Cluster, inkmesh } from '../support/cluster.mjs';
 import { run, until } from '../support/process.mjs';
+import { removesOf } from '../support/removes.mjs';
 import { inSeconds, takes } from '../support/revocations.mjs';
 import { filesWith } from '../support/store_files.mjs';
 import { Issuer, makeCertificate } from '../support/tokens.mjs';
@@ -63,10 +64,7 @@ const backUp = (code = 0, more = {}) => exits(code, ['backup', url, folder], { .
 const documentAt = (room) => `/documents/${encodeURIComponent(room)}`;
 const dataOf = (strokes) => strokes.map(({ data }) => data);
 
-function remove({ channel, origin, seq }, { permanently = false } = {}) {
-  const keys = permanently ? [origin, `${origin.split('~')[1]}~expunged`] : [origin];
-  return ann.publish(channel, undefined, { removes: Object.fromEntries(keys.map((key) => [key, [[seq, seq]]])) }).acked;
-}
+const remove = (ack, options) => ann.publish(ack.channel, undefined, { removes: removesOf(ack, options) }).acked;
 
 async function call(node, method, target, status, body) {
   const answer = await request(node.http + target, method, { body, token: node.cluster.adminToken });

@@ -5,6 +5,7 @@ import { after, before, it } from 'node:test';
 import { read, readHistory } from '../../compat/scene.mjs';
 import { SHORT_RETRIES, destroyDisks, exits, restore, startAll } from '../support/backups.mjs';
 import { Cluster } from '../support/cluster.mjs';
+import { removesOf } from '../support/removes.mjs';
 import { Wire } from '../support/wire.mjs';
 
 const CHANNELS = ['removed_before', 'expunged_before', 'removed_after', 'kept'];
@@ -34,11 +35,8 @@ const drawAt = (node) =>
     CHANNELS.map((channel) => ({ channel, data: 'shape' })),
   );
 
-function removeAt(node, channel, { permanently = false } = {}) {
-  const { origin, seq } = retried[channel];
-  const keys = permanently ? [origin, `${origin.split('~')[1]}~expunged`] : [origin];
-  return publishAs('bob', node, [{ channel, removes: Object.fromEntries(keys.map((key) => [key, [[seq, seq]]])) }]);
-}
+const removeAt = (node, channel, options) =>
+  publishAs('bob', node, [{ channel, removes: removesOf(retried[channel], options) }]);
 
 /** The origins of the strokes that a reader gets with their data, and that no removal names. */
 function originsIn({ strokes }) {
