@@ -374,10 +374,11 @@ TEST(Places, AMachineThatBurnsTakesNoStrokeAndStopsNobody) {
     ASSERT_TRUE(cluster.is_served(user, drawing(number)));
 }
 
-TEST(Places, RemovedStrokesStayUntilAnotherMachineHasTheRemoval) {
+void expect_compaction_to_wait_for_another_machine(unsigned ack) {
+  SCOPED_TRACE(ack);
   Options options = on_machines(2);
   options.replicas = 4;
-  options.ack = 1;  // or the quorum alone would ask for another machine
+  options.ack = ack;
   options.compact_after_ms = 1000;
   Scene scene(options);
   SimClient& author = scene.world.client("author", 0);
@@ -393,6 +394,11 @@ TEST(Places, RemovedStrokesStayUntilAnotherMachineHasTheRemoval) {
   scene.world.start();
   EXPECT_TRUE(
       scene.world.run_until_true([&] { return scene.world.node(0).core().status().strokes_compacted != 0; }, 70_s));
+}
+
+TEST(Places, RemovedStrokesStayUntilAnotherMachineHasTheRemoval) {
+  expect_compaction_to_wait_for_another_machine(2);
+  expect_compaction_to_wait_for_another_machine(1);  // here the quorum alone does not ask for it
 }
 
 TEST(Places, TwoNodesOfOneMachineAcknowledgeNothing) {

@@ -3,6 +3,7 @@
 
 #include <vector>
 
+#include "model/removal_marks.h"
 #include "scene.h"
 
 namespace inkmesh::sim::retried_removal_test {
@@ -16,7 +17,7 @@ std::vector<Options> clusters() {
   return {calm(3, 3, 3), in_zones};
 }
 
-TEST(RetriedRemoval, IsNotAcknowledgedWithTooFewCopies) {
+void expect_no_early_ack(bool permanently) {
   for (Options options : clusters()) {
     SCOPED_TRACE(describe(options));
     options.compact_after_ms = 1000;
@@ -28,7 +29,9 @@ TEST(RetriedRemoval, IsNotAcknowledgedWithTooFewCopies) {
       scene.world.network().cut(1, other);
       scene.world.network().cut(other, 1);
     }
-    author.remove("drawing", RangeSet({{author.acks().front().origin, {{1, 1}}}}));
+    RangeSet removes({{author.acks().front().origin, {{1, 1}}}});
+    if (permanently) core::add_marked(removes, core::kExpunged);
+    author.remove("drawing", removes);
     scene.world.run_for(5_s);
     for (const NodeIndex node : {0U, 2U}) {
       author.reconnect(node);
@@ -38,6 +41,15 @@ TEST(RetriedRemoval, IsNotAcknowledgedWithTooFewCopies) {
     EXPECT_TRUE(scene.acknowledged(author, 10_s));
     EXPECT_TRUE(scene.holds());
   }
+}
+
+TEST(RetriedRemoval, IsNotAcknowledgedWithTooFewCopies) {
+  expect_no_early_ack(false);
+}
+
+// Readers and peers get gaps for its strokes even before compaction.
+TEST(RetriedRemoval, NorIsAPermanentOne) {
+  expect_no_early_ack(true);
 }
 
 }  // namespace
