@@ -62,6 +62,9 @@ foreach(pair
     compact_at_once=Places.RemovedStrokesStayUntilAnotherMachineHasTheRemoval
     compact_beside_own_machine=Places.RemovedStrokesStayUntilAnotherMachineHasTheRemoval
     compact_without_quorum=RetriedRemoval.IsNotAcknowledgedWithTooFewCopies
+    ignore_removed_removal=Files/Scenarios.GiveTheWrittenOutput/removal_of_a_removal
+    take_returning_strokes_for_fork=ExtraCopies.StrokesThatReturnAreNoSignOfARestoredStore
+    keep_inflight_bytes=StandIns.AFullHomeDoesNotKeepBytesInFlight
     complete_with_orphan=Orphans.NodesThatCannotPublishTheRemovalHideTheCopyAndAreNotComplete
     serve_orphan=Orphans.NodesThatCannotPublishTheRemovalHideTheCopyAndAreNotComplete
     serve_during_search=Orphans.ANodeReturnsBeforeOrAfterCompaction
@@ -125,34 +128,45 @@ foreach(pair
     ENVIRONMENT INKMESH_MUTANT=${bug} PASS_REGULAR_EXPRESSION "1 FAILED TEST")
 endforeach()
 
-# The search for a rare bug begins at the seed that has caught it last. After a change of the simulator it goes on from there.
+# The search for a rare bug begins at the seed that has caught it last. A change of the core or the simulator shifts the runs, and can make
+# a bug so rare that its search takes minutes. So the search gives up after 500 seeds. If that happens, give the bug a test in the list
+# above, or find its new seed with `inkmesh_mutants NAME`.
+set(seeds_max 500)
 foreach(rare
     answer_before_heads=43
-    apply_deleted=186
+    apply_deleted=207
     count_dead_copies=153
-    delete_half=48
-    gap_without_ops=64
+    delete_half=65
+    gap_without_marks=22
+    gap_without_ops=66
+    gap_without_removes=22
     give_away_as_home=281
     give_up_at_once=67
+    hash_past_lost_stroke=16
     ignore_lost_disk=101
-    ignore_removed_removal=840
     ignore_reported_duplicates=105
-    keep_inflight_bytes=397
+    keep_duplicate=17
+    keep_refused_strokes=48
     miss_sessions=673
     number_again_after_giving=68
+    pause_past_unsent=14
     resync_own_channels_only=4470
-    resynced_at_once=43
+    resynced_at_once=46
+    send_all_away=28
     send_without_room=47
+    stop_at_last_gap=18
     take_for_same_process=78
-    take_returning_strokes_for_fork=116
+    take_rest_for_new=16
+    take_whole_gap=15
+    tell_own_history_only=29
     tell_what_a_late_node_has=118)
   string(REPLACE "=" ";" rare ${rare})
   list(POP_FRONT rare bug seed)
   list(REMOVE_ITEM bugs ${bug})
-  add_test(NAME sim.mutant_${bug} COMMAND inkmesh_mutants --seed ${seed} ${bug})
+  add_test(NAME sim.mutant_${bug} COMMAND inkmesh_mutants --seed ${seed} --seeds ${seeds_max} ${bug})
   set_tests_properties(sim.mutant_${bug} PROPERTIES LABELS sim TIMEOUT ${INKMESH_TEST_TIMEOUT_S})
 endforeach()
-add_test(NAME sim.mutants COMMAND inkmesh_mutants ${bugs})
+add_test(NAME sim.mutants COMMAND inkmesh_mutants --seeds ${seeds_max} ${bugs})
 set_tests_properties(sim.mutants PROPERTIES LABELS sim PROCESSORS 3 COST 25 TIMEOUT ${INKMESH_TEST_TIMEOUT_S})
 add_test(NAME sim.mutants_list COMMAND inkmesh_mutants --list)
 set_tests_properties(sim.mutants_list PROPERTIES LABELS sim TIMEOUT ${INKMESH_TEST_TIMEOUT_S}

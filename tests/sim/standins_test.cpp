@@ -47,6 +47,20 @@ TEST(StandIns, StoreStrokesBeforeAHomeCountsAsDownAndHandThemBack) {
       scene.world.run_until_true([&] { return scene.world.node(homes[0]).core().status().standins == 0; }, 5_s));
 }
 
+// The home never confirms the stroke, and its link stays up, so only a timeout can free the sender's window.
+TEST(StandIns, AFullHomeDoesNotKeepBytesInFlight) {
+  Scene scene(calm(3, 2, 2));
+  const std::vector<NodeIndex> homes = scene.world.homes(kDrawing);
+  const auto bytes_in_flight = [&] { return scene.peer(homes[0], homes[1]).inflight_bytes; };
+  scene.world.node(homes[1]).store().refuse_next(store::WriteResult::full, 1'000'000);
+  SimClient& author = scene.world.client("author", homes[0]);
+  author.publish(kDrawing);
+  ASSERT_TRUE(scene.acknowledged(author, 3_s));
+  EXPECT_GT(bytes_in_flight(), 0U);
+  EXPECT_TRUE(scene.world.run_until_true([&] { return bytes_in_flight() == 0; }, 10_s));
+  EXPECT_EQ(stored(scene, homes[1]), 0U);
+}
+
 TEST(StandIns, AreChosenOnTheSameSideOfAPartition) {
   // The home can reach only one other node, and does not know yet that the rest are cut off.
   for (NodeIndex left = 0; left < 6; ++left) {
