@@ -30,6 +30,7 @@ add_custom_command(
   VERBATIM)
 
 inkmesh_library(inkmesh_web ${embedded})
+target_compile_options(inkmesh_web PRIVATE ${INKMESH_NOT_OPTIMIZED}) # a table that is filled once
 target_include_directories(inkmesh_web PUBLIC ${CMAKE_SOURCE_DIR})
 # The files are compressed, also for clients that do not accept that.
 find_package(ZLIB REQUIRED)
