@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "model/deleted_channels.h"
+#include "model/removal_marks.h"
 #include "places.h"
 
 namespace inkmesh::sim {
@@ -119,7 +120,7 @@ std::vector<NodeId> Checker::holders(const Channel& channel, const Origin& origi
 void Checker::acked(const SendAck& ack, const ClientName& client, Op op, const NodeList& list) {
   ++acks_;
   ChannelRecord& record = channels_[ack.channel];
-  if (ack.removed) return check_removed(ack.channel, record, client, op);
+  if (ack.removed) return check_removed(ack.channel, record, client, op, list);
   const std::string name =
       "ack of " + client + "/" + std::to_string(op) + " at " + ack.origin + ":" + std::to_string(ack.seq);
   const auto strokes = record.strokes.find(ack.origin);
@@ -146,14 +147,25 @@ void Checker::acked(const SendAck& ack, const ClientName& client, Op op, const N
   record.acked.push_back(Acked{agenda_.now(), ack.origin, ack.seq});
 }
 
-void Checker::check_removed(const Channel& channel, const ChannelRecord& record, const ClientName& client, Op op) {
+void Checker::check_removed(const Channel& channel, const ChannelRecord& record, const ClientName& client, Op op,
+                            const NodeList& list) {
+  bool is_removed = false;
+  bool is_durable = false;
   for (const auto& [origin, strokes] : record.strokes) {
     for (const StrokePtr& stroke : strokes) {
       if (stroke == nullptr || stroke->client != client || stroke->op != op) continue;
-      if (stroke->data.empty() || record.removed.has(origin, stroke->seq)) return;
+      is_removed = is_removed || stroke->data.empty() || record.removed.has(origin, stroke->seq);
+      // The client stops sending the stroke, but what it removes must stay removed.
+      is_durable = is_durable || stroke->removes == nullptr || is_quorum(list, holders(channel, origin, stroke->seq));
+      // "Removed strokes that can reappear" in docs/reference/reliability.md: such a stroke becomes a gap without a quorum.
+      if (core::is_forgotten(record.removed, origin, stroke->seq)) is_durable = true;
     }
   }
-  violation(channel, client + "/" + std::to_string(op) + " is called removed, and nobody has removed it");
+  const std::string name = client + "/" + std::to_string(op);
+  if (!is_removed) violation(channel, name + " is called removed, and nobody has removed it");
+  // Nodes count these copies when they compact, which can be long before the retry.
+  const bool same_copies = !has_lost_a_disk() && !record.delete_asked && options_.list_change == ListChange::none;
+  if (!is_durable && same_copies) violation(channel, "the removal " + name + " is acknowledged with too few copies");
 }
 
 void Checker::deleted(const Channel& channel) {

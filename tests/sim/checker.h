@@ -120,7 +120,8 @@ class Checker {
  private:
   bool same(const Stroke& a, const Stroke& b) const;
   static bool same_removes(const Stroke& stroke, const std::shared_ptr<const RangeSet>& removes);
-  void check_removed(const Channel& channel, const ChannelRecord& record, const ClientName& client, Op op);
+  void check_removed(const Channel& channel, const ChannelRecord& record, const ClientName& client, Op op,
+                     const NodeList& list);
   void check_new(const ChannelRecord& record, const Stroke& stroke);
   /// The nodes whose disks have the stroke.
   std::vector<NodeId> holders(const Channel& channel, const Origin& origin, Seq seq) const;

@@ -17,6 +17,16 @@ std::vector<Options> clusters() {
   return {calm(3, 3, 3), in_zones};
 }
 
+/// The other nodes reach each other.
+void cut_off(Scene& scene, NodeIndex node) {
+  scene.world.network().heal_all();
+  for (NodeIndex other = 0; other < scene.world.size(); ++other) {
+    if (other == node) continue;
+    scene.world.network().cut(node, other);
+    scene.world.network().cut(other, node);
+  }
+}
+
 void expect_no_early_ack(bool permanently) {
   for (Options options : clusters()) {
     SCOPED_TRACE(describe(options));
@@ -25,10 +35,7 @@ void expect_no_early_ack(bool permanently) {
     SimClient& author = scene.world.client("author", 0);
     author.publish("drawing");
     ASSERT_TRUE(scene.acknowledged(author, 4_s));
-    for (const NodeIndex other : {0U, 2U}) {
-      scene.world.network().cut(1, other);
-      scene.world.network().cut(other, 1);
-    }
+    cut_off(scene, 1);
     RangeSet removes({{author.acks().front().origin, {{1, 1}}}});
     if (permanently) core::add_marked(removes, core::kExpunged);
     author.remove("drawing", removes);
@@ -50,6 +57,40 @@ TEST(RetriedRemoval, IsNotAcknowledgedWithTooFewCopies) {
 // Readers and peers get gaps for its strokes even before compaction.
 TEST(RetriedRemoval, NorIsAPermanentOne) {
   expect_no_early_ack(true);
+}
+
+// The exception that docs/reference/reliability.md describes under "Removed strokes that can reappear".
+TEST(RetriedRemoval, ThatWasItselfRemovedPermanentlyTakesEffectAfterThePartition) {
+  Scene scene(calm(3, 3, 3));
+  SimClient& author = scene.world.client("author", 0);
+  author.set_stay(true);
+  author.publish("drawing");
+  ASSERT_TRUE(scene.acknowledged(author, 4_s));
+  const Origin origin = author.acks().front().origin;
+  cut_off(scene, 0);
+  scene.world.run_for(5_s);
+  author.remove("drawing", RangeSet({{origin, {{1, 1}}}}), 8);
+  RangeSet new_version({{origin, {{2, 2}}}});
+  core::add_marked(new_version, core::kExpunged);
+  author.remove("drawing", new_version);
+  scene.world.run_for(1_s);
+  cut_off(scene, 1);
+  scene.world.run_for(5_s);
+
+  author.reconnect(2);
+  scene.world.run_for(2_s);
+  EXPECT_TRUE(author.acks().back().removed);
+  EXPECT_EQ(author.outbox(), 1U) << "the permanent removal waits for ws2";
+  SimClient& reader = scene.world.client("reader", 1);
+  reader.set_stay(true);
+  reader.subscribe("drawing");
+  ASSERT_TRUE(scene.live(reader, "drawing"));
+  EXPECT_TRUE(reader.subscription("drawing").complete);
+  EXPECT_FALSE(reader.subscription("drawing").removed.has(origin, 1));
+
+  scene.world.network().heal_all();
+  EXPECT_TRUE(scene.converges(10_s));
+  EXPECT_TRUE(reader.subscription("drawing").removed.has(origin, 1));
 }
 
 }  // namespace
