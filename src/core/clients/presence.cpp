@@ -386,7 +386,7 @@ void Presence::answer(const PresenceRequest& event, const ChannelLog& log, Follo
   turn_bytes_ += bytes;
   SendPresence reply{event.conn, event.id, log.name, std::move(clients), followed.total, bytes};
   for (const NodeIx peer : cluster_.peers()) {
-    if (!membership_.reachable(peer)) reply.unreachable.push_back(cluster_.id(peer));
+    if (!membership_.fully_connected(peer)) reply.unreachable.push_back(cluster_.id(peer));
   }
   turn_.emit(std::move(reply));
 }

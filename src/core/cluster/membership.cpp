@@ -55,7 +55,7 @@ void Membership::begin_epoch(NodeIx node, const Epoch& epoch) {
   peer.clock_known = false;
   peer.list_hash = 0;
   peer.state = State::up;
-  peer.heard_ms = peer.linked_since_ms = turn_.ms();
+  peer.heard_ms = peer.called_ms = peer.heartbeat_ms = peer.linked_since_ms = turn_.ms();
   peer.doubted_ms = 0;
   peer.other_version_ms = 0;
   peer.duplicate = {};
@@ -140,6 +140,7 @@ void Membership::note_call(NodeIx node, const PeerDialled& call) {
     if (peer.answers) note_duplicate(node, call);
     return;
   }
+  peer.called_ms = turn_.ms();
   if (call.hello.profile) peer.profile = call.hello.profile;
   note_list(node, call.hello.list_hash);
   // Frames on its last connection may be lost.
@@ -204,6 +205,7 @@ void Membership::note_version(NodeIx node, std::uint8_t version) {
 
 void Membership::note_heartbeat(NodeIx node, const Heartbeat& beat) {
   Peer& peer = peers_[node];
+  peer.heartbeat_ms = turn_.ms();
   if (peer.full != beat.full) {
     turn_.log_repeated(Severity::warning, "full " + cluster_.id(node),
                        "the store of peer " + cluster_.id(node) + (beat.full ? " is full" : " has free space again"));

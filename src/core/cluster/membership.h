@@ -18,6 +18,7 @@
 // session 6 with the lost link, and 7 with the new process. It has to confirm the strokes again: its disk may be another.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -51,6 +52,8 @@ class Membership {
     std::uint32_t process_began = 0;  ///< the session with which `epoch` began
     State state = State::unknown;
     MonotonicMs heard_ms = 0;
+    MonotonicMs called_ms = 0;        ///< its last Hello on the connection that carries its frames
+    MonotonicMs heartbeat_ms = 0;     ///< its last heartbeat, which comes by gossip
     bool answers = false;             ///< our connection to its address stands; `epoch` is at the other end
     bool linked = false;              ///< and that process accepts this one's frames
     MonotonicMs linked_since_ms = 0;  ///< when `linked` changed, or the peer came up without it
@@ -183,6 +186,11 @@ class Membership {
   /// Up and linked: a question is likely to be answered.
   bool reachable(NodeIx peer) const {
     return up(peer) && peers_[peer].linked;
+  }
+  /// Reachable, and its frames and its gossip arrive too. These are three connections, and any one of them keeps a peer up.
+  bool fully_connected(NodeIx peer) const {
+    const Peer& known = peers_[peer];
+    return reachable(peer) && turn_.ms() < std::min(known.called_ms, known.heartbeat_ms) + kDownMs;
   }
   /// Its store may lack strokes that it has acknowledged. Its Hello says so before its next frame, whereas a heartbeat may be late.
   bool needs_resync(NodeIx peer) const {

@@ -1,4 +1,5 @@
 e2e_test(partitions)
+e2e_test(blocked_ports)
 e2e_test(node_list)
 e2e_test(list_reload)
 e2e_test(members)

@@ -250,7 +250,7 @@ export class Cluster {
         for (const [viewer, node] of [[a, b], [b, a]]) {
           for (const role of ['gossip', 'mesh']) {
             const [port] = await freePorts(1);
-            relays.push(await Relay.listen(port, node[`${role}Port`]));
+            relays.push(Object.assign(await Relay.listen(port, node[`${role}Port`]), { from: viewer, role }));
             seen.set(`${viewer.id} ${node.id} ${role}`, port);
           }
         }
