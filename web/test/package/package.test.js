@@ -211,8 +211,8 @@ test('a page without a bundler loads it with a script tag', async () => {
   await writeFile(path.join(home, 'index.html'), html);
   assert.match(await openPage(home), /^[12]$/);
   const script = await readFile(path.join(home, 'node_modules/inkmesh-client/inkmesh.min.js'));
-  const bytes = gzipSync(script, { level: 9 }).length; // as nodes compress it
-  assert.ok(bytes < 10_000, `${bytes} bytes gzipped`);
+  const bytes = gzipSync(script, { level: 9 }).length; // varies by about 30 bytes with the zlib of Node.js
+  assert.ok(bytes < 10 * 1024, `${bytes} bytes gzipped`);
 });
 
 test('Vite bundles it', async () => {
