@@ -35,7 +35,7 @@ after(() => cluster.stop());
 async function outputOf(program, ...args) {
   const GOCACHE = path.join(process.env.INKMESH_BUILD ?? cluster.folder, 'go-cache');
   const env = { INKMESH_TOKEN: cluster.adminToken, no_proxy: '127.0.0.1', GOTOOLCHAIN: 'local', GOCACHE };
-  const { code, stdout, stderr } = await run(program, args, { cwd: cluster.folder, env, timeoutMs: 300_000 });
+  const { code, stdout, stderr } = await run(program, args, { cwd: cluster.folder, env, timeoutMs: 600_000 });
   assert.equal(code, 0, stdout.slice(-3_000) + stderr);
   return stdout;
 }

@@ -22,7 +22,8 @@ const idOf = (channel) => createHash('sha256').update(channel).digest('hex').sli
 const numbersOf = (strokes) => [...new Set(strokes.map(({ data }) => data))].sort((a, b) => a - b).join();
 const lettersOf = (text) => [...text].sort().join('');
 
-let cluster, issuer, nodes, admin, writer, readers;
+let cluster, issuer, nodes, admin, writer;
+let readers = [];
 /** What was acknowledged, by the keys of rows: the numbers of a drawing, or the letters of a document. */
 let expected = {};
 
@@ -44,8 +45,9 @@ function libraryReader(language) {
 
 async function goReader() {
   const [program, folder] = ['mirror', 'Go'].map((name) => path.join(cluster.folder, name));
+  // From Go 1.20 on, the first build also compiles the standard library.
   const built = await run('go', ['build', '-o', program, path.join(projectRoot, 'docs/examples/mirror.go')],
-    { timeoutMs: 300_000, env: { GOTOOLCHAIN: 'local', GOCACHE: path.join(process.env.INKMESH_BUILD ?? cluster.folder, 'go-cache') } });
+    { timeoutMs: 600_000, env: { GOTOOLCHAIN: 'local', GOCACHE: path.join(process.env.INKMESH_BUILD ?? cluster.folder, 'go-cache') } });
   assert.equal(built.code, 0, built.stderr);
   let child;
   return {
