@@ -5,7 +5,8 @@ import { GROUP, scriptOf } from './script.mjs';
 import { describe } from './shrink.mjs';
 import { play } from './stage.mjs';
 
-suite('several Socket.IO servers behave as one', { concurrency: true }, () => {
+// One cluster at a time: all servers, and the relays between nodes, share this event loop, so a long turn of it acts like a partition.
+suite('several Socket.IO servers behave as one', () => {
   for (const first of [20, 2 * GROUP, 4 * GROUP + 2]) {
     const scripts = Array.from({ length: 3 }, (_, i) => scriptOf(first + i));
     test(`three seeds from ${first}, with the fault ${scripts[0].fault.kind}`, async () => {
