@@ -1,5 +1,6 @@
 // The parts of the start page and of the header that need no browser.
 import assert from 'node:assert/strict';
+import { webcrypto } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { Search } from '../boards/search.js';
@@ -12,6 +13,8 @@ import { cleanTitle } from '../common/title.js';
 import { isPersonal } from '../common/token.js';
 import { reveal } from '../history/reveal.js';
 import { onDarkPaper } from '../pad/dark_ink.js';
+
+globalThis.crypto ??= webcrypto; // Node.js 18 has no such global
 
 test('a search finds words in any order and case, titles before contents, and pinned and new ones first', () => {
   const entries = [
