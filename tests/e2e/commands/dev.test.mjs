@@ -209,9 +209,14 @@ describe('the buttons for nodes that inkmesh dev runs', () => {
 
   it('have an address that only this machine reaches', async () => {
     assert.equal(new URL(controls).hostname, '127.0.0.1');
-    const listening = (await readFile('/proc/net/tcp', 'utf8')).split('\n').filter((line) => line.includes(' 0A '));
     const port = Number(new URL(controls).port).toString(16).toUpperCase().padStart(4, '0');
-    assert.deepEqual(listening.map((line) => line.trim().split(/\s+/)[1]).filter((at) => at.endsWith(`:${port}`)), [`0100007F:${port}`]);
+    // The kernel can skip a line of this file while other sockets close.
+    const addresses = await until('the kernel lists the port', async () => {
+      const listening = (await readFile('/proc/net/tcp', 'utf8')).split('\n').filter((line) => line.includes(' 0A '));
+      const found = listening.map((line) => line.trim().split(/\s+/)[1]).filter((at) => at.endsWith(`:${port}`));
+      return found.length > 0 && new Set(found);
+    });
+    assert.deepEqual([...addresses], [`0100007F:${port}`]);
   });
 
   it('cut: clients of both sides go on, and the strokes meet after heal', async () => {
