@@ -67,7 +67,10 @@ export async function mockServer(test, answer, tls) {
     else response.destroy();
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
-  test.after(() => server.close().closeAllConnections());
+  test.after(() => {
+    server.close(); // returns nothing in Node.js 18
+    server.closeAllConnections();
+  });
   return { url: `${tls ? 'https' : 'http'}://127.0.0.1:${server.address().port}`, requests };
 }
 

@@ -156,7 +156,10 @@ async function startProxy(test) {
     socket.pipe(far).pipe(socket);
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
-  test.after(() => server.close().closeAllConnections());
+  test.after(() => {
+    server.close();
+    server.closeAllConnections();
+  });
   return `127.0.0.1:${server.address().port}/draw/`;
 }
 
