@@ -241,6 +241,14 @@ void Network::cut(NodeIndex from, NodeIndex to) {
   }
 }
 
+void Network::isolate(NodeIndex node) {
+  for (NodeIndex other = 0; other < nodes_; ++other) {
+    if (other == node) continue;
+    cut(node, other);
+    cut(other, node);
+  }
+}
+
 void Network::heal(NodeIndex from, NodeIndex to) {
   if (!std::exchange(link(from, to).is_cut, false)) return;
   link(from, to).gossip_from = std::max(link(from, to).gossip_from, agenda_.now() + random_.below(500'000));

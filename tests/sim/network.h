@@ -65,6 +65,8 @@ class Network {
   // ---- faults -----------------------------------------------------------------------------------------------------
 
   void cut(NodeIndex from, NodeIndex to);
+  /// Cuts both directions between the node and every other node.
+  void isolate(NodeIndex node);
   void heal(NodeIndex from, NodeIndex to);
   void heal_all();
   /// What is under way is lost, the connection comes back by itself.

@@ -115,11 +115,7 @@ TEST(DownForAMonth, ANodeGetsMissedStrokesAndHandsOverItsOwn) {
   draw(bob, 20);
   ASSERT_TRUE(scene.acknowledged(ann, 5_s));
   ASSERT_TRUE(scene.acknowledged(bob, 5_s));
-  for (NodeIndex node = 0; node < world.size(); ++node) {
-    if (node == down) continue;
-    world.network().cut(node, down);
-    world.network().cut(down, node);
-  }
+  world.network().isolate(down);
   draw(bob, 5);
   world.run_for(2_s);
   const std::uint64_t alone = world.node(down).store().usage().strokes;
@@ -237,10 +233,7 @@ TEST(Clocks, AClockAYearAheadDoesNotAffectOtherNodes) {
   ben.subscribe(kDrawing);
   ASSERT_TRUE(scene.live(ben, kDrawing));
   // A node without peers cannot notice that its clock is wrong.
-  for (NodeIndex other = 1; other < 3; ++other) {
-    scene.world.network().cut(0, other);
-    scene.world.network().cut(other, 0);
-  }
+  scene.world.network().isolate(0);
   scene.world.run_for(3_s);
   scene.world.node(0).set_clock_offset(kYearMs);
   draw(ann, 3);

@@ -33,10 +33,7 @@ std::ptrdiff_t shown(const Strokes& strokes) {
 class Retried : public Scene {
  public:
   explicit Retried(MonotonicMs compact_after_ms = 3'600'000) : Scene(options(compact_after_ms)) {
-    for (const NodeIndex other : {1U, 2U}) {
-      world.network().cut(0, other);
-      world.network().cut(other, 0);
-    }
+    world.network().isolate(0);
     world.run_for(3_s);
     author.publish(kDrawing);
     world.run_for(500_ms);

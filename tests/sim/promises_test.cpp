@@ -212,10 +212,7 @@ TEST(Promise4, ASecondStrokeOfTheSameOpIsMarkedAsDuplicate) {
     readers.back()->subscribe(kDrawing);
   }
   scene.world.run_for(1_s);
-  for (const NodeIndex other : {1U, 2U}) {
-    scene.world.network().cut(0, other);
-    scene.world.network().cut(other, 0);
-  }
+  scene.world.network().isolate(0);
   scene.world.run_for(3_s);
   SimClient& author = scene.world.client("author", 0);
   const Op op = author.publish(kDrawing);

@@ -17,16 +17,6 @@ std::vector<Options> clusters() {
   return {calm(3, 3, 3), in_zones};
 }
 
-/// The other nodes reach each other.
-void cut_off(Scene& scene, NodeIndex node) {
-  scene.world.network().heal_all();
-  for (NodeIndex other = 0; other < scene.world.size(); ++other) {
-    if (other == node) continue;
-    scene.world.network().cut(node, other);
-    scene.world.network().cut(other, node);
-  }
-}
-
 void expect_no_early_ack(bool permanently) {
   for (Options options : clusters()) {
     SCOPED_TRACE(describe(options));
@@ -35,7 +25,7 @@ void expect_no_early_ack(bool permanently) {
     SimClient& author = scene.world.client("author", 0);
     author.publish("drawing");
     ASSERT_TRUE(scene.acknowledged(author, 4_s));
-    cut_off(scene, 1);
+    scene.world.network().isolate(1);
     RangeSet removes({{author.acks().front().origin, {{1, 1}}}});
     if (permanently) core::add_marked(removes, core::kExpunged);
     author.remove("drawing", removes);
@@ -67,14 +57,15 @@ TEST(RetriedRemoval, ThatWasItselfRemovedPermanentlyTakesEffectAfterThePartition
   author.publish("drawing");
   ASSERT_TRUE(scene.acknowledged(author, 4_s));
   const Origin origin = author.acks().front().origin;
-  cut_off(scene, 0);
+  scene.world.network().isolate(0);
   scene.world.run_for(5_s);
   author.remove("drawing", RangeSet({{origin, {{1, 1}}}}), 8);
   RangeSet new_version({{origin, {{2, 2}}}});
   core::add_marked(new_version, core::kExpunged);
   author.remove("drawing", new_version);
   scene.world.run_for(1_s);
-  cut_off(scene, 1);
+  scene.world.network().heal_all();
+  scene.world.network().isolate(1);
   scene.world.run_for(5_s);
 
   author.reconnect(2);

@@ -234,6 +234,33 @@ TEST(StandIns, HandBackStrokesWhoseOriginIsLost) {
   EXPECT_EQ(stored(scene, homes[1]), 20U);
 }
 
+// The second home and the origin together would otherwise call a history complete that only the first home has.
+TEST(Copies, ReachAllHomesBeforeANodeWithALostDiskHasResynced) {
+  Scene scene(calm(3, 2, 2));
+  const std::vector<NodeIndex> homes = scene.world.homes(kDrawing);
+  const NodeIndex origin = scene.non_home(kDrawing);
+  SimClient& author = scene.world.client("author", origin);
+  author.set_stay(true);
+  scene.world.network().isolate(homes[1]);
+  author.publish(kDrawing);
+  ASSERT_TRUE(scene.acknowledged(author, 3_s));
+
+  scene.world.node(origin).crash(true);
+  scene.world.lose_disk(origin);
+  scene.world.run_for(5_s);
+  scene.world.network().heal(origin, homes[1]);
+  scene.world.network().heal(homes[1], origin);
+  scene.world.node(origin).start();
+  const auto has_resynced = [&] { return !scene.world.node(origin).core().status().needs_resync; };
+  scene.world.run_for(10_s);
+  ASSERT_EQ(stored(scene, homes[1]), 0U);
+  EXPECT_FALSE(has_resynced());
+
+  scene.world.network().heal_all();
+  EXPECT_TRUE(scene.world.run_until_true(has_resynced, 10_s));
+  EXPECT_EQ(stored(scene, homes[1]), 1U);
+}
+
 TEST(StandIns, AreReplacedAfterACrash) {
   Scene scene(calm(5, 2, 2));
   const std::vector<NodeIndex> homes = scene.world.homes(kDrawing);
