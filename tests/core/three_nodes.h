@@ -48,7 +48,9 @@ class ThreeNodes {
         Heartbeat beat;
         beat.wall_us = ms_ * 1000;
         events.emplace_back(GossipReceived{GossipMessage{peer, "aaaaaaaa", beat}});
-        events.emplace_back(answer_of(peer, core->hello().list_hash));
+        const PeerAnswered answer = answer_of(peer, core->hello().list_hash);
+        events.emplace_back(answer);
+        events.emplace_back(PeerDialled{answer.hello, {}, false});
       }
       events.emplace_back(Tick{});
       turn(std::move(events));

@@ -83,6 +83,8 @@ foreach(pair
     copies_keep_id=OtherClusters.CopiesOfAllStoresBecomeAClusterOfTheirOwn
     obey_strangers=OtherClusters.AClusterThatNeverFormedAnswersAtALiveAddress
     refuse_own_backup=ClusterId.AllNodesAreRestoredAndThenOneOfThemAgain
+    resync_own_channels_only=Copies.ReachAllHomesBeforeANodeWithALostDiskHasResynced
+    notify_blocked_reader_once=FormerReader.CatchesUpWhenItReachesItsPeersAgain
     found_alone=ClusterId.HalvesThatStartInAPartitionBecomeOneCluster
     send_unannounced=Capabilities.ANodeOfTheLastReleaseGetsNoNewMessage
     forget_node_list=ShorterFile.NothingIsCompleteUntilTheRemovedNodesHaveHandedOff
@@ -150,7 +152,6 @@ foreach(rare
     miss_sessions=673
     number_again_after_giving=68
     pause_past_unsent=14
-    resync_own_channels_only=4470
     resynced_at_once=46
     send_all_away=28
     send_without_room=47

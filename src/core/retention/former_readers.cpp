@@ -32,12 +32,16 @@ void FormerReaders::on_notice(ChannelLog& log) {
 
 void FormerReaders::tick() {
   for (const NodeIx peer : cluster_.peers()) {
-    auto& [untold, recent, session] = peers_[peer];
-    const bool may_be_lost = std::exchange(session, membership_.session(peer)) != membership_.session(peer);
-    for (; !recent.empty() && (may_be_lost || turn_.ms() >= recent.front().first + kNoticeRecentMs);
-         recent.pop_front()) {
-      if (may_be_lost) untold.insert(std::move(recent.front().second));
+    auto& [untold, recent, session, could_catch_up] = peers_[peer];
+    const bool can_catch_up = membership_.fully_connected(peer) && !membership_.peer(peer).full;
+    if (session != membership_.session(peer) || (can_catch_up && !could_catch_up)) {
+      for (auto& [sent_ms, channel] : std::exchange(recent, {}))
+        untold.insert(std::move(channel));
     }
+    session = membership_.session(peer);
+    could_catch_up = can_catch_up;
+    while (can_catch_up && !recent.empty() && turn_.ms() >= recent.front().first + kNoticeRecentMs)
+      recent.pop_front();
     const std::size_t recent_max = std::min(recent.size() + kToldPerTick, kUntoldMax / cluster_.size());
     while (recent.size() < recent_max && !untold.empty() && membership_.reachable(peer)) {
       recent.emplace_back(turn_.ms(), untold.extract(untold.begin()).value());

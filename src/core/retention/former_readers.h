@@ -3,6 +3,8 @@
 // a removal, and a peer that holds the channel catches up.
 //
 // A notice has no answer. A lost frame and a crash of the peer both begin a new session, and the recent notices are then sent again.
+// While its pulls do not arrive or its store is full, a peer cannot act on a notice, and forgets it by a timeout or a restart. So
+// notices do not expire meanwhile, and are sent again when the peer has recovered.
 #pragma once
 
 #include <cstdint>
@@ -34,6 +36,7 @@ class FormerReaders : Basics {
     std::set<Channel> untold;                            ///< a peer that is down is told when it is back
     std::deque<std::pair<MonotonicMs, Channel>> recent;  ///< the notices sent in `session`, oldest first
     std::uint32_t session = 0;
+    bool could_catch_up = true;  ///< at the last tick
   };
 
   CatchUp& catch_up_;
