@@ -235,7 +235,8 @@ constexpr const char* kImportHelp = R"(Draw a file in a channel
 
 FILE is one that 'inkmesh export' has written, or a drawing of Excalidraw: .excalidraw, and .excalidraw.png or
 .excalidraw.svg with an embedded scene. The whole file is checked first: if it has a mistake, nothing is drawn. An import
-that was interrupted continues with the same command: nothing is added twice.
+that was interrupted continues with the same command: nothing is added twice. Each export from a running cluster counts as
+another file, so save it with --output if you may need to repeat the import.
 
   inkmesh import http://127.0.0.1:8081 drawing_copy demo.jsonl
   gunzip < demo.jsonl.gz | inkmesh import http://127.0.0.1:8081 drawing_copy
@@ -261,6 +262,8 @@ for 7 days, or for the `history_days` of the cluster file. To keep them for long
 
   inkmesh export http://127.0.0.1:8081 drawing_demo --output demo.jsonl
   inkmesh clear http://127.0.0.1:8081 drawing_demo
+
+The exit code is 1 if strokes may remain, because no node could confirm that it knows all of them.
 )";
 
 constexpr const char* kDeleteHelp = R"(Delete a drawing permanently

@@ -51,6 +51,8 @@ std::vector<DrawnStroke> painted_strokes(const Strokes& strokes) {
 /// Not every text that looks like the name of a file is one, so a missing file counts only if the last run `was_interrupted`.
 WholeDrawing drawing_in(store::StoreFile& file, const Strokes& strokes, bool is_complete, bool was_interrupted) {
   WholeDrawing drawing{painted_strokes(strokes), {}, {}, is_complete};
+  // An import recognizes its input by a hash. With the current time in it, a repeated restore would draw everything twice.
+  if (!drawing.strokes.empty()) drawing.time_s = static_cast<std::int64_t>(drawing.strokes.back().ts / 1'000'000);
   for (const StrokePtr& stroke : strokes)
     drawing.cursor.set(stroke->origin, stroke->seq);
   for (const std::string& name : names_of_files(drawing.strokes)) {
@@ -93,7 +95,9 @@ int export_from_backup(BackupFolder& folder, const ExportArguments& arguments, C
   if (strokes.empty()) {
     console.warn("the backup has nothing of " + name +
                  ". Is the name right? The board plan is the channel drawing_plan, and the room plan is yjs/plan");
-    return complete_us != 0 ? kUnused : kFailed;
+    if (complete_us != 0) return kUnused;
+    console.warn("no run of this backup was complete, so it may also have missed " + name);
+    return kFailed;
   }
   bool is_complete = complete_us != 0 && std::none_of(strokes.begin(), strokes.end(),
                                                       [](const StrokePtr& stroke) { return core::is_lost(*stroke); });

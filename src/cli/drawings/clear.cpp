@@ -24,8 +24,10 @@ int run_clear(const ClearArguments& arguments) {
   const WholeDrawing drawing = read_drawing(session);
   console.clear();
   if (!drawing.complete) {
-    console.say(
-        "this node may lack strokes, because other nodes are down. Strokes that it does not know stay on the drawing");
+    console.warn(
+        "this node may lack strokes, because other nodes are down. Strokes that it does not know stay on the drawing, "
+        "so clear it again when `inkmesh status` shows no problem");
+    if (drawing.strokes.empty()) return kFailed;
   }
   const std::string strokes = counted(drawing.strokes.size(), "stroke");
   if (drawing.strokes.empty()) {
@@ -49,7 +51,7 @@ int run_clear(const ClearArguments& arguments) {
     }
   }
   console.say("removed " + strokes + " from " + arguments.channel);
-  return kOk;
+  return drawing.complete ? kOk : kFailed;
 }
 
 }  // namespace inkmesh::cli

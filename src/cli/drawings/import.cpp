@@ -31,15 +31,17 @@ int import_strokes(const DrawArguments& arguments, const std::string& text, cons
   store_files(session, content.files);
   OrderedPublisher publisher(session, arguments.rate);
   std::size_t known = 0;
-  publish_all(console, strokes.size(), "stroke",
-              " are acknowledged. The same command continues, and adds no stroke twice", [&](std::size_t index) {
-                const auto result = publisher.publish(index + 1, strokes[index]);
-                if (result == OrderedPublisher::Result::known) ++known;
-                return result;
-              });
+  std::string done_and_next = " are acknowledged. The same command continues, and adds no stroke twice";
+  if (arguments.file == "-") done_and_next += ", unless its input is a new export from a running cluster";
+  publish_all(console, strokes.size(), "stroke", done_and_next, [&](std::size_t index) {
+    const auto result = publisher.publish(index + 1, strokes[index]);
+    if (result == OrderedPublisher::Result::known) ++known;
+    return result;
+  });
   const std::string files = content.files.empty() ? "" : " and " + counted(content.files.size(), "file");
   console.say("added " + counted(strokes.size() - known, "stroke") + files + " to " + arguments.channel + " as " +
               session.settings.client);
+  if (!content.complete) console.warn("STROKES OR FILES MAY BE MISSING, because " + name + " is an incomplete export");
   if (known > 0) {
     console.say(counted(known, "stroke") +
                 " had been imported before. Those that were removed since then stay removed: "
@@ -89,6 +91,7 @@ ClientName importer(const std::string& begin, const Channel& channel, const std:
 
 int import_drawing(const DrawArguments& arguments, const std::string& bytes) {
   const std::string name = arguments.file == "-" ? "standard input" : arguments.file;
+  if (bytes.empty()) throw UsageError(name + " is empty, so nothing was imported");
   const std::string text = text_of_drawing(bytes, name);
   return with_remedy([&] { return (is_scene(text) ? import_scene : import_strokes)(arguments, text, name); });
 }

@@ -63,6 +63,11 @@ int import_scene(const DrawArguments& arguments, const std::string& text, const 
   const Scene scene = read_scene(text, name);
   session.settings.client = importer(arguments.client, arguments.channel, identity_of(arguments.file));
   const WholeDrawing board = read_drawing(session);
+  if (!board.complete) {
+    console.warn(
+        "this node may lack shapes, because other nodes are down. Repeat the import when `inkmesh status` shows no "
+        "problem");
+  }
   if (board.cursor.empty()) warn_if_no_board(session.channel, session.report);
   const BoardChanges planned = changes_for(scene, board, session.settings.client);
   store_files(session, planned.files);

@@ -48,8 +48,8 @@ std::string derived_shape(const DrawnStroke& stroke) {
   return std::to_string(stroke.op) + "-" + std::to_string(hash) + std::string(kReplacementMark);
 }
 
-/// Checks the line that describes the file. Returns the number of strokes that it names, if it names one.
-std::optional<std::uint64_t> read_first_line(std::string_view line, const std::string& place, Mistakes& mistakes) {
+/// Checks the line that describes the file, and returns it.
+JsonObject read_first_line(std::string_view line, const std::string& place, Mistakes& mistakes) {
   const auto object = slice_object(line);
   if (!object || object->text("format") != kDrawingFormat) {
     mistakes.add(place, "format: expected \"" + std::string(kDrawingFormat) +
@@ -62,7 +62,7 @@ std::optional<std::uint64_t> read_first_line(std::string_view line, const std::s
                             ". Another release of inkmesh has written this file");
     mistakes.throw_if_any();
   }
-  return object->number("strokes");
+  return *object;
 }
 
 /// Checks the line of an image or another file of the drawing.
@@ -192,8 +192,9 @@ std::set<std::string> names_of_files(const std::vector<DrawnStroke>& strokes) {
 void write_drawing(std::FILE* out, const Channel& channel, const WholeDrawing& drawing) {
   JsonWriter about;
   about.begin_object().member("format", kDrawingFormat).member("version", kVersion).member("channel", channel);
-  about.member("time", config::format_time(wall_s())).member("strokes", drawing.strokes.size());
-  about.member("files", drawing.files.size()).member("complete", drawing.complete).end_object();
+  about.member("time", config::format_time(drawing.time_s != 0 ? drawing.time_s : wall_s()));
+  about.member("strokes", drawing.strokes.size()).member("files", drawing.files.size());
+  about.member("complete", drawing.complete).end_object();
   const auto write_line = [out](const std::string& line) {
     std::fwrite(line.data(), 1, line.size(), out);
     std::fputc('\n', out);
@@ -265,7 +266,9 @@ DrawingContent read_drawing_file(std::string_view text, const std::string& name)
       // The file may be a damaged drawing of Excalidraw, with its error in any line.
       if (!is_blank && (!json_mistake(line).empty() || is_scene(line))) require_json(whole, name);
       refuse_library(whole, name);
-      expected = read_first_line(line, place, mistakes);
+      const JsonObject about = read_first_line(line, place, mistakes);
+      expected = about.number("strokes");
+      content.complete = about.raw("complete") != "false";
       has_begun = true;
       continue;
     }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <cstdio>
 #include <map>
 #include <set>
@@ -70,6 +71,7 @@ struct WholeDrawing {
   Cursor cursor;                     ///< everything that was read, also removals and removed strokes
   bool complete = false;             ///< false: strokes or files may be missing
   Cursor last_left = {};             ///< see Drawing::take_painted()
+  std::int64_t time_s = 0;           ///< a Unix time for the first line of its file; 0: when the file is written
 };
 
 /// Why nodes would refuse a JSON value as a stroke's data; empty if they take it.
@@ -113,6 +115,7 @@ class DrawingFile {
 struct DrawingContent {
   std::vector<std::string_view> strokes;  ///< the data of each. They refer to the text of the file
   std::vector<DrawnFile> files;
+  bool complete = true;  ///< false: the export has noted that strokes or files may be missing
 };
 
 /// Reads the text of such a file. Throws UsageError with a line for each mistake:

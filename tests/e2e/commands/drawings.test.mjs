@@ -197,7 +197,7 @@ describe('export and import', () => {
     assert.deepEqual(await numbers(channel), []);
   });
 
-  it('an export that may lack strokes says so and ends with 1', async () => {
+  it('an export that may lack strokes says so and ends with 1, and its import warns too', async () => {
     const channel = freshChannel();
     const drawn = await draw(channel, 6);
     await Promise.all(cluster.nodes.slice(1).map((node) => node.kill()));
@@ -209,6 +209,17 @@ describe('export and import', () => {
     assert.equal(about.complete, false);
     assert.ok(strokes.every((stroke) => drawn.includes(stroke.data.n)));
     await cluster.ready();
+    const file = path.join(cluster.folder, 'partial.jsonl');
+    await writeFile(file, partial.stdout);
+    const imported = await tool('import', '--quiet', cluster.nodes[0].http, freshChannel(), file);
+    assert.equal(imported.code, 0);
+    assert.match(imported.stderr, /MAY BE MISSING, because .*partial.jsonl is an incomplete export/);
+  });
+
+  it('the import of a failed export says that its input is empty', async () => {
+    const { code, stderr } = await tool('import', cluster.nodes[0].http, freshChannel(), '/dev/null');
+    assert.equal(code, 2);
+    assert.match(stderr, /is empty, so nothing was imported/);
   });
 });
 

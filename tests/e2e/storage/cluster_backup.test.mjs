@@ -57,6 +57,13 @@ function createCluster(options) {
   return Cluster.create({ timerScale: 10, settings, prepare, ...options });
 }
 
+/** The manual's command, which restores NAME as NAME2. */
+async function restoreOne(backup, name) {
+  const pipe = `set -o pipefail; "$0" export "$1" ${name} | "$0" import ${url} ${name}2`;
+  const { code, stderr } = await run('bash', ['-c', pipe, inkmesh, backup], { env });
+  assert.equal(code, 0, stderr);
+}
+
 const connect = (node, sub) =>
   new InkmeshClient({ urls: [node.ws], WebSocket, token: issuer.token({ '*': 'admin' }, { sub }) });
 const draw = (channel, data) => ann.publish(channel, data).acked;
@@ -210,16 +217,25 @@ describe('a backup', () => {
   });
 
   it('brings back a deleted drawing with its image, and a document, under new names', async () => {
-    for (const name of ['mistake', 'yjs/minutes']) {
-      const pipe = `set -o pipefail; "$0" export "$1" ${name} | "$0" import ${url} ${name}2`;
-      const { code, stderr } = await run('bash', ['-c', pipe, inkmesh, `${folder}.old`], { env });
-      assert.equal(code, 0, stderr);
-    }
+    for (const name of ['mistake', 'yjs/minutes']) await restoreOne(`${folder}.old`, name);
     const node = cluster.nodes[2];
     assert.deepEqual(dataOf(await pictureAt(node, 'mistake2')), [{ text: SECRETS.drawing, image: files.secret }]);
     await assertFile(node, 'mistake2', files.secret, Buffer.from(SECRETS.file));
     assert.deepEqual(await valuesAt(node, 'minutes2'), { text: SECRETS.document });
     await exits(3, ['export', folder, 'misspelled']);
+  });
+
+  it('adds nothing when a restore is repeated later, also from a newer backup', async () => {
+    await restoreOne(folder, 'plan');
+    const node = cluster.nodes[2];
+    const read = () => Promise.all([pictureAt(node, 'plan2'), pictureAt(node, 'mistake2'), valuesAt(node, 'minutes2')]);
+    const restored = await read();
+    const second = new Date().getSeconds();
+    await until('the clock shows another second', () => new Date().getSeconds() !== second);
+    for (const name of ['mistake', 'yjs/minutes']) await restoreOne(`${folder}.old`, name);
+    await backUp();
+    await restoreOne(folder, 'plan');
+    assert.deepEqual(await read(), restored);
   });
 
   it('is complete while one node is down, but not while two are', async () => {
