@@ -106,8 +106,8 @@ std::optional<std::string> Rewriter::rewrite(const char* running) {
   };
   if (before.deleted_since_us != 0 && store_.usage().deleted_since_us == before.deleted_since_us) {
     log_end(
-        "some permanently removed strokes stay on the disk until they are compacted, which needs another home to be "
-        "up. The node rewrites its store again later");
+        "some permanently removed strokes stay on the disk until they are compacted, which takes 30 s and needs "
+        "another home to be up. The node rewrites its store again later");
     repeat_at_ = Clock::now() + scaled(kAwaitCompaction) * (1U << std::min(repeats_++, kDoublingsMax));
   } else if (before.deleted_since_us != 0) {
     log_end("the bytes of deleted strokes were removed from the disk");
