@@ -9,7 +9,7 @@ import { publishGone } from './gone.js';
 import { Marks } from './marks.js';
 import { HistoryPage } from './page.js';
 import { nameOf } from './panel.js';
-import { deletedBy, kindOf, sceneOf, strokesOf } from './scene.js';
+import { deletedBy, kindOf, missingImages, sceneOf, strokesOf } from './scene.js';
 import { restore, showable } from './showable.js';
 
 const TOAST_MS = 6_000;
@@ -182,7 +182,7 @@ class BoardHistory extends HistoryPage {
 
   async bringBack() {
     const api = this.#api;
-    const { texts } = this.options;
+    const { client, channel, texts } = this.options;
     const { selected } = this.#marks;
     const now = new Map(sceneOf(this.timeline.at(Infinity)).elements.map((one) => [one.id, one]));
     const then = this.#known.filter(({ id }) => selected.size === 0 || selected.has(id));
@@ -205,7 +205,7 @@ class BoardHistory extends HistoryPage {
     const wanted = selected.size > 0 || answer === 'replace' ? [...missing, ...changed] : missing;
     const shapes = wanted.map(restore).filter(Boolean);
     if (shapes.length === 0) return;
-    api.addFiles(Object.values(this.#viewer.getFiles()));
+    for (const image of missingImages(shapes, this.timeline)) client.publish(channel, { f: image });
     const { elements, ids } = bringBack(api.getSceneElementsIncludingDeleted(), shapes, answer === 'replace');
     const { scrollX, scrollY, zoom } = this.#viewer.getAppState();
     this.close();

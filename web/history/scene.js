@@ -37,6 +37,22 @@ export function deletedBy(step, left) {
 }
 
 /**
+ * The images of some shapes that today's board no longer names. Clearing a board removes the strokes that name its images, but the
+ * nodes keep their bytes.
+ *
+ * @param {readonly {fileId?: string | null}[]} shapes
+ * @param {import('./timeline.js').Timeline} timeline
+ * @returns {{id: string, hash: string}[]} Each is the `f` of a stroke that names the image again.
+ */
+export function missingImages(shapes, timeline) {
+  const filesOf = (strokes) => readStrokes(strokes).files;
+  const today = filesOf(timeline.at(Infinity));
+  const ever = filesOf(timeline.changes.flatMap(({ drawn }) => drawn ?? []));
+  const wanted = new Set(shapes.map(({ fileId }) => fileId));
+  return [...ever].filter(([id]) => wanted.has(id) && !today.has(id)).map(([id, hash]) => ({ id, hash }));
+}
+
+/**
  * What a change of the log means on a board.
  *
  * @param {import('./timeline.js').Change} change

@@ -6,8 +6,8 @@ import { after, afterEach, before, it } from 'node:test';
 import { BoardWindow, allHold, post, sameScene, sameSceneWhen, shape, storedElements, textShape } from '../support/board.mjs';
 import { drop, inserted, png, showsImage } from '../support/board_files.mjs';
 import { keepToasts, launch } from '../support/browser.mjs';
-import { Cluster, httpGet } from '../support/cluster.mjs';
-import { sleep, until } from '../support/process.mjs';
+import { Cluster, httpGet, inkmesh } from '../support/cluster.mjs';
+import { run, sleep, until } from '../support/process.mjs';
 import { startWithTokens } from '../support/tokens.mjs';
 import { newKey } from '../../../web/encrypted/index.js';
 
@@ -158,6 +158,30 @@ const comesBackFrom = (board, moment) => async () => {
 };
 it('a deleted image comes back with its bytes', comesBackFrom('image', /1 shape added/));
 it('also from the moment of its deletion', comesBackFrom('deleted_image', /1 shapes? deleted/));
+
+// The history has loaded the image in none of these cases, and a clear also removes the stroke that names its bytes.
+const comesBackAfterClear = (board, moment, isDownloadBlocked) => async () => {
+  await open(board, ann);
+  await drop(ann, 'photo.png', png(40, 30));
+  const hash = await inserted(ann);
+  await allHold([ann], 1);
+  await until('the image is stored', async () => (await ann.state()).waiting === 0);
+  await ann.leave();
+  const { code, stderr } = await run(inkmesh, ['clear', node.http, `drawing_${board}`, '--yes']);
+  assert.equal(code, 0, stderr);
+  await open(board, bob);
+  if (isDownloadBlocked) await bob.page.route(/\/files\//, () => {});
+  const dialog = await openHistory(bob);
+  await goBackTo(dialog, moment);
+  await say(dialog, 'Bring this back');
+  await allHold([bob], 1);
+  await open(board, phone);
+  await showsImage(phone, hash);
+  if (isDownloadBlocked) await bob.page.unroute(/\/files\//);
+  else await showsImage(bob, hash);
+};
+it('also from the moment of a clear', comesBackAfterClear('cleared_image', / deleted/, false));
+it('also from before a clear, while it is still loading', comesBackAfterClear('slow_image', / added/, true));
 
 /** What the node still knows of a board, also of what was removed. */
 const stored = async (board) => (await httpGet(`${node.http}/channels/drawing_${board}/strokes?removed=1`)).text;
