@@ -95,8 +95,8 @@ int export_from_backup(BackupFolder& folder, const ExportArguments& arguments, C
   if (strokes.empty()) {
     console.warn("the backup has nothing of " + name +
                  ". Is the name right? The board plan is the channel drawing_plan, and the room plan is yjs/plan");
-    if (complete_us != 0) return kUnused;
-    console.warn("no run of this backup was complete, so it may also have missed " + name);
+    if (complete_us != 0 && folder.manifest().began_us == complete_us) return kUnused;
+    console.warn("the last run of this backup was incomplete, so it may also have missed " + name);
     return kFailed;
   }
   bool is_complete = complete_us != 0 && std::none_of(strokes.begin(), strokes.end(),

@@ -102,7 +102,7 @@ int import_scene(const DrawArguments& arguments, const std::string& text, const 
         " cannot be shown: the file names them and does not have them. Save the drawing again in Excalidraw, with its "
         "images visible");
   }
-  return kOk;
+  return board.complete ? kOk : kFailed;
 }
 
 }  // namespace inkmesh::cli

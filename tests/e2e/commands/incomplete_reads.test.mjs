@@ -38,9 +38,9 @@ describe('while a node that may have acknowledged strokes is down', { concurrenc
 
   it('clear also fails after it has removed some', () => expectOf(['clear', 'drawn', '--yes'], 1, /clear it again/));
 
-  it('the import of a scene warns that it has compared only a part of the board', async () => {
+  it('the import of a scene fails, because it has compared only a part of the board', async () => {
     const elements = [{ id: 'box', type: 'rectangle', x: 0, y: 0, width: 10, height: 10, version: 1 }];
     await writeFile(path.join(cluster.folder, 'plan.excalidraw'), JSON.stringify({ type: 'excalidraw', elements }));
-    await expectOf(['import', 'drawing_plan', 'plan.excalidraw'], 0, /may lack shapes/);
+    await expectOf(['import', 'drawing_plan', 'plan.excalidraw'], 1, /may lack shapes/);
   });
 });
