@@ -13,8 +13,6 @@ struct RebalanceParts {
   RebalanceParts(const CoreSettings& given, ClusterParts& nodes, const Basics& basics, ReplicationParts& push,
                  SyncParts& sync);
 
-  void tick();
-
   LostNodes lost_nodes;
   ListChange list_change;
   Hellos hellos;
