@@ -539,9 +539,7 @@ void Core::Parts::on(const Tick&) {
   LogParts::tick();
   RetentionParts::tick(membership.missing() == 0 && anti_entropy.compared());
   ClusterParts::tick();
-  // Extra copies are refreshed before they are dropped, unless the store needs their room.
-  if (!publisher.store_is_full()) copy_refresh.tick();
-  if (publisher.store_is_full() || !copy_refresh.is_busy()) extra_copies.tick();
+  RebalanceParts::tick();
   // Last, and not while a search has yet to come to the channels whose offers a peer's restart has ended.
   if (!replication.pending()) logs.rest([this](ChannelLog& log) { return review(log); });
 }

@@ -1,9 +1,7 @@
-// A permanent removal reaches a node with an extra copy, however long that node was unable to fetch it.
+// How a permanent removal reaches a node with an extra copy that was unable to fetch it at first.
 #include <gtest/gtest.h>
 
-#include <algorithm>
 #include <cstdint>
-#include <string>
 #include <vector>
 
 #include "model/removal_marks.h"
@@ -70,6 +68,14 @@ struct FormerReader : testing::Test {
     return world.run_until_true([this] { return has_the_removal(); }, 10_s);
   }
 
+  bool gets_the_removal_by_a_read() {
+    world.run_for(10_s);
+    SimClient& reader = world.client("operator", node);
+    reader.set_stay(true);
+    reader.subscribe(kDrawing);
+    return gets_the_removal();
+  }
+
   bool has_the_removal() {
     const auto& removal = author.acks().back();
     return world.node(node).store().head(kDrawing, removal.origin) >= removal.seq;
@@ -119,26 +125,24 @@ TEST_F(FormerReader, CatchesUpAfterAPartition) {
   EXPECT_TRUE(gets_the_removal());
 }
 
-TEST_F(FormerReader, CatchesUpAlthoughTheHomesHaveForgottenTheirNotices) {
+// ---- no notice arrives: the remedy in docs/operating/deleting.md ----
+
+TEST_F(FormerReader, CatchesUpOnAReadIfTheHomesHaveForgottenTheirNotices) {
   return_after_the_others_have_restarted();
-  EXPECT_TRUE(gets_the_removal());
+  EXPECT_TRUE(gets_the_removal_by_a_read());
 }
 
-TEST_F(FormerReader, CatchesUpAfterARestoreEvenIfItIsCutOffAtFirst) {
+TEST_F(FormerReader, CatchesUpOnAReadAfterARestore) {
   const auto backup = world.node(node).store().backup();
   remove_permanently();
   world.node(node).crash(true);
   world.lose_disk(node);
   world.restore(node, *backup);
-  world.network().isolate(node);
   world.node(node).start();
-  world.run_for(90_s);
-  ASSERT_FALSE(has_the_removal());
-  world.network().heal_all();
-  EXPECT_TRUE(gets_the_removal());
+  EXPECT_TRUE(gets_the_removal_by_a_read());
 }
 
-TEST_F(FormerReader, CatchesUpWhenItIsAddedAgain) {
+TEST_F(FormerReader, CatchesUpOnAReadWhenItIsAddedAgain) {
   world.node(node).crash(true);
   std::vector<NodeId> others = kAllNodes;
   others.erase(others.begin() + node);
@@ -146,61 +150,16 @@ TEST_F(FormerReader, CatchesUpWhenItIsAddedAgain) {
   miss_the_removal();
   restart_the_others();
   world.node(node).start();
-  EXPECT_TRUE(gets_the_removal());
+  EXPECT_TRUE(gets_the_removal_by_a_read());
 }
 
 struct FormerReaderWithoutHomes : FormerReader {
   FormerReaderWithoutHomes() : FormerReader(calm(3, 0, 1)) {}
 };
 
-TEST_F(FormerReaderWithoutHomes, CatchesUpAlthoughTheOriginHasForgottenItsNotice) {
+TEST_F(FormerReaderWithoutHomes, CatchesUpOnAReadIfTheOriginHasForgottenItsNotice) {
   return_after_the_others_have_restarted();
-  EXPECT_TRUE(gets_the_removal());
-}
-
-TEST_F(FormerReaderWithoutHomes, KeepsAskingUntilTheOriginIsBack) {
-  return_after_the_others_have_restarted();
-  world.network().isolate((node + 1) % 3);
-  world.run_for(90_s);
-  ASSERT_FALSE(has_the_removal());
-  world.network().heal_all();
-  EXPECT_TRUE(gets_the_removal());
-}
-
-// The node is cut off until its copies are due, so that both passes could begin at the same moment.
-TEST(FormerReaderOfManyDrawings, RefreshesAllCopiesBeforeItDropsThem) {
-  Options options = calm(3, 2, 2);
-  options.extra_copies_ms = 60'000;
-  options.link_us_min = options.link_us_max = 60_ms;  // so that the refresh takes longer than a drop
-  Scene scene(options);
-  std::vector<Channel> drawings;
-  for (unsigned number = 0; drawings.size() < 500; ++number) {
-    const Channel drawing = "drawing_" + std::to_string(number);
-    if (scene.non_home(drawing) == 0) drawings.push_back(drawing);
-  }
-  const auto draw_everywhere_at = [&](NodeIndex node) {
-    SimClient& author = scene.world.client("author" + std::to_string(node), node);
-    author.set_stay(true);
-    for (const Channel& drawing : drawings)
-      author.publish(drawing);
-    EXPECT_TRUE(scene.acknowledged(author, 20_s));
-    return author.acks().back().origin;
-  };
-  draw_everywhere_at(0);
-  SimNode& node = scene.world.node(0);
-  node.crash(true);
-  scene.world.run_for(5_s);
-  const Origin missed = draw_everywhere_at(1);
-  scene.world.network().isolate(0);
-  node.start();
-  scene.world.run_for(90_s);
-
-  scene.world.network().heal_all();
-  const auto is_fresh = [&](const Channel& drawing) { return node.store().head(drawing, missed) == 1; };
-  scene.world.run_for(15_s);
-  EXPECT_TRUE(std::all_of(drawings.begin(), drawings.end(), is_fresh));
-  scene.world.run_for(45_s);
-  EXPECT_EQ(node.core().status().copies_given_away, drawings.size());
+  EXPECT_TRUE(gets_the_removal_by_a_read());
 }
 
 }  // namespace

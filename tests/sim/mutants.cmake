@@ -85,8 +85,6 @@ foreach(pair
     refuse_own_backup=ClusterId.AllNodesAreRestoredAndThenOneOfThemAgain
     resync_own_channels_only=Copies.ReachAllHomesBeforeANodeWithALostDiskHasResynced
     notify_blocked_reader_once=FormerReader.CatchesUpWhenItReachesItsPeersAgain
-    trust_extra_copies=FormerReader.CatchesUpAfterARestoreEvenIfItIsCutOffAtFirst
-    drop_before_refresh=FormerReaderOfManyDrawings.RefreshesAllCopiesBeforeItDropsThem
     found_alone=ClusterId.HalvesThatStartInAPartitionBecomeOneCluster
     send_unannounced=Capabilities.ANodeOfTheLastReleaseGetsNoNewMessage
     forget_node_list=ShorterFile.NothingIsCompleteUntilTheRemovedNodesHaveHandedOff

@@ -44,29 +44,24 @@ class ExtraCopy : public Scene {
   }
 };
 
-TEST(Rest, AStartLoadsOnlyTheExtraCopiesOfThatNode) {
+TEST(Rest, NeitherAStartNorAPeersStartWakesDrawings) {
   constexpr unsigned drawings = 500;
   Scene scene(calm(3, 2, 2));
   SimClient& author = scene.world.client("author", 0);
   for (unsigned number = 0; number < drawings; ++number)
     author.publish("drawing_" + std::to_string(number));
   scene.world.run_for(30_s);
-  const auto most_in_memory = [&scene] {
-    std::uint64_t most = 0;
+  const auto is_woken = [&scene] {
+    std::uint64_t in_memory = 0;
     for (NodeIndex node = 0; node < scene.world.size(); ++node)
-      most = std::max<std::uint64_t>(most, scene.world.node(node).core().status().channels_in_memory);
-    return most - 1;  // each has the deletions
+      in_memory += scene.world.node(node).core().status().channels_in_memory;
+    return in_memory > scene.world.size();  // each has the deletions
   };
   for (const NodeIndex node : {NodeIndex{0}, NodeIndex{1}}) {
-    std::uint64_t extra_copies = 0;  // only the author's node has some
-    for (unsigned number = 0; number < drawings && node == 0; ++number)
-      extra_copies += scene.non_home("drawing_" + std::to_string(number)) == node ? 1 : 0;
     scene.world.node(node).crash(false);
     scene.world.node(node).start();
-    EXPECT_FALSE(scene.world.run_until_true([&] { return most_in_memory() > extra_copies; }, 2_s));
+    EXPECT_FALSE(scene.world.run_until_true(is_woken, 2_s));
     EXPECT_TRUE(scene.world.node(node).core().status().ready);
-    scene.world.run_for(30_s);
-    EXPECT_EQ(most_in_memory(), 0U);
   }
   EXPECT_EQ(scene.world.node(0).core().status().channels, drawings);
   SimClient& reader = scene.world.client("reader", 1);
@@ -82,14 +77,8 @@ TEST(Rest, TheNextProcessOffersWhatAHomeHasNotConfirmed) {
   scene.world.node(home).crash(false);
   scene.author.publish(kDrawing);
   scene.world.run_for(20_s);
-  // While the third node is down, no refresh of the extra copies loads the drawing.
-  const NodeIndex third = 3 - home - scene.extra;
-  scene.world.node(third).crash(false);
-  scene.restart(scene.extra);
-  scene.restart(home);
-  scene.world.run_for(5_s);
-  EXPECT_EQ(scene.world.node(home).store().head(kDrawing, scene.author.acks().back().origin), 3U);
-  scene.world.node(third).start();
+  for (NodeIndex node = 0; node < scene.world.size(); ++node)
+    scene.restart(node);
   EXPECT_TRUE(scene.converges(5_s));
 }
 

@@ -10,4 +10,8 @@ RebalanceParts::RebalanceParts(const CoreSettings& given, ClusterParts& nodes, c
       extra_copies(basics, push.copies, push.replication, sync.anti_entropy, sync.catch_up, sync.delayed,
                    basics.turn_.scaled(given.extra_copies_ms), first_request(given.seed, 3)) {}
 
+void RebalanceParts::tick() {
+  extra_copies.tick();
+}
+
 }  // namespace inkmesh::core

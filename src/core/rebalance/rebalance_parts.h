@@ -13,6 +13,8 @@ struct RebalanceParts {
   RebalanceParts(const CoreSettings& given, ClusterParts& nodes, const Basics& basics, ReplicationParts& push,
                  SyncParts& sync);
 
+  void tick();
+
   LostNodes lost_nodes;
   ListChange list_change;
   Hellos hellos;

@@ -33,7 +33,7 @@ void FormerReaders::on_notice(ChannelLog& log) {
 void FormerReaders::tick() {
   for (const NodeIx peer : cluster_.peers()) {
     auto& [untold, recent, session, could_catch_up] = peers_[peer];
-    const bool can_catch_up = membership_.fully_connected(peer);
+    const bool can_catch_up = membership_.fully_connected(peer) && !membership_.peer(peer).full;
     if (session != membership_.session(peer) || (can_catch_up && !could_catch_up)) {
       for (auto& [sent_ms, channel] : std::exchange(recent, {}))
         untold.insert(std::move(channel));

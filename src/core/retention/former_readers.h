@@ -3,8 +3,8 @@
 // a removal, and a peer that holds the channel catches up.
 //
 // A notice has no answer. A lost frame and a crash of the peer both begin a new session, and the recent notices are then sent again.
-// A peer whose pulls do not arrive cannot act on a notice, and forgets it. So notices do not expire meanwhile, and are sent again when
-// the peer has recovered. A peer that has missed one all the same catches up after its next start (copy_refresh.h).
+// While its pulls do not arrive or its store is full, a peer cannot act on a notice, and forgets it by a timeout or a restart. So
+// notices do not expire meanwhile, and are sent again when the peer has recovered.
 #pragma once
 
 #include <cstdint>

@@ -7,7 +7,6 @@ RetentionParts::RetentionParts(const CoreSettings& given, const DurableState& st
     : compaction(log.basics, push.copies, log.witnessed, clients.publisher, given.keep,
                  log.basics.turn_.scaled(given.compact_after_ms)),
       former_readers(log.basics, sync.catch_up),
-      copy_refresh(log.basics, sync.anti_entropy, sync.catch_up),
       deletions(log.basics, log.deleted, sync.catch_up, push.copies, push.acks, clients.publisher),
       lost_revocations(log.basics, state, sync.catch_up) {}
 

@@ -3,7 +3,6 @@
 
 #include "core/clients/client_parts.h"
 #include "core/retention/compaction.h"
-#include "core/retention/copy_refresh.h"
 #include "core/retention/deletions.h"
 #include "core/retention/former_readers.h"
 #include "core/retention/lost_revocations.h"
@@ -22,7 +21,6 @@ struct RetentionParts {
 
   Compaction compaction;
   FormerReaders former_readers;
-  CopyRefresh copy_refresh;
   Deletions deletions;
   LostRevocations lost_revocations;
 };
