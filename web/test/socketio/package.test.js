@@ -76,6 +76,7 @@ createAdapter({ channel: 7 });
   const options = ['--noEmit', '--strict', '--skipLibCheck', '--module', 'node16', '--lib', 'es2022', 'main.mts'];
   const { code, stdout } = await run(process.execPath, ['--no-opt', installed('typescript/bin/tsc'), ...options], {
     cwd: folder,
+    timeoutMs: 600_000, // a compiler is slow on a busy machine
   });
   assert.deepEqual([code, stdout], [0, '']);
 });
