@@ -249,6 +249,7 @@ describe('a backup', () => {
     const { stderr } = await exits(5, ['backup', ws1.http, folder], { ...env, ...SHORT_RETRIES });
     assert.match(stderr, /MAY BE MISSING[^]*ws2 does not answer[^]*ws3 does not answer/);
     assert.match((await exits(0, ['backup', '--check', folder])).stdout, /^last run .*incomplete/m);
+    assert.match((await exits(1, ['export', folder, 'unknown'])).stderr, /may also have missed unknown/);
   });
 });
 
