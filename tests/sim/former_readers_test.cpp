@@ -70,6 +70,7 @@ struct FormerReader : testing::Test {
 
   bool gets_the_removal_by_a_read() {
     world.run_for(10_s);
+    EXPECT_FALSE(has_the_removal()) << "the node needs no read in this case";
     SimClient& reader = world.client("operator", node);
     reader.set_stay(true);
     reader.subscribe(kDrawing);

@@ -209,7 +209,7 @@ describe('export and import', () => {
     assert.equal(about.complete, false);
     assert.ok(strokes.every((stroke) => drawn.includes(stroke.data.n)));
     await cluster.ready();
-    const file = path.join(cluster.folder, 'partial.jsonl');
+    const file = fileOf('partial');
     await writeFile(file, partial.stdout);
     const imported = await tool('import', '--quiet', cluster.nodes[0].http, freshChannel(), file);
     assert.equal(imported.code, 0);

@@ -26,7 +26,7 @@ describe('while a node that may have acknowledged strokes is down', { concurrenc
     };
     cluster = await Cluster.start({ nodes: 2, settings: { ack: 1 }, prepare });
     await writeFile(path.join(cluster.folder, 'strokes.jsonl'), '{"n":1}\n');
-    await expectOf(['draw', 'drawn', 'strokes.jsonl'], 0, /^/);
+    await expectOf(['draw', 'drawn', 'strokes.jsonl'], 0, /^$/);
     await cluster.nodes[1].kill();
     await cluster.nodes[0].stop();
     cluster.nodes[0].start();
