@@ -137,6 +137,14 @@ export class Connection extends WebSocket {
     return this.readyState === WebSocket.OPEN;
   }
 
+  /**
+   * Whether messages wait for zlib in this process. `ws` takes several turns of the event loop for each compressed frame, and with many
+   * seeds on a busy machine a turn can last a second.
+   */
+  get hasBacklog() {
+    return this.isOpen && (this.bufferedAmount > this._socket.writableLength || this._receiver.writableLength > 0);
+  }
+
   exchange(name) {
     if (!this.#exchanges.has(name)) this.#exchanges.set(name, new Exchange());
     return this.#exchanges.get(name);

@@ -7,6 +7,8 @@ import { hasKills } from './steps.mjs';
 
 /** Steps that wait for an event which need not come go on after this time. Nothing is asserted about it. */
 const OPTIONAL_WAIT_MS = 500;
+/** A longer backlog in a client excuses nothing, so a node that sends without end still fails. */
+const BACKLOG_MS_MAX = 300_000;
 const KILL_DELAY_MS = 50;
 const TRACE_LINES_MAX = 5_000;
 
@@ -114,11 +116,15 @@ export class Run {
   /**
    * Waits until `findProblem` returns nothing, or fails with its last problem. It learns whether the call is the last one.
    * The patience begins again with each kill, also of another seed, because a node that misses a peer makes no refusal final.
+   * It also begins again while a client of this seed has a backlog, because the node is then waiting for the test.
    */
   async until(findProblem) {
     const beganMs = Date.now();
+    let backlogMs = beganMs;
     while (!this.failure) {
-      const isLast = Date.now() > Math.max(beganMs, this.nodes.killedMs) + this.patienceMs;
+      const connections = [...this.#apps.values()].flatMap((app) => app.connections);
+      if (connections.some(({ hasBacklog }) => hasBacklog)) backlogMs = Math.min(Date.now(), beganMs + BACKLOG_MS_MAX);
+      const isLast = Date.now() > Math.max(backlogMs, this.nodes.killedMs) + this.patienceMs;
       const problem = await findProblem(isLast);
       if (!problem) return;
       if (isLast) return this.fail(problem.rule, problem.text);
