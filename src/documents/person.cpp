@@ -121,6 +121,11 @@ void Person::reject(const server::Rejection& rejection) {
 }
 
 void Person::leave(bool may_return) {
+  // Only the answer to a step 1 shows that a provider has outlived its Close. The client may have lost its rights, so it gets its own vector.
+  if (state_ == State::closing && !may_return) {
+    const yjs::StateVector vector = vector_ != nullptr ? *vector_ : yjs::StateVector();
+    clients_.send(to_, told::StateWanted{share_bytes(yjs::write_state_vector(vector))});
+  }
   exit(may_return);
   clients_.count(to_.client, std::exchange(memory_bytes_, 0), 0);
 }

@@ -123,7 +123,8 @@ struct YjsState : ProtocolState {
 
   Rooms rooms;  ///< as the client names them. With y-websocket there is one, without a name
   Dialect dialect = Dialect::y_websocket;
-  bool was_admitted = false;  ///< to some room
+  bool was_admitted = false;   ///< to some room
+  bool has_forgotten = false;  ///< some room that the client had closed
   MonotonicMs opened_ms = 0;
 };
 using NamedRoom = YjsState::Rooms::value_type;
@@ -213,10 +214,10 @@ class YjsProtocol : public ClientProtocol {
     const auto* const named = std::get_if<yjs::NamedMessage>(&parsed);
     if (named == nullptr) return ClientProtocol::on_too_large(client, message, now_ms);
     const auto room = state.rooms.find(std::string(named->name));
-    if (room == state.rooms.end()) return {};
+    const bool is_step2 = has_type<yjs::SyncStep2>(named->message);
+    if (room == state.rooms.end()) return handle_unknown_room(client, is_step2);
     if (has_type<yjs::Stateless>(named->message)) return report(client, *room, StatelessMessage{});
     if (has_type<yjs::AwarenessSent>(named->message)) return report(client, *room, AwarenessChange{{}, {}, 1});
-    const bool is_step2 = has_type<yjs::SyncStep2>(named->message);
     if (!is_step2 && !has_type<yjs::Edit>(named->message)) return {};
     if (Reply reply = reopen(client, *room); reply.close_code != 0) return reply;
     return refuse_long_edit(client, *room, message, is_step2, now_ms);
@@ -347,7 +348,7 @@ class YjsProtocol : public ClientProtocol {
       room = rooms.find(name);
       if (room != rooms.end()) room->second.step1_ms = now_ms;
     }
-    if (room == rooms.end()) return {};
+    if (room == rooms.end()) return handle_unknown_room(client, std::holds_alternative<yjs::SyncStep2>(message));
     if (room->second.awaits_first_token() && std::holds_alternative<yjs::AwarenessSent>(message) &&
         now_ms <= room->second.step1_ms + kStartOfSyncMs) {
       return answer(client, *room, take_token(client, room->second, std::nullopt));
@@ -368,6 +369,13 @@ class YjsProtocol : public ClientProtocol {
   Reply reopen(ClientState& client, NamedRoom& room) {
     const bool was_closed = std::exchange(room.second.closed_s, 0) != 0;
     return was_closed && room.second.may(Right::read) ? admit(client, room) : Reply{};
+  }
+
+  /// A provider that has outlived a Close, see reopen(), shows this by its sync step 2. If its room has been forgotten by then, it would
+  /// be ignored forever, because it sends its token and its step 1 again only on a new connection.
+  static Reply handle_unknown_room(const ClientState& client, bool is_step2) {
+    if (!is_step2 || !state_of(client).has_forgotten) return {};
+    return close_with(kCloseTryAgainLater, "a room is still in use after its Close message: connect again");
   }
 
   /// `sent`: nothing if the client has sent no message with a token. It is not denied yet then: its app may have called forceSync() while
@@ -421,6 +429,7 @@ class YjsProtocol : public ClientProtocol {
   Reply forget(ClientState& client, YjsState::Rooms::iterator room) {
     Reply reply = report(client, *room, CloseDocument{});
     state_of(client).rooms.erase(room);
+    state_of(client).has_forgotten = true;
     return reply;
   }
 

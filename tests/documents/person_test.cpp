@@ -227,6 +227,16 @@ TEST_F(PersonTest, AfterAnOldCloseTheProviderIsStillAskedAndServed) {
   EXPECT_THAT(saved(), ElementsAre(true));
 }
 
+TEST_F(PersonTest, AProviderIsAlsoAskedIfItsRoomIsForgottenBeforeTheDocumentHasLoaded) {
+  bob_writes(letter(2, 0, 'b'));
+  one_.documents.take(admit(kAnn, kName), now_ms_);
+  one_.documents.take(server::SyncRequest{of<server::OfDocument>(kAnn, kName), {{1, 1}}}, now_ms_);
+  one_.documents.take(server::CloseDocument{of<server::OfDocument>(kAnn, kName), false}, now_ms_);
+  ask(one_, of<server::CloseDocument>(kAnn, kName));
+  EXPECT_THAT(got<yjs::SyncStep1>(one_, kAnn, kName), ElementsAre(yjs::write_state_vector({{1, 1}})));
+  EXPECT_EQ(one_.documents.stats().people, 0U);
+}
+
 TEST_F(PersonTest, AfterACloseNothingIsKnownOfTheClientAndItsEditsAreThoseOfAnother) {
   bob_writes(letter(2, 0, 'b'));
   join(one_, kAnn, kName);

@@ -257,6 +257,26 @@ TEST_F(YjsProtocol, AClosedRoomOpensAgainIfItsProviderAnswers) {
   request<Admit>(6);
 }
 
+TEST_F(YjsProtocol, AProviderThatAnswersInAForgottenRoomMustReconnect) {
+  settings.limits.documents_per_connection = 1;
+  settings.limits.document_message_bytes = 64 << 10;
+  start();
+  const std::string token = yjs::encode(yjs::TokenSent{});
+  std::size_t requests = 0;
+  for (const std::string& answer : {kUpdate, std::string(70'000, 'a')}) {
+    RawClient one = at("/yjs");
+    send(one, yjs::with_name("queued", yjs::encode(yjs::SyncStep2{answer})));
+    send(one, yjs::with_name("first", token));
+    send(one, yjs::with_name("first", yjs::encode(yjs::DocumentClosed{})));
+    send(one, yjs::with_name("second", token));
+    send(one, yjs::with_name("early", yjs::encode(yjs::Edit{kUpdate})));
+    send(one, yjs::with_name("second", kStep1));
+    EXPECT_EQ(request<SyncRequest>(requests += 5).name, "second") << "messages before a room's token are only dropped";
+    send(one, yjs::with_name("first", yjs::encode(yjs::SyncStep2{answer})));
+    EXPECT_EQ(one.read_close(), kCloseTryAgainLater);
+  }
+}
+
 TEST_F(YjsProtocol, ARoomWithoutRightsStillReportsWhatTheClientHas) {
   allow("yjs:other", Right::write);
   start();

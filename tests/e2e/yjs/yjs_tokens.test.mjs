@@ -6,6 +6,7 @@ import { after, before, describe, it } from 'node:test';
 import WebSocket from 'ws';
 import { Cluster } from '../support/cluster.mjs';
 import { sleep, until } from '../support/process.mjs';
+import { ask, inSeconds } from '../support/revocations.mjs';
 import { Issuer } from '../support/tokens.mjs';
 import { reloadAll } from '../support/waits.mjs';
 import { ALL_CLIENTS, HOCUSPOCUS, Y_WEBSOCKET, itWith, leave, openPage, sharedSocket } from '../support/yjs_pages.mjs';
@@ -56,6 +57,26 @@ function isSyncStep1(client, data) {
   const bytes = new Uint8Array(data);
   const start = HOCUSPOCUS.includes(client) ? 1 + bytes[0] : 0;
   return bytes[start] === 0 && bytes[start + 1] === 0;
+}
+
+/** Holds back what the socket's first connection sends after a Close message. Resolves at that Close, with a function that sends the rest. */
+function stallAfterClose(socket) {
+  const CLOSE = 7;
+  return new Promise((resolve) => socket.on('open', function stall() {
+    socket.off('open', stall);
+    const { webSocket } = socket;
+    const send = webSocket.send.bind(webSocket);
+    webSocket.send = (bytes) => {
+      send(bytes);
+      if (bytes[1 + bytes[0]] !== CLOSE) return;
+      const held = [];
+      webSocket.send = (later) => held.push(later);
+      resolve(() => {
+        webSocket.send = send;
+        for (const later of held) send(later);
+      });
+    };
+  }));
 }
 
 async function setAuth(settings) {
@@ -189,6 +210,30 @@ describe('tokens of Yjs clients', () => {
         await assertTakesPart(page, owner);
       });
     }
+
+    itWith(RENEWING, "edits arrive if a token ends between a replaced provider's Close and the new provider's answer", async (client) => {
+      const room = `outlived ${client}`;
+      const owner = await ownerOf(room);
+      let current = token('write', { jti: client });
+      const socket = sharedSocket(client, node);
+      const stalled = stallAfterClose(socket);
+      const settings = { socket, token: () => current };
+      openPage(client, node, room, settings).leave();
+      const page = openPage(client, node, room, settings);
+      const witness = openPage(client, node, `beside ${room}`, settings);
+      const resume = await stalled;
+      await page.roundTrip();
+      current = token('write');
+      const answer = await ask(node, '/revocations', issuer.token({ '*': 'admin' }), { jti: client, until: inSeconds(3_600) });
+      assert.ok(answer.status < 300, JSON.stringify(answer));
+      await witness.refused(/revoked/);
+      page.write('typed');
+      resume();
+      await until('the connection ends', () => page.closes.length > 0);
+      assert.equal(page.closes[0].code, 1013, 'the provider itself would give up only on a connection that is silent for 30 s');
+      await assertTakesPart(page, owner);
+      witness.leave();
+    });
 
     itWith(ALL_CLIENTS, 'a back end sends its token as Authorization: Bearer', async (client) => {
       const owner = await ownerOf(`header-${client}`);
