@@ -70,6 +70,8 @@ bool DocumentPresence::listen(Seat& seat) {
     seat.told_ = 0;
     seat.own_by_ms_ = context_.now_ms + kOwnEntryMs;
     queue_.untold_.enter(seat, seat.to_.client.share);
+    // Its entry may have come while the document was loading. Nodes that asked in that time did not get it from signal_own().
+    signal(awareness_.of(seat.sender_.name));
   }
   if (seat.sender_.is_new && context_.now_ms < seat.own_by_ms_) return false;
   if (seat.told_ != awareness_.last_change()) queue_.untold_.add(seat);

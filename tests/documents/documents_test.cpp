@@ -233,6 +233,20 @@ TEST_F(DocumentsTest, ANodeThatOpensADocumentAsksForCursors) {
   EXPECT_THAT(cursors(two_, kBob), SizeIs(1));
 }
 
+class LoadingNodeTest : public DocumentsTest, public ::testing::WithParamInterface<std::string> {};
+INSTANTIATE_TEST_SUITE_P(BothDialects, LoadingNodeTest, ::testing::Values("", kName));
+
+TEST_P(LoadingNodeTest, ItsCursorsReachANodeThatHasOpenedTheDocumentMeanwhile) {
+  const yjs::AwarenessEntry entry{7, 1, "{}"};
+  one_.documents.take(admit(kAnn, GetParam()), now_ms_);
+  std::vector<Event> subscription = one_.documents.take_events();
+  show(one_, kAnn, {entry}, GetParam());
+  join(two_, kBob);
+  give_to_core(one_, std::move(subscription));
+  settle();
+  EXPECT_THAT(cursors(two_, kBob), ElementsAre(entry));
+}
+
 TEST_F(DocumentsTest, APersonWhoClosesTheDocumentIsGoneAtOnce) {
   join(one_, kAnn);
   join(two_, kBob);
