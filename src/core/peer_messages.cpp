@@ -106,8 +106,10 @@ void Core::Parts::on(const GossipReceived& event) {
 
 void Core::Parts::on_interest(NodeIx peer, const core::Interest::Change& change) {
   if (change.want_full) links.send(peer, InterestWant{});
-  for (const std::uint64_t channel : change.opened)
+  for (const std::uint64_t channel : change.opened) {
+    forwarding.on_peer_opened(peer, channel);
     presence.on_peer_opened(peer, channel);
+  }
   for (const std::uint64_t channel : change.closed)
     presence.on_peer_closed(peer, channel);
 }

@@ -21,6 +21,10 @@ void Forwarding::tick() {
   sender_.tick([this](NodeIx peer, const ChannelLog& log) { return is_chosen(peer, log); });
 }
 
+void Forwarding::on_peer_opened(NodeIx peer, std::uint64_t channel_hash) {
+  logs_.for_each({channel_hash, channel_hash}, [&](ChannelLog& log) { sender_.tell_head(peer, log); });
+}
+
 /// The rule: calls `visit(peer, reason)` once for each node that gets the channel's strokes. This node may be one of them: PeerSender
 /// leaves it out.
 template <typename Visit>

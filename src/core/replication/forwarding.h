@@ -26,6 +26,9 @@ class Forwarding : Basics {
   void flush();
   /// Lets chosen peers have the strokes that could not be sent at once.
   void tick();
+  /// This node has learned that the peer has the channel open. Gossip can be lost or overtaken, so the peer may have caught up before
+  /// strokes that were then not sent to it.
+  void on_peer_opened(NodeIx peer, std::uint64_t channel_hash);
 
   /// Sets what this part knows of the peer.
   void report(NodeIx peer, PeerStatus& status) const;

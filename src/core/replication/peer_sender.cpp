@@ -33,6 +33,12 @@ bool PeerSender::send(NodeIx peer, const NewStrokes& batch) {
   return true;
 }
 
+void PeerSender::tell_head(NodeIx peer, ChannelLog& log) {
+  OriginLog* const own = log.is_known() ? log.find(logs_.own()) : nullptr;
+  if (own == nullptr || own->committed() == 0) return;
+  if (membership_.up(peer) && !copies_.has_all(peer, *own)) replication_.tell_head(peer, log, *own);
+}
+
 void PeerSender::tick(const std::function<bool(NodeIx, const ChannelLog&)>& needs) {
   for (const NodeIx peer : cluster_.contacts()) {
     std::set<ChannelRef>& skipped = skipped_[peer];

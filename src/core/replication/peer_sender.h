@@ -36,6 +36,8 @@ class PeerSender : Basics {
   void send_later(NodeIx peer, ChannelLog& log) {
     skipped_[peer].insert(&log);
   }
+  /// Tells the peer of this node's last stroke in the channel, unless it has confirmed that.
+  void tell_head(NodeIx peer, ChannelLog& log);
   /// Tells peers that have room again of the strokes that were left out, if `needs(peer, channel)`.
   void tick(const std::function<bool(NodeIx, const ChannelLog&)>& needs);
   /// Another process is the peer, which will ask for all that it lacks; or the node is no contact any more.
