@@ -68,6 +68,8 @@ export class Exchange {
   }
 
   noteQueued(type) {
+    // This looks like the whole sync of a new provider that has none of the edits.
+    if (type === 'step2' && this.hasQueuedRestart) this.uncountedSince = 0;
     this.hasQueuedEnd ||= type === 'close' || type === 'step2';
     // The refusal of a token may still be on its way.
     const looksNew = this.hasQueuedEnd || ([...this.tokens].some(isRefusable) && !this.hasCountedInsertion);
@@ -169,7 +171,7 @@ export class Connection extends WebSocket {
     if (this.app.receivingOn === this) {
       if (this.#isFirstMessage) exchange.noteQueued(type);
       const looksCounted = type === 'update' && (exchange.hasQueuedRestart || !this.editorOf(name)?.hasAnnounced(message.detail));
-      if (looksCounted) exchange.uncountedSince = this.app.run.now();
+      if (looksCounted) exchange.uncountedSince = Math.min(exchange.uncountedSince, this.app.run.now());
     } else if (type === 'update' && exchange.syncOpen) {
       exchange.hasCountedInsertion ||= Y.parseUpdateMeta(message.detail).from.size > 0;
     }
