@@ -184,7 +184,11 @@ void Document::on_stroke(const StrokePtr& stroke, PersonId author) {
       if (person->takes_update(bytes, person->addressee().id == author)) to.push_back(&person->addressee());
     }
     clients_.send(to, told::Content{arrived->bytes});
-    if (content_.empty()) wake();
+    if (content_.empty()) {
+      // From now on a client without content counts as a newcomer (Person::meet_others()), so it must not know the present clocks.
+      presence_.renew_all();
+      wake();
+    }
   }
   content_.add(std::move(*arrived));
 }

@@ -264,6 +264,18 @@ TEST_P(ClaimsTest, ABlankProviderWhoseQueueEndsAnEntrySeesItAgain) {
   EXPECT_EQ(bob.state_of(kAnnsId), cursor_at(0));
 }
 
+TEST_P(ClaimsTest, AReaderWhoWasAwayDuringTheFirstEditSeesTheOthersAgain) {
+  Provider& ann = arrive(one_, kAnn, kAnnsId);
+  Provider& before = arrive(second_node(), kBob, kBobsId, false);
+  ASSERT_EQ(before.state_of(kAnnsId), cursor_at(0));
+  close(before);
+  edit(ann.node, kAnn, letter(1, 0, 'a'), kName);
+  Provider& bob = connect(second_node(), kCem, kBobsId, before.entries[kBobsId], false);
+  bob.entries[kAnnsId] = {kAnnsId, before.entries[kAnnsId].clock, ""};
+  rest();
+  EXPECT_EQ(bob.state_of(kAnnsId), cursor_at(0));
+}
+
 // Seed 478.
 TEST_P(ClaimsTest, AStateIsSeenAlthoughAnotherNodeHasUsedItsClock) {
   Provider& cem = arrive(one_, kCem, kCemsId);
