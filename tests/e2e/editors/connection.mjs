@@ -4,9 +4,10 @@ import * as decoding from 'lib0/decoding';
 import WebSocket from 'ws';
 import * as Y from 'yjs';
 import { resetSocket } from '../support/reset.mjs';
-import { isRefusable } from './editor.mjs';
+import { ACCEPTED_TOKENS, isRefusable } from './editor.mjs';
 import { LIMITS } from './nodes.mjs';
 
+const SYNC_TYPES = ['step1', 'step2', 'update'];
 const TYPES = { 1: 'awareness', 3: 'query', 5: 'stateless', 7: 'close' };
 /** The codes with which a node answers a client's close frame. */
 const ORDERLY_CODES = [1000, 1005];
@@ -16,7 +17,7 @@ function parse(data, hasNames) {
   const decoder = decoding.createDecoder(data instanceof Uint8Array ? data : new Uint8Array(data));
   const name = hasNames ? decoding.readVarString(decoder) : '';
   const number = decoding.readVarUint(decoder);
-  if (number === 0) return { name, type: ['step1', 'step2', 'update'][decoding.readVarUint(decoder)], detail: decoding.readVarUint8Array(decoder) };
+  if (number === 0) return { name, type: SYNC_TYPES[decoding.readVarUint(decoder)], detail: decoding.readVarUint8Array(decoder) };
   if (number === 8) return { name, type: decoding.readVarInt(decoder) === 1 ? 'saved' : 'not saved' };
   if (number === 1) return { name, type: 'awareness', detail: describeAwareness(decoding.readVarUint8Array(decoder)) };
   if (number !== 2) return { name, type: TYPES[number] ?? `type ${number}` };
@@ -36,8 +37,12 @@ export class Exchange {
   token = null;
   /** The kinds of all of them. */
   tokens = new Set();
+  /** A sync message after a Close uses the last token again, and a node answers that like a new one. */
   tokensSent = 0;
   tokensAnswered = 0;
+  #isClosed = false;
+  /** The node has answered a step 1, so it has heard from the client. */
+  hasGotStep2 = false;
   /** The provider may have taken an old answer for a new request (README.md), so its counter and `synced` prove nothing. */
   raced = false;
   /** When the socket sent a queued edit that no node can tell from a counted one. The counter proves nothing about later edits. */
@@ -95,6 +100,9 @@ export class Exchange {
   }
 
   noteSent(type) {
+    const isSync = SYNC_TYPES.includes(type);
+    if (isSync && this.#isClosed && ACCEPTED_TOKENS.includes(this.token)) ++this.tokensSent;
+    if (isSync || type === 'token' || type === 'close') this.#isClosed = type === 'close';
     this.#hasEarlyStep1 ||= type === 'step1' && this.tokensSent === 0;
     this.looksTokenless ||= type === 'awareness' && this.#hasEarlyStep1 && this.tokensSent === 0;
     this.syncOpen ||= type === 'step1';
@@ -104,6 +112,7 @@ export class Exchange {
   noteReceived(type) {
     if ((type === 'authenticated' || type === 'denied') && this.tokensAnswered < this.tokensSent) ++this.tokensAnswered;
     this.hasQueuedEnd ||= type === 'denied';
+    this.hasGotStep2 ||= type === 'step2';
     this.raced ||= type === 'saved' && this.#awaitsSync;
     this.syncOpen ||= type === 'step1';
     if (type === 'step1' || type === 'step2') this.#awaitsSync = false;
@@ -129,6 +138,7 @@ export class Connection extends WebSocket {
     this.node = node;
     this.editorOf = editorOf;
     this.began = app.run.now();
+    this.beganMs = Date.now();
     this.label = `${app.name}/${app.connections.length}`;
     // The providers remove their listeners before they close a socket. Node.js would throw its error then.
     this.on('error', () => {});
@@ -144,7 +154,9 @@ export class Connection extends WebSocket {
    * seeds on a busy machine a turn can last a second.
    */
   get hasBacklog() {
-    return this.isOpen && (this.bufferedAmount > this._socket.writableLength || this._receiver.writableLength > 0);
+    if (this.readyState === WebSocket.CLOSED) return false;
+    // A broken connection ends only after all that it has received.
+    return this._receiver?.writableLength > 0 || (this.isOpen && this.bufferedAmount > this._socket.writableLength);
   }
 
   exchange(name) {

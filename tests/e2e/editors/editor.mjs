@@ -17,9 +17,11 @@ export const PACKAGES = { hocuspocus2, hocuspocus3, hocuspocus4, 'y-websocket2':
 /** App.connect() replaces the host. */
 export const ADDRESS = 'ws://127.0.0.1/yjs';
 export const RECONNECT_MS = 30;
-const ACCEPTED_TOKENS = ['write', 'read', 'expiring'];
+export const ACCEPTED_TOKENS = ['write', 'read', 'expiring'];
 const PERMISSION_DENIED = 2;
 const TOKEN_EXPIRED = 4501;
+/** A node waits this long for a client's own awareness state, and then sends it everybody's. */
+const OWN_STATE_MS = 2_000;
 
 /** Whether a node may refuse this kind of token. */
 export const isRefusable = (kind) => kind !== 'write' && kind !== 'read';
@@ -103,11 +105,15 @@ export class Editor {
     this.awareness.setLocalState(this.awareness.getLocalState());
   }
 
-  /** A provider without a state cannot tell a node its client id, so it takes its state from an earlier connection for the present one. */
+  /**
+   * A provider without a state cannot tell a node its client id, so it takes its state from an earlier connection for the present one.
+   * So does a y-websocket client whose first messages are late, because the handshake has already put it in the room.
+   */
   restoreState(connection) {
-    const { hasShownState, beganHidden } = connection.exchange(this.wireName);
+    const { hasShownState, beganHidden, hasGotStep2 } = connection.exchange(this.wireName);
     const taken = this.awareness.getLocalState();
-    const wasUnknown = (!hasShownState && this.state === null) || (beganHidden && taken?.cursor < connection.began);
+    const isLate = !this.app.isHocuspocus && !hasGotStep2 && Date.now() >= connection.beganMs + OWN_STATE_MS;
+    const wasUnknown = (!hasShownState && this.state === null) || ((beganHidden || isLate) && taken?.cursor < connection.began);
     if (wasUnknown && !isDeepStrictEqual(taken, this.state)) this.moveCursor(this.state === null);
   }
 
