@@ -81,9 +81,10 @@ void Person::take(const server::Admit& admit) {
   if (state_ == State::outside) {
     document_ = &documents_.open(admit);
     document_->join(*this);
-  } else if (is_same && state_ != State::closing) {
+  } else if (is_same && state_ != State::closing && has_requested_) {
     return;
   }
+  // Also for another token before the first step 1: the provider may have been detached, and have missed the node's step 1.
   exchange();
   update_presence();
 }

@@ -237,6 +237,24 @@ TEST_F(PersonTest, AProviderIsAlsoAskedIfItsRoomIsForgottenBeforeTheDocumentHasL
   EXPECT_EQ(one_.documents.stats().people, 0U);
 }
 
+// Its Close may also have come before the token from its queue, when the node did not know the room yet.
+TEST_F(PersonTest, AProviderThatWasDetachedBeforeItsFirstStep1IsAskedAgain) {
+  for (const ConnId conn : {kAnn, kBob}) {
+    open(one_, conn, kName);
+    if (conn == kAnn) {
+      ask(one_, server::CloseDocument{of<server::OfDocument>(conn, kName), false});
+      open(one_, conn, kName);
+      edit(one_, conn, letter(1, 0, 'a'), kName);
+    }
+    one_.messages.clear();
+    open(one_, conn, kName);
+    sync(one_, conn, {{1, 2}}, kName);
+    EXPECT_THAT(got<yjs::SyncStep1>(one_, conn, kName), SizeIs(1));
+    reply(one_, conn, letter(1, 1, 'b'), kName);
+    EXPECT_THAT(answers(one_, conn, kName), ElementsAre(true));
+  }
+}
+
 TEST_F(PersonTest, AfterACloseNothingIsKnownOfTheClientAndItsEditsAreThoseOfAnother) {
   bob_writes(letter(2, 0, 'b'));
   join(one_, kAnn, kName);
