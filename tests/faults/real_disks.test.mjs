@@ -6,7 +6,8 @@ import { after, before, describe, it } from 'node:test';
 import { Client } from '../e2e/support/client.mjs';
 import { Cluster, httpGet } from '../e2e/support/cluster.mjs';
 import { sleep, until } from '../e2e/support/process.mjs';
-import { dataFileHas, textOfStoredSize } from '../e2e/support/store_files.mjs';
+import { dataFileHas, filesWith, textOfStoredSize } from '../e2e/support/store_files.mjs';
+import { deleteChannel } from '../e2e/support/waits.mjs';
 import { Disk, obstacleTo } from './disk.mjs';
 import { enterOwnMountNamespace, obstacleToDisks, sh } from './lab.mjs';
 
@@ -16,9 +17,9 @@ const CHANNEL = 'drawing';
 if (!obstacle) await enterOwnMountNamespace();
 
 /** A node that is not started, with its store on a disk of its own. */
-async function nodeOn(disk) {
+async function nodeOn(disk, mapSize = '64MiB') {
   const cluster = await Cluster.create({
-    nodes: 1, timerScale: 10, settings: { replicas: 1, ack: 1, storage: { path: `"${disk.folder}/{node}"`, map_size: '64MiB' } },
+    nodes: 1, timerScale: 10, settings: { replicas: 1, ack: 1, storage: { path: `"${disk.folder}/{node}"`, map_size: mapSize } },
   });
   const [node] = cluster.nodes;
   node.dataFolder = path.join(disk.folder, node.id);
@@ -163,3 +164,68 @@ for (const [type, mib] of [['ext4', 64], ['xfs', 320], ['btrfs', 256]]) {
     });
   });
 }
+
+describe('journals that need new blocks to be overwritten', { skip: obstacle }, () => {
+  const SECRET = 'a-secret-of-ink';
+  const REMOVED = /bytes of deleted strokes were removed/;
+  const journals = (node) => ['journal.0', 'journal.1'].map((name) => path.join(node.dataFolder, name));
+  const makeSparse = (node) => Promise.all(journals(node).map((file) => sh('fallocate', ['--dig-holes', file])));
+  const shareBlocks = (node) => sh('cp', ['--reflink=always', ...journals(node), path.dirname(node.dataFolder)]);
+
+  /** A running node with journals of the default size, and a secret in each of `channels`. */
+  async function nodeWithSecrets(t, type, channels) {
+    const folder = `/tmp/inkmesh-journals-${process.pid}`;
+    const disk = await Disk.make({ image: `${folder}.image`, folder, type, mib: 320 });
+    const { cluster, node } = await nodeOn(disk, '1GiB');
+    const author = new Client({ urls: [node.ws], name: 'ann' });
+    t.after(async () => {
+      author.end();
+      await cluster.stop();
+      await disk.remove();
+      await rm(folder, { recursive: true, force: true });
+    });
+    node.start();
+    await Promise.all([author.publish(CHANNEL, 'kept'), ...channels.map((channel) => author.publish(channel, SECRET))]);
+    return { disk, node, author };
+  }
+
+  for (const [type, cause, prepare] of [['ext4', 'a sparse copy', makeSparse], ['xfs', 'a reflink', shareBlocks], ['btrfs', 'a reflink', shareBlocks]]) {
+    it(`postpone the rewrite on a nearly full ${type} disk after ${cause}`, { skip: obstacleTo(type) }, async (t) => {
+      const { disk, node } = await nodeWithSecrets(t, type, ['deleted']);
+      await deleteChannel(node, 'deleted');
+      await node.stop();
+      await prepare(node);
+      // Enough for the new data.mdb and one journal, but not for both journals.
+      const spare = path.join(disk.folder, 'spare');
+      await sh('fallocate', ['-l', '12M', spare]);
+      await disk.fill();
+      await sh('truncate', ['-s', '0', spare]);
+      await sh('sync', ['-f', disk.folder]);
+      node.start();
+      await until('the rewrite has failed', async () => !node.running || /has no space.*Free \d+ MiB/.test(JSON.stringify(await node.status())));
+      assert.equal(node.running, true, node.child.stderr);
+      assert.deepEqual(await stored(node), ['kept']);
+
+      await disk.free();
+      await node.stop();
+      node.start();
+      await until('the rewrite is done', () => REMOVED.test(node.child.stderr));
+      assert.deepEqual(await filesWith(node.dataFolder, [SECRET]), []);
+      assert.deepEqual(await stored(node), ['kept']);
+    });
+  }
+
+  it('get them at the start, so that a disk that fills later still takes deletions', async (t) => {
+    const channels = Array.from({ length: 20 }, (_, i) => `deleted_${i}`);
+    const { disk, node, author } = await nodeWithSecrets(t, 'ext4', channels);
+    await node.stop();
+    await makeSparse(node);
+    node.start();
+    // The start's test write fills one journal. A checkpoint switches to the other.
+    await author.publish('later', 'before the checkpoint');
+    await inTables(node, 'before the checkpoint');
+    await disk.fill();
+    for (const channel of channels) await deleteChannel(node, channel);
+    assert.deepEqual(await stored(node), ['kept']);
+  });
+});

@@ -20,6 +20,7 @@ FaultsEnd::~FaultsEnd() {
   faults.fallocate_errno = 0;
   faults.mkdir_errno = 0;
   faults.write_errno = 0;
+  faults.spared_writes = 0;
   faults.direct_write_errno = 0;
   faults.write_short = false;
   faults.fdatasync_waits = false;
@@ -41,12 +42,17 @@ bool fails(const std::atomic<int>& with) {
   return error != 0;
 }
 
+bool write_fails(int fd) {
+  return faults.write_errno != 0 && !is_table_of_readers(fd) && faults.spared_writes-- <= 0 &&
+         fails(faults.write_errno);
+}
+
 }  // namespace
 }  // namespace inkmesh::store
 
 using inkmesh::store::fails;
 using inkmesh::store::faults;
-using inkmesh::store::is_table_of_readers;
+using inkmesh::store::write_fails;
 
 extern "C" {
 
@@ -66,14 +72,14 @@ int mkdir(const char* path, mode_t mode) noexcept {
 }
 
 ssize_t pwrite(int fd, const void* bytes, size_t count, off_t offset) {
-  if (faults.write_errno != 0 && !is_table_of_readers(fd) && fails(faults.write_errno)) return -1;
+  if (write_fails(fd)) return -1;
   if (faults.direct_write_errno != 0 && (fcntl(fd, F_GETFL) & O_DIRECT) != 0 && fails(faults.direct_write_errno))
     return -1;
   return syscall(SYS_pwrite64, fd, bytes, faults.write_short ? count - 1 : count, offset);
 }
 
 ssize_t writev(int fd, const iovec* parts, int count) {
-  if (fails(faults.write_errno)) return -1;
+  if (write_fails(fd)) return -1;
   return syscall(SYS_writev, fd, parts, faults.write_short ? count - 1 : count);
 }
 }

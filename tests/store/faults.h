@@ -10,6 +10,7 @@ struct Faults {
   std::atomic<int> fallocate_errno{0};
   std::atomic<int> mkdir_errno{0};
   std::atomic<int> write_errno{0};           ///< pwrite and writev
+  std::atomic<int> spared_writes{0};         ///< this many calls succeed before write_errno applies
   std::atomic<int> direct_write_errno{0};    ///< pwrite with O_DIRECT
   std::atomic<bool> write_short{false};      ///< pwrite and writev write one byte less
   std::atomic<bool> fdatasync_waits{false};  ///< calls return only once this is false again

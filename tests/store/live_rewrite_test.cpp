@@ -123,5 +123,36 @@ TEST_F(LiveRewrite, EveryWayToRunOutOfSpaceGetsTheSameRemedy) {
   }
 }
 
+TEST(FillingDisk, NoRefusedWriteOfADeletionOrRewriteEndsTheStore) {
+  const auto go_on = [](const RewriteProgress&) { return true; };
+  bool was_refused = true;
+  for (int spared = 0; was_refused; ++spared) {
+    SCOPED_TRACE("full after " + std::to_string(spared) + " writes");
+    const TemporaryFolder folder;
+    const auto open_store = [&] { return open_wal_store(folder, std::chrono::hours(1), kMiB / 16); };
+    auto store = open_store();
+    ASSERT_EQ(write(*store, make_append("deleted", kA, 1, 3, kSecret)).result, WriteResult::ok);
+    ASSERT_EQ(write(*store, make_append("kept", kA, 1, 3)).result, WriteResult::ok);
+    {
+      const FaultsEnd end;
+      faults.spared_writes = spared;
+      faults.write_errno = spared % 2 == 0 ? ENOSPC : EDQUOT;
+      store->erase("deleted");
+      EXPECT_THAT(store->rewrite(go_on), testing::AnyOf("", testing::HasSubstr(". Free ")));
+      was_refused = faults.spared_writes < 0;
+    }
+    ASSERT_TRUE(was_refused || spared > 0);
+    ASSERT_NE(write(*store, make_append("later", kA, 1, 1)).result, WriteResult::fatal);
+    store.reset();
+    store = open_store();
+    EXPECT_FALSE(store->wal_damaged());
+    EXPECT_EQ(store->read(read_of("kept")).strokes.size(), 3U);
+    EXPECT_TRUE(store->erase("deleted").done);
+    EXPECT_EQ(store->rewrite(go_on), "");
+    for (const char* name : {"/data.mdb", "/journal.0", "/journal.1"})
+      EXPECT_FALSE(holds_text(file_bytes(folder.path() + name), kSecret)) << name;
+  }
+}
+
 }  // namespace
 }  // namespace inkmesh::store::live_rewrite_test

@@ -38,9 +38,28 @@ std::string read_all(const std::string& path, int fd) {
   return bytes;
 }
 
+/// Fills the holes of a sparse copy, or a full disk would take no deletion. Returns 0 or an errno. It is no error if the disk
+/// is already full or cannot reserve blocks: then each write to a hole asks for its own.
+int reserve_blocks(int fd, std::size_t bytes) {
+  int code = 0;
+  do {
+    code = fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, static_cast<off_t>(bytes)) == 0 ? 0 : errno;
+  } while (code == EINTR);
+  return means_full(code) || code == EOPNOTSUPP || code == ENOSYS ? 0 : code;
+}
+
 /// Otherwise each write past the page cache would have to drop its part.
 void drop_cached(int fd) {
   posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+}
+
+/// Writes zeros and flushes them. Returns 0 or an errno, like Wal::append().
+int write_zeros(int fd, std::size_t from, std::size_t to, bool& flush_failed) {
+  if (const int code = write_all(fd, std::string(to - from, '\0'), from); code != 0) return code;
+  const int code = flush(fd);
+  flush_failed = code != 0;
+  if (!flush_failed) drop_cached(fd);
+  return code;
 }
 
 /// A segment's entries from its begin, up to the first one that does not follow the one before.
@@ -101,7 +120,8 @@ int Wal::open_file(File& file) const {
   }
   if (!file.fd) return errno;
   file.direct = Descriptor(open(file.path.c_str(), O_WRONLY | O_DIRECT | O_CLOEXEC));
-  const int code = lengthen(file.fd.get());
+  int code = lengthen(file.fd.get());
+  if (code == 0) code = reserve_blocks(file.fd.get(), segment_bytes_);
   file.watched = WatchedFile(file.path);
   return code;
 }
@@ -251,15 +271,13 @@ void Wal::next_segment() {
 }
 
 /// Recovery ignores the entries of these generations, so it does not matter how many of them a crash leaves.
-int Wal::clear() {
+int Wal::clear(bool& flush_failed) {
   for (const File& file : files_) {
     if (!file.fd) continue;
     struct stat info {};
     if (fstat(file.fd.get(), &info) != 0) return errno;
-    const std::string zeros(static_cast<std::size_t>(info.st_size), '\0');
-    if (const int code = write_all(file.fd.get(), zeros, 0); code != 0) return code;
-    if (const int code = flush(file.fd.get()); code != 0) return code;
-    drop_cached(file.fd.get());
+    const auto bytes = static_cast<std::size_t>(info.st_size);
+    if (const int code = write_zeros(file.fd.get(), 0, bytes, flush_failed); code != 0) return code;
   }
   return 0;
 }
@@ -268,12 +286,8 @@ int Wal::test_disk(bool& flush_failed) {
   const File& file = files_[current_];
   if (!file.fd) return ENOSPC;
   if (file.end >= segment_bytes_) return 0;
+  if (const int code = write_zeros(file.fd.get(), file.end, segment_bytes_, flush_failed); code != 0) return code;
   const std::string zeros(segment_bytes_ - file.end, '\0');
-  if (const int code = write_all(file.fd.get(), zeros, file.end); code != 0) return code;
-  const int code = flush(file.fd.get());
-  flush_failed = code != 0;
-  if (flush_failed) return code;
-  drop_cached(file.fd.get());
   return DiskFile(file.path).read(file.end, zeros.size()) == zeros ? 0 : EIO;
 }
 

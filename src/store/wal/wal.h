@@ -70,8 +70,11 @@ class Wal {
   /// Begins the next generation in the other file. LMDB must have all strokes of that file.
   void next_segment();
   /// Overwrites both segments with zeros. LMDB must have all their strokes, and the current segment no entry. Returns 0 or
-  /// an errno.
-  int clear();
+  /// an errno, see append(). With copy-on-write, this needs free space.
+  int clear(bool& flush_failed);
+  std::size_t total_bytes() const {
+    return files_.size() * segment_bytes_;
+  }
   /// Overwrites the free part of the current segment with zeros, and compares what the disk then returns. Returns 0 or an
   /// errno, see append().
   int test_disk(bool& flush_failed);

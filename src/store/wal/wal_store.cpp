@@ -472,8 +472,14 @@ WriteOutcome WalStore::clear_wal() {
   WriteOutcome outcome = put_meta(checkpoint_entries(wal_.generation(), position_));
   if (outcome.result != WriteResult::ok) return outcome;
   wal_.next_segment();
-  const int code = wal_.clear();
-  return code == 0 ? WriteOutcome{} : wal_failure(code, true);
+  bool flush_failed = false;
+  const int code = wal_.clear(flush_failed);
+  if (code == 0) return {};
+  if (flush_failed || !means_full(code)) return wal_failure(code, flush_failed);
+  return {WriteResult::full, "the disk has no space to overwrite the journals (" +
+                                 std::generic_category().message(code) + "). Free " +
+                                 std::to_string((wal_.total_bytes() >> 20U) + 1) +
+                                 " MiB on it, and wait up to an hour or restart the node."};
 }
 
 /// Waits until LMDB has the strokes that are stored now. Others may be written meanwhile. Returns false when LMDB takes none.

@@ -181,6 +181,19 @@ TEST_F(WalFiles, AFailedFlushDiffersFromAFullDisk) {
   EXPECT_TRUE(flush_failed);
 }
 
+TEST_F(WalFiles, ClearingTellsAFailedFlushFromAFullDisk) {
+  const FaultsEnd end;
+  Wal wal(folder_.path(), kSegmentBytes, 0);
+  bool flush_failed = false;
+  faults.write_errno = ENOSPC;
+  EXPECT_EQ(wal.clear(flush_failed), ENOSPC);
+  EXPECT_FALSE(flush_failed);
+  faults.write_errno = 0;
+  faults.fdatasync_errno = ENOSPC;
+  EXPECT_EQ(wal.clear(flush_failed), ENOSPC);
+  EXPECT_TRUE(flush_failed);
+}
+
 TEST_F(WalFiles, EachAppendIsOneFlush) {
   Wal wal(folder_.path(), kSegmentBytes, 0);
   const unsigned before = faults.fdatasync_calls;
