@@ -20,6 +20,11 @@ MonotonicMs keep_ms(const ChannelLog& log) {
   return log.origins.empty() ? kAnswerMs : kForgetRoundsMs;
 }
 
+bool has_appended(const ChannelLog& log, const Origin& origin, Seq seq) {
+  const OriginLog* const ours = log.find(origin);
+  return ours != nullptr && ours->appended() >= seq;
+}
+
 }  // namespace
 
 const CatchUp::State* CatchUp::find(const ChannelLog& log) const {
@@ -224,7 +229,7 @@ void CatchUp::pull_from_holders(ChannelLog& log, State& state) {
 void CatchUp::pull_remote_heads(ChannelLog& log, State& state) {
   for (auto it = state.remote_heads.begin(); it != state.remote_heads.end();) {
     RemoteHead& head = it->second;
-    if (const OriginLog* const ours = log.find(it->first); ours != nullptr && ours->appended() >= head.seq) {
+    if (has_appended(log, it->first, head.seq)) {
       it = state.remote_heads.erase(it);
       continue;
     }
@@ -245,6 +250,7 @@ bool CatchUp::is_mute(const PullInFlight& pull) const {
 
 /// The peers of all pulls are silent: they may be cut off, and a publisher may wait for strokes that another peer has
 /// offered meanwhile. That peer is pulled from first, and the silent ones are asked again afterwards.
+/// Each offer does this once, and only while its strokes are missing. Otherwise two slow peers would replace each other forever.
 void CatchUp::replace_mute_pulls(ChannelLog& log, State& state) {
   const auto mute = [this](const PullInFlight& pull) { return is_mute(pull); };
   if (state.pulls.empty() || !std::all_of(state.pulls.begin(), state.pulls.end(), mute)) return;
@@ -252,7 +258,8 @@ void CatchUp::replace_mute_pulls(ChannelLog& log, State& state) {
     const RemoteHead& head = entry.second;
     const bool asked = std::any_of(state.pulls.begin(), state.pulls.end(),
                                    [&head](const PullInFlight& pull) { return pull.peer == head.peer; });
-    return head.due_ms <= turn_.ms() && membership_.up(head.peer) && !asked;
+    return head.due_ms <= turn_.ms() && membership_.up(head.peer) && !asked && !head.has_replaced &&
+           !has_appended(log, entry.first, head.seq);
   });
   if (offered == state.remote_heads.end()) return;
   while (!state.pulls.empty()) {
@@ -262,6 +269,9 @@ void CatchUp::replace_mute_pulls(ChannelLog& log, State& state) {
   }
   offered->second.due_ms = turn_.ms() + kRoundAgainMs;
   const NodeIx peer = offered->second.peer;
+  for (auto& [origin, head] : state.remote_heads) {
+    if (head.peer == peer) head.has_replaced = true;
+  }
   const auto holder = std::find(state.holders.begin(), state.holders.end(), peer);
   const bool counts = holder != state.holders.end();
   if (counts) state.holders.erase(holder);
@@ -298,8 +308,7 @@ void CatchUp::drop(State& state, std::size_t at) {
 // ---- what peers say -------------------------------------------------------------------------------------------------
 
 void CatchUp::note_remote_head(NodeIx peer, ChannelLog& log, const Origin& origin, Seq seq, MonotonicMs delay_ms) {
-  const OriginLog* ours = log.find(origin);
-  if (ours != nullptr && ours->appended() >= seq) return;
+  if (has_appended(log, origin, seq)) return;
   State& state = states_[&log];
   state.used_ms = turn_.ms();
   RemoteHead& head = state.remote_heads[origin];
@@ -309,10 +318,12 @@ void CatchUp::note_remote_head(NodeIx peer, ChannelLog& log, const Origin& origi
   });
   if (seq > head.seq || !membership_.up(head.peer) || is_in_doubt) {
     const MonotonicMs due_ms = turn_.ms() + delay_ms;
-    head.due_ms = head.seq == 0 ? due_ms : std::min(head.due_ms, due_ms);
+    const bool was_waiting = head.seq != 0 && !has_appended(log, origin, head.seq);
+    head.due_ms = was_waiting ? std::min(head.due_ms, due_ms) : due_ms;
     head.seq = std::max(seq, head.seq);
     head.peer = peer;
   }
+  if (head.peer == peer) head.has_replaced = false;
   // One message can name thousands of origins, so nothing here walks through all remote heads for each of them.
   looks_.plan(log, state.look_ms, std::max(head.due_ms, turn_.ms() + kTickMs));
   if (head.due_ms > turn_.ms()) return;

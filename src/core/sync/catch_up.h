@@ -102,6 +102,7 @@ class CatchUp : Basics {
     Seq seq = 0;
     NodeIx peer = 0;
     MonotonicMs due_ms = 0;
+    bool has_replaced = false;  ///< a pull from the peer has replaced silent ones since it last named this head
   };
   struct PullInFlight {
     NodeIx peer = 0;

@@ -270,5 +270,67 @@ TEST_F(CatchUpTest, StrokesThatTwoPeersOfferComeFromTheSecondIfTheFirstIsSilent)
   EXPECT_EQ(asked.front().peer, peer(2));
 }
 
+/// Two peers that offer strokes, and answer each pull after it has begun to count as silent.
+struct SlowPeers : CatchUpTest {
+  static constexpr MonotonicMs kLateMs = core::kPullMuteMs + 2 * core::kTickMs;
+  const std::vector<NodeId> slow{peer(1), peer(2)};
+  std::multimap<MonotonicMs, Asked> late;
+
+  void offer(const std::string& epoch, Seq seq, bool does_arrive) {
+    for (const NodeId& from : slow) {
+      const Origin origin = make_origin(from, epoch);
+      Confirm confirm;
+      confirm.channel = kChannel;
+      confirm.heads.set(origin, seq);
+      say(from, {Heads{{confirm}}});
+      if (does_arrive) say(from, {run(origin, seq)});
+    }
+  }
+  void tick() {
+    ms += core::kTickMs;
+    for (std::size_t i = 0; i < kPeers; ++i)
+      step(GossipReceived{GossipMessage{peer(i), "aaaaaaaa", Heartbeat{}}});
+    step(Tick{});
+    end_turn();
+    for (const Asked& each : std::exchange(asked, {}))
+      late.emplace(each.peer == slow[0] || each.peer == slow[1] ? ms + kLateMs : ms, each);
+    while (!late.empty() && late.begin()->first <= ms)
+      answer(late.extract(late.begin()).mapped(), 0);
+  }
+  /// The first pull of the round is late too, so the offers find it silent.
+  void SetUp() override {
+    open();
+    late.emplace(ms + kLateMs, std::exchange(asked, {}).at(0));
+  }
+  template <typename EachTick>
+  bool completes(const EachTick& each_tick) {
+    for (Seq count = 1; count <= 60; ++count) {
+      each_tick(count);
+      tick();
+    }
+    return !lives.empty() && lives.back().complete;
+  }
+};
+
+TEST_F(SlowPeers, OffersOfStrokesThatHaveArrivedLetTheRoundEnd) {
+  offer("aaaaaaaa", 1, true);
+  EXPECT_TRUE(completes([](Seq) {}));
+}
+
+TEST_F(SlowPeers, TheRoundEndsWhilePeopleKeepDrawing) {
+  EXPECT_TRUE(completes([this](Seq seq) { offer("aaaaaaaa", seq, true); }));
+}
+
+TEST_F(SlowPeers, OffersOfStrokesThatThePeersHaveLostLetTheRoundEnd) {
+  offer("aaaaaaaa", 1, false);
+  EXPECT_TRUE(completes([](Seq) {}));
+}
+
+TEST_F(SlowPeers, OffersOfManyOriginsDelayTheRoundOnlyOnce) {
+  for (int epoch = 10; epoch < 60; ++epoch)
+    offer("aaaaaa" + std::to_string(epoch), 1, false);
+  EXPECT_TRUE(completes([](Seq) {}));
+}
+
 }  // namespace
 }  // namespace inkmesh::catch_up_test
