@@ -98,6 +98,7 @@ void Membership::note_answer(NodeIx node, const Hello& hello) {
 void Membership::note_accepted(NodeIx node, const Epoch& accepts) {
   Peer& peer = peers_[node];
   peer.accepts = accepts;
+  peer.answered_ms = turn_.ms();
   if (accepts == own_epoch_ || accepts.empty()) {
     peer.accepts_other_since_ms = 0;
   } else if (peer.accepts_other_since_ms == 0) {
@@ -284,18 +285,20 @@ void Membership::report_duplicate(NodeIx node) {
                                  ". Stop one of the two");
 }
 
+/// Only the time between two answers counts. A peer that has named the previous process just after a restart may have died since.
 void Membership::check_superseded() {
+  const auto insisted_ms = [](const Peer& peer) { return peer.answered_ms - peer.accepts_other_since_ms; };
   bool is_accepted = false;
   const Peer* accepts_other = nullptr;  // for the longest time
   for (const NodeIx node : cluster_.peers()) {
     const Peer& peer = peers_[node];
     is_accepted = is_accepted || peer.linked;
     if (peer.accepts_other_since_ms == 0) continue;
-    const bool longer = accepts_other == nullptr || peer.accepts_other_since_ms < accepts_other->accepts_other_since_ms;
+    const bool longer = accepts_other == nullptr || insisted_ms(peer) > insisted_ms(*accepts_other);
     if (longer) accepts_other = &peer;
   }
   if (accepts_other != nullptr) {
-    if (superseded_ || turn_.ms() < accepts_other->accepts_other_since_ms + kDuplicateAfterMs) return;
+    if (superseded_ || insisted_ms(*accepts_other) < kDuplicateAfterMs) return;
     superseded_ = true;
     rival_ = accepts_other->accepts;
     turn_.log(Severity::error, why_superseded() + ". Until then this process accepts no clients");

@@ -351,5 +351,53 @@ TEST_F(DuplicateNodeId, APausedProcessIsNoSecondOne) {
   EXPECT_TRUE(node(1).status().ready);
 }
 
+/// ws1 restarts, and ws3 answers it before it has noticed that.
+struct OutdatedAnswer : DuplicateNodeId {
+  Process& restarted = restart(node(1));
+
+  void answer_and_fall_silent() {
+    Hello hello = hello_of(node(3));
+    hello.accepts = node(1).epoch;
+    restarted.inbox.emplace_back(PeerAnswered{hello});
+    node(3).paused = true;
+  }
+  void expect_no_rival() {
+    run(5'000);
+    EXPECT_FALSE(restarted.superseded());
+    EXPECT_THAT(restarted.log, Not(HasSubstr("another process runs")));
+  }
+};
+
+TEST_F(OutdatedAnswer, DoesNotShutOutTheLastNode) {
+  end(node(2));
+  answer_and_fall_silent();
+  expect_no_rival();
+}
+
+TEST_F(OutdatedAnswer, DoesNotOverruleAPeerThatAcceptsTheNewProcess) {
+  answer_and_fall_silent();
+  expect_no_rival();
+}
+
+TEST_F(OutdatedAnswer, MayBeRepeatedForAMoment) {
+  answer_and_fall_silent();
+  run(kHelloMs);
+  answer_and_fall_silent();
+  expect_no_rival();
+}
+
+// The peer names the previous process before and after the pause, so the new one steps aside until the next answer.
+TEST_F(OutdatedAnswer, IsCorrectedAfterAPauseOfTheNewProcess) {
+  answer_and_fall_silent();
+  run(kStepMs);
+  restarted.paused = true;
+  node(3).paused = false;
+  run(1'500);
+  restarted.paused = false;
+  run(2 * kHelloMs);
+  EXPECT_FALSE(restarted.superseded());
+  until(5'000, [&] { return restarted.status().ready; });
+}
+
 }  // namespace
 }  // namespace inkmesh::duplicate_node_id_test
