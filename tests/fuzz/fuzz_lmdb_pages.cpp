@@ -47,8 +47,10 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
   expect(is_accepted ? outline.has_value() : changed != sample);
   try {
     unsigned strokes = 0;
-    StoreFile(path).check([&strokes](const StrokePtr&) { ++strokes; }, [](double) {});
-    expect(strokes == 70);
+    StoreFile stored(path);
+    stored.check([&strokes](const StrokePtr&) { ++strokes; }, [](double) {});
+    // The tables of a newer format cannot be checked against each other. The commands refuse such a file.
+    expect(stored.has_newer_format() ? changed != sample : strokes == 70);
   } catch (const FileDamaged&) {
     expect(changed != sample);
   }
