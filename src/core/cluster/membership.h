@@ -92,7 +92,7 @@ class Membership {
     Epoch accepts;                           ///< the epoch of this node whose frames it accepts, by its last answer
     bool accepted_us = false;                ///< it has accepted this process at some time
     MonotonicMs accepts_other_since_ms = 0;  ///< it accepts another process in this one's place; 0: it does not
-    MonotonicMs answered_ms = 0;             ///< when it last said which process it accepts
+    MonotonicMs answered_ms = 0;             ///< the time of its latest answer to a Hello
   };
 
   Membership(Turn& turn, const ClusterMap& cluster, const Identity& identity, Epoch own_epoch)
