@@ -7,7 +7,7 @@ import { Client } from '../e2e/support/client.mjs';
 import { Cluster, httpGet } from '../e2e/support/cluster.mjs';
 import { sleep, until } from '../e2e/support/process.mjs';
 import { dataFileHas, filesWith, textOfStoredSize } from '../e2e/support/store_files.mjs';
-import { deleteChannel } from '../e2e/support/waits.mjs';
+import { deleteChannel, logged } from '../e2e/support/waits.mjs';
 import { Disk, obstacleTo } from './disk.mjs';
 import { enterOwnMountNamespace, obstacleToDisks, sh } from './lab.mjs';
 
@@ -167,7 +167,6 @@ for (const [type, mib] of [['ext4', 64], ['xfs', 320], ['btrfs', 256]]) {
 
 describe('journals that need new blocks to be overwritten', { skip: obstacle }, () => {
   const SECRET = 'a-secret-of-ink';
-  const REMOVED = /bytes of deleted strokes were removed/;
   const journals = (node) => ['journal.0', 'journal.1'].map((name) => path.join(node.dataFolder, name));
   const makeSparse = (node) => Promise.all(journals(node).map((file) => sh('fallocate', ['--dig-holes', file])));
   const shareBlocks = (node) => sh('cp', ['--reflink=always', ...journals(node), path.dirname(node.dataFolder)]);
@@ -195,6 +194,7 @@ describe('journals that need new blocks to be overwritten', { skip: obstacle }, 
       await deleteChannel(node, 'deleted');
       await node.stop();
       await prepare(node);
+      assert.notDeepEqual(await filesWith(node.dataFolder, [SECRET]), []);
       // Enough for the new data.mdb and one journal, but not for both journals.
       const spare = path.join(disk.folder, 'spare');
       await sh('fallocate', ['-l', '12M', spare]);
@@ -209,7 +209,7 @@ describe('journals that need new blocks to be overwritten', { skip: obstacle }, 
       await disk.free();
       await node.stop();
       node.start();
-      await until('the rewrite is done', () => REMOVED.test(node.child.stderr));
+      await logged(node, /bytes of deleted strokes were removed/);
       assert.deepEqual(await filesWith(node.dataFolder, [SECRET]), []);
       assert.deepEqual(await stored(node), ['kept']);
     });
