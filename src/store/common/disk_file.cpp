@@ -106,6 +106,14 @@ int flush(int fd) {
   return code;
 }
 
+int allocate(int fd, int mode, std::uint64_t offset, std::uint64_t bytes) {
+  int code = 0;
+  do {
+    code = fallocate(fd, mode, static_cast<off_t>(offset), static_cast<off_t>(bytes)) == 0 ? 0 : errno;
+  } while (code == EINTR);
+  return code == ENOSYS ? EOPNOTSUPP : code;
+}
+
 int write_all(int fd, std::string_view bytes, std::uint64_t offset) {
   while (!bytes.empty()) {
     const ssize_t written = pwrite(fd, bytes.data(), bytes.size(), static_cast<off_t>(offset));

@@ -82,6 +82,9 @@ class DiskFile {
 /// fdatasync(), again after a signal. Returns 0 or an errno.
 int flush(int fd);
 
+/// fallocate(), again after a signal. Returns 0 or an errno, which is EOPNOTSUPP if the file system or the kernel cannot reserve blocks.
+int allocate(int fd, int mode, std::uint64_t offset, std::uint64_t bytes);
+
 /// pwrite() of all bytes. Returns 0 or an errno.
 int write_all(int fd, std::string_view bytes, std::uint64_t offset);
 

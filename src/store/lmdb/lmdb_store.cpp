@@ -1,6 +1,5 @@
 #include "store/lmdb/lmdb_store.h"
 
-#include <fcntl.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
@@ -344,11 +343,8 @@ void LmdbStore::reserve_disk(std::uint64_t pages) {
 int LmdbStore::grow_file(std::uint64_t size_bytes) {
   int code = 0;
   if (can_reserve_) {
-    const auto begin = static_cast<off_t>(reserved_bytes_);
-    do {
-      code = fallocate(env_.fd(), 0, begin, static_cast<off_t>(size_bytes) - begin) == 0 ? 0 : errno;
-    } while (code == EINTR);
-    can_reserve_ = code != EOPNOTSUPP && code != ENOSYS;
+    code = allocate(env_.fd(), 0, reserved_bytes_, size_bytes - reserved_bytes_);
+    can_reserve_ = code != EOPNOTSUPP;
   }
   if (!can_reserve_) {
     struct stat file {};

@@ -1,6 +1,5 @@
 #include "store/lmdb/store_copy.h"
 
-#include <fcntl.h>
 #include <lmdb.h>
 #include <unistd.h>
 
@@ -14,6 +13,7 @@
 #include <vector>
 
 #include "inkmesh/resync_reason.h"
+#include "store/common/disk_file.h"
 #include "store/common/record.h"
 #include "store/lmdb/index_records.h"
 #include "store/lmdb/last_commit.h"
@@ -267,12 +267,9 @@ void make_indexes(const Env& env) {
 
 void reserve_for_commit(const Env& env, std::uint64_t bytes) {
   constexpr std::uint64_t slack_pages = 64;
-  const auto used = static_cast<off_t>(env.info().me_last_pgno * env.page_bytes());
-  int code = 0;
-  do {
-    code = fallocate(env.fd(), 0, used, static_cast<off_t>(slack_pages * env.page_bytes() + bytes)) == 0 ? 0 : errno;
-  } while (code == EINTR);
-  if (code != EOPNOTSUPP && code != ENOSYS) check(code, "cannot reserve space on the disk");
+  const std::uint64_t used = env.info().me_last_pgno * env.page_bytes();
+  const int code = allocate(env.fd(), 0, used, slack_pages * env.page_bytes() + bytes);
+  if (code != EOPNOTSUPP) check(code, "cannot reserve space on the disk");
 }
 
 void trim_file(const Env& env) {

@@ -41,11 +41,8 @@ std::string read_all(const std::string& path, int fd) {
 /// Fills the holes of a sparse copy, or a full disk would take no deletion. Returns 0 or an errno. It is no error if the disk
 /// is already full or cannot reserve blocks: then each write to a hole asks for its own.
 int reserve_blocks(int fd, std::size_t bytes) {
-  int code = 0;
-  do {
-    code = fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, static_cast<off_t>(bytes)) == 0 ? 0 : errno;
-  } while (code == EINTR);
-  return means_full(code) || code == EOPNOTSUPP || code == ENOSYS ? 0 : code;
+  const int code = allocate(fd, FALLOC_FL_KEEP_SIZE, 0, bytes);
+  return means_full(code) || code == EOPNOTSUPP ? 0 : code;
 }
 
 /// Otherwise each write past the page cache would have to drop its part.
