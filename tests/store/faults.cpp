@@ -8,6 +8,7 @@
 
 #include <array>
 #include <cerrno>
+#include <cstdarg>
 #include <cstring>
 #include <string>
 
@@ -24,6 +25,7 @@ FaultsEnd::~FaultsEnd() {
   faults.direct_write_errno = 0;
   faults.write_short = false;
   faults.fdatasync_waits = false;
+  faults.calls_to_failure = 0;
 }
 
 namespace {
@@ -36,15 +38,16 @@ bool is_table_of_readers(int fd) {
          std::strstr(target.data(), "/lock.mdb") != nullptr;
 }
 
-bool fails(const std::atomic<int>& with) {
-  const int error = with;
+/// `error`: an errno, or 0 to fail only if it is this call's turn.
+bool fails(int error = 0) {
+  if (faults.calls_to_failure > 0 && --faults.calls_to_failure == 0) error = EIO;
   if (error != 0) errno = error;
   return error != 0;
 }
 
 bool write_fails(int fd) {
-  return faults.write_errno != 0 && !is_table_of_readers(fd) && faults.spared_writes-- <= 0 &&
-         fails(faults.write_errno);
+  const int error = faults.write_errno;
+  return fails(error != 0 && !is_table_of_readers(fd) && faults.spared_writes-- <= 0 ? error : 0);
 }
 
 }  // namespace
@@ -61,6 +64,19 @@ int fdatasync(int fd) {
   while (faults.fdatasync_waits)
     usleep(1'000);
   return fails(faults.fdatasync_errno) ? -1 : static_cast<int>(syscall(SYS_fdatasync, fd));
+}
+
+int fsync(int fd) {
+  return fails() ? -1 : static_cast<int>(syscall(SYS_fsync, fd));
+}
+
+int open(const char* path, int flags, ...) {
+  va_list rest;
+  va_start(rest, flags);
+  const bool creates = (flags & O_CREAT) != 0 || (flags & O_TMPFILE) == O_TMPFILE;
+  const mode_t mode = creates ? va_arg(rest, mode_t) : 0;
+  va_end(rest);
+  return fails() ? -1 : openat(AT_FDCWD, path, flags, mode);
 }
 
 int fallocate(int fd, int mode, off_t offset, off_t length) {

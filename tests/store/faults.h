@@ -1,4 +1,4 @@
-// Faults of the disk. This program replaces fdatasync, fallocate, mkdir, pwrite and writev of the C library, for LMDB too.
+// Faults of the disk. This program replaces fdatasync, fsync, fallocate, mkdir, open, pwrite and writev of the C library, for LMDB too.
 #pragma once
 
 #include <atomic>
@@ -15,6 +15,8 @@ struct Faults {
   std::atomic<bool> write_short{false};      ///< pwrite and writev write one byte less
   std::atomic<bool> fdatasync_waits{false};  ///< calls return only once this is false again
   std::atomic<unsigned> fdatasync_calls{0};
+  /// Each call of a replaced function counts this down. The one that reaches 0 fails with EIO, and later ones succeed.
+  std::atomic<long> calls_to_failure{0};
 };
 
 extern Faults faults;

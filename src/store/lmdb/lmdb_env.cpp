@@ -250,6 +250,16 @@ Env::~Env() {
   mdb_env_close(env_);
 }
 
+MDB_env* Env::get() const {
+  if (!is_open()) refuse(folder_, "data.mdb could not be opened again: " + close_reason_);
+  return env_;
+}
+
+void Env::close(std::string reason) {
+  close_reason_ = std::move(reason);
+  mdb_env_close(std::exchange(env_, nullptr));
+}
+
 void Env::see_file() const {
   const std::string path = folder_ + "/data.mdb";
   const Descriptor file(::open(path.c_str(), O_RDWR | O_CLOEXEC));
@@ -282,7 +292,7 @@ void Env::open() {
 
 bool Env::has_given_up() const {
   MDB_txn* txn = nullptr;
-  const int code = watchdog_.run([&] { return mdb_txn_begin(env_, nullptr, MDB_RDONLY, &txn); });
+  const int code = watchdog_.run([&, env = get()] { return mdb_txn_begin(env, nullptr, MDB_RDONLY, &txn); });
   if (code == MDB_SUCCESS) mdb_txn_abort(txn);
   return code == MDB_PANIC;
 }
@@ -301,7 +311,7 @@ void Env::reopen(const std::function<void()>& replace) {
 }
 
 void Env::set_map_bytes(std::uint64_t bytes) {
-  check(mdb_env_set_mapsize(env_, bytes), "cannot set the map's size");
+  check(mdb_env_set_mapsize(get(), bytes), "cannot set the map's size");
 }
 
 void Env::open_file() {
@@ -327,14 +337,15 @@ void Env::open_file() {
 void Env::clear_dead_readers() const {
   int cleared = 0;
   const MapAccess access(folder_);
-  check_locking(watchdog_.run([&] { return mdb_reader_check(env_, &cleared); }), "cannot check the table of readers");
+  check_locking(watchdog_.run([&, env = get()] { return mdb_reader_check(env, &cleared); }),
+                "cannot check the table of readers");
   readers_->link();
 }
 
 MDB_envinfo Env::info() const {
   const MapAccess access(folder_);
   MDB_envinfo info{};
-  check(mdb_env_info(env_, &info), "cannot get the state of data.mdb");
+  check(mdb_env_info(get(), &info), "cannot get the state of data.mdb");
   return info;
 }
 
@@ -344,7 +355,7 @@ std::uint64_t Env::file_bytes() const {
 
 MDB_txn* Env::begin(unsigned flags) const {
   MDB_txn* txn = nullptr;
-  check_locking(watchdog_.run([&] { return mdb_txn_begin(env_, nullptr, flags, &txn); }),
+  check_locking(watchdog_.run([&, env = get()] { return mdb_txn_begin(env, nullptr, flags, &txn); }),
                 flags == 0 ? "cannot begin to write" : "cannot begin to read");
   return txn;
 }
@@ -374,7 +385,7 @@ void Env::note_commit() {
 }
 
 void Env::check_files() {
-  if (env_ == nullptr) refuse(folder_, "data.mdb could not be opened again. Check the disk, and start the node again.");
+  get();  // throws after close()
   for (WatchedFile* const file : {&watched_data_, &watched_lock_, &watched_readers_})
     file->check();
   hint_.check_file();
@@ -458,7 +469,12 @@ void SnapshotPool::change_env(const std::function<void()>& change) {
     const MutexLock lock(mutex_);
     idle_.clear();
   }
-  change();
+  try {
+    change();
+  } catch (const std::exception& error) {
+    env_.close(error.what());
+    throw;
+  }
 }
 
 SnapshotPool::Lease::Lease(SnapshotPool& pool) : access_(pool.env_.folder()), pool_(pool), lock_(pool.env_mutex_) {

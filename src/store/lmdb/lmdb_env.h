@@ -128,8 +128,10 @@ class Env {
   Env(const Env&) = delete;
   Env& operator=(const Env&) = delete;
 
-  MDB_env* get() const {
-    return env_;
+  /// Throws StoreError after close(), like every function that uses LMDB.
+  MDB_env* get() const;
+  bool is_open() const {
+    return env_ != nullptr;
   }
   const std::string& folder() const {
     return folder_;
@@ -165,12 +167,14 @@ class Env {
   PageFile& pages() {
     return *pages_;
   }
-  // No transaction may exist.
+  // No transaction may exist. If one of these throws, only close() may follow: see SnapshotPool::change_env().
   void reopen();
   /// `replace()` may put another data.mdb in the folder, and must remove lock.mdb then.
   void reopen(const std::function<void()>& replace);
   /// LMDB does not use pages past the map.
   void set_map_bytes(std::uint64_t bytes);
+  /// Ends all use of the file. Later calls throw an error that quotes `reason`.
+  void close(std::string reason);
 
  private:
   /// Hashes of what every commit builds on. A damaged free list can name a page that is in use, which no other check would notice before
@@ -192,6 +196,7 @@ class Env {
   WriteHooks hooks_;
   std::optional<PageFile> pages_;
   MDB_env* env_ = nullptr;
+  std::string close_reason_;
   int fd_ = -1;
   std::uint64_t page_bytes_ = 0;
   WatchedFile watched_data_;
@@ -273,7 +278,7 @@ struct Snapshot {
 class SnapshotPool {
  public:
   /// Both must outlive the pool.
-  SnapshotPool(const Env& env, const Tables& tables) : env_(env), tables_(tables) {}
+  SnapshotPool(Env& env, const Tables& tables) : env_(env), tables_(tables) {}
 
   /// A snapshot of the last commit. Its destructor returns it.
   class Lease {
@@ -301,11 +306,13 @@ class SnapshotPool {
     return Lease(*this);
   }
 
-  /// Waits until no snapshot is leased, and runs `change` on the environment meanwhile.
+  /// Waits until no snapshot is leased, and runs `change` on the environment meanwhile. The caller keeps writers out.
+  /// If `change` throws, the environment is closed before a reader gets in. LMDB would crash on a half-changed one, and that
+  /// crash would mark an intact file as damaged.
   void change_env(const std::function<void()>& change);
 
  private:
-  const Env& env_;
+  Env& env_;
   const Tables& tables_;
   std::shared_mutex env_mutex_;  ///< shared by all leases
   Mutex mutex_;

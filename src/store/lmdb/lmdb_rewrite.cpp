@@ -35,7 +35,7 @@ std::string LmdbStore::rewrite(const ContinueRewrite& go_on) {
     failure = copy_and_replace(go_on);
   } catch (const StoreError& problem) {
     const MutexLock lock(write_mutex_);
-    if (is_marked_damaged(env_.folder()) || env_.get() == nullptr) throw;
+    if (is_marked_damaged(env_.folder()) || !env_.is_open()) throw;
     failure = means_full(problem.code) ? no_room_for_rewrite(needed_bytes, problem.code) : problem.what();
   }
   if (!failure.empty() && failure.back() != '.') failure += '.';
@@ -84,15 +84,15 @@ std::string LmdbStore::replace_by(LiveCopy& copy, TimeUs began_us) {
   // Strokes that were deleted meanwhile may have been copied before.
   copy.finish(changes_.has_deleted ? began_us : 0);
   std::string failure;
-  snapshots_.change_env([&]() REQUIRES(write_mutex_) {
+  snapshots_.change_env([&]() REQUIRES(check_mutex_, write_mutex_) {
     env_.reopen([&] { failure = replace_file(env_.folder()); });
     open_tables(false);
+    open_check();
     reserved_bytes_ = 0;
     // The commits of the new file have other numbers.
     const MutexLock repaired_lock(repaired_mutex_);
     repaired_.clear();
   });
-  open_check();
   return failure;
 }
 

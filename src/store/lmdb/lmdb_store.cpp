@@ -9,6 +9,7 @@
 #include <cerrno>
 #include <chrono>
 #include <cstring>
+#include <exception>
 #include <functional>
 #include <map>
 #include <string_view>
@@ -60,7 +61,8 @@ LmdbStore::LmdbStore(const LmdbSettings& settings)
 }
 
 void LmdbStore::open_check() {
-  check_.emplace(env_, snapshots_, tables_, *this, erasing_, [this](const auto& fill) { return write(fill); });
+  check_ = std::make_unique<StoreCheck>(env_, snapshots_, tables_, *this, erasing_,
+                                        [this](const auto& fill) { return write(fill); });
 }
 
 /// A node must be able to start and read on a full disk.
@@ -229,17 +231,17 @@ WriteOutcome LmdbStore::commit_within_file(const Fill& fill, const LmdbError& no
   // A file that was copied may have holes.
   if (bytes > reserved_bytes_ && grow_file(bytes) != 0) throw LmdbError(no_room);
   WriteOutcome outcome;
+  std::exception_ptr failure;  // a refused commit must not close the environment
   snapshots_.change_env([&]() REQUIRES(write_mutex_) {
     env_.set_map_bytes(bytes);
     try {
       outcome = commit(fill, false);
-    } catch (const LmdbError& error) {
-      env_.set_map_bytes(map_bytes);
-      if (error.code == MDB_MAP_FULL) throw LmdbError(no_room);
-      throw;
+    } catch (const StoreError& error) {
+      failure = error.code == MDB_MAP_FULL ? std::make_exception_ptr(no_room) : std::current_exception();
     }
     env_.set_map_bytes(map_bytes);
   });
+  if (failure) std::rethrow_exception(failure);
   return outcome;
 }
 

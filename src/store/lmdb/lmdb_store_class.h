@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -153,7 +154,7 @@ class LmdbStore final : public Store {
   Mutex erasing_;
   /// Held while a part of the check runs. Locked before all others.
   Mutex check_mutex_;
-  std::optional<StoreCheck> check_ GUARDED_BY(check_mutex_);
+  std::unique_ptr<StoreCheck> check_ GUARDED_BY(check_mutex_);
   HistoryTable history_;
 
   /// Several threads write, one at a time.
