@@ -128,9 +128,7 @@ Awareness::Changes Awareness::take(Sender& sender, const AwarenessEntries& entri
   for (const AwarenessEntry& entry : entries) {
     const YjsClient claimed = sender.own_client().value_or(entry.client);
     if (identify(sender, entry)) {
-      // The entry of a replaced provider may have come from the queue after that provider's Close.
-      if (claimed != entry.client && is_present(claimed, sender.name))
-        changes.news.push_back(end(*entries_.find(claimed), now_ms));
+      if (claimed != entry.client) release(sender, claimed, now_ms, changes);
       if (!sender.has_sent_own || claimed != entry.client) changes.has_returned = entries_.count(entry.client) != 0;
       const std::size_t dropped_before = changes.dropped;
       take_own(sender, entry, now_ms, changes);
@@ -143,6 +141,17 @@ Awareness::Changes Awareness::take(Sender& sender, const AwarenessEntries& entri
   }
   end_message(sender, entries);
   return changes;
+}
+
+/// The person's claim has moved away from this entry, whose changes newer() has left out so far.
+void Awareness::release(const Sender& sender, YjsClient claimed, std::uint64_t now_ms, Changes& changes) {
+  const auto found = entries_.find(claimed);
+  if (found == entries_.end() || found->second.person != sender.name) return;
+  // The entry of a replaced provider may have come from the queue after that provider's Close.
+  if (!found->second.state.empty()) changes.news.push_back(end(*found, now_ms));
+  changes.answer.push_back({claimed, found->second.clock, {}});
+  found->second.is_displaced = sender.may_send_old;
+  changes.may_be_old = changes.may_be_old || sender.may_send_old;
 }
 
 void Awareness::overhear(Sender& sender, const AwarenessEntries& entries) const {
@@ -173,8 +182,9 @@ bool Awareness::identify(Sender& sender, const AwarenessEntry& entry) const {
   const auto found = entries_.find(entry.client);
   const bool is_known = found != entries_.end();
   const bool appears = !is_known || (found->second.state.empty() && entry.clock > found->second.clock);
-  const bool corrects =
-      appears && sender.own && !sender.own->is_proven && !sender.may_send_old && contested(sender) != nullptr;
+  const bool was_displaced = is_known && found->second.is_displaced && found->second.person == sender.name;
+  const bool is_doubtful = sender.own && !sender.own->is_proven && contested(sender) != nullptr;
+  const bool corrects = appears && !sender.may_send_old && (was_displaced || is_doubtful);
   // A provider whose token is late has brought its entry before its step 1.
   const bool is_source = !is_known || found->second.person == sender.name;
   const bool is_own = sender.own ? (sender.is_new && is_source) || corrects : sender.is_new || appears;
@@ -341,7 +351,7 @@ bool Awareness::apply(std::string_view person, const AwarenessEntry& entry, std:
   }
   found->second.clock = entry.clock;
   found->second.person = person;
-  found->second.is_current = false;
+  found->second.is_current = found->second.is_displaced = false;
   change(*found, entry.state, now_ms + (entry.state.empty() ? kEndedMs : kSilenceMs));
   return true;
 }

@@ -8,9 +8,11 @@
 // within 15 s. A node does not wait for that: it renews the entry, which means that it raises the clock and tells the owner.
 //
 // No message says which entry is a client's own, so a node guesses. A client without a state may begin with an echo, and a dead connection
-// may deliver late. Several people can therefore claim an entry, while one of them holds it. Two rules make a wrong guess harmless:
+// may deliver late. Several people can therefore claim an entry, while one of them holds it. Three rules make a wrong guess harmless:
 //   - A person who claims an entry without holding it is told of its changes, in a way that cannot replace an owner's state (Question).
 //   - An old clock counts only from the holder, or in a client's first entry. From anybody else it is an echo, or late.
+//   - When a claim moves, the person is told the end of the entry that it held. If a message from its queue has moved the claim, the
+//     person is asked again: only an owner answers an end with a higher clock, and that moves the claim back.
 #pragma once
 
 #include <cstddef>
@@ -63,12 +65,11 @@ std::optional<AwarenessEntry> from_signal(std::string_view data);
 class Awareness {
  public:
   struct Changes {
-    AwarenessEntries news;      ///< for the other nodes. People here get them from newer()
-    AwarenessEntries answer;    ///< for the person: with this, its client counts on from the renewed clock
-    std::size_t dropped = 0;    ///< entries beyond a limit
-    bool has_returned = false;  ///< the person was here before: it claims a known entry, or its queue ends one
-    bool may_be_old =
-        false;  ///< its own entry has another state without a higher clock, so either state may be the latest
+    AwarenessEntries news;        ///< for the other nodes. People here get them from newer()
+    AwarenessEntries answer;      ///< for the person: with this, its client counts on from the renewed clock
+    std::size_t dropped = 0;      ///< entries beyond a limit
+    bool has_returned = false;    ///< the person was here before: it claims a known entry, or its queue ends one
+    bool may_be_old = false;      ///< what it has sent as its own entry may not be the latest, so ask it again
     bool is_own_dropped = false;  ///< its own entry is among the `dropped`
   };
   /// The entry that a person seems to own.
@@ -165,6 +166,8 @@ class Awareness {
     std::uint64_t until_ms = 0;  ///< then it ends, or, if it has, is forgotten
     std::uint64_t change = 0;    ///< the last one
     bool is_current = false;     ///< `person` has sent this state with this clock
+    bool is_displaced =
+        false;  ///< it has ended, and a message that may be old has moved the claim of `person` away from it
   };
   using ByClient = std::map<YjsClient, Known>;
   using Entry = ByClient::value_type;
@@ -172,6 +175,7 @@ class Awareness {
 
   bool identify(Sender& sender, const AwarenessEntry& entry) const;
   const Known* contested(const Sender& sender) const;
+  void release(const Sender& sender, YjsClient claimed, std::uint64_t now_ms, Changes& changes);
   void take_own(Sender& sender, const AwarenessEntry& entry, std::uint64_t now_ms, Changes& changes);
   void take_other(const Sender& sender, const AwarenessEntry& entry, std::uint64_t now_ms, Changes& changes);
   void renew(Sender& sender, const AwarenessEntry& last, bool is_current, std::uint64_t now_ms, Changes& changes);

@@ -1,6 +1,7 @@
 // Several connections claim one awareness entry. The clients follow the rules of y-protocols, with and without echoes.
 #include <gmock/gmock.h>
 
+#include <functional>
 #include <list>
 #include <tuple>
 
@@ -12,6 +13,7 @@ namespace {
 constexpr yjs::YjsClient kAnnsId = 7;
 constexpr yjs::YjsClient kBobsId = 8;
 constexpr yjs::YjsClient kCemsId = 9;
+constexpr yjs::YjsClient kReplacedId = 10;
 const ConnId kAnnAgain = person(4);
 
 std::string cursor_at(int place) {
@@ -73,6 +75,26 @@ class ClaimsTest : public DocumentsTest, public ::testing::WithParamInterface<st
   void close(Provider& provider) {
     provider.reads = false;
     ask(provider.node, of<server::CloseDocument>(provider.conn, kName));
+  }
+
+  /// Ann connects, and `send_queue` sends what her socket has kept of earlier providers. Only her own entry may remain.
+  void expect_to_outlast_queue(const std::function<void(Provider&)>& send_queue) {
+    Provider& cem = arrive(one_, kCem, kCemsId);
+    Provider& ann = providers_.emplace_back(Provider{second_node(), kAnn, kAnnsId});
+    open(ann.node, kAnn, kName);
+    sync(ann.node, kAnn, {}, kName);
+    set_state(ann, cursor_at(1));
+    send_queue(ann);
+    reply(ann.node, kAnn, kNothing, kName);
+    rest();
+    for (Provider* const viewer : {&ann, &cem}) {
+      EXPECT_EQ(viewer->state_of(kAnnsId), cursor_at(1));
+      EXPECT_EQ(viewer->state_of(kReplacedId), "");
+    }
+  }
+  void send_old_greeting(Provider& provider, yjs::YjsClient id) {
+    sync(provider.node, provider.conn, {}, kName);
+    show(provider.node, provider.conn, {{id, 1, cursor_at(9)}}, kName);
   }
 
   /// The providers handle their messages until there are no more.
@@ -323,6 +345,48 @@ TEST_P(ClaimsTest, AnOwnerThatConnectedWithoutAStateCanReplaceTheOldOneThatItGet
   rest();
   EXPECT_EQ(ann.state_of(kAnnsId), cursor_at(1));
   EXPECT_EQ(bob.state_of(kAnnsId), cursor_at(1));
+}
+
+// Seed 5537.
+TEST_P(ClaimsTest, AnOwnerOutlastsAReplacedProviderInItsQueue) {
+  expect_to_outlast_queue([this](Provider& ann) { send_old_greeting(ann, kReplacedId); });
+}
+
+TEST_P(ClaimsTest, AnOwnerOutlastsTwoReplacedProvidersInItsQueue) {
+  expect_to_outlast_queue([this](Provider& ann) {
+    send_old_greeting(ann, kReplacedId + 1);
+    send_old_greeting(ann, kReplacedId);
+  });
+}
+
+TEST_P(ClaimsTest, AnOwnerOutlastsAReplacedProviderThatEndsItsEntryInTheQueue) {
+  expect_to_outlast_queue([this](Provider& ann) {
+    send_old_greeting(ann, kReplacedId);
+    show(ann.node, kAnn, {{kReplacedId, 2, ""}}, kName);
+  });
+}
+
+TEST_P(ClaimsTest, AnOwnerThatMovesBeforeItsSyncAnswerOutlastsAReplacedProvider) {
+  expect_to_outlast_queue([this](Provider& ann) {
+    send_old_greeting(ann, kReplacedId);
+    set_state(ann, cursor_at(1));
+    rest();
+  });
+}
+
+// Seed 3013.
+TEST_P(ClaimsTest, ASlowSuccessorLearnsThatTheEntryOfItsPredecessorHasEnded) {
+  Provider& ann = arrive(second_node(), kAnn, kReplacedId);
+  ask(ann.node, server::CloseDocument{of<server::OfDocument>(kAnn, kName), false});
+  ann.id = kAnnsId;  // it has the old entry from a renewal that was on its way
+  open(ann.node, kAnn, kName);
+  sync(ann.node, kAnn, {}, kName);
+  for (int seconds = 0; seconds < 3; ++seconds)
+    pass(1'000);
+  set_state(ann, cursor_at(1));
+  reply(ann.node, kAnn, kNothing, kName);
+  rest();
+  EXPECT_EQ(ann.state_of(kReplacedId), "");
 }
 
 TEST_P(ClaimsTest, TwoLiveProvidersOfOneClientStopTakingTheEntryFromEachOther) {
