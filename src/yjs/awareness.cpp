@@ -182,11 +182,13 @@ bool Awareness::identify(Sender& sender, const AwarenessEntry& entry) const {
   const auto found = entries_.find(entry.client);
   const bool is_known = found != entries_.end();
   const bool appears = !is_known || (found->second.state.empty() && entry.clock > found->second.clock);
-  const bool was_displaced = is_known && found->second.is_displaced && found->second.person == sender.name;
-  const bool is_doubtful = sender.own && !sender.own->is_proven && contested(sender) != nullptr;
-  const bool corrects = appears && !sender.may_send_old && (was_displaced || is_doubtful);
+  const bool is_holder = is_known && found->second.person == sender.name;
+  const bool raises = is_known && entry.clock > found->second.clock && (appears || is_holder);
+  // Echoes behind an old step 2 can pass for proof. So even a proven claim on another's entry yields to one that the person keeps alive.
+  const bool yields = contested(sender) != nullptr && (sender.own->is_proven ? raises : appears);
+  const bool corrects = !sender.may_send_old && (yields || (raises && is_holder && found->second.is_displaced));
   // A provider whose token is late has brought its entry before its step 1.
-  const bool is_source = !is_known || found->second.person == sender.name;
+  const bool is_source = !is_known || is_holder;
   const bool is_own = sender.own ? (sender.is_new && is_source) || corrects : sender.is_new || appears;
   if (is_own) sender.own = Claim{entry.client, entry.clock};
   return is_own;

@@ -92,6 +92,21 @@ class ClaimsTest : public DocumentsTest, public ::testing::WithParamInterface<st
       EXPECT_EQ(viewer->state_of(kReplacedId), "");
     }
   }
+  /// An old step 2 looks like the end of Ann's queue. A node that has lost her ends her entry, and then the queue goes on with rising
+  /// echoes of Bob, whom her node does not know yet. They look like proof that she owns his entry.
+  Provider& connect_and_pass_for_bob() {
+    Provider& ann = connect(one_, kAnn, kAnnsId, {kAnnsId, 8, cursor_at(1)});
+    signal_from_third_node({kAnnsId, 9, ""});
+    for (const std::uint64_t clock : {5U, 6U})
+      show(one_, kAnn, {{kBobsId, clock, cursor_at(2)}}, kName);
+    return ann;
+  }
+  void signal_from_third_node(const yjs::AwarenessEntry& entry) {
+    const Signal signal{"yjs-third", yjs::signal_key(entry), yjs::signal_data(entry)};
+    one_.documents.take(
+        DeliverSignals{std::make_shared<const std::vector<ConnId>>(1, one_.subscriber), channel_, {signal}, 1},
+        now_ms_);
+  }
   void send_old_greeting(Provider& provider, yjs::YjsClient id) {
     sync(provider.node, provider.conn, {}, kName);
     show(provider.node, provider.conn, {{id, 1, cursor_at(9)}}, kName);
@@ -303,9 +318,7 @@ TEST_P(ClaimsTest, AStateIsSeenAlthoughAnotherNodeHasUsedItsClock) {
   Provider& cem = arrive(one_, kCem, kCemsId);
   Provider& ann = arrive(two_, kAnn, kAnnsId);
   const yjs::AwarenessEntry missed{kAnnsId, ann.entries[kAnnsId].clock + 1, cursor_at(0)};
-  const Signal renewal{"yjs-third", yjs::signal_key(missed), yjs::signal_data(missed)};
-  one_.documents.take(
-      DeliverSignals{std::make_shared<const std::vector<ConnId>>(1, one_.subscriber), channel_, {renewal}, 1}, now_ms_);
+  signal_from_third_node(missed);
   rest();
   ASSERT_EQ(cem.entries[kAnnsId], missed);
   set_state(ann, cursor_at(1));
@@ -387,6 +400,26 @@ TEST_P(ClaimsTest, ASlowSuccessorLearnsThatTheEntryOfItsPredecessorHasEnded) {
   reply(ann.node, kAnn, kNothing, kName);
   rest();
   EXPECT_EQ(ann.state_of(kReplacedId), "");
+}
+
+// Seed 8039.
+TEST_P(ClaimsTest, AClientWhoseEchoesPassedForProofSeesTheirOwner) {
+  Provider& ann = connect_and_pass_for_bob();
+  connect(second_node(), kBob, kBobsId, {kBobsId, 10, cursor_at(3)});
+  rest();
+  EXPECT_EQ(ann.state_of(kBobsId), cursor_at(3));
+  EXPECT_EQ(ann.state_of(kAnnsId), cursor_at(1));
+}
+
+TEST_P(ClaimsTest, AClientWhoseEchoesPassedForProofSeesALateOwnerAfterItsNextMove) {
+  Provider& ann = connect_and_pass_for_bob();
+  rest();
+  Provider& bob = connect(second_node(), kBob, kBobsId, {kBobsId, 10, cursor_at(3)});
+  rest();
+  set_state(ann, cursor_at(4));
+  rest();
+  EXPECT_EQ(ann.state_of(kBobsId), cursor_at(3));
+  EXPECT_EQ(bob.state_of(kAnnsId), cursor_at(4));
 }
 
 TEST_P(ClaimsTest, TwoLiveProvidersOfOneClientStopTakingTheEntryFromEachOther) {
