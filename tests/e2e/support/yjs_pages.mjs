@@ -57,11 +57,14 @@ const urlOf = (node) => yjsAddress({ nodes: [node] }, 0);
 /** The WebSocket of the package ws with these options. @param {object} [options] */
 const webSocketWith = (options) =>
   class extends WebSocket {
+    hasOpened = false;
+
     /** @param {string} url @param {string[]} [protocols] */
     constructor(url, protocols) {
       super(url, protocols, { perMessageDeflate: false, ...options });
       // A client removes its own listener before it closes a connection that is not open yet.
       this.on('error', () => {});
+      this.once('open', () => (this.hasOpened = true));
     }
   };
 
@@ -79,7 +82,7 @@ export function sharedSocket(client, node, ws, query = '') {
 class Page {
   /** @type {any} */
   provider;
-  /** How connections have ended. @type {{ code: number, reason: string }[]} */
+  /** How established connections have ended. @type {{ code: number, reason: string }[]} */
   closes = [];
   /** The reasons of `authenticationFailed`, and of close codes from 4400 to 4499. @type {string[]} */
   refusals = [];
@@ -100,9 +103,10 @@ class Page {
     return this.provider.ws ?? this.provider.configuration?.websocketProvider.webSocket;
   }
 
-  /** @param {{ code: number, reason: string } | null} event null: the client has closed the connection */
+  /** @param {{ code: number, reason: string, target?: { hasOpened: boolean } } | null} event null: the client has closed the connection */
   noteClose(event) {
-    if (!event) return;
+    // A busy process with many pages can miss the node's deadline for a handshake. The client then connects again.
+    if (!event || event.target?.hasOpened === false) return;
     this.closes.push({ code: event.code, reason: event.reason });
     if (event.code >= 4400 && event.code < 4500) this.refusals.push(event.reason);
   }

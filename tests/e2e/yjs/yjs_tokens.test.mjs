@@ -256,15 +256,16 @@ describe('tokens of Yjs clients', () => {
       await openPage(client, node, `other ${room}`, { socket, token: 'wrong' }).refused(/token/i);
       await assertTakesPart(openPage(client, node, room, { socket }), owner);
     });
+  });
 
-    it('the header also serves a client of drawings', async () => {
-      const socket = new WebSocket(node.ws, 'inkmesh.v1', bearer(issuer.token({ drawing: 'write' })));
-      await once(socket, 'open');
-      socket.send(JSON.stringify({ type: 'hello' }));
-      const [answer] = await once(socket, 'message');
-      socket.terminate();
-      assert.equal(JSON.parse(answer).type, 'welcome', String(answer));
-    });
+  // This client does not reconnect, so its handshake must not wait behind all the pages above.
+  it('the Authorization header also serves a client of drawings', async () => {
+    const socket = new WebSocket(node.ws, 'inkmesh.v1', bearer(issuer.token({ drawing: 'write' })));
+    await once(socket, 'open');
+    socket.send(JSON.stringify({ type: 'hello' }));
+    const [answer] = await once(socket, 'message');
+    socket.terminate();
+    assert.equal(JSON.parse(answer).type, 'welcome', String(answer));
   });
 
   describe('after a reload', () => {
