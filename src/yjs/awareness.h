@@ -8,11 +8,12 @@
 // within 15 s. A node does not wait for that: it renews the entry, which means that it raises the clock and tells the owner.
 //
 // No message says which entry is a client's own, so a node guesses. A client without a state may begin with an echo, and a dead connection
-// may deliver late. Several people can therefore claim an entry, while one of them holds it. Three rules make a wrong guess harmless:
+// may deliver late. Several people can therefore claim an entry, while one of them holds it. Four rules make a wrong guess harmless:
 //   - A person who claims an entry without holding it is told of its changes, in a way that cannot replace an owner's state (Question).
 //   - An old clock counts only from the holder, or in a client's first entry. From anybody else it is an echo, or late.
 //   - When a claim moves, the person is told the end of the entry that it held. If a message from its queue has moved the claim, the
 //     person is asked again: only an owner answers an end with a higher clock, and that moves the claim back.
+//   - A series of echoes can pass for proof. So even a proven claim on another's entry moves to an entry whose clock the person raises.
 #pragma once
 
 #include <cstddef>
@@ -166,8 +167,8 @@ class Awareness {
     std::uint64_t until_ms = 0;  ///< then it ends, or, if it has, is forgotten
     std::uint64_t change = 0;    ///< the last one
     bool is_current = false;     ///< `person` has sent this state with this clock
-    bool is_displaced =
-        false;  ///< it has ended, and a message that may be old has moved the claim of `person` away from it
+    /// It has ended, and a message that may be old has moved the claim of `person` away from it.
+    bool is_displaced = false;
   };
   using ByClient = std::map<YjsClient, Known>;
   using Entry = ByClient::value_type;

@@ -122,6 +122,7 @@ TEST(FailingDisk, ReadersGetTheErrorOfAFileThatCannotBeMappedAgain) {
   EXPECT_THAT([&] { snapshots.change_env([&] { env.set_map_bytes(std::uint64_t{1} << 62U); }); }, throws_the_reason);
   EXPECT_THAT([&] { snapshots.take(); }, throws_the_reason);
   EXPECT_THAT([&] { env.check_files(); }, throws_the_reason);
+  EXPECT_THAT(refusal([&] { snapshots.take(); }), testing::HasSubstr("start the node again"));
 }
 
 }  // namespace

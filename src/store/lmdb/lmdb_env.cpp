@@ -251,8 +251,9 @@ Env::~Env() {
 }
 
 MDB_env* Env::get() const {
-  if (!is_open()) refuse(folder_, "data.mdb could not be opened again: " + close_reason_);
-  return env_;
+  if (is_open()) return env_;
+  refuse(folder_,
+         "data.mdb could not be opened again. Check the disk, and start the node again. Cause: " + close_reason_);
 }
 
 void Env::close(std::string reason) {
