@@ -91,9 +91,9 @@ int run_check(const CheckArguments& arguments) {
   bool has_mistakes = false;
   for (const FileFindings& found : {check_files(cluster, own), check_addresses(cluster, own, hosts)}) {
     for (const std::string& text : found.mistakes)
-      std::cerr << arguments.path << ": " << text << '\n';
+      std::cerr << arguments.path << ": " << printable_message(text) << '\n';
     for (const std::string& text : found.warnings)
-      std::cerr << "Warning: " << text << ".\n";
+      std::cerr << "Warning: " << printable_message(text) << ".\n";
     has_mistakes = has_mistakes || !found.mistakes.empty();
   }
   if (has_mistakes) return kUsage;

@@ -109,7 +109,7 @@ int explain(const TokenArguments& arguments) {
   const access::TokenChecker checker(*cluster.auth);
   const auto checked = checker.check(arguments.check, wall_s());
   if (const auto* reason = std::get_if<std::string>(&checked)) {
-    std::cerr << "Refused: " << *reason << ".\n";
+    std::cerr << "Refused: " << printable(*reason) << ".\n";
     return kFailed;
   }
   const access::Token& token = *std::get<access::TokenPtr>(checked);
@@ -119,7 +119,7 @@ int explain(const TokenArguments& arguments) {
   for (const auto& [pattern, right] : token.rights->patterns())
     std::cout << name_of(right) << ": " << pattern << '\n';
   for (const auto& [pattern, right] : token.rooms->patterns())
-    std::cout << name_of(right) << ": yjs/" << pattern << '\n';
+    std::cout << name_of(right) << ": yjs/" << printable(pattern) << '\n';
   std::cerr << "This checks the cluster file only. Nodes may know a revocation from `inkmesh revoke`.\n";
   return kOk;
 }

@@ -13,6 +13,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include "base/printable.h"
 #include "cli/common/usage_error.h"
 
 namespace inkmesh::cli {
@@ -77,6 +78,19 @@ std::string size_text(std::uint64_t bytes) {
   return one_decimal(value) + kUnits[unit];
 }
 
+std::string printable_message(std::string_view message) {
+  std::string out;
+  while (!message.empty()) {
+    const char32_t character = take_character(message);
+    if (character == U'\n' || character == U'\t') {
+      out += static_cast<char>(character);
+    } else {
+      append_printable(out, character);
+    }
+  }
+  return out;
+}
+
 Console::Console(const std::string& command, bool quiet)
     : begin_("inkmesh " + command + ": "), quiet_(quiet), terminal_(::isatty(STDERR_FILENO) == 1) {}
 
@@ -86,7 +100,7 @@ void Console::say(const std::string& text) {
 
 void Console::warn(const std::string& text) {
   clear();
-  std::cerr << begin_ << text << std::endl;
+  std::cerr << begin_ << printable_message(text) << std::endl;
 }
 
 void Console::show(double done, const std::string& text) {
@@ -101,7 +115,7 @@ void Console::show(double done, const std::string& text) {
     const auto filled = static_cast<std::size_t>(std::clamp(done, 0.0, 1.0) * static_cast<double>(kWidth));
     line += "[" + std::string(filled, '#') + std::string(kWidth - filled, ' ') + "] ";
   }
-  std::cerr << line << text << std::flush;
+  std::cerr << line << printable_message(text) << std::flush;
 }
 
 void Console::clear() {
@@ -124,7 +138,7 @@ void require_terminal() {
 }
 
 bool agreed(const std::string& question) {
-  std::cerr << question << " [y/N] " << std::flush;
+  std::cerr << printable_message(question) << " [y/N] " << std::flush;
   std::string answer;
   std::getline(std::cin, answer);
   return answer == "y" || answer == "Y" || answer == "yes";

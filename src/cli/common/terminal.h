@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace inkmesh::cli {
@@ -38,6 +39,10 @@ std::string one_decimal(double value);
 
 /// Such as "1.5 GiB".
 std::string size_text(std::uint64_t bytes);
+
+/// A whole message, with control characters other than line feeds and tabs as escapes. Messages quote files, arguments and the answers
+/// of servers, so they pass through this where they are printed. Console and agreed() do that themselves.
+std::string printable_message(std::string_view message);
 
 /// The lines of a command on standard error, such as "inkmesh export: …", and at a terminal a progress bar.
 class Console {
