@@ -1,5 +1,7 @@
 // inkmesh status as a gate for scripts, and the help that the commands give.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
 import { after, before, it } from 'node:test';
 import { Cluster, inkmesh } from '../support/cluster.mjs';
 import { Child, freePorts, run, until } from '../support/process.mjs';
@@ -71,5 +73,21 @@ it('the commands show a way forward', async () => {
     const refused = await run(inkmesh, [command, `http://127.0.0.1:${port}`, ...rest]);
     assert.equal(refused.code, 1);
     assert.match(refused.stderr, /No node listens there/);
+  }
+});
+
+it('an answer from something other than a working node is explained', async (t) => {
+  for (const [httpStatus, body, explanation] of [
+    [200, '<html>Welcome</html>', /this is not an inkmesh node/],
+    [404, 'not found', /this is not an inkmesh node .*404/],
+    [503, '<html>No server is available</html>', /503\. If this is a load balancer, it reaches no node/],
+    [502, '{"message":"no upstream"}', /502 \(no upstream\)/],
+  ]) {
+    const server = createServer((request, response) => response.writeHead(httpStatus).end(body)).listen(0, '127.0.0.1');
+    t.after(() => server.close());
+    await once(server, 'listening');
+    const { code, stderr } = await status({ http: `http://127.0.0.1:${server.address().port}` });
+    assert.equal(code, 1, stderr);
+    assert.match(stderr, explanation);
   }
 });

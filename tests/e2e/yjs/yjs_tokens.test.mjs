@@ -198,6 +198,17 @@ describe('tokens of Yjs clients', () => {
       assert.deepEqual(page.closes, []);
     });
 
+    itWith(HOCUSPOCUS, 'a token that expires in an open room is replaced without help from the app', async (client) => {
+      const owner = await ownerOf(`expiring ${client}`);
+      let fetched = 0;
+      // Nodes accept a token for 60 s after its expiry, to allow for clock skew.
+      const page = openPage(client, node, `expiring ${client}`, { token: () => token('write', { ttl: ++fetched === 1 ? -54 : 3_600 }) });
+      await page.saved();
+      await until('the client fetches another token', () => fetched > 1);
+      await assertTakesPart(page, owner);
+      assert.deepEqual(page.closes.map(({ code }) => code), RENEWING.includes(client) ? [] : [4501]);
+    });
+
     // React does this in its strict mode.
     for (const [kind, tokenOf] of [['at hand', () => token('write')], ['fetched', () => () => sleep(50).then(() => token('write'))]]) {
       itWith(HOCUSPOCUS, `a provider is created, destroyed and created again while its socket connects, token ${kind}`, async (client) => {

@@ -1,0 +1,62 @@
+// A node that cannot start tells why and what to do. After that remedy it has all its strokes.
+import assert from 'node:assert/strict';
+import { rm, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { after, before, it } from 'node:test';
+import { inkmeshReleased } from '../../compat/released.mjs';
+import { Cluster, inkmesh } from '../support/cluster.mjs';
+import { run } from '../support/process.mjs';
+import { completeHistory } from '../support/waits.mjs';
+
+let cluster;
+let node;
+before(async () => {
+  cluster = await Cluster.start();
+  [node] = cluster.nodes;
+  const request = { method: 'POST', body: JSON.stringify({ client: 'ann', op: 1, data: 'kept' }), headers: { connection: 'close' } };
+  assert.equal((await fetch(`${node.http}/channels/drawing_a/strokes`, request)).status, 201);
+});
+after(() => cluster?.stop());
+
+/** `wrapper`: a command that runs the node. */
+async function assertRefused(reason, file = cluster.configFile, wrapper = []) {
+  await node.stop();
+  const [command, ...args] = [...wrapper, inkmesh, 'node', '--config', file, '--node', node.id];
+  const { code, stderr } = await run(command, args);
+  assert.equal(code, 1, stderr);
+  assert.match(stderr, reason);
+}
+
+async function assertStarts() {
+  node.start();
+  await node.ready();
+  assert.deepEqual((await completeHistory(node, 'drawing_a')).strokes.map(({ data }) => data), ['kept']);
+}
+
+it('with too few file descriptors', async () => {
+  await assertRefused(/only 40 file descriptors.*set LimitNOFILE=\d+/, cluster.configFile, ['prlimit', '--nofile=40']);
+  await assertStarts();
+});
+
+it('with a cluster file that both removes a node and turns keys off', async () => {
+  const file = path.join(cluster.folder, 'both.yaml');
+  const shorter = cluster.yaml((listed, role) => listed[`${role}Port`], cluster.nodes.slice(0, 2));
+  await writeFile(file, shorter.replace(/^ *key(_file)?: .*\n/gm, ''));
+  await assertRefused(/found both: ws3 could not hand off its strokes\. Keep its entry/, file);
+  await assertStarts();
+  assert.deepEqual((await node.status()).peers.map(({ id }) => id), ['ws2', 'ws3']);
+});
+
+it('with a damaged node list that release 0.3.0 has left in its folder', async () => {
+  await node.stop();
+  await node.removeData();
+  node.program = inkmeshReleased;
+  await assertStarts();
+  node.program = inkmesh;
+  await node.stop();
+  const file = path.join(node.dataFolder, 'old_list.yaml');
+  await writeFile(file, 'nodes: [{id: ws1, cli');
+  await assertRefused(/old_list\.yaml.*If it is damaged, delete it/s);
+  await rm(file);
+  await assertStarts();
+});
