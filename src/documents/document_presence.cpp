@@ -88,8 +88,9 @@ std::size_t DocumentPresence::tell(Seat& seat) {
     clients_.wait(seat.to_);
     return 0;
   }
-  // A Hocuspocus client keeps its entries when it is rejected.
-  const bool is_blank = seat.to_.client.dialect != server::Dialect::hocuspocus;
+  // A Hocuspocus client keeps its entries when it is rejected. And a client that has shown no state may own an entry that has ended:
+  // unless it learns that entry's clock, its next states pass for late echoes.
+  const bool is_blank = seat.to_.client.dialect != server::Dialect::hocuspocus && seat.sender_.own.has_value();
   yjs::Awareness::News news =
       awareness_.newer({seat.told_, seat.sender_.own_client(), is_blank}, clients_.part_bytes());
   std::size_t bytes = 0;

@@ -1,6 +1,7 @@
 // Names of people in a document of Yjs, and stateless messages, at two nodes.
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import * as Y from 'yjs';
 import { Cluster } from '../support/cluster.mjs';
 import { until } from '../support/process.mjs';
 import { Issuer } from '../support/tokens.mjs';
@@ -62,6 +63,35 @@ describe('people in a document', () => {
     await Promise.all(cluster.nodes.map((node) => node.ready()));
   });
   after(() => cluster?.stop());
+
+  // Seed 6387 of the editors. The nodes know a higher clock for the entry than its owner does.
+  describe('a person who has left, and returns without a state', { concurrency: true }, () => {
+    for (const [at, when, moment] of [
+      [0, 'at the sync', (page) => new Promise((resolve) => page.provider.on('synced', resolve))],
+      [1, 'later, at another node', (page) => sees(page, 'Ann,Bob')],
+    ]) {
+      itWith(ALL_CLIENTS, `is seen after setting one ${when}`, async (client) => {
+        const room = `hidden-${at}-${client}`;
+        const [first, ann, bob] = await Promise.all([
+          enter(client, 0, room, 'Cem'),
+          enter('y-websocket-3.1', 0, room, 'Ann'),
+          enter('provider-4.8', 1, room, 'Bob'),
+        ]);
+        for (const other of [ann, bob]) await settle(first, first, other);
+        const doc = Object.assign(new Y.Doc(), { clientID: first.doc.clientID });
+        first.leave();
+        await Promise.all([sees(ann, 'Bob'), sees(bob, 'Ann')]);
+        const page = openPage(client, cluster.nodes[at], room, { doc, token: token('write') });
+        const { awareness } = page.provider;
+        clearInterval(awareness._checkInterval);
+        awareness.setLocalState(null);
+        await moment(page);
+        awareness.setLocalState({ user: { name: 'Cem' } });
+        await Promise.all([sees(ann, 'Bob,Cem'), sees(bob, 'Ann,Cem')]);
+        leave(page, ann, bob);
+      });
+    }
+  });
 
   describe('with rules that stay', { concurrency: true }, () => {
     for (const [where, at] of [['the same', 0], ['another', 1]]) {
