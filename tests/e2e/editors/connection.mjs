@@ -49,7 +49,9 @@ export class Exchange {
   uncountedSince = Infinity;
   /** The queue has had a Close or a step 2, or follows a refusal, after which a node takes its messages for new ones. */
   hasQueuedEnd = false;
-  /** A queued step 1 has followed, as if a new provider had taken the name. */
+  /** The queue has had a step 2, which a node can confirm before it reads the deletions behind it. */
+  hasQueuedStep2 = false;
+  /** A queued step 1 has followed such an end, as if a new provider had taken the name. */
   hasQueuedRestart = false;
   /** The provider had counted edits before that, so its counter stays too high. */
   countsTooMany = false;
@@ -75,6 +77,7 @@ export class Exchange {
   noteQueued(type) {
     // This looks like the whole sync of a new provider that has none of the edits.
     if (type === 'step2' && this.hasQueuedRestart) this.uncountedSince = 0;
+    this.hasQueuedStep2 ||= type === 'step2';
     this.hasQueuedEnd ||= type === 'close' || type === 'step2';
     // The refusal of a token may still be on its way.
     const looksNew = this.hasQueuedEnd || ([...this.tokens].some(isRefusable) && !this.hasCountedInsertion);
@@ -183,7 +186,7 @@ export class Connection extends WebSocket {
     if (this.app.receivingOn === this) {
       if (this.#isFirstMessage) exchange.noteQueued(type);
       const looksCounted = type === 'update' && (exchange.hasQueuedRestart || !this.editorOf(name)?.hasAnnounced(message.detail));
-      if (looksCounted) exchange.uncountedSince = Math.min(exchange.uncountedSince, this.app.run.now());
+      if (looksCounted) exchange.uncountedSince = exchange.hasQueuedStep2 ? 0 : Math.min(exchange.uncountedSince, this.app.run.now());
     } else if (type === 'update' && exchange.syncOpen) {
       exchange.hasCountedInsertion ||= Y.parseUpdateMeta(message.detail).from.size > 0;
     }
