@@ -1,7 +1,7 @@
 // Text that a command quotes from a server, a file or an argument cannot control the terminal.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { writeFile } from 'node:fs/promises';
+import { mkdtemp, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
@@ -44,6 +44,11 @@ it("a node's status", async (t) => {
   const url = await serve(t, 200, { ...(await cluster.nodes[0].status()), version: RAW, problems: [RAW] });
   await assertEscapes('status', url);
   await assertEscapes('status', url, '--details');
+});
+
+it('a path in the report of a success', async () => {
+  await assertEscapes('keygen', 'ws2', '--folder', await mkdtemp(path.join(cluster.folder, RAW)));
+  await assertEscapes('check', await cluster.writeList(cluster.nodes, path.join(cluster.folder, `${RAW}.yaml`)));
 });
 
 it('a cluster file', async () => {
