@@ -59,7 +59,7 @@ it("an unsent image is kept again after the site's data is cleared, and is overd
   await ann.page.route(/\/files$/, (route) => route.abort());
   await drop(ann, 'photo.png', png(200, 100));
   await inserted(ann);
-  const isKept = async () => (await ann.kept()).some(({ store }) => store === 'unsent');
+  const isKept = async () => (await ann.kept('inkmesh-images')).some(({ store }) => store === 'unsent');
   await until('the browser has the image', isKept);
   await clearSiteData(ann.page);
   await until('the browser has the image again', isKept);

@@ -269,16 +269,21 @@ export class BoardWindow {
     }, id);
   }
 
-  /** What the page's origin has in IndexedDB, as {store, key, text}. */
-  kept() {
-    return this.page.evaluate(async () => {
+  /**
+   * What the page's origin has in IndexedDB, as {store, key, text}. With `only`, the name of a database, it reads that one, and
+   * rejects if it does not exist. Use that after clearSiteData(), when Chromium may never answer indexedDB.databases().
+   */
+  kept(only) {
+    return this.page.evaluate(async (wanted) => {
       const done = (request) => new Promise((resolve, reject) => {
         Object.assign(request, { onsuccess: () => resolve(request.result), onerror: reject });
       });
       const textOf = (value) => (value instanceof Uint8Array ? new TextDecoder('latin1').decode(value) : JSON.stringify(value));
       const entries = [];
-      for (const { name } of await indexedDB.databases()) {
-        const database = await done(indexedDB.open(name));
+      for (const { name } of wanted ? [{ name: wanted }] : await indexedDB.databases()) {
+        const opening = indexedDB.open(name);
+        opening.onupgradeneeded = () => opening.transaction.abort(); // the page would find it without its stores
+        const database = await done(opening);
         for (const store of database.objectStoreNames) {
           const content = database.transaction(store).objectStore(store);
           const [keys, values] = await Promise.all([done(content.getAllKeys()), done(content.getAll())]);
@@ -287,7 +292,7 @@ export class BoardWindow {
         database.close();
       }
       return entries;
-    });
+    }, only);
   }
 
   /** Cuts this window off from all nodes. */

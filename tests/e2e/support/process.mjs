@@ -27,6 +27,15 @@ export function endAllOpen() {
 
 export const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
+/** Settles like `answer`, or rejects after `ms`. */
+function within(ms, answer) {
+  let timer;
+  const late = new Promise((_, reject) => {
+    if (ms < Infinity) timer = setTimeout(() => reject(new Error('the probe never returned')), ms).unref();
+  });
+  return Promise.race([answer, late]).finally(() => clearTimeout(timer));
+}
+
 /**
  * Waits until `probe` returns a truthy value, and returns that. The timeout only ends a test that has failed, so it is never shorter
  * than PATIENCE_MS. A long wait probes less often, to leave the processor to other tests.
@@ -38,7 +47,7 @@ export async function until(what, probe, wantedMs = PATIENCE_MS, everyMs = 25) {
   let last;
   for (;;) {
     try {
-      const found = await probe();
+      const found = await within(3 * timeoutMs * patience, probe()); // a wait inside the probe fails first, and tells more
       if (found) return found;
       last = undefined;
     } catch (error) {
