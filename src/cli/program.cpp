@@ -697,7 +697,7 @@ std::string without_credentials(std::string message, const std::vector<std::stri
 
 int run_safely(const std::function<int()>& command, const std::vector<std::string>& words) {
   const auto report = [&words](const std::string& message) {
-    std::cerr << journal_prefix(Severity::error) << printable_message(without_credentials(message, words)) << '\n';
+    std::cerr << journal_prefix(Severity::error) << without_credentials(message, words) << '\n';
   };
   try {
     const int code = command();
@@ -720,6 +720,8 @@ int run_safely(const std::function<int()>& command, const std::vector<std::strin
 int run_program(int argc, char** argv) {
   // A write to a closed connection fails with an error. Otherwise it would end the process, also within OpenSSL.
   std::signal(SIGPIPE, SIG_IGN);
+  EscapedOutput messages(std::cout);
+  EscapedOutput errors(std::cerr);
   CLI::App program(kAbout, "inkmesh");
   program.set_version_flag("--version", std::string("inkmesh ") + node::version(), "Print the release");
   program.set_help_flag("-h,--help", "Print this help");
@@ -766,10 +768,10 @@ int run_program(int argc, char** argv) {
     const std::string mistake = is_answer && first.rfind('-', 0) == 0 ? "" : command_mistake(program, first);
     if (mistake.empty() && is_answer) return program.exit(error);
     if (mistake.empty()) {
-      std::cerr << printable_message(without_credentials(error.what(), words)) << '\n'
+      std::cerr << without_credentials(error.what(), words) << '\n'
                 << example_of(program) << "'inkmesh help " << first << "' explains the command.\n";
     } else {
-      std::cerr << printable_message(without_credentials(mistake, words)) << '\n';
+      std::cerr << without_credentials(mistake, words) << '\n';
     }
     return kUsage;
   }

@@ -91,9 +91,9 @@ int run_check(const CheckArguments& arguments) {
   bool has_mistakes = false;
   for (const FileFindings& found : {check_files(cluster, own), check_addresses(cluster, own, hosts)}) {
     for (const std::string& text : found.mistakes)
-      std::cerr << printable_message(arguments.path + ": " + text) << '\n';
+      std::cerr << arguments.path + ": " + text << '\n';
     for (const std::string& text : found.warnings)
-      std::cerr << "Warning: " << printable_message(text) << ".\n";
+      std::cerr << "Warning: " << text << ".\n";
     has_mistakes = has_mistakes || !found.mistakes.empty();
   }
   if (has_mistakes) return kUsage;
@@ -103,7 +103,7 @@ int run_check(const CheckArguments& arguments) {
     table.add({node.id, place(node.client, node.client_url), place(node.gossip), place(node.mesh)});
   const auto homes = std::min<std::size_t>(cluster.replicas, cluster.nodes.size());
   const StorageSettings& storage = cluster.storage;
-  std::cout << printable_message(arguments.path) << " is correct.\n\n"
+  std::cout << arguments.path << " is correct.\n\n"
             << table.text() << "\nEach channel is stored by " << counted(homes, "node")
             << " (replicas), and by every node whose clients draw in it or have it open.\n"
             << "A stroke is acknowledged when it is on " << counted(cluster.ack, "disk") << " (ack).\n"

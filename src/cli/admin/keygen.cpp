@@ -4,7 +4,6 @@
 
 #include "access/node_key.h"
 #include "cli/common/commands.h"
-#include "cli/common/terminal.h"
 #include "cli/common/usage_error.h"
 #include "inkmesh/types.h"
 
@@ -18,8 +17,7 @@ int run_keygen(const KeygenArguments& arguments) {
   const std::string path = arguments.folder + "/" + arguments.node + ".key";
   key.save(path);
   std::cout << "key: \"" << key.public_text() << "\"\n";
-  std::cerr << "The private key is in " << printable_message(path)
-            << ": key_file must name it, and it must stay on this server.\n"
+  std::cerr << "The private key is in " << path << ": key_file must name it, and it must stay on this server.\n"
             << "Add the line above to " << arguments.node << " in the cluster file of all servers.\n";
   return kOk;
 }

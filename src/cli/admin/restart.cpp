@@ -33,7 +33,6 @@
 #include "cli/common/commands.h"
 #include "cli/common/json_slice.h"
 #include "cli/common/node_client.h"
-#include "cli/common/terminal.h"
 #include "cli/common/usage_error.h"
 #include "config/config_values.h"
 #include "config/config_yaml.h"
@@ -54,7 +53,7 @@ constexpr seconds kReadyWithin{300};
 constexpr std::size_t kAskedAtOnce = 16;
 
 void say(const std::string& text, Severity severity = Severity::info) {
-  std::cerr << journal_prefix(severity) << printable_message(text) << std::endl;
+  std::cerr << journal_prefix(severity) << text << std::endl;
 }
 
 /// The systemd service of a node. Its process may be one of an earlier release.

@@ -160,13 +160,13 @@ std::string report_text(const ClusterReport& report, bool details) {
   std::string out = verdict_line(report) + list_text("Problems", verdict.problems) +
                     list_text("No status, so problems are unknown", verdict.unknown) +
                     list_text("Notes", verdict.notes);
-  if (report.nodes.empty()) return printable_message(out);
-  if (!details) return printable_message(out + "\n" + short_node_table(report.nodes).text());
+  if (report.nodes.empty()) return out;
+  if (!details) return out + "\n" + short_node_table(report.nodes).text();
   out += "\n" + long_node_table(report.nodes).text();
   for (const NodeAnswer& node : report.nodes) {
     if (node.id == report.asked && node.status) out += peers_text(*node.status);
   }
-  return printable_message(out + deletions_text(report.nodes));
+  return out + deletions_text(report.nodes);
 }
 
 std::string report_json(const ClusterReport& report) {

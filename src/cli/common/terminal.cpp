@@ -11,6 +11,7 @@
 #include <cstring>
 #include <iostream>
 #include <stdexcept>
+#include <string_view>
 #include <utility>
 
 #include "base/printable.h"
@@ -25,6 +26,10 @@ volatile std::sig_atomic_t stop = 0;
 std::size_t width_of(const std::string& text) {
   return static_cast<std::size_t>(
       std::count_if(text.begin(), text.end(), [](char c) { return (static_cast<unsigned char>(c) & 0xc0U) != 0x80U; }));
+}
+
+void erase_line() {
+  std::fputs("\r\x1b[K", stderr);  // std::cerr would escape it
 }
 
 }  // namespace
@@ -78,17 +83,34 @@ std::string size_text(std::uint64_t bytes) {
   return one_decimal(value) + kUnits[unit];
 }
 
-std::string printable_message(std::string_view message) {
+EscapedOutput::EscapedOutput(std::ostream& stream) : stream_(stream), target_(*stream.rdbuf(this)) {}
+
+EscapedOutput::~EscapedOutput() {
+  stream_.rdbuf(&target_);
+}
+
+std::streamsize EscapedOutput::xsputn(const char* text, std::streamsize size) {
   std::string out;
-  while (!message.empty()) {
-    const char32_t character = take_character(message);
+  for (std::string_view rest(text, static_cast<std::size_t>(size)); !rest.empty();) {
+    const char32_t character = take_character(rest);
     if (character == U'\n' || character == U'\t') {
       out += static_cast<char>(character);
     } else {
       append_printable(out, character);
     }
   }
-  return out;
+  const auto escaped_size = static_cast<std::streamsize>(out.size());
+  return target_.sputn(out.data(), escaped_size) == escaped_size ? size : 0;
+}
+
+EscapedOutput::int_type EscapedOutput::overflow(int_type character) {
+  if (character == traits_type::eof()) return traits_type::not_eof(character);
+  const char byte = traits_type::to_char_type(character);
+  return xsputn(&byte, 1) == 1 ? character : traits_type::eof();
+}
+
+int EscapedOutput::sync() {
+  return target_.pubsync();
 }
 
 Console::Console(const std::string& command, bool quiet)
@@ -100,7 +122,7 @@ void Console::say(const std::string& text) {
 
 void Console::warn(const std::string& text) {
   clear();
-  std::cerr << begin_ << printable_message(text) << std::endl;
+  std::cerr << begin_ << text << std::endl;
 }
 
 void Console::show(double done, const std::string& text) {
@@ -110,16 +132,17 @@ void Console::show(double done, const std::string& text) {
   if (quiet_ || !terminal_ || (drawn_ && now - shown_ < kPause)) return;
   shown_ = now;
   drawn_ = true;
-  std::string line = "\r\x1b[K";
+  std::string line;
   if (done >= 0) {
     const auto filled = static_cast<std::size_t>(std::clamp(done, 0.0, 1.0) * static_cast<double>(kWidth));
     line += "[" + std::string(filled, '#') + std::string(kWidth - filled, ' ') + "] ";
   }
-  std::cerr << line << printable_message(text) << std::flush;
+  erase_line();
+  std::cerr << line << text << std::flush;
 }
 
 void Console::clear() {
-  if (drawn_) std::cerr << "\r\x1b[K" << std::flush;
+  if (drawn_) erase_line();
   drawn_ = false;
 }
 
@@ -138,7 +161,7 @@ void require_terminal() {
 }
 
 bool agreed(const std::string& question) {
-  std::cerr << printable_message(question) << " [y/N] " << std::flush;
+  std::cerr << question << " [y/N] " << std::flush;
   std::string answer;
   std::getline(std::cin, answer);
   return answer == "y" || answer == "Y" || answer == "yes";

@@ -3,8 +3,8 @@
 
 #include <chrono>
 #include <cstdint>
+#include <streambuf>
 #include <string>
-#include <string_view>
 #include <vector>
 
 namespace inkmesh::cli {
@@ -40,9 +40,24 @@ std::string one_decimal(double value);
 /// Such as "1.5 GiB".
 std::string size_text(std::uint64_t bytes);
 
-/// A whole message, with control characters other than line feeds and tabs as escapes. Messages quote files, arguments and the answers
-/// of servers, so they pass through this where they are printed. Console and agreed() do that themselves.
-std::string printable_message(std::string_view message);
+/// While it exists, a stream prints control characters other than line feeds and tabs as escapes, which are also valid in JSON strings.
+/// Messages quote files, arguments and the answers of servers, so the program has one for std::cout and one for std::cerr. Data that
+/// must stay as it is goes to C's `stdout`. Nothing is buffered here: threads may share the stream, and each `<<` needs whole characters.
+class EscapedOutput final : private std::streambuf {
+ public:
+  explicit EscapedOutput(std::ostream& stream);
+  EscapedOutput(const EscapedOutput&) = delete;
+  EscapedOutput& operator=(const EscapedOutput&) = delete;
+  ~EscapedOutput() override;
+
+ private:
+  std::streamsize xsputn(const char* text, std::streamsize size) override;
+  int_type overflow(int_type character) override;
+  int sync() override;
+
+  std::ostream& stream_;
+  std::streambuf& target_;
+};
 
 /// The lines of a command on standard error, such as "inkmesh export: …", and at a terminal a progress bar.
 class Console {

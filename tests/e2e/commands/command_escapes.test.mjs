@@ -1,12 +1,12 @@
 // Text that a command quotes from a server, a file or an argument cannot control the terminal.
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
+import { generateKeyPairSync } from 'node:crypto';
 import { mkdtemp, writeFile } from 'node:fs/promises';
-import { createServer } from 'node:http';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { Cluster, inkmesh } from '../support/cluster.mjs';
 import { run } from '../support/process.mjs';
+import { serve } from './fixed_answer.mjs';
 
 const RAW = 'é\u001b[2J\u009b\u202e!';
 const ESCAPED = 'é\\u001b[2J\\u009b\\u202e!';
@@ -22,14 +22,7 @@ async function assertEscapes(...words) {
   const output = stdout + stderr;
   assert.ok(output.includes(ESCAPED), JSON.stringify({ words, output }));
   assert.doesNotMatch(output, /(?!\n)[\p{Cc}\u202e]/u);
-}
-
-/** The URL of a server that gives this answer to every request. */
-async function serve(t, status, json) {
-  const server = createServer((request, response) => response.writeHead(status).end(JSON.stringify(json)));
-  t.after(() => server.close());
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  return `http://127.0.0.1:${server.address().port}`;
+  return stdout;
 }
 
 it("a server's error", async (t) => {
@@ -44,11 +37,18 @@ it("a node's status", async (t) => {
   const url = await serve(t, 200, { ...(await cluster.nodes[0].status()), version: RAW, problems: [RAW] });
   await assertEscapes('status', url);
   await assertEscapes('status', url, '--details');
+  assert.equal(JSON.parse(await assertEscapes('status', url, '--json')).version, RAW);
 });
 
 it('a path in the report of a success', async () => {
   await assertEscapes('keygen', 'ws2', '--folder', await mkdtemp(path.join(cluster.folder, RAW)));
   await assertEscapes('check', await cluster.writeList(cluster.nodes, path.join(cluster.folder, `${RAW}.yaml`)));
+});
+
+it('a path in a warning', async () => {
+  const pem = generateKeyPairSync('ed25519').privateKey.export({ type: 'pkcs8', format: 'pem' });
+  await writeFile(path.join(cluster.folder, `${RAW}.key`), btoa(pem));
+  await assertEscapes('token', '--key', `${RAW}.key`, '--channel', 'drawing_a=read');
 });
 
 it('a cluster file', async () => {

@@ -1,11 +1,10 @@
 // inkmesh status as a gate for scripts, and the help that the commands give.
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
-import { createServer } from 'node:http';
 import { after, before, it } from 'node:test';
 import { Cluster, inkmesh } from '../support/cluster.mjs';
 import { Child, freePorts, run, until } from '../support/process.mjs';
 import { deleteChannel, reloadAll } from '../support/waits.mjs';
+import { serve } from './fixed_answer.mjs';
 
 let cluster;
 before(async () => {
@@ -83,10 +82,7 @@ it('an answer from something other than a working node is explained', async (t) 
     [503, '<html>No server is available</html>', /503\. If this is a load balancer, it reaches no node/],
     [502, '{"message":"no upstream"}', /502 \(no upstream\)/],
   ]) {
-    const server = createServer((request, response) => response.writeHead(httpStatus).end(body)).listen(0, '127.0.0.1');
-    t.after(() => server.close());
-    await once(server, 'listening');
-    const { code, stderr } = await status({ http: `http://127.0.0.1:${server.address().port}` });
+    const { code, stderr } = await status({ http: await serve(t, httpStatus, body) });
     assert.equal(code, 1, stderr);
     assert.match(stderr, explanation);
   }
