@@ -10,6 +10,7 @@
 #include "target.h"
 #include "wire/client_codec.h"
 #include "wire/mesh_codec.h"
+#include "yjs/clocks.h"
 
 namespace {
 
@@ -17,6 +18,8 @@ using namespace inkmesh;
 using fuzz::expect;
 
 constexpr fuzz::Growth kGrowth{24, 8192};
+/// The shortest range of a Yjs update has two bytes. It is stored in a vector that grows by doubling. The update is copied once.
+constexpr fuzz::Growth kDocumentGrowth{2 * sizeof(yjs::ClockRange) + 1, 8192};
 constexpr ConnId kConn = conn_as(ConnKind::http, 7);
 
 void check(const server::HttpResponse& response) {
@@ -123,7 +126,8 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
   request.body = rest;
   if (const auto own = server::route_http(request.method, request.target, rest, files)) check(*own);
   check_as_revocation(request);
-  auto action = fuzz::within(kGrowth, size, [&] { return node::route(std::move(request)); });
+  const fuzz::Growth growth = line.find("/documents/") == std::string_view::npos ? kGrowth : kDocumentGrowth;
+  auto action = fuzz::within(growth, size, [&] { return node::route(std::move(request)); });
   std::visit([](auto& what) { check(what); }, action);
 
   if (server::valid_websocket_key(line)) expect(line.size() == 24);
