@@ -13,6 +13,7 @@ export class Splitter {
     splitter.choose = choose;
     splitter.requests = []; // {url, status}, in the order of the answers
     splitter.count = 0;
+    splitter.tunnels = [];
     splitter.port = await freePort();
     splitter.http = `http://127.0.0.1:${splitter.port}`;
     splitter.server = http.createServer((request, response) => splitter.forward(request, response));
@@ -39,6 +40,7 @@ export class Splitter {
   }
 
   tunnel(request, socket, head) {
+    this.tunnels.push(socket);
     const onward = net.connect(this.target(request, true), '127.0.0.1', () => {
       const lines = [];
       for (let i = 0; i < request.rawHeaders.length; i += 2) lines.push(`${request.rawHeaders[i]}: ${request.rawHeaders[i + 1]}\r\n`);
@@ -53,7 +55,8 @@ export class Splitter {
   }
 
   close() {
-    this.server.closeAllConnections();
+    this.server.closeAllConnections(); // but for WebSockets
+    for (const socket of this.tunnels) socket.destroy();
     return new Promise((resolve) => this.server.close(resolve));
   }
 }
