@@ -76,11 +76,12 @@ const LATER_PART = path.join(here, 'common/later_part.js');
 const laterParts = {
   name: 'later-parts',
   setup({ onLoad }) {
-    onLoad({ filter: /\.jsx?$/ }, async ({ path: file }) => {
+    onLoad({ filter: /\.m?jsx?$/ }, async ({ path: file }) => {
       const end = /^\w+\/main\.jsx?$/.test(path.relative(here, file))
         ? `\n;dispatchEvent(new Event('page_started'));`
         : '';
-      return { contents: withLaterParts(await readFile(file, 'utf8')) + end, loader: path.extname(file).slice(1) };
+      const loader = file.endsWith('.jsx') ? 'jsx' : 'js';
+      return { contents: withLaterParts(await readFile(file, 'utf8')) + end, loader };
     });
   },
 };
@@ -172,9 +173,9 @@ function linksToScripts(outputs, folder) {
   ).filter((file) => outputs[file].entryPoint && !needed.includes(file) && bytesOf(file) <= LATER_BYTES_MAX);
   const link = (rel) => (file) =>
     `    <link rel="${rel}" href="${path.relative(folder, path.resolve(here, file))}" />\n`;
-  return [...needed.filter((file) => !own.includes(file)).map(link('modulepreload')), ...later.map(link('later'))].join(
-    '',
-  );
+  // Also what later parts share: a retry changes only the address of the part itself.
+  const shared = withImports(outputs, [...own, ...later]).filter((file) => !outputs[file].entryPoint);
+  return [...shared.map(link('modulepreload')), ...later.map(link('later'))].join('');
 }
 
 /** The page as one file, also with what it would load later. */

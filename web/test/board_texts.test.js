@@ -15,8 +15,9 @@ test('the board has all texts in each language that Excalidraw offers', async ()
   const offered = Object.keys(complete).filter((code) => complete[code] >= COMPLETE_MIN);
   assert.ok(offered.length > 20);
   const english = await read('en.json');
-  const [, listed] = /CODES =\s+'(.*)'/.exec(await readFile(new URL('../texts.js', LANGUAGES), 'utf8'));
-  assert.deepEqual(listed.split(' ').sort(), [...offered].sort());
+  const source = await readFile(new URL('../texts.js', LANGUAGES), 'utf8');
+  const listed = ['en', ...[...source.matchAll(/'(.+)': .*languages\/\1\.json/g)].map(([, code]) => code)];
+  assert.deepEqual(listed.sort(), [...offered].sort());
   for (const code of offered) {
     const texts = await read(`${code}.json`);
     assert.deepEqual(Object.keys(texts), Object.keys(english), code);

@@ -31,6 +31,7 @@ let cluster;
 let older;
 let newer;
 let today;
+let gone;
 let browser;
 
 before(async () => {
@@ -41,11 +42,14 @@ before(async () => {
   for (const node of cluster.nodes) node.start();
   await cluster.ready();
   newer = await Renamer.listen(() => today);
+  gone = await Splitter.listen(() => today);
+  gone.forward = (_, response) => response.writeHead(404, { 'cache-control': 'no-store' }).end();
   browser = await launch();
 });
 after(async () => {
   await browser?.close();
   await newer?.close();
+  await gone?.close();
   await cluster?.stop();
 });
 
@@ -127,10 +131,8 @@ test('files are the same without compression, and no cache keeps the answer that
 // The German texts are parts that the page loads later.
 test('a page asks several times for a part, and offers to load again when no node has it any more', { skip }, async (context) => {
   let missing = Infinity; // so many further requests fail
-  const gone = await Splitter.listen(() => today);
-  gone.forward = (_, response) => response.writeHead(404, { 'cache-control': 'no-store' }).end();
   const splitter = await Splitter.listen(({ path }) => (/\/de-DE/.test(path) && missing-- > 0 ? gone : today));
-  context.after(() => Promise.all([splitter.close(), gone.close()]));
+  context.after(() => splitter.close());
   const window = await BoardWindow.open(browser, splitter.http, 'later', { query: '&stay=1', locale: 'de-DE', wait: false });
   await window.page.waitForSelector('.notice button');
   await window.live();
@@ -141,4 +143,24 @@ test('a page asks several times for a part, and offers to load again when no nod
   assert.ok(missing < 0);
   assert.equal(await window.page.locator('.notice').count(), 0);
   await window.close();
+});
+
+// Some browsers never request an address again after its import has failed. Here that holds in every browser.
+test('each script that a page loads later arrives although its first address keeps failing', { skip }, async (context) => {
+  const pages = await Promise.all(['/', '/pad'].map(async (path) => (await httpGet(today.http + path)).text));
+  const atOnce = pages.join().replace(/<link rel="later"[^>]*>/g, '');
+  const isLater = (path) => /^\/assets\/.*\.js$/.test(path) && !atOnce.includes(path.slice(1));
+  const splitter = await Splitter.listen(({ path, query }) => (isLater(path) && !query ? gone : today));
+  context.after(() => splitter.close());
+  const board = await BoardWindow.open(browser, splitter.http, 'retried', { query: '&stay=1', locale: 'de-DE' });
+  await speaksGerman(board);
+  await until('the file dialogs', () => splitter.requests.some(({ url, status }) => url.includes('/file-save-') && status === 200));
+  assert.equal(await board.page.locator('.notice').count(), 0);
+  await board.close();
+
+  const pad = await Window.open(browser, splitter.http, 'retried', { query: '&stay=1' });
+  await pad.page.getByRole('button', { name: 'History' }).click();
+  await pad.page.getByRole('dialog').waitFor();
+  assert.deepEqual([board.errors, pad.errors], [[], []]);
+  await pad.close();
 });
