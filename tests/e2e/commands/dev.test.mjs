@@ -1,6 +1,7 @@
 // The command line as people use it: a local cluster by one command, and the tools for it.
 import assert from 'node:assert/strict';
 import { lookup } from 'node:dns/promises';
+import { readFileSync } from 'node:fs';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
@@ -210,9 +211,9 @@ describe('the buttons for nodes that inkmesh dev runs', () => {
   it('have an address that only this machine reaches', async () => {
     assert.equal(new URL(controls).hostname, '127.0.0.1');
     const port = Number(new URL(controls).port).toString(16).toUpperCase().padStart(4, '0');
-    // The kernel can skip a line of this file while other sockets close.
-    const addresses = await until('the kernel lists the port', async () => {
-      const listening = (await readFile('/proc/net/tcp', 'utf8')).split('\n').filter((line) => line.includes(' 0A '));
+    // The kernel can skip a line of this file while other sockets close. In Node.js 18, readFile() returns only its first page.
+    const addresses = await until('the kernel lists the port', () => {
+      const listening = readFileSync('/proc/net/tcp', 'utf8').split('\n').filter((line) => line.includes(' 0A '));
       const found = listening.map((line) => line.trim().split(/\s+/)[1]).filter((at) => at.endsWith(`:${port}`));
       return found.length > 0 && new Set(found);
     });

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
 import { chmod, readFile, readdir, writeFile } from 'node:fs/promises';
 import http from 'node:http';
 import https from 'node:https';
@@ -107,7 +108,7 @@ after(async () => {
 
 it('a node without webhooks has neither their thread nor libcurl', async () => {
   assert.equal(await webhookThreads(), 0);
-  assert.doesNotMatch(await readFile(`/proc/${ws1.pid}/maps`, 'utf8'), /libcurl/);
+  assert.doesNotMatch(readFileSync(`/proc/${ws1.pid}/maps`, 'utf8'), /libcurl/);
 });
 
 it('a new webhook gets what exists, and then changes within its prefix', async () => {
