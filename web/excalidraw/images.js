@@ -1,7 +1,7 @@
 // Images. Excalidraw gives each an id. Nodes store its bytes under their hash, and a stroke `{f: {id, hash}}` joins the two.
 import { createStore, del, entries, set } from 'idb-keyval';
 
-const RETRY_MS = 5_000; // after a failure; doubled after each further one
+const RETRY_MS = 5_000; // after a failure; doubled after each retry that fails
 const RETRY_MS_MAX = 5 * 60_000; // some networks never let a large image through
 
 /**
@@ -183,8 +183,8 @@ export class Images {
 
   /** After a while, calls load() again, and repeats the writes to the database that have failed. */
   #tryLater() {
-    if (this.#isClosed) return;
-    this.#retry ??= setTimeout(() => {
+    if (this.#isClosed || this.#retry) return;
+    this.#retry = setTimeout(() => {
       this.#retry = undefined;
       this.#requested.clear();
       for (const id of this.unkept) this.#write(id);
