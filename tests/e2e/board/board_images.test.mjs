@@ -16,6 +16,12 @@ before(async () => {
   cluster = await Cluster.start();
   browser = await launch();
   [ann, bob] = [await BoardWindow.lean(browser), await BoardWindow.lean(browser)];
+  // Playwright's route() holds a request of 5 MB for seconds, so unroute() would race with it.
+  await ann.page.addInitScript(() => {
+    const { fetch } = globalThis;
+    const isBlocked = (url) => String(url).endsWith('/files') && sessionStorage.getItem('blocked');
+    globalThis.fetch = (url, options) => (isBlocked(url) ? Promise.reject(new TypeError('Failed to fetch')) : fetch(url, options));
+  });
 });
 afterEach(() => Promise.all([ann.leave(), bob.leave()]));
 after(async () => {
@@ -24,6 +30,8 @@ after(async () => {
 });
 
 const show = (window, i, board) => window.show(cluster.nodes[i].http, board);
+const blockUploads = () => ann.page.evaluate(() => sessionStorage.setItem('blocked', 'yes'));
+const allowUploads = () => ann.page.evaluate(() => sessionStorage.removeItem('blocked'));
 
 it('an image reaches others byte for byte, also those who come later', async () => {
   await Promise.all([show(ann, 0, 'images'), show(bob, 1, 'images')]);
@@ -37,7 +45,7 @@ it('an image reaches others byte for byte, also those who come later', async () 
 it('an image of 5 MB that was inserted offline is sent after a reload', async () => {
   await Promise.all([show(ann, 0, 'offline'), show(bob, 1, 'offline')]);
   await ann.disconnect();
-  await ann.page.route(/\/files$/, (route) => route.abort());
+  await blockUploads();
   await drop(ann, 'photo.png', png(1700, 1000)); // the editor scales it to 1440 pixels
   const hash = await inserted(ann);
   await ann.handedOver();
@@ -49,14 +57,14 @@ it('an image of 5 MB that was inserted offline is sent after a reload', async ()
   await ann.reload();
   await showsImage(ann, hash);
   assert.deepEqual(await images(bob), []);
-  await ann.page.unroute(/\/files$/);
+  await allowUploads();
   await showsImage(bob, hash);
   await allHold([ann, bob], 1);
 });
 
 it("an unsent image is kept again after the site's data is cleared, and is overdue if that fails", async () => {
   await show(ann, 0, 'cleared');
-  await ann.page.route(/\/files$/, (route) => route.abort());
+  await blockUploads();
   await drop(ann, 'photo.png', png(200, 100));
   await inserted(ann);
   const isKept = async () => (await ann.kept('inkmesh-images')).some(({ store }) => store === 'unsent');
@@ -73,6 +81,6 @@ it("an unsent image is kept again after the site's data is cleared, and is overd
   });
   await clearSiteData(ann.page);
   await until('the image is overdue', async () => (await ann.state()).overdue === 1);
-  await ann.page.unroute(/\/files$/);
+  await allowUploads();
   await ann.saved();
 });
