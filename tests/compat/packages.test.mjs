@@ -165,8 +165,11 @@ describe('inkmesh-excalidraw of each release', () => {
       await window.page.mouse.click(900, 200); // keys reach the editor after a click
       await window.draw('r', [500 + 100 * i, 300], [560 + 100 * i, 400]);
       await shows(++shapes);
+      // Others also see unsaved changes. In 0.1.0, a shape that is undone before it is saved comes back briefly, and a redo then is lost.
+      await window.saved();
       await window.page.keyboard.press('Control+z');
       await shows(shapes - 1);
+      await window.saved();
       await window.page.keyboard.press('Control+Shift+z');
       await shows(shapes);
     }
