@@ -1,7 +1,7 @@
 // Images. Excalidraw gives each an id. Nodes store its bytes under their hash, and a stroke `{f: {id, hash}}` joins the two.
 import { createStore, del, entries, set } from 'idb-keyval';
 
-const RETRY_MS = 5_000; // after a failure; doubled after each retry that fails
+const RETRY_MS = 5_000; // after an image's first failure; doubled after each retry that fails
 const RETRY_MS_MAX = 5 * 60_000; // some networks never let a large image through
 
 /**
@@ -37,6 +37,8 @@ export class Images {
   /** Why an image that the editor shows is refused. @type {string | undefined} */
   error;
   #retryMs = RETRY_MS;
+  /** @type {Set<string>} Ids of images that have had to wait for a retry. */
+  #delayed = new Set();
   /** @type {Set<string>} Ids of images that were requested since the last failure. */
   #requested = new Set();
   #database;
@@ -155,7 +157,7 @@ export class Images {
       this.#onNews();
     } catch (error) {
       console.warn(`inkmesh: image ${id} cannot be loaded:`, error);
-      this.#tryLater();
+      this.#tryLater(id);
     }
   }
 
@@ -168,7 +170,6 @@ export class Images {
         const hash = await client.upload(channel, blobOf(image.file.dataURL));
         client.publish(channel, { f: { id: image.file.id, hash } });
         image.state = 'published';
-        this.#retryMs = RETRY_MS;
       } catch (error) {
         console.warn('inkmesh: an image cannot be sent:', error);
         if (error.code === 'unavailable') continue;
@@ -178,12 +179,20 @@ export class Images {
       }
     }
     this.#isSending = false;
-    if ([...this.#own.values()].some(({ state }) => state === 'unsent')) this.#tryLater();
+    for (const [id, { state }] of this.#own) if (state === 'unsent') this.#tryLater(id);
   }
 
-  /** After a while, calls load() again, and repeats the writes to the database that have failed. */
-  #tryLater() {
-    if (this.#isClosed || this.#retry) return;
+  /**
+   * After a while, calls load() again, and repeats the writes to the database that have failed.
+   *
+   * @param {string} id The image that waits. A new one restarts the backoff, so it never inherits the long pause of another.
+   */
+  #tryLater(id) {
+    const isNew = !this.#delayed.has(id);
+    if (this.#isClosed || (this.#retry && !isNew)) return;
+    if (isNew) this.#retryMs = RETRY_MS;
+    this.#delayed.add(id);
+    clearTimeout(this.#retry);
     this.#retry = setTimeout(() => {
       this.#retry = undefined;
       this.#requested.clear();

@@ -1,8 +1,64 @@
-// The pause before a board tries its images again doubles with each round, however much has failed in that round.
+// The pause before a board tries its images again doubles with each round, however much has failed in that round. An image that fails
+// for the first time is retried after 5 s, whatever has happened to other images.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { Images } from '../excalidraw/images.js';
+
+/** A board whose uploads and downloads fail until `isOnline` is set. */
+function offlineBoard(t) {
+  const timers = new Set();
+  t.mock.method(console, 'warn', () => {});
+  t.mock.method(globalThis, 'setTimeout', (run, ms) => {
+    const timer = { run, ms };
+    timers.add(timer);
+    return timer;
+  });
+  t.mock.method(globalThis, 'clearTimeout', (timer) => timers.delete(timer));
+  const transfer = async () => {
+    if (board.isOnline) return new Blob([]);
+    throw Object.assign(new Error('no answer'), { code: 'unavailable' });
+  };
+  const client = { upload: transfer, download: transfer, publish() {} };
+  const images = new Images({ channel: 'drawing_a', client }, () => {});
+  const files = {};
+  const stored = new Map();
+  const board = {
+    isOnline: false,
+    elements: [],
+    add(id, isOwn) {
+      board.elements.push({ fileId: id });
+      if (isOwn) files[id] = { id, dataURL: 'data:,x' };
+      else stored.set(id, 'hash');
+      images.keep(board.elements, files, stored);
+    },
+    async load() {
+      images.load({ getSceneElements: () => board.elements, getFiles: () => files, addFiles() {} }, stored);
+      await setImmediate();
+    },
+    /** Runs the rounds, and returns the pause after each in seconds. */
+    async pauses(rounds, loads = 1) {
+      const seconds = [];
+      while (seconds.length < rounds) {
+        for (let i = 0; i < loads; ++i) await board.load();
+        assert.equal(timers.size, 1);
+        const [{ run, ms }] = timers;
+        timers.clear();
+        run();
+        seconds.push(ms / 1_000);
+      }
+      return seconds;
+    },
+  };
+  return board;
+}
+
+globalThis.FileReader = class {
+  result = 'data:,x';
+  readAsDataURL() {
+    this.onload();
+  }
+};
 
 for (const [name, { count, isOwn, loads }] of Object.entries({
   'one download': { count: 1, isOwn: false, loads: 1 },
@@ -10,24 +66,27 @@ for (const [name, { count, isOwn, loads }] of Object.entries({
   'an upload while the board keeps changing': { count: 1, isOwn: true, loads: 10 },
 })) {
   test(`the pauses double from 5 s to 5 minutes for ${name}`, async (t) => {
-    t.mock.method(console, 'warn', () => {});
-    const timers = [];
-    t.mock.method(globalThis, 'setTimeout', (run, ms) => timers.push({ run, ms }));
-    const fail = () => Promise.reject(Object.assign(new Error('no answer'), { code: 'unavailable' }));
-    const images = new Images({ channel: 'drawing_a', client: { upload: fail, download: fail } }, () => {});
-    const ids = Array.from({ length: count }, (_, i) => `image${i}`);
-    const elements = ids.map((fileId) => ({ fileId }));
-    const files = Object.fromEntries(isOwn ? ids.map((id) => [id, { id, dataURL: 'data:,x' }]) : []);
-    const stored = new Map(isOwn ? [] : ids.map((id) => [id, 'hash']));
-    images.keep(elements, files, stored);
-    for (let round = 0; round < 8; ++round) {
-      for (let i = 0; i < loads; ++i) {
-        images.load({ getSceneElements: () => elements, getFiles: () => files }, stored);
-        await setImmediate();
-      }
-      timers[round].run();
-    }
-    const seconds = timers.map(({ ms }) => ms / 1_000);
-    assert.deepEqual(seconds, [5, 10, 20, 40, 80, 160, 300, 300]);
+    const board = offlineBoard(t);
+    for (let i = 0; i < count; ++i) board.add(`image${i}`, isOwn);
+    assert.deepEqual(await board.pauses(8, loads), [5, 10, 20, 40, 80, 160, 300, 300]);
   });
+}
+
+for (const [fate, change] of Object.entries({
+  'has arrived at last': (board) => (board.isOnline = true),
+  'was erased': (board) => board.elements.pop(),
+  'still fails': () => {},
+})) {
+  for (const kind of ['upload', 'download']) {
+    test(`a new ${kind} is retried after 5 s when an earlier image ${fate}`, async (t) => {
+      const board = offlineBoard(t);
+      board.add('earlier', false);
+      await board.pauses(8);
+      change(board);
+      await board.load();
+      board.isOnline = false;
+      board.add('new', kind === 'upload');
+      assert.deepEqual(await board.pauses(3), [5, 10, 20]);
+    });
+  }
 }
