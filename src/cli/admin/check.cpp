@@ -91,7 +91,7 @@ int run_check(const CheckArguments& arguments) {
   bool has_mistakes = false;
   for (const FileFindings& found : {check_files(cluster, own), check_addresses(cluster, own, hosts)}) {
     for (const std::string& text : found.mistakes)
-      std::cerr << arguments.path + ": " + text << '\n';
+      std::cerr << arguments.path << ": " << text << '\n';
     for (const std::string& text : found.warnings)
       std::cerr << "Warning: " << text << ".\n";
     has_mistakes = has_mistakes || !found.mistakes.empty();

@@ -1,13 +1,12 @@
 // Starts Chromium, Firefox or WebKit with a fresh profile, as a session of Selenium.
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { setTimeout } from 'node:timers/promises';
 import { Capabilities, WebDriver } from 'selenium-webdriver';
 import { Executor, HttpClient } from 'selenium-webdriver/http/index.js';
 import { png } from '../support/board_files.mjs';
 import { FLAGS, findChromium } from '../support/browser.mjs';
 import { httpGet, temporaryFolder } from '../support/cluster.mjs';
-import { Child, PATIENCE_MS, freePort, until } from '../support/process.mjs';
+import { Child, PATIENCE_MS, freePort, until, within } from '../support/process.mjs';
 import { Marionette } from './marionette.mjs';
 
 /** How each browser is made to refuse storage, and to hide who uses it. Sessions of Chromium and WebKit are always private. */
@@ -32,11 +31,8 @@ async function driverAt(port) {
 
 /** A browser that hangs must fail the test, and not stop it. */
 function withTimeout(executor) {
-  const late = async (command) => {
-    await setTimeout(2 * PATIENCE_MS, undefined, { ref: false });
-    throw new Error(`the browser does not answer the command ${command.getName()}`);
-  };
-  return { execute: (command) => Promise.race([executor.execute(command), late(command)]) };
+  const execute = (command) => within(2 * PATIENCE_MS, executor.execute(command), `the browser does not answer the command ${command.getName()}`);
+  return { execute };
 }
 
 /** WebKit's driver sometimes hangs on a large screenshot. This reads the window from Xvfb's screen, which is a file in XWD format. */

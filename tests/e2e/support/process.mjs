@@ -27,11 +27,11 @@ export function endAllOpen() {
 
 export const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
-/** Settles like `answer`, or rejects after `ms`. */
-function within(ms, answer) {
+/** Settles like `answer`, or rejects with `message` after `ms`. */
+export function within(ms, answer, message = 'the probe never returned') {
   let timer;
   const late = new Promise((_, reject) => {
-    if (ms < Infinity) timer = setTimeout(() => reject(new Error('the probe never returned')), ms).unref();
+    if (ms < Infinity) timer = setTimeout(() => reject(new Error(message)), ms).unref();
   });
   return Promise.race([answer, late]).finally(() => clearTimeout(timer));
 }
