@@ -1,5 +1,7 @@
 # Installs this folder's npm packages, unless the very same are there already.
 cmake_minimum_required(VERSION 3.25)
+# Long searches run side by side, and two installations would delete each other's files.
+file(LOCK ${FOLDER}/.npm_ci.lock GUARD PROCESS TIMEOUT 900)
 file(SHA256 ${FOLDER}/package-lock.json wanted)
 set(stamp ${FOLDER}/node_modules/.lock-sha256)
 if(EXISTS ${stamp})
