@@ -4,9 +4,11 @@ import path from 'node:path';
 import { it } from 'node:test';
 import { countsIn, exits, restore, startAll } from '../e2e/support/backups.mjs';
 import { byPaintingOrder, drawn } from '../e2e/support/checker.mjs';
-import { Cluster } from '../e2e/support/cluster.mjs';
+import { Cluster, inkmesh } from '../e2e/support/cluster.mjs';
+import { freePort } from '../e2e/support/process.mjs';
+import { requireTokens } from '../e2e/support/tokens.mjs';
 import { passAsOriginals } from './in_place.mjs';
-import { latest, unpack } from './released.mjs';
+import { inkmeshReleased, latest, unpack, withoutReleased } from './released.mjs';
 import { STORAGE, call, fileName, read, readDocument, readHistory } from './scene.mjs';
 
 /** Gaps have no time to sort by. */
@@ -54,3 +56,35 @@ it(`a backup of the stores of ${latest.name} restores what clients saw then`, as
   for (const channel of seen.deleted)
     assert.equal((await call(node, 'GET', `${channel}/strokes`)).status, 410, channel);
 });
+
+for (const [name, { program, prepare, atClient, atAdmin }] of Object.entries({
+  'an old node': {
+    program: inkmeshReleased,
+    atClient: /too old/,
+    atAdmin: /too old/,
+  },
+  'a node with auth': {
+    program: inkmesh,
+    prepare: requireTokens,
+    atClient: /--token/,
+    atAdmin: /client address, and --token/,
+  },
+})) {
+  it(`a backup that ${name} refuses names the cause at both addresses`, { skip: withoutReleased }, async (test) => {
+    const cluster = await Cluster.create({
+      nodes: 1,
+      timerScale: 10,
+      prepare,
+    });
+    test.after(() => cluster.stop());
+    const [node] = cluster.nodes;
+    node.program = program;
+    node.settings.admin = `127.0.0.1:${await freePort()}`;
+    await cluster.writeConfig();
+    await startAll(cluster);
+    const refusalAt = async (url) =>
+      (await exits(1, ['backup', url, path.join(cluster.folder, 'backup')], cluster.env)).stderr;
+    assert.match(await refusalAt(node.http), atClient);
+    assert.match(await refusalAt(`http://${node.settings.admin}`), atAdmin);
+  });
+}

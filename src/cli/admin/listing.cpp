@@ -57,9 +57,10 @@ auto listing_part(Optional part, const ListingArguments& arguments) {
 
 std::string listing_refusal(const std::string& url, const HttpAnswer& answer, const std::string& action) {
   if (answer.status == 404 && starts_with(answer.message(), "this address is for operators")) {
+    // Both causes give the same answer.
     return without_secrets(url) +
-           " is an admin address, and the cluster has auth: use the node's client address, and --token with the right "
-           "admin on *";
+           " is an admin address. If the cluster has auth, use the node's client address, and --token with the right "
+           "admin on *. Otherwise the node's release of inkmesh is too old for this command";
   }
   const char* const remedy =
       starts_with(answer.message(), "the cluster has no auth")
