@@ -90,6 +90,9 @@ foreach(pair
     forget_node_list=ShorterFile.NothingIsCompleteUntilTheRemovedNodesHaveHandedOff
     follow_empty_disk=ShorterFile.ANodeWithAnEmptyDiskDoesNotMakeTheOthersDropNodes
     count_replaced_disks=ShorterFile.OneDeadNodeIsNeededIfAnotherHasLostItsDisk
+    forget_own_loss=RemovalAfterLoss.TheOnlyRemainingNodeCountsItsOwnLoss
+    trust_unreachable_disks=RemovalAfterLoss.ThreeCopiesSurviveASecondLossThatNobodyHasSeen
+    drop_running_node=RemovalAfterLoss.ThreeCopiesLetTheClusterDropADeadNodeButNoRunningOne
     give_up_all=ShorterFile.LostNodesAreGivenUpAtOneNodeAndAllRememberIt
     follow_backup=ShorterFile.ABackupFromBeforeTheGrowthDoesNotMakeTheOthersDropNodes
     confirm_own_copy=ClusterId.ANodeThatHasAdoptedTheIdOfACopyDoesNotConfirmItAfterARestart

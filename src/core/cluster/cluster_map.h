@@ -74,14 +74,16 @@ class ClusterMap {
   std::vector<NodeIx> likely_holders(std::uint64_t channel_hash) const;
 
   /// True if a stroke may have been acknowledged although only the peers with `is_named(peer)` have it. `may_have_joined(node)`: a node
-  /// that joins may have strokes of which this node knows nothing.
+  /// that joins may have strokes of which this node knows nothing. `has_lost_own`: this node may have had a copy, too.
   template <typename IsNamed, typename MayHaveJoined>
-  bool could_acknowledge(IsNamed&& is_named, MayHaveJoined&& may_have_joined) const {
+  bool could_acknowledge(IsNamed&& is_named, MayHaveJoined&& may_have_joined, bool has_lost_own) const {
     Quorum quorum(layout_);
+    if (has_lost_own) quorum.add(self());
     bool one_stays = false;
     for (const NodeIx peer : peers_) {
       if (!is_named(peer)) continue;
-      if (quorum.add(peer) && quorum.is_reached()) return true;
+      quorum.add(peer);
+      if (quorum.is_reached()) return true;
       one_stays = one_stays || (next_ && next_->has(peer));
     }
     if (!one_stays) return false;

@@ -245,8 +245,9 @@ class Membership {
   }
   /// See ClusterMap.
   template <typename IsNamed>
-  bool could_acknowledge(IsNamed&& is_named) const {
-    return cluster_.could_acknowledge(is_named, [this](NodeIx node) { return may_have_joined(node); });
+  bool could_acknowledge(IsNamed&& is_named, bool has_lost_own = false) const {
+    return cluster_.could_acknowledge(
+        is_named, [this](NodeIx node) { return may_have_joined(node); }, has_lost_own);
   }
   /// A node is present that has another node list, replicas or ack, or is not on our list: there may be copies that we
   /// do not know of, and other nodes may see a channel's homes elsewhere.

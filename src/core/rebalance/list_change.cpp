@@ -127,11 +127,12 @@ bool ListChange::can_do_without(const IsDropped& is_dropped) const {
     is_needed = true;
     has_run = has_run || membership_.peer(peer).was_heard;
   }
-  // The other copy may have been on a disk that was replaced since.
+  // The other copies may have been on disks that were replaced since. A peer that is out of reach cannot vouch for its disk.
   const auto may_lack = [&](NodeIx peer) {
-    return is_dropped(peer) || (has_run && membership_.up(peer) && membership_.needs_resync(peer));
+    const bool is_doubtful = membership_.needs_resync(peer) || (stays(peer) && !membership_.reachable(peer));
+    return is_dropped(peer) || (has_run && is_doubtful);
   };
-  return !is_needed || !membership_.could_acknowledge(may_lack);
+  return !is_needed || !membership_.could_acknowledge(may_lack, has_run && state_.may_lack_strokes());
 }
 
 /// The peer has the next list in force. It may only have read it from its file, after it has lost its disk, or have it from a backup.
@@ -139,7 +140,11 @@ bool ListChange::may_follow(NodeIx peer) const {
   const Membership::Peer& known = membership_.peer(peer);
   const bool is_agreed = !membership_.needs_resync(peer) ||
                          (known.profile && known.profile->has_agreed_list && !known.profile->may_lack_strokes);
-  return is_agreed || cluster_.leaves() || can_do_without([this](NodeIx node) { return still_holds(node); });
+  // One copy is lost already. Dropping a node that runs would throw away another.
+  const bool can_hand_off = std::any_of(cluster_.peers().begin(), cluster_.peers().end(),
+                                        [this](NodeIx node) { return still_holds(node) && membership_.up(node); });
+  return is_agreed || cluster_.leaves() ||
+         (!can_hand_off && can_do_without([this](NodeIx node) { return still_holds(node); }));
 }
 
 /// Follows a peer that has the next list in force. Its ListProgress may come after its Hello.
