@@ -163,6 +163,8 @@ void RollingChange::give_up_lost() {
 void RollingChange::boot_retired(NodeIndex node, const std::shared_ptr<const store::MemoryStore::Backup>& disk) {
   world_.agenda().after(random_.between(100_ms, 1_s), [this, node, disk] {
     if (over_) return;
+    // Removed nodes that reach only each other can form a quorum, which docs/reference/reliability.md names as not covered.
+    if (lost_.size() < subjects_.size()) return boot_retired(node, disk);
     for (const NodeId& id : list_) {
       const SimNode& other = world_.node(world_.index_of(id));
       if (!other.up() || other.in_force().nodes.size() != list_.size()) return boot_retired(node, disk);

@@ -1,4 +1,4 @@
-// A node is removed just after others have lost strokes, so it may hold the last copies. Whoever crashes or is cut off meanwhile, the
+// A node is removed just after others have lost strokes, so it may hold the last copies. Despite crashes and partitions, the
 // removal either keeps every acknowledged stroke, or stops and can be undone.
 #include <gtest/gtest.h>
 
