@@ -93,7 +93,8 @@ void RollingChange::give_file(NodeIndex node) {
                            options.restart_per_mille == 0;
   // A node that has met nobody would start without the old list. The change then stops and gives a remedy: see members_test.cpp.
   const bool would_skip = options.list_change == ListChange::leave && each.state().has_met_nobody();
-  if (options.by_reload && (must_reload || would_skip) && !each.up())
+  const bool is_running = each.hello().has_value();  // a paused node may crash before it handles the reload
+  if (options.by_reload && (would_skip ? !is_running : must_reload && !each.up()))
     return world_.agenda().after(100_ms, [this, node] { give_file(node); });
   if (!subjects_.empty()) each.set_list(list_);
   if (options.list_change == ListChange::copies) each.set_copies(options.next_replicas, options.next_ack);
