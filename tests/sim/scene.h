@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -16,7 +17,9 @@ namespace inkmesh::sim {
 /// A cluster whose nodes have been up for 3 s.
 class Scene {
  public:
-  explicit Scene(const Options& options) : world(options) {
+  /// `prepare` runs before the nodes start.
+  explicit Scene(const Options& options, const std::function<void(World&)>& prepare = {}) : world(options) {
+    if (prepare) prepare(world);
     world.start();
     world.run_for(3_s);
   }

@@ -7,7 +7,8 @@
 //      |                                        +----------------------------+ a node has restarted                   |
 //      +--- a peer has started with only the next list, which it has in force at once: this node resyncs -------------+
 //
-// The last way skips the move, so it is open only if the removed nodes are down and cannot have the only copy of a stroke.
+// The last way skips the move, so a node follows such a peer only if the removed nodes have handed off their strokes, or are down and
+// cannot have the only copy of one. follow() has two more cases, for a node whose own list is out of date.
 //
 // From `moving` on, new strokes go to the homes of both lists, and an acknowledgement needs a quorum of each (joint consensus: Ongaro and
 // Ousterhout, 2014).

@@ -1,0 +1,254 @@
+// Disks lose strokes just before or during a change of the node list, so a removed node or a former home may hold the last copies.
+// Despite crashes and partitions, the change either keeps every acknowledged stroke, or stops and can be undone.
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "inkmesh/core_status.h"
+#include "scene.h"
+
+namespace inkmesh::sim::change_with_loss_test {
+namespace {
+
+constexpr unsigned kDrawings = 40;
+
+enum class Loss { empty_disk, backup, rollback };
+enum class Outage { crash, isolation };
+
+struct ClusterFile {
+  unsigned nodes;   ///< lists the first so many
+  unsigned copies;  ///< both replicas and ack
+};
+
+Channel drawing(std::uint64_t number) {
+  return "drawing_" + std::to_string(number);
+}
+
+Options options_with(unsigned nodes, unsigned copies, std::uint64_t seed) {
+  Options options = calm(nodes, copies, copies);
+  options.seed = seed;
+  options.has_keys = seed % 4 != 0;
+  return options;
+}
+
+/// Each drawing has one stroke, which only its homes have and no backup has.
+class Change : public Scene {
+ public:
+  Change(ClusterFile before, ClusterFile after, std::uint64_t seed = 1)
+      : Scene(options_with(std::max(before.nodes, after.nodes), std::min(before.copies, after.copies), seed),
+              [before](World& fresh) {
+                for (NodeIndex node = 0; node < fresh.size(); ++node) {
+                  give_file(fresh, node, before);
+                  fresh.node(node).set_absent(node >= before.nodes);
+                }
+              }),
+        before_(before),
+        after_(after) {
+    for (NodeIndex node = 0; node < world.size(); ++node) {
+      backups_.push_back(world.node(node).store().backup());
+      if (node < before.nodes) world.client("author" + std::to_string(node), node);
+    }
+    for (unsigned number = 0; number < kDrawings; ++number)
+      world.clients()[world.homes(drawing(number)).front()]->publish(drawing(number));
+    world.run_for(2_s);
+  }
+
+  /// Leaves the node down. begin() starts it with the new file.
+  void lose(NodeIndex node, Loss loss) {
+    world.node(node).crash(true);
+    if (loss != Loss::rollback) world.lose_disk(node);
+    if (loss == Loss::backup) world.restore(node, *backups_[node]);
+    if (loss == Loss::rollback) world.set_back(node, *backups_[node]);
+  }
+
+  void begin() {
+    for (NodeIndex node = 0; node < world.size(); ++node) {
+      give_file(world, node, after_);
+      if (node >= before_.nodes) world.node(node).set_absent(false);
+      world.node(node).start();
+    }
+  }
+
+  /// A new client draws a stroke and opens `reads` drawings. The checker judges its acknowledgement and its `complete` answers.
+  void visit(NodeIndex node, unsigned reads) {
+    SimClient& visitor = world.client("visitor" + std::to_string(world.clients().size()), node);
+    for (unsigned read = 0; read < reads; ++read)
+      visitor.subscribe(drawing(world.random().below(kDrawings)));
+    visitor.publish(drawing(world.random().below(kDrawings)));
+  }
+
+  /// Does not wait for the outage to end, so outages can overlap.
+  void interrupt(NodeIndex node, Outage outage, SimUs length_us) {
+    SimNode& each = world.node(node);
+    if (!each.up() || has_left(node)) return;  // it would not start again
+    outage == Outage::crash ? each.crash(false) : world.network().isolate(node);
+    world.agenda().after(
+        length_us, [this, &each, outage] { outage == Outage::crash ? each.start() : world.network().heal_all(); });
+    healed_at_ = std::max(healed_at_, world.now() + length_us);
+  }
+
+  /// As the manual says: retires removed nodes if the others are healthy. Otherwise returns to the old file, and restarts the nodes
+  /// that have already left.
+  void finish() {
+    world.run_until(std::max(healed_at_, world.now()) + 1_s);
+    const bool is_done = world.run_until_true([this] { return has_ended(); }, 15_s);
+    ASSERT_TRUE(holds());
+    ASSERT_TRUE(is_done || after_.nodes < before_.nodes) << "only a removal may stop";
+    const ClusterFile file = is_done ? after_ : before_;
+    std::set<Channel> kept;
+    for (NodeIndex node = 0; node < world.size(); ++node) {
+      node < file.nodes ? give_file(world, node, file) : world.switch_off(node);
+      if (has_left(node)) world.node(node).crash(false);
+      world.node(node).start();
+      for (const StoredHead& head : world.node(node).store().heads())
+        kept.insert(head.channel);
+    }
+    ASSERT_EQ(kept.size(), kDrawings);
+    EXPECT_TRUE(converges(30_s));
+  }
+
+ private:
+  static void give_file(World& cluster, NodeIndex node, ClusterFile file) {
+    std::vector<NodeId> list;
+    for (NodeIndex listed = 0; listed < file.nodes; ++listed)
+      list.push_back(cluster.node(listed).id());
+    SimNode& each = cluster.node(node);
+    each.set_copies(file.copies, file.copies);
+    each.set_list(list);
+    each.reload(each.file());
+  }
+
+  bool has_left(NodeIndex node) const {
+    return world.node(node).up() && world.node(node).core().list_change().stage == ListChangeStatus::Stage::left;
+  }
+
+  bool has_ended() {
+    for (NodeIndex node = 0; node < after_.nodes; ++node) {
+      if (!world.node(node).up()) return false;
+      const Core& core = world.node(node).core();
+      if (core.list_change().stage != ListChangeStatus::Stage::none || core.may_lack_strokes()) return false;
+    }
+    return true;
+  }
+
+  const ClusterFile before_;
+  const ClusterFile after_;
+  std::vector<std::shared_ptr<const store::MemoryStore::Backup>> backups_;
+  SimUs healed_at_ = 0;
+};
+
+TEST(RemovalAfterLoss, AnEmptyDiskStillCountsWhileItsNodeIsAway) {
+  for (const Outage outage : {Outage::crash, Outage::isolation}) {
+    Change removal({4, 2}, {3, 2});
+    removal.lose(0, Loss::empty_disk);
+    removal.begin();
+    removal.world.run_for(3_s);
+    removal.interrupt(0, outage, 5_s);
+    removal.finish();
+  }
+}
+
+TEST(RemovalAfterLoss, TheOnlyRemainingNodeCountsItsOwnLoss) {
+  Change removal({2, 2}, {1, 1});
+  removal.lose(0, Loss::backup);
+  removal.world.node(0).start();
+  removal.begin();
+  removal.interrupt(1, Outage::isolation, 8_s);
+  removal.finish();
+}
+
+TEST(RemovalAfterLoss, ThreeCopiesSurviveASecondLossThatNobodyHasSeen) {
+  for (const bool is_leaving_node_away : {false, true}) {
+    Change removal({4, 3}, {3, 3});
+    removal.lose(0, Loss::empty_disk);
+    removal.lose(1, Loss::empty_disk);
+    removal.world.network().isolate(1);
+    if (is_leaving_node_away) removal.world.network().isolate(3);
+    removal.begin();
+    removal.interrupt(1, Outage::isolation, 8_s);
+    removal.finish();
+  }
+}
+
+TEST(RemovalAfterLoss, ThreeCopiesLetTheClusterDropADeadNodeButNoRunningOne) {
+  for (const bool is_dead : {false, true}) {
+    Change removal({4, 3}, {3, 3});
+    removal.lose(0, Loss::empty_disk);
+    if (is_dead) removal.world.switch_off(3);
+    removal.begin();
+    removal.world.run_for(8_s);
+    EXPECT_EQ(removal.world.node(1).in_force().nodes.size(), is_dead ? 3U : 4U);
+    removal.finish();
+  }
+}
+
+TEST(RemovalAfterLoss, RandomOutagesLoseNothing) {
+  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    Random random(seed);
+    const auto copies = static_cast<unsigned>(random.between(2, 3));
+    const auto nodes = static_cast<unsigned>(random.between(copies + 1, 5));
+    Change removal({nodes, copies}, {nodes - 1, copies}, seed);
+    for (NodeIndex node = 0; node + 1U < copies; ++node) {
+      removal.lose(node, random.chance(500) ? Loss::empty_disk : Loss::backup);
+      if (random.chance(400)) removal.world.node(node).start();  // with the old file
+    }
+    removal.begin();
+    for (unsigned outages = 0; outages < 3; ++outages) {
+      if (random.chance(700)) removal.world.run_for(random.below(2_s));
+      const auto node = static_cast<NodeIndex>(random.below(nodes));
+      const Outage outage = random.chance(500) ? Outage::crash : Outage::isolation;
+      const SimUs length_us = random.below(6_s);
+      removal.interrupt(node, outage, length_us);
+      removal.world.run_for(length_us);
+    }
+    removal.finish();
+  }
+}
+
+/// Fewer disks than `ack` lose their strokes, at any moment of a change that removes nodes, adds nodes or sets the copies.
+void run_random_change(std::uint64_t seed) {
+  Random random(seed);
+  const auto pick = [&](unsigned least, unsigned most) { return static_cast<unsigned>(random.between(least, most)); };
+  const ClusterFile before{pick(3, 5), pick(2, 3)};
+  ClusterFile after{random.chance(600) ? before.nodes - 1 : pick(2, 6),
+                    random.chance(700) ? before.copies : pick(2, 3)};
+  after.copies = std::min(after.copies, after.nodes);
+  Change change(before, after, seed);
+  World& world = change.world;
+  unsigned losses_left = std::min(before.copies, after.copies) - 1;
+  // With new nodes or a rollback, `complete` can be wrong for a while: see "What is not covered" in docs/reference/reliability.md.
+  const bool has_readers = after.nodes <= before.nodes && random.chance(500);
+  const unsigned begins_at = pick(0, 2);
+  for (unsigned step = 0; step < 7; ++step) {
+    if (step == begins_at) change.begin();
+    if (random.chance(700)) world.run_for(random.below(random.chance(700) ? 400_ms : 4_s));
+    change.visit(static_cast<NodeIndex>(random.below(world.size())), has_readers ? 2 : 0);
+    const auto node = static_cast<NodeIndex>(random.below(world.size()));
+    const SimUs length_us = random.below(6_s);
+    if (losses_left != 0 && node < after.nodes && world.node(node).up() && random.chance(500)) {
+      --losses_left;
+      change.interrupt(node, Outage::crash, random.chance(500) ? 1_ms : length_us);
+      const auto loss = node < before.nodes ? static_cast<Loss>(random.below(has_readers ? 2 : 3)) : Loss::empty_disk;
+      change.lose(node, loss);
+    } else if (step >= begins_at && random.chance(600)) {
+      change.interrupt(node, random.chance(500) ? Outage::crash : Outage::isolation, length_us);
+    }
+  }
+  change.finish();
+}
+
+TEST(ChangeWithLoss, RandomOutagesLoseNothing) {
+  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    run_random_change(seed);
+  }
+}
+
+}  // namespace
+}  // namespace inkmesh::sim::change_with_loss_test
