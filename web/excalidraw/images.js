@@ -36,6 +36,7 @@ export class Images {
   #known = new Map();
   /** Why an image that the editor shows is refused. @type {string | undefined} */
   error;
+  /** The length of the latest pause. */
   #retryMs = RETRY_MS;
   /** @type {Set<string>} Ids of images that have had to wait for a retry. */
   #delayed = new Set();
@@ -188,18 +189,17 @@ export class Images {
    * @param {string} id The image that waits. A new one restarts the backoff, so it never inherits the long pause of another.
    */
   #tryLater(id) {
-    const isNew = !this.#delayed.has(id);
-    if (this.#isClosed || (this.#retry && !isNew)) return;
-    if (isNew) this.#retryMs = RETRY_MS;
+    const pauseMs = this.#delayed.has(id) ? Math.min(2 * this.#retryMs, RETRY_MS_MAX) : RETRY_MS;
     this.#delayed.add(id);
+    if (this.#isClosed || (this.#retry && this.#retryMs <= pauseMs)) return;
+    this.#retryMs = pauseMs;
     clearTimeout(this.#retry);
     this.#retry = setTimeout(() => {
       this.#retry = undefined;
       this.#requested.clear();
       for (const id of this.unkept) this.#write(id);
       this.#onNews();
-    }, this.#retryMs);
-    this.#retryMs = Math.min(2 * this.#retryMs, RETRY_MS_MAX);
+    }, pauseMs);
   }
 
   #inDatabase(change) {

@@ -1,5 +1,5 @@
 // The pause before a board tries its images again doubles with each round, however much has failed in that round. An image that fails
-// for the first time is retried after 5 s, whatever has happened to other images.
+// for the first time is retried within 5 s, whatever has happened to other images.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
@@ -25,6 +25,7 @@ function offlineBoard(t) {
   const stored = new Map();
   const board = {
     isOnline: false,
+    timers,
     elements: [],
     add(id, isOwn) {
       board.elements.push({ fileId: id });
@@ -89,4 +90,18 @@ for (const [fate, change] of Object.entries({
       assert.deepEqual(await board.pauses(3), [5, 10, 20]);
     });
   }
+}
+
+for (const kind of ['upload', 'download']) {
+  test(`a stream of new ${kind}s that fail does not postpone the retry`, async (t) => {
+    const board = offlineBoard(t);
+    const started = new Set();
+    for (let i = 0; i < 5; ++i) {
+      board.add(`image${i}`, kind === 'upload');
+      await board.load();
+      for (const timer of board.timers) started.add(timer);
+    }
+    assert.equal(started.size, 1);
+    assert.deepEqual(await board.pauses(3), [5, 10, 20]);
+  });
 }
