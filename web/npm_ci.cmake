@@ -1,6 +1,10 @@
-# cmake -DNPM=... -DFOLDER=... -P npm_ci.cmake
+# cmake [-DNPM=...] -DFOLDER=... -P npm_ci.cmake
 #
 # Installs the npm packages of a folder, unless they match its package-lock.json. A lock lets parallel builds take turns.
+
+if(NOT DEFINED NPM)
+  set(NPM npm)
+endif()
 
 file(LOCK ${FOLDER}/.npm_ci.lock GUARD PROCESS TIMEOUT 900)
 file(SHA256 ${FOLDER}/package-lock.json wanted)

@@ -44,7 +44,7 @@ def prepare():
     if missing:
         with _no_services(missing):
             subprocess.run([ROOT / 'scripts' / 'install', *missing], check=True)
-    subprocess.run(['cmake', f'-DFOLDER={RIVALS}', '-P', ROOT / 'tests' / 'e2e' / 'npm_ci.cmake'], check=True)
+    subprocess.run(['cmake', f'-DFOLDER={RIVALS}', '-P', ROOT / 'web' / 'npm_ci.cmake'], check=True)
     # Without bufferutil, ws would work, but slowly. Fail instead.
     native = "require('node-gyp-build')(require('path').dirname(require.resolve('bufferutil')))"
     subprocess.run(['node', '-e', native], cwd=RIVALS, check=True)

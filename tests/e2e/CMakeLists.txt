@@ -8,7 +8,7 @@ set_source_files_properties(${CMAKE_SOURCE_DIR}/src/wire/mesh_version.cpp PROPER
 target_link_libraries(inkmesh_other_version PRIVATE inkmesh_common inkmesh_cli inkmesh_wire)
 
 add_test(NAME e2e.install
-  COMMAND ${CMAKE_COMMAND} -DFOLDER=${CMAKE_CURRENT_SOURCE_DIR} -P ${CMAKE_CURRENT_SOURCE_DIR}/npm_ci.cmake)
+  COMMAND ${CMAKE_COMMAND} -DFOLDER=${CMAKE_CURRENT_SOURCE_DIR} -P ${CMAKE_SOURCE_DIR}/web/npm_ci.cmake)
 set_tests_properties(e2e.install PROPERTIES FIXTURES_SETUP e2e_packages LABELS e2e TIMEOUT 300 COST 100)
 
 # e2e_test(NAME [option of inkmesh_js_test...]): NAME.test.mjs, with the labels `e2e` and `e2e_FOLDER`.

@@ -75,17 +75,16 @@ class Presets(unittest.TestCase):
 
 class NpmPackages(unittest.TestCase):
     def test_commands_that_start_together_install_once(self) -> None:
-        for script in ('tests/e2e/npm_ci.cmake', 'web/npm_ci.cmake'):
-            with self.subTest(script), tempfile.TemporaryDirectory() as name:
-                folder = Path(name)
-                (folder / 'package-lock.json').write_text('{}')
-                (folder / 'npm').write_text('#!/bin/sh\necho "$1" >>calls\nsleep 0.5\n')
-                (folder / 'npm').chmod(0o755)
-                command = ['cmake', '-DNPM=npm', f'-DFOLDER={folder}', '-P', str(ROOT / script)]
-                env = {**os.environ, 'PATH': f'{folder}:{os.environ["PATH"]}'}
-                runs = [subprocess.Popen(command, env=env) for _ in range(3)]
-                self.assertEqual([run.wait() for run in runs], [0, 0, 0])
-                self.assertEqual((folder / 'calls').read_text(), 'ci\n')
+        with tempfile.TemporaryDirectory() as name:
+            folder = Path(name)
+            (folder / 'package-lock.json').write_text('{}')
+            (folder / 'npm').write_text('#!/bin/sh\necho "$1" >>calls\nsleep 0.5\n')
+            (folder / 'npm').chmod(0o755)
+            command = ['cmake', f'-DFOLDER={folder}', '-P', str(ROOT / 'web/npm_ci.cmake')]
+            env = {**os.environ, 'PATH': f'{folder}:{os.environ["PATH"]}'}
+            runs = [subprocess.Popen(command, env=env) for _ in range(3)]
+            self.assertEqual([run.wait() for run in runs], [0, 0, 0])
+            self.assertEqual((folder / 'calls').read_text(), 'ci\n')
 
 
 if __name__ == '__main__':
