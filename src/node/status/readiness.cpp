@@ -36,7 +36,6 @@ std::string awaited_peers(const CoreStatus& core) {
 }
 
 std::string awaited_by_leaving_node(const ListChangeStatus& change) {
-  if (change.stage == ListChangeStatus::Stage::left) return "its operator, who may switch it off";
   if (change.has_left()) return "its operator: inkmesh status says what to do";
   return change.waits_for.empty() ? "the end of its handoff" : some_of(change.waits_for);
 }

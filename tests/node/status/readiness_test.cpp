@@ -47,13 +47,13 @@ TEST(Readiness, AResyncThatWaitsForAMissingPeerNamesOnlyThatPeer) {
   EXPECT_THAT(explained_reason(core, "starting: a"), EndsWith("ws2 (comparing stores), ws3 (comparing stores)"));
 }
 
-TEST(Readiness, ALeavingNodeSaysWhetherItMayBeSwitchedOff) {
+TEST(Readiness, ALeavingNodeWaitsForItsPeersAndThenForItsOperator) {
   using Stage = ListChangeStatus::Stage;
   CoreStatus core;
   core.list_change = {Stage::moved, true, 100, {"ws2"}};
   EXPECT_THAT(explained_reason(core, "leaving: a"), EndsWith("It waits for ws2"));
   core.list_change.stage = Stage::left;
-  EXPECT_THAT(explained_reason(core, "leaving: a"), EndsWith("who may switch it off"));
+  EXPECT_THAT(explained_reason(core, "leaving: a"), EndsWith("inkmesh status says what to do"));
   core.list_change.stage = Stage::dropped;
   EXPECT_THAT(explained_reason(core, "leaving: a"), EndsWith("inkmesh status says what to do"));
 }
