@@ -7,6 +7,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "inkmesh/core_status.h"
@@ -21,15 +22,29 @@ enum class Loss { empty_disk, backup, rollback };
 enum class Outage { crash, isolation };
 
 struct ClusterFile {
-  unsigned nodes;   ///< lists the first so many
-  unsigned copies;  ///< both replicas and ack
+  unsigned nodes;
+  unsigned copies;     ///< both replicas and ack
+  unsigned first = 0;  ///< the listed nodes are consecutive
+
+  unsigned end() const {
+    return first + nodes;
+  }
+  bool lists(NodeIndex node) const {
+    return node >= first && node < end();
+  }
 };
 
 Channel drawing(std::uint64_t number) {
   return "drawing_" + std::to_string(number);
 }
 
-Options options_with(unsigned nodes, unsigned copies, std::uint64_t seed) {
+Options options_for(const std::vector<ClusterFile>& files, std::uint64_t seed) {
+  unsigned nodes = 0;
+  unsigned copies = files.front().copies;
+  for (const ClusterFile& file : files) {
+    nodes = std::max(nodes, file.end());
+    copies = std::min(copies, file.copies);
+  }
   Options options = calm(nodes, copies, copies);
   options.seed = seed;
   options.has_keys = seed % 4 != 0;
@@ -39,22 +54,32 @@ Options options_with(unsigned nodes, unsigned copies, std::uint64_t seed) {
 /// Each drawing has one stroke, which only its homes have and no backup has.
 class Change : public Scene {
  public:
-  Change(ClusterFile before, ClusterFile after, std::uint64_t seed = 1)
-      : Scene(options_with(std::max(before.nodes, after.nodes), std::min(before.copies, after.copies), seed),
-              [before](World& fresh) {
+  /// The change is between the last two files. The cluster goes through the others first, and each node keeps its oldest backup.
+  explicit Change(const std::vector<ClusterFile>& files, std::uint64_t seed = 1)
+      : Scene(options_for(files, seed),
+              [&files](World& fresh) {
                 for (NodeIndex node = 0; node < fresh.size(); ++node) {
-                  give_file(fresh, node, before);
-                  fresh.node(node).set_absent(node >= before.nodes);
+                  give_file(fresh, node, files.front());
+                  fresh.node(node).set_absent(!files.front().lists(node));
                 }
               }),
-        before_(before),
-        after_(after) {
-    for (NodeIndex node = 0; node < world.size(); ++node) {
-      backups_.push_back(world.node(node).store().backup());
-      if (node < before.nodes) world.client("author" + std::to_string(node), node);
+        before_(files.front()),
+        after_(files.front()),
+        backups_(world.size()) {
+    for (std::size_t next = 1; next < files.size(); ++next) {
+      begin();
+      world.run_for(2_s);
+      EXPECT_TRUE(world.run_until_true([this] { return has_ended(); }, 15_s));
+      before_ = std::exchange(after_, files[next]);
+      for (NodeIndex node = 0; node < world.size(); ++node) {
+        if (!before_.lists(node)) world.switch_off(node);
+        if (before_.lists(node) && !backups_[node]) backups_[node] = world.node(node).store().backup();
+      }
     }
+    for (NodeIndex node = before_.first; node < before_.end(); ++node)
+      world.client("author" + std::to_string(node), node);
     for (unsigned number = 0; number < kDrawings; ++number)
-      world.clients()[world.homes(drawing(number)).front()]->publish(drawing(number));
+      world.clients()[world.homes(drawing(number)).front() - before_.first]->publish(drawing(number));
     world.run_for(2_s);
   }
 
@@ -69,7 +94,7 @@ class Change : public Scene {
   void begin() {
     for (NodeIndex node = 0; node < world.size(); ++node) {
       give_file(world, node, after_);
-      if (node >= before_.nodes) world.node(node).set_absent(false);
+      if (!before_.lists(node) && after_.lists(node)) world.node(node).set_absent(false);
       world.node(node).start();
     }
   }
@@ -99,10 +124,11 @@ class Change : public Scene {
     const bool is_done = world.run_until_true([this] { return has_ended(); }, 15_s);
     ASSERT_TRUE(holds());
     ASSERT_TRUE(is_done || after_.nodes < before_.nodes) << "only a removal may stop";
+    EXPECT_TRUE(is_done || names_remedy());
     const ClusterFile file = is_done ? after_ : before_;
     std::set<Channel> kept;
     for (NodeIndex node = 0; node < world.size(); ++node) {
-      node < file.nodes ? give_file(world, node, file) : world.switch_off(node);
+      file.lists(node) ? give_file(world, node, file) : world.switch_off(node);
       if (has_left(node)) world.node(node).crash(false);
       world.node(node).start();
       for (const StoredHead& head : world.node(node).store().heads())
@@ -115,7 +141,7 @@ class Change : public Scene {
  private:
   static void give_file(World& cluster, NodeIndex node, ClusterFile file) {
     std::vector<NodeId> list;
-    for (NodeIndex listed = 0; listed < file.nodes; ++listed)
+    for (NodeIndex listed = file.first; listed < file.end(); ++listed)
       list.push_back(cluster.node(listed).id());
     SimNode& each = cluster.node(node);
     each.set_copies(file.copies, file.copies);
@@ -127,8 +153,19 @@ class Change : public Scene {
     return world.node(node).up() && world.node(node).core().list_change().stage == ListChangeStatus::Stage::left;
   }
 
+  /// Some node's status shows one of the two cases in which the manual says to return to the old file.
+  bool names_remedy() const {
+    for (NodeIndex node = 0; node < world.size(); ++node) {
+      if (!world.node(node).up()) continue;
+      const ListChangeStatus status = world.node(node).core().list_change();
+      const auto is_gone = [this](const NodeId& id) { return has_left(world.index_of(id)); };
+      if (!status.skipped.empty() || std::any_of(status.missing.begin(), status.missing.end(), is_gone)) return true;
+    }
+    return false;
+  }
+
   bool has_ended() {
-    for (NodeIndex node = 0; node < after_.nodes; ++node) {
+    for (NodeIndex node = after_.first; node < after_.end(); ++node) {
       if (!world.node(node).up()) return false;
       const Core& core = world.node(node).core();
       if (core.list_change().stage != ListChangeStatus::Stage::none || core.may_lack_strokes()) return false;
@@ -136,15 +173,15 @@ class Change : public Scene {
     return true;
   }
 
-  const ClusterFile before_;
-  const ClusterFile after_;
+  ClusterFile before_;
+  ClusterFile after_;
   std::vector<std::shared_ptr<const store::MemoryStore::Backup>> backups_;
   SimUs healed_at_ = 0;
 };
 
 TEST(RemovalAfterLoss, AnEmptyDiskStillCountsWhileItsNodeIsAway) {
   for (const Outage outage : {Outage::crash, Outage::isolation}) {
-    Change removal({4, 2}, {3, 2});
+    Change removal({{4, 2}, {3, 2}});
     removal.lose(0, Loss::empty_disk);
     removal.begin();
     removal.world.run_for(3_s);
@@ -154,7 +191,7 @@ TEST(RemovalAfterLoss, AnEmptyDiskStillCountsWhileItsNodeIsAway) {
 }
 
 TEST(RemovalAfterLoss, TheOnlyRemainingNodeCountsItsOwnLoss) {
-  Change removal({2, 2}, {1, 1});
+  Change removal({{2, 2}, {1, 1}});
   removal.lose(0, Loss::backup);
   removal.world.node(0).start();
   removal.begin();
@@ -164,7 +201,7 @@ TEST(RemovalAfterLoss, TheOnlyRemainingNodeCountsItsOwnLoss) {
 
 TEST(RemovalAfterLoss, ThreeCopiesSurviveASecondLossThatNobodyHasSeen) {
   for (const bool is_leaving_node_away : {false, true}) {
-    Change removal({4, 3}, {3, 3});
+    Change removal({{4, 3}, {3, 3}});
     removal.lose(0, Loss::empty_disk);
     removal.lose(1, Loss::empty_disk);
     removal.world.network().isolate(1);
@@ -177,12 +214,62 @@ TEST(RemovalAfterLoss, ThreeCopiesSurviveASecondLossThatNobodyHasSeen) {
 
 TEST(RemovalAfterLoss, ThreeCopiesLetTheClusterDropADeadNodeButNoRunningOne) {
   for (const bool is_dead : {false, true}) {
-    Change removal({4, 3}, {3, 3});
+    Change removal({{4, 3}, {3, 3}});
     removal.lose(0, Loss::empty_disk);
     if (is_dead) removal.world.switch_off(3);
     removal.begin();
     removal.world.run_for(8_s);
     EXPECT_EQ(removal.world.node(1).in_force().nodes.size(), is_dead ? 3U : 4U);
+    removal.finish();
+  }
+}
+
+/// The nodes that go back know none of the other members, so they take them for new nodes.
+void expect_members_to_stay(const std::vector<ClusterFile>& files, const std::vector<NodeIndex>& going_back) {
+  for (const Loss loss : {Loss::backup, Loss::rollback}) {
+    Change removal(files);
+    for (const NodeIndex node : going_back)
+      removal.lose(node, loss);
+    removal.begin();
+    removal.world.run_for(8_s);
+    for (NodeIndex member = going_back.back() + 1; member < files.back().end(); ++member) {
+      EXPECT_EQ(removal.world.node(member).in_force().nodes.size(), files[files.size() - 2].nodes);
+      EXPECT_TRUE(removal.world.node(member).core().status().ready);
+    }
+    removal.finish();
+  }
+}
+
+TEST(OutdatedList, ItsOtherNodesAreLongGone) {
+  expect_members_to_stay({{2, 2}, {6, 2}, {5, 2, 1}, {3, 2, 1}}, {1});
+}
+
+TEST(OutdatedList, ItsOtherNodesAreBeingRemoved) {
+  Change removal({{3, 2}, {5, 2}, {3, 2, 2}});
+  removal.lose(2, Loss::backup);
+  removal.begin();
+  removal.finish();
+}
+
+TEST(OutdatedList, ItHasNoOtherNodes) {
+  expect_members_to_stay({{1, 1}, {5, 2}, {3, 2}}, {0});
+}
+
+TEST(OutdatedList, AllItsNodesHaveGoneBack) {
+  expect_members_to_stay({{2, 2}, {6, 3}, {3, 3}}, {0, 1});
+}
+
+TEST(OutdatedList, AllItsNodesHaveGoneBackAndMeetTheOthersOnlyBriefly) {
+  for (SimUs meeting_us = 0; meeting_us < 1500_ms; meeting_us += 100_ms) {
+    SCOPED_TRACE(meeting_us);
+    Change removal({{2, 2}, {6, 3}, {3, 3}});
+    removal.lose(0, Loss::rollback);
+    removal.lose(1, Loss::rollback);
+    removal.begin();
+    removal.world.run_for(meeting_us);
+    removal.interrupt(2, Outage::isolation, 6_s);
+    removal.interrupt(0, Outage::crash, 1_s);
+    removal.interrupt(1, Outage::crash, 1_s);
     removal.finish();
   }
 }
@@ -193,7 +280,7 @@ TEST(RemovalAfterLoss, RandomOutagesLoseNothing) {
     Random random(seed);
     const auto copies = static_cast<unsigned>(random.between(2, 3));
     const auto nodes = static_cast<unsigned>(random.between(copies + 1, 5));
-    Change removal({nodes, copies}, {nodes - 1, copies}, seed);
+    Change removal({{nodes, copies}, {nodes - 1, copies}}, seed);
     for (NodeIndex node = 0; node + 1U < copies; ++node) {
       removal.lose(node, random.chance(500) ? Loss::empty_disk : Loss::backup);
       if (random.chance(400)) removal.world.node(node).start();  // with the old file
@@ -211,30 +298,44 @@ TEST(RemovalAfterLoss, RandomOutagesLoseNothing) {
   }
 }
 
+/// Two to four files of at most six nodes. Each either adds or removes nodes, or keeps them.
+std::vector<ClusterFile> random_files(Random& random) {
+  const auto pick = [&](unsigned least, unsigned most) { return static_cast<unsigned>(random.between(least, most)); };
+  std::vector<ClusterFile> files;
+  ClusterFile file{pick(2, 4), pick(2, 3), pick(0, 2)};
+  for (unsigned left = pick(2, 4); left != 0; --left) {
+    file.copies = std::min(random.chance(700) ? file.copies : pick(2, 3), file.nodes);
+    files.push_back(file);
+    const bool shrinks = file.nodes > 2 && random.chance(left == 2 ? 750 : 400);
+    const unsigned first = shrinks ? pick(file.first, file.end() - 2) : pick(0, file.first);
+    file.nodes = (shrinks ? pick(first + 2, file.end()) : pick(file.end(), 6)) - first;
+    file.first = first;
+  }
+  return files;
+}
+
 /// Fewer disks than `ack` lose their strokes, at any moment of a change that removes nodes, adds nodes or sets the copies.
 void run_random_change(std::uint64_t seed) {
   Random random(seed);
-  const auto pick = [&](unsigned least, unsigned most) { return static_cast<unsigned>(random.between(least, most)); };
-  const ClusterFile before{pick(3, 5), pick(2, 3)};
-  ClusterFile after{random.chance(600) ? before.nodes - 1 : pick(2, 6),
-                    random.chance(700) ? before.copies : pick(2, 3)};
-  after.copies = std::min(after.copies, after.nodes);
-  Change change(before, after, seed);
+  const std::vector<ClusterFile> files = random_files(random);
+  const ClusterFile before = files[files.size() - 2];
+  const ClusterFile after = files.back();
+  Change change(files, seed);
   World& world = change.world;
   unsigned losses_left = std::min(before.copies, after.copies) - 1;
   // With new nodes or a rollback, `complete` can be wrong for a while: see "What is not covered" in docs/reference/reliability.md.
   const bool has_readers = after.nodes <= before.nodes && random.chance(500);
-  const unsigned begins_at = pick(0, 2);
+  const unsigned begins_at = static_cast<unsigned>(random.below(3));
   for (unsigned step = 0; step < 7; ++step) {
     if (step == begins_at) change.begin();
     if (random.chance(700)) world.run_for(random.below(random.chance(700) ? 400_ms : 4_s));
     change.visit(static_cast<NodeIndex>(random.below(world.size())), has_readers ? 2 : 0);
     const auto node = static_cast<NodeIndex>(random.below(world.size()));
     const SimUs length_us = random.below(6_s);
-    if (losses_left != 0 && node < after.nodes && world.node(node).up() && random.chance(500)) {
+    if (losses_left != 0 && after.lists(node) && world.node(node).up() && random.chance(500)) {
       --losses_left;
       change.interrupt(node, Outage::crash, random.chance(500) ? 1_ms : length_us);
-      const auto loss = node < before.nodes ? static_cast<Loss>(random.below(has_readers ? 2 : 3)) : Loss::empty_disk;
+      const auto loss = before.lists(node) ? static_cast<Loss>(random.below(has_readers ? 2 : 3)) : Loss::empty_disk;
       change.lose(node, loss);
     } else if (step >= begins_at && random.chance(600)) {
       change.interrupt(node, random.chance(500) ? Outage::crash : Outage::isolation, length_us);
@@ -244,10 +345,15 @@ void run_random_change(std::uint64_t seed) {
 }
 
 TEST(ChangeWithLoss, RandomOutagesLoseNothing) {
-  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+  for (std::uint64_t seed = 1; seed <= 150; ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     run_random_change(seed);
   }
+}
+
+TEST(ChangeWithLoss, TheOldFileHelpsWhenNobodyRemembersThatANodeHasLeft) {
+  run_random_change(3541);
+  run_random_change(7773);
 }
 
 }  // namespace

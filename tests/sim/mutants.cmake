@@ -93,6 +93,8 @@ foreach(pair
     forget_own_loss=RemovalAfterLoss.TheOnlyRemainingNodeCountsItsOwnLoss
     trust_unreachable_disks=RemovalAfterLoss.ThreeCopiesSurviveASecondLossThatNobodyHasSeen
     drop_running_node=RemovalAfterLoss.ThreeCopiesLetTheClusterDropADeadNodeButNoRunningOne
+    join_again_for_backup=OutdatedList.ItsOtherNodesAreLongGone
+    resync_under_outdated_list=OutdatedList.AllItsNodesHaveGoneBack
     give_up_all=ShorterFile.LostNodesAreGivenUpAtOneNodeAndAllRememberIt
     follow_backup=ShorterFile.ABackupFromBeforeTheGrowthDoesNotMakeTheOthersDropNodes
     confirm_own_copy=ClusterId.ANodeThatHasAdoptedTheIdOfACopyDoesNotConfirmItAfterARestart

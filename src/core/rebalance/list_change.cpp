@@ -147,9 +147,24 @@ bool ListChange::may_follow(NodeIx peer) const {
          (!can_hand_off && can_do_without([this](NodeIx node) { return still_holds(node); }));
 }
 
+/// A store that has gone back may have a list from before earlier changes. That shows when no intact node has this list in force, and one
+/// that stays has the same file. The node then starts over from its file, as with an empty disk, and may_follow() protects the others.
+bool ListChange::has_outdated_list() const {
+  if (!state_.may_lack_strokes()) return false;
+  bool is_contradicted = false;
+  for (const NodeIx node : cluster_.contacts()) {
+    const std::optional<Profile>& profile = membership_.peer(node).profile;
+    if (!membership_.up(node) || membership_.needs_resync(node) || !profile || profile->is_removed) continue;
+    if (membership_.same_list(node)) return false;
+    const bool has_same_file = membership_.has_next_list(node) || has_reached(node, Stage::waiting);
+    is_contradicted = is_contradicted || (has_same_file && cluster_.next()->has(node));
+  }
+  return is_contradicted;
+}
+
 /// Follows a peer that has the next list in force. Its ListProgress may come after its Hello.
 ListChange::Step ListChange::follow() {
-  bool is_in_force = false;
+  bool is_in_force = has_outdated_list();
   for (const NodeIx peer : cluster_.peers()) {
     if (has_reached(peer, Stage::taken)) return Step::take;
     // The peers send no more ListProgress to a node that has left.
@@ -162,13 +177,6 @@ ListChange::Step ListChange::follow() {
   };
   if (!cluster_.leaves() && std::any_of(cluster_.contacts().begin(), cluster_.contacts().end(), waits_for_us))
     is_in_force = is_in_force || can_do_without([this](NodeIx node) { return still_holds(node); });
-  // A backup can be older than all nodes that run now. If its own list were current, some peer would have it, and these nodes would be joining.
-  const auto is_ahead = [this](NodeIx node) {
-    const std::optional<Profile>& profile = membership_.peer(node).profile;
-    return membership_.has_next_list(node) && !membership_.needs_resync(node) && profile && !profile->is_removed;
-  };
-  if (state_.may_lack_strokes() && membership_.missing() == cluster_.peers().size())
-    is_in_force = is_in_force || std::any_of(cluster_.contacts().begin(), cluster_.contacts().end(), is_ahead);
   if (!is_in_force || follow_since_ms_ == 0) follow_since_ms_ = is_in_force ? turn_.ms() : 0;
   return is_in_force && turn_.ms() >= follow_since_ms_ + kFollowListMs ? Step::take_and_resync : Step::none;
 }
@@ -217,7 +225,10 @@ bool ListChange::joins() const {
   for (const NodeIx peer : cluster_.peers()) {
     if (!peers_[peer].receiver_joins) continue;
     if (membership_.same_list(peer)) return false;
-    is_expected = true;
+    // A peer whose store has gone back may have forgotten that this node has joined long ago.
+    const std::optional<Profile>& profile = membership_.peer(peer).profile;
+    const bool knows_less = profile && profile->may_lack_strokes && !state_.may_lack_strokes();
+    is_expected = is_expected || !knows_less;
   }
   return is_expected;
 }

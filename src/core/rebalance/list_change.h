@@ -117,6 +117,7 @@ class ListChange : Basics {
   template <typename IsDropped>
   bool can_do_without(const IsDropped& is_dropped) const;
   bool may_follow(NodeIx peer) const;
+  bool has_outdated_list() const;
   Step follow();
   bool prepare_sums();
   std::vector<NodeIx> behind(Stage stage) const;

@@ -273,8 +273,10 @@ void AntiEntropy::require_resync(ResyncReason reason) {
 }
 
 void AntiEntropy::check_resync() {
-  for (const NodeIx node : cluster_.peers()) {
-    if (!peers_[node].handed_over_once) return;
+  for (const NodeIx node : cluster_.contacts()) {
+    // A node that seems to be joining may be a member that this store has forgotten. So the resync ends only under a list with that node.
+    const bool may_be_member = state_.may_lack_strokes() && membership_.peer(node).was_heard;
+    if (cluster_.layout().has(node) ? !peers_[node].handed_over_once : may_be_member) return;
   }
   state_.note_complete();
 }
