@@ -2,6 +2,7 @@
 inkmesh_js_test(faults.schedule schedule.test.mjs LABELS faults FIXTURES e2e_packages)
 inkmesh_js_test(faults.plan plan.test.mjs LABELS faults FIXTURES e2e_packages)
 inkmesh_js_test(faults.checks checks.test.mjs LABELS faults FIXTURES e2e_packages)
+inkmesh_js_test(faults.client_retries client_retries.test.mjs LABELS faults FIXTURES e2e_packages)
 inkmesh_js_test(faults.steady_rule steady_rule.test.mjs LABELS faults)
 
 # Mounts small disks. Left out where that is not allowed.

@@ -60,9 +60,13 @@ async function remove(operator, [host], { losesDisk }) {
     // "If a node starts from an empty disk or a backup during a removal", the change may stop, and the operator starts over.
     await operator.calm;
     if ((await operator.inkmesh(['status', operator.url, '--wait', '30'])).code !== 0) {
+      // A node that has crashed after it left stays down until it is listed again.
+      const isDown = world.hasLeft(host);
+      if (isDown) await operator.stop(host);
       world.members = before;
       await operator.distribute();
-      if (['left', 'dropped'].includes((await host.status()).list_change.stage)) await operator.restart(host);
+      if (isDown) await operator.start(host);
+      else if (['left', 'dropped'].includes((await host.status()).list_change.stage)) await operator.restart(host);
       await operator.status();
       return remove(operator, [host], { losesDisk: false });
     }

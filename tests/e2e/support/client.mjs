@@ -294,8 +294,10 @@ export class Client extends EventEmitter {
     const subscription = this.subscribing.get(error.id);
     this.subscribing.delete(error.id);
     if (subscription && passing) {
+      // The next connection subscribes by itself, and a second request would restart the subscription at an old cursor.
+      const { welcome } = this;
       setTimeout(() => {
-        if (this.connected && !subscription.live) this.sendSubscribe(subscription);
+        if (this.welcome === welcome && !subscription.live) this.sendSubscribe(subscription);
       }, error.retry_ms ?? RETRY_MS);
       return;
     }
