@@ -92,7 +92,7 @@ CoreStatus Core::Parts::status() {
     peer.same_list = cluster.layout().has(node) ? membership.same_list(node) : membership.has_next_list(node);
     peer.duplicate = membership.duplicate(node);
     peer.other_version = membership.other_version(node);
-    peer.resync_waits = cluster.layout().has(node) && anti_entropy.resync_waits_for(node);
+    peer.resync_waits = anti_entropy.resync_waits_for(node);
     peer.handed_over = membership.up(node) && anti_entropy.handed_over(node);
     // A channel may have been deleted several times. A new node that was never heard has none.
     if (cluster.layout().has(node) || known.was_heard)

@@ -76,7 +76,8 @@ async function remove(operator, [host], { losesDisk }) {
   await operator.status({
     url: host.admin,
     options: ['--one'],
-    jq: ({ nodes }) => nodes[0]?.status?.removed_by.length > 0,
+    // "If a removed node has not left", this operator always takes the others' word, which asks more of the nodes than the manual does.
+    jq: ({ nodes }) => nodes[0]?.status?.list_change.stage === 'left' || nodes[0]?.status?.removed_by.length > 0,
     unless: () => world.hasLeft(host),
   });
   await operator.stop(host);

@@ -122,21 +122,35 @@ class Change : public Scene {
   void finish() {
     world.run_until(std::max(healed_at_, world.now()) + 1_s);
     const bool is_done = world.run_until_true([this] { return has_ended(); }, 15_s);
+    was_cancelled = !is_done;
     ASSERT_TRUE(holds());
     ASSERT_TRUE(is_done || after_.nodes < before_.nodes) << "only a removal may stop";
     EXPECT_TRUE(is_done || names_remedy());
     const ClusterFile file = is_done ? after_ : before_;
-    std::set<Channel> kept;
     for (NodeIndex node = 0; node < world.size(); ++node) {
       file.lists(node) ? give_file(world, node, file) : world.switch_off(node);
       if (has_left(node)) world.node(node).crash(false);
       world.node(node).start();
+    }
+    ASSERT_EQ(drawings_at(file.first, file.end()).size(), kDrawings);
+    EXPECT_TRUE(converges(30_s));
+  }
+
+  /// The drawings in the stores of the nodes from `first` to before `end`.
+  std::set<Channel> drawings_at(unsigned first, unsigned end) {
+    std::set<Channel> kept;
+    for (NodeIndex node = first; node < end; ++node) {
       for (const StoredHead& head : world.node(node).store().heads())
         kept.insert(head.channel);
     }
-    ASSERT_EQ(kept.size(), kDrawings);
-    EXPECT_TRUE(converges(30_s));
+    return kept;
   }
+
+  bool has_left(NodeIndex node) const {
+    return world.node(node).up() && world.node(node).core().list_change().stage == ListChangeStatus::Stage::left;
+  }
+
+  bool was_cancelled = false;  ///< by finish()
 
  private:
   static void give_file(World& cluster, NodeIndex node, ClusterFile file) {
@@ -147,10 +161,6 @@ class Change : public Scene {
     each.set_copies(file.copies, file.copies);
     each.set_list(list);
     each.reload(each.file());
-  }
-
-  bool has_left(NodeIndex node) const {
-    return world.node(node).up() && world.node(node).core().list_change().stage == ListChangeStatus::Stage::left;
   }
 
   /// Some node's status shows one of the two cases in which the manual says to return to the old file.
@@ -315,7 +325,8 @@ std::vector<ClusterFile> random_files(Random& random) {
 }
 
 /// Fewer disks than `ack` lose their strokes, at any moment of a change that removes nodes, adds nodes or sets the copies.
-void run_random_change(std::uint64_t seed) {
+/// Returns whether the change had to be cancelled.
+bool run_random_change(std::uint64_t seed) {
   Random random(seed);
   const std::vector<ClusterFile> files = random_files(random);
   const ClusterFile before = files[files.size() - 2];
@@ -342,6 +353,7 @@ void run_random_change(std::uint64_t seed) {
     }
   }
   change.finish();
+  return change.was_cancelled;
 }
 
 TEST(ChangeWithLoss, RandomOutagesLoseNothing) {
@@ -352,8 +364,53 @@ TEST(ChangeWithLoss, RandomOutagesLoseNothing) {
 }
 
 TEST(ChangeWithLoss, TheOldFileHelpsWhenNobodyRemembersThatANodeHasLeft) {
-  run_random_change(3541);
-  run_random_change(7773);
+  EXPECT_TRUE(run_random_change(3541));
+  EXPECT_TRUE(run_random_change(7773));
+}
+
+// The manual lets an operator erase a store once its node reports `left`. That must be safe whatever the other disks have forgotten.
+TEST(ChangeWithLoss, ANodeHasLeftOnlyIfTheOthersHaveItsDrawings) {
+  unsigned handoffs = 0;
+  unsigned premature_notices = 0;
+  for (std::uint64_t seed = 1; seed <= 50; ++seed) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    Random random(seed);
+    const auto staying = static_cast<unsigned>(random.between(1, 3));
+    const ClusterFile small{staying, std::min(staying, 2U)};
+    const ClusterFile large{staying + static_cast<unsigned>(random.between(1, 2)), 2};
+    Change removal(random.chance(500) ? std::vector{large, small} : std::vector{small, large, small}, seed);
+    const NodeIndex leaving = small.end();
+    const std::set<Channel> held = removal.drawings_at(leaving, leaving + 1);
+    for (NodeIndex node = 0; node < small.end(); ++node) {
+      if (random.chance(750)) removal.lose(node, static_cast<Loss>(random.below(3)));
+    }
+    removal.begin();
+    if (random.chance(500)) removal.interrupt(leaving, random.chance(500) ? Outage::crash : Outage::isolation, 8_s);
+    const SimUs end_us = removal.world.now() + 15_s;
+    const bool has_left = removal.world.run_until_true([&] { return removal.has_left(leaving); }, 15_s);
+    ASSERT_TRUE(has_left || removal.world.now() >= end_us) << removal.holds().message();
+    const std::set<Channel> kept = removal.drawings_at(0, small.end());
+    const bool is_expendable = std::includes(kept.begin(), kept.end(), held.begin(), held.end());
+    EXPECT_TRUE(is_expendable || !has_left);
+    if (has_left) ++handoffs;
+    if (!is_expendable && !removal.world.node(leaving).core().status().removed_by.empty()) ++premature_notices;
+  }
+  EXPECT_GT(handoffs, 0U);
+  EXPECT_GT(premature_notices, 0U) << "the seeds must include cases in which `removed_by` proves nothing";
+}
+
+TEST(ChangeWithLoss, AResyncNamesTheJoiningNodeThatItWaitsFor) {
+  Change addition({{2, 2}, {4, 2}});
+  addition.lose(0, Loss::rollback);
+  addition.begin();
+  addition.interrupt(3, Outage::crash, 8_s);
+  addition.world.run_for(6_s);
+  std::vector<NodeId> awaited;
+  for (const PeerStatus& peer : addition.world.node(0).core().status().peers) {
+    if (peer.resync_waits) awaited.push_back(peer.id);
+  }
+  EXPECT_EQ(awaited, std::vector<NodeId>{"ws3"});
+  addition.finish();
 }
 
 }  // namespace

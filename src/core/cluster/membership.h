@@ -193,9 +193,13 @@ class Membership {
     const Peer& known = peers_[peer];
     return reachable(peer) && turn_.ms() < std::min(known.called_ms, known.heartbeat_ms) + kDownMs;
   }
-  /// Its store may lack strokes that it has acknowledged. Its Hello says so before its next frame, whereas a heartbeat may be late.
+  /// Its Hello says that its store may lack strokes that it has acknowledged.
+  bool may_lack_strokes(NodeIx peer) const {
+    return peers_[peer].profile && peers_[peer].profile->may_lack_strokes;
+  }
+  /// For any reason. Its Hello tells of lost strokes before its next frame, whereas a heartbeat may be late.
   bool needs_resync(NodeIx peer) const {
-    return peers_[peer].needs_resync || (peers_[peer].profile && peers_[peer].profile->may_lack_strokes);
+    return peers_[peer].needs_resync || may_lack_strokes(peer);
   }
   bool understands(NodeIx peer, Capability capability) const {
     const std::optional<Profile>& profile = peers_[peer].profile;

@@ -74,8 +74,8 @@ std::string Refusals::explain(const RefusedProcess& process, const Hello& hello)
     case Reason::removed:
       break;
   }
-  return node + " was removed from the cluster and is running again" + at +
-         ". It has been told so, and accepts no clients. Stop it, or add it to the cluster file again.";
+  return node + " is not in the node list, but is running" + at +
+         ". Ask it with inkmesh status --one before you stop it, and keep its disk until then.";
 }
 
 }  // namespace inkmesh::core

@@ -140,7 +140,8 @@ Epoch Hellos::answer_stranger(const PeerDialled& call) {
     refusals_.note(hello, call.address, RefusalReason::other_cluster);
     return {};
   }
-  // A store is complete for a list only after all of its nodes had that list. So a restored backup removes nobody.
+  // A store is complete for a list only after all of its nodes had that list. So a restored backup removes nobody,
+  // unless all those nodes have gone back. A notice therefore does not prove that the caller's store may be erased.
   const bool has_list_of_all =
       !state_.needs_resync() || (state_->node(hello.node).has_left && !state_.may_lack_strokes());
   const bool was_removed = (state_->has_met(hello.node) || call.has_former_key) && has_list_of_all && !is_removed_;

@@ -226,8 +226,7 @@ bool ListChange::joins() const {
     if (!peers_[peer].receiver_joins) continue;
     if (membership_.same_list(peer)) return false;
     // A peer whose store has gone back may have forgotten that this node has joined long ago.
-    const std::optional<Profile>& profile = membership_.peer(peer).profile;
-    const bool knows_less = profile && profile->may_lack_strokes && !state_.may_lack_strokes();
+    const bool knows_less = membership_.may_lack_strokes(peer) && !state_.may_lack_strokes();
     is_expected = is_expected || !knows_less;
   }
   return is_expected;

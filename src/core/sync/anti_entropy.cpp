@@ -272,11 +272,16 @@ void AntiEntropy::require_resync(ResyncReason reason) {
   }
 }
 
+bool AntiEntropy::resync_waits_for(NodeIx peer) const {
+  if (!needs_resync()) return false;
+  if (cluster_.layout().has(peer)) return !peers_[peer].handed_over_once;
+  // A node that seems to be joining may be a member that this store has forgotten. So the resync ends only under a list with that node.
+  return state_.may_lack_strokes() && membership_.peer(peer).was_heard;
+}
+
 void AntiEntropy::check_resync() {
   for (const NodeIx node : cluster_.contacts()) {
-    // A node that seems to be joining may be a member that this store has forgotten. So the resync ends only under a list with that node.
-    const bool may_be_member = state_.may_lack_strokes() && membership_.peer(node).was_heard;
-    if (cluster_.layout().has(node) ? !peers_[node].handed_over_once : may_be_member) return;
+    if (resync_waits_for(node)) return;
   }
   state_.note_complete();
 }

@@ -51,9 +51,7 @@ class AntiEntropy : Basics {
     return state_.needs_resync().has_value();
   }
   /// The resync waits for that peer.
-  bool resync_waits_for(NodeIx peer) const {
-    return needs_resync() && !peers_[peer].handed_over_once;
-  }
+  bool resync_waits_for(NodeIx peer) const;
 
   /// This node knows every acknowledged stroke of the channels of which it is a home. The peers that cannot be reached
   /// or need a resync themselves are no quorum, so none was acknowledged by them alone.

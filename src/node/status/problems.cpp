@@ -256,8 +256,9 @@ void add_peer(const ClusterConfig& config, const Snapshot& now, const PeerStatus
   if (core.lists_differ && is_reachable(peer) && !peer.same_list && !joins) {
     const auto [first, second] = std::minmax({core.self, peer.id});
     out.push_back(first + " and " + second +
-                  " run with different cluster files (nodes, replicas or ack). Until this ends, no history is reported "
-                  "as complete. Put the same file on every server, and reload each node.");
+                  " run with different cluster files (nodes, replicas or ack), or one has an old node list from a "
+                  "restored disk. Until this ends, no history is reported as complete. Put the same file on every "
+                  "server, and reload each node. If the files are equal already, go back to the previous file.");
   }
   if (peer.other_version != 0) {
     const auto [older, newer] = std::minmax({unsigned{wire::kMeshVersion}, unsigned{peer.other_version}});
@@ -306,8 +307,9 @@ std::vector<std::string> problems(const ClusterConfig& config, const Snapshot& n
   const std::string impairment = certificate_impairment(now.server, now.time_us);
   const bool is_shut_out = is_refused_by_peers(core);
   const bool is_first = !is_shut_out && is_first_start(core);
+  const bool joins = core.list_change.stage == ListChangeStatus::Stage::joining;
   for (const std::string& reason : core.not_ready_reasons) {
-    if ((is_first || is_shut_out) && starts_with(reason, "starting:")) continue;
+    if ((is_first || is_shut_out || joins) && starts_with(reason, "starting:")) continue;
     // The warning about the certificate says more.
     if (reason != impairment) out.push_back(core.self + " accepts no clients: " + explained_reason(core, reason));
   }

@@ -12,7 +12,7 @@ import { Cluster, httpGet, inkmesh } from '../support/cluster.mjs';
 import { run, until } from '../support/process.mjs';
 import { ask, inSeconds, refuses, send } from '../support/revocations.mjs';
 import { Issuer } from '../support/tokens.mjs';
-import { completeHistory, freeze } from '../support/waits.mjs';
+import { completeHistory, freeze, reloadAll } from '../support/waits.mjs';
 
 const CHANNELS = Array.from({ length: 20 }, (_, i) => `drawing_${i}`);
 const resets = [];
@@ -96,3 +96,33 @@ for (const restartsWitness of [false, true]) {
     for (const channel of CHANNELS) assert.equal((await completeHistory(ws2, channel)).strokes.length, rounds);
   });
 }
+
+// This case changes the node list, so it comes last.
+it('loses nothing if its only witness is removed while down, and is retired as the manual says', async () => {
+  await ws3.stop();
+  const setBack = await snapshot(ws2);
+  await drawEverywhere();
+  await Promise.all([ws1.kill(), ws2.kill()]);
+  await setBack();
+  await cluster.writeList([ws2, ws3]);
+  for (const node of [ws2, ws3]) node.start();
+  await healthy();
+
+  ws1.start();
+  await until('ws1 learns of its removal', async () => (await status(ws1)).removed_by.length > 0);
+  const { list_change: change, problems } = await status(ws1);
+  assert.notEqual(change.stage, 'left');
+  assert.match(problems[0], /not handed off.*restored or set back/);
+
+  await ws1.stop();
+  await cluster.writeList(cluster.nodes);
+  await reloadAll([ws2, ws3]);
+  ws1.start();
+  await healthy();
+  await cluster.writeList([ws2, ws3]);
+  await reloadAll(cluster.nodes);
+  await until('ws1 has left', async () => (await status(ws1)).list_change.stage === 'left');
+  await ws1.stop();
+  await healthy();
+  for (const channel of CHANNELS) assert.equal((await completeHistory(ws2, channel)).strokes.length, rounds);
+});

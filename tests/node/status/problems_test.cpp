@@ -224,6 +224,22 @@ TEST(Problems, RemovedNodesThatAreDownOrStillCall) {
   EXPECT_THAT(problems_of(now), ElementsAre(StartsWith("ws1 was removed from the cluster")));
 }
 
+TEST(Problems, ANodeThatWasRemovedWithoutAHandoffWarnsOfRestoredDisks) {
+  const auto warns = ElementsAre(AllOf(HasSubstr("not handed off"), HasSubstr("restored or set back")));
+  Snapshot now = healthy();
+  now.core.list_change.stage = ListChangeStatus::Stage::dropped;
+  EXPECT_THAT(problems_of(now), warns);
+  now.core.removed_by = {"ws3"};
+  EXPECT_THAT(problems_of(now), warns);
+}
+
+TEST(Problems, TheEmptyStoreOfAJoiningNodeIsNoProblemOfItsOwn) {
+  Snapshot now = healthy();
+  now.core.list_change.stage = ListChangeStatus::Stage::joining;
+  now.core.not_ready_reasons = {"starting: the node's store is new or has lost data"};
+  EXPECT_THAT(problems_of(now), ElementsAre(StartsWith("ws1 joins the cluster")));
+}
+
 TEST(Problems, ARetiredNodeIsANoteAndNodesThatWereGivenUpAreOneFor30Days) {
   Snapshot now = healthy();
   now.core.refused = {{"ws8", "", RefusedProcess::Reason::removed, "retired"},
