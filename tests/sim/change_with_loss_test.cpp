@@ -368,7 +368,7 @@ TEST(ChangeWithLoss, TheOldFileHelpsWhenNobodyRemembersThatANodeHasLeft) {
   EXPECT_TRUE(run_random_change(7773));
 }
 
-// The manual lets an operator erase a store once its node reports `left`. That must be safe whatever the other disks have forgotten.
+// The manual takes `left` as proof of a handoff. That must hold whatever the other disks had forgotten before.
 TEST(ChangeWithLoss, ANodeHasLeftOnlyIfTheOthersHaveItsDrawings) {
   unsigned handoffs = 0;
   unsigned premature_notices = 0;

@@ -80,7 +80,7 @@ std::string list_change_text(const ClusterConfig& config, const CoreStatus& core
     case Stage::dropped:
       return "The other nodes continue without " + self +
              ", which was away and has not handed off its drawings. If it was given up, or if another node's disk "
-             "was restored or set back, it may have the only copies of strokes: "
+             "was replaced, restored or set back, it may have the only copies of strokes: "
              "keep its disk. To bring these back, add it to the cluster file on all servers, and reload. Otherwise "
              "stop it.";
     case Stage::none:
@@ -105,12 +105,11 @@ void add_stranger(const CoreStatus& core, std::vector<std::string>& out) {
 
 std::vector<std::string> member_problems(const ClusterConfig& config, const CoreStatus& core) {
   if (!core.removed_by.empty() && core.list_change.stage != ListChangeStatus::Stage::left) {
-    return {
-        core.self + " was removed from the cluster and accepts no clients: it is not in the cluster file of " +
-        joined(core.removed_by) +
-        ". It has not handed off its drawings. Its disk may have strokes that the cluster lacks if it was given up, "
-        "if it has had clients since, or if another node's disk was restored or set back. In that case add it to the "
-        "cluster file on all servers, and reload. Otherwise stop it."};
+    return {core.self + " was removed from the cluster and accepts no clients: it is not in the cluster file of " +
+            joined(core.removed_by) +
+            ". Its disk may have strokes that the cluster lacks if it was given up, if it has had clients since, or if "
+            "another node's disk was replaced, restored or set back. In that case add it to the cluster file on all "
+            "servers, and reload. Otherwise stop it."};
   }
   std::vector<std::string> out;
   if (std::string text = list_change_text(config, core); !text.empty()) out.push_back(std::move(text));

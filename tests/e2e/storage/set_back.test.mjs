@@ -112,7 +112,7 @@ it('loses nothing if its only witness is removed while down, and is retired as t
   await until('ws1 learns of its removal', async () => (await status(ws1)).removed_by.length > 0);
   const { list_change: change, problems } = await status(ws1);
   assert.notEqual(change.stage, 'left');
-  assert.match(problems[0], /not handed off.*restored or set back/);
+  assert.match(problems[0], /may have strokes.*restored or set back/);
 
   await ws1.stop();
   await cluster.writeList(cluster.nodes);

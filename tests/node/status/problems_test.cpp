@@ -225,7 +225,7 @@ TEST(Problems, RemovedNodesThatAreDownOrStillCall) {
 }
 
 TEST(Problems, ANodeThatWasRemovedWithoutAHandoffWarnsOfRestoredDisks) {
-  const auto warns = ElementsAre(AllOf(HasSubstr("not handed off"), HasSubstr("restored or set back")));
+  const auto warns = ElementsAre(HasSubstr("replaced, restored or set back"));
   Snapshot now = healthy();
   now.core.list_change.stage = ListChangeStatus::Stage::dropped;
   EXPECT_THAT(problems_of(now), warns);
