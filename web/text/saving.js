@@ -7,6 +7,7 @@ const OFFLINE_MS = 5_000; // a shorter time without a connection is no news
 /** A copy that stops, and emits `lost`, when its database misses an update. y-indexeddb alone would go on, and throw at each edit. */
 class Copy extends IndexeddbPersistence {
   #isLost = false;
+  #pendingWrites = 0;
 
   /** @param {string} database @param {import('yjs').Doc} doc */
   constructor(database, doc) {
@@ -17,12 +18,14 @@ class Copy extends IndexeddbPersistence {
     this._storeUpdate = (update, origin) => {
       try {
         store(update, origin);
+        if (origin !== this) this.#awaitWrites();
       } catch (error) {
         console.warn('inkmesh: the copy of the text cannot be written:', error);
         this.#lose();
       }
     };
     doc.on('update', this._storeUpdate);
+    this.on('synced', () => this.#awaitWrites()); // edits from before the database opened are still being written
     // `close`: the site's data was cleared. `versionchange`: "Forget" deletes the database. `abort`: a write has failed.
     const watch = (/** @type {IDBDatabase} */ db) => {
       for (const type of ['close', 'versionchange', 'abort']) db.addEventListener(type, () => this.#lose());
@@ -30,9 +33,22 @@ class Copy extends IndexeddbPersistence {
     this._db.then(watch, () => {}); // openCopy() reports the failure
   }
 
-  /** Whether the edits survive a reload. */
+  /** Whether the edits survive a reload, once they are written. */
   get isKept() {
     return this.synced && !this.#isLost;
+  }
+
+  /** Whether a write has yet to commit. A reload would abort it. */
+  get isWriting() {
+    return this.#pendingWrites > 0;
+  }
+
+  /** y-indexeddb does not expose its transactions, but a read is answered only after all earlier writes have ended. */
+  #awaitWrites() {
+    if (!this.db) return;
+    const read = this.db.transaction('updates').objectStore('updates').getKey(0);
+    this.#pendingWrites++;
+    read.onsuccess = () => this.#pendingWrites--;
   }
 
   #lose() {
@@ -128,7 +144,9 @@ export function watchSaving(provider, { copy, isUnsaved, noteUnsaved }, report) 
     update({ waiting: Math.max(state.waiting, isUnsaved ? 1 : 0) }); // a late copy brings its unsaved edits only now
   });
   copy?.on('lost', () => update());
-  addEventListener('beforeunload', (event) => state.waiting > 0 && !copy?.isKept && event.preventDefault());
+  addEventListener('beforeunload', (event) => {
+    if (state.waiting > 0 && (!copy?.isKept || copy.isWriting)) event.preventDefault();
+  });
   awaitConnection();
   update();
 }

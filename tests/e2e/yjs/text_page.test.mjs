@@ -73,6 +73,7 @@ class TextWindow {
 }
 
 const warnsOfUnload = (page) => page.evaluate(() => !dispatchEvent(new Event('beforeunload', { cancelable: true })));
+const isKept = (page) => until('the page relies on its copy', async () => !(await warnsOfUnload(page)));
 
 async function sameText(windows, expected) {
   let texts;
@@ -151,6 +152,7 @@ it('says saved only when two nodes have the edit, and an edit without any node s
   await ann.editor.click();
   await ann.page.keyboard.insertText('alone');
   await mark(/changes? waiting/);
+  await isKept(ann.page);
   await ann.page.routeWebSocket(/\/yjs$/, (socket) => socket.close());
   await ann.page.reload();
   await mark('offline: 1 change waiting');
@@ -179,11 +181,40 @@ it('a copy that the browser opens late gives back unsaved edits and keeps new on
   await ann.page.goto(address);
   await ann.editor.fill('later');
   assert.doesNotMatch(await ann.html(), /earlier/);
+  const whenLoaded = await ann.page.evaluateHandle(() => ({
+    warns: new Promise((resolve) => globalThis.inkmesh.doc.once('update', resolve))
+      .then(() => !dispatchEvent(new Event('beforeunload', { cancelable: true }))),
+  }));
   await answer();
   await sameText([ann], /^(?=.*earlier)(?=.*later)/);
-  await until('the page relies on its copy', async () => !(await warnsOfUnload(ann.page)));
+  assert.ok(await whenLoaded.evaluate(({ warns }) => warns), 'the copy has loaded, but has not written the new edit yet');
+  await isKept(ann.page);
   await ann.page.reload();
   await sameText([ann], /^(?=.*earlier)(?=.*later)/);
+  await ann.close();
+});
+
+it('warns of an unsaved edit until a slow database has written it', async () => {
+  const ann = await TextWindow.open(0, 'slow', 'Ann');
+  await ann.page.routeWebSocket(/\/yjs$/, (socket) => socket.close());
+  await ann.page.reload();
+  await ann.editor.waitFor();
+  const lock = await ann.page.evaluateHandle(() => new Promise((resolve) => {
+    indexedDB.open('inkmesh-text "slow" ').onsuccess = ({ target: { result: database } }) => {
+      const state = { isHeld: true };
+      const updates = database.transaction('updates', 'readwrite').objectStore('updates');
+      const hold = () => state.isHeld && (updates.count().onsuccess = hold);
+      hold();
+      resolve(state);
+    };
+  }));
+  await ann.editor.fill('slowly');
+  await sameText([ann], /slowly/);
+  assert.ok(await warnsOfUnload(ann.page));
+  await lock.evaluate((state) => (state.isHeld = false));
+  await isKept(ann.page);
+  await ann.page.reload();
+  await sameText([ann], /slowly/);
   await ann.close();
 });
 
