@@ -17,6 +17,8 @@ suite('several Socket.IO servers behave as one', () => {
 
   test('the scripts find the known bugs of the adapter of 0.3.0', async () => {
     const scripts = [5, 17].map((seed) => ({ ...scriptOf(seed, 'released'), fault: undefined }));
+    // The refused client must return to the same server. At another one it could overtake the message that ends its session.
+    scripts[1].servers.length = 1;
     const [lateEvent, refusedClient] = await play(scripts, { lostAfterMs: 15_000 });
     assert.match(lateEvent.message, /^lost event: .* while closing|until serverSideEmit\(\) arrives/);
     assert.equal(scripts[0].steps[lateEvent.step].type, 'stop');
