@@ -258,7 +258,7 @@ void add_peer(const ClusterConfig& config, const Snapshot& now, const PeerStatus
     out.push_back(first + " and " + second +
                   " run with different cluster files (nodes, replicas or ack), or one has an old node list from a "
                   "restored disk. Until this ends, no history is reported as complete. Put the same file on every "
-                  "server, and reload each node. If the files are equal already, go back to the previous file.");
+                  "server, and reload each node. If that does not help, go back to the previous file.");
   }
   if (peer.other_version != 0) {
     const auto [older, newer] = std::minmax({unsigned{wire::kMeshVersion}, unsigned{peer.other_version}});
