@@ -63,10 +63,15 @@ bool has_new_loss(const std::map<std::string, std::string>& meta) {
   return reason == ResyncReason::restored || reason == ResyncReason::copied || reason == ResyncReason::lost_records;
 }
 
-void require_accepted(const StartPlan& plan, const StartFacts& facts) {
+/// Operators erase a store when they read that its node has left, so the refusal says that only with `has_handed_off`.
+void require_accepted(const StartPlan& plan, const StartFacts& facts, bool has_handed_off) {
   if (plan.refusal == StartPlan::Refusal::not_listed) {
+    const char* const advice = has_handed_off
+                                   ? "A node that has left the cluster does not start again"
+                                   : "Keep the store, because it has no record of a handoff. See 'If a removed node "
+                                     "has not left' in docs/operating/cluster_changes.md";
     throw NotListed("--node " + facts.self + ": it has a store here, but the nodes of the cluster file are " +
-                    joined(facts.file.nodes) + ". A node that has left the cluster does not start again");
+                    joined(facts.file.nodes) + ". " + advice);
   }
   if (plan.refusal == StartPlan::Refusal::unknown_list) {
     throw std::runtime_error(
@@ -90,6 +95,8 @@ StartState start_state(const ClusterConfig& file, const NodeId& self, const RunO
   const std::string kept_list = path_of(file.storage.path, self) + "/old_list.yaml";
   const bool reads_list = predates_state(meta) && !options.forget_cluster;
   NodeState state = load_state(meta, reads_list ? read_kept_list(kept_list) : std::nullopt);
+  // Only leaving takes the list out of the state record. The store of an earlier release may lack it for other reasons.
+  const bool has_handed_off = !predates_state(meta) && !state.list && !state.removed_by().empty();
   // Without a reload, the node could never get from that list to the file's.
   if (!options.reload) state.list.reset();
 
@@ -99,7 +106,7 @@ StartState start_state(const ClusterConfig& file, const NodeId& self, const RunO
   if (state.is_copy() && !facts.address.empty() && state.node(self).entry.keys.empty() == is_encrypted(file))
     state.list.reset();
   StartPlan plan = plan_start(std::move(state), facts);
-  require_accepted(plan, facts);
+  require_accepted(plan, facts, has_handed_off);
   StartState start{std::move(plan.state)};
   const NodeList& in_force = *start.state.list;
   if (hash_of(in_force) != hash_of(in_force.places.empty() ? without_places(facts.file) : facts.file))

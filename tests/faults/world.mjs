@@ -152,9 +152,9 @@ export class World {
     }
   }
 
-  /** A removed node has handed off its strokes, was restarted, and has refused to start. */
+  /** A removed node has refused to start, because it has handed off its strokes or its store has no node list. */
   hasLeft(host) {
-    return !host.running && !this.members.includes(host) && host.child.exit?.code === 2 && /has left the cluster/.test(host.child.stderr);
+    return !host.running && !this.members.includes(host) && host.child.exit?.code === 2 && /it has a store here, but/.test(host.child.stderr);
   }
 
   #checkExit(host, what) {

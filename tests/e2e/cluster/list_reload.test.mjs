@@ -130,5 +130,6 @@ it('a change goes on after nodes that stay and nodes that leave were killed', as
   leaving[0].start();
   await until('a node that has left does not start again', () => !leaving[0].running);
   assert.equal(leaving[0].child.exit.code, 2);
+  await until('it says so', () => leaving[0].child.stderr.includes('A node that has left the cluster does not start again'));
   await checker.finish([stays]);
 });

@@ -27,6 +27,17 @@ async function assertRefused(reason, file = cluster.configFile, wrapper = []) {
   assert.match(stderr, reason);
 }
 
+/** The manual lets operators erase the store of a node that says that it has left. */
+async function assertRefusedWithoutLeaving(...options) {
+  await node.stop();
+  const file = path.join(cluster.folder, 'others.yaml');
+  await writeFile(file, cluster.yaml((listed, role) => listed[`${role}Port`], cluster.nodes.slice(1)));
+  const { code, stderr } = await run(inkmesh, ['node', '--config', file, '--node', node.id, ...options]);
+  assert.equal(code, 2, stderr);
+  assert.match(stderr, /Keep the store/);
+  assert.doesNotMatch(stderr, /has left/);
+}
+
 async function assertStarts() {
   node.start();
   await node.ready();
@@ -47,6 +58,11 @@ it('with a cluster file that both removes a node and turns keys off', async () =
   assert.deepEqual((await node.status()).peers.map(({ id }) => id), ['ws2', 'ws3']);
 });
 
+it('with --forget-cluster and a cluster file that lacks it', async () => {
+  await assertRefusedWithoutLeaving('--forget-cluster');
+  await assertStarts();
+});
+
 it('with a damaged node list that release 0.3.0 has left in its folder', async () => {
   await node.stop();
   await node.removeData();
@@ -58,5 +74,6 @@ it('with a damaged node list that release 0.3.0 has left in its folder', async (
   await writeFile(file, 'nodes: [{id: ws1, cli');
   await assertRefused(/old_list\.yaml.*If it is damaged, delete it/s);
   await rm(file);
+  await assertRefusedWithoutLeaving();
   await assertStarts();
 });
