@@ -52,6 +52,9 @@ struct ListChangeStatus {
   std::vector<NodeId> skipped =
       {};  ///< nodes that have started with only the new list, which the others cannot safely follow
 
+  bool joins() const {
+    return stage == Stage::joining;
+  }
   bool has_left() const {
     return stage == Stage::left || stage == Stage::dropped;
   }

@@ -55,13 +55,11 @@ std::string list_change_text(const ClusterConfig& config, const CoreStatus& core
   const std::string others = joined(change.waits_for);
   const std::string keep =
       change.leaves ? " Keep " + self + " running. If it was added to the cluster file again, reload it." : "";
-  const auto is_here_or_new = [](const PeerStatus& peer) { return peer.state != "down"; };
   switch (change.stage) {
     case Stage::waiting:
-      return "The node list changes once " + others + " can take part. Until then the old list is in force" +
-             (std::all_of(core.peers.begin(), core.peers.end(), is_here_or_new) ? ", and nothing changes for users."
-                                                                                : ".") +
-             " Put the cluster file on each server and reload its node, also on servers that it removes. New nodes "
+      return "The node list changes once " + others +
+             " can take part. Until then the old list is in force. "
+             "Put the cluster file on each server and reload its node, also on servers that it removes. New nodes "
              "must run, and those of an older release need an upgrade. "
              "If a node is permanently lost, remove its entry in the same file.";
     case Stage::moving:

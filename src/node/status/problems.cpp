@@ -48,7 +48,7 @@ bool is_refused_by_peers(const CoreStatus& core) {
 }
 
 void add_resync(const CoreStatus& core, Problems& out) {
-  if (!core.needs_resync || core.list_change.stage == ListChangeStatus::Stage::joining) return;
+  if (!core.needs_resync || core.list_change.joins()) return;
   std::vector<std::string> missing;
   for (const PeerStatus& peer : core.peers) {
     if (!peer.resync_waits) continue;
@@ -252,8 +252,7 @@ void add_peer(const ClusterConfig& config, const Snapshot& now, const PeerStatus
   }
   if (peer.full) out.push_back(full_store(peer.id));
   // Nothing is known about the file of a peer that is not reachable or has only just started.
-  const bool joins = core.list_change.stage == ListChangeStatus::Stage::joining;
-  if (core.lists_differ && is_reachable(peer) && !peer.same_list && !joins) {
+  if (core.lists_differ && is_reachable(peer) && !peer.same_list && !core.list_change.joins()) {
     const auto [first, second] = std::minmax({core.self, peer.id});
     out.push_back(first + " and " + second +
                   " run with different cluster files (nodes, replicas or ack), or one has an old node list from a "
@@ -307,9 +306,8 @@ std::vector<std::string> problems(const ClusterConfig& config, const Snapshot& n
   const std::string impairment = certificate_impairment(now.server, now.time_us);
   const bool is_shut_out = is_refused_by_peers(core);
   const bool is_first = !is_shut_out && is_first_start(core);
-  const bool joins = core.list_change.stage == ListChangeStatus::Stage::joining;
   for (const std::string& reason : core.not_ready_reasons) {
-    if ((is_first || is_shut_out || joins) && starts_with(reason, "starting:")) continue;
+    if ((is_first || is_shut_out || core.list_change.joins()) && starts_with(reason, "starting:")) continue;
     // The warning about the certificate says more.
     if (reason != impairment) out.push_back(core.self + " accepts no clients: " + explained_reason(core, reason));
   }
