@@ -195,9 +195,10 @@ TEST(Problems, AChangeOfTheNodeListShowsItsProgress) {
   Snapshot now = healthy();
   now.core.list_change = {Stage::waiting, false, 0, {"ws2", "ws4"}};
   EXPECT_THAT(problems_of(now), ElementsAre(AllOf(StartsWith("The node list changes once"), HasSubstr("ws4"))));
+  EXPECT_THAT(problems_of(now)[0], Not(HasSubstr("nothing changes"))) << "peers that are up may have empty disks";
   now.core.list_change.waits_for = {"ws4"};
   now.core.peers[0].state = "down";
-  EXPECT_THAT(problems_of(now)[0], HasSubstr("remove its entry"));
+  EXPECT_THAT(problems_of(now)[0], AllOf(Not(HasSubstr("nothing changes")), HasSubstr("remove its entry")));
   now.core.peers[0].state = "up";
   now.core.list_change = {Stage::moving, true, 40, {"ws2"}};
   EXPECT_THAT(problems_of(now),
