@@ -21,3 +21,5 @@ compat_test(revocations)
 compat_test(documents)
 compat_test(packages BROWSER)
 compat_test(board BROWSER)
+
+add_subdirectory(differential)
