@@ -311,7 +311,7 @@ struct PeerDialled {
   bool has_former_key = false;  ///< see SetPeers::former_keys
 };
 
-/// A peer's Hello is in another version of the mesh protocol: no other message of it can be read.
+/// A peer's Hello is in another version of the mesh protocol, or in ours but from a release before 0.4.0. No other message of it can be read.
 struct OtherVersion {
   NodeId peer;
   std::uint8_t version = 0;

@@ -54,16 +54,16 @@ struct GossipMessage {
 
 // ---- links: introduction --------------------------------------------------------------------------------------------
 
-/// A group of messages that not every release understands. The bits are sent, and never reused.
+/// A group of messages that not every release understands. The bits are sent, and never reused. Release 0.4.0 has all up to 64, and
+/// checks them before it sends such a message.
 enum class Capability : std::uint64_t {
   none = 0,
-  status_relay = 1,  ///< only release 0.3.0 checks it, before it asks for a status
-  give_up = 2,       ///< NodesGivenUp
-  surveys = 4,       ///< SurveyQuestion and SurveyAnswer
-  witnesses = 8,     ///< Stored and Profile::witnessed, since release 0.4.0
-  backups = 16,      ///< the questions of inkmesh/backup.h, since release 0.4.0
-  addressed = 32,    ///< AddressedSignal, since release 0.4.0
-  own_tags = 64,     ///< needs none of the forms in wire/legacy_messages.h, since release 0.4.0
+  give_up = 2,     ///< NodesGivenUp
+  surveys = 4,     ///< SurveyQuestion and SurveyAnswer
+  witnesses = 8,   ///< Stored
+  backups = 16,    ///< the questions of inkmesh/backup.h
+  addressed = 32,  ///< AddressedSignal
+  own_tags = 64,   ///< each message has its own tag. A process without it is no peer: see wire::is_outdated()
 };
 /// Those of this release.
 constexpr std::uint64_t kCapabilities = 127;
@@ -121,12 +121,9 @@ struct Hello {
   bool probe = false;
   /// The public key (kGossipKeyBytes) with which subscribers read this process's gossip. Empty: it is not encrypted.
   std::string gossip_key = {};
-  /// Release 0.3.0 leaves it out of probes, their answers, and the first Hello of a call.
-  std::optional<Profile> profile = {};
+  Profile profile = {};
 };
 
-/// `accepts` in the first Hello of a caller. Without it, release 0.3.0 answers without a profile.
-inline constexpr const char* kOffersProfile = "profile1";
 /// `accepts` in the answer to a node that was removed.
 inline constexpr const char* kRemovedNode = "0removed";
 

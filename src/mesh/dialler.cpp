@@ -93,7 +93,6 @@ void Dialler::greet() {
   connection_ = std::make_shared<Connection>(std::move(connecting_), parts_.intake, owner);
   Hello hello = parts_.self;
   hello.probe = is_probe_;
-  if (hello.profile && !is_probe_) hello.accepts = kOffersProfile;
   connection_->send(Connection::Kind::hello, wire::encode(hello));
   connection_->start();
   after(kHandshakeTimeout, [this] { redial(); });
@@ -113,7 +112,8 @@ void Dialler::retry() {
 
 void Dialler::received(Connection::Kind kind, std::string_view body) {
   const std::uint8_t version = wire::version_of(body);
-  if (kind == Connection::Kind::hello && version != wire::kMeshVersion && wire::sender_of(body) == node_) {
+  const bool is_other_release = version != wire::kMeshVersion || wire::is_outdated(body);
+  if (kind == Connection::Kind::hello && is_other_release && wire::sender_of(body) == node_) {
     if (!is_probe_) parts_.intake.add(OtherVersion{node_, version});
     return;
   }
@@ -131,9 +131,6 @@ void Dialler::received(Connection::Kind kind, std::string_view body) {
     on_answer_(*hello);
     return redial();
   }
-  // Release 0.3.0 answers the first Hello without showing it to its core.
-  if (first && hello->profile && !hello->profile->has(Capability::witnesses)) say_hello();
-  is_legacy_ = !hello->profile || !hello->profile->has(Capability::own_tags);
   is_accepted_ = hello->accepts == parts_.self.epoch;
   parts_.intake.add(PeerAnswered{*hello});
   if (first) on_answer_(*hello);

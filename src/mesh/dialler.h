@@ -71,10 +71,6 @@ class Dialler final : private Connection::Owner {
   const Epoch& epoch() const {
     return epoch_;
   }
-  /// The process that has answered needs the forms of wire/legacy_messages.h.
-  bool is_legacy() const {
-    return is_legacy_;
-  }
   bool has_queued() const {
     return connection_ && connection_->queued_messages() > 0;
   }
@@ -128,7 +124,6 @@ class Dialler final : private Connection::Owner {
   std::shared_ptr<Connection> connection_;
   Epoch epoch_;
   bool is_accepted_ = false;
-  bool is_legacy_ = true;
   asio::steady_timer timer_;  ///< of the present state
   std::chrono::milliseconds pause_;
   std::minstd_rand random_{std::random_device{}()};

@@ -81,7 +81,7 @@ class Listener::InboundConnection final : public Connection::Owner {
     if (connection_->queued_messages() > kAnswersMax) return;
     Hello hello = listener_.self_;
     hello.accepts = content.accepts;
-    if (hello.profile) hello.profile->witnessed = content.witnessed;
+    hello.profile.witnessed = content.witnessed;
     if (has_former_key_) hello.gossip_key.clear();
     connection_->send(Connection::Kind::hello, wire::encode(hello));
   }
@@ -137,21 +137,18 @@ class Listener::InboundConnection final : public Connection::Owner {
       has_former_key_ = true;
       received_bytes_ = nullptr;
     }
-    if (version != wire::kMeshVersion && sender && listener_.received_.count(*sender) != 0) {
+    const bool is_outdated = wire::is_outdated(body);
+    if ((version != wire::kMeshVersion || is_outdated) && sender && listener_.received_.count(*sender) != 0) {
       ++listener_.other_version_;
       hello_.node = *sender;
-      answer({});
+      // An outdated process could read the answer, and would then count on this node.
+      if (!is_outdated) answer({});
       listener_.intake_.add(OtherVersion{*sender, version});
       return true;
     }
     auto hello = wire::decode_hello(body);
     if (hello && !has_former_key_ && listener_.proved_.size() < kProvedMax) listener_.proved_.insert(address_);
     if (!hello || (is_introduced() && (hello->node != hello_.node || hello->epoch != hello_.epoch))) return false;
-    // Release 0.3.0 sends its profile only after it has got one. The core gets to see that next Hello.
-    if (!is_introduced() && hello->accepts == kOffersProfile && !hello->profile) {
-      answer({});
-      return true;
-    }
     const bool first = !is_introduced() && !hello->probe;
     if (!is_introduced()) {
       hello_ = *hello;

@@ -196,7 +196,7 @@ void Mesh::send(const SendFrame& effect) {
   Dialler& link = *peer->second.link;
   // If the link leads to another process by now, the core is about to get PeerDisconnected.
   if (!effect.epoch.empty() && effect.epoch != link.epoch()) return;
-  link.send(link.is_legacy() ? wire::encode_legacy(effect.frame) : wire::encode(effect.frame));
+  link.send(wire::encode(effect.frame));
 }
 
 void Mesh::send(const SendGossip& effect) {

@@ -86,7 +86,7 @@ void Surveys::finish(Running::iterator ended) {
 
 BackupAnswer Surveys::answer_for_backup(Survey& survey) const {
   // Copied stores have the id of their original until they have founded a cluster of their own.
-  const ClusterId id = core_.hello().profile.value().cluster;
+  const ClusterId id = core_.hello().profile.cluster;
   BackupAnswer answer{id.is_of_copy ? 0 : id.value, survey.list_hash, {}, is_complete(survey)};
   for (const NodeId& node : survey.listed) {
     const Quality if_found =
@@ -98,13 +98,7 @@ BackupAnswer Surveys::answer_for_backup(Survey& survey) const {
 }
 
 bool Surveys::is_complete(const Survey& survey) const {
-  if (survey.request.starts_now) {
-    // A node of 0.3.0 answers with its first page. As with a silent node, the reader later gets older changes too, and misses none.
-    const auto is_at_end = [](const auto& answer) { return !std::get<ChangePage>(answer.second).more; };
-    return survey.found.size() == survey.listed.size() &&
-           std::all_of(survey.found.begin(), survey.found.end(), is_at_end);
-  }
-  if (std::holds_alternative<ConnectionsWanted>(survey.request.question))
+  if (survey.request.starts_now || std::holds_alternative<ConnectionsWanted>(survey.request.question))
     return survey.found.size() == survey.listed.size();
   const bool has_own_answer = std::count(survey.whole.begin(), survey.whole.end(), self_) != 0;
   return has_own_answer && survey.list_hash == core_.hello().list_hash && core_.is_covered_by(survey.whole);

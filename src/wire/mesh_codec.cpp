@@ -16,11 +16,11 @@
 // these bytes needs a new version.
 //
 //   gossip    := version node epoch (0x01 heartbeat | 0x02 interest_delta)
-//   hello     := version node epoch list_hash:u64 accepts:known_epoch probe:flag gossip_key [profile]   profile: see Hello::profile
+//   hello     := version node epoch list_hash:u64 accepts:known_epoch probe:flag gossip_key profile
 //   profile   := capabilities:u64 cluster:u64 parent:u64 is_of_copy:flag has_agreed_list:flag is_removed:flag
-//                has_uncounted:flag may_lack_strokes:flag standing:byte addresses:u64 [witnessed] byte...
+//                has_uncounted:flag may_lack_strokes:flag standing:byte addresses:u64 witnessed byte...
 //                                                  the last bytes are for later releases, and are ignored
-//   witnessed := known_epoch commits:number        if the capabilities have the bit 8
+//   witnessed := known_epoch commits:number
 //   frame     := message*
 //   version   := byte                              kMeshVersion
 //   message   := tag:byte body                     the tags: kTag in mesh_tags.h
@@ -170,19 +170,22 @@ std::optional<NodeId> sender_of(std::string_view hello) {
   return name.size() == size && valid_node_id(name) ? std::optional(NodeId(name)) : std::nullopt;
 }
 
-std::string encode(const Frame& frame) {
-  return encode_as(frame, bytes_of(frame));
+bool is_outdated(std::string_view hello) {
+  try {
+    BoundedReader ar(hello, kDecodedBytesMax);
+    if (ar.byte() != kMeshVersion) return false;
+    Hello head;
+    pass_head(ar, head);
+    if (ar.remaining() == 0) return true;
+    ar(Bits64{head.profile.capabilities});
+    return !head.profile.has(Capability::own_tags);
+  } catch (const Malformed&) {
+    return false;
+  }
 }
 
-std::string encode_legacy(const Frame& frame) {
-  ByteWriter ar(bytes_of(frame));
-  ar.varint(frame.messages.size());
-  for (const LinkMessage& message : frame.messages) {
-    if (legacy::write_status(ar, message)) continue;
-    const std::optional<LinkMessage> wrapped = legacy::wrap(message);
-    ar(wrapped ? *wrapped : message);
-  }
-  return ar.take();
+std::string encode(const Frame& frame) {
+  return encode_as(frame, bytes_of(frame));
 }
 
 std::string encode(const Hello& hello) {

@@ -21,13 +21,13 @@ std::string encode(const Hello& hello);
 std::string encode(const GossipMessage& message);
 std::string encode(const BackupRequest& request);
 std::string encode(const BackupAnswer& answer);
-/// For a peer without Capability::own_tags. decode_frame() reads both forms.
-std::string encode_legacy(const Frame& frame);
 
 /// The version of a Hello or of gossip; 0 for no bytes.
 std::uint8_t version_of(std::string_view bytes);
 /// The sender of a Hello of any version. Nothing when the bytes name none.
 std::optional<NodeId> sender_of(std::string_view hello);
+/// True for a Hello of this version from a release before 0.4.0, which gives some messages of a frame another meaning.
+bool is_outdated(std::string_view hello);
 
 /// Nothing when the bytes are not exactly one well-formed message of this version, of at most kLinkFrameBytesMax bytes:
 /// every count is held to the bytes that remain before anything is allocated, every name and number to its range, all

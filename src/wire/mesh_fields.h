@@ -10,7 +10,6 @@
 
 #include "inkmesh/mesh_message.h"
 #include "wire/byte_archive.h"
-#include "wire/legacy_messages.h"
 #include "wire/mesh_tags.h"
 #include "wire/mesh_values.h"
 #include "wire/survey_fields.h"
@@ -313,37 +312,23 @@ void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, Profile& m) {
   ar(Bits64{capabilities}, Bits64{value}, Bits64{parent}, is_of_copy, has_agreed_list, is_removed, has_uncounted,
      may_lack_strokes);
   ar(EnumByte{standing, Standing::verified}, Bits64{addresses});
-  if (!m.has(Capability::witnesses)) return;
   auto& [epoch, commits] = witnessed;
   ar(Name{epoch, valid_epoch_or_none}, Number{commits});
 }
 
-/// The last bytes of a Hello.
-struct OptionalProfile {
-  std::optional<Profile>& value;
-};
-inline void CEREAL_SAVE_FUNCTION_NAME(ByteWriter& ar, const OptionalProfile& profile) {
-  if (profile.value) ar(*profile.value);
-}
-inline void CEREAL_LOAD_FUNCTION_NAME(BoundedReader& ar, OptionalProfile& profile) {
-  if (ar.remaining() == 0) return;
-  ar(profile.value.emplace());
-  ar.bytes(ar.remaining());  // fields of later releases
+/// The fields before the profile.
+template <class Archive>
+void pass_head(Archive& ar, Hello& m) {
+  auto& [node, epoch, list_hash, accepts, probe, gossip_key, profile] = m;
+  ar(Name{node, valid_node_id}, Name{epoch, valid_epoch}, Bits64{list_hash}, Name{accepts, valid_epoch_or_none}, probe);
+  ar(Name{gossip_key, [](std::string_view key) { return key.empty() || key.size() == kGossipKeyBytes; }});
 }
 
 template <class Archive>
 void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, Hello& m) {
-  auto& [node, epoch, list_hash, accepts, probe, gossip_key, profile] = m;
-  ar(Name{node, valid_node_id}, Name{epoch, valid_epoch}, Bits64{list_hash}, Name{accepts, valid_epoch_or_none}, probe);
-  ar(Name{gossip_key, [](std::string_view key) { return key.empty() || key.size() == kGossipKeyBytes; }});
-  ar(OptionalProfile{profile});
-}
-
-inline void CEREAL_LOAD_FUNCTION_NAME(BoundedReader& ar, LinkMessage& message) {
-  const std::uint8_t tag = ar.byte();
-  if (legacy::read_status(ar, tag, message)) return;
-  load_body(ar, tag, message);
-  legacy::unwrap(ar, message);
+  pass_head(ar, m);
+  ar(m.profile);
+  if constexpr (Archive::is_loading::value) ar.bytes(ar.remaining());  // fields of later releases
 }
 
 template <class Archive>

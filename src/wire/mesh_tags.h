@@ -42,7 +42,7 @@ constexpr std::uint8_t tag_of() {
   if (std::is_same_v<Message, PresenceDelta>) return 0x52;
   if (std::is_same_v<Message, PresenceWant>) return 0x53;
   if (std::is_same_v<Message, AddressedSignal>) return 0x54;
-  // 0x60 and 0x61: see legacy_messages.cpp.
+  // Release 0.4.0 reads 0x60 and 0x61 as older forms of StatusWanted and StatusReport, so they are not free.
   if (std::is_same_v<Message, NodesGivenUp>) return 0x62;
   if (std::is_same_v<Message, Unfit>) return 0x63;
   if (std::is_same_v<Message, ListProgress>) return 0x64;
@@ -83,13 +83,9 @@ bool load_if_tagged(BoundedReader& ar, std::uint8_t tag, Any& any) {
 }
 
 template <class... Messages>
-void load_body(BoundedReader& ar, std::uint8_t tag, std::variant<Messages...>& any) {
-  if (!(load_if_tagged<Messages>(ar, tag, any) || ...)) throw Malformed("an unknown tag");
-}
-
-template <class... Messages>
 void CEREAL_LOAD_FUNCTION_NAME(BoundedReader& ar, std::variant<Messages...>& any) {
-  load_body(ar, ar.byte(), any);
+  const std::uint8_t tag = ar.byte();
+  if (!(load_if_tagged<Messages>(ar, tag, any) || ...)) throw Malformed("an unknown tag");
 }
 
 }  // namespace inkmesh::wire

@@ -12,9 +12,11 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
   using namespace inkmesh;
   const auto text = fuzz::text_of(bytes, size);
   const auto hello = fuzz::within(kGrowth, size, [&] { return wire::decode_hello(text); });
+  const bool is_outdated = fuzz::within(kGrowth, size, [&] { return wire::is_outdated(text); });
   if (!hello) return 0;
+  fuzz::expect(is_outdated != hello->profile.has(Capability::own_tags));
   // Later releases may add bytes to a profile.
   const std::string again = wire::encode(*hello);
-  fuzz::expect(again == (hello->profile ? text.substr(0, again.size()) : text) && wire::sender_of(text) == hello->node);
+  fuzz::expect(again == text.substr(0, again.size()) && wire::sender_of(text) == hello->node);
   return 0;
 }

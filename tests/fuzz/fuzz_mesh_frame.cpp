@@ -19,8 +19,7 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
   const auto frame = fuzz::within(kGrowth, size, [&] { return wire::decode_frame(text); });
   if (!frame) return 0;
   const std::string again = wire::encode(*frame);
-  // A status of release 0.3.0 gains the fields of a survey.
-  fuzz::expect(again.size() <= size + 10 * frame->messages.size());
+  fuzz::expect(again.size() <= size);
   if (again == text) return 0;
   const auto back = wire::decode_frame(again);
   fuzz::expect(back && wire::encode(*back) == again);

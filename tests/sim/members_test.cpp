@@ -172,7 +172,7 @@ TEST(ClusterId, ANodeThatHasAdoptedTheIdOfACopyDoesNotConfirmItAfterARestart) {
   EXPECT_THAT(ids(test), ElementsAre(testing::Ne(*ids(live.world).begin())));
 }
 
-TEST(Capabilities, ANodeOfTheLastReleaseGetsNoNewMessage) {
+TEST(Capabilities, ANodeGetsNoMessageThatItHasNotAnnounced) {
   World world(calm(3, 2, 2));
   world.node(2).set_capabilities(kCapabilities & ~static_cast<std::uint64_t>(Capability::witnesses));
   std::set<NodeIndex> told;

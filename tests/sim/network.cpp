@@ -76,7 +76,7 @@ void Network::answer(NodeIndex from, NodeIndex to, const SendHello& content) {
   std::optional<Hello> hello = ports_.hello(from);
   if (!way.connected || way.losing || !hello || link(from, to).is_cut) return;
   hello->accepts = content.accepts;
-  hello->profile->witnessed = content.witnessed;
+  hello->profile.witnessed = content.witnessed;
   way.last_answer = std::max(way.last_answer, agenda_.now() + delay(from, to));
   agenda_.at(way.last_answer, [this, from, to, connection = way.connection, hello = std::move(*hello)] {
     Link& then = link(to, from);

@@ -91,7 +91,7 @@ void OtherCluster::act_at_random() {
 bool OtherCluster::has_id(World& world) {
   for (NodeIndex node = 0; node < world.size(); ++node) {
     const std::optional<Hello> hello = world.node(node).hello();
-    if (!hello || hello->profile.value_or(Profile{}).standing != Standing::member) return false;
+    if (!hello || hello->profile.standing != Standing::member) return false;
     if (world.node(node).state().cluster.value == 0) return false;
   }
   return true;
@@ -212,7 +212,7 @@ void OtherCluster::carry_answer(Crossing& crossing, const Effect& effect) {
   std::optional<Hello> hello = crossing.to_world->node(crossing.to).hello();
   if (answer == nullptr || !hello || answer->peer != caller.id() || crossing.caller != caller.origin()) return;
   hello->accepts = answer->accepts;
-  hello->profile->witnessed = answer->witnessed;
+  hello->profile.witnessed = answer->witnessed;
   crossing.is_answered = true;
   crossing.is_accepted = make_origin(caller.id(), answer->accepts) == crossing.caller;
   caller.feed(PeerAnswered{*hello});

@@ -256,7 +256,7 @@ class AdmissionWatch {
       // Nodes that join or leave take none, whatever becomes of the others.
       if (change_.is_joining(i) && is_key_refused(node)) continue;
       const ListChangeStatus change = node.core().list_change();
-      const bool is_removed = node.core().hello().profile.value_or(Profile{}).is_removed;
+      const bool is_removed = node.core().hello().profile.is_removed;
       any_up = any_up || !(is_removed || change.leaves || change.stage == ListChangeStatus::Stage::joining);
     }
     if (!any_up) taken_at_ = world_.now();

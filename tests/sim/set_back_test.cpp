@@ -156,7 +156,7 @@ TEST_F(SetBack, CrashesAloneRaiseNoAlarm) {
 TEST_F(SetBack, AProcessThatWasRolledBackStops) {
   Hello answer = other_home.hello().value();
   answer.accepts = victim.hello().value().epoch;
-  answer.profile.value().witnessed = {answer.accepts, victim.store().position() + 1};
+  answer.profile.witnessed = {answer.accepts, victim.store().position() + 1};
   victim.feed(PeerAnswered{answer});
   world.run_for(100_ms);
   ASSERT_FALSE(victim.up());

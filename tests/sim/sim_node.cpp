@@ -166,7 +166,7 @@ void SimNode::crash_with(const NodeList& file) {
 std::optional<Hello> SimNode::hello() const {
   if (!up() || wiring_.agenda.now() < paused_until_) return std::nullopt;
   Hello hello = core_->hello();
-  hello.profile->capabilities = capabilities_;
+  hello.profile.capabilities = capabilities_;
   return hello;
 }
 

@@ -9,7 +9,6 @@ inkmesh_test(test_wire LABELS wire
     client_parse_test.cpp
     fuzz_seeds_test.cpp
     json_scanner_test.cpp
-    legacy_messages_test.cpp
     mesh_codec_test.cpp
     mesh_hostile_test.cpp
     mesh_samples.cpp

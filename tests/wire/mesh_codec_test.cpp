@@ -74,7 +74,8 @@ TEST(MeshCodec, BytesAreTheGrammars) {
             "7"s);  // duplicate, same author, -1, +2
   EXPECT_EQ(encode(Hello{"ws1", "5k2m9x1q", 0x0807060504030201, "", true}),
             "\x07\x03ws1\x08"s
-            "5k2m9x1q\x01\x02\x03\x04\x05\x06\x07\x08\x00\x01\x00"s);
+            "5k2m9x1q\x01\x02\x03\x04\x05\x06\x07\x08\x00\x01\x00\x7F"s +
+                std::string(39, '\0'));
 }
 
 /// The strokes 5 to 300 of an origin were removed; one of them removed 1 and 2 of another one. After them a removal.
@@ -129,6 +130,23 @@ TEST(MeshCodec, ASenderOfAnotherVersionCanBeNamed) {
   using namespace std::string_literals;
   for (const std::string& other : {""s, "\3"s, "\3\0"s, "\3\3w.1"s, "\3\377ws1"s})
     EXPECT_FALSE(sender_of(other));
+}
+
+TEST(MeshCodec, AHelloOfAReleaseWithOtherTagsIsOutdated) {
+  Hello hello{"ws1", "5k2m9x1q"};
+  EXPECT_FALSE(is_outdated(encode(hello)));
+  const std::string without_profile = encode(hello).substr(0, 25);
+  EXPECT_TRUE(is_outdated(without_profile));
+  EXPECT_FALSE(decode_hello(without_profile));
+  EXPECT_FALSE(is_outdated(without_profile.substr(0, 24))) << "cut short";
+  hello.profile.capabilities = 7;
+  EXPECT_TRUE(is_outdated(encode(hello)));
+}
+
+TEST(MeshCodec, FieldsOfLaterReleasesAtTheEndOfAHelloAreIgnored) {
+  Hello hello{"ws1", "5k2m9x1q", 7};
+  hello.profile = Profile{UINT64_MAX, {5, 6, true}, true, false, true};
+  EXPECT_TRUE(test::same(decode_hello(encode(hello) + "more").value_or(Hello{}), hello));
 }
 
 TEST(MeshCodec, AWholeInterestSetFitsAFrame) {

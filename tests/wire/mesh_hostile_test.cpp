@@ -36,7 +36,7 @@ bool gossip_within_bounds(std::string_view bytes) {
   return decode_within_bounds(decode_gossip, bytes);
 }
 
-void attack(const std::string& bytes, bool (*decode)(std::string_view)) {
+void attack(const std::string& bytes, bool(*decode, bool may_grow = false)(std::string_view)) {
   for (std::size_t size = 0; size < bytes.size(); ++size) {
     // A copy of that size, so that a sanitizer sees a read past its end.
     const std::vector<char> prefix(bytes.begin(), bytes.begin() + static_cast<std::ptrdiff_t>(size));
@@ -50,7 +50,7 @@ void attack(const std::string& bytes, bool (*decode)(std::string_view)) {
     }
     changed[at] = bytes[at];
   }
-  ASSERT_FALSE(decode(bytes + '\0'));
+  ASSERT_EQ(decode(bytes + '\0'), may_grow);
   ASSERT_TRUE(decode(bytes));
 }
 
@@ -76,8 +76,9 @@ TEST(MeshHostile, PrefixesAndChangedBytesOfGossip) {
 TEST(MeshHostile, PrefixesAndChangedBytesOfHellos) {
   for (std::uint64_t seed = 1; seed <= 50; ++seed) {
     Random random(seed);
-    attack(encode(test::random_hello(random)),
-           [](std::string_view bytes) { return decode_within_bounds(decode_hello, bytes); });
+    attack(
+        encode(test::random_hello(random)),
+        [](std::string_view bytes) { return decode_within_bounds(decode_hello, bytes); }, true);
     ASSERT_FALSE(HasFatalFailure()) << "seed " << seed;
   }
 }

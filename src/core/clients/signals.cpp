@@ -49,12 +49,7 @@ void Signals::route(SignalSent& event) {
   }
   for (const NodeIx peer : places.peers) {
     if (!membership_.up(peer) || !in_flight_.has_room(peer)) continue;
-    SignalMessage message{event.channel, event.signal};
-    if (membership_.understands(peer, Capability::addressed)) {
-      links_.send(peer, AddressedSignal{event.to, std::move(message)}, bytes_of(event.signal));
-    } else {
-      links_.send(peer, std::move(message), bytes_of(event.signal));
-    }
+    links_.send(peer, AddressedSignal{event.to, {event.channel, event.signal}}, bytes_of(event.signal));
     ++forwarded_[peer];
   }
   deliver_now(event.channel, std::move(event.signal), places.conn);

@@ -14,21 +14,21 @@ bool is_backup_for(const ClusterId& backup, const ClusterId& cluster) {
 
 }  // namespace
 
-bool Identity::is_foreign(const std::optional<Profile>& profile) const {
-  if (!profile || profile->cluster.value == 0 || id_.value == 0) return false;
-  const ClusterId& theirs = profile->cluster;
+bool Identity::is_foreign(const Profile& profile) const {
+  if (profile.cluster.value == 0 || id_.value == 0) return false;
+  const ClusterId& theirs = profile.cluster;
   return theirs.value != id_.value && !is_backup_for(theirs, id_) && !is_backup_for(id_, theirs);
 }
 
-bool Identity::must_wait(const std::optional<Profile>& profile) const {
-  if (!profile || profile->addresses == addresses_) return false;
+bool Identity::must_wait(const Profile& profile) const {
+  if (profile.addresses == addresses_) return false;
   if (standing_ == Standing::member)
-    return profile->standing != Standing::member && profile->standing != Standing::verified;
-  return profile->standing == Standing::member && standing_ != Standing::verified;
+    return profile.standing != Standing::member && profile.standing != Standing::verified;
+  return profile.standing == Standing::member && standing_ != Standing::verified;
 }
 
-bool Identity::has_authority(const std::optional<Profile>& profile) const {
-  return id_.value == 0 || (profile && profile->standing == Standing::member && !is_foreign(profile));
+bool Identity::has_authority(const Profile& profile) const {
+  return id_.value == 0 || (profile.standing == Standing::member && !is_foreign(profile));
 }
 
 void Identity::adopt(const ClusterId& theirs) {

@@ -13,7 +13,6 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
 
 #include "core/cluster/durable_state.h"
@@ -32,9 +31,9 @@ class Identity {
     return id_;
   }
   /// False if either side has no id.
-  bool is_foreign(const std::optional<Profile>& profile) const;
+  bool is_foreign(const Profile& profile) const;
   /// True if the process may not become a peer yet, because one side is a newcomer whose file may lead into two clusters.
-  bool must_wait(const std::optional<Profile>& profile) const;
+  bool must_wait(const Profile& profile) const;
   Standing standing() const {
     return standing_;
   }
@@ -49,7 +48,7 @@ class Identity {
   }
   /// True if the process may tell this node that it was removed or replaced. A node that has an id does not believe a newcomer,
   /// which may belong to a test cluster that never formed.
-  bool has_authority(const std::optional<Profile>& profile) const;
+  bool has_authority(const Profile& profile) const;
 
   /// Takes the id of a peer, if this node has none or waits for its confirmation.
   void adopt(const ClusterId& theirs);

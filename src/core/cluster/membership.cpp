@@ -134,15 +134,14 @@ void Membership::note_call(NodeIx node, const PeerDialled& call) {
     return;
   }
   peer.caller = epoch;
-  is_dialled_by_member_ =
-      is_dialled_by_member_ || (call.hello.profile && call.hello.profile->standing == Standing::member);
+  is_dialled_by_member_ = is_dialled_by_member_ || call.hello.profile.standing == Standing::member;
   if (!is_peer(node, epoch) && peer.answer && is_at_address(node, epoch)) note_answer(node, Hello(*peer.answer));
   if (!heard(node, epoch)) {
     if (peer.answers) note_duplicate(node, call);
     return;
   }
   peer.called_ms = turn_.ms();
-  if (call.hello.profile) peer.profile = call.hello.profile;
+  peer.profile = call.hello.profile;
   note_list(node, call.hello.list_hash);
   // Frames on its last connection may be lost.
   if (call.first) begin_session(node);
@@ -200,8 +199,8 @@ void Membership::note_version(NodeIx node, std::uint8_t version) {
   if (same && turn_.ms() < peer.other_version_logged_ms + kLogAgainMs) return;
   peer.other_version_logged_ms = turn_.ms();
   turn_.log(Severity::warning, "peer " + cluster_.id(node) + " uses version " + std::to_string(version) +
-                                   " of the mesh protocol, and this node another one: they exchange no strokes "
-                                   "until both run the same release");
+                                   " of the mesh protocol, in a release that this node cannot talk to: they exchange "
+                                   "no strokes until both run the same release");
 }
 
 void Membership::note_heartbeat(NodeIx node, const Heartbeat& beat) {
@@ -426,8 +425,7 @@ Standing Membership::standing_of_newcomer() const {
   if (!is_dialled_by_member_) return Standing::unknown;
   const auto belongs = [this](NodeIx node) {
     const std::optional<Hello>& answer = peers_[node].answer;
-    return answer && !identity_.is_foreign(answer->profile) &&
-           answer->profile.value_or(Profile{}).standing != Standing::unknown;
+    return answer && !identity_.is_foreign(answer->profile) && answer->profile.standing != Standing::unknown;
   };
   return std::all_of(cluster_.peers().begin(), cluster_.peers().end(), belongs) ? Standing::verified
                                                                                 : Standing::dialled;

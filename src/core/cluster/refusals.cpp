@@ -49,9 +49,8 @@ std::string Refusals::explain(const RefusedProcess& process, const Hello& hello)
   switch (process.reason) {
     case Reason::other_cluster:
       return self_ + " refuses a process that runs as " + node + at +
-             ", because its store belongs to another cluster (" +
-             Identity::text_of(hello.profile.value_or(Profile{}).cluster.value) + ", not " +
-             Identity::text_of(identity_.id().value) +
+             ", because its store belongs to another cluster (" + Identity::text_of(hello.profile.cluster.value) +
+             ", not " + Identity::text_of(identity_.id().value) +
              "). Correct the addresses in the cluster files, or give the node its own store. If the strokes and "
              "deletions of "
              "that store belong into this cluster, start its node once with --forget-cluster.";

@@ -116,12 +116,11 @@ void Hellos::answer(NodeIx peer, const Epoch& accepts) {
 void Hellos::after_hello(NodeIx peer, const Hello& hello) {
   if (membership_.is_peer(peer, hello.epoch)) {
     refusals_.forget(hello);
-    lost_nodes_.note_returned(peer, !hello.profile.value_or(Profile{}).may_lack_strokes);
-    if (hello.profile) identity_.adopt(hello.profile->cluster);
+    lost_nodes_.note_returned(peer, !hello.profile.may_lack_strokes);
+    identity_.adopt(hello.profile.cluster);
     // The answer may have come before the call that has made the process a peer.
     const std::optional<Hello>& its_answer = membership_.peer(peer).answer;
-    if (membership_.is_at_address(peer, hello.epoch) && its_answer->profile)
-      divergence_.on_witnessed(peer, its_answer->profile->witnessed);
+    if (membership_.is_at_address(peer, hello.epoch)) divergence_.on_witnessed(peer, its_answer->profile.witnessed);
   }
   announce();
 }
@@ -145,7 +144,7 @@ Epoch Hellos::answer_stranger(const PeerDialled& call) {
   const bool has_list_of_all =
       !state_.needs_resync() || (state_->node(hello.node).has_left && !state_.may_lack_strokes());
   const bool was_removed = (state_->has_met(hello.node) || call.has_former_key) && has_list_of_all && !is_removed_;
-  const Profile profile = hello.profile.value_or(Profile{});
+  const Profile& profile = hello.profile;
   const bool may_have_strokes = profile.has_uncounted || !(was_removed || profile.is_removed);
   // A former key may have been stolen, so it must not keep histories incomplete.
   if (may_have_strokes && !call.has_former_key) {
@@ -192,7 +191,8 @@ void Hellos::announce() {
   if (fields_of(profile()) == fields_of(announced_)) return;
   // A peer was accepted while this node had no id.
   for (const NodeIx peer : cluster_.contacts()) {
-    if (identity_.is_foreign(membership_.peer(peer).profile)) membership_.refuse(peer);
+    const std::optional<Profile>& theirs = membership_.peer(peer).profile;
+    if (theirs && identity_.is_foreign(*theirs)) membership_.refuse(peer);
   }
   set_peers();
 }

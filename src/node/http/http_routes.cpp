@@ -19,7 +19,6 @@
 #include "server/http.h"
 #include "server/listing_gate.h"
 #include "wire/client_codec.h"
-#include "wire/legacy_messages.h"
 #include "yjs/room_name.h"
 
 namespace inkmesh::node {
@@ -174,7 +173,10 @@ Asked<HistoryRequest> read_history(HttpRequest& request, const ChannelAddress& a
 std::optional<HttpResponse> wrong_file_name(const ChannelAddress& address) {
   const std::string& name = address.parts[3];
   const Channel channel = file_channel(address.channel(), name);
-  if (valid_file_name(name) && !wire::legacy::history_request_of(channel) && !is_document(channel)) return std::nullopt;
+  // A peer of release 0.4.0 would take a small number, padded with zeros, for a request for the drawing's history.
+  const bool is_number =
+      name.find_first_not_of('0') >= kFileNameBytes - 20 && name.find_first_of("abcdef") == std::string::npos;
+  if (valid_file_name(name) && !is_number && !is_document(channel)) return std::nullopt;
   return refusal(ErrorCode::bad_message, "the address must end with the SHA-256 of the file, 64 digits of 0-9 a-f");
 }
 

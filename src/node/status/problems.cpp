@@ -259,7 +259,10 @@ void add_peer(const ClusterConfig& config, const Snapshot& now, const PeerStatus
                   "restored disk. Until this ends, no history is reported as complete. Put the same file on every "
                   "server, and reload each node. If that does not help, go back to the previous file.");
   }
-  if (peer.other_version != 0) {
+  if (peer.other_version == wire::kMeshVersion) {
+    out.push_back(peer.id + " runs release 0.3.0 or earlier, which cannot share a cluster with the release of " +
+                  core.self + ". They exchange no strokes until you upgrade " + peer.id + ".");
+  } else if (peer.other_version != 0) {
     const auto [older, newer] = std::minmax({unsigned{wire::kMeshVersion}, unsigned{peer.other_version}});
     out.push_back("Some nodes use mesh protocol " + std::to_string(older) + ", others " + std::to_string(newer) +
                   ". The two groups exchange no strokes until all nodes run the same release. Finish the upgrade.");

@@ -43,7 +43,7 @@ struct MembershipTest : testing::Test {
     membership.note_call(you, {{"you", epoch, cluster.list_hash()}, {}, true});
     return membership.peer(you).epoch;
   }
-  Epoch answered(MonotonicMs ms, const Epoch& epoch, const std::optional<Profile>& profile = Profile{}) {
+  Epoch answered(MonotonicMs ms, const Epoch& epoch, const Profile& profile = {}) {
     at(ms);
     membership.note_answer(you, {"you", epoch, cluster.list_hash(), "mmmmmmmm", false, {}, profile});
     return membership.peer(you).epoch;
@@ -66,7 +66,7 @@ TEST_F(MembershipTest, TheProcessThatAnswersAtTheAddressIsThePeer) {
 TEST_F(MembershipTest, ACallerIsNoPeerWhileNobodyAnswersAtTheAddress) {
   EXPECT_EQ(dialled(1000, kNew), "");
   EXPECT_EQ(heard(1010, kNew), "");
-  EXPECT_EQ(answered(1020, kNew, std::nullopt), kNew);
+  EXPECT_EQ(answered(1020, kNew), kNew);
   membership.note_disconnected(you);
   EXPECT_EQ(dialled(1020 + kDownMs, kOld), kNew) << "although the peer is down";
 }

@@ -139,7 +139,7 @@ std::string false_encode(const GossipMessage& message) {
 /// Peers repeat the false numbers of commits, which would make this node stop as rolled back.
 std::optional<Hello> decode_without_witness(std::string_view bytes) {
   std::optional<Hello> hello = real_decode(bytes);
-  if (hello && hello->profile) hello->profile->witnessed = {};
+  if (hello) hello->profile.witnessed = {};
   return hello;
 }
 
