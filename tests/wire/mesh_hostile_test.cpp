@@ -36,7 +36,7 @@ bool gossip_within_bounds(std::string_view bytes) {
   return decode_within_bounds(decode_gossip, bytes);
 }
 
-void attack(const std::string& bytes, bool(*decode, bool may_grow = false)(std::string_view)) {
+void attack(const std::string& bytes, bool (*decode)(std::string_view), bool may_grow = false) {
   for (std::size_t size = 0; size < bytes.size(); ++size) {
     // A copy of that size, so that a sanitizer sees a read past its end.
     const std::vector<char> prefix(bytes.begin(), bytes.begin() + static_cast<std::ptrdiff_t>(size));
