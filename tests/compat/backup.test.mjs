@@ -1,14 +1,16 @@
-// Stores that were upgraded in place are backed up whole, although the change feed of 0.3.0 has no entries for files and revocations.
+// Today's program restores and continues the backups of each release. Stores that were upgraded in place are backed up whole, although the
+// change feed of 0.3.0 has no entries for files and revocations.
 import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { it } from 'node:test';
-import { countsIn, exits, restore, startAll } from '../e2e/support/backups.mjs';
+import { copiedBy, countsIn, exits, restore, startAll } from '../e2e/support/backups.mjs';
 import { byPaintingOrder, drawn } from '../e2e/support/checker.mjs';
 import { Cluster, inkmesh } from '../e2e/support/cluster.mjs';
-import { freePort } from '../e2e/support/process.mjs';
+import { freePort, run } from '../e2e/support/process.mjs';
 import { requireTokens } from '../e2e/support/tokens.mjs';
 import { passAsOriginals } from './in_place.mjs';
-import { inkmeshReleased, latest, unpack, withoutReleased } from './released.mjs';
+import { format4, unpack, withPrograms, withoutReleased } from './released.mjs';
 import { STORAGE, call, fileName, read, readDocument, readHistory } from './scene.mjs';
 
 /** Gaps have no time to sort by. */
@@ -24,17 +26,9 @@ const pictureOf = ({ strokes }) =>
   }));
 const withoutGaps = (strokes) => strokes.filter(({ first }) => first === undefined).sort(byPaintingOrder);
 
-it(`a backup of the stores of ${latest.name} restores what clients saw then`, async (test) => {
-  const seen = await latest.json('seen.json');
-  const cluster = await Cluster.create({ timerScale: 10, settings: { replicas: 2, ack: 2, storage: STORAGE } });
-  test.after(() => cluster.stop());
-  await unpack(path.join(latest.folder, 'stores.tar.xz'), path.join(cluster.folder, 'data'));
-  await passAsOriginals(cluster, seen.fileIds);
-  await startAll(cluster);
-  const folder = path.join(cluster.folder, 'backup');
-  await exits(0, ['backup', cluster.nodes[0].http, folder]);
+/** A new cluster from the backup shows what clients saw then, up to these `cursors` for the drawings that have one. */
+async function assertRestores(test, folder, seen, cursors = {}) {
   assert.equal((await countsIn(folder)).revocations, seen.revocations.length);
-
   const restored = await Cluster.create({ nodes: 1, prefix: 'new', timerScale: 10 });
   test.after(() => restored.stop());
   const [node] = restored.nodes;
@@ -42,7 +36,9 @@ it(`a backup of the stores of ${latest.name} restores what clients saw then`, as
   await startAll(restored);
   for (const [channel, then] of Object.entries(seen.channels)) {
     const now = await read(node, channel);
-    assert.deepEqual([now.cursor, pictureOf(now)], [then.cursor, pictureOf(then)], channel);
+    const cursor = cursors[channel] ?? then.cursor;
+    const strokes = then.strokes.filter(({ origin, seq }) => seq <= (cursor[origin] ?? 0));
+    assert.deepEqual([now.cursor, pictureOf(now)], [cursor, pictureOf({ strokes })], channel);
   }
   for (const [channel, strokes] of Object.entries(seen.histories))
     assert.deepEqual(withoutGaps((await readHistory(node, channel)).strokes), withoutGaps(strokes), channel);
@@ -55,11 +51,37 @@ it(`a backup of the stores of ${latest.name} restores what clients saw then`, as
   }
   for (const channel of seen.deleted)
     assert.equal((await call(node, 'GET', `${channel}/strokes`)).status, 410, channel);
-});
+}
+
+for (const release of withPrograms) {
+  const seen = await release.json('seen.json');
+  const keptBackup = path.join(release.folder, 'backup.tar.xz');
+
+  it(`the stores of ${release.name} are backed up whole, and a backup of then continues`, async (test) => {
+    const cluster = await Cluster.create({ timerScale: 10, settings: { replicas: 2, ack: 2, storage: STORAGE } });
+    test.after(() => cluster.stop());
+    const folder = path.join(cluster.folder, 'backup');
+    const isKept = existsSync(keptBackup);
+    if (isKept) {
+      await unpack(keptBackup, folder);
+      await assertRestores(test, folder, seen, seen.backedUp);
+    }
+    await unpack(path.join(release.folder, 'stores.tar.xz'), path.join(cluster.folder, 'data'));
+    await passAsOriginals(cluster, seen.fileIds);
+    await startAll(cluster);
+    const copied = copiedBy(await exits(0, ['backup', cluster.nodes[0].http, folder]));
+    await assertRestores(test, folder, seen);
+    if (!isKept) return;
+    assert.ok(copied < seen.channels.drawing_pen.strokes.length, `it copies only the new strokes, not ${copied}`);
+    if (withoutReleased) return;
+    const { code, stderr } = await run(release.program, ['backup', cluster.nodes[0].http, folder]);
+    assert.equal(code, 0, `that release continues it too: ${stderr}`);
+  });
+}
 
 for (const [name, { program, prepare, atClient, atAdmin }] of Object.entries({
   'an old node': {
-    program: inkmeshReleased,
+    program: format4.program,
     atClient: /too old/,
     atAdmin: /too old/,
   },

@@ -8,7 +8,7 @@ import { until } from '../e2e/support/process.mjs';
 import { takes } from '../e2e/support/revocations.mjs';
 import { Issuer } from '../e2e/support/tokens.mjs';
 import { passAsOriginals } from './in_place.mjs';
-import { releases, unpack } from './released.mjs';
+import { needsUpgrade, releases, unpack } from './released.mjs';
 import { STORAGE } from './scene.mjs';
 import { upgraded } from './upgrade_steps.mjs';
 
@@ -30,7 +30,7 @@ for (const { name, folder, seen } of withState) {
         if (isInPlace) await passAsOriginals(cluster, seen.fileIds);
         for (const node of cluster.nodes) node.start();
         await cluster.ready();
-        await Promise.all(cluster.nodes.map(upgraded));
+        if (needsUpgrade({ name })) await Promise.all(cluster.nodes.map(upgraded));
       });
       after(() => cluster?.stop());
 

@@ -76,6 +76,7 @@ const CALLS = [
   ['POST', '/channels/drawing_http/strokes', '{"client":"backend","op":1,"data":{"n":2}}'],
   ['GET', '/channels/drawing_http/strokes'],
   ['GET', '/channels/drawing_http/strokes?cursor=%7B%7D'],
+  ['GET', '/channels/drawing_http/strokes?cursor%5Bws1~00000000%5D=1'],
   ['GET', '/channels/drawing_http/strokes?since=0'],
   ['DELETE', '/channels/drawing_http/strokes/{author}/1'],
   ['DELETE', '/channels/drawing_http/strokes/{author}/99'],
@@ -97,6 +98,8 @@ const CALLS = [
   ['POST', '/revocations', '{"sub":"eve","before":"2026-01-01T00:00:00Z","until":"2200-01-01T00:00:00Z"}'],
   ['POST', '/revocations', '{"jti":"lost","until":"2200-01-01T00:00:00Z"}'],
   ['POST', '/revocations', '{}'],
+  ['GET', '/changes?cursor=now'],
+  ['POST', '/backup', 'nonsense'],
   ['POST', '/give-up?nodes=ws2'],
   ['GET', '/status?node=ws9'],
   ['POST', '/verify'],
@@ -105,7 +108,8 @@ const CALLS = [
   ['GET', '/ws'],
   ['OPTIONS', '/channels/drawing_http/strokes'],
   ...['/status', '/healthz', '/channels/a', '/channels/a/strokes', '/channels/a/strokes/b/1', '/channels/a/files', `/channels/a/files/${FILE}`,
-    '/documents/a', '/verify', '/changes', '/channels', '/documents', '/connections', '/revocations', '/give-up'].map((target) => ['PATCH', target]),
+    '/documents/a', '/verify', '/changes', '/channels', '/documents', '/connections', '/revocations', '/give-up',
+    '/backup'].map((target) => ['PATCH', target]),
 ];
 
 async function http(node, lines) {

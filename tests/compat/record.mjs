@@ -19,11 +19,12 @@ const SHORT_LIVED = /\blib(unistring|yaml-cpp)[\d.]+/g;
 
 const show = (command, ...args) => execFileSync(command, args, { stdio: ['ignore', 'pipe', 'inherit'] }).toString().trim();
 
-/** The stores, and what clients have seen of them. */
+/** The stores, a backup, and what clients have seen of them. */
 async function recordStores(program, folder) {
-  const { cluster, seen, exported } = await writeStores(program);
+  const { cluster, seen, exported, backup } = await writeStores(program);
   try {
     show('tar', '-C', path.join(cluster.folder, 'data'), '--exclude=*lock*', '--owner=0', '--group=0', '-cJf', path.join(folder, 'stores.tar.xz'), '.');
+    if (backup) show('tar', '-C', backup, '--exclude=*lock*', '--owner=0', '--group=0', '-cJf', path.join(folder, 'backup.tar.xz'), '.');
     await writeFile(path.join(folder, 'seen.json'), `${JSON.stringify(seen, undefined, 1)}\n`);
     if (exported) await writeFile(path.join(folder, 'exported.jsonl'), exported);
   } finally {
@@ -54,6 +55,7 @@ async function recordProgram(checkout, folder) {
       find usr/share/doc/inkmesh -mindepth 1 -maxdepth 1 ! -name examples ! -name copyright ! -name changelog.gz -exec rm -r {} +
       find usr etc -type f | sort | xargs md5sum > DEBIAN/md5sums`);
     show('dpkg-deb', '--root-owner-group', '-Zxz', '-z9', '-Sextreme', '-b', content, path.join(folder, 'inkmesh.deb'));
+    await writeFile(path.join(folder, 'version.txt'), `${show('dpkg-deb', '--field', path.join(work, built), 'Version')}\n`);
     const libraries = path.join(folder, 'libraries');
     await mkdir(libraries, { recursive: true });
     const needed = show('dpkg-deb', '--field', path.join(work, built), 'Depends').match(SHORT_LIVED);

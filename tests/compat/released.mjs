@@ -1,7 +1,7 @@
 // The releases whose programs, stores and packages are kept here, and how tests get at them.
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
-import { cp, mkdir, readFile, readdir, rename, rm, writeFile } from 'node:fs/promises';
+import { existsSync, readFileSync } from 'node:fs';
+import { mkdir, readFile, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { inkmesh, projectRoot } from '../e2e/support/cluster.mjs';
@@ -18,11 +18,24 @@ export const releases = (await readdir(releasesFolder)).sort().map((name) => {
 /** The releases whose names and npm packages are kept. */
 export const withPackages = releases.filter(({ folder }) => existsSync(path.join(folder, 'names.txt')));
 
-/** The latest release. Only its program is kept. */
-export const latest = releases.filter(({ folder }) => existsSync(path.join(folder, 'inkmesh.deb'))).at(-1);
-
 /** The program of the latest release, for tests that run old and new nodes side by side. */
 export const inkmeshReleased = process.env.INKMESH_RELEASED_BIN ?? path.join(projectRoot, 'build/release/released/usr/bin/inkmesh');
+
+/** The releases whose program is kept, each with its `version` and the path of its unpacked `program`. */
+export const withPrograms = releases.filter(({ folder }) => existsSync(path.join(folder, 'inkmesh.deb'))).map((release) => {
+  const version = readFileSync(path.join(release.folder, 'version.txt'), 'utf8').trim();
+  const program = release === releases.at(-1) ? inkmeshReleased : path.resolve(inkmeshReleased, '../../..', version, 'usr/bin/inkmesh');
+  return { ...release, version, program };
+});
+
+/** The only release that runs beside today's nodes. */
+export const latest = withPrograms.at(-1);
+
+/** The last release that writes store format 4, which today's nodes convert. */
+export const format4 = withPrograms.find(({ version }) => version === '0.3.0');
+
+/** Whether today's nodes convert the stores of this release in the background. */
+export const needsUpgrade = ({ name }) => name <= format4.name;
 
 /** A file of deploy/ as the latest release has shipped it, such as `nginx.conf`. */
 export const releasedExample = (name) => path.resolve(inkmeshReleased, '../../share/doc/inkmesh/examples', name);
@@ -44,15 +57,9 @@ export async function healthy(node, token = '') {
   assert.equal(code, 0, stdout);
 }
 
-/** Returns a node to the latest release as docs/operating/upgrades.md says: with an empty store, or a `backup` from before the upgrade. */
-export async function downgrade(node, { backup, token } = {}) {
-  await healthy(node, token);
-  assert.equal((await node.stop()).code, 0);
-  await node.removeData();
-  if (backup) await cp(backup, node.dataFolder, { recursive: true });
-  node.program = inkmeshReleased;
-  node.start();
-  await node.ready();
+/** Returns a node to the latest release, which opens the same store. */
+export async function downgrade(node, { token } = {}) {
+  await change(node, inkmeshReleased);
   await healthy(node, token);
 }
 
@@ -78,11 +85,11 @@ export async function unpack(archive, folder, ...tarOptions) {
   if (code !== 0) throw new Error(`${archive}: ${stderr}`);
 }
 
-/** Unpacks the latest release. Returns `folder`/usr/bin/inkmesh, a script that starts the program with the libraries that were kept. */
-export async function unpackProgram(folder) {
+/** Unpacks a release. Returns `folder`/usr/bin/inkmesh, a script that starts the program with the libraries that were kept. */
+export async function unpackProgram(folder, release = latest) {
   await rm(folder, { recursive: true, force: true });
-  const libraries = (await readdir(path.join(latest.folder, 'libraries'))).map((name) => `libraries/${name}`);
-  for (const deb of ['inkmesh.deb', ...libraries]) await unpack(path.join(latest.folder, deb), folder);
+  const libraries = (await readdir(path.join(release.folder, 'libraries'))).map((name) => `libraries/${name}`);
+  for (const deb of ['inkmesh.deb', ...libraries]) await unpack(path.join(release.folder, deb), folder);
   const script = path.resolve(folder, 'usr/bin/inkmesh');
   await mkdir(path.join(folder, 'usr/libexec'));
   await rename(script, path.join(folder, 'usr/libexec/inkmesh'));

@@ -1,6 +1,7 @@
 // The drawings that each release writes into stores for the next ones, and what clients see of them.
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
+import path from 'node:path';
 import { Cluster } from '../e2e/support/cluster.mjs';
 import { rawMembers } from '../e2e/support/json_raw.mjs';
 import { followFeed } from '../e2e/support/listings.mjs';
@@ -303,15 +304,26 @@ async function exportDrawing(scene, program) {
   return stdout;
 }
 
+/** The folder that `inkmesh backup` writes. `seen.backedUp` has the cursors of the drawings that the scene changes afterwards. */
+async function backUp({ cluster, seen }, program) {
+  const folder = path.join(cluster.folder, 'backup');
+  seen.backedUp = { drawing_pen: (await readEverywhere(cluster.nodes, 'drawing_pen')).cursor, drawing_last: {} };
+  const { code, stderr } = await run(program, ['backup', cluster.nodes[0].http, folder]);
+  assert.equal(code, 0, stderr);
+  return folder;
+}
+
 /**
  * Lets a release's program write the stores of three nodes. They are killed at the end, so that the last strokes are only in the
- * write-ahead logs. Returns the cluster, which is stopped, what its clients have seen, and an exported drawing.
+ * write-ahead logs. Returns the cluster, which is stopped, what its clients have seen, an exported drawing, and the folder of a backup
+ * that lacks the last strokes.
  */
 export async function writeStores(program) {
   const { stdout } = await run(program, ['--help']);
   const hasRemovals = / delete /.test(stdout);
   const hasHistory = /yjs\/ROOM/.test(stdout); // 0.2.0 brought it, together with documents, the index and giving copies away
   const hasFeed = /^ +changes /m.test(stdout); // 0.3.0 brought it, together with revocations and the cluster id
+  const hasBackups = /^ +backup /m.test(stdout); // 0.4.0
   const storage = { ...STORAGE, ...(hasRemovals && { compact_after_minutes: 0 }) };
   const cluster = await Cluster.create({ settings: { replicas: 2, ack: 2, storage } });
   try {
@@ -351,6 +363,7 @@ export async function writeStores(program) {
       seen.clusterId = (await cluster.nodes[0].status()).cluster_id;
       await scene.leaveFeed(['drawing_pen', 'drawing_last']);
     }
+    const backup = hasBackups && await backUp(scene, program);
     await scene.drawMany('drawing_pen', 'ann', 6);
     await scene.draw(2, 'drawing_last', 'ida', '"only in the log"');
     // A reader would bring back the copy that was given away.
@@ -359,7 +372,7 @@ export async function writeStores(program) {
     assert.match((await filesWith(cluster.nodes[2].dataFolder, ['only in the log'])).join(), /journal/);
     assert.ok(!await dataFileHas(cluster.nodes[2], 'only in the log'), 'the last stroke has reached the tables');
     if (hasFeed) seen.fileIds = await Promise.all(cluster.nodes.map(fileIdOf));
-    return { cluster, seen, exported };
+    return { cluster, seen, exported, backup };
   } catch (error) {
     console.error(`logs: ${await cluster.keepLogs('write-stores')}`);
     await cluster.stop();

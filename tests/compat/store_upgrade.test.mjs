@@ -1,4 +1,4 @@
-// A store of the last release is compressed in the background. The node is alone, so no peer could make up for a loss.
+// A store of format 4 is compressed in the background. The node is alone, so no peer could make up for a loss.
 import assert from 'node:assert/strict';
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
@@ -16,7 +16,7 @@ import { Disk } from '../faults/disk.mjs';
 import { enterOwnMountNamespace, obstacleToDisks } from '../faults/lab.mjs';
 import { WEBHOOK_SECRET } from './cluster_file.mjs';
 import { fileIdOf } from './in_place.mjs';
-import { inkmeshReleased, latest, withoutReleased } from './released.mjs';
+import { format4, withoutReleased } from './released.mjs';
 import { call, fileName, metric, readHistory } from './scene.mjs';
 import { COMPLETE, PACKING, startUntilFlush, startWithoutUpgrade } from './upgrade_steps.mjs';
 
@@ -29,11 +29,11 @@ const SHRUNK_TO = 0.7;
 const withoutDisks = process.getuid() === 0 ? await obstacleToDisks() : 'it must run as root: it mounts a disk';
 if (!withoutDisks) await enterOwnMountNamespace();
 
-describe(`a store of ${latest.name}`, { skip: withoutReleased }, () => {
+describe(`a store of ${format4.name}`, { skip: withoutReleased }, () => {
   let cluster;
   let node;
   let backup;
-  let old; // what the last release showed
+  let old; // what that release showed
   const calls = []; // of the webhook
   const hook = http.createServer(receiver(WEBHOOK_SECRET, async (data) => void calls.push(data)));
 
@@ -69,7 +69,7 @@ describe(`a store of ${latest.name}`, { skip: withoutReleased }, () => {
     });
     await writeFile(path.join(cluster.folder, 'hook.secret'), WEBHOOK_SECRET, { mode: 0o600 });
     [node] = cluster.nodes;
-    node.program = inkmeshReleased;
+    node.program = format4.program;
     node.start();
     await node.ready();
     const author = new Client({ urls: [node.ws] });
@@ -99,18 +99,18 @@ describe(`a store of ${latest.name}`, { skip: withoutReleased }, () => {
     hook.close();
   });
 
-  /** The last release exits with its own message, and changes no file but the locks and an unfinished rewrite. */
+  /** That release exits with its own message, and changes no file but the locks and an unfinished rewrite. */
   async function assertRefused() {
     const contents = async () => Promise.all((await readdir(node.dataFolder)).filter((name) => !/lock|data\.new/.test(name))
       .map(async (name) => [name, fileName(await readFile(path.join(node.dataFolder, name)))]));
     const earlier = await contents();
-    const { code, stderr } = await run(inkmeshReleased, ['node', '--config', cluster.configFile, '--node', node.id], { cwd: cluster.folder });
+    const { code, stderr } = await run(format4.program, ['node', '--config', cluster.configFile, '--node', node.id], { cwd: cluster.folder });
     assert.match(stderr, /was written in format 5 by a newer inkmesh; this one knows formats up to 4\. Start the newer inkmesh/);
     assert.equal(code, 1);
     assert.deepEqual(await contents(), earlier);
   }
 
-  it('is whole before the upgrade begins, and the last release refuses it from then on', async () => {
+  it('is whole before the upgrade begins, and its release refuses it from then on', async () => {
     await startWithoutUpgrade(node);
     await assertWhole();
     await node.kill();
@@ -139,7 +139,7 @@ describe(`a store of ${latest.name}`, { skip: withoutReleased }, () => {
     assert.ok(kills.packing > 0 && kills.shrinking > 0);
   });
 
-  it('has shrunk, and is intact after the last release has refused it again', async (t) => {
+  it('has shrunk, and is intact after its release has refused it again', async (t) => {
     await assertRefused();
     node.start();
     await node.ready();

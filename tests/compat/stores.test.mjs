@@ -8,7 +8,7 @@ import { Client } from '../e2e/support/client.mjs';
 import { Cluster, inkmesh } from '../e2e/support/cluster.mjs';
 import { followFeed } from '../e2e/support/listings.mjs';
 import { run, until } from '../e2e/support/process.mjs';
-import { releases, unpack } from './released.mjs';
+import { needsUpgrade, releases, unpack } from './released.mjs';
 import { call, fileName, metric, read, readDocument, readHistory, request, STORAGE } from './scene.mjs';
 import { PACKING, startWithoutUpgrade, upgraded } from './upgrade_steps.mjs';
 
@@ -33,11 +33,12 @@ function assertEachOnce(strokes, from, to, where) {
 
 const isAfter = (cursor) => ({ origin, seq }) => seq > (cursor[origin] ?? 0);
 
-for (const [release, isUpgraded] of releases.flatMap((each) => [[each, false], [each, true]])) {
+for (const [release, isUpgraded] of releases.flatMap((each) => (needsUpgrade(each) ? [[each, false], [each, true]] : [[each, false]]))) {
   const seen = await release.json('seen.json');
   const exported = path.join(release.folder, 'exported.jsonl');
+  const when = needsUpgrade(release) ? `, ${isUpgraded ? 'after' : 'before'} their upgrade,` : '';
 
-  describe(`the stores of ${release.name}, ${isUpgraded ? 'after' : 'before'} their upgrade,`, () => {
+  describe(`the stores of ${release.name}${when}`, () => {
     let cluster;
 
     before(async () => {

@@ -1,8 +1,9 @@
 // node unpack.mjs FOLDER
 //
-// Unpacks the package of the latest release into FOLDER, for tests that run old and new nodes side by side.
+// Unpacks the package of the latest release into FOLDER, and those of earlier releases into FOLDER/VERSION.
+import path from 'node:path';
 import { run } from '../e2e/support/process.mjs';
-import { latest, unpackProgram, withoutReleased } from './released.mjs';
+import { latest, unpackProgram, withPrograms, withoutReleased } from './released.mjs';
 
 const [folder] = process.argv.slice(2);
 if (!folder) {
@@ -13,7 +14,10 @@ if (withoutReleased) {
   console.log(`Tests with old nodes are ${withoutReleased}.`);
   process.exit(0);
 }
-const script = await unpackProgram(folder);
-const { code, stdout, stderr } = await run(script, ['--version']);
-console.log(`${latest.name}: ${stdout}${stderr}`);
-process.exitCode = code;
+// The latest release is first, because the others go into its folder.
+for (const release of [...withPrograms].reverse()) {
+  const script = await unpackProgram(release === latest ? folder : path.join(folder, release.version), release);
+  const { code, stdout, stderr } = await run(script, ['--version']);
+  console.log(`${release.name}: ${stdout}${stderr}`);
+  process.exitCode ||= code;
+}

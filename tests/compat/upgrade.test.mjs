@@ -1,5 +1,5 @@
 // A cluster of the last release is upgraded one node after the other while people draw. Old and new nodes are one cluster. Then each node
-// returns to the last release with an empty store, which its peers refill.
+// returns to the last release with the same store.
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
@@ -9,8 +9,7 @@ import { Client } from '../e2e/support/client.mjs';
 import { Cluster, inkmesh } from '../e2e/support/cluster.mjs';
 import { followFeed } from '../e2e/support/listings.mjs';
 import { until } from '../e2e/support/process.mjs';
-import { reloadAll } from '../e2e/support/waits.mjs';
-import { change, downgrade, healthy, inkmeshReleased, latest, releases, unpack, withoutReleased } from './released.mjs';
+import { change, format4, healthy, inkmeshReleased, latest, releases, unpack, withoutReleased } from './released.mjs';
 import { call, fileName, read, STORAGE } from './scene.mjs';
 
 const CHANNELS = Array.from({ length: 6 }, (_, i) => `rolling_${i}`);
@@ -99,7 +98,7 @@ describe(`a rolling upgrade from ${latest.name}, and the way back`, { skip: with
     it(`each node is ${title} while people draw`, async () => {
       const { cursor } = await followFeed(cluster.nodes[0], {}, PICTURES);
       for (const [at, node] of cluster.nodes.entries()) {
-        await (program === inkmesh ? change(node, inkmesh) : downgrade(node));
+        await change(node, program);
         await assertOneCluster(cluster.nodes);
         await drawPicture(at);
         await healthy(node);
@@ -109,7 +108,7 @@ describe(`a rolling upgrade from ${latest.name}, and the way back`, { skip: with
       for (const node of cluster.nodes) assert.equal((await node.status()).cluster_id, clusterId, node.id);
       const { changes, reset } = await followFeed(cluster.nodes[0], cursor, PICTURES);
       assert.deepEqual(pictures.slice(-3).filter(({ name }) => !changes.some(({ channel }) => channel === name)), []);
-      assert.equal(reset, program !== inkmesh, 'only the downgrade resets the readers of the feed');
+      assert.equal(reset, false);
     });
   }
 
@@ -121,29 +120,27 @@ describe(`a rolling upgrade from ${latest.name}, and the way back`, { skip: with
   });
 });
 
-it(`a single node returns to ${latest.name} with the help of a temporary second node`, { skip: withoutReleased }, async (t) => {
-  const cluster = await Cluster.create({ nodes: 2, timerScale: 10 });
+it(`a rolling upgrade that skips ${latest.version} says which nodes are too old, and loses nothing`, { skip: withoutReleased }, async (t) => {
+  const prepare = ({ nodes }) => nodes.forEach((node) => Object.assign(node, { program: format4.program }));
+  const cluster = await Cluster.start({ timerScale: 10, settings: { replicas: 2, ack: 2 }, prepare });
   t.after(() => cluster.stop());
-  const [node, temporary] = cluster.nodes;
-  const list = (nodes) => {
-    Object.assign(cluster.settings, { replicas: nodes.length, ack: nodes.length });
-    return cluster.writeList(nodes);
-  };
-  await list([node]);
-  node.start();
-  const author = new Client({ urls: [node.ws] });
-  await Promise.all(CHANNELS.map((channel) => author.publish(channel, 1)));
-  await author.close();
-
-  await list(cluster.nodes);
-  await reloadAll([node]);
-  temporary.start();
-  await downgrade(node);
-  await list([node]);
-  await reloadAll(cluster.nodes);
-  await healthy(node);
-  await temporary.kill();
-  for (const channel of CHANNELS) assert.equal((await read(node, channel)).strokes.length, 1, channel);
+  const [first, ...others] = cluster.nodes;
+  await healthy(first);
+  await change(first, inkmesh);
+  await until('the new node names the old ones', async () => {
+    const problems = (await first.status()).problems.join('\n');
+    return others.every(({ id }) => problems.includes(`${id} runs release 0.3.0 or earlier`));
+  });
+  const [atNew, atOld] = [first, others[0]].map((node) => new Client({ urls: [node.ws], name: `at_${node.id}` }));
+  t.after(() => Promise.all([atNew.close(), atOld.close()]));
+  const waiting = Promise.all(CHANNELS.map((channel) => atNew.publish(channel, 'new')));
+  await Promise.all(CHANNELS.map((channel) => atOld.publish(channel, 'old')));
+  for (const node of others) await change(node, inkmesh);
+  await waiting;
+  await healthy(first);
+  for (const node of cluster.nodes) {
+    for (const channel of CHANNELS) assert.deepEqual((await read(node, channel)).strokes.map(({ data }) => data).sort(), ['"new"', '"old"']);
+  }
 });
 
 describe(`a shorter file together with the upgrade from ${latest.name}`, { skip: withoutReleased }, () => {

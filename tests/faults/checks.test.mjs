@@ -81,9 +81,6 @@ it('finds removed strokes that return or stay readable, lost strokes, and holes'
   removals.shapes[1].isPermanent = true;
   assert.equal(errors(kept, gap), '');
   assert.match(errors(kept, erased, removal), /readable/);
-  removals.shapes[1].ack = erased;
-  assert.equal(errors(...removals.withoutDuplicates([kept, gap, copy])), '');
-  assert.match(errors(...removals.withoutDuplicates([kept, erased])), /promise 8/);
 });
 
 it('finds a note that has lost a stroke, or that nobody deleted', async () => {

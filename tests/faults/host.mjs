@@ -70,7 +70,7 @@ export class Host extends Node {
       env: { LD_PRELOAD: this.shim, INKMESH_FAULT_CONTROL: this.controlFile },
     });
     this.journal.note('node', { node: this.id, state: 'started', start, pid: this.child.pid });
-    Object.assign(this.child, { startedAt: this.checker.tick(), startsWithResync, program: this.program });
+    Object.assign(this.child, { startedAt: this.checker.tick(), startsWithResync });
     this.child.exited.then(({ code, signal }) => {
       this.journal.note('node', { node: this.id, state: 'ended', start, code, signal });
       if (code !== 0 && this.setup.durability === 'async') this.checker.mayLoseUnacknowledged(this.id);

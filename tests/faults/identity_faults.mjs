@@ -43,8 +43,7 @@ export const IDENTITY = {
       await rename(fault.own, host.dataFolder);
       await sh('sync', ['-f', host.disk]); // or a power cut would bring the other store back
       world.restart(fault.node);
-      // During an upgrade, the previous release already refuses the format.
-      const isRefused = fault.exit.code === 1 && /is the store of node|by a newer inkmesh/.test(fault.output);
+      const isRefused = fault.exit.code === 1 && /is the store of node/.test(fault.output);
       if (!isRefused) world.checker.violation(`${fault.node} on ${fault.other}'s store: ${JSON.stringify(fault.exit)} ${fault.output.slice(-400)}`);
       return { hadEffect: isRefused, how: 'refused: another node\'s store' };
     },

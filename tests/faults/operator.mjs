@@ -5,7 +5,6 @@ import { run, sleep, until } from '../e2e/support/process.mjs';
 /** It only ends a procedure that has failed. */
 const WAIT_S = 120;
 const WAIT_DURING_FAULTS_S = 20;
-/** Release 0.3.0 may quote the system's "No space left on device". */
 const NO_SPACE_FOR_REWRITE_OR_INDEX = /could not remove the bytes.*[Nn]o space|needs more memory\. Free space/;
 
 /** The cluster has not reached a state that the manual promises, so the run cannot continue. */

@@ -148,7 +148,7 @@ it('a purge leaves nothing', async () => {
   assert.equal(await traces(), tracesBefore);
 });
 
-it('an upgrade from the last release, and the return to a backup, keep the drawings and the cluster file', { skip: withoutReleased }, async () => {
+it('an upgrade from the last release, and the return to it, keep the drawings and the cluster file', { skip: withoutReleased }, async () => {
   const draw = async () => {
     await ready('http://127.0.0.1:8081');
     await inside(`echo '{"t":"pen"}' | inkmesh draw http://127.0.0.1:8081 drawing_test - -q`);
@@ -156,7 +156,6 @@ it('an upgrade from the last release, and the return to a backup, keep the drawi
   await machine.installReleased();
   await inside('echo "# mine" >>/etc/inkmesh/cluster.yaml; cp /etc/inkmesh/cluster.yaml before.yaml; systemctl start inkmesh@ws1');
   await draw();
-  await inside('systemctl stop inkmesh@ws1; rm -rf /backup; mkdir /backup; cp -r /var/lib/inkmesh/ws1 /backup; systemctl start inkmesh@ws1');
   const pid = await pidOf('ws1');
   await dpkg('-i new.deb');
   await restarted('ws1', pid);
@@ -164,15 +163,11 @@ it('an upgrade from the last release, and the return to a backup, keep the drawi
   assert.equal(await strokes('http://127.0.0.1:8081'), 2);
 
   // The steps of docs/operating/upgrades.md.
-  await inside(`inkmesh export http://127.0.0.1:8081 drawing_test --output test.jsonl
-    systemctl stop inkmesh-restart@ws1 inkmesh@ws1
-    mv /var/lib/inkmesh/ws1 /var/lib/inkmesh/ws1.format5
-    cp -r /backup/ws1 /var/lib/inkmesh/ws1 && sync -f /var/lib/inkmesh/ws1`);
+  const newer = await pidOf('ws1');
   await dpkg('-i released.deb');
-  await inside('systemctl start inkmesh@ws1; inkmesh status http://127.0.0.1:8081 --wait 55');
-  assert.equal(await strokes('http://127.0.0.1:8081'), 1);
-  await inside('inkmesh import http://127.0.0.1:8081 drawing_newer test.jsonl');
-  assert.equal(await strokes('http://127.0.0.1:8081', 'drawing_newer'), 2);
+  await restarted('ws1', newer);
+  await inside('inkmesh status http://127.0.0.1:8081 --wait 55');
+  assert.equal(await strokes('http://127.0.0.1:8081'), 2);
   assert.equal(await inside('cmp /etc/inkmesh/cluster.yaml before.yaml; ls /etc/inkmesh'), 'cluster.yaml');
   await dpkg('--purge inkmesh');
 });

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
-import { inkmeshReleased } from '../../compat/released.mjs';
+import { format4 } from '../../compat/released.mjs';
 import { Cluster, inkmesh } from '../support/cluster.mjs';
 import { run } from '../support/process.mjs';
 import { completeHistory } from '../support/waits.mjs';
@@ -66,7 +66,7 @@ it('with --forget-cluster and a cluster file that lacks it', async () => {
 it('with a damaged node list that release 0.3.0 has left in its folder', async () => {
   await node.stop();
   await node.removeData();
-  node.program = inkmeshReleased;
+  node.program = format4.program;
   await assertStarts();
   node.program = inkmesh;
   await node.stop();

@@ -1,5 +1,4 @@
 // Clients that draw on one board and remove their strokes again, some permanently (promises 1, 3, 4 and 8).
-import { inkmesh } from '../../e2e/support/cluster.mjs';
 import { RoamingClient } from '../clients.mjs';
 import { eventually } from '../operator.mjs';
 import { Workload, everywhere } from './workload.mjs';
@@ -88,22 +87,10 @@ export class Removals extends Workload {
     ];
   }
 
-  /** Turns the further copies of removed strokes into gaps. Release 0.3.0 can still serve them after the removal. */
-  withoutDuplicates(strokes) {
-    const acks = new Map(this.shapes.filter(({ removal }) => removal).map(({ data, ack }) => [data, ack]));
-    return strokes.map((stroke) => {
-      const { origin, seq } = acks.get(stroke.data) ?? stroke;
-      return origin === stroke.origin && seq === stroke.seq ? stroke : { ...stroke, data: undefined };
-    });
-  }
-
   async #read(host) {
-    const isPreviousRelease = host.child !== undefined && host.child.program !== inkmesh;
     const asked = this.checker.tick();
     const { strokes, complete } = await this.world.readHistory(host, CHANNEL);
-    const errors = complete
-      ? this.errorsOfHistory(isPreviousRelease ? this.withoutDuplicates(strokes) : strokes, asked)
-      : [];
+    const errors = complete ? this.errorsOfHistory(strokes, asked) : [];
     if (errors.length > 0)
       this.checker.violation(`complete history of ${CHANNEL} at ${host.id}: ${errors.slice(0, 3).join('; ')}`, {
         strokes,
