@@ -3,19 +3,22 @@ import assert from 'node:assert/strict';
 import { rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
-import { format4 } from '../../compat/released.mjs';
+import { change, format4, healthy, withoutReleased } from '../../compat/released.mjs';
 import { Cluster, inkmesh } from '../support/cluster.mjs';
 import { run } from '../support/process.mjs';
 import { completeHistory } from '../support/waits.mjs';
 
 let cluster;
 let node;
-before(async () => {
-  cluster = await Cluster.start();
+
+async function startCluster(program) {
+  await cluster?.stop();
+  cluster = await Cluster.start({ prepare: ({ nodes }) => nodes.forEach((each) => Object.assign(each, { program })) });
   [node] = cluster.nodes;
   const request = { method: 'POST', body: JSON.stringify({ client: 'ann', op: 1, data: 'kept' }), headers: { connection: 'close' } };
   assert.equal((await fetch(`${node.http}/channels/drawing_a/strokes`, request)).status, 201);
-});
+}
+before(() => startCluster(inkmesh));
 after(() => cluster?.stop());
 
 /** `wrapper`: a command that runs the node. */
@@ -63,13 +66,12 @@ it('with --forget-cluster and a cluster file that lacks it', async () => {
   await assertStarts();
 });
 
-it('with a damaged node list that release 0.3.0 has left in its folder', async () => {
+it('with a damaged node list that release 0.3.0 has left in its folder', { skip: withoutReleased }, async () => {
+  await startCluster(format4.program);
+  await healthy(node);
   await node.stop();
-  await node.removeData();
-  node.program = format4.program;
-  await assertStarts();
   node.program = inkmesh;
-  await node.stop();
+  await Promise.all(cluster.others(node).map((other) => change(other, inkmesh)));
   const file = path.join(node.dataFolder, 'old_list.yaml');
   await writeFile(file, 'nodes: [{id: ws1, cli');
   await assertRefused(/old_list\.yaml.*If it is damaged, delete it/s);
