@@ -100,9 +100,9 @@ test('the manual has the code of these applications', async () => {
   for (const file of ['next/app/board.jsx', 'vue/Dots.vue']) assert.ok(manual.includes(await textOf(file)), file);
 });
 
-test('Next.js: the board, under `next dev` and `next start`', async (context) => {
+test('Next.js: the board, and a route with a Socket.IO emitter, under `next dev` and `next start`', async (context) => {
   const env = { NEXT_PUBLIC_INKMESH: cluster.nodes[0].http, NEXT_TELEMETRY_DISABLED: '1' };
-  const home = await freshProject(folder, 'next', cluster.nodes[0].http, BOARD);
+  const home = await freshProject(folder, 'next', cluster.nodes[0].http, [...BOARD, 'inkmesh-socketio']);
   for (const [mode, prepare] of [['dev'], ['start', 'build']]) {
     if (prepare) await succeed(home, 'npm', ['run', prepare], { env });
     const port = await freePort();
@@ -111,6 +111,7 @@ test('Next.js: the board, under `next dev` and `next start`', async (context) =>
     const use = async () => {
       await until(`next ${mode} listens`, () => server.stdout.includes('Ready'), Infinity);
       await drawsRectangle(`http://127.0.0.1:${port}`, 'drawing_next');
+      assert.equal((await fetch(`http://127.0.0.1:${port}/api/notify`, { method: 'POST' })).status, 204);
     };
     await whileActive(server, use()).catch((error) => assert.fail(`${error.message}\n${server.stdout}${server.stderr}`));
     await server.stop();

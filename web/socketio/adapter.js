@@ -27,6 +27,11 @@ export class InkmeshAdapter extends Adapter {
     this.on('create-room', (room) => member.roomCreated(namespace.name, room));
   }
 
+  /** The name of this server in the reports of others. */
+  get uid() {
+    return this.#member.id;
+  }
+
   close() {
     return this.#member.detach(this.nsp.name, this);
   }
@@ -54,19 +59,19 @@ export class InkmeshAdapter extends Adapter {
    */
   broadcastWithAck(packet, options, counted, acknowledged) {
     const isLocal = options.flags?.local;
-    let [own, others, answers] = [0, 0, 0];
+    // Socket.IO has just started its timer. Without timeout(), that ends at once.
+    const deadline = performance.now() + (Number(options.flags?.timeout) || 0);
+    let [own, others] = [0, 0];
     /** @type {import('./requests.js').Listener} */
     const listener = {
       answer(result, data) {
-        if (result === 'done') others += data;
-        if (result !== 'client') return;
-        ++answers;
-        acknowledged(data);
+        if (result !== 'client') return result === 'done' ? data : 0;
+        ++others;
+        return acknowledged(data);
       },
-      awaitsClients: () => answers < others,
       end: (missing) => missing === 0 && counted(own + others),
     };
-    if (!isLocal) this.#member.request(this.#event(packet, options), listener, options.flags?.timeout);
+    if (!isLocal) this.#member.request(this.#event(packet, options), listener, deadline);
     super.broadcastWithAck(packet, options, isLocal ? counted : (clients) => (own = clients), acknowledged);
     // Socket.IO calls serverCount() next, and waits for as many counts. Servers can come and go meanwhile, so it gets one sum.
     this.#isCounting = true;
@@ -98,6 +103,17 @@ export class InkmeshAdapter extends Adapter {
     return [await own, ...others].flat();
   }
 
+  /** For allSockets(). @param {Set<string>} rooms */
+  async sockets(rooms) {
+    const [own, others] = await Promise.all([super.sockets(rooms), this.#fetchBriefly(rooms)]);
+    return new Set([...own, ...others.map(({ id }) => id)]);
+  }
+
+  /** @returns {Promise<Set<string>>} The rooms of all servers, as the Redis adapter lists them. */
+  async allRooms() {
+    return new Set([...this.rooms.keys(), ...(await this.#fetchBriefly(new Set())).flatMap(({ rooms }) => rooms)]);
+  }
+
   /** @param {any[]} values The last one may be a callback. */
   serverSideEmit(values) {
     const { name: nsp } = this.nsp;
@@ -123,7 +139,7 @@ export class InkmeshAdapter extends Adapter {
     else if (type === 'leave') super.delSockets(options, data);
     else if (type === 'disconnect') super.disconnectSockets(options, data);
     else if (type === 'emit') this.nsp._onServerSideEmit(request ? [...data, done] : data);
-    else if (type === 'fetch') void super.fetchSockets(options).then((sockets) => done(sockets.map(detailsOf)));
+    else if (type === 'fetch') done(this.#select(options).map(flags?.brief ? roomsOf : detailsOf));
     else return false;
     return true;
   }
@@ -160,6 +176,23 @@ export class InkmeshAdapter extends Adapter {
   /** Whether a message for these rooms can concern a socket here. @param {string[] | undefined} rooms */
   hasAny(rooms) {
     return !rooms || rooms.some((room) => this.rooms.has(room));
+  }
+
+  /** Whether each room is that of one socket here. @param {string[]} rooms */
+  areOwnSockets(rooms) {
+    return rooms.every((room) => this.nsp.sockets.has(room) && this.rooms.get(room)?.size === 1);
+  }
+
+  /** @param {Set<string>} rooms @returns {Promise<{id: string, rooms: string[]}[]>} The sockets of other servers. */
+  async #fetchBriefly(rooms) {
+    return (await this.#member.read({ ...this.#message('fetch', { rooms }), flags: { brief: true } })).flat();
+  }
+
+  /** @param {BroadcastOptions} options @returns {any[]} The sockets of this server. */
+  #select(options) {
+    const sockets = [];
+    /** @type {any} */ (this).apply(options, (/** @type {any} */ socket) => sockets.push(socket));
+    return sockets;
   }
 
   /** @param {any} socket A recovered one. */
@@ -207,11 +240,11 @@ export class InkmeshAdapter extends Adapter {
   #deliverVolatile(data, options) {
     const packet = this.#packetOf(data);
     const frames = this.nsp.server.encoder.encode(packet);
-    /** @type {any} */ (this).apply(options, (/** @type {any} */ socket) => {
-      if (isSlow(socket.conn)) return;
+    for (const socket of this.#select(options)) {
+      if (isSlow(socket.conn)) continue;
       socket.notifyOutgoingListeners(packet);
       socket.client.writeToEngine(frames, { preEncoded: true, compress: options.flags.compress });
-    });
+    }
   }
 
   /** @param {any} packet @param {BroadcastOptions} options @returns {Message} */
@@ -227,6 +260,8 @@ export class InkmeshAdapter extends Adapter {
     return { type, nsp: this.nsp.name, rooms: listOf(rooms), except: listOf(except), data };
   }
 }
+
+const roomsOf = (/** @type {any} */ { id, rooms }) => ({ id, rooms: [...rooms] });
 
 /** What Socket.IO makes a RemoteSocket of. @param {any} socket */
 function detailsOf({ id, handshake, rooms, data }) {

@@ -1,6 +1,6 @@
 // A message as one line of JSON: `[message]`, or `[message, [[path, base64], ...], [[shared, path, packed], ...]]` with binary data and with values
 // that JSON would change. The paths are outside of the message, so no value of an application can be mistaken for one of these.
-// In the second list, which servers of 0.3.0 ignore, a path continues the first `shared` keys of the one before.
+// In the second list, a path continues the first `shared` keys of the one before.
 import { base64Of, pack, unpack } from './values.js';
 
 export const RESERVED_EVENTS = new Set([
@@ -21,15 +21,14 @@ export const namespaceNamed = (name) => name.replace(/^\/?/, '/');
  * @property {string[]} [except]
  *
  * @typedef {object} Fields
- * @property {'event' | 'join' | 'leave' | 'disconnect' | 'emit' | 'fetch' | 'sync' | 'answer' | 'session' | 'checkpoint' |
- *     'hello' | 'closed' | 'probe' | 'mute' | 'unmute'} type
+ * @property {'event' | 'join' | 'leave' | 'disconnect' | 'emit' | 'fetch' | 'sync' | 'received' | 'answer' | 'session' |
+ *     'checkpoint' | 'hello' | 'closed' | 'probe' | 'mute' | 'unmute'} type
  * @property {string} [nsp] The namespace.
  * @property {any} [data] The arguments of an event, the rooms to join or leave, a session, or the content of an answer.
- * @property {{volatile?: boolean, compress?: boolean}} [flags] Of an event.
+ * @property {{volatile?: boolean, compress?: boolean, brief?: boolean}} [flags] Of an event. `brief`: `fetch` needs only ids and rooms.
  * @property {number} [count] The sender's number of an event that recovery can repeat: 1, 2, 3 and so on.
  * @property {number} [request] The sender's number of a message that wants answers, and the same number in these.
  * @property {number} [timeoutMs] How long the sender of a request waits.
- * @property {boolean} [isForOld] Only servers of 0.3.0 carry it out. The others get it over their links.
  * @property {string} [to] The process that an answer is for.
  * @property {'done' | 'absent' | 'failed' | 'client'} [result] Of an answer. `client`: an acknowledgement, which follows `done`.
  *
@@ -71,11 +70,11 @@ function detach(given, walk, values) {
     return jsonFormOf(given, walk);
   }
   if (given === null || typeof given !== 'object') return given;
-  if (given instanceof ArrayBuffer || ArrayBuffer.isView(given)) {
-    walk.binary.push([[...path], base64Of(given)]);
+  const value = typeof given.toJSON === 'function' && !isBinary(given) ? given.toJSON() : given;
+  if (isBinary(value)) {
+    walk.binary.push([[...path], base64Of(value)]);
     return null;
   }
-  const value = typeof given.toJSON === 'function' ? given.toJSON() : given;
   if (value === null || typeof value !== 'object') return given;
   const keys = Array.isArray(value) ? undefined : Object.keys(value);
   let copy;
@@ -87,11 +86,14 @@ function detach(given, walk, values) {
     const rest = detach(inner, walk, values);
     path.pop();
     if (Object.is(rest, inner)) continue;
-    copy ??= keys ? { ...value, toJSON: value === given ? value.toJSON : undefined } : [...value];
+    copy ??= keys ? { ...value } : [...value];
     copy[key] = rest;
   }
+  if (typeof copy?.toJSON === 'function') delete copy.toJSON; // it has been called
   return copy ?? given;
 }
+
+const isBinary = (/** @type {unknown} */ value) => value instanceof ArrayBuffer || ArrayBuffer.isView(value);
 
 /** What stands in the place of a packed value, for servers that cannot unpack it. @param {unknown} value @param {Walk} walk */
 function jsonFormOf(value, { path, binary }) {

@@ -7,8 +7,9 @@ import { InkmeshClient } from '../client/inkmesh_client.js';
 /** Time limits count ticks, so that a process whose event loop was blocked does not blame others. */
 export const TICK_MS = 250;
 const PING_MS = 750; // of silence
-const SILENCE_MS = 2_000; // then the node counts as failed. Servers of 0.3.0 give this one up after 4 s
+const SILENCE_MS = 2_000; // then the node counts as failed
 const ABNORMAL_CLOSURE = 1006;
+const UNTRUSTED = /SELF_SIGNED|UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)/; // OpenSSL's codes
 const NEW_TOKEN_MS = 5_000; // a page rests for minutes after refusals, but a server cannot
 
 /**
@@ -20,7 +21,7 @@ const NEW_TOKEN_MS = 5_000; // a page rests for minutes after refusals, but a se
 export class Connection extends EventEmitter {
   /** Names this process in messages and offsets. */
   id = randomBytes(6).toString('base64url');
-  /** @type {{publish_per_s: number, signal_per_s?: number} | undefined} The node's, while connected. */
+  /** @type {{publish_per_s: number, signal_per_s: number} | undefined} The node's, while connected. */
   limits;
   /** @type {WebSocket | undefined} */
   #socket;
@@ -30,6 +31,8 @@ export class Connection extends EventEmitter {
   #timer;
   /** @type {Set<AbortController>} */
   #fetches = new Set();
+  /** @type {Map<string, Error & {code?: string}>} Why each address has failed, since the last connection. */
+  #errors = new Map();
 
   /** @param {import('./settings.js').Settings} settings @param {'server' | 'emitter'} role */
   constructor({ connection, report }, role) {
@@ -38,6 +41,7 @@ export class Connection extends EventEmitter {
     this.#startTicks();
     this.client = new InkmeshClient({
       ...connection,
+      // Without `.2`, servers of 0.4.0 would take this one for 0.3.0.
       client: role === 'server' ? `socketio:${this.id}.2` : `emitter:${this.id}`,
       // Only the ticks keep the process alive.
       clock: { ...systemClock, setTimeout: (run, ms) => setTimeout(run, ms).unref() },
@@ -45,8 +49,9 @@ export class Connection extends EventEmitter {
       WebSocket: class extends WebSocket {
         /** @param {string} url @param {string[]} [protocols] */
         constructor(url, protocols) {
-          // Compression would cost more CPU time than it saves between servers.
-          super(url, protocols, { perMessageDeflate: false });
+          // Compression would cost more CPU time than it saves between servers. Masks protect proxies from the scripts of web pages.
+          // With a mask of zeros `ws` does not call its optional module `bufferutil`, which bundlers replace with an empty one.
+          super(url, protocols, { perMessageDeflate: false, generateMask: (mask) => void mask.fill(0) });
           watch(this);
         }
       },
@@ -55,9 +60,29 @@ export class Connection extends EventEmitter {
       const limits = this.client._connection.welcome?.limits;
       if (limits === this.limits) return;
       this.limits = limits;
+      this.#errors.clear();
       this.emit('changed');
     });
-    reportTrouble(this.client, connection.token, report);
+    this.client.on('offline', (isOffline) => isOffline && report(`events for other servers wait: ${this.trouble}`));
+    reportRefusals(this.client, connection.token, report);
+  }
+
+  /** Why messages may not get through, and what to do. */
+  get trouble() {
+    const { phase, url, reason } = this.client.state;
+    if (phase === 'refused') return 'the nodes refuse the option `token`';
+    if (phase === 'connected') return `it is waiting for the node at ${url}. See \`inkmesh status\``;
+    const errors = [...this.#errors.values()];
+    const addresses = this.client.nodes.map((node) => {
+      const error = this.#errors.get(node.url);
+      return error ? `${node.url} (${error.message.trim() || error.code})` : node.url;
+    });
+    // Without an answer, the client's own advice is for browsers.
+    let advice = reason && !reason.includes('no answer') ? reason : 'Check the address, and that the node runs';
+    if (errors.some(({ code }) => UNTRUSTED.test(code)))
+      advice = 'Set NODE_EXTRA_CA_CERTS to the file with the certificate of its authority';
+    else if (addresses.length === 1) advice += '. With `urls`, a process can start while one node is down';
+    return `no node answers at ${addresses.join(', ')}. ${advice}`;
   }
 
   get isClosed() {
@@ -101,7 +126,11 @@ export class Connection extends EventEmitter {
     this.#hasFailed = false;
     const heard = () => (this.#silentMs = 0);
     socket.on('message', heard).on('pong', heard);
-    socket.on('error', () => (this.#hasFailed = true));
+    socket.on('error', (error) => {
+      this.#hasFailed = true;
+      // The client removes its listener before it gives up a socket, which is an error for `ws`.
+      if (socket.onclose) this.#errors.set(socket.url, error);
+    });
     socket.on('close', (code) => (this.#hasFailed ||= code === ABNORMAL_CLOSURE));
   }
 
@@ -121,12 +150,7 @@ export class Connection extends EventEmitter {
 }
 
 /** @param {InkmeshClient} client @param {unknown} token @param {import('./settings.js').Settings['report']} report */
-function reportTrouble(client, token, report) {
-  client.on('offline', (isOffline, reason) => {
-    // Without an answer, the client's advice is for browsers.
-    const detail = reason?.startsWith('no answer') ? 'check the address, and that the node runs' : reason;
-    if (isOffline) report(`no node answers at ${client.state.url}, so events for other servers wait: ${detail}`);
-  });
+function reportRefusals(client, token, report) {
   let refusedAt = -Infinity;
   client.on('unauthorized', (error) => {
     if (performance.now() > refusedAt + 2 * NEW_TOKEN_MS) report('the nodes refuse the option `token`', error);
@@ -140,12 +164,9 @@ function reportTrouble(client, token, report) {
 
 /**
  * @param {string} name A client's name in presence. With tokens, nodes make it longer.
- * @returns {{id: string, isOld: boolean} | undefined} Undefined unless it is a server. `isOld`: of 0.3.0, which reads only strokes.
+ * @returns {string | undefined} Its id, if it is a server.
  */
-export function serverNamed(name) {
-  const [, id, version] = /^socketio:([\w-]{8})(\.)?/.exec(name) ?? [];
-  return id && { id, isOld: !version };
-}
+export const serverNamed = (name) => /^socketio:([\w-]{8})/.exec(name)?.[1];
 
 /** Whether a value has the form of a process's id. @param {unknown} value */
 export const isId = (value) => typeof value === 'string' && /^[\w-]{8}$/.test(value);

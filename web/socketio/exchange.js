@@ -25,8 +25,6 @@ export class Exchange {
   /** @type {Presence | undefined} After subscribe(). */
   presence;
   muted = new MutedRooms();
-  /** Whether a server has the adapter of 0.3.0. */
-  hasOldServers = false;
   /** @type {{events: [Message, string, number][], length: number} | undefined} Volatile events that wait for a first list of servers. */
   #early = { events: [], length: 0 };
   #probedAt = Date.now();
@@ -42,17 +40,10 @@ export class Exchange {
     this.expiry = new Expiry(this.connection, settings);
     this.writer = new Writer(this.connection, settings, (ts) => this.expiry.note(ts));
     this.links = new Links(this.connection, settings.channel, listener.direct);
-    this.servers = new Servers(this.connection.id, (id, mayServe) => {
-      this.links.drop(id);
-      if (mayServe)
-        settings.report(
-          `the server ${id} has been out of reach for a minute. Requests leave out its clients until it returns`,
-        );
-    });
-    this.connection.on('changed', () => !this.connection.limits && this.servers.disturbed());
+    this.servers = new Servers(this.connection.id, { forgotten: (id) => this.links.drop(id), report: settings.report });
     this.connection.on('tick', () => {
       if (!this.presence?.isCurrent) return;
-      this.servers.tick(TICK_MS, this.presence.unreachable);
+      this.servers.tick(TICK_MS, this.presence.isSettled);
       listener.changed([]);
     });
   }
@@ -81,7 +72,7 @@ export class Exchange {
   }
 
   /**
-   * Sends a line that is not stored to a process of this release.
+   * Sends a line that is not stored to another process.
    *
    * @param {string} id
    * @param {string} line
@@ -94,21 +85,14 @@ export class Exchange {
     return this.links.write(id, this.servers.get(id)?.client, Inbox.numbered(after, line), deadline);
   }
 
-  /** Stores a message that only servers of 0.3.0 carry out. @param {string} line */
-  sendToOld(line) {
-    this.writer.write(`[{"isForOld":true,${line.slice(2)}`);
-  }
-
   /** Sends an event to the servers that can take it now. @param {Message} event @param {string} line @param {number} [after] */
   sendVolatile(event, line, after = this.writer.written) {
     if (this.#early) {
       if (this.#early.length < VOLATILE_BACKLOG_MAX) this.#early.events.push([event, line, after]);
       this.#early.length += line.length;
     } else if (this.connection.limits) {
-      if (this.hasOldServers) this.sendToOld(line);
-      for (const id of this.servers.ids) {
-        const { isOld, absence } = this.servers.get(id);
-        const isReady = !isOld && !absence && this.links.backlog(id) < VOLATILE_BACKLOG_MAX;
+      for (const id of this.servers.listed) {
+        const isReady = this.links.backlog(id) < VOLATILE_BACKLOG_MAX;
         if (isReady && this.muted.wants(id, event)) this.sendTo(id, line, after);
       }
     }
@@ -117,11 +101,11 @@ export class Exchange {
   /** Waits as Writer.flush() does, and within the same time limit until the other lines have left this process. */
   async flush() {
     const deadline = performance.now() + this.#settings.timeoutMs;
-    const isWaiting = (/** @type {string} */ id) => !this.servers.get(id).absence && this.links.backlog(id) > 0;
+    const isWaiting = () => this.#early?.length || this.servers.listed.some((id) => this.links.backlog(id) > 0);
     await this.writer.flush();
-    if (!this.#early?.length && !this.servers.ids.some(isWaiting)) return;
+    if (!isWaiting()) return;
     do await new Promise((resolve) => setTimeout(resolve, 5));
-    while ((this.#early?.length || this.servers.ids.some(isWaiting)) && performance.now() < deadline);
+    while (isWaiting() && performance.now() < deadline);
     await this.writer.flush(); // what was written for the first list of servers
   }
 
@@ -135,13 +119,7 @@ export class Exchange {
   /** @param {import('../client/subscription.js').Subscription} subscription */
   #update({ present, total }) {
     const appeared = this.servers.update(present);
-    for (const id of appeared.filter((one) => this.servers.wasGivenUp(one)))
-      this.#settings.report(
-        `the server ${id} is back after it seemed dead. Requests have left out its clients meanwhile`,
-      );
     for (const id of appeared) this.links.resume(id, this.servers.get(id).client);
-    this.hasOldServers = this.servers.ids.some((id) => this.servers.get(id).isOld);
-    this.writer.mayPipeline = !this.hasOldServers;
     const early = this.#early?.events ?? [];
     this.#early = undefined;
     for (const event of early) this.sendVolatile(...event);

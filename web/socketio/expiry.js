@@ -1,16 +1,23 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { httpUrl } from '../client/node_list.js';
+import { isPart } from './reader.js';
 
 const ROUNDS = 5; // within the retention
 const ORIGINS_MAX = 200; // in one removal, which may have 48 KiB
-const ORIGINS_FEW = 20; // are removed without asking whether they have events left
 const BUSY_RETRIES = 5;
 const BUSY_MS = 1_000; // a node's Retry-After
+/** A server names its retention after at most this weight of strokes with a shorter one. */
+export const CLAIM_WEIGHT = 50_000;
+
+/** About the bytes of a stroke in a page of the history. @param {any} data */
+export const weightOf = (data) => 500 + (data?.text?.length ?? 0);
 
 /**
  * Removes the strokes of the channel that are older than the retention, also those of other processes. Every process that uses the
  * channel does so, at its first stroke and then regularly, so the nodes need no `keep` rule. It goes by the nodes' timestamps: a wrong
  * clock of this machine removes nothing.
+ *
+ * The longest retention counts. Each stroke names that of its sender, and a round first reads the oldest strokes of each origin.
  */
 export class Expiry {
   #connection;
@@ -19,8 +26,6 @@ export class Expiry {
   /** @type {{ts: number, at: number} | undefined} The newest timestamp of an event, and when it came by this process's clock. */
   #newest;
   #removedBefore = 0; // a timestamp
-  /** @type {Record<string, number>} What this process has removed, as a cursor. */
-  #removed = {};
   /** @type {Promise<void> | undefined} */
   #round;
   /** @type {NodeJS.Timeout | undefined} */
@@ -70,7 +75,7 @@ export class Expiry {
   #begin() {
     const { phase, url } = this.#client.state;
     if (this.#round !== undefined || phase !== 'connected' || this.#removedBefore > this.#newest.ts) return;
-    this.#round = this.#remove(url, this.now - 1_000 * this.#settings.retentionMs)
+    this.#round = this.#remove(url, this.now)
       .catch((error) => {
         // A node that has just failed is no news: the next round asks another one.
         const isSameNode = this.#client.state.phase === 'connected' && this.#client.state.url === url;
@@ -79,27 +84,24 @@ export class Expiry {
       .finally(() => (this.#round = undefined));
   }
 
-  /** @param {string} url Of a node. @param {number} before A timestamp. */
-  async #remove(url, before) {
+  /** @param {string} url Of a node. @param {number} now A timestamp. */
+  async #remove(url, now) {
     const { signal } = this.#stopping;
     const aborted = new Promise((_, reject) => (signal.onabort = () => reject(signal.reason)));
+    const { emptied, retentionMs } = await Promise.race([this.#readOldest(url), aborted]);
+    const before = Math.max(0, now - 1_000 * retentionMs);
     const cursor = await Promise.race([this.#cursorAt(url, before), aborted]);
-    let due = Object.entries(cursor).filter(([origin, seq]) => seq > (this.#removed[origin] ?? 0));
-    if (due.length > ORIGINS_FEW) {
-      // Gaps keep `removes` forever, so a new process must not remove again what its predecessors have removed.
-      const emptied = await Promise.race([this.#emptied(url), aborted]);
-      due = due.filter(([origin, seq]) => !(emptied[origin] >= seq));
-    }
+    // Gaps keep `removes` forever, so nothing is removed twice.
+    const due = Object.entries(cursor).filter(([origin, seq]) => seq > (emptied[origin] ?? 0));
     for (let i = 0; i < due.length; i += ORIGINS_MAX) {
       /** @type {Record<string, [number, number][]>} */
-      const removes = { [`retention-${Math.floor(this.#settings.retentionMs)}~replaced`]: [[1, 1]] };
+      const removes = { [`retention-${Math.floor(retentionMs)}~replaced`]: [[1, 1]] };
       for (const [origin, seq] of due.slice(i, i + ORIGINS_MAX)) {
         // With this mark the strokes skip the history, like those of a `keep` rule. `~expunged` would also make each node rewrite its store.
         removes[origin] = removes[`${origin.split('~').at(-1)}~outdated`] = [[1, seq]];
       }
       await Promise.race([this.#client.publish(this.#settings.channel, undefined, { removes }).acked, aborted]);
     }
-    this.#removed = cursor;
     this.#removedBefore = before;
   }
 
@@ -119,24 +121,27 @@ export class Expiry {
 
   /**
    * @param {string} url
-   * @returns {Promise<Record<string, number>>} For each origin, how far its log is known to have only gaps and removals.
+   * @returns {Promise<{emptied: Record<string, number>, retentionMs: number}>} For each origin, how far its log is known to have only
+   *     gaps and removals. And the longest retention.
    */
-  async #emptied(url) {
+  async #readOldest(url) {
+    const found = { emptied: /** @type {Record<string, number>} */ ({}), retentionMs: this.#settings.retentionMs };
     /** @type {Record<string, number>} */
-    const emptied = {};
-    /** @type {Record<string, number>} Origins with events, of which no more is read. */
-    const skipped = {};
+    const cursor = {};
+    /** @type {Record<string, number>} Of the events of each origin so far. */
+    const weights = {};
     for (;;) {
-      const cursor = encodeURIComponent(JSON.stringify({ ...emptied, ...skipped }));
-      const answer = await this.#history(url, `cursor=${cursor}`);
-      // The URL is too long for a proxy or a node of 0.3.0. The remaining origins are removed again.
-      if ([400, 414, 431].includes(answer.status)) return emptied;
+      const answer = await this.#history(url, `cursor=${encodeURIComponent(JSON.stringify(cursor))}`);
+      // The URL is too long for a proxy. The remaining origins are removed again.
+      if ([400, 414, 431].includes(answer.status)) return found;
       const { strokes, more } = await pageOf(answer);
-      for (const stroke of strokes) {
-        if ('data' in stroke) skipped[stroke.origin] = Number.MAX_SAFE_INTEGER;
-        else if (!skipped[stroke.origin]) emptied[stroke.origin] = stroke.seq;
+      for (const { origin, seq, data } of strokes) {
+        if (data !== undefined) weights[origin] = (weights[origin] ?? 0) + weightOf(data);
+        else if (!weights[origin]) found.emptied[origin] = seq;
+        if (isPart(data) && data.retention > found.retentionMs) found.retentionMs = Number(data.retention);
+        cursor[origin] = weights[origin] > 4 * CLAIM_WEIGHT ? Number.MAX_SAFE_INTEGER : seq;
       }
-      if (!more) return emptied;
+      if (!more) return found;
     }
   }
 

@@ -6,7 +6,7 @@
 //     writer.js, intake.js, reader.js   durable messages as numbered strokes, and back, once and in order. expiry.js removes old ones
 //     links.js, inbox.js                requests, answers and volatile events as addressed signals
 //     presence.js, servers.js           which other servers there are
-//   requests.js  waits for the answers of all servers
+//   requests.js  waits for the answers of the servers that can be reached
 //   recovery.js, sessions.js, offsets.js   connection state recovery
 import { InkmeshAdapter } from './adapter.js';
 import { Member } from './member.js';
@@ -24,9 +24,10 @@ export { Emitter } from './emitter.js';
  * @property {string | (() => string | undefined | Promise<string | undefined>)} [token] For clusters with `auth`. It needs the right
  *     `write` on the channel. A function is called again before its token expires.
  * @property {string} [channel] The channel of this application. "socket.io" by default.
- * @property {number} [requestsTimeout] How long to wait for the answers of other servers, in milliseconds. 5,000 by default.
+ * @property {number} [requestsTimeout] How long to wait for other servers, in milliseconds. Then a request leaves out those that
+ *     cannot be reached. 5,000 by default.
  * @property {number} [retention] How long events stay on the nodes, in milliseconds. By default 5 minutes, or 3 minutes more than
- *     `maxDisconnectionDuration` if that is longer. All servers and emitters of a channel need the same value.
+ *     `maxDisconnectionDuration` if that is longer. The longest among the servers of a channel counts.
  * @property {(error: Error) => void} [onError] Gets errors that belong to no call. By default they are written to the console.
  */
 

@@ -1,11 +1,12 @@
 import { TICK_MS } from './connection.js';
-import { retentionOf } from './expiry.js';
+import { CLAIM_WEIGHT, retentionOf, weightOf } from './expiry.js';
 import { postedPart } from './posted.js';
 import { Reader, isPart } from './reader.js';
 import { WINDOW_MS } from './writer.js';
 
 /** A server reads from this long before its start: the sender of a request may count on it, and a part may lack a pending predecessor. */
 export const RECENT_MS = 10_000;
+const CLAIMS = 20; // within the retention, while a process with a shorter one sends
 const PENDING_US = 1_000 * (WINDOW_MS + 1_000);
 
 /** Reads the channel for a server: passes the strokes of other processes to a reader, and notices what is missing. */
@@ -14,6 +15,8 @@ export class Intake {
   isComplete = false;
   #hasForeignStrokes = false;
   #hasShorterRetention = false;
+  #unclaimed = 0; // the weight of the strokes with a shorter retention since the last claim
+  #claimedAt = -Infinity;
   #exchange;
   #settings;
   #listener;
@@ -45,10 +48,19 @@ export class Intake {
       this.isComplete ||= complete;
       if (complete) listener.complete();
     });
-    exchange.connection.on(
-      'tick',
-      () => subscription.state === 'live' && this.reader.tick(TICK_MS, subscription._cursor),
-    );
+    exchange.connection.on('tick', () => {
+      if (subscription.state === 'live') this.reader.tick(TICK_MS, subscription._cursor);
+      this.#claim();
+    });
+  }
+
+  /** Puts a stroke with this server's retention among those of processes that would remove them too early: see Expiry. */
+  #claim() {
+    const isDue = performance.now() > this.#claimedAt + this.#settings.retentionMs / CLAIMS;
+    if (this.#unclaimed <= (isDue ? 0 : CLAIM_WEIGHT)) return;
+    this.#unclaimed = 0;
+    this.#claimedAt = performance.now();
+    this.#exchange.probe();
   }
 
   /** @param {import('../client/drawing.js').Stroke[]} strokes @param {Record<string, number>} cursor */
@@ -65,6 +77,7 @@ export class Intake {
       const part = isPart(data) ? data : this.#foreign(stroke);
       if (!part) continue;
       newest = Math.max(newest, ts);
+      if (!(part.retention >= this.#settings.retentionMs)) this.#unclaimed += weightOf(data);
       if (part.from !== connection.id) parts.push(Object.assign(part, { ts }));
     }
     if (hasGap) {
@@ -75,6 +88,7 @@ export class Intake {
     }
     this.reader.take(parts, cursor);
     if (newest > 0) expiry.note(newest);
+    this.#claim();
   }
 
   /** @param {import('../client/drawing.js').Stroke} stroke Not of this library. */

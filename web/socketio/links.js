@@ -3,7 +3,6 @@ import { LineJoiner, LineQueue } from './lines.js';
 import { Pacer } from './pacer.js';
 
 const WINDOW_MAX = 128 << 10; // characters without an acknowledgement. Events wait behind no more than these
-const OLD_NODE = { window: 16 << 10, signalsPerS: 200 }; // nodes of 0.3.0 queue 64 KiB of a channel's signals, and do not tell their rate
 const SEGMENT_LENGTH = 128; // counted for the fields beside the text
 const RETRANSMIT_MS = 3 * TICK_MS; // an acknowledgement may be delayed for one tick
 const IDLE_MS = 600_000; // then a link is forgotten
@@ -13,7 +12,7 @@ const IDLE_MS = 600_000; // then a link is forgotten
  *
  * @typedef {object} Segment
  * @property {string} from
- * @property {string} to Nodes of 0.3.0 deliver a signal to everybody.
+ * @property {string} to
  * @property {number} ack The number of the segment that the sender expects next.
  * @property {number} [n]
  * @property {number} [base] The sender's first unacknowledged segment. Earlier ones will not come.
@@ -162,13 +161,8 @@ export class Links {
   }
 
   /** @param {Link} link */
-  #windowOf({ window }) {
-    return this.#connection.limits?.signal_per_s ? window : Math.min(window, OLD_NODE.window);
-  }
-
-  /** @param {Link} link */
   #maySend(link) {
-    return (link.sent < link.unacknowledged.length || link.queue.length > 0) && link.inFlight < this.#windowOf(link);
+    return (link.sent < link.unacknowledged.length || link.queue.length > 0) && link.inFlight < link.window;
   }
 
   #pump() {
@@ -190,14 +184,14 @@ export class Links {
     if (this.#maySend(link)) {
       const piece = (link.unacknowledged[link.sent] ??= link.queue.take());
       link.inFlight += piece.text.length + SEGMENT_LENGTH;
-      const urgent = 3 * link.inFlight >= this.#windowOf(link) || undefined;
+      const urgent = 3 * link.inFlight >= link.window || undefined;
       Object.assign(data, piece, { n: link.base + link.sent++, base: link.base, urgent });
       this.#highest = Math.max(this.#highest, data.n);
     }
     client._connection.send({ type: 'signal', channel: this.#channel, to: link.address, data });
     // An addressed signal counts as a sixteenth for each 4 KiB.
     const sixteenths = data.text?.length > 600 ? Math.ceil(Buffer.byteLength(JSON.stringify(data)) / 4_096) : 1;
-    this.#pacer.sent(limits.signal_per_s ? (16 * limits.signal_per_s) / sixteenths : OLD_NODE.signalsPerS);
+    this.#pacer.sent((16 * limits.signal_per_s) / sixteenths);
   }
 
   #tick() {

@@ -1,9 +1,10 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { decode, encode } from './codec.js';
 import { Exchange } from './exchange.js';
 import { Inbox } from './inbox.js';
 import { Intake, RECENT_MS } from './intake.js';
 import { RecoveryLog } from './recovery.js';
-import { Requests } from './requests.js';
+import { Requests, cutoffOf } from './requests.js';
 import { SharedCalls } from './shared_calls.js';
 import { Shutdown } from './shutdown.js';
 
@@ -25,7 +26,8 @@ export class Member {
   #intake;
   #inbox;
   #requests;
-  #reads = new SharedCalls();
+  #reads;
+  #isIsolated = false; // and has reported it
   /** @type {Map<string, import('./adapter.js').InkmeshAdapter>} By namespace. */
   #adapters = new Map();
   #count = 0;
@@ -57,10 +59,12 @@ export class Member {
       },
     });
     this.#inbox = new Inbox(this.#intake.reader, (from, line) => this.#take(from, line));
-    this.#requests = new Requests(
-      () => ({ ids: exchange.servers.ids, isCurrent: this.#isCurrent }),
-      (error) => settings.report('the callback of a request has failed', error),
-    );
+    this.#requests = new Requests(exchange.servers, {
+      isCurrent: () => this.#isCurrent,
+      isolated: () => this.#reportIsolation(),
+      failed: (error) => settings.report('the callback of a request has failed', error),
+    });
+    this.#reads = new SharedCalls(settings.timeoutMs);
     this.shutdown = new Shutdown(exchange, settings.report, {
       announce: () => exchange.writer.write(encode({ type: 'closed' })),
       requests: this.#requests,
@@ -69,10 +73,13 @@ export class Member {
     this.log = new RecoveryLog(settings, {
       id: exchange.connection.id,
       parser,
-      hasOldServers: () => exchange.hasOldServers,
       send: (message) => this.write(encode(message)),
     });
     exchange.connection.on('tick', () => this.log.tick());
+  }
+
+  get id() {
+    return this.#exchange.connection.id;
   }
 
   /** @returns {import('./index.js').State} */
@@ -110,7 +117,8 @@ export class Member {
 
   /** @returns {Promise<number>} With this server. */
   async serverCount() {
-    if (!this.shutdown.isClosed) await this.ready;
+    if (this.state === 'connecting')
+      await Promise.race([this.ready, sleep(cutoffOf(this.settings.timeoutMs), undefined, { ref: false })]);
     return this.#exchange.servers.ids.length + 1;
   }
 
@@ -145,10 +153,13 @@ export class Member {
    *
    * @param {Message} message
    * @param {import('./requests.js').Listener} listener
-   * @param {number} [timeoutMs]
+   * @param {number} [deadline] By performance.now().
    */
-  request(message, listener, timeoutMs = this.settings.timeoutMs) {
+  request(message, listener, deadline = performance.now() + this.settings.timeoutMs) {
     const request = ++this.#lastRequest;
+    const timeoutMs = Math.ceil(deadline - performance.now());
+    // Sockets of other servers are rarely in the room of a socket here.
+    const skipsAbsent = message.rooms && this.#adapters.get(message.nsp)?.areOwnSockets(message.rooms);
     const isEvent = message.type === 'event';
     const line = encode({ ...message, request, timeoutMs }, isEvent ? this.#parser : undefined);
     if (isEvent && !message.flags?.volatile) {
@@ -158,48 +169,39 @@ export class Member {
       const ask = (/** @type {string} */ id) => {
         if (!known.includes(id)) this.write(encode({ type: 'sync', request }));
       };
-      return this.#requests.open(request, timeoutMs, { ...listener, ask });
+      return this.#requests.open(request, deadline, { ...listener, ask, skipsAbsent });
     }
     this.shutdown.stayConnected();
-    const exchange = this.#exchange;
-    const after = exchange.writer.written;
-    let oldServers = 0;
-    const ask = (/** @type {string} */ id) => {
-      if (!exchange.servers.get(id).isOld) exchange.sendTo(id, line, after);
-      else if (++oldServers === 1) exchange.sendToOld(line);
-    };
-    this.#requests.open(request, timeoutMs, { ...listener, ask });
+    const after = this.#exchange.writer.written;
+    const ask = (/** @type {string} */ id) => this.#exchange.sendTo(id, line, after, deadline);
+    this.#requests.open(request, deadline, { ...listener, ask, skipsAbsent });
   }
 
   /**
    * @param {Message} message
    * @param {(error: Error | null, answers: any[]) => void} done Gets the answers of the servers that have the namespace.
+   * @param {number} [deadline]
    */
-  collect(message, done) {
+  collect(message, done, deadline) {
     const answers = [];
     /** @type {Error | null} */
     let error = null;
-    this.request(message, {
+    /** @type {import('./requests.js').Listener} */
+    const listener = {
       answer(result, data) {
         if (result === 'done') answers.push(data);
         else if (result === 'failed') error = new Error(`another server cannot answer: ${data}`);
       },
-      end: (missing) => {
-        let reason = this.#exchange.presence.isCurrent
-          ? `missing ${missing ?? 'some'} responses`
-          : 'no inkmesh node answers';
-        if (this.#exchange.connection.client.state.phase === 'refused')
-          reason = 'the inkmesh nodes refuse the option `token`';
-        done(missing === 0 ? error : new Error(`timeout reached: ${reason}`), answers);
-      },
-    });
+      end: (missing) => done(missing > 0 ? new Error(`timeout reached: missing ${missing} responses`) : error, answers),
+    };
+    this.request(message, listener, deadline);
   }
 
   /** Collects the answers to a request that changes nothing. @param {Message} message @returns {Promise<any[]>} */
   read(message) {
-    const call = () =>
+    const call = (/** @type {number} */ deadline) =>
       new Promise((resolve, reject) =>
-        this.collect(message, (error, answers) => (error ? reject(error) : resolve(answers))),
+        this.collect(message, (error, answers) => (error ? reject(error) : resolve(answers)), deadline),
       );
     return this.#reads.run(encode(message), call);
   }
@@ -220,19 +222,25 @@ export class Member {
     const joining = this.#joining;
     if (joining && presence.isCurrent) {
       joining.deadline ??= performance.now() + GREETINGS_MS;
-      const isAwaited = (/** @type {string} */ id) =>
-        !joining.greeted.has(id) && !servers.get(id).isOld && !servers.get(id).absence;
-      if (!servers.ids.some(isAwaited) || performance.now() > joining.deadline) {
+      if (servers.listed.every((id) => joining.greeted.has(id)) || performance.now() > joining.deadline) {
         this.#joining = undefined;
         this.#becomeReady();
       }
     }
+    this.#isIsolated &&= !this.#isCurrent;
     this.#requests.check();
+  }
+
+  #reportIsolation() {
+    if (this.#isIsolated) return;
+    this.#isIsolated = true;
+    const { trouble } = this.#exchange.connection;
+    this.settings.report(`requests may leave out all other servers, because this one has no list of them: ${trouble}`);
   }
 
   /** @param {string[]} greeted */
   #greet(greeted) {
-    const data = { greeted, absent: this.#exchange.servers.absent };
+    const data = { greeted, moving: this.#exchange.servers.moving, absent: [] }; // servers of 0.4.0 expect `absent`
     this.#exchange.writer.write(encode(this.shutdown.isClosed ? { type: 'closed' } : { type: 'hello', data }));
   }
 
@@ -240,9 +248,9 @@ export class Member {
   #takeGreeting(from, { type, data }) {
     const { servers, connection } = this.#exchange;
     servers.setClosed(from, type === 'closed');
-    if (data?.greeted.includes(connection.id)) {
-      this.#joining?.greeted.add(from);
-      servers.learn(data.absent);
+    if (this.#joining && data?.greeted.includes(connection.id)) {
+      this.#joining.greeted.add(from);
+      servers.learn(data.moving ?? []);
     }
     this.#serversChanged([]);
   }
@@ -253,12 +261,12 @@ export class Member {
   #take(from, line, storedAt) {
     try {
       const message = decode(line, this.#parser);
-      const { type, to, isForOld } = message;
-      if (isForOld) return;
+      const { type, to } = message;
       if (type === 'hello' || type === 'closed') this.#takeGreeting(from, message);
       else if (type === 'mute' || type === 'unmute') this.#exchange.muted.take(from, message);
       else if (type === 'session') this.log?.addSession(message, line);
       else if (type === 'checkpoint') this.log?.checkpoints.add(from, message.data);
+      else if (type === 'received') this.#requests.received(from, message.data);
       else if (type !== 'answer') this.#carryOut(from, message, line, storedAt);
       else if (to === this.#exchange.connection.id) this.#requests.answered(from, message);
     } catch (error) {
@@ -275,11 +283,19 @@ export class Member {
     const ageMs = isStored && this.#startedAt ? this.#startedAt - storedAt : 0;
     const adapter = ageMs > 0 ? undefined : this.#adapters.get(nsp);
     if (request) {
-      const isOld = isStored && this.#intake.reader.linesOf(from) === undefined;
       const deadline = performance.now() + (message.timeoutMs ?? Infinity);
-      const answer = (result, data) =>
-        this.#answer({ type: 'answer', to: from, request, result, data }, type, isOld, deadline);
-      if (!adapter?.receive(message, answer) && ageMs < RECENT_MS) answer('absent');
+      let hasAnswered = false;
+      const answer = (result, data) => {
+        hasAnswered = true;
+        this.#answer({ type: 'answer', to: from, request, result, data }, type, deadline);
+      };
+      try {
+        if (!adapter?.receive(message, answer) && ageMs < RECENT_MS) answer('absent');
+      } finally {
+        // The sender can then tell a listener that does not answer from a server that has failed.
+        if (type === 'emit' && !hasAnswered)
+          this.#exchange.sendTo(from, encode({ type: 'received', data: request }), 0, deadline);
+      }
     } else if (adapter?.hasAny(rooms)) {
       adapter.receive(message);
     } else if (!isStored && this.#exchange.muted.mute(message)) {
@@ -290,12 +306,10 @@ export class Member {
   /**
    * @param {Message} answer
    * @param {Message['type']} type Of the request.
-   * @param {boolean} isOld Its sender reads only strokes.
    * @param {number} deadline By performance.now(). Its sender no longer waits then.
    */
-  #answer(answer, type, isOld, deadline) {
-    const send = (/** @type {string} */ line) =>
-      isOld ? this.write(line) : this.#exchange.sendTo(answer.to, line, undefined, deadline);
+  #answer(answer, type, deadline) {
+    const send = (/** @type {string} */ line) => this.#exchange.sendTo(answer.to, line, undefined, deadline);
     this.shutdown.stayConnected();
     try {
       const values = type === 'event' ? this.#parser : type === 'fetch';

@@ -6,7 +6,7 @@
 // Senders come and go, so a server moves their counts from its offsets to checkpoints, which it sends to the other servers. An offset
 // that ends with `~Xq3_f9Zkmk3v1oa0` also has the counts in the checkpoints of the server `Xq3_f9Zk` up to that time.
 
-export const SENDERS_MAX = 256; // in an offset
+const SENDERS_MAX = 256; // in an offset
 /** The offset with which no session can be recovered. */
 export const NO_OFFSET = '0';
 const ENTRY = '[\\w-]{8}[0-9a-z]{1,10}';

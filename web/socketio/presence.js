@@ -2,6 +2,7 @@ import { TICK_MS } from './connection.js';
 
 const POLL_MS = 1_000;
 const INCOMPLETE_MS = 1_500; // distant nodes need less to answer
+const FAILOVER_MS = 4_000; // after the nodes have noticed a failure, the servers of that node need less to reach another one
 
 /**
  * Follows the channel's presence, and knows whether it can be trusted. A node that is cut off from its peers answers pings, but lists only
@@ -10,10 +11,11 @@ const INCOMPLETE_MS = 1_500; // distant nodes need less to answer
 export class Presence {
   /** The list comes from a node that reaches the cluster. */
   isCurrent = false;
-  /** @type {string[]} The nodes whose clients are not listed. Nodes of 0.3.0 name none. */
-  unreachable = [];
+  /** @type {string[]} The nodes whose clients are not listed. */
+  #unreachable = [];
   /** Each new subscription and each new doubt starts a round. */
   #round = { ms: 0, isTrusted: false, isAsking: false, cancelProbe: () => {} };
+  #rounds = 1;
   #client;
   #subscription;
   #listener;
@@ -43,7 +45,13 @@ export class Presence {
     });
   }
 
+  /** No node has failed lately, so a server that the list lacks is not about to return. */
+  get isSettled() {
+    return this.#rounds <= 1 || this.#round.ms >= FAILOVER_MS;
+  }
+
   #startRound() {
+    if (this.#round.isTrusted) ++this.#rounds;
     this.isCurrent = false;
     this.#round.cancelProbe();
     this.#round = { ms: 0, isTrusted: false, isAsking: false, cancelProbe: () => {} };
@@ -66,10 +74,10 @@ export class Presence {
     this.#client._request({ type: 'presence', channel: this.#subscription.channel }, (answer) => {
       round.isAsking = false;
       if (round !== this.#round || answer.type !== 'presence') return; // the next poll asks again
-      const before = this.unreachable;
-      this.unreachable = answer.unreachable ?? [];
-      this.isCurrent = this.unreachable.every((node) => before.includes(node));
-      if (!this.isCurrent) {
+      const before = this.#unreachable;
+      this.#unreachable = answer.unreachable ?? [];
+      if (this.#unreachable.every((node) => before.includes(node))) this.isCurrent = true;
+      else {
         this.#startRound();
         this.#probe();
       }

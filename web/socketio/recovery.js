@@ -2,7 +2,7 @@
 //
 // An offset (offsets.js) leaves out senders that have been idle for the retention. The log is shorter than that, so it has no event of theirs.
 import { decode } from './codec.js';
-import { Checkpoints, NO_OFFSET, SENDERS_MAX, offsetOf } from './offsets.js';
+import { Checkpoints, NO_OFFSET, offsetOf } from './offsets.js';
 import { CLOCK_ERROR_MS } from './settings.js';
 
 const LOG_BYTES_MAX = 64 << 20;
@@ -20,7 +20,6 @@ const SWEEP_MS = 5_000;
  * @typedef {object} Host The server of the log.
  * @property {string} id
  * @property {import('./values.js').Parser} [parser]
- * @property {() => boolean} hasOldServers Those of 0.3.0 know no checkpoints.
  * @property {(message: import('./codec.js').Message) => boolean} send To all servers. False: it was dropped.
  *
  * @typedef {object} StoredSession
@@ -250,8 +249,6 @@ export class RecoveryLog {
   /** @returns {Position} The end of the log. */
   #position() {
     const at = this.#now();
-    if (this.#host.hasOldServers() && this.#senders.size <= SENDERS_MAX)
-      return { at, counts: new Map([...this.#senders].map(([from, { count }]) => [from, count])) };
     if (this.#listed.size >= CHECKPOINT_SENDERS) this.#makeCheckpoint(at);
     const isWhole = this.#listed.size === this.#senders.size;
     return { at, counts: this.#listed, checkpoint: isWhole ? undefined : [this.#host.id, this.#checkpointAt] };

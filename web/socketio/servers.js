@@ -1,46 +1,51 @@
 import { serverNamed } from './connection.js';
 
-// How long a server that has left without closing is awaited. It cannot have lost its node if that is up, so it must have died.
-const CALM_WAIT_MS = 3_000; // if no node has failed since shortly before it left
-const SHORTLY_MS = 10_000;
-const WAIT_MS = 10_000; // it may be trying nodes that are down, or that are busy after their return
-const AWAITED_MS_MAX = 60_000; // it may have died together with its node
-const REMEMBERED_MAX = 1_000; // servers that have closed, or were given up
+const AWAITED_MS = 500; // a server needs less to reconnect after a node has sent it away
+const KNOWN_MS = 60_000; // what waits for a server is kept for so long
+const CLOSED_MAX = 1_000;
 
 /**
  * @typedef {object} Peer Another server.
  * @property {string} client Its name at the nodes.
  * @property {string} node Where it was last.
- * @property {boolean} isOld It has the adapter of 0.3.0.
- * @property {{ms: number, ownUpMs: number}} [absence] While presence does not list it.
+ * @property {number} [absentMs] While presence does not list it.
+ * @property {boolean} [isGivenUp] Requests no longer wait for it.
+ * @property {boolean} [isReported] Until it answers or appears again.
  */
 
-/** The other Socket.IO servers of the channel. A server counts until it has closed or died, not only while presence lists it. */
+/** The other Socket.IO servers of the channel: those that presence lists, and those that may be on their way to another node. */
 export class Servers {
   /** @type {Map<string, Peer>} By id. */
   #known = new Map();
   /** @type {Set<string>} They have no clients, but connect again if their application still sends. */
   #closed = new Set();
-  /** @type {Set<string>} */
-  #givenUp = new Set();
-  #calmMs = Infinity; // since a node was last out of reach
   #ownId;
-  #left;
+  #listener;
 
-  /** @param {string} ownId @param {(id: string, mayServe: boolean) => void} left Is called when a server stops counting. */
-  constructor(ownId, left) {
+  /**
+   * @param {string} ownId
+   * @param {object} listener
+   * @param {(id: string) => void} listener.forgotten
+   * @param {(text: string) => void} listener.report
+   */
+  constructor(ownId, listener) {
     this.#ownId = ownId;
-    this.#left = left;
+    this.#listener = listener;
   }
 
-  /** Those that may have clients. */
+  /** Those that requests wait for. */
   get ids() {
-    return [...this.#known.keys()].filter((id) => !this.#closed.has(id));
+    return [...this.#known.keys()].filter((id) => !this.#closed.has(id) && !this.#known.get(id).isGivenUp);
   }
 
-  /** @returns {Peer[]} Those that are awaited. */
-  get absent() {
-    return [...this.#known.values()].filter(({ absence }) => absence);
+  /** Those that can be reached now. */
+  get listed() {
+    return this.ids.filter((id) => this.#known.get(id).absentMs === undefined);
+  }
+
+  /** Those that may be on their way to another node. */
+  get moving() {
+    return [...this.#known.values()].filter(({ absentMs, isGivenUp }) => absentMs !== undefined && !isGivenUp);
   }
 
   /** @param {string} id */
@@ -53,30 +58,27 @@ export class Servers {
    * @returns {string[]} The servers that have appeared, returned or changed their node.
    */
   update(people) {
-    const present = new Map(people.map((person) => [serverNamed(person.client)?.id, person]));
+    const present = new Map(people.map((person) => [serverNamed(person.client), person]));
     const appeared = [];
     for (const [id, { client, node }] of present) {
       const known = this.#known.get(id);
-      if (!id || id === this.#ownId || (known?.node === node && !known.absence)) continue;
-      this.#known.set(id, { client, node, isOld: serverNamed(client).isOld });
+      if (!id || id === this.#ownId || (known?.node === node && known.absentMs === undefined)) continue;
+      this.#known.set(id, { client, node });
       appeared.push(id);
     }
     for (const [id, peer] of this.#known) {
       if (present.has(id)) continue;
-      if (this.#closed.has(id)) this.#remove(id, false);
-      else peer.absence ??= { ms: 0, ownUpMs: 0 };
+      if (this.#closed.has(id)) this.#forget(id);
+      else peer.absentMs ??= 0;
     }
     return appeared;
   }
 
-  /** @param {Peer[]} absent Those that another server awaits. They may have left before this one could see them. */
-  learn(absent) {
-    for (const { client, node, absence } of absent) {
-      const { id, isOld } = serverNamed(client);
-      if (id === this.#ownId || this.#known.has(id) || this.#closed.has(id)) continue;
-      this.disturbed(); // this process does not know what happened then
-      const [ms, ownUpMs] = [absence.ms, absence.ownUpMs].map((value) => Number(value) || 0);
-      this.#known.set(id, { client, node, isOld, absence: { ms, ownUpMs } });
+  /** @param {Peer[]} moving Those of another server. They may have left before this one has started. */
+  learn(moving) {
+    for (const { client, node } of moving) {
+      const id = serverNamed(client);
+      if (id && id !== this.#ownId && !this.#known.has(id)) this.#known.set(id, { client, node, absentMs: 0 });
     }
   }
 
@@ -84,31 +86,34 @@ export class Servers {
   setClosed(id, isClosed) {
     this.#closed.delete(id);
     if (!isClosed) return;
-    remember(this.#closed, id);
-    if (this.#known.get(id)?.absence) this.#remove(id, false);
+    if (this.#closed.add(id).size > CLOSED_MAX) this.#closed.delete(this.#closed.values().next().value);
+    if (this.#known.get(id)?.absentMs !== undefined) this.#forget(id);
   }
 
-  /** @param {number} ms For so long presence has been current. @param {string[]} unreachable The nodes whose clients it lacks. */
-  tick(ms, unreachable) {
-    this.#calmMs = unreachable.length > 0 ? 0 : this.#calmMs + ms;
-    for (const [id, { node, absence }] of this.#known) {
-      if (!absence) continue;
-      absence.ms += ms;
-      absence.ownUpMs = unreachable.includes(node) ? 0 : absence.ownUpMs + ms;
-      const hasDied = absence.ownUpMs >= (this.#calmMs > absence.ms + SHORTLY_MS ? CALM_WAIT_MS : WAIT_MS);
-      if (hasDied) remember(this.#givenUp, id);
-      if (hasDied || absence.ms >= AWAITED_MS_MAX) this.#remove(id, !hasDied);
+  /** @param {number} ms For so long presence has been current. @param {boolean} isSettled See Presence. */
+  tick(ms, isSettled) {
+    for (const [id, peer] of this.#known) {
+      if (peer.absentMs === undefined) continue;
+      peer.absentMs += ms;
+      peer.isGivenUp ||= (isSettled && peer.absentMs > AWAITED_MS) || peer.absentMs > KNOWN_MS;
+      if (peer.isGivenUp) this.leftOut(id);
+      if (peer.absentMs > KNOWN_MS) this.#forget(id);
     }
   }
 
-  /** This process has lost its own node, so others may have lost theirs. */
-  disturbed() {
-    this.#calmMs = 0;
+  /** Reports it once for each failure. @param {string} id */
+  leftOut(id) {
+    const peer = this.#known.get(id);
+    if (!peer || peer.isReported) return;
+    peer.isReported = true;
+    this.#listener.report(
+      `the server ${id}, last seen at the node ${peer.node}, does not answer. Requests leave out its clients until it does`,
+    );
   }
 
-  /** True once for a server that was wrongly taken for dead. @param {string} id */
-  wasGivenUp(id) {
-    return this.#givenUp.delete(id) && !this.#closed.has(id);
+  /** @param {string} id */
+  answered(id) {
+    if (this.#known.has(id)) this.#known.get(id).isReported = false;
   }
 
   /** Forgets all servers, because nobody watches presence any more. */
@@ -116,14 +121,9 @@ export class Servers {
     this.#known.clear();
   }
 
-  /** @param {string} id @param {boolean} mayServe */
-  #remove(id, mayServe) {
+  /** @param {string} id */
+  #forget(id) {
     this.#known.delete(id);
-    this.#left(id, mayServe);
+    this.#listener.forgotten(id);
   }
-}
-
-/** @param {Set<string>} ids @param {string} id */
-function remember(ids, id) {
-  if (ids.add(id).size > REMEMBERED_MAX) ids.delete(ids.values().next().value);
 }

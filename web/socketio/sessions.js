@@ -31,22 +31,18 @@ export function saveSession(member, nsp, pid, state) {
 export async function findSession(member, nsp, pid, position) {
   const { log, settings } = member;
   const began = performance.now();
-  /** @type {Error | null | undefined} Null once all that the other servers had sent is here. */
-  let failure;
-  const synced = member.read({ type: 'sync' }).then(
-    () => (failure = null),
-    (error) => (failure = error),
-  );
+  let isSynced = false; // all that the other servers had sent is here, unless they cannot be reached
+  const synced = member.read({ type: 'sync' }).then(() => (isSynced = true));
   for (;;) {
     const session = log.session(nsp, pid);
     const waitedMs = performance.now() - began;
     const isLate = waitedMs > settings.timeoutMs;
-    if (log.isComplete && !session && failure === null) return undefined;
-    const isLatest = failure !== undefined || isLate || waitedMs > NEWER_SESSION_MS;
+    if (log.isComplete && !session && isSynced) return undefined;
+    const isLatest = isSynced || isLate || waitedMs > NEWER_SESSION_MS;
     if (log.isComplete && session && isLatest && log.hasReached(position, session))
       return log.covers(position, pid) ? session : undefined;
     if (isLate || member.shutdown.isClosed) return undefined;
     const pause = new Promise((resolve) => setTimeout(resolve, POLL_MS));
-    await (failure === undefined ? Promise.race([synced, pause]) : pause);
+    await (isSynced ? pause : Promise.race([synced, pause]));
   }
 }

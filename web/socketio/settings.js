@@ -4,6 +4,10 @@ import { checkChannel } from '../client/errors.js';
 export const CLOCK_ERROR_MS = 60_000;
 const RETENTION_MS = 300_000;
 const TIMER_MS_MAX = 2 ** 31 - 1;
+/** With these options the Redis adapters keep applications apart. Ignoring one would send its events to the clients of another. */
+const PREFIXES = ['key', 'channelPrefix', 'streamName'];
+/** @type {Set<string>} */
+const ignored = new Set();
 
 /**
  * @typedef {object} Settings The options, checked and with their defaults.
@@ -26,46 +30,48 @@ export function settingsOf(options, disconnectionMs) {
     urls,
     stay,
     token,
-    channel = 'socket.io',
-    requestsTimeout = 5_000,
+    channel,
+    requestsTimeout,
     retention = Math.max(RETENTION_MS, (disconnectionMs ?? 0) + 3 * CLOCK_ERROR_MS),
     onError = (/** @type {Error} */ error) => console.error(error.message),
     ...others
   } = options ?? {};
-  const [unknown] = Object.keys(others);
-  if (unknown !== undefined) {
-    const hint = ['key', 'channelPrefix', 'streamName'].includes(unknown) ? '. `channel` keeps applications apart' : '';
-    throw new TypeError(`inkmesh-socketio: there is no option \`${unknown}\`${hint}`);
-  }
   if (Array.isArray(discover))
     throw new TypeError('inkmesh-socketio: `discover` is one address, and `urls` takes several');
   if (!discover && !urls?.length) {
-    throw new TypeError('inkmesh-socketio: give the address of a node, such as { discover: "http://127.0.0.1:8081" }');
+    throw new TypeError(
+      'inkmesh-socketio: give the address of a node, or better of each, as in { urls: ["http://127.0.0.1:8081"] }',
+    );
   }
   if (typeof onError !== 'function') throw new TypeError('inkmesh-socketio: onError must be a function');
+  for (const [name, value] of Object.entries(others)) {
+    if (PREFIXES.includes(name) && channel === undefined && value && value !== 'socket.io')
+      throw new TypeError(`inkmesh-socketio: there is no option \`${name}\`. \`channel\` keeps applications apart`);
+    if (value === undefined || ignored.has(name)) continue;
+    ignored.add(name);
+    process.emitWarning(`inkmesh-socketio: there is no option \`${name}\`, so it is ignored`);
+  }
   const leastRetention = disconnectionMs === undefined ? 1_000 : disconnectionMs + 2 * CLOCK_ERROR_MS;
   return {
     connection: { discover, urls, stay, token },
-    channel: checkChannel(channel),
-    timeoutMs: checkDuration('requestsTimeout', requestsTimeout, 1),
+    channel: checkChannel(channel === undefined ? 'socket.io' : channel),
+    timeoutMs: checkDuration('requestsTimeout', requestsTimeout || 5_000, 1),
     retentionMs: checkDuration('retention', retention, leastRetention),
     disconnectionMs,
     report(text, cause) {
       const reason = cause instanceof Error ? `: ${cause.message}` : '';
-      try {
-        onError(new Error(`inkmesh-socketio: ${text}${reason}`, { cause }));
-      } catch (error) {
-        // It becomes an uncaught exception, but only after the rest of the batch has been delivered.
-        queueMicrotask(() => {
-          throw error;
-        });
-      }
+      const error = new Error(`inkmesh-socketio: ${text}${reason}`, { cause });
+      // A failure of the cluster must not end the process, even if the application's function throws or rejects.
+      new Promise((resolve) => resolve(onError(error))).catch((thrown) =>
+        console.error(`${error.message}. \`onError\` has failed on this:`, thrown),
+      );
     },
   };
 }
 
-/** @param {string} name @param {number} ms @param {number} least */
-function checkDuration(name, ms, least) {
+/** @param {string} name @param {number | string} given An environment variable is a string. @param {number} least */
+function checkDuration(name, given, least) {
+  const ms = typeof given === 'string' ? Number(given) : given;
   if (typeof ms === 'number' && ms >= least && ms <= TIMER_MS_MAX) return ms;
-  throw new RangeError(`inkmesh-socketio: ${name} is ${ms}; expected ${least} to ${TIMER_MS_MAX} milliseconds`);
+  throw new RangeError(`inkmesh-socketio: ${name} is ${given}; expected ${least} to ${TIMER_MS_MAX} milliseconds`);
 }

@@ -1,5 +1,7 @@
 const WAIT_MS_MAX = 500;
 
+/** @template T @typedef {(deadline: number) => Promise<T>} Call Its deadline is by performance.now(). */
+
 /**
  * Lets equal requests that only read share their answers. While one is under way, further callers wait and share the next one. So nobody
  * gets an answer from before its call, and many calls cause no more traffic than the servers can answer.
@@ -9,20 +11,27 @@ export class SharedCalls {
   #running = new Map();
   /** @type {Map<string, {result: Promise<any>, start: () => void}>} */
   #waiting = new Map();
+  #limitMs;
 
-  /** @template T @param {string} key @param {() => Promise<T>} call @returns {Promise<T>} */
+  /** @param {number} limitMs The time limit of each caller, which includes its wait. */
+  constructor(limitMs) {
+    this.#limitMs = limitMs;
+  }
+
+  /** @template T @param {string} key @param {Call<T>} call @returns {Promise<T>} */
   run(key, call) {
     if (this.#waiting.has(key)) return this.#waiting.get(key).result;
-    if (!this.#running.has(key)) return this.#start(key, call);
+    const deadline = performance.now() + this.#limitMs;
+    if (!this.#running.has(key)) return this.#start(key, () => call(deadline));
     let start;
     const result = new Promise((resolve) => {
       start = () => {
         clearTimeout(timer);
         this.#waiting.delete(key);
-        resolve(this.#start(key, call));
+        resolve(this.#start(key, () => call(deadline)));
       };
     });
-    const timer = setTimeout(start, WAIT_MS_MAX);
+    const timer = setTimeout(start, Math.min(WAIT_MS_MAX, this.#limitMs / 10));
     this.#waiting.set(key, { result, start });
     return result;
   }

@@ -23,6 +23,7 @@ const REFUSED_MS = 5_000; // a new token may allow the publish
  * @property {number} [line] The number of lines that end before this part. Processes of 0.3.0 do not count them.
  * @property {boolean} [continues] The text begins within a line.
  * @property {string} text
+ * @property {number} [retention] The sender's, in milliseconds. Processes before 0.5.0 do not name it.
  *
  * @typedef {import('./lines.js').Piece & {line: number, sentAt?: number, ack?: {origin?: string, seq?: number, ts?: number}}} Unacknowledged
  */
@@ -32,8 +33,6 @@ const REFUSED_MS = 5_000; // a new token may allow the publish
  * unacknowledged part, with new ops: the next node then has the parts in order, and readers drop second copies by their number.
  */
 export class Writer {
-  /** False while a server of 0.3.0 reads, which expects each part to name its direct predecessor. */
-  mayPipeline = true;
   #connection;
   #settings;
   #stored;
@@ -114,7 +113,7 @@ export class Writer {
       const { timeoutMs } = this.#settings;
       const timer = setTimeout(() => {
         cancel();
-        reject(new Error(`the nodes have not stored all events within ${timeoutMs} ms`));
+        reject(new Error(`the nodes have not stored all events within ${timeoutMs} ms: ${this.#connection.trouble}`));
       }, timeoutMs);
       const cancel = this.whenStored(() => {
         clearTimeout(timer);
@@ -130,12 +129,13 @@ export class Writer {
   get #hasRoom() {
     const { sent, isProven } = this.#attempt;
     if (sent === 0) return true;
-    if (!isProven || !this.mayPipeline || performance.now() > this.#window[0].sentAt + WINDOW_MS) return false;
+    if (!isProven || performance.now() > this.#window[0].sentAt + WINDOW_MS) return false;
     return sent < this.#window.length || (sent < WINDOW_PARTS && this.#windowLength < WINDOW_LENGTH);
   }
 
   #pump() {
     const { id: from, client, limits } = this.#connection;
+    const { channel, retentionMs: retention } = this.#settings;
     const attempt = this.#attempt;
     const hasMore = () => attempt.sent < this.#window.length || this.#queue.length > 0;
     while (limits && !this.#pacer.isWaiting && hasMore() && this.#hasRoom) {
@@ -144,9 +144,9 @@ export class Writer {
       const { line, continues, text } = part;
       const n = this.#acknowledged + pending + 1;
       /** @type {Part} */
-      const data = { from, n, after: this.#after, pending: pending || undefined, line, continues, text };
+      const data = { from, n, after: this.#after, pending: pending || undefined, line, continues, text, retention };
       part.sentAt = performance.now();
-      client._request({ type: 'publish', channel: this.#settings.channel, op: ++this.#op, data }, (answer) => {
+      client._request({ type: 'publish', channel, op: ++this.#op, data }, (answer) => {
         if (attempt !== this.#attempt) return;
         if (answer.type === 'ack') this.#acknowledge(part, answer);
         else this.#refused(answer);

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { EventEmitter } from 'node:events';
 import { test } from 'node:test';
+import { Decoder, Encoder } from 'socket.io-parser';
 import { decode, encode } from '../socketio/codec.js';
 import { Expiry } from '../socketio/expiry.js';
 import { LineQueue } from '../socketio/lines.js';
@@ -12,6 +13,7 @@ import { RecoveryLog } from '../socketio/recovery.js';
 import { Requests } from '../socketio/requests.js';
 import { Servers } from '../socketio/servers.js';
 import { settingsOf } from '../socketio/settings.js';
+import { SharedCalls } from '../socketio/shared_calls.js';
 import { Writer } from '../socketio/writer.js';
 
 const [A, B] = ['sender_a', 'sender_b'];
@@ -81,45 +83,97 @@ test('a part waits for a predecessor that a node has refused', () => {
   assert.deepEqual(got, ['7', '8']);
 });
 
-test('a request asks servers that appear, and succeeds only with a current list', () => {
-  const list = { ids: [A], isCurrent: false };
-  const requests = new Requests(() => list, assert.fail);
+/** Requests, and their list of servers. `got` has all calls of the listeners, and the reports. */
+function requesting(t) {
+  t.mock.method(performance, 'now', () => 0);
+  const timers = [];
+  t.mock.method(globalThis, 'setTimeout', (run, ms) => timers.push({ run, ms }) && { unref() {} });
   const got = [];
-  const note = (value) => got.push(value);
-  requests.open(1, MINUTE, { ask: note, answer: note, end: note });
+  const note = (value) => void got.push(value);
+  const servers = new Servers('this_one', {
+    forgotten() {},
+    report: (text) => note(`left out ${text.split(/[ ,]/)[2]}`),
+  });
+  const host = { isCurrent: () => true, isolated: () => note('isolated'), failed: assert.fail };
+  const requests = new Requests(servers, host);
+  const list = (...ids) => {
+    servers.update(ids.map((id) => ({ client: `socketio:${id}.2`, node: 'ws1' })));
+    requests.check();
+  };
+  const open = (more) => requests.open(1, 2_000, { ask: note, answer: note, end: note, ...more });
+  return { got, timers, servers, host, requests, list, open };
+}
+
+test('a request asks servers that appear, and ends early only with a current list', (t) => {
+  const { got, host, requests, list, open } = requesting(t);
+  list(A);
+  host.isCurrent = () => false;
+  open();
   for (const from of [A, A]) requests.answered(from, { request: 1, result: 'done' });
-  Object.assign(list, { ids: [A, B], isCurrent: true });
-  requests.check();
-  assert.deepEqual(got, [A, 'done', B]);
-  list.ids = [A];
-  requests.check();
-  assert.deepEqual(got, [A, 'done', B, 0]);
+  host.isCurrent = () => true;
+  list(A, B);
+  requests.answered(B, { request: 1, result: 'absent' });
+  assert.deepEqual(got, [A, 'done', B, 'absent', 0]);
 });
 
-test('a server that has vanished is given up soon only if its node is up', () => {
-  for (const [unreachable, ms, mayServe] of [
-    [[], 3_000, false],
-    [['ws3'], 10_000, false],
-    [['ws2'], MINUTE, true],
+test('before its limit, a request leaves out the servers that it cannot reach, and fails only for the others', (t) => {
+  const received = ({ requests }) => requests.received(A, 1);
+  const hasClients = ({ requests }) => requests.answered(A, { request: 1, result: 'done', data: 2 });
+  const leaves = ({ list }) => list();
+  const losesNode = ({ host }) => (host.isCurrent = () => false);
+  for (const [steps, endsAtMs, result] of [
+    [[], 1_900, [`left out ${A}`, 0]],
+    [[received], 2_000, [1]],
+    [[hasClients], 2_000, [1]],
+    [[received, leaves], 1_900, [`left out ${A}`, 0]],
+    [[hasClients, leaves], 1_900, [`left out ${A}`, 0]],
+    [[hasClients, losesNode], 1_900, [`left out ${A}`, 'isolated', 0]],
   ]) {
-    const left = [];
-    const servers = new Servers(A, (...event) => left.push(event));
-    servers.update([{ client: `socketio:${B}.2`, node: 'ws2' }]);
-    servers.update([]);
-    servers.tick(ms - 1, unreachable);
-    assert.deepEqual(servers.ids, [B]);
-    servers.tick(1, unreachable);
-    assert.deepEqual([servers.ids, left], [[], [[B, mayServe]]]);
+    const server = requesting(t);
+    server.list(A);
+    server.open({ ask() {}, answer: (_, clients) => clients });
+    for (const step of steps) step(server);
+    let ms = 0;
+    for (const timer of server.timers) {
+      if (server.requests.size === 0) break;
+      ms += timer.ms;
+      timer.run();
+    }
+    t.mock.restoreAll();
+    assert.deepEqual([ms, server.got], [endsAtMs, result], `${steps}`);
   }
 });
 
-test('after an outage of all nodes, a server gets more time to return', () => {
-  const servers = new Servers(A, assert.fail);
-  servers.update([{ client: `socketio:${B}.2`, node: 'ws2' }]);
-  servers.disturbed();
-  servers.update([]);
-  servers.tick(9_999, []);
-  assert.deepEqual(servers.ids, [B]);
+test('a request for a socket of this server does not wait for a server that has vanished', async (t) => {
+  const { got, list, open } = requesting(t);
+  list(A);
+  list();
+  open({ skipsAbsent: true });
+  await Promise.resolve();
+  assert.deepEqual(got, [A, `left out ${A}`, 0]);
+});
+
+test('a server that has vanished is awaited briefly, or as long as a failover takes, and is reported once', (t) => {
+  const { got, servers, list } = requesting(t);
+  list(A);
+  list();
+  servers.tick(500, true);
+  servers.learn([{ client: `socketio:${B}.2`, node: 'ws2' }]);
+  servers.tick(3_000, false);
+  assert.deepEqual([servers.ids, got], [[A, B], []]);
+  for (let i = 0; i < 2; ++i) servers.tick(1, true);
+  assert.deepEqual([servers.ids, got], [[], [`left out ${A}`, `left out ${B}`]]);
+  list(A);
+  assert.deepEqual(servers.ids, [A]);
+});
+
+test('a call that waits for an equal one keeps its own time limit', async (t) => {
+  let now = 0;
+  t.mock.method(performance, 'now', () => now);
+  const calls = new SharedCalls(1_000);
+  const both = [0, 1].map(() => calls.run('key', async (deadline) => deadline));
+  now = 50;
+  assert.deepEqual(await Promise.all(both), [1_000, 1_000]);
 });
 
 test('links deliver each line once and in order while signals are lost, repeated and reordered', async () => {
@@ -149,7 +203,7 @@ test('links deliver each line once and in order while signals are lost, repeated
 
 function recovering({ retentionMs = 5 * MINUTE, send = assert.fail, report = assert.fail } = {}) {
   const clock = { now: 1e12 };
-  const host = { id: 'a_server', hasOldServers: () => false, send };
+  const host = { id: 'a_server', send };
   const log = new RecoveryLog({ retentionMs, disconnectionMs: 2 * MINUTE, report }, host, () => clock.now);
   log.isComplete = true;
   const add = (from, count, line) => {
@@ -297,6 +351,39 @@ test('values that JSON would change survive, in proportion to their size', () =>
   assert.deepEqual(decode(encode({ type: 'answer', data: new Map([['timer', () => {}]]) }, true)).data, {});
 });
 
+test('what toJSON() returns arrives as the default parser of Socket.IO would send it', () => {
+  function sent(value) {
+    const decoder = new Decoder();
+    let received;
+    decoder.on('decoded', ({ data }) => (received = data[1]));
+    for (const frame of new Encoder().encode({ type: 2, nsp: '/', data: ['event', value] }))
+      decoder.add(ArrayBuffer.isView(frame) ? Buffer.from(frame.buffer, frame.byteOffset, frame.byteLength) : frame);
+    return received;
+  }
+  class Holder {
+    constructor(value) {
+      this.value = value;
+    }
+    toJSON() {
+      return this.value;
+    }
+  }
+  const wrappers = [(value) => new Holder([value]), (value) => ({ toJSON: () => ({ value }) }), (value) => ({ value })];
+  for (const leaf of [
+    Buffer.from('a'),
+    new Uint16Array([1, 2]),
+    'text',
+    null,
+    { toJSON: 'a field', file: Buffer.alloc(1) },
+  ]) {
+    const inner = [new Holder(leaf), { toJSON: () => leaf }];
+    for (const value of [...inner, ...inner.flatMap((one) => wrappers.map((wrap) => wrap(one)))]) {
+      for (const values of [undefined, true])
+        assert.deepEqual(sent(decode(encode({ type: 'event', data: value }, values)).data), sent(value));
+    }
+  }
+});
+
 test('answers that nobody waits for any more leave the queue', () => {
   const queue = new LineQueue();
   for (const [line, deadline] of [['begun', 1], ['late', 1], ['awaited', 3], ['always']]) queue.add(line, deadline);
@@ -305,7 +392,7 @@ test('answers that nobody waits for any more leave the queue', () => {
 });
 
 test('old events are removed without a report if the node is busy at first', async () => {
-  const answers = [new Response('', { status: 503 }), new Response('{"strokes":[],"cursor":{"x":7}}')];
+  const answers = [503, 200, 200].map((status) => new Response('{"strokes":[],"cursor":{"x":7}}', { status }));
   const removed = [];
   const client = {
     state: { phase: 'connected', url: 'ws://127.0.0.1/ws' },
@@ -323,7 +410,7 @@ test('wrong options are named', () => {
   const discover = 'http://127.0.0.1:8081';
   assert.throws(() => settingsOf(), /address of a node/);
   assert.throws(() => settingsOf({ discover, channel: 'a b' }), /bad_channel/);
-  assert.throws(() => settingsOf({ discover, requestsTimeout: '5' }), /requestsTimeout is 5; expected 1 to/);
+  assert.throws(() => settingsOf({ discover, requestsTimeout: '5s' }), /requestsTimeout is 5s; expected 1 to/);
   assert.throws(() => settingsOf({ discover, retention: 3 * MINUTE }, 2 * MINUTE), /retention .* expected 240000/);
   assert.equal(settingsOf({ discover }, 60 * MINUTE).retentionMs, 63 * MINUTE);
 });
@@ -362,8 +449,25 @@ test('mutated lines, parts and offsets are refused or well-formed, and reach no 
   assert.deepEqual(Object.getOwnPropertyNames(Object.prototype), names);
 });
 
-test('options of the Redis adapters are refused, because two applications could end up on one channel', () => {
-  assert.throws(() => settingsOf({ discover: 'http://a', key: 'shop' }), /no option `key`. `channel` keeps/);
-  assert.throws(() => settingsOf({ discover: 'http://a', retension: 1 }), /no option `retension`$/);
-  assert.throws(() => settingsOf({ discover: ['http://a', 'http://b'] }), /`urls` takes several/);
+test('an option is refused only if ignoring it could put two applications on one channel', (t) => {
+  const discover = 'http://a';
+  const warn = t.mock.method(process, 'emitWarning', () => {});
+  assert.throws(() => settingsOf({ discover, key: 'shop' }), /no option `key`. `channel` keeps/);
+  assert.throws(() => settingsOf({ discover: [discover, 'http://b'] }), /`urls` takes several/);
+  for (const more of [{ key: 'shop', channel: 'shop' }, { key: 'socket.io' }, { parser: {} }, { other: undefined }])
+    assert.equal(settingsOf({ discover, ...more }).channel, more.channel ?? 'socket.io');
+  assert.deepEqual(
+    warn.mock.calls.map(({ arguments: [text] }) => text.split('`')[1]),
+    ['key', 'parser'],
+  );
+  const timeouts = ['300', 0, null].map((requestsTimeout) => settingsOf({ discover, requestsTimeout }).timeoutMs);
+  assert.deepEqual(timeouts, [300, 5_000, 5_000]);
+});
+
+test('an onError that throws or rejects does not end the process', async (t) => {
+  const printed = t.mock.method(console, 'error', () => {});
+  for (const onError of [assert.fail, (error) => Promise.reject(error)])
+    settingsOf({ discover: 'http://a', onError }).report('trouble');
+  await new Promise(setImmediate);
+  assert.equal(printed.mock.callCount(), 2);
 });

@@ -227,23 +227,59 @@ test('old events leave the nodes and their history, also those of a process that
   const { channel, options, errors } = new Application();
   const [node] = cluster.nodes;
   const stored = async () => JSON.stringify((await node.page(channel, '?removed=1')).strokes);
-  const emit = async (text, retention) => {
-    const emitter = new Emitter({ discover: node.http, ...options, retention });
+  const emit = async (text) => {
+    const emitter = new Emitter({ discover: node.http, ...options, retention: 1_000 });
     emitter.emit('event', text);
     await emitter.flush();
     return emitter;
   };
-  await (await emit('apple', 300_000)).close();
-  await (await emit('banana', 300_000)).close();
-  assert.match(await stored(), /apple.*banana/);
+  await (await emit('apple')).close();
+  await (await emit('banana')).close();
 
-  const emitter = await emit('cherry', 1_000);
+  const emitter = await emit('cherry');
   t.after(() => emitter.close());
   await until('the events are gone', async () => !/apple|banana|cherry/.test(await stored()));
   await until('the store has deleted them', async () => (await node.status()).deletions.strokes >= 3);
   assert.doesNotMatch(await stored(), /apple|banana|cherry/);
   for (const one of cluster.nodes) assert.equal((await one.status()).store.deleted_since, 0);
   assert.deepEqual(errors, []);
+});
+
+test('the longest retention counts, also if its server sends nothing or has gone', async (t) => {
+  const application = new Application();
+  t.after(() => application.stop());
+  const [node, other] = cluster.nodes;
+  const io = await application.serve(other, { retention: 900_000 });
+  await application.acquainted([io]);
+  const emitter = new Emitter({ discover: node.http, ...application.options });
+  // More than a page of the history.
+  for (let i = 0; i < 12; ++i) emitter.emit('event', 'x'.repeat(60_000));
+  await emitter.close();
+  const stored = async () => (await node.history(application.channel)).strokes;
+  await until('the server names its retention', async () => JSON.stringify(await stored()).includes('900000'));
+  await io.close();
+  const newest = Math.max(...(await stored()).map(({ ts }) => ts));
+  await until('the events are a second old', () => 1_000 * Date.now() > newest + 1e6);
+
+  const hasty = new Emitter({ discover: node.http, ...application.options, retention: 1_000 });
+  hasty.emit('event', 'last');
+  await hasty.close(); // waits for its removal
+  assert.deepEqual(
+    (await stored()).filter((stroke) => !stroke.data),
+    [],
+  );
+  assert.deepEqual(application.errors, []);
+});
+
+withServers('allSockets() and allRooms() see all servers', {}, async ({ servers: [a, b], clients }) => {
+  const ids = clients.map(({ id }) => id);
+  // fetchSockets() could not send this.
+  const socket = b.sockets.sockets.get(ids[1]);
+  socket.data = { socket };
+  a.in(ids.slice(0, 2)).socketsJoin('user');
+  assert.deepEqual(await a.in('user').allSockets(), new Set(ids.slice(0, 2)));
+  assert.deepEqual(await a.allSockets(), new Set(ids));
+  assert.deepEqual(await a.of('/').adapter.allRooms(), new Set([...ids, 'user']));
 });
 
 test('a server that was cut off for longer than the retention reports it', async (t) => {
@@ -292,12 +328,16 @@ test('a cluster with tokens', async (t) => {
   const own = await application.connect(stranger);
   stranger.emit('event', 'own');
   await arrived([own], 'own');
-  await reported(/refuse the option `token`/);
-  await assert.rejects(stranger.fetchSockets(), /nodes refuse the option `token`/);
+  await reported(/refuse the option `token`: /);
+  assert.equal((await stranger.fetchSockets()).length, 1);
+  await reported(/leave out all other servers.*refuse the option `token`/);
 
   let isValid = false;
   const late = await application.serve(guarded.nodes[0], { token: () => (isValid ? token('write') : 'invalid') });
-  await until('its token is refused', () => application.errors.filter((text) => text.includes('`token`')).length === 2);
+  await until(
+    'its token is refused',
+    () => application.errors.filter((text) => text.includes('`token`: ')).length === 2,
+  );
   isValid = true;
   late.emit('event', 'with a later token');
   await arrived([client], 'with a later token');

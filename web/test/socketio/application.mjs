@@ -4,7 +4,7 @@ import { createServer } from 'node:http';
 import { Server } from 'socket.io';
 import { io as connect } from 'socket.io-client';
 import { until } from '../../../tests/e2e/support/process.mjs';
-import { createAdapter } from '../../socketio/index.js';
+import * as current from '../../socketio/index.js';
 
 let applications = 0;
 
@@ -24,7 +24,7 @@ export class Application {
   }
 
   /** Starts a server at a node. It has `url`. */
-  async serve(node, options) {
+  async serve(node, options, { createAdapter } = current) {
     const http = createServer().listen(0, '127.0.0.1');
     const io = new Server(http, { serveClient: false, ...this.serverOptions });
     io.adapter(createAdapter({ discover: node.http, ...this.options, ...options }));

@@ -1,13 +1,18 @@
 // What teams meet when they replace the Redis adapter: deploys, hanging nodes, large answers, and back ends in other languages.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { readFile, rm } from 'node:fs/promises';
+import { createServer } from 'node:https';
 import { after, before, test } from 'node:test';
-import { projectRoot } from '../../../tests/e2e/support/cluster.mjs';
+import { releases } from '../../../tests/compat/released.mjs';
+import { projectRoot, temporaryFolder } from '../../../tests/e2e/support/cluster.mjs';
 import { run, until } from '../../../tests/e2e/support/process.mjs';
-import { startWithTokens } from '../../../tests/e2e/support/tokens.mjs';
+import { makeCertificate, startWithTokens } from '../../../tests/e2e/support/tokens.mjs';
 import { Client } from '../../server/index.js';
 import { Emitter } from '../../socketio/index.js';
 import { Application, arrived } from './application.mjs';
+import { importAdapter } from './releases.mjs';
 
 let cluster, issuer;
 before(async () => {
@@ -126,22 +131,87 @@ test('a back end posts events over HTTP, and a misspelled field sends nothing', 
   assert.match(application.errors.join(), /billing\w{12} has posted with op 1 is not delivered.*found "room"/);
 });
 
-test('a request waits for a server whose node hangs, and gets its clients after the failover', async (t) => {
+test('a request gets the clients of a server whose node hangs, and leaves out one that cannot fail over', async (t) => {
   const { application, a, client } = await twoServers(t);
   const bound = await application.serve(cluster.nodes[1], { stay: true });
   const stranded = await application.connect(bound);
   await application.acquainted(application.servers);
-  process.kill(cluster.nodes[1].pid, 'SIGSTOP');
-  const sockets = a.fetchSockets();
+  cluster.nodes[1].pause();
   try {
     a.emit('event', 'meanwhile');
     await arrived([client], 'meanwhile');
-    await until('the other server reports it', () =>
-      application.errors.some((text) => text.includes('no node answers')),
-    );
+    assert.deepEqual(await a.allSockets(), new Set([client.id]));
+    assert.match(application.errors.join(), new RegExp(`${bound.of('/').adapter.uid}, last seen at the node ws2`));
   } finally {
-    process.kill(cluster.nodes[1].pid, 'SIGCONT');
+    cluster.nodes[1].resume();
   }
-  assert.deepEqual((await sockets).map(({ id }) => id).sort(), [client.id, stranded.id].sort());
   await arrived([stranded], 'meanwhile');
+  await application.acquainted(application.servers);
+  assert.deepEqual(await a.allSockets(), new Set([client.id, stranded.id]));
+});
+
+test('a listener or a client that does not acknowledge is a timeout, as with Redis', async (t) => {
+  const { application, a, b, client } = await twoServers(t);
+  const hasty = await application.serve(cluster.nodes[0], { requestsTimeout: 500 });
+  await application.acquainted(application.servers);
+  a.on('ask', (answer) => answer('a'));
+  b.on('ask', () => {});
+  const errorOf = (call) => call.then(() => undefined).catch((error) => error);
+  // On a busy machine, the servers can be too slow for this limit.
+  const error = await until('a call fails', async () => {
+    const found = await errorOf(hasty.serverSideEmitWithAck('ask'));
+    return found?.responses.length === 1 && found;
+  });
+  assert.deepEqual([error.message, error.responses], ['timeout reached: missing 1 responses', ['a']]);
+  await until('a call fails', () => errorOf(hasty.to(client.id).timeout(500).emitWithAck('ignored')));
+});
+
+test('the adapter of 0.3.0 still works, and its sessions and events are recovered after a deploy', async (t) => {
+  const old = await importAdapter(releases.find(({ name }) => name.endsWith('bf338d0')));
+  const application = new Application({ server: { connectionStateRecovery: {} } });
+  application.options.token = issuer.token({ [application.channel]: 'write' });
+  t.after(() => application.stop());
+  const [a, b] = await Promise.all(cluster.nodes.slice(0, 2).map((node) => application.serve(node, {}, old)));
+  await application.acquainted([a, b]);
+  const client = await application.connect(b);
+  await until('the client has an offset', () => a.emit('event', 'before') && client._lastOffset?.includes('.'));
+  assert.equal((await a.fetchSockets()).length, 1);
+  await b.close();
+  a.emit('event', 'missed');
+  await a.close();
+
+  const io = await application.serve(cluster.nodes[2]);
+  await until('the client has noticed', () => !client.connected);
+  client.io.uri = io.url;
+  client.connect();
+  await arrived([client], 'missed');
+  assert.equal(client.recovered, true);
+  const emitter = new old.Emitter({ discover: cluster.nodes[0].http, ...application.options });
+  emitter.emit('event', 'emitter');
+  await emitter.close();
+  await arrived([client], 'emitter');
+});
+
+test('the error of TLS is reported with its remedy, for each address', async (t) => {
+  const folder = await temporaryFolder();
+  const { certificate, key } = await makeCertificate(folder);
+  const untrusted = createServer({ cert: await readFile(certificate), key: await readFile(key) }).listen(
+    0,
+    '127.0.0.1',
+  );
+  t.after(() => rm(folder, { recursive: true }).then(() => untrusted.close()));
+  await once(untrusted, 'listening');
+  const urls = [untrusted.address().port, cluster.nodes[0].port].map((port) => `https://127.0.0.1:${port}`);
+  const errors = [];
+  const emitter = new Emitter({ urls, requestsTimeout: 1, onError: ({ message }) => errors.push(message) });
+  emitter.emit('event');
+  const reasons = /\(self.signed certificate\), wss:.*\(.+\)\. Set NODE_EXTRA_CA_CERTS/s;
+  try {
+    await until('it is reported', () => errors.length > 0);
+    await until('flush() has both reasons', () => emitter.flush().catch(({ message }) => reasons.test(message)));
+    assert.match(errors[0], /no node answers at wss:/);
+    assert.doesNotMatch(errors[0], /connect-src/);
+  } finally {
+    await assert.rejects(emitter.close(), /not stored/);
+  }
 });

@@ -1,4 +1,4 @@
-// The package inkmesh-socketio as the build has made it: its example against `inkmesh dev`, which scripts/demo runs, CommonJS and types.
+// The package inkmesh-socketio as the build has made it: its example, bundlers, CommonJS and types.
 import assert from 'node:assert/strict';
 import { mkdir, rm, symlink, writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
@@ -6,7 +6,7 @@ import path from 'node:path';
 import { after, before, test } from 'node:test';
 import { io as connect } from 'socket.io-client';
 import { unpack } from '../../../tests/compat/released.mjs';
-import { projectRoot, temporaryFolder } from '../../../tests/e2e/support/cluster.mjs';
+import { Cluster, projectRoot, temporaryFolder } from '../../../tests/e2e/support/cluster.mjs';
 import { startDev } from '../../../tests/e2e/support/dev.mjs';
 import { Child, freePort, run, until } from '../../../tests/e2e/support/process.mjs';
 import { builtFolder } from '../support/built_files.mjs';
@@ -26,29 +26,52 @@ before(async () => {
 });
 after(() => rm(folder, { recursive: true, force: true }));
 
-test('the example is one chat on two servers, which end by themselves after a signal', async (t) => {
-  const { dev, urls } = await startDev(folder, 'data');
-  t.after(() => dev.stop());
-  const people = [];
-  for (const url of urls.slice(0, 2)) {
+// The example awaits fetchSockets() without a catch, as many applications do.
+test('the example is one chat on several servers, also after the loss of a machine, and ends after a signal', async (t) => {
+  const cluster = await Cluster.start();
+  t.after(() => cluster.stop());
+  /** Starts a server with this node's address first, and connects a person. */
+  async function start(first) {
     const port = await freePort();
-    const server = new Child(process.execPath, [path.join(home, 'example/chat.mjs'), `${port}`, url]);
+    const urls = [first, ...cluster.others(first)].map(({ http }) => http);
+    const server = new Child(process.execPath, [path.join(home, 'example/chat.mjs'), `${port}`, ...urls]);
     t.after(() => server.stop());
     await until('the server listens', () => server.stdout.includes(`${port}`));
     assert.match(await (await fetch(`http://127.0.0.1:${port}`)).text(), /<title>Chat/);
-    const client = connect(`http://127.0.0.1:${port}`, { reconnection: false });
+    return { server, port, ...(await join(port)) };
+  }
+  async function join(port) {
+    const client = connect(`http://127.0.0.1:${port}`, { reconnection: false, forceNew: true });
     t.after(() => client.disconnect());
     const got = [];
     client.on('message', (text) => got.push(text));
     await until('the person is greeted', () => got.some((text) => text.includes(`at port ${port}`)));
-    people.push({ server, client, got });
+    return { client, got };
   }
-  people[0].client.emit('message', 'hello');
-  await until('both have the message', () => people.every(({ got }) => got.includes('hello')));
-  for (const { server, client } of people) {
-    client.disconnect();
-    assert.equal((await server.stop()).code, 0, server.stderr);
-  }
+  const [lost, other] = await Promise.all(cluster.nodes.slice(0, 2).map(start));
+  lost.client.emit('message', 'hello');
+  await until('the other server has the message', () => other.got.includes('hello'));
+
+  await Promise.all([lost.server.stop('SIGKILL'), cluster.nodes[0].kill()]);
+  const [newcomer, late] = await Promise.all([join(other.port), start(cluster.nodes[0])]);
+  newcomer.client.emit('message', 'still here');
+  await until('both have the message', () => [other, late].every(({ got }) => got.includes('still here')));
+  await until('the loss is reported', () => /last seen at the node/.test(other.server.stderr));
+  for (const { client } of [newcomer, other, late]) client.disconnect();
+  for (const { server } of [other, late]) assert.equal((await server.stop()).code, 0, server.stderr);
+});
+
+test('an emitter works with the empty module that bundlers put in the place of `bufferutil`', async (t) => {
+  const { dev, urls } = await startDev(folder, 'data');
+  t.after(() => dev.stop());
+  await mkdir(path.join(folder, 'empty'));
+  await writeFile(path.join(folder, 'empty/bufferutil.js'), '');
+  const source = `const emitter = new (require('inkmesh-socketio').Emitter)({ urls: ['${urls[0]}'], requestsTimeout: 60000 });
+    emitter.emit('event');
+    emitter.close();`;
+  const env = { NODE_PATH: path.join(folder, 'empty') };
+  const { code, stderr } = await run(process.execPath, ['-e', source], { cwd: folder, env });
+  assert.equal(code, 0, stderr);
 });
 
 test('it can be required', () => {
