@@ -1,5 +1,6 @@
 // Every way in which several servers may differ from one. docs/apps/socketio.md lists the same limits.
-import { BIG_INTS, BUILT_IN, INSTANCES, PLAIN } from './values.mjs';
+import { isDeepStrictEqual } from 'node:util';
+import { BIG_INTS, BUILT_IN, INSTANCES, PLAIN, TO_JSON } from './values.mjs';
 
 // 1. Calls take effect later at other servers, and are ordered per sender only. Events may overtake volatile events and requests.
 export const sequenceOf = (receiver, { from, volatile }) => `${receiver} from ${from}${volatile ? ' (volatile)' : ''}`;
@@ -17,25 +18,30 @@ export const outOfLocalReach = (clients, server) => clients.filter((c) => c.serv
 export const useUpSession = (referenceSocket) => referenceSocket.nsp.adapter.sessions?.delete(referenceSocket.pid);
 export const forgetRefusedEvents = (referenceClient) => referenceClient.receiveBuffer.splice(0);
 
-// 5. A parent namespace reaches only the children that the sending server has. allSockets() and adapter.rooms are local, and not used.
+// 5. A parent namespace reaches only the children that the sending server has. adapter.rooms is local, and not used.
 export const createChildren = (io, names) => names.forEach((name) => io.of(name));
 
 // 6. Instances lose their class in socket.data and in the events of an emitter, which has no parser. serverSideEmit() carries JSON and
 //    binary data only.
-export function valuesFor(parser) {
+export function valuesFor(parser, adapter) {
   const bigInts = parser === 'default' ? {} : BIG_INTS;
+  // The adapter of 0.4.0 gets these wrong.
+  const toJson = parser === 'default' && adapter !== 'mixed' ? TO_JSON : {};
   return {
-    event: { ...PLAIN, ...BUILT_IN, ...INSTANCES, ...bigInts },
-    emitter: { ...PLAIN, ...BUILT_IN, ...(parser === 'default' ? INSTANCES : bigInts) },
+    event: { ...PLAIN, ...BUILT_IN, ...INSTANCES, ...bigInts, ...toJson },
+    emitter: { ...PLAIN, ...BUILT_IN, ...toJson, ...(parser === 'default' ? INSTANCES : bigInts) },
     data: { ...PLAIN, ...BUILT_IN, ...BIG_INTS },
     serverSide: PLAIN,
   };
 }
 
-// 7. Requests leave out a server before it is `ready`, one whose node has been down for 60 s, and one that cannot reach nodes which are
-//    up. Scripts wait for `ready`, and faults are shorter and hit only nodes. During a fault, requests may time out.
-//    A report that events wait is no difference, because they must still arrive.
+// 7. Requests leave out a server before it is `ready`, so scripts wait for that. During a fault they may leave out servers that they
+//    report, and acknowledgements may be late. The comparison with Redis has the exact rules.
+export const isLeftOutReport = (error) => /leave out/.test(error.message);
+export const isPartOf = (expected, actual) =>
+  Array.isArray(actual) && actual.every((one) => expected.some((other) => isDeepStrictEqual(one, other)));
 export const isTimeout = (error) => /timeout reached|timed out/.test(error.message);
+// A report that events wait is no difference, because they must still arrive.
 export const isDelayReport = (error) => /events for other servers wait|they wait in this process/.test(error.message);
 // Nor is a report that a fault has postponed the removal of expired events.
 export const isExpiryReport = (error) => /old events stay on the nodes until the next attempt/.test(error.message);

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe as suite, test } from 'node:test';
 import { Reader } from '../../../socketio/reader.js';
+import { scriptOf as redisScriptOf } from './redis/script.mjs';
+import { play as playOnRedis } from './redis/stage.mjs';
 import { GROUP, scriptOf } from './script.mjs';
 import { describe } from './shrink.mjs';
 import { play } from './stage.mjs';
@@ -14,15 +16,24 @@ suite('several Socket.IO servers behave as one', () => {
       assert.equal(failures.flatMap((failure, i) => (failure ? describe(scripts[i], failure) : [])).join('\n'), '');
     });
   }
+});
 
-  test('the scripts find the known bugs of the adapter of 0.3.0', async () => {
-    const scripts = [5, 17].map((seed) => ({ ...scriptOf(seed, 'released'), fault: undefined }));
-    // The refused client must return to the same server. At another one it could overtake the message that ends its session.
-    scripts[1].servers.length = 1;
-    const [lateEvent, refusedClient] = await play(scripts, { lostAfterMs: 15_000 });
-    assert.match(lateEvent.message, /^lost event: .* while closing|until serverSideEmit\(\) arrives/);
-    assert.equal(scripts[0].steps[lateEvent.step].type, 'stop');
-    assert.match(refusedClient.message, /several have .*refused.*recovered: false/);
+suite('no call fails that works with Redis', () => {
+  for (const first of [2, 12]) {
+    const scripts = Array.from({ length: 3 }, (_, i) => redisScriptOf(first + i));
+    test(`three seeds from ${first}, with the outage ${scripts[0].fault.kind}`, async () => {
+      const failures = await playOnRedis(scripts);
+      const found = failures.flatMap((failure, i) => (failure ? describe(scripts[i], failure, 'redis') : []));
+      assert.equal(found.join('\n'), '');
+    });
+  }
+
+  test('the comparison finds that fetchSockets() of 0.4.0 rejects after the loss of a machine', async () => {
+    const script = redisScriptOf(0, 'released');
+    script.servers = script.servers.map((options) => ({ ...options, requestsTimeout: 5_000 }));
+    script.steps = [{ phase: 'fault', type: 'fetchSockets', server: 0, to: 'all' }];
+    const [failure] = await playOnRedis([script]);
+    assert.match(failure.message, /^fetchSockets .*timeout reached/);
   });
 });
 

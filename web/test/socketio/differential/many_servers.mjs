@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { Relay } from '../../../../tests/e2e/support/relay.mjs';
+import { adapters } from '../releases.mjs';
 import * as allowed from './allowed.mjs';
 import { Difference } from './ledger.mjs';
 import { World } from './world.mjs';
@@ -10,6 +11,8 @@ export class ManyServers extends World {
   #started = [];
   #emitter;
   #fences = 0;
+  /** A server has reported that its requests leave out another one. */
+  hasLeftOut = false;
 
   async start(name, options) {
     const { release, stay, requestsTimeout } = options;
@@ -18,7 +21,7 @@ export class ManyServers extends World {
     const relay = stay ? await Relay.listen(0, node.port) : undefined;
     const discover = stay ? `http://127.0.0.1:${relay.server.address().port}` : node.http;
     const server = { name, options, node, relay, awaited: new Set() };
-    const adapter = this.run.stage.releases[release].createAdapter({
+    const adapter = adapters[release].createAdapter({
       ...this.#options(server),
       discover,
       stay,
@@ -30,8 +33,7 @@ export class ManyServers extends World {
     server.io.on('ask', (value, answer) => answer({ index: name, value }));
     this.servers.push(server);
     this.#started.push(server);
-    if (this.script.adapter === 'current') await this.run.within('a server is ready', adapter.ready);
-    else await this.acquainted();
+    await this.run.within('a server is ready', adapter.ready);
   }
 
   /** Waits until each server counts exactly those that run, and gets their answers. */
@@ -108,15 +110,19 @@ export class ManyServers extends World {
   }
 
   #newEmitter(name, release) {
-    const { releases, cluster } = this.run.stage;
+    const { cluster } = this.run.stage;
     const options = { ...this.#options({ name }), urls: cluster.urls, requestsTimeout: 60_000 };
-    return { name, io: new releases[release].Emitter(options) };
+    return { name, io: new adapters[release].Emitter(options) };
   }
 
   #options(owner) {
     const onError = (error) => {
       if (owner.isKilled || allowed.isDelayReport(error)) return;
       if (this.run.duringFault && allowed.isExpiryReport(error)) return;
+      if (allowed.isLeftOutReport(error) && (this.run.duringFault || this.#started.some(({ isKilled }) => isKilled))) {
+        this.hasLeftOut = true;
+        return;
+      }
       this.run.fail(new Difference('onError', `${owner.name}: ${error.message}`));
     };
     return { channel: this.#channel, onError };

@@ -38,9 +38,9 @@ export class Run {
 
   async fault() {
     await this.#overlapping('fault', this.script.fault?.ms ?? 0);
-    // The released adapter stays at a node that is cut off.
-    if (this.script.adapter !== 'current' || !this.stage.canServe(this.many.servers)) return;
+    if (!this.stage.canServe(this.many.servers)) return;
     await this.#settle();
+    await this.many.acquainted();
     await this.#oneByOne('degraded');
   }
 
@@ -120,7 +120,10 @@ export class Run {
     const perform = async (world) => STEPS[step.type](world, step, (from) => this.tag(from, index));
     const expected = await perform(this.one);
     const compared = perform(this.many).then(
-      (actual) => compare(`result of ${step.type}`, expected, actual),
+      (actual) => {
+        const mayBePart = ['fault', 'healing'].includes(step.phase) && this.many.hasLeftOut;
+        if (!mayBePart || !allowed.isPartOf(expected, actual)) compare(`result of ${step.type}`, expected, actual);
+      },
       (error) => (step.phase === 'degraded' ? this.fail(error, index) : this.excuse(error)),
     );
     this.#pending.push(compared.catch((error) => this.fail(error, index)));

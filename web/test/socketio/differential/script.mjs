@@ -1,7 +1,6 @@
 // Makes the script of a seed. It is plain data, and stays valid when steps are removed.
 import { createHash } from 'node:crypto';
 import { valuesFor } from './allowed.mjs';
-import { PLAIN } from './values.mjs';
 
 /** This many consecutive seeds have the same fault, so that they can share a cluster. */
 export const GROUP = 25;
@@ -18,7 +17,7 @@ const CHANGES = { connect: 5, drop: 2, move: 4, rooms: 4, data: 1, disconnect: 1
 export const mayRace = (...steps) =>
   steps.some(({ type }) => type in CHANGES) && steps.some(({ type }) => type !== 'connect');
 
-function randomOf(name) {
+export function randomOf(name) {
   let count = 0;
   const next = () => createHash('sha256').update(`${name} ${++count}`).digest().readUInt32BE() / 2 ** 32;
   const below = (end) => Math.floor(next() * end);
@@ -41,7 +40,7 @@ function faultOf(group) {
   return { kind: FAULTS[group % FAULTS.length], node: below(3), quietMs, ms };
 }
 
-/** `adapter`: current, released or mixed. By default every fifth seed is mixed, and avoids what the released adapter gets wrong. */
+/** `adapter`: current, released or mixed. By default every fifth seed is mixed. */
 export function scriptOf(seed, adapter = seed % 5 === 4 ? 'mixed' : 'current') {
   const { below, chance, pick, weighted } = randomOf(seed);
   const isMixed = adapter === 'mixed';
@@ -51,7 +50,7 @@ export function scriptOf(seed, adapter = seed % 5 === 4 ? 'mixed' : 'current') {
   const [usual, other] = [pick(namespaces), pick(namespaces)];
   const nsp = () => (chance(0.85) ? usual : other);
   const value = (use) => {
-    const name = pick(Object.keys(adapter === 'current' ? valuesFor(parser)[use] : PLAIN));
+    const name = pick(Object.keys(valuesFor(parser, adapter)[use]));
     return name.startsWith('long') && chance(0.85) ? value(use) : name; // long ones are costly
   };
   // A number stands for the id of that client.
@@ -77,7 +76,7 @@ export function scriptOf(seed, adapter = seed % 5 === 4 ? 'mixed' : 'current') {
     fetch: () => ({ via: pick(['server', 'server', 'server', 'local']), ...targets() }),
     acknowledged: () => event(pick(['server', 'server', 'socket', 'local'])),
     askServers: () => ({ value: value('serverSide') }),
-    connect: () => ({ client: client(), refused: chance(0.3) && !isMixed }),
+    connect: () => ({ client: client(), refused: chance(0.3) }),
     drop: () => ({ client: client() }),
     move: () => ({ ...fields.connect(), ...fields.burst() }),
     rooms: () => ({
@@ -93,7 +92,7 @@ export function scriptOf(seed, adapter = seed % 5 === 4 ? 'mixed' : 'current') {
       close: chance(0.5),
     }),
     remote: () => ({ client: client(), room: pick(ROOMS), value: value('event') }),
-    stop: () => ({ kill: chance(0.6), nsp: nsp(), lateMs: isMixed ? undefined : pick([undefined, 0, 20, 300]) }),
+    stop: () => ({ kill: chance(0.6), nsp: nsp(), lateMs: pick([undefined, 0, 20, 300]) }),
     start: () => ({ options: options(below(3)) }),
   };
   const steps = (phase, length, weights) =>
@@ -115,9 +114,9 @@ export function scriptOf(seed, adapter = seed % 5 === 4 ? 'mixed' : 'current') {
       ...Array.from({ length: CLIENTS }, (_, i) => ({ phase: 'before', type: 'connect', server: i, client: i })),
       ...steps('before', 10, all),
       ...steps('onset', 1, { burst: 1 }),
-      ...steps('fault', 7, isMixed ? MESSAGES : { ...MESSAGES, ...REQUESTS, fetch: 10 }),
-      ...steps('degraded', adapter === 'current' ? 4 : 0, all),
-      ...steps('healing', 2, isMixed ? MESSAGES : { burst: 4, ...REQUESTS }),
+      ...steps('fault', 7, { ...MESSAGES, ...REQUESTS, fetch: 10 }),
+      ...steps('degraded', 4, all),
+      ...steps('healing', 2, { burst: 4, ...REQUESTS }),
       ...steps('after', 6, all),
     ],
   };

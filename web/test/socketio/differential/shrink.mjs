@@ -29,9 +29,9 @@ export async function shrink(script, failure) {
 }
 
 /** A failure, with the command that repeats and shrinks it. */
-export function describe({ seed, adapter, fault, steps }, { step, message }) {
+export function describe({ seed, adapter, fault, steps }, { step, message }, oracle = 'server') {
   return `seed ${seed}: ${message}
   at step ${step}: ${JSON.stringify(steps[step])}
   fault: ${JSON.stringify(fault)}
-  node web/test/socketio/differential/main.mjs --seed ${seed} --adapter ${adapter}`;
+  node web/test/socketio/differential/main.mjs --oracle ${oracle} --seed ${seed} --adapter ${adapter}`;
 }

@@ -1,17 +1,12 @@
 // Runs scripts that have the same fault side by side, each on its own channel of one cluster.
-import { rm, symlink } from 'node:fs/promises';
-import path from 'node:path';
-import { pathToFileURL } from 'node:url';
-import { latest, unpack } from '../../../../tests/compat/released.mjs';
-import { Cluster, projectRoot, temporaryFolder } from '../../../../tests/e2e/support/cluster.mjs';
+import { Cluster } from '../../../../tests/e2e/support/cluster.mjs';
 import { PATIENCE_MS, sleep } from '../../../../tests/e2e/support/process.mjs';
-import * as current from '../../../socketio/index.js';
 import { Run } from './run.mjs';
 
 const kill = { begin: (node) => node.kill(), end: (node) => node.start() };
 const freeze = { begin: (node) => node.pause(), end: (node) => node.resume() };
 const onLinks = (call) => (node) => node.cluster.between([node]).forEach((relay) => relay[call]());
-const FAULTS = {
+export const FAULTS = {
   kill,
   freeze,
   stop: { ...kill, begin: (node) => node.stop() },
@@ -22,18 +17,6 @@ const FAULTS = {
   freezeAll: { ...freeze, nodes: 3 },
 };
 
-async function importReleased() {
-  const folder = await temporaryFolder();
-  try {
-    await unpack(path.join(latest.folder, 'inkmesh-socketio.tgz'), folder);
-    await symlink(path.join(projectRoot, 'web/node_modules'), path.join(folder, 'node_modules'));
-    return await import(pathToFileURL(path.join(folder, 'package/esm/index.js')));
-  } finally {
-    await rm(folder, { recursive: true });
-  }
-}
-const releases = { current, released: await importReleased() };
-
 /** Returns the failure of each script, or undefined. `lostAfterMs`: how long an event may take. `failed` is told at once. */
 export async function play(scripts, { lostAfterMs = PATIENCE_MS, failed } = {}) {
   const [{ fault }] = scripts;
@@ -42,7 +25,6 @@ export async function play(scripts, { lostAfterMs = PATIENCE_MS, failed } = {}) 
   let down = [];
   const stage = {
     cluster,
-    releases,
     lostAfterMs,
     failed,
     nodeFor: (i) => cluster.nodes[down.includes(cluster.nodes[i]) ? (i + 1) % 3 : i],

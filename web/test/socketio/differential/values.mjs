@@ -38,10 +38,19 @@ export const INSTANCES = {
   dictionary: Object.assign(Object.create(null), { key: [1] }),
 };
 
+/** The default parser sends what toJSON() returns, also binary data. */
+export const TO_JSON = {
+  toBuffer: { toJSON: () => Buffer.from('abc') },
+  toViews: [
+    { toJSON: () => new Uint16Array([1, 2]) },
+    { toJSON: () => ({ files: [{ toJSON: () => new ArrayBuffer(2) }] }) },
+  ],
+};
+
 /** The default parser throws. */
 export const BIG_INTS = { bigInt: { id: 2n ** 70n } };
 
-export const VALUES = { ...PLAIN, ...BUILT_IN, ...INSTANCES, ...BIG_INTS };
+export const VALUES = { ...PLAIN, ...BUILT_IN, ...INSTANCES, ...TO_JSON, ...BIG_INTS };
 
 export const PARSERS = {
   default: {},
