@@ -182,6 +182,11 @@ class Reader {
     const JsonSlice& value = slices_[field];
     if (value.kind == JsonKind::null || value.text == "{}" || value.text == "[]") slices_[field] = {};
   }
+  /// Empty if the field is absent or anything else.
+  std::string client_name(Field field) const {
+    std::string text = text_of(slices_[field]).value_or(std::string());
+    return valid_client(text) ? text : std::string();
+  }
   bool good() const {
     return !error_;
   }
@@ -344,9 +349,10 @@ bool read(Reader& in, DeleteChannel& out) {
 }
 
 bool read(Reader& in, SignalSent& out) {
+  // Up to release 0.3.0 the field had no meaning, so programs may have any other value in it.
+  out.to = in.client_name(signal_to);
   return in.channel_name(out.channel) && in.any_json(data, out.signal.data) &&
-         (!in.has(signal_key) || in.short_name(signal_key, out.signal.key)) &&
-         (!in.has(signal_to) || in.short_name(signal_to, out.to));
+         (!in.has(signal_key) || in.short_name(signal_key, out.signal.key));
 }
 
 bool read(Reader& in, PresenceRequest& out) {

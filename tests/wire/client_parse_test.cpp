@@ -96,6 +96,10 @@ TEST(ClientParse, SignalUnsubscribePresence) {
   EXPECT_EQ(signal.signal.data, "[1,2]");
   EXPECT_EQ(signal.signal.key, "");
   EXPECT_EQ(parsed<SignalSent>(R"({"type":"signal","channel":"c","key":"at","data":1})").signal.key, "at");
+  const std::string start = R"({"type":"signal","channel":"c","data":1,"to":)";
+  EXPECT_EQ(parsed<SignalSent>(start + R"("bob"})").to, "bob");
+  for (const char* no_name : {"null}", R"(""})", R"({"x":1}})", "[1,2]}", R"("the whole class"})"})
+    EXPECT_EQ(parsed<SignalSent>(start + no_name).to, "") << no_name;
   EXPECT_EQ(parsed<Unsubscribe>(R"({"type":"unsubscribe","id":4,"channel":"c"})").id, 4U);
   EXPECT_EQ(parsed<PresenceRequest>(R"({"type":"presence","id":0,"channel":"c"})").channel, "c");
 }
