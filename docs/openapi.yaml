@@ -18,8 +18,10 @@ info:
     - **`HEAD`** works wherever `GET` does.
     - **`OPTIONS`** at any path answers a CORS preflight with 204, and any other request as `GET /readyz` does.
     - **A body** has a `Content-Length` or is chunked. It must not be compressed, partial or a form. JSON bodies may have any other `Content-Type`.
-    - **Parameters** that are misspelled, have two values or belong to another operation get 400. A cache buster such as `_=123` is ignored.
-    - **Conditions.** Every `GET` evaluates `If-Match` (412) and `If-None-Match` (304). A write with a condition gets 400 and changes nothing.
+    - **Unknown parameters and fields** are ignored. A few get 400, because ignoring them would mislead: `dry_run` on a write, or a filter on a
+      deletion. protocol.md lists them.
+    - **Conditions.** A `GET` evaluates `If-None-Match` (304), and `If-Match` (412) if its answer has an `ETag`. A write with a condition that
+      could forbid it gets 400 and changes nothing.
     - **Long answers** are compressed for clients that send `Accept-Encoding: gzip`.
 servers:
   - url: http://127.0.0.1:8081
@@ -896,7 +898,7 @@ components:
         application/json:
           schema: {$ref: "#/components/schemas/Error"}
     BadQuery:
-      description: A parameter is wrong, unknown or repeated.
+      description: A parameter is wrong or has two values, or is a filter that this list does not have.
       content:
         application/json:
           schema: {$ref: "#/components/schemas/Error"}
@@ -960,10 +962,9 @@ components:
         | 404 | an `admin` address does not serve this path |
         | 405 | the path does not take this method |
         | 411 | an HTTP/1.0 request has a chunked body |
-        | 412 | `If-Match` does not name the current strong `ETag` |
+        | 412 | `If-Match` does not name the current `ETag` |
         | 413 | the body is too large |
         | 415 | the body is compressed, or a form |
-        | 417 | `Expect` is not `100-continue` |
         | 429 | too many requests or connections |
         | 431 | the request's line and headers are over 16,000 bytes. The query of a channel's URL counts separately, and may have 512 KiB |
         | 501 | the method or transfer coding is unknown |

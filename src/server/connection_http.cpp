@@ -57,10 +57,6 @@ HttpResponse preflight_answer() {
   return answer;
 }
 
-bool has_token_parameter(std::string_view target) {
-  return !parameter_of(target, "token").empty() || !parameter_of(target, "access_token").empty();
-}
-
 /// The remedy if a request has its token where the node does not look for it; else empty.
 std::string misplaced_token(const HttpReader::Request& request) {
   const std::string& header = request.get_header("Authorization");
@@ -200,9 +196,6 @@ std::optional<HttpResponse> Connection::begin_request() {
     if (path_of(asked.target) != "/readyz") return http_error(503, reason ? *reason : access::kRevocationsUnknown);
     token.reset();
   }
-  // Where anonymous clients may write, the call would succeed without its author.
-  if (tokens != nullptr && !token && !only_reads(asked.method) && has_token_parameter(asked.target))
-    return http_error(401, "the URL has a token" + misplaced_token(request));
   auto access = access::access_with(tokens, token, wall_s());
   if (auto* allowed = std::get_if<access::Access>(&access)) {
     asked.access = std::move(*allowed);

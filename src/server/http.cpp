@@ -202,14 +202,18 @@ bool is_document_path(std::string_view path) {
   return path.substr(0, documents.size()) == documents;
 }
 
+bool is_file_path(std::string_view path) {
+  constexpr std::string_view channels = "/channels/";
+  const std::size_t folder = starts_with(path, channels) ? path.find('/', channels.size()) : std::string_view::npos;
+  return folder != std::string_view::npos && starts_with(path.substr(folder), "/files");
+}
+
 SizeLimit body_limit(std::string_view path, std::size_t document_bytes_max) {
   if (is_document_path(path)) return {document_bytes_max, kDocumentMessageLimit};
   // The question must fit into a frame between nodes.
   if (path == "/backup") return {std::size_t{2} << 20, "the limit for a request of a backup"};
-  constexpr std::string_view channels = "/channels/";
-  const bool file =
-      path.substr(0, channels.size()) == channels && path.find("/files", channels.size()) != std::string_view::npos;
-  return file ? SizeLimit{kFileBytesMax, "the limit for a file"} : SizeLimit{kFrameBytesMax, "the limit for a request"};
+  return is_file_path(path) ? SizeLimit{kFileBytesMax, "the limit for a file"}
+                            : SizeLimit{kFrameBytesMax, "the limit for a request"};
 }
 
 std::string http_date(std::int64_t seconds) {
@@ -267,7 +271,7 @@ std::optional<HttpResponse> route_http(const std::string& method, std::string_vi
 }
 
 const char* reason_of(int status) {
-  constexpr std::array<std::pair<int, const char*>, 34> reasons = {{
+  constexpr std::array<std::pair<int, const char*>, 33> reasons = {{
       {200, "OK"},
       {201, "Created"},
       {202, "Accepted"},
@@ -291,7 +295,6 @@ const char* reason_of(int status) {
       {412, "Precondition Failed"},
       {413, "Content Too Large"},
       {415, "Unsupported Media Type"},
-      {417, "Expectation Failed"},
       {422, "Unprocessable Content"},
       {426, "Upgrade Required"},
       {429, "Too Many Requests"},

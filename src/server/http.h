@@ -45,6 +45,8 @@ HttpResponse upgrade_required();
 
 /// True for the paths of Yjs documents.
 bool is_document_path(std::string_view path);
+/// `/channels/{channel}/files`, and what is below it.
+bool is_file_path(std::string_view path);
 
 /// The limit on the body of a request for this path. `document_bytes_max`: limits.document_message.
 SizeLimit body_limit(std::string_view path, std::size_t document_bytes_max);

@@ -18,29 +18,41 @@ bool is_get_or_head(const HttpReader::Request& request) {
   return request.get_method() == "GET" || request.get_method() == "HEAD";
 }
 
-/// Also true for an empty value, which is a condition that matches nothing.
-bool has_header(const HttpReader::Request& request, const char* name) {
-  return request.get_headers().count(name) != 0;
+/// Clients that cannot send PUT or PATCH send POST, and every route that stores something takes that.
+bool has_same_effect(std::string_view method, std::string_view other) {
+  const auto both_in = [=](std::string_view group) { return has_token(group, method) && has_token(group, other); };
+  return equal_in_any_case(method, other) || both_in("POST, PUT, PATCH") || both_in("GET, HEAD");
+}
+
+/// The header with a condition that could forbid this write. Null: there is none.
+const char* open_condition(const HttpReader::Request& request) {
+  const std::string_view path = path_of(request.get_uri());
+  const bool deletes = request.get_method() == "DELETE";
+  // A file's name determines its bytes, so storing it overwrites nothing.
+  if (is_file_path(path)) return nullptr;
+  for (const char* name : {"If-Match", "If-Unmodified-Since"}) {
+    const std::string& value = request.get_header(name);
+    // `*` is how many clients say "any version". An empty value may come from an unset variable, which must not widen a deletion.
+    if (value.empty() ? deletes && request.get_headers().count(name) != 0 : value != "*") return name;
+  }
+  // Only documents have an ETag. A stroke or a revocation that exists already is not stored again.
+  const std::string& tags = request.get_header("If-None-Match");
+  return (is_document_path(path) ? !tags.empty() : deletes && tags == "*") ? "If-None-Match" : nullptr;
 }
 
 }  // namespace
 
 std::optional<HttpResponse> refusal_of_headers(const HttpReader::Request& request) {
-  for (const std::string_view expectation : list_elements(request.get_header("Expect"))) {
-    if (!equal_in_any_case(expectation, "100-continue")) return http_error(417, "Expect may only be 100-continue");
-  }
   const std::string& method = request.get_header("X-HTTP-Method-Override");
-  if (!method.empty() && !equal_in_any_case(method, request.get_method()))
+  if (!method.empty() && !has_same_effect(method, request.get_method()))
     return http_error(400, "X-HTTP-Method-Override is not supported: send the request with that method");
-  if (is_get_or_head(request) || request.get_method() == "OPTIONS") return std::nullopt;
-  for (const char* name : {"If-Match", "If-None-Match", "If-Unmodified-Since"}) {
-    if (!has_header(request, name)) continue;
-    // Not 412, which would tell the caller that the resource exists, or that reading it again will help.
-    return http_error(400, std::string(name) +
-                               " is not supported on writes, because another node may accept a change at the same "
-                               "moment. Nothing was changed");
-  }
-  return std::nullopt;
+  const char* const name =
+      is_get_or_head(request) || request.get_method() == "OPTIONS" ? nullptr : open_condition(request);
+  if (name == nullptr) return std::nullopt;
+  // Not 412, which would tell the caller that the resource exists, or that reading it again will help.
+  return http_error(400, std::string(name) +
+                             " cannot be checked for this write, because another node may accept a change at the "
+                             "same moment. Nothing was changed");
 }
 
 // No resource has a modification date, so reads must ignore conditions on dates (sections 13.1.3 and 13.1.4).
@@ -48,8 +60,10 @@ void apply_conditions(const HttpReader::Request& request, HttpResponse& response
   if (!is_get_or_head(request) || (response.status != 200 && response.status != 304)) return;
   const auto header = find_header(response, "ETag");
   const std::string tag = header == response.headers.end() ? std::string() : header->second;
-  if (has_header(request, "If-Match") && !names_tag(request.get_header("If-Match"), tag, TagComparison::strong)) {
-    response = http_error(412, "If-Match does not name the current ETag. Weak tags, which begin with W/, never match");
+  const std::string& wanted = request.get_header("If-Match");
+  // Weak tags match too, because a document has no other.
+  if (!tag.empty() && !wanted.empty() && !names_tag(wanted, tag)) {
+    response = http_error(412, "If-Match does not name the current ETag");
   } else if (response.may_become_304 && names_tag(request.get_header("If-None-Match"), tag)) {
     response.status = 304;
     response.body.clear();

@@ -1,4 +1,4 @@
-// The rules of RFC 9110 and 9111 that hold for all routes: expectations, conditions and caching. The server applies them to every request
+// The rules of RFC 9110 and 9111 that hold for all routes: conditions and caching. The server applies them to every request
 // and response, so a route only states its ETag, and its Cache-Control if it may be cached.
 #pragma once
 

@@ -73,12 +73,10 @@ bool accepts_gzip(std::string_view accept_encoding) {
   return identity && weight_of(codings, "*").value_or(0) > *identity;
 }
 
-bool names_tag(std::string_view list, std::string_view tag, TagComparison comparison) {
+bool names_tag(std::string_view list, std::string_view tag) {
   const std::vector<std::string_view> elements = list_elements(list);
   return std::any_of(elements.begin(), elements.end(), [&](std::string_view element) {
-    if (element == "*") return true;
-    if (comparison == TagComparison::strong) return element == tag && opaque_tag(tag) == tag;
-    return !tag.empty() && opaque_tag(element) == opaque_tag(tag);
+    return element == "*" || (!tag.empty() && opaque_tag(element) == opaque_tag(tag));
   });
 }
 

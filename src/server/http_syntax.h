@@ -2,7 +2,6 @@
 // these functions instead of searching its text.
 #pragma once
 
-#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -22,11 +21,9 @@ bool has_token(std::string_view list, std::string_view token);
 /// True if gzip is the best answer to this Accept-Encoding header (section 12.5.3).
 bool accepts_gzip(std::string_view accept_encoding);
 
-/// In a strong comparison, a tag that begins with `W/` matches nothing (section 8.8.3.2).
-enum class TagComparison : std::uint8_t { weak, strong };
-
-/// True if the list of an If-Match or If-None-Match header has `*` or this ETag. `tag` is empty for a resource without one.
-bool names_tag(std::string_view list, std::string_view tag, TagComparison comparison = TagComparison::weak);
+/// True if the list of an If-Match or If-None-Match header has `*` or this ETag, with or without `W/`. `tag` is empty for a resource
+/// without one.
+bool names_tag(std::string_view list, std::string_view tag);
 
 /// Decodes the characters that never need percent-encoding, so `/%73tatus` becomes `/status` (section 4.2.3).
 std::string normal_target(std::string_view target);

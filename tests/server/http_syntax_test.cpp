@@ -16,8 +16,7 @@ TEST(HttpSyntax, TagsAreComparedAsWholeElements) {
   EXPECT_TRUE(names_tag(R"("b,c", W/"a")", R"("a")"));
   EXPECT_FALSE(names_tag(R"("b,*,c", "A")", R"("a")"));
   EXPECT_FALSE(names_tag("W/", ""));
-  EXPECT_TRUE(names_tag(R"("a")", R"("a")", TagComparison::strong));
-  EXPECT_FALSE(names_tag(R"("a", W/"a")", R"(W/"a")", TagComparison::strong));
+  EXPECT_TRUE(names_tag(R"("a")", R"(W/"a")"));
 }
 
 TEST(HttpSyntax, ATargetIsNeverDecodedTwice) {

@@ -83,10 +83,9 @@ StartAt read_history_start(const QueryParameters& query) {
   return start;
 }
 
-/// An ignored argument might have narrowed the deletion, or be the rest of a room's name after an unescaped `?`.
 Asked<DeleteChannel> deletion_of(const Channel& drawing, const HttpRequest& request, std::string_view query) {
-  expect_no_parameters(query, Extras::cache_busters);
-  expect_no_body(request.body);
+  check_query(query, CallKind::deletion);
+  check_unused_body(request.body, CallKind::deletion);
   return DeleteChannel{request.conn, 0, drawing};
 }
 
@@ -123,11 +122,11 @@ Asked<DeleteChannel> read_deletion(HttpRequest& request, const ChannelAddress& a
 }
 
 Asked<Publish> read_publish(HttpRequest& request, const ChannelAddress& address) {
-  expect_no_parameters(address.query);
+  check_query(address.query, CallKind::write);
   request.body = as_utf8(request.body);  // .NET and PowerShell send a byte order mark, or UTF-16
   auto parsed = wire::parse_http_publish(address.channel(), request.body);
   if (const auto* error = std::get_if<SendError>(&parsed)) return response_to(*error);
-  check_stroke_fields(request.body, address.channel());
+  check_stroke_fields(request.body);
   auto& publish = std::get<Publish>(parsed);
   auto name = access::full_name(request.access, publish.client);
   if (!name) {
@@ -140,8 +139,8 @@ Asked<Publish> read_publish(HttpRequest& request, const ChannelAddress& address)
 }
 
 Asked<Publish> read_removal(HttpRequest& request, const ChannelAddress& address) {
-  expect_no_parameters(address.query);
-  expect_no_body(request.body);
+  check_query(address.query, CallKind::write);
+  check_unused_body(request.body, CallKind::write);
   const std::string& client = address.parts[3];
   const auto op = parse_whole_number(address.parts[4]);
   if (!valid_client(client) || !op || *op == 0) {
@@ -160,8 +159,7 @@ Asked<Publish> read_removal(HttpRequest& request, const ChannelAddress& address)
 }
 
 Asked<HistoryRequest> read_history(HttpRequest& request, const ChannelAddress& address) {
-  expect_no_body(request.body);
-  const QueryParameters query(address.query, {"cursor", "since", "removed"});
+  const QueryParameters query(address.query, {"cursor", "since", "removed"}, CallKind::read);
   const std::string removed = query.has("removed") ? query.text("removed") : "0";
   const bool wants_removed = removed == "1" || removed == "true" || removed == "True";
   if (!wants_removed && removed != "0" && removed != "false" && removed != "False")
@@ -187,7 +185,7 @@ Asked<LoadFile> read_load(HttpRequest& request, const ChannelAddress& address) {
 }
 
 Asked<StoreFile> read_store(HttpRequest& request, const ChannelAddress& address) {
-  expect_no_parameters(address.query);
+  check_query(address.query, CallKind::write);
   const bool named = address.parts.size() > 3;
   if (named) {
     if (auto wrong = wrong_file_name(address)) return std::move(*wrong);
@@ -261,7 +259,9 @@ HttpResponse refusal_of_update(const yjs::Refusal& fault) {
 
 /// The rest of the path is the room, as it is for WebSockets.
 HttpAction route_document(HttpRequest& request, std::string_view encoded_room, std::string_view query) {
-  if (request.target.find('#') != std::string::npos) throw BadRequest("a # in a room must be written as %23");
+  // The call would go to the room whose name ends before the #.
+  if (server::path_of(request.target).find('#') != std::string::npos)
+    throw BadRequest("a # in a room must be written as %23");
   const std::optional<std::string> room = decode(encoded_room);
   if (!room || room->empty() || room->size() > kRoomBytesMax) {
     return refusal(ErrorCode::bad_channel, "the address must end with the name of a room, of 1 to 1000 bytes");
@@ -273,8 +273,7 @@ HttpAction route_document(HttpRequest& request, std::string_view encoded_room, s
   };
   if (is_read(request.method)) {
     return allow(LoadDocument(), [&] {
-      expect_no_parameters(query);
-      expect_no_body(request.body);
+      check_query(query, CallKind::read);
       return Asked<LoadDocument>(LoadDocument{request.conn, drawing, request.share, *room, request.if_none_match});
     });
   }
@@ -290,7 +289,7 @@ HttpAction route_document(HttpRequest& request, std::string_view encoded_room, s
   }
   if (request.method != "POST") return server::wrong_method("GET, HEAD, POST, DELETE");
   return allow(StoreDocument(), [&]() -> Asked<StoreDocument> {
-    expect_no_parameters(query);
+    check_query(query, CallKind::document_update);
     auto checked = server::CheckedUpdate::check(request.body);
     if (const auto* const fault = std::get_if<yjs::Refusal>(&checked)) {
       return refusal_of_update(*fault);
@@ -328,13 +327,10 @@ constexpr ReportRoute kReportRoutes[] = {
 };
 
 Report read_report(Report report, const HttpRequest& request, std::string_view query) {
-  // A load balancer would take a refusal for a failed node, and scrapers add parameters of their own.
-  if (report == Report::ready || (report == Report::metrics && query == "format=prometheus")) return report;
-  std::vector<std::string> known;
-  if (report == Report::status || report == Report::nodes) known = {"node", "channel"};
-  if (report == Report::give_up) known = {"nodes"};
-  static_cast<void>(QueryParameters(query, known));
-  expect_no_body(request.body);
+  // The other reports change no data. Load balancers and scrapers add parameters of their own.
+  if (report != Report::give_up) return report;
+  static_cast<void>(QueryParameters(query, {"nodes"}, CallKind::write));
+  check_unused_body(request.body, CallKind::write);
   return report;
 }
 
@@ -348,7 +344,7 @@ HttpAction route_report(const HttpRequest& request, std::string_view path, std::
     if (route.right == Right::none || request.access.may(route.right, {}))
       return read_report(route.report, request, query);
     // Also with `node`: `inkmesh status` learns from this answer which node behind a balancer has refused its token.
-    if (route.without_right) return read_report(*route.without_right, request, query);
+    if (route.without_right) return *route.without_right;
     return request.denied(reads ? "read" : "begin", path);
   }
   return methods.empty() ? server::http_error(404, "there is nothing at this address") : server::wrong_method(methods);
@@ -368,7 +364,7 @@ HttpAction route_by_path(HttpRequest& request) {
     return route_document(request, path.substr(documents.size()), query);
   if (server::is_listing_path(path)) return as_action(read_listing(request, path, query));
   if (path == "/revocations") {
-    expect_no_parameters(query);
+    check_query(query, CallKind::write);
     return as_action(read_revocation(request));
   }
   return route_report(request, path, query);

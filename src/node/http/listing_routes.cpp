@@ -73,10 +73,9 @@ surveys::Request read_connections(const QueryParameters& query) {
   return {std::move(wanted)};
 }
 
-server::Asked<surveys::Request> read_backup(const server::HttpRequest& request, std::string_view query) {
+server::Asked<surveys::Request> read_backup(const server::HttpRequest& request) {
   if (request.method != "POST") return server::wrong_method("POST");
   if (!request.may_list) return request.denied("read", "/backup");
-  expect_no_parameters(query);
   std::optional<BackupRequest> asked = wire::decode_backup_request(request.body);
   if (!asked) return server::http_error(400, "this address is for `inkmesh backup` of the same release as the node");
   return surveys::Request{std::move(asked->question), {}, std::move(asked->nodes)};
@@ -97,14 +96,13 @@ server::HttpResponse status_response(const NodeId& node, const std::optional<Sta
 
 server::Asked<surveys::Request> read_listing(const server::HttpRequest& request, std::string_view path,
                                              std::string_view query) {
-  if (path == "/backup") return read_backup(request, query);
+  if (path == "/backup") return read_backup(request);
   if (request.method != "GET" && request.method != "HEAD") return server::wrong_method("GET, HEAD");
   if (!request.may_list) return request.denied("read", path);
-  expect_no_body(request.body);
-  constexpr Extras extras = Extras::cache_busters;
-  if (path == "/changes") return read_changes({query, {"cursor", "prefix", "limit"}, extras});
-  if (path == "/connections") return read_connections({query, {"channel", "room", "user"}, extras});
-  return read_names({query, {"after", "prefix", "limit"}, extras}, path == "/documents");
+  constexpr CallKind kind = CallKind::listing;
+  if (path == "/changes") return read_changes({query, {"cursor", "prefix", "limit"}, kind});
+  if (path == "/connections") return read_connections({query, {"channel", "room", "user"}, kind});
+  return read_names({query, {"after", "prefix", "limit"}, kind}, path == "/documents");
 }
 
 server::HttpResponse response_to(const surveys::Result& result) {

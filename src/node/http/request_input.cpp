@@ -4,91 +4,125 @@
 #include <cctype>
 #include <charconv>
 #include <iterator>
+#include <set>
 #include <utility>
 
+#include "base/mutex.h"
 #include "base/query.h"
 #include "base/text.h"
+#include "base/unicode_text.h"
+#include "node/process/logging.h"
 #include "wire/client_codec.h"
 #include "wire/json_scanner.h"
 
 namespace inkmesh::node {
 namespace {
 
-/// Bounds the time that comparing names takes on the core's thread.
-constexpr std::size_t kExtraParametersMax = 100;
+// The names that cannot be ignored, as plain_name() returns them. docs/reference/protocol.md lists them, too.
 
-/// The parameters and fields of all routes, and what other APIs call paging, conditions and trial runs. As stem_of() returns them.
-constexpr std::string_view kMeaningfulNames[] = {
-    "after",   "before", "channel",        "client",   "count",     "cursor",     "data",   "end",     "filter",
-    "format",  "from",   "includeremoved", "jti",      "limit",     "method",     "node",   "nodes",   "offset",
-    "op",      "order",  "page",           "pagesize", "pagetoken", "perpage",    "prefix", "removed", "removes",
-    "replace", "retry",  "reverse",        "room",     "seq",       "since",      "skip",   "sort",    "start",
-    "sub",     "to",     "until",          "user",     "version",   "maxresults", "mode",   "next",    "overwrite",
-    "first",   "last",   "latest",         "tail"};
-
-/// These ask for something also as the start of a name, as in `after_seq` and `startTime`.
-constexpr std::string_view kMeaningfulStarts[] = {"after", "before", "since", "start", "until"};
-
-/// The starts of names that ask for a condition, a trial run or a lifetime, in a query or a body.
-constexpr std::string_view kUnsupportedStarts[] = {"ifmatch",      "ifno",    "ifunmod",  "ifversion",
-                                                   "ifseq",        "ifempty", "expected", "dryrun",
-                                                   "validateonly", "ttl",     "expire",   "ephemeral"};
-
-/// With what tracing, audit logs and API gateways add.
-constexpr std::string_view kCacheBusters[] = {"apikey", "apiversion", "timestamp", "ts",     "cb",        "nonce",
-                                              "pretty", "r",          "rand",      "random", "requestid", "rnd",
-                                              "t",      "traceid",    "v",         "reason", "comment"};
+/// On every write.
+constexpr std::string_view kTrialRuns[] = {"dryrun", "validateonly"};
+constexpr std::string_view kConditions[] = {"ifmatch", "ifversion", "expectedversion", "expectedseq"};
+/// An update is always merged into its document.
+constexpr std::string_view kReplacements[] = {"replace", "overwrite"};
+/// A deletion is always permanent and takes everything.
+constexpr std::string_view kDeletionOptions[] = {"soft", "ifempty"};
+constexpr std::string_view kDeletionFilters[] = {
+    "before", "after",  "since", "until",  "from", "to",     "olderthan", "cursor", "limit", "keep",
+    "filter", "prefix", "user",  "client", "op",   "origin", "removes",   "seq",    "ids",   "strokes"};
+/// Each list has some of these. Without its filter a list has everything, and scripts act on each entry.
+constexpr std::string_view kListFilters[] = {"prefix", "channel", "room",   "user",  "filter", "cursor",
+                                             "after",  "since",   "before", "until", "offset", "page"};
 
 template <typename Names>
 bool is_among(const Names& names, std::string_view name) {
   return std::find(std::begin(names), std::end(names), name) != std::end(names);
 }
 
-template <typename Starts>
-bool starts_with_any(std::string_view stem, const Starts& starts) {
-  return std::any_of(std::begin(starts), std::end(starts), [stem](auto start) { return starts_with(stem, start); });
-}
-
-/// The letters before any subscript, in lower case: `dryrun` for `dry_run`, `dryRun` and `dry-run[0]`.
-std::string stem_of(std::string_view name) {
-  std::string stem;
-  for (const char c : name.substr(0, name.find_first_of("[."))) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (std::isalpha(byte) != 0) stem += static_cast<char>(std::tolower(byte));
+/// `dryrun` for `dry_run`, `dryRun` and `dry-run[]`.
+std::string plain_name(std::string_view name) {
+  std::string plain;
+  for (const char c : name.substr(0, name.find('['))) {
+    if (c != '_' && c != '-') plain += static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
   }
-  return stem;
+  return plain;
 }
 
-/// True if they differ by at most one added, missing, wrong or swapped letter after the first.
-bool resembles(std::string_view a, std::string_view b) {
-  const auto same = static_cast<std::size_t>(std::mismatch(a.begin(), a.end(), b.begin(), b.end()).first - a.begin());
-  if (same == 0) return false;
-  a.remove_prefix(same);
-  b.remove_prefix(same);
-  while (!a.empty() && !b.empty() && a.back() == b.back()) {
-    a.remove_suffix(1);
-    b.remove_suffix(1);
+/// True if the call would do something other than what it asks by ignoring this parameter or field.
+bool misleads(CallKind kind, const std::string& name, std::string_view value) {
+  constexpr std::string_view negations[] = {"0", "false", "False", "no", "off"};
+  const bool is_off = is_among(negations, value);
+  const bool is_set = !value.empty() && !is_off;
+  if (kind == CallKind::read) return false;
+  if (kind == CallKind::listing) return is_set && is_among(kListFilters, name);
+  if (is_among(kTrialRuns, name)) return !is_off;
+  // An empty value may come from an unset variable, which must not widen a deletion.
+  if (kind == CallKind::deletion && (is_among(kDeletionFilters, name) || is_among(kConditions, name))) return true;
+  if (kind == CallKind::deletion && is_among(kDeletionOptions, name)) return !is_off;
+  if (kind == CallKind::document_update && is_among(kReplacements, name)) return is_set;
+  return name == "ttl" ? is_set : is_among(kConditions, name) && !value.empty();
+}
+
+/// The parameters or the fields of one request that its route does not know.
+class UnknownParts {
+ public:
+  /// `noun`: "parameter" or "field". `known` outlives this.
+  UnknownParts(CallKind kind, const char* noun, const std::vector<std::string>& known)
+      : kind_(kind), noun_(noun), known_(known) {}
+
+  void add(const std::string& name, std::string_view value) {
+    constexpr std::size_t names_max = 10;
+    if (misleads(kind_, plain_name(name), value)) {
+      throw BadRequest(
+          std::string("the ") + noun_ + " " + shown_name(name) +
+          " is not supported here, and ignoring it would change the result. Nothing was done. The call takes " +
+          known_text());
+    }
+    // Cache busters often have a random name without a value.
+    if (!value.empty() && names_.size() < names_max) names_.insert(shown_name(name));
   }
-  return (a.size() <= 1 && b.size() <= 1) || (a.size() == 2 && b.size() == 2 && a[0] == b[1] && a[1] == b[0]);
-}
 
-bool is_tolerated(std::string_view name, std::string_view value, const std::vector<std::string>& known, Extras extras) {
-  const std::string stem = stem_of(name);
-  // These describe the answer that the caller gets anyway.
-  if ((name == "format" && value == "json") || (name == "limit" && value == "1000" && is_among(known, "since")))
-    return true;
-  if (starts_with_any(stem, kMeaningfulStarts) || starts_with_any(stem, kUnsupportedStarts)) return false;
-  // As in `sinse`, `since_ms` and `nextCursor`.
-  const auto is_meant = [&stem](const std::string& own) {
-    return resembles(stem, own) || starts_with(stem, own) || ends_with(stem, own);
-  };
-  if (is_among(kMeaningfulNames, stem) || std::any_of(known.begin(), known.end(), is_meant)) return false;
-  const bool is_number = name.find_first_not_of("0123456789.") == std::string_view::npos;
-  if (extras == Extras::meaningless) return true;
-  // Without a value it may be the end of a room's name, as in `plan?v2`, unless it is a random number.
-  if (value.empty()) return stem == "nocache" || (is_number && name.size() > 4);
-  return is_number || starts_with(name, "_") || starts_with(name, "utm_") || is_among(kCacheBusters, stem) ||
-         stem.find("cache") != std::string::npos || stem.find("bust") != std::string::npos;
+  /// Logs each set of names once, and only a limited number of them, because clients choose the names.
+  void warn() const {
+    constexpr std::size_t warnings_max = 20;
+    static Mutex mutex;
+    static std::set<std::string> logged;
+    if (names_.empty()) return;
+    const std::string names = joined({names_.begin(), names_.end()});
+    const MutexLock lock(mutex);
+    if (logged.size() >= warnings_max || !logged.insert(names).second) return;
+    log_each(Severity::warning, std::string("an HTTP request has a ") + noun_ + " that its route ignores",
+             {{"names", names}, {"route_takes", known_text()}});
+  }
+
+ private:
+  std::string known_text() const {
+    return known_.empty() ? "none" : joined(known_);
+  }
+
+  const CallKind kind_;
+  const char* const noun_;
+  const std::vector<std::string>& known_;
+  std::set<std::string> names_;
+};
+
+/// False if `body` is no JSON object.
+bool check_fields(std::string_view body, const std::vector<std::string>& known, CallKind kind) {
+  wire::JsonScanner scanner(body, static_cast<unsigned>(kDataDepthMax));
+  if (!scanner.begin_object()) return false;
+  UnknownParts unknown(kind, "field", known);
+  std::string_view key;
+  for (wire::JsonSlice value; scanner.next_member(key) && scanner.value(value);) {
+    const std::string name = wire::unescape(key).value_or(std::string());
+    // Serializers of typed languages write these for a field that is not set.
+    const bool is_unset = value.kind == wire::JsonKind::null ||
+                          (kind != CallKind::deletion && (value.text == "false" || value.text == R"("")"));
+    if (is_among(known, name) || is_unset) continue;
+    const bool is_string = value.kind == wire::JsonKind::string;
+    unknown.add(name, is_string ? value.text.substr(1, value.text.size() - 2) : value.text);
+  }
+  unknown.warn();
+  return true;
 }
 
 /// Nothing: the parameter is no entry of a cursor.
@@ -99,33 +133,31 @@ std::optional<std::string> origin_in(const std::string& name) {
   return valid_origin(name) ? std::optional(name) : std::nullopt;
 }
 
-bool is_json_string(const wire::JsonSlice& value, std::string_view text) {
-  return value.kind == wire::JsonKind::string && wire::unescape(value.text) == text;
-}
-
 }  // namespace
 
-QueryParameters::QueryParameters(std::string_view query, const std::vector<std::string>& known, Extras extras) {
+QueryParameters::QueryParameters(std::string_view query, const std::vector<std::string>& known, CallKind kind) {
   const bool takes_cursor = is_among(known, "cursor");
-  for (std::size_t extra_count = 0; !query.empty();) {
+  UnknownParts unknown(kind, "parameter", known);
+  while (!query.empty()) {
     const QueryParameter parameter = take_parameter(query);
     if (parameter.name.empty()) continue;
     std::string name;
     append_percent_decoded(name, parameter.name);
     const std::optional<std::string> origin = takes_cursor ? origin_in(name) : std::nullopt;
-    if (origin || is_among(known, name)) {
-      const std::string own = origin ? "an entry of cursor" : name;
-      if (!parameter.value) throw BadRequest("the query is not valid percent-encoding in " + own);
-      const auto kept = (origin ? cursor_entries_ : values_).emplace(origin.value_or(name), *parameter.value).first;
-      if (kept->second != *parameter.value) throw BadRequest("the query has " + own + " twice");
-    } else if (!is_tolerated(name, parameter.value.value_or(""), known, extras)) {
-      throw BadRequest("the query has an unknown parameter, " + shown_name(name) + ". This address takes " +
-                       (known.empty() ? "none" : joined(known)));
-    } else if (++extra_count > kExtraParametersMax) {
-      throw BadRequest("the query has more than " + std::to_string(kExtraParametersMax) + " unknown parameters");
+    if (!origin && !is_among(known, name)) {
+      unknown.add(name, parameter.value.value_or("%"));
+      continue;
     }
+    const std::string own = origin ? "an entry of cursor" : name;
+    if (!parameter.value) throw BadRequest("the query is not valid percent-encoding in " + own);
+    std::string& kept =
+        (origin ? cursor_entries_ : values_).emplace(origin.value_or(name), *parameter.value).first->second;
+    // A form sends a ticked checkbox as `removed=0&removed=1`.
+    if (kept != *parameter.value && name != "removed") throw BadRequest("the query has " + own + " twice");
+    kept = *parameter.value;
   }
   if (!cursor_entries_.empty() && values_.count("cursor") != 0) throw BadRequest("the query has cursor twice");
+  unknown.warn();
 }
 
 bool QueryParameters::has(std::string_view name) const {
@@ -163,44 +195,22 @@ std::string shown_name(std::string_view name) {
   return is_plain && name.size() <= bytes_max ? std::string(name) : "(name not shown)";
 }
 
-void expect_no_parameters(std::string_view query, Extras extras) {
-  static_cast<void>(QueryParameters(query, {}, extras));
+void check_query(std::string_view query, CallKind kind) {
+  static_cast<void>(QueryParameters(query, {}, kind));
 }
 
-void expect_no_body(std::string_view body) {
-  if (starts_with(body, "null")) body.remove_prefix(4);
-  if (body.find_first_not_of("{}[]\" \t\r\n") != std::string_view::npos)
-    throw BadRequest("this call takes no body: its arguments belong in the URL");
+void check_unused_body(std::string_view body, CallKind kind) {
+  const std::string text = as_utf8(body);
+  if (check_fields(text, {}, kind)) return;
+  wire::JsonScanner list(text, static_cast<unsigned>(kDataDepthMax));
+  if (kind == CallKind::deletion && list.begin_array() && list.next_element())
+    throw BadRequest("the body is a list, but this call can only delete everything. Nothing was done");
+  check_query(text, kind);
 }
 
-void check_stroke_fields(std::string_view body, std::string_view channel) {
-  constexpr std::string_view fields[] = {"client", "op", "data", "removes", "retry"};
-  std::map<std::string, std::string_view, std::less<>> given;
-  std::map<std::string_view, std::string> lookalikes;
-  wire::JsonScanner scanner(body, static_cast<unsigned>(kDataDepthMax));
-  scanner.begin_object();
-  std::string_view key;
-  for (wire::JsonSlice value; scanner.next_member(key) && scanner.value(value);) {
-    const std::string name = wire::unescape(key).value_or(std::string());
-    if (is_among(fields, name)) {
-      if (given.emplace(name, value.text).first->second != value.text)
-        throw BadRequest("the body has " + name + " twice");
-    } else if (value.kind != wire::JsonKind::null && value.text != "false" && value.text != R"("")") {
-      if (name == "channel" && !is_json_string(value, channel))
-        throw BadRequest("the body names another channel than the URL");
-      const std::string stem = stem_of(name);
-      if (starts_with_any(stem, kUnsupportedStarts))
-        throw BadRequest("the body has the field " + shown_name(name) + ", which a publish does not support");
-      for (const std::string_view field : fields) {
-        if (resembles(stem, field)) lookalikes.emplace(field, name);
-      }
-    }
-  }
-  // Next to `data`, a field such as `date` is the caller's own.
-  for (const auto& [field, name] : lookalikes) {
-    if (given.count(field) == 0)
-      throw BadRequest("the body has an unknown field, " + shown_name(name) + ": write " + std::string(field));
-  }
+void check_stroke_fields(std::string_view body) {
+  static const std::vector<std::string> fields = {"client", "op", "data", "removes", "retry"};
+  check_fields(body, fields, CallKind::write);
 }
 
 }  // namespace inkmesh::node

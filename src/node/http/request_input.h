@@ -1,4 +1,5 @@
-// Reads the query and checks the body of a request for all routes, so that no call succeeds by ignoring a part that would change its result.
+// Reads the query of a request, and decides about parameters and fields that its route does not know. They are ignored, with one warning in
+// the log, unless the call would then do something other than what it asks. request_input.cpp lists those for each kind of call.
 #pragma once
 
 #include <cstdint>
@@ -19,18 +20,12 @@ struct BadRequest : std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
-/// The unknown parameters that a route tolerates.
-enum class Extras : std::uint8_t {
-  /// All but misspellings of its own, and names that ask for something, such as `limit` or `dry_run`.
-  meaningless,
-  /// Only the usual cache busters and tracing ids. For lists, where an ignored filter returns everything, and for permanent deletions.
-  cache_busters,
-};
+enum class CallKind : std::uint8_t { read, listing, write, document_update, deletion };
 
 class QueryParameters {
  public:
-  /// Throws BadRequest for a parameter that is neither `known` nor tolerated, or that has two different values.
-  QueryParameters(std::string_view query, const std::vector<std::string>& known, Extras extras = Extras::meaningless);
+  /// Throws BadRequest for an unknown parameter that cannot be ignored, and for a known one with two different values.
+  QueryParameters(std::string_view query, const std::vector<std::string>& known, CallKind kind);
 
   bool has(std::string_view name) const;
   /// Empty if the parameter is missing.
@@ -53,10 +48,11 @@ std::string shown_name(std::string_view name);
 
 // These throw BadRequest.
 
-void expect_no_parameters(std::string_view query, Extras extras = Extras::meaningless);
-/// Tolerates what clients send in place of nothing, such as `{}`.
-void expect_no_body(std::string_view body);
-/// Refuses fields that are misspelled, have two values, or contradict the URL. `body` is a valid JSON object.
-void check_stroke_fields(std::string_view body, std::string_view channel);
+/// For a route without parameters.
+void check_query(std::string_view query, CallKind kind);
+/// For a route that takes no body. Its arguments may be there all the same, as JSON or as a form.
+void check_unused_body(std::string_view body, CallKind kind);
+/// `body` is a valid JSON object.
+void check_stroke_fields(std::string_view body);
 
 }  // namespace inkmesh::node

@@ -1,10 +1,11 @@
-// Properties of every operation in docs/openapi.yaml: equal spellings get equal answers, caches are told what to do, and no part of a
-// request that would change its result is ignored.
+// Properties of every operation in docs/openapi.yaml: equal spellings get equal answers, caches are told what to do, and a part of a
+// request is refused only if ignoring it would mislead.
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
 import { Cluster } from '../support/cluster.mjs';
 import { operationNamed, operations } from '../support/openapi.mjs';
+import { until } from '../support/process.mjs';
 import { Issuer } from '../support/tokens.mjs';
 import { docWith, updateOf } from '../support/yjs_documents.mjs';
 import { exchange } from './http_spellings.mjs';
@@ -86,7 +87,7 @@ describe('the rules of HTTP', () => {
   before(async () => {
     cluster = await Cluster.create({ nodes: 1 });
     const issuer = await Issuer.create(cluster.folder);
-    cluster.settings.auth = { keys: `[${issuer.yaml}]`, anonymous: '{open: write}' };
+    cluster.settings.auth = { keys: `[${issuer.yaml}]` };
     token = issuer.token({ '*': 'admin' }, { rooms: { '*': 'admin' } });
     await cluster.writeConfig();
     cluster.nodes[0].start();
@@ -97,7 +98,7 @@ describe('the rules of HTTP', () => {
   });
   after(() => cluster?.stop());
 
-  for (const [index, { operationId: id, method, tags, parameters, requestBody, responses }] of operations.entries()) {
+  for (const [index, { operationId: id, method, tags, requestBody, responses }] of operations.entries()) {
     const isStatic = tags.includes('pages') || id === 'readFile';
     const comparable = ({ status, headers, body }) => ({
       status,
@@ -152,17 +153,23 @@ describe('the rules of HTTP', () => {
 
     if (responses[101]) continue;
 
-    it(`${id}: conditions and expectations are evaluated or refused`, async () => {
-      await assertRefused(id, { headers: { expect: 'more' } }, 417, 'Expect');
-      await assertRefused(id, { headers: { 'x-http-method-override': 'PATCH' } }, 400, 'Override');
+    it(`${id}: conditions are evaluated, or refused if they could matter`, async () => {
+      await assertRefused(id, { headers: { 'x-http-method-override': method === 'DELETE' ? 'GET' : 'DELETE' } }, 400, 'Override');
       if (method !== 'GET') {
-        for (const [name, value] of [
-          ['If-Match', '"a"'],
-          ['If-Match', ''],
-          ['If-None-Match', '*'],
-          ['If-Unmodified-Since', new Date().toUTCString()],
+        const { status } = await ask(id);
+        const isFile = ['storeFile', 'storeNamedFile'].includes(id);
+        const isDocument = ['updateDocument', 'deleteDocument'].includes(id);
+        for (const [name, value, matters] of [
+          ['If-Match', '"a"', !isFile],
+          ['If-Match', '*', false],
+          ['If-Match', '', method === 'DELETE'],
+          ['If-None-Match', '*', isDocument || method === 'DELETE'],
+          ['If-None-Match', '"a"', isDocument],
+          ['If-Unmodified-Since', new Date().toUTCString(), !isFile],
         ]) {
-          await assertRefused(id, { headers: { [name]: value } }, 400, name);
+          const changes = { headers: { [name]: value } };
+          if (matters) await assertRefused(id, changes, 400, name);
+          else assert.equal((await ask(id, changes)).status, status, `${name}: ${value}`);
         }
         return;
       }
@@ -172,26 +179,21 @@ describe('the rules of HTTP', () => {
       const unchanged = await ask(id, { headers: { 'if-none-match': ['"a"', etag] } });
       assert.deepEqual([unchanged.status, unchanged.body, unchanged.headers.etag], [304, '', plain.headers.etag]);
       assert.equal((await ask(id, { headers: { 'if-none-match': '"a"', 'if-match': '*' } })).status, 200);
-      assert.equal((await ask(id, { headers: { 'if-match': etag } })).status, etag.startsWith('W/') ? 412 : 200);
-      await assertRefused(id, { headers: { 'if-match': '"a"', 'if-none-match': etag } }, 412, 'If-Match');
+      assert.equal((await ask(id, { headers: { 'if-match': etag } })).status, 200);
+      assert.equal((await ask(id, { headers: { 'if-match': '"a"' } })).status, plain.headers.etag ? 412 : 200);
     });
 
-    it(`${id}: cache busters change nothing`, async () => {
-      const query = [...(QUERIES[id] ?? []), '_=1798761600000', 't=1', 'nocache', '0.731'];
+    it(`${id}: unknown parameters change nothing`, async () => {
+      const query = [...(QUERIES[id] ?? []), '_=1798761600000', 'nocache', '0.731', 'gclid=1', 'order=asc', 'dry_run=false'];
       assert.deepEqual(comparable(await ask(id, { query })), comparable(await ask(id)));
     });
 
-    if (isStatic || ['checkHealth', 'checkReadiness'].includes(id)) continue;
+    if (method === 'GET' || ['startDiskCheck', 'readForBackup'].includes(id)) continue;
 
-    it(`${id}: arguments that it cannot honour are refused by name`, async () => {
-      const own = parameters.filter((each) => each.in === 'query').map(({ name }) => name);
-      const foreign = ['cursor', 'limit', 'node', 'dry_run'].filter((name) => !own.includes(name));
-      for (const name of [...foreign, ...own.flatMap((each) => [each.toUpperCase(), each.slice(0, -1), `${each}s`])]) {
-        await assertRefused(id, { query: [`${name}=${token}`] }, 400, `parameter, ${name}.`);
-      }
-      await assertRefused(id, { query: [`user.${token}`] }, 400, 'unknown parameter');
-      for (const name of own) await assertRefused(id, { query: [`${name}=1`, `${name}=0`] }, 400, `${name} twice`);
-      if (!requestBody) await assertRefused(id, { body: '{"limit":1}' }, 400, 'no body');
+    it(`${id}: a trial run is refused by name`, async () => {
+      await assertRefused(id, { query: [`dryRun=${token}`] }, 400, 'parameter dryRun is not supported');
+      await assertRefused(id, { query: [`dry_run[${token}`] }, 400, 'name not shown');
+      if (!requestBody) await assertRefused(id, { body: '{"dry_run":true}' }, 400, 'field dry_run is not supported');
     });
   }
 
@@ -203,10 +205,12 @@ describe('the rules of HTTP', () => {
     assert.equal((await ask('readDocument')).body, body);
   });
 
-  it('an anonymous call does not succeed by ignoring a token', async () => {
-    const anonymous = { given: { channel: 'open' }, headers: { authorization: '' } };
-    assert.equal((await ask('publishStroke', anonymous)).status, 201);
-    await assertRefused('publishStroke', { ...anonymous, query: [`access_token=${token}`] }, 401, 'Authorization');
+  it('ignored parts are logged once, without their values', async () => {
+    for (const name of ['sinse', 'sinse', 'curser']) await ask('readHistory', { query: [`${name}=${token}`] });
+    await until('the second warning', async () => (await cluster.nodes[0].log()).includes('names=curser'));
+    const log = await cluster.nodes[0].log();
+    assert.equal(log.match(/a parameter that its route ignores.*names=sinse/g).length, 1);
+    assert.ok(!log.includes(token));
   });
 
   it('the largest bodies work in chunks, and one byte more names the limit', async () => {

@@ -197,7 +197,7 @@ describe('without auth', () => {
     assert.equal((await call(url, 'listConnections', 200, { given: { room: 'plan', user: 'bob' } })).json.total, 0);
     await wire.close();
     for (const id of LISTS) {
-      await call(url, id, 400, { given: { prefx: 'a' }, isWrong: true });
+      await call(url, id, 400, { given: { since: 7 }, isWrong: true });
       await call(url, id, 403, { headers: { 'x-forwarded-for': '127.0.0.1' } });
     }
   });
@@ -277,8 +277,7 @@ describe('without auth', () => {
     await call(url, 'publishStroke', 201, { ...publish, headers: { 'transfer-encoding': 'chunked' } });
     await call(url, 'publishStroke', 415, { ...publish, headers: { 'content-encoding': 'gzip' } });
     await call(admin, 'publishStroke', 404, publish);
-    await call(url, 'checkHealth', 412, { headers: { 'if-match': '"a"' } });
-    await call(url, 'checkHealth', 417, { headers: { expect: 'more' } });
+    await call(url, 'readStaticFile', 412, { given: { file: 'inkmesh.js' }, headers: { 'if-match': '"a"' } });
     await call(url, 'checkHealth', 431, { headers: { long: 'x'.repeat(16_000) } });
     await call(url, 'checkHealth', 501, { method: 'PURGE' });
     const options = (/** @type {Record<string, string>} */ headers) => send(url, operationNamed('checkHealth'), { method: 'OPTIONS', headers });

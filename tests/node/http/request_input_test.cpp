@@ -37,18 +37,8 @@ TEST(RequestInput, AllSpellingsOfACursorAreEqual) {
   }
 }
 
-TEST(RequestInput, AParameterThatWouldChangeAHistoryIsNamed) {
-  for (const auto& [query, message] : Cases{{"curser={}", "curser"},
-                                            {"snice=1", "snice"},
-                                            {"since_ms=1", "since_ms"},
-                                            {"nextCursor=1", "nextCursor"},
-                                            {"cursor.a=1", "cursor.a"},
-                                            {"limit=5", "limit"},
-                                            {"last=1", "last"},
-                                            {"if_version=1", "if_version"},
-                                            {"after_seq=1", "after_seq"},
-                                            {"removed=1&removed=0", "removed twice"},
-                                            {"cursor[]=1", "cursor[ORIGIN]"},
+TEST(RequestInput, AHistoryRefusesOnlyWhatItCannotRead) {
+  for (const auto& [query, message] : Cases{{"cursor[]=1", "cursor[ORIGIN]"},
                                             {"cursor[a~00000000]=1.5", "whole number"},
                                             {"cursor[a~00000000]=1&a~00000000=2", "twice"},
                                             {"cursor[a~00000000]=1&cursor={}", "twice"},
@@ -58,46 +48,64 @@ TEST(RequestInput, AParameterThatWouldChangeAHistoryIsNamed) {
                                             {"since=1798761600000000000", "microseconds"}}) {
     EXPECT_THAT(error_of("GET", kStrokes + query), HasSubstr(message)) << query;
   }
-  for (const char* query :
-       {"ts=1&ts=2", "0.731", "source=app", "format=json&limit=1000", "removed=true", "since=1", "removed=1&removed=1"})
-    EXPECT_EQ(error_of("GET", kStrokes + query), "");
+  for (const char* query : {"ts=1&ts=2", "0.731", "limit=5&order=asc&page=1", "sinse=1", "dry_run=1", "removed=true"})
+    EXPECT_EQ(error_of("GET", kStrokes + query, R"({"limit":1})"), "") << query;
+  const Event event = std::get<server::Allowed<Event>>(ask("GET", kStrokes + "removed=0&removed=1")).take();
+  EXPECT_TRUE(std::get<HistoryRequest>(event).removed);
 }
 
-TEST(RequestInput, TheLimitOnUnknownParametersIsNamed) {
-  std::string target = kStrokes;
-  for (int i = 0; i < 100; ++i)
-    target += "x&";
-  EXPECT_EQ(error_of("GET", target), "");
-  EXPECT_THAT(error_of("GET", target + "x"), HasSubstr("more than 100"));
+TEST(RequestInput, AListRefusesAFilterThatItDoesNotHave) {
+  for (const auto& [target, name] : Cases{{"/channels?user=ann", "user"},
+                                          {"/channels?Prefix=a", "Prefix"},
+                                          {"/documents?offset=50", "offset"},
+                                          {"/changes?since=7", "since"},
+                                          {"/connections?prefix=a", "prefix"}}) {
+    EXPECT_THAT(error_of("GET", target), HasSubstr("parameter " + name + " is not supported"));
+  }
+  for (const char* query : {"user=", "offset=0", "gclid=1&_=2", "format=json"})
+    EXPECT_EQ(error_of("GET", std::string("/channels?") + query), "") << query;
 }
 
-TEST(RequestInput, ADeletionToleratesOnlyCacheBusters) {
-  EXPECT_THAT(error_of("DELETE", "/documents/what?next"), HasSubstr("next"));
-  EXPECT_THAT(error_of("DELETE", "/channels/a?older_than=7"), HasSubstr("older_than"));
-  EXPECT_EQ(error_of("DELETE", "/channels/a?_=1&cacheBuster=2&1798761600&ts=1&reason=gdpr", "{}"), "");
-  for (const char* room : {"k?2", "k?v2", "k?_draft", "k?robust", "k#2"})
-    EXPECT_NE(error_of("DELETE", std::string("/documents/") + room), "") << room;
-  for (const char* nothing : {"null\n", "[]"})
-    EXPECT_EQ(error_of("DELETE", "/channels/a", nothing), "");
+TEST(RequestInput, ADeletionRefusesFiltersAndConditions) {
+  for (const std::string path : {"/channels/a", "/documents/a"}) {
+    const std::string start = path + '?';
+    for (const char* query : {"older_than=7", "olderThan=7", "before=", "before=0", "client=ann", "ids[]=1", "dry-run",
+                              "dry_run=", "soft=true", "if_version="}) {
+      EXPECT_THAT(error_of("DELETE", start + query), HasSubstr("not supported")) << query;
+      EXPECT_THAT(error_of("DELETE", path, query), HasSubstr("not supported")) << query;
+    }
+    for (const char* body : {R"({"before":""})", R"({"reason":"x","seq":1})", "\xEF\xBB\xBF{\"keep\":1}", "[1]"})
+      EXPECT_THAT(error_of("DELETE", path, body), HasSubstr("Nothing was done")) << body;
+    for (const char* query :
+         {"_=1&1798761600&reason=gdpr", "force&confirm=yes&by=ann", "dry_run=false&soft=0", "a=b#c"})
+      EXPECT_EQ(error_of("DELETE", start + query), "") << query;
+    for (const char* body : {"null\n", "[]", "{}", "cleanup", R"({"before":null,"dryRun":false,"reason":"x"})",
+                             R"({"id":"1f","channel":"a","ts":1,"version":"2e"})"})
+      EXPECT_EQ(error_of("DELETE", path, body), "") << body;
+  }
+  EXPECT_THAT(error_of("DELETE", "/documents/k#2"), HasSubstr("%23"));
 }
 
-TEST(RequestInput, AFieldThatWouldChangeAStrokeIsNamed) {
+TEST(RequestInput, AStrokeRefusesTrialRunsConditionsAndLifetimes) {
   const auto error_with = [](const std::string& field) {
     return error_of("POST", kStrokes, R"({"client":"c","op":1,"data":1,)" + field + "}");
   };
-  for (const auto& [field, message] : Cases{{R"("remove":{})", "remove: write removes"},
-                                            {R"("Retry":true)", "Retry"},
-                                            {R"("dry_run":true)", "dry_run"},
-                                            {R"("expected_version":1)", "expected_version"},
-                                            {R"("ttl_seconds":1)", "ttl_seconds"},
-                                            {R"("data":2)", "data twice"},
-                                            {R"("channel":"b")", "another channel"}}) {
+  for (const auto& [field, message] :
+       Cases{{R"("dry_run":true)", "dry_run"}, {R"("expectedVersion":0)", "expectedVersion"}, {R"("ttl":60)", "ttl"}}) {
     EXPECT_THAT(error_with(field), HasSubstr(message));
   }
   for (const char* fields :
-       {R"("removes":null,"retry":null)", R"("removes":{})", R"("removes":[])",
-        R"("type":"publish","id":1,"channel":"a")", R"("date":1,"op":1)", R"("channel":"","removed":false)"})
-    EXPECT_EQ(error_with(fields), "");
+       {R"("removes":null,"retry":null)", R"("removes":{})", R"("removes":[])", R"("data":2)",
+        R"("type":"stroke","channel":"b","origin":"a~00000000","seq":1,"ts":2,"user":"ann")",
+        R"("remove":1,"retries":2,"expires_at":3,"expected_reply":4)", R"("ttl":0,"dry_run":"","if_match":false)"})
+    EXPECT_EQ(error_with(fields), "") << fields;
+}
+
+TEST(RequestInput, OtherWritesRefuseWhatTheyWouldNotDo) {
+  EXPECT_THAT(error_of("POST", "/documents/a?replace=true"), HasSubstr("replace"));
+  EXPECT_EQ(error_of("POST", "/channels/a/files?overwrite=true&ttl=&name=cat.png", "bytes"), "");
+  EXPECT_THAT(error_of("DELETE", "/channels/a/strokes/c/1", R"({"dry_run":1})"), HasSubstr("dry_run"));
+  EXPECT_EQ(error_of("DELETE", "/channels/a/strokes/c/1?user=ann", R"({"client":"c","op":1,"seq":3})"), "");
 }
 
 TEST(RequestInput, TheFeedFromNowHasNoChangesEvenFromAnOlderNode) {
