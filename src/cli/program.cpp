@@ -13,6 +13,7 @@
 #include <memory>
 #include <sstream>
 #include <string>
+#include <type_traits>
 #include <vector>
 
 #include "base/journal.h"
@@ -23,7 +24,6 @@
 #include "cli/common/node_url.h"
 #include "cli/common/terminal.h"
 #include "cli/common/usage_error.h"
-#include "config/config_values.h"
 #include "config/config_yaml.h"
 #include "node/process/version.h"
 
@@ -357,16 +357,26 @@ class HelpFormatter : public CLI::Formatter {
   }
 };
 
-template <typename Value>
-CLI::Option* add(CLI::App& command, const std::string& names, Value& value, const std::string& help, const char* type) {
-  return command.add_option(names, value, help)->type_name(type);
+/// CLI11 would read 010 as 8, and refuse 08.
+std::string without_leading_zeros(std::string text) {
+  if (!text.empty() && text.find_first_not_of("0123456789") == std::string::npos)
+    text.erase(0, std::min(text.find_first_not_of('0'), text.size() - 1));
+  return text;
 }
 
-/// For check(). CLI11 alone would read 010 as 8, and name no unit in its message.
+template <typename Value>
+CLI::Option* add(CLI::App& command, const std::string& names, Value& value, const std::string& help, const char* type) {
+  CLI::Option* const option = command.add_option(names, value, help)->type_name(type);
+  return std::is_assignable_v<Value&, std::uint16_t> && !std::is_same_v<Value, std::string>
+             ? option->transform(without_leading_zeros)
+             : option;
+}
+
+/// For check(). CLI::Range would name no unit in its message.
 CLI::Validator number_of(const std::string& unit, std::uint64_t min, std::uint64_t max) {
   const auto read = [=](const std::string& text) {
-    const auto number = config::parse_whole(text);
-    if (!number || *number < min || *number > max) {
+    std::uint64_t number = 0;
+    if (!CLI::detail::lexical_cast(text, number) || number < min || number > max) {
       return "expected a whole number of " + unit + ", from " + std::to_string(min) + " to " + std::to_string(max) +
              ", found " + text;
     }
@@ -375,9 +385,16 @@ CLI::Validator number_of(const std::string& unit, std::uint64_t min, std::uint64
   return {read, ""};
 }
 
-/// For check(), where a command would succeed without a precaution or a filter that the caller has asked for.
+/// For check(), where a command would succeed without a precaution that the caller has asked for.
 std::string not_empty(const std::string& value) {
   return value.empty() ? "the value is empty. Is a variable of the shell not set?" : "";
+}
+
+/// For each(), where an empty value only makes a command print more.
+std::function<void(const std::string&)> warn_if_empty(const char* option) {
+  return [option](const std::string& value) {
+    if (value.empty()) std::cerr << "Warning: " << option << " is empty, so it is ignored.\n";
+  };
 }
 
 void add_channel_name(CLI::App& command, ChannelArguments& arguments) {
@@ -603,10 +620,10 @@ void describe_list(CLI::App& command, ListArguments& arguments) {
   CLI::Option* connections = command.add_flag("--connections", arguments.connections, "List connections instead")
                                  ->excludes(prefix, drawings, documents);
   add(command, "--channel", arguments.channel, "Only connections that have this open", "CHANNEL")
-      ->check(not_empty)
+      ->each(warn_if_empty("--channel"))
       ->needs(connections);
   add(command, "--user", arguments.user, "Only connections of this user (sub)", "ID")
-      ->check(not_empty)
+      ->each(warn_if_empty("--user"))
       ->needs(connections);
 }
 
@@ -615,7 +632,7 @@ void describe_changes(CLI::App& command, ChangesArguments& arguments) {
   CLI::Option* cursor =
       add(command, "--cursor", arguments.cursor, "Start after this cursor, which an earlier run has printed", "JSON");
   add(command, "--cursor-file", arguments.cursor_file, "Start after the cursor in this file, and keep it there", "FILE")
-      ->check(not_empty)
+      ->each(warn_if_empty("--cursor-file"))
       ->excludes(cursor);
   command.add_flag("-f,--follow", arguments.follow, "Ask for new changes each second, until Ctrl-C");
 }

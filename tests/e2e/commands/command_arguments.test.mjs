@@ -57,13 +57,10 @@ it('a duration may have any unit up to its limit', async () => {
   }
 });
 
-it('an empty value does not turn a precaution or a filter off', async () => {
+it('an empty value does not turn a precaution off', async () => {
   for (const words of [
     ['delete', url, 'drawing_a', '--yes', '--export'],
     ['backup', '--check', folder, '--max-age'],
-    ['changes', url, '--cursor-file'],
-    ['list', url, '--connections', '--user'],
-    ['list', url, '--connections', '--channel'],
   ]) await refuses(/the value is empty/, ...words, '');
 });
 
