@@ -246,12 +246,10 @@ class KeyReader {
     if (contains(label, "PARAMETERS") || contains(label, "CRL")) return;
     if (contains(block.substr(0, end), "ENCRYPTED")) return note(kWithPassword, false);
     const auto der = end == std::string_view::npos ? std::nullopt : decode_any_base64(unwrapped(block.substr(0, end)));
-    const auto found = [this] { return file_.certificates.size() + file_.public_keys.size(); };
-    const std::size_t found_before = found();
+    const std::size_t certificates_before = file_.certificates.size();
     if (!der || !read_der(*der, id, true)) note(kDamaged, !contains(label, "PRIVATE"));
-    const bool is_needed = (contains(label, "CERTIFICATE") && !contains(label, "REQUEST")) ||
-                           contains(label, "PKCS7") || contains(label, "PUBLIC KEY");
-    if (is_needed && found() == found_before) file_.is_incomplete = true;
+    const bool is_certificate = contains(label, "CERTIFICATE") && !contains(label, "REQUEST");
+    if (is_certificate && file_.certificates.size() == certificates_before) file_.has_damaged_certificate = true;
   }
 
   /// Tries each run of base64 or hex, so that quotes, `NAME=` and XML around it do not matter.

@@ -27,8 +27,7 @@ struct KeyFile {
   /// A part that was recognized and cannot be used, with the remedy: "a PKCS#12 archive. Extract ...". Empty: none.
   std::string unusable;
   bool has_unusable_public_key = false;
-  /// A certificate or a public key in PEM could not be read, so the rest is not all that the file was meant to say.
-  bool is_incomplete = false;
+  bool has_damaged_certificate = false;
 
   /// True if the file has a public key, usable or not, and nothing that is secret.
   bool is_public() const;

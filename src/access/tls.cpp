@@ -49,7 +49,7 @@ int choose_protocol(SSL*, const unsigned char** chosen, unsigned char* chosen_by
 
 /// Throws std::runtime_error with the file and the reason.
 void use_chain(SSL_CTX* context, const KeyFile& chain, const std::string& path) {
-  if (chain.certificates.empty() || chain.is_incomplete) {
+  if (chain.certificates.empty() || chain.has_damaged_certificate) {
     throw std::runtime_error(path + ": expected a certificate and its chain, found " + chain.description());
   }
   for (const CertificatePtr& certificate : chain.certificates) {

@@ -264,12 +264,19 @@ TokenChecker::TokenChecker(const AuthSettings& settings, std::shared_ptr<const R
     const std::string contents = is_secret ? read_secret(key.file) : read_file(key.file);
     try {
       std::set<std::string> in_file;
-      for (TokenKey& found : checking_keys(key.algorithm, contents)) {
+      CheckingKeys usable = checking_keys(key.algorithm, contents);
+      KeyFingerprints& shown = fingerprints_[key.id];
+      for (TokenKey& found : usable.keys) {
         const std::uint64_t hash = found.signature.hash();
-        keys_.push_back({key.id, found.id.empty() ? key.id : found.id, std::move(found.signature), hash});
-        in_file.insert(keys_.back().signature.fingerprint() + keys_.back().id_in_file);
+        const std::string fingerprint = found.signature.fingerprint();
+        keys_.push_back(
+            {key.id, found.id.empty() ? key.id : found.id, std::move(found.signature), hash, found.needs_id});
+        in_file.insert(fingerprint + keys_.back().id_in_file);
+        shown.keys.push_back(short_digest(fingerprint));
       }
-      fingerprints_[key.id] = short_digest(joined({in_file.begin(), in_file.end()}));
+      shown.whole = short_digest(joined({in_file.begin(), in_file.end()}));
+      for (const std::string& warning : usable.warnings)
+        warnings_.push_back(key.file + ": " + warning);
     } catch (const std::runtime_error& error) {
       throw std::runtime_error(key.file + ": " + error.what());
     }
@@ -287,8 +294,7 @@ std::variant<TokenPtr, std::string> TokenChecker::check(const std::string& text,
   if (!header.error().empty()) return header.error();
   // The algorithm follows from the key and not from the token. Otherwise a client could sign with a public key as secret.
   const auto suits = [&](const Key& key) {
-    return name_of(key.signature.algorithm()) == header.algorithm &&
-           (!header.key || key.id == *header.key || key.id_in_file == *header.key);
+    return name_of(key.signature.algorithm()) == header.algorithm && key.is_named_by(header.key);
   };
   if (std::none_of(keys_.begin(), keys_.end(), suits)) {
     return "the node has no " + shortened(header.algorithm, kClientBytesMax) + " key" +
@@ -302,7 +308,16 @@ std::variant<TokenPtr, std::string> TokenChecker::check(const std::string& text,
 
 bool TokenChecker::has_signed(const std::string& text) const {
   const auto jws = text.size() > kTokenBytesMax ? std::nullopt : parse_jws(text);
-  return jws && std::any_of(keys_.begin(), keys_.end(), [&jws](const Key& key) { return key.signature.fits(*jws); });
+  if (!jws) return false;
+  const Header header(jws->header);
+  return std::any_of(keys_.begin(), keys_.end(), [&](const Key& key) {
+    return (!key.needs_id || key.is_named_by(header.key)) && key.signature.fits(*jws);
+  });
+}
+
+bool TokenChecker::Key::is_named_by(const std::optional<std::string>& kid) const {
+  if (!kid || *kid == id) return !needs_id;
+  return *kid == id_in_file;
 }
 
 std::variant<TokenPtr, std::string> TokenChecker::check_claims(std::string_view json, std::uint64_t signed_by,

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "access/jws.h"
+#include "access/key_fingerprints.h"
 #include "inkmesh/access.h"
 #include "inkmesh/config.h"
 #include "inkmesh/revocation.h"
@@ -92,10 +93,13 @@ class TokenChecker {
   std::size_t keys() const {
     return keys_.size();
   }
-  /// 8 hexadecimal digits for each id of `auth.keys`. They are equal at two nodes if that entry accepts the same signatures at both,
-  /// whatever the path and the format of its file.
-  const std::map<std::string, std::string>& fingerprints() const {
+  /// For each id of `auth.keys`.
+  const std::map<std::string, KeyFingerprints>& fingerprints() const {
     return fingerprints_;
+  }
+  /// About parts of key files whose tokens are refused. Each starts with the file, and has no period.
+  const std::vector<std::string>& warnings() const {
+    return warnings_;
   }
   /// The rights of clients without a token.
   const std::shared_ptr<const Rights>& anonymous() const {
@@ -108,11 +112,16 @@ class TokenChecker {
     std::string id_in_file;  ///< the kid in a JWKS or the like; else equal to `id`
     SignatureKey signature;
     std::uint64_t hash;
+    bool needs_id;  ///< see TokenKey
+
+    /// `kid`: of a token's header.
+    bool is_named_by(const std::optional<std::string>& kid) const;
   };
 
   const std::string audience_;
   std::vector<Key> keys_;
-  std::map<std::string, std::string> fingerprints_;
+  std::map<std::string, KeyFingerprints> fingerprints_;
+  std::vector<std::string> warnings_;
   const std::shared_ptr<const Rights> anonymous_;
   const std::vector<RevokedTokens> revoked_;
   const std::shared_ptr<const Revocations> revocations_;

@@ -14,8 +14,8 @@ namespace inkmesh::access {
 namespace {
 
 constexpr std::size_t kSecretBytesMin = 32;
-/// In one file. A token without a kid is checked with each of them.
-constexpr std::size_t kKeysOfFileMax = 100;
+/// The public keys of one file with which a token without a kid is checked.
+constexpr std::size_t kTriedKeysMax = 100;
 
 /// Nothing if tokens cannot use the key.
 std::optional<TokenAlgorithm> algorithm_of(const FoundKey& found) {
@@ -87,13 +87,9 @@ std::vector<TokenKey> checking_secrets(const std::string& contents, const KeyFil
 
 }  // namespace
 
-std::vector<TokenKey> checking_keys(TokenAlgorithm algorithm, const std::string& contents) {
+CheckingKeys checking_keys(TokenAlgorithm algorithm, const std::string& contents) {
   KeyFile file = parse_key_file(contents);
-  if (const std::size_t count = file.public_keys.size() + file.secrets.size(); count > kKeysOfFileMax) {
-    throw std::runtime_error("expected at most " + std::to_string(kKeysOfFileMax) + " keys in a file, found " +
-                             std::to_string(count) + ". Remove those that sign no tokens for this cluster");
-  }
-  if (algorithm == TokenAlgorithm::hs256) return checking_secrets(contents, file);
+  if (algorithm == TokenAlgorithm::hs256) return {checking_secrets(contents, file)};
   if (!file.private_keys.empty() || contents.find("PRIVATE KEY") != std::string::npos) {
     throw std::runtime_error(
         "expected a public key: nodes must not have the private one. From PEM or DER, openssl pkey -pubout -in FILE "
@@ -101,17 +97,27 @@ std::vector<TokenKey> checking_keys(TokenAlgorithm algorithm, const std::string&
   }
   if (!file.secrets.empty())
     throw std::runtime_error("expected only public keys, found a secret for HS256. Put it in a file of its own");
-  if (file.public_keys.empty() || file.is_incomplete) {
+  if (file.public_keys.empty()) {
     throw std::runtime_error("expected a public key or a certificate in PEM, DER, base64, JWK or JWKS, found " +
                              file.description());
   }
-  std::vector<TokenKey> keys;
+  CheckingKeys usable;
   for (FoundKey& found : file.public_keys) {
-    if (algorithm_of(found) == algorithm) keys.push_back({SignatureKey(algorithm, std::move(found.key)), found.id});
+    if (algorithm_of(found) != algorithm) continue;
+    const bool needs_id = usable.keys.size() >= kTriedKeysMax;
+    usable.keys.push_back({SignatureKey(algorithm, std::move(found.key)), found.id, needs_id});
   }
-  if (!keys.empty()) return keys;
-  const std::string more = file.unusable.empty() ? "" : ". The file also has " + file.unusable;
-  throw std::runtime_error(other_algorithm(file.public_keys, algorithm).what() + more);
+  if (usable.keys.empty()) {
+    const std::string more = file.unusable.empty() ? "" : ". The file also has " + file.unusable;
+    throw std::runtime_error(other_algorithm(file.public_keys, algorithm).what() + more);
+  }
+  if (!file.unusable.empty()) usable.warnings.push_back("its usable keys count, but it also has " + file.unusable);
+  if (usable.keys.size() > kTriedKeysMax) {
+    usable.warnings.push_back("it has " + std::to_string(usable.keys.size()) + " keys, and those after the first " +
+                              std::to_string(kTriedKeysMax) +
+                              " accept only tokens with the kid that the file gives them");
+  }
+  return usable;
 }
 
 TokenKey signing_key(const std::string& contents) {

@@ -42,7 +42,7 @@ WebhookSecrets load_webhook_secrets(const std::string& path) {
 
 std::shared_ptr<X509_STORE> load_authorities(const std::string& path) {
   const KeyFile file = parse_key_file(read_file(path));
-  if (file.certificates.empty() || file.is_incomplete)
+  if (file.certificates.empty() || file.has_damaged_certificate)
     throw std::runtime_error(path + ": expected certificates as PEM, found " + file.description());
   const OwnErrors none_left;
   std::shared_ptr<X509_STORE> store(X509_STORE_new(), X509_STORE_free);

@@ -131,7 +131,11 @@ server::ServerPolicy server_policy(const ClusterConfig& config,
     policy.own_addresses.push_back(client_address(node));
   policy.trusted_proxies = config.trusted_proxies;
   if (config.tls) policy.tls = access::client_context(*config.tls);
-  if (config.auth) policy.tokens = std::make_shared<const access::TokenChecker>(*config.auth, revocations);
+  if (config.auth) {
+    policy.tokens = std::make_shared<const access::TokenChecker>(*config.auth, revocations);
+    for (const std::string& warning : policy.tokens->warnings())
+      log(Severity::warning, "a key file is only partly in use", {{"reason", warning}});
+  }
   return policy;
 }
 

@@ -5,6 +5,8 @@
 #include <map>
 #include <string>
 
+#include "access/key_fingerprints.h"
+
 // clang-format off
 
 /// What each shard counts, and the server adds up. Each row declares a Counter of ShardStats, a field of ServerStats and the metric
@@ -33,7 +35,7 @@ struct ServerStats {
   /// When clients accept the certificate and its chain, in seconds since 1970. Both 0: there is none.
   std::int64_t certificate_begin_s = 0;
   std::int64_t certificate_end_s = 0;
-  std::map<std::string, std::string> token_keys;  ///< in use: see TokenChecker::fingerprints()
+  std::map<std::string, access::KeyFingerprints> token_keys;  ///< in use, by their id in `auth.keys`
 };
 
 }  // namespace inkmesh::server

@@ -453,8 +453,21 @@ TEST_F(KeyForms, NoKeyForTokensIsLeftOutSilently) {
     return verdict(TokenAlgorithm::es256, contents, ec.token());
   };
   EXPECT_EQ(with(others + ec.public_pem()), "accepted");
-  EXPECT_THAT(with(others + other + ec.public_pem()), HasSubstr("at most 100 keys in a file, found 101"));
-  EXPECT_THAT(with(other + ec.public_pem().substr(0, 100)), HasSubstr("cut off"));
+  EXPECT_EQ(with(ec.public_pem() + others + other), "accepted");
+  EXPECT_THAT(with(others + other + ec.public_pem()), HasSubstr("does not fit"));
+  EXPECT_EQ(with(ec.public_pem() + other.substr(0, 100)), "accepted");
+  const auto warnings = [](const std::string& contents) {
+    return checking_keys(TokenAlgorithm::es256, contents).warnings;
+  };
+  EXPECT_THAT(warnings(others + other), ::testing::IsEmpty());
+  EXPECT_THAT(warnings(others + other + other), ::testing::ElementsAre(HasSubstr("it has 101 keys")));
+  EXPECT_THAT(warnings(other + other.substr(0, 100)), ::testing::ElementsAre(HasSubstr("cut off")));
+
+  std::string jwks = R"({"keys":[)";
+  for (int n = 0; n < 100; ++n)
+    jwks += curve().jwk(R"(,"kid":"other")") + ',';
+  jwks += ec.jwk(R"(,"kid":"last")") + "]}";
+  EXPECT_EQ(verdict(TokenAlgorithm::es256, jwks, ec.token("last")), "accepted");
   EXPECT_EQ(with(ec.jwk(R"(,"key_ops":null,"x5c":null,"d":null,"alg":null,"use":null)")), "accepted");
 }
 

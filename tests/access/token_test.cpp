@@ -90,7 +90,8 @@ TEST_F(TokenTest, TokensOfAllAlgorithmsAreAccepted) {
 
 /// Nodes of different releases compare fingerprints.
 TEST_F(TokenTest, TheFingerprintOfASecretNeverChanges) {
-  EXPECT_EQ(TokenChecker(settings).fingerprints().at("k1"), "2e975f70");
+  EXPECT_EQ(TokenChecker(settings).fingerprints().at("k1").whole, "2e975f70");
+  EXPECT_EQ(TokenChecker(settings).fingerprints().at("k1").keys, std::vector<std::string>{"07926576"});
 }
 
 TEST_F(TokenTest, ATokenTellsUserRightsAndTimes) {

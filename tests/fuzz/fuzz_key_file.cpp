@@ -2,6 +2,7 @@
 // no file that checks tokens as a public key is also a secret.
 #include <stdexcept>
 #include <string>
+#include <vector>
 
 #include "access/key_file.h"
 #include "access/token_keys.h"
@@ -15,7 +16,9 @@ using fuzz::expect;
 
 bool is_taken(TokenAlgorithm algorithm, const std::string& contents) {
   try {
-    expect(!access::checking_keys(algorithm, contents).empty());
+    const std::vector<access::TokenKey> keys = access::checking_keys(algorithm, contents).keys;
+    expect(!keys.empty());
+    expect(algorithm == TokenAlgorithm::hs256 || keys.size() <= 100 || keys[100].needs_id);
     return true;
   } catch (const std::runtime_error& error) {
     expect(*error.what() != '\0');
@@ -39,7 +42,6 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
   const access::KeyFile file = access::parse_key_file(contents);
   expect(!file.description().empty());
   const bool is_public = is_taken(TokenAlgorithm::rs256, contents) || is_taken(TokenAlgorithm::es256, contents);
-  expect(!is_public || (file.public_keys.size() <= 100 && !file.is_incomplete));
   expect(!(is_public && is_taken(TokenAlgorithm::hs256, contents)));
   check_as_webhook_secrets(contents);
   expect(ERR_peek_error() == 0);

@@ -85,12 +85,18 @@ class Checks {
       std::vector<std::string> files;
       for (const TokenKeySettings& key : cluster_.auth->keys)
         files.push_back(key.file);
-      read(files, [this] { static_cast<void>(access::TokenChecker(*cluster_.auth)); });
+      read(files, [this] {
+        const access::TokenChecker checker(*cluster_.auth);
+        found_.warnings.insert(found_.warnings.end(), checker.warnings().begin(), checker.warnings().end());
+      });
     }
     for (const WebhookSettings& hook : cluster_.webhooks) {
       std::vector<std::string> files = {hook.secret_file};
       if (!hook.ca_file.empty()) files.push_back(hook.ca_file);
-      read(files, [&hook] { access::load_webhook_keys(hook); });
+      read(files, [&] {
+        access::load_webhook_keys(hook);
+        if (!hook.ca_file.empty()) warn_of_unused_part(hook.ca_file);
+      });
     }
     if (!node_.empty() && !cluster_.webhooks.empty()) read({}, http_client::require_libcurl);
     for (const KeepRule& rule : cluster_.keep) {
@@ -138,6 +144,13 @@ class Checks {
       }
     }
     check_hosts(own);
+    warn_of_unused_part(file);
+  }
+
+  void warn_of_unused_part(const std::string& file) {
+    const access::KeyFile parts = access::parse_key_file(access::read_file(file));
+    if (parts.has_unusable_public_key)
+      found_.warnings.push_back(file + ": its certificates count, but it also has " + parts.unusable);
   }
 
   /// Clients go to the addresses that the nodes name. Each server may have its own certificate under the same file name.

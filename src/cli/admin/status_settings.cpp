@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <set>
 #include <string_view>
 #include <utility>
@@ -43,31 +44,73 @@ std::string disagreement(const std::vector<const NodeStatus*>& nodes, std::strin
   return text;
 }
 
-std::string differing_key_text(const std::string& id, const std::string& groups) {
-  return "The token key " + id + " differs between nodes (by fingerprint, " + groups +
-         "), so only some nodes accept its tokens. Put the same auth.keys and the same key files on every server, and "
-         "reload each node.";
+/// The fingerprints of a node's keys with this id, or of all. Release 0.4.0 reports only those of whole files.
+std::set<std::string> fingerprints_of(const NodeStatus& node, const std::optional<std::string>& id) {
+  const JsonObject files = node.object("token_keys");
+  const JsonObject sets = node.object("token_key_sets");
+  std::set<std::string> found;
+  for (const JsonObject::Member& file : files.members()) {
+    if (id && file.name != *id) continue;
+    found.insert(files.text(file.name));
+    for (std::string& key : sets.texts(file.name))
+      found.insert(std::move(key));
+  }
+  return found;
 }
 
-std::string differing_setting_text(const std::string& name, const std::string& groups) {
-  return "The setting " + name + " differs between nodes (" + groups +
-         "), so the result of a request depends on the node that gets it. Put the same cluster file on every server, "
-         "and reload each node.";
+/// True if some key is in use at all nodes that report their keys. `id`: only keys with this id count, and only nodes that have it.
+bool share_a_key(const std::vector<const NodeStatus*>& nodes, const std::optional<std::string>& id) {
+  std::map<std::string, std::size_t> users;
+  std::size_t count = 0;
+  for (const NodeStatus* const node : nodes) {
+    const std::set<std::string> own = fingerprints_of(*node, id);
+    if (id ? !own.empty() : !node->raw("token_keys").empty()) ++count;
+    for (const std::string& key : own)
+      ++users[key];
+  }
+  return std::any_of(users.begin(), users.end(), [count](const auto& key) { return key.second == count; });
+}
+
+/// A rotation adds a key node by node, and later removes another one, so all nodes have a common key at every step.
+void compare_keys(const std::vector<const NodeStatus*>& nodes, SettingDifferences& out) {
+  const bool have_common_key = share_a_key(nodes, std::nullopt);
+  for (const std::string& id : reported_names(nodes, "token_keys")) {
+    const std::string groups = disagreement(nodes, "token_keys", id, "none");
+    if (groups.empty()) continue;
+    std::string text = "The token key " + id + " differs between nodes (by fingerprint, ";
+    text += groups + "), so only some nodes accept its tokens. ";
+    if (have_common_key && share_a_key(nodes, id)) {
+      out.notes.push_back(text + "That is normal during a key rotation. Sign only with a key that all nodes have.");
+    } else {
+      out.problems.push_back(text +
+                             "Put the same auth.keys and the same key files on every server, and reload each node.");
+    }
+  }
+}
+
+void compare_settings(const std::vector<const NodeStatus*>& nodes, SettingDifferences& out) {
+  for (const std::string& name : reported_names(nodes, "request_settings")) {
+    const std::string groups = disagreement(nodes, "request_settings", name, {});
+    if (groups.empty()) continue;
+    std::string text = "The setting " + name + " differs between nodes (";
+    text += groups + "), so the result of a request ";
+    // A node would refuse all tokens, need none, or accept revoked ones.
+    if (name == "auth" || name == "auth.audience" || name == "auth.revoked") {
+      out.problems.push_back(
+          text + "depends on the node that gets it. Put the same cluster file on every server, and reload each node.");
+    } else {
+      out.notes.push_back(text + "may depend on the node that gets it.");
+    }
+  }
 }
 
 }  // namespace
 
-std::vector<std::string> differing_settings(const std::vector<const NodeStatus*>& nodes) {
-  std::vector<std::string> problems;
-  for (const std::string& id : reported_names(nodes, "token_keys")) {
-    const std::string groups = disagreement(nodes, "token_keys", id, "none");
-    if (!groups.empty()) problems.push_back(differing_key_text(id, groups));
-  }
-  for (const std::string& name : reported_names(nodes, "request_settings")) {
-    const std::string groups = disagreement(nodes, "request_settings", name, {});
-    if (!groups.empty()) problems.push_back(differing_setting_text(name, groups));
-  }
-  return problems;
+SettingDifferences differing_settings(const std::vector<const NodeStatus*>& nodes) {
+  SettingDifferences differences;
+  compare_keys(nodes, differences);
+  compare_settings(nodes, differences);
+  return differences;
 }
 
 }  // namespace inkmesh::cli

@@ -79,8 +79,9 @@ class Judge {
     for (const auto& [text, observers] : of_peers_)
       verdict_.problems.push_back(text + " Seen by " + joined(observers) + ".");
     compare_lists(members);
-    for (std::string& text : differing_settings(members))
-      verdict_.problems.push_back(std::move(text));
+    const SettingDifferences differences = differing_settings(members);
+    verdict_.problems.insert(verdict_.problems.end(), differences.problems.begin(), differences.problems.end());
+    verdict_.notes.insert(verdict_.notes.end(), differences.notes.begin(), differences.notes.end());
     add_notes(members);
     for (const auto& [reason, ids] : missing)
       verdict_.unknown.push_back(joined(ids) + ": " + reason);

@@ -1,5 +1,5 @@
-// The settings that decide whether a node accepts a request. If they differ between nodes, requests through a load balancer fail at
-// random. Each node shows them in /status, and `inkmesh status` compares them (cli/admin/status_settings.h).
+// The settings that decide whether a node accepts a request. If they differ between nodes, requests through a load balancer may fail
+// at random. Each node shows them in /status, and `inkmesh status` compares them (cli/admin/status_settings.h).
 #pragma once
 
 #include <map>

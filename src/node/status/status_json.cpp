@@ -4,7 +4,6 @@
 #include <array>
 
 #include <algorithm>
-#include <map>
 #include <utility>
 #include <vector>
 
@@ -248,10 +247,20 @@ void add_webhooks(JsonWriter& json, const std::vector<WebhookStatus>& hooks) {
   json.end_array();
 }
 
-void add_texts_by_name(JsonWriter& json, const std::map<std::string, std::string>& texts) {
-  json.begin_object();
-  for (const auto& [name, text] : texts)
+void add_request_settings(JsonWriter& json, const ClusterConfig& config) {
+  json.key("request_settings").begin_object();
+  for (const auto& [name, text] : request_settings(config))
     json.member(name, text);
+  json.end_object();
+}
+
+void add_token_keys(JsonWriter& json, const server::ServerStats& server) {
+  json.key("token_keys").begin_object();
+  for (const auto& [id, fingerprints] : server.token_keys)
+    json.member(id, fingerprints.whole);
+  json.end_object().key("token_key_sets").begin_object();
+  for (const auto& [id, fingerprints] : server.token_keys)
+    json.key(id).value(fingerprints.keys);
   json.end_object();
 }
 
@@ -316,8 +325,8 @@ std::string status_json(const ClusterConfig& config, const Snapshot& now, std::s
   add_damage(json, now);
   add_verify(json.key("verify"), now);
   add_files(json, now);
-  add_texts_by_name(json.key("request_settings"), request_settings(config));
-  if (config.auth) add_texts_by_name(json.key("token_keys"), now.server.token_keys);
+  add_request_settings(json, config);
+  if (config.auth) add_token_keys(json, now.server);
   add_webhooks(json, now.webhooks);
   json.member("clock_lead_ms", core.clock_lead_ms);
   json.member("resident_bytes", now.process.resident_bytes);

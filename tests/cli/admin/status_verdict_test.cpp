@@ -114,6 +114,22 @@ TEST(Verdict, SettingsAreComparedOnlyBetweenNodesThatReportThem) {
   EXPECT_THAT(with(R"("token_keys":{})"), ElementsAre(HasSubstr("ws1 has a; ws2 has none")));
 }
 
+TEST(Verdict, KeysThatDifferAreANoteWhileAllNodesShareOne) {
+  const NodeAnswer first = answer("ws1", R"("token_keys":{"k1":"A"},"token_key_sets":{"k1":["a"]})");
+  const auto with = [&first](const std::string& members) { return judge({first, answer("ws2", members)}); };
+  for (const char* rotating :
+       {R"("token_keys":{"k1":"A","k2":"B"},"token_key_sets":{"k1":["a"],"k2":["b"]})",
+        R"("token_keys":{"k1":"AB"},"token_key_sets":{"k1":["b","a"]})", R"("token_keys":{"k1":"A","k2":"B"})"}) {
+    EXPECT_THAT(with(rotating).problems, IsEmpty()) << rotating;
+    EXPECT_THAT(with(rotating).notes, ElementsAre(HasSubstr("normal during a key rotation"))) << rotating;
+  }
+  for (const char* broken :
+       {R"("token_keys":{"k1":"B"},"token_key_sets":{"k1":["b"]})",
+        R"("token_keys":{"k2":"B"},"token_key_sets":{"k2":["b"]})",
+        R"("token_keys":{"k1":"B","k2":"C"},"token_key_sets":{"k1":["b"],"k2":["a"]})", R"("token_keys":{"k1":"B"})"})
+    EXPECT_THAT(with(broken).problems, testing::Contains(HasSubstr("token key k1 differs"))) << broken;
+}
+
 TEST(Verdict, OnlyANodeThatMayBeSwitchedOffPassesAfterItsRemoval) {
   const auto removed = [](const std::string& stage, const std::string& listed) {
     return judge({answer("ws1",

@@ -61,36 +61,39 @@ after(async () => {
   await cluster?.stop();
 });
 
-/** Waits until all nodes answer, and the only problem matches `expected`; without it, until there is none. */
-function reports(expected, signer = issuer) {
+/** Waits until all nodes answer, and the only difference is of this `kind` and matches `expected`; without it, until there is none. */
+function reports(kind, expected, signer = issuer) {
   return until(`the status is ${expected ?? 'ok'}`, async () => {
     balancer.count = 0;
     const { code, stdout } = await run(inkmesh, ['status', balancer.http, '--check', '--json', '--token', signer.token({ '*': 'admin' })]);
-    const { problems, unknown } = JSON.parse(stdout);
-    assert.deepEqual([code, unknown, problems.length], expected ? [4, [], 1] : [0, [], 0], [...problems, ...unknown].join('\n'));
-    if (expected) assert.match(problems[0], expected);
+    const { problems, notes, unknown } = JSON.parse(stdout);
+    const differences = [...problems, ...notes.filter((note) => note.includes('differs'))];
+    assert.deepEqual([code, unknown, differences.length], [kind === 'problem' ? 4 : 0, [], expected ? 1 : 0], [...differences, ...unknown].join('\n'));
+    if (expected) assert.match(differences[0], expected);
     return stdout;
   });
 }
 
+const jwks = (...all) => keyEntry('idp', 'ES256', JSON.stringify({ keys: all.map((key) => key.export({ format: 'jwk' })) }));
 const DIFFERENCES = [
-  ['another secret', 'token key k1', otherSecret],
-  ['another public key', 'token key idp', () => keys(issuer.yaml, provider(newPublicKey()))],
-  ['a missing key', 'token key k1', () => keys(provider())],
-  ['another audience', 'setting auth.audience', () => auth({ audience: 'staging' })],
-  ['no auth', 'setting auth', () => ({ auth: 'none' })],
-  ['anonymous rights', 'setting auth.anonymous', () => auth({ anonymous: '{"demo_*": read}' })],
-  ['a revocation of the administrator', 'setting auth.revoked', () => auth({ revoked: '[{jti: a}, {sub: ann}]' })],
-  ['fewer origins', 'setting origins', () => ({ origins: '["https://a.example"]' })],
-  ['a trusted proxy', 'setting trusted_proxies', () => ({ trusted_proxies: '[127.0.0.2]' })],
-  ['a rule for documents', 'setting documents', () => ({ documents: '[{rooms: "*", keep_deleted: true}]' })],
-  ['a lower limit', 'setting limits.document_message', () => ({ limits: { document_message: '1MiB' } })],
+  ['another secret', 'problem', 'token key k1', otherSecret],
+  ['another public key', 'problem', 'token key idp', () => keys(issuer.yaml, provider(newPublicKey()))],
+  ['another audience', 'problem', 'setting auth.audience', () => auth({ audience: 'staging' })],
+  ['no auth', 'problem', 'setting auth', () => ({ auth: 'none' })],
+  ['a revocation of the administrator', 'problem', 'setting auth.revoked', () => auth({ revoked: '[{jti: a}, {sub: ann}]' })],
+  ['a missing key', 'note', 'token key k1', () => keys(provider())],
+  ['a newer JWKS', 'note', 'token key idp', () => keys(issuer.yaml, jwks(newPublicKey(), providerKey))],
+  ['anonymous rights', 'note', 'setting auth.anonymous', () => auth({ anonymous: '{"demo_*": read}' })],
+  ['fewer origins', 'note', 'setting origins', () => ({ origins: '["https://a.example"]' })],
+  ['a trusted proxy', 'note', 'setting trusted_proxies', () => ({ trusted_proxies: '[127.0.0.2]' })],
+  ['a rule for documents', 'note', 'setting documents', () => ({ documents: '[{rooms: "*", keep_deleted: true}]' })],
+  ['a lower limit', 'note', 'setting limits.document_message', () => ({ limits: { document_message: '1MiB' } })],
 ];
 
-for (const [title, subject, changes] of DIFFERENCES) {
-  it(`a node with ${title} is named`, async () => {
+for (const [title, kind, subject, changes] of DIFFERENCES) {
+  it(`a node with ${title} is named in a ${kind}`, async () => {
     await apply([odd], changes());
-    const printed = await reports(new RegExp(`^The ${subject} differs .*ws3 has \\w+; ws1, ws2 have \\w+\\)`));
+    const printed = await reports(kind, new RegExp(`^The ${subject} differs .*ws3 has \\w+; ws1, ws2 have \\w+\\)`));
     assert.ok(!printed.includes(issuer.secret.slice(0, 12)));
   });
 }
@@ -106,14 +109,14 @@ it('another order, path, line end, key format or capacity is no difference', asy
 
 it('an address that leads only to the odd node names it, and shows no fingerprint', async () => {
   await apply([odd], otherSecret());
-  await reports(/token key k1/);
+  await reports('problem', /token key k1/);
   const { code, stdout } = await run(inkmesh, ['status', odd.http, '--check', '--token', issuer.token({ '*': 'admin' })]);
   assert.equal(code, 5);
   assert.match(stdout, /the token keys or auth settings of ws3 differ/);
   assert.deepEqual(Object.keys(await odd.status()), ['node', 'epoch', 'nodes']);
 });
 
-it('each step of a key rotation passes once all nodes have taken it', async () => {
+it('each step of a key rotation passes, with a note until all nodes have taken it', async () => {
   const next = await Issuer.create(cluster.folder, 'k2');
   await apply([odd], keys(issuer.yaml));
   for (const [step, unfinished, signer] of [
@@ -121,8 +124,8 @@ it('each step of a key rotation passes once all nodes have taken it', async () =
     [keys(next.yaml), /token key k1 .*ws1, ws2 have none/, next],
   ]) {
     await apply(cluster.others(odd), step);
-    await reports(unfinished, signer);
+    await reports('note', unfinished, signer);
     await apply([odd], step);
-    await reports(undefined, signer);
+    await reports(undefined, undefined, signer);
   }
 });
