@@ -6,3 +6,5 @@ function(differential_test name)
 endfunction()
 
 differential_test(comparison)
+differential_test(routes BUSY)
+differential_test(commands BUSY LONG)
