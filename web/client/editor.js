@@ -156,7 +156,8 @@ export class Editor extends Emitter {
     const strokes = [...this.strokes, ...this.waiting];
     // Gaps keep `removes` forever, so origins that an earlier clear has emptied are not named again.
     const all = /** @type {import('./number_ranges.js').Removes} */ ({});
-    for (const stroke of this.strokes) all[stroke.origin] = [[1, this.subscription._cursor[stroke.origin]]];
+    const { cursor } = this.subscription;
+    for (const { origin } of this.strokes) if (cursor[origin]) all[origin] = [[1, cursor[origin]]];
     if (strokes.length) this.#did(this.#do({ draw: [], erase: strokes }, all));
   }
 

@@ -13,6 +13,8 @@ import bisect
 import contextlib
 import dataclasses
 import datetime
+import enum
+import functools
 import hashlib
 import hmac
 import http.client
@@ -29,7 +31,6 @@ import ssl
 import threading
 import time
 import urllib.parse
-import warnings
 from typing import Any, Callable, ContextManager, Iterable, Iterator, Protocol
 
 __all__ = ["Client", "Document", "Error", "History", "Row", "SqliteStore", "Store", "add_changes", "channel_of_room"]
@@ -45,11 +46,12 @@ _PAUSE_MAX_S = 300
 _AVOID_S = 60  # a node that let a request time out, while others are left
 _TOKEN_BYTES_MAX = 8192
 _YEAR_S = 366 * 86_400
-_YEAR_2000_S = 946_684_800
+_YEAR_1971_S = 31_536_000  # a duration that is taken for a time is in 1970
 _YEAR_10000_S = 253_402_300_800
-# Applications may add their own claims, but these names are mistakes if they stand in place of ours.
-_LOOKALIKES = {"ttl_s": "(ttl|expir(es|y|ation)|lifetime|max_?age|valid_?(for|until)).*|until", "sub": "subject|user(_?id)?",
-               "jti": "(jwt|token)_?id", "nbf": "not_?before", "channels": "channel", "rooms": "room", "color": "colour"}
+# Nodes ignore these claims. Without ours, the token would be valid at other times than the caller asks for.
+_REFUSED_CLAIMS = {"not_before": "nbf", **dict.fromkeys(["ttl", "ttl_ms", "ttl_seconds", "ttlS", "expires_in", "expiresIn"], "ttl_s")}
+# These may be the application's own. If not, the token expires at another time, or cannot be revoked.
+_DOUBTFUL_CLAIMS = {"expires_at": "ttl_s", "max_age": "ttl_s", "subject": "sub", "user_id": "sub", "jwtid": "jti"}
 
 
 class Error(Exception):
@@ -130,7 +132,7 @@ def _json(value: Any) -> str:
 
 
 def _part(name: str | bytes) -> str:
-    _check("a channel or room", isinstance(name, (str, bytes)) and name, "a string that is not empty")
+    _check("a channel or room", isinstance(name, (str, bytes, bytearray)) and name, "a string that is not empty")
     return urllib.parse.quote(name, safe="")
 
 
@@ -140,85 +142,93 @@ def _target(path: str, **query: Any) -> str:
 
 
 def _check(name: str, is_valid: object, expected: str) -> None:
-    """The error never shows the value, which may be a secret in the wrong place."""
+    """For arguments with which a call would not do what it asks. The error never shows the value, which may be a misplaced secret."""
     if not is_valid:
         raise ValueError(f"{name} must be {expected}")
 
 
-def _is_number(value: Any, lowest: float, highest: float = math.inf) -> bool:
-    return hasattr(value, "__float__") and not isinstance(value, bool) and lowest <= value <= highest
+@functools.lru_cache(maxsize=None)  # bounded, because the texts contain only names from this file
+def _warn_once(text: str) -> None:
+    _log.warning("%s", text)  # warnings.warn() would raise under -W error
 
 
-def _check_flags(**flags: Any) -> None:
-    for name, value in flags.items():
-        _check(name, value in (True, False, None), "True or False")
+def _flag(name: str, value: Any) -> bool:
+    """Environment variables, forms and some databases have only strings."""
+    value = value.value if isinstance(value, enum.Enum) else value.decode("latin-1") if isinstance(value, bytes) else value
+    word = value.strip().lower() if isinstance(value, str) else "1" if value else "0"
+    is_off = word in ("", "0", "false", "f", "no", "n", "off", "none", "null", "undefined")
+    if not is_off and word not in ("1", "true", "t", "yes", "y", "on"):
+        _warn_once(f"{name} is neither true nor false, and is taken as true")
+    return not is_off
 
 
-def _check_texts(**texts: Any) -> None:
-    for name, value in texts.items():
-        _check(name, value is None or isinstance(value, str), "a string")
+def _number(value: Any) -> float:
+    with contextlib.suppress(TypeError, ValueError, OverflowError):
+        return float(value)
+    return math.nan  # fails every comparison
 
 
-def _check_functions(**functions: Any) -> None:
-    """Calling an async function would succeed without running it."""
-    for name, value in functions.items():
-        _check(name, value is None or (callable(value) and not inspect.iscoroutinefunction(value)), "a function that is not async")
+def _duration(name: str, value: Any, default_s: float, max_s: float = _YEAR_S) -> float:
+    seconds = _number(value.total_seconds() if isinstance(value, datetime.timedelta) else value)
+    if math.isnan(seconds) and value not in (None, ""):
+        _warn_once(f"{name} is ignored, because it is not a number of seconds")
+    return default_s if math.isnan(seconds) else min(max(seconds, 0), max_s)
+
+
+def _name(name: str, value: Any) -> Any:
+    """A prefix or a filter, as str or bytes."""
+    value = value.value if isinstance(value, enum.Enum) else value
+    _check(name, not isinstance(value, (bool, list, tuple, set, frozenset, dict)), "one string")
+    return value if isinstance(value, bytes) else str(value)
+
+
+def _callback(name: str, value: Any) -> Any:
+    is_usable = callable(value) and not inspect.iscoroutinefunction(value)  # calling an async function would not run it
+    if value and not is_usable:
+        _warn_once(f"{name} is ignored, because it is async or not a function")
+    return value if is_usable else None
 
 
 def _check_claims(claims: dict[str, Any]) -> None:
-    """A mistake is reported here, because otherwise only a user's page would see it."""
-    _check_texts(**{name: claims.get(name) for name in ("sub", "name", "color", "jti")})
+    """A token that nodes would refuse or misread is reported here, because otherwise only a user's page would notice."""
     for name, value in claims.items():
-        if name in ("channels", "rooms"):
+        if name in ("sub", "name", "color", "jti"):
+            _check(name, isinstance(value, str), "a string")
+        elif name in ("exp", "iat", "nbf"):
+            _check(name, isinstance(value, (int, float)) and 0 <= value <= _YEAR_10000_S, "seconds since 1970 (not milliseconds)")
+        elif name in ("channels", "rooms") and value not in ([], ()):  # nodes take an empty list, as PHP writes an empty map
             _check(name, isinstance(value, dict) and all(right in ("read", "write", "admin") for right in value.values()),
                    "rights such as {'drawing_7': 'write'}, with read, write or admin")
-        elif name in ("exp", "iat", "nbf"):
-            _check(name, _is_number(value, 0, _YEAR_10000_S), "seconds since 1970 (not milliseconds)")
-        elif name == "sub":
-            _check(name, len(value.encode()) <= 128, "a string of up to 128 bytes")
-        elif name == "color":
-            _check(name, len(value.encode()) <= 32, "a string of up to 32 bytes")
-        for ours, pattern in _LOOKALIKES.items():
-            is_own = "exp" in claims if ours == "ttl_s" else ours in ("channels", "rooms") and not isinstance(value, dict)
-            if ours not in claims and not is_own and re.fullmatch(pattern, name, re.IGNORECASE):
-                text = f"nodes would ignore the claim {name}: use {ours}"
-                if ours != "sub":  # the application may read its own user claim from a token that is anonymous for the nodes
-                    raise ValueError(text)
-                warnings.warn(text, stacklevel=3)
+        ours = _REFUSED_CLAIMS.get(name) or _DOUBTFUL_CLAIMS.get(name)
+        if ours and ours not in claims and not (ours == "ttl_s" and ("exp" in claims or str(value) in ("3600", "1h"))):
+            if name in _REFUSED_CLAIMS:
+                raise ValueError(f"nodes would ignore the claim {name}: use {ours}")
+            _warn_once(f"nodes would ignore the claim {name}: use {ours}")
+    for name, most in (("sub", 128), ("color", 32)):
+        _check(name, not claims.get("sub") or len(claims.get(name, "").encode()) <= most, f"a string of up to {most} bytes")
     if "channels" not in claims and "rooms" not in claims:
         raise ValueError("a token needs channels or rooms")
     if "exp" in claims and "ttl_s" in claims:
-        raise ValueError("a token takes either exp or ttl_s")
-
-
-def _bearer_of(token: str | bytes | None) -> str:
-    """Checked here, because the error of http.client would contain the token."""
-    text = token.decode("latin-1") if isinstance(token, bytes) else token or ""
-    _check("token", isinstance(text, str) and re.fullmatch("[!-~]*", text.strip()), 'one line of ASCII, without spaces and without "Bearer"')
-    return text.strip()
+        _warn_once("token() ignores ttl_s, because the claims have exp")
 
 
 def _is_address(url: str) -> bool:
-    try:
+    with contextlib.suppress(ValueError):  # its message may contain a part of a password
         parts = urllib.parse.urlsplit(url)
-        return bool(re.fullmatch(r"(?i)https?://[^?#@,\s]+", url) and parts.hostname and parts.port != 0)
-    except ValueError:  # its message may contain a part of a password
-        return False
+        return bool(parts.scheme in ("http", "https") and parts.hostname and parts.port != 0 and not parts.query
+                    and "@" not in parts.netloc and not re.search(r"(?i)[,\s]https?:", url))
+    return False
 
 
 def _rfc3339(name: str, moment: datetime.datetime | float) -> str:
     if isinstance(moment, datetime.datetime):
-        # A naive datetime is local time. But it may come from utcnow(), unless local time is UTC or it names this moment.
-        is_clear = moment.utcoffset() is not None or time.timezone == time.altzone == 0
-        ahead_s = moment.timestamp() - time.time()
-        if not is_clear and (name == "until" or abs(ahead_s) > 600):
-            expected = "a datetime with a time zone, such as datetime.now(timezone.utc)"
-            _check(name, name == "until" and ahead_s > 0, expected)  # programs for 0.3.0 pass now() plus the lifetime of their tokens
-            warnings.warn(f"{name} is taken as local time. It should be {expected}", stacklevel=3)
+        if moment.utcoffset() is None and time.localtime().tm_gmtoff:
+            _warn_once("revoke() takes a datetime without a time zone as local time. Do not pass one from utcnow()")
         moment = moment.timestamp()
-    _check(name, _is_number(moment, _YEAR_2000_S, _YEAR_10000_S - 1),
-           "a datetime or seconds since 1970 (not milliseconds), in the years 2000 to 9999")
-    return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(math.ceil(moment)))
+    seconds = _number(moment)
+    _check(name, _YEAR_1971_S <= seconds <= _YEAR_10000_S - 1,
+           "a datetime or seconds since 1970 (not milliseconds), in the years 1971 to 9999")
+    return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(math.ceil(seconds)))
 
 
 def _object_of(response: http.client.HTTPResponse, body: bytes) -> dict[str, Any]:
@@ -252,11 +262,14 @@ def _incomplete() -> Error:
 class _Nodes:
     """HTTP with failover. http.client, unlike urllib, gives the token neither to proxies of the environment nor to redirects."""
 
-    def __init__(self, urls: Iterable[str], token: Callable[[], str | None], timeout_s: float, tls: ssl.SSLContext | None) -> None:
-        addresses = [str(url).strip() for url in urls]
+    def __init__(self, urls: Iterable[str], token: Callable[[], str | None], timeout_s: float | None,
+                 tls: ssl.SSLContext | None) -> None:
+        addresses = [(url if isinstance(url, str) else str(url)).strip() for url in urls]  # str() would name an enum's member
         _check("nodes", addresses and all(map(_is_address, addresses)),
-               "an address such as http://127.0.0.1:8081 or a list of them, without password, query or fragment")
+               "an address such as http://127.0.0.1:8081 or a list of them, without password or query")
         self._urls = [urllib.parse.urlsplit(address) for address in addresses]
+        _check("tls", tls is None or hasattr(tls, "wrap_socket") or all(url.scheme == "http" for url in self._urls),
+               "an SSLContext, such as ssl.create_default_context(cafile=FILE)")
         self._token, self._timeout_s, self._tls = token, timeout_s, tls
         self._current = 0
         self._avoid_until = [0.0] * len(self._urls)
@@ -341,25 +354,26 @@ class Client:
                  audience: str = "inkmesh", token: str | Callable[[], str] | None = None, timeout_s: float = 20,
                  retry_s: float = 30, tls: ssl.SSLContext | None = None) -> None:
         _check("secret", secret is None or isinstance(secret, (str, bytes, bytearray)), "a string or bytes")
-        _check_texts(key_id=key_id, audience=audience)
-        _check("timeout_s", timeout_s is None or _is_number(timeout_s, 0.001, _YEAR_S), "a number of seconds from 0.001 to a year")
-        _check("retry_s", _is_number(retry_s, 0), "a number of seconds from 0")
-        _check("tls", tls is None or hasattr(tls, "wrap_socket"), "an SSLContext, such as ssl.create_default_context(cafile=FILE)")
-        _check_functions(token=token if callable(token) else None)
+        _check("token", not inspect.iscoroutinefunction(token), "a string, or a function that is not async")
         self._secret = secret.strip().encode(errors="surrogateescape") if isinstance(secret, str) else secret and secret.strip()
         if self._secret is not None and len(self._secret) < 32:
             raise ValueError("the secret must have at least 32 bytes: pass the text of the file, not its name")
-        self._key_id, self._audience, self._given_token, self._retry_s = key_id, audience, token, retry_s
-        self._nodes = _Nodes(nodes if isinstance(nodes, Iterable) and not isinstance(nodes, str) else [nodes], self._own_token, timeout_s, tls)
+        self._key_id, self._audience, self._given_token = key_id, audience, token
+        self._retry_s = _duration("retry_s", retry_s, 30, math.inf)
+        silence_s = None if timeout_s is None else _duration("timeout_s", timeout_s, 20) or None
+        self._nodes = _Nodes(nodes if isinstance(nodes, Iterable) and not isinstance(nodes, str) else [nodes], self._own_token, silence_s, tls)
 
     def close(self) -> None:
         """Closes the connection of this thread. A later call opens another one."""
         self._nodes.close()
 
     def _own_token(self) -> str | None:
-        if self._given_token is not None:
-            return _bearer_of(self._given_token() if callable(self._given_token) else self._given_token)
-        return self.token("inkmesh:backend", channels={"*": "admin"}, ttl_s=600) if self._secret else None
+        if self._given_token is None:
+            return self.token("inkmesh:backend", channels={"*": "admin"}, ttl_s=600) if self._secret else None
+        token: Any = self._given_token() if callable(self._given_token) else self._given_token
+        text = (token.decode("latin-1") if isinstance(token, bytes) else token if isinstance(token, str) else str(token or "")).strip()
+        _check("token", re.fullmatch(r"[\t -\xff]*", text), "one line of ASCII")  # the error of http.client would show it
+        return text
 
     def token(self, sub: str | None = None, *, channels: dict[str, str] | None = None, rooms: dict[str, str] | None = None,
               ttl_s: float | None = None, **claims: Any) -> str:
@@ -370,8 +384,8 @@ class Client:
         wanted: dict[str, Any] = {"sub": sub, "channels": channels, "rooms": rooms, "ttl_s": ttl_s, **claims}
         given = {name: value for name, value in wanted.items() if value is not None}
         _check_claims(given)
-        now, valid_s = int(time.time()), given.pop("ttl_s", 3600)
-        _check("ttl_s", _is_number(valid_s, -now, _YEAR_10000_S - now) and abs(valid_s - now) >= _YEAR_S,
+        now, valid_s = int(time.time()), _number(3600 if given.pop("ttl_s", "") == "" or "exp" in given else ttl_s)
+        _check("ttl_s", -now <= valid_s <= _YEAR_10000_S - now and abs(valid_s - now) >= _YEAR_S,
                "a number of seconds from now, not a point in time")
 
         def encoded(data: bytes) -> str:
@@ -379,7 +393,7 @@ class Client:
 
         parts: list[dict[str, Any]] = [
             {"alg": "HS256", "typ": "JWT", "kid": self._key_id},
-            {"aud": self._audience, "iat": now, "exp": now + valid_s, **given}]
+            {"aud": self._audience, "iat": now, "exp": now + (valid_s if valid_s % 1 else int(valid_s)), **given}]
         signed = ".".join(encoded(_json({name: value for name, value in part.items() if value is not None}).encode())
                           for part in parts)
         token = f"{signed}.{encoded(hmac.digest(self._secret, signed.encode(), 'sha256'))}"
@@ -391,9 +405,6 @@ class Client:
                 client: str = "backend", op: int | None = None) -> dict[str, Any]:
         """Adds a stroke, and returns its ack. All attempts have the same op, so the stroke is drawn once.
         Without `op` it is random. Pass your own to repeat a publish safely after an Error or a crash."""
-        _check("op", op is None or (isinstance(op, int) and _is_number(op, 1, 2**53 - 1)), "an integer from 1 to 2^53 - 1")
-        _check("removes", not removes or isinstance(removes, dict), "a dict such as {origin: [[first, last]]}")
-        _check_texts(client=client)
         stroke: dict[str, Any] = {"client": client, "op": secrets.randbelow(2**53 - 1) + 1 if op is None else op}
         if data is not _NOTHING:
             stroke["data"] = data
@@ -404,9 +415,7 @@ class Client:
 
     def history(self, channel: str, *, cursor: dict[str, int] | None = None, partial: bool = False) -> History:
         """All strokes of a drawing, or those after a cursor. With `partial`, an incomplete read is no Error."""
-        _check("cursor", cursor is None or isinstance(cursor, (dict, str)), "the cursor of an earlier history")
-        _check_flags(partial=partial)
-        return self._history(channel, cursor, partial, self._retry_s)
+        return self._history(channel, cursor or None, _flag("partial", partial), self._retry_s)
 
     def _history(self, channel: str, cursor: dict[str, int] | None, partial: bool, retry_s: float) -> History:
         def read(response: http.client.HTTPResponse, body: bytes) -> dict[str, Any]:
@@ -427,10 +436,9 @@ class Client:
 
     def document(self, room: str, *, version: str | None = None, partial: bool = False) -> Document:
         """A document of Yjs. `version`: that of the caller's copy. With `partial`, an incomplete read is no Error."""
-        _check("version", version is None or (isinstance(version, str) and re.fullmatch(r"\w*", version)),
-               "the version of a document, without quotes")
-        _check_flags(partial=partial)
-        return self._document(room, version, partial, self._retry_s)
+        # Also as an ETag. Any other version, such as that of the caller's own record, differs from the document's.
+        ours = re.fullmatch(r'(?:W/)?"?(\w+)"?', f"{version or ''}", re.ASCII)
+        return self._document(room, ours[1] if ours else None, _flag("partial", partial), self._retry_s)
 
     def _document(self, room: str | bytes, version: str | None, partial: bool, retry_s: float) -> Document:
         def read(response: http.client.HTTPResponse, body: bytes) -> Document:
@@ -457,28 +465,28 @@ class Client:
                 raise _incomplete()
             return page
 
-        _check_texts(prefix=prefix)
         page: dict[str, Any] = {"more": True, "after": None}
         while page["more"]:
-            page = self._nodes.call("GET", _target(path, prefix=prefix, after=page["after"]), retry_s, read)
+            page = self._nodes.call("GET", _target(path, prefix=_name("prefix", prefix or ""), after=page["after"]), retry_s, read)
             yield from page["entries"]
 
     def connections(self, *, channel: str | None = None, room: str | None = None, user: str | None = None) -> dict[str, Any]:
         """{connections, total, complete}, with up to 200 connections."""
-        for name, value in (("channel", channel), ("room", room), ("user", user)):
-            _check(name, value != "" and not isinstance(value, (bool, list, tuple, set, dict)), "one name that is not empty")
-        return self._nodes.call("GET", _target("/connections", channel=channel, room=room, user=user), self._retry_s)
+        given = {"channel": channel, "room": room, "user": user}
+        filters = {name: _name(name, value) for name, value in given.items() if value is not None and value is not False}
+        for name, value in filters.items():
+            _check(name, value, "a string that is not empty")  # it would list everybody
+        return self._nodes.call("GET", _target("/connections", **filters), self._retry_s)
 
     def revoke(self, *, sub: str | None = None, jti: str | None = None, until: datetime.datetime | float,
                before: datetime.datetime | float | None = None) -> dict[str, Any]:
         """Ends the tokens of a user, or those with an id, that were issued before `before`. `until`: when the last of them expires.
-        Both are datetimes with a time zone, or seconds since 1970.
+        Both are datetimes, or seconds since 1970. A datetime without a time zone is local time.
 
         `iat` has whole seconds. So without `before` it is the next whole second, and the call returns when that has begun: all
         earlier tokens are revoked, and new ones are valid."""
         if (sub is None) == (jti is None):
             raise ValueError("revoke() needs either sub or jti")
-        _check_texts(sub=sub, jti=jti)
         next_second = int(time.time()) + 1
         body = {"jti" if sub is None else "sub": jti if sub is None else sub,
                 "before": _rfc3339("before", next_second if before is None else before), "until": _rfc3339("until", until)}
@@ -509,16 +517,12 @@ class Client:
         on_error    is told of each failure that will be tried again, and of each unknown room. By default they are logged
 
         Raises Error if the nodes refuse the feed, for example for a wrong token."""
-        _check("store", hasattr(store, "transaction") and hasattr(store, "save"), "a Store, with save() and remove()")
-        _check_functions(save=store.save, remove=getattr(store, "remove", None), room_of=room_of, on_error=on_error)
-        _check_texts(prefix=prefix)
-        _check_flags(feed=feed, from_now=from_now, until_idle=until_idle)
-        _check("every_s", _is_number(every_s, 0, _YEAR_S), "a number of seconds from 0 to a year")
-        _check("stop", stop is None or (hasattr(stop, "wait") and not inspect.iscoroutinefunction(stop.wait)), "a threading.Event")
-        if from_now and not feed:
-            raise ValueError("from_now needs the feed")
-        reader = _Reader(self, store, prefix or "", room_of, on_error or _log_failure, stop or threading.Event())
-        reader.run(feed, from_now, until_idle, every_s)
+        _check("store", hasattr(store, "save") and not any(map(inspect.iscoroutinefunction, [store.save, getattr(store, "remove", None)])),
+               "a Store whose save() and remove() are not async")
+        _check("stop", not stop or hasattr(stop, "is_set"), "a threading.Event")
+        reader = _Reader(self, store, _name("prefix", prefix or ""), _callback("room_of", room_of),
+                         _callback("on_error", on_error) or _log_failure, stop or threading.Event())
+        reader.run(_flag("feed", feed), _flag("from_now", from_now), _flag("until_idle", until_idle), _duration("every_s", every_s, 1))
 
 
 # ---- the reader of the feed -----------------------------------------------------------------------------------------------
@@ -615,14 +619,11 @@ class SqliteStore:
 def add_changes(store: Store, changes: Iterable[dict[str, Any]], *, reset: bool = False) -> None:
     """Stores entries, such as those of a webhook, as work for follow(). `reset`: also has it compare all rows with the lists."""
     entries = list(changes)
-    _check("changes", all(map(_is_change, entries)), "a list of entries, each with id, and with deleted or channel and version")
-    _check_flags(reset=reset)
+    for entry in entries:
+        _check("changes", hasattr(entry, "get") and entry.get("id") and (_flag("deleted", entry.get("deleted")) or entry.get("channel")),
+               "a list of entries, each with id, and with deleted or channel")
     with store.transaction():
-        _add(store, entries, bool(reset))
-
-
-def _is_change(entry: Any) -> bool:
-    return bool(hasattr(entry, "get") and entry.get("id") and (entry.get("deleted") or (entry.get("channel") and entry.get("version"))))
+        _add(store, entries, _flag("reset", reset))
 
 
 def _state_of(store: Store) -> dict[str, Any]:
@@ -641,7 +642,7 @@ def _named(row: Row, entry: dict[str, Any]) -> Row:
 
 def _add(store: Store, changes: Iterable[dict[str, Any]], reset: bool, **position: Any) -> None:
     for entry in changes:
-        if entry.get("deleted"):
+        if _flag("deleted", entry.get("deleted")):
             for key in (entry["id"], entry["id"] + _DOCUMENT_KEY):
                 row = store.get(key) or Row(key)
                 if not row.deleted:
@@ -649,7 +650,7 @@ def _add(store: Store, changes: Iterable[dict[str, Any]], reset: bool, **positio
             continue
         row = _named(store.get(_key_of(entry)) or Row(_key_of(entry)), entry)
         # While work is left, a read may be under way that will replace the row's version. So no entry is skipped then.
-        if not row.deleted and (row.done < row.listed or row.version != entry["version"]):
+        if not row.deleted and (row.done < row.listed or not entry.get("version") or row.version != entry["version"]):
             store.put(dataclasses.replace(row, listed=row.listed + 1))
     state = _state_of(store)
     changed = {**state, **position, "resets": state["resets"] + reset}
@@ -689,7 +690,7 @@ class _Reader:
                 continue
             if until_idle and is_current and not self._rows("", True):
                 return
-            self._stop.wait(every_s)
+            (_callback("stop.wait", getattr(self._stop, "wait", None)) or time.sleep)(every_s)  # an asyncio.Event can only be read
 
     def _rows(self, after: str, only_work: bool) -> list[Row]:
         with self._store.transaction():

@@ -1,140 +1,149 @@
-// Checks of what callers pass. An error names the argument but never shows its value, which may be a secret in the wrong place.
+// Reads what callers pass. A call is refused only if carrying it out would do something other than what it asks.
+// Errors and warnings name the argument but never show its value, which may be a secret in the wrong place.
 
 /**
- * @typedef {[expected: string, accepts: (value: any) => boolean, convert?: (value: any) => unknown]} Kind `convert` is applied to an
- *   option before it is checked.
+ * @typedef {(value: any, name: string) => any} Kind Returns what a value means, or undefined for the default. It may throw.
+ *
+ * @typedef {object} Rules What a call makes of the fields of its options. The lists also match in snake case.
+ * @property {string} call
+ * @property {Record<string, Kind>} [options]
+ * @property {string[]} [refused] The call would not do what these ask for.
+ * @property {string[]} [ambiguous] The same, but records have such fields too. So they are refused only if all fields are listed here.
+ * @property {string[]} [ignored] The result is right without them. They cause a warning, also only if all fields are listed here.
  */
 
-const YEAR_2000_MS = Date.UTC(2000, 0);
+/** Seconds that are taken for milliseconds give a time in 1970, and so does a duration. */
+const YEAR_1971_MS = Date.UTC(1971, 0);
 export const YEAR_10000_MS = Date.UTC(10_000, 0);
 /** Node runs longer timers after 1 ms. */
 const TIMER_MS_MAX = 2 ** 31 - 1;
 /** JSON.stringify() turns these into `{}`. */
 const WITHOUT_JSON = ['Map', 'Set', 'Promise', 'ArrayBuffer', 'Blob', 'File'];
+const YES = /^\s*(1|true|t|yes|y|on)\s*$/i;
+const NO = /^\s*(0|false|f|no|n|off|none|null|undefined|)\s*$/i;
+
+/** @type {Set<string>} Bounded, because the texts contain only names from this library. */
+const warned = new Set();
+
+/** @param {string} text */
+export function warnOnce(text) {
+  if (warned.has(text)) return;
+  warned.add(text);
+  process.emitWarning(text, 'InkmeshWarning');
+}
+
+/** @param {string} name @param {string} expected @returns {never} */
+export function refuse(name, expected) {
+  throw new TypeError(`${name} must be ${expected}`);
+}
 
 /** @param {unknown} value */
 const classOf = (value) => Object.prototype.toString.call(value).slice('[object '.length, -1);
 
-/** @param {unknown} value */
-export const isObject = (value) => classOf(value) === 'Object';
+/** @param {any} value */
+const losesContent = (value) => typeof value === 'object' && WITHOUT_JSON.includes(classOf(value)) && value.size !== 0;
 
-/** Durations often come from environment variables. @param {unknown} value */
-const digitsToNumber = (value) => (typeof value === 'string' && /^\d+$/.test(value) ? Number(value) : value);
+/** Environment variables, forms and some databases have only strings. @param {unknown} value */
+export const isOn = (value) => (typeof value === 'string' ? !NO.test(value) : Boolean(value));
+
+/** @type {Kind} The node checks it, or nothing needs to. */
+export const ANY = (value) => value;
 
 /** @type {Kind} */
-export const TEXT = ['a string', (value) => typeof value === 'string'];
+export function FLAG(value, name) {
+  if (typeof value === 'string' && isOn(value) && !YES.test(value))
+    warnOnce(`${name} is neither true nor false, and is taken as true`);
+  return isOn(value);
+}
+
 /** @type {Kind} */
-export const OBJECT = ['a plain object', isObject];
+export function FUNCTION(value, name) {
+  if (typeof value === 'function') return value;
+  if (value) warnOnce(`${name} is ignored, because it is not a function`);
+  return undefined;
+}
+
 /** @type {Kind} */
-export const FLAG = ['true or false', (value) => [true, false, 0, 1].includes(value)];
+export function DURATION(value, name) {
+  if (value === '') return undefined;
+  if (!Number.isNaN(Number(value))) return Math.max(Number(value), 0);
+  warnOnce(`${name} is ignored, because it is not a number of milliseconds`);
+  return undefined;
+}
+
 /** @type {Kind} */
-export const FUNCTION = ['a function', (value) => typeof value === 'function'];
-/** @type {Kind} */
-export const DURATION = [
-  'a number of milliseconds from 0',
-  (value) => typeof value === 'number' && value >= 0,
-  digitsToNumber,
-];
-/** @type {Kind} */
-export const TIMER = [
-  `a number of milliseconds from 0 to ${TIMER_MS_MAX}`,
-  (value) => typeof value === 'number' && value >= 0 && value <= TIMER_MS_MAX,
-  digitsToNumber,
-];
+export function TIMER(value, name) {
+  const ms = DURATION(value, name);
+  return ms && Math.min(ms, TIMER_MS_MAX);
+}
+
+/** @type {Kind} As for `new Date()`, a string without a time zone is local time. */
+export function TIME(value, name) {
+  const time = new Date(typeof value === 'string' && /^\d{9,}$/.test(value) ? Number(value) : value);
+  if (time.getTime() >= YEAR_1971_MS && time.getTime() < YEAR_10000_MS) return time;
+  return refuse(name, 'a Date or milliseconds since 1970 (not seconds), in the years 1971 to 9999');
+}
+
+/** @type {Kind} A prefix or a filter. False, as from `isAdmin && name`, is none. */
+export function NAME(value, name) {
+  if (value === false) return undefined;
+  return typeof value === 'string' || Number.isFinite(value) ? String(value) : refuse(name, 'one string');
+}
+
+/** @type {Kind} A cursor, removals or rights. */
+export function TABLE(value, name) {
+  return losesContent(value)
+    ? refuse(name, `a plain object, because JSON has no ${classOf(value)}`)
+    : value || undefined;
+}
+
+/** @param {string} name */
+export const camelCase = (name) => name.replace(/(?<=[a-z])_([a-z])/g, (_, letter) => letter.toUpperCase());
+
+/** For these fields, 0 and 'false' ask for nothing either. For others they are values, as in `before: 0`. */
+const OFF_AT_ZERO = ['dryRun', 'soft', 'ifEmpty', 'ifNotExists', 'ephemeral', 'removed', 'since', 'after', 'ttl'];
+
+/** @param {string} name @param {any} value */
+const asks = (name, value) =>
+  OFF_AT_ZERO.includes(name) ? isOn(value) : ![undefined, null, false, ''].includes(value);
+
 /**
- * Seconds instead of milliseconds give a time in 1970, and microseconds one after the year 9999.
+ * Programs pass their own records as options, and `map()` passes an index. So what the rules do not list is ignored.
  *
- * @type {Kind}
+ * @param {Rules} rules
+ * @param {any} given
+ * @returns {Record<string, any>} Without the options that are null or undefined.
  */
-export const TIME = [
-  'a Date, milliseconds since 1970 (not seconds) or a string with a time zone, in the years 2000 to 9999',
-  (value) => {
-    if (typeof value === 'string' && !/^\d{4}-\d\d-\d\d$|:\d\d.*(Z|GMT|UTC|[+-]\d\d)/i.test(value)) return false;
-    const ms = new Date(value).getTime();
-    return ms >= YEAR_2000_MS && ms < YEAR_10000_MS;
-  },
-];
+export function optionsOf({ call, options = {}, refused = [], ambiguous = [], ignored = [] }, given) {
+  if (given === true || (typeof given === 'string' && given))
+    warnOnce(`${call} ignores a ${typeof given} in place of an object with options`);
+  if (!given || !['object', 'function'].includes(typeof given)) return {};
 
-/** @param {string} name @param {unknown} value @param {Kind} kind */
-export function check(name, value, [expected, accepts]) {
-  if (!accepts(value)) throw new TypeError(`${name} must be ${expected}`);
-}
-
-/** Unknown options that ask for something: a range, a filter, a condition or a lifetime. With `~`, it is an origin of a cursor. */
-const MEANINGFUL =
-  /^(since|until|before|after|from|limit|offset|prefix|channel|user|removed|if_?(none_?)?match|etag|dry|ttl|expir|timeout|signal)|~/i;
-/** Fields that only describe something, and so cannot be meant to change a write. */
-const DESCRIPTIVE =
-  /^(_?id|title|name|label|description|reason|comment|note|owner(_?id)?|(created|updated)(_?(at|by))?)$/i;
-const WARNINGS_MAX = 100;
-/** @type {Set<string>} */
-const warned = new Set();
-const startOf = (/** @type {string} */ name) => name.slice(0, 3).toLowerCase();
-
-/** @param {string} text About an argument that may be the application's own, and so cannot be refused. */
-export function warnOnce(text) {
-  if (warned.size >= WARNINGS_MAX || warned.has(text)) return;
-  warned.add(text);
-  process.emitWarning(text);
-}
-
-/**
- * @template {object} T
- * @param {string} call
- * @param {T | undefined} options
- * @param {Record<string, Kind>} kinds All options of the call.
- * @param {{resultFields?: string[], writes?: boolean}} [traits] An object with all `resultFields` is an earlier result, as in
- *   `document(room, copy)`, so they are not taken for options. A call that `writes` cannot be undone, so it tolerates less.
- * @returns {Partial<T>} Without the options that are null or undefined.
- */
-export function optionsOf(call, options, kinds, { resultFields = [], writes = false } = {}) {
-  const given = options ?? {};
-  const known = Object.keys(kinds);
-  if (!isObject(given)) throw new TypeError(`${call} takes its options as an object: { ${known.join(', ')} }`);
-  const isSet = (/** @type {string} */ name) => given[name] !== undefined && given[name] !== null;
-  const allowed = resultFields.every((name) => name in given) ? [...known, ...resultFields] : known;
-  for (const name of Object.keys(given).filter((one) => isSet(one) && !allowed.includes(one))) {
-    const text = `${call} has no option ${name}, only ${known.join(', ')}`;
-    if (
-      (writes && !DESCRIPTIVE.test(name)) ||
-      MEANINGFUL.test(name) ||
-      known.some((own) => startOf(own) === startOf(name))
-    )
-      throw new TypeError(text);
-    // Programs pass their own records, such as `{ room, title }`.
-    warnOnce(text);
+  const others = Object.keys(given).filter((name) => !Object.hasOwn(options, name));
+  const isRecord = others.some((name) => ![refused, ambiguous, ignored].flat().includes(camelCase(name)));
+  for (const name of others) {
+    const isIn = (/** @type {string[]} */ list) => list.includes(camelCase(name)) && asks(camelCase(name), given[name]);
+    if (isIn(refused) || (!isRecord && isIn(ambiguous)))
+      throw new TypeError(`${call} does not support ${name}, and would do something else without it`);
+    if (!isRecord && isIn(ignored)) warnOnce(`${call} has no option ${name}, and ignores it`);
   }
-  const checked = {};
-  for (const name of known.filter(isSet)) {
-    const [, , convert] = kinds[name];
-    checked[name] = convert ? convert(given[name]) : given[name];
-    check(name, checked[name], kinds[name]);
+  const read = {};
+  for (const [name, kind] of Object.entries(options)) {
+    const value = given[name] === undefined || given[name] === null ? undefined : kind(given[name], name);
+    if (value !== undefined) read[name] = value;
   }
-  return checked;
+  return read;
 }
 
 /**
- * Refuses options after the only argument of a call, as in `delete(name, { ifMatch })`.
- *
- * @param {string} call
- * @param {unknown[]} surplus
- */
-export function refuseSurplus(call, surplus) {
-  const [name] = surplus.filter(isObject).flatMap(Object.keys);
-  if (name !== undefined) throw new TypeError(`${call} takes one argument, so ${name} would have no effect`);
-}
-
-/**
- * JSON.stringify(), but it refuses values whose content would be lost.
+ * JSON.stringify(), with a warning if content is lost.
  *
  * @param {object} fields
  * @returns {string}
  */
 export const jsonOf = (fields) =>
-  JSON.stringify(fields, (name, value) => {
-    if (typeof value === 'number' && !Number.isFinite(value))
-      throw new TypeError(`the field ${name} is ${value}, which JSON cannot represent`);
-    if (typeof value === 'object' && WITHOUT_JSON.includes(classOf(value)))
-      throw new TypeError(`the field ${name} has the type ${classOf(value)}, which JSON cannot represent`);
+  JSON.stringify(fields, (_, value) => {
+    if (typeof value === 'number' && !Number.isFinite(value)) warnOnce(`JSON has no ${value}, so it is sent as null`);
+    else if (losesContent(value)) warnOnce(`JSON has no ${classOf(value)}, so its content is not sent`);
     return value;
   });

@@ -1,18 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import {
-  DURATION,
-  FLAG,
-  OBJECT,
-  TEXT,
-  TIME,
-  TIMER,
-  check,
-  isObject,
-  jsonOf,
-  optionsOf,
-  refuseSurplus,
-} from './arguments.js';
+import { TIME, jsonOf, optionsOf, refuse, warnOnce } from './arguments.js';
+import * as calls from './calls.js';
 import { channelPath, documentPath, withQuery } from './names.js';
 import { Nodes } from './nodes.js';
 import { Reader } from './reader.js';
@@ -34,39 +23,6 @@ import { bearerOf, keyOfSecret, signToken } from './tokens.js';
 /** @typedef {Record<string, 'read' | 'write' | 'admin'>} Rights */
 /** @typedef {{node: string, client: string, user?: string, open: {channel: string, room?: string | null}[], open_count: number}} Connection */
 
-/** @typedef {import('./arguments.js').Kind} Kind */
-
-/** @param {unknown} value */
-const isTextOrBytes = (value) => typeof value === 'string' || value instanceof Uint8Array;
-
-/** @type {Record<string, Kind>} */
-const SETTINGS = {
-  secret: ['a string or a Buffer', isTextOrBytes],
-  keyId: TEXT,
-  audience: TEXT,
-  token: ['a string, or a function that returns one', (value) => isTextOrBytes(value) || typeof value === 'function'],
-  timeoutMs: TIMER,
-  retryMs: DURATION,
-  ca: [
-    'certificates in PEM: pass the text of the file, not its name',
-    (value) => !value || String(value).includes('-----BEGIN'),
-  ],
-};
-/** @type {Kind} */
-const OP = ['an integer from 1 to 2^53 - 1', (value) => Number.isSafeInteger(value) && value > 0];
-/** @type {Kind} */
-const CURSOR = ['the cursor of an earlier history', (value) => isObject(value) || typeof value === 'string'];
-/** @type {Kind} */
-const VERSION = [
-  'the version of a document, without quotes',
-  (value) => typeof value === 'string' && /^\w*$/.test(value),
-];
-/** @type {Kind} */
-const FILTER = [
-  'one name that is not empty',
-  (value) => (typeof value === 'string' && value !== '') || Number.isSafeInteger(value),
-];
-
 /** The calls of a back end. A call that fails at one node is repeated at the others, and at last rejects with a CallError. */
 export class Client {
   #nodes;
@@ -78,7 +34,7 @@ export class Client {
    * @param {Options} [options]
    */
   constructor(nodes, options) {
-    const settings = optionsOf('new Client()', options, SETTINGS);
+    const settings = optionsOf(calls.CLIENT, options);
     const { secret, keyId, audience = 'inkmesh', token, timeoutMs = 20_000, retryMs = 30_000, ca } = settings;
     if (secret !== undefined) this.#signer = { key: keyOfSecret(secret), keyId, audience };
     this.#retryMs = retryMs;
@@ -98,12 +54,12 @@ export class Client {
    * Signs a token for a user or a link. `ttlS`: how long it is valid, by default an hour.
    *
    * @param {{sub?: string, channels?: Rights, rooms?: Rights, ttlS?: number, name?: string, color?: string, jti?: string}} claims
-   * @param {...never} surplus
+   * @param {...unknown} surplus
    * @returns {string}
    */
   token(claims, ...surplus) {
     if (!this.#signer) throw new TypeError('token() needs a client with a secret');
-    refuseSurplus('token()', surplus);
+    optionsOf(calls.TOKEN, surplus[0]);
     return signToken(claims, this.#signer);
   }
 
@@ -118,11 +74,7 @@ export class Client {
    *   | {channel: string, removed: true, origin?: undefined, seq?: undefined}>}
    */
   async publish(channel, data, options) {
-    const {
-      removes,
-      client = 'backend',
-      op,
-    } = optionsOf('publish()', options, { removes: OBJECT, client: TEXT, op: OP }, { writes: true });
+    const { removes, client = 'backend', op } = optionsOf(calls.PUBLISH, options);
     const drawn = op ?? (Number(randomBytes(8).readBigUInt64BE() >> 11n) || 1);
     // The caller may change `data` between two attempts.
     const members = jsonOf({ client, op: drawn, data, removes }).slice(1);
@@ -141,8 +93,8 @@ export class Client {
    * @returns {Promise<import('./reads.js').History>}
    */
   async history(channel, options) {
-    const resultFields = ['strokes', 'visible', 'version', 'complete'];
-    const given = optionsOf('history()', options, { cursor: CURSOR, partial: FLAG }, { resultFields });
+    if (Object.keys(options ?? {}).some((name) => name.includes('~'))) refuse('a cursor', 'passed as { cursor }');
+    const given = optionsOf(calls.HISTORY, options);
     return readHistory(this.#nodes, channel, { ...given, retryMs: this.#retryMs });
   }
 
@@ -154,12 +106,7 @@ export class Client {
    * @returns {Promise<import('./reads.js').Document>}
    */
   async document(room, options) {
-    const given = optionsOf(
-      'document()',
-      options,
-      { version: VERSION, partial: FLAG },
-      { resultFields: ['update', 'complete'] },
-    );
+    const given = optionsOf(calls.DOCUMENT, options);
     return readDocument(this.#nodes, documentPath(room), { ...given, retryMs: this.#retryMs });
   }
 
@@ -167,11 +114,11 @@ export class Client {
    * All drawings, by name.
    *
    * @param {string} [prefix]
-   * @param {...never} surplus
+   * @param {...unknown} surplus
    * @returns {AsyncGenerator<import('./reads.js').Entry, void>}
    */
   channels(prefix = '', ...surplus) {
-    refuseSurplus('channels()', surplus);
+    optionsOf(calls.LIST, surplus[0]);
     return readList(this.#nodes, '/channels', { prefix, retryMs: this.#retryMs });
   }
 
@@ -179,11 +126,11 @@ export class Client {
    * All documents.
    *
    * @param {string} [prefix]
-   * @param {...never} surplus
+   * @param {...unknown} surplus
    * @returns {AsyncGenerator<import('./reads.js').Entry, void>}
    */
   documents(prefix = '', ...surplus) {
-    refuseSurplus('documents()', surplus);
+    optionsOf(calls.LIST, surplus[0]);
     return readList(this.#nodes, '/documents', { prefix, retryMs: this.#retryMs });
   }
 
@@ -192,7 +139,10 @@ export class Client {
    * @returns {Promise<{connections: Connection[], total: number, complete: boolean}>} With up to 200 connections.
    */
   async connections(filter) {
-    const given = optionsOf('connections()', filter, { channel: FILTER, room: FILTER, user: FILTER });
+    if (filter && typeof filter !== 'object') refuse('the filter', 'an object such as { user }');
+    const given = optionsOf(calls.CONNECTIONS, filter);
+    if (Object.keys(filter ?? {}).length > 0 && !Object.keys(calls.CONNECTIONS.options).some((name) => name in filter))
+      warnOnce('connections() lists everybody, because its filter has no channel, room or user');
     return this.#nodes.call(withQuery('/connections', given), { retryMs: this.#retryMs });
   }
 
@@ -204,20 +154,15 @@ export class Client {
    *
    * @param {{sub?: string, jti?: string, until: Date | number, before?: Date | number}} tokens A number is in
    *   milliseconds since 1970.
-   * @param {...never} surplus
+   * @param {...unknown} surplus
    * @returns {Promise<{sub?: string, jti?: string, before: string, until: string, copies: number}>}
    */
   async revoke(tokens, ...surplus) {
-    refuseSurplus('revoke()', surplus);
-    const kinds = { sub: TEXT, jti: TEXT, until: TIME, before: TIME };
-    const { sub, jti, until, before } = optionsOf('revoke()', tokens, kinds, {
-      resultFields: ['before', 'copies'],
-      writes: true,
-    });
-    check('until', until, TIME);
+    optionsOf(calls.AFTER_REVOKE, surplus[0]);
+    const { sub, jti, until, before } = optionsOf(calls.REVOKE, tokens);
     if ((sub === undefined) === (jti === undefined)) throw new TypeError('revoke() needs either sub or jti');
     const nextSecond = (Math.floor(Date.now() / 1000) + 1) * 1000;
-    const body = JSON.stringify({ sub, jti, before: new Date(before ?? nextSecond), until: new Date(until) });
+    const body = JSON.stringify({ sub, jti, before: new Date(before ?? nextSecond), until: TIME(until, 'until') });
     const answer = await this.#nodes.call('/revocations', { method: 'POST', retryMs: this.#retryMs, body: () => body });
     while (!before && Date.now() < nextSecond) await sleep(nextSecond - Date.now());
     return answer;
@@ -227,13 +172,13 @@ export class Client {
    * Deletes a drawing or a document permanently. Its name can never be used again.
    *
    * @param {string | {room: string}} name A channel, or a room.
-   * @param {...never} surplus
+   * @param {...unknown} surplus
    * @returns {Promise<void>}
    */
   async delete(name, ...surplus) {
-    refuseSurplus('delete()', surplus);
-    if (typeof name !== 'string')
-      optionsOf('delete()', name, { room: TEXT }, { resultFields: ['id', 'channel', 'version', 'ts'], writes: true });
+    if (typeof name !== 'string') optionsOf(calls.DELETE, name);
+    const isItsRecord = Object.values(surplus[0] ?? {}).includes(typeof name === 'string' ? name : name?.room);
+    optionsOf(isItsRecord ? calls.DELETE : calls.DELETE_OPTIONS, surplus[0]);
     const path = typeof name === 'string' ? channelPath(name) : documentPath(name?.room);
     await this.#nodes.call(path, { method: 'DELETE', retryMs: this.#retryMs });
   }

@@ -71,7 +71,9 @@ const badNodes = () =>
 
 /** @param {string} address */
 function urlOf(address) {
-  if (!/^https?:\/\/[^?#@,\s]+$/i.test(String(address).trim())) throw badNodes();
+  const text = String(address).trim();
+  const isSeveral = /[,\s]https?:/i.test(text);
+  if (isSeveral || !/^https?:\/\/[^?#@]+$/i.test(text)) throw badNodes();
   try {
     return new URL(address);
   } catch {

@@ -1,6 +1,7 @@
 // One call of follow(). Each request gets one round of attempts, so that a failure delays the other work only briefly.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { FLAG, FUNCTION, TEXT, TIMER, check, optionsOf } from './arguments.js';
+import { optionsOf, refuse } from './arguments.js';
+import { FOLLOW } from './calls.js';
 import { documentPath, documentPathOfChannel, withQuery } from './names.js';
 import { CallError, isRefusal } from './nodes.js';
 import { readDocument, readHistory, readList } from './reads.js';
@@ -22,18 +23,6 @@ import { addPage, isDocument, keyOf, namesOf, stateOf } from './rows.js';
  *   room. By default they go to the console.
  */
 
-/** @type {Record<string, import('./arguments.js').Kind>} */
-const OPTIONS = {
-  prefix: TEXT,
-  feed: FLAG,
-  fromNow: FLAG,
-  untilIdle: FLAG,
-  everyMs: TIMER,
-  signal: ['an AbortSignal', (value) => typeof value.aborted === 'boolean'],
-  roomOf: FUNCTION,
-  onError: FUNCTION,
-};
-
 /** Of a drawing or document without strokes. */
 const EMPTY_VERSION = '0'.repeat(16);
 const ROWS_AT_ONCE = 200;
@@ -50,6 +39,7 @@ function logFailure(error, row) {
 export class Reader {
   #nodes;
   #store;
+  /** @type {FollowOptions} */
   #options;
   /** Where the pass over the work goes on. */
   #after = '';
@@ -64,7 +54,7 @@ export class Reader {
    * @param {FollowOptions} [options]
    */
   constructor(nodes, store, options) {
-    check('store.transaction', store?.transaction, FUNCTION);
+    if (typeof store?.transaction !== 'function') refuse('store.transaction', 'a function');
     this.#nodes = nodes;
     this.#store = store;
     this.#options = {
@@ -72,9 +62,8 @@ export class Reader {
       feed: true,
       everyMs: 1_000,
       onError: logFailure,
-      ...optionsOf('follow()', options, OPTIONS),
+      ...optionsOf(FOLLOW, options),
     };
-    if (this.#options.fromNow && !this.#options.feed) throw new TypeError('fromNow needs the feed');
   }
 
   async run() {

@@ -1,6 +1,6 @@
 // Histories, documents and lists. An incomplete answer counts as a failure of its node.
 import { Drawing } from '../client/drawing.js';
-import { TEXT, check } from './arguments.js';
+import { NAME } from './arguments.js';
 import { channelPath, withQuery } from './names.js';
 import { CallError, objectOf } from './nodes.js';
 
@@ -89,7 +89,7 @@ export function readDocument(nodes, path, { version, partial, retryMs }) {
  * @returns {AsyncGenerator<Entry, void>}
  */
 export async function* readList(nodes, path, { prefix, retryMs }) {
-  check('prefix', prefix ?? '', TEXT);
+  prefix = NAME(prefix ?? '', 'prefix');
   /** @param {import('./nodes.js').Answer} answer */
   const read = (answer) => {
     const page = objectOf(answer);

@@ -1,5 +1,6 @@
 // What a reader of the feed keeps in its store, and how entries become work.
-import { FLAG, optionsOf } from './arguments.js';
+import { isOn, optionsOf, refuse } from './arguments.js';
+import { ADD_CHANGES } from './calls.js';
 
 /** @typedef {import('./reads.js').Entry | {id: string, deleted: true}} Change */
 
@@ -60,10 +61,10 @@ export const keyOf = (entry) => entry.id + ('room' in entry && entry.channel.sta
 export const namesOf = ({ channel, room = null }) => ({ channel, room });
 
 /** Models of a webhook's body often fill absent fields with null or false. @param {any} entry @returns {entry is {deleted: true}} */
-const isDeletion = (entry) => Boolean(entry.deleted);
+const isDeletion = (entry) => isOn(entry.deleted);
 
 /** @param {any} entry */
-const isChange = (entry) => Boolean(entry?.id && (entry.deleted || (entry.channel && entry.version)));
+const isChange = (entry) => (entry?.id ?? '') !== '' && (isDeletion(entry) || Boolean(entry.channel));
 
 /** @param {string} key @returns {Row} */
 const newRow = (key) => ({ key, channel: '', room: null, version: null, listed: 0, done: 0, deleted: false });
@@ -90,7 +91,7 @@ export async function addPage(transaction, { changes, reset }, position) {
     const key = keyOf(entry);
     const row = { ...((await transaction.get(key)) ?? newRow(key)), ...namesOf(entry) };
     // While work is left, a read may be under way that will replace the row's version. So no entry is skipped then.
-    if (!row.deleted && (row.done < row.listed || row.version !== entry.version))
+    if (!row.deleted && (row.done < row.listed || !entry.version || row.version !== entry.version))
       await transaction.put({ ...row, listed: row.listed + 1 });
   }
   const state = await stateOf(transaction);
@@ -107,9 +108,9 @@ export async function addPage(transaction, { changes, reset }, position) {
  * @returns {Promise<void>}
  */
 export async function addChanges(store, changes, options) {
-  const { reset } = optionsOf('addChanges()', options, { reset: FLAG }, { resultFields: ['node', 'changes'] });
+  if (/** @type {unknown} */ (options) === true) refuse('reset', 'passed as { reset }');
+  const { reset } = optionsOf(ADD_CHANGES, options);
   const entries = changes?.[Symbol.iterator] && [...changes];
-  if (!entries?.every(isChange))
-    throw new TypeError('changes must be a list of entries, each with id, and with deleted or channel and version');
+  if (!entries?.every(isChange)) refuse('changes', 'a list of entries, each with id, and with deleted or channel');
   await store.transaction((transaction) => addPage(transaction, { changes: entries, reset }));
 }

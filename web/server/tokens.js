@@ -1,50 +1,23 @@
-// Signs tokens, and checks those that the caller supplies. A mistake is reported here, because otherwise only a user's page would see it.
+// Signs tokens. One that nodes would refuse is reported here, because otherwise only a user's page would see the error.
 import { createHmac } from 'node:crypto';
-import { OBJECT, TEXT, YEAR_10000_MS, check, isObject, jsonOf, warnOnce } from './arguments.js';
-
-/** @typedef {import('./arguments.js').Kind} Kind */
+import { TABLE, YEAR_10000_MS, camelCase, jsonOf, refuse, warnOnce } from './arguments.js';
 
 const TOKEN_BYTES_MAX = 8192;
+const DEFAULT_TTL_S = 3600;
 const YEAR_S = 366 * 86_400;
 
-/** @type {Kind} */
-const RIGHTS = [
-  "rights such as { drawing_7: 'write' }, with read, write or admin",
-  (value) =>
-    isObject(value) && Object.values(value).every((right) => ['read', 'write', 'admin', undefined].includes(right)),
-];
-/** @type {Kind} */
-const SECONDS = [
-  'seconds since 1970 (not milliseconds)',
-  (value) => typeof value === 'number' && value >= 0 && 1000 * value <= YEAR_10000_MS,
-];
-/** @type {Record<string, Kind>} */
-const CLAIMS = {
-  sub: ['a string of up to 128 bytes', (value) => typeof value === 'string' && Buffer.byteLength(value) <= 128],
-  color: ['a string of up to 32 bytes', (value) => typeof value === 'string' && Buffer.byteLength(value) <= 32],
-  name: TEXT,
-  jti: TEXT,
-  channels: RIGHTS,
-  rooms: RIGHTS,
-  exp: SECONDS,
-  iat: SECONDS,
-  nbf: SECONDS,
-};
-
-/** Applications may add their own claims, but these names are mistakes if they stand in place of ours. */
-const LOOKALIKES = {
-  ttlS: /^(ttl|expir(es|y|ation)|lifetime|max_?age|valid_?(for|until)|until$)/i,
-  sub: /^(subject|user(_?id)?)$/i,
-  jti: /^(jwt|token)_?id$/i,
-  nbf: /^not_?before$/i,
-  channels: /^channel$/,
-  rooms: /^room$/,
-  color: /^colour$/,
-};
+/** For these, null is the same as absent. */
+const OURS = ['sub', 'name', 'color', 'jti', 'channels', 'rooms', 'aud', 'iat', 'nbf', 'exp', 'ttlS'];
+/** Nodes ignore these claims. Without ours, the token would be valid at other times than the caller asks for. */
+const REFUSED = { ttl: 'ttlS', ttlS: 'ttlS', ttlMs: 'ttlS', ttlSeconds: 'ttlS', expiresIn: 'ttlS', notBefore: 'nbf' };
+/** These may be the application's own. If not, the token expires at another time, or cannot be revoked. */
+const DOUBTFUL = { expiresAt: 'ttlS', maxAge: 'ttlS', subject: 'sub', userId: 'sub', jwtid: 'jti' };
 
 /** @param {string | Uint8Array} secret @returns {Uint8Array} Without the white space around it. */
 export function keyOfSecret(secret) {
-  const bytes = typeof secret === 'string' ? Buffer.from(secret.trim()) : Buffer.from(secret);
+  const bytes = Buffer.from(
+    secret instanceof Uint8Array ? secret : (secret.trim?.() ?? refuse('secret', 'a string or a Buffer')),
+  );
   const key = Buffer.from(bytes.toString('latin1').replace(/^[\t-\r ]+|[\t-\r ]+$/g, ''), 'latin1');
   if (key.length < 32)
     throw new TypeError('the secret must have at least 32 bytes: pass the text of the file, not its name');
@@ -52,28 +25,53 @@ export function keyOfSecret(secret) {
 }
 
 /** @param {unknown} token @returns {string} For the Authorization header. Empty: the call is anonymous. */
-export function bearerOf(token) {
-  const text = token instanceof Uint8Array ? Buffer.from(token).toString() : (token ?? '');
-  if (typeof text !== 'string' || !/^[!-~]*$/.test(text.trim()))
-    throw new TypeError('token must be one line of ASCII, without spaces and without "Bearer"');
-  return text.trim();
-}
+export const bearerOf = (token) => String(token instanceof Uint8Array ? Buffer.from(token) : token || '').trim();
 
-/** @param {Record<string, unknown>} claims */
+/** Nodes take an empty list too, which is how PHP writes an empty map. @param {unknown} value */
+const isRights = (value) =>
+  typeof value === 'object' &&
+  Object.values(value).every((right) => !Array.isArray(value) && ['read', 'write', 'admin'].includes(right));
+
+/** @param {Record<string, any>} claims As nodes will read them. */
 function checkClaims(claims) {
-  for (const [name, value] of Object.entries(claims)) {
-    if (Object.hasOwn(CLAIMS, name)) check(name, value, CLAIMS[name]);
-    const meant = Object.keys(LOOKALIKES).find((ours) => !(ours in claims) && LOOKALIKES[ours].test(name));
-    const isOwn = meant === 'ttlS' ? 'exp' in claims : ['channels', 'rooms'].includes(meant) && !isObject(value);
-    if (!meant || isOwn) continue;
-    const text = `nodes would ignore the claim ${name}: use ${meant}`;
-    // The application may read its own user claim from a token that is anonymous for the nodes.
-    if (meant !== 'sub') throw new TypeError(text);
-    warnOnce(text);
+  const isSet = (/** @type {string} */ name) => name === 'exp' || (claims[name] ?? null) !== null;
+  for (const name of ['sub', 'name', 'color', 'jti'].filter(isSet)) {
+    if (typeof claims[name] !== 'string') refuse(name, 'a string');
+  }
+  if (claims.sub && Buffer.byteLength(claims.sub) > 128) refuse('sub', 'a string of up to 128 bytes');
+  if (claims.sub && Buffer.byteLength(claims.color ?? '') > 32) refuse('color', 'a string of up to 32 bytes');
+  for (const name of ['exp', 'iat', 'nbf'].filter(isSet)) {
+    if (typeof claims[name] !== 'number' || claims[name] < 0 || 1000 * claims[name] > YEAR_10000_MS)
+      refuse(name, 'seconds since 1970 (not milliseconds)');
+  }
+  for (const name of ['channels', 'rooms'].filter(isSet)) {
+    if (!isRights(claims[name])) refuse(name, "rights such as { drawing_7: 'write' }, with read, write or admin");
   }
   if (!claims.channels && !claims.rooms)
     throw new TypeError("a token needs channels or rooms, as in token({ sub: 'u42', channels: { a: 'write' } })");
-  if ('exp' in claims && 'ttlS' in claims) throw new TypeError('a token takes either exp or ttlS');
+}
+
+/** @param {Record<string, unknown>} given */
+function checkNames(given) {
+  const has = (/** @type {string} */ ours) => ours in given || (ours === 'ttlS' && 'exp' in given);
+  for (const [name, value] of Object.entries(given)) {
+    const list = [REFUSED, DOUBTFUL].find((one) => Object.hasOwn(one, camelCase(name)));
+    const ours = list?.[camelCase(name)];
+    const isDefault = () => ours === 'ttlS' && [String(DEFAULT_TTL_S), '1h'].includes(String(value));
+    if (!ours || has(ours) || value === null || isDefault()) continue;
+    const text = `nodes would ignore the claim ${name}: use ${ours}`;
+    if (list === REFUSED) throw new TypeError(text);
+    warnOnce(text);
+  }
+  if ('exp' in given && 'ttlS' in given) warnOnce('token() ignores ttlS, because the claims have exp');
+}
+
+/** @param {unknown} ttlS @param {number} now */
+function expiryOf(ttlS, now) {
+  const seconds = ttlS === undefined || ttlS === '' ? DEFAULT_TTL_S : Number(ttlS);
+  if (!Number.isFinite(seconds) || Math.abs(seconds - now) < YEAR_S || 1000 * (now + seconds) > YEAR_10000_MS)
+    refuse('ttlS', 'a number of seconds from now, not a point in time');
+  return now + seconds;
 }
 
 /**
@@ -82,17 +80,17 @@ function checkClaims(claims) {
  * @returns {string}
  */
 export function signToken(wanted, { key, keyId, audience }) {
-  check('the argument of token()', wanted, OBJECT);
-  const given = Object.fromEntries(Object.entries(wanted).filter(([, value]) => value !== undefined && value !== null));
-  checkClaims(given);
-  const { ttlS = 3600, ...claims } = given;
+  const fields = Object.entries({ ...wanted, ttlS: wanted?.ttlS });
+  const given = Object.fromEntries(
+    fields.filter(([name, value]) => (OURS.includes(name) ? (value ?? undefined) : value) !== undefined),
+  );
+  checkNames(given);
+  for (const name of ['channels', 'rooms']) TABLE(given[name], name);
+  const { ttlS, ...own } = given;
   const now = Math.floor(Date.now() / 1000);
-  if (!Number.isFinite(ttlS) || Math.abs(ttlS - now) < YEAR_S || 1000 * (now + ttlS) > YEAR_10000_MS)
-    throw new TypeError('ttlS must be a number of seconds from now, not a point in time or a string');
-  const signed = [
-    { alg: 'HS256', typ: 'JWT', kid: keyId },
-    { aud: audience, iat: now, exp: now + ttlS, ...claims },
-  ]
+  const claims = { aud: audience, iat: now, exp: own.exp ?? expiryOf(ttlS, now), ...own };
+  checkClaims(JSON.parse(JSON.stringify(claims)));
+  const signed = [{ alg: 'HS256', typ: 'JWT', kid: keyId }, claims]
     .map((part) => Buffer.from(jsonOf(part)).toString('base64url'))
     .join('.');
   const token = `${signed}.${createHmac('sha256', key).update(signed).digest('base64url')}`;

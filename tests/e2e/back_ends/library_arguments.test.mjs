@@ -1,4 +1,5 @@
-// Each argument of the libraries for back ends is honoured or refused. The cases are source text, because JSON lacks the wrong types.
+// What the libraries for back ends refuse, and what they warn about. tests/compat/differential compares all the rest with the releases.
+// The cases are source text, because JSON lacks the wrong types.
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { describe, it } from 'node:test';
@@ -10,8 +11,8 @@ const SECRET = 'hush'.repeat(8);
 
 /** For each language: a command that prints the result or the whole error of each expression, as one line of JSON. */
 const COMMANDS = {
-  Python: (url, calls) => [PYTHON, ['-Bc', `
-import asyncio, json, traceback
+  Python: (url, calls) => [PYTHON, ['-W', 'error', '-Bc', `
+import json, traceback
 from datetime import *
 from time import time
 from inkmesh import *
@@ -25,7 +26,7 @@ for call in ${JSON.stringify(calls)}:
   JavaScript: (url, calls) => [NODE, ['--input-type=module', '-e', `
 import { inspect } from 'node:util';
 import { Client, addChanges } from '../server/index.js';
-const [url, secret, rights, store] = ['${url}', '${SECRET}', { a: 'read' }, { transaction() {} }];
+const [url, secret, rights, store] = ['${url}', '${SECRET}', { a: 'read' }, { transaction: async () => [] }];
 const mesh = new Client(url, { secret, retryMs: 0 });
 for (const call of [${calls.map((call) => `async () => ${call}`)}])
   console.log(JSON.stringify(await call().then((value) => ({ value }), (error) => ({ error: error.message, logged: inspect(error) }))));`]],
@@ -35,79 +36,65 @@ for (const call of [${calls.map((call) => `async () => ${call}`)}])
 const REFUSED = [
   [/^nodes must/, 'Client([])', 'new Client([])'],
   [/^nodes must/, 'Client(None)', 'new Client()'],
-  ...["url + ',' + url", "url + '#' + secret", "url + '?token=' + secret", "url.replace('//', '//:' + secret + '@')", 'url + secret', 'secret']
+  ...["url + ',' + url", "url + '/, ' + url", "url + '?token=' + secret", "url.replace('//', '//:' + secret + '@')", 'url + secret', 'secret']
     .map((nodes) => [/^nodes must/, `Client(${nodes})`, `new Client(${nodes})`]),
-  [/positional|as an object/, 'Client(url, secret)', 'new Client(url, secret)'],
-  [/argument 'timeout'|no option timeout,/, 'Client(url, timeout=5)', 'new Client(url, { timeout: 5 })'],
-  [/^timeout\w+ must/, 'Client(url, timeout_s=0)', 'new Client(url, { timeoutMs: 2 ** 31 })'],
-  [/^retry\w+ must/, "Client(url, retry_s=float('nan'))", "new Client(url, { retryMs: '5s' })"],
-  [/^(tls|ca) must/, "Client(url, tls='ca.pem')", "new Client(url, { ca: 'ca.pem' })"],
   [/^secret must/, 'Client(url, secret=[secret])', 'new Client(url, { secret: Promise.resolve(secret) })'],
-  [/^key\w+ must/, 'Client(url, key_id=1)', 'new Client(url, { keyId: 1 })'],
-  ...["secret + '\\n' + secret", "'Bearer ' + secret", "secret + '\\u2026'", "({'token': secret})"]
-    .map((token) => [/^token must/, `Client(url, token=lambda: ${token}).delete('a')`, `new Client(url, { token: () => ${token} }).delete('a')`]),
+  [/^token must|Invalid character/, "Client(url, token=lambda: secret + '\\n' + secret).delete('a')", "new Client(url, { token: () => secret + '\\n' + secret }).delete('a')"],
 
   ...[
     [/claim expires\w+: use ttl/, 'expires_in=60', 'expiresIn: 60'],
     [/claim ttl\w*: use ttl/, 'ttl=60', 'ttlMs: 60_000'],
-    [/use rooms/, 'room=rights', 'room: rights'],
-    [/^ttl\w+ must/, 'ttl_s=timedelta(hours=1)', "ttlS: '60'"],
+    [/use nbf/, 'not_before=2e9', 'notBefore: 2e9'],
+    [/^ttl\w+ must/, 'ttl_s=timedelta(hours=1)', "ttlS: '1h'"],
     [/not a point in time/, 'ttl_s=time() + 60', 'ttlS: Date.now() / 1000 + 60'],
     [/^exp must be seconds/, 'exp=1000 * time()', 'exp: Date.now()'],
     [/^nbf must be seconds/, 'nbf=datetime.now()', 'nbf: new Date()'],
-    [/either exp or ttl/, 'exp=2e9, ttl_s=60', 'exp: 2e9, ttlS: 60'],
     [/^sub must/, 'sub=42', 'sub: 42'],
     [/128 bytes/, "sub='é' * 65", "sub: 'é'.repeat(65)"],
-    [/32 bytes/, "color='c' * 33", "color: 'c'.repeat(33)"],
+    [/32 bytes/, "sub='u', color='c' * 33", "sub: 'u', color: 'c'.repeat(33)"],
     [/^rooms must/, "rooms={'a': secret}", 'rooms: { a: secret }'],
     [/^rooms must/, "rooms=['a']", "rooms: new Map([['a', 'read']])"],
     [/nodes accept 8192/, "own='x' * 6100", "own: 'x'.repeat(6100)"],
   ].map(([message, python, js]) => [message, `mesh.token(channels=rights, ${python})`, `mesh.token({ channels: rights, ${js} })`]),
-  [/positional|expiresIn would have no effect/, "mesh.token('u', rights)", 'mesh.token({ channels: rights }, { expiresIn: 60 })'],
+  [/positional|support expiresIn/, "mesh.token('u', rights)", 'mesh.token({ channels: rights }, { algorithm: "HS256", expiresIn: 60 })'],
 
   ...[
-    [/^before must.*time zone/, 'until=2e9, before=datetime.utcnow()', "until: 2e12, before: '2026-12-01T10:00:00'"],
-    [/^before must.*time zone/, 'until=2e9, before=datetime(2026, 1, 1)', "until: 2e12, before: '2026-01-01 10:00'"],
     [/^before must.*\(not \w*seconds/, 'until=2e9, before=1000 * time()', 'until: 2e12, before: Date.now() / 1000'],
     [/^before must/, 'until=2e9, before=True', 'until: 2e12, before: new Date(Date.now() / 1000)'],
     [/^before must/, 'until=2e9, before=0', 'until: 2e12, before: 0'],
-    [/^until must.*time zone/, 'until=datetime.utcnow() + timedelta(hours=1)', "until: '2033-01-01T10:00:00'"],
     [/issuedBefore/, 'until=2e9, issuedBefore=1e9', 'until: 2e12, issuedBefore: 1e12'],
     [/^until must/, 'until=3600', 'until: 3_600_000'],
     [/^until must/, 'until=1e6 * time()', 'until: 1000 * Date.now()'],
     [/^until must/, 'until=None', 'until: null'],
-    [/argument 'channel'|no option channel/, "until=2e9, channel='a'", "until: 2e12, channel: 'a'"],
+    [/argument 'channel'|support channel/, "until=2e9, channel='a'", "until: 2e12, channel: 'a'"],
   ].map(([message, python, js]) => [message, `mesh.revoke(sub='u', ${python})`, `mesh.revoke({ sub: 'u', ${js} })`]),
 
-  [/idempotencyKey/, "mesh.publish('a', 1, idempotencyKey='k')", "mesh.publish('a', 1, { idempotencyKey: 'k' })"],
-  [/^op must/, "mesh.publish('a', 1, op=2 ** 53)", "mesh.publish('a', 1, { op: 2 ** 53 })"],
-  [/^removes must/, "mesh.publish('a', 1, removes=[1])", "mesh.publish('a', 1, { removes: new Map() })"],
-  [/JSON/, "mesh.publish('a', [float('nan')])", "mesh.publish('a', [NaN])"],
-  [/JSON/, "mesh.publish('a', {'tags': {1}})", "mesh.publish('a', { tags: new Set([1]) })"],
-  [/JSON/, "mesh.publish('a', b'bytes')", "mesh.publish('a', Promise.resolve(1))"],
+  ...['ifMatch', 'if_none_match', 'dryRun', 'ttl']
+    .map((name) => [new RegExp(name), `mesh.publish('a', 1, ${name}=1)`, `mesh.publish('a', 1, { ${name}: 1 })`]),
+  [/expectedSeq/, "mesh.publish('a', 1, expectedSeq=0)", "mesh.publish('a', 1, { id: 7, expectedSeq: 0 })"],
+  [/JSON/, "mesh.publish('a', 1, removes={'o': {(1, 1)}})", "mesh.publish('a', 1, { removes: new Map([['o', [[1, 1]]]]) })"],
   [/channel or room must/, 'mesh.history(7)', 'mesh.history(7)'],
-  [/argument 'since'|no option since/, "mesh.history('a', since=1)", "mesh.history('a', { since: 1 })"],
-  [/positional|no option ws1~a/, "mesh.history('a', {'ws1~a': 1})", "mesh.history('a', { 'ws1~a': 1 })"],
-  [/^cursor must/, "mesh.history('a', cursor=7)", "mesh.history('a', { cursor: new Map([['ws1~a', 1]]) })"],
-  [/^partial must/, "mesh.history('a', partial='false')", "mesh.history('a', { partial: 'false' })"],
-  [/^version must/, `mesh.document('a', version='W/"1"')`, `mesh.document('a', { version: 'W/"1"' })`],
+  [/since/, "mesh.history('a', since=1)", "mesh.history('a', { since: 1, limit: 5 })"],
+  [/positional|as \{ cursor/, "mesh.history('a', {'ws1~a': 1})", "mesh.history('a', { 'ws1~a': 1 })"],
   [/^prefix must/, "list(mesh.documents(('a', 'b')))", "mesh.documents({ prefix: 'a' }).next()"],
-  [/limit/, "mesh.channels('a', limit=1)", "mesh.channels('a', { limit: 1 })"],
+  [/after/, "mesh.channels('a', after='b')", "mesh.channels('a', { after: 'b' })"],
   [/^user must/, 'mesh.connections(user=[])', 'mesh.connections({ user: NaN })'],
+  [/^user must/, "mesh.connections(user='')", "mesh.connections({ user: '' })"],
+  [/positional|^the filter must/, "mesh.connections('u')", "mesh.connections('u')"],
   [/version/, "mesh.delete(room='a', version='1')", "mesh.delete({ room: 'a', version: '1' })"],
-  [/version/, "mesh.delete('a', version='1')", "mesh.delete('a', { version: '1' })"],
-  ...['olderThan', 'ifEmpty', 'permanent', 'expectedVersion']
-    .map((name) => [new RegExp(name), `mesh.delete(room='a', ${name}=1)`, `mesh.delete({ room: 'a', ${name}: 1 })`]),
-  [/channel/, "mesh.delete('a', room='b')", "mesh.delete({ channel: 'a', room: 'b' })"],
+  [/version/, "mesh.delete('a', version='1')", "mesh.delete('a', { version: '1', force: true })"],
+  [/user/, "mesh.delete('a', user='u')", "mesh.delete('a', { user: 'u' })"],
+  [/before/, "mesh.delete('a', before=0)", "mesh.delete('a', { before: 0 })"],
+  [/permanent/, "mesh.delete('a', permanent='false')", "mesh.delete('a', { permanent: 'false' })"],
+  ...['olderThan', 'before', 'ifEmpty', 'dry_run', 'soft', 'expectedVersion']
+    .map((name) => [new RegExp(name), `mesh.delete(room='a', ${name}=1)`, `mesh.delete({ room: 'a', title: 'A', ${name}: '1' })`]),
 
   [/^store/, "mesh.follow(SqliteStore(':memory:'))", "mesh.follow({ prefix: 'a' })"],
-  [/^(save|roomOf) must be a function/, 'mesh.follow(store(later))', 'mesh.follow(store, { roomOf: new Map() })'],
-  [/^(stop|signal) must/, 'mesh.follow(store(), stop=asyncio.Event())', 'mesh.follow(store, { signal: new AbortController() })'],
-  [/^every\w+ must/, 'mesh.follow(store(), every_s=-1)', 'mesh.follow(store, { everyMs: Infinity })'],
-  [/argument 'untilIdle'|no option until_idle/, 'mesh.follow(store(), untilIdle=True)', 'mesh.follow(store, { until_idle: true })'],
-  [/needs the feed/, 'mesh.follow(store(), feed=False, from_now=True)', 'mesh.follow(store, { feed: false, fromNow: true })'],
+  [/^store/, 'mesh.follow(store(later))', 'mesh.follow({ transaction: true })'],
+  [/^(stop|signal) must/, 'mesh.follow(store(), stop=60)', 'mesh.follow(store, { signal: 60 })'],
   [/^changes must/, "add_changes(store(), {'changes': []})", 'addChanges(store, { changes: [] })'],
-  [/positional|as an object/, 'add_changes(store(), [], True)', 'addChanges(store, [], true)'],
+  [/^changes must/, "add_changes(store(), [{'id': 'a', 'deleted': '0'}])", "addChanges(store, [{ id: 'a', deleted: '0' }])"],
+  [/positional|as \{ reset/, 'add_changes(store(), [], True)', 'addChanges(store, [], true)'],
 ];
 
 /** What the request contains, the call in Python, and the call in JavaScript. */
@@ -124,11 +111,30 @@ const HONOURED = [
   [/cursor=%7B%22o%22%3A1%7D /, `mesh.history('a', cursor='{"o":1}')`,
     "mesh.history('a', { strokes: [], visible() {}, cursor: { o: 1 }, version: '1', complete: true })"],
   [/^\/documents\/a /, "mesh.delete(room=b'a')", "mesh.delete({ id: '1', channel: 'yjs:a', room: 'a', version: '1', ts: 1 })"],
+  [/"before":"2026-12-01T09:00:00(.000)?Z","until":"2033-05-18T03:33:20/,
+    "mesh.revoke(sub='u', until='2000000000', before=datetime(2026, 12, 1, 10))", "mesh.revoke({ sub: 'u', until: '2000000000000', before: '2026-12-01T10:00' })"],
 ];
 
-async function evaluate(test, language, calls, zone = 'CET-1') {
+/** The warning, the call in Python, and the call in JavaScript. */
+const WARNED = [
+  [/claim user_id: use sub/, "mesh.token(rooms=rights, user_id='u')", "mesh.token({ rooms: rights, user_id: 'u' })"],
+  [/ignores ttl/, 'mesh.token(rooms=rights, exp=2e9, ttl_s=60)', 'mesh.token({ rooms: rights, exp: 2e9, ttlS: 60 })'],
+  [/partial is neither/, "mesh.history('a', partial=secret)", "mesh.history('a', { partial: secret })"],
+  [/retry\w+ is ignored/, "Client(url, retry_s='5s').close()", "new Client(url, { retryMs: '5s' })"],
+  [/room\w+ is ignored/, 'mesh.follow(store(), feed=False, until_idle=True, room_of=later)', "mesh.follow(store, { signal: AbortSignal.abort(), roomOf: new Map() })"],
+  [/as local time/, "mesh.revoke(sub='u', until=2e9, before=datetime.now() - timedelta(hours=1))"],
+  [/JSON has no NaN/, undefined, "mesh.publish('a', [NaN, { n: NaN }])"],
+  [/JSON has no Set/, undefined, "mesh.publish('a', { tags: new Set([1]) })"],
+  [/no option timeout,/, undefined, 'new Client(url, { timeout: 5 })'],
+  [/no option until_idle/, undefined, 'mesh.follow(store, { until_idle: true, signal: AbortSignal.abort() })'],
+  [/lists everybody/, undefined, "mesh.connections({ usr: 'u' })"],
+  [/ignores a string/, undefined, 'new Client(url, secret)'],
+  [/ca has no certificate/, undefined, "new Client(url, { ca: 'ca.pem' })"],
+];
+
+async function evaluate(test, language, calls) {
   const { url, requests } = await mockServer(test, () => [200, { strokes: [], cursor: {}, more: false, complete: true, version: '1' }]);
-  const { code, stdout, stderr } = await run(...COMMANDS[language](url, calls), { cwd: path.join(projectRoot, 'web/python'), env: { TZ: zone } });
+  const { code, stdout, stderr } = await run(...COMMANDS[language](url, calls), { cwd: path.join(projectRoot, 'web/python'), env: { TZ: 'CET-1' } });
   assert.equal(code, 0, stderr);
   const sent = requests.map(({ target, headers, body }) => `${target} ${headers.authorization} ${body}`);
   return { results: stdout.trim().split('\n').map((line) => JSON.parse(line)), sent, stderr };
@@ -151,11 +157,12 @@ for (const [language, column] of [['Python', 1], ['JavaScript', 2]]) {
       for (const [i, [expected]] of HONOURED.entries()) assert.match(sent[i], expected);
     });
 
-    it('signs a user claim without sub as 0.3.0 did, but warns', async (test) => {
-      const call = language === 'Python' ? "mesh.token(rooms=rights, user_id='u')" : "mesh.token({ rooms: rights, user_id: 'u' })";
-      const { results: [{ value }], stderr } = await evaluate(test, language, [call]);
-      assert.equal(JSON.parse(Buffer.from(value.split('.')[1], 'base64url')).user_id, 'u');
-      assert.match(stderr, /ignore the claim user_id: use sub/);
+    it('warns once for each cause, and shows no secret', async (test) => {
+      const rows = WARNED.filter((row) => row[column]);
+      const { results, stderr } = await evaluate(test, language, rows.flatMap((row) => [row[column], row[column]]));
+      assert.deepEqual(results.filter(({ error }) => error), []);
+      for (const [warning] of rows) assert.equal(stderr.split('\n').filter((line) => warning.test(line)).length, 1, `${warning}: ${stderr}`);
+      assert.doesNotMatch(stderr, /hush/);
     });
 
     it("signs the application's own claims, with a secret as text or bytes", async (test) => {
@@ -171,10 +178,12 @@ for (const [language, column] of [['Python', 1], ['JavaScript', 2]]) {
   });
 }
 
-it('Python takes a naive datetime only where it cannot be mistaken for UTC', async (test) => {
-  const calls = ["mesh.revoke(sub='u', until=2e9, before=datetime(2026, 12, 1))"];
-  assert.match((await evaluate(test, 'Python', calls, 'UTC0')).sent[0], /"before":"2026-12-01T00:00:00Z"/);
-  assert.match((await evaluate(test, 'Python', calls, 'GMT0BST,M3.5.0/1,M10.5.0')).results[0].error, /time zone/);
-  const local = ["mesh.revoke(sub='u', until=datetime(2033, 1, 1, 1), before=datetime.now())"];
-  assert.match((await evaluate(test, 'Python', local, 'CET-1')).sent[0], /"until":"2033-01-01T00:00:00Z"/);
+it("JavaScript is silent about the application's own records, and the arguments of map()", async (test) => {
+  const row = "{ id: 7, channel: 'a', room: 'a', user: 'u', ts: 1, type: 'note', data: 1, version: 3, limit: 5, timeout: 9, since: 2020, ttl: 1 }";
+  const { results, stderr } = await evaluate(test, 'JavaScript', [
+    `new Client(url, { ...${row}, secret })`, `mesh.publish('a', 1, ${row})`, `mesh.history('a', ${row})`, `mesh.connections(${row})`,
+    `mesh.revoke({ ...${row}, sub: 'u', until: 2e12, before: 1e12 })`, `mesh.delete(${row})`, `mesh.delete('a', ${row})`,
+    "Promise.all(['a', 'b'].map(mesh.history, mesh))", "Promise.all(['a', { room: 'b' }].map(mesh.delete, mesh))",
+  ]);
+  assert.deepEqual([results.filter(({ error }) => error), stderr], [[], '']);
 });

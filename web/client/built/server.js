@@ -41,79 +41,183 @@ var import_node_crypto3 = require("node:crypto");
 var import_promises3 = require("node:timers/promises");
 
 // server/arguments.js
-var YEAR_2000_MS = Date.UTC(2e3, 0);
+var YEAR_1971_MS = Date.UTC(1971, 0);
 var YEAR_10000_MS = Date.UTC(1e4, 0);
 var TIMER_MS_MAX = 2 ** 31 - 1;
 var WITHOUT_JSON = ["Map", "Set", "Promise", "ArrayBuffer", "Blob", "File"];
-var classOf = (value) => Object.prototype.toString.call(value).slice("[object ".length, -1);
-var isObject = (value) => classOf(value) === "Object";
-var digitsToNumber = (value) => typeof value === "string" && /^\d+$/.test(value) ? Number(value) : value;
-var TEXT = ["a string", (value) => typeof value === "string"];
-var OBJECT = ["a plain object", isObject];
-var FLAG = ["true or false", (value) => [true, false, 0, 1].includes(value)];
-var FUNCTION = ["a function", (value) => typeof value === "function"];
-var DURATION = [
-  "a number of milliseconds from 0",
-  (value) => typeof value === "number" && value >= 0,
-  digitsToNumber
-];
-var TIMER = [
-  `a number of milliseconds from 0 to ${TIMER_MS_MAX}`,
-  (value) => typeof value === "number" && value >= 0 && value <= TIMER_MS_MAX,
-  digitsToNumber
-];
-var TIME = [
-  "a Date, milliseconds since 1970 (not seconds) or a string with a time zone, in the years 2000 to 9999",
-  (value) => {
-    if (typeof value === "string" && !/^\d{4}-\d\d-\d\d$|:\d\d.*(Z|GMT|UTC|[+-]\d\d)/i.test(value)) return false;
-    const ms = new Date(value).getTime();
-    return ms >= YEAR_2000_MS && ms < YEAR_10000_MS;
-  }
-];
-function check(name, value, [expected, accepts]) {
-  if (!accepts(value)) throw new TypeError(`${name} must be ${expected}`);
-}
-var MEANINGFUL = /^(since|until|before|after|from|limit|offset|prefix|channel|user|removed|if_?(none_?)?match|etag|dry|ttl|expir|timeout|signal)|~/i;
-var DESCRIPTIVE = /^(_?id|title|name|label|description|reason|comment|note|owner(_?id)?|(created|updated)(_?(at|by))?)$/i;
-var WARNINGS_MAX = 100;
+var YES = /^\s*(1|true|t|yes|y|on)\s*$/i;
+var NO = /^\s*(0|false|f|no|n|off|none|null|undefined|)\s*$/i;
 var warned = /* @__PURE__ */ new Set();
-var startOf = (name) => name.slice(0, 3).toLowerCase();
 function warnOnce(text) {
-  if (warned.size >= WARNINGS_MAX || warned.has(text)) return;
+  if (warned.has(text)) return;
   warned.add(text);
-  process.emitWarning(text);
+  process.emitWarning(text, "InkmeshWarning");
 }
-function optionsOf(call, options, kinds, { resultFields = [], writes = false } = {}) {
-  const given = options ?? {};
-  const known = Object.keys(kinds);
-  if (!isObject(given)) throw new TypeError(`${call} takes its options as an object: { ${known.join(", ")} }`);
-  const isSet = (name) => given[name] !== void 0 && given[name] !== null;
-  const allowed = resultFields.every((name) => name in given) ? [...known, ...resultFields] : known;
-  for (const name of Object.keys(given).filter((one) => isSet(one) && !allowed.includes(one))) {
-    const text = `${call} has no option ${name}, only ${known.join(", ")}`;
-    if (writes && !DESCRIPTIVE.test(name) || MEANINGFUL.test(name) || known.some((own) => startOf(own) === startOf(name)))
-      throw new TypeError(text);
-    warnOnce(text);
+function refuse(name, expected) {
+  throw new TypeError(`${name} must be ${expected}`);
+}
+var classOf = (value) => Object.prototype.toString.call(value).slice("[object ".length, -1);
+var losesContent = (value) => typeof value === "object" && WITHOUT_JSON.includes(classOf(value)) && value.size !== 0;
+var isOn = (value) => typeof value === "string" ? !NO.test(value) : Boolean(value);
+var ANY = (value) => value;
+function FLAG(value, name) {
+  if (typeof value === "string" && isOn(value) && !YES.test(value))
+    warnOnce(`${name} is neither true nor false, and is taken as true`);
+  return isOn(value);
+}
+function FUNCTION(value, name) {
+  if (typeof value === "function") return value;
+  if (value) warnOnce(`${name} is ignored, because it is not a function`);
+  return void 0;
+}
+function DURATION(value, name) {
+  if (value === "") return void 0;
+  if (!Number.isNaN(Number(value))) return Math.max(Number(value), 0);
+  warnOnce(`${name} is ignored, because it is not a number of milliseconds`);
+  return void 0;
+}
+function TIMER(value, name) {
+  const ms = DURATION(value, name);
+  return ms && Math.min(ms, TIMER_MS_MAX);
+}
+function TIME(value, name) {
+  const time = new Date(typeof value === "string" && /^\d{9,}$/.test(value) ? Number(value) : value);
+  if (time.getTime() >= YEAR_1971_MS && time.getTime() < YEAR_10000_MS) return time;
+  return refuse(name, "a Date or milliseconds since 1970 (not seconds), in the years 1971 to 9999");
+}
+function NAME(value, name) {
+  if (value === false) return void 0;
+  return typeof value === "string" || Number.isFinite(value) ? String(value) : refuse(name, "one string");
+}
+function TABLE(value, name) {
+  return losesContent(value) ? refuse(name, `a plain object, because JSON has no ${classOf(value)}`) : value || void 0;
+}
+var camelCase = (name) => name.replace(/(?<=[a-z])_([a-z])/g, (_, letter) => letter.toUpperCase());
+var OFF_AT_ZERO = ["dryRun", "soft", "ifEmpty", "ifNotExists", "ephemeral", "removed", "since", "after", "ttl"];
+var asks = (name, value) => OFF_AT_ZERO.includes(name) ? isOn(value) : ![void 0, null, false, ""].includes(value);
+function optionsOf({ call, options = {}, refused = [], ambiguous = [], ignored = [] }, given) {
+  if (given === true || typeof given === "string" && given)
+    warnOnce(`${call} ignores a ${typeof given} in place of an object with options`);
+  if (!given || !["object", "function"].includes(typeof given)) return {};
+  const others = Object.keys(given).filter((name) => !Object.hasOwn(options, name));
+  const isRecord = others.some((name) => ![refused, ambiguous, ignored].flat().includes(camelCase(name)));
+  for (const name of others) {
+    const isIn = (list) => list.includes(camelCase(name)) && asks(camelCase(name), given[name]);
+    if (isIn(refused) || !isRecord && isIn(ambiguous))
+      throw new TypeError(`${call} does not support ${name}, and would do something else without it`);
+    if (!isRecord && isIn(ignored)) warnOnce(`${call} has no option ${name}, and ignores it`);
   }
-  const checked = {};
-  for (const name of known.filter(isSet)) {
-    const [, , convert] = kinds[name];
-    checked[name] = convert ? convert(given[name]) : given[name];
-    check(name, checked[name], kinds[name]);
+  const read = {};
+  for (const [name, kind] of Object.entries(options)) {
+    const value = given[name] === void 0 || given[name] === null ? void 0 : kind(given[name], name);
+    if (value !== void 0) read[name] = value;
   }
-  return checked;
+  return read;
 }
-function refuseSurplus(call, surplus) {
-  const [name] = surplus.filter(isObject).flatMap(Object.keys);
-  if (name !== void 0) throw new TypeError(`${call} takes one argument, so ${name} would have no effect`);
-}
-var jsonOf = (fields) => JSON.stringify(fields, (name, value) => {
-  if (typeof value === "number" && !Number.isFinite(value))
-    throw new TypeError(`the field ${name} is ${value}, which JSON cannot represent`);
-  if (typeof value === "object" && WITHOUT_JSON.includes(classOf(value)))
-    throw new TypeError(`the field ${name} has the type ${classOf(value)}, which JSON cannot represent`);
+var jsonOf = (fields) => JSON.stringify(fields, (_, value) => {
+  if (typeof value === "number" && !Number.isFinite(value)) warnOnce(`JSON has no ${value}, so it is sent as null`);
+  else if (losesContent(value)) warnOnce(`JSON has no ${classOf(value)}, so its content is not sent`);
   return value;
 });
+
+// server/calls.js
+var CONDITIONS = [
+  "ifMatch",
+  "ifNoneMatch",
+  "ifUnmodifiedSince",
+  "ifVersion",
+  "ifEmpty",
+  "ifNotExists",
+  "expectedVersion",
+  "expectedSeq",
+  "dryRun"
+];
+var RANGE = ["since", "until", "before", "after"];
+var PARTS = ["version", "etag", "since", "until", "after", "strokes", "ids", "seq", "prefix", "filter", "where"];
+var DEADLINES = ["signal", "timeout", "timeoutMs"];
+function CERTIFICATES(value, name) {
+  const textOf = (one) => String(one instanceof Uint8Array ? Buffer.from(one) : one);
+  if (value && ![value].flat().some((one) => textOf(one).includes("-----BEGIN")))
+    warnOnce(`${name} has no certificate in PEM: pass the text of the file, not its name`);
+  return value;
+}
+var VERSION = (value) => /^(?:W\/)?"?(\w+)"?$/.exec(String(value))?.[1];
+var FILTER = (value, name) => value === "" ? refuse(name, "a string that is not empty") : NAME(value, name);
+function SIGNAL(value, name) {
+  if (!value) return void 0;
+  return [value, value.signal].find((one) => one?.aborted !== void 0) ?? refuse(name, "an AbortSignal");
+}
+var PERMANENT = (value, name) => FLAG(value, name) || refuse(name, "true, because a deletion cannot be undone");
+var CLIENT = {
+  call: "new Client()",
+  options: {
+    secret: ANY,
+    keyId: ANY,
+    audience: ANY,
+    token: ANY,
+    timeoutMs: TIMER,
+    retryMs: DURATION,
+    ca: CERTIFICATES
+  },
+  ignored: ["timeout", "timeoutMs", "retryMs", "keyId"]
+};
+var TOKEN = { call: "token()", refused: ["ttlS", "ttl", "expiresIn", "notBefore"] };
+var PUBLISH = {
+  call: "publish()",
+  options: { removes: TABLE, client: ANY, op: ANY },
+  refused: CONDITIONS,
+  ambiguous: ["ttl", "expiresIn", "expiresAt", "ephemeral"],
+  ignored: [...DEADLINES, "idempotencyKey"]
+};
+var HISTORY = {
+  call: "history()",
+  options: { cursor: TABLE, partial: FLAG },
+  ambiguous: [...RANGE, "removed"],
+  ignored: [...DEADLINES, "limit"]
+};
+var DOCUMENT = {
+  call: "document()",
+  options: { version: VERSION, partial: FLAG },
+  ignored: [...DEADLINES, "ifNoneMatch"]
+};
+var LIST = { call: "a list", ambiguous: RANGE, ignored: [...DEADLINES, "limit"] };
+var CONNECTIONS = {
+  call: "connections()",
+  options: { channel: FILTER, room: FILTER, user: FILTER },
+  ambiguous: ["sub", "userId", "client", "node", "prefix"],
+  ignored: [...DEADLINES, "limit"]
+};
+var REVOKE = {
+  call: "revoke()",
+  options: { sub: ANY, jti: ANY, until: TIME, before: TIME },
+  refused: [...CONDITIONS, "issuedBefore", "issuedAfter"],
+  ambiguous: ["channel", "room", "since", "after", "except"],
+  ignored: DEADLINES
+};
+var AFTER_REVOKE = { ...REVOKE, options: {}, ambiguous: [...REVOKE.ambiguous, "before"] };
+var DELETE = {
+  call: "delete()",
+  options: { room: ANY },
+  refused: [...CONDITIONS, "olderThan", "before", "soft"],
+  ambiguous: [...PARTS, "user", "client"],
+  ignored: DEADLINES
+};
+var DELETE_OPTIONS = { ...DELETE, options: { permanent: PERMANENT }, refused: [...DELETE.refused, ...PARTS] };
+var FOLLOW = {
+  call: "follow()",
+  options: {
+    prefix: NAME,
+    feed: FLAG,
+    fromNow: FLAG,
+    untilIdle: FLAG,
+    everyMs: TIMER,
+    signal: SIGNAL,
+    roomOf: FUNCTION,
+    onError: FUNCTION
+  },
+  ignored: ["cursor", "since", "fromNow", "untilIdle", "everyMs", "roomOf", "onError"]
+};
+var ADD_CHANGES = { call: "addChanges()", options: { reset: FLAG } };
 
 // server/names.js
 var import_node_crypto = require("node:crypto");
@@ -169,7 +273,9 @@ var badNodes = () => new TypeError(
   "nodes must be an address such as http://127.0.0.1:8081 or a list of them, without password, query or fragment"
 );
 function urlOf(address) {
-  if (!/^https?:\/\/[^?#@,\s]+$/i.test(String(address).trim())) throw badNodes();
+  const text = String(address).trim();
+  const isSeveral = /[,\s]https?:/i.test(text);
+  if (isSeveral || !/^https?:\/\/[^?#@]+$/i.test(text)) throw badNodes();
   try {
     return new URL(address);
   } catch {
@@ -317,12 +423,12 @@ function compareStrokes(a, b) {
 }
 var comparePlaces = (a, b) => compareStrokes(a.place ?? a, b.place ?? b) || compareStrokes(a, b);
 var opKey = ({ client, op }) => `${client} ${op}`;
-var VERSION = "~replaced";
+var VERSION2 = "~replaced";
 function shapeOf({ client = "", op, removes }) {
-  for (const name in removes) if (name.endsWith(VERSION)) return name;
+  for (const name in removes) if (name.endsWith(VERSION2)) return name;
   let hash = 0;
   for (const character of client) hash = (131 * hash + character.charCodeAt(0)) % 1e9;
-  return `${op}-${hash}${VERSION}`;
+  return `${op}-${hash}${VERSION2}`;
 }
 var Drawing = class {
   /** As that of Emitter. */
@@ -454,7 +560,7 @@ function namedBy(strokes) {
   return named;
 }
 function addNumbers(removes, more) {
-  for (const from in more) if (!from.endsWith(VERSION)) (removes[from] ??= []).push(...more[from]);
+  for (const from in more) if (!from.endsWith(VERSION2)) (removes[from] ??= []).push(...more[from]);
 }
 
 // server/reads.js
@@ -492,7 +598,7 @@ function readDocument(nodes, path, { version, partial, retryMs }) {
   return nodes.call(path, { retryMs, read, headers: version ? { "if-none-match": `W/"${version}"` } : {} });
 }
 async function* readList(nodes, path, { prefix, retryMs }) {
-  check("prefix", prefix ?? "", TEXT);
+  prefix = NAME(prefix ?? "", "prefix");
   const read = (answer) => {
     const page = objectOf(answer);
     if (!page.complete) throw incomplete();
@@ -507,8 +613,8 @@ var DOCUMENT_KEY = "-doc";
 var isDocument = ({ key }) => key.endsWith(DOCUMENT_KEY);
 var keyOf = (entry) => entry.id + ("room" in entry && entry.channel.startsWith("yjs:") ? DOCUMENT_KEY : "");
 var namesOf = ({ channel, room = null }) => ({ channel, room });
-var isDeletion = (entry) => Boolean(entry.deleted);
-var isChange = (entry) => Boolean(entry?.id && (entry.deleted || entry.channel && entry.version));
+var isDeletion = (entry) => isOn(entry.deleted);
+var isChange = (entry) => (entry?.id ?? "") !== "" && (isDeletion(entry) || Boolean(entry.channel));
 var newRow = (key) => ({ key, channel: "", room: null, version: null, listed: 0, done: 0, deleted: false });
 async function stateOf(transaction) {
   return { cursor: null, prefix: "", resets: 0, compared: 0, ...JSON.parse(await transaction.getState() ?? "{}") };
@@ -524,7 +630,7 @@ async function addPage(transaction, { changes, reset }, position) {
     }
     const key = keyOf(entry);
     const row = { ...await transaction.get(key) ?? newRow(key), ...namesOf(entry) };
-    if (!row.deleted && (row.done < row.listed || row.version !== entry.version))
+    if (!row.deleted && (row.done < row.listed || !entry.version || row.version !== entry.version))
       await transaction.put({ ...row, listed: row.listed + 1 });
   }
   const state = await stateOf(transaction);
@@ -532,24 +638,17 @@ async function addPage(transaction, { changes, reset }, position) {
   if (changed !== JSON.stringify(state)) await transaction.putState(changed);
 }
 async function addChanges(store, changes, options) {
-  const { reset } = optionsOf("addChanges()", options, { reset: FLAG }, { resultFields: ["node", "changes"] });
+  if (
+    /** @type {unknown} */
+    options === true
+  ) refuse("reset", "passed as { reset }");
+  const { reset } = optionsOf(ADD_CHANGES, options);
   const entries = changes?.[Symbol.iterator] && [...changes];
-  if (!entries?.every(isChange))
-    throw new TypeError("changes must be a list of entries, each with id, and with deleted or channel and version");
+  if (!entries?.every(isChange)) refuse("changes", "a list of entries, each with id, and with deleted or channel");
   await store.transaction((transaction) => addPage(transaction, { changes: entries, reset }));
 }
 
 // server/reader.js
-var OPTIONS = {
-  prefix: TEXT,
-  feed: FLAG,
-  fromNow: FLAG,
-  untilIdle: FLAG,
-  everyMs: TIMER,
-  signal: ["an AbortSignal", (value) => typeof value.aborted === "boolean"],
-  roomOf: FUNCTION,
-  onError: FUNCTION
-};
 var EMPTY_VERSION = "0".repeat(16);
 var ROWS_AT_ONCE = 200;
 var WORK_SLICE_MS = 2e3;
@@ -561,6 +660,7 @@ function logFailure(error, row) {
 var Reader = class {
   #nodes;
   #store;
+  /** @type {FollowOptions} */
   #options;
   /** Where the pass over the work goes on. */
   #after = "";
@@ -574,7 +674,7 @@ var Reader = class {
    * @param {FollowOptions} [options]
    */
   constructor(nodes, store, options) {
-    check("store.transaction", store?.transaction, FUNCTION);
+    if (typeof store?.transaction !== "function") refuse("store.transaction", "a function");
     this.#nodes = nodes;
     this.#store = store;
     this.#options = {
@@ -582,9 +682,8 @@ var Reader = class {
       feed: true,
       everyMs: 1e3,
       onError: logFailure,
-      ...optionsOf("follow()", options, OPTIONS)
+      ...optionsOf(FOLLOW, options)
     };
-    if (this.#options.fromNow && !this.#options.feed) throw new TypeError("fromNow needs the feed");
   }
   async run() {
     const { feed, untilIdle, everyMs, signal, onError } = this.#options;
@@ -721,74 +820,70 @@ var Reader = class {
 // server/tokens.js
 var import_node_crypto2 = require("node:crypto");
 var TOKEN_BYTES_MAX = 8192;
+var DEFAULT_TTL_S = 3600;
 var YEAR_S = 366 * 86400;
-var RIGHTS = [
-  "rights such as { drawing_7: 'write' }, with read, write or admin",
-  (value) => isObject(value) && Object.values(value).every((right) => ["read", "write", "admin", void 0].includes(right))
-];
-var SECONDS = [
-  "seconds since 1970 (not milliseconds)",
-  (value) => typeof value === "number" && value >= 0 && 1e3 * value <= YEAR_10000_MS
-];
-var CLAIMS = {
-  sub: ["a string of up to 128 bytes", (value) => typeof value === "string" && Buffer.byteLength(value) <= 128],
-  color: ["a string of up to 32 bytes", (value) => typeof value === "string" && Buffer.byteLength(value) <= 32],
-  name: TEXT,
-  jti: TEXT,
-  channels: RIGHTS,
-  rooms: RIGHTS,
-  exp: SECONDS,
-  iat: SECONDS,
-  nbf: SECONDS
-};
-var LOOKALIKES = {
-  ttlS: /^(ttl|expir(es|y|ation)|lifetime|max_?age|valid_?(for|until)|until$)/i,
-  sub: /^(subject|user(_?id)?)$/i,
-  jti: /^(jwt|token)_?id$/i,
-  nbf: /^not_?before$/i,
-  channels: /^channel$/,
-  rooms: /^room$/,
-  color: /^colour$/
-};
+var OURS = ["sub", "name", "color", "jti", "channels", "rooms", "aud", "iat", "nbf", "exp", "ttlS"];
+var REFUSED = { ttl: "ttlS", ttlS: "ttlS", ttlMs: "ttlS", ttlSeconds: "ttlS", expiresIn: "ttlS", notBefore: "nbf" };
+var DOUBTFUL = { expiresAt: "ttlS", maxAge: "ttlS", subject: "sub", userId: "sub", jwtid: "jti" };
 function keyOfSecret(secret) {
-  const bytes = typeof secret === "string" ? Buffer.from(secret.trim()) : Buffer.from(secret);
+  const bytes = Buffer.from(
+    secret instanceof Uint8Array ? secret : secret.trim?.() ?? refuse("secret", "a string or a Buffer")
+  );
   const key = Buffer.from(bytes.toString("latin1").replace(/^[\t-\r ]+|[\t-\r ]+$/g, ""), "latin1");
   if (key.length < 32)
     throw new TypeError("the secret must have at least 32 bytes: pass the text of the file, not its name");
   return key;
 }
-function bearerOf(token) {
-  const text = token instanceof Uint8Array ? Buffer.from(token).toString() : token ?? "";
-  if (typeof text !== "string" || !/^[!-~]*$/.test(text.trim()))
-    throw new TypeError('token must be one line of ASCII, without spaces and without "Bearer"');
-  return text.trim();
-}
+var bearerOf = (token) => String(token instanceof Uint8Array ? Buffer.from(token) : token || "").trim();
+var isRights = (value) => typeof value === "object" && Object.values(value).every((right) => !Array.isArray(value) && ["read", "write", "admin"].includes(right));
 function checkClaims(claims) {
-  for (const [name, value] of Object.entries(claims)) {
-    if (Object.hasOwn(CLAIMS, name)) check(name, value, CLAIMS[name]);
-    const meant = Object.keys(LOOKALIKES).find((ours) => !(ours in claims) && LOOKALIKES[ours].test(name));
-    const isOwn = meant === "ttlS" ? "exp" in claims : ["channels", "rooms"].includes(meant) && !isObject(value);
-    if (!meant || isOwn) continue;
-    const text = `nodes would ignore the claim ${name}: use ${meant}`;
-    if (meant !== "sub") throw new TypeError(text);
-    warnOnce(text);
+  const isSet = (name) => name === "exp" || (claims[name] ?? null) !== null;
+  for (const name of ["sub", "name", "color", "jti"].filter(isSet)) {
+    if (typeof claims[name] !== "string") refuse(name, "a string");
+  }
+  if (claims.sub && Buffer.byteLength(claims.sub) > 128) refuse("sub", "a string of up to 128 bytes");
+  if (claims.sub && Buffer.byteLength(claims.color ?? "") > 32) refuse("color", "a string of up to 32 bytes");
+  for (const name of ["exp", "iat", "nbf"].filter(isSet)) {
+    if (typeof claims[name] !== "number" || claims[name] < 0 || 1e3 * claims[name] > YEAR_10000_MS)
+      refuse(name, "seconds since 1970 (not milliseconds)");
+  }
+  for (const name of ["channels", "rooms"].filter(isSet)) {
+    if (!isRights(claims[name])) refuse(name, "rights such as { drawing_7: 'write' }, with read, write or admin");
   }
   if (!claims.channels && !claims.rooms)
     throw new TypeError("a token needs channels or rooms, as in token({ sub: 'u42', channels: { a: 'write' } })");
-  if ("exp" in claims && "ttlS" in claims) throw new TypeError("a token takes either exp or ttlS");
+}
+function checkNames(given) {
+  const has = (ours) => ours in given || ours === "ttlS" && "exp" in given;
+  for (const [name, value] of Object.entries(given)) {
+    const list = [REFUSED, DOUBTFUL].find((one) => Object.hasOwn(one, camelCase(name)));
+    const ours = list?.[camelCase(name)];
+    const isDefault = () => ours === "ttlS" && [String(DEFAULT_TTL_S), "1h"].includes(String(value));
+    if (!ours || has(ours) || value === null || isDefault()) continue;
+    const text = `nodes would ignore the claim ${name}: use ${ours}`;
+    if (list === REFUSED) throw new TypeError(text);
+    warnOnce(text);
+  }
+  if ("exp" in given && "ttlS" in given) warnOnce("token() ignores ttlS, because the claims have exp");
+}
+function expiryOf(ttlS, now) {
+  const seconds = ttlS === void 0 || ttlS === "" ? DEFAULT_TTL_S : Number(ttlS);
+  if (!Number.isFinite(seconds) || Math.abs(seconds - now) < YEAR_S || 1e3 * (now + seconds) > YEAR_10000_MS)
+    refuse("ttlS", "a number of seconds from now, not a point in time");
+  return now + seconds;
 }
 function signToken(wanted, { key, keyId, audience }) {
-  check("the argument of token()", wanted, OBJECT);
-  const given = Object.fromEntries(Object.entries(wanted).filter(([, value]) => value !== void 0 && value !== null));
-  checkClaims(given);
-  const { ttlS = 3600, ...claims } = given;
+  const fields = Object.entries({ ...wanted, ttlS: wanted?.ttlS });
+  const given = Object.fromEntries(
+    fields.filter(([name, value]) => (OURS.includes(name) ? value ?? void 0 : value) !== void 0)
+  );
+  checkNames(given);
+  for (const name of ["channels", "rooms"]) TABLE(given[name], name);
+  const { ttlS, ...own } = given;
   const now = Math.floor(Date.now() / 1e3);
-  if (!Number.isFinite(ttlS) || Math.abs(ttlS - now) < YEAR_S || 1e3 * (now + ttlS) > YEAR_10000_MS)
-    throw new TypeError("ttlS must be a number of seconds from now, not a point in time or a string");
-  const signed = [
-    { alg: "HS256", typ: "JWT", kid: keyId },
-    { aud: audience, iat: now, exp: now + ttlS, ...claims }
-  ].map((part2) => Buffer.from(jsonOf(part2)).toString("base64url")).join(".");
+  const claims = { aud: audience, iat: now, exp: own.exp ?? expiryOf(ttlS, now), ...own };
+  checkClaims(JSON.parse(JSON.stringify(claims)));
+  const signed = [{ alg: "HS256", typ: "JWT", kid: keyId }, claims].map((part2) => Buffer.from(jsonOf(part2)).toString("base64url")).join(".");
   const token = `${signed}.${(0, import_node_crypto2.createHmac)("sha256", key).update(signed).digest("base64url")}`;
   if (token.length > TOKEN_BYTES_MAX)
     throw new TypeError(
@@ -798,29 +893,6 @@ function signToken(wanted, { key, keyId, audience }) {
 }
 
 // server/client.js
-var isTextOrBytes = (value) => typeof value === "string" || value instanceof Uint8Array;
-var SETTINGS = {
-  secret: ["a string or a Buffer", isTextOrBytes],
-  keyId: TEXT,
-  audience: TEXT,
-  token: ["a string, or a function that returns one", (value) => isTextOrBytes(value) || typeof value === "function"],
-  timeoutMs: TIMER,
-  retryMs: DURATION,
-  ca: [
-    "certificates in PEM: pass the text of the file, not its name",
-    (value) => !value || String(value).includes("-----BEGIN")
-  ]
-};
-var OP = ["an integer from 1 to 2^53 - 1", (value) => Number.isSafeInteger(value) && value > 0];
-var CURSOR = ["the cursor of an earlier history", (value) => isObject(value) || typeof value === "string"];
-var VERSION2 = [
-  "the version of a document, without quotes",
-  (value) => typeof value === "string" && /^\w*$/.test(value)
-];
-var FILTER = [
-  "one name that is not empty",
-  (value) => typeof value === "string" && value !== "" || Number.isSafeInteger(value)
-];
 var Client = class {
   #nodes;
   #signer;
@@ -830,7 +902,7 @@ var Client = class {
    * @param {Options} [options]
    */
   constructor(nodes, options) {
-    const settings = optionsOf("new Client()", options, SETTINGS);
+    const settings = optionsOf(CLIENT, options);
     const { secret, keyId, audience = "inkmesh", token, timeoutMs = 2e4, retryMs = 3e4, ca } = settings;
     if (secret !== void 0) this.#signer = { key: keyOfSecret(secret), keyId, audience };
     this.#retryMs = retryMs;
@@ -848,12 +920,12 @@ var Client = class {
    * Signs a token for a user or a link. `ttlS`: how long it is valid, by default an hour.
    *
    * @param {{sub?: string, channels?: Rights, rooms?: Rights, ttlS?: number, name?: string, color?: string, jti?: string}} claims
-   * @param {...never} surplus
+   * @param {...unknown} surplus
    * @returns {string}
    */
   token(claims, ...surplus) {
     if (!this.#signer) throw new TypeError("token() needs a client with a secret");
-    refuseSurplus("token()", surplus);
+    optionsOf(TOKEN, surplus[0]);
     return signToken(claims, this.#signer);
   }
   /**
@@ -867,11 +939,7 @@ var Client = class {
    *   | {channel: string, removed: true, origin?: undefined, seq?: undefined}>}
    */
   async publish(channel, data, options) {
-    const {
-      removes,
-      client = "backend",
-      op
-    } = optionsOf("publish()", options, { removes: OBJECT, client: TEXT, op: OP }, { writes: true });
+    const { removes, client = "backend", op } = optionsOf(PUBLISH, options);
     const drawn = op ?? (Number((0, import_node_crypto3.randomBytes)(8).readBigUInt64BE() >> 11n) || 1);
     const members = jsonOf({ client, op: drawn, data, removes }).slice(1);
     return this.#nodes.call(`${channelPath(channel)}/strokes`, {
@@ -888,8 +956,8 @@ var Client = class {
    * @returns {Promise<import('./reads.js').History>}
    */
   async history(channel, options) {
-    const resultFields = ["strokes", "visible", "version", "complete"];
-    const given = optionsOf("history()", options, { cursor: CURSOR, partial: FLAG }, { resultFields });
+    if (Object.keys(options ?? {}).some((name) => name.includes("~"))) refuse("a cursor", "passed as { cursor }");
+    const given = optionsOf(HISTORY, options);
     return readHistory(this.#nodes, channel, { ...given, retryMs: this.#retryMs });
   }
   /**
@@ -900,34 +968,29 @@ var Client = class {
    * @returns {Promise<import('./reads.js').Document>}
    */
   async document(room, options) {
-    const given = optionsOf(
-      "document()",
-      options,
-      { version: VERSION2, partial: FLAG },
-      { resultFields: ["update", "complete"] }
-    );
+    const given = optionsOf(DOCUMENT, options);
     return readDocument(this.#nodes, documentPath(room), { ...given, retryMs: this.#retryMs });
   }
   /**
    * All drawings, by name.
    *
    * @param {string} [prefix]
-   * @param {...never} surplus
+   * @param {...unknown} surplus
    * @returns {AsyncGenerator<import('./reads.js').Entry, void>}
    */
   channels(prefix = "", ...surplus) {
-    refuseSurplus("channels()", surplus);
+    optionsOf(LIST, surplus[0]);
     return readList(this.#nodes, "/channels", { prefix, retryMs: this.#retryMs });
   }
   /**
    * All documents.
    *
    * @param {string} [prefix]
-   * @param {...never} surplus
+   * @param {...unknown} surplus
    * @returns {AsyncGenerator<import('./reads.js').Entry, void>}
    */
   documents(prefix = "", ...surplus) {
-    refuseSurplus("documents()", surplus);
+    optionsOf(LIST, surplus[0]);
     return readList(this.#nodes, "/documents", { prefix, retryMs: this.#retryMs });
   }
   /**
@@ -935,7 +998,10 @@ var Client = class {
    * @returns {Promise<{connections: Connection[], total: number, complete: boolean}>} With up to 200 connections.
    */
   async connections(filter) {
-    const given = optionsOf("connections()", filter, { channel: FILTER, room: FILTER, user: FILTER });
+    if (filter && typeof filter !== "object") refuse("the filter", "an object such as { user }");
+    const given = optionsOf(CONNECTIONS, filter);
+    if (Object.keys(filter ?? {}).length > 0 && !Object.keys(CONNECTIONS.options).some((name) => name in filter))
+      warnOnce("connections() lists everybody, because its filter has no channel, room or user");
     return this.#nodes.call(withQuery("/connections", given), { retryMs: this.#retryMs });
   }
   /**
@@ -946,20 +1012,15 @@ var Client = class {
    *
    * @param {{sub?: string, jti?: string, until: Date | number, before?: Date | number}} tokens A number is in
    *   milliseconds since 1970.
-   * @param {...never} surplus
+   * @param {...unknown} surplus
    * @returns {Promise<{sub?: string, jti?: string, before: string, until: string, copies: number}>}
    */
   async revoke(tokens, ...surplus) {
-    refuseSurplus("revoke()", surplus);
-    const kinds = { sub: TEXT, jti: TEXT, until: TIME, before: TIME };
-    const { sub, jti, until, before } = optionsOf("revoke()", tokens, kinds, {
-      resultFields: ["before", "copies"],
-      writes: true
-    });
-    check("until", until, TIME);
+    optionsOf(AFTER_REVOKE, surplus[0]);
+    const { sub, jti, until, before } = optionsOf(REVOKE, tokens);
     if (sub === void 0 === (jti === void 0)) throw new TypeError("revoke() needs either sub or jti");
     const nextSecond = (Math.floor(Date.now() / 1e3) + 1) * 1e3;
-    const body = JSON.stringify({ sub, jti, before: new Date(before ?? nextSecond), until: new Date(until) });
+    const body = JSON.stringify({ sub, jti, before: new Date(before ?? nextSecond), until: TIME(until, "until") });
     const answer = await this.#nodes.call("/revocations", { method: "POST", retryMs: this.#retryMs, body: () => body });
     while (!before && Date.now() < nextSecond) await (0, import_promises3.setTimeout)(nextSecond - Date.now());
     return answer;
@@ -968,13 +1029,13 @@ var Client = class {
    * Deletes a drawing or a document permanently. Its name can never be used again.
    *
    * @param {string | {room: string}} name A channel, or a room.
-   * @param {...never} surplus
+   * @param {...unknown} surplus
    * @returns {Promise<void>}
    */
   async delete(name, ...surplus) {
-    refuseSurplus("delete()", surplus);
-    if (typeof name !== "string")
-      optionsOf("delete()", name, { room: TEXT }, { resultFields: ["id", "channel", "version", "ts"], writes: true });
+    if (typeof name !== "string") optionsOf(DELETE, name);
+    const isItsRecord = Object.values(surplus[0] ?? {}).includes(typeof name === "string" ? name : name?.room);
+    optionsOf(isItsRecord ? DELETE : DELETE_OPTIONS, surplus[0]);
     const path = typeof name === "string" ? channelPath(name) : documentPath(name?.room);
     await this.#nodes.call(path, { method: "DELETE", retryMs: this.#retryMs });
   }

@@ -1,50 +1,48 @@
-/** @param {string} name @param {unknown} value @param {Kind} kind */
-export function check(name: string, value: unknown, [expected, accepts]: Kind): void;
-/** @param {string} text About an argument that may be the application's own, and so cannot be refused. */
+/** @param {string} text */
 export function warnOnce(text: string): void;
+/** @param {string} name @param {string} expected @returns {never} */
+export function refuse(name: string, expected: string): never;
+export function FLAG(value: any, name: string): any;
+export function FUNCTION(value: any, name: string): any;
+export function DURATION(value: any, name: string): any;
+export function TIMER(value: any, name: string): any;
+export function TIME(value: any, name: string): any;
+export function NAME(value: any, name: string): any;
+export function TABLE(value: any, name: string): any;
 /**
- * @template {object} T
- * @param {string} call
- * @param {T | undefined} options
- * @param {Record<string, Kind>} kinds All options of the call.
- * @param {{resultFields?: string[], writes?: boolean}} [traits] An object with all `resultFields` is an earlier result, as in
- *   `document(room, copy)`, so they are not taken for options. A call that `writes` cannot be undone, so it tolerates less.
- * @returns {Partial<T>} Without the options that are null or undefined.
- */
-export function optionsOf<T extends unknown>(call: string, options: T | undefined, kinds: Record<string, Kind>, { resultFields, writes }?: {
-    resultFields?: string[];
-    writes?: boolean;
-}): Partial<T>;
-/**
- * Refuses options after the only argument of a call, as in `delete(name, { ifMatch })`.
+ * Programs pass their own records as options, and `map()` passes an index. So what the rules do not list is ignored.
  *
- * @param {string} call
- * @param {unknown[]} surplus
+ * @param {Rules} rules
+ * @param {any} given
+ * @returns {Record<string, any>} Without the options that are null or undefined.
  */
-export function refuseSurplus(call: string, surplus: unknown[]): void;
+export function optionsOf({ call, options, refused, ambiguous, ignored }: Rules, given: any): Record<string, any>;
 export const YEAR_10000_MS: number;
-export function isObject(value: unknown): boolean;
-/** @type {Kind} */
-export const TEXT: Kind;
-/** @type {Kind} */
-export const OBJECT: Kind;
-/** @type {Kind} */
-export const FLAG: Kind;
-/** @type {Kind} */
-export const FUNCTION: Kind;
-/** @type {Kind} */
-export const DURATION: Kind;
-/** @type {Kind} */
-export const TIMER: Kind;
-/**
- * Seconds instead of milliseconds give a time in 1970, and microseconds one after the year 9999.
- *
- * @type {Kind}
- */
-export const TIME: Kind;
+export function isOn(value: unknown): boolean;
+/** @type {Kind} The node checks it, or nothing needs to. */
+export const ANY: Kind;
+export function camelCase(name: string): string;
 export function jsonOf(fields: object): string;
 /**
- * `convert` is applied to an
- *   option before it is checked.
+ * Returns what a value means, or undefined for the default. It may throw.
  */
-export type Kind = [expected: string, accepts: (value: any) => boolean, convert?: (value: any) => unknown];
+export type Kind = (value: any, name: string) => any;
+/**
+ * What a call makes of the fields of its options. The lists also match in snake case.
+ */
+export type Rules = {
+    call: string;
+    options?: Record<string, Kind>;
+    /**
+     * The call would not do what these ask for.
+     */
+    refused?: string[];
+    /**
+     * The same, but records have such fields too. So they are refused only if all fields are listed here.
+     */
+    ambiguous?: string[];
+    /**
+     * The result is right without them. They cause a warning, also only if all fields are listed here.
+     */
+    ignored?: string[];
+};

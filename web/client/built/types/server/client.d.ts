@@ -1,3 +1,16 @@
+/**
+ * @typedef {object} Options
+ * @property {string | Uint8Array} [secret] The content of an HS256 `secret_file`. The client signs its own tokens with it, and those of `token()`.
+ * @property {string} [keyId] The `id` of that key.
+ * @property {string} [audience] `auth.audience` of the cluster.
+ * @property {string | (() => string | Promise<string>)} [token] In place of `secret`: a token with `admin` on `*`, or a function
+ *   that returns a valid one.
+ * @property {number} [timeoutMs] How long a node may be silent: 20,000.
+ * @property {number} [retryMs] No further round of attempts begins after this time: 30,000.
+ * @property {string} [ca] For https: the PEM of a certificate authority of your own.
+ */
+/** @typedef {Record<string, 'read' | 'write' | 'admin'>} Rights */
+/** @typedef {{node: string, client: string, user?: string, open: {channel: string, room?: string | null}[], open_count: number}} Connection */
 /** The calls of a back end. A call that fails at one node is repeated at the others, and at last rejects with a CallError. */
 export class Client {
     /**
@@ -11,7 +24,7 @@ export class Client {
      * Signs a token for a user or a link. `ttlS`: how long it is valid, by default an hour.
      *
      * @param {{sub?: string, channels?: Rights, rooms?: Rights, ttlS?: number, name?: string, color?: string, jti?: string}} claims
-     * @param {...never} surplus
+     * @param {...unknown} surplus
      * @returns {string}
      */
     token(claims: {
@@ -22,7 +35,7 @@ export class Client {
         name?: string;
         color?: string;
         jti?: string;
-    }, ...surplus: never[]): string;
+    }, ...surplus: unknown[]): string;
     /**
      * Adds a stroke, and returns its ack. All attempts have the same op, so the stroke is drawn once.
      *
@@ -76,18 +89,18 @@ export class Client {
      * All drawings, by name.
      *
      * @param {string} [prefix]
-     * @param {...never} surplus
+     * @param {...unknown} surplus
      * @returns {AsyncGenerator<import('./reads.js').Entry, void>}
      */
-    channels(prefix?: string, ...surplus: never[]): AsyncGenerator<import("./reads.js").Entry, void>;
+    channels(prefix?: string, ...surplus: unknown[]): AsyncGenerator<import("./reads.js").Entry, void>;
     /**
      * All documents.
      *
      * @param {string} [prefix]
-     * @param {...never} surplus
+     * @param {...unknown} surplus
      * @returns {AsyncGenerator<import('./reads.js').Entry, void>}
      */
-    documents(prefix?: string, ...surplus: never[]): AsyncGenerator<import("./reads.js").Entry, void>;
+    documents(prefix?: string, ...surplus: unknown[]): AsyncGenerator<import("./reads.js").Entry, void>;
     /**
      * @param {{channel?: string, room?: string, user?: string}} [filter]
      * @returns {Promise<{connections: Connection[], total: number, complete: boolean}>} With up to 200 connections.
@@ -109,7 +122,7 @@ export class Client {
      *
      * @param {{sub?: string, jti?: string, until: Date | number, before?: Date | number}} tokens A number is in
      *   milliseconds since 1970.
-     * @param {...never} surplus
+     * @param {...unknown} surplus
      * @returns {Promise<{sub?: string, jti?: string, before: string, until: string, copies: number}>}
      */
     revoke(tokens: {
@@ -117,7 +130,7 @@ export class Client {
         jti?: string;
         until: Date | number;
         before?: Date | number;
-    }, ...surplus: never[]): Promise<{
+    }, ...surplus: unknown[]): Promise<{
         sub?: string;
         jti?: string;
         before: string;
@@ -128,12 +141,12 @@ export class Client {
      * Deletes a drawing or a document permanently. Its name can never be used again.
      *
      * @param {string | {room: string}} name A channel, or a room.
-     * @param {...never} surplus
+     * @param {...unknown} surplus
      * @returns {Promise<void>}
      */
     delete(name: string | {
         room: string;
-    }, ...surplus: never[]): Promise<void>;
+    }, ...surplus: unknown[]): Promise<void>;
     /**
      * Keeps a store equal to the cluster. The process may be killed at any moment. Rejects if the nodes refuse the feed, for example
      * for a wrong token.
@@ -187,4 +200,3 @@ export type Connection = {
     }[];
     open_count: number;
 };
-export type Kind = import("./arguments.js").Kind;

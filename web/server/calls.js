@@ -1,0 +1,143 @@
+// For each call: its options, and the few fields that it refuses or warns about. docs/apps/back_ends.md has the same lists.
+// An option that is also listed as ignored causes a warning in snake case.
+import { ANY, DURATION, FLAG, FUNCTION, NAME, TABLE, TIME, TIMER, refuse, warnOnce } from './arguments.js';
+
+/** @typedef {import('./arguments.js').Kind} Kind */
+/** @typedef {import('./arguments.js').Rules} Rules */
+
+/** Nodes evaluate no condition of a write. */
+const CONDITIONS = [
+  'ifMatch',
+  'ifNoneMatch',
+  'ifUnmodifiedSince',
+  'ifVersion',
+  'ifEmpty',
+  'ifNotExists',
+  'expectedVersion',
+  'expectedSeq',
+  'dryRun',
+];
+const RANGE = ['since', 'until', 'before', 'after'];
+/** These select a version or a part of what is deleted. */
+const PARTS = ['version', 'etag', 'since', 'until', 'after', 'strokes', 'ids', 'seq', 'prefix', 'filter', 'where'];
+/** The client's settings decide how long a call takes. */
+const DEADLINES = ['signal', 'timeout', 'timeoutMs'];
+
+/** @type {Kind} */
+function CERTIFICATES(value, name) {
+  const textOf = (/** @type {any} */ one) => String(one instanceof Uint8Array ? Buffer.from(one) : one);
+  if (value && ![value].flat().some((one) => textOf(one).includes('-----BEGIN')))
+    warnOnce(`${name} has no certificate in PEM: pass the text of the file, not its name`);
+  return value;
+}
+
+/** @type {Kind} Also as an ETag. Any other version, such as that of the caller's own record, differs from the document's. */
+const VERSION = (value) => /^(?:W\/)?"?(\w+)"?$/.exec(String(value))?.[1];
+
+/** @type {Kind} An empty filter would list everybody. */
+const FILTER = (value, name) => (value === '' ? refuse(name, 'a string that is not empty') : NAME(value, name));
+
+/** @type {Kind} */
+function SIGNAL(value, name) {
+  if (!value) return undefined;
+  return [value, value.signal].find((one) => one?.aborted !== undefined) ?? refuse(name, 'an AbortSignal');
+}
+
+/** @type {Kind} */
+const PERMANENT = (value, name) => FLAG(value, name) || refuse(name, 'true, because a deletion cannot be undone');
+
+/** @type {Rules} */
+export const CLIENT = {
+  call: 'new Client()',
+  options: {
+    secret: ANY,
+    keyId: ANY,
+    audience: ANY,
+    token: ANY,
+    timeoutMs: TIMER,
+    retryMs: DURATION,
+    ca: CERTIFICATES,
+  },
+  ignored: ['timeout', 'timeoutMs', 'retryMs', 'keyId'],
+};
+
+/** @type {Rules} For an argument after the claims. */
+export const TOKEN = { call: 'token()', refused: ['ttlS', 'ttl', 'expiresIn', 'notBefore'] };
+
+/** @type {Rules} */
+export const PUBLISH = {
+  call: 'publish()',
+  options: { removes: TABLE, client: ANY, op: ANY },
+  refused: CONDITIONS,
+  ambiguous: ['ttl', 'expiresIn', 'expiresAt', 'ephemeral'],
+  ignored: [...DEADLINES, 'idempotencyKey'],
+};
+
+/** @type {Rules} */
+export const HISTORY = {
+  call: 'history()',
+  options: { cursor: TABLE, partial: FLAG },
+  ambiguous: [...RANGE, 'removed'],
+  ignored: [...DEADLINES, 'limit'],
+};
+
+/** @type {Rules} */
+export const DOCUMENT = {
+  call: 'document()',
+  options: { version: VERSION, partial: FLAG },
+  ignored: [...DEADLINES, 'ifNoneMatch'],
+};
+
+/** @type {Rules} For an argument after the prefix. */
+export const LIST = { call: 'a list', ambiguous: RANGE, ignored: [...DEADLINES, 'limit'] };
+
+/** @type {Rules} */
+export const CONNECTIONS = {
+  call: 'connections()',
+  options: { channel: FILTER, room: FILTER, user: FILTER },
+  ambiguous: ['sub', 'userId', 'client', 'node', 'prefix'],
+  ignored: [...DEADLINES, 'limit'],
+};
+
+/** @type {Rules} */
+export const REVOKE = {
+  call: 'revoke()',
+  options: { sub: ANY, jti: ANY, until: TIME, before: TIME },
+  refused: [...CONDITIONS, 'issuedBefore', 'issuedAfter'],
+  ambiguous: ['channel', 'room', 'since', 'after', 'except'],
+  ignored: DEADLINES,
+};
+
+/** @type {Rules} For an argument after the tokens. */
+export const AFTER_REVOKE = { ...REVOKE, options: {}, ambiguous: [...REVOKE.ambiguous, 'before'] };
+
+/** @type {Rules} */
+export const DELETE = {
+  call: 'delete()',
+  options: { room: ANY },
+  refused: [...CONDITIONS, 'olderThan', 'before', 'soft'],
+  ambiguous: [...PARTS, 'user', 'client'],
+  ignored: DEADLINES,
+};
+
+/** @type {Rules} For an argument after the name that does not contain the name, and so is not the record of what is deleted. */
+export const DELETE_OPTIONS = { ...DELETE, options: { permanent: PERMANENT }, refused: [...DELETE.refused, ...PARTS] };
+
+/** @type {Rules} */
+export const FOLLOW = {
+  call: 'follow()',
+  options: {
+    prefix: NAME,
+    feed: FLAG,
+    fromNow: FLAG,
+    untilIdle: FLAG,
+    everyMs: TIMER,
+    signal: SIGNAL,
+    roomOf: FUNCTION,
+    onError: FUNCTION,
+  },
+  ignored: ['cursor', 'since', 'fromNow', 'untilIdle', 'everyMs', 'roomOf', 'onError'],
+};
+
+/** @type {Rules} */
+export const ADD_CHANGES = { call: 'addChanges()', options: { reset: FLAG } };
