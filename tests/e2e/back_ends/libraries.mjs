@@ -85,9 +85,10 @@ export async function startCluster() {
   return { cluster, issuer, nodes: cluster.nodes.map((node) => node.http) };
 }
 
-/** Adds a text to a document. `encodedRoom` is sent as it is, which fetch() would not do for `..`. */
-export function addText(node, token, encodedRoom, text) {
+/** Adds a text to a document. `encodedRoom` is sent as it is, which fetch() would not do for `..`. `clientID`: random by default. */
+export function addText(node, token, encodedRoom, text, clientID) {
   const document = new Y.Doc();
+  if (clientID) document.clientID = clientID;
   document.getText('t').insert(0, text);
   const update = Y.encodeStateAsUpdate(document);
   return eventually(`${encodedRoom} is saved`, async () => {
