@@ -73,10 +73,9 @@ class UnknownParts {
   void add(const std::string& name, std::string_view value) {
     constexpr std::size_t names_max = 10;
     if (misleads(kind_, plain_name(name), value)) {
-      throw BadRequest(
-          std::string("the ") + noun_ + " " + shown_name(name) +
-          " is not supported here, and ignoring it would change the result. Nothing was done. The call takes " +
-          known_text());
+      throw BadRequest(std::string("the ") + noun_ + " " + shown_name(name) +
+                       " is not supported here, and ignoring it would change the result. Nothing was done" +
+                       (known_.empty() ? "" : ". This call takes " + joined(known_)));
     }
     // Cache busters often have a random name without a value.
     if (!value.empty() && names_.size() < names_max) names_.insert(shown_name(name));
@@ -92,14 +91,10 @@ class UnknownParts {
     const MutexLock lock(mutex);
     if (logged.size() >= warnings_max || !logged.insert(names).second) return;
     log_each(Severity::warning, std::string("an HTTP request has a ") + noun_ + " that its route ignores",
-             {{"names", names}, {"route_takes", known_text()}});
+             {{"names", names}, {"route_takes", known_.empty() ? "none" : joined(known_)}});
   }
 
  private:
-  std::string known_text() const {
-    return known_.empty() ? "none" : joined(known_);
-  }
-
   const CallKind kind_;
   const char* const noun_;
   const std::vector<std::string>& known_;

@@ -201,7 +201,7 @@ describe('compression', () => {
 
 describe('invalid HTTP requests are refused', () => {
   const refusedOr = (statuses) => (status) => assert.ok([...statuses, 'closed'].includes(status), `got ${status}`);
-  const refused = refusedOr([400, 404, 405, 408, 411, 413, 414, 417, 426, 431, 501, 505]);
+  const refused = refusedOr([400, 404, 405, 408, 411, 413, 414, 426, 431, 501, 505]);
   const cases = {
     'random bytes': Buffer.from(Array.from({ length: 4_000 }, (_, i) => (i * 7919 + 13) & 255)),
     'a TLS hello': Buffer.from('16030100c8010000c40303' + '5a'.repeat(190), 'hex'),
