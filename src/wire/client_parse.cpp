@@ -182,10 +182,13 @@ class Reader {
     const JsonSlice& value = slices_[field];
     if (value.kind == JsonKind::null || value.text == "{}" || value.text == "[]") slices_[field] = {};
   }
-  /// Empty if the field is absent or anything else.
-  std::string client_name(Field field) const {
-    std::string text = text_of(slices_[field]).value_or(std::string());
-    return valid_client(text) ? text : std::string();
+  /// Up to release 0.3.0 a signal's `to` had no meaning, so a value that names no client, such as null or a point, is ignored.
+  bool recipient(std::string& out) {
+    const JsonSlice& value = slices_[signal_to];
+    if (value.kind == JsonKind::array && value.text[value.text.find_first_not_of(" \t\r\n", 1)] == '"')
+      return wrong(signal_to, "the name of one client, not a list");
+    if (std::string text = text_of(value).value_or(std::string()); valid_client(text)) out = std::move(text);
+    return true;
   }
   bool good() const {
     return !error_;
@@ -349,10 +352,8 @@ bool read(Reader& in, DeleteChannel& out) {
 }
 
 bool read(Reader& in, SignalSent& out) {
-  // Up to release 0.3.0 the field had no meaning, so programs may have any other value in it.
-  out.to = in.client_name(signal_to);
   return in.channel_name(out.channel) && in.any_json(data, out.signal.data) &&
-         (!in.has(signal_key) || in.short_name(signal_key, out.signal.key));
+         (!in.has(signal_key) || in.short_name(signal_key, out.signal.key)) && in.recipient(out.to);
 }
 
 bool read(Reader& in, PresenceRequest& out) {

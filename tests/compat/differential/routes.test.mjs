@@ -19,7 +19,7 @@ const otherMethod = correction('the call asked for another method, which was not
 const otherRoom = correction('the call went to the room whose name ends before the #', isRefused);
 const wrongUnit = correction('seconds and milliseconds were taken for microseconds', isRefused);
 const readCondition = correction('a read ignored its condition', ({ status, error }) => status === 304 || /^412 /.test(error));
-const recipient = correction('a signal for one client reached all', ({ received }) => received.length === 0);
+const recipient = correction('a signal for some clients reached all', ({ received, error }) => /not a list/.test(error) || received.length === 0);
 
 // ---- extras ------------------------------------------------------------------------------------------------------------
 
@@ -238,7 +238,7 @@ const MESSAGES = {
   signal: [
     '"data":1',
     ...['null', '""', '{"x":1,"y":2}', '[1,2]', '7', '"the whole class"'].map((to) => `"data":1,"key":"at","to":${to}`),
-    ...recipient('"data":1,"to":"somebody"'),
+    ...recipient('"data":1,"to":"somebody"', '"data":1,"to":[ "somebody"]'),
   ],
   subscribe: ['"live":false', '"since":0,"to":1', '"cursor":{}', '"live":true'],
   unsubscribe: ['"cursor":null'],
