@@ -21,8 +21,8 @@ export const namespaceNamed = (name) => name.replace(/^\/?/, '/');
  * @property {string[]} [except]
  *
  * @typedef {object} Fields
- * @property {'event' | 'join' | 'leave' | 'disconnect' | 'emit' | 'fetch' | 'sync' | 'received' | 'answer' | 'session' |
- *     'checkpoint' | 'hello' | 'closed' | 'probe' | 'mute' | 'unmute'} type
+ * @property {'event' | 'join' | 'leave' | 'disconnect' | 'emit' | 'fetch' | 'sync' | 'answer' | 'session' | 'checkpoint' |
+ *     'hello' | 'closed' | 'probe' | 'mute' | 'unmute'} type
  * @property {string} [nsp] The namespace.
  * @property {any} [data] The arguments of an event, the rooms to join or leave, a session, or the content of an answer.
  * @property {{volatile?: boolean, compress?: boolean, brief?: boolean}} [flags] Of an event. `brief`: `fetch` needs only ids and rooms.

@@ -86,6 +86,8 @@ export class Links {
     this.#channel = channel;
     this.#received = received;
     connection.on('tick', () => this.#tick());
+    // The previous node may have lost what was on its way.
+    connection.on('changed', () => this.#links.forEach(({ id, address }) => this.resume(id, address)));
   }
 
   /**

@@ -162,19 +162,19 @@ export class Member {
     const skipsAbsent = message.rooms && this.#adapters.get(message.nsp)?.areOwnSockets(message.rooms);
     const isEvent = message.type === 'event';
     const line = encode({ ...message, request, timeoutMs }, isEvent ? this.#parser : undefined);
-    if (isEvent && !message.flags?.volatile) {
-      this.write(line);
+    const isStored = isEvent && !message.flags?.volatile;
+    if (isStored) this.write(line);
+    else this.shutdown.stayConnected();
+    const exchange = this.#exchange;
+    const [after, known] = [exchange.writer.written, exchange.servers.ids];
+    const ask = (/** @type {string} */ id) => {
+      if (!isStored) exchange.sendTo(id, line, after, deadline);
       // A server that starts later may never read the event. It answers this instead.
-      const known = this.#exchange.servers.ids;
-      const ask = (/** @type {string} */ id) => {
-        if (!known.includes(id)) this.write(encode({ type: 'sync', request }));
-      };
-      return this.#requests.open(request, deadline, { ...listener, ask, skipsAbsent });
-    }
-    this.shutdown.stayConnected();
-    const after = this.#exchange.writer.written;
-    const ask = (/** @type {string} */ id) => this.#exchange.sendTo(id, line, after, deadline);
-    this.#requests.open(request, deadline, { ...listener, ask, skipsAbsent });
+      else if (!known.includes(id)) this.write(encode({ type: 'sync', request }));
+    };
+    const ping = (/** @type {string} */ id) =>
+      exchange.sendTo(id, encode({ type: 'sync', request: -request }), after, deadline);
+    this.#requests.open(request, deadline, { ...listener, ask, ping, skipsAbsent });
   }
 
   /**
@@ -240,7 +240,7 @@ export class Member {
 
   /** @param {string[]} greeted */
   #greet(greeted) {
-    const data = { greeted, moving: this.#exchange.servers.moving, absent: [] }; // servers of 0.4.0 expect `absent`
+    const data = { greeted, servers: this.#exchange.servers.told, absent: [] }; // servers of 0.4.0 expect `absent`
     this.#exchange.writer.write(encode(this.shutdown.isClosed ? { type: 'closed' } : { type: 'hello', data }));
   }
 
@@ -250,7 +250,7 @@ export class Member {
     servers.setClosed(from, type === 'closed');
     if (this.#joining && data?.greeted.includes(connection.id)) {
       this.#joining.greeted.add(from);
-      servers.learn(data.moving ?? []);
+      servers.learn(data.servers ?? []);
     }
     this.#serversChanged([]);
   }
@@ -266,7 +266,6 @@ export class Member {
       else if (type === 'mute' || type === 'unmute') this.#exchange.muted.take(from, message);
       else if (type === 'session') this.log?.addSession(message, line);
       else if (type === 'checkpoint') this.log?.checkpoints.add(from, message.data);
-      else if (type === 'received') this.#requests.received(from, message.data);
       else if (type !== 'answer') this.#carryOut(from, message, line, storedAt);
       else if (to === this.#exchange.connection.id) this.#requests.answered(from, message);
     } catch (error) {
@@ -284,18 +283,9 @@ export class Member {
     const adapter = ageMs > 0 ? undefined : this.#adapters.get(nsp);
     if (request) {
       const deadline = performance.now() + (message.timeoutMs ?? Infinity);
-      let hasAnswered = false;
-      const answer = (result, data) => {
-        hasAnswered = true;
+      const answer = (result, data) =>
         this.#answer({ type: 'answer', to: from, request, result, data }, type, deadline);
-      };
-      try {
-        if (!adapter?.receive(message, answer) && ageMs < RECENT_MS) answer('absent');
-      } finally {
-        // The sender can then tell a listener that does not answer from a server that has failed.
-        if (type === 'emit' && !hasAnswered)
-          this.#exchange.sendTo(from, encode({ type: 'received', data: request }), 0, deadline);
-      }
+      if (!adapter?.receive(message, answer) && ageMs < RECENT_MS) answer('absent');
     } else if (adapter?.hasAny(rooms)) {
       adapter.receive(message);
     } else if (!isStored && this.#exchange.muted.mute(message)) {

@@ -1,6 +1,7 @@
 /**
  * @typedef {object} Listener
  * @property {(id: string) => void} [ask] Sends the request to a server. Is called once for each, also for one that appears meanwhile.
+ * @property {(id: string) => void} [ping] Sends it an empty request with the negated number, which it answers after it has got this one.
  * @property {(result: string, data: any) => number | void} answer Gets one answer of each server, and the acknowledgements of their
  *     clients. For a server's answer, it returns how many of these follow.
  * @property {(missing: number) => void} end Gets the number of servers that can be reached, but whose listener or clients have not
@@ -13,15 +14,18 @@
  * @property {boolean} isLate Its time is nearly over.
  * @property {Set<string>} asked
  * @property {Set<string>} answered
- * @property {Map<string, number>} owed By server: the acknowledgements that it is waiting for.
+ * @property {Set<string>} pinged Those that have answered the ping.
+ * @property {Map<string, number>} owed By server: the acknowledgements of its clients that are still to come.
  */
 
-/** The last moment to stop waiting, so that a call returns within its limit. @param {number} limitMs */
-export const cutoffOf = (limitMs) => Math.floor(limitMs - Math.min(limitMs / 10, 100));
+/** When to stop waiting: before the timer of Socket.IO, also if the event loop is somewhat late. @param {number} limitMs */
+export const cutoffOf = (limitMs) => Math.floor(limitMs - Math.min(limitMs / 5, 300));
 
 /**
  * The requests of this server that wait for answers. A request ends when every server of a current list has answered, or shortly before
- * its time limit without the servers that cannot be reached. So a failure of a server or a node never makes it fail.
+ * its time limit without the servers that cannot be reached.
+ *
+ * A server that can be reached, but whose listener or clients are silent, makes the request fail. A ping at half time tells them apart.
  */
 export class Requests {
   /** How many have used up their time. */
@@ -60,21 +64,20 @@ export class Requests {
       request.timers.push(setTimeout(() => this.#end(number), Math.ceil(limitMs) - cutoffOf(limitMs)).unref());
       this.check([number]);
     };
-    const timers = [setTimeout(hurry, cutoffOf(limitMs)).unref()];
+    const ping = () => {
+      for (const id of this.#incomplete(request)) listener.ping?.(id);
+    };
+    const timers = [setTimeout(ping, limitMs / 2).unref(), setTimeout(hurry, cutoffOf(limitMs)).unref()];
+    const [asked, answered, pinged] = [new Set(), new Set(), new Set()];
     /** @type {Request} */
-    const request = { listener, timers, isLate: false, asked: new Set(), answered: new Set(), owed: new Map() };
+    const request = { listener, timers, isLate: false, asked, answered, pinged, owed: new Map() };
     this.#open.set(number, request);
     if (this.#awaited(request).length === 0) queueMicrotask(() => this.check([number]));
   }
 
-  /** A server has got a request, and its listener has not answered at once. @param {string} from @param {number} number */
-  received(from, number) {
-    const request = this.#open.get(number);
-    if (request && !request.answered.has(from)) request.owed.set(from, 1);
-  }
-
   /** @param {string} from @param {Pick<import('./codec.js').Message, 'request' | 'result' | 'data'>} answer */
   answered(from, { request: number, result, data }) {
+    this.#open.get(-number)?.pinged.add(from);
     const request = this.#open.get(number);
     // A server answers once, and its clients after it.
     if (!request || request.answered.has(from) !== (result === 'client')) return;
@@ -101,15 +104,14 @@ export class Requests {
 
   /** Also asks the servers that are new. @param {Request} request @returns {string[]} */
   #awaited(request) {
-    const { listener, isLate, asked, answered, owed } = request;
-    const isListed = (/** @type {string} */ id) => this.#servers.get(id).absentMs === undefined;
+    const { listener, isLate, asked, answered, pinged } = request;
     const ids = this.#incomplete(request);
-    if (isLate) return ids.filter((id) => owed.has(id) && isListed(id) && this.#host.isCurrent());
+    if (isLate) return ids.filter((id) => pinged.has(id));
     for (const id of ids) {
       if (!asked.has(id) && !answered.has(id)) listener.ask?.(id);
       asked.add(id);
     }
-    return listener.skipsAbsent ? ids.filter(isListed) : ids;
+    return listener.skipsAbsent ? ids.filter((id) => this.#servers.get(id).absentMs === undefined) : ids;
   }
 
   /** @param {number} number */

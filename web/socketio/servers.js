@@ -1,6 +1,8 @@
 import { serverNamed } from './connection.js';
 
 const AWAITED_MS = 500; // a server needs less to reconnect after a node has sent it away
+const NOTICED_MS = 3_000; // servers need less to notice that a node has failed
+const TOLD_MAX = 20; // every server greets a new one, so the traffic would grow with the square of their number
 const KNOWN_MS = 60_000; // what waits for a server is kept for so long
 const CLOSED_MAX = 1_000;
 
@@ -43,9 +45,9 @@ export class Servers {
     return this.ids.filter((id) => this.#known.get(id).absentMs === undefined);
   }
 
-  /** Those that may be on their way to another node. */
-  get moving() {
-    return [...this.#known.values()].filter(({ absentMs, isGivenUp }) => absentMs !== undefined && !isGivenUp);
+  /** For learn() at a new server. */
+  get told() {
+    return this.ids.slice(0, TOLD_MAX).map((id) => this.#known.get(id));
   }
 
   /** @param {string} id */
@@ -74,11 +76,12 @@ export class Servers {
     return appeared;
   }
 
-  /** @param {Peer[]} moving Those of another server. They may have left before this one has started. */
-  learn(moving) {
-    for (const { client, node } of moving) {
+  /** @param {Peer[]} told Those of another server. Presence here may lack some, because their node has just failed. */
+  learn(told) {
+    for (const { client, node, absentMs = -NOTICED_MS } of told) {
       const id = serverNamed(client);
-      if (id && id !== this.#ownId && !this.#known.has(id)) this.#known.set(id, { client, node, absentMs: 0 });
+      if (!id || id === this.#ownId || this.#known.has(id) || this.#closed.has(id)) continue;
+      this.#known.set(id, { client, node, absentMs });
     }
   }
 

@@ -85,9 +85,15 @@ test('a part waits for a predecessor that a node has refused', () => {
 
 /** Requests, and their list of servers. `got` has all calls of the listeners, and the reports. */
 function requesting(t) {
-  t.mock.method(performance, 'now', () => 0);
+  let now = 0;
   const timers = [];
-  t.mock.method(globalThis, 'setTimeout', (run, ms) => timers.push({ run, ms }) && { unref() {} });
+  t.mock.method(performance, 'now', () => now);
+  t.mock.method(globalThis, 'setTimeout', (run, ms) => timers.push({ run, at: now + ms }) && { unref() {} });
+  const runTimer = () => {
+    const { run, at } = timers.sort((a, b) => a.at - b.at).shift();
+    now = at;
+    run();
+  };
   const got = [];
   const note = (value) => void got.push(value);
   const servers = new Servers('this_one', {
@@ -101,7 +107,7 @@ function requesting(t) {
     requests.check();
   };
   const open = (more) => requests.open(1, 2_000, { ask: note, answer: note, end: note, ...more });
-  return { got, timers, servers, host, requests, list, open };
+  return { got, runTimer, servers, host, requests, list, open };
 }
 
 test('a request asks servers that appear, and ends early only with a current list', (t) => {
@@ -117,30 +123,23 @@ test('a request asks servers that appear, and ends early only with a current lis
 });
 
 test('before its limit, a request leaves out the servers that it cannot reach, and fails only for the others', (t) => {
-  const received = ({ requests }) => requests.received(A, 1);
   const hasClients = ({ requests }) => requests.answered(A, { request: 1, result: 'done', data: 2 });
-  const leaves = ({ list }) => list();
   const losesNode = ({ host }) => (host.isCurrent = () => false);
-  for (const [steps, endsAtMs, result] of [
-    [[], 1_900, [`left out ${A}`, 0]],
-    [[received], 2_000, [1]],
-    [[hasClients], 2_000, [1]],
-    [[received, leaves], 1_900, [`left out ${A}`, 0]],
-    [[hasClients, leaves], 1_900, [`left out ${A}`, 0]],
-    [[hasClients, losesNode], 1_900, [`left out ${A}`, 'isolated', 0]],
+  for (const [steps, answersPing, endsAtMs, result] of [
+    [[], false, 1_700, [`left out ${A}`, 0]],
+    [[], true, 2_000, [1]],
+    [[hasClients], false, 1_700, [`left out ${A}`, 0]],
+    [[hasClients], true, 2_000, [1]],
+    [[losesNode], false, 1_700, [`left out ${A}`, 'isolated', 0]],
   ]) {
     const server = requesting(t);
     server.list(A);
-    server.open({ ask() {}, answer: (_, clients) => clients });
+    const ping = (id) => answersPing && server.requests.answered(id, { request: -1, result: 'absent' });
+    server.open({ ask() {}, ping, answer: (_, clients) => clients });
     for (const step of steps) step(server);
-    let ms = 0;
-    for (const timer of server.timers) {
-      if (server.requests.size === 0) break;
-      ms += timer.ms;
-      timer.run();
-    }
+    while (server.requests.size > 0) server.runTimer();
+    assert.deepEqual([performance.now(), server.got], [endsAtMs, result], `${steps} ${answersPing}`);
     t.mock.restoreAll();
-    assert.deepEqual([ms, server.got], [endsAtMs, result], `${steps}`);
   }
 });
 
@@ -159,7 +158,7 @@ test('a server that has vanished is awaited briefly, or as long as a failover ta
   list();
   servers.tick(500, true);
   servers.learn([{ client: `socketio:${B}.2`, node: 'ws2' }]);
-  servers.tick(3_000, false);
+  servers.tick(3_500, false);
   assert.deepEqual([servers.ids, got], [[A, B], []]);
   for (let i = 0; i < 2; ++i) servers.tick(1, true);
   assert.deepEqual([servers.ids, got], [[], [`left out ${A}`, `left out ${B}`]]);

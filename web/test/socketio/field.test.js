@@ -9,6 +9,7 @@ import { releases } from '../../../tests/compat/released.mjs';
 import { projectRoot, temporaryFolder } from '../../../tests/e2e/support/cluster.mjs';
 import { run, until } from '../../../tests/e2e/support/process.mjs';
 import { makeCertificate, startWithTokens } from '../../../tests/e2e/support/tokens.mjs';
+import { Wire } from '../../../tests/e2e/support/wire.mjs';
 import { Client } from '../../server/index.js';
 import { Emitter } from '../../socketio/index.js';
 import { Application, arrived } from './application.mjs';
@@ -164,6 +165,24 @@ test('a listener or a client that does not acknowledge is a timeout, as with Red
   });
   assert.deepEqual([error.message, error.responses], ['timeout reached: missing 1 responses', ['a']]);
   await until('a call fails', () => errorOf(hasty.to(client.id).timeout(500).emitWithAck('ignored')));
+});
+
+test('a server that hangs is left out of each kind of request, also with a short limit', async (t) => {
+  const { application, a, b, client } = await twoServers(t);
+  const hasty = await application.serve(cluster.nodes[0], { requestsTimeout: 500 });
+  const hanging = await Wire.open(cluster.urls[2], { hello: 'socketio:it_hangs.2', token: application.options.token });
+  t.after(() => hanging.close());
+  hanging.send({ type: 'subscribe', id: 1, channel: application.channel });
+  await until('it counts', async () => (await hasty.of('/').adapter.serverCount()) === 4);
+  for (const one of [a, b, client]) one.on('ask', (answer) => answer('here'));
+  // On a busy machine, the other servers can be too slow for these limits.
+  const finds = (count, call) => until(`${call}`, async () => (await call()).length === count);
+  await Promise.all([
+    finds(1, () => hasty.fetchSockets()),
+    finds(2, () => hasty.serverSideEmitWithAck('ask')),
+    finds(1, () => a.timeout(500).emitWithAck('ask')),
+  ]);
+  assert.match(application.errors.join(), /the server it_hangs, last seen at the node ws3/);
 });
 
 test('the adapter of 0.3.0 still works, and its sessions and events are recovered after a deploy', async (t) => {

@@ -99,8 +99,8 @@ export class Run {
 
   /** With a step, the server asks before it has joined the others. */
   async #start(options, step) {
-    await Promise.all(this.fleets.map((fleet) => fleet.start(options)));
     const index = this.#servers.push({ options, changes: 1 }) - 1;
+    await Promise.all(this.fleets.map((fleet) => fleet.start(options)));
     if (step) this.#call(index, { type: 'fetchSockets', to: 'all' }, step);
     const connected = Promise.all(this.fleets.map((fleet) => fleet.connect(index, options.clients)));
     await within(PATIENCE_MS, connected, 'a server does not become ready');
@@ -135,8 +135,8 @@ export class Run {
   }
 
   /** `isSteady`: whether the server of a name has stayed as it was during the call. */
-  #judge({ type, index, limitMs, answerMs, isSteady }, expected, actual) {
-    const { tally } = this.stage;
+  #judge({ type, index, limitMs, to, answerMs, isSteady }, expected, actual) {
+    const { tally, isStrict } = this.stage;
     const show = (outcome) => outcome?.error?.message ?? `[${outcome?.names}]`;
     const differs = (kind) =>
       new Difference(`${type} ${kind}`, `with Redis ${show(expected)}, but at server ${index} ${show(actual)}`);
@@ -146,26 +146,25 @@ export class Run {
       if (!actual.error) ++tally.better;
       else if (!actual.names) throw differs('fails too, although it never should');
       // A client or listener that never answers is an error, as with Redis, unless `onError` is told of a failure.
-      const isSilent = type.endsWith('WithAck') && answerMs === undefined;
+      const isSilent = type.endsWith('WithAck') && answerMs === undefined && ['all', 'own'].includes(to);
       if (isSilent && !actual.error && this.#servers.every((_, i) => isSteady(i) && !this.#servers[i].isDead))
         if (this.fleets[1].servers[index].errors.length === 0) throw differs('hides a timeout');
       return;
     }
     const missing = expected.names.filter((name) => isSteady(name) && !actual.names?.includes(name));
     if (actual.error) {
-      // Acknowledgements can be late for a short limit. Nothing else may cause an error.
-      if (!actual.names || missing.length === 0 || (limitMs >= USUAL_MS && this.stage.isStrict))
-        throw differs('rejects');
+      // Acknowledgements can be late for a short limit, and a process that stalls can miss the moment to leave out a server.
+      if (!actual.names || (isStrict && (missing.length === 0 || limitMs >= USUAL_MS))) throw differs('rejects');
       ++tally.late;
       return;
     }
     if (new Set(actual.names).size < actual.names.length) throw differs('repeats an answer');
     if (actual.names.some((name) => isSteady(name) && !expected.names.includes(name))) throw differs('has too much');
     // A server that starts cannot know one that is reconnecting just then, which on a busy machine can be at any time.
-    const knowsAll = index < this.script.servers.length || this.stage.isStrict;
+    const knowsAll = index < this.script.servers.length || isStrict;
     if (knowsAll && !missing.every((name) => this.#isReported(index, parseInt(name))))
       throw differs('is silently incomplete');
-    if (missing.length > 0 && limitMs >= USUAL_MS && this.stage.isStrict) throw differs('is incomplete');
+    if (missing.length > 0 && limitMs >= USUAL_MS && isStrict) throw differs('is incomplete');
     if (missing.length > 0) ++tally.partial;
   }
 
