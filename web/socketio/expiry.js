@@ -26,6 +26,8 @@ export class Expiry {
   /** @type {{ts: number, at: number} | undefined} The newest timestamp of an event, and when it came by this process's clock. */
   #newest;
   #removedBefore = 0; // a timestamp
+  /** @type {Record<string, number>} What this process has removed, as a cursor. */
+  #removed = {};
   /** @type {Promise<void> | undefined} */
   #round;
   /** @type {NodeJS.Timeout | undefined} */
@@ -92,7 +94,9 @@ export class Expiry {
     const before = Math.max(0, now - 1_000 * retentionMs);
     const cursor = await Promise.race([this.#cursorAt(url, before), aborted]);
     // Gaps keep `removes` forever, so nothing is removed twice.
-    const due = Object.entries(cursor).filter(([origin, seq]) => seq > (emptied[origin] ?? 0));
+    const due = Object.entries(cursor).filter(
+      ([origin, seq]) => seq > Math.max(emptied[origin] ?? 0, this.#removed[origin] ?? 0),
+    );
     for (let i = 0; i < due.length; i += ORIGINS_MAX) {
       /** @type {Record<string, [number, number][]>} */
       const removes = { [`retention-${Math.floor(retentionMs)}~replaced`]: [[1, 1]] };
@@ -102,6 +106,7 @@ export class Expiry {
       }
       await Promise.race([this.#client.publish(this.#settings.channel, undefined, { removes }).acked, aborted]);
     }
+    this.#removed = cursor;
     this.#removedBefore = before;
   }
 

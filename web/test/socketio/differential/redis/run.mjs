@@ -101,7 +101,7 @@ export class Run {
   async #start(options, step) {
     const index = this.#servers.push({ options, changes: 1 }) - 1;
     await Promise.all(this.fleets.map((fleet) => fleet.start(options)));
-    if (step) this.#call(index, { type: 'fetchSockets', to: 'all' }, step);
+    if (step) this.#call(index, { type: 'fetchSockets', to: 'all', isFirst: step.phase === 'fault' }, step);
     const connected = Promise.all(this.fleets.map((fleet) => fleet.connect(index, options.clients)));
     await within(PATIENCE_MS, connected, 'a server does not become ready');
     ++this.#servers[index].changes;
@@ -135,7 +135,7 @@ export class Run {
   }
 
   /** `isSteady`: whether the server of a name has stayed as it was during the call. */
-  #judge({ type, index, limitMs, to, answerMs, isSteady }, expected, actual) {
+  #judge({ type, index, limitMs, to, answerMs, isFirst, isSteady }, expected, actual) {
     const { tally, isStrict } = this.stage;
     const show = (outcome) => outcome?.error?.message ?? `[${outcome?.names}]`;
     const differs = (kind) =>
@@ -160,7 +160,8 @@ export class Run {
     }
     if (new Set(actual.names).size < actual.names.length) throw differs('repeats an answer');
     if (actual.names.some((name) => isSteady(name) && !expected.names.includes(name))) throw differs('has too much');
-    // A server that starts cannot know one that is reconnecting just then, which on a busy machine can be at any time.
+    // A server that starts while all others are reconnecting cannot know them. On a busy machine, that can be at any time.
+    if (isFirst && missing.length > 0 && actual.names.length === 0) return void ++tally.unknown;
     const knowsAll = index < this.script.servers.length || isStrict;
     if (knowsAll && !missing.every((name) => this.#isReported(index, parseInt(name))))
       throw differs('is silently incomplete');

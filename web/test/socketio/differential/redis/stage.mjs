@@ -14,8 +14,8 @@ const OUTAGES = {
   cutNode: FAULTS.cut,
 };
 
-/** `better`: succeeded only on inkmesh. `partial`: left out a living server, and reported it. `late`: see Run. */
-export const newTally = () => ({ calls: 0, better: 0, partial: 0, late: 0 });
+/** `better`: succeeded only on inkmesh. `partial`: left out a living server, and reported it. `late`, `unknown`: see Run. */
+export const newTally = () => ({ calls: 0, better: 0, partial: 0, late: 0, unknown: 0 });
 
 /**
  * Returns the failure of each script, or undefined. `failed` is told at once. With `isStrict`, a call with the usual time limit must
