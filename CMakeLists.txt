@@ -23,6 +23,7 @@ if(CCACHE)
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CCACHE})
 endif()
 
+include(InkmeshPlatform)
 find_package(Threads REQUIRED)
 include(InkmeshTargets)
 

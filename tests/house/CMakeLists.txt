@@ -8,6 +8,7 @@ add_test(NAME house.rules COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURC
 add_test(NAME house.commands COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/commands_test.py)
 add_test(NAME house.links COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/links_test.py)
 add_test(NAME house.declarations COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/declarations_test.py)
-set_tests_properties(house.rules house.commands house.links house.declarations
+add_test(NAME house.platform COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/platform_test.py)
+set_tests_properties(house.rules house.commands house.links house.declarations house.platform
   PROPERTIES LABELS house TIMEOUT ${INKMESH_TEST_TIMEOUT_S})
 inkmesh_labels_need(house)
