@@ -8,6 +8,7 @@ inkmesh_js_test(faults.steady_rule steady_rule.test.mjs LABELS faults)
 # Mounts small disks. Left out where that is not allowed.
 if(NOT INKMESH_SANITIZE)
   inkmesh_js_test(faults.real_disks real_disks.test.mjs LABELS faults FIXTURES e2e_packages)
+  inkmesh_js_test(faults.snapshots snapshots.test.mjs LABELS faults FIXTURES e2e_packages released)
 endif()
 
 # The program, but it sends false messages to its peers: for scripts/faults --false-peer.

@@ -159,7 +159,7 @@ for (const [type, mib] of [['ext4', 64], ['xfs', 320], ['btrfs', 256]]) {
       assert.equal((await readFile(node.logFile, 'utf8')).match(/node started/g).length, 3, 'without a restart');
       await node.stop();
       const left = await readdir('/dev/shm');
-      const links = await Promise.all(left.map((name) => readlink(`/dev/shm/${name}/data.mdb`).catch(() => '')));
+      const links = await Promise.all(left.map((name) => readlink(`/dev/shm/${name}/store/data.mdb`).catch(() => '')));
       assert.ok(!links.includes(path.join(node.dataFolder, 'data.mdb')), 'no table of readers is left in memory');
     });
   });

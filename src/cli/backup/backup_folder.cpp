@@ -48,7 +48,24 @@ BackupFolder::BackupFolder(std::string path, Use use, Console& console) : path_(
     prepare_update();
   } else if (!has_file()) {
     throw UsageError(path_ + " is not a backup of inkmesh: it has no file data.mdb");
+  } else {
+    wait_for_writer(console);
   }
+}
+
+/// The writer may be a node, which does not lock the folder itself, or a backup into another folder that has a link to the same file.
+void BackupFolder::wait_for_writer(Console& console) {
+  data_lock_ = Descriptor(open(data_path().c_str(), O_RDONLY | O_CLOEXEC));
+  // file() reports a file that cannot be opened.
+  if (!data_lock_ || flock(data_lock_.get(), LOCK_SH | LOCK_NB) == 0 || errno != EWOULDBLOCK) return;
+  try {
+    file();  // refuses the store of a node, whose lock would never end
+  } catch (const store::FileDamaged&) {
+    throw UsageError(data_path() + " is being written by another process, so it cannot be read as a backup now");
+  }
+  file_.reset();
+  console.say("waiting for another command that writes to " + data_path());
+  if (flock(data_lock_.get(), LOCK_SH) != 0) throw UsageError(path_ + " cannot be locked: " + std::strerror(errno));
 }
 
 bool BackupFolder::has_file() const {
@@ -114,10 +131,8 @@ std::unique_ptr<store::Store> BackupFolder::open_store() {
   umask(S_IRWXG | S_IRWXO);
   if (fchmod(lock_.get(), S_IRWXU) != 0)
     throw UsageError(path_ + " cannot be closed to other users: " + std::strerror(errno));
-  // Only the disk limits a backup. Some file systems report sizes that no address space can map.
-  constexpr std::uintmax_t tebibyte = std::uintmax_t{1} << 40;
-  const std::uintmax_t map_bytes = std::min(std::filesystem::space(path_).capacity, 32 * tebibyte);
-  store::LmdbSettings settings{path_, map_bytes >> 20U << 20U, store::kBackupOwner};
+  // Only the disk limits a backup.
+  store::LmdbSettings settings{path_, std::filesystem::space(path_).capacity >> 20U << 20U, store::kBackupOwner};
   settings.reads_ahead = false;  // a run starts with a cold page cache, and needs a few scattered pages for each change
   auto opened = store::open_lmdb_store(settings);
   if (!opened->usage().has_index) throw BackupDiskFull();

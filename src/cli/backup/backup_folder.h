@@ -50,9 +50,11 @@ class BackupFolder {
   bool has_file() const;
   bool has_header() const;
   void prepare_update() const;
+  void wait_for_writer(Console& console);
 
   const std::string path_;
   Descriptor lock_;
+  Descriptor data_lock_;  ///< for Use::read
   std::optional<store::StoreFile> file_;
 };
 

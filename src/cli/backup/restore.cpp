@@ -1,4 +1,6 @@
 // inkmesh restore: makes a node's store from a backup. To its peers the node then looks like any other whose store was copied.
+#include <fcntl.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -31,7 +33,14 @@ namespace fs = std::filesystem;
 class StagingFolder {
  public:
   explicit StagingFolder(const std::string& store_folder) : path(store_folder + store::kRestoringFolder) {
+    if (fs::is_symlink(path)) fs::remove(path);  // it would lead the next steps into another folder
     fs::create_directories(path);
+    lock_ = Descriptor(open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    if (!lock_ || flock(lock_.get(), LOCK_EX | LOCK_NB) != 0) {
+      throw std::runtime_error(errno == EWOULDBLOCK
+                                   ? "another `inkmesh restore` is writing to " + store_folder + ". Wait for it"
+                                   : path + " cannot be locked: " + std::strerror(errno));
+    }
     fs::permissions(path, fs::perms::owner_all);
     for (const auto& entry : fs::directory_iterator(path))
       fs::remove_all(entry);
@@ -46,6 +55,9 @@ class StagingFolder {
   StagingFolder& operator=(const StagingFolder&) = delete;
 
   const std::string path;
+
+ private:
+  Descriptor lock_;
 };
 
 void require_no_store(const std::string& folder) {

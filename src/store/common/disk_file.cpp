@@ -20,6 +20,9 @@
 namespace inkmesh::store {
 namespace {
 
+/// DiskFile maps this much at a time, so that a large file does not take its address space twice.
+constexpr std::size_t kWindowBytes = std::size_t{64} << 20;
+
 std::size_t whole_blocks(std::size_t size) {
   return (size + kDiskBlockBytes - 1) / kDiskBlockBytes * kDiskBlockBytes;
 }
@@ -36,7 +39,7 @@ bool is_in_memory(int fd) {
 
 /// Blocks that another program has mapped stay in the cache. They are harmless if the disk has the same.
 void check_cached_blocks(const std::string& path, std::uint64_t size) {
-  constexpr std::size_t at_once = std::size_t{1} << 18;
+  constexpr std::size_t at_once = kWindowBytes / kDiskBlockBytes;
   DiskFile file(path);
   std::vector<unsigned char> cached(at_once);
   for (std::uint64_t begin = 0; begin < size; begin += at_once * kDiskBlockBytes) {
@@ -191,27 +194,32 @@ std::string_view DiskFile::read_cached(std::uint64_t offset, std::size_t size) {
 void DiskFile::find_cached(std::uint64_t offset, std::vector<unsigned char>& blocks) {
   std::fill(blocks.begin(), blocks.end(), 0);
   const std::uint64_t end = offset + blocks.size() * kDiskBlockBytes;
-  if (!map(end) || offset >= map_bytes_) return;
   // mincore() begins at a page, and answers with one byte for each page.
   const std::uint64_t begin = offset / cache_.page_bytes * cache_.page_bytes;
-  const std::uint64_t mapped_end = std::min(end, map_bytes_);
+  if (!map(begin, end)) return;
+  const std::uint64_t mapped_end = std::min(end, map_begin_ + map_bytes_);
   cached_pages_.resize((mapped_end - begin + cache_.page_bytes - 1) / cache_.page_bytes);
-  if (cache_.find(static_cast<char*>(map_) + begin, mapped_end - begin, cached_pages_.data()) != 0) return;
+  char* const address = static_cast<char*>(map_) + (begin - map_begin_);
+  if (cache_.find(address, mapped_end - begin, cached_pages_.data()) != 0) return;
   for (std::uint64_t at = offset; at < mapped_end; at += kDiskBlockBytes)
     blocks[(at - offset) / kDiskBlockBytes] = cached_pages_[(at - begin) / cache_.page_bytes] & 1U;
 }
 
-/// Returns false when the file cannot be mapped. The map may end before `end`, with the file.
-bool DiskFile::map(std::uint64_t end) {
-  if (end <= map_bytes_) return true;
+/// Returns false when this part cannot be mapped. The map may end before `end`, with the file.
+bool DiskFile::map(std::uint64_t begin, std::uint64_t end) {
+  if (begin >= map_begin_ && end <= map_begin_ + map_bytes_) return true;
   struct stat file {};
   if (fstat(cached_.get(), &file) != 0) return false;
   const std::uint64_t size = whole_blocks(static_cast<std::uint64_t>(file.st_size));
-  if (size == map_bytes_) return size != 0;
+  if (begin >= size) return false;
+  const std::uint64_t first = begin / kWindowBytes * kWindowBytes;
+  const std::uint64_t bytes = std::min(size, std::max(end, first + kWindowBytes)) - first;
+  if (first == map_begin_ && bytes == map_bytes_) return true;
   if (map_ != nullptr) munmap(map_, map_bytes_);
-  void* const fresh = mmap(nullptr, size, PROT_READ, MAP_SHARED, cached_.get(), 0);
+  void* const fresh = mmap(nullptr, bytes, PROT_READ, MAP_SHARED, cached_.get(), static_cast<off_t>(first));
   map_ = fresh == MAP_FAILED ? nullptr : fresh;
-  map_bytes_ = fresh == MAP_FAILED ? 0 : size;
+  map_begin_ = first;
+  map_bytes_ = fresh == MAP_FAILED ? 0 : bytes;
   return map_ != nullptr;
 }
 

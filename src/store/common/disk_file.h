@@ -64,7 +64,7 @@ class DiskFile {
   void find_cached(std::uint64_t offset, std::vector<unsigned char>& blocks);
 
  private:
-  bool map(std::uint64_t end);
+  bool map(std::uint64_t begin, std::uint64_t end);
 
   const PageCache cache_;
   Descriptor direct_;
@@ -72,8 +72,9 @@ class DiskFile {
   bool has_direct_ = true;
   BlockBuffer of_disk_;
   BlockBuffer of_cache_;
-  // The file in memory, never read: the kernel tells by it which blocks are cached.
+  // A part of the file in memory, never read: the kernel tells by it which blocks are cached.
   void* map_ = nullptr;
+  std::uint64_t map_begin_ = 0;
   std::uint64_t map_bytes_ = 0;
   std::vector<unsigned char> cached_blocks_;
   std::vector<unsigned char> cached_pages_;

@@ -7,6 +7,7 @@
 #include <cstring>
 
 #include "store/common/disk_file.h"
+#include "store/common/file_lock.h"
 #include "store/common/record.h"
 
 namespace inkmesh::store {
@@ -16,7 +17,8 @@ constexpr const char* kHintKey = "hint";
 
 }  // namespace
 
-HintFile::HintFile(const std::string& path) : fd_(open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0640)) {
+HintFile::HintFile(const std::string& path)
+    : lock_(lock_file(path)), fd_(lock_ ? open(path.c_str(), O_RDWR | O_CLOEXEC) : -1) {
   if (!fd_ && !means_full(errno)) throw_file_error(path, "cannot be opened", errno);
   if (fd_) watched_ = WatchedFile(path);
 }

@@ -18,7 +18,7 @@ class HintFile {
  public:
   using Numbers = std::array<std::uint64_t, 4>;
 
-  /// Opens or creates the file. If the disk has no room for it, nothing is recorded. Throws StoreError.
+  /// Opens or creates the file, and locks it. If the disk has no room for it, nothing is recorded. Throws StoreError.
   explicit HintFile(const std::string& path);
 
   /// All zero if the file is new or damaged.
@@ -30,6 +30,7 @@ class HintFile {
   }
 
  private:
+  const Descriptor lock_;
   const Descriptor fd_;
   WatchedFile watched_;
 };

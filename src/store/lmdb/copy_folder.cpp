@@ -5,6 +5,7 @@
 
 #include "store/common/disk_file.h"
 #include "store/common/store.h"
+#include "store/lmdb/reader_table.h"
 
 namespace inkmesh::store {
 
@@ -22,6 +23,15 @@ std::string no_room_for_rewrite(std::uint64_t needed_bytes, int error) {
 
 void remove_copy(const std::string& folder) {
   std::error_code error;
+  if (std::filesystem::is_directory(std::filesystem::symlink_status(folder_of_copy(folder), error))) {
+    // A copy has no write-ahead log.
+    if (std::filesystem::exists(folder_of_copy(folder) + "/journal.0", error)) {
+      throw StoreError("store folder " + folder_of_copy(folder) +
+                       " has the store of another node, but this node needs " +
+                       "that name for its temporary files. Give each node a storage.path outside that of the other.");
+    }
+    remove_reader_tables(folder_of_copy(folder));
+  }
   std::filesystem::remove_all(folder_of_copy(folder), error);
   if (error) {
     throw StoreError("store folder " + folder_of_copy(folder) + ": cannot be removed: " + error.message() +

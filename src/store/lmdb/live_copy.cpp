@@ -45,7 +45,18 @@ void LiveCopy::commit(WriteTxn& txn) {
   txn.commit();
 }
 
+/// About what the step adds to the new file at most.
+std::uint64_t LiveCopy::bytes_of_step(const Changes::Keys& changed) {
+  const auto snapshot = snapshots_.take();
+  std::uint64_t bytes = 2 * kCopiedBytesPerStep + changed.size() * kPagesPerChange * to_->page_bytes();
+  for (const auto& [table, key] : changed) {
+    if (std::string_view value; get(snapshot->txn, table, key, value)) bytes += value.size();
+  }
+  return bytes;
+}
+
 void LiveCopy::step(const Changes::Keys& changed) {
+  to_->make_room(bytes_of_step(changed));
   WriteTxn txn(*to_);
   {
     const auto snapshot = snapshots_.take();

@@ -41,6 +41,7 @@ class LiveCopy {
     MDB_dbi to = 0;
   };
 
+  std::uint64_t bytes_of_step(const Changes::Keys& changed);
   void copy_changed(MDB_txn* from, MDB_txn* to, const Changes::Keys& changed);
   void copy_next(MDB_txn* from, MDB_txn* to);
   void commit(WriteTxn& txn);

@@ -1,7 +1,6 @@
 #include "store/lmdb/lmdb_env.h"
 
 #include <fcntl.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
 #include <unistd.h>
@@ -13,11 +12,13 @@
 #include <array>
 #include <cerrno>
 #include <filesystem>
+#include <fstream>
 #include <system_error>
 #include <utility>
 
 #include "base/network_file_system.h"
 #include "store/common/disk_file.h"
+#include "store/common/file_lock.h"
 #include "store/lmdb/file_outline.h"
 #include "store/lmdb/page_guard.h"
 
@@ -42,13 +43,26 @@ std::string error_text(int error) {
 }
 
 /// The process id in the lock file, for the message only.
-std::string lock_holder(int fd) {
-  std::string holder(32, '\0');
-  const ssize_t size = pread(fd, holder.data(), holder.size(), 0);
-  holder.resize(size > 0 ? static_cast<std::size_t>(size) : 0);
-  while (!holder.empty() && holder.back() == '\n')
-    holder.pop_back();
-  return holder.empty() ? "another process" : "process " + holder;
+std::string lock_holder(const std::string& path) {
+  unsigned pid = 0;
+  std::ifstream(path) >> pid;
+  return pid == 0 ? "another process" : "process " + std::to_string(pid);
+}
+
+/// The program may have loaded another library than it was built with. cmake/InkmeshPlatform.cmake explains the numbers.
+void require_known_lmdb(const std::string& folder) {
+  std::array<int, 3> version{};
+  mdb_version(&version[0], &version[1], &version[2]);
+  if (version <= std::array{0, 9, 70}) return;
+  refuse(folder, "was not opened, because this program has loaded LMDB " + std::to_string(version[0]) + "." +
+                     std::to_string(version[1]) + "." + std::to_string(version[2]) +
+                     ", which has another page format. Install a release of LMDB 0.9, such as 0.9.31.");
+}
+
+Descriptor lock_data(const std::string& folder) {
+  Descriptor lock = lock_file(folder + "/data.mdb");
+  if (!lock) refuse_file(folder, "data.mdb", "data.mdb cannot be opened: ");
+  return lock;
 }
 
 void create_folder(const std::string& folder) {
@@ -138,22 +152,30 @@ std::vector<std::string> keys_with(MDB_txn* txn, MDB_dbi table, std::string_view
 }
 
 Descriptor lock_folder(const std::string& folder) {
+  require_known_lmdb(folder);
   create_folder(folder);
-  Descriptor lock(open((folder + "/inkmesh.lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0640));
-  if (!lock) refuse_file(folder, "inkmesh.lock", "cannot open inkmesh.lock: ");
-  if (flock(lock.get(), LOCK_EX | LOCK_NB) != 0) {
-    if (errno != EWOULDBLOCK) refuse(folder, "cannot lock inkmesh.lock: " + error_text(errno));
+  const std::string path = folder + "/inkmesh.lock";
+  Descriptor lock;
+  try {
+    lock = lock_file(path);
+  } catch (const StoreError& error) {
+    if (error.code != EWOULDBLOCK) throw;
     refuse(folder,
-           "is in use by " + lock_holder(lock.get()) + ". Stop that one, or give this node a storage.path of its own.");
+           "is in use by " + lock_holder(path) + ". Stop that one, or give this node a storage.path of its own.");
   }
+  const Descriptor text(lock ? open(path.c_str(), O_WRONLY | O_CLOEXEC) : -1);
+  if (!text) refuse_file(folder, "inkmesh.lock", "cannot open inkmesh.lock: ");
   const std::string pid = std::to_string(getpid()) + "\n";
   // The lock works without its text: a node must be able to start and read on a full disk.
-  const bool has_text = ftruncate(lock.get(), 0) == 0 && pwrite(lock.get(), pid.data(), pid.size(), 0) > 0;
+  const bool has_text = ftruncate(text.get(), 0) == 0 && pwrite(text.get(), pid.data(), pid.size(), 0) > 0;
   static_cast<void>(has_text);
   return lock;
 }
 
 namespace {
+
+/// More than nearly every transaction adds.
+constexpr std::uint64_t kSpareMapBytes = std::uint64_t{32} << 20;
 
 // ---- errors ---------------------------------------------------------------------------------------------------------
 
@@ -167,6 +189,8 @@ bool means_damage(int code) {
 std::string text_of(int code, const std::string& problem) {
   if (code == MDB_BAD_RSLOT || code == MDB_READERS_FULL)
     return problem + ": lock.mdb is damaged or has too many readers. " + kReaderTableRemedy;
+  if (code == ENOMEM)
+    return problem + ": this process has too little memory or address space (`ulimit -v`) for a data.mdb of this size";
   if (!means_damage(code)) return problem + ": " + mdb_strerror(code);
   mark_damaged();
   return problem + ": " + mdb_strerror(code) + ". data.mdb is damaged. " + kRemedy;
@@ -232,16 +256,15 @@ void throw_file_damaged(const std::string& folder, const std::string& damage) {
 
 // ---- the environment ------------------------------------------------------------------------------------------------
 
-Env::Env(const std::string& folder, std::uint64_t map_size_bytes, Descriptor lock, bool reads_ahead)
+Env::Env(const std::string& folder, std::uint64_t map_size_bytes, bool reads_ahead)
     : folder_(folder),
       map_size_bytes_(map_size_bytes),
       reads_ahead_(reads_ahead),
-      lock_(std::move(lock)),
-      readers_(std::in_place, folder_) {
-  if (lock_) {
-    watched_lock_ = WatchedFile(folder_ + "/inkmesh.lock");
-    see_file();
-  }
+      lock_(lock_folder(folder_)),
+      data_lock_(lock_data(folder_)),
+      readers_(std::in_place, folder_, data_lock_),
+      watched_lock_(folder_ + "/inkmesh.lock") {
+  see_file();
   open();
 }
 
@@ -264,7 +287,6 @@ void Env::close(std::string reason) {
 void Env::see_file() const {
   const std::string path = folder_ + "/data.mdb";
   const Descriptor file(::open(path.c_str(), O_RDWR | O_CLOEXEC));
-  if (!file && errno == ENOENT) return;
   if (!file) refuse_file(folder_, "data.mdb", "data.mdb cannot be opened: ");
   see_disk(file.get(), path);
   const std::uint64_t bytes = size_of_data(file.get());
@@ -284,7 +306,7 @@ void Env::open() {
     if (hint[even_commit] == known_[even_commit] && hint[odd_commit] == known_[odd_commit] && hint != known_)
       throw_file_damaged(folder_, "damaged in its root table or its list of free pages");
     // A table in memory is no file of the folder, and systemd deletes such files when their user logs out.
-    watched_readers_ = readers_->folder() == folder_ ? WatchedFile(folder_ + "/lock.mdb") : WatchedFile();
+    watched_readers_ = readers_->is_in_memory() ? WatchedFile() : WatchedFile(folder_ + "/lock.mdb");
   } catch (...) {
     mdb_env_close(std::exchange(env_, nullptr));
     throw;
@@ -307,18 +329,42 @@ void Env::reopen(const std::function<void()>& replace) {
   mdb_env_close(std::exchange(env_, nullptr));
   readers_.reset();
   replace();
-  readers_.emplace(folder_);
+  if (!is_file_at(data_lock_, folder_ + "/data.mdb")) data_lock_ = lock_data(folder_);
+  readers_.emplace(folder_, data_lock_);
   open();
 }
 
-void Env::set_map_bytes(std::uint64_t bytes) {
+void Env::set_map_bytes(std::uint64_t bytes) const {
+  const MapAccess access(folder_);
   check(mdb_env_set_mapsize(get(), bytes), "cannot set the map's size");
+}
+
+std::uint64_t Env::used_bytes() const {
+  return (info().me_last_pgno + 1) * page_bytes_;
+}
+
+std::uint64_t Env::map_bytes_max() const {
+  // A file that has outgrown a lowered limit is still mapped whole.
+  return std::max<std::uint64_t>(map_size_bytes_, info().me_mapsize);
+}
+
+bool Env::has_room(std::uint64_t bytes) const {
+  return info().me_mapsize >= std::min(map_size_bytes_, used_bytes() + bytes + kSpareMapBytes);
+}
+
+void Env::make_room(std::uint64_t bytes) const {
+  if (has_room(bytes)) return;
+  // Readers wait for each step, and then fault their pages in again. So the steps grow with the file.
+  const std::uint64_t used = used_bytes();
+  const std::uint64_t steps = (used + used / 4 + bytes) / kSpareMapBytes + 3;
+  set_map_bytes(std::min(map_size_bytes_, steps * kSpareMapBytes));
 }
 
 void Env::open_file() {
   constexpr MDB_dbi tables_max = 8;
   constexpr unsigned readers_max = 256;
-  check(mdb_env_set_mapsize(env_, map_size_bytes_), "cannot set the map's size");
+  // LMDB raises this to the pages in use. Without it, LMDB would take the largest size that the map has ever had.
+  check(mdb_env_set_mapsize(env_, std::min(map_size_bytes_, kSpareMapBytes)), "cannot set the map's size");
   check(mdb_env_set_maxdbs(env_, tables_max), "cannot set the number of tables");
   check(mdb_env_set_maxreaders(env_, readers_max), "cannot set the number of readers");
   // LMDB's faster sync modes lose commits or the whole file in a power cut. MDB_NOTLS: threads share snapshots.
@@ -332,6 +378,7 @@ void Env::open_file() {
   MDB_stat stat{};
   check(mdb_env_stat(env_, &stat), "cannot get the page's size");
   page_bytes_ = stat.ms_psize;
+  make_room(0);
   pages_.emplace(folder_ + "/data.mdb", page_bytes_, PageFile::Access::fast);
 }
 

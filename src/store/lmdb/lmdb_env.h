@@ -112,18 +112,15 @@ void put(MDB_txn* txn, MDB_dbi table, std::string_view key, std::string_view val
 bool erase(MDB_txn* txn, MDB_dbi table, std::string_view key);
 
 /// Creates the folder if it is missing, and locks it while the descriptor is open. Throws StoreError if the folder is in
-/// use or on a network file system.
+/// use or on a network file system, or if the loaded LMDB has another page format.
 Descriptor lock_folder(const std::string& folder);
 
-/// An open environment. It holds the lock of its folder: LMDB must not open a file twice, not even in one process.
+/// An open environment. It holds the locks of its folder and its data.mdb: LMDB must not open a file twice, not even in one process.
 class Env {
  public:
   /// Reads data.mdb as the disk has it, not as the page cache has. Throws StoreError if the folder cannot be locked, and if
-  /// data.mdb is visibly damaged.
-  Env(const std::string& folder, std::uint64_t map_size_bytes, bool reads_ahead = true)
-      : Env(folder, map_size_bytes, lock_folder(folder), reads_ahead) {}
-  /// `lock`: of the folder. A child process whose parent has the lock gives none.
-  Env(const std::string& folder, std::uint64_t map_size_bytes, Descriptor lock, bool reads_ahead = true);
+  /// data.mdb is visibly damaged. `map_size_bytes`: the limit up to which the map grows.
+  Env(const std::string& folder, std::uint64_t map_size_bytes, bool reads_ahead = true);
   ~Env();
   Env(const Env&) = delete;
   Env& operator=(const Env&) = delete;
@@ -145,6 +142,12 @@ class Env {
   }
   /// The map's size, the last page in use and the number of the last commit.
   MDB_envinfo info() const;
+  /// The size that the map may reach.
+  std::uint64_t map_bytes_max() const;
+  /// False if make_room() would enlarge the map.
+  bool has_room(std::uint64_t bytes) const;
+  /// The bytes up to the end of the last page in use.
+  std::uint64_t used_bytes() const;
   /// The size of data.mdb.
   std::uint64_t file_bytes() const;
   /// As mdb_txn_begin(). Throws LmdbError.
@@ -172,7 +175,10 @@ class Env {
   /// `replace()` may put another data.mdb in the folder, and must remove lock.mdb then.
   void reopen(const std::function<void()>& replace);
   /// LMDB does not use pages past the map.
-  void set_map_bytes(std::uint64_t bytes);
+  void set_map_bytes(std::uint64_t bytes) const;
+  /// Enlarges the map, within its limit, so that a transaction can add `bytes` and some MiB more. A map of the limit's size might not fit
+  /// into the address space.
+  void make_room(std::uint64_t bytes) const;
   /// Ends all use of the file. Later calls throw an error that quotes `reason`.
   void close(std::string reason);
 
@@ -192,6 +198,7 @@ class Env {
   const std::uint64_t map_size_bytes_;
   const bool reads_ahead_;
   const Descriptor lock_;
+  Descriptor data_lock_;
   std::optional<ReaderTable> readers_;
   WriteHooks hooks_;
   std::optional<PageFile> pages_;

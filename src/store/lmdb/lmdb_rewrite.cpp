@@ -22,6 +22,7 @@ constexpr unsigned kLastStepsMax = 50;
 }  // namespace
 
 std::string LmdbStore::rewrite(const ContinueRewrite& go_on) {
+  check_files();  // the path may lead to another node's folder by now
   remove_copy(env_.folder());
   // With less, the old file would count as nearly full while the new one is written.
   const std::uint64_t needed_bytes = usage().used_bytes / 2 * 3;
@@ -43,6 +44,7 @@ std::string LmdbStore::rewrite(const ContinueRewrite& go_on) {
     const MutexLock lock(write_mutex_);
     env_.hooks().changes = nullptr;
     changes_ = {};
+    if (!is_usable()) return fatal_error_;
   }
   remove_copy(env_.folder());
   return failure;

@@ -155,7 +155,7 @@ StoreUsage LmdbStore::usage() {
   const std::uint64_t pages = info.me_last_pgno + 1;
 
   StoreUsage usage;
-  usage.map_bytes = info.me_mapsize;
+  usage.map_bytes = env_.map_bytes_max();
   usage.used_bytes = (pages - std::min(pages, free_pages)) * env_.page_bytes();
   usage.file_bytes = env_.file_bytes();
   usage.capacity_bytes = std::min(usage.map_bytes, usage.file_bytes + disk_free_bytes);
@@ -191,12 +191,24 @@ WriteOutcome LmdbStore::write(const Fill& fill) {
   try {
     clear_dead_readers();
     try {
-      return commit(fill, true);
+      return commit_in_growing_map(fill);
     } catch (const FileCannotGrow& error) {
       return commit_within_file(fill, error);
     }
   } catch (const LmdbError& error) {
     return outcome_of(error);
+  }
+}
+
+/// The size of a transaction is not known before, so one that exceeds the map is repeated in a larger map.
+WriteOutcome LmdbStore::commit_in_growing_map(const Fill& fill) {
+  for (std::uint64_t bytes = 0;; bytes = 2 * (env_.info().me_mapsize - env_.used_bytes())) {
+    if (!env_.has_room(bytes)) snapshots_.change_env([&] { env_.make_room(bytes); });
+    try {
+      return commit(fill, true);
+    } catch (const LmdbError& error) {
+      if (error.code != MDB_MAP_FULL || env_.info().me_mapsize == env_.map_bytes_max()) throw;
+    }
   }
 }
 
@@ -227,7 +239,7 @@ WriteOutcome LmdbStore::commit(const Fill& fill, bool may_grow) {
 /// On a full disk LMDB can still use the free pages of its file. With a map of the file's size it uses no others.
 WriteOutcome LmdbStore::commit_within_file(const Fill& fill, const LmdbError& no_room) {
   const std::uint64_t map_bytes = env_.info().me_mapsize;
-  const std::uint64_t bytes = std::min(map_bytes, env_.file_bytes() / env_.page_bytes() * env_.page_bytes());
+  const std::uint64_t bytes = std::min(env_.map_bytes_max(), env_.file_bytes() / env_.page_bytes() * env_.page_bytes());
   // A file that was copied may have holes.
   if (bytes > reserved_bytes_ && grow_file(bytes) != 0) throw LmdbError(no_room);
   WriteOutcome outcome;
@@ -329,9 +341,8 @@ WriteOutcome LmdbStore::outcome_of(const LmdbError& error) {
 /// expects it at the next start.
 void LmdbStore::reserve_disk(std::uint64_t pages) {
   constexpr std::uint64_t step_bytes_max = std::uint64_t{8} << 20;
-  const MDB_envinfo info = env_.info();
-  const std::uint64_t map = info.me_mapsize;
-  const std::uint64_t needed = std::min(map, (info.me_last_pgno + 1 + pages) * env_.page_bytes());
+  const std::uint64_t map = env_.map_bytes_max();
+  const std::uint64_t needed = std::min(map, env_.used_bytes() + pages * env_.page_bytes());
   if (needed <= reserved_bytes_) return;
   const std::uint64_t step = std::min(step_bytes_max, std::max(env_.page_bytes(), map / 64));
   const std::uint64_t ahead = std::min(map, (needed + step - 1) / step * step + 2 * step);

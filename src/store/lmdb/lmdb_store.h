@@ -18,8 +18,8 @@ inline constexpr const char* kBackupOwner = "(backup)";
 inline constexpr const char* kRestoringFolder = "/restoring";
 
 struct LmdbSettings {
-  std::string path;  ///< a folder; created if it is missing
-  std::uint64_t map_size_bytes = 0;
+  std::string path;                  ///< a folder; created if it is missing
+  std::uint64_t map_size_bytes = 0;  ///< the limit for data.mdb. Its map grows with it
   /// The node whose store this is: written into a new store, compared with an existing one. Empty: not checked.
   NodeId node = {};
   /// Called again and again while the index is made, with the part that is done: 0 to 100. May be empty, and may throw.

@@ -92,6 +92,7 @@ class LmdbStore final : public Store {
   using Fill = std::function<void(WriteBatch&)>;
   WriteOutcome write(const Fill& fill);
   bool is_usable() REQUIRES(write_mutex_);
+  WriteOutcome commit_in_growing_map(const Fill& fill) REQUIRES(write_mutex_);
   WriteOutcome commit(const Fill& fill, bool may_grow) REQUIRES(write_mutex_);
   WriteOutcome commit_within_file(const Fill& fill, const LmdbError& no_room) REQUIRES(write_mutex_);
   bool erase_channels(const std::vector<Channel>& channels, bool for_good, GivenAway& gone);

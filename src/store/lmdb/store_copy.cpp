@@ -36,7 +36,6 @@ class TableWriter {
   }
 
   void put(std::string_view key, std::string_view value) {
-    constexpr std::uint64_t transaction_bytes = std::uint64_t{16} << 20;
     constexpr std::uint64_t header_bytes = 16;
     if (key.empty() || key.size() > static_cast<std::size_t>(mdb_env_get_maxkeysize(env_.get()))) return;  // damaged
     MDB_val at = to_val(key);
@@ -47,7 +46,7 @@ class TableWriter {
     if (code == MDB_KEYEXIST) return;
     check(code, "cannot copy a record");
     bytes_ += key.size() + value.size() + header_bytes;
-    if (bytes_ < transaction_bytes) return;
+    if (bytes_ < kTransactionBytes) return;
     commit();
     begin();
   }
@@ -60,8 +59,12 @@ class TableWriter {
   }
 
  private:
+  static constexpr std::uint64_t kTransactionBytes = std::uint64_t{16} << 20;
+
   void begin() {
     bytes_ = 0;
+    // Records that are out of order may change every page.
+    env_.make_room(env_.used_bytes() + 2 * kTransactionBytes);
     txn_ = std::make_unique<WriteTxn>(env_);
     MDB_dbi table = 0;
     check(mdb_dbi_open(txn_->get(), table_.c_str(), MDB_CREATE, &table), "cannot create a table");
@@ -206,6 +209,7 @@ void separate_runs(MDB_txn* txn, MDB_dbi table, RecordKind kind, RunWriter& writ
 /// at the end.
 std::string index_some(const Env& env, const std::string& from) {
   constexpr unsigned strokes_max = 4096;
+  env.make_room(env.used_bytes());  // separate_runs() may change every page
   WriteTxn txn(env);
   Tables tables;
   check(mdb_dbi_open(txn.get(), "meta", MDB_CREATE, &tables.meta), "cannot open the table meta");
@@ -273,7 +277,7 @@ void reserve_for_commit(const Env& env, std::uint64_t bytes) {
 }
 
 void trim_file(const Env& env) {
-  const std::uint64_t size = (env.info().me_last_pgno + 1) * env.page_bytes();
+  const std::uint64_t size = env.used_bytes();
   if (ftruncate(env.fd(), static_cast<off_t>(size)) != 0) throw LmdbError(errno, "cannot set the size of the new file");
   if (fsync(env.fd()) != 0) throw LmdbError(errno, "cannot flush the new file");
 }

@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "store/common/disk_file.h"
+#include "store/common/file_lock.h"
 #include "store/common/store.h"
 
 namespace inkmesh::store {
@@ -110,11 +111,12 @@ Wal::Wal(const std::string& folder, std::size_t segment_bytes, std::uint64_t app
 }
 
 int Wal::open_file(File& file) const {
-  file.fd = Descriptor(open(file.path.c_str(), O_RDWR | O_CLOEXEC));
-  if (!file.fd && errno == ENOENT) {
+  if (access(file.path.c_str(), F_OK) != 0 && errno == ENOENT) {
     if (const int error = create_file(file.path); error != 0) return error;
-    file.fd = Descriptor(open(file.path.c_str(), O_RDWR | O_CLOEXEC));
   }
+  if (!file.lock) file.lock = lock_file(file.path);
+  if (!file.lock) return errno;
+  file.fd = Descriptor(open(file.path.c_str(), O_RDWR | O_CLOEXEC));
   if (!file.fd) return errno;
   file.direct = Descriptor(open(file.path.c_str(), O_WRONLY | O_DIRECT | O_CLOEXEC));
   int code = lengthen(file.fd.get());
@@ -137,7 +139,8 @@ int Wal::lengthen(int fd) const {
 /// The file appears under its name with all its blocks on the disk, or not at all. So a later flush allocates nothing.
 int Wal::create_file(const std::string& path) const {
   const std::string unfinished = path + ".new";
-  const Descriptor fd(open(unfinished.c_str(), O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0640));
+  unlink(unfinished.c_str());  // a leftover may be a link to another folder's file
+  const Descriptor fd(open(unfinished.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0640));
   if (!fd) return errno;
   int code = write_all(fd.get(), std::string(segment_bytes_, '\0'), 0);
   if (code == 0) code = flush(fd.get());

@@ -98,6 +98,7 @@ class Wal {
  private:
   struct File {
     std::string path;
+    Descriptor lock;
     Descriptor fd;                 ///< none: there was no room for the file
     Descriptor direct;             ///< writes past the page cache; none: the file system cannot
     std::uint64_t generation = 0;  ///< of its entries

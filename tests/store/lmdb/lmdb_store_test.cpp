@@ -10,10 +10,12 @@
 #include <algorithm>
 #include <atomic>
 #include <cerrno>
+#include <chrono>
 #include <cstring>
 #include <filesystem>
 #include <fstream>
 #include <functional>
+#include <random>
 #include <thread>
 
 #include "base/network_file_system.h"
@@ -315,6 +317,37 @@ TEST(LmdbStore, ChildProgramsInheritNoDescriptor) {
     EXPECT_TRUE(flags & FD_CLOEXEC) << target;
   }
   EXPECT_GE(of_the_store, 3) << "data.mdb, lock.mdb, inkmesh.lock";
+}
+
+TEST(LmdbStore, TheMapGrowsWithTheFileWhileOthersRead) {
+  constexpr std::uint64_t limit = std::uint64_t{1} << 60;  // more than any address space
+  const TemporaryFolder folder;
+  const auto store = open_lmdb(folder, limit);
+  std::mt19937_64 random(1);
+  std::vector<std::uint64_t> noise(8'000);
+  const auto strokes = [&](Seq first, Seq last) {
+    Strokes made;
+    for (Seq seq = first; seq <= last; ++seq) {
+      std::generate(noise.begin(), noise.end(), std::ref(random));
+      made.push_back(make_stroke("drawing", kA, seq, {reinterpret_cast<const char*>(noise.data()), 8 * noise.size()}));
+    }
+    return append_of(std::move(made));
+  };
+  ASSERT_EQ(write(*store, strokes(1, 1)).result, WriteResult::ok);
+  std::atomic<bool> is_writing{true};
+  std::thread reader([&] {
+    while (is_writing) {
+      EXPECT_EQ(store->read(read_of("drawing", {}, 1)).strokes.size(), 1U);
+      std::this_thread::sleep_for(std::chrono::milliseconds(1));
+    }
+  });
+  // One transaction of 104 MiB, which exceeds the first map.
+  EXPECT_EQ(write(*store, strokes(2, 1'700)).result, WriteResult::ok);
+  EXPECT_EQ(store->rewrite([](const RewriteProgress&) { return true; }), "");
+  is_writing = false;
+  reader.join();
+  EXPECT_EQ(store->usage().strokes, 1'700U);
+  EXPECT_EQ(store->usage().map_bytes, limit);
 }
 
 TEST(LmdbStore, AFullMapRefusesTheWholeGroupAndReadsContinue) {

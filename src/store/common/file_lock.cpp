@@ -1,0 +1,104 @@
+#include "store/common/file_lock.h"
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <csignal>
+#include <filesystem>
+#include <system_error>
+
+#include "store/common/disk_file.h"
+#include "store/common/store.h"
+
+namespace inkmesh::store {
+namespace {
+
+/// The kernel refuses a read lease while the file is open for writing, and a write lease while it is open at all.
+bool refuses_lease(const Descriptor& file, int kind) {
+  // An open() during the lease sends a signal. The default, SIGIO, would end this process.
+  if (fcntl(file.get(), F_SETSIG, SIGURG) != 0) return false;
+  if (fcntl(file.get(), F_SETLEASE, kind) != 0) return errno == EAGAIN;
+  fcntl(file.get(), F_SETLEASE, F_UNLCK);
+  return false;
+}
+
+/// True for a symbolic link, and for a file that is mounted by itself.
+bool leads_elsewhere(const std::string& path) {
+  struct statx name {};
+  return statx(AT_FDCWD, path.c_str(), AT_SYMLINK_NOFOLLOW, STATX_TYPE, &name) == 0 &&
+         (S_ISLNK(name.stx_mode) || (name.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0);
+}
+
+bool try_lock(const Descriptor& file, const std::string& path, int kind) {
+  if (flock(file.get(), kind | LOCK_NB) == 0) return true;
+  if (errno != EWOULDBLOCK) throw_file_error(path, "cannot be locked", errno);
+  return false;
+}
+
+/// Returns 0 or an errno.
+int copy_contents(const Descriptor& from, const Descriptor& to) {
+  constexpr std::size_t bytes_at_once = std::size_t{1} << 30;
+  for (;;) {
+    // On btrfs and XFS, the two files share their blocks.
+    const ssize_t copied = copy_file_range(from.get(), nullptr, to.get(), nullptr, bytes_at_once, 0);
+    if (copied == 0) return flush(to.get());
+    if (copied < 0 && errno != EINTR) return errno;
+  }
+}
+
+/// A crash leaves the old file or the whole copy.
+void replace_by_copy(const Descriptor& file, const struct stat& info, const std::string& path) {
+  std::error_code error;
+  const std::filesystem::path target = std::filesystem::canonical(path, error);
+  if (error) throw_file_error(path, "cannot be read", error.value());
+  const std::string unfinished = target.string() + ".new";
+  unlink(unfinished.c_str());
+  const Descriptor copy(open(unfinished.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, info.st_mode & ACCESSPERMS));
+  int code = copy ? copy_contents(file, copy) : errno;
+  if (code == 0 && geteuid() == 0 && fchown(copy.get(), info.st_uid, info.st_gid) != 0) code = errno;
+  if (code == 0 && rename(unfinished.c_str(), target.c_str()) != 0) code = errno;
+  if (code == 0) return flush_names(target.parent_path());
+  unlink(unfinished.c_str());
+  throw_file_error(path, "has another hard link, which must not change with it, and cannot be copied", code);
+}
+
+}  // namespace
+
+Descriptor lock_file(const std::string& path) {
+  for (;;) {
+    Descriptor file(open(path.c_str(), O_RDONLY | O_CREAT | O_CLOEXEC, 0640));
+    if (!file) return file;
+    struct stat info {};
+    if (fstat(file.get(), &info) != 0) throw_file_error(path, "cannot be read", errno);
+    const bool has_other_name = info.st_nlink > 1;
+    // Those who read it under the other name do not hinder a copy.
+    const bool is_locked = try_lock(file, path, LOCK_EX) || (has_other_name && try_lock(file, path, LOCK_SH));
+    // Releases up to 0.4.0 lock only the inkmesh.lock of their own folder.
+    if (!is_locked || ((has_other_name || leads_elsewhere(path)) && refuses_lease(file, F_RDLCK))) {
+      throw StoreError(
+          "store " + path + " is in use by another process, perhaps through a link in another folder. Stop that " +
+              "process (`fuser " + path + "` finds it), or copy the folder with `cp -rL`, which makes no links.",
+          EWOULDBLOCK);
+    }
+    if (!is_file_at(file, path)) continue;
+    if (!has_other_name) return file;
+    replace_by_copy(file, info, path);
+  }
+}
+
+bool is_file_at(const Descriptor& file, const std::string& path) {
+  struct stat opened {};
+  struct stat named {};
+  if (fstat(file.get(), &opened) != 0 || stat(path.c_str(), &named) != 0)
+    throw_file_error(path, "cannot be read", errno);
+  return opened.st_dev == named.st_dev && opened.st_ino == named.st_ino;
+}
+
+bool is_open_elsewhere(const Descriptor& file) {
+  return refuses_lease(file, F_WRLCK);
+}
+
+}  // namespace inkmesh::store
