@@ -100,6 +100,12 @@ it('clients of a stopped node move to another one', async () => {
 
 it('nodes count clients by their own addresses', () => checkAddressesCount(`wss://${address}/ws`));
 
+it('passes on the longest cursor that the manual promises', async () => {
+  const cursor = Object.fromEntries(Array.from({ length: 18_000 }, (_, i) => [`ws1~${String(i).padStart(8, '0')}`, 142]));
+  const answer = await httpGet(`https://${address}/channels/old/strokes?cursor=${encodeURIComponent(JSON.stringify(cursor))}`);
+  assert.equal(answer.status, 200, answer.text);
+});
+
 it('serves the pages below a path, also without the slash at its end', async (test) => {
   const below = await startHaproxy(cluster, 'haproxy.cfg', (text) => text.replaceAll('# http-request', 'http-request'));
   test.after(() => below.child.stop());
