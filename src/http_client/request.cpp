@@ -109,9 +109,7 @@ Response response_of(const Transfer& transfer, std::string body) {
   return response;
 }
 
-}  // namespace
-
-Response perform(const Site& site, const Request& request) {
+Response perform_once(const Site& site, const Request& request) {
   Transfer transfer(site, request.target, request.timeout);
   const HeaderList headers = headers_of(request, transfer);
   transfer.set(CURLOPT_HTTPHEADER, headers.get());
@@ -138,7 +136,19 @@ Response perform(const Site& site, const Request& request) {
   if (arrival.head_bytes > kHeadBytesMax || code == CURLE_OUT_OF_MEMORY || static_cast<int>(code) == too_large)
     transfer.fail("this is not an HTTP server, or the headers of its answer are larger than 64 KiB");
   if (!arrival.is_cut) transfer.check(code);
+  transfer.check_proxy_login();
   return response_of(transfer, std::move(arrival.body));
+}
+
+}  // namespace
+
+Response perform(const Site& site, const Request& request) {
+  constexpr int expectation_failed = 417;
+  Response response = perform_once(site, request);
+  if (response.status != expectation_failed || !request.expects_continue) return response;
+  Request plain = request;
+  plain.expects_continue = false;
+  return perform_once(site, plain);
 }
 
 void require_libcurl() {

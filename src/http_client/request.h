@@ -20,7 +20,7 @@ struct Request {
   std::vector<std::string> headers;      ///< such as "Content-Type: image/png"
   std::optional<std::string_view> body;  ///< is not copied
   /// Sends "Expect: 100-continue", so that the server can refuse the body before it is sent. A server that does not know the header
-  /// costs a second.
+  /// costs a second. If a proxy answers 417, the request is sent once more, without the header.
   bool expects_continue = false;
   std::chrono::milliseconds timeout{10'000};
   /// 0: `timeout` is for the whole request. Otherwise the request fails when it has been slower than this for `timeout`.

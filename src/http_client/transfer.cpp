@@ -1,5 +1,6 @@
 #include "http_client/transfer.h"
 
+#include <netinet/in.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -18,6 +19,9 @@ using std::chrono::milliseconds;
 
 /// libcurl waits half of this time for a silent address of a name, before it tries the next one of the same family.
 constexpr milliseconds kConnectTimeoutMax{10'000};
+
+constexpr long kProxyWantsLogin = 407;
+constexpr const char* kLoginAdvice = "it wants a valid password, as in http://USER:PASSWORD@HOST:PORT";
 
 struct Authorities {
   X509_STORE* store = nullptr;
@@ -66,21 +70,34 @@ CURLcode set_up_tls(CURL* /*handle*/, void* given, void* own) {
   return CURLE_OK;
 }
 
-/// Child processes must not inherit the socket.
-curl_socket_t open_socket(void* /*data*/, curlsocktype /*purpose*/, curl_sockaddr* address) {
+/// Child processes must not inherit the socket. `port`: Transfer::dialed_port_.
+curl_socket_t open_socket(void* port, curlsocktype /*purpose*/, curl_sockaddr* address) {
+  // The port has the same place in the addresses of IPv4 and IPv6.
+  sockaddr_in dialed{};
+  std::memcpy(&dialed, &address->addr, sizeof dialed);
+  *static_cast<std::uint16_t*>(port) = ntohs(dialed.sin_port);
   return ::socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
 }
 
-/// A remark for failures that a proxy may have caused; empty if none is set for the site.
-std::string proxy_remark(const Site& site) {
-  if (!site.may_use_proxy) return {};
+/// The variable that sets a proxy for the site, unless no_proxy exempts it. Null: there is none.
+const char* proxy_variable(const Site& site) {
+  if (!site.may_use_proxy) return nullptr;
   const char* const own = site.tls ? "https_proxy" : "http_proxy";
   // libcurl ignores HTTP_PROXY.
   for (const char* name : {own, site.tls ? "HTTPS_PROXY" : own, "all_proxy", "ALL_PROXY"}) {
     const char* const value = std::getenv(name);
-    if (value != nullptr && *value != '\0') return std::string(" (") + name + " is set: no_proxy can exempt a host)";
+    if (value != nullptr && *value != '\0') return name;
   }
-  return {};
+  return nullptr;
+}
+
+/// The host and port, without the password.
+std::string proxy_address(const char* variable) {
+  const char* const value = std::getenv(variable);
+  std::string address = value != nullptr ? value : "";
+  if (const std::size_t login = address.rfind('@'); login != std::string::npos) address.erase(0, login + 1);
+  if (const std::size_t scheme = address.find("://"); scheme != std::string::npos) address.erase(0, scheme + 3);
+  return address.substr(0, address.find('/'));
 }
 
 }  // namespace
@@ -98,6 +115,7 @@ Transfer::Transfer(Site site, const std::string& target, milliseconds timeout)
   libcurl().easy_setopt(handle(), CURLOPT_QUICK_EXIT, 1L);
 #endif
   set(CURLOPT_OPENSOCKETFUNCTION, &open_socket);
+  set(CURLOPT_OPENSOCKETDATA, &dialed_port_);
   set(CURLOPT_CONNECTTIMEOUT_MS, static_cast<long>(std::clamp(timeout, milliseconds(1), kConnectTimeoutMax).count()));
   if (!site_.may_use_proxy) set(CURLOPT_PROXY, "");
   set(CURLOPT_CAINFO, static_cast<const char*>(nullptr));
@@ -112,8 +130,43 @@ Transfer::Transfer(Site site, const std::string& target, milliseconds timeout)
 
 void Transfer::check(CURLcode code) const {
   if (code == CURLE_OK) return;
-  if (code == CURLE_PEER_FAILED_VERIFICATION) refuse_certificate();
-  fail(reason_for(code) + proxy_remark(site_));
+  const char* const proxy = proxy_variable(site_);
+  if (const std::string reason = proxy != nullptr ? failure_of_proxy(code) : ""; !reason.empty())
+    fail_at_proxy(proxy, reason);
+  if (code == CURLE_PEER_FAILED_VERIFICATION) {
+    const auto verdict = get<long>(CURLINFO_SSL_VERIFYRESULT);
+    fail(refusal_of_certificate(verdict), verdict == X509_V_ERR_CERT_HAS_EXPIRED ? Failure::Cause::certificate_expired
+                                          : verdict == X509_V_ERR_CERT_NOT_YET_VALID
+                                              ? Failure::Cause::certificate_not_yet_valid
+                                              : Failure::Cause::other);
+  }
+  fail(reason_for(code) + (proxy != nullptr ? std::string(" (") + proxy + " is set: no_proxy can exempt a host)" : ""));
+}
+
+void Transfer::check_proxy_login() const {
+  const char* const proxy = proxy_variable(site_);
+  if (proxy != nullptr && get<long>(CURLINFO_RESPONSE_CODE) == kProxyWantsLogin) fail_at_proxy(proxy, kLoginAdvice);
+}
+
+/// Empty if the site itself may have caused the failure.
+std::string Transfer::failure_of_proxy(CURLcode code) const {
+  // This is 0 before a TLS handshake with a proxy, and after one that has succeeded.
+  if (const auto verdict = get<long>(CURLINFO_PROXY_SSL_VERIFYRESULT); verdict != X509_V_OK)
+    return code == CURLE_PEER_FAILED_VERIFICATION ? refusal_of_certificate(verdict) : reason_for(code);
+  const auto tunnel = get<long>(CURLINFO_HTTP_CONNECTCODE);
+  if (tunnel == kProxyWantsLogin) return kLoginAdvice;
+  if (tunnel >= 300) return "it answers CONNECT with HTTP status " + std::to_string(tunnel);
+  const bool is_unreached = code == CURLE_COULDNT_CONNECT ||
+                            (code == CURLE_OPERATION_TIMEDOUT && get<curl_off_t>(CURLINFO_CONNECT_TIME_T) == 0);
+  const bool has_dialed_proxy = dialed_port_ != 0 && dialed_port_ != site_.address.port;
+  const bool is_of_proxy =
+      code == CURLE_COULDNT_RESOLVE_PROXY || code == CURLE_PROXY || (is_unreached && has_dialed_proxy);
+  return is_of_proxy ? reason_for(code) : "";
+}
+
+void Transfer::fail_at_proxy(const char* variable, const std::string& reason) const {
+  throw Failure("the proxy " + proxy_address(variable) + ": " + reason + " (" + variable +
+                " is set: no_proxy can exempt " + site_.address.host + ")");
 }
 
 void Transfer::fail(const std::string& reason, Failure::Cause cause) const {
@@ -145,26 +198,21 @@ std::string Transfer::reason_for(CURLcode code) const {
   }
 }
 
-void Transfer::refuse_certificate() const {
-  const auto verdict = get<long>(CURLINFO_SSL_VERIFYRESULT);
+std::string Transfer::refusal_of_certificate(long verdict) const {
   const std::string refused = "its certificate is not accepted: ";
-  const std::string reason = refused + X509_verify_cert_error_string(verdict);
+  std::string reason = refused + X509_verify_cert_error_string(verdict);
   switch (verdict) {
     case X509_V_OK:
     case X509_V_ERR_UNSPECIFIED:  // libcurl compares the names itself
-      fail(refused + detail_.data() + ". Use an address that the certificate names");
-    case X509_V_ERR_CERT_HAS_EXPIRED:
-      fail(reason, Failure::Cause::certificate_expired);
-    case X509_V_ERR_CERT_NOT_YET_VALID:
-      fail(reason, Failure::Cause::certificate_not_yet_valid);
+      return refused + detail_.data() + ". Use an address that the certificate names";
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
     case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
     case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
     case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
-      fail(site_.authorities ? reason : reason + ". " + authorities().advice);
+      return site_.authorities ? reason : reason + ". " + authorities().advice;
     default:
-      fail(reason);
+      return reason;
   }
 }
 

@@ -3,6 +3,7 @@
 
 #include <array>
 #include <chrono>
+#include <cstdint>
 #include <memory>
 #include <string>
 
@@ -36,16 +37,21 @@ class Transfer {
     return value;
   }
 
-  /// Throws Failure unless the code is CURLE_OK.
+  /// Throws Failure unless the code is CURLE_OK. It names the proxy instead of the site if the proxy has failed.
   void check(CURLcode code) const;
+  /// Throws Failure if the answer is a proxy's demand for a password.
+  void check_proxy_login() const;
   /// Throws Failure with the site's address and the reason.
   [[noreturn]] void fail(const std::string& reason, Failure::Cause cause = Failure::Cause::other) const;
 
  private:
   std::string reason_for(CURLcode code) const;
-  [[noreturn]] void refuse_certificate() const;
+  std::string refusal_of_certificate(long verdict) const;
+  std::string failure_of_proxy(CURLcode code) const;
+  [[noreturn]] void fail_at_proxy(const char* variable, const std::string& reason) const;
 
   Site site_;
+  std::uint16_t dialed_port_ = 0;               ///< of the site or of a proxy; 0: none yet
   std::array<char, CURL_ERROR_SIZE> detail_{};  ///< libcurl's text for the last error
   std::unique_ptr<CURL, void (*)(CURL*)> handle_;
 };
