@@ -398,9 +398,17 @@ std::string shown_path(const std::string& path) {
   return may_be_secret ? "a file whose name looks like a secret (save the secret in a file, and name that)" : path;
 }
 
+std::string curve_of(const EVP_PKEY* key) {
+  const OwnErrors none_left;
+  std::array<char, 64> name{};
+  return EVP_PKEY_get_group_name(key, name.data(), name.size(), nullptr) == 1 ? name.data() : "";
+}
+
 std::string describe(const EVP_PKEY* key) {
+  const std::string curve = curve_of(key);
   const char* const type = EVP_PKEY_get0_type_name(key);
-  return "a " + std::to_string(EVP_PKEY_get_bits(key)) + "-bit " + (type == nullptr ? "unknown" : type) + " key";
+  return "a " + std::to_string(EVP_PKEY_get_bits(key)) + "-bit " + (type == nullptr ? "unknown" : type) + " key" +
+         (curve.empty() ? "" : " on the curve " + curve);
 }
 
 }  // namespace inkmesh::access

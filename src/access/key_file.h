@@ -41,6 +41,9 @@ KeyFile parse_key_file(std::string_view contents);
 /// The name of a missing file, for a message. It is left out if it may be the secret or the key that belongs into the file.
 std::string shown_path(const std::string& path);
 
+/// OpenSSL's name, such as "prime256v1" for P-256; empty if the key has no known curve.
+std::string curve_of(const EVP_PKEY* key);
+
 /// "a 2048-bit RSA key".
 std::string describe(const EVP_PKEY* key);
 

@@ -21,7 +21,8 @@ constexpr std::size_t kTriedKeysMax = 100;
 std::optional<TokenAlgorithm> algorithm_of(const FoundKey& found) {
   const int kind = EVP_PKEY_get_id(found.key.get());
   const int bits = EVP_PKEY_get_bits(found.key.get());
-  if (!(kind == EVP_PKEY_EC && bits == 256) && !(kind == EVP_PKEY_RSA && bits >= 2048)) return std::nullopt;
+  if (!(kind == EVP_PKEY_EC && curve_of(found.key.get()) == "prime256v1") && !(kind == EVP_PKEY_RSA && bits >= 2048))
+    return std::nullopt;
   const TokenAlgorithm algorithm = kind == EVP_PKEY_EC ? TokenAlgorithm::es256 : TokenAlgorithm::rs256;
   return found.algorithm.empty() || found.algorithm == name_of(algorithm) ? std::optional(algorithm) : std::nullopt;
 }

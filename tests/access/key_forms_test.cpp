@@ -279,6 +279,25 @@ TEST_F(KeyForms, APublicKeyThatCannotBeUsedIsNamedAndIsNoSecret) {
   EXPECT_THAT(verdict(TokenAlgorithm::rs256, std::string(64, 'a')), HasSubstr("neither a key nor a certificate"));
 }
 
+TEST_F(KeyForms, OnlyP256IsACurveForES256) {
+  for (const char* name : {"secp256k1", "brainpoolP256r1", "secp384r1"}) {
+    const Pair other = curve(name);
+    const std::string found = std::string("on the curve ") + name;
+    for (const std::string& form : {other.public_pem(), other.public_der(), other.certificate_pem()})
+      EXPECT_THAT(verdict(TokenAlgorithm::es256, form), HasSubstr(found));
+    EXPECT_THAT([&] { other.token(); }, testing::ThrowsMessage<std::runtime_error>(HasSubstr(found)));
+    EXPECT_EQ(verdict(TokenAlgorithm::es256, other.public_pem() + ec.public_pem(), ec.token()), "accepted");
+  }
+  const std::string koblitz = replaced(curve("secp256k1").jwk(), "P-256", "secp256k1");
+  EXPECT_THAT(verdict(TokenAlgorithm::es256, koblitz), HasSubstr("on the curve secp256k1"));
+  EXPECT_EQ(verdict(TokenAlgorithm::es256, R"({"keys":[)" + koblitz + "," + ec.jwk() + "]}", ec.token()), "accepted");
+
+  const Pair spelled_out = curve();
+  ASSERT_EQ(EVP_PKEY_set_utf8_string_param(spelled_out.key.get(), "encoding", "explicit"), 1);
+  ASSERT_GT(spelled_out.public_der().size(), ec.public_der().size());
+  EXPECT_EQ(verdict(TokenAlgorithm::es256, spelled_out.public_pem(), spelled_out.token()), "accepted");
+}
+
 TEST_F(KeyForms, TheKeysOfASetAreChosenByTheirIdsAndPurposes) {
   const Pair second = curve();
   const Pair for_encryption = curve();
