@@ -510,7 +510,14 @@ void describe_token(CLI::App& command, TokenArguments& arguments) {
       ->take_all();
   add(command, "--ttl", arguments.ttl, "How long it is valid: 90s, 15m, 1h, 30d", "TIME")->capture_default_str();
   CLI::Option* check = add(command, "--check", arguments.check, "Explain whether nodes accept this token", "TOKEN");
-  check->excludes("--key", "--kid", "--audience", "--user", "--jti", "--name", "--color", "--channel", "--ttl");
+  // Beside --check, these would be conditions. The others only say how to sign, and a wrapper may always pass them.
+  check->excludes("--user", "--jti", "--channel");
+  check->each([&command](const std::string&) {
+    for (const char* option : {"--key", "--kid", "--audience", "--name", "--color", "--ttl"}) {
+      if (command.count(option) != 0)
+        std::cerr << "Warning: " << option << " is ignored, because --check uses only the cluster file.\n";
+    }
+  });
   add(command, "-c,--config", arguments.config, "The cluster file, for --check", "FILE")->needs(check);
   arguments.config = "cluster.yaml";
 }

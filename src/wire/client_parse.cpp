@@ -12,6 +12,7 @@
 #include "wire/client_codec.h"
 #include "wire/json_scanner.h"
 #include "wire/readable.h"
+#include "wire/unsupported_parts.h"
 
 namespace inkmesh::wire {
 namespace {
@@ -170,7 +171,7 @@ std::string scan_removes(std::string_view text, RangeSet& out) {
 /// Reads the fields of one message, and keeps the first error.
 class Reader {
  public:
-  explicit Reader(std::string_view text) {
+  explicit Reader(std::string_view text) : text_(text) {
     if (std::string fault = scan(text, slices_); !fault.empty()) fail(ErrorCode::bad_message, std::move(fault));
   }
 
@@ -188,6 +189,21 @@ class Reader {
     if (value.kind == JsonKind::array && value.text[value.text.find_first_not_of(" \t\r\n", 1)] == '"')
       return wrong(signal_to, "the name of one client, not a list");
     if (std::string text = text_of(value).value_or(std::string()); valid_client(text)) out = std::move(text);
+    return true;
+  }
+  /// Fails if a field asks for less than the permanent deletion of everything.
+  bool deletes_everything() {
+    JsonScanner scanner(text_, static_cast<unsigned>(kDataDepthMax));
+    scanner.begin_object();
+    std::string_view key;
+    for (JsonSlice value; scanner.next_member(key) && scanner.value(value);) {
+      const std::string field = unescape(key).value_or(std::string());
+      if (!field_misleads(CallKind::deletion_message, field, value)) continue;
+      constexpr std::size_t shown_bytes_max = 24;
+      const std::string shown = field.substr(0, std::min(field.find('['), shown_bytes_max));
+      return fail(ErrorCode::bad_message,
+                  "delete does not support " + shown + ": it always deletes the whole drawing. Nothing was done");
+    }
     return true;
   }
   bool good() const {
@@ -313,6 +329,7 @@ class Reader {
     return std::string(kFieldNames[field]);
   }
 
+  const std::string_view text_;
   Slices slices_;
   std::optional<SendError> error_;
 };
@@ -348,7 +365,7 @@ bool read(Reader& in, Publish& out) {
 }
 
 bool read(Reader& in, DeleteChannel& out) {
-  return in.number(id, 0, out.id) && in.channel_name(out.channel);
+  return in.number(id, 0, out.id) && in.channel_name(out.channel) && in.deletes_everything();
 }
 
 bool read(Reader& in, SignalSent& out) {

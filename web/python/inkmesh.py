@@ -49,7 +49,7 @@ _YEAR_S = 366 * 86_400
 _YEAR_1971_S = 31_536_000  # a duration that is taken for a time is in 1970
 _YEAR_10000_S = 253_402_300_800
 # Nodes ignore these claims. Without ours, the token would be valid at other times than the caller asks for.
-_REFUSED_CLAIMS = {"not_before": "nbf", **dict.fromkeys(["ttl", "ttl_ms", "ttl_seconds", "ttlS", "expires_in", "expiresIn"], "ttl_s")}
+_REFUSED_CLAIMS = {"not_before": "nbf", **dict.fromkeys(["ttl", "ttl_s", "ttl_ms", "ttl_seconds", "expires_in"], "ttl_s")}
 # These may be the application's own. If not, the token expires at another time, or cannot be revoked.
 _DOUBTFUL_CLAIMS = {"expires_at": "ttl_s", "max_age": "ttl_s", "subject": "sub", "user_id": "sub", "jwtid": "jti"}
 
@@ -189,6 +189,16 @@ def _callback(name: str, value: Any) -> Any:
     return value if is_usable else None
 
 
+def _is_met(name: str, ours: str, value: Any) -> bool:
+    """True if a claim that nodes ignore asks for what a token has by default, as `expires_in="1h"` does."""
+    if value is False or value == "" or ours != "ttl_s":
+        return value is False or value == "" or (ours == "nbf" and value == 0)
+    parts = re.fullmatch(r"([\d.]+) ?(?!ms$)(?:([smhd])(?:ec|econd|in|inute|r|our|ay)?s?)?", str(value))
+    if parts and parts[2]:
+        return _number(parts[1]) * {"s": 1, "m": 60, "h": 3600, "d": 86_400}[parts[2]] == 3600
+    return _number(value) == (3_600_000 if name == "ttl_ms" else 3600)
+
+
 def _check_claims(claims: dict[str, Any]) -> None:
     """A token that nodes would refuse or misread is reported here, because otherwise only a user's page would notice."""
     for name, value in claims.items():
@@ -199,9 +209,10 @@ def _check_claims(claims: dict[str, Any]) -> None:
         elif name in ("channels", "rooms") and value not in ([], ()):  # nodes take an empty list, as PHP writes an empty map
             _check(name, isinstance(value, dict) and all(right in ("read", "write", "admin") for right in value.values()),
                    "rights such as {'drawing_7': 'write'}, with read, write or admin")
-        ours = _REFUSED_CLAIMS.get(name) or _DOUBTFUL_CLAIMS.get(name)
-        if ours and ours not in claims and not (ours == "ttl_s" and ("exp" in claims or str(value) in ("3600", "1h"))):
-            if name in _REFUSED_CLAIMS:
+        snake = re.sub(r"(?<=[a-z])[A-Z]", lambda letter: "_" + letter[0].lower(), name)
+        ours = _REFUSED_CLAIMS.get(snake) or _DOUBTFUL_CLAIMS.get(snake)
+        if ours and ours not in claims and not (ours == "ttl_s" and "exp" in claims) and not _is_met(snake, ours, value):
+            if snake in _REFUSED_CLAIMS:
                 raise ValueError(f"nodes would ignore the claim {name}: use {ours}")
             _warn_once(f"nodes would ignore the claim {name}: use {ours}")
     for name, most in (("sub", 128), ("color", 32)):

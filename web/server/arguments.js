@@ -77,9 +77,9 @@ export function TIMER(value, name) {
   return ms && Math.min(ms, TIMER_MS_MAX);
 }
 
-/** @type {Kind} As for `new Date()`, a string without a time zone is local time. */
+/** @type {Kind} As for `new Date()`, a string without a time zone is local time, and four digits are a year. */
 export function TIME(value, name) {
-  const time = new Date(typeof value === 'string' && /^\d{9,}$/.test(value) ? Number(value) : value);
+  const time = new Date(typeof value === 'string' && /^(?!\d{4}$)\d+$/.test(value) ? Number(value) : value);
   if (time.getTime() >= YEAR_1971_MS && time.getTime() < YEAR_10000_MS) return time;
   return refuse(name, 'a Date or milliseconds since 1970 (not seconds), in the years 1971 to 9999');
 }

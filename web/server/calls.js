@@ -16,6 +16,7 @@ const CONDITIONS = [
   'expectedVersion',
   'expectedSeq',
   'dryRun',
+  'validateOnly',
 ];
 const RANGE = ['since', 'until', 'before', 'after'];
 /** These select a version or a part of what is deleted. */
@@ -62,7 +63,12 @@ export const CLIENT = {
 };
 
 /** @type {Rules} For an argument after the claims. */
-export const TOKEN = { call: 'token()', refused: ['ttlS', 'ttl', 'expiresIn', 'notBefore'] };
+export const TOKEN = {
+  call: 'token()',
+  refused: ['ttlS', 'ttl', 'ttlMs', 'ttlSeconds', 'expiresIn', 'notBefore'],
+  ambiguous: ['expiresAt', 'maxAge', 'subject', 'jwtid'],
+  ignored: ['algorithm', 'audience', 'issuer', 'keyid'],
+};
 
 /** @type {Rules} */
 export const PUBLISH = {
@@ -121,7 +127,22 @@ export const DELETE = {
 };
 
 /** @type {Rules} For an argument after the name that does not contain the name, and so is not the record of what is deleted. */
-export const DELETE_OPTIONS = { ...DELETE, options: { permanent: PERMANENT }, refused: [...DELETE.refused, ...PARTS] };
+export const DELETE_OPTIONS = {
+  ...DELETE,
+  options: { permanent: PERMANENT },
+  refused: [...DELETE.refused, ...PARTS, 'removes', 'cursor', 'keep'],
+  ambiguous: ['user', 'client', 'op', 'origin', 'room', 'from', 'to', 'limit'],
+};
+
+/** The keys of a cursor or of `removes` are origins, such as `ws1~5k2m9x1q`. @param {unknown} value */
+export const hasOrigins = (value) => Object.keys(value ?? {}).some((name) => name.includes('~'));
+
+/** True for the values by which the library names strokes: a stroke, its ack, origins, or a list. @param {any} value */
+export const namesStrokes = (value) =>
+  Array.isArray(value)
+    ? value.length > 0
+    : typeof value === 'object' &&
+      (hasOrigins(value) || /~/.test(value?.origin) || (Number.isInteger(value?.op) && Boolean(value.client)));
 
 /** @type {Rules} */
 export const FOLLOW = {

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { TIME, jsonOf, optionsOf, refuse, warnOnce } from './arguments.js';
+import { TIME, jsonOf, optionsOf, refuse } from './arguments.js';
 import * as calls from './calls.js';
 import { channelPath, documentPath, withQuery } from './names.js';
 import { Nodes } from './nodes.js';
@@ -59,8 +59,7 @@ export class Client {
    */
   token(claims, ...surplus) {
     if (!this.#signer) throw new TypeError('token() needs a client with a secret');
-    optionsOf(calls.TOKEN, surplus[0]);
-    return signToken(claims, this.#signer);
+    return signToken(claims, this.#signer, surplus[0]);
   }
 
   /**
@@ -93,7 +92,7 @@ export class Client {
    * @returns {Promise<import('./reads.js').History>}
    */
   async history(channel, options) {
-    if (Object.keys(options ?? {}).some((name) => name.includes('~'))) refuse('a cursor', 'passed as { cursor }');
+    if (calls.hasOrigins(options)) refuse('a cursor', 'passed as { cursor }');
     const given = optionsOf(calls.HISTORY, options);
     return readHistory(this.#nodes, channel, { ...given, retryMs: this.#retryMs });
   }
@@ -141,8 +140,11 @@ export class Client {
   async connections(filter) {
     if (filter && typeof filter !== 'object') refuse('the filter', 'an object such as { user }');
     const given = optionsOf(calls.CONNECTIONS, filter);
-    if (Object.keys(filter ?? {}).length > 0 && !Object.keys(calls.CONNECTIONS.options).some((name) => name in filter))
-      warnOnce('connections() lists everybody, because its filter has no channel, room or user');
+    const asks = Object.entries(filter ?? {}).some(
+      ([name, value]) => value && !calls.CONNECTIONS.ignored.includes(name),
+    );
+    if (asks && !Object.keys(calls.CONNECTIONS.options).some((name) => name in filter))
+      refuse('the filter', 'a channel, room or user, because connections() would list everybody');
     return this.#nodes.call(withQuery('/connections', given), { retryMs: this.#retryMs });
   }
 
@@ -177,6 +179,8 @@ export class Client {
    */
   async delete(name, ...surplus) {
     if (typeof name !== 'string') optionsOf(calls.DELETE, name);
+    if (calls.namesStrokes(surplus[0]))
+      throw new TypeError('delete() deletes everything: to remove strokes, call publish() with { removes }');
     const isItsRecord = Object.values(surplus[0] ?? {}).includes(typeof name === 'string' ? name : name?.room);
     optionsOf(isItsRecord ? calls.DELETE : calls.DELETE_OPTIONS, surplus[0]);
     const path = typeof name === 'string' ? channelPath(name) : documentPath(name?.room);

@@ -1,10 +1,13 @@
 // Signs tokens. One that nodes would refuse is reported here, because otherwise only a user's page would see the error.
 import { createHmac } from 'node:crypto';
-import { TABLE, YEAR_10000_MS, camelCase, jsonOf, refuse, warnOnce } from './arguments.js';
+import { TABLE, YEAR_10000_MS, camelCase, jsonOf, optionsOf, refuse, warnOnce } from './arguments.js';
+import { TOKEN } from './calls.js';
 
 const TOKEN_BYTES_MAX = 8192;
 const DEFAULT_TTL_S = 3600;
 const YEAR_S = 366 * 86_400;
+const DURATION_TEXT = /^([\d.]+) ?(?!ms$)(?:([smhd])(?:ec|econd|in|inute|r|our|ay)?s?)?$/;
+const UNIT_S = { s: 1, m: 60, h: 3600, d: 86_400 };
 
 /** For these, null is the same as absent. */
 const OURS = ['sub', 'name', 'color', 'jti', 'channels', 'rooms', 'aud', 'iat', 'nbf', 'exp', 'ttlS'];
@@ -30,7 +33,15 @@ export const bearerOf = (token) => String(token instanceof Uint8Array ? Buffer.f
 /** Nodes take an empty list too, which is how PHP writes an empty map. @param {unknown} value */
 const isRights = (value) =>
   typeof value === 'object' &&
-  Object.values(value).every((right) => !Array.isArray(value) && ['read', 'write', 'admin'].includes(right));
+  Object.values(value).every((right) => !Array.isArray(value) && ['none', 'read', 'write', 'admin'].includes(right));
+
+/** The highest right counts, so `none` cannot make an exception to a prefix. @param {Record<string, string>} rights */
+function hasException(rights) {
+  const prefixes = Object.keys(rights).filter((pattern) => pattern.endsWith('*') && rights[pattern] !== 'none');
+  const isCovered = (/** @type {string} */ pattern) =>
+    prefixes.some((prefix) => pattern.startsWith(prefix.slice(0, -1)));
+  return Object.keys(rights).some((pattern) => rights[pattern] === 'none' && isCovered(pattern));
+}
 
 /** @param {Record<string, any>} claims As nodes will read them. */
 function checkClaims(claims) {
@@ -46,10 +57,34 @@ function checkClaims(claims) {
   }
   for (const name of ['channels', 'rooms'].filter(isSet)) {
     if (!isRights(claims[name])) refuse(name, "rights such as { drawing_7: 'write' }, with read, write or admin");
+    if (hasException(claims[name]))
+      refuse(name, 'without none for a name that a prefix grants, because the highest right counts');
   }
   if (!claims.channels && !claims.rooms)
     throw new TypeError("a token needs channels or rooms, as in token({ sub: 'u42', channels: { a: 'write' } })");
 }
+
+/**
+ * True if a field that nodes ignore asks for what the token has anyway, as `expiresIn: '1h'` does by default.
+ *
+ * @param {string} name
+ * @param {any} value
+ * @param {Record<string, unknown>} claims
+ * @param {number} lifetimeS
+ */
+function isMet(name, value, claims, lifetimeS) {
+  if ([null, false, ''].includes(value)) return true;
+  const ours = REFUSED[camelCase(name)] ?? DOUBTFUL[camelCase(name)];
+  if (ours !== 'ttlS') return value === claims[ours] || (ours === 'nbf' && value === 0);
+  const [, count, unit] = DURATION_TEXT.exec(['number', 'string'].includes(typeof value) ? `${value}` : '') ?? [];
+  return Number(count) * (unit ? UNIT_S[unit] : 1) === lifetimeS * (!unit && camelCase(name) === 'ttlMs' ? 1000 : 1);
+}
+
+/** @param {object} options @param {Record<string, unknown>} claims @param {number} lifetimeS */
+const withoutMet = (options, claims, lifetimeS) =>
+  Object.fromEntries(
+    Object.entries(options).map(([name, value]) => [name, isMet(name, value, claims, lifetimeS) ? undefined : value]),
+  );
 
 /** @param {Record<string, unknown>} given */
 function checkNames(given) {
@@ -57,8 +92,7 @@ function checkNames(given) {
   for (const [name, value] of Object.entries(given)) {
     const list = [REFUSED, DOUBTFUL].find((one) => Object.hasOwn(one, camelCase(name)));
     const ours = list?.[camelCase(name)];
-    const isDefault = () => ours === 'ttlS' && [String(DEFAULT_TTL_S), '1h'].includes(String(value));
-    if (!ours || has(ours) || value === null || isDefault()) continue;
+    if (!ours || has(ours) || isMet(name, value, given, DEFAULT_TTL_S)) continue;
     const text = `nodes would ignore the claim ${name}: use ${ours}`;
     if (list === REFUSED) throw new TypeError(text);
     warnOnce(text);
@@ -77,9 +111,10 @@ function expiryOf(ttlS, now) {
 /**
  * @param {Record<string, any>} wanted The claims, and `ttlS`.
  * @param {{key: Uint8Array, keyId?: string, audience: string}} signer
+ * @param {unknown} options What the caller has passed after the claims, as other libraries take it.
  * @returns {string}
  */
-export function signToken(wanted, { key, keyId, audience }) {
+export function signToken(wanted, { key, keyId, audience }, options) {
   const fields = Object.entries({ ...wanted, ttlS: wanted?.ttlS });
   const given = Object.fromEntries(
     fields.filter(([name, value]) => (OURS.includes(name) ? (value ?? undefined) : value) !== undefined),
@@ -89,6 +124,7 @@ export function signToken(wanted, { key, keyId, audience }) {
   const { ttlS, ...own } = given;
   const now = Math.floor(Date.now() / 1000);
   const claims = { aud: audience, iat: now, exp: own.exp ?? expiryOf(ttlS, now), ...own };
+  optionsOf(TOKEN, options && typeof options === 'object' ? withoutMet(options, claims, claims.exp - now) : options);
   checkClaims(JSON.parse(JSON.stringify(claims)));
   const signed = [{ alg: 'HS256', typ: 'JWT', kid: keyId }, claims]
     .map((part) => Buffer.from(jsonOf(part)).toString('base64url'))

@@ -1,7 +1,6 @@
 #include "node/http/request_input.h"
 
 #include <algorithm>
-#include <cctype>
 #include <charconv>
 #include <iterator>
 #include <set>
@@ -18,67 +17,26 @@
 namespace inkmesh::node {
 namespace {
 
-// The names that cannot be ignored, as plain_name() returns them. docs/reference/protocol.md lists them, too.
-
-/// On every write.
-constexpr std::string_view kTrialRuns[] = {"dryrun", "validateonly"};
-constexpr std::string_view kConditions[] = {"ifmatch", "ifversion", "expectedversion", "expectedseq"};
-/// An update is always merged into its document.
-constexpr std::string_view kReplacements[] = {"replace", "overwrite"};
-/// A deletion is always permanent and takes everything.
-constexpr std::string_view kDeletionOptions[] = {"soft", "ifempty"};
-constexpr std::string_view kDeletionFilters[] = {
-    "before", "after",  "since", "until",  "from", "to",     "olderthan", "cursor", "limit", "keep",
-    "filter", "prefix", "user",  "client", "op",   "origin", "removes",   "seq",    "ids",   "strokes"};
-/// Each list has some of these. Without its filter a list has everything, and scripts act on each entry.
-constexpr std::string_view kListFilters[] = {"prefix", "channel", "room",   "user",  "filter", "cursor",
-                                             "after",  "since",   "before", "until", "offset", "page"};
-
 template <typename Names>
 bool is_among(const Names& names, std::string_view name) {
   return std::find(std::begin(names), std::end(names), name) != std::end(names);
-}
-
-/// `dryrun` for `dry_run`, `dryRun` and `dry-run[]`.
-std::string plain_name(std::string_view name) {
-  std::string plain;
-  for (const char c : name.substr(0, name.find('['))) {
-    if (c != '_' && c != '-') plain += static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  }
-  return plain;
-}
-
-/// True if the call would do something other than what it asks by ignoring this parameter or field.
-bool misleads(CallKind kind, const std::string& name, std::string_view value) {
-  constexpr std::string_view negations[] = {"0", "false", "False", "no", "off"};
-  const bool is_off = is_among(negations, value);
-  const bool is_set = !value.empty() && !is_off;
-  if (kind == CallKind::read) return false;
-  if (kind == CallKind::listing) return is_set && is_among(kListFilters, name);
-  if (is_among(kTrialRuns, name)) return !is_off;
-  // An empty value may come from an unset variable, which must not widen a deletion.
-  if (kind == CallKind::deletion && (is_among(kDeletionFilters, name) || is_among(kConditions, name))) return true;
-  if (kind == CallKind::deletion && is_among(kDeletionOptions, name)) return !is_off;
-  if (kind == CallKind::document_update && is_among(kReplacements, name)) return is_set;
-  return name == "ttl" ? is_set : is_among(kConditions, name) && !value.empty();
 }
 
 /// The parameters or the fields of one request that its route does not know.
 class UnknownParts {
  public:
   /// `noun`: "parameter" or "field". `known` outlives this.
-  UnknownParts(CallKind kind, const char* noun, const std::vector<std::string>& known)
-      : kind_(kind), noun_(noun), known_(known) {}
+  UnknownParts(const char* noun, const std::vector<std::string>& known) : noun_(noun), known_(known) {}
 
-  void add(const std::string& name, std::string_view value) {
+  void add(const std::string& name, bool has_value, bool misleads) {
     constexpr std::size_t names_max = 10;
-    if (misleads(kind_, plain_name(name), value)) {
+    if (misleads) {
       throw BadRequest(std::string("the ") + noun_ + " " + shown_name(name) +
                        " is not supported here, and ignoring it would change the result. Nothing was done" +
                        (known_.empty() ? "" : ". This call takes " + joined(known_)));
     }
     // Cache busters often have a random name without a value.
-    if (!value.empty() && names_.size() < names_max) names_.insert(shown_name(name));
+    if (has_value && names_.size() < names_max) names_.insert(shown_name(name));
   }
 
   /// Logs each set of names once, and only a limited number of them, because clients choose the names.
@@ -95,7 +53,6 @@ class UnknownParts {
   }
 
  private:
-  const CallKind kind_;
   const char* const noun_;
   const std::vector<std::string>& known_;
   std::set<std::string> names_;
@@ -105,16 +62,12 @@ class UnknownParts {
 bool check_fields(std::string_view body, const std::vector<std::string>& known, CallKind kind) {
   wire::JsonScanner scanner(body, static_cast<unsigned>(kDataDepthMax));
   if (!scanner.begin_object()) return false;
-  UnknownParts unknown(kind, "field", known);
+  UnknownParts unknown("field", known);
   std::string_view key;
   for (wire::JsonSlice value; scanner.next_member(key) && scanner.value(value);) {
     const std::string name = wire::unescape(key).value_or(std::string());
-    // Serializers of typed languages write these for a field that is not set.
-    const bool is_unset = value.kind == wire::JsonKind::null ||
-                          (kind != CallKind::deletion && (value.text == "false" || value.text == R"("")"));
-    if (is_among(known, name) || is_unset) continue;
-    const bool is_string = value.kind == wire::JsonKind::string;
-    unknown.add(name, is_string ? value.text.substr(1, value.text.size() - 2) : value.text);
+    const bool has_value = value.kind != wire::JsonKind::null && value.text != "false" && value.text != R"("")";
+    if (!is_among(known, name)) unknown.add(name, has_value, wire::field_misleads(kind, name, value));
   }
   unknown.warn();
   return true;
@@ -132,7 +85,7 @@ std::optional<std::string> origin_in(const std::string& name) {
 
 QueryParameters::QueryParameters(std::string_view query, const std::vector<std::string>& known, CallKind kind) {
   const bool takes_cursor = is_among(known, "cursor");
-  UnknownParts unknown(kind, "parameter", known);
+  UnknownParts unknown("parameter", known);
   while (!query.empty()) {
     const QueryParameter parameter = take_parameter(query);
     if (parameter.name.empty()) continue;
@@ -140,7 +93,8 @@ QueryParameters::QueryParameters(std::string_view query, const std::vector<std::
     append_percent_decoded(name, parameter.name);
     const std::optional<std::string> origin = takes_cursor ? origin_in(name) : std::nullopt;
     if (!origin && !is_among(known, name)) {
-      unknown.add(name, parameter.value.value_or("%"));
+      const std::string value = parameter.value.value_or("%");
+      unknown.add(name, !value.empty(), wire::parameter_misleads(kind, name, value));
       continue;
     }
     const std::string own = origin ? "an entry of cursor" : name;

@@ -1,5 +1,5 @@
 // Reads the query of a request, and decides about parameters and fields that its route does not know. They are ignored, with one warning in
-// the log, unless the call would then do something other than what it asks. request_input.cpp lists those for each kind of call.
+// the log, unless the call would then do something other than what it asks. wire/unsupported_parts.h decides that.
 #pragma once
 
 #include <cstdint>
@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "inkmesh/cursor.h"
+#include "wire/unsupported_parts.h"
 
 namespace inkmesh::node {
 
@@ -20,7 +21,7 @@ struct BadRequest : std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
-enum class CallKind : std::uint8_t { read, listing, write, document_update, deletion };
+using wire::CallKind;
 
 class QueryParameters {
  public:

@@ -119,6 +119,14 @@ const COMMANDS = [
     shown: claimsOf,
   },
   {
+    command: 'token',
+    parts: {
+      signing: [[], ['--key', '{folder}/k1.secret', '--audience', 'inkmesh', '--ttl', '1h'], ['--key', '']],
+      check: [['--check', '{token}', '--config', '{folder}/cluster.yaml']],
+    },
+    shown: (text) => text.replace(/expires in \d+/, ''),
+  },
+  {
     command: 'revoke',
     parts: {
       url: ['{url}'],

@@ -14,6 +14,8 @@ const trialRun = correction('a trial run was carried out', isRefused);
 const lifetime = correction('what should expire was stored permanently', isRefused);
 const condition = correction('a write ignored its condition', isRefused);
 const filter = correction('a deletion ignored its filter, and deleted everything', isRefused);
+const permanence = correction('a deletion that should be reversible was permanent', isRefused);
+const partOfDrawing = correction('a deletion of some strokes, or a trial run, deleted the drawing', ({ error }) => /does not support/.test(error));
 const replacement = correction('an update that should replace a document was merged into it', isRefused);
 const otherMethod = correction('the call asked for another method, which was not carried out', isRefused);
 const otherRoom = correction('the call went to the room whose name ends before the #', isRefused);
@@ -43,7 +45,8 @@ const QUERIES = [
 const READ_QUERIES = [...QUERIES, 'limit=100&page=1&offset=0', 'channel=other&user=ann&until=1898761600000000', 'dry_run=1&ttl=60'];
 const WRITE_QUERIES = [...QUERIES, ...trialRun('dry_run=1', 'dryRun', 'validate-only=true'), ...condition('if_version=3')];
 const STORE_QUERIES = [...WRITE_QUERIES, 'user=ann&channel=other&limit=1', ...lifetime('ttl=60')];
-const DELETE_QUERIES = [...WRITE_QUERIES, ...filter('before=1798761600', 'older_than=', 'client=ann')];
+const DELETE_QUERIES = [...WRITE_QUERIES, 'dry_run=FALSE&soft=None&permanent=true', ...permanence('permanent=false'),
+  ...filter('before=1798761600', 'older_than=', 'client=ann', 'stroke_id=1'), ...condition('if_unmodified_since=2020-01-01')];
 
 const HEADERS = [
   {},
@@ -70,7 +73,7 @@ const FILE_HEADERS = [...POST_HEADERS, { 'if-none-match': '*' }, { 'if-none-matc
 const DELETE_HEADERS = [...HEADERS, ...condition(...CONDITIONS, { 'if-match': '' }, { 'if-none-match': '*' })];
 
 const UNUSED_BODIES = ['', '{}', 'null', '{"reason":"cleanup","dry_run":false,"before":null}', 'confirm=yes', 'text'];
-const DELETE_BODIES = [...UNUSED_BODIES, '{"id":"1f","channel":"a","ts":1,"version":"2e"}', ...filter('{"before":5}', '[1,2]', 'seq=1')];
+const DELETE_BODIES = [...UNUSED_BODIES, '{"id":"1f","channel":"a","ts":1,"version":"2e"}', ...filter('{"before":5}', '{"where":{"n":1}}', '[1,2]', 'seq=1')];
 
 /** Further fields of a JSON object. */
 const FIELDS = [
@@ -85,6 +88,7 @@ const STROKES = [
   ...FIELDS.map(stroke),
   stroke(',"type":"stroke","channel":"drawing_other"'),
   stroke(',"retry":null,"removes":{}'),
+  stroke(',"ttl":-1,"if_match":"*"'),
   stroke(',"data":"the last one counts"'),
   `\uFEFF${stroke(',"retry":true')}\r\n`,
   ...trialRun(stroke(',"dry_run":true')),
@@ -243,7 +247,11 @@ const MESSAGES = {
   subscribe: ['"live":false', '"since":0,"to":1', '"cursor":{}', '"live":true'],
   unsubscribe: ['"cursor":null'],
   presence: ['"data":null'],
-  delete: ['"reason":"cleanup"'],
+  delete: [
+    '"reason":"cleanup"',
+    '"client":"ann","op":0,"since":0,"cursor":{},"removes":null,"data":""',
+    ...partOfDrawing('"op":1', '"removes":{"ws1~a":[[1,1]]}', '"before":5', '"dry_run":true', '"permanent":false'),
+  ],
   token: ['"token":"{token}"'],
   ping: ['"data":1'],
 };

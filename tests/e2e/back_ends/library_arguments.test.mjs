@@ -44,6 +44,10 @@ const REFUSED = [
   ...[
     [/claim expires\w+: use ttl/, 'expires_in=60', 'expiresIn: 60'],
     [/claim ttl\w*: use ttl/, 'ttl=60', 'ttlMs: 60_000'],
+    [/claim ttl\w*: use ttl/, 'ttlSeconds=60', 'ttl_seconds: 60'],
+    [/claim ttl\w*: use ttl/, 'ttl_ms=3600', 'ttlMs: 3600'],
+    [/claim expires\w+: use ttl/, "expires_in='60ms'", "expiresIn: '60ms'"],
+    [/^rooms must/, "rooms={'a*': 'write', 'ab': 'none'}", "rooms: { 'a*': 'write', ab: 'none' }"],
     [/use nbf/, 'not_before=2e9', 'notBefore: 2e9'],
     [/^ttl\w+ must/, 'ttl_s=timedelta(hours=1)', "ttlS: '1h'"],
     [/not a point in time/, 'ttl_s=time() + 60', 'ttlS: Date.now() / 1000 + 60'],
@@ -62,6 +66,7 @@ const REFUSED = [
     [/^before must.*\(not \w*seconds/, 'until=2e9, before=1000 * time()', 'until: 2e12, before: Date.now() / 1000'],
     [/^before must/, 'until=2e9, before=True', 'until: 2e12, before: new Date(Date.now() / 1000)'],
     [/^before must/, 'until=2e9, before=0', 'until: 2e12, before: 0'],
+    [/^before must/, "until=2e9, before='1'", "until: 2e12, before: '1'"],
     [/issuedBefore/, 'until=2e9, issuedBefore=1e9', 'until: 2e12, issuedBefore: 1e12'],
     [/^until must/, 'until=3600', 'until: 3_600_000'],
     [/^until must/, 'until=1e6 * time()', 'until: 1000 * Date.now()'],
@@ -80,6 +85,9 @@ const REFUSED = [
   [/after/, "mesh.channels('a', after='b')", "mesh.channels('a', { after: 'b' })"],
   [/^user must/, 'mesh.connections(user=[])', 'mesh.connections({ user: NaN })'],
   [/^user must/, "mesh.connections(user='')", "mesh.connections({ user: '' })"],
+  [/usr|list everybody/, "mesh.connections(usr='u')", "mesh.connections({ usr: 'u' })"],
+  ...["{ client: 'c', op: 1, reason: 'r' }", "{ channel: 'a', origin: 'ws1~a', seq: 1 }", "{ 'ws1~a': [[1, 1]] }", '[1]']
+    .map((strokes) => [/positional|to remove strokes/, "mesh.delete('a', [1])", `mesh.delete('a', ${strokes})`]),
   [/positional|^the filter must/, "mesh.connections('u')", "mesh.connections('u')"],
   [/version/, "mesh.delete(room='a', version='1')", "mesh.delete({ room: 'a', version: '1' })"],
   [/version/, "mesh.delete('a', version='1')", "mesh.delete('a', { version: '1', force: true })"],
@@ -127,7 +135,6 @@ const WARNED = [
   [/JSON has no Set/, undefined, "mesh.publish('a', { tags: new Set([1]) })"],
   [/no option timeout,/, undefined, 'new Client(url, { timeout: 5 })'],
   [/no option until_idle/, undefined, 'mesh.follow(store, { until_idle: true, signal: AbortSignal.abort() })'],
-  [/lists everybody/, undefined, "mesh.connections({ usr: 'u' })"],
   [/ignores a string/, undefined, 'new Client(url, secret)'],
   [/ca has no certificate/, undefined, "new Client(url, { ca: 'ca.pem' })"],
 ];

@@ -59,6 +59,8 @@ TEST(RequestInput, AListRefusesAFilterThatItDoesNotHave) {
                                           {"/channels?Prefix=a", "Prefix"},
                                           {"/documents?offset=50", "offset"},
                                           {"/changes?since=7", "since"},
+                                          {"/channels?q=old", "q"},
+                                          {"/connections?sub=ann", "sub"},
                                           {"/connections?prefix=a", "prefix"}}) {
     EXPECT_THAT(error_of("GET", target), HasSubstr("parameter " + name + " is not supported"));
   }

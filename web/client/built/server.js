@@ -81,7 +81,7 @@ function TIMER(value, name) {
   return ms && Math.min(ms, TIMER_MS_MAX);
 }
 function TIME(value, name) {
-  const time = new Date(typeof value === "string" && /^\d{9,}$/.test(value) ? Number(value) : value);
+  const time = new Date(typeof value === "string" && /^(?!\d{4}$)\d+$/.test(value) ? Number(value) : value);
   if (time.getTime() >= YEAR_1971_MS && time.getTime() < YEAR_10000_MS) return time;
   return refuse(name, "a Date or milliseconds since 1970 (not seconds), in the years 1971 to 9999");
 }
@@ -130,7 +130,8 @@ var CONDITIONS = [
   "ifNotExists",
   "expectedVersion",
   "expectedSeq",
-  "dryRun"
+  "dryRun",
+  "validateOnly"
 ];
 var RANGE = ["since", "until", "before", "after"];
 var PARTS = ["version", "etag", "since", "until", "after", "strokes", "ids", "seq", "prefix", "filter", "where"];
@@ -161,7 +162,12 @@ var CLIENT = {
   },
   ignored: ["timeout", "timeoutMs", "retryMs", "keyId"]
 };
-var TOKEN = { call: "token()", refused: ["ttlS", "ttl", "expiresIn", "notBefore"] };
+var TOKEN = {
+  call: "token()",
+  refused: ["ttlS", "ttl", "ttlMs", "ttlSeconds", "expiresIn", "notBefore"],
+  ambiguous: ["expiresAt", "maxAge", "subject", "jwtid"],
+  ignored: ["algorithm", "audience", "issuer", "keyid"]
+};
 var PUBLISH = {
   call: "publish()",
   options: { removes: TABLE, client: ANY, op: ANY },
@@ -202,7 +208,14 @@ var DELETE = {
   ambiguous: [...PARTS, "user", "client"],
   ignored: DEADLINES
 };
-var DELETE_OPTIONS = { ...DELETE, options: { permanent: PERMANENT }, refused: [...DELETE.refused, ...PARTS] };
+var DELETE_OPTIONS = {
+  ...DELETE,
+  options: { permanent: PERMANENT },
+  refused: [...DELETE.refused, ...PARTS, "removes", "cursor", "keep"],
+  ambiguous: ["user", "client", "op", "origin", "room", "from", "to", "limit"]
+};
+var hasOrigins = (value) => Object.keys(value ?? {}).some((name) => name.includes("~"));
+var namesStrokes = (value) => Array.isArray(value) ? value.length > 0 : typeof value === "object" && (hasOrigins(value) || /~/.test(value?.origin) || Number.isInteger(value?.op) && Boolean(value.client));
 var FOLLOW = {
   call: "follow()",
   options: {
@@ -822,6 +835,8 @@ var import_node_crypto2 = require("node:crypto");
 var TOKEN_BYTES_MAX = 8192;
 var DEFAULT_TTL_S = 3600;
 var YEAR_S = 366 * 86400;
+var DURATION_TEXT = /^([\d.]+) ?(?!ms$)(?:([smhd])(?:ec|econd|in|inute|r|our|ay)?s?)?$/;
+var UNIT_S = { s: 1, m: 60, h: 3600, d: 86400 };
 var OURS = ["sub", "name", "color", "jti", "channels", "rooms", "aud", "iat", "nbf", "exp", "ttlS"];
 var REFUSED = { ttl: "ttlS", ttlS: "ttlS", ttlMs: "ttlS", ttlSeconds: "ttlS", expiresIn: "ttlS", notBefore: "nbf" };
 var DOUBTFUL = { expiresAt: "ttlS", maxAge: "ttlS", subject: "sub", userId: "sub", jwtid: "jti" };
@@ -835,7 +850,12 @@ function keyOfSecret(secret) {
   return key;
 }
 var bearerOf = (token) => String(token instanceof Uint8Array ? Buffer.from(token) : token || "").trim();
-var isRights = (value) => typeof value === "object" && Object.values(value).every((right) => !Array.isArray(value) && ["read", "write", "admin"].includes(right));
+var isRights = (value) => typeof value === "object" && Object.values(value).every((right) => !Array.isArray(value) && ["none", "read", "write", "admin"].includes(right));
+function hasException(rights) {
+  const prefixes = Object.keys(rights).filter((pattern) => pattern.endsWith("*") && rights[pattern] !== "none");
+  const isCovered = (pattern) => prefixes.some((prefix) => pattern.startsWith(prefix.slice(0, -1)));
+  return Object.keys(rights).some((pattern) => rights[pattern] === "none" && isCovered(pattern));
+}
 function checkClaims(claims) {
   const isSet = (name) => name === "exp" || (claims[name] ?? null) !== null;
   for (const name of ["sub", "name", "color", "jti"].filter(isSet)) {
@@ -849,17 +869,28 @@ function checkClaims(claims) {
   }
   for (const name of ["channels", "rooms"].filter(isSet)) {
     if (!isRights(claims[name])) refuse(name, "rights such as { drawing_7: 'write' }, with read, write or admin");
+    if (hasException(claims[name]))
+      refuse(name, "without none for a name that a prefix grants, because the highest right counts");
   }
   if (!claims.channels && !claims.rooms)
     throw new TypeError("a token needs channels or rooms, as in token({ sub: 'u42', channels: { a: 'write' } })");
 }
+function isMet(name, value, claims, lifetimeS) {
+  if ([null, false, ""].includes(value)) return true;
+  const ours = REFUSED[camelCase(name)] ?? DOUBTFUL[camelCase(name)];
+  if (ours !== "ttlS") return value === claims[ours] || ours === "nbf" && value === 0;
+  const [, count, unit] = DURATION_TEXT.exec(["number", "string"].includes(typeof value) ? `${value}` : "") ?? [];
+  return Number(count) * (unit ? UNIT_S[unit] : 1) === lifetimeS * (!unit && camelCase(name) === "ttlMs" ? 1e3 : 1);
+}
+var withoutMet = (options, claims, lifetimeS) => Object.fromEntries(
+  Object.entries(options).map(([name, value]) => [name, isMet(name, value, claims, lifetimeS) ? void 0 : value])
+);
 function checkNames(given) {
   const has = (ours) => ours in given || ours === "ttlS" && "exp" in given;
   for (const [name, value] of Object.entries(given)) {
     const list = [REFUSED, DOUBTFUL].find((one) => Object.hasOwn(one, camelCase(name)));
     const ours = list?.[camelCase(name)];
-    const isDefault = () => ours === "ttlS" && [String(DEFAULT_TTL_S), "1h"].includes(String(value));
-    if (!ours || has(ours) || value === null || isDefault()) continue;
+    if (!ours || has(ours) || isMet(name, value, given, DEFAULT_TTL_S)) continue;
     const text = `nodes would ignore the claim ${name}: use ${ours}`;
     if (list === REFUSED) throw new TypeError(text);
     warnOnce(text);
@@ -872,7 +903,7 @@ function expiryOf(ttlS, now) {
     refuse("ttlS", "a number of seconds from now, not a point in time");
   return now + seconds;
 }
-function signToken(wanted, { key, keyId, audience }) {
+function signToken(wanted, { key, keyId, audience }, options) {
   const fields = Object.entries({ ...wanted, ttlS: wanted?.ttlS });
   const given = Object.fromEntries(
     fields.filter(([name, value]) => (OURS.includes(name) ? value ?? void 0 : value) !== void 0)
@@ -882,6 +913,7 @@ function signToken(wanted, { key, keyId, audience }) {
   const { ttlS, ...own } = given;
   const now = Math.floor(Date.now() / 1e3);
   const claims = { aud: audience, iat: now, exp: own.exp ?? expiryOf(ttlS, now), ...own };
+  optionsOf(TOKEN, options && typeof options === "object" ? withoutMet(options, claims, claims.exp - now) : options);
   checkClaims(JSON.parse(JSON.stringify(claims)));
   const signed = [{ alg: "HS256", typ: "JWT", kid: keyId }, claims].map((part2) => Buffer.from(jsonOf(part2)).toString("base64url")).join(".");
   const token = `${signed}.${(0, import_node_crypto2.createHmac)("sha256", key).update(signed).digest("base64url")}`;
@@ -925,8 +957,7 @@ var Client = class {
    */
   token(claims, ...surplus) {
     if (!this.#signer) throw new TypeError("token() needs a client with a secret");
-    optionsOf(TOKEN, surplus[0]);
-    return signToken(claims, this.#signer);
+    return signToken(claims, this.#signer, surplus[0]);
   }
   /**
    * Adds a stroke, and returns its ack. All attempts have the same op, so the stroke is drawn once.
@@ -956,7 +987,7 @@ var Client = class {
    * @returns {Promise<import('./reads.js').History>}
    */
   async history(channel, options) {
-    if (Object.keys(options ?? {}).some((name) => name.includes("~"))) refuse("a cursor", "passed as { cursor }");
+    if (hasOrigins(options)) refuse("a cursor", "passed as { cursor }");
     const given = optionsOf(HISTORY, options);
     return readHistory(this.#nodes, channel, { ...given, retryMs: this.#retryMs });
   }
@@ -1000,8 +1031,11 @@ var Client = class {
   async connections(filter) {
     if (filter && typeof filter !== "object") refuse("the filter", "an object such as { user }");
     const given = optionsOf(CONNECTIONS, filter);
-    if (Object.keys(filter ?? {}).length > 0 && !Object.keys(CONNECTIONS.options).some((name) => name in filter))
-      warnOnce("connections() lists everybody, because its filter has no channel, room or user");
+    const asks2 = Object.entries(filter ?? {}).some(
+      ([name, value]) => value && !CONNECTIONS.ignored.includes(name)
+    );
+    if (asks2 && !Object.keys(CONNECTIONS.options).some((name) => name in filter))
+      refuse("the filter", "a channel, room or user, because connections() would list everybody");
     return this.#nodes.call(withQuery("/connections", given), { retryMs: this.#retryMs });
   }
   /**
@@ -1034,6 +1068,8 @@ var Client = class {
    */
   async delete(name, ...surplus) {
     if (typeof name !== "string") optionsOf(DELETE, name);
+    if (namesStrokes(surplus[0]))
+      throw new TypeError("delete() deletes everything: to remove strokes, call publish() with { removes }");
     const isItsRecord = Object.values(surplus[0] ?? {}).includes(typeof name === "string" ? name : name?.room);
     optionsOf(isItsRecord ? DELETE : DELETE_OPTIONS, surplus[0]);
     const path = typeof name === "string" ? channelPath(name) : documentPath(name?.room);

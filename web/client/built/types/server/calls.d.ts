@@ -20,6 +20,8 @@ export const AFTER_REVOKE: Rules;
 export const DELETE: Rules;
 /** @type {Rules} For an argument after the name that does not contain the name, and so is not the record of what is deleted. */
 export const DELETE_OPTIONS: Rules;
+export function hasOrigins(value: unknown): boolean;
+export function namesStrokes(value: any): boolean;
 /** @type {Rules} */
 export const FOLLOW: Rules;
 /** @type {Rules} */

@@ -1,0 +1,19 @@
+// The parameters and fields that a call cannot ignore, because it would then do something other than what it asks.
+// docs/reference/protocol.md lists them, too.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "wire/json_scanner.h"
+
+namespace inkmesh::wire {
+
+enum class CallKind : std::uint8_t { read, listing, write, document_update, deletion, deletion_message };
+
+/// For a parameter that the call does not know. Case, `_` and `-` do not matter in its name.
+bool parameter_misleads(CallKind kind, std::string_view name, std::string_view value);
+/// The same for a field of a JSON object.
+bool field_misleads(CallKind kind, std::string_view name, const JsonSlice& value);
+
+}  // namespace inkmesh::wire
