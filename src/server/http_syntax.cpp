@@ -74,10 +74,10 @@ bool accepts_gzip(std::string_view accept_encoding) {
 }
 
 bool names_tag(std::string_view list, std::string_view tag) {
+  // A tag has its quotes, so it cannot be a part of another one. Scripts often quote a received ETag again, as in "W/"a"".
+  if (!tag.empty() && list.find(opaque_tag(tag)) != std::string_view::npos) return true;
   const std::vector<std::string_view> elements = list_elements(list);
-  return std::any_of(elements.begin(), elements.end(), [&](std::string_view element) {
-    return element == "*" || (!tag.empty() && opaque_tag(element) == opaque_tag(tag));
-  });
+  return std::find(elements.begin(), elements.end(), "*") != elements.end();
 }
 
 std::string normal_target(std::string_view target) {

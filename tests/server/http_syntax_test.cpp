@@ -12,10 +12,11 @@ TEST(HttpSyntax, GzipIsChosenByItsWeight) {
     EXPECT_FALSE(accepts_gzip(list)) << list;
 }
 
-TEST(HttpSyntax, TagsAreComparedAsWholeElements) {
+TEST(HttpSyntax, TagsAreComparedWithTheirQuotes) {
   EXPECT_TRUE(names_tag(R"("b,c", W/"a")", R"("a")"));
   EXPECT_FALSE(names_tag(R"("b,*,c", "A")", R"("a")"));
   EXPECT_FALSE(names_tag("W/", ""));
+  EXPECT_FALSE(names_tag(R"("a-gzip")", R"("a")"));
   EXPECT_TRUE(names_tag(R"("a")", R"(W/"a")"));
 }
 

@@ -20,6 +20,7 @@ const replacement = correction('an update that should replace a document was mer
 const otherMethod = correction('the call asked for another method, which was not carried out', isRefused);
 const otherRoom = correction('the call went to the room whose name ends before the #', isRefused);
 const wrongUnit = correction('seconds and milliseconds were taken for microseconds', isRefused);
+const quotedTag = correction('0.4.0 did not recognize an ETag in further quotes, unlike 0.3.0', ({ status }) => status === 304);
 const readCondition = correction('a read ignored its condition', ({ status, error }) => status === 304 || /^412 /.test(error));
 const recipient = correction('a signal for some clients reached all', ({ received, error }) => /not a list/.test(error) || received.length === 0);
 
@@ -158,7 +159,8 @@ const ROUTES = [
     method: 'GET',
     target: ['/documents/fixed', '/documents/%66ixed', ...otherRoom('/documents/fixed#2')],
     ...READ,
-    headers: [...READ_HEADERS, { 'if-match': '{etag}' }, { 'if-none-match': '{etag}' }, ...readCondition({ 'if-match': '"other"' })],
+    headers: [...READ_HEADERS, { 'if-match': '{etag}' }, { 'if-none-match': '{etag}' }, ...quotedTag({ 'if-none-match': '"{etag}"' }),
+      ...readCondition({ 'if-match': '"other"' })],
   },
   {
     method: 'POST',
