@@ -38,6 +38,13 @@ bool try_lock(const Descriptor& file, const std::string& path, int kind) {
   return false;
 }
 
+[[noreturn]] void throw_in_use(const std::string& path) {
+  throw StoreError(
+      "store " + path + " is in use by another process, perhaps through a link in another folder. Stop that " +
+          "process (`fuser " + path + "` finds it), or copy the folder with `cp -rL`, which makes no links.",
+      EWOULDBLOCK);
+}
+
 /// Returns 0 or an errno.
 int copy_contents(const Descriptor& from, const Descriptor& to) {
   constexpr std::size_t bytes_at_once = std::size_t{1} << 30;
@@ -77,12 +84,7 @@ Descriptor lock_file(const std::string& path) {
     // Those who read it under the other name do not hinder a copy.
     const bool is_locked = try_lock(file, path, LOCK_EX) || (has_other_name && try_lock(file, path, LOCK_SH));
     // Releases up to 0.4.0 lock only the inkmesh.lock of their own folder.
-    if (!is_locked || ((has_other_name || leads_elsewhere(path)) && refuses_lease(file, F_RDLCK))) {
-      throw StoreError(
-          "store " + path + " is in use by another process, perhaps through a link in another folder. Stop that " +
-              "process (`fuser " + path + "` finds it), or copy the folder with `cp -rL`, which makes no links.",
-          EWOULDBLOCK);
-    }
+    if (!is_locked || ((has_other_name || leads_elsewhere(path)) && refuses_lease(file, F_RDLCK))) throw_in_use(path);
     if (!is_file_at(file, path)) continue;
     if (!has_other_name) return file;
     replace_by_copy(file, info, path);
