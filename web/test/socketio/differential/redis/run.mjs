@@ -34,7 +34,7 @@ const outcomeOf = (promise) =>
 export class Run {
   /** The first one: {kind, message, step}. */
   failure;
-  /** Of each server in both fleets: {options, changes}, and `isDead`. A change is its start, its first clients or its death. */
+  /** Of each server in both fleets: {options, changes, startedIn}, and `isDead`. A change is its start, its first clients or its death. */
   #servers = [];
   #pending = [];
   #events = [];
@@ -99,9 +99,9 @@ export class Run {
 
   /** With a step, the server asks before it has joined the others. */
   async #start(options, step) {
-    const index = this.#servers.push({ options, changes: 1 }) - 1;
+    const index = this.#servers.push({ options, changes: 1, startedIn: step?.phase }) - 1;
     await Promise.all(this.fleets.map((fleet) => fleet.start(options)));
-    if (step) this.#call(index, { type: 'fetchSockets', to: 'all', isFirst: step.phase === 'fault' }, step);
+    if (step) this.#call(index, { type: 'fetchSockets', to: 'all' }, step);
     const connected = Promise.all(this.fleets.map((fleet) => fleet.connect(index, options.clients)));
     await within(PATIENCE_MS, connected, 'a server does not become ready');
     ++this.#servers[index].changes;
@@ -135,7 +135,7 @@ export class Run {
   }
 
   /** `isSteady`: whether the server of a name has stayed as it was during the call. */
-  #judge({ type, index, limitMs, to, answerMs, isFirst, isSteady }, expected, actual) {
+  #judge({ type, index, limitMs, to, answerMs, isSteady }, expected, actual) {
     const { tally, isStrict } = this.stage;
     const show = (outcome) => outcome?.error?.message ?? `[${outcome?.names}]`;
     const differs = (kind) =>
@@ -160,11 +160,14 @@ export class Run {
     }
     if (new Set(actual.names).size < actual.names.length) throw differs('repeats an answer');
     if (actual.names.some((name) => isSteady(name) && !expected.names.includes(name))) throw differs('has too much');
-    // A server that starts while all others are reconnecting cannot know them. On a busy machine, that can be at any time.
-    if (isFirst && missing.length > 0 && actual.names.length === 0) return void ++tally.unknown;
-    const knowsAll = index < this.script.servers.length || isStrict;
-    if (knowsAll && !missing.every((name) => this.#isReported(index, parseInt(name))))
-      throw differs('is silently incomplete');
+    if (!missing.every((name) => this.#isReported(index, parseInt(name)))) {
+      // A server that starts while all others are reconnecting cannot know them. On a busy machine, that can be at any time.
+      const { startedIn } = this.#servers[index];
+      const isAlone = startedIn === 'fault' && actual.names.every((name) => parseInt(name) === index);
+      if (!(isStrict ? isAlone : startedIn)) throw differs('is silently incomplete');
+      ++tally.unknown;
+      return;
+    }
     if (missing.length > 0 && limitMs >= USUAL_MS && isStrict) throw differs('is incomplete');
     if (missing.length > 0) ++tally.partial;
   }
