@@ -211,7 +211,8 @@ def marks(path, text):
 def length(path, text):
     lines = text.count('\n')
     is_bundle = path.startswith('web/client/built/')  # generated from sources that keep the rule
-    if path.endswith(CODE) and lines > LINES_MAX and not is_bundle:
+    is_download = path == 'web/python/inkmesh.py'  # users get the whole library as this one file
+    if path.endswith(CODE) and lines > LINES_MAX and not is_bundle and not is_download:
         yield f'has {lines} lines, more than {LINES_MAX}: a file has one purpose'
 
 
