@@ -70,12 +70,12 @@ function detach(given, walk, values) {
     return jsonFormOf(given, walk);
   }
   if (given === null || typeof given !== 'object') return given;
-  const value = typeof given.toJSON === 'function' && !isBinary(given) ? given.toJSON() : given;
+  const value = typeof given.toJSON === 'function' && !isBinary(given) ? given.toJSON(`${path.at(-1)}`) : given;
   if (isBinary(value)) {
     walk.binary.push([[...path], base64Of(value)]);
     return null;
   }
-  if (value === null || typeof value !== 'object') return given;
+  if (value === null || typeof value !== 'object') return value;
   const keys = Array.isArray(value) ? undefined : Object.keys(value);
   let copy;
   for (let i = 0; i < (keys ?? value).length; ++i) {
@@ -89,8 +89,9 @@ function detach(given, walk, values) {
     copy ??= keys ? { ...value } : [...value];
     copy[key] = rest;
   }
-  if (typeof copy?.toJSON === 'function') delete copy.toJSON; // it has been called
-  return copy ?? given;
+  if (typeof value.toJSON !== 'function') return copy ?? value;
+  // JSON does not call toJSON() on the result of another.
+  return keys ? { ...(copy ?? value), toJSON: undefined } : [...(copy ?? value)];
 }
 
 const isBinary = (/** @type {unknown} */ value) => value instanceof ArrayBuffer || ArrayBuffer.isView(value);
