@@ -64,6 +64,7 @@ export class Member {
       isolated: () => this.#reportIsolation(),
       failed: (error) => settings.report('the callback of a request has failed', error),
     });
+    exchange.connection.on('changed', () => this.#requests.delayed(exchange.servers.ids));
     this.#reads = new SharedCalls(settings.timeoutMs);
     this.shutdown = new Shutdown(exchange, settings.report, {
       announce: () => exchange.writer.write(encode({ type: 'closed' })),
@@ -219,10 +220,13 @@ export class Member {
   #serversChanged(appeared) {
     const { servers, presence } = this.#exchange;
     if (appeared.length > 0) this.#greet(appeared);
+    this.#requests.delayed(appeared);
     const joining = this.#joining;
     if (joining && presence.isCurrent) {
       joining.deadline ??= performance.now() + GREETINGS_MS;
-      if (servers.listed.every((id) => joining.greeted.has(id)) || performance.now() > joining.deadline) {
+      // While a node is down, all other servers may be failing over. The first that returns names the rest.
+      const knowsAll = joining.greeted.size > 0 || presence.isSettled;
+      if ((knowsAll && servers.listed.every((id) => joining.greeted.has(id))) || performance.now() > joining.deadline) {
         this.#joining = undefined;
         this.#becomeReady();
       }
@@ -283,8 +287,11 @@ export class Member {
     const adapter = ageMs > 0 ? undefined : this.#adapters.get(nsp);
     if (request) {
       const deadline = performance.now() + (message.timeoutMs ?? Infinity);
-      const answer = (result, data) =>
-        this.#answer({ type: 'answer', to: from, request, result, data }, type, deadline);
+      // Servers of 0.3.0 count no lines, and read only strokes.
+      const hasLink = !isStored || this.#intake.reader.linesOf(from) !== undefined;
+      const send = (/** @type {string} */ text) =>
+        hasLink ? this.#exchange.sendTo(from, text, undefined, deadline) : this.write(text);
+      const answer = (result, data) => this.#answer({ type: 'answer', to: from, request, result, data }, type, send);
       if (!adapter?.receive(message, answer) && ageMs < RECENT_MS) answer('absent');
     } else if (adapter?.hasAny(rooms)) {
       adapter.receive(message);
@@ -296,10 +303,9 @@ export class Member {
   /**
    * @param {Message} answer
    * @param {Message['type']} type Of the request.
-   * @param {number} deadline By performance.now(). Its sender no longer waits then.
+   * @param {(line: string) => boolean} send
    */
-  #answer(answer, type, deadline) {
-    const send = (/** @type {string} */ line) => this.#exchange.sendTo(answer.to, line, undefined, deadline);
+  #answer(answer, type, send) {
     this.shutdown.stayConnected();
     try {
       const values = type === 'event' ? this.#parser : type === 'fetch';

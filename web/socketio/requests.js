@@ -15,8 +15,11 @@
  * @property {Set<string>} asked
  * @property {Set<string>} answered
  * @property {Set<string>} pinged Those that have answered the ping.
+ * @property {Set<string>} delayed Those that have got the request late, or could not answer for a while.
  * @property {Map<string, number>} owed By server: the acknowledgements of its clients that are still to come.
  */
+
+const PING_MS = 1_000; // before the limit. A node that fails after the ping makes a server look silent
 
 /** When to stop waiting: before the timer of Socket.IO, also if the event loop is somewhat late. @param {number} limitMs */
 export const cutoffOf = (limitMs) => Math.floor(limitMs - Math.min(limitMs / 5, 300));
@@ -25,7 +28,8 @@ export const cutoffOf = (limitMs) => Math.floor(limitMs - Math.min(limitMs / 5, 
  * The requests of this server that wait for answers. A request ends when every server of a current list has answered, or shortly before
  * its time limit without the servers that cannot be reached.
  *
- * A server that can be reached, but whose listener or clients are silent, makes the request fail. A ping at half time tells them apart.
+ * A server that can be reached, but whose listener or clients are silent, makes the request fail. A ping near the limit tells them apart.
+ * A server that has lost some of the time to a failover is left out instead, because its acknowledgements might have come in time.
  */
 export class Requests {
   /** How many have used up their time. */
@@ -67,10 +71,11 @@ export class Requests {
     const ping = () => {
       for (const id of this.#incomplete(request)) listener.ping?.(id);
     };
-    const timers = [setTimeout(ping, limitMs / 2).unref(), setTimeout(hurry, cutoffOf(limitMs)).unref()];
-    const [asked, answered, pinged] = [new Set(), new Set(), new Set()];
+    const pingMs = Math.max(limitMs / 2, limitMs - PING_MS);
+    const timers = [setTimeout(ping, pingMs).unref(), setTimeout(hurry, cutoffOf(limitMs)).unref()];
+    const [asked, answered, pinged, delayed] = [new Set(), new Set(), new Set(), new Set()];
     /** @type {Request} */
-    const request = { listener, timers, isLate: false, asked, answered, pinged, owed: new Map() };
+    const request = { listener, timers, isLate: false, asked, answered, pinged, delayed, owed: new Map() };
     this.#open.set(number, request);
     if (this.#awaited(request).length === 0) queueMicrotask(() => this.check([number]));
   }
@@ -86,6 +91,11 @@ export class Requests {
     const clients = request.listener.answer(result, data) || 0;
     request.owed.set(from, result === 'client' ? request.owed.get(from) - 1 : clients);
     this.check([number]);
+  }
+
+  /** @param {string[]} ids Servers whose connection to this one has just begun or changed. */
+  delayed(ids) {
+    for (const id of ids) for (const { delayed } of this.#open.values()) delayed.add(id);
   }
 
   /** The list of servers may have changed. @param {number[]} [numbers] */
@@ -104,9 +114,9 @@ export class Requests {
 
   /** Also asks the servers that are new. @param {Request} request @returns {string[]} */
   #awaited(request) {
-    const { listener, isLate, asked, answered, pinged } = request;
+    const { listener, isLate, asked, answered, pinged, delayed } = request;
     const ids = this.#incomplete(request);
-    if (isLate) return ids.filter((id) => pinged.has(id));
+    if (isLate) return ids.filter((id) => pinged.has(id) && !delayed.has(id));
     for (const id of ids) {
       if (!asked.has(id) && !answered.has(id)) listener.ask?.(id);
       asked.add(id);

@@ -125,11 +125,14 @@ test('a request asks servers that appear, and ends early only with a current lis
 test('before its limit, a request leaves out the servers that it cannot reach, and fails only for the others', (t) => {
   const hasClients = ({ requests }) => requests.answered(A, { request: 1, result: 'done', data: 2 });
   const losesNode = ({ host }) => (host.isCurrent = () => false);
+  const failsOver = ({ requests }) => requests.delayed([A]);
   for (const [steps, answersPing, endsAtMs, result] of [
     [[], false, 1_700, [`left out ${A}`, 0]],
     [[], true, 2_000, [1]],
     [[hasClients], false, 1_700, [`left out ${A}`, 0]],
     [[hasClients], true, 2_000, [1]],
+    [[failsOver], true, 1_700, [`left out ${A}`, 0]],
+    [[hasClients, failsOver], true, 1_700, [`left out ${A}`, 0]],
     [[losesNode], false, 1_700, [`left out ${A}`, 'isolated', 0]],
   ]) {
     const server = requesting(t);
@@ -380,6 +383,17 @@ test('what toJSON() returns arrives as the default parser of Socket.IO would sen
       for (const values of [undefined, true])
         assert.deepEqual(sent(decode(encode({ type: 'event', data: value }, values)).data), sent(value));
     }
+  }
+});
+
+test('toJSON() is called once and with its key, as by JSON.stringify()', () => {
+  for (const values of [undefined, true]) {
+    const data = () => {
+      let calls = 0;
+      const counted = { toJSON: (key) => ({ key, calls: ++calls }) };
+      return { a: counted, list: [counted, { toJSON: () => counted }], none: { toJSON() {} } };
+    };
+    assert.equal(JSON.stringify(decode(encode({ type: 'answer', data: data() }, values)).data), JSON.stringify(data()));
   }
 });
 

@@ -8,6 +8,7 @@ import { after, before, test } from 'node:test';
 import { releases } from '../../../tests/compat/released.mjs';
 import { projectRoot, temporaryFolder } from '../../../tests/e2e/support/cluster.mjs';
 import { run, until } from '../../../tests/e2e/support/process.mjs';
+import { Relay } from '../../../tests/e2e/support/relay.mjs';
 import { makeCertificate, startWithTokens } from '../../../tests/e2e/support/tokens.mjs';
 import { Wire } from '../../../tests/e2e/support/wire.mjs';
 import { Client } from '../../server/index.js';
@@ -15,6 +16,7 @@ import { Emitter } from '../../socketio/index.js';
 import { Application, arrived } from './application.mjs';
 import { importAdapter } from './releases.mjs';
 
+const release030 = releases.find(({ name }) => name.endsWith('bf338d0'));
 let cluster, issuer;
 before(async () => {
   ({ cluster, issuer } = await startWithTokens('{}', 3));
@@ -167,6 +169,51 @@ test('a listener or a client that does not acknowledge is a timeout, as with Red
   await until('a call fails', () => errorOf(hasty.to(client.id).timeout(500).emitWithAck('ignored')));
 });
 
+test('a request does not fail if a failover has used up some of its time', async (t) => {
+  const { application, a, b } = await twoServers(t);
+  const relay = await Relay.listen(0, cluster.nodes[0].port);
+  t.after(() => relay.close());
+  const http = `http://127.0.0.1:${relay.server.address().port}`;
+  const asker = await application.serve({ http }, { stay: true, requestsTimeout: 2_000 });
+  await application.acquainted(application.servers);
+  for (const io of [a, b]) io.on('ask', () => {});
+  relay.reset();
+  assert.deepEqual(await asker.serverSideEmitWithAck('ask'), []);
+  await asker.close();
+});
+
+test('a server that starts alone while a node is down waits for servers that may be failing over', async (t) => {
+  const application = new Application();
+  const { channel, options } = application;
+  options.token = issuer.token({ [channel]: 'write' });
+  const watcher = await Wire.open(cluster.urls[0], { hello: 'watcher', token: options.token });
+  t.after(() => Promise.all([watcher.close(), application.stop()]));
+  await watcher.ask({ type: 'subscribe', id: 1, channel });
+  cluster.nodes[1].pause();
+  try {
+    const presence = { type: 'presence', id: 2, channel };
+    await until('the node is missed', async () => (await watcher.ask(presence)).unreachable);
+    const began = performance.now();
+    const io = await application.serve(cluster.nodes[0]);
+    await io.adapter().ready;
+    assert.ok(performance.now() >= began + 3_000);
+  } finally {
+    cluster.nodes[1].resume();
+  }
+});
+
+test('a server of 0.3.0 reaches the clients of a current one, also with requests', async (t) => {
+  const { application, a, b, client } = await twoServers(t);
+  const old = await application.serve(cluster.nodes[2], {}, await importAdapter(release030));
+  await application.acquainted(application.servers);
+  for (const one of [a, b, client]) one.on('ask', (answer) => answer('here'));
+  old.emit('event', 'old');
+  await arrived([client], 'old');
+  assert.equal((await old.fetchSockets())[0].id, client.id);
+  assert.deepEqual(await old.serverSideEmitWithAck('ask'), ['here', 'here']);
+  assert.deepEqual(await old.timeout(60_000).emitWithAck('ask'), ['here']);
+});
+
 test('a server that hangs is left out of each kind of request, also with a short limit', async (t) => {
   const { application, a, b, client } = await twoServers(t);
   const hasty = await application.serve(cluster.nodes[0], { requestsTimeout: 500 });
@@ -186,7 +233,7 @@ test('a server that hangs is left out of each kind of request, also with a short
 });
 
 test('the adapter of 0.3.0 still works, and its sessions and events are recovered after a deploy', async (t) => {
-  const old = await importAdapter(releases.find(({ name }) => name.endsWith('bf338d0')));
+  const old = await importAdapter(release030);
   const application = new Application({ server: { connectionStateRecovery: {} } });
   application.options.token = issuer.token({ [application.channel]: 'write' });
   t.after(() => application.stop());
