@@ -71,7 +71,7 @@ withServers('acknowledgements of clients and servers', {}, async ({ servers, cli
   assert.deepEqual(numbers(await a.timeout(60_000).emitWithAck('ask')), [0, 1, 2]);
   assert.deepEqual(numbers(await a.local.timeout(60_000).emitWithAck('ask')), [0]);
   assert.deepEqual(await a.to('empty').timeout(60_000).emitWithAck('ask'), []);
-  await assert.rejects(a.timeout(50).emitWithAck('ignored'), /timed out/);
+  await assert.rejects(a.local.timeout(50).emitWithAck('ignored'), /timed out/);
 
   b.sockets.sockets.get(clients[1].id).data = { name: 'Ann' };
   const [remote] = await a.in(clients[1].id).fetchSockets();
