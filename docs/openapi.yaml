@@ -421,8 +421,8 @@ paths:
     post:
       operationId: readForBackup
       tags: [lists]
-      summary: Answer a request of `inkmesh backup`
-      description: Needs `admin` on `*`. Only that command should call it, because the binary format is internal and may change between releases.
+      summary: Answer a request of `inkmesh backup`, `inkmesh restore` or `inkmesh retire`
+      description: Needs `admin` on `*`. Only these commands should call it, because the binary format is internal and may change between releases.
       requestBody:
         required: true
         description: Up to 2 MiB.

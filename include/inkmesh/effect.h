@@ -280,6 +280,12 @@ struct RelayFromPeer {
   RelayedMessage message;
 };
 
+/// The answer to MergeLogs.
+struct LogsMerged {
+  Ticket ticket = 0;
+  Receipts receipts;
+};
+
 /// Introduce this process to every process that has dialled it under the id `peer`.
 struct SendHello {
   NodeId peer;
@@ -327,7 +333,7 @@ struct Effect
     : std::variant<SendSubscribed, SendLive, SendUnsubscribed, DeliverStrokes, DeliverSignals, SendAck, SendDeleted,
                    SendError, SendPresence, SendPresenceChange, HistoryPage, SendGoAway, TakeClients, Append, Repair,
                    Compact, Erase, MetaEntry, Read, FindOp, SendGossip, SendFrame, SendHello, Redial, ProbePeer,
-                   LogLine, Halt, SetPeers, AskIndex, RelayFromPeer, TokensRevoked> {
+                   LogLine, Halt, SetPeers, AskIndex, RelayFromPeer, TokensRevoked, LogsMerged> {
   using variant::variant;
   Effect();
   Effect(const Effect& other);

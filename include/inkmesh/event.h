@@ -140,6 +140,12 @@ struct HistoryRequest {
   bool removed = false;      ///< with removed strokes, as far as a node has them in its history
 };
 
+/// Gives the cluster logs of a folder. Answered by one LogsMerged.
+struct MergeLogs {
+  Ticket ticket = 0;  ///< chosen by the caller
+  LogsGiven given;
+};
+
 // ---- from the store -------------------------------------------------------------------------------------------------
 
 /// The strokes of an Append or Repair are on disk.
@@ -347,7 +353,7 @@ struct Event
                    SignalSent, PresenceRequest, HistoryRequest, Committed, AppendFailed, ReadDone, OpFound, Compacted,
                    Erased, DamageFound, StoreFill, FreeMemory, Impaired, GossipReceived, FrameReceived, PeerAnswered,
                    PeerDisconnected, PeerDialled, OtherVersion, StrangerRefused, LimitsChanged, Tick, Drain,
-                   ListChanged, IndexAnswered, RelayToPeer, GiveUpNodes, Revoke, KeyRefused> {
+                   ListChanged, IndexAnswered, RelayToPeer, GiveUpNodes, Revoke, KeyRefused, MergeLogs> {
   using variant::variant;
   Event();
   Event(const Event& other);

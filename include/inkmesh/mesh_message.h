@@ -64,9 +64,10 @@ enum class Capability : std::uint64_t {
   backups = 16,    ///< the questions of inkmesh/backup.h
   addressed = 32,  ///< AddressedSignal
   own_tags = 64,   ///< each message has its own tag. A process without it is no peer: see wire::is_outdated()
+  merges = 128,    ///< LogsGiven, since release 0.5.0
 };
 /// Those of this release.
-constexpr std::uint64_t kCapabilities = 127;
+constexpr std::uint64_t kCapabilities = 255;
 
 /// Tells the stores of one cluster from those of another. See core/cluster/identity.h.
 struct ClusterId {
@@ -414,10 +415,13 @@ struct LinkMessage
   ~LinkMessage();
 };
 
-/// What a peer must have announced to be sent the message.
+/// What a peer must have announced to be sent the question or the message.
+inline Capability capability_for(const Question& question) {
+  if (std::holds_alternative<LogsGiven>(question)) return Capability::merges;
+  return is_for_backup(question) ? Capability::backups : Capability::surveys;
+}
 inline Capability capability_for(const LinkMessage& message) {
-  if (const auto* const asked = std::get_if<SurveyQuestion>(&message))
-    return is_for_backup(asked->question) ? Capability::backups : Capability::surveys;
+  if (const auto* const asked = std::get_if<SurveyQuestion>(&message)) return capability_for(asked->question);
   if (std::holds_alternative<SurveyAnswer>(message)) return Capability::surveys;
   if (std::holds_alternative<Stored>(message)) return Capability::witnesses;
   if (std::holds_alternative<AddressedSignal>(message)) return Capability::addressed;

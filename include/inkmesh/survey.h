@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "inkmesh/backup.h"
+#include "inkmesh/merge.h"
 #include "inkmesh/types.h"
 
 namespace inkmesh {
@@ -56,10 +57,13 @@ struct StatusWanted {
   Channel channel = {};  ///< as in `/status?channel=`; may be empty
 };
 
-using Question = std::variant<ChangesWanted, NamesWanted, ConnectionsWanted, CopiesWanted, StrokesWanted, StatusWanted>;
+using Question =
+    std::variant<ChangesWanted, NamesWanted, ConnectionsWanted, CopiesWanted, StrokesWanted, StatusWanted, LogsGiven>;
 
+/// `inkmesh backup` or `inkmesh restore` asks it.
 inline bool is_for_backup(const Question& question) {
-  return std::holds_alternative<CopiesWanted>(question) || std::holds_alternative<StrokesWanted>(question);
+  return std::holds_alternative<CopiesWanted>(question) || std::holds_alternative<StrokesWanted>(question) ||
+         std::holds_alternative<LogsGiven>(question);
 }
 
 // ---- answers ----------------------------------------------------------------------------------------------------------
@@ -94,11 +98,11 @@ struct StatusReport {
 constexpr std::size_t kStatusBytesMax = std::size_t{2} << 20;
 
 /// In the order of Question.
-using Findings = std::variant<ChangePage, NamePage, ConnectionPage, CopyPage, StrokePage, StatusReport>;
+using Findings = std::variant<ChangePage, NamePage, ConnectionPage, CopyPage, StrokePage, StatusReport, Receipts>;
 
 // ---- between nodes ----------------------------------------------------------------------------------------------------
 
-/// Leaves no state at the receiver, so it may be lost.
+/// May be lost or repeated.
 struct SurveyQuestion {
   std::uint64_t request = 0;
   Question question;

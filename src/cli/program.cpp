@@ -1,4 +1,4 @@
-// The command line: every command with its options and its help. The commands themselves are in the files next to this.
+// The command line: every command with its options. help_texts.h has their help.
 #include "cli/program.h"
 
 #include <sys/prctl.h>
@@ -22,319 +22,15 @@
 #include "cli/common/channel_name.h"
 #include "cli/common/commands.h"
 #include "cli/common/node_url.h"
+#include "cli/common/service.h"
 #include "cli/common/terminal.h"
 #include "cli/common/usage_error.h"
+#include "cli/help_texts.h"
 #include "config/config_yaml.h"
 #include "node/process/version.h"
 
 namespace inkmesh::cli {
 namespace {
-
-constexpr const char* kAbout = R"(inkmesh: collaborative drawing on a cluster of equal servers, without a broker.
-
-Try it on this machine:
-  inkmesh dev --nodes 3                                  start three nodes, each with a whiteboard
-  inkmesh status http://127.0.0.1:8081                   show the nodes and their problems
-  inkmesh tail http://127.0.0.1:8082 drawing_demo        print the strokes of a drawing
-  inkmesh draw http://127.0.0.1:8083 drawing_demo FILE   draw the strokes of a file
-  inkmesh export http://127.0.0.1:8081 drawing_demo      copy a drawing, for 'inkmesh import'
-  inkmesh list http://127.0.0.1:8081                     list the drawings and documents
-
-Run it on servers:
-  inkmesh check cluster.yaml                             find mistakes in the cluster file and its certificates
-  inkmesh keygen ws1                                     make the key of the node ws1
-  inkmesh token --key FILE --channel 'drawing_*=write'   make a token for a client
-  inkmesh node --config cluster.yaml --node ws1          run the node ws1
-  inkmesh verify http://127.0.0.1:8081                   check the strokes on a node's disk
-  inkmesh backup http://127.0.0.1:8081 /backup/inkmesh   copy the whole cluster, or what has changed
-)";
-
-constexpr const char* kFooter =
-    "'inkmesh help COMMAND' and 'inkmesh COMMAND --help' explain a command and its options.\n"
-    "A CHANNEL is the name of a channel (drawing_demo), the name of a board with other characters ('class 7b'), or "
-    "the\n"
-    "address of a board's page. yjs/ROOM is the Yjs document of a room (docs/apps/yjs.md).\n"
-    "Exit codes: 0 success, 1 failure, 2 an error in the command line or in the cluster file,\n"
-    "3 nobody has ever drawn on this channel, so probably its name is wrong ('inkmesh delete' exits with 1),\n"
-    "4 and 5 'inkmesh status --check' or 'inkmesh backup --check' has found problems, or cannot tell,\n"
-    "5 also: a backup, or the output of 'inkmesh list' or 'inkmesh changes', may be incomplete,\n"
-    "70 a node stopped at once, because continuing could have lost or duplicated strokes.";
-
-constexpr const char* kNodeHelp = R"(Run one node of a cluster
-
-The node runs in the foreground and logs to standard error. All servers use the same cluster file; --node selects the
-entry of this server. SIGTERM and SIGINT stop the node: it sends its clients to other nodes, stores pending strokes and
-ends with exit code 0. SIGHUP reads the cluster file, keys and certificates again.
-
-  inkmesh node --config cluster.yaml --node ws1
-)";
-
-constexpr const char* kDevHelp = R"(Run a whole cluster on this machine
-
-Each node (ws1, ws2, ...) is a process with its own store and its own whiteboard. DIR keeps the drawings for the next
-start, the cluster file and a log per node.
-
-  inkmesh dev --nodes 3
-  inkmesh dev --nodes 5 --port 9001 --data /tmp/five --replicas 3
-  inkmesh dev --tokens
-
-To see how the cluster handles failures, open the address ending in /mesh: it shows what the nodes send each other, and
-has buttons that kill a node, cut it off from the others and start it again. Ctrl-C stops all nodes.
-)";
-
-constexpr const char* kCheckHelp = R"(Find errors in a cluster file
-
-Lists every mistake with its line, its key and the expected value:
-
-  cluster.yaml:12: nodes[2].client: expected host:port, found "ws3"
-
-If the file is correct, the command explains its settings and ends with exit code 0. If not, the exit code is 2.
-
-It also reads the certificate and the keys that the file names, if they are on this machine: a certificate that does not
-fit its key is a mistake, and one that expires soon is a warning. With --node it checks what this node needs to start: run
-it on the node's server, as the node's user. Host names are looked up: a name that resolves to a loopback address, as a
-server's own name does on Debian, keeps the other nodes out.
-
-  runuser -u inkmesh -- inkmesh check /etc/inkmesh/cluster.yaml --node ws1
-)";
-
-constexpr const char* kKeygenHelp = R"(Generate the key of a node
-
-Writes the private key to a new file NODE.key and prints the public key as a line for the cluster file. With keys, links
-between nodes are encrypted, and no other process can join the cluster.
-
-  inkmesh keygen ws1 --folder /etc/inkmesh
-)";
-
-constexpr const char* kRestartHelp = R"(Restart the node of this server when all other nodes are up
-
-For the service inkmesh@NODE, as root. Run it on all servers at once: their nodes restart one after the other. The command
-waits for the node's turn, and until all other nodes accept clients. It restarts nothing if the cluster file has a mistake.
-An upgrade of the Debian package does the same in the background (systemctl status 'inkmesh-restart@*').
-
-  inkmesh restart ws1
-)";
-
-constexpr const char* kTokenHelp = R"(Create a token for a client, or check one
-
-A token says which channels a client may read or write. Any JWT library can make it: this command is for tests and
-scripts. --key names the secret (HS256) or the private key (ES256, RS256) whose other half is in the cluster file.
-
-  inkmesh token --key token.secret --user ann --channel 'drawing_*=write' --ttl 1h
-  inkmesh token --check "$TOKEN" --config cluster.yaml
-
-Before the = stands a channel, the beginning of its name with *, the name of a board such as 'class 7b', or the address of
-its page. The board plan is the channel drawing_plan.
-)";
-
-constexpr const char* kRevokeHelp = R"(Revoke the tokens of a user, or those with one id
-
-All nodes refuse these tokens, and close their connections within a second. Tokens that are signed after the command has
-ended are valid. --until says when the last of the revoked tokens expires: one that lasts longer is valid again then. The
-command needs a token with the right admin on *. A revocation cannot be undone.
-
-  inkmesh revoke http://127.0.0.1:8081 --user ann --until 1h
-  inkmesh revoke http://127.0.0.1:8081 --jti links:drawing_7 --until 30d
-
-Give all links of a drawing one id, with 'inkmesh token --jti'. Then one command ends all of them.
-)";
-
-constexpr const char* kGiveUpHelp = R"(Continue without removed nodes whose disks are lost
-
-A change of the node list waits for removed nodes that are down if they may have the only copies of strokes. This command
-says what may be missing without them, asks, and lets the change go on. First remove their lines from the cluster file,
-and reload the other nodes. In a cluster with tokens this needs the right admin.
-
-  inkmesh give-up http://127.0.0.1:8081 ws4 ws5
-)";
-
-constexpr const char* kVerifyHelp = R"(Scrub: check the strokes on a node's disk
-
-The node compares what its disk returns with the checksums of all strokes and images, and repairs damaged ones with the
-copies of other nodes. It does so by itself every few days; this command starts a check now, and shows how far it is. The
-node serves its clients meanwhile. Ctrl-C ends only the command, and the check goes on. In a cluster with tokens this needs
-the right admin.
-
-  inkmesh verify http://127.0.0.1:8081
-
-The exit code is 0 if everything is undamaged or repaired, and 1 if strokes are lost or still wait for another node.
-)";
-
-constexpr const char* kStatusHelp = R"(Show the nodes of a cluster and their problems
-
-  inkmesh status http://127.0.0.1:8081
-  inkmesh status http://127.0.0.1:8081 --wait 300 && echo finished
-  inkmesh status http://127.0.0.1:8081 --check --json | jq .problems
-
-The command asks all nodes, also through a load balancer. It prints the verdict, then each problem with what it means for
-users and what to do, then a row per node. Notes, such as auth: none, are no problems.
-
-The exit code is 0 if the node at URL gives its status, whatever that says. With --check or --wait it is the verdict:
-  0   every node has answered, and nothing is wrong or unfinished
-  4   there are problems
-  5   cannot tell: no problem is known, but nobody answers, the token is missing, or a node gave no status
-
-With --details, the first table has these columns, among others:
-  STATE           "ready" if the node accepts clients
-  OPEN            channels that the node's clients have open
-  CHANNELS        channels in the node's store
-The second table shows the other nodes as the asked node sees them:
-  LAG             strokes that the peer has to store and has not confirmed; at least so many while it is down
-  ROUND TRIP      to the peer and back. Time limits for a peer of another zone follow it
-  FOR INTEREST    strokes sent to the peer because its clients have the channel open
-  FOR HOMES       strokes sent to the peer because it stores the channel
-  FOR STAND-INS   strokes sent to the peer because it stores the channel while a home is down or slow
-The third table shows what is left of deleted channels.
-)";
-
-constexpr const char* kTailHelp = R"(Print the strokes of a channel as lines of JSON
-
-Prints the stored strokes, then new ones until Ctrl-C. If the connection is lost, the command continues at another node
-without gaps or repetitions. It checks the order of the strokes: the exit code is 1 if one is missing or repeated. A
-stroke with "duplicate":true is probably a second copy of a retried stroke: draw each (client, op) once. A line with
-"removes" removes strokes; one with "first" and without "data" stands for removed strokes.
-
-  inkmesh tail http://127.0.0.1:8081 drawing_demo
-  inkmesh tail http://127.0.0.1:8081 drawing_demo --live
-  inkmesh tail http://127.0.0.1:8081 drawing_demo --once | jq -c .data > strokes.jsonl
-)";
-
-constexpr const char* kDrawHelp = R"(Draw the strokes of a file in a channel
-
-FILE has the data of one stroke per line, as JSON, or is a JSON array of strokes. '-' reads standard input until its
-end. A drawing of Excalidraw is drawn as 'inkmesh import' does it. The command ends with exit code 0 when every stroke is
-acknowledged. If the connection is lost, it continues at another node, and each stroke is still drawn once. A file that is
-drawn again with the same --client is also drawn only once.
-
-  inkmesh draw http://127.0.0.1:8081 drawing_demo strokes.jsonl
-  echo '{"t":"pen","c":"#c0392b","w":6,"p":[[200,200,0.5],[700,500,0.5]]}' |
-    inkmesh draw http://127.0.0.1:8081 drawing_demo -
-)";
-
-constexpr const char* kExportHelp = R"(Write a drawing to a file
-
-The file is a copy of what is on the drawing now: a line of JSON that describes it, a line for each image, and a line for
-each stroke, in the order in which they are painted. Removed strokes are not in it. 'inkmesh import' reads it.
-
-  inkmesh export http://127.0.0.1:8081 drawing_demo --output demo.jsonl
-  inkmesh export http://127.0.0.1:8081 drawing_demo | gzip > demo.jsonl.gz
-
-The exit code is 1 if strokes or images may be missing, because no node could confirm that it knows all of them. It is 3 if
-nobody has ever drawn on the channel: then nothing is written, and the command names the drawing that was probably meant.
-
-The Yjs document of a room is written as one update, for Y.applyUpdate() and for 'inkmesh import':
-
-  inkmesh export http://127.0.0.1:8081 yjs/my-room --output my-room.yjs
-
-In place of the URL, the folder of 'inkmesh backup' restores one drawing or document:
-
-  inkmesh export /backup/inkmesh drawing_demo | inkmesh import http://127.0.0.1:8081 drawing_demo2
-)";
-
-constexpr const char* kImportHelp = R"(Draw a file in a channel
-
-FILE is one that 'inkmesh export' has written, or a drawing of Excalidraw: .excalidraw, and .excalidraw.png or
-.excalidraw.svg with an embedded scene. The whole file is checked first: if it has a mistake, nothing is drawn. An import
-that was interrupted continues with the same command: nothing is added twice. Each export from a running cluster counts as
-another file, so save it with --output if you may need to repeat the import.
-
-  inkmesh import http://127.0.0.1:8081 drawing_copy demo.jsonl
-  gunzip < demo.jsonl.gz | inkmesh import http://127.0.0.1:8081 drawing_copy
-  inkmesh import http://127.0.0.1:8081 drawing_plan plan.excalidraw
-
-Exported strokes are painted in the order of the file, over those that are there.
-
-A drawing of Excalidraw can be imported again after it was changed, from a file with the same name. The board then shows
-its new state: elements that were added, changed or removed in the file are added, changed or removed on the board. What
-people have drawn on the board stays.
-
-Shapes that were imported and then removed on the board stay removed. To draw it again, choose another --client.
-
-An update of Yjs is merged into the document of a room. Content that it has already is not added again:
-
-  inkmesh import http://127.0.0.1:8081 yjs/my-room my-room.yjs
-)";
-
-constexpr const char* kClearHelp = R"(Remove all strokes from a drawing
-
-Removes what is on the drawing now, for everybody. People can go on drawing in it. The drawing's history has the strokes
-for 7 days, or for the `history_days` of the cluster file. To keep them for longer, make a copy first:
-
-  inkmesh export http://127.0.0.1:8081 drawing_demo --output demo.jsonl
-  inkmesh clear http://127.0.0.1:8081 drawing_demo
-
-The exit code is 1 if strokes may remain, because no node could confirm that it knows all of them.
-)";
-
-constexpr const char* kDeleteHelp = R"(Delete a drawing permanently
-
-All nodes delete the strokes, and the name can never be used again. To empty a drawing and keep its name, use
-'inkmesh clear'. In a cluster with tokens this needs the right admin.
-
-  inkmesh delete http://127.0.0.1:8081 drawing_demo --export demo.jsonl
-
-yjs/ROOM names the Yjs document of a room. The exit code is 1 if nothing was deleted, also if nobody has ever drawn on the
-channel.
-)";
-
-constexpr const char* kListHelp = R"(List the drawings and documents of a cluster, or its connections
-
-Prints a line for each drawing, then for each Yjs document (yjs/ROOM): the time of its last change, and its name.
-
-  inkmesh list http://127.0.0.1:8081
-  inkmesh list http://127.0.0.1:8081 --documents --prefix 'team 7/' --json | jq -r .room
-  inkmesh list http://127.0.0.1:8081 --connections --channel drawing_demo
-
-In a cluster with tokens this needs the right admin on *. Without tokens, names are secrets: run the command on the node's
-own machine, or give it the node's admin address. The exit code is 5 if the list may be incomplete, because nodes do not
-answer, or because there are more than 200 connections.
-)";
-
-constexpr const char* kChangesHelp = R"(Print which drawings and documents have changed
-
-Prints a line for each that has changed since the cursor: its id, the time of its last change, and its name. Without a
-cursor it prints all. A deletion has only the id, and passes every --prefix. Lines may repeat, and have no order.
-
-  inkmesh changes http://127.0.0.1:8081 --cursor-file index.cursor
-  inkmesh changes http://127.0.0.1:8081 --prefix drawing_ --follow --json
-
-The cursor file is updated after each page is printed. A line with "reset" means that a node's store does not know the
-cursor, and lists its drawings again. The command needs the same rights as 'inkmesh list'. The exit code is 5 if changes
-may be missing, because nodes do not answer: a later run with the new cursor prints them.
-)";
-
-constexpr const char* kBackupHelp = R"(Copy the whole cluster into a folder, or check such a copy
-
-Copies drawings, documents, files, history, deletions and revocations while the cluster runs. A later run copies only what
-has changed, and applies deletions. An interrupted run leaves the backup usable, and the next one continues it. The command
-needs the same rights as 'inkmesh list'.
-
-  inkmesh backup https://draw.example.org /backup/inkmesh
-
-  0   everything that was acknowledged before the start is on the disk
-  5   something may be missing, because nodes are down or resyncing
-  4   nothing is missing, but there was no space to remove deleted data from the file
-
---check needs no cluster and changes nothing. It verifies all checksums, and prints the counts and the age:
-
-  inkmesh backup --check /backup/inkmesh --max-age 26h
-
-  0   undamaged, complete and recent enough
-  4   damaged or too old
-  5   no run has been complete yet
-
-'inkmesh restore' brings back everything, and 'inkmesh export FOLDER CHANNEL' one drawing or document.
-)";
-
-constexpr const char* kRestoreHelp = R"(Fill the store of a new node from a backup
-
-Checks the backup, and copies it to the node's storage.path, which must have no store yet. Run it on each server before the
-first start of the nodes. The cluster file may have any number of nodes, with any names and addresses.
-
-  inkmesh restore /backup/inkmesh --config /etc/inkmesh/cluster.yaml --node ws1
-
-The exit code is 5 if the backup is damaged or was never complete. The store then has all that is intact.
-)";
 
 /// Shortens CLI11's help: for a command, the first line of its text; for an option, its name, value and default.
 class HelpFormatter : public CLI::Formatter {
@@ -656,9 +352,21 @@ void describe_backup(CLI::App& command, BackupArguments& arguments) {
 }
 
 void describe_restore(CLI::App& command, RestoreArguments& arguments) {
-  add(command, "FOLDER", arguments.folder, "The backup, which stays unchanged", "")->required();
-  add(command, "-c,--config", arguments.config, "The cluster file", "FILE")->required();
-  add(command, "-n,--node", arguments.node, "The id of this server's node", "ID")->required();
+  add(command, "FOLDER", arguments.folder, "A backup or a node's store, which stays unchanged", "")->required();
+  add(command, "URL", arguments.url, "Address of a node or of a load balancer", "");
+  add_token(command, arguments.token);
+  command.add_flag("-y,--yes", arguments.yes, "Do not ask before restoring a folder of another cluster");
+  add(command, "-c,--config", arguments.config, "The cluster file. With a URL, its secret signs the token", "FILE");
+  add(command, "-n,--node", arguments.node, "In place of a URL: the id of this server's new node", "ID");
+}
+
+void describe_retire(CLI::App& command, RetireArguments& arguments) {
+  arguments.config = kServiceConfig;
+  add(command, "URL", arguments.url, "Address of the cluster; by default those of the cluster file", "");
+  add_token(command, arguments.token);
+  add(command, "-c,--config", arguments.config, "The cluster file, whose secret signs the token", "FILE")
+      ->capture_default_str();
+  add(command, "-n,--node", arguments.node, "The removed node, if this server has several", "ID");
 }
 
 /// The message for a missing or unknown command; empty for other mistakes.
@@ -777,6 +485,7 @@ int run_program(int argc, char** argv) {
   add_command(program, chosen, "changes", kChangesHelp, describe_changes, run_changes);
   add_command(program, chosen, "backup", kBackupHelp, describe_backup, run_backup);
   add_command(program, chosen, "restore", kRestoreHelp, describe_restore, run_restore);
+  add_command(program, chosen, "retire", kRetireHelp, describe_retire, run_retire);
   // Commands that are added later would inherit the footer.
   program.footer(kFooter);
 

@@ -180,6 +180,7 @@ void Core::Parts::end_turn() {
     leave(closed->first, *closed->second);
   }
   repeated.flush();
+  merges.advance();
   // After all confirmations and commits of the turn: one look at the copies of each origin.
   replication.take_progress([this](ChannelLog& log, OriginLog& origin_log) { acks.check(log, origin_log); });
   list_change.note_strokes(publisher.accepted() != 0);
@@ -318,6 +319,17 @@ void Core::Parts::on(HistoryRequest& event, const ChannelLog& log) {
   history_pages.request(std::move(event));
 }
 
+void Core::Parts::on(MergeLogs& event) {
+  using Refusal = Receipts::Refusal;
+  const auto needs_room = [](const GivenLog& log) { return !log.strokes.empty() && log.channel != kDeletionsChannel; };
+  const std::vector<GivenLog>& given = event.given.logs;
+  Refusal refusal = Refusal::none;
+  if (publisher.store_is_full() && std::any_of(given.begin(), given.end(), needs_room)) refusal = Refusal::full;
+  if (anti_entropy.needs_resync()) refusal = Refusal::resyncing;
+  if (!hellos.role().excluded.empty() || publisher.draining()) refusal = Refusal::excluded;
+  merges.request(std::move(event), refusal);
+}
+
 // ---- the store ------------------------------------------------------------------------------------------------------
 
 void Core::Parts::on(const Committed& event) {
@@ -370,7 +382,8 @@ void Core::Parts::on(const AppendFailed& event) {
   core::ByPeer<bool> told;
   Strokes deletions_of_peers;
   for (const ChannelLogs::Appended& appended : strokes) {
-    if (appended.log->deleted()) continue;
+    // The receipt of a merge asks for its strokes again.
+    if (appended.log->deleted() || appended.from == core::kFromFolder) continue;
     const Stroke& stroke = *appended.stroke;
     if (appended.from == core::kFromClient) {
       acks.refuse(*appended.log, *appended.origin_log, stroke.seq, event.error);

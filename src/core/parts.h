@@ -49,6 +49,7 @@ struct Core::Parts final : core::Router,
   void on(SignalSent& event);
   void on(const PresenceRequest& event);
   void on(HistoryRequest& event, const core::ChannelLog& log);
+  void on(MergeLogs& event);
   // From the store.
   void on(const Committed& event);
   void on(const AppendFailed& event);

@@ -99,6 +99,13 @@ std::size_t bytes_max_of(const Question& question) {
     for (const StrokesWanted::Item& item : strokes->items)
       bytes += cursor_bytes_max(item.channel, item.after);
   }
+  if (const auto* const given = std::get_if<LogsGiven>(&question)) {
+    for (const GivenLog& log : given->logs) {
+      bytes += 2 * cursor_bytes_max(log.channel, {});
+      for (const StrokePtr& stroke : log.strokes)
+        bytes += stroke_bytes(*stroke);
+    }
+  }
   return bytes;
 }
 
@@ -118,6 +125,11 @@ std::size_t bytes_max_of(const Findings& findings) {
     return bytes + page->entries.size();
   }
   constexpr std::size_t numbers_bytes = 32;
+  if (const auto* const receipts = std::get_if<Receipts>(&findings)) {
+    for (const LogReceipt& receipt : receipts->logs)
+      bytes += numbers_bytes + receipt.home.size() + receipt.lost.size() * sizeof(Seq);
+    return bytes;
+  }
   constexpr std::size_t entry_bytes = kFileChannelBytesMax + numbers_bytes;
   constexpr std::size_t connection_bytes = kClientBytesMax + kUserBytesMax + kOpenChannelsListedMax * entry_bytes;
   if (const auto* const changes = std::get_if<ChangePage>(&findings)) return changes->entries.size() * entry_bytes;

@@ -15,17 +15,6 @@ constexpr std::size_t kRememberedHashesMax = 1024;
 constexpr std::size_t kHashedPageBytes = std::size_t{1} << 20;
 constexpr std::size_t kHashedPageStrokes = 4096;
 
-/// `hash_before`: the running hash before the stroke.
-StrokePtr marked_gap(const StrokePtr& stroke, const RangeSet& forgotten, std::uint64_t hash_before) {
-  const NumberRange own{stroke->seq, stroke->seq};
-  Stroke gap = *compacted({stroke}, RangeSet({{stroke->origin, {own}}}), hash_before).front();
-  const std::string_view mark = is_marked(forgotten, stroke->origin, stroke->seq, kExpunged) ? kExpunged : kOutdated;
-  RangeSet removes = gap.removes == nullptr ? RangeSet() : *gap.removes;
-  removes.add(std::string(epoch_of(stroke->origin)).append(mark), own);
-  gap.removes = std::make_shared<const RangeSet>(std::move(removes));
-  return std::make_shared<const Stroke>(std::move(gap));
-}
-
 /// A gap can be larger than its stroke.
 void cut_to_bytes(std::size_t limit_bytes, ReadDone& done) {
   std::size_t bytes = 0;
@@ -38,6 +27,16 @@ void cut_to_bytes(std::size_t limit_bytes, ReadDone& done) {
 }
 
 }  // namespace
+
+StrokePtr marked_gap(const StrokePtr& stroke, const RangeSet& forgotten, std::uint64_t hash_before) {
+  const NumberRange own{stroke->seq, stroke->seq};
+  Stroke gap = *compacted({stroke}, RangeSet({{stroke->origin, {own}}}), hash_before).front();
+  const std::string_view mark = is_marked(forgotten, stroke->origin, stroke->seq, kExpunged) ? kExpunged : kOutdated;
+  RangeSet removes = gap.removes == nullptr ? RangeSet() : *gap.removes;
+  removes.add(std::string(epoch_of(stroke->origin)).append(mark), own);
+  gap.removes = std::make_shared<const RangeSet>(std::move(removes));
+  return std::make_shared<const Stroke>(std::move(gap));
+}
 
 ReadDone WithholdingReader::read(const Read& read) {
   for (;;) {

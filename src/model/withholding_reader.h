@@ -17,6 +17,9 @@
 
 namespace inkmesh::core {
 
+/// The gap that is sent in place of a stroke that `forgotten` has. `hash_before`: the running hash before the stroke.
+StrokePtr marked_gap(const StrokePtr& stroke, const RangeSet& forgotten, std::uint64_t hash_before);
+
 /// Not thread-safe.
 class WithholdingReader {
  public:

@@ -77,6 +77,9 @@ class EffectVisitor {
   void operator()(RelayFromPeer& relayed) {
     sink_.take_relayed(std::move(relayed));
   }
+  void operator()(LogsMerged& merged) {
+    sink_.take_receipts(std::move(merged));
+  }
   void operator()(LogLine& line) {
     sink_.write_log(line);
   }

@@ -31,6 +31,7 @@ class EffectSink {
   virtual void submit(StoreRequest&& request) = 0;
   virtual void submit(MeshRequest&& request) = 0;
   virtual void take_relayed(RelayFromPeer&& relayed) = 0;
+  virtual void take_receipts(LogsMerged&& merged) = 0;
   virtual void write_log(const LogLine& line) = 0;
   /// Ends the process. Returns only in tests.
   virtual void halt(const Halt& halt) = 0;

@@ -504,6 +504,8 @@ void Loop::advance_surveys() {
       StatusReport status{status_json(parts_.config, now ? *now : now.emplace(snapshot()), wanted->channel)};
       if (status.json.size() > kStatusBytesMax) status.json.clear();
       surveys_.take(surveys::LookupDone{lookup.ticket, std::move(status)});
+    } else if (auto* const given = std::get_if<LogsGiven>(&lookup.question)) {
+      step(MergeLogs{lookup.ticket, std::move(*given)});
     } else {
       survey_lookups_.begin(std::move(lookup));
     }
@@ -613,6 +615,10 @@ void Loop::submit(MeshRequest&& request) {
 /// The core takes no event while its effects are applied, so a question waits for the next turn.
 void Loop::take_relayed(RelayFromPeer&& relayed) {
   std::visit([&](auto& message) { surveys_.take(relayed.peer, std::move(message)); }, relayed.message);
+}
+
+void Loop::take_receipts(LogsMerged&& merged) {
+  surveys_.take(surveys::LookupDone{merged.ticket, std::move(merged.receipts)});
 }
 
 void Loop::write_log(const LogLine& line) {

@@ -140,6 +140,7 @@ class Loop : private EffectSink {
   void submit(StoreRequest&& request) override;
   void submit(MeshRequest&& request) override;
   void take_relayed(RelayFromPeer&& relayed) override;
+  void take_receipts(LogsMerged&& merged) override;
   void write_log(const LogLine& line) override;
   void halt(const Halt& halt) override;
 

@@ -67,9 +67,9 @@ bool has_new_loss(const std::map<std::string, std::string>& meta) {
 void require_accepted(const StartPlan& plan, const StartFacts& facts, bool has_handed_off) {
   if (plan.refusal == StartPlan::Refusal::not_listed) {
     const char* const advice = has_handed_off
-                                   ? "A node that has left the cluster does not start again"
-                                   : "Keep the store, because it has no record of a handoff. See 'If a removed node "
-                                     "has not left' in docs/operating/cluster_changes.md";
+                                   ? "A node that has left the cluster does not start again. Run `inkmesh retire`"
+                                   : "Keep the store, because it has no record of a handoff. If the node was removed, "
+                                     "run `inkmesh retire`";
     throw NotListed("--node " + facts.self + ": it has a store here, but the nodes of the cluster file are " +
                     joined(facts.file.nodes) + ". " + advice);
   }

@@ -31,7 +31,7 @@ bool Surveys::begin(ConnId conn, Request request, MonotonicMs now_ms) {
   const auto is_asked = [&only](const NodeId& node) {
     return only.empty() || std::count(only.begin(), only.end(), node) != 0;
   };
-  const Capability needed = is_for_backup(survey.request.question) ? Capability::backups : Capability::surveys;
+  const Capability needed = capability_for(survey.request.question);
   for (const NodeId& peer : survey.listed) {
     if (!is_asked(peer) || core_.can_send(peer, needed) != true) continue;
     survey.awaited.insert(peer);

@@ -21,7 +21,7 @@
 
 namespace inkmesh::surveys {
 
-/// A question to this node's store or connections. The caller answers each one with Surveys::take().
+/// A question to this node's store or connections, or LogsGiven for its core. The caller answers each one with Surveys::take().
 struct Lookup {
   Ticket ticket = 0;
   Question question;

@@ -1,11 +1,13 @@
-// The fields of the questions and answers of a backup, for survey_fields.h.
+// The fields of the questions and answers of a backup and of a merge, for survey_fields.h.
 #pragma once
 
 #include <cstdint>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "inkmesh/backup.h"
+#include "inkmesh/survey.h"
 #include "wire/byte_archive.h"
 #include "wire/mesh_values.h"
 
@@ -88,6 +90,64 @@ inline void CEREAL_LOAD_FUNCTION_NAME(BoundedReader& ar, StrokePage& m) {
     }
   }
   ar(more);
+}
+
+// ---- merges ---------------------------------------------------------------------------------------------------------
+
+inline void CEREAL_SAVE_FUNCTION_NAME(ByteWriter& ar, const GivenLog& m) {
+  const auto& [channel, origin, after, running_hash, strokes] = m;
+  ar.fixed64(running_hash);
+  ar(!strokes.empty());
+  if (!strokes.empty()) {
+    ar(StrokeRun{strokes});
+    return;
+  }
+  put_name(ar, channel);
+  put_name(ar, origin);
+  ar.varint(after);
+}
+inline void CEREAL_LOAD_FUNCTION_NAME(BoundedReader& ar, GivenLog& m) {
+  auto& [channel, origin, after, running_hash, strokes] = m;
+  bool has_strokes = false;
+  ar(Bits64{running_hash}, has_strokes);
+  if (!has_strokes) {
+    ar(channel_name(channel), origin_name(origin), seq_from_1(after));
+    return;
+  }
+  StrokeRun run;
+  ar(run);
+  if (run.repair) throw Malformed("a run that no folder gives");
+  ar.charge(run.channel().size() + run.origin().size());
+  channel = run.channel();
+  origin = run.origin();
+  after = first_seq(*run.strokes.front()) - 1;
+  strokes = std::move(run.strokes);
+}
+
+template <class Archive>
+void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, LogsGiven& m) {
+  auto& [logs] = m;
+  ar(List{logs, sizeof(std::uint64_t) + kNameBytesMin + kOriginBytesMin, kEntriesMax});
+}
+
+template <class Archive>
+void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, LogReceipt& m) {
+  auto& [state, head, home, lost] = m;
+  ar(EnumByte{state, LogReceipt::State::elsewhere}, Number{head});
+  ar(Name{home, [](std::string_view id) { return id.empty() || valid_node_id(id); }});
+  if constexpr (Archive::is_loading::value) {
+    lost.resize(ar.count(kCountBytesMin, SIZE_MAX, sizeof(Seq)));
+  } else {
+    ar.varint(lost.size());
+  }
+  for (Seq& seq : lost)
+    ar(seq_from_1(seq));
+}
+
+template <class Archive>
+void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, Receipts& m) {
+  auto& [refusal, logs] = m;
+  ar(EnumByte{refusal, Receipts::Refusal::full}, List{logs, 4 * kCountBytesMin, kEntriesMax});
 }
 
 }  // namespace inkmesh::wire

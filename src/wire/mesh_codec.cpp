@@ -96,8 +96,11 @@
 //   drawing         := channel version:u64 ts | 0x00 0x10 deleted_id:byte{16}
 //   connection_page := (client:text user open:channel* open_count:number)* total:number
 //
-//   backup_question := 0x75 copy_position | 0x76 (channel after:cursor (0x00 | 0x01 origin last:number))*
-//   backup_page     := 0x75 (channel cursor)* reached:copy_position more:flag is_reset:flag channels:number | 0x76 (run*)* more:flag
+//   backup_question := 0x75 copy_position | 0x76 (channel after:cursor (0x00 | 0x01 origin last:number))* | 0x78 given_log*
+//   backup_page     := 0x75 (channel cursor)* reached:copy_position more:flag is_reset:flag channels:number | 0x76 (run*)* more:flag |
+//                      0x78 refusal:byte receipt*
+//   given_log       := running_hash:u64 (0x00 channel origin after:number | 0x01 run)
+//   receipt         := state:byte head:number (node | 0x00) lost:seq*
 //   copy_position   := is_scanned:flag scanned_upto:(channel | 0x00) position
 //   backup_request  := version node* backup_question                                 the body of POST /backup
 //   backup_answer   := version cluster:u64 list_hash:u64 (node quality:byte)* complete:flag backup_page

@@ -58,6 +58,7 @@ constexpr std::uint8_t tag_of() {
   if (std::is_same_v<Message, CopiesWanted> || std::is_same_v<Message, CopyPage>) return 0x75;
   if (std::is_same_v<Message, StrokesWanted> || std::is_same_v<Message, StrokePage>) return 0x76;
   if (std::is_same_v<Message, StatusWanted> || std::is_same_v<Message, StatusReport>) return 0x77;
+  if (std::is_same_v<Message, LogsGiven> || std::is_same_v<Message, Receipts>) return 0x78;
   return 0;
 }
 template <class Message>

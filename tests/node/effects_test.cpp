@@ -48,6 +48,9 @@ struct Noted : EffectSink {
     const auto* frame = std::get_if<SendFrame>(&request);
     order.emplace_back(frame == nullptr ? "mesh" : "frame " + frame->peer);
   }
+  void take_receipts(LogsMerged&& /*merged*/) override {
+    ADD_FAILURE() << "no test merges a folder";
+  }
   void take_relayed(RelayFromPeer&& /*relayed*/) override {
     ADD_FAILURE() << "no test relays a message";
   }

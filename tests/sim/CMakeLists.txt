@@ -39,7 +39,7 @@ target_link_libraries(inkmesh_scale PRIVATE inkmesh_simulation inkmesh_wire)
 add_test(NAME sim.scale COMMAND inkmesh_scale --nodes 3,20 --seconds 2)
 set_tests_properties(sim.scale PROPERTIES LABELS sim TIMEOUT ${INKMESH_TEST_TIMEOUT_S})
 
-inkmesh_test(test_sim LABELS sim LINKS inkmesh_simulation inkmesh_source_folder)
+inkmesh_test(test_sim LABELS sim LINKS inkmesh_simulation inkmesh_source_folder inkmesh_cli)
 inkmesh_link_first(test_sim inkmesh_core inkmesh_memory_store inkmesh_simulation inkmesh_model)
 inkmesh_labels_need(sim inkmesh_scale)
 

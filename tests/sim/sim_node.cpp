@@ -386,6 +386,10 @@ void SimNode::advance_surveys() {
   for (RelayToPeer& message : output.messages)
     feed(std::move(message));
   for (const surveys::Lookup& lookup : output.lookups) {
+    if (const auto* const given = std::get_if<LogsGiven>(&lookup.question)) {
+      feed(MergeLogs{lookup.ticket, *given});
+      continue;
+    }
     // A lookup may wait for a checkpoint.
     wiring_.agenda.after(random_.below(random_.chance(100) ? 500_ms : 2_ms), [this, starts = starts_, lookup] {
       if (starts == starts_) look_up(lookup);
@@ -403,6 +407,15 @@ void SimNode::look_up(const surveys::Lookup& lookup) {
     done.findings = store_.names(*names);
   } else if (const auto* status = std::get_if<StatusWanted>(&lookup.question)) {
     done.findings = StatusReport{id() + " " + status->channel};
+  } else if (const auto* strokes = std::get_if<StrokesWanted>(&lookup.question)) {
+    // A merge asks only for single strokes.
+    StrokePage page;
+    for (const StrokesWanted::Item& item : strokes->items) {
+      Strokes& found =
+          page.entries.emplace_back(store_.read({0, item.channel, item.after, 0, 1, item.hole.value().origin}).strokes);
+      if (!found.empty() && found.front()->gap != nullptr) found.clear();
+    }
+    done.findings = std::move(page);
   } else {
     ConnectionPage page;
     core_->list_connections(
@@ -473,6 +486,8 @@ void SimNode::apply(Effect& effect) {
     if (auto* question = std::get_if<SurveyQuestion>(&relayed->message))
       surveys_->take(relayed->peer, std::move(*question));
     if (auto* answer = std::get_if<SurveyAnswer>(&relayed->message)) surveys_->take(relayed->peer, std::move(*answer));
+  } else if (auto* merged = std::get_if<LogsMerged>(&effect)) {
+    surveys_->take(surveys::LookupDone{merged->ticket, std::move(merged->receipts)});
   } else if (const auto* halt = std::get_if<Halt>(&effect)) {
     const bool full = wiring_.options.full_every_us != 0 || wiring_.options.refuse_every_us != 0;
     // An asynchronous node must halt when it cannot store strokes that subscribers have received.

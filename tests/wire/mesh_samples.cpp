@@ -107,7 +107,13 @@ SurveyQuestion survey_question(Random& r) {
     const StrokesWanted::Hole hole{r.origin(), r.number(1)};
     return StrokesWanted::Item{r.channel(), r.cursor(3), r.chance(2) ? std::optional(hole) : std::nullopt};
   };
+  const auto log = [&r] {
+    if (r.chance(2)) return GivenLog{r.channel(), r.origin(), r.number(1), r.bits()};
+    const StrokeRun run = random_run(r, 3);
+    return GivenLog{run.channel(), run.origin(), first_seq(*run.strokes.front()) - 1, r.bits(), run.strokes};
+  };
   const std::vector<Question> kinds{
+      LogsGiven{some<GivenLog>(r, 3, log)},
       ChangesWanted{feed_position(r), r.chance(2) ? "team 7/" : "", r.between(1, kEntriesMax)},
       NamesWanted{r.chance(2), r.channel().substr(0, 3), r.chance(2) ? r.channel() : "", r.between(1, kEntriesMax)},
       ConnectionsWanted{r.chance(2) ? r.channel() : "", user_id(r)},
@@ -125,7 +131,12 @@ SurveyAnswer survey_answer(Random& r) {
   const auto connection = [&r] {
     return ConnectionEntry{r.client(), user_id(r), some<Channel>(r, 3, [&r] { return r.channel(); }), r.number(3)};
   };
+  const auto receipt = [&r] {
+    return LogReceipt{static_cast<LogReceipt::State>(r.between(0, 5)), r.number(), r.chance(2) ? r.node() : "",
+                      some<Seq>(r, 3, [&r] { return r.number(1); })};
+  };
   const std::vector<Findings> kinds{
+      Receipts{static_cast<Receipts::Refusal>(r.between(0, 3)), some<LogReceipt>(r, 3, receipt)},
       ChangePage{some<DrawingEntry>(r, 4, entry), feed_position(r), r.chance(2), r.chance(2)},
       NamePage{some<DrawingEntry>(r, 4, entry), r.chance(2) ? r.channel() : ""},
       ConnectionPage{some<ConnectionEntry>(r, 3, connection), r.number()},

@@ -9,15 +9,12 @@
 #include <cerrno>
 #include <chrono>
 #include <csignal>
-#include <cstdio>
-#include <cstdlib>
 #include <cstring>
 #include <ctime>
 #include <fstream>
 #include <future>
 #include <iomanip>
 #include <iostream>
-#include <memory>
 #include <optional>
 #include <sstream>
 #include <stdexcept>
@@ -33,6 +30,7 @@
 #include "cli/common/commands.h"
 #include "cli/common/json_slice.h"
 #include "cli/common/node_client.h"
+#include "cli/common/service.h"
 #include "cli/common/usage_error.h"
 #include "config/config_values.h"
 #include "config/config_yaml.h"
@@ -55,39 +53,6 @@ constexpr std::size_t kAskedAtOnce = 16;
 void say(const std::string& text, Severity severity = Severity::info) {
   std::cerr << journal_prefix(severity) << text << std::endl;
 }
-
-/// The systemd service of a node. Its process may be one of an earlier release.
-class Service {
- public:
-  explicit Service(const std::string& instance) : unit_("inkmesh@" + instance + ".service") {
-    if (!valid_node_id(instance)) throw UsageError(instance + " is not the id of a node");
-  }
-
-  const std::string& unit() const {
-    return unit_;
-  }
-
-  /// 0: it does not run.
-  pid_t main_pid() const {
-    const std::string command = "systemctl show --property=MainPID --value " + unit_;
-    const std::unique_ptr<FILE, int (*)(FILE*)> output(::popen(command.c_str(), "re"), ::pclose);
-    int pid = -1;
-    if (!output || std::fscanf(output.get(), "%d", &pid) != 1) {
-      throw std::runtime_error("systemctl did not answer. This command restarts only nodes that systemd runs");
-    }
-    return pid;
-  }
-
-  /// Waits until the node runs. A service that was stopped stays stopped.
-  void restart() const {
-    if (std::system(("systemctl try-restart " + unit_).c_str()) == 0) return;
-    throw std::runtime_error(unit_ + " did not start again: its log has the reason (journalctl -u " + unit_ +
-                             "). The other nodes do not restart until it accepts clients");
-  }
-
- private:
-  std::string unit_;
-};
 
 /// A node's process, as far as its command line describes it.
 struct Process {

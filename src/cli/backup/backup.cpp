@@ -1,6 +1,4 @@
 // inkmesh backup URL FOLDER: brings a backup up to date.
-#include <unistd.h>
-
 #include <chrono>
 #include <set>
 #include <stdexcept>
@@ -48,10 +46,11 @@ class BackupCommand {
  private:
   void require_same_cluster(std::uint64_t cluster) const {
     if (manifest_.cluster == 0 || manifest_.cluster == cluster) return;
-    throw UsageError(path_ + " is the backup of another cluster, and was left as it is: its cluster id is " +
-                     cluster_text(manifest_.cluster) + ", and that of the nodes is " + cluster_text(cluster) +
-                     ". If the nodes have lost their disks, restore them from this folder. A restored or new cluster "
-                     "needs a new folder");
+    throw UsageError(
+        path_ + " is the backup of another cluster, and was left as it is: its cluster id is " +
+        cluster_text(manifest_.cluster) + ", and that of the nodes is " + cluster_text(cluster) +
+        ". If the nodes have lost their disks, run `inkmesh restore` with this folder. A restored or new cluster "
+        "needs a new folder");
   }
 
   int update(store::Store& store, const BackupAnswer& cluster) {
@@ -60,10 +59,9 @@ class BackupCommand {
     manifest_.began_us = wall_us();
     require_written(store.put_meta({manifest_.entry()}));
 
-    const ShowProgress show = [this](double done, const std::string& text) { show_progress(done, text); };
     const auto pause = [] { std::this_thread::sleep_for(scaled(std::chrono::seconds(2))); };
-    const CopyReport report = BackupCopier(call_, store, manifest_, show).run(pause);
-    const std::uint64_t erased = BackupUpkeep(call_, report.cluster, store, wall_us(), show).run();
+    const CopyReport report = BackupCopier(call_, store, manifest_, show_).run(pause);
+    const std::uint64_t erased = BackupUpkeep(call_, report.cluster, store, wall_us(), show_).run();
     Manifest finished = manifest_;
     if (report.is_complete) finished.complete_us = finished.began_us;
     require_written(store.put_meta({finished.entry()}));
@@ -91,10 +89,10 @@ class BackupCommand {
     if (store.usage().deleted_since_us == 0) return true;
     // This run reads the whole file anyway, and must not pass on its damage silently.
     store::StoreFile(path_ + "/data.mdb")
-        .check([](const StrokePtr&) {}, [this](double done) { show_progress(done, "checking the file"); });
+        .check([](const StrokePtr&) {}, [this](double done) { show_(done, "checking the file"); });
     const std::string failed = store.rewrite([this](const store::RewriteProgress& progress) {
-      show_progress(static_cast<double>(progress.records) / static_cast<double>(progress.records_total + 1),
-                    "removing deleted data from the file");
+      show_(static_cast<double>(progress.records) / static_cast<double>(progress.records_total + 1),
+            "removing deleted data from the file");
       return true;
     });
     if (!failed.empty()) {
@@ -145,15 +143,6 @@ class BackupCommand {
     return "The backup has " + manifest_.coverage();
   }
 
-  /// The log of a timer gets no progress bar, but a line now and then.
-  void show_progress(double done, const std::string& text) {
-    constexpr MonotonicMs line_every_ms = 10'000;
-    console_.show(done, text);
-    if (is_terminal_ || monotonic_ms() < last_line_ms_ + line_every_ms) return;
-    last_line_ms_ = monotonic_ms();
-    console_.say(text);
-  }
-
   std::runtime_error failure(const std::string& text) {
     console_.clear();
     return std::runtime_error(text);
@@ -163,8 +152,7 @@ class BackupCommand {
   Console console_;
   const CallCluster call_;
   Manifest manifest_;
-  const bool is_terminal_ = isatty(STDERR_FILENO) != 0;
-  MonotonicMs last_line_ms_ = monotonic_ms();
+  const ShowProgress show_ = progress_on(console_);
 };
 
 }  // namespace

@@ -21,9 +21,6 @@ namespace inkmesh::cli {
 /// A transaction ends once it has this size, by stroke_bytes().
 constexpr std::size_t kBackupCommitBytes = std::size_t{8} << 20;
 
-/// `done`: 0 to 1, or negative if that is unknown.
-using ShowProgress = std::function<void(double done, const std::string& text)>;
-
 struct CopyReport {
   bool is_complete = false;   ///< the store has all that was acknowledged before the run, as far as the cluster has it
   std::uint64_t strokes = 0;  ///< that were copied, counting a gap as one

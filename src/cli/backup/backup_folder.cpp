@@ -112,7 +112,7 @@ store::StoreFile& BackupFolder::file() {
   if (owner != store::kBackupOwner && !file_->is_new()) {
     throw UsageError(path_ + " was not written by `inkmesh backup`, and was left as it is" +
                      (valid_node_id(owner) ? ": it is the store of node " + owner +
-                                                 ". docs/operating/backups.md says how to restore a copy of a store"
+                                                 ". `inkmesh restore FOLDER URL` merges it into a running cluster"
                                            : ""));
   }
   if (file_->has_newer_format() || !decode_manifest(file_->meta(kManifestEntry)))

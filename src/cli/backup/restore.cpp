@@ -1,4 +1,4 @@
-// inkmesh restore: makes a node's store from a backup. To its peers the node then looks like any other whose store was copied.
+// inkmesh restore FOLDER --node ID: makes a node's store from a backup. Its peers then see a store that was copied.
 #include <fcntl.h>
 #include <sys/file.h>
 #include <sys/stat.h>
@@ -7,14 +7,14 @@
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
-#include <fstream>
 #include <string>
-#include <vector>
 
 #include "base/clock.h"
 #include "base/cluster_config.h"
 #include "cli/backup/backup_folder.h"
+#include "cli/backup/stopped_store.h"
 #include "cli/common/commands.h"
+#include "cli/common/own_cluster.h"
 #include "cli/common/usage_error.h"
 #include "config/config_yaml.h"
 #include "inkmesh/node_state.h"
@@ -65,7 +65,8 @@ void require_no_store(const std::string& folder) {
     if (fs::exists(folder + name))
       throw UsageError(
           folder +
-          " already has a store, which may be newer than the backup. Stop the node, and move that folder aside");
+          " already has a store, which may have strokes that the backup lacks. Keep it, start the nodes, and run "
+          "`inkmesh restore FOLDER URL`, which adds the backup to what they have");
   }
 }
 
@@ -80,20 +81,6 @@ std::string check_before_restore(BackupFolder& backup, std::uint64_t map_bytes, 
     return {};
   } catch (const store::FileDamaged& damage) {
     return damage.what();
-  }
-}
-
-void copy_with_progress(const std::string& from, const std::string& to, Console& console) {
-  std::ifstream source(from, std::ios::binary);
-  std::ofstream target(to, std::ios::binary);
-  const std::uintmax_t bytes = fs::file_size(from);
-  std::vector<char> part(std::size_t{1} << 20);
-  for (std::uintmax_t done = 0; done < bytes; done += part.size()) {
-    console.show(static_cast<double>(done) / static_cast<double>(bytes), "copying " + size_text(bytes));
-    const auto size = static_cast<std::streamsize>(std::min<std::uintmax_t>(part.size(), bytes - done));
-    if (!source.read(part.data(), size)) throw std::runtime_error(from + " cannot be read: " + std::strerror(errno));
-    if (!target.write(part.data(), size).flush())
-      throw std::runtime_error(to + " cannot be written: " + std::strerror(errno));
   }
 }
 
@@ -137,9 +124,12 @@ void install(const StagingFolder& staging, const std::string& folder) {
 }  // namespace
 
 int run_restore(const RestoreArguments& arguments) {
+  if (!arguments.url.empty() && arguments.node.empty()) return run_restore_into_cluster(arguments);
+  if (!arguments.url.empty() || arguments.config.empty() || arguments.node.empty())
+    throw UsageError("expected `inkmesh restore FOLDER URL` or `inkmesh restore FOLDER --config FILE --node ID`");
   const ClusterConfig cluster = config::load_cluster(arguments.config);
   require_node(cluster, arguments.config, arguments.node);
-  const std::string folder = path_of(cluster.storage.path, arguments.node);
+  const std::string folder = store_folder(cluster, arguments.node);
   require_no_store(folder);
   const StagingFolder staging(folder);
   Console console("restore");
@@ -147,7 +137,7 @@ int run_restore(const RestoreArguments& arguments) {
   const std::string damage = check_before_restore(backup, cluster.storage.map_size_bytes, console);
   const std::string damaged = backup.data_path() + " is " + damage;
 
-  copy_with_progress(backup.data_path(), staging.path + "/data.mdb", console);
+  copy_with_progress(backup.data_path(), staging.path + "/data.mdb", progress_on(console));
   Manifest manifest;
   try {
     manifest = adopt({staging.path, cluster.storage.map_size_bytes, arguments.node}, !damage.empty(), console);
@@ -160,6 +150,8 @@ int run_restore(const RestoreArguments& arguments) {
   install(staging, folder);
 
   console.clear();
+  if (fs::path(cluster.storage.path).is_relative())
+    console.warn("storage.path is relative, so the node finds " + folder + " only if it starts in the matching folder");
   if (damage.empty() && manifest.complete_us != 0) {
     console.say(folder + " has " + manifest.coverage() + ". Start the nodes once all are restored");
     return kOk;

@@ -179,8 +179,18 @@ struct BackupArguments {
 
 struct RestoreArguments {
   std::string folder;
+  std::string url;  ///< of a running cluster. Empty: the folder becomes the store of `node`
+  std::string token;
+  bool yes = false;
   std::string config;
   std::string node;
+};
+
+struct RetireArguments {
+  std::string url;  ///< empty: those of the cluster file
+  std::string token;
+  std::string config;
+  std::string node;  ///< empty: the one that has a store on this server
 };
 
 /// Throws UsageError with the known nodes if the cluster file, which is at `path`, does not list `node`.
@@ -210,6 +220,8 @@ int run_changes(const ChangesArguments& arguments);
 int run_backup(const BackupArguments& arguments);
 int run_backup_check(const BackupArguments& arguments);
 int run_restore(const RestoreArguments& arguments);
+int run_restore_into_cluster(const RestoreArguments& arguments);
+int run_retire(const RetireArguments& arguments);
 /// As run_export(), but `url` may also be the folder of a backup.
 int run_export_from_any(const ExportArguments& arguments);
 

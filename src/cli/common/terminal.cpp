@@ -146,6 +146,17 @@ void Console::clear() {
   drawn_ = false;
 }
 
+ShowProgress progress_on(Console& console) {
+  using Clock = std::chrono::steady_clock;
+  const bool is_terminal = isatty(STDERR_FILENO) != 0;
+  return [&console, is_terminal, last_line = Clock::now()](double done, const std::string& text) mutable {
+    console.show(done, text);
+    if (is_terminal || Clock::now() < last_line + std::chrono::seconds(10)) return;
+    last_line = Clock::now();
+    console.say(text);
+  };
+}
+
 void refuse_output() {
   const std::string reason = std::strerror(errno);
   pollfd output{STDOUT_FILENO, 0, 0};

@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <streambuf>
 #include <string>
 #include <vector>
@@ -80,6 +81,11 @@ class Console {
   bool drawn_ = false;
   std::chrono::steady_clock::time_point shown_;
 };
+
+/// `done`: 0 to 1, or negative if that is unknown.
+using ShowProgress = std::function<void(double done, const std::string& text)>;
+/// For long work. The log of a timer gets no progress bar, but a line now and then. `console` must outlive the result.
+ShowProgress progress_on(Console& console);
 
 /// Call it after standard output could not be written. If the program that reads it has ended, as in `inkmesh tail … | head`,
 /// this process ends, too, without a message, as all programs do. Otherwise it throws std::runtime_error.

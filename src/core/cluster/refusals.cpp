@@ -74,7 +74,7 @@ std::string Refusals::explain(const RefusedProcess& process, const Hello& hello)
       break;
   }
   return node + " is not in the node list, but is running" + at +
-         ". Ask it with inkmesh status --one before you stop it, and keep its disk until then.";
+         ". If it was removed, run inkmesh retire on its server, and keep its disk until then.";
 }
 
 }  // namespace inkmesh::core

@@ -130,6 +130,9 @@ constexpr MonotonicMs kCompareOpenMs = 20'000;
 /// Catch-up keeps its knowledge of a channel that nobody has open for this long.
 constexpr MonotonicMs kForgetRoundsMs = 10'000;
 
+/// A merge of a folder's logs is answered after this time, even if some of them still wait. The node that relays it waits longer.
+constexpr MonotonicMs kMergeMs = 1500;
+
 // ---- damaged records ------------------------------------------------------------------------------------------------
 
 /// A peer that has not answered is asked for a damaged record again after this time.

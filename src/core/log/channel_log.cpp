@@ -237,7 +237,7 @@ ChannelLogs::Accepted ChannelLogs::accept(ChannelLog& log, OriginLog& origin_log
   for (StrokePtr& stroke : strokes) {
     if (first_seq(*stroke) <= origin_log.appended_) stroke = rest_of_gap(*stroke, origin_log.appended_);
     append(log, origin_log, stroke, from, awaited_by);
-    const bool follows_visible = origin_log.visible_ + 1 >= first_seq(*stroke);
+    const bool follows_visible = from != kFromFolder && origin_log.visible_ + 1 >= first_seq(*stroke);
     if (stroke->origin == own_ || (follows_visible && !needs_op_check(log, *stroke))) origin_log.visible_ = stroke->seq;
     if (stroke->removes != nullptr) log.withheld.add(log, *stroke->removes);
   }

@@ -28,6 +28,8 @@ namespace inkmesh::core {
 
 /// The sender of strokes that clients of this node published.
 constexpr NodeIx kFromClient = UINT32_MAX;
+/// The sender of strokes that were merged from a folder (core/sync/merges.h).
+constexpr NodeIx kFromFolder = UINT32_MAX - 1;
 
 /// The memory for recent strokes: the most, and the least while memory is short.
 constexpr std::uint64_t kRecentBytesMax = std::uint64_t{128} << 20;

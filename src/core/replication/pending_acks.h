@@ -32,6 +32,10 @@ class PendingAcks : Basics {
   void suspend(bool is_suspended);
   void tick();
 
+  /// True if a publish of that stroke would be acknowledged now.
+  bool has_quorum(const OriginLog& origin_log, Seq seq) const {
+    return !is_suspended_ && enough_copies(origin_log, seq) != 0;
+  }
   /// True once this process has acknowledged a publish.
   bool has_acknowledged() const {
     return has_acknowledged_;

@@ -93,7 +93,7 @@ void Replication::on_committed(const std::vector<ChannelLogs::Appended>& strokes
     ChannelLog& log = *stroke.log;
     OriginLog& origin_log = *stroke.origin_log;
     if (stroke.from != kFromClient) {
-      tell_head(stroke.from, log, origin_log);
+      if (stroke.from != kFromFolder) tell_head(stroke.from, log, origin_log);
       confirm_to_waiting_peers(log, origin_log);
     }
     queue_head_update(log, origin_log, stroke.from);
@@ -128,13 +128,14 @@ void Replication::confirm_to_waiting_peers(ChannelLog& log, OriginLog& origin_lo
 void Replication::queue_head_update(ChannelLog& log, OriginLog& origin_log, NodeIx from) {
   if (origin_log.head_update_queued) return;
   const Origin& origin = origin_log.origin();
-  // Homes tell every head, other nodes those of their own strokes. Without homes (`replicas: 0`) a node also tells the
+  // Homes tell every head, other nodes those of their own and of merged strokes. Without homes (`replicas: 0`) a node also tells the
   // head of an origin that has ended since it sent the strokes: no other node may know of them.
   const auto has_ended = [&] {
     if (from == kFromClient || node_of(origin) != cluster_.id(from)) return false;
     return !membership_.up(from) || origin != make_origin(cluster_.id(from), membership_.peer(from).epoch);
   };
-  if (!log.self_home && origin != logs_.own() && !(log.homes.empty() && has_ended())) return;
+  const bool is_source = origin == logs_.own() || from == kFromFolder;
+  if (!log.self_home && !is_source && !(log.homes.empty() && has_ended())) return;
   log.activate(origin_log);
   origin_log.head_update_queued = true;
   if (!std::exchange(states_.of(log).head_update_queued, true)) head_updates_.push_back({turn_.ms(), &log});

@@ -39,7 +39,7 @@ Sender sender_of(const Event& event) {
               kIsAmong<One, ConnOpened, SendCredit, Committed, AppendFailed, ReadDone, OpFound, Compacted, Erased,
                        StoreFill, FreeMemory, Impaired, GossipReceived, FrameReceived, PeerAnswered, PeerDisconnected,
                        PeerDialled, OtherVersion, StrangerRefused, KeyRefused, LimitsChanged, Tick, Drain, ListChanged,
-                       IndexAnswered, RelayToPeer, GiveUpNodes, Revoke>,
+                       IndexAnswered, RelayToPeer, GiveUpNodes, Revoke, MergeLogs>,
               "list a new event in one of these branches: it waits for its channel, behind its client's "
               "events, or never");
           return {};

@@ -121,6 +121,16 @@ void LostStrokes::erase(Entries::iterator entry) {
   entries_.erase(entry);
 }
 
+std::vector<Seq> LostStrokes::of(const Channel& channel, const Origin& origin) const {
+  std::vector<Seq> numbers;
+  const auto entry = entries_.find(channel);
+  if (entry == entries_.end()) return numbers;
+  const auto& seqs = entry->second.seqs;
+  for (auto next = seqs.lower_bound({origin, 0}); next != seqs.end() && next->first == origin; ++next)
+    numbers.push_back(next->second);
+  return numbers;
+}
+
 std::vector<LostStrokes::Place> LostStrokes::places_after(const Place& last, std::size_t max) const {
   std::vector<Place> places;
   for (auto entry = entries_.lower_bound(last.channel); entry != entries_.end() && places.size() < max; ++entry) {

@@ -27,6 +27,8 @@ class LostStrokes {
 
   void add(const Channel& channel, const Origin& origin, Seq seq);
   bool has(const Channel& channel, const Origin& origin, Seq seq) const;
+  /// The numbers of an origin that are remembered, ascending.
+  std::vector<Seq> of(const Channel& channel, const Origin& origin) const;
   /// The stroke is back.
   void remove(const Channel& channel, const Origin& origin, Seq seq);
   /// These strokes were removed from the drawing.

@@ -11,7 +11,8 @@ SyncParts::SyncParts(const CoreSettings& given, ClusterParts& nodes, LogParts& l
       delayed(log.basics, catch_up, given.limits.run_bytes),
       pull_server(log.basics, anti_entropy, given.limits.waiting_pulls),
       lost(log.basics.turn_, given.meta),
-      repairs(log.basics, push.copies, lost, given.limits.damaged_records) {}
+      repairs(log.basics, push.copies, lost, given.limits.damaged_records),
+      merges(log.basics, push, lost, repairs) {}
 
 void SyncParts::tick() {
   repairs.tick();

@@ -1,4 +1,4 @@
-// The parts that pull what this node lacks: catch-up, anti-entropy and repair.
+// The parts that pull what this node lacks: catch-up, anti-entropy and repair. And the part that takes it from a folder.
 #pragma once
 
 #include "core/log/log_parts.h"
@@ -9,6 +9,7 @@
 #include "core/sync/divergence.h"
 #include "core/sync/home_search.h"
 #include "core/sync/lost_strokes.h"
+#include "core/sync/merges.h"
 #include "core/sync/pull_server.h"
 #include "core/sync/repair.h"
 #include "core/sync/running_hashes.h"
@@ -37,6 +38,7 @@ struct SyncParts {
   PullServer pull_server;
   LostStrokes lost;
   Repairs repairs;
+  Merges merges;
 };
 
 }  // namespace inkmesh::core

@@ -11,6 +11,7 @@
 #include "server/http.h"
 #include "surveys/survey_json.h"
 #include "wire/client_codec.h"
+#include "wire/json_scanner.h"
 #include "wire/mesh_codec.h"
 #include "yjs/room_name.h"
 
@@ -73,11 +74,25 @@ surveys::Request read_connections(const QueryParameters& query) {
   return {std::move(wanted)};
 }
 
+/// Clients get the data of strokes unchecked.
+bool gives_only_json(const Question& question) {
+  const auto is_json = [](const StrokePtr& stroke) {
+    wire::JsonScanner scanner(stroke->data, kDataDepthMax);
+    wire::JsonSlice value;
+    return stroke->data.empty() || (scanner.value(value) && scanner.end());
+  };
+  const auto* const given = std::get_if<LogsGiven>(&question);
+  return given == nullptr || std::all_of(given->logs.begin(), given->logs.end(), [&](const GivenLog& log) {
+           return std::all_of(log.strokes.begin(), log.strokes.end(), is_json);
+         });
+}
+
 server::Asked<surveys::Request> read_backup(const server::HttpRequest& request) {
   if (request.method != "POST") return server::wrong_method("POST");
   if (!request.may_list) return request.denied("read", "/backup");
   std::optional<BackupRequest> asked = wire::decode_backup_request(request.body);
   if (!asked) return server::http_error(400, "this address is for `inkmesh backup` of the same release as the node");
+  if (!gives_only_json(asked->question)) return server::http_error(400, "the data of a stroke is not one JSON value");
   return surveys::Request{std::move(asked->question), {}, std::move(asked->nodes)};
 }
 

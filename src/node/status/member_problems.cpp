@@ -74,13 +74,13 @@ std::string list_change_text(const ClusterConfig& config, const CoreStatus& core
     case Stage::left:
       if (find_node(config.nodes, self) != nullptr)
         return self + " has left the cluster, and is in the cluster file again. Restart it.";
-      return self + " has handed off its drawings and left the cluster. Its server may be switched off.";
+      return self +
+             " has handed off its drawings and left the cluster. Its server may be switched off. Run inkmesh retire "
+             "there first, which erases its store.";
     case Stage::dropped:
       return "The other nodes continue without " + self +
-             ", which was away and has not handed off its drawings. If it was given up, or if another node's disk "
-             "was replaced, restored or set back, it may have the only copies of strokes: "
-             "keep its disk. To bring these back, add it to the cluster file on all servers, and reload. Otherwise "
-             "stop it.";
+             ", which was away and has not handed off its drawings. Run inkmesh retire on its server, which gives the "
+             "cluster any strokes that it lacks.";
     case Stage::none:
       break;
   }
@@ -103,11 +103,11 @@ void add_stranger(const CoreStatus& core, std::vector<std::string>& out) {
 
 std::vector<std::string> member_problems(const ClusterConfig& config, const CoreStatus& core) {
   if (!core.removed_by.empty() && core.list_change.stage != ListChangeStatus::Stage::left) {
-    return {core.self + " was removed from the cluster and accepts no clients: it is not in the cluster file of " +
-            joined(core.removed_by) +
-            ". Its disk may have strokes that the cluster lacks if it was given up, if it has had clients since, or if "
-            "another node's disk was replaced, restored or set back. In that case add it to the cluster file on all "
-            "servers, and reload. Otherwise stop it."};
+    return {
+        core.self + " was removed from the cluster and accepts no clients: it is not in the cluster file of " +
+        joined(core.removed_by) +
+        ". Run inkmesh retire on its server, which gives the cluster any strokes that it lacks. To use the node again, "
+        "add it to the cluster file on all servers instead, and reload."};
   }
   std::vector<std::string> out;
   if (std::string text = list_change_text(config, core); !text.empty()) out.push_back(std::move(text));
@@ -119,7 +119,7 @@ std::vector<std::string> member_problems(const ClusterConfig& config, const Core
       out.push_back(
           process.node +
           " was given up and is running again. It accepts no clients, and may have acknowledged strokes that the "
-          "cluster lacks. To get them back, add it to the cluster file on all servers, and reload.");
+          "cluster lacks. To get them back, run inkmesh retire on its server.");
     }
   }
   // A store of another cluster makes the lists differ, too.

@@ -18,8 +18,8 @@ class PrefixVisitor final : public TreeVisitor {
  public:
   using Visit = std::function<void(std::string_view, std::string_view)>;
 
-  PrefixVisitor(std::string_view table, std::string_view prefix, const Visit& visit)
-      : table_(table), prefix_(prefix), visit_(visit) {}
+  PrefixVisitor(std::string_view table, std::string_view prefix, const bool& is_done, const Visit& visit)
+      : table_(table), prefix_(prefix), is_done_(is_done), visit_(visit) {}
 
   bool is_intact(std::string_view key, std::string_view value) const override {
     return is_intact_in(table_, key, value);
@@ -36,7 +36,7 @@ class PrefixVisitor final : public TreeVisitor {
     visit_(key, value);
   }
   bool on_leaf() override {
-    return !is_past_ && !has_lost;
+    return !is_past_ && !has_lost && !is_done_;
   }
 
   std::uint64_t records = 0;
@@ -44,6 +44,7 @@ class PrefixVisitor final : public TreeVisitor {
  private:
   const std::string_view table_;
   const std::string_view prefix_;
+  const bool& is_done_;
   const Visit& visit_;
   std::string last_;
   bool is_past_ = false;
@@ -98,11 +99,16 @@ std::uint64_t StoreFile::used_bytes() const {
 }
 
 void StoreFile::walk(const std::string& table, std::string_view prefix, const VisitRecord& visit) {
+  walk(table, prefix, prefix, false, visit);
+}
+
+void StoreFile::walk(const std::string& table, std::string_view prefix, std::string_view from, const bool& is_done,
+                     const VisitRecord& visit) {
   const auto tree = parts_->outline.tables.find(table);
   if (tree == parts_->outline.tables.end()) throw FileDamaged("without the table " + table);
-  PrefixVisitor visitor(table, prefix, visit);
-  TreeWalk(parts_->pages, visitor).run(tree->second, prefix);
-  if (visitor.has_lost || (prefix.empty() && visitor.records != tree->second.records))
+  PrefixVisitor visitor(table, prefix, is_done, visit);
+  TreeWalk(parts_->pages, visitor).run(tree->second, from);
+  if (visitor.has_lost || (from.empty() && !is_done && visitor.records != tree->second.records))
     throw FileDamaged(prefix.empty() ? "damaged in the table " + table
                                      : "damaged in the " + table + " of " + std::string(channel_in_head_key(prefix)));
 }
@@ -143,6 +149,37 @@ bool StoreFile::is_deleted(const Channel& channel) {
   bool is_found = false;
   read(kDeletionsChannel, [&](const StrokePtr& stroke) { is_found = is_found || stroke->data == deletion; });
   return is_found;
+}
+
+std::uint64_t StoreFile::logs() const {
+  const auto heads = parts_->outline.tables.find("heads");
+  return heads == parts_->outline.tables.end() ? 0 : heads->second.records;
+}
+
+std::vector<StoredHead> StoreFile::heads_after(const Channel& channel, const Origin& origin, std::size_t max) {
+  // No key has a second 0x00.
+  const std::string from = channel.empty() ? std::string() : channel + '\0' + origin + '\0';
+  std::vector<StoredHead> heads;
+  bool is_full = max == 0;
+  walk("heads", {}, from, is_full, [&](std::string_view key, std::string_view value) {
+    const std::optional<KeyNames> names = names_in_key(key, 0);
+    const std::optional<Head> head = decode_head(key, value);
+    if (!names || !head) throw FileDamaged("damaged in the table heads");
+    heads.push_back(
+        {Channel(names->channel), Origin(names->other), head->seq, head->running_hash, head->ts, head->has_removals});
+    is_full = heads.size() == max;
+  });
+  return heads;
+}
+
+void StoreFile::read_records(const Channel& channel, const Origin& origin,
+                             const std::function<bool(const StrokePtr&)>& visit) {
+  const std::string prefix = std::string(Key::of_head(channel, origin).bytes()) + '\0';
+  bool is_done = false;
+  walk("strokes", prefix, prefix, is_done, [&](std::string_view key, std::string_view value) {
+    for (const RunEntry& entry : decode_run(RecordKind::strokes, key, value))
+      is_done = is_done || !visit(entry.stroke);
+  });
 }
 
 std::uint64_t StoreFile::check(const VisitStroke& visit, const std::function<void(double)>& progress) {

@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "store/common/store.h"
 
@@ -40,6 +41,13 @@ class StoreFile {
   /// Reads all deletions.
   bool is_deleted(const Channel& channel);
 
+  /// The number of heads.
+  std::uint64_t logs() const;
+  /// Up to `max` heads, by channel and origin, that sort after these two. Either may be empty.
+  std::vector<StoredHead> heads_after(const Channel& channel, const Origin& origin, std::size_t max);
+  /// Visits the strokes and gaps of one log in order, while `visit` returns true. Unlike read(), it allows numbers to be missing.
+  void read_records(const Channel& channel, const Origin& origin, const std::function<bool(const StrokePtr&)>& visit);
+
   /// Verifies the checksum, order and number of all records, and that each log is whole up to its head. Visits the strokes and gaps of
   /// all channels in turn, and returns the number of strokes in the history. `progress` gets 0 to 1.
   std::uint64_t check(const VisitStroke& visit, const std::function<void(double)>& progress);
@@ -49,6 +57,9 @@ class StoreFile {
   using VisitRecord = std::function<void(std::string_view key, std::string_view value)>;
 
   void walk(const std::string& table, std::string_view prefix, const VisitRecord& visit);
+  /// Begins at the key `from`, and ends once `visit` has set `is_done`.
+  void walk(const std::string& table, std::string_view prefix, std::string_view from, const bool& is_done,
+            const VisitRecord& visit);
   bool read_log(std::string_view head_key, std::string_view head_value, const VisitStroke& visit);
 
   const std::unique_ptr<Parts> parts_;

@@ -12,7 +12,7 @@ import { until } from './process.mjs';
 export function getJson(node, path, query = {}) {
   const texts = Object.entries(query).map(([name, value]) => [name, typeof value === 'object' ? JSON.stringify(value) : String(value)]);
   return until(`an answer to ${path}`, async () => {
-    const { status, text } = await httpGet(`${node.http}${path}?${new URLSearchParams(texts)}`);
+    const { status, text } = await httpGet(`${node.http}${path}?${new URLSearchParams(texts)}`, undefined, node.cluster?.adminToken);
     if (status !== 200) throw new Error(`${status} ${text}`);
     return JSON.parse(text);
   });

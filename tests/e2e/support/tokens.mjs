@@ -37,6 +37,7 @@ export class Issuer {
 export async function requireTokens(cluster) {
   const issuer = await Issuer.create(cluster.folder);
   cluster.settings.auth = { keys: `[${issuer.yaml}]` };
+  cluster.issuer = issuer;
   cluster.adminToken = issuer.token({ '*': 'admin' });
 }
 

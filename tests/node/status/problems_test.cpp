@@ -207,7 +207,7 @@ TEST(Problems, AChangeOfTheNodeListShowsItsProgress) {
   now.core.not_ready_reasons = {"leaving"};
   EXPECT_THAT(problems_of(now), ElementsAre(HasSubstr("Its server may be switched off.")));
   now.core.list_change.stage = Stage::dropped;
-  EXPECT_THAT(problems_of(now), ElementsAre(AllOf(HasSubstr("keep its disk"), Not(HasSubstr("switched off")))));
+  EXPECT_THAT(problems_of(now), ElementsAre(AllOf(HasSubstr("inkmesh retire"), Not(HasSubstr("switched off")))));
 }
 
 TEST(Problems, RemovedNodesThatAreDownOrStillCall) {

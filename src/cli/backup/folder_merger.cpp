@@ -1,0 +1,310 @@
+#include "cli/backup/folder_merger.h"
+
+#include <algorithm>
+#include <stdexcept>
+#include <utility>
+
+#include "base/text.h"
+#include "model/gaps.h"
+#include "model/removal_marks.h"
+#include "model/withholding_reader.h"
+
+namespace inkmesh::cli {
+namespace {
+
+using ReceiptState = LogReceipt::State;
+
+/// The homes copy the first of these logs to each other while the later ones are sent.
+constexpr std::size_t kOpenLogsMax = 4 * kEntriesMax;
+/// A round that only finds the homes, or only waits for a commit, makes no progress either.
+constexpr unsigned kIdleRoundsMax = 3;
+constexpr MonotonicMs kMergePauseMs = 2000;
+constexpr MonotonicMs kMergePatienceMs = 60'000;
+/// While all nodes answer, a resync ends by itself, but takes as long as its data needs.
+constexpr MonotonicMs kResyncPatienceMs = 3'600'000;
+
+std::string obstacle_of(Receipts::Refusal refusal) {
+  if (refusal == Receipts::Refusal::full) return "has a full store";
+  return refusal == Receipts::Refusal::resyncing ? "is resyncing" : "is joining, leaving or stopping";
+}
+
+template <typename Logs>
+void erase_done(Logs& logs) {
+  logs.erase(std::remove_if(logs.begin(), logs.end(), [](const auto& log) { return log.is_done; }), logs.end());
+}
+
+}  // namespace
+
+MergeReport FolderMerger::run() {
+  call_roll();
+  std::deque<OpenLog> open;
+  for (StoredHead last;;) {
+    for (StoredHead& head : folder_.heads_after(last.channel, last.origin, kOpenLogsMax - open.size())) {
+      last = head;
+      open.push_back({std::move(head), {}});
+    }
+    if (open.empty()) return std::move(report_);
+    const std::size_t before = open.size();
+    ++idle_rounds_;
+    make_round(open);
+    erase_done(open);
+    logs_done_ += before - open.size();
+    if (idle_rounds_ >= kIdleRoundsMax) wait();
+  }
+}
+
+void FolderMerger::call_roll() {
+  const BackupAnswer cluster = call_({});
+  answering_.clear();
+  for (const auto& [node, quality] : cluster.nodes) {
+    if (quality != SurveyAnswer::Quality::none) answering_.push_back(node);
+  }
+  std::sort(answering_.begin(), answering_.end());
+  do_all_answer_ = answering_.size() == cluster.nodes.size();
+}
+
+void FolderMerger::note_progress() {
+  idle_rounds_ = 0;
+  progress_ms_ = clock_.now();
+}
+
+void FolderMerger::wait() {
+  if (is_resyncing_ && do_all_answer_) resync_ms_ = std::min(clock_.now(), progress_ms_ + kResyncPatienceMs);
+  if (clock_.now() >= std::max(progress_ms_, resync_ms_) + kMergePatienceMs) throw std::runtime_error(obstacle_);
+  show_(-1, "waiting, because " + obstacle_);
+  clock_.sleep_for(kMergePauseMs);
+  call_roll();
+}
+
+// ---- which node gets what -------------------------------------------------------------------------------------------
+
+void FolderMerger::make_round(std::deque<OpenLog>& open) {
+  obstacle_ = answering_.empty() ? "no node answers" : "too few nodes confirm the strokes";
+  is_resyncing_ = false;
+  if (answering_.empty()) return;
+  std::map<NodeId, Logs> by_node;
+  for (OpenLog& log : open) {
+    if (log.node.empty()) log.node = answering_.front();
+    by_node[log.node].push_back(&log);
+  }
+  for (const auto& [node, logs] : by_node) {
+    try {
+      if (give_deletions(node)) settle(node, logs);
+    } catch (const NodeFailed&) {
+      const auto next = std::upper_bound(answering_.begin(), answering_.end(), node);
+      for (OpenLog* const log : logs)
+        log->node = next == answering_.end() ? answering_.front() : *next;
+    }
+  }
+}
+
+/// A node gets the folder's deletions before anything else, so that it takes no stroke of a drawing that the folder has yet to erase.
+/// True: it has them.
+bool FolderMerger::give_deletions(const NodeId& node) {
+  const auto [entry, is_new] = deletions_.try_emplace(node);
+  std::deque<OpenLog>& deletions = entry->second;
+  if (is_new) {
+    for (StoredHead& head : folder_.heads_of(kDeletionsChannel))
+      deletions.push_back({std::move(head), node});
+  }
+  Logs logs;
+  for (OpenLog& log : deletions)
+    logs.push_back(&log);
+  settle(node, logs);
+  erase_done(deletions);
+  return deletions.empty();
+}
+
+void FolderMerger::settle(const NodeId& node, const Logs& logs) {
+  page_ = {};
+  page_logs_.clear();
+  page_bytes_ = 0;
+  for (std::size_t begin = 0; begin < logs.size(); begin += kEntriesMax) {
+    LogsGiven heads;
+    for (std::size_t next = begin; next < std::min(logs.size(), begin + kEntriesMax); ++next) {
+      const StoredHead& head = logs[next]->head;
+      heads.logs.push_back({head.channel, head.origin, head.seq, head.running_hash});
+    }
+    const std::vector<LogReceipt> receipts = ask(node, std::move(heads));
+    Logs behind;
+    for (std::size_t next = 0; next < receipts.size(); ++next)
+      take_receipt(*logs[begin + next], receipts[next], behind);
+    send_page();
+    compare_last_strokes(node, behind);
+  }
+}
+
+/// Adds the log to `behind` if the cluster has more of it than the folder.
+void FolderMerger::take_receipt(OpenLog& log, const LogReceipt& receipt, Logs& behind) {
+  log.is_interrupted = false;
+  switch (receipt.state) {
+    case ReceiptState::waiting:
+      return;
+    case ReceiptState::elsewhere:
+      log.node = receipt.home;
+      return;
+    case ReceiptState::deleted:
+      return finish(log);
+    case ReceiptState::forked:
+      return finish(log, &report_.forked);
+    case ReceiptState::lacking:
+      return give_log(log, receipt.head);
+    case ReceiptState::stored:
+      if (give_lost(log, receipt.lost)) return;
+      return receipt.head > log.head.seq ? behind.push_back(&log) : finish(log);
+  }
+}
+
+/// Nodes have running hashes only for their heads. But the two branches of a fork have no later stroke in common, so it is enough to
+/// compare the folder's last one.
+void FolderMerger::compare_last_strokes(const NodeId& node, const Logs& behind) {
+  std::vector<StrokesWanted::Item> items;
+  std::vector<std::pair<OpenLog*, std::uint64_t>> hashes;
+  for (OpenLog* const log : behind) {
+    StrokePtr last;
+    folder_.read(log->head, [&last](const StrokePtr& stroke) {
+      if (stroke->gap == nullptr) last = stroke;
+      return true;
+    });
+    if (last == nullptr) {
+      finish(*log);
+      continue;
+    }
+    StrokesWanted::Item& item = items.emplace_back(StrokesWanted::Item{last->channel, {}, {{last->origin, last->seq}}});
+    if (last->seq > 1) item.after.set(last->origin, last->seq - 1);
+    hashes.emplace_back(log, next_running_hash(0, *last));
+  }
+  const bool has_answered =
+      fetch_strokes(call_, node, items, [&](std::size_t item, Strokes&& theirs, bool /*is_last*/) {
+        const auto& [log, ours] = hashes[item];
+        const bool is_forked = !theirs.empty() && next_running_hash(0, *theirs.front()) != ours;
+        finish(*log, is_forked ? &report_.forked : nullptr);
+      });
+  if (has_answered) return;
+  obstacle_ = node + " has stopped answering";
+  throw NodeFailed();
+}
+
+/// `findings`: where the report names the log's drawing.
+void FolderMerger::finish(OpenLog& log, std::set<Channel>* findings) {
+  log.is_done = log.is_interrupted = true;
+  note_progress();
+  if (findings != nullptr && findings->size() < MergeReport::kNamesMax) findings->emplace(drawing_of(log.head.channel));
+}
+
+// ---- strokes --------------------------------------------------------------------------------------------------------
+
+void FolderMerger::give_log(OpenLog& log, Seq after) {
+  StoredHead& head = log.head;
+  const RangeSet& forgotten = forgotten_in(head.channel);
+  StoredHead reached{head.channel, head.origin};
+  const auto pass = [&](StrokePtr stroke) {
+    std::uint64_t hash_before = std::exchange(reached.running_hash, next_running_hash(reached.running_hash, *stroke));
+    reached.seq = stroke->seq;
+    reached.ts = stroke->ts;
+    if (stroke->seq <= after || log.is_interrupted) return;
+    if (first_seq(*stroke) <= after) {
+      stroke = rest_of_gap(*stroke, after);
+      hash_before = core::kUnknownHash;
+    } else if (stroke->gap == nullptr && core::is_forgotten(forgotten, head.origin, stroke->seq)) {
+      stroke = core::marked_gap(stroke, forgotten, hash_before);
+    }
+    add_to_page(log, std::move(stroke), hash_before);
+  };
+  const auto note_damage = [&] {
+    if (report_.damaged.size() < MergeReport::kNamesMax) report_.damaged.emplace(drawing_of(head.channel));
+  };
+  folder_.read(head, [&](const StrokePtr& stroke) {
+    // Later strokes can follow only a gap. An intact copy replaces it later, from a node or from another folder.
+    while (reached.seq + 1 < first_seq(*stroke)) {
+      if (reached.seq >= after) note_damage();
+      pass(core::lost_gap(head.channel, head.origin, reached.seq + 1, reached.ts));
+    }
+    pass(stroke);
+    return !log.is_interrupted;
+  });
+  if (log.is_interrupted || reached.seq >= head.seq) return;
+  note_damage();
+  if (reached.seq == 0) return finish(log);
+  head = std::move(reached);
+}
+
+/// Gives those of the cluster's lost strokes that the folder has. False: it has none.
+bool FolderMerger::give_lost(OpenLog& log, const std::vector<Seq>& lost) {
+  if (lost.empty() || lost.front() > log.head.seq) return false;
+  const RangeSet& forgotten = forgotten_in(log.head.channel);
+  bool has_any = false;
+  folder_.read(log.head, [&](const StrokePtr& stroke) {
+    if (stroke->gap == nullptr && std::binary_search(lost.begin(), lost.end(), stroke->seq) &&
+        !core::is_forgotten(forgotten, stroke->origin, stroke->seq)) {
+      has_any = true;
+      add_to_page(log, stroke, core::kUnknownHash);
+    }
+    return stroke->seq < lost.back();
+  });
+  return has_any;
+}
+
+/// The folder may still have the data of strokes that were removed permanently, which no node must get.
+const RangeSet& FolderMerger::forgotten_in(const Channel& channel) {
+  if (forgotten_.first == channel) return forgotten_.second;
+  RangeSet forgotten;
+  for (const StoredHead& head : folder_.heads_of(channel)) {
+    if (!head.has_removals) continue;
+    folder_.read(head, [&forgotten](const StrokePtr& stroke) {
+      if (stroke->removes != nullptr) core::add_forgotten(*stroke->removes, forgotten);
+      return true;
+    });
+  }
+  forgotten_ = {channel, std::move(forgotten)};
+  return forgotten_.second;
+}
+
+void FolderMerger::add_to_page(OpenLog& log, StrokePtr stroke, std::uint64_t hash_before) {
+  const Seq after = first_seq(*stroke) - 1;
+  if (page_logs_.empty() || page_logs_.back() != &log || page_.logs.back().last() != after) {
+    page_.logs.push_back({stroke->channel, stroke->origin, after, hash_before});
+    page_logs_.push_back(&log);
+  }
+  page_bytes_ += stroke_bytes(*stroke);
+  page_.logs.back().strokes.push_back(std::move(stroke));
+  if (page_bytes_ >= kBackupPageBytes || page_logs_.size() == kEntriesMax) send_page();
+}
+
+void FolderMerger::send_page() {
+  if (page_logs_.empty()) return;
+  const LogsGiven page = std::exchange(page_, {});
+  const Logs logs = std::exchange(page_logs_, {});
+  page_bytes_ = 0;
+  const std::vector<LogReceipt> receipts = ask(logs.front()->node, page);
+  for (std::size_t next = 0; next < logs.size(); ++next) {
+    const GivenLog& given = page.logs[next];
+    const LogReceipt& receipt = receipts[next];
+    if (receipt.state == ReceiptState::forked) finish(*logs[next], &report_.forked);
+    if (receipt.head < given.last()) logs[next]->is_interrupted = true;
+    // A lost stroke that comes back counts once the node no longer asks for it.
+    if (logs[next]->is_interrupted || std::binary_search(receipt.lost.begin(), receipt.lost.end(), given.last()))
+      continue;
+    report_.strokes += given.strokes.size();
+    for (const StrokePtr& stroke : given.strokes)
+      report_.bytes += stroke->data.size();
+    note_progress();
+  }
+}
+
+std::vector<LogReceipt> FolderMerger::ask(const NodeId& node, LogsGiven given) {
+  show_(static_cast<double>(logs_done_) / static_cast<double>(folder_.count() + 1),
+        "comparing with " + node + ", " + counted(report_.strokes, "stroke") + " sent (" + size_text(report_.bytes) +
+            ")");
+  const std::size_t asked = given.logs.size();
+  auto answer = ask_node<Receipts>(call_, node, std::move(given));
+  if (!answer || answer->page.refusal != Receipts::Refusal::none) {
+    obstacle_ = node + " " + (answer ? obstacle_of(answer->page.refusal) : "does not answer, or runs release 0.4.0");
+    is_resyncing_ = is_resyncing_ || (answer && answer->page.refusal == Receipts::Refusal::resyncing);
+    throw NodeFailed();
+  }
+  if (answer->page.logs.size() != asked) refuse_answer(node);
+  return std::move(answer->page.logs);
+}
+
+}  // namespace inkmesh::cli

@@ -1,0 +1,109 @@
+#include "cli/common/own_cluster.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <optional>
+
+#include "access/key_file.h"
+#include "access/openssl.h"
+#include "access/token.h"
+#include "access/token_keys.h"
+#include "base/clock.h"
+#include "base/cluster_config.h"
+#include "base/json_writer.h"
+#include "cli/common/node_url.h"
+#include "cli/common/service.h"
+#include "config/config_values.h"
+#include "config/config_yaml.h"
+
+namespace inkmesh::cli {
+namespace {
+
+/// Nothing if this user cannot read it, or it has mistakes: the command was not asked to use it.
+std::optional<ClusterConfig> config_of_service() {
+  try {
+    if (::access(kServiceConfig, R_OK) == 0) return config::load_cluster(kServiceConfig);
+  } catch (const std::runtime_error&) {
+    return std::nullopt;
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+std::vector<std::string> urls_of(const ClusterConfig& cluster, const NodeId& except) {
+  std::vector<std::string> urls;
+  const auto add = [&urls](std::string url) {
+    if (std::find(urls.begin(), urls.end(), url) == urls.end()) urls.push_back(std::move(url));
+  };
+  const std::string scheme = cluster.tls ? "https://" : "http://";
+  for (const NodeSettings& node : cluster.nodes) {
+    if (node.id != except)
+      add(node.client_url.empty() ? scheme + format_address(node.client.advertise) : node.client_url);
+  }
+  for (const NodeSettings& node : cluster.nodes) {
+    if (node.id == except) continue;
+    if (!config::is_wildcard(node.client.listen)) add(scheme + format_address(node.client.listen));
+    // Without tokens, nodes list their drawings only there.
+    if (!cluster.auth && node.admin && !config::is_wildcard(*node.admin)) add("http://" + format_address(*node.admin));
+  }
+  return urls;
+}
+
+std::string own_admin_token(const ClusterConfig& cluster) {
+  if (!cluster.auth) return {};
+  const std::vector<TokenKeySettings>& keys = cluster.auth->keys;
+  const auto secret = std::find_if(keys.begin(), keys.end(), [](const TokenKeySettings& key) {
+    return key.algorithm == TokenAlgorithm::hs256 && ::access(key.file.c_str(), R_OK) == 0;
+  });
+  if (secret == keys.end()) return {};
+  constexpr std::uint64_t day_s = 86'400;
+  const auto now = static_cast<std::uint64_t>(wall_s());
+  JsonWriter claims;
+  claims.begin_object().member("aud", cluster.auth->audience).member("iat", now).member("exp", now + day_s);
+  claims.key("channels").begin_object().member("*", "admin").end_object();
+  const auto signing = access::checking_keys(TokenAlgorithm::hs256, access::read_file(secret->file));
+  return access::sign_token(claims.end_object().take(), signing.keys.front().signature, secret->id);
+}
+
+std::string token_for(const std::string& url, const std::string& given, const std::string& config_path) {
+  if (!given.empty()) return given;
+  if (!config_path.empty()) return own_admin_token(config::load_cluster(config_path));
+  const std::optional<ClusterConfig> cluster = config_of_service();
+  if (!cluster) return {};
+  const std::vector<std::string> urls = urls_of(*cluster);
+  const NodeUrl asked = parse_url(url);
+  const bool is_own = std::any_of(urls.begin(), urls.end(), [&asked](const std::string& own) {
+    return format_address(parse_url(own).address) == format_address(asked.address);
+  });
+  return is_own ? own_admin_token(*cluster) : std::string();
+}
+
+std::string store_folder(const ClusterConfig& cluster, const std::string& node) {
+  const std::filesystem::path path = path_of(cluster.storage.path, node);
+  if (path.is_absolute()) return path;
+  const std::optional<ClusterConfig> of_service = config_of_service();
+  const auto has_same_address = [&cluster](const NodeSettings& listed) {
+    const NodeSettings* const same = find_node(cluster.nodes, listed.id);
+    return same != nullptr && format_address(same->mesh.advertise) == format_address(listed.mesh.advertise);
+  };
+  const bool is_of_service = of_service && of_service->storage.path == cluster.storage.path &&
+                             std::any_of(of_service->nodes.begin(), of_service->nodes.end(), has_same_address);
+  // All instances of the service have the same folder unless the operator has changed one.
+  const std::string base = is_of_service && !std::filesystem::exists(path)
+                               ? Service(valid_node_id(node) ? node : cluster.nodes.front().id).working_folder()
+                               : std::string();
+  return std::filesystem::absolute(base / path).lexically_normal();
+}
+
+bool is_store_of_service(const NodeId& node, const std::string& folder) {
+  const std::optional<ClusterConfig> cluster = config_of_service();
+  std::error_code is_missing;
+  return cluster && std::filesystem::equivalent(
+                        Service(node).working_folder() / std::filesystem::path(path_of(cluster->storage.path, node)),
+                        folder, is_missing);
+}
+
+}  // namespace inkmesh::cli

@@ -1,0 +1,28 @@
+// What a command on a server learns from the cluster file, so that the operator need not type it.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "inkmesh/config.h"
+
+namespace inkmesh::cli {
+
+/// Addresses at which the cluster may answer an operator, each once. Those that only lead to the node `except` are left out.
+std::vector<std::string> urls_of(const ClusterConfig& cluster, const NodeId& except = {});
+
+/// A token with `admin` on `*` for a day, signed with the first secret of the file that this user can read. Empty if there is none.
+std::string own_admin_token(const ClusterConfig& cluster);
+
+/// `given` if that is not empty. Otherwise own_admin_token() of the file at `config_path`. Without a path, the service's file counts, but
+/// only for a `url` whose host and port it names: a mistyped address must not get a token. Throws if a named file has mistakes.
+std::string token_for(const std::string& url, const std::string& given, const std::string& config_path);
+
+/// The absolute path of a node's store. A relative `storage.path` begins where the service runs, if the service has the same one in its
+/// cluster file and the current folder has no such store.
+std::string store_folder(const ClusterConfig& cluster, const std::string& node);
+
+/// True if the service would run that node on this folder.
+bool is_store_of_service(const NodeId& node, const std::string& folder);
+
+}  // namespace inkmesh::cli

@@ -1,0 +1,124 @@
+#include "core/sync/merges.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "core/cluster/timing.h"
+#include "model/gaps.h"
+
+namespace inkmesh::core {
+
+void Merges::request(MergeLogs&& event, Receipts::Refusal refusal) {
+  if (refusal != Receipts::Refusal::none) return turn_.emit(LogsMerged{event.ticket, {refusal}});
+  Merge& merge = merges_.emplace_back(Merge{event.ticket, turn_.ms() + kMergeMs});
+  for (GivenLog& given : event.given.logs) {
+    Item& item = merge.items.emplace_back(Item{std::move(given)});
+    item.home = other_home(item.given.channel);
+    if (item.home.empty()) item.log = &logs_.wake(item.given.channel, Urgency::background);
+  }
+}
+
+/// Empty if this node is a home, or reaches none. Otherwise one node would end up with a copy of the whole folder.
+NodeId Merges::other_home(const Channel& channel) const {
+  const std::vector<NodeIx> homes = cluster_.homes(channel_hash(channel));
+  if (channel == kDeletionsChannel || contains(homes, cluster_.self())) return {};
+  const auto home = std::find_if(homes.begin(), homes.end(), [this](NodeIx node) {
+    return membership_.reachable(node) && membership_.understands(node, Capability::merges);
+  });
+  return home == homes.end() ? NodeId() : cluster_.id(*home);
+}
+
+void Merges::advance() {
+  for (auto merge = merges_.begin(); merge != merges_.end();) {
+    std::vector<Item>& items = merge->items;
+    while (merge->begun < items.size() && begin(items[merge->begun]))
+      ++merge->begun;
+    while (merge->ended < merge->begun && has_ended(items[merge->ended]))
+      ++merge->ended;
+    if (merge->ended < items.size() && turn_.ms() < merge->deadline_ms) {
+      ++merge;
+      continue;
+    }
+    finish(*merge);
+    merge = merges_.erase(merge);
+  }
+}
+
+/// False: the item must wait for its channel, or for the strokes of clients that the store has yet to write.
+bool Merges::begin(Item& item) {
+  if (!item.log) return true;
+  ChannelLog& log = **item.log;
+  const GivenLog& given = item.given;
+  if (!log.is_known() || (!given.strokes.empty() && logs_.behind())) return false;
+  if (log.deleted()) return true;
+  item.is_forked = is_forked(given, log);
+  if (item.is_forked) return true;
+  OriginLog& origin_log = log.of(given.origin);
+  if (given.last() <= origin_log.committed()) {
+    take_back_lost(given);
+    if (!acks_.has_quorum(origin_log, given.last())) replication_.offer_now(log, origin_log);
+    return true;
+  }
+  // The hashes can be compared only at the committed head. This process's own strokes come back from the homes.
+  const bool follows = given.after == origin_log.committed() && given.after == origin_log.appended();
+  if (!follows || given.origin == logs_.own()) return true;
+  Strokes strokes = given.strokes;
+  item.is_appended =
+      logs_.accept(log, origin_log, strokes, kFromFolder, AwaitedBy::author) == ChannelLogs::Accepted::appended;
+  if (item.is_appended) repairs_.on_accepted(strokes);
+  return true;
+}
+
+bool Merges::is_forked(const GivenLog& given, const ChannelLog& log) const {
+  if (given.origin == logs_.own() && given.last() > log.last_had(given.origin)) return true;
+  const OriginLog* const ours = log.find(given.origin);
+  if (ours == nullptr || given.after == 0 || ours->committed() != given.after) return false;
+  return ours->running_hash() != kUnknownHash && given.running_hash != kUnknownHash &&
+         ours->running_hash() != given.running_hash;
+}
+
+void Merges::take_back_lost(const GivenLog& given) {
+  StrokeRun run;
+  std::copy_if(given.strokes.begin(), given.strokes.end(), std::back_inserter(run.strokes),
+               [](const StrokePtr& stroke) { return !is_lost(*stroke); });
+  if (!run.strokes.empty()) repairs_.on_run(cluster_.self(), run);
+}
+
+/// Strokes are answered with their commit, so that the sender never has more than a page waiting for the store.
+bool Merges::has_ended(const Item& item) const {
+  if (!item.log || (*item.log)->deleted() || item.is_forked) return true;
+  const OriginLog& origin_log = *(*item.log)->find(item.given.origin);
+  const Seq last = item.given.last();
+  if (origin_log.committed() < last) return origin_log.appended() < last;
+  return !item.given.strokes.empty() || acks_.has_quorum(origin_log, last);
+}
+
+void Merges::finish(const Merge& merge) {
+  Receipts receipts;
+  for (const Item& item : merge.items) {
+    const LogReceipt& receipt = receipts.logs.emplace_back(receipt_of(item, receipts.logs.size() < merge.begun));
+    // The homes pull this page while the sender reads the next one.
+    if (item.is_appended && receipt.state == LogReceipt::State::waiting)
+      replication_.offer_now(**item.log, (*item.log)->of(item.given.origin));
+  }
+  turn_.emit(LogsMerged{merge.ticket, std::move(receipts)});
+}
+
+LogReceipt Merges::receipt_of(const Item& item, bool has_begun) const {
+  using State = LogReceipt::State;
+  if (!item.log) return {State::elsewhere, 0, item.home};
+  const ChannelLog& log = **item.log;
+  const GivenLog& given = item.given;
+  if (!has_begun) return {State::waiting};
+  if (log.deleted()) return {State::deleted};
+  // The head may have reached `after` since the item began.
+  if (item.is_forked || is_forked(given, log)) return {State::forked};
+  const OriginLog& origin_log = *log.find(given.origin);
+  LogReceipt receipt{State::waiting, origin_log.committed(), {}, lost_.of(given.channel, given.origin)};
+  if (origin_log.appended() < given.last() && given.origin != logs_.own()) receipt.state = State::lacking;
+  if (receipt.head >= given.last() && acks_.has_quorum(origin_log, given.last())) receipt.state = State::stored;
+  return receipt;
+}
+
+}  // namespace inkmesh::core

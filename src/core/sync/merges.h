@@ -1,0 +1,61 @@
+// Merges the logs of a folder into the running cluster. The folder is a replica that only gives: each log has one writer, so the merge is
+// that of anti-entropy. The node appends the strokes that follow its head, and offers them to the other homes.
+//
+// Logs only grow here, so removals and deletions win from either side. The node keeps nothing between two requests, and any request may
+// be repeated. Given strokes become visible only with their commit, which tells whether they are duplicates (core/clients/orphans.h).
+#pragma once
+
+#include <cstddef>
+#include <list>
+#include <optional>
+#include <vector>
+
+#include "core/replication/replication_parts.h"
+#include "core/sync/lost_strokes.h"
+#include "core/sync/repair.h"
+#include "inkmesh/merge.h"
+
+namespace inkmesh::core {
+
+class Merges : Basics {
+ public:
+  Merges(const Basics& basics, ReplicationParts& push, const LostStrokes& lost, Repairs& repairs)
+      : Basics(basics), replication_(push.replication), acks_(push.acks), lost_(lost), repairs_(repairs) {}
+
+  /// One LogsMerged follows, within kMergeMs and a tick.
+  void request(MergeLogs&& event, Receipts::Refusal refusal);
+  /// At the end of each turn, before its Append.
+  void advance();
+
+ private:
+  struct Item {
+    GivenLog given;
+    std::optional<ChannelRef> log = {};  ///< nothing: another node is to take it
+    NodeId home = {};
+    bool is_forked = false;
+    bool is_appended = false;  ///< the given strokes are, or were, on their way to the store
+  };
+  struct Merge {
+    Ticket ticket = 0;
+    MonotonicMs deadline_ms = 0;
+    std::vector<Item> items = {};
+    std::size_t begun = 0;  ///< items, from the first one on
+    std::size_t ended = 0;
+  };
+
+  NodeId other_home(const Channel& channel) const;
+  bool begin(Item& item);
+  bool is_forked(const GivenLog& given, const ChannelLog& log) const;
+  void take_back_lost(const GivenLog& given);
+  bool has_ended(const Item& item) const;
+  void finish(const Merge& merge);
+  LogReceipt receipt_of(const Item& item, bool has_begun) const;
+
+  Replication& replication_;
+  const PendingAcks& acks_;
+  const LostStrokes& lost_;
+  Repairs& repairs_;
+  std::list<Merge> merges_;  ///< the caller's Surveys bounds them
+};
+
+}  // namespace inkmesh::core

@@ -1,0 +1,88 @@
+// `inkmesh retire` erases a store only when the cluster has all that it holds.
+import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { cp, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { describe, it } from 'node:test';
+import { SHORT_RETRIES, destroyDisks, exits, startAll } from '../support/backups.mjs';
+import { asAdmin, dataIn, draw, startCluster } from '../support/merges.mjs';
+import { until } from '../support/process.mjs';
+import { reloadAll } from '../support/waits.mjs';
+
+const DRAWINGS = Array.from({ length: 10 }, (_, i) => `drawing_${i}`);
+
+/** Without a token or an address, as on a server. */
+const retire = (cluster, code, ...options) => exits(code, ['retire', '--config', cluster.configFile, ...options]);
+const hasStore = (node) => existsSync(path.join(node.dataFolder, 'data.mdb'));
+
+async function removeFromFile(cluster, node) {
+  await cluster.writeList(cluster.others(node));
+  await reloadAll(cluster.nodes.filter(({ running }) => running));
+}
+
+describe('inkmesh retire', { concurrency: 2 }, () => {
+  it('keeps the store of a member, and stops and erases a removed node', async (test) => {
+    const cluster = await startCluster(test);
+    const [first, , removed] = cluster.nodes;
+    for (const channel of DRAWINGS) await draw(removed, channel, 'kept');
+    assert.match((await retire(cluster, 2)).stderr, /stores of ws1, ws2, ws3: choose one with --node/);
+    assert.match((await retire(cluster, 1, '--node', removed.id)).stderr, /the store was kept: ws3 is a member/);
+    // Only this server's file lacks the node, and the node is stopped.
+    const file = await cluster.writeList(cluster.others(removed), path.join(cluster.folder, 'shorter.yaml'));
+    await removed.stop();
+    assert.match((await exits(1, ['retire', '--config', file], SHORT_RETRIES)).stderr, /ws3 is still a member/);
+    await startAll(cluster);
+
+    await removeFromFile(cluster, removed);
+    await writeFile(path.join(removed.dataFolder, 'notes.txt'), 'not of the store');
+    assert.match((await retire(cluster, 0)).stderr, /needed no stroke.*ws3 is retired/s);
+    assert.equal((await removed.child.exited).code, 0);
+    assert.deepEqual([hasStore(removed), existsSync(path.join(removed.dataFolder, 'notes.txt'))], [false, true]);
+    assert.match((await retire(cluster, 2, '--node', removed.id)).stderr, /there is no store/);
+    for (const channel of DRAWINGS) assert.deepEqual(await dataIn(first, channel), ['kept']);
+  });
+
+  it('hands over the only copies, which nobody has missed, and needs a quorum for them', async (test) => {
+    const cluster = await startCluster(test);
+    const [first, second, removed] = cluster.nodes;
+    const snapshot = path.join(cluster.folder, 'snapshot');
+    await Promise.all([first.stop(), second.stop()]);
+    await cp(first.dataFolder, snapshot, { recursive: true });
+    first.start();
+    for (const channel of DRAWINGS) await draw(removed, channel, 'the only copy');
+    await removed.kill();
+    await destroyDisks([first]);
+    await cp(snapshot, first.dataFolder, { recursive: true });
+    await cluster.writeList([first, second]);
+    for (const node of [first, second]) node.start();
+    await until('the change waits', async () => (await second.status()).list_change.missing.length === 1);
+    await asAdmin(cluster, 0, 'give-up', second.http, removed.id, '--yes');
+    await asAdmin(cluster, 0, 'status', first.http, '--wait', '55');
+    assert.deepEqual(await dataIn(first, DRAWINGS[0]), []);
+
+    await second.stop();
+    await exits(1, ['retire', '--config', cluster.configFile], SHORT_RETRIES);
+    assert.ok(hasStore(removed));
+    second.start();
+    await cluster.ready();
+    await retire(cluster, 0);
+    assert.ok(!existsSync(removed.dataFolder));
+    await first.kill();
+    for (const channel of DRAWINGS) assert.deepEqual(await dataIn(second, channel), ['the only copy']);
+  });
+
+  it('keeps a store that is not from this cluster, and names the restore', async (test) => {
+    const cluster = await startCluster(test, { nodes: 2 });
+    const [first, removed] = cluster.nodes;
+    await draw(removed, 'plan', 'kept');
+    await removed.kill();
+    await destroyDisks([first]);
+    Object.assign(cluster.settings, { replicas: 1, ack: 1 });
+    await cluster.writeList([first]);
+    first.start();
+    await first.ready();
+    assert.match((await retire(cluster, 1)).stderr, /not from the cluster at .* run `inkmesh restore /);
+    await asAdmin(cluster, 0, 'restore', removed.dataFolder, first.http);
+    assert.deepEqual(await dataIn(first, 'plan'), ['kept']);
+  });
+});

@@ -1,0 +1,258 @@
+// The disks that a cluster has lost come back as folders, and the shipped FolderMerger gives them to the running nodes.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <stdexcept>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "cli/backup/folder_merger.h"
+#include "model/removal_marks.h"
+#include "scene.h"
+#include "support/sanitizers.h"
+
+namespace inkmesh::sim::merge_test {
+namespace {
+
+using testing::ElementsAre;
+using testing::IsEmpty;
+
+constexpr unsigned kDrawings = 12;
+/// Some of these fill a page.
+constexpr unsigned kLargeBytes = 60'000;
+
+Channel drawing(std::uint64_t number) {
+  return "drawing_" + std::to_string(number);
+}
+
+/// A copy of a node's disk, whose strokes a test may change.
+class DiskCopy final : public cli::FolderLogs {
+ public:
+  explicit DiskCopy(store::MemoryStore& disk) : heads(disk.heads()) {
+    for (const StoredHead& head : heads) {
+      Read read{0, head.channel, {}, SIZE_MAX, SIZE_MAX, head.origin};
+      logs[{head.channel, head.origin}] = disk.read(read).strokes;
+    }
+  }
+
+  std::uint64_t count() const override {
+    return heads.size();
+  }
+  std::vector<StoredHead> heads_after(const Channel& channel, const Origin& origin, std::size_t max) override {
+    std::vector<StoredHead> page;
+    for (const StoredHead& head : heads) {
+      if (page.size() < max && std::tie(head.channel, head.origin) > std::tie(channel, origin)) page.push_back(head);
+    }
+    return page;
+  }
+  void read(const StoredHead& log, const std::function<bool(const StrokePtr&)>& visit) override {
+    const Strokes& strokes = logs.at({log.channel, log.origin});
+    static_cast<void>(std::all_of(strokes.begin(), strokes.end(), visit));
+  }
+
+  /// Of a copy with one log: gives it other strokes from `first` on, and makes it `last` strokes long.
+  void fork(Seq first, Seq last) {
+    Strokes& strokes = logs.begin()->second;
+    strokes.resize(first - 1);
+    while (strokes.size() < last) {
+      Stroke other = *strokes.back();
+      ++other.seq, ++other.ts, other.op += 100;
+      strokes.push_back(std::make_shared<const Stroke>(other));
+    }
+    StoredHead& head = heads.at(0) = {strokes[0]->channel, strokes[0]->origin, last, 0, strokes.back()->ts};
+    for (const StrokePtr& stroke : strokes)
+      head.running_hash = next_running_hash(head.running_hash, *stroke);
+  }
+
+  std::vector<StoredHead> heads;
+  std::map<std::pair<Channel, Origin>, Strokes> logs;
+};
+
+Options with_large_strokes(Options options) {
+  options.data_bytes_max = kLargeBytes;
+  return options;
+}
+
+class Restore : public Scene {
+ public:
+  explicit Restore(Options options) : Scene(with_large_strokes(std::move(options))) {}
+
+  /// As through a load balancer, each request goes to any node. Throws like FolderMerger::run().
+  cli::MergeReport merge(DiskCopy& folder) {
+    const cli::CallCluster call = [this](const BackupRequest& request) {
+      const auto answer = std::make_shared<std::optional<BackupAnswer>>();
+      while (!answer->has_value()) {
+        if (world.failed()) throw std::logic_error(world.checker().first_violation()->text);
+        world.node(any_node()).survey({request.question, {}, request.nodes}, [answer](const surveys::Result& result) {
+          *answer = result.backup;
+        });
+        world.run_until_true([&] { return answer->has_value(); }, 4_s);
+      }
+      return **answer;
+    };
+    const cli::ShowProgress show = [](double, const std::string&) {};
+    const cli::FolderMerger::Clock clock{[this] { return world.now() / 1_ms; },
+                                         [this](MonotonicMs ms) { world.run_for(ms * 1_ms); }};
+    return cli::FolderMerger(call, folder, show, clock).run();
+  }
+
+  NodeIndex any_node() {
+    return static_cast<NodeIndex>(world.random().below(world.size()));
+  }
+
+  /// The drawing gets strokes from one origin.
+  SimClient& draw(const Channel& channel, unsigned strokes, NodeIndex node = 0) {
+    SimClient& author = world.client("author" + std::to_string(world.clients().size()), node);
+    for (unsigned i = 0; i < strokes; ++i)
+      author.publish(channel, world.random().chance(10) ? kLargeBytes : 8);
+    EXPECT_TRUE(acknowledged(author, 30_s));
+    return author;
+  }
+
+  /// New authors draw, and remove some of their strokes, a part of them permanently.
+  void use_drawings() {
+    for (unsigned visit = 0; visit < kDrawings; ++visit) {
+      const Channel channel = drawing(world.random().below(kDrawings));
+      SimClient& author = draw(channel, 1 + static_cast<unsigned>(world.random().below(30)), any_node());
+      if (author.acks().empty() || world.random().chance(2)) continue;
+      RangeSet removed({{author.acks().back().origin, {{author.acks().back().seq, author.acks().back().seq}}}});
+      if (world.random().chance(2)) core::add_marked(removed, core::kExpunged);
+      author.remove(channel, std::move(removed));
+      EXPECT_TRUE(acknowledged(author, 30_s));
+    }
+    world.clients().back()->delete_channel(drawing(world.random().below(kDrawings)));
+    world.run_for(2_s);
+  }
+
+  /// Returns what the disks had.
+  std::vector<DiskCopy> lose_disks(unsigned count) {
+    std::vector<DiskCopy> folders;
+    for (NodeIndex node = 0; node < count; ++node)
+      world.node(node).crash(true);
+    for (NodeIndex node = 0; node < count; ++node) {
+      folders.emplace_back(world.node(node).store());
+      world.lose_disk(node);
+    }
+    world.start();
+    return folders;
+  }
+
+  /// Within the next seconds, a node crashes or is cut off for a moment.
+  void plan_outage() {
+    const NodeIndex node = any_node();
+    const bool crashes = world.random().chance(2);
+    const SimUs begin = world.random().below(world.random().chance(2) ? 300_ms : 4_s);
+    world.agenda().after(
+        begin, [this, node, crashes] { crashes ? world.node(node).crash(false) : world.network().isolate(node); });
+    world.agenda().after(begin + world.random().below(3_s), [this] {
+      world.network().heal_all();
+      world.start();
+    });
+  }
+
+  /// Of the folder's log. Deleted drawings count as stored everywhere.
+  unsigned copies_of(const StoredHead& head) {
+    const auto record = world.checker().channels().find(head.channel);
+    const bool may_be_deleted = record != world.checker().channels().end() && record->second.delete_asked;
+    unsigned copies = 0;
+    for (NodeIndex node = 0; node < world.size(); ++node)
+      copies += may_be_deleted || world.node(node).store().head(head.channel, head.origin) >= head.seq ? 1U : 0U;
+    return copies;
+  }
+};
+
+TEST(Merge, BringsBackEveryStrokeOfLostDisksDespiteOutages) {
+  for (std::uint64_t seed = 1; seed <= random_rounds(60); ++seed) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    const auto nodes = static_cast<unsigned>(3 + seed % 4);
+    const auto copies = static_cast<unsigned>(seed % 5 == 0 ? 3 : 2);
+    Options options = calm(nodes, copies, copies);
+    options.seed = seed;
+    Restore scene(options);
+    scene.use_drawings();
+    DiskCopy outdated(scene.world.node(scene.any_node()).store());
+    scene.use_drawings();
+    std::vector<DiskCopy> folders = scene.lose_disks(2 + static_cast<unsigned>(scene.world.random().below(nodes - 1)));
+    if (scene.world.random().chance(2)) scene.draw("after_the_loss", 5);
+    folders.push_back(std::move(outdated));
+    for (DiskCopy& folder : folders) {
+      scene.plan_outage();
+      scene.world.client("meanwhile" + std::to_string(scene.world.clients().size()), scene.any_node())
+          .publish("after_the_loss");
+      const cli::MergeReport report = scene.merge(folder);
+      ASSERT_THAT(report.forked, IsEmpty());
+      ASSERT_THAT(report.damaged, IsEmpty());
+      for (const StoredHead& head : folder.heads)
+        ASSERT_GE(scene.copies_of(head), copies) << head.channel << " " << head.origin;
+    }
+    scene.world.run_for(8_s);
+    scene.world.add_newcomers();
+    ASSERT_TRUE(scene.converges(60_s));
+    for (DiskCopy& folder : folders)
+      ASSERT_EQ(scene.merge(folder).strokes, 0U);
+  }
+}
+
+TEST(Merge, GivesEachDrawingOnlyToItsHomes) {
+  Restore scene(calm(6, 2, 2));
+  for (unsigned number = 0; number < kDrawings; ++number)
+    scene.draw(drawing(number), 3);
+  EXPECT_EQ(scene.merge(scene.lose_disks(6).front()).strokes, 3 * kDrawings);
+  for (unsigned number = 0; number < kDrawings; ++number)
+    EXPECT_FALSE(scene.world.node(scene.non_home(drawing(number))).store().has_channel(drawing(number)));
+}
+
+TEST(Merge, DoesNotSucceedWithoutAQuorum) {
+  Restore scene(calm(3, 2, 2));
+  scene.draw("plan", 3);
+  DiskCopy folder = scene.lose_disks(3).front();
+  scene.world.run_for(5_s);
+  scene.world.node(1).crash(true);
+  scene.world.node(2).crash(true);
+  EXPECT_THROW(scene.merge(folder), std::runtime_error);
+  scene.world.node(1).start();
+  scene.merge(folder);
+  EXPECT_EQ(scene.copies_of(folder.heads.at(0)), 2U);
+}
+
+TEST(Merge, FindsAForkWhicheverSideIsAhead) {
+  for (const Seq last : {Seq{4}, Seq{5}, Seq{7}}) {
+    Restore scene(calm(3, 2, 2));
+    scene.draw("plan", 5);
+    DiskCopy folder(scene.world.node(0).store());
+    const Origin origin = folder.heads.at(0).origin;
+    scene.world.node(0).crash(false);
+    scene.world.start();
+    folder.fork(3, last);
+    EXPECT_THAT(scene.merge(folder).forked, ElementsAre("plan")) << last;
+    EXPECT_EQ(scene.world.checker().stored("plan").at(origin), 5U);
+    EXPECT_TRUE(scene.converges(30_s));
+  }
+}
+
+TEST(Merge, AnotherFolderFillsTheHolesOfADamagedOne) {
+  Restore scene(calm(1, 1, 1));
+  scene.draw("plan", 5);
+  DiskCopy intact = scene.lose_disks(1).front();
+  DiskCopy damaged = intact;
+  Strokes& strokes = damaged.logs.begin()->second;
+  strokes.pop_back();
+  strokes.erase(strokes.begin() + 1);
+  scene.world.checker().stroke_lost("plan", strokes[0]->origin, 2);
+  const auto with_data = [&scene] {
+    const Strokes stored = DiskCopy(scene.world.node(0).store()).logs.begin()->second;
+    return std::count_if(stored.begin(), stored.end(), [](const StrokePtr& stroke) { return !stroke->data.empty(); });
+  };
+  EXPECT_THAT(scene.merge(damaged).damaged, ElementsAre("plan"));
+  EXPECT_EQ(with_data(), 3);
+  EXPECT_THAT(scene.merge(intact).damaged, IsEmpty());
+  EXPECT_EQ(with_data(), 5);
+  EXPECT_TRUE(scene.holds());
+}
+
+}  // namespace
+}  // namespace inkmesh::sim::merge_test
