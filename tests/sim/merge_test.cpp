@@ -138,6 +138,8 @@ class Restore : public Scene {
       world.lose_disk(node);
     }
     world.start();
+    // Until the others have noticed, the loss is like one just after the merge.
+    world.run_for(1500_ms);
     return folders;
   }
 
