@@ -135,6 +135,16 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has not checked all its strokes for over a week"
           description: "Run inkmesh verify with the address of the node, and watch its progress."
+      # A node that was down has missed a run, so the newest time of all nodes counts.
+      - alert: InkmeshBackupsStopped
+        expr: >
+          time() - max by (job) (max_over_time(inkmesh_backup_time_seconds[1h]))
+          > (max by (job) (inkmesh_backup_warn_after_seconds) > 0)
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The cluster has no recent complete backup"
+          description: "On the backup's machine, journalctl -u inkmesh-backup says why."
 
       # ---- room
       - alert: InkmeshStoreFull

@@ -169,3 +169,19 @@ tests:
         eval_time: 10m
         exp_samples:
           - {labels: '{alertname="InkmeshWebhookFails",instance="bad"}', value: 1}
+
+  - name: backups
+    interval: 1m
+    input_series:
+      - {series: 'inkmesh_backup_time_seconds{job="bad",instance="ws1"}', values: "-172800x30"}
+      - {series: 'inkmesh_backup_warn_after_seconds{job="bad",instance="ws1"}', values: "129600x30"}
+      - {series: 'inkmesh_backup_time_seconds{job="good",instance="was down"}', values: "-172800x30"}
+      - {series: 'inkmesh_backup_warn_after_seconds{job="good",instance="was down"}', values: "129600x30"}
+      - {series: 'inkmesh_backup_time_seconds{job="good",instance="ws2"}', values: "-86400x30"}
+      - {series: 'inkmesh_backup_time_seconds{job="one-off",instance="ws1"}', values: "-864000x30"}
+      - {series: 'inkmesh_backup_warn_after_seconds{job="one-off",instance="ws1"}', values: "0x30"}
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 25m
+        exp_samples:
+          - {labels: '{alertname="InkmeshBackupsStopped",job="bad"}', value: 1}

@@ -280,9 +280,11 @@ inline constexpr const char* kBackupHelp = R"(Copy the whole cluster into a fold
 
 Copies drawings, documents, files, history, deletions and revocations while the cluster runs. A later run copies only what
 has changed, and applies deletions. An interrupted run leaves the backup usable, and the next one continues it. The command
-needs the same rights as 'inkmesh list'.
+needs the same rights as 'inkmesh list', and signs its own token if it has the cluster file. For a backup every night, with
+generations: systemctl enable --now inkmesh-backup.timer
 
   inkmesh backup https://draw.example.org /backup/inkmesh
+  inkmesh backup --config /etc/inkmesh/cluster.yaml /backup/inkmesh
 
   0   everything that was acknowledged before the start is on the disk
   5   something may be missing, because nodes are down or resyncing
@@ -293,7 +295,7 @@ needs the same rights as 'inkmesh list'.
   inkmesh backup --check /backup/inkmesh --max-age 26h
 
   0   undamaged, complete and recent enough
-  4   damaged or too old
+  4   damaged or too old, or a run hangs
   5   no run has been complete yet
 
 'inkmesh restore' brings back everything, and 'inkmesh export FOLDER CHANNEL' one drawing or document.

@@ -348,6 +348,12 @@ void describe_backup(CLI::App& command, BackupArguments& arguments) {
   add(command, "--max-age", arguments.max_age, "With --check: the age at which it fails: 26h, 8d", "TIME")
       ->check(not_empty)
       ->needs(check);
+  add(command, "-c,--config", arguments.config, "The cluster file, for the token and in place of a URL", "FILE")
+      ->check(not_empty)
+      ->excludes(check);
+  add(command, "--warn-after", arguments.warn_after, "The age at which 'inkmesh status' warns: 36h, never", "TIME")
+      ->check(not_empty)
+      ->excludes(check);
   command.add_flag("-q,--quiet", arguments.quiet, "Print only warnings and failures");
 }
 

@@ -507,6 +507,7 @@ void Loop::advance_surveys() {
     } else if (auto* const given = std::get_if<LogsGiven>(&lookup.question)) {
       step(MergeLogs{lookup.ticket, std::move(*given)});
     } else {
+      if (const auto notice = backup_notice_in(lookup.question)) note_backup(*notice);
       survey_lookups_.begin(std::move(lookup));
     }
   }
@@ -517,6 +518,12 @@ void Loop::advance_surveys() {
     }
     parts_.server.answer(result.conn, response_to(result));
   }
+}
+
+void Loop::note_backup(const BackupNotice& notice) {
+  parts_.backup = parts_.backup.of_cluster(parts_.core.status().cluster_id);
+  parts_.backup.take(notice, now_.wall_us / 1'000'000);
+  parts_.store_threads.submit(parts_.backup.entry());
 }
 
 /// A core that drains takes no more strokes. So it gets Drain only after StopLoop, which follows the last request of a client.
@@ -559,6 +566,7 @@ Snapshot Loop::snapshot() const {
   now.time_us = now_.wall_us;
   now.rewrite_failure = parts_.rewriter.failure();
   now.webhooks = parts_.webhooks.status();
+  now.backup = parts_.backup.of_cluster(now.core.cluster_id);
   now.dev_controls = parts_.dev_controls;
   return now;
 }

@@ -81,6 +81,7 @@ class Loop : private EffectSink {
     std::string dev_controls;  ///< see RunOptions
     LoopbackListening loopback;
     access::Revocations& revocations;  ///< those of the store are in it
+    BackupRecord backup;
   };
 
   explicit Loop(Parts parts);
@@ -126,6 +127,7 @@ class Loop : private EffectSink {
   void release_responses();
   bool relay_status(const server::HttpRequest& request);
   void advance_surveys();
+  void note_backup(const BackupNotice& notice);
   void drain_when_stored();
   bool stopped() const;
   Snapshot snapshot() const;

@@ -372,6 +372,7 @@ void run_until_signal(const ClusterConfig& file, const NodeId& self, const RunOp
 
   CoreSettings settings = core_settings(config, self);
   settings.meta = store->meta();
+  const BackupRecord backup = BackupRecord::decode(store->meta()[BackupRecord::kEntry]);
   settings.state = std::move(start.state);
   const Epoch epoch = settings.epoch;
   Core core(std::move(settings), stored);
@@ -394,7 +395,7 @@ void run_until_signal(const ClusterConfig& file, const NodeId& self, const RunOp
   server::Server server(server_options, inbox.sink(server_options.shards > 0 ? Woken::yes : Woken::no),
                         embedded_files(), io);
   Loop loop({config, memory_max_bytes(config), inbox, core, io, mesh, *store, store_threads, server, rewriter, webhooks,
-             options.dev_controls, loopback, *revocations});
+             options.dev_controls, loopback, *revocations, backup});
 
   log(Severity::info, "node started",
       {{"version", version()},

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "base/text.h"
 #include "config/config_values.h"
 
 namespace inkmesh::cli {
@@ -21,6 +22,13 @@ inline std::optional<std::uint64_t> parse_duration(const std::string& text) {
   constexpr std::uint64_t longest_s = std::uint64_t{100'000} * 86'400;
   if (unit == std::string::npos || !number || *number == 0 || *number > longest_s / unit_s[unit]) return std::nullopt;
   return *number * unit_s[unit];
+}
+
+/// Such as "6 hours", rounded down.
+inline std::string rough_duration(std::uint64_t seconds) {
+  const std::uint64_t minutes = seconds / 60;
+  const std::uint64_t hours = minutes / 60;
+  return hours < 2 ? counted(minutes, "minute") : hours < 72 ? counted(hours, "hour") : counted(hours / 24, "day");
 }
 
 }  // namespace inkmesh::cli

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "cli/admin/status_backups.h"
 #include "cli/admin/status_settings.h"
 
 namespace inkmesh::cli {
@@ -83,6 +84,7 @@ class Judge {
     verdict_.problems.insert(verdict_.problems.end(), differences.problems.begin(), differences.problems.end());
     verdict_.notes.insert(verdict_.notes.end(), differences.notes.begin(), differences.notes.end());
     add_notes(members);
+    judge_backups(members, verdict_);
     for (const auto& [reason, ids] : missing)
       verdict_.unknown.push_back(joined(ids) + ": " + reason);
     return std::move(verdict_);

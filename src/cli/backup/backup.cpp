@@ -1,33 +1,111 @@
 // inkmesh backup URL FOLDER: brings a backup up to date.
 #include <chrono>
+#include <optional>
 #include <set>
 #include <stdexcept>
 #include <string>
 #include <thread>
+#include <vector>
 
 #include "base/clock.h"
 #include "base/text.h"
 #include "base/timer_scale.h"
+#include "cli/admin/duration.h"
+#include "cli/admin/status_answers.h"
 #include "cli/backup/backup_copier.h"
 #include "cli/backup/backup_folder.h"
 #include "cli/backup/backup_upkeep.h"
 #include "cli/common/commands.h"
+#include "cli/common/own_cluster.h"
 #include "cli/common/usage_error.h"
+#include "config/config_yaml.h"
+#include "node/status/backup_record.h"
 
 namespace inkmesh::cli {
 namespace {
+
+/// Nothing if the option is missing; 0 for `never`.
+std::optional<std::uint64_t> read_warn_after(const std::string& text) {
+  if (text.empty()) return std::nullopt;
+  if (text == "never") return 0;
+  if (const auto age_s = parse_duration(text)) return age_s;
+  throw UsageError("--warn-after: expected never or " + kDurationExpected + ", found " + text);
+}
+
+/// The first address of the cluster file at which a backup is possible. A timer may fire while the nodes start.
+CallCluster call_own_cluster(const BackupArguments& arguments, Console& console) {
+  const ClusterConfig cluster = config::load_cluster(arguments.config);
+  const std::string token = arguments.token.empty() ? own_admin_token(cluster) : arguments.token;
+  const auto deadline = std::chrono::steady_clock::now() + scaled(std::chrono::seconds(60));
+  for (;; std::this_thread::sleep_for(scaled(std::chrono::seconds(2)))) {
+    std::string failures;
+    bool is_refused = false;
+    for (const std::string& url : urls_of(cluster)) {
+      try {
+        ask_one_node(parse_url(url), token);  // fails sooner than a call
+        CallCluster call = call_over_http(url, token, console);
+        call({});
+        return call;
+      } catch (const std::runtime_error& error) {
+        is_refused = is_refused || dynamic_cast<const StatusNeedsToken*>(&error) != nullptr;
+        failures.append("\n  ").append(error.what());
+      }
+    }
+    if (is_refused || std::chrono::steady_clock::now() >= deadline) {
+      throw std::runtime_error("no address in " + arguments.config +
+                               " allows a backup. If the cluster has another address, name its URL" + failures);
+    }
+  }
+}
 
 /// One run of the command.
 class BackupCommand {
  public:
   explicit BackupCommand(const BackupArguments& arguments)
-      : path_(arguments.folder),
+      : path_(arguments.folder.empty() ? arguments.url : arguments.folder),
         console_("backup", arguments.quiet),
-        call_(call_over_http(arguments.url, arguments.token, console_)) {}
+        warn_after_s_(read_warn_after(arguments.warn_after)),
+        call_(arguments.folder.empty()
+                  ? call_own_cluster(arguments, console_)
+                  : call_over_http(arguments.url, token_for(arguments.url, arguments.token, arguments.config),
+                                   console_)) {}
 
   int run() {
     const BackupAnswer cluster = call_({});  // a wrong address or token creates no folder
+    try {
+      const int code = back_up(cluster);
+      tell_nodes(cluster);
+      return code;
+    } catch (const std::runtime_error&) {
+      tell_nodes(cluster);  // a new cluster would otherwise never learn that its backups fail
+      throw;
+    }
+  }
+
+ private:
+  /// For `inkmesh status`. The backup itself does not depend on it.
+  void tell_nodes(const BackupAnswer& cluster) {
+    if (!completed_from_ && !warn_after_s_) return;
+    std::vector<NodeId> untold;
+    try {
+      for (const BackupAnswer::Node& listed : cluster.nodes) {
+        node::BackupNotice notice{{}, warn_after_s_};
+        if (completed_from_) notice.age_s = (monotonic_us() - *completed_from_) / 1'000'000;
+        if (!ask_node<StrokePage>(call_, listed.id, node::question_with(notice))) untold.push_back(listed.id);
+      }
+    } catch (const std::runtime_error& error) {
+      console_.warn(std::string("`inkmesh status` may not know of this run: ") + error.what());
+    }
+    if (warn_after_s_ == 0U && !untold.empty())
+      console_.warn(joined(untold) + " may still expect backups. Repeat the command when all nodes answer");
+  }
+
+  int back_up(const BackupAnswer& cluster) {
     BackupFolder folder(path_, BackupFolder::Use::update, console_);
+    show_ = [&folder, show = progress_on(console_)](double done, const std::string& text) {
+      folder.note_progress();
+      show(done, text);
+    };
     try {
       manifest_ = folder.manifest();
       require_same_cluster(cluster.cluster);
@@ -43,20 +121,20 @@ class BackupCommand {
     }
   }
 
- private:
   void require_same_cluster(std::uint64_t cluster) const {
     if (manifest_.cluster == 0 || manifest_.cluster == cluster) return;
     throw UsageError(
         path_ + " is the backup of another cluster, and was left as it is: its cluster id is " +
         cluster_text(manifest_.cluster) + ", and that of the nodes is " + cluster_text(cluster) +
         ". If the nodes have lost their disks, run `inkmesh restore` with this folder. A restored or new cluster "
-        "needs a new folder");
+        "needs a new folder: name another one, or move this one aside after the restore");
   }
 
   int update(store::Store& store, const BackupAnswer& cluster) {
     if (manifest_.cluster == 0) require_written(store.put_meta({BackupUpkeep::planned_for(cluster.keep)}));
     manifest_.cluster = cluster.cluster;
     manifest_.began_us = wall_us();
+    const std::uint64_t began_monotonic_us = monotonic_us();
     require_written(store.put_meta({manifest_.entry()}));
 
     const auto pause = [] { std::this_thread::sleep_for(scaled(std::chrono::seconds(2))); };
@@ -67,6 +145,7 @@ class BackupCommand {
     require_written(store.put_meta({finished.entry()}));
     manifest_ = finished;
     const bool is_purged = purge(store);
+    if (report.is_complete) completed_from_ = began_monotonic_us;
 
     console_.clear();
     console_.say("copied " + counted(report.strokes, "stroke") + " (" + size_text(report.bytes) + ")" +
@@ -150,16 +229,22 @@ class BackupCommand {
 
   const std::string path_;
   Console console_;
+  const std::optional<std::uint64_t> warn_after_s_;
   const CallCluster call_;
   Manifest manifest_;
-  const ShowProgress show_ = progress_on(console_);
+  ShowProgress show_;                            ///< during back_up()
+  std::optional<std::uint64_t> completed_from_;  ///< monotonic_us() at the start of this run, once it is complete
 };
 
 }  // namespace
 
 int run_backup(const BackupArguments& arguments) {
-  if (arguments.url.empty() || arguments.check != arguments.folder.empty())
-    throw UsageError("expected `inkmesh backup URL FOLDER` or `inkmesh backup --check FOLDER`");
+  const bool may_omit_url = !arguments.config.empty() && arguments.url.find("://") == std::string::npos;
+  if (arguments.url.empty() || (arguments.check != arguments.folder.empty() && !may_omit_url)) {
+    throw UsageError(
+        "expected `inkmesh backup URL FOLDER`, `inkmesh backup --config FILE FOLDER` or `inkmesh backup --check "
+        "FOLDER`");
+  }
   if (arguments.check) return run_backup_check(arguments);
   return BackupCommand(arguments).run();
 }

@@ -1,6 +1,7 @@
 // inkmesh backup --check FOLDER: verifies a backup without a cluster.
 #include <algorithm>
 #include <cstdlib>
+#include <optional>
 #include <string>
 
 #include "base/clock.h"
@@ -45,9 +46,7 @@ struct BackupCounts {
 };
 
 std::string age_text(std::int64_t age_s) {
-  const auto minutes = static_cast<std::uint64_t>(std::max<std::int64_t>(age_s, 0)) / 60;
-  const std::uint64_t hours = minutes / 60;
-  return hours < 2 ? counted(minutes, "minute") : hours < 72 ? counted(hours, "hour") : counted(hours / 24, "day");
+  return rough_duration(static_cast<std::uint64_t>(std::max<std::int64_t>(age_s, 0)));
 }
 
 std::int64_t age_of(const Manifest& manifest) {
@@ -84,7 +83,14 @@ int run_backup_check(const BackupArguments& arguments) {
   if (!max_age_s && !arguments.max_age.empty())
     throw UsageError("--max-age: expected " + kDurationExpected + ", found " + arguments.max_age);
   Console console("backup", arguments.quiet);
-  BackupFolder folder(arguments.url, BackupFolder::Use::read, console);
+  std::optional<BackupFolder> opened;
+  try {
+    opened.emplace(arguments.url, BackupFolder::Use::read, console, max_age_s);
+  } catch (const BackupHangs& error) {
+    console.warn(error.what());
+    return kHasProblems;
+  }
+  BackupFolder& folder = *opened;
   BackupCounts counts;
   try {
     counts.in_history = folder.file().check([&counts](const StrokePtr& stroke) { counts.add(*stroke); },

@@ -7,19 +7,51 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <chrono>
 #include <cstring>
 #include <filesystem>
+#include <thread>
 #include <utility>
 
+#include "base/clock.h"
 #include "base/flush_folder.h"
 #include "base/network_file_system.h"
 #include "base/printable.h"
+#include "base/timer_scale.h"
 #include "cli/common/usage_error.h"
 #include "store/common/hint_file.h"
 #include "store/lmdb/lmdb_store.h"
 #include "store/lmdb/map_access.h"
 
 namespace inkmesh::cli {
+namespace {
+
+constexpr std::chrono::seconds kRunSilentMax{60};
+
+/// Of the folder and its files, which may come and go meanwhile.
+std::filesystem::file_time_type last_change_in(const std::string& folder) {
+  std::error_code is_gone;
+  auto last = std::filesystem::last_write_time(folder, is_gone);
+  for (std::filesystem::directory_iterator file(folder, is_gone), end; file != end; file.increment(is_gone))
+    last = std::max(last, file->last_write_time(is_gone));
+  return last;
+}
+
+/// The mount point of a volume usually belongs to root.
+UsageError folder_refusal(const std::string& path, const char* what, int error) {
+  const std::string user = std::to_string(geteuid());
+  std::string text = path + what + std::strerror(error);
+  if (error != EACCES && error != EPERM) return UsageError(text);
+  if (::access(path.c_str(), W_OK | X_OK) == 0)
+    return UsageError(text + ". Name a folder inside it, such as " +
+                      (std::filesystem::path(path) / "inkmesh").string());
+  if (::access(path.c_str(), F_OK) == 0)
+    return UsageError(text + ". Run the command as the folder's owner, or give it to this user: chown " + user + " " +
+                      path + " (for a container, on the host's folder)");
+  return UsageError(text + ". Let root create it for this user: install -d -o " + user + " " + path);
+}
+
+}  // namespace
 
 void require_written(const store::WriteOutcome& outcome) {
   if (outcome.result == store::WriteResult::full) throw BackupDiskFull();
@@ -31,8 +63,11 @@ std::string without_remedy(const std::string& message, const std::string& folder
   return message.substr(0, message.find(". ", folder_at == std::string::npos ? 0 : folder_at + folder.size()));
 }
 
-BackupFolder::BackupFolder(std::string path, Use use, Console& console) : path_(std::move(path)) {
-  const auto refusal = [this](const char* what, int error) { return UsageError(path_ + what + std::strerror(error)); };
+BackupFolder::BackupFolder(std::string path, Use use, Console& console, std::optional<std::uint64_t> wait_max_s)
+    : path_(std::move(path)), wait_max_s_(wait_max_s) {
+  const auto refusal = [&](const char* what, int error) {
+    return use == Use::update ? folder_refusal(path_, what, error) : UsageError(path_ + what + std::strerror(error));
+  };
   // A missing parent often means that the backup's disk is not mounted.
   if (use == Use::update && mkdir(path_.c_str(), S_IRWXU) != 0 && errno != EEXIST)
     throw refusal(" cannot be created: ", errno);
@@ -42,7 +77,7 @@ BackupFolder::BackupFolder(std::string path, Use use, Console& console) : path_(
   const int mode = use == Use::read ? LOCK_SH : LOCK_EX;
   if (flock(lock_.get(), mode | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
     console.say("waiting for another command that uses " + path_);
-    if (flock(lock_.get(), mode) != 0) throw refusal(" cannot be locked: ", errno);
+    wait_for_lock(lock_, mode);
   }
   if (use == Use::update) {
     prepare_update();
@@ -65,7 +100,32 @@ void BackupFolder::wait_for_writer(Console& console) {
   }
   file_.reset();
   console.say("waiting for another command that writes to " + data_path());
-  if (flock(data_lock_.get(), LOCK_SH) != 0) throw UsageError(path_ + " cannot be locked: " + std::strerror(errno));
+  wait_for_lock(data_lock_, LOCK_SH);
+}
+
+void BackupFolder::wait_for_lock(const Descriptor& file, int mode) const {
+  const auto began = std::chrono::steady_clock::now();
+  auto alive_at = began;
+  auto last_change = last_change_in(path_);
+  while (flock(file.get(), wait_max_s_ ? mode | LOCK_NB : mode) != 0) {
+    if (errno != EWOULDBLOCK || !wait_max_s_) throw UsageError(path_ + " cannot be locked: " + std::strerror(errno));
+    const auto now = std::chrono::steady_clock::now();
+    if (const auto change = last_change_in(path_); std::exchange(last_change, change) != change) alive_at = now;
+    const bool is_silent = now - alive_at > scaled(kRunSilentMax);
+    if (is_silent || now - began > std::chrono::seconds(static_cast<std::int64_t>(*wait_max_s_))) {
+      throw BackupHangs(
+          "the command that uses " + path_ +
+          (is_silent ? " hangs: it has done nothing for a minute" : " has run for longer than --max-age") +
+          ". Check its log, end it, and run the backup again");
+    }
+    std::this_thread::sleep_for(std::chrono::milliseconds(100));
+  }
+}
+
+void BackupFolder::note_progress() {
+  // A failure only makes a waiting check give up too early.
+  if (const std::int64_t now_s = wall_s(); std::exchange(noted_progress_s_, now_s) != now_s)
+    static_cast<void>(futimens(lock_.get(), nullptr));
 }
 
 bool BackupFolder::has_file() const {
@@ -129,8 +189,7 @@ std::unique_ptr<store::Store> BackupFolder::open_store() {
   file_.reset();
   if (store::is_marked_damaged(path_)) throw store::FileDamaged("damaged, as an earlier run has found");
   umask(S_IRWXG | S_IRWXO);
-  if (fchmod(lock_.get(), S_IRWXU) != 0)
-    throw UsageError(path_ + " cannot be closed to other users: " + std::strerror(errno));
+  if (fchmod(lock_.get(), S_IRWXU) != 0) throw folder_refusal(path_, " cannot be closed to other users: ", errno);
   // Only the disk limits a backup.
   store::LmdbSettings settings{path_, std::filesystem::space(path_).capacity >> 20U << 20U, store::kBackupOwner};
   settings.reads_ahead = false;  // a run starts with a cold page cache, and needs a few scattered pages for each change

@@ -1,6 +1,7 @@
 // The folder of a backup: whether it is one, who may use it now, and what to say when it fails.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <stdexcept>
@@ -17,6 +18,11 @@ namespace inkmesh::cli {
 /// The backup's disk has no room for a write.
 struct BackupDiskFull : std::exception {};
 
+/// The command that uses the folder does not end.
+struct BackupHangs : std::runtime_error {
+  using std::runtime_error::runtime_error;
+};
+
 /// Throws BackupDiskFull or store::StoreError unless the write has succeeded.
 void require_written(const store::WriteOutcome& outcome);
 
@@ -30,8 +36,12 @@ class BackupFolder {
     update,  ///< creates the folder if it is missing
   };
 
-  /// Waits while another command uses the folder. Throws UsageError if it cannot be a backup.
-  BackupFolder(std::string path, Use use, Console& console);
+  /// Waits while another command uses the folder. Throws UsageError if it cannot be a backup. With `wait_max_s`, it throws BackupHangs
+  /// after that time, or once the other command has made no progress for a minute.
+  BackupFolder(std::string path, Use use, Console& console, std::optional<std::uint64_t> wait_max_s = {});
+
+  /// For Use::update: shows those who wait that this command works. Call it often.
+  void note_progress();
 
   std::string data_path() const {
     return path_ + "/data.mdb";
@@ -51,8 +61,11 @@ class BackupFolder {
   bool has_header() const;
   void prepare_update() const;
   void wait_for_writer(Console& console);
+  void wait_for_lock(const Descriptor& file, int mode) const;
 
   const std::string path_;
+  const std::optional<std::uint64_t> wait_max_s_;
+  std::int64_t noted_progress_s_ = 0;
   Descriptor lock_;
   Descriptor data_lock_;  ///< for Use::read
   std::optional<store::StoreFile> file_;

@@ -172,8 +172,10 @@ struct BackupArguments {
   std::string url;
   std::string token;
   std::string folder;
-  bool check = false;   ///< the only argument, `url`, is the folder then
-  std::string max_age;  ///< for `check`, such as 26h; empty: any age passes
+  bool check = false;      ///< the only argument, `url`, is the folder then
+  std::string max_age;     ///< for `check`, such as 26h; empty: any age passes
+  std::string config;      ///< with it, the only argument may be the folder, too
+  std::string warn_after;  ///< such as 36h, or never; empty: as the last run that named it
   bool quiet = false;
 };
 

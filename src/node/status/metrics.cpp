@@ -252,6 +252,14 @@ void add_warnings(Text& text, const Snapshot& now) {
       lost_strokes(now));
 }
 
+void add_backup(Text& text, const BackupRecord& backup) {
+  text.gauge("backup_time_seconds",
+             "When the last complete backup that this node knows of began, in seconds since 1970; 0: it knows of none.",
+             backup.time_s);
+  text.gauge("backup_warn_after_seconds",
+             "The age at which backups count as stopped; 0: no regular backup is expected.", backup.warn_after_s);
+}
+
 void add_webhooks(Text& text, const std::vector<WebhookStatus>& hooks) {
   if (hooks.empty()) return;
   const auto add = [&](const char* name, const char* type, const char* help, std::uint64_t WebhookStatus::*value) {
@@ -306,6 +314,7 @@ std::string metrics_text(const Snapshot& now) {
   add_documents(text, now.documents);
   add_store(text, now.store_threads, now.store);
   add_warnings(text, now);
+  add_backup(text, now.backup);
   add_webhooks(text, now.webhooks);
   add_process(text, now.loop, now.process);
   return text.take();

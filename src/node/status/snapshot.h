@@ -16,6 +16,7 @@
 #include "mesh/mesh.h"
 #include "node/process/host_names.h"
 #include "node/process/process.h"
+#include "node/status/backup_record.h"
 #include "node/status/webhook_status.h"
 #include "server/server.h"
 #include "store/common/store.h"
@@ -56,6 +57,7 @@ struct Snapshot {
   ProcessUsage process;
   ReloadState reload;
   std::vector<WebhookStatus> webhooks;
+  BackupRecord backup;
   LoopbackListening loopback;                    ///< as the names resolved when the node began to listen
   std::optional<std::uint64_t> store_full_in_s;  ///< see Trends
   std::uint64_t repairs_in_week = 0;             ///< of damaged strokes

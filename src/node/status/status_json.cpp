@@ -236,6 +236,16 @@ void add_documents(JsonWriter& json, const DocumentStats& documents) {
   json.end_object();
 }
 
+void add_backup(JsonWriter& json, const Snapshot& now) {
+  json.key("backup").begin_object();
+  if (const std::uint64_t time_s = now.backup.time_s; time_s != 0) {
+    // A date in the future would hide that backups have stopped.
+    const std::uint64_t now_s = now.time_us / 1'000'000;
+    json.member("age_s", std::max(now_s, time_s) - std::min(now_s, time_s));
+  }
+  json.member("warn_after_s", now.backup.warn_after_s).end_object();
+}
+
 void add_webhooks(JsonWriter& json, const std::vector<WebhookStatus>& hooks) {
   json.key("webhooks").begin_array();
   for (const WebhookStatus& hook : hooks) {
@@ -328,6 +338,7 @@ std::string status_json(const ClusterConfig& config, const Snapshot& now, std::s
   add_request_settings(json, config);
   if (config.auth) add_token_keys(json, now.server);
   add_webhooks(json, now.webhooks);
+  add_backup(json, now);
   json.member("clock_lead_ms", core.clock_lead_ms);
   json.member("resident_bytes", now.process.resident_bytes);
   json.member("memory_bytes", now.loop.memory_bytes);

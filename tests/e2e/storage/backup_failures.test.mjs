@@ -284,6 +284,6 @@ it('nodes that have lost their disks never empty the backup', async (test) => {
   const hash = await hashOf(folder);
   await destroyDisks(cluster.nodes);
   await startAll(cluster);
-  assert.match((await backUp(2)).stderr, /another cluster.*restore them from this folder/);
+  assert.match((await backUp(2)).stderr, /another cluster.*`inkmesh restore` with this folder/);
   assert.equal(await hashOf(folder), hash);
 });
