@@ -12,11 +12,15 @@ file(INSTALL ${deploy}/tmpfiles.conf DESTINATION ${lib}/tmpfiles.d RENAME inkmes
 file(MAKE_DIRECTORY $ENV{DESTDIR}/etc/inkmesh)
 file(INSTALL ${deploy}/cluster.yaml DESTINATION ${CMAKE_INSTALL_PREFIX}/share/inkmesh)
 
-foreach(service inkmesh@.service inkmesh-restart@.service)
+file(INSTALL ${deploy}/nightly-backup DESTINATION ${CMAKE_INSTALL_PREFIX}/libexec/inkmesh
+  FILE_PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
+
+foreach(service inkmesh@.service inkmesh-restart@.service inkmesh-backup.service inkmesh-backup.timer)
   file(INSTALL ${deploy}/${service} DESTINATION ${lib}/systemd/system)
   set(unit $ENV{DESTDIR}${lib}/systemd/system/${service})
   file(READ ${unit} text)
   string(REPLACE "/usr/bin/inkmesh " "${CMAKE_INSTALL_PREFIX}/bin/inkmesh " text "${text}")
+  string(REPLACE "/usr/libexec/" "${CMAKE_INSTALL_PREFIX}/libexec/" text "${text}")
   file(WRITE ${unit} "${text}")
 endforeach()
 

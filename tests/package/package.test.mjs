@@ -43,6 +43,18 @@ it('a new installation starts nothing, and its example works at once', async () 
   assert.equal(await inside('ps -o user= -p $(systemctl show -P MainPID inkmesh@ws1)'), 'inkmesh');
 });
 
+it('one command enables the nightly backup, whose first run starts at once', async () => {
+  await inside('systemd-analyze verify --man=no inkmesh-backup.timer; systemctl enable --now inkmesh-backup.timer');
+  await until('the first run has ended', async () => await inside('systemctl show -P ExecMainCode inkmesh-backup') !== '0', undefined, LOOK_EVERY_MS);
+  assert.equal(await inside('systemctl show -P Result inkmesh-backup'), 'success', await inside('systemctl status inkmesh-backup || true'));
+  assert.match(await inside('inkmesh status http://127.0.0.1:8081 --check'), /The last complete backup began/);
+  // The steps of docs/operating/backups.md#restore-one-drawing-or-document.
+  assert.match(await inside(`cd /var/backups/inkmesh
+    restic -r generations -p restic.password --no-cache restore latest --target /srv/old
+    inkmesh export /srv/old/var/backups/inkmesh/latest drawing_test`), /"pen"/);
+  assert.equal(await inside('stat -c %a /var/backups/inkmesh'), '700');
+});
+
 it('the manual page has every command', async () => {
   const help = await inside('inkmesh --help');
   const manual = await inside('zcat -f /usr/share/man/man1/inkmesh.1*');
@@ -105,9 +117,8 @@ it('with a mistake in the cluster file, a start fails once and says why', async 
 
 it('a copy that root has put in place of the drawings works', async () => {
   // The steps of docs/operating/backups.md#copy-one-nodes-store.
-  await inside(`mkdir -p /backup/ws1 && rm -f /backup/ws1/data.mdb
-    mdb_copy /var/lib/inkmesh/ws1 /backup/ws1
-    systemctl stop inkmesh@ws1
+  await inside(`systemctl stop inkmesh@ws1
+    mkdir -p /backup && cp -r /var/lib/inkmesh/ws1 /backup/
     mv /var/lib/inkmesh/ws1 /var/lib/inkmesh/ws1.before
     cp -r /backup/ws1 /var/lib/inkmesh/ws1
     ln -s /etc/shadow /var/lib/inkmesh/ws1.before/link
@@ -142,8 +153,9 @@ it('after removal and installation the node has its drawings', async () => {
   assert.equal(await strokes('https://127.0.0.1'), 1);
 });
 
-it('a purge leaves nothing', async () => {
+it('a purge leaves nothing but the backups', async () => {
   await dpkg('--purge inkmesh');
+  await inside('kept=/var/backups/inkmesh; test -s $kept/restic.password; rm -r $kept');
   assert.equal(await inside('pgrep -x inkmesh || true'), '');
   assert.equal(await traces(), tracesBefore);
 });

@@ -1,0 +1,262 @@
+// The script of inkmesh-backup.service with real restic, and what `inkmesh status` and `inkmesh backup --check` say about backups.
+// The tests of the script build on each other.
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { chmod, chown, copyFile, mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { inkmeshReleased, withoutReleased } from '../../compat/released.mjs';
+import { SHORT_RETRIES, destroyDisks, exits, startAll } from '../support/backups.mjs';
+import { Cluster, inkmesh, projectRoot, temporaryFolder } from '../support/cluster.mjs';
+import { Child, run, until } from '../support/process.mjs';
+import { filesWith } from '../support/store_files.mjs';
+import { requireTokens } from '../support/tokens.mjs';
+
+const DAY_MS = 86_400_000;
+const SECRET = 'secret-3b9d';
+
+async function startCluster(options) {
+  const cluster = await Cluster.create({ timerScale: 10, prepare: requireTokens, ...options });
+  await startAll(cluster);
+  return cluster;
+}
+
+const asAdmin = (cluster, code, ...args) => exits(code, args, { INKMESH_TOKEN: cluster.adminToken });
+
+/** The report of `inkmesh status`, once it has this verdict. */
+function statusOf(cluster, verdict, ...options) {
+  return until(`the verdict is ${verdict}`, async () => {
+    const args = ['status', cluster.nodes[0].http, '--check', '--json', ...options];
+    const report = JSON.parse((await run(inkmesh, args, { env: { INKMESH_TOKEN: cluster.adminToken } })).stdout);
+    return report.verdict === verdict && report;
+  }, undefined, 200);
+}
+
+async function call(cluster, method, target, body) {
+  const headers = { authorization: `Bearer ${cluster.adminToken}`, connection: 'close' };
+  const answer = await fetch(cluster.nodes[0].http + target, { method, headers, body });
+  assert.ok(answer.ok, await answer.text());
+}
+const draw = (cluster, channel, data) =>
+  call(cluster, 'POST', `/channels/${channel}/strokes`, JSON.stringify({ client: 'test', op: 1, data }));
+
+describe('the nightly script', () => {
+  let cluster;
+  let folder;
+  let latest;
+  let env;
+
+  async function succeeds(program, ...args) {
+    const { code, stdout, stderr } = await run(program, args, { env });
+    assert.equal(code, 0, stderr);
+    return stdout;
+  }
+  const generations = async (tag = 'inkmesh') =>
+    JSON.parse(await succeeds('restic', 'snapshots', '--no-lock', '--json', '--tag', tag)).map(({ id }) => id);
+
+  /** `bin`: a folder with programs that replace the real ones. */
+  async function nightly(expected, { bin, ...settings } = {}) {
+    const PATH = [bin, path.dirname(inkmesh), process.env.PATH].filter(Boolean).join(':');
+    const script = path.join(projectRoot, 'deploy/nightly-backup');
+    const { code, stderr } = await run(script, [], { env: { ...env, ...settings, PATH }, timeoutMs: 180_000 });
+    assert.equal(code, expected, stderr);
+    return stderr;
+  }
+
+  async function replacing(program, script) {
+    const bin = path.join(cluster.folder, `bin-${randomBytes(4).toString('hex')}`);
+    await mkdir(bin);
+    await writeFile(path.join(bin, program), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+    return bin;
+  }
+  const daysLater = (days) =>
+    replacing('date', `[ "$*" = +%s ] && echo ${Math.floor((Date.now() + days * DAY_MS) / 1_000)} || exec /bin/date "$@"`);
+
+  /** Reads every blob of the repository, whether or not a generation uses it. */
+  async function repositoryHas(text) {
+    for (const [, id] of (await succeeds('restic', 'list', '--no-lock', 'blobs')).matchAll(/^data (\w+)$/gm))
+      if ((await succeeds('restic', 'cat', '--no-lock', 'blob', id)).includes(text)) return true;
+    return false;
+  }
+
+  before(async () => {
+    cluster = await startCluster({ nodes: 1 });
+    folder = path.join(cluster.folder, 'backups');
+    latest = path.join(folder, 'latest');
+    env = {
+      FOLDER: folder,
+      CONFIG: cluster.configFile,
+      RESTIC_REPOSITORY: path.join(folder, 'generations'),
+      RESTIC_PASSWORD_FILE: path.join(folder, 'restic.password'),
+      RESTIC_CACHE_DIR: path.join(folder, 'cache'),
+      ...SHORT_RETRIES,
+    };
+    await draw(cluster, 'plan', SECRET);
+    await draw(cluster, 'kept', 'text of kept');
+  });
+  after(() => cluster?.stop());
+
+  it('needs only the cluster file, and can undo a delete 27 days later', async () => {
+    await nightly(0);
+    assert.equal((await cluster.nodes[0].status()).backup.warn_after_s, 36 * 3_600);
+    await call(cluster, 'DELETE', '/channels/plan');
+    await nightly(0, { bin: await daysLater(27) });
+    assert.deepEqual(await filesWith(latest, [SECRET]), []);
+    const old = path.join(cluster.folder, 'old');
+    await succeeds('restic', 'restore', (await generations())[0], '--target', old);
+    assert.ok((await exits(0, ['export', path.join(old, latest), 'plan'])).stdout.includes(SECRET));
+  });
+
+  it('removes deleted bytes after 28 days even while backups fail, but keeps the newest generation and foreign snapshots', async () => {
+    // restic would leave unused data that is less than 5 % of the repository, if it shares a large pack with data in use.
+    const foreign = path.join(cluster.folder, 'foreign');
+    await mkdir(foreign);
+    await writeFile(path.join(foreign, 'large'), randomBytes(1_000_000));
+    await writeFile(path.join(foreign, 'small'), SECRET);
+    await succeeds('restic', 'backup', '--tag', 'inkmesh', '--host', 'former', '--time', '2020-01-01 03:00:00', foreign);
+    await rm(path.join(foreign, 'small'));
+    await succeeds('restic', 'backup', '--tag', 'other', '--time', '2020-01-01 03:00:00', foreign);
+    const newest = (await generations()).at(-1);
+    assert.ok(await repositoryHas(SECRET));
+
+    await cluster.nodes[0].stop();
+    assert.match(await nightly(1, { bin: await daysLater(29) }), /no generation is saved/);
+    await startAll(cluster);
+    assert.deepEqual(await generations(), [newest]);
+    assert.equal((await generations('other')).length, 1);
+    assert.equal(await repositoryHas(SECRET), false);
+  });
+
+  it('saves a generation after the exit codes 4 and 5, and fails with them', async () => {
+    for (const code of [4, 5]) await nightly(code, { bin: await replacing('inkmesh', `[ "$2" = --check ] || exit ${code}`) });
+    assert.equal((await generations()).length, 3);
+  });
+
+  it('keeps the last generation from before a long pause', async () => {
+    await succeeds('restic', 'backup', '--tag', 'inkmesh', '--time', '2020-01-01 03:00:00', latest);
+    const [beforePause] = await generations();
+    await nightly(0);
+    assert.equal((await generations())[0], beforePause);
+  });
+
+  it('ends a step that hangs', async () => {
+    const bin = await replacing('inkmesh', 'exec sleep infinity');
+    await writeFile(path.join(bin, 'restic'), '#!/bin/sh\n', { mode: 0o755 });
+    assert.match(await nightly(1, { bin, TIME_LIMIT: '1s' }), /inkmesh .*has not ended within/);
+  });
+
+  it('refuses wrong settings before it changes anything', async () => {
+    for (const KEEP_DAYS of ['0', '4w', '-1']) assert.match(await nightly(2, { KEEP_DAYS }), /KEEP_DAYS/);
+    await nightly(2, { FOLDER: path.join(cluster.folder, 'not_mounted/backups') });
+  });
+
+  it('after the loss of all disks keeps the backup, makes the status fail, and continues as the manual says', async () => {
+    const bytes = await readFile(path.join(latest, 'data.mdb'));
+    await destroyDisks(cluster.nodes);
+    await startAll(cluster);
+    assert.match(await nightly(2), /inkmesh restore[^]*move this one aside/);
+    assert.ok(bytes.equals(await readFile(path.join(latest, 'data.mdb'))));
+    assert.match((await statusOf(cluster, 'problems')).problems.join(), /Backups have stopped. No backup of this cluster/);
+
+    await exits(0, ['restore', latest, cluster.nodes[0].http, '--config', cluster.configFile]);
+    await rename(latest, `${latest}.old`);
+    await nightly(0);
+    await statusOf(cluster, 'ok');
+    assert.match((await exits(0, ['export', latest, 'kept'])).stdout, /text of kept/);
+  });
+});
+
+describe('the command', () => {
+  let cluster;
+  let folder;
+  const backUp = (...options) => exits(0, ['backup', '--config', cluster.configFile, folder, ...options]);
+  const ofBackups = (texts) => texts.filter((text) => /backup/i.test(text));
+
+  before(async () => {
+    cluster = await startCluster();
+    folder = path.join(cluster.folder, 'backup');
+  });
+  after(() => cluster?.stop());
+
+  it('refuses a URL without a folder, and a wrong age', async () => {
+    await exits(2, ['backup', '--config', cluster.configFile, cluster.nodes[0].http]);
+    await exits(2, ['backup', folder]);
+    await exits(2, ['backup', '--config', cluster.configFile, folder, '--warn-after', 'soon']);
+    assert.ok(!existsSync(folder));
+  });
+
+  it('uses the next node of the file, and a single backup is only a note, also for a node that has missed it', async () => {
+    assert.deepEqual(ofBackups((await statusOf(cluster, 'ok')).notes), []);
+    await cluster.nodes[0].stop();
+    await backUp();
+    await startAll(cluster);
+    assert.deepEqual((await cluster.nodes[0].status()).backup, { warn_after_s: 0 });
+    assert.match(ofBackups((await statusOf(cluster, 'ok')).notes).join(), /^The last complete backup began \d+ minutes? ago\.$/);
+  });
+
+  it('tells every node, which remembers after a restart that backups have stopped', async () => {
+    await backUp('--warn-after', '1s');
+    await Promise.all(cluster.nodes.map((node) => node.stop()));
+    for (const node of cluster.nodes) node.start();
+    await cluster.ready();
+    for (const node of cluster.nodes) {
+      const metrics = (await node.get('/metrics')).text;
+      assert.match(metrics, /^inkmesh_backup_warn_after_seconds 1$/m);
+      assert.match(metrics, /^inkmesh_backup_time_seconds \d{10}$/m);
+    }
+    await until('the status warns', async () => /^Backups have stopped/.test((await statusOf(cluster, 'problems')).problems[0]));
+    await statusOf(cluster, 'ok', '--one');
+    await backUp();
+    assert.equal((await cluster.nodes[1].status()).backup.warn_after_s, 1, 'a run by hand does not end the warnings');
+    await backUp('--warn-after', 'never');
+    await statusOf(cluster, 'ok');
+  });
+
+  it('with --check --max-age, reports a run that hangs, and one that never ends', async (test) => {
+    const holder = new Child('flock', ['--no-fork', folder, 'sh', '-c', 'echo locked; exec sleep infinity']);
+    test.after(() => holder.stop());
+    await until('the folder is locked', () => holder.stdout.includes('locked'));
+    assert.match((await exits(4, ['backup', '--check', folder, '--max-age', '26h'], SHORT_RETRIES)).stderr, /hangs/);
+    assert.match((await exits(4, ['backup', '--check', folder, '--max-age', '1s'])).stderr, /longer than --max-age/);
+    const check = new Child(inkmesh, ['backup', '--check', folder, '--max-age', '26h']);
+    await until('the check waits', () => check.stderr.includes('waiting'));
+    await holder.stop();
+    assert.equal((await check.exited).code, 0, check.stderr);
+  });
+
+  it("names the remedy for a volume's mount point that belongs to root", { skip: process.getuid() !== 0 }, async (test) => {
+    const root = await temporaryFolder();
+    test.after(() => rm(root, { recursive: true }));
+    const [program, volume] = ['inkmesh', 'volume'].map((name) => path.join(root, name));
+    await copyFile(inkmesh, program);
+    await mkdir(volume);
+    await Promise.all([root, volume].map((open) => chmod(open, 0o755)));
+    const asUser = async (expected, target) => {
+      const args = ['--reuid=10001', '--regid=10001', '--clear-groups', program, 'backup', cluster.nodes[0].http, target];
+      const { code, stderr } = await run('setpriv', args, { env: { INKMESH_TOKEN: cluster.adminToken } });
+      assert.equal(code, expected, stderr);
+      return stderr;
+    };
+    assert.match(await asUser(2, volume), /chown 10001 /);
+    assert.match(await asUser(2, `${volume}/inkmesh`), /install -d -o 10001 /);
+    await chmod(volume, 0o777);
+    assert.match(await asUser(2, volume), /Name a folder inside it/);
+    await asUser(0, `${volume}/inkmesh`);
+    await rm(`${volume}/inkmesh`, { recursive: true });
+    await chown(volume, 10_001, 10_001);
+    await asUser(0, volume);
+  });
+
+  it('reaches the other nodes through a node of the last release', { skip: withoutReleased }, async () => {
+    const [old, current] = cluster.nodes;
+    await old.stop();
+    old.program = inkmeshReleased;
+    await startAll(cluster);
+    const { stderr } = await asAdmin(cluster, 0, 'backup', old.http, folder, '--warn-after', '2h');
+    assert.doesNotMatch(stderr, /may not know/);
+    assert.equal((await old.status()).backup, undefined);
+    assert.equal((await current.status()).backup.warn_after_s, 7_200);
+    assert.equal(ofBackups((await statusOf(cluster, 'ok')).notes).length, 1);
+  });
+});
