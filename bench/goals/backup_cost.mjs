@@ -1,4 +1,4 @@
-// The time and memory of `inkmesh backup` with up to a million drawings, and the latency of people who draw meanwhile.
+// The time and memory of `inkmesh backup` and `inkmesh restore` with up to a million drawings, and the latency of people who draw meanwhile.
 import assert from 'node:assert/strict';
 import { randomInt } from 'node:crypto';
 import { mkdir, readFile, stat } from 'node:fs/promises';
@@ -44,11 +44,10 @@ async function healthy({ nodes }) {
   await mustRun(inkmesh, ['status', nodes[0].http, '--wait', String(LONG_MS / 1000)]);
 }
 
-/** One run, with the peaks of its memory in MiB. @param {any} cluster */
-async function backUp(cluster) {
-  const folder = path.join(cluster.folder, 'backup');
+/** Runs a command, and returns its time and the peaks of its memory in MiB. @param {string[]} args */
+async function measure(args) {
   const began = performance.now();
-  const child = new Child(inkmesh, ['backup', cluster.nodes[0].http, folder]);
+  const child = new Child(inkmesh, args);
   const took = child.exited.then(() => performance.now() - began);
   let [anonymous, mapped] = [0, 0];
   for (; child.running; await sleep(20)) {
@@ -58,8 +57,14 @@ async function backUp(cluster) {
     mapped = Math.max(mapped, Number(/RssFile:\s+(\d+)/.exec(status)?.[1] ?? 0) / 1024);
   }
   assert.equal((await child.exited).code, 0, child.stderr);
-  const file = (await stat(path.join(folder, 'data.mdb'))).size / 2 ** 20;
-  return { ms: await took, strokes: copiedBy(child), anonymous, mapped, file };
+  return { child, ms: await took, anonymous, mapped };
+}
+
+/** @param {any} cluster */
+async function backUp(cluster) {
+  const folder = path.join(cluster.folder, 'backup');
+  const { child, ...cost } = await measure(['backup', cluster.nodes[0].http, folder]);
+  return { ...cost, strokes: copiedBy(child), file: (await stat(path.join(folder, 'data.mdb'))).size / 2 ** 20 };
 }
 
 /** @param {any} cluster @param {string} name */
@@ -73,7 +78,7 @@ async function firstRun(cluster, name) {
   return result;
 }
 
-/** The second of two nodes and the backup each copy everything. The node's start is not counted. @param {any} pair @param {string} name */
+/** The backup, the second of two nodes, and a restore each copy everything. Starts are not counted. @param {any} pair @param {string} name */
 async function compareWithResync(pair, name) {
   const first = await firstRun(pair, name);
   const node = pair.nodes[1];
@@ -85,6 +90,12 @@ async function compareWithResync(pair, name) {
   const resyncMs = performance.now() - began;
   console.log(`${name}: resync ${Math.round(resyncMs)} ms`);
   figure(`${name}: the speed of a first run to that of a resync`, resyncMs / first.ms, 'times', { atLeast: 0.5 });
+  await destroyDisks(pair.nodes);
+  for (const each of pair.nodes) each.start();
+  await healthy(pair);
+  const restore = await measure(['restore', path.join(pair.folder, 'backup'), node.http]);
+  console.log(`${name}: restore to two nodes ${Math.round(restore.ms)} ms, anonymous memory ${Math.round(restore.anonymous)} MiB`);
+  figure(`${name}: the speed of a restore to that of a resync`, resyncMs / restore.ms, 'times', { atLeast: 0.5 });
   await pair.stop();
   return first;
 }
