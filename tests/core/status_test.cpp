@@ -10,6 +10,7 @@
 
 #include "inkmesh/core.h"
 #include "inkmesh/core_status.h"
+#include "three_nodes.h"
 #include "two_nodes.h"
 
 namespace inkmesh::status_test {
@@ -153,6 +154,31 @@ TEST_F(StatusOfOldStrokesTest, AForkIsCountedEachTimeAndChangesNothing) {
   EXPECT_EQ(core.status().forks, 2U);
   EXPECT_TRUE(logged("fork: channel drawing has the same heads but different strokes at peer ws2"));
   EXPECT_FALSE(stores());
+}
+
+// The node has restarted at a new address, and its peers still resolve its name to the old one.
+TEST(Readiness, ANodeIsNotReadyUntilThePeersThatAnswerItCallBack) {
+  ThreeNodes nodes;
+  const std::vector<NodeId> peers = std::exchange(nodes.up, {});
+  for (int second = 0; second < 60; ++second) {
+    for (const NodeId& peer : peers) {
+      PeerAnswered answer = answer_of(peer, nodes.core->hello().list_hash);
+      answer.hello.accepts = {};
+      nodes.turn({answer});
+    }
+    nodes.run(1000);
+    ASSERT_FALSE(nodes.core->status().ready) << "after " << second << " s";
+  }
+  nodes.up = peers;
+  nodes.run(10'000);
+  EXPECT_EQ(nodes.core->status().not_ready_reasons, std::vector<std::string>{});
+}
+
+TEST(Readiness, ANodeThatReachesNobodyBecomesReady) {
+  ThreeNodes nodes;
+  nodes.up.clear();
+  nodes.run(10'000);
+  EXPECT_EQ(nodes.core->status().not_ready_reasons, std::vector<std::string>{});
 }
 
 }  // namespace

@@ -226,8 +226,9 @@ class Membership {
   /// A process answers at some peer's address, and will probably dial this node in a moment.
   bool expects_call() const;
   /// Most nodes have answered for so long with this node's list, and have not dialled it: their files lead somewhere else.
-  /// And it could acknowledge strokes without them, which they might never get.
-  bool is_misplaced(MonotonicMs for_ms) const;
+  bool is_not_called_back(MonotonicMs for_ms) const;
+  /// That has lasted, and the node could acknowledge strokes without them, which they might never get.
+  bool is_misplaced() const;
   /// This node's Standing, if it is no member.
   Standing standing_of_newcomer() const;
   /// Contacts at whose address a node of another cluster answers.

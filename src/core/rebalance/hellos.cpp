@@ -214,7 +214,7 @@ void Hellos::update_role() {
   facts.nodes = cluster_.contacts().size() + 1;
   facts.leaves = list_change_.leaves();
   facts.joins = list_change_.joins();
-  facts.is_misplaced = membership_.is_misplaced(kOneWayMs);
+  facts.is_misplaced = membership_.is_misplaced();
   if (membership_.superseded()) facts.superseded = membership_.why_superseded();
   facts.foreign = membership_.foreign_peers();
   for (const NodeIx peer : cluster_.peers()) {
