@@ -9,6 +9,8 @@ set(deploy ${CMAKE_CURRENT_LIST_DIR}/../deploy)
 set(lib ${CMAKE_INSTALL_PREFIX}/lib)
 file(INSTALL ${deploy}/sysusers.conf DESTINATION ${lib}/sysusers.d RENAME inkmesh.conf)
 file(INSTALL ${deploy}/tmpfiles.conf DESTINATION ${lib}/tmpfiles.d RENAME inkmesh.conf)
+file(INSTALL ${deploy}/inkmesh-firewall.service DESTINATION ${lib}/systemd/system)
+file(INSTALL ${deploy}/nftables-inkmesh.conf DESTINATION ${lib}/systemd/system/nftables.service.d RENAME inkmesh.conf)
 file(MAKE_DIRECTORY $ENV{DESTDIR}/etc/inkmesh)
 file(INSTALL ${deploy}/cluster.yaml DESTINATION ${CMAKE_INSTALL_PREFIX}/share/inkmesh)
 

@@ -14,8 +14,8 @@ Try it on this machine:
   inkmesh list http://127.0.0.1:8081                     list the drawings and documents
 
 Run it on servers:
+  inkmesh init draw.example.org 10.0.0.7 10.0.0.8 ...    write the files and keys of a new cluster
   inkmesh check cluster.yaml                             find mistakes in the cluster file and its certificates
-  inkmesh keygen ws1                                     make the key of the node ws1
   inkmesh token --key FILE --channel 'drawing_*=write'   make a token for a client
   inkmesh node --config cluster.yaml --node ws1          run the node ws1
   inkmesh verify http://127.0.0.1:8081                   check the strokes on a node's disk
@@ -36,8 +36,9 @@ inline constexpr const char* kFooter =
 inline constexpr const char* kNodeHelp = R"(Run one node of a cluster
 
 The node runs in the foreground and logs to standard error. All servers use the same cluster file; --node selects the
-entry of this server. SIGTERM and SIGINT stop the node: it sends its clients to other nodes, stores pending strokes and
-ends with exit code 0. SIGHUP reads the cluster file, keys and certificates again.
+entry of this server, by default the one whose mesh address this machine has. SIGTERM and SIGINT stop the node: it sends
+its clients to other nodes, stores pending strokes and ends with exit code 0. SIGHUP reads the cluster file, keys and
+certificates again.
 
   inkmesh node --config cluster.yaml --node ws1
 )";
@@ -55,6 +56,19 @@ To see how the cluster handles failures, open the address ending in /mesh: it sh
 has buttons that kill a node, cut it off from the others and start it again. Ctrl-C stops all nodes.
 )";
 
+inline constexpr const char* kInitHelp = R"(Write the files and keys of a new cluster, or add servers
+
+Creates the folder NAME. In it, each server gets a folder with the cluster file, its key, the token secret, its firewall
+rules and a script that installs them. Another folder is for HAProxy, which terminates TLS. Give the addresses at which the
+machines reach each other. The command changes no server: it prints the commands that do.
+
+  inkmesh init draw.example.org 10.0.0.7 10.0.0.8 10.0.0.9 --balancer 10.0.0.2
+  inkmesh init draw.example.org 10.0.0.10      add a server
+  inkmesh init draw.example.org                pass on your edits of NAME/cluster.yaml and NAME/haproxy.cfg
+
+The command keeps your edits, never replaces a key, and can be repeated after any failure.
+)";
+
 inline constexpr const char* kCheckHelp = R"(Find errors in a cluster file
 
 Lists every mistake with its line, its key and the expected value:
@@ -66,7 +80,8 @@ If the file is correct, the command explains its settings and ends with exit cod
 It also reads the certificate and the keys that the file names, if they are on this machine: a certificate that does not
 fit its key is a mistake, and one that expires soon is a warning. With --node it checks what this node needs to start: run
 it on the node's server, as the node's user. Host names are looked up: a name that resolves to a loopback address, as a
-server's own name does on Debian, keeps the other nodes out.
+server's own name does on Debian, keeps the other nodes out. Without --node, a node that has an address of this machine
+is checked too, but what it lacks is only a warning.
 
   runuser -u inkmesh -- inkmesh check /etc/inkmesh/cluster.yaml --node ws1
 )";

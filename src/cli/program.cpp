@@ -122,7 +122,8 @@ void add_channel(CLI::App& command, ChannelArguments& arguments) {
 void describe_node(CLI::App& command, NodeArguments& arguments) {
   node::RunOptions& options = arguments.options;
   add(command, "-c,--config", arguments.config, "The cluster file", "FILE")->required();
-  add(command, "-n,--node", arguments.node, "The id of this server's node", "ID")->required();
+  add(command, "-n,--node", arguments.node, "The id of this server's node; by default it is found by its address", "ID")
+      ->check(not_empty);
   add(command, "--log-level", options.log_level,
       "trace, debug, info, warning or error; by default log_level of the cluster file", "LEVEL")
       ->check(CLI::IsMember({"trace", "debug", "info", "warning", "error"}));
@@ -175,6 +176,16 @@ void describe_check(CLI::App& command, CheckArguments& arguments) {
   command.add_flag("--may-leave", arguments.may_leave,
                    "With --node: the file may lack the node, which then leaves the cluster");
   command.add_flag("-q,--quiet", arguments.quiet, "Print only errors and warnings");
+  command.add_flag("--print-id", arguments.print_id, "Only print the id of each node whose address this machine has")
+      ->excludes("--node");
+}
+
+void describe_init(CLI::App& command, InitArguments& arguments) {
+  add(command, "NAME", arguments.name, "The cluster's public DNS name, and the folder to write", "")->required();
+  command.add_option("SERVER", arguments.servers, "IP address or host name of a server")->type_name("");
+  command.add_option("--balancer", arguments.balancers, "Address of a load balancer; by default the first server")
+      ->type_name("ADDRESS")
+      ->allow_extra_args(false);
 }
 
 void describe_keygen(CLI::App& command, KeygenArguments& arguments) {
@@ -473,6 +484,7 @@ int run_program(int argc, char** argv) {
   std::function<int()> chosen;
   add_command(program, chosen, "node", kNodeHelp, describe_node, run_node);
   add_command(program, chosen, "dev", kDevHelp, describe_dev, run_dev);
+  add_command(program, chosen, "init", kInitHelp, describe_init, run_init);
   add_command(program, chosen, "check", kCheckHelp, describe_check, run_check);
   add_command(program, chosen, "keygen", kKeygenHelp, describe_keygen, run_keygen);
   add_command(program, chosen, "restart", kRestartHelp, describe_restart, run_restart);

@@ -51,9 +51,10 @@ LAYERS: dict[str, tuple[str, ...]] = {
     'cli/formats': ('cli/common',),
     'cli/drawings': ('cli/formats',),
     'cli/admin': ('cli/common', 'node/process/host_names.h'),
+    'cli/init': ('cli/common', 'node/process/host_names.h'),
     'cli/dev': ('cli/common', 'server/http_reader.h'),
     'cli/backup': ('cli/drawings', 'cli/admin', 'store', 'node/status/backup_record.h'),
-    'cli': ('cli/backup', 'cli/drawings', 'cli/admin', 'cli/dev'),
+    'cli': ('cli/backup', 'cli/drawings', 'cli/admin', 'cli/dev', 'cli/init'),
     '': ('cli/program.h',),
 }
 

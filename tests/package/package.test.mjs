@@ -27,7 +27,7 @@ const restarted = (node, pid) => until(`${node} was restarted`, async () => !['0
 before(async () => {
   machine = await Machine.boot();
   // A minimal Debian has no /bin/kill.
-  await inside('rm /bin/kill');
+  await inside('mv /bin/kill procps-kill');
 });
 after(() => machine?.stop());
 
@@ -151,6 +151,28 @@ it('after removal and installation the node has its drawings', async () => {
   await inside('systemctl start inkmesh@ws1');
   await ready('https://127.0.0.1');
   assert.equal(await strokes('https://127.0.0.1'), 1);
+});
+
+it('the folder of `inkmesh init` installs a node behind HAProxy, and its firewall survives nftables.service', async () => {
+  const tables = () => inside('nft list tables | sort');
+  await inside(`systemctl disable --now inkmesh@ws1 inkmesh@ws2; rm -r /etc/inkmesh/* /var/lib/inkmesh/*
+    cp /usr/share/inkmesh/cluster.yaml /etc/inkmesh; nft add table inet mine
+    ip link add name lan type bridge; ip address add 10.0.0.7/24 dev lan; ip link set lan up
+    inkmesh init draw.example.org 10.0.0.7; sh draw.example.org/ws1/install; echo 10.0.0.7 draw.example.org >>/etc/hosts
+    openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj /CN=draw.example.org -keyout own.key -out own.pem \
+      -addext subjectAltName=DNS:draw.example.org 2>&1
+    cat own.pem own.key >/etc/haproxy/draw.example.org.pem; systemctl start haproxy
+    mv procps-kill /bin/kill; sh draw.example.org/balancer/install; sh draw.example.org/balancer/install; rm /bin/kill
+    SSL_CERT_FILE=own.pem no_proxy='*' inkmesh status https://draw.example.org --wait 55; systemctl stop haproxy`);
+  const pid = await pidOf('ws1');
+  await inside('sh draw.example.org/ws1/install; systemctl enable --now inkmesh@$(inkmesh check /etc/inkmesh/cluster.yaml --print-id)');
+  assert.equal(await pidOf('ws1'), pid);
+  assert.equal(await inside('systemctl is-enabled inkmesh@ws1 inkmesh-firewall'), 'enabled\nenabled');
+  assert.equal(await tables(), 'table inet inkmesh\ntable inet mine');
+  for (const verb of ['start', 'reload', 'restart', 'stop']) {
+    await inside(`systemctl ${verb} nftables`);
+    assert.match(await tables(), /^(table inet filter\n)?table inet inkmesh$/, verb);
+  }
 });
 
 it('a purge leaves nothing but the backups', async () => {

@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "cli/admin/check_addresses.h"
 #include "cli/admin/check_files.h"
+#include "cli/admin/own_node.h"
 #include "cli/common/commands.h"
 #include "cli/common/terminal.h"
 #include "config/config_values.h"
@@ -80,16 +81,34 @@ std::string explain_access(const ClusterConfig& cluster) {
   return text;
 }
 
+/// What a node that was found by its address lacks is only a warning: the file is correct, and this may not be the node's user.
+FileFindings check_files_of_found(const ClusterConfig& cluster, const NodeId& found) {
+  FileFindings findings = check_files(cluster, {});
+  if (!findings.mistakes.empty()) return findings;
+  findings = check_files(cluster, found);
+  for (const std::string& text : findings.mistakes)
+    findings.warnings.push_back(std::string(found).append(" would not start as this user: ").append(text));
+  findings.mistakes.clear();
+  return findings;
+}
+
 }  // namespace
 
 int run_check(const CheckArguments& arguments) {
   const ClusterConfig cluster = config::load_cluster(arguments.path);
+  if (arguments.print_id) {
+    for (const NodeId& id : own_nodes(cluster, arguments.path))
+      std::cout << id << '\n';
+    return kOk;
+  }
+  const NodeId evident = arguments.node.empty() ? evident_node(cluster) : NodeId();
   const bool leaves = arguments.may_leave && find_node(cluster.nodes, arguments.node) == nullptr;
   const NodeId own = leaves ? NodeId() : arguments.node;
   if (!own.empty()) require_node(cluster, arguments.path, own);
   const node::HostAddresses hosts = resolve_names(cluster, own);
   bool has_mistakes = false;
-  for (const FileFindings& found : {check_files(cluster, own), check_addresses(cluster, own, hosts)}) {
+  const FileFindings files = evident.empty() ? check_files(cluster, own) : check_files_of_found(cluster, evident);
+  for (const FileFindings& found : {files, check_addresses(cluster, own, hosts)}) {
     for (const std::string& text : found.mistakes)
       std::cerr << arguments.path << ": " << text << '\n';
     for (const std::string& text : found.warnings)
@@ -103,7 +122,8 @@ int run_check(const CheckArguments& arguments) {
     table.add({node.id, place(node.client, node.client_url), place(node.gossip), place(node.mesh)});
   const auto homes = std::min<std::size_t>(cluster.replicas, cluster.nodes.size());
   const StorageSettings& storage = cluster.storage;
-  std::cout << arguments.path << " is correct.\n\n"
+  std::cout << arguments.path << " is correct." << (evident.empty() ? "" : " This is the server of " + evident + ".")
+            << "\n\n"
             << table.text() << "\nEach channel is stored by " << counted(homes, "node")
             << " (replicas), and by every node whose clients draw in it or have it open.\n"
             << "A stroke is acknowledged when it is on " << counted(cluster.ack, "disk") << " (ack).\n"

@@ -8,6 +8,7 @@
 
 #include "base/cluster_config.h"
 #include "base/text.h"
+#include "cli/admin/own_node.h"
 #include "cli/common/commands.h"
 #include "cli/common/usage_error.h"
 #include "config/config_yaml.h"
@@ -24,13 +25,17 @@ void require_node(const ClusterConfig& cluster, const std::string& path, const N
 
 int run_node(const NodeArguments& arguments) {
   const ClusterConfig cluster = config::load_cluster(arguments.config);
+  const std::vector<NodeId> own =
+      arguments.node.empty() ? own_nodes(cluster, arguments.config) : std::vector{arguments.node};
+  if (own.size() > 1) throw UsageError("this machine has the addresses of " + joined(own) + ": choose one with --node");
+  const NodeId& id = own.front();
   // A node that is leaving is only on the list in its store.
   std::error_code unreadable;
-  if (!std::filesystem::exists(path_of(cluster.storage.path, arguments.node) + "/data.mdb", unreadable))
-    require_node(cluster, arguments.config, arguments.node);
+  if (!std::filesystem::exists(path_of(cluster.storage.path, id) + "/data.mdb", unreadable))
+    require_node(cluster, arguments.config, id);
   node::RunOptions options = arguments.options;
   options.reload = [path = arguments.config] { return config::load_cluster(path); };
-  return node::run_node(cluster, arguments.node, options);
+  return node::run_node(cluster, id, options);
 }
 
 }  // namespace inkmesh::cli

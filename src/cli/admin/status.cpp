@@ -15,6 +15,7 @@
 #include "cli/admin/status_verdict.h"
 #include "cli/common/commands.h"
 #include "cli/common/node_client.h"
+#include "cli/common/own_cluster.h"
 #include "cli/common/terminal.h"
 
 namespace inkmesh::cli {
@@ -102,7 +103,9 @@ ClusterReport wait_for_no_problems(const NodeUrl& url, const StatusArguments& ar
 
 }  // namespace
 
-int run_status(const StatusArguments& arguments) {
+int run_status(const StatusArguments& given) {
+  StatusArguments arguments = given;
+  arguments.token = token_for(given.url, given.token, {});
   const NodeUrl url = parse_url(arguments.url);
   if (!arguments.check && !arguments.wait_s) {
     std::cout << (arguments.json ? ask_one_node(url, arguments.token).json() + "\n"

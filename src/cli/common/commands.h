@@ -23,7 +23,7 @@ constexpr int kCannotTell = 5;
 
 struct NodeArguments {
   std::string config;
-  std::string node;
+  std::string node;  ///< empty: the one whose address this machine has
   node::RunOptions options;
 };
 
@@ -43,9 +43,16 @@ struct DevArguments {
 
 struct CheckArguments {
   std::string path = "cluster.yaml";
-  std::string node;        ///< also the files of this node, on this machine; empty: of none
+  std::string node;        ///< also the files of this node, on this machine; empty: found by its address
   bool may_leave = false;  ///< `node` need not be in the file
   bool quiet = false;
+  bool print_id = false;  ///< only print the ids of this machine's nodes
+};
+
+struct InitArguments {
+  std::string name;
+  std::vector<std::string> servers;
+  std::vector<std::string> balancers;  ///< empty: the first server, or those of the cluster file
 };
 
 struct KeygenArguments {
@@ -204,11 +211,12 @@ void require_node(const ClusterConfig& cluster, const std::string& path, const N
 int run_node(const NodeArguments& arguments);
 int run_dev(const DevArguments& arguments);
 int run_check(const CheckArguments& arguments);
+int run_init(const InitArguments& arguments);
 int run_keygen(const KeygenArguments& arguments);
 int run_token(const TokenArguments& arguments);
 int run_revoke(const RevokeArguments& arguments);
 int run_restart(const RestartArguments& arguments);
-int run_status(const StatusArguments& arguments);
+int run_status(const StatusArguments& given);
 int run_verify(const VerifyArguments& arguments);
 int run_give_up(const GiveUpArguments& arguments);
 int run_tail(const TailArguments& arguments);

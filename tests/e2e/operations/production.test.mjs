@@ -1,133 +1,183 @@
-// docs/operating/production.md, with its cluster file, its commands and deploy/haproxy.cfg. Only addresses, ports and paths are replaced.
-// The test takes the place of apt, runuser, systemd and Certbot. It sets up no firewall, but checks that no step needs a port that the page closes.
+// docs/operating/production.md, with its commands as they stand, on machines with real nodes, firewalls and HAProxy. The script `machines`
+// takes the place of apt, ssh, scp, systemd and Certbot. It needs root, namespaces and mounts: without them, the test is skipped.
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
-import { mkdir, readFile, rename, symlink, writeFile } from 'node:fs/promises';
+import { chmod, copyFile, link, mkdir, readFile, rm, symlink } from 'node:fs/promises';
 import path from 'node:path';
-import { it } from 'node:test';
-import { Cluster, inkmesh, projectRoot } from '../support/cluster.mjs';
-import { Child, freePort, run, until } from '../support/process.mjs';
-import { makeCertificate } from '../support/tokens.mjs';
+import { after, before, it } from 'node:test';
+import { inkmesh, projectRoot, temporaryFolder } from '../support/cluster.mjs';
+import { Child, run, until } from '../support/process.mjs';
 
-const haproxy = process.env.HAPROXY_BIN ?? '/usr/sbin/haproxy';
+const [BALANCER, STRANGER, WS1, WS2, WS3, WS4] = [2, 3, 7, 8, 9, 10].map((host) => `10.0.0.${host}`);
+/** Of a second cluster. Each machine 10.0.0.N also has the address fd00::N. */
+const SMALL = [17, 18, 19].map((host) => `10.0.0.${host}`);
+const NAMESPACES = ['--net', '--pid', '--fork', '--kill-child', '--mount-proc'];
+/** Each look starts several processes. */
+const LOOK_EVERY_MS = 300;
+
 const page = await readFile(path.join(projectRoot, 'docs/operating/production.md'), 'utf8');
 const { version } = JSON.parse(await readFile(path.join(projectRoot, 'package.json'), 'utf8'));
+const blocks = [...page.matchAll(/^```sh\n(.*?)^```$/gms)].map(([, code]) => code);
+const unused = new Set(blocks);
+
+if ((await run('unshare', [...NAMESPACES, 'ip', 'link', 'add', 'name', 'lan', 'type', 'bridge'])).code !== 0) {
+  console.log('Skipped: this machine does not allow namespaces and bridges.');
+  process.exit(77);
+}
+
+let folder;
+let env;
+let lab;
+let labPid;
 
 /** The page's only code block that contains `text`. */
 function block(text) {
-  const found = [...page.matchAll(/^```\w*\n(.*?)^```$/gms)].map(([, code]) => code).filter((code) => code.includes(text));
+  const found = blocks.filter((code) => code.includes(text));
   assert.equal(found.length, 1, `code blocks with "${text}"`);
+  unused.delete(found[0]);
   return found[0];
 }
 
-/** Returns a function that replaces the page's addresses with loopback ports, and its paths with the cluster's folder. */
-async function localizer(cluster) {
-  const balancer = `127.0.0.1:${await freePort()}`;
-  const ports = new Map();
-  for (const [i, node] of cluster.nodes.entries()) {
-    const host = `10.0.0.${7 + i}`;
-    ports.set(`${host}:8081`, node.port).set(`${host}:9081`, node.gossipPort).set(`${host}:10081`, node.meshPort);
-    ports.set(`${host}:9090`, await freePort());
-  }
-  return (text) => text
-    .replace(/10\.0\.0\.\d+:\d+/g, (address) => `127.0.0.1:${ports.get(address) ?? assert.fail(`unknown address ${address}`)}`)
-    .replaceAll('10.0.0.2', '127.0.0.1')
-    .replaceAll('https://draw.example.org', `https://${balancer}`)
-    .replaceAll('bind :443', `bind ${balancer}`)
-    .replace(/\/etc\/(inkmesh|haproxy|letsencrypt\/live\/draw\.example\.org)|\/var\/lib\/inkmesh/g, cluster.folder)
-    .replaceAll('/usr/share/doc/inkmesh/examples', path.join(projectRoot, 'deploy'));
+const attempt = (machine, script) =>
+  run('nsenter', ['--target', labPid, '--net', '--pid', '--mount', '--root', 'ssh', '-t', `root@${machine}`, script], { env, timeoutMs: 180_000 });
+
+async function on(machine, script) {
+  const { code, stdout, stderr } = await attempt(machine, script);
+  assert.equal(code, 0, script + stdout + stderr);
+  return stdout;
 }
 
-/** The Debian package of each program. Null: every Debian server has it. */
-const PACKAGES = {
-  apt: null, cat: null, cd: null, echo: null, export: null, runuser: null, sed: null, systemctl: null, umask: null,
-  curl: 'curl', inkmesh: `./inkmesh_${version}_amd64.deb`, openssl: 'openssl', scp: 'openssh-client',
-};
+async function refused(machine, script, message) {
+  const { code, stderr } = await attempt(machine, script);
+  assert.equal(code, 1, stderr);
+  assert.match(stderr, message);
+}
 
-it('the page installs each program and service before it uses it', () => {
-  const installed = new Set([null]);
-  const used = new Set();
-  for (const [, language, lines, inline] of page.matchAll(/^```(\w*)\n(.*?)^```$|(?:[Rr]un|as in)\s`(.*?)`/gms)) {
-    const script = language === 'sh' ? lines : inline ?? '';
-    for (const command of script.replace(/'.*?'|\\\n/g, '').split(/[\n;|()]|&&/)) {
-      const [program, verb, ...rest] = command.trim().split(/ +/);
-      if (program === '' || program.includes('=')) continue;
-      if (program === 'apt' && verb === 'install') for (const name of rest) installed.add(name);
-      const needed = program === 'systemctl' && verb === 'restart' ? rest[0] : PACKAGES[program];
-      assert.ok(installed.has(needed), `not installed: ${command}`);
-      used.add(needed);
-    }
-  }
-  for (const name of ['curl', 'nftables', 'haproxy']) assert.ok(used.has(name), name);
-});
+const eventually = (machine, script) => until(script, async () => await on(machine, script) || true, undefined, LOOK_EVERY_MS);
+/** The lines of `inkmesh init` that install its folders. */
+const printedLines = (output) => output.match(/scp .*\n/g).join('');
+const strokes = (output) => output.split('\n').filter((line) => line.startsWith('{')).map((line) => JSON.parse(line));
 
-it("commands use a node's own address only on its server, where the firewall lets them through", () => {
-  assert.match(block('table inet'), /priority 0;\s+iif lo accept/);
-  const uses = [...page.matchAll(/http:\/\/10\.0\.0\.(\d+)/g)];
-  assert.ok(uses.length > 0);
-  for (const { 1: host, index } of uses) {
-    assert.equal(page.slice(0, index).match(/On (each|the) [\w ]*?(server|balancer)/g).at(-1), `On the ${['first', 'second', 'third'][host - 7]} server`);
-  }
-});
-
-it('the production example accepts a publish over TLS with a token, and refuses one without', async (test) => {
-  const cluster = await Cluster.create();
-  test.after(() => cluster.stop());
-  const inFolder = (name) => path.join(cluster.folder, name);
-  const local = await localizer(cluster);
-
-  const { certificate, key } = await makeCertificate(cluster.folder, 'fullchain');
-  await rename(key, inFolder('privkey.pem'));
-  await mkdir(inFolder('bin'));
-  await symlink(path.resolve(inkmesh), inFolder('bin/inkmesh'));
-  await writeFile(inFolder('bin/runuser'), '#!/bin/sh -e\n[ "$1 $2 $3" = "-u inkmesh --" ]\nshift 3\nexec "$@"\n', { mode: 0o755 });
-  await writeFile(inFolder('bin/systemctl'), '#!/bin/sh -e\n[ "$1 $2" = "enable --now" ]\ntouch "$3.started"\n', { mode: 0o755 });
-  const env = { PATH: `${inFolder('bin')}:${process.env.PATH}`, SSL_CERT_FILE: certificate, CURL_CA_BUNDLE: certificate, no_proxy: '*' };
-  const shell = async (commands) => {
-    const { code, stdout, stderr } = await run('sh', ['-ec', local(commands)], { cwd: cluster.folder, env });
-    assert.equal(code, 0, commands + stdout + stderr);
-    return stdout;
+before(async () => {
+  folder = await temporaryFolder();
+  await chmod(folder, 0o755);
+  const inLab = (name) => path.join(folder, name);
+  await mkdir(inLab('bin'));
+  await mkdir(inLab('share/inkmesh'), { recursive: true });
+  await copyFile(path.join(projectRoot, 'deploy/cluster.yaml'), inLab('share/inkmesh/cluster.yaml'));
+  // The service's user may be unable to enter the build folder.
+  await link(inkmesh, inLab('bin/inkmesh')).catch(() => copyFile(inkmesh, inLab('bin/inkmesh')));
+  const script = path.join(projectRoot, 'tests/e2e/operations/machines');
+  for (const tool of ['apt', 'certbot', 'scp', 'ssh', 'systemctl']) await symlink(script, inLab(`bin/${tool}`));
+  env = {
+    LAB: folder, DEPLOY: path.join(projectRoot, 'deploy'), PATH: `${inLab('bin')}:${process.env.PATH}:/usr/sbin`,
+    SSL_CERT_FILE: inLab('ca.pem'), CURL_CA_BUNDLE: inLab('ca.pem'), no_proxy: '*',
   };
-
-  let clusterFile = local(block('key_file:'));
-  for (const { id } of cluster.nodes) {
-    const line = await shell(`NODE=${id}\n${block('inkmesh keygen')}`);
-    clusterFile = clusterFile.replace('key: "ed25519:..."', line.trim());
-  }
-  await shell(block('openssl rand'));
-  await writeFile(cluster.configFile, clusterFile);
-  const waiting = new Child('sh', ['-ec', `exec ${local(block(':9090 --wait'))}`], { env });
-  test.after(() => waiting.stop());
-  for (const [at, node] of cluster.nodes.entries()) {
-    await shell(`NODE=${node.id}\n${block('inkmesh check')}`);
-    assert.ok(existsSync(inFolder(`inkmesh@${node.id}.started`)));
-    node.start();
-    const missing = cluster.nodes.slice(at + 1).map(({ id }) => id).join(', ');
-    const oneLine = new RegExp(`ended:\\n- .* waiting for ${missing}, which is normal .*\\n$`);
-    if (missing) await until(`one line says that ${missing} must start`, () => oneLine.test(waiting.stderr));
-  }
-  assert.equal((await waiting.exited).code, 0, waiting.stderr);
-  assert.match(waiting.stdout, /^No problems/);
-
-  await shell(block('haproxy.cfg'));
-  await writeFile(inFolder('haproxy.cfg'), local(await readFile(inFolder('haproxy.cfg'), 'utf8')));
-  const balancer = new Child(haproxy, ['-db', '-f', inFolder('haproxy.cfg')]);
-  test.after(() => balancer.stop());
-
-  const printed = await shell(block('inkmesh draw'));
-  const strokes = printed.split('\n').filter((line) => line.startsWith('{')).map((line) => JSON.parse(line));
-  assert.deepEqual(strokes.map(({ user, data }) => [user, data.t]), [['ann', 'pen']]);
-
-  // On a busy machine all nodes can be late for a health check, and HAProxy then answers 503 itself.
-  const status = await until('a node answers the publish without a token', async () => {
-    const [, code] = (await shell(block('curl -i'))).split(' ');
-    return code !== '503' && code;
-  });
-  assert.equal(status, '401');
-
-  // The advice for a node that does not answer must lead to the page's command.
-  assert.match(await shell(block('--one')), /Only ws2 was asked/);
-  await cluster.node('ws2').stop();
-  const ask = block('inkmesh draw').split('\n').slice(0, 2).join('\n').replace(' --wait 120', '');
-  await until('the advice', async () => /- ws2: .*inkmesh status URL --one on its own server, with its admin address/.test(await shell(ask)));
+  lab = new Child('unshare', [...NAMESPACES, script, 'boot', BALANCER, STRANGER, WS1, WS2, WS3, WS4, ...SMALL], { env });
+  await until('the machines run', () => lab.stdout.includes('booted') || lab.exit);
+  assert.ok(lab.running, lab.stderr);
+  labPid = (await run('pgrep', ['-P', String(lab.pid)])).stdout.trim();
 });
+
+after(async () => {
+  await lab?.stop('SIGKILL');
+  await rm(folder, { recursive: true, force: true });
+});
+
+it('six commands set up three servers and a balancer', async () => {
+  const steps = page.slice(0, page.indexOf('## Verify'));
+  const commands = blocks.filter((code) => steps.includes(code)).join('').match(/(?<=^|&& )(scp|ssh|\S+ \S+)/gm);
+  assert.deepEqual([...new Set(commands)], ['apt update', 'apt install', 'inkmesh init', 'scp', 'ssh', 'inkmesh status']);
+
+  for (const server of [WS1, WS2, WS3]) await on(server, block(`./inkmesh_${version}_amd64.deb`));
+  await on(BALANCER, block('certbot haproxy'));
+  await on(WS1, 'nft add table inet mine');
+  assert.equal(printedLines(await on(WS1, block('--balancer'))), block('scp -r'));
+  await on(WS1, block('scp -r'));
+  assert.match(await on(WS2, block('--wait 120')), /^No problems/m);
+
+  assert.equal(await on(WS1, 'nft list tables | sort'), 'table inet inkmesh\ntable inet mine\n');
+  assert.equal(await on(WS2, 'cd /etc/inkmesh; stat -c "%n %a %U:%G" *'),
+    ['cluster.yaml', 'firewall.nft', 'token.secret', 'ws2.key'].map((name) => `${name} 640 root:inkmesh\n`).join(''));
+  assert.equal(await on(BALANCER, 'stat -c %a /etc/haproxy/draw.example.org.pem'), '600\n');
+});
+
+it('a publish needs a token', async () => {
+  assert.deepEqual(strokes(await on(WS1, block('inkmesh draw'))).map(({ user, data }) => [user, data.t]), [['ann', 'pen']]);
+  // On a busy machine all nodes can be late for a health check, and HAProxy then answers 503 itself.
+  await eventually(STRANGER, `curl -si https://draw.example.org/channels/drawing_demo/strokes --json '{"client":"test","op":1,"data":1}' | grep '^HTTP/.* 401'`);
+});
+
+it('the firewall admits only the servers, the balancer, and what the operator adds', async () => {
+  assert.match(await on(WS1, block(':9090\n')), /ws3/);
+  await on(WS1, `inkmesh backup http://${WS2}:8081 backup`);
+  // A counter behind the rules shows what they let through, without a wait for an answer that never comes.
+  await on(WS2, `nft 'add table inet seen; add set inet seen ports { typeof ip saddr . tcp dport; flags dynamic; }
+    add chain inet seen input { type filter hook input priority 10; }; add rule inet seen input add @ports { ip saddr . tcp dport }'`);
+  const admitted = async (machine) => {
+    await on(machine, `for port in 8081 9081 9090 10081; do curl -s --max-time 0.3 http://${WS2}:$port >/dev/null || true; done
+      curl -s http://${WS2}:22 || [ $? = 7 ]`);
+    const seen = await on(WS2, 'nft list set inet seen ports');
+    return [22, 8081, 9081, 9090, 10081].filter((port) => new RegExp(`${machine} \\. ${port}\\b`).test(seen));
+  };
+  assert.deepEqual(await admitted(STRANGER), [22]);
+  await on(BALANCER, `curl -sf http://${WS2}:8081/healthz`);
+  assert.deepEqual(await admitted(BALANCER), [22, 8081]);
+  await on(WS2, block('firewall-prometheus.nft'));
+  await on(STRANGER, `curl -sf http://${WS2}:9090/metrics`);
+});
+
+it('a node is found by its address', async () => {
+  assert.match(await on(WS3, 'inkmesh check /etc/inkmesh/cluster.yaml'), /is correct\. This is the server of ws3\./);
+  assert.match(await on(WS3, 'sed s/{node}.key/absent.key/ /etc/inkmesh/cluster.yaml >other.yaml; inkmesh check other.yaml --quiet 2>&1'),
+    /^Warning: ws3 would not start as this user: .*absent\.key/);
+});
+
+it('HAProxy gets a renewed certificate', async () => {
+  await on(BALANCER, 'certbot certonly --standalone --cert-name draw.example.org --domain draw.example.org; /etc/letsencrypt/renewal-hooks/deploy/*');
+  await eventually(STRANGER, 'curl -sf https://draw.example.org/healthz');
+});
+
+it('install refuses the folder of another server, and keeps edits and secrets', async () => {
+  await refused(WS1, 'sh draw.example.org/ws2/install', /this folder is for the server with the address 10\.0\.0\.8/);
+  await on(WS1, 'echo "# mine" >>/etc/inkmesh/cluster.yaml');
+  await refused(WS1, 'sh ws1/install', /cluster\.yaml has changes that this folder lacks/);
+  await on(WS1, 'cp /etc/inkmesh/cluster.yaml draw.example.org');
+  await on(BALANCER, 'echo "# mine" >>/etc/haproxy/haproxy.cfg');
+  await refused(BALANCER, 'sh balancer/install', /haproxy\.cfg has changes that this folder lacks/);
+  await on(BALANCER, `cp /etc/haproxy/haproxy.cfg ../${WS1}/draw.example.org`);
+
+  const secrets = () => on(WS3, 'cat /etc/inkmesh/ws3.key /etc/inkmesh/token.secret');
+  const installed = await secrets();
+  assert.match(await on(WS3, 'echo other | tee ws3/ws3.key >ws3/token.secret; sh ws3/install 2>&1'), /ws3\.key differs .* was kept/);
+  assert.equal(await secrets(), installed);
+});
+
+it('a server is added to the running cluster', async () => {
+  await on(WS1, 'cp -r ws1 old');
+  await on(WS4, block('nftables'));
+  await on(WS1, printedLines(await on(WS1, block('10.0.0.10'))));
+  assert.match(await on(WS4, block('--wait 120')), /^No problems[^]*ws4/m);
+  await on(WS4, 'grep "# mine" /etc/inkmesh/cluster.yaml');
+  await on(BALANCER, 'grep "# mine" /etc/haproxy/haproxy.cfg; grep "server ws4 10.0.0.10:8081" /etc/haproxy/haproxy.cfg');
+  await refused(WS1, 'sh old/install', /has changes that this folder lacks/);
+});
+
+it('a removed server retires through the firewall', async () => {
+  await on(WS1, printedLines(await on(WS1, "sed -i '/id: ws2/,+5d' draw.example.org/cluster.yaml; inkmesh init draw.example.org")));
+  assert.match(await on(WS2, 'inkmesh retire 2>&1'), /ws2 is retired/);
+  await on(WS1, block('--wait 120'));
+  assert.equal(strokes(await on(WS1, block('inkmesh draw'))).length, 2);
+});
+
+it('one server with TLS grows to three, with host names and IPv6', async () => {
+  const [first] = SMALL;
+  const small = (text) => block(text).replaceAll('draw.example.org', 'small.example.org');
+  for (const server of SMALL) await on(server, block('nftables'));
+  await on(first, printedLines(await on(first, 'inkmesh init small.example.org small1')));
+  await on(first, small('--wait 120') + small('inkmesh draw'));
+  await on(first, printedLines(await on(first, 'inkmesh init small.example.org small2 fd00::19')));
+  assert.match(await on(SMALL[2], small('--wait 120')), /^No problems[^]*ws3/m);
+  assert.equal(strokes(await on(SMALL[2], small('inkmesh draw'))).length, 2);
+});
+
+it('every command of the page was run', () => assert.deepEqual([...unused], []));

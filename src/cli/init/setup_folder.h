@@ -1,0 +1,42 @@
+// The folder that `inkmesh init` writes. Only its owner can read it, and each file appears whole or not at all.
+#pragma once
+
+#include <filesystem>
+#include <map>
+#include <string>
+
+#include "base/descriptor.h"
+#include "inkmesh/types.h"
+
+namespace inkmesh::cli::setup {
+
+/// Names are relative to the folder. All functions throw std::runtime_error if a file cannot be read or written.
+class Folder {
+ public:
+  /// Creates the folder if it is missing, and locks it against other runs of the command.
+  explicit Folder(std::filesystem::path root);
+
+  std::string path(const std::string& name) const;
+  bool has(const std::string& name) const;
+  std::string read(const std::string& name) const;
+  void write(const std::string& name, const std::string& text) const;
+
+  /// The address of each server that has a folder, also if the cluster file does not list its node.
+  std::map<NodeId, std::string> servers() const;
+  void note_server(const NodeId& node, const std::string& host) const;
+
+  /// The public key of a node that has a folder. Creates the private key only if there is none.
+  std::string key_of(const NodeId& node) const;
+
+  /// Allows the installers to replace a file with this text. They refuse any other, because it has edits that would be lost.
+  void note_version(const std::string& text) const;
+
+ private:
+  /// Gives a finished file its name.
+  void publish(const std::string& draft, const std::string& name) const;
+
+  std::filesystem::path root_;
+  Descriptor lock_;
+};
+
+}  // namespace inkmesh::cli::setup

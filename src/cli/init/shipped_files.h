@@ -1,0 +1,10 @@
+// Files of deploy/, which the build puts into the program.
+#pragma once
+
+namespace inkmesh::cli::setup {
+
+extern const char* const kHaproxyFile;
+extern const char* const kNodeInstaller;
+extern const char* const kBalancerInstaller;
+
+}  // namespace inkmesh::cli::setup
