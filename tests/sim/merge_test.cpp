@@ -128,6 +128,14 @@ class Restore : public Scene {
     world.run_for(2_s);
   }
 
+  void expunge(SimClient& author, const Channel& channel, Seq seq) {
+    RangeSet removed({{author.acks().back().origin, {{seq, seq}}}});
+    core::add_marked(removed, core::kExpunged);
+    author.remove(channel, std::move(removed));
+    EXPECT_TRUE(acknowledged(author, 30_s));
+    world.run_for(2_s);
+  }
+
   /// Returns what the disks had.
   std::vector<DiskCopy> lose_disks(unsigned count) {
     std::vector<DiskCopy> folders;
@@ -254,6 +262,57 @@ TEST(Merge, AnotherFolderFillsTheHolesOfADamagedOne) {
   EXPECT_THAT(scene.merge(intact).damaged, IsEmpty());
   EXPECT_EQ(with_data(), 5);
   EXPECT_TRUE(scene.holds());
+}
+
+TEST(Merge, FindsAForkWhoseLastNumberTheClusterHasRemoved) {
+  Restore scene(calm(3, 2, 2));
+  SimClient& author = scene.draw("plan", 5);
+  DiskCopy folder(scene.world.node(0).store());
+  folder.fork(3, 4);
+  scene.expunge(author, "plan", 4);
+  EXPECT_THAT(scene.merge(folder).forked, ElementsAre("plan"));
+}
+
+TEST(Merge, GivesNothingToOtherNodesWhileAllHomesAreDown) {
+  Restore scene(calm(5, 2, 2));
+  const NodeIndex home = scene.world.homes("plan").front();
+  SimClient& author = scene.draw("plan", 3, home);
+  DiskCopy folder(scene.world.node(home).store());
+  scene.expunge(author, "plan", 2);
+  author.stop();
+  for (const NodeIndex node : scene.world.homes("plan"))
+    scene.world.node(node).crash(true);
+  scene.world.run_for(5_s);
+  EXPECT_THROW(scene.merge(folder), std::runtime_error);
+  EXPECT_EQ(scene.copies_of(folder.heads.at(0)), 2U);
+}
+
+TEST(Merge, FillsHolesAtEveryHomeOrReportsThem) {
+  for (const unsigned hole : {1U, 40U, 900U}) {
+    SCOPED_TRACE(hole);
+    Restore scene(calm(3, 2, 2));
+    SimClient& author = scene.world.client("author", 0);
+    for (unsigned i = 0; i < hole + 2; ++i) {
+      author.publish("plan");
+      ASSERT_TRUE(i % 100 != 1 || scene.acknowledged(author, 30_s));
+    }
+    ASSERT_TRUE(scene.acknowledged(author, 30_s));
+    DiskCopy intact = scene.lose_disks(3).front();
+    DiskCopy damaged = intact;
+    Strokes& strokes = damaged.logs.begin()->second;
+    strokes.erase(strokes.begin() + 1, strokes.end() - 1);
+    for (Seq seq = 2; seq < hole + 2; ++seq)
+      scene.world.checker().stroke_lost("plan", strokes[0]->origin, seq);
+    EXPECT_THAT(scene.merge(damaged).damaged, ElementsAre("plan"));
+    scene.world.run_for(60_s);
+    const bool is_reported = !scene.merge(intact).unfilled.empty();
+    EXPECT_EQ(is_reported, hole == 900);
+    for (const NodeIndex home : scene.world.homes("plan")) {
+      const Strokes stored = DiskCopy(scene.world.node(home).store()).logs.begin()->second;
+      EXPECT_EQ(std::any_of(stored.begin(), stored.end(), [](const StrokePtr& one) { return one->data.empty(); }),
+                is_reported);
+    }
+  }
 }
 
 }  // namespace

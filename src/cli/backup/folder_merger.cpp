@@ -126,63 +126,96 @@ void FolderMerger::settle(const NodeId& node, const Logs& logs) {
       heads.logs.push_back({head.channel, head.origin, head.seq, head.running_hash});
     }
     const std::vector<LogReceipt> receipts = ask(node, std::move(heads));
-    Logs behind;
+    Logs unproven;
     for (std::size_t next = 0; next < receipts.size(); ++next)
-      take_receipt(*logs[begin + next], receipts[next], behind);
+      take_receipt(*logs[begin + next], receipts[next], unproven);
     send_page();
-    compare_last_strokes(node, behind);
+    compare_strokes(node, compare_strokes(node, unproven, true), false);
   }
 }
 
-/// Adds the log to `behind` if the cluster has more of it than the folder.
-void FolderMerger::take_receipt(OpenLog& log, const LogReceipt& receipt, Logs& behind) {
+void FolderMerger::take_receipt(OpenLog& log, const LogReceipt& receipt, Logs& unproven) {
   log.is_interrupted = false;
   switch (receipt.state) {
     case ReceiptState::waiting:
       return;
     case ReceiptState::elsewhere:
-      log.node = receipt.home;
+      if (!visit_next(log)) log.node = receipt.home;
       return;
     case ReceiptState::deleted:
       return finish(log);
     case ReceiptState::forked:
       return finish(log, &report_.forked);
     case ReceiptState::lacking:
-      return give_log(log, receipt.head);
+      return receipt.head < log.head.seq ? give_log(log, receipt.head) : take_stored(log, receipt, unproven);
     case ReceiptState::stored:
-      if (give_lost(log, receipt.lost)) return;
-      return receipt.head > log.head.seq ? behind.push_back(&log) : finish(log);
+      return take_stored(log, receipt, unproven);
   }
 }
 
-/// Nodes have running hashes only for their heads. But the two branches of a fork have no later stroke in common, so it is enough to
-/// compare the folder's last one.
-void FolderMerger::compare_last_strokes(const NodeId& node, const Logs& behind) {
+/// Adds the log to `unproven` if the node could not rule out a fork: it has a running hash only for its head, and none after a loss.
+void FolderMerger::take_stored(OpenLog& log, const LogReceipt& receipt, Logs& unproven) {
+  const bool has_unlisted = receipt.state == ReceiptState::lacking;
+  log.has_losses = has_unlisted || !receipt.lost.empty();
+  if (!log.is_compared && (log.has_losses || receipt.head > log.head.seq)) return unproven.push_back(&log);
+  if (!give_lost(log, receipt.lost)) {
+    if (!visit_next(log)) finish(log, has_unlisted ? &report_.unfilled : nullptr);
+  } else if (!log.unvisited) {
+    // Heads count the gaps too, so the quorum says nothing about these strokes.
+    log.unvisited = answering_;
+  }
+}
+
+/// False: no node is left to visit.
+bool FolderMerger::visit_next(OpenLog& log) {
+  if (!log.unvisited || log.unvisited->empty()) return false;
+  log.node = std::move(log.unvisited->back());
+  log.unvisited->pop_back();
+  note_progress();
+  return true;
+}
+
+/// The two branches of a fork have no later stroke in common, so it is enough to compare the folder's last one. With `only_last`, returns
+/// the logs whose last stroke the cluster has removed, which need a comparison of all the others.
+FolderMerger::Logs FolderMerger::compare_strokes(const NodeId& node, const Logs& logs, bool only_last) {
   std::vector<StrokesWanted::Item> items;
-  std::vector<std::pair<OpenLog*, std::uint64_t>> hashes;
-  for (OpenLog* const log : behind) {
-    StrokePtr last;
-    folder_.read(log->head, [&last](const StrokePtr& stroke) {
-      if (stroke->gap == nullptr) last = stroke;
+  for (const OpenLog* const log : logs) {
+    const StoredHead& head = log->head;
+    Seq last = head.seq;
+    folder_.read(head, [&last](const StrokePtr& stroke) {
+      if (stroke->gap == nullptr) last = stroke->seq;
       return true;
     });
-    if (last == nullptr) {
-      finish(*log);
-      continue;
-    }
-    StrokesWanted::Item& item = items.emplace_back(StrokesWanted::Item{last->channel, {}, {{last->origin, last->seq}}});
-    if (last->seq > 1) item.after.set(last->origin, last->seq - 1);
-    hashes.emplace_back(log, next_running_hash(0, *last));
+    StrokesWanted::Item& item = items.emplace_back(StrokesWanted::Item{head.channel, {}, {{head.origin, last}}});
+    if (only_last && last > 1) item.after.set(head.origin, last - 1);
   }
-  const bool has_answered =
-      fetch_strokes(call_, node, items, [&](std::size_t item, Strokes&& theirs, bool /*is_last*/) {
-        const auto& [log, ours] = hashes[item];
-        const bool is_forked = !theirs.empty() && next_running_hash(0, *theirs.front()) != ours;
-        finish(*log, is_forked ? &report_.forked : nullptr);
-      });
-  if (has_answered) return;
+  Logs undecided;
+  const auto compare = [&](std::size_t item, Strokes&& theirs, bool is_last) {
+    OpenLog& log = *logs[item];
+    if (only_last && theirs.empty()) return undecided.push_back(&log);
+    if (differs(log, theirs)) return finish(log, &report_.forked);
+    if (!is_last) return;
+    log.is_compared = true;
+    log.has_losses ? note_progress() : finish(log);
+  };
+  if (fetch_strokes(call_, node, items, compare)) return undecided;
   obstacle_ = node + " has stopped answering";
   throw NodeFailed();
+}
+
+/// `theirs`: ascending, and without gaps.
+bool FolderMerger::differs(const OpenLog& log, const Strokes& theirs) {
+  bool is_other = false;
+  auto next = theirs.begin();
+  folder_.read(log.head, [&](const StrokePtr& ours) {
+    while (next != theirs.end() && (*next)->seq < ours->seq)
+      ++next;
+    if (next == theirs.end()) return false;
+    is_other = ours->gap == nullptr && (*next)->seq == ours->seq &&
+               next_running_hash(0, **next) != next_running_hash(0, *ours);
+    return !is_other;
+  });
+  return is_other;
 }
 
 /// `findings`: where the report names the log's drawing.

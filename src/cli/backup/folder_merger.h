@@ -8,6 +8,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -18,13 +19,14 @@
 namespace inkmesh::cli {
 
 struct MergeReport {
-  /// Of `forked` and `damaged` each.
+  /// Of each set of drawings.
   static constexpr std::size_t kNamesMax = 1000;
 
-  std::uint64_t strokes = 0;  ///< that the cluster has taken, counting a gap as one
-  std::uint64_t bytes = 0;    ///< of their data
-  std::set<Channel> forked;   ///< drawings in which the cluster has other strokes under the folder's numbers
-  std::set<Channel> damaged;  ///< drawings with strokes that the cluster lacks and the folder cannot give
+  std::uint64_t strokes = 0;   ///< that the cluster has taken, counting a gap as one
+  std::uint64_t bytes = 0;     ///< of their data
+  std::set<Channel> forked;    ///< drawings in which the cluster has other strokes under the folder's numbers
+  std::set<Channel> damaged;   ///< drawings with strokes that the cluster lacks and the folder cannot give
+  std::set<Channel> unfilled;  ///< drawings in which the cluster has lost more strokes than it can take back
 };
 
 class FolderMerger {
@@ -48,6 +50,10 @@ class FolderMerger {
     NodeId node;      ///< that is asked next
     bool is_done = false;
     bool is_interrupted = false;  ///< the node has not taken a page, so it would not take the next one either
+    bool has_losses = false;      ///< the cluster has gaps in place of lost strokes
+    bool is_compared = false;     ///< the cluster's strokes are not those of a fork
+    /// Once a node has taken back lost strokes: the nodes that have yet to be offered them, from the last one on.
+    std::optional<std::vector<NodeId>> unvisited = {};
   };
   using Logs = std::vector<OpenLog*>;
   /// A node has not answered, or has refused. `obstacle_` says which.
@@ -57,8 +63,11 @@ class FolderMerger {
   void make_round(std::deque<OpenLog>& open);
   bool give_deletions(const NodeId& node);
   void settle(const NodeId& node, const Logs& logs);
-  void take_receipt(OpenLog& log, const LogReceipt& receipt, Logs& behind);
-  void compare_last_strokes(const NodeId& node, const Logs& behind);
+  void take_receipt(OpenLog& log, const LogReceipt& receipt, Logs& unproven);
+  void take_stored(OpenLog& log, const LogReceipt& receipt, Logs& unproven);
+  bool visit_next(OpenLog& log);
+  Logs compare_strokes(const NodeId& node, const Logs& logs, bool only_last);
+  bool differs(const OpenLog& log, const Strokes& theirs);
   void give_log(OpenLog& log, Seq after);
   bool give_lost(OpenLog& log, const std::vector<Seq>& lost);
   const RangeSet& forgotten_in(const Channel& channel);

@@ -86,6 +86,11 @@ int report_outcome(const std::string& path, const StoppedStore& folder, const Me
                  "rolled back: see 'A fork' in docs/operating/monitoring.md. Keep " +
                  path);
   }
+  if (!report.unfilled.empty()) {
+    console.warn("STROKES MAY BE MISSING in " + some_drawings(report.unfilled) +
+                 ", where the cluster has lost more strokes to damage than it can take back. Copy each from an intact "
+                 "backup: see 'Restore one drawing or document' in docs/operating/backups.md");
+  }
   if (folder.is_damaged() || !report.damaged.empty()) {
     console.warn("STROKES MAY BE MISSING" + (report.damaged.empty() ? "" : " in " + some_drawings(report.damaged)) +
                  ", because " + path +
@@ -97,7 +102,7 @@ int report_outcome(const std::string& path, const StoppedStore& folder, const Me
     console.warn("STROKES MAY BE MISSING, because no run of this backup was complete. The cluster has all that it has");
     return kCannotTell;
   }
-  if (!report.forked.empty()) return kCannotTell;
+  if (!report.forked.empty() || !report.unfilled.empty()) return kCannotTell;
   console.say("the cluster has " +
               (folder.manifest() ? folder.manifest()->coverage() : "everything that " + path + " has") +
               ", except what was removed or deleted since");

@@ -82,15 +82,9 @@ class RetireCommand {
     stop(node, folder);
     StoppedStore store(folder, node, show_);
     require_same_cluster(store, folder);
-    const MergeReport report = merge_folder(call_, store, console_, show_);
-    if (!report.forked.empty()) {
-      throw refusal("in " + some_drawings(report.forked) +
-                    ", it has strokes whose numbers the cluster uses for other "
-                    "strokes. See 'A fork' in docs/operating/monitoring.md");
-    }
+    require_proof(merge_folder(call_, store, console_, show_), store, folder);
     if (is_member(call_({}), node)) throw refusal(node + " has become a member again. Start it");
     store::erase_store(folder);
-    if (store.is_damaged()) console_.warn("the store was damaged. The cluster has all that was intact");
     console_.say(node + " is retired: a quorum has all its strokes, and " + folder + " is erased");
     return kOk;
   }
@@ -101,12 +95,34 @@ class RetireCommand {
     return std::runtime_error("the store was kept: " + why);
   }
 
+  void require_proof(const MergeReport& report, const StoppedStore& store, const std::string& folder) {
+    if (!report.forked.empty()) {
+      throw refusal("in " + some_drawings(report.forked) +
+                    ", it has strokes whose numbers the cluster uses for other "
+                    "strokes. See 'A fork' in docs/operating/monitoring.md");
+    }
+    if (!report.unfilled.empty()) {
+      throw refusal("in " + some_drawings(report.unfilled) +
+                    ", the cluster has lost more strokes to damage than it can take back, and the store may have "
+                    "them. See 'Damaged disks' in docs/operating/monitoring.md");
+    }
+    if (store.is_damaged() || !report.damaged.empty()) {
+      throw refusal(
+          "it is damaged, so it may have had strokes that the cluster lacks. The cluster has all that is intact. "
+          "Restore the last backup, and then delete " +
+          folder);
+    }
+  }
+
   NodeId choose_node() {
-    std::vector<NodeId> nodes = arguments_.node.empty() ? nodes_with_stores(config_) : std::vector{arguments_.node};
-    const std::string folder = store_folder(config_, arguments_.node.empty() ? "{node}" : arguments_.node);
-    if (nodes.empty() || !valid_node_id(nodes.front()) ||
-        !std::filesystem::exists(store_folder(config_, nodes.front()) + "/data.mdb"))
-      throw UsageError("there is no store in " + folder + ". Run the command on the server of the removed node");
+    std::vector<NodeId> nodes = nodes_with_stores(config_);
+    const NodeId& named = arguments_.node;
+    if (!named.empty()) nodes.assign(std::find(nodes.begin(), nodes.end(), named) == nodes.end() ? 0 : 1, named);
+    if (nodes.empty() || !valid_node_id(nodes.front())) {
+      throw UsageError("there is no store " + (named.empty() ? "" : "of " + named + " ") + "in " +
+                       store_folder(config_, named.empty() ? "{node}" : named) +
+                       ". Run the command on the server of the removed node");
+    }
     const auto is_listed = [this](const NodeId& node) { return find_node(config_.nodes, node) != nullptr; };
     if (!std::all_of(nodes.begin(), nodes.end(), is_listed))
       nodes.erase(std::remove_if(nodes.begin(), nodes.end(), is_listed), nodes.end());
@@ -168,6 +184,11 @@ class RetireCommand {
   }
 
   void stop(const NodeId& node, const std::string& folder) {
+    // The store says which cluster it belongs to only once its node has stopped.
+    if (!arguments_.url.empty() && find_node(config_.nodes, node) != nullptr && process_with(folder) != 0) {
+      throw refusal(node + " runs, and " + arguments_.config + " lists it. If " + without_secrets(url_) +
+                    " is its cluster, stop the node and repeat the command");
+    }
     const Service service(node);
     // A test node may have the id of the node that the service runs.
     if (service.is_in_use() && is_store_of_service(node, folder)) {

@@ -131,6 +131,11 @@ std::vector<Seq> LostStrokes::of(const Channel& channel, const Origin& origin) c
   return numbers;
 }
 
+bool LostStrokes::has_unlisted(const Channel& channel) const {
+  const auto entry = entries_.find(channel);
+  return entry != entries_.end() && entry->second.strokes > entry->second.seqs.size();
+}
+
 std::vector<LostStrokes::Place> LostStrokes::places_after(const Place& last, std::size_t max) const {
   std::vector<Place> places;
   for (auto entry = entries_.lower_bound(last.channel); entry != entries_.end() && places.size() < max; ++entry) {

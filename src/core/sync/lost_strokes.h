@@ -29,6 +29,8 @@ class LostStrokes {
   bool has(const Channel& channel, const Origin& origin, Seq seq) const;
   /// The numbers of an origin that are remembered, ascending.
   std::vector<Seq> of(const Channel& channel, const Origin& origin) const;
+  /// The channel has lost more strokes than are remembered one by one. Those cannot come back.
+  bool has_unlisted(const Channel& channel) const;
   /// The stroke is back.
   void remove(const Channel& channel, const Origin& origin, Seq seq);
   /// These strokes were removed from the drawing.

@@ -12,21 +12,22 @@ namespace inkmesh::core {
 void Merges::request(MergeLogs&& event, Receipts::Refusal refusal) {
   if (refusal != Receipts::Refusal::none) return turn_.emit(LogsMerged{event.ticket, {refusal}});
   Merge& merge = merges_.emplace_back(Merge{event.ticket, turn_.ms() + kMergeMs});
-  for (GivenLog& given : event.given.logs) {
-    Item& item = merge.items.emplace_back(Item{std::move(given)});
-    item.home = other_home(item.given.channel);
-    if (item.home.empty()) item.log = &logs_.wake(item.given.channel, Urgency::background);
-  }
+  for (GivenLog& given : event.given.logs)
+    place(merge.items.emplace_back(Item{std::move(given)}));
 }
 
-/// Empty if this node is a home, or reaches none. Otherwise one node would end up with a copy of the whole folder.
-NodeId Merges::other_home(const Channel& channel) const {
+/// Only a home takes a log, because another node does not know which of its strokes were removed.
+void Merges::place(Item& item) {
+  const Channel& channel = item.given.channel;
   const std::vector<NodeIx> homes = cluster_.homes(channel_hash(channel));
-  if (channel == kDeletionsChannel || contains(homes, cluster_.self())) return {};
+  if (channel == kDeletionsChannel || homes.empty() || contains(homes, cluster_.self())) {
+    item.log = &logs_.wake(channel, Urgency::background);
+    return;
+  }
   const auto home = std::find_if(homes.begin(), homes.end(), [this](NodeIx node) {
     return membership_.reachable(node) && membership_.understands(node, Capability::merges);
   });
-  return home == homes.end() ? NodeId() : cluster_.id(*home);
+  if (home != homes.end()) item.home = cluster_.id(*home);
 }
 
 void Merges::advance() {
@@ -107,7 +108,7 @@ void Merges::finish(const Merge& merge) {
 
 LogReceipt Merges::receipt_of(const Item& item, bool has_begun) const {
   using State = LogReceipt::State;
-  if (!item.log) return {State::elsewhere, 0, item.home};
+  if (!item.log) return {item.home.empty() ? State::waiting : State::elsewhere, 0, item.home};
   const ChannelLog& log = **item.log;
   const GivenLog& given = item.given;
   if (!has_begun) return {State::waiting};
@@ -117,7 +118,8 @@ LogReceipt Merges::receipt_of(const Item& item, bool has_begun) const {
   const OriginLog& origin_log = *log.find(given.origin);
   LogReceipt receipt{State::waiting, origin_log.committed(), {}, lost_.of(given.channel, given.origin)};
   if (origin_log.appended() < given.last() && given.origin != logs_.own()) receipt.state = State::lacking;
-  if (receipt.head >= given.last() && acks_.has_quorum(origin_log, given.last())) receipt.state = State::stored;
+  if (receipt.head >= given.last() && acks_.has_quorum(origin_log, given.last()))
+    receipt.state = lost_.has_unlisted(given.channel) ? State::lacking : State::stored;
   return receipt;
 }
 

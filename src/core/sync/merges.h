@@ -31,7 +31,7 @@ class Merges : Basics {
   struct Item {
     GivenLog given;
     std::optional<ChannelRef> log = {};  ///< nothing: another node is to take it
-    NodeId home = {};
+    NodeId home = {};                    ///< that node; empty: no home is reachable
     bool is_forked = false;
     bool is_appended = false;  ///< the given strokes are, or were, on their way to the store
   };
@@ -43,7 +43,7 @@ class Merges : Basics {
     std::size_t ended = 0;
   };
 
-  NodeId other_home(const Channel& channel) const;
+  void place(Item& item);
   bool begin(Item& item);
   bool is_forked(const GivenLog& given, const ChannelLog& log) const;
   void take_back_lost(const GivenLog& given);

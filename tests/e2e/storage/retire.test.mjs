@@ -7,6 +7,7 @@ import { describe, it } from 'node:test';
 import { SHORT_RETRIES, destroyDisks, exits, startAll } from '../support/backups.mjs';
 import { asAdmin, dataIn, draw, startCluster } from '../support/merges.mjs';
 import { until } from '../support/process.mjs';
+import { damage, textOfStoredSize } from '../support/store_files.mjs';
 import { reloadAll } from '../support/waits.mjs';
 
 const DRAWINGS = Array.from({ length: 10 }, (_, i) => `drawing_${i}`);
@@ -69,6 +70,25 @@ describe('inkmesh retire', { concurrency: 2 }, () => {
     assert.ok(!existsSync(removed.dataFolder));
     await first.kill();
     for (const channel of DRAWINGS) assert.deepEqual(await dataIn(second, channel), ['the only copy']);
+  });
+
+  it('does not stop a member because another cluster does not list it', async (test) => {
+    const [cluster, other] = await Promise.all([startCluster(test, { nodes: 2 }), startCluster(test, { nodes: 1 })]);
+    const args = ['retire', other.nodes[0].http, '--config', cluster.configFile, '--node', 'ws2'];
+    assert.match((await asAdmin(other, 1, ...args)).stderr, /the store was kept: ws2 runs, and .* lists it/);
+    await draw(cluster.nodes[1], 'plan', 'still running');
+  });
+
+  it('keeps a damaged store', async (test) => {
+    const cluster = await startCluster(test);
+    const removed = cluster.nodes[2];
+    for (let i = 0; i < 12; i++) await draw(removed, 'plan', `stroke ${i} ${textOfStoredSize(45_000)}`);
+    await removeFromFile(cluster, removed);
+    await asAdmin(cluster, 0, 'status', cluster.nodes[0].http, '--wait', '55');
+    await removed.stop();
+    await damage(removed, ['stroke 0 '], ['data.mdb']);
+    assert.match((await retire(cluster, 1)).stderr, /the store was kept: it is damaged/);
+    assert.ok(hasStore(removed));
   });
 
   it('keeps a store that is not from this cluster, and names the restore', async (test) => {
