@@ -33,7 +33,7 @@ struct LogReceipt {
   enum class State : std::uint8_t {
     waiting,    ///< the node has not decided, or the strokes have too few copies yet: ask again
     stored,     ///< a quorum has the log up to GivenLog::last()
-    lacking,    ///< the node needs the strokes past `head`
+    lacking,    ///< the node needs the strokes past `head`. If there are none, it has lost more than `lost` names
     deleted,    ///< the cluster has deleted the channel
     forked,     ///< the cluster has other strokes under these numbers, and has taken nothing
     elsewhere,  ///< give it to `home`

@@ -23,7 +23,7 @@ target_link_libraries(inkmesh_mutants PRIVATE inkmesh_simulation)
 add_executable(inkmesh_mutant_tests mutant_switch.cpp $<TARGET_OBJECTS:test_sim>)
 add_dependencies(inkmesh_mutant_tests mutated_sources)
 target_include_directories(inkmesh_mutant_tests PRIVATE ${mutants})
-target_link_libraries(inkmesh_mutant_tests PRIVATE inkmesh_simulation inkmesh_source_folder GTest::gmock GTest::gtest GTest::gtest_main)
+target_link_libraries(inkmesh_mutant_tests PRIVATE inkmesh_simulation inkmesh_source_folder inkmesh_cli GTest::gmock GTest::gtest GTest::gtest_main)
 
 # A library is one object. So the programs get a copy of each library that has a changed source, which the linker takes instead.
 add_library(inkmesh_mutated OBJECT ${mutants}/tests/sim/disk.cpp)
