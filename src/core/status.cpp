@@ -51,7 +51,8 @@ const char* Core::Parts::start_waits_for() const {
     return "starting: the node has not heard from every peer yet";
   const MonotonicMs handover_ms =
       state.needs_resync() == ResyncReason::other_list ? core::kStartOtherListMs : core::kStartHandoverMs;
-  if ((up_ms < handover_ms && membership.expects_call()) || membership.is_not_called_back(0))
+  const bool awaits_calls = membership.is_not_called_back(0) && !membership.superseded();
+  if ((up_ms < handover_ms && membership.expects_call()) || awaits_calls)
     return "starting: the node waits for its peers to connect";
   if (up_ms < handover_ms && anti_entropy.handover_pending()) return "starting: the node is catching up with its peers";
   if (!deletions.known()) return "starting: the node does not know yet which channels were deleted";

@@ -86,7 +86,7 @@ foreach(pair
     resync_own_channels_only=Copies.ReachAllHomesBeforeANodeWithALostDiskHasResynced
     notify_blocked_reader_once=FormerReader.CatchesUpWhenItReachesItsPeersAgain
     found_alone=ClusterId.HalvesThatStartInAPartitionBecomeOneCluster
-    send_unannounced=Capabilities.ANodeOfTheLastReleaseGetsNoNewMessage
+    send_unannounced=Capabilities.ANodeGetsNoMessageThatItHasNotAnnounced
     forget_node_list=ShorterFile.NothingIsCompleteUntilTheRemovedNodesHaveHandedOff
     follow_empty_disk=ShorterFile.ANodeWithAnEmptyDiskDoesNotMakeTheOthersDropNodes
     count_replaced_disks=ShorterFile.OneDeadNodeIsNeededIfAnotherHasLostItsDisk

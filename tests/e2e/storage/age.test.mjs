@@ -5,7 +5,7 @@ import { after, before, it } from 'node:test';
 import WebSocket from 'ws';
 import { Editor, InkmeshClient } from '../../../web/client/inkmesh.js';
 import { Application, arrived } from '../../../web/test/socketio/application.mjs';
-import { change, healthy, inkmeshReleased, installPackages, latest, withoutReleased } from '../../compat/released.mjs';
+import { change, format4, healthy, inkmeshReleased, installPackages, withoutReleased } from '../../compat/released.mjs';
 import { LANGUAGES, Library } from '../back_ends/libraries.mjs';
 import { STROKES, ageStore } from '../support/aged_store.mjs';
 import { startCluster, startHaproxy, startNginx } from '../support/balancer.mjs';
@@ -87,8 +87,8 @@ it('the library resumes at its cursor', async (test) => {
   assert.equal(editor.strokes.length, 0);
 });
 
-it('the released library loads the drawing again, and reads its history', async (test) => {
-  const { client: home } = await installPackages(latest, cluster.folder);
+it('the library of 0.3.0, which cannot send so long a cursor, loads the drawing again, and reads its history', async (test) => {
+  const { client: home } = await installPackages(format4, cluster.folder);
   const editor = await edit(test, await import(`${home}/esm/inkmesh.js`), { copy: { cursor, strokes: [] } });
   assert.equal(editor.strokes.length, STROKES);
   let count = 0;

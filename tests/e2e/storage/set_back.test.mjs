@@ -12,7 +12,7 @@ import { Cluster, httpGet, inkmesh } from '../support/cluster.mjs';
 import { run, until } from '../support/process.mjs';
 import { ask, inSeconds, refuses, send } from '../support/revocations.mjs';
 import { Issuer } from '../support/tokens.mjs';
-import { completeHistory, freeze, reloadAll } from '../support/waits.mjs';
+import { completeHistory, freeze } from '../support/waits.mjs';
 
 const CHANNELS = Array.from({ length: 20 }, (_, i) => `drawing_${i}`);
 const resets = [];
@@ -112,17 +112,10 @@ it('loses nothing if its only witness is removed while down, and is retired as t
   await until('ws1 learns of its removal', async () => (await status(ws1)).removed_by.length > 0);
   const { list_change: change, problems } = await status(ws1);
   assert.notEqual(change.stage, 'left');
-  assert.match(problems[0], /may have strokes.*restored or set back/);
+  assert.match(problems[0], /Run inkmesh retire on its server/);
 
-  await ws1.stop();
-  await cluster.writeList(cluster.nodes);
-  await reloadAll([ws2, ws3]);
-  ws1.start();
-  await healthy();
-  await cluster.writeList([ws2, ws3]);
-  await reloadAll(cluster.nodes);
-  await until('ws1 has left', async () => (await status(ws1)).list_change.stage === 'left');
-  await ws1.stop();
+  const retired = await run(inkmesh, ['retire', '--config', cluster.configFile, '--token', admin]);
+  assert.equal(retired.code, 0, retired.stderr);
   await healthy();
   for (const channel of CHANNELS) assert.equal((await completeHistory(ws2, channel)).strokes.length, rounds);
 });

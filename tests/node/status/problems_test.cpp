@@ -225,8 +225,8 @@ TEST(Problems, RemovedNodesThatAreDownOrStillCall) {
   EXPECT_THAT(problems_of(now), ElementsAre(StartsWith("ws1 was removed from the cluster")));
 }
 
-TEST(Problems, ANodeThatWasRemovedWithoutAHandoffWarnsOfRestoredDisks) {
-  const auto warns = ElementsAre(HasSubstr("replaced, restored or set back"));
+TEST(Problems, ANodeThatWasRemovedWithoutAHandoffAsksToBeRetired) {
+  const auto warns = ElementsAre(HasSubstr("Run inkmesh retire on its server"));
   Snapshot now = healthy();
   now.core.list_change.stage = ListChangeStatus::Stage::dropped;
   EXPECT_THAT(problems_of(now), warns);
