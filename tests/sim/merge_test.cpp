@@ -79,7 +79,7 @@ Options with_large_strokes(Options options) {
 
 class Restore : public Scene {
  public:
-  explicit Restore(Options options) : Scene(with_large_strokes(std::move(options))) {}
+  explicit Restore(const Options& options) : Scene(with_large_strokes(options)) {}
 
   /// As through a load balancer, each request goes to any node. Throws like FolderMerger::run().
   cli::MergeReport merge(DiskCopy& folder) {
