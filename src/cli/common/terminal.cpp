@@ -147,12 +147,12 @@ void Console::clear() {
 }
 
 ShowProgress progress_on(Console& console) {
-  using Clock = std::chrono::steady_clock;
+  using std::chrono::steady_clock;
   const bool is_terminal = isatty(STDERR_FILENO) != 0;
-  return [&console, is_terminal, last_line = Clock::now()](double done, const std::string& text) mutable {
+  return [&console, is_terminal, last_line = steady_clock::now()](double done, const std::string& text) mutable {
     console.show(done, text);
-    if (is_terminal || Clock::now() < last_line + std::chrono::seconds(10)) return;
-    last_line = Clock::now();
+    if (is_terminal || steady_clock::now() < last_line + std::chrono::seconds(10)) return;
+    last_line = steady_clock::now();
     console.say(text);
   };
 }
