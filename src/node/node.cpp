@@ -372,7 +372,9 @@ void run_until_signal(const ClusterConfig& file, const NodeId& self, const RunOp
 
   CoreSettings settings = core_settings(config, self);
   settings.meta = store->meta();
-  const BackupRecord backup = BackupRecord::decode(store->meta()[BackupRecord::kEntry]);
+  const auto last_backup = settings.meta.find(BackupRecord::kEntry);
+  const BackupRecord backup =
+      last_backup == settings.meta.end() ? BackupRecord() : BackupRecord::decode(last_backup->second);
   settings.state = std::move(start.state);
   const Epoch epoch = settings.epoch;
   Core core(std::move(settings), stored);

@@ -28,6 +28,10 @@ std::string obstacle_of(Receipts::Refusal refusal) {
   return refusal == Receipts::Refusal::resyncing ? "is resyncing" : "is joining, leaving or stopping";
 }
 
+void name_drawing(std::set<Channel>& findings, const Channel& channel) {
+  if (findings.size() < MergeReport::kNamesMax) findings.emplace(drawing_of(channel));
+}
+
 template <typename Logs>
 void erase_done(Logs& logs) {
   logs.erase(std::remove_if(logs.begin(), logs.end(), [](const auto& log) { return log.is_done; }), logs.end());
@@ -222,7 +226,7 @@ bool FolderMerger::differs(const OpenLog& log, const Strokes& theirs) {
 void FolderMerger::finish(OpenLog& log, std::set<Channel>* findings) {
   log.is_done = log.is_interrupted = true;
   note_progress();
-  if (findings != nullptr && findings->size() < MergeReport::kNamesMax) findings->emplace(drawing_of(log.head.channel));
+  if (findings != nullptr) name_drawing(*findings, log.head.channel);
 }
 
 // ---- strokes --------------------------------------------------------------------------------------------------------
@@ -244,20 +248,17 @@ void FolderMerger::give_log(OpenLog& log, Seq after) {
     }
     add_to_page(log, std::move(stroke), hash_before);
   };
-  const auto note_damage = [&] {
-    if (report_.damaged.size() < MergeReport::kNamesMax) report_.damaged.emplace(drawing_of(head.channel));
-  };
   folder_.read(head, [&](const StrokePtr& stroke) {
     // Later strokes can follow only a gap. An intact copy replaces it later, from a node or from another folder.
     while (reached.seq + 1 < first_seq(*stroke)) {
-      if (reached.seq >= after) note_damage();
+      if (reached.seq >= after) name_drawing(report_.damaged, head.channel);
       pass(core::lost_gap(head.channel, head.origin, reached.seq + 1, reached.ts));
     }
     pass(stroke);
     return !log.is_interrupted;
   });
   if (log.is_interrupted || reached.seq >= head.seq) return;
-  note_damage();
+  name_drawing(report_.damaged, head.channel);
   if (reached.seq == 0) return finish(log);
   head = std::move(reached);
 }
