@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "base/text.h"
 #include "cli/backup/merge_command.h"
 #include "cli/backup/stopped_store.h"
 #include "cli/common/commands.h"
@@ -46,7 +47,8 @@ Overlap find_overlap(const CallCluster& call, FolderLogs& folder, const ShowProg
       names.emplace(drawing_of(channel));
   };
   for (const BackupAnswer::Node& node : call({}).nodes) {
-    for (CopyPosition at; !at.is_scanned;) {
+    // The scan lacks the newest drawings, which follow in the feed.
+    for (CopyPosition at;;) {
       show(-1, "reading the drawings of " + node.id);
       const auto answer = ask_node<CopyPage>(call, node.id, CopiesWanted{at});
       overlap.is_empty = overlap.is_empty && answer;
@@ -54,6 +56,9 @@ Overlap find_overlap(const CallCluster& call, FolderLogs& folder, const ShowProg
       for (const StoredCopy& copy : answer->page.entries)
         compare(copy.channel);
       at = answer->page.reached;
+      if (answer->page.more) continue;
+      overlap.is_empty = overlap.is_empty && answer->is_whole;
+      break;
     }
   }
   return overlap;

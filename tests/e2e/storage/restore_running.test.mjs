@@ -93,9 +93,11 @@ describe('a restore into a running cluster', { concurrency: 2 }, () => {
 
   it('says what a folder of another cluster would do, and changes nothing without a confirmation', async (test) => {
     const [other, live] = await Promise.all([1, 2].map(() => startCluster(test, { nodes: 1 })));
-    for (const channel of ['shared', 'doomed']) for (const { nodes } of [other, live]) await draw(nodes[0], channel, nodes[0].http);
+    for (const channel of ['shared', 'doomed']) await draw(other.nodes[0], channel, other.nodes[0].http);
     await asAdmin(other, 0, 'delete', other.nodes[0].http, 'doomed', '--yes');
     const backup = await backUp(other);
+    // These are so new that only the write-ahead log has them.
+    for (const channel of ['shared', 'doomed']) await draw(live.nodes[0], channel, live.nodes[0].http);
     const { stdout } = await restore(live, 2, backup);
     assert.match(stdout, /existing ones: shared\n- DELETE .*: doomed\n/);
     for (const channel of ['shared', 'doomed']) assert.deepEqual(await dataIn(live.nodes[0], channel), [live.nodes[0].http]);
