@@ -30,13 +30,15 @@ bool is_shown_own(const ChannelLogs::Appended& appended) {
 }  // namespace
 
 Core::Parts::Parts(const CoreSettings& given, const StoreAtStart& stored)
-    : ClusterParts(given, stored),
+    : ClusterParts(given, stored, *this),
       LogParts(settings, *this, *this),
       ReplicationParts(settings.limits, basics),
       SyncParts(settings, *this, *this, *this),
       RebalanceParts(settings, *this, basics, *this, *this),
       ClientParts(settings, basics, membership, *this, *this),
-      RetentionParts(settings, state, *this, *this, *this, *this) {}
+      RetentionParts(settings, state, *this, *this, *this, *this) {
+  hellos.prepare();
+}
 
 Core::Core(CoreSettings settings, const StoreAtStart& stored) : parts_(std::make_unique<Parts>(settings, stored)) {
   parts_->logs.start(stored);

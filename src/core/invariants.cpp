@@ -13,6 +13,7 @@ void Core::check_invariants() const {
 
 void Core::Parts::check_invariants() const {
   logs.check_invariants();
+  RebalanceParts::check_invariants();
   std::size_t pending_acks = 0;
   core::ByPeer<std::uint64_t> sent_bytes;
   for (const auto& [key, log] : logs.channels()) {

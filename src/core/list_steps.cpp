@@ -8,6 +8,14 @@ namespace inkmesh {
 using core::NodeIx;
 using ListStep = core::ListChange::Step;
 
+core::ListPosition Core::Parts::list_position() const {
+  return {list_change.joins(), list_change.leaves(), list_change.has_agreed_list(), list_change.has_acknowledged()};
+}
+
+bool Core::Parts::has_handed_off(const Hello& hello) const {
+  return list_change.has_left(hello);
+}
+
 void Core::Parts::on(const ListChanged& event) {
   identity.set_addresses(event.addresses);
   state.note_entries(event.entries);
@@ -85,7 +93,7 @@ void Core::Parts::leave_list() {
   cluster.leave();
   state.note_list();
   logs.follow_lists();
-  list_change.end();
+  list_change.on_left();
   update_contacts(contacts);
   turn.log(Severity::info, "this node has handed off its strokes and left the cluster: it may be switched off");
 }

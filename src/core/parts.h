@@ -27,6 +27,7 @@ template <typename... Functions>
 Cases(Functions...) -> Cases<Functions...>;
 
 struct Core::Parts final : core::Router,
+                           core::HelloContext,
                            core::ClusterParts,
                            core::LogParts,
                            core::ReplicationParts,
@@ -40,6 +41,11 @@ struct Core::Parts final : core::Router,
   void admit(Event& event) override;
   void take(Event& event, core::ChannelLog* log) override;
   void on_deletion(const Stroke& deletion, bool is_stored) override;
+
+  core::ListPosition list_position() const override;
+  bool has_handed_off(const Hello& hello) const override;
+  void on_witnessed(core::NodeIx peer, const StorePosition& position) override;
+  void on_role(const core::Role& role) override;
 
   // Events from clients.
   void on(const ConnOpened& event);

@@ -67,6 +67,14 @@ void Core::Parts::on(const PeerDialled& event) {
   if (const auto peer = hellos.on_call(event)) check_session(*peer);
 }
 
+void Core::Parts::on_witnessed(NodeIx peer, const StorePosition& position) {
+  divergence.on_witnessed(peer, position);
+}
+
+void Core::Parts::on_role(const core::Role& role) {
+  acks.suspend(!role.acknowledges);
+}
+
 void Core::Parts::on(const KeyRefused& event) {
   if (const auto peer = cluster.find(event.peer)) membership.note_key_refused(*peer, event.by);
 }

@@ -109,6 +109,10 @@ class ClusterMap {
   const Layout* moving_to() const {
     return is_moving_ ? next() : nullptr;
   }
+  /// A node that joins may hold strokes. Before the move, it holds none unless it `was_heard` at some time.
+  bool may_have_joined(bool was_heard) const {
+    return is_moving_ || was_heard;
+  }
   /// There is a next list, and this node is not on it.
   bool leaves() const {
     return next_ && !next_->has(self_);

@@ -2,7 +2,7 @@
 
 namespace inkmesh::core {
 
-ClusterParts::ClusterParts(const CoreSettings& given, const StoreAtStart& stored)
+ClusterParts::ClusterParts(const CoreSettings& given, const StoreAtStart& stored, HelloContext& context)
     : settings(given),
       client_limits(given.client_limits),
       checks_tokens(given.checks_tokens),
@@ -14,7 +14,9 @@ ClusterParts::ClusterParts(const CoreSettings& given, const StoreAtStart& stored
       refusals(turn, identity, given.self),
       membership(turn, cluster, identity, given.epoch),
       links(turn, cluster, membership),
-      witnesses(turn, cluster, membership, links, state, given.epoch, stored.position) {}
+      witnesses(turn, cluster, membership, links, state, given.epoch, stored.position),
+      lost_nodes(turn, cluster, membership, state),
+      hellos(*this, context) {}
 
 void ClusterParts::tick() {
   refusals.tick();

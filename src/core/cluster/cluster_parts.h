@@ -3,9 +3,11 @@
 
 #include "core/cluster/cluster_map.h"
 #include "core/cluster/durable_state.h"
+#include "core/cluster/hellos.h"
 #include "core/cluster/identity.h"
 #include "core/cluster/interest.h"
 #include "core/cluster/links.h"
+#include "core/cluster/lost_nodes.h"
 #include "core/cluster/membership.h"
 #include "core/cluster/refusals.h"
 #include "core/cluster/turn.h"
@@ -15,7 +17,7 @@
 namespace inkmesh::core {
 
 struct ClusterParts {
-  ClusterParts(const CoreSettings& given, const StoreAtStart& stored);
+  ClusterParts(const CoreSettings& given, const StoreAtStart& stored, HelloContext& context);
 
   void tick();
 
@@ -31,6 +33,8 @@ struct ClusterParts {
   Membership membership;
   Links links;
   Witnesses witnesses;
+  LostNodes lost_nodes;
+  Hellos hellos;
 };
 
 }  // namespace inkmesh::core

@@ -244,9 +244,9 @@ class Membership {
   bool has_next_list(NodeIx peer) const {
     return cluster_.next() != nullptr && peers_[peer].list_hash == cluster_.next()->hash();
   }
-  /// Before the move, a node that joins holds nothing unless it was ever heard.
+  /// See ClusterMap.
   bool may_have_joined(NodeIx joining) const {
-    return cluster_.moving_to() != nullptr || peers_[joining].was_heard;
+    return cluster_.may_have_joined(peers_[joining].was_heard);
   }
   /// See ClusterMap.
   template <typename IsNamed>

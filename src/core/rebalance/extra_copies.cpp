@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/invariant.h"
 #include "core/cluster/timing.h"
 
 namespace inkmesh::core {
@@ -120,10 +121,13 @@ void ExtraCopies::on_answer(NodeIx peer, const DropCopies& answer) {
 }
 
 void ExtraCopies::give_away() {
+  require(cluster_.next() == nullptr, "no copy is dropped while the node list changes");
   Seq strokes = 0;
   for (std::size_t left = kErasedChannelsMax; left > 0 && strokes < kErasedStrokesMax && !batch_.empty(); --left) {
     ChannelLog& log = *batch_.back();
     if (!log.is_touched && can_go(log)) {
+      require(!log.homes.empty() && !contains(cluster_.homes(log.hash), cluster_.self()),
+              "a node drops only copies of channels whose homes are other nodes");
       for (const auto& [origin, origin_log] : log.origins)
         strokes += origin_log.committed();
       // The homes have confirmed everything, but a peer that only has readers may not have yet.
@@ -133,6 +137,15 @@ void ExtraCopies::give_away() {
     batch_.pop_back();
   }
   if (batch_.empty()) enter(Stage::collecting);
+}
+
+void ExtraCopies::check_invariants() const {
+  require(batch_.size() <= 2 * kGivenAtOnce, "the copies that are dropped together are bounded");
+  require(stage_ == Stage::collecting || !batch_.empty(), "peers are asked only about copies that may be dropped");
+  require(batch_.empty() || cluster_.has_extra_copies(), "a node keeps all copies while it is a home of all or none");
+  const auto is_peer = [this](NodeIx node) { return contains(cluster_.peers(), node); };
+  require(stage_ != Stage::telling || std::all_of(silent_.begin(), silent_.end(), is_peer),
+          "only nodes of the list in force must agree before a copy is dropped");
 }
 
 // ---- the copies of peers --------------------------------------------------------------------------------------------

@@ -49,6 +49,8 @@ class ExtraCopies : Basics {
   void on_question(NodeIx peer, const MayDropCopies& question);
   void on_answer(NodeIx peer, const DropCopies& answer);
 
+  void check_invariants() const;
+
  private:
   enum class Stage { collecting, offering, telling };
 

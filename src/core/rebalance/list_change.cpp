@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/invariant.h"
 #include "core/cluster/timing.h"
 
 namespace inkmesh::core {
@@ -49,10 +50,11 @@ void ListChange::note_strokes(bool has_own) {
 
 void ListChange::give_up(const std::vector<NodeId>& ids) {
   if (cluster_.next() == nullptr) return;
+  const ListRules now = rules();
   std::vector<NodeIx> nodes;
   for (const NodeId& id : ids) {
     const auto node = cluster_.find(id);
-    if (node && *node != cluster_.self() && is_gone(*node)) nodes.push_back(*node);
+    if (node && *node != cluster_.self() && now.is_gone(*node)) nodes.push_back(*node);
   }
   lost_.give_up(nodes);
 }
@@ -88,22 +90,23 @@ ListChange::Step ListChange::tick(bool has_clients) {
   if (turn_.ms() >= told_ms_ + kHeartbeatMs) tell_all();
   // The list of a node that joins is in force nowhere else, so it has nothing to move.
   if (joins() && !cluster_.leaves()) return Step::take_and_resync;
-  if (const Step step = follow(); step != Step::none) {
+  const ListRules now = rules();
+  if (const Step step = follow(now.elsewhere()); step != Step::none) {
     // A node that has not handed over its strokes keeps calling. So the others call no history complete.
     is_dropped_ = cluster_.leaves() && stage_ != Stage::moved;
     return is_dropped_ ? Step::none : step;
   }
   if (is_dropped_) return Step::none;
-  if (cluster_.moving_to() == nullptr) return behind(Stage::waiting).empty() ? Step::begin_move : Step::none;
+  if (cluster_.moving_to() == nullptr) return now.behind(Stage::waiting).empty() ? Step::begin_move : Step::none;
   const bool is_prepared = prepare_sums();
-  const std::vector<NodeIx> awaited = behind(Stage::moved);
+  const std::vector<NodeIx> awaited = now.behind(Stage::moved);
   // A peer may not hear a leaving node that this one hears. So a node that stays has not moved before those that leave have.
   const bool others_leave =
       std::any_of(awaited.begin(), awaited.end(), [this](NodeIx peer) { return !cluster_.next()->has(peer); });
-  const bool is_moved = is_prepared && move_.is_done() && !(stays(cluster_.self()) ? others_leave : has_clients);
+  const bool is_moved = is_prepared && move_.is_done() && !(cluster_.leaves() ? has_clients : others_leave);
   const Stage stage = is_moved ? Stage::moved : Stage::waiting;
   if (std::exchange(stage_, stage) != stage) tell_all();
-  return is_moved && stays(cluster_.self()) && awaited.empty() ? Step::take : Step::none;
+  return is_moved && !cluster_.leaves() && awaited.empty() ? Step::take : Step::none;
 }
 
 /// Has the store compute what anti-entropy needs with the next list, so that no history is incomplete for long. True: it has.
@@ -117,87 +120,45 @@ bool ListChange::prepare_sums() {
   return false;
 }
 
-/// True if no acknowledged stroke can be only at the peers with `is_dropped(peer)`, or if these were given up.
-template <typename IsDropped>
-bool ListChange::can_do_without(const IsDropped& is_dropped) const {
-  bool is_needed = false;
-  bool has_run = false;
-  for (const NodeIx peer : cluster_.peers()) {
-    if (!is_dropped(peer) || lost_.has(peer)) continue;
-    is_needed = true;
-    has_run = has_run || membership_.peer(peer).was_heard;
-  }
-  // The other copies may have been on disks that were replaced since. A peer that is out of reach cannot vouch for its disk.
-  const auto may_lack = [&](NodeIx peer) {
-    const bool is_doubtful = membership_.needs_resync(peer) || (stays(peer) && !membership_.reachable(peer));
-    return is_dropped(peer) || (has_run && is_doubtful);
-  };
-  return !is_needed || !membership_.could_acknowledge(may_lack, has_run && state_.may_lack_strokes());
+ListRules ListChange::rules() const {
+  ByPeer<ContactFacts> contacts;
+  for (const NodeIx contact : cluster_.contacts())
+    contacts[contact] = facts_of(contact);
+  return {cluster_, stage_, state_.may_lack_strokes(), std::move(contacts)};
 }
 
-/// The peer has the next list in force. It may only have read it from its file, after it has lost its disk, or have it from a backup.
-bool ListChange::may_follow(NodeIx peer) const {
-  const Membership::Peer& known = membership_.peer(peer);
-  const bool is_agreed = !membership_.needs_resync(peer) ||
-                         (known.profile && known.profile->has_agreed_list && !known.profile->may_lack_strokes);
-  // One copy is lost already. Dropping a node that runs would throw away another.
-  const bool can_hand_off = std::any_of(cluster_.peers().begin(), cluster_.peers().end(),
-                                        [this](NodeIx node) { return still_holds(node) && membership_.up(node); });
-  return is_agreed || cluster_.leaves() ||
-         (!can_hand_off && can_do_without([this](NodeIx node) { return still_holds(node); }));
+ContactFacts ListChange::facts_of(NodeIx contact) const {
+  const Membership::Peer& known = membership_.peer(contact);
+  ContactFacts facts;
+  if (membership_.up(contact)) facts.link = ContactFacts::Link::unlinked;
+  if (membership_.reachable(contact)) facts.link = ContactFacts::Link::reachable;
+  if (membership_.same_list(contact)) facts.in_force = ContactFacts::List::ours;
+  if (membership_.has_next_list(contact)) facts.in_force = ContactFacts::List::next;
+  if (!membership_.needs_resync(contact)) facts.store = ContactFacts::Store::intact;
+  if (membership_.may_lack_strokes(contact)) facts.store = ContactFacts::Store::gone_back;
+  if (peers_[contact].list_hash == cluster_.next()->hash()) facts.stage = peers_[contact].stage;
+  facts.was_heard = known.was_heard;
+  facts.is_given_up = lost_.has(contact);
+  facts.has_agreed_list = known.profile && known.profile->has_agreed_list;
+  facts.is_removed = known.profile && known.profile->is_removed;
+  facts.says_we_join = peers_[contact].receiver_joins;
+  return facts;
 }
 
-/// A store that has gone back may have a list from before earlier changes. That shows when no intact node has this list in force, and one
-/// that stays has the same file. The node then starts over from its file, as with an empty disk, and may_follow() protects the others.
-bool ListChange::has_outdated_list() const {
-  if (!state_.may_lack_strokes()) return false;
-  bool is_contradicted = false;
-  for (const NodeIx node : cluster_.contacts()) {
-    const std::optional<Profile>& profile = membership_.peer(node).profile;
-    if (!membership_.up(node) || membership_.needs_resync(node) || !profile || profile->is_removed) continue;
-    if (membership_.same_list(node)) return false;
-    const bool has_same_file = membership_.has_next_list(node) || has_reached(node, Stage::waiting);
-    is_contradicted = is_contradicted || (has_same_file && cluster_.next()->has(node));
+/// A peer's ListProgress may come after its Hello. So the node waits a moment before it settles for a resync.
+ListChange::Step ListChange::follow(ListRules::Elsewhere elsewhere) {
+  if (elsewhere == ListRules::Elsewhere::finished) return Step::take;
+  if (elsewhere == ListRules::Elsewhere::pending) {
+    follow_since_ms_ = 0;
+    return Step::none;
   }
-  return is_contradicted;
-}
-
-/// Follows a peer that has the next list in force. Its ListProgress may come after its Hello.
-ListChange::Step ListChange::follow() {
-  bool is_in_force = has_outdated_list();
-  for (const NodeIx peer : cluster_.peers()) {
-    if (has_reached(peer, Stage::taken)) return Step::take;
-    // The peers send no more ListProgress to a node that has left.
-    if (cluster_.leaves() && stage_ == Stage::moved && membership_.has_next_list(peer)) return Step::take;
-    is_in_force = is_in_force || (membership_.has_next_list(peer) && may_follow(peer));
-  }
-  // A node has returned to a cluster with none of its former peers. Each side takes the other for the one that joins.
-  const auto waits_for_us = [this](NodeIx node) {
-    return !cluster_.layout().has(node) && peers_[node].receiver_joins && has_reached(node, Stage::waiting);
-  };
-  if (!cluster_.leaves() && std::any_of(cluster_.contacts().begin(), cluster_.contacts().end(), waits_for_us))
-    is_in_force = is_in_force || can_do_without([this](NodeIx node) { return still_holds(node); });
-  if (!is_in_force || follow_since_ms_ == 0) follow_since_ms_ = is_in_force ? turn_.ms() : 0;
-  return is_in_force && turn_.ms() >= follow_since_ms_ + kFollowListMs ? Step::take_and_resync : Step::none;
-}
-
-/// The nodes without which the change does not get past that stage.
-std::vector<NodeIx> ListChange::behind(Stage stage) const {
-  const Layout& next = *cluster_.next();
-  const bool can_go_on = can_do_without([this](NodeIx peer) { return is_gone(peer); });
-  std::vector<NodeIx> nodes;
-  for (const NodeIx peer : cluster_.contacts()) {
-    bool is_there = has_reached(peer, stage);
-    if (!cluster_.layout().has(peer)) is_there = membership_.has_next_list(peer);
-    if (next.has(peer) && !membership_.reachable(peer)) is_there = false;
-    if (is_gone(peer)) is_there = can_go_on || lost_.has(peer);
-    if (!is_there) nodes.push_back(peer);
-  }
-  return nodes;
+  if (follow_since_ms_ == 0) follow_since_ms_ = turn_.ms();
+  return turn_.ms() >= follow_since_ms_ + kFollowListMs ? Step::take_and_resync : Step::none;
 }
 
 void ListChange::on_step(Step step, bool was_joining) {
   if (step == Step::begin_move) {
+    require(cluster_.moving_to() != nullptr, "a move has a list to move to");
     state_.edit().agreed_list = cluster_.next()->hash();
     return move_.begin();
   }
@@ -206,6 +167,11 @@ void ListChange::on_step(Step step, bool was_joining) {
   state_.edit().agreed_list = has_agreed_list_ ? cluster_.list_hash() : 0;
   end();
   stage_ = step == Step::take ? Stage::taken : Stage::waiting;
+}
+
+void ListChange::on_left() {
+  require(stage_ == Stage::moved, "a node leaves only after the next homes have confirmed its strokes");
+  end();
 }
 
 void ListChange::end() {
@@ -240,29 +206,51 @@ ListChangeStatus ListChange::status() const {
     return status;
   }
   status.leaves = cluster_.leaves();
+  const ListRules now = rules();
   std::vector<NodeIx> awaited;
   if (cluster_.has_left() || is_dropped_) {
     status.stage = is_dropped_ ? Shown::dropped : Shown::left;
   } else if (cluster_.moving_to() == nullptr) {
     status.stage = Shown::waiting;
-    awaited = behind(Stage::waiting);
+    awaited = now.behind(Stage::waiting);
   } else {
     status.stage = move_.is_done() ? Shown::moved : Shown::moving;
     status.percent = move_.percent();
-    awaited = move_.is_done() ? behind(Stage::moved) : move_.waits_for();
+    awaited = move_.is_done() ? now.behind(Stage::moved) : move_.waits_for();
   }
   for (const NodeIx peer : awaited)
     status.waits_for.push_back(cluster_.id(peer));
   if (status.has_left()) return status;
+  for (const NodeIx peer : now.skipped())
+    status.skipped.push_back(cluster_.id(peer));
   std::vector<NodeIx> missing;
   for (const NodeIx peer : cluster_.peers()) {
-    if (membership_.has_next_list(peer) && !may_follow(peer)) status.skipped.push_back(cluster_.id(peer));
-    if (!is_gone(peer) || lost_.has(peer)) continue;
+    if (!now.is_gone(peer) || lost_.has(peer)) continue;
     missing.push_back(peer);
     status.missing.push_back(cluster_.id(peer));
   }
   if (!missing.empty()) status.at_risk_percent = lost_.percent_without_home(missing);
   return status;
+}
+
+void ListChange::check_invariants() const {
+  const Layout* const next = cluster_.next();
+  const Layout* const moving_to = cluster_.moving_to();
+  if (cluster_.has_left()) {
+    require(cluster_.leaves() && cluster_.contacts().empty(), "a node that has left talks to nobody");
+    require(!state_->list && !state_->removed_by().empty(), "a node that has left still knows that after a restart");
+    return;
+  }
+  require(state_->list && state_->list->nodes == cluster_.layout().list()->nodes,
+          "a restart finds the node list that is in force");
+  require(next == nullptr || next->hash() != cluster_.list_hash(), "the next node list differs from the one in force");
+  require(moving_to == nullptr || state_->agreed_list == moving_to->hash(),
+          "a restart continues a move, because peers may finish it at any moment");
+  require(moving_to != nullptr || !move_.is_running(), "strokes move only after all nodes have the next list");
+  require(moving_to != nullptr || stage_ != Stage::moved, "a node reports as moved only a move that has begun");
+  require(next == nullptr || stage_ != Stage::taken, "a node reports as taken only the list in force");
+  require(next != nullptr || follow_since_ms_ == 0, "a node follows its peers only to the list in its own file");
+  require(!is_dropped_ || cluster_.leaves(), "only a node that leaves can be dropped");
 }
 
 }  // namespace inkmesh::core

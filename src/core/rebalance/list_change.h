@@ -7,8 +7,7 @@
 //      |                                        +----------------------------+ a node has restarted                   |
 //      +--- a peer has started with only the next list, which it has in force at once: this node resyncs -------------+
 //
-// The last way skips the move, so a node follows such a peer only if the removed nodes have handed off their strokes, or are down and
-// cannot have the only copy of one. follow() has two more cases, for a node whose own list is out of date.
+// The last way skips the move. list_rules.h decides when that is safe, and for which nodes each stage waits.
 //
 // From `moving` on, new strokes go to the homes of both lists, and an acknowledgement needs a quorum of each (joint consensus: Ongaro and
 // Ousterhout, 2014).
@@ -25,8 +24,9 @@
 #include <string>
 #include <vector>
 
+#include "core/cluster/lost_nodes.h"
 #include "core/log/basics.h"
-#include "core/rebalance/lost_nodes.h"
+#include "core/rebalance/list_rules.h"
 #include "core/rebalance/move.h"
 #include "core/replication/pending_acks.h"
 #include "inkmesh/node_list.h"
@@ -57,7 +57,7 @@ class ListChange : Basics {
   /// The caller has taken a step, with ClusterMap. `was_joining`: joins() before it.
   void on_step(Step step, bool was_joining = false);
   /// In place of on_step(), at a node that has left.
-  void end();
+  void on_left();
   void on_progress(NodeIx peer, ListProgress progress);
   /// Counts for nodes that leave and are down.
   void give_up(const std::vector<NodeId>& ids);
@@ -97,30 +97,17 @@ class ListChange : Basics {
     return left_.count(make_origin(hello.node, hello.epoch)) != 0;
   }
   ListChangeStatus status() const;
+  void check_invariants() const;
 
  private:
   using Stage = ListProgress::Stage;
 
-  bool stays(NodeIx node) const {
-    return cluster_.layout().has(node) && cluster_.next()->has(node);
-  }
-  bool has_reached(NodeIx peer, Stage stage) const {
-    return peers_[peer].list_hash == cluster_.next()->hash() && peers_[peer].stage >= stage;
-  }
-  /// The peer leaves, and has not handed over its strokes.
-  bool still_holds(NodeIx peer) const {
-    return cluster_.layout().has(peer) && !cluster_.next()->has(peer) && !has_reached(peer, Stage::moved);
-  }
-  bool is_gone(NodeIx peer) const {
-    return still_holds(peer) && !membership_.up(peer);
-  }
-  template <typename IsDropped>
-  bool can_do_without(const IsDropped& is_dropped) const;
-  bool may_follow(NodeIx peer) const;
-  bool has_outdated_list() const;
-  Step follow();
+  /// Only with a next list.
+  ListRules rules() const;
+  ContactFacts facts_of(NodeIx contact) const;
+  Step follow(ListRules::Elsewhere elsewhere);
   bool prepare_sums();
-  std::vector<NodeIx> behind(Stage stage) const;
+  void end();
   void tell_all();
 
   DurableState& state_;

@@ -14,7 +14,7 @@
 
 namespace inkmesh::core {
 
-/// All functions but begin() and end(): while ClusterMap::moving_to() is not null.
+/// All functions but end() and is_running(): while ClusterMap::moving_to() is not null.
 class Move : Basics {
  public:
   Move(const Basics& basics, Replication& replication, AntiEntropy& anti_entropy)
@@ -28,9 +28,13 @@ class Move : Basics {
   /// With each tick and each answer of the index.
   void advance();
 
+  /// Offers are open, or more will follow.
+  bool is_running() const {
+    return !offering_.is_done();
+  }
   /// The homes of the next list have all that was here at begin().
   bool is_done() const {
-    return offering_.is_done() && waits_for().empty();
+    return !is_running() && waits_for().empty();
   }
   /// Of all channels, 0 to 100.
   unsigned percent() const {

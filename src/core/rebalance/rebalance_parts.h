@@ -1,10 +1,8 @@
-// The parts that follow who belongs to the cluster, and move drawings to their homes.
+// The parts that change the node list, and move drawings to their homes.
 #pragma once
 
 #include "core/rebalance/extra_copies.h"
-#include "core/rebalance/hellos.h"
 #include "core/rebalance/list_change.h"
-#include "core/rebalance/lost_nodes.h"
 #include "core/sync/sync_parts.h"
 
 namespace inkmesh::core {
@@ -14,10 +12,9 @@ struct RebalanceParts {
                  SyncParts& sync);
 
   void tick();
+  void check_invariants() const;
 
-  LostNodes lost_nodes;
   ListChange list_change;
-  Hellos hellos;
   ExtraCopies extra_copies;
 };
 

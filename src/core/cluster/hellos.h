@@ -3,20 +3,49 @@
 
 #include <optional>
 
-#include "core/cluster/cluster_parts.h"
+#include "core/cluster/cluster_map.h"
+#include "core/cluster/durable_state.h"
+#include "core/cluster/identity.h"
+#include "core/cluster/lost_nodes.h"
+#include "core/cluster/membership.h"
+#include "core/cluster/refusals.h"
 #include "core/cluster/role.h"
-#include "core/rebalance/list_change.h"
-#include "core/rebalance/lost_nodes.h"
-#include "core/replication/pending_acks.h"
-#include "core/sync/divergence.h"
+#include "core/cluster/turn.h"
+#include "core/cluster/witnesses.h"
+#include "inkmesh/core.h"
 
 namespace inkmesh::core {
 
+struct ClusterParts;
+
+/// This node's part in a change of the node list. See ListChange for the fields.
+struct ListPosition {
+  bool joins = false;
+  bool leaves = false;
+  bool has_agreed_list = false;
+  bool has_acknowledged = false;
+};
+
+/// What Hellos needs of parts that it may not include. Core::Parts implements it.
+class HelloContext {
+ public:
+  virtual ListPosition list_position() const = 0;
+  /// That process has handed off its strokes, and is about to learn that it has left.
+  virtual bool has_handed_off(const Hello& hello) const = 0;
+  /// The peer has seen this node's store at that position.
+  virtual void on_witnessed(NodeIx peer, const StorePosition& position) = 0;
+  virtual void on_role(const Role& role) = 0;
+
+ protected:
+  ~HelloContext() = default;
+};
+
 class Hellos {
  public:
-  Hellos(ClusterParts& parts, Divergence& divergence, PendingAcks& acks, LostNodes& lost_nodes,
-         const ListChange& list_change);
+  Hellos(ClusterParts& parts, HelloContext& context);
 
+  /// Once the context can answer, and before announced().
+  void prepare();
   /// In the first turn.
   void start();
   /// These return the contact that the Hello names, with which a session may have begun.
@@ -59,10 +88,8 @@ class Hellos {
   Refusals& refusals_;
   Membership& membership_;
   const Witnesses& witnesses_;
-  Divergence& divergence_;
-  PendingAcks& acks_;
   LostNodes& lost_nodes_;
-  const ListChange& list_change_;
+  HelloContext& context_;
   Role role_;
   bool is_removed_ = false;  ///< some peer's removal notice is in force
   Profile announced_;

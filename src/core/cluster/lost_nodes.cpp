@@ -1,4 +1,4 @@
-#include "core/rebalance/lost_nodes.h"
+#include "core/cluster/lost_nodes.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "core/rebalance/hellos.h"
+#include "core/cluster/hellos.h"
 
 #include <algorithm>
 #include <string>
@@ -6,6 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include "core/cluster/cluster_parts.h"
+#include "core/cluster/strangers.h"
 #include "model/mix.h"
 
 namespace inkmesh::core {
@@ -26,8 +28,7 @@ auto fields_of(const Profile& profile) {
 
 }  // namespace
 
-Hellos::Hellos(ClusterParts& parts, Divergence& divergence, PendingAcks& acks, LostNodes& lost_nodes,
-               const ListChange& list_change)
+Hellos::Hellos(ClusterParts& parts, HelloContext& context)
     : settings_(parts.settings),
       turn_(parts.turn),
       cluster_(parts.cluster),
@@ -36,11 +37,11 @@ Hellos::Hellos(ClusterParts& parts, Divergence& divergence, PendingAcks& acks, L
       refusals_(parts.refusals),
       membership_(parts.membership),
       witnesses_(parts.witnesses),
-      divergence_(divergence),
-      acks_(acks),
-      lost_nodes_(lost_nodes),
-      list_change_(list_change),
-      is_removed_(!state_->removed_by().empty()) {
+      lost_nodes_(parts.lost_nodes),
+      context_(context),
+      is_removed_(!state_->removed_by().empty()) {}
+
+void Hellos::prepare() {
   update_standing();
   announced_ = profile();
 }
@@ -120,7 +121,7 @@ void Hellos::after_hello(NodeIx peer, const Hello& hello) {
     identity_.adopt(hello.profile.cluster);
     // The answer may have come before the call that has made the process a peer.
     const std::optional<Hello>& its_answer = membership_.peer(peer).answer;
-    if (membership_.is_at_address(peer, hello.epoch)) divergence_.on_witnessed(peer, its_answer->profile.witnessed);
+    if (membership_.is_at_address(peer, hello.epoch)) context_.on_witnessed(peer, its_answer->profile.witnessed);
   }
   announce();
 }
@@ -134,25 +135,27 @@ void Hellos::set_removed_by(const NodeId& peer, bool is_removed) {
 
 Epoch Hellos::answer_stranger(const PeerDialled& call) {
   const Hello& hello = call.hello;
-  if (list_change_.has_left(hello) || cluster_.has_left()) return {};
+  if (context_.has_handed_off(hello) || cluster_.has_left()) return {};
   if (identity_.is_foreign(hello.profile)) {
     refusals_.note(hello, call.address, RefusalReason::other_cluster);
     return {};
   }
-  // A store is complete for a list only after all of its nodes had that list. So a restored backup removes nobody,
-  // unless all those nodes have gone back. A notice therefore does not prove that the caller's store may be erased.
-  const bool has_list_of_all =
-      !state_.needs_resync() || (state_->node(hello.node).has_left && !state_.may_lack_strokes());
-  const bool was_removed = (state_->has_met(hello.node) || call.has_former_key) && has_list_of_all && !is_removed_;
-  const Profile& profile = hello.profile;
-  const bool may_have_strokes = profile.has_uncounted || !(was_removed || profile.is_removed);
-  // A former key may have been stolen, so it must not keep histories incomplete.
-  if (may_have_strokes && !call.has_former_key) {
+  StrangerFacts facts;
+  facts.is_resynced = !state_.needs_resync();
+  facts.may_lack_strokes = state_.may_lack_strokes();
+  facts.is_removed = is_removed_;
+  facts.was_met = state_->has_met(hello.node);
+  facts.has_left = state_->node(hello.node).has_left;
+  facts.has_former_key = call.has_former_key;
+  facts.knows_of_removal = hello.profile.is_removed;
+  facts.has_uncounted = hello.profile.has_uncounted;
+  const StrangerVerdict verdict = judge_stranger(facts);
+  if (verdict.may_have_strokes) {
     membership_.note_stranger(hello.node);
   } else {
     refusals_.note(hello, call.address, RefusalReason::removed);
   }
-  return was_removed ? kRemovedNode : "";
+  return verdict.is_removed ? kRemovedNode : "";
 }
 
 // ---- this node ------------------------------------------------------------------------------------------------------
@@ -170,11 +173,12 @@ void Hellos::found_cluster() {
 }
 
 Profile Hellos::profile() const {
+  const ListPosition position = context_.list_position();
   Profile profile;
   profile.cluster = identity_.id();
-  profile.has_agreed_list = list_change_.has_agreed_list();
+  profile.has_agreed_list = position.has_agreed_list;
   profile.is_removed = is_removed_;
-  profile.has_uncounted = list_change_.has_acknowledged() && state_.needs_resync() == ResyncReason::new_or_lost;
+  profile.has_uncounted = position.has_acknowledged && state_.needs_resync() == ResyncReason::new_or_lost;
   profile.may_lack_strokes = state_.may_lack_strokes();
   profile.standing = identity_.standing();
   profile.addresses = identity_.addresses();
@@ -212,8 +216,9 @@ void Hellos::update_role() {
   if (is_removed_) facts.removed_by = removed_by.front();
   facts.is_new = identity_.id().value == 0;
   facts.nodes = cluster_.contacts().size() + 1;
-  facts.leaves = list_change_.leaves();
-  facts.joins = list_change_.joins();
+  const ListPosition position = context_.list_position();
+  facts.leaves = position.leaves;
+  facts.joins = position.joins;
   facts.is_misplaced = membership_.is_misplaced();
   if (membership_.superseded()) facts.superseded = membership_.why_superseded();
   facts.foreign = membership_.foreign_peers();
@@ -223,7 +228,7 @@ void Hellos::update_role() {
       ++(*by == KeyRefused::By::peer ? facts.refusing_key : facts.with_other_key);
   }
   role_ = role_of(facts);
-  acks_.suspend(!role_.acknowledges);
+  context_.on_role(role_);
 }
 
 }  // namespace inkmesh::core
