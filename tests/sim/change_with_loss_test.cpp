@@ -399,6 +399,36 @@ TEST(ChangeWithLoss, ANodeHasLeftOnlyIfTheOthersHaveItsDrawings) {
   EXPECT_GT(premature_notices, 0U) << "the seeds must include cases in which `removed_by` proves nothing";
 }
 
+// Such nodes cannot tell that they are no new cluster, so the members' `complete` is wrong until they meet (docs/internals/decisions.md).
+TEST(ChangeWithLoss, StrokesThatOnlyEmptyStoresHaveAcknowledgedReachTheMembers) {
+  struct Addition {
+    unsigned before;
+    unsigned after;
+    bool loses_disk;
+  };
+  for (const Addition addition : {Addition{1, 3, false}, {3, 5, false}, {2, 3, true}, {3, 4, true}}) {
+    SCOPED_TRACE(std::to_string(addition.before) + " to " + std::to_string(addition.after));
+    Change change({{addition.before, std::min(addition.before, 2U)}, {addition.after, 2}});
+    World& world = change.world;
+    const unsigned intact = addition.before - (addition.loses_disk ? 1 : 0);
+    if (addition.loses_disk) change.lose(intact, Loss::empty_disk);
+    for (NodeIndex member = 0; member < intact; ++member) {
+      for (NodeIndex empty = intact; empty < addition.after; ++empty) {
+        world.network().cut(member, empty);
+        world.network().cut(empty, member);
+      }
+    }
+    change.begin();
+    SimClient& early = world.client("early", addition.after - 1);
+    early.set_stay(true);
+    for (unsigned number = 0; number < kDrawings; ++number)
+      early.publish(drawing(number));
+    ASSERT_TRUE(change.acknowledged(early, 15_s));
+    world.network().heal_all();
+    change.finish();
+  }
+}
+
 TEST(ChangeWithLoss, AResyncNamesTheJoiningNodeThatItWaitsFor) {
   Change addition({{2, 2}, {4, 2}});
   addition.lose(0, Loss::rollback);
