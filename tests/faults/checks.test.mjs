@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { beforeEach, it } from 'node:test';
 import { FaultChecker } from './clients.mjs';
 import { FAULTS } from './faults.mjs';
+import { insist } from './merges.mjs';
 import { Operator, Stuck } from './operator.mjs';
 import { stillServed } from './procedures.mjs';
 import { Ban } from './workloads/ban.mjs';
@@ -49,6 +50,40 @@ it('a write is due once it is acknowledged, except while nodes that may have it 
   assert.deepEqual([checker.isDue(write), checker.isDue(acknowledged())], [false, true]);
   checker.requireAllWrites();
   assert.ok(checker.isDue(write));
+});
+
+it('after a loss of disks, a write is due if the backup or a surviving disk has it, or if it is newer', () => {
+  const backedUp = acknowledged();
+  const backupBegan = checker.tick();
+  const [survivor, lost] = [acknowledged(), acknowledged()];
+  const at = checker.excuseEarlierWrites();
+  checker.survives(survivor);
+  checker.recordLoss({ at, backupBegan });
+  const writes = [backedUp, survivor, lost, acknowledged()];
+  assert.deepEqual(writes.map((write) => checker.isDue(write)), [false, false, false, true]);
+  checker.requireAllWrites();
+  assert.deepEqual(writes.map((write) => checker.isDue(write)), [true, true, false, true]);
+});
+
+it('a node that awaits a restore may call a deleted drawing empty, but never serve its strokes', async () => {
+  const note = { channel: 'n', deletion: acknowledgedBan() };
+  const node = startNode({ lostAt: checker.tick() });
+  const read = (strokes) => found(new Notes(world).read({ ...node, call: answer(200, { strokes, complete: true }) }, note));
+  assert.equal(await read([]), '');
+  assert.match(await read([{}]), /promise 9/);
+  note.deletion.everywhereAt = checker.tick();
+  assert.match(await read([]), /promise 9/);
+});
+
+it('a command may fail only with exit code 1, and only during faults', async () => {
+  const calls = (isCalm, ...codes) => {
+    const launch = () => ({ result: Promise.resolve({ code: codes.shift(), output: 'why' }) });
+    const operator = { isCalm, launch, injector: { report() {} } };
+    return insist(operator, { args: () => ['retire'], interruptions: [], isOver: () => false });
+  };
+  await calls(false, 1, 0);
+  await assert.rejects(calls(true, 1, 0), /ended with 1 without any fault/);
+  await assert.rejects(calls(false, 5, 0), /ended with 5 during a fault/);
 });
 
 it('a client may have seen a stroke that vanishes only if its node may have lost it', () => {

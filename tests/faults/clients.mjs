@@ -21,6 +21,7 @@ export class FaultChecker extends Checker {
     this.ticks = 0;
     this.excusedUntil = 0; // writes that were sent before this tick may be missing
     this.restoredTo = Infinity; // after the loss of all disks: the tick at which the backup began
+    this.losses = []; // {at, backupBegan}: the ticks of each loss of `ack` or more disks, and of the backup before it
     this.forgetful = new Set(); // nodes that may have lost strokes which clients saw before any acknowledgement
     this.writes = {}; // kind -> the number of acknowledged writes
   }
@@ -47,19 +48,36 @@ export class FaultChecker extends Checker {
   /** Whether a complete answer to a request of the tick `asked` must reflect the write. */
   isDue(write, asked = this.tick()) {
     const at = Math.min(asked, this.restoredTo);
-    if (write === undefined || write.ackedAt > at) return false;
+    if (write === undefined || write.ackedAt > at || this.#mayBeLost(write)) return false;
     return write.sentAt > this.excusedUntil || at > this.recoveredAt;
   }
-  /** Nodes are given up, so anything written until now may be missing, until requireAllWrites(). */
+  #mayBeLost({ sentAt, ackedAt, survivedAt = 0 }) {
+    return this.losses.some(({ at, backupBegan }) => sentAt < at && ackedAt > backupBegan && survivedAt < at);
+  }
+  /** A disk that has survived the latest loss has this write. */
+  survives(write) {
+    write.survivedAt = this.tick();
+  }
+  /** The same for the drawers' strokes. */
+  strokesSurvive(channel, strokes) {
+    for (const { client, op, origin, seq } of strokes.map(withPlainClient)) {
+      const { ack, write } = this.publishes.get(key(channel, client, op));
+      if (ack?.origin === origin && ack.seq === seq) this.survives(write);
+    }
+  }
+  /** `ack` or more disks were lost at the tick `at`. Call it after survives(): what neither those disks nor the backup have is never due. */
+  recordLoss({ at, backupBegan }) {
+    this.losses.push({ at, backupBegan });
+    for (const publish of this.publishes.values()) if (this.#mayBeLost(publish.write)) publish.ack = undefined;
+  }
+  /** Nodes are given up or have lost their disks, so anything written until now may be missing, until requireAllWrites(). Returns the tick. */
   excuseEarlierWrites() {
     this.excusedUntil = this.tick();
     this.recoveredAt = Infinity;
+    return this.excusedUntil;
   }
   requireAllWrites() {
     this.recoveredAt = this.tick();
-  }
-  get excusesWrites() {
-    return this.recoveredAt === Infinity;
   }
   /** The node has lost its disk, or has crashed with `durability: async`. */
   mayLoseUnacknowledged(node) {

@@ -1,19 +1,11 @@
 // Faults of disks and of their power supply.
 import { randomBytes } from 'node:crypto';
-import { access, open, readFile, rm, statfs } from 'node:fs/promises';
+import { access, open, readFile, statfs } from 'node:fs/promises';
 import path from 'node:path';
 import { sleep } from '../e2e/support/process.mjs';
-import { sh } from './lab.mjs';
 import { onOne } from './one_host.mjs';
 import { PROCEDURES } from './procedures.mjs';
 import { Random } from './random.mjs';
-
-// FS_IOC_SHUTDOWN without a log flush drops all data that was not synced, as a power cut does. A file that is written right
-// before shows that.
-const POWER_CUT = `import fcntl, os, struct, sys
-disk = os.open(sys.argv[1], os.O_RDONLY)
-open(sys.argv[2], "w").write("unsynced")
-fcntl.ioctl(disk, 0x8004587d, struct.pack("I", 2))`;
 
 const UPLOAD_BYTES = 2_500_000;
 const FLUSH_FAILED = /Input\/output error/g;
@@ -31,16 +23,12 @@ export const POWER = {
   power_cut: onOne({
     summary: 'power cut: data that was not synced is lost; then the machine boots',
     async begin(world, fault) {
-      const host = world.host(fault.node);
-      fault.unsynced = path.join(host.disk, 'never_synced');
       await world.announceDown(fault.node);
-      await sh('python3', ['-c', POWER_CUT, host.disk, fault.unsynced]);
-      await host.kill();
-      await world.lab.unmount(fault.node);
+      await world.host(fault.node).cutPower();
     },
     async heal(world, fault) {
       await world.lab.mount(fault.node);
-      const survived = (await readFile(fault.unsynced, 'utf8').catch(() => '')).startsWith('unsynced');
+      const survived = (await readFile(world.host(fault.node).unsyncedFile, 'utf8').catch(() => '')).startsWith('unsynced');
       world.restart(fault.node);
       return { hadEffect: !survived, how: `unsynced data was ${survived ? 'still there' : 'lost'}` };
     },
@@ -57,12 +45,7 @@ export const FULL = {
       // A start needs space. With `async`, a node must also end its epoch if it cannot store a stroke that it has delivered.
       mayEndDuring(world, fault, ({ exit, stderr }) => (exit.code === 1 ? /No space left/.test(stderr) && !/node started/.test(stderr)
         : world.settings.durability === 'async' && SEEN_BUT_NOT_STORED.test(stderr)));
-      fault.ballast = path.join(host.disk, 'ballast');
-      // Twice, because the file system frees reserved blocks only when it is nearly full.
-      for (const file of [fault.ballast, `${fault.ballast}2`]) {
-        const { bavail, bsize } = await statfs(host.disk);
-        if (bavail > 0) await sh('fallocate', ['-l', String(bavail * bsize), file]).catch(() => fillUp(file));
-      }
+      await host.fillDisk();
       // Strokes alone would take long to use up the space that the store has reserved. The upload may fail.
       host.call(`/channels/upload_${fault.id}/files`, { method: 'POST', body: randomBytes(UPLOAD_BYTES) });
     },
@@ -70,9 +53,7 @@ export const FULL = {
       const host = world.host(fault.node);
       const { bavail, bsize } = await statfs(host.disk);
       const refused = host.logged(DISK_FULL) - fault.before;
-      await rm(fault.ballast, { force: true });
-      await rm(`${fault.ballast}2`, { force: true });
-      await sh('sync', ['-f', host.disk]); // or a power cut would bring the ballast back
+      await host.freeDisk();
       fault.healedAt = world.checker.tick();
       host.child.hadFullDisk = true;
       return { hadEffect: refused > 0, how: `the node reported a full disk ${refused} times, ${bavail * bsize} bytes were free at the end` };
@@ -117,9 +98,6 @@ export const FULL = {
     },
   }),
 };
-
-/** Fills the last blocks, which are too scattered for fallocate. */
-const fillUp = (file) => sh('dd', ['if=/dev/zero', `of=${file}`, 'bs=64k', 'status=none']).catch(() => {});
 
 const PAGE_BYTES = 4096;
 

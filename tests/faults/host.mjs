@@ -1,7 +1,7 @@
 // One node of the cluster: an `inkmesh node` process with its own network namespace and disk. fault_shim.c can change its clock
 // and its flushes.
 import { closeSync, existsSync, openSync, readFileSync, readSync, writeSync } from 'node:fs';
-import { rm } from 'node:fs/promises';
+import { rm, statfs } from 'node:fs/promises';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Node } from '../e2e/support/cluster.mjs';
@@ -15,6 +15,17 @@ const ANSWER_MS = 5_000;
 const SHIM_BYTES = 64;
 const SHIM = { clockNs: 0, flushMode: 8, flushDelayMs: 12, flushes: 16, flushesAffected: 24, clockReads: 32 };
 const FLUSH_MODES = { good: 0, failing: 1, slow: 2 };
+const BALLAST = ['ballast', 'ballast2'];
+
+// FS_IOC_SHUTDOWN without a log flush drops all data that was not synced, as a power cut does. A file that is written right
+// before shows that.
+const POWER_CUT = `import fcntl, os, struct, sys
+disk = os.open(sys.argv[1], os.O_RDONLY)
+open(sys.argv[2], "w").write("unsynced")
+fcntl.ioctl(disk, 0x8004587d, struct.pack("I", 2))`;
+
+/** Fills the last blocks, which are too scattered for fallocate. */
+const fillUp = (file) => sh('dd', ['if=/dev/zero', `of=${file}`, 'bs=64k', 'status=none']).catch(() => {});
 
 /** Compiles the preloaded library. */
 export async function buildShim(folder) {
@@ -32,7 +43,9 @@ export class Host extends Node {
     this.#setUrls();
     this.enabled = false; // as for systemd: the operator wants it to run
     this.wentBack = false; // its store was set back in this round
+    this.lostAt = 0; // until a restore: the tick at which it lost its disk together with `ack` - 1 or more others
     this.dataFolder = path.join(place.disk, 'store');
+    this.unsyncedFile = path.join(place.disk, 'never_synced');
     this.configFile = path.join(lab.folder, `${id}.yaml`);
     this.controlFile = path.join(lab.folder, `${id}.control`);
     this.control = openSync(this.controlFile, 'w+');
@@ -55,6 +68,23 @@ export class Host extends Node {
     await this.lab.format(this.id);
     await this.lab.mount(this.id);
   }
+  /** Also ends the node, and the `commands` that run on this machine. The disk stays unmounted. */
+  async cutPower(commands = []) {
+    await sh('python3', ['-c', POWER_CUT, this.disk, this.unsyncedFile]);
+    await Promise.all([this.kill(), ...commands.map((command) => command.stop('SIGKILL'))]);
+    await this.lab.unmount(this.id);
+  }
+  async fillDisk() {
+    // Twice, because the file system frees reserved blocks only when it is nearly full.
+    for (const file of BALLAST.map((name) => path.join(this.disk, name))) {
+      const { bavail, bsize } = await statfs(this.disk);
+      if (bavail > 0) await sh('fallocate', ['-l', String(bavail * bsize), file]).catch(() => fillUp(file));
+    }
+  }
+  async freeDisk() {
+    for (const name of BALLAST) await rm(path.join(this.disk, name), { force: true });
+    await sh('sync', ['-f', this.disk]); // or a power cut would bring the ballast back
+  }
 
   start(options = []) {
     if (this.running) throw new Error(`${this.id} is running`);
@@ -70,7 +100,7 @@ export class Host extends Node {
       env: { LD_PRELOAD: this.shim, INKMESH_FAULT_CONTROL: this.controlFile },
     });
     this.journal.note('node', { node: this.id, state: 'started', start, pid: this.child.pid });
-    Object.assign(this.child, { startedAt: this.checker.tick(), startsWithResync });
+    Object.assign(this.child, { startedAt: this.checker.tick(), startsWithResync, lostAt: this.lostAt });
     this.child.exited.then(({ code, signal }) => {
       this.journal.note('node', { node: this.id, state: 'ended', start, code, signal });
       if (code !== 0 && this.setup.durability === 'async') this.checker.mayLoseUnacknowledged(this.id);

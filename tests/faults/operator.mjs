@@ -1,6 +1,6 @@
 // The steps of which the manual's procedures consist: what systemctl does, and the commands of inkmesh.
 import { inkmesh } from '../e2e/support/cluster.mjs';
-import { run, sleep, until } from '../e2e/support/process.mjs';
+import { Child, sleep, until } from '../e2e/support/process.mjs';
 
 /** It only ends a procedure that has failed. */
 const WAIT_S = 120;
@@ -27,8 +27,23 @@ export class Operator {
   /** The longest pause between two steps. */
   pauseMs = 0;
 
-  constructor(world, random) {
-    Object.assign(this, { world, random });
+  /** `injector`: see injector.mjs. */
+  constructor(world, random, injector) {
+    Object.assign(this, { world, random, injector });
+  }
+
+  /** Faults go on until the promise `over` settles. */
+  expectFaults(over) {
+    const calm = Promise.all([this.calm, over]).finally(() => {
+      if (this.calm === calm) this.isCalm = true;
+    });
+    calm.catch(() => {}); // the round awaits it later
+    Object.assign(this, { calm, isCalm: false });
+  }
+
+  /** Begins faults that are aimed at the operator's current step, and returns while they last. */
+  async strike(faults) {
+    for (const fault of faults) this.expectFaults((await this.injector.begin(fault)).over);
   }
 
   /** The manual's URL: the balancer, or any node. */
@@ -91,23 +106,41 @@ export class Operator {
     });
   }
 
-  /** Puts the current cluster file on these servers, and reloads the running nodes, each at its own time. */
+  /** Puts the current cluster file on a server, and reloads its node if that runs. */
+  async reload(host) {
+    await this.world.configure(host);
+    await host.reloaded();
+  }
+
+  /** The same on all these servers, each at its own time. */
   async distribute(hosts = this.world.members) {
     const reload = async (host) => {
       await this.step(`${host.id}: new cluster file, reload`);
-      await this.world.configure(host);
-      await host.reloaded();
+      await this.reload(host);
     };
     await Promise.all(hosts.map(reload));
   }
 
-  /** Runs inkmesh with an administrator's token. */
-  async inkmesh(args) {
-    const { access, journal } = this.world;
-    const result = await run(inkmesh, args, { env: access.environment(), timeoutMs: 2 * WAIT_S * 1000 });
-    const output = `${result.stdout.slice(0, 2000)}${result.stderr.slice(-500)}`;
-    journal.note('operator', { command: args.join(' '), code: result.code, output });
-    return { ...result, output };
+  /** Starts inkmesh with an administrator's token, or without any on the machine `server`. `result` of the child resolves at its end. */
+  launch(args, server) {
+    const { access, journal, lab } = this.world;
+    const env = { ...access.environment(), TMPDIR: lab.folder, ...(server && { INKMESH_TOKEN: undefined }) };
+    const enter = server ? ['nsenter', `--net=/run/netns/${lab.places.get(server.id).netns}`, '--'] : [];
+    const [program, ...rest] = [...enter, inkmesh, ...args];
+    const child = new Child(program, rest, { env });
+    const beganMs = journal.nowMs;
+    const timer = setTimeout(() => child.process.kill('SIGKILL'), 2 * WAIT_S * 1000);
+    child.result = child.exited.then(({ code, signal }) => {
+      clearTimeout(timer);
+      const output = `${child.stdout.slice(0, 2000)}${child.stderr.slice(-500)}`;
+      journal.note('operator', { command: args.join(' '), began_ms: beganMs, code, signal, output });
+      return { code, signal, stdout: child.stdout, output };
+    });
+    return child;
+  }
+
+  inkmesh(args) {
+    return this.launch(args).result;
   }
 
   /** Repeats a command that does not wait by itself, until it succeeds. `command()` returns the arguments. */
@@ -138,21 +171,14 @@ export class Operator {
    * inkmesh status URL --wait. It may fail during faults, but the first call after them must pass. `jq` stands for the manual's `jq -e`: it
    * gets the output of --json, and decides in place of the exit code.
    */
-  async status({ url, options = [], jq, unless = () => false } = {}) {
-    while (!unless()) {
+  async status({ jq } = {}) {
+    for (;;) {
       const { isCalm } = this;
       if (isCalm) await this.#restartAfterFullDisk();
-      const args = [
-        'status',
-        url ?? this.url,
-        ...options,
-        '--wait',
-        String(isCalm ? WAIT_S : WAIT_DURING_FAULTS_S),
-        ...(jq ? ['--json'] : []),
-      ];
+      const args = ['status', this.url, '--wait', String(isCalm ? WAIT_S : WAIT_DURING_FAULTS_S), ...(jq ? ['--json'] : [])];
       const { code, stdout, output } = await this.inkmesh(args);
       if (jq ? stdout !== '' && jq(JSON.parse(stdout)) : code === 0) return;
-      if (isCalm && !unless() && !(await this.#restartAfterFullDisk()))
+      if (isCalm && !(await this.#restartAfterFullDisk()))
         throw new Stuck(`inkmesh ${args.join(' ')} failed without any fault (exit code ${code}): ${output}`);
       await sleep(500);
     }

@@ -7,6 +7,8 @@ import { zoneOf } from './setup.mjs';
 
 const PROCEDURE_MS = 20_000;
 const NODES_TO_SHRINK = 4;
+/** Of the removals: the leaving node is cut off right when the change can begin. */
+const CUT_OFF_SHARE = 0.5;
 
 export const nodeIds = (count) => Array.from({ length: count }, (_, i) => `ws${i + 1}`);
 
@@ -19,30 +21,32 @@ function chooseProcedures(random, settings, lengthMs, wanted) {
 }
 
 /** The rounds of one procedure, without their faults. Updates `members`. `ids` are the nodes that take part, `nodes` the procedure's subjects. */
-function roundsOf(procedure, { random, members, newId }) {
+function roundsOf(procedure, { random, members, newId, ack }) {
   const rounds = [];
   const round = (name, nodes, fields) => rounds.push({ procedure: name, nodes, ids: [...members], ...fields });
-  const join = (name, id, fields) => {
-    members.push(id);
-    round(name, [id], fields);
+  const add = () => {
+    members.push(newId());
+    round('add', members.slice(-1));
   };
   const { removes } = PROCEDURES[procedure];
-  while (removes && members.length < NODES_TO_SHRINK) join('add', newId());
+  while (removes && members.length < NODES_TO_SHRINK) add();
+  while (procedure === 'lose_disks' && members.length <= ack) add();
   const [first, ...others] = random.shuffled(members);
-  if (procedure === 'add') join('add', newId());
+  if (procedure === 'add') add();
   else if (procedure === 'upgrade') for (const id of [first, ...others]) round(procedure, [id]);
   // A change does not wait for nodes of a single zone.
   else if (procedure === 'give_up') round(procedure, [first, others.find((id) => zoneOf(id) !== zoneOf(first))]);
+  else if (procedure === 'lose_disks') round(procedure, others.slice(0, random.whole(ack, others.length)));
+  else if (procedure === 'remove') round(procedure, [first], { isCutOff: random.next() < CUT_OFF_SHARE });
   else round(procedure, PROCEDURES[procedure].hasNoSubject ? [] : [first]);
   const { nodes } = rounds.at(-1);
   if (removes) for (const id of nodes) members.splice(members.indexOf(id), 1);
-  if (procedure === 'give_up') for (const id of nodes) join('take_back', id, { isLast: id === nodes.at(-1) });
   return rounds;
 }
 
 /**
- * Returns the rounds: {procedure, nodes, ids, lengthMs, faults}. `procedures`: their names, or undefined to draw them. One that is impossible
- * in this set-up becomes `none`. `limits` go to schedule().
+ * Returns the rounds: {procedure, nodes, ids, lengthMs, kinds, faults}. `procedures`: their names, or undefined to draw them. One that is
+ * impossible in this set-up becomes `none`. `limits` go to schedule().
  */
 export function planRounds({ seed, settings, lengthMs, kinds, procedures, ...limits }) {
   const random = new Random(seed ^ 0x91a2);
@@ -51,11 +55,12 @@ export function planRounds({ seed, settings, lengthMs, kinds, procedures, ...lim
     (a, b) => (b === 'upgrade') - (a === 'upgrade'),
   );
   let count = settings.nodes;
-  const cluster = { random, members: nodeIds(count), newId: () => `ws${++count}` };
+  const cluster = { random, members: nodeIds(count), newId: () => `ws${++count}`, ack: settings.ack };
   const rounds = names.flatMap((name) => roundsOf(name, cluster));
   for (const round of rounds) {
     const { allowsDiskLoss, removes } = PROCEDURES[round.procedure];
     round.lengthMs = Math.round(lengthMs / rounds.length);
+    round.kinds = kinds;
     round.faults = schedule({
       ...limits,
       seed: random.whole(0, 2 ** 31),

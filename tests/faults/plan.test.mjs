@@ -32,7 +32,7 @@ it('a seed decides the rounds, which use every procedure and fault, and lose at 
       nodes.every((id) => ids.includes(id)),
       procedure,
     );
-    const takesDisk = ['remove_dead', 'give_up', 'replace', 'restore'].includes(procedure);
+    const takesDisk = ['remove_dead', 'give_up', 'replace', 'restore', 'put_back', 'lose_disks'].includes(procedure);
     assert.ok(faults.filter(({ kind }) => FAULTS[kind].losesDisk).length <= (takesDisk ? 0 : 1), procedure);
   }
 });

@@ -1,10 +1,16 @@
 // The procedures of docs/operating, step by step. When the manual changes, change them too.
-import { mkdir, rename, rm } from 'node:fs/promises';
+import { rename, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { inkmesh, keygen } from '../e2e/support/cluster.mjs';
 import { Issuer } from '../e2e/support/tokens.mjs';
 import { sh } from './lab.mjs';
+import { restoreFolder, retire } from './merges.mjs';
 import { eventually } from './operator.mjs';
+import { Archive } from './workloads/archive.mjs';
+import { ownStrokes } from './workloads/workload.mjs';
+
+/** Long enough for the other nodes to finish a change without the node. */
+const CUT_OFF_MS = 4_000;
 
 /** The calls that a former member has not refused. */
 export async function stillServed(host, channel) {
@@ -39,7 +45,12 @@ async function bootFormerMembers(operator, hosts) {
     const served = await stillServed(host, world.checker.channels[0]);
     if (served.length > 0) world.checker.violation(`${host.id} was removed, but answers ${served.join(', ')}`);
   }
-  for (const host of hosts) await operator.stop(host);
+}
+
+/** Dead servers turn up after their removal, and `inkmesh retire` finds their nodes running or stopped. */
+async function retireDead(operator, hosts) {
+  if (operator.random.next() < 0.6) await bootFormerMembers(operator, hosts);
+  for (const host of hosts) await retire(operator, host);
 }
 
 async function add(operator, [host]) {
@@ -51,11 +62,16 @@ async function add(operator, [host]) {
   await world.directClients();
 }
 
-async function remove(operator, [host], { losesDisk }) {
-  const { world } = operator;
+async function remove(operator, [host], { losesDisk, isCutOff }) {
+  const { world, random } = operator;
   const before = world.members;
   world.unlist([host]);
-  await operator.distribute(before);
+  // The change begins when the last node has the file.
+  const last = random.pick(isCutOff ? world.members : before);
+  await operator.distribute(before.filter((other) => other !== last));
+  await operator.step(`${last.id}: new cluster file, reload`);
+  if (isCutOff) await operator.strike(operator.injector.cutOff(host, CUT_OFF_MS));
+  await operator.reload(last);
   if (losesDisk) {
     // "If a node starts from an empty disk or a backup during a removal", the change may stop, and the operator starts over.
     await operator.calm;
@@ -71,17 +87,14 @@ async function remove(operator, [host], { losesDisk }) {
       return remove(operator, [host], { losesDisk: false });
     }
   }
-  await operator.status();
-  await world.directClients();
-  await operator.status({
-    url: host.admin,
-    options: ['--one'],
-    // "If a removed node has not left", this operator always takes the others' word, which asks more of the nodes than the manual does.
-    jq: ({ nodes }) => nodes[0]?.status?.list_change.stage === 'left' || nodes[0]?.status?.removed_by.length > 0,
-    unless: () => world.hasLeft(host),
-  });
-  await operator.stop(host);
-  return host.removeData();
+  // "You can skip step 3, because `retire` waits for the change."
+  const skipsStatus = random.pick([true, false]);
+  if (!skipsStatus) {
+    await operator.status();
+    await world.directClients();
+  }
+  await retire(operator, host);
+  if (skipsStatus) await world.directClients();
 }
 
 async function removeDead(operator, [host]) {
@@ -90,10 +103,10 @@ async function removeDead(operator, [host]) {
   await operator.distribute();
   await operator.status();
   await operator.world.directClients();
-  await bootFormerMembers(operator, [host]);
+  await retireDead(operator, [host]);
 }
 
-async function giveUp(operator, hosts) {
+async function giveUp(operator, hosts, { archive }) {
   const { world } = operator;
   await Promise.all(hosts.map((host) => operator.powerOff(host)));
   world.unlist(hosts);
@@ -102,12 +115,9 @@ async function giveUp(operator, hosts) {
   await operator.repeat(() => ['give-up', operator.url, ...hosts.map(({ id }) => id), '--yes']);
   await operator.status();
   await world.directClients();
-  await bootFormerMembers(operator, hosts);
-}
-
-async function takeBack(operator, hosts, { isLast }) {
-  await add(operator, hosts);
-  if (isLast) operator.world.checker.requireAllWrites();
+  await archive.edit();
+  await retireDead(operator, hosts);
+  world.checker.requireAllWrites();
 }
 
 /** Makes a new key for a node. Returns its public key, and a function that installs the private key. */
@@ -136,23 +146,83 @@ async function replace(operator, [host]) {
   await operator.status();
 }
 
-async function restore(operator, [host]) {
-  const backup = path.join(operator.world.lab.folder, 'backup');
-  const before = `${host.dataFolder}.before`;
-  await mkdir(backup);
-  await operator.at(host, 'back up', async () => {
-    await host.started();
-    await sh('mdb_copy', [host.dataFolder, backup]);
+/** A backup into a new folder, as the timer makes it. Returns the folder, and the tick at which the complete run began. */
+async function backUp(operator) {
+  const { world, random } = operator;
+  const folder = path.join(world.lab.folder, 'backup');
+  let backupBegan;
+  await operator.step('back up');
+  await operator.repeat(() => {
+    backupBegan = world.checker.tick();
+    return ['backup', '--config', random.pick(world.members).configFile, folder];
   });
+  return { folder, backupBegan };
+}
+
+/** "Copy one node's store" */
+async function copyStore(operator, host) {
+  const folder = path.join(operator.world.lab.folder, 'backup');
+  await operator.stop(host);
+  await sh('cp', ['-r', host.dataFolder, folder]);
+  await operator.start(host);
+  return { folder };
+}
+
+/** The folder is older than some removals, deletions and revocations. In half of the rounds a node resyncs meanwhile. */
+async function restore(operator, [host]) {
+  const { random } = operator;
+  const { folder } = await random.pick([backUp, copyStore])(operator, host);
+  if (random.pick([true, false])) {
+    await operator.powerOff(host);
+    await host.replaceDisk();
+    await operator.start(host);
+  }
+  await restoreFolder(operator, folder);
+  await rm(folder, { recursive: true });
+}
+
+async function putBack(operator, [host]) {
+  const { folder } = await copyStore(operator, host);
+  const before = `${host.dataFolder}.before`;
   await operator.stop(host);
   operator.world.checker.mayLoseUnacknowledged(host.id);
   await rename(host.dataFolder, before);
-  await sh('cp', ['-r', backup, host.dataFolder]);
+  await sh('cp', ['-r', folder, host.dataFolder]);
   await sh('sync', ['-f', host.dataFolder]);
   host.wentBack = true;
   await operator.start(host, ['--restored']);
   await operator.status();
-  await operator.at(host, 'delete the former store', () => sh('rm', ['-r', before, backup]));
+  await operator.at(host, 'delete the former store', () => sh('rm', ['-r', before, folder]));
+}
+
+/** No fault is active yet, so the other nodes can tell what their disks have. */
+async function loseDisks(operator, hosts) {
+  const { world } = operator;
+  const { checker } = world;
+  const archive = await Archive.create(operator, hosts);
+  const { folder, backupBegan } = await backUp(operator);
+  await archive.edit();
+  await Promise.all(hosts.map((host) => operator.powerOff(host)));
+  const at = checker.excuseEarlierWrites();
+  const findSurvivors = (host) => [
+    ...checker.channels.map(async (channel) => checker.strokesSurvive(channel, await ownStrokes(host, channel))),
+    ...world.workloads.map((workload) => workload.findSurvivors?.(host)),
+  ];
+  const survivors = world.members.filter((host) => !hosts.includes(host));
+  await Promise.all([...survivors.flatMap(findSurvivors), ...hosts.map((host) => host.replaceDisk())]);
+  checker.recordLoss({ at, backupBegan });
+  for (const host of hosts) Object.assign(host, { lostAt: at, wentBack: true });
+  return { folder, archive };
+}
+
+async function restoreLostDisks(operator, hosts, { folder, archive }) {
+  const { world } = operator;
+  await Promise.all(hosts.map((host) => operator.start(host)));
+  await archive.edit();
+  await restoreFolder(operator, folder);
+  world.checker.requireAllWrites();
+  for (const host of hosts) host.lostAt = 0;
+  await rm(folder, { recursive: true });
 }
 
 async function moveStore(operator, [host]) {
@@ -217,20 +287,27 @@ async function upgrade(operator, [host]) {
  * summary: one line for --list. run(operator, hosts, round): the steps. isPossible(settings): whether a run can choose it. removes: its
  * nodes leave the cluster. allowsDiskLoss: the promises still hold if a fault loses a disk meanwhile. They do not if the procedure itself
  * takes a disk away, beside a node that joins (docs/reference/reliability.md), or for all such faults at the previous release.
+ * beforeFaults(operator, hosts): first steps, whose result is added to the round.
  */
 export const PROCEDURES = {
   none: { summary: 'only faults', run: async () => {}, allowsDiskLoss: true, hasNoSubject: true },
   add: { summary: 'add a node', run: add },
-  remove: { summary: 'remove a running node', run: remove, removes: true, allowsDiskLoss: true },
-  remove_dead: { summary: 'remove a dead node, which boots later', run: removeDead, removes: true },
-  give_up: { summary: 'give up two dead nodes, which boot later', run: giveUp, removes: true },
-  take_back: {
-    summary: 'add a given-up node again; only as the sequel of give_up',
-    run: takeBack,
-    isPossible: () => false,
+  remove: { summary: 'remove a running node, and retire it', run: remove, removes: true, allowsDiskLoss: true },
+  remove_dead: { summary: 'remove a dead node, and retire it when it turns up', run: removeDead, removes: true },
+  give_up: {
+    summary: 'give up two dead nodes, and retire them when they turn up',
+    beforeFaults: async (operator, hosts) => ({ archive: await Archive.create(operator, hosts) }),
+    run: giveUp,
+    removes: true,
   },
   replace: { summary: 'replace a machine: a new address, an empty disk, and perhaps a new key', run: replace },
-  restore: { summary: 'back up a running node, and restore it', run: restore },
+  restore: { summary: "restore a backup, or a copy of a node's store, into the running cluster", run: restore },
+  lose_disks: {
+    summary: 'lose `ack` or more disks at once, let people draw on, and restore a backup',
+    beforeFaults: loseDisks,
+    run: restoreLostDisks,
+  },
+  put_back: { summary: "put an earlier copy in place of a node's store", run: putBack },
   move_store: { summary: 'move a store to another disk', run: moveStore },
   node_key: {
     summary: "replace a node's key",

@@ -7,9 +7,11 @@ import { sleep, until } from '../e2e/support/process.mjs';
 import { Access } from './access.mjs';
 import { FaultChecker, Drawer } from './clients.mjs';
 import { FAULTS } from './faults.mjs';
+import { Injector } from './injector.mjs';
 import { Journal } from './journal.mjs';
 import { Lab } from './lab.mjs';
 import { buildShim } from './host.mjs';
+import { restoreFolder } from './merges.mjs';
 import { Operator, Stuck } from './operator.mjs';
 import { PROCEDURES } from './procedures.mjs';
 import { Random } from './random.mjs';
@@ -33,6 +35,8 @@ const STROKE = { everyMs: 300, bytes: 4_000 };
 const PAUSE_SHARE = 0.25;
 /** The index of the first restored node's address in the lab. */
 const RESTORED_PLACE = 40;
+/** After the loss of all disks, the other runs restore each node before its first start. */
+const RUNNING_RESTORE_SHARE = 0.75;
 
 export class Run {
   constructor({ seed, rounds, settings, folder, lengthMs, print }) {
@@ -57,8 +61,18 @@ export class Run {
       access: await Access.create(this.lab, this.settings),
     });
     await this.world.start();
-    this.operator = new Operator(this.world, new Random(this.seed ^ 0x09e7));
+    this.operator = this.#newOperator(new Random(this.seed ^ 0x09e7));
     await this.operator.status();
+  }
+
+  #newOperator(random) {
+    const { world, evidence, rounds } = this;
+    const report = (text) => this.print(`  ${this.clock()}  ${text}`);
+    return new Operator(world, random, new Injector({ world, evidence, report, kinds: rounds[0].kinds }));
+  }
+
+  clock() {
+    return `${(this.journal.nowMs / 1000).toFixed(1).padStart(6)} s`;
   }
 
   async prepare() {
@@ -85,6 +99,7 @@ export class Run {
     if (this.settings.tokens) this.workloads.push(new Revocations(world, random));
     this.backups = new Backups(world, new Random(this.seed ^ 0xbac));
     this.workloads.push(this.backups);
+    world.workloads = this.workloads;
     for (const workload of this.workloads) workload.start();
     this.readHistories();
     for (const round of this.rounds) await this.runRound(round);
@@ -101,12 +116,16 @@ export class Run {
     journal.faults.push(bar);
     journal.note('round', { procedure, nodes });
     this.print(`  ${this.clock()}  PROCEDURE ${bar.about}`);
-    operator.isCalm = false;
+    const hosts = nodes.map((id) => world.host(id));
+    const prepared = await PROCEDURES[procedure].beforeFaults?.(operator, hosts);
     operator.pauseMs = round.lengthMs * PAUSE_SHARE;
-    operator.calm = this.inject(round).finally(() => { operator.isCalm = true; });
+    operator.expectFaults(operator.injector.follow(round));
     const losesDisk = faults.some(({ kind }) => FAULTS[kind].losesDisk);
-    const steps = PROCEDURES[procedure].run(operator, nodes.map((id) => world.host(id)), { ...round, losesDisk });
-    for (const { reason } of await Promise.allSettled([operator.calm, steps])) if (reason) throw reason;
+    try {
+      await PROCEDURES[procedure].run(operator, hosts, { ...round, ...prepared, losesDisk });
+    } finally {
+      await operator.calm;
+    }
     for (const fault of faults.filter(({ drawn }) => drawn)) await FAULTS[fault.kind].afterRound?.(world, fault, operator);
     await operator.status();
     bar.toMs = journal.nowMs;
@@ -117,28 +136,6 @@ export class Run {
 
   audit() {
     return Promise.all(this.workloads.map((workload) => workload.audit?.(this.world.members)));
-  }
-
-  /** Begins and ends each fault at its time. */
-  async inject({ faults, lengthMs }) {
-    const errors = [];
-    await Promise.all([sleep(lengthMs), ...faults.map(async (fault) => {
-      try {
-        await sleep(fault.atMs);
-        if (!(await this.world.begin(fault))) return;
-        this.print(`  ${this.clock()}  ${fault.drawn.kind} ${fault.drawn.about} for ${(fault.forMs / 1000).toFixed(1)} s`);
-        await sleep(fault.forMs);
-        const evidence = await this.world.heal(fault);
-        this.evidence.push({ kind: fault.kind, about: fault.drawn.about, ...evidence });
-      } catch (error) {
-        errors.push(new Error(`fault ${fault.id}, ${fault.kind}: ${error.message}`, { cause: error }));
-      }
-    })]);
-    if (errors.length > 0) throw errors[0];
-  }
-
-  clock() {
-    return `${(this.journal.nowMs / 1000).toFixed(1).padStart(6)} s`;
   }
 
   /** Reads a history every second, until the final checks. */
@@ -214,21 +211,29 @@ export class Run {
     const { lab, journal, checker, world: lost } = this;
     const random = new Random(this.seed ^ 0xd15a);
     const ids = Array.from({ length: Math.max(this.settings.replicas, random.whole(2, 4)) }, (_, i) => `new${i + 1}`);
-    this.print(`  ${this.clock()}  ALL DISKS ARE LOST: ${ids.length} new nodes get the backup of ${(beganMs / 1000).toFixed(1)} s`);
-    journal.note('restore', { nodes: ids, backup_ms: beganMs });
+    const isRunning = random.next() < RUNNING_RESTORE_SHARE;
+    this.print(`  ${this.clock()}  ALL DISKS ARE LOST: ${ids.length} new, ${isRunning ? 'running' : 'stopped'} nodes get the backup of ${(beganMs / 1000).toFixed(1)} s`);
+    journal.note('restore', { nodes: ids, backup_ms: beganMs, running: isRunning });
     for (const [i, id] of ids.entries()) await lab.place(id, RESTORED_PLACE + i);
     // The certificate does not name the new addresses.
-    const settings = { ...this.settings, nodes: ids.length, tls: false, balancer: false, ackZones: 0 };
+    const settings = { ...this.settings, nodes: ids.length, tls: false, balancer: false, ackZones: 0, init: false };
     this.world = new World({ lab, ids, shim: lost.hosts[0].shim, journal, checker, settings, program: inkmesh, access: lost.access });
     this.ids = [...this.ids, ...ids];
     await lost.stop();
     await Promise.all(lost.ids.map((id) => lab.displace(id)));
     checker.restoredTo = began;
-    const operator = new Operator(this.world, random);
-    await this.world.start(async ({ id, configFile }) => {
-      const { code, output } = await operator.inkmesh(['restore', folder, '--config', configFile, '--node', id]);
-      if (code !== 0) throw new Stuck(`inkmesh restore failed for ${id} (exit code ${code}): ${output}`);
-    });
+    const operator = this.#newOperator(random);
+    if (isRunning) {
+      for (const host of this.world.hosts) host.lostAt = checker.tick();
+      await this.world.start();
+      await restoreFolder(operator, folder, ['--yes']);
+      await operator.calm;
+    } else {
+      await this.world.start(async ({ id, configFile }) => {
+        const { code, output } = await operator.inkmesh(['restore', folder, '--config', configFile, '--node', id]);
+        if (code !== 0) throw new Stuck(`inkmesh restore failed for ${id} (exit code ${code}): ${output}`);
+      });
+    }
     await operator.status();
     await Promise.all(this.workloads.map((workload) => workload.auditRestored(this.world.members)));
     journal.note('restored');

@@ -5,6 +5,8 @@ import { FAULTS } from './faults.mjs';
 const SHORTEST_MS = 300;
 const LONGEST_MS = 30_000;
 const LONGEST_OF_SHORT_MS = 6_000;
+const LONGEST_AIMED_MS = 3_000;
+const AIMED = ['partition', 'isolated', 'kill', 'power_cut', 'full_disk'];
 const PAUSE_MS = [300, 2_000]; // between two faults of one lane
 const ALONE_PAUSE_MS = [2_500, 5_000]; // with one fault at a time: the cluster recovers before the next one
 
@@ -50,6 +52,18 @@ export function schedule({ seed, ids, kinds, lengthMs, atOnce = 3, diskLosses = 
     lane.atMs += forMs + random.between(...pauseMs);
   }
   return faults.sort((a, b) => a.atMs - b.atMs);
+}
+
+/** Up to two faults of these `kinds` that begin together, in the middle of a command. */
+export function aimedFaults(random, ids, kinds) {
+  const faults = [];
+  for (const kind of random.shuffled(kinds.filter((name) => AIMED.includes(name))).slice(0, 2)) {
+    const plan = FAULTS[kind].plan(random, ids);
+    const claims = FAULTS[kind].claims(plan);
+    const forMs = Math.round(random.spread(FAULTS[kind].shortestMs ?? SHORTEST_MS, LONGEST_AIMED_MS));
+    if (!faults.some((other) => clash(claims, other.claims))) faults.push({ kind, forMs, claims, ...plan });
+  }
+  return faults;
 }
 
 /** A single fault without an end. */

@@ -7,7 +7,7 @@ const PRODUCTION_SHARE = 0.4;
 
 /**
  * docs/operating/production.md. `tls`: the nodes terminate TLS; otherwise the balancer does, if there is one. `threads`: 0 is the default.
- * `ackZones`: 0 means no zones. `compacts`: removed strokes become gaps without the usual hour of delay.
+ * `ackZones`: 0 means no zones. `compacts`: removed strokes become gaps without the usual hour of delay. `init`: see init.mjs.
  */
 const production = {
   nodes: 3,
@@ -21,10 +21,14 @@ const production = {
   ackZones: 0,
   durability: 'sync',
   compacts: false,
+  init: true,
 };
 
 /** The set-ups that --setup names. `plain` has nothing between clients and nodes, for measurements. */
-export const SETUPS = { production, plain: { ...production, nodes: 5, replicas: 3, tokens: false, balancer: false } };
+export const SETUPS = {
+  production,
+  plain: { ...production, nodes: 5, replicas: 3, tokens: false, balancer: false, init: false },
+};
 
 export function drawSetup(seed) {
   const random = new Random(seed ^ 0x5e7a9);
@@ -42,6 +46,7 @@ export function drawSetup(seed) {
     ackZones: random.pick([0, 0, 1, 2]),
     durability: random.pick(['sync', 'async']),
     compacts: chance(0.5),
+    init: false,
   };
 }
 
@@ -87,9 +92,15 @@ export function clusterFile(
     `  path: "${store}"`,
     `  durability: ${settings.durability}`,
   );
+  return `${lines.join('\n')}\n${endOfFile(settings)}`;
+}
+
+/** What follows `storage.path`, also in the file of `inkmesh init`. */
+export function endOfFile({ hasDefaultMap, compacts, keep }) {
+  const lines = [];
   // A small map grows in small steps, so that a full disk has an effect within seconds.
-  if (!settings.hasDefaultMap) lines.push('  map_size: 64MiB');
-  if (settings.compacts) lines.push('  compact_after_minutes: 0');
-  if (settings.keep) lines.push(`keep: ${JSON.stringify(settings.keep)}`);
-  return `${lines.join('\n')}\n`;
+  if (!hasDefaultMap) lines.push('  map_size: 64MiB\n');
+  if (compacts) lines.push('  compact_after_minutes: 0\n');
+  if (keep) lines.push(`keep: ${JSON.stringify(keep)}\n`);
+  return lines.join('');
 }

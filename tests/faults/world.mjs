@@ -5,6 +5,7 @@ import { PATIENCE_MS, sleep, until } from '../e2e/support/process.mjs';
 import { Balancer } from './balancer.mjs';
 import { Host } from './host.mjs';
 import { FAULTS } from './faults.mjs';
+import { editedInitFile, runInit } from './init.mjs';
 import { clash } from './schedule.mjs';
 import { clusterFile } from './setup.mjs';
 
@@ -76,6 +77,7 @@ export class World {
     this.net = new Links(lab);
     this.clients = []; // all with a connection: {cut(), end()}
     this.drawers = [];
+    this.workloads = [];
     this.active = new Set(); // {claims, over} of the faults and the operator
     this.mayEnd = []; // functions of a host: whether a fault explains that its process has ended
   }
@@ -88,7 +90,7 @@ export class World {
   }
   /** Writes a host's cluster file atomically, because its node may start at any moment. */
   async configure(host) {
-    await writeFile(`${host.configFile}.new`, clusterFile(this));
+    await writeFile(`${host.configFile}.new`, this.initFile ? editedInitFile(this) : clusterFile(this));
     await rename(`${host.configFile}.new`, host.configFile);
   }
   /** Gives the current members to the balancer, or to the clients. */
@@ -100,7 +102,8 @@ export class World {
 
   /** `prepare(host)` runs before a node's first start. */
   async start(prepare) {
-    for (const host of this.hosts) host.publicKeys = [await keygen(host.id, this.lab.folder)];
+    if (this.settings.init) this.initFile = await runInit(this);
+    else for (const host of this.hosts) host.publicKeys = [await keygen(host.id, this.lab.folder)];
     for (const host of this.members) {
       await this.configure(host);
       await prepare?.(host);
@@ -249,6 +252,10 @@ export class World {
       await sleep(WATCH_MS);
     }
     return true;
+  }
+
+  isFree(claims) {
+    return ![...this.active].some((other) => clash(claims, other.claims));
   }
 
   /** Waits until no fault or step of the operator uses these resources, and takes them. Returns the function that releases them. */

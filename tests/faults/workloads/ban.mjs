@@ -14,6 +14,12 @@ export class Ban {
     if (!this.#refusals.has(process)) this.#refusals.set(process, this.checker.tick());
   }
 
+  /** The process started on an empty disk after a loss of `ack` or more disks, and no audit has seen it get the ban back. */
+  mayAwaitRestore(process, asked) {
+    const wasAudited = process.startedAt < this.everywhereAt && this.everywhereAt < asked;
+    return this.write.sentAt < process.lostAt && !wasAudited && !(this.#refusals.get(process) < asked);
+  }
+
   /**
    * Why `process` had to refuse a request of the tick `asked`, or undefined. `hasCaughtUp`: its answer implies that it has caught up since its
    * start. `mayHaveForgotten`: its disk went back, and its answer does not imply that.

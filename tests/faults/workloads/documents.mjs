@@ -1,7 +1,7 @@
 // Two Yjs documents. People type into one with y-websocket, and must converge. A back end posts edits to the other, which has no client that
 // could send a lost edit again.
 import { Person, Y } from '../../e2e/support/yjs_people.mjs';
-import { Workload, everywhere } from './workload.mjs';
+import { Workload, answerOf, everywhere } from './workload.mjs';
 
 const word = (number) => `<${number}>`;
 
@@ -12,13 +12,16 @@ export function updateWith(number) {
   return Y.encodeStateAsUpdate(doc);
 }
 
+function textOf(update) {
+  const doc = new Y.Doc();
+  if (update.length > 0) Y.applyUpdate(doc, update);
+  return doc.getText('text').toString();
+}
+
 /** Undefined unless the node has answered with a complete document. */
 async function completeText(host, room) {
   const { status, headers, bytes } = await host.call(`/documents/${room}`);
-  if (status !== 200 || headers['inkmesh-complete'] === 'false') return undefined;
-  const doc = new Y.Doc();
-  if (bytes.length > 0) Y.applyUpdate(doc, bytes);
-  return doc.getText('text').toString();
+  return status === 200 && headers['inkmesh-complete'] !== 'false' ? textOf(bytes) : undefined;
 }
 
 /** Whether all texts have the first `count` words once each, and in the same order. */
@@ -77,6 +80,12 @@ export class Documents extends Workload {
     return true;
   }
 
+  async findSurvivors(host) {
+    const { status, bytes } = await answerOf(host, '/documents/posted');
+    const text = status === 200 ? textOf(bytes) : '';
+    for (const [i, write] of this.posted.entries()) if (text.includes(word(i))) this.checker.survives(write);
+  }
+
   auditRestored(hosts) {
     return everywhere(hosts, 'the posted document is restored', (host) => this.read(host));
   }
@@ -84,7 +93,6 @@ export class Documents extends Workload {
   async audit(hosts) {
     const count = this.#typed;
     await everywhere(hosts, 'the posted document is complete', (host) => this.read(host));
-    if (this.checker.excusesWrites) return;
     await everywhere(hosts, `people have the same ${count} typed words as the document`, async (host) =>
       agree([await completeText(host, 'typed'), ...this.people.map(({ text }) => text.toString())], count),
     );

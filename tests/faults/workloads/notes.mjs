@@ -1,6 +1,6 @@
 // A back end that writes many small drawings and deletes some (promises 3 and 9). Nobody subscribes to them, so that few nodes have a copy.
 import { Ban } from './ban.mjs';
-import { Workload, everywhere } from './workload.mjs';
+import { Workload, answerOf, everywhere } from './workload.mjs';
 
 export const PREFIX = 'note_';
 
@@ -15,7 +15,7 @@ export class Notes extends Workload {
   }
 
   async #edit(own) {
-    const { checker, random } = this;
+    const { random } = this;
     if (own.length === 0 || random.next() < 0.3) {
       own.push({ channel: `${PREFIX}${this.notes.length}`, writes: [] });
       this.notes.push(own.at(-1));
@@ -23,17 +23,21 @@ export class Notes extends Workload {
     const note = own.find(({ writes }) => writes.length === 0) ?? random.pick(own);
     if (note.writes.length > 0 && random.next() < 0.2) {
       own.splice(own.indexOf(note), 1);
-      note.deletion = new Ban(checker, 'deletions');
-      await this.send(note.deletion.write, 'DELETE', `/channels/${note.channel}`);
+      await this.delete(note);
     } else {
-      const op = note.writes.push(checker.newWrite('notes'));
-      await this.send(note.writes.at(-1), 'POST', `/channels/${note.channel}/strokes`, (retry) => ({
-        client: 'notes',
-        op,
-        data: op - 1,
-        retry,
-      }));
+      await this.addStroke(note);
     }
+  }
+
+  addStroke({ channel, writes }, entries) {
+    const op = writes.push(this.checker.newWrite('notes'));
+    const body = (retry) => ({ client: 'notes', op, data: op - 1, retry });
+    return this.send(writes.at(-1), 'POST', `/channels/${channel}/strokes`, body, entries);
+  }
+
+  delete(note) {
+    note.deletion = new Ban(this.checker, 'deletions');
+    return this.send(note.deletion.write, 'DELETE', `/channels/${note.channel}`);
   }
 
   /** Checks one answer. Returns 'deleted', 'complete' or undefined. */
@@ -56,7 +60,7 @@ export class Notes extends Workload {
         hasCaughtUp: complete,
         mayHaveForgotten: wentBack && !complete,
       });
-      if (reason && (complete || strokes.length > 0))
+      if (reason && (strokes.length > 0 || (complete && !note.deletion.mayAwaitRestore(child, asked))))
         violation(`served despite its deletion, although ${reason} (promise 9)`);
     } else if (complete) {
       const missing = note.writes.findIndex(
@@ -65,6 +69,15 @@ export class Notes extends Workload {
       if (missing >= 0) violation(`complete without the acknowledged op ${missing + 1} (promise 3)`);
     }
     return complete ? 'complete' : undefined;
+  }
+
+  findSurvivors(host) {
+    const find = async ({ channel, writes, deletion }) => {
+      const { status, text } = await answerOf(host, `/channels/${channel}/strokes`);
+      if (status === 410) this.checker.survives(deletion.write);
+      else for (const { data } of JSON.parse(text).strokes) this.checker.survives(writes[data]);
+    };
+    return Promise.all(this.notes.map(find));
   }
 
   async audit(hosts) {

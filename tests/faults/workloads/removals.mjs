@@ -1,17 +1,18 @@
 // Clients that draw on one board and remove their strokes again, some permanently (promises 1, 3, 4 and 8).
 import { RoamingClient } from '../clients.mjs';
 import { eventually } from '../operator.mjs';
-import { Workload, everywhere } from './workload.mjs';
+import { Workload, everywhere, ownStrokes } from './workload.mjs';
 
 const CHANNEL = 'board';
 const OUTBOX_MAX = 20;
 
+const isRemoved = ({ origin, seq }, removals) =>
+  removals.some((removes) => removes[origin]?.some(([first, last]) => first <= seq && seq <= last));
+
 /** The data that a reader paints. A stroke is hidden if any of its copies is removed. Each stroke of this workload has unique data. */
 function painted(strokes) {
   const removals = strokes.flatMap(({ removes }) => removes ?? []);
-  const isRemoved = ({ origin, seq }) =>
-    removals.some((removes) => removes[origin]?.some(([first, last]) => first <= seq && seq <= last));
-  const hidden = new Set(strokes.filter(isRemoved).map(({ data }) => data));
+  const hidden = new Set(strokes.filter((stroke) => isRemoved(stroke, removals)).map(({ data }) => data));
   return new Set(strokes.map(({ data }) => data).filter((data) => data !== undefined && !hidden.has(data)));
 }
 
@@ -96,6 +97,16 @@ export class Removals extends Workload {
         strokes,
       });
     return complete;
+  }
+
+  async findSurvivors(host) {
+    const strokes = await ownStrokes(host, CHANNEL);
+    const held = new Set(strokes.map(({ data }) => data));
+    const removals = strokes.flatMap(({ removes }) => removes ?? []);
+    for (const { data, write, ack, removal } of this.shapes) {
+      if (held.has(data)) this.checker.survives(write);
+      if (removal && isRemoved(ack, removals)) this.checker.survives(removal);
+    }
   }
 
   async audit(hosts) {

@@ -37,12 +37,17 @@ export class Revocations extends Workload {
     // A node that knows of its resync takes no token before it has caught up. Any other node does when it reaches no peer.
     const reason =
       status === 200 &&
+      !ban.mayAwaitRestore(child, asked) &&
       ban.reasonToRefuse(child, asked, { hasCaughtUp: child.startsWithResync, mayHaveForgotten: wentBack });
     if (reason)
       this.checker.violation(
         `${host.id} accepts the token of ${claims.sub ?? claims.jti} despite its revocation, although ${reason}`,
       );
     return isRefused;
+  }
+
+  async findSurvivors(host) {
+    for (const entry of this.revoked) if (await this.tryToken(host, entry)) this.checker.survives(entry.ban.write);
   }
 
   async audit(hosts) {

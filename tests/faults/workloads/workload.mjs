@@ -10,7 +10,21 @@ const TRANSIENT = [0, 502, 503, 504, 507];
 export const everywhere = (hosts, what, probe) =>
   Promise.all(hosts.map((host) => eventually(`${what} at ${host.id}`, () => probe(host))));
 
-/** A subclass has start(), and may have audit(hosts), which checks all its data at these nodes while no fault is active. */
+/** A GET, repeated until the node answers, whether or not it reaches its peers. */
+export const answerOf = (host, route) =>
+  eventually(`${host.id} answers ${route}`, async () => {
+    const answer = await host.call(route);
+    return !TRANSIENT.includes(answer.status) && answer;
+  });
+
+/** The same for all strokes of a channel. */
+export const ownStrokes = async (host, channel) =>
+  (await eventually(`${host.id} answers for ${channel}`, () => host.history(channel))).strokes;
+
+/**
+ * A subclass has start(). It may have audit(hosts), which checks all its data at these nodes while no fault is active, and
+ * findSurvivors(host), which tells the checker the writes that a node has after other nodes have lost their disks.
+ */
 export class Workload {
   #loops = 0;
   #isWanted = true;
@@ -34,12 +48,15 @@ export class Workload {
     for (let i = 0; i < 2; ++i) void this.every(2 * pauseMs, () => read(this.random.pick(this.world.members)));
   }
 
-  /** Sends a request as a back end does, until it succeeds, and records that in `write`. `body(isRetry)` returns its body. */
-  async send(write, method, route, body) {
+  /**
+   * Sends a request as a back end does, until it succeeds, and records that in `write`. `body(isRetry)` returns its body. `entries`: the nodes
+   * to ask, in place of those that clients use.
+   */
+  async send(write, method, route, body, entries) {
     const { world, checker } = this;
     for (let isRetry = false; !world.stopping; isRetry = true) {
       const { signer } = world.access;
-      const { status, text } = await world.access.call(this.random.pick(world.entries).http + route, {
+      const { status, text } = await world.access.call(this.random.pick(entries ?? world.entries).http + route, {
         method,
         body: body?.(isRetry),
       });
