@@ -353,11 +353,10 @@ void Core::Parts::on(const Committed& event) {
   replication.on_committed(strokes);
   compaction.on_committed(strokes, event.duplicates);
   orphans.on_committed(strokes, event.duplicates);
+  notices.on_committed(strokes);
+  former_readers.on_committed(strokes);
   for (const ChannelLogs::Appended& stroke : strokes) {
-    if (stroke.stroke->removes != nullptr) {
-      lost.remove(stroke.log->name, *stroke.stroke->removes);
-      former_readers.on_removal(*stroke.log, *stroke.stroke);
-    }
+    if (stroke.stroke->removes != nullptr) lost.remove(stroke.log->name, *stroke.stroke->removes);
     if (stroke.log->name == kDeletionsChannel) {
       on_deletion(*stroke.stroke, true);
     } else if (stroke.from == core::kFromClient && stroke.stroke->seq % kStrokesOfUse == 1) {

@@ -113,7 +113,6 @@ void Core::Parts::update_contacts(const std::vector<NodeIx>& before) {
     anti_entropy.forget(peer);
     peer_sender.forget(peer);
     pull_server.forget(peer);
-    former_readers.forget(peer);
   }
   for (const NodeIx peer : cluster.contacts()) {
     if (settings.state.has_met(cluster.id(peer))) membership.note_heard_before(peer);

@@ -295,7 +295,7 @@ void Core::Parts::on(NodeIx peer, const HashWanted& wanted, ChannelLog& /*log*/)
 }
 
 void Core::Parts::on(NodeIx /*peer*/, const Expunged& /*notice*/, ChannelLog& log) {
-  former_readers.on_notice(log);
+  former_readers.on_expunged(log);
 }
 
 // ---- the other messages ---------------------------------------------------------------------------------------------

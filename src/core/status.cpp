@@ -96,8 +96,10 @@ CoreStatus Core::Parts::status() {
     peer.resync_waits = anti_entropy.resync_waits_for(node);
     peer.handed_over = membership.up(node) && anti_entropy.handed_over(node);
     // A channel may have been deleted several times. A new node that was never heard has none.
-    if (cluster.layout().has(node) || known.was_heard)
-      peer.deletions_missing = std::min(copies.missing_at(node, deletions_log), deletions.size() + deletions.erasing());
+    if (cluster.layout().has(node) || known.was_heard) {
+      const std::uint64_t missing = copies.missing_at(node, deletions_log) - former_readers.notices_missing_at(node);
+      peer.deletions_missing = std::min(missing, deletions.size() + deletions.erasing());
+    }
     peer.round_trip_ms = known.round_trip_ms;
     peer.clock_offset_ms = known.clock_offset_ms;
     peer.interest_channels = interest.size(node);

@@ -40,7 +40,9 @@ class ThreeNodes {
     return effects;
   }
 
-  void run(MonotonicMs duration_ms) {
+  /// Returns the effects of all turns.
+  Effects run(MonotonicMs duration_ms) {
+    Effects effects;
     for (const MonotonicMs end = ms_ + duration_ms; ms_ < end;) {
       ms_ += 50;
       std::vector<Event> events;
@@ -48,13 +50,16 @@ class ThreeNodes {
         Heartbeat beat;
         beat.wall_us = ms_ * 1000;
         events.emplace_back(GossipReceived{GossipMessage{peer, "aaaaaaaa", beat}});
-        const PeerAnswered answer = answer_of(peer, core->hello().list_hash);
+        PeerAnswered answer = answer_of(peer, core->hello().list_hash);
+        answer.hello.profile.capabilities = capabilities;
         events.emplace_back(answer);
         events.emplace_back(PeerDialled{answer.hello, {}, false});
       }
       events.emplace_back(Tick{});
-      turn(std::move(events));
+      for (Effect& effect : turn(std::move(events)))
+        effects.push_back(std::move(effect));
     }
+    return effects;
   }
 
   /// The messages of one type that the peer was sent since the last call for it.
@@ -69,6 +74,7 @@ class ThreeNodes {
 
   std::unique_ptr<IndexedCore> core;
   std::vector<NodeId> up{"ws1", "ws2"};
+  std::uint64_t capabilities = kCapabilities;  ///< of the peers
 
  private:
   MonotonicMs ms_ = 1000;

@@ -50,7 +50,7 @@ SimUs Disk::commit_delay() {
 void Disk::start() {
   if (busy_ || waiting_.empty()) return;
   busy_ = true;
-  SimUs begin = agenda_.now();
+  SimUs begin = std::max(agenda_.now(), stalled_until_);
   if (options_.durability == Durability::async) begin = std::max(begin, last_commit_ + options_.commit_interval_us);
   agenda_.at(begin, [this, alive = alive_] {
     if (!*alive) return;

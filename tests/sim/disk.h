@@ -50,6 +50,10 @@ class Disk {
   bool slow_since(SimUs since) const;
   /// Reports when the store becomes nearly full, or is no longer.
   void check_fill();
+  /// Begins no commit for so long.
+  void stall(SimUs duration) {
+    stalled_until_ = agenda_.now() + duration;
+  }
 
  private:
   using Write = std::variant<Append, Repair, MetaEntry>;
@@ -86,6 +90,7 @@ class Disk {
   std::deque<Write> waiting_;
   std::deque<SimUs> given_at_;  ///< beside waiting_ and group_: when each was submitted
   SimUs slow_until_ = 0;
+  SimUs stalled_until_ = 0;
   std::vector<Write> group_;  ///< the running commit
   std::vector<MetaEntry> unwritten_meta_;
   bool busy_ = false;

@@ -84,7 +84,8 @@ foreach(pair
     obey_strangers=OtherClusters.AClusterThatNeverFormedAnswersAtALiveAddress
     refuse_own_backup=ClusterId.AllNodesAreRestoredAndThenOneOfThemAgain
     resync_own_channels_only=Copies.ReachAllHomesBeforeANodeWithALostDiskHasResynced
-    notify_blocked_reader_once=FormerReader.CatchesUpWhenItReachesItsPeersAgain
+    follow_notice_once=FormerReader.CatchesUpWhenTheHomesReturn
+    lose_notice_in_crash=FormerReader.CatchesUpIfTheHomesCrashBeforeTheirNotices
     found_alone=ClusterId.HalvesThatStartInAPartitionBecomeOneCluster
     send_unannounced=Capabilities.ANodeGetsNoMessageThatItHasNotAnnounced
     forget_node_list=ShorterFile.NothingIsCompleteUntilTheRemovedNodesHaveHandedOff

@@ -242,6 +242,10 @@ class SimNode {
   }
   /// Call after the store was resized.
   void check_fill();
+  /// Only while up. The disk begins no commit for so long.
+  void stall_disk(SimUs duration) {
+    disk_->stall(duration);
+  }
 
   /// Called after each crash.
   std::function<void()> on_crash;

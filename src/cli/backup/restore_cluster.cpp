@@ -12,6 +12,7 @@
 #include "cli/common/commands.h"
 #include "cli/common/own_cluster.h"
 #include "model/deleted_channels.h"
+#include "model/revocation_stroke.h"
 
 namespace inkmesh::cli {
 namespace {
@@ -31,7 +32,7 @@ Overlap find_overlap(const CallCluster& call, FolderLogs& folder, const ShowProg
     folder.read(head, [&](const StrokePtr& stroke) {
       if (const auto name = core::DeletedChannels::name_in(*stroke)) {
         deleted_hashes.push_back(core::DeletedChannels::hash_in(*name));
-      } else if (stroke->gap == nullptr) {
+      } else if (core::revocation_in(stroke->data)) {
         ++overlap.revocations;
       }
       return true;

@@ -165,6 +165,10 @@ std::optional<Refusal> Publisher::check_removes(const ChannelLog& log, const Ran
 
 StrokePtr Publisher::append(ChannelLog& log, Stroke&& stroke) {
   ++accepted_;
+  return append_uncounted(log, std::move(stroke));
+}
+
+StrokePtr Publisher::append_uncounted(ChannelLog& log, Stroke&& stroke) {
   StrokePtr numbered = logs_.number(log, std::move(stroke));
   if (logs_.durability() == Durability::async) {
     fan_out_.deliver(log, numbered);

@@ -53,6 +53,8 @@ class Publisher : Basics {
   void publish(ChannelLog& log, Publish&& publish);
   /// Numbers a stroke that this node has decided to take, and gives it to the store. See ChannelLogs::number().
   StrokePtr append(ChannelLog& log, Stroke&& stroke);
+  /// The same for a stroke that no client has caused directly, so accepted() does not count it.
+  StrokePtr append_uncounted(ChannelLog& log, Stroke&& stroke);
   /// This node removes strokes by itself, with the mark kOutdated.
   void remove(ChannelLog& log, const RangeSet& strokes);
   /// Publishes a stroke of this node with exactly these `removes`, unless the channel is deleted or lacks the node's own strokes.

@@ -148,6 +148,7 @@ void Compaction::search(ChannelLog& log, Cursor after) {
 void Compaction::on_searched(ChannelLog& log, const ReadDone& done) {
   --searches_;
   if (log.withheld.lacks_stored) log.withheld.add_stored(log, done.forgotten);
+  if (removes_for_good(done.forgotten, kExpunged)) expunged_.emplace_back(&log);
   Cursor after = done.after;
   for (const StrokePtr& stroke : done.strokes) {
     after.raise(stroke->origin, stroke->seq);
@@ -252,7 +253,7 @@ void Compaction::on_committed(const std::vector<ChannelLogs::Appended>& strokes,
     ChannelLog& log = logs_.at(channel);
     if (log.last_removal_ts() != 0) plan(log, turn_.scaled(kCompactSoonMs));
   }
-  bool has_expunged = false;
+  const std::size_t expunged_before = expunged_.size();
   for (const ChannelLogs::Appended& appended : strokes) {
     ChannelLog& log = *appended.log;
     if (log.deleted()) continue;
@@ -273,7 +274,7 @@ void Compaction::on_committed(const std::vector<ChannelLogs::Appended>& strokes,
           many || !log.withheld.duplicates.empty() || log.withheld.has_no_history || is_document(log.name);
       plan(log, soon ? turn_.scaled(kCompactSoonMs) : after_ms_);
       if (removes_for_good(*stroke.removes)) plan_soon(log);
-      has_expunged = has_expunged || removes_for_good(*stroke.removes, kExpunged);
+      if (removes_for_good(*stroke.removes, kExpunged)) expunged_.emplace_back(&log);
     } else if (log.withheld.has(stroke)) {
       plan(log, turn_.scaled(kCompactSoonMs));
     } else if (stroke.ts < log.last_removal_ts() + kClockErrorUs) {
@@ -282,7 +283,7 @@ void Compaction::on_committed(const std::vector<ChannelLogs::Appended>& strokes,
     }
   }
   // Free pages of the store may have strokes that were deleted before they were removed permanently.
-  if (has_expunged) turn_.emit(MetaEntry{kDeletedEntry, std::to_string(turn_.now().wall_us)});
+  if (expunged_.size() > expunged_before) turn_.emit(MetaEntry{kDeletedEntry, std::to_string(turn_.now().wall_us)});
 }
 
 std::vector<NodeIx> Compaction::other_homes(const ChannelLog& log) const {

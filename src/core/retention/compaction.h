@@ -74,6 +74,11 @@ class Compaction : Basics {
     return std::exchange(idle_, {});
   }
 
+  /// The channels in which a person's permanent removal was committed, or which an earlier process left changed with such a removal.
+  std::vector<ChannelRef> take_expunged() {
+    return std::exchange(expunged_, {});
+  }
+
   // Since the start, or now.
   std::uint64_t removed() const {
     return removed_;
@@ -152,6 +157,7 @@ class Compaction : Basics {
   bool is_forgetting_ = false;         ///< the store is shortening the history of a channel
   bool drop_history_ = false;
   std::vector<ChannelRef> idle_;
+  std::vector<ChannelRef> expunged_;
   std::uint64_t removed_ = 0;
 };
 

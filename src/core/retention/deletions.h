@@ -6,6 +6,7 @@
 //                                                                                        +---------+ not done: again later
 //
 // Revocations of tokens are strokes of the same channel (model/revocation_stroke.h). The core only reports them, with TokensRevoked.
+// So are the notices of permanent removals (removal_notices.h).
 #pragma once
 
 #include <algorithm>

@@ -6,13 +6,18 @@ RetentionParts::RetentionParts(const CoreSettings& given, const DurableState& st
                                ReplicationParts& push, SyncParts& sync, ClientParts& clients)
     : compaction(log.basics, push.copies, log.witnessed, clients.publisher, given.keep,
                  log.basics.turn_.scaled(given.compact_after_ms)),
-      former_readers(log.basics, sync.catch_up),
+      notices(log.basics, clients.publisher),
+      former_readers(log.basics, sync.catch_up, push.copies),
       deletions(log.basics, log.deleted, sync.catch_up, push.copies, push.acks, clients.publisher),
       lost_revocations(log.basics, state, sync.catch_up) {}
 
 void RetentionParts::tick(bool is_up_to_date) {
-  former_readers.tick();
   compaction.tick();
+  for (const ChannelRef& log : compaction.take_expunged())
+    notices.add(*log);
+  notices.tick();
+  // The start does not wait for it.
+  if (deletions.known()) former_readers.tick();
   for (const ChannelRef& log : compaction.take_idle()) {
     if (is_up_to_date) deletions.delete_channel(Channel(drawing_of(log->name)));
   }

@@ -6,6 +6,7 @@
 #include "core/retention/deletions.h"
 #include "core/retention/former_readers.h"
 #include "core/retention/lost_revocations.h"
+#include "core/retention/removal_notices.h"
 
 namespace inkmesh::core {
 
@@ -20,6 +21,7 @@ struct RetentionParts {
   void forget(ChannelLog& log);
 
   Compaction compaction;
+  RemovalNotices notices;
   FormerReaders former_readers;
   Deletions deletions;
   LostRevocations lost_revocations;

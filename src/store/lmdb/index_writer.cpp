@@ -141,6 +141,12 @@ void IndexWriter::add_revocation(const Revocation& revocation, const DeletionPla
   write(tables_.index, key, encode_deletion(key, place));
 }
 
+/// Free pages may have the strokes of a dropped extra copy. The keys of such copies begin with the hash.
+void IndexWriter::add_notice(std::uint64_t hash) {
+  if (!keys_with(txn_, tables_.given, index_key(IndexKind::channel, hash).substr(1), 1).empty())
+    mark_deleted(txn_, tables_.meta, wall_us());
+}
+
 void IndexWriter::put_to_rest(const PutToRest::Item& item) {
   const std::optional<IndexEntry> before = entry(item.channel);
   if (!before || before->state_hash != item.state_hash) return;

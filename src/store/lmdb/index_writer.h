@@ -26,6 +26,8 @@ class IndexWriter {
   /// `name`: a core::DeletedName.
   void add_deletion(std::string_view name, const DeletionPlace& place);
   void add_revocation(const Revocation& revocation, const DeletionPlace& place);
+  /// Strokes of the drawing with that channel_hash() were removed permanently (model/removal_notice.h).
+  void add_notice(std::uint64_t hash);
   void put_to_rest(const PutToRest::Item& item);
   /// Notes that the channel's strokes are about to be erased. False: it has none.
   bool begin_to_give(const GiveAway::Item& item);

@@ -9,6 +9,7 @@
 #include "model/deleted_channels.h"
 #include "model/gaps.h"
 #include "model/removal_marks.h"
+#include "model/removal_notice.h"
 #include "model/revocation_stroke.h"
 #include "model/state_hash.h"
 #include "store/lmdb/deleted_mark.h"
@@ -355,6 +356,8 @@ void WriteBatch::put_log(RunEntries log) {
       index_.add_deletion(*name, {stroke.origin, stroke.seq});
     if (const auto revocation = core::revocation_in(stroke.data))
       index_.add_revocation(*revocation, {stroke.origin, stroke.seq});
+    for (const std::uint64_t hash : core::hashes_in_notice(stroke.data))
+      index_.add_notice(hash);
   }
   put_ops(log);
   strokes_.put(std::move(log));

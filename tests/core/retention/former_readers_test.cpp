@@ -1,76 +1,123 @@
 #include <gtest/gtest.h>
 
-#include <algorithm>
+#include <set>
 
 #include "core/three_nodes.h"
+#include "model/removal_notice.h"
 
 namespace inkmesh::former_readers_test {
 namespace {
 
 const Origin kOrigin = "ws1~aaaaaaaa";
 
+/// ws1 sends the stroke, and the store commits it.
+StrokePtr commit(ThreeNodes& nodes, Stroke stroke) {
+  StrokePtr sent = std::make_shared<const Stroke>(std::move(stroke));
+  nodes.turn({Committed{first<Append>(nodes.turn({frame_of("ws1", {StrokeRun{{sent}, false}})})).value().ticket}});
+  return sent;
+}
+
 void commit_removal(ThreeNodes& nodes, const Channel& channel, Seq seq, const Origin& named) {
   Stroke removal{channel, kOrigin, seq, 1000 + seq, "ann", seq, ""};
   removal.removes = std::make_shared<const RangeSet>(RangeSet({{named, {{1, 1}}}}));
-  const StrokeRun run{{std::make_shared<const Stroke>(std::move(removal))}, false};
-  const auto append = first<Append>(nodes.turn({frame_of("ws1", {run})}));
-  ASSERT_TRUE(append);
-  nodes.turn({Committed{append->ticket}});
+  commit(nodes, std::move(removal));
 }
 
-std::size_t notes_for(ThreeNodes& nodes, const NodeId& peer) {
-  return nodes.take<Expunged>(peer).size();
+/// The notices that the node gives to its store in that time.
+std::vector<Append> notices_in(ThreeNodes& nodes, MonotonicMs duration_ms) {
+  std::vector<Append> notices;
+  for (const Append& append : all<Append>(nodes.run(duration_ms))) {
+    if (append.items.front().stroke->channel == kDeletionsChannel) notices.push_back(append);
+  }
+  return notices;
 }
 
-TEST(FormerReaders, AHomeTellsOtherNodesOfARemovalForGoodWhenTheyAreUp) {
+TEST(RemovalNotices, ANoticeThatTheStoreRefusesIsWrittenAgain) {
   ThreeNodes nodes;
   const Channel channel = nodes.channel_of({"me", "ws1"});
   nodes.run(1500);
   commit_removal(nodes, channel, 1, kOrigin);
-  nodes.run(200);
-  EXPECT_EQ(notes_for(nodes, "ws2"), 0U) << "the stroke was only erased";
-  nodes.up = {"ws1"};
-  nodes.run(3000);
+  EXPECT_TRUE(notices_in(nodes, 200).empty()) << "the stroke was only erased";
   commit_removal(nodes, channel, 2, "aaaaaaaa~expunged");
-  nodes.run(200);
-  nodes.up = {"ws1", "ws2"};
-  nodes.run(1000);
-  EXPECT_EQ(notes_for(nodes, "ws2"), 1U);
-  EXPECT_EQ(notes_for(nodes, "ws1"), 0U) << "a home has the removal";
+  const std::vector<Append> refused = notices_in(nodes, 200);
+  ASSERT_EQ(refused.size(), 1U);
+  nodes.turn({AppendFailed{refused.front().ticket, AppendError::full}});
+  const std::vector<Append> again = notices_in(nodes, 6000);
+  ASSERT_EQ(again.size(), 1U);
+  EXPECT_EQ(again.front().items.front().stroke->data, core::notice_data({channel_hash(channel)}));
+  nodes.turn({Committed{again.front().ticket}});
+  EXPECT_TRUE(notices_in(nodes, 12'000).empty());
+  EXPECT_TRUE(nodes.take<Expunged>("ws2").empty()) << "it reads the notice";
 }
 
-TEST(FormerReaders, ANoticeIsRepeatedUntilASessionHasOutlivedIt) {
+TEST(RemovalNotices, AFullNoticeIsFollowedAtOnce) {
   ThreeNodes nodes;
   nodes.run(1500);
-  commit_removal(nodes, nodes.channel_of({"me", "ws1"}), 1, "aaaaaaaa~expunged");
-  nodes.run(200);
-  EXPECT_EQ(notes_for(nodes, "ws2"), 1U);
-  nodes.turn({PeerDisconnected{"ws2"}});
-  nodes.run(1000);
-  EXPECT_EQ(notes_for(nodes, "ws2"), 1U) << "the frame may be lost";
-  nodes.up = {"ws1"};
-  nodes.run(90'000);
-  nodes.up = {"ws1", "ws2"};
-  nodes.run(61'000);
-  EXPECT_EQ(notes_for(nodes, "ws2"), 1U) << "the peer may have crashed before it stored the removal";
-  nodes.turn({PeerDisconnected{"ws2"}});
-  nodes.run(1000);
-  EXPECT_EQ(notes_for(nodes, "ws2"), 0U);
+  for (unsigned number = 0, removed = 0; removed < 1001; ++number) {
+    const Channel channel = "drawing_" + std::to_string(number);
+    if (nodes.core->homes(channel).front() != "me") continue;
+    commit_removal(nodes, channel, 1, "aaaaaaaa~expunged");
+    ++removed;
+  }
+  for (const std::size_t drawings : {1000U, 1U}) {
+    const std::vector<Append> notices = notices_in(nodes, 50);
+    ASSERT_EQ(notices.size(), 1U);
+    EXPECT_EQ(core::hashes_in_notice(notices.front().items.front().stroke->data).size(), drawings);
+    nodes.turn({Committed{notices.front().ticket}});
+  }
 }
 
-TEST(FormerReaders, OnlyANodeThatHoldsTheChannelCatchesUp) {
+TEST(RemovalNotices, ANodeOfTheLastReleaseGetsAMessageWhenItIsUp) {
+  ThreeNodes nodes;
+  nodes.capabilities = 127;
+  nodes.run(1500);
+  nodes.up = {"ws1"};
+  nodes.run(3000);
+  commit_removal(nodes, nodes.channel_of({"me", "ws1"}), 1, "aaaaaaaa~expunged");
+  nodes.run(200);
+  nodes.up = {"ws1", "ws2"};
+  nodes.run(1000);
+  EXPECT_EQ(nodes.take<Expunged>("ws2").size(), 1U);
+  EXPECT_TRUE(nodes.take<Expunged>("ws1").empty()) << "a home has the removal";
+}
+
+/// The drawings that the node has pulled since the last call.
+std::set<Channel> pulled_by(ThreeNodes& nodes) {
+  std::set<Channel> pulled;
+  for (const char* const peer : {"ws1", "ws2"}) {
+    for (const Pull& pull : nodes.take<Pull>(peer))
+      if (pull.channel != kDeletionsChannel) pulled.insert(pull.channel);
+  }
+  return pulled;
+}
+
+TEST(FormerReaders, OnlyANodeThatHoldsTheChannelCatchesUpAfterAMessage) {
   const Channel held = ThreeNodes().channel_of({"ws1", "ws2"});
   const Channel other = ThreeNodes().channel_of({"ws2", "ws1"});
   ThreeNodes nodes({{held, kOrigin, 1, 7, 1000}});
-  nodes.run(1500);
+  nodes.run(4500);
   for (const Channel& channel : {held, other})
     nodes.turn({frame_of("ws1", {Expunged{channel}})});
-  std::vector<Channel> pulled;
-  for (const char* const peer : {"ws1", "ws2"}) {
-    for (const Pull& pull : nodes.take<Pull>(peer))
-      if (pull.channel != kDeletionsChannel) pulled.push_back(pull.channel);
-  }
-  EXPECT_EQ(pulled, std::vector<Channel>{held});
+  nodes.run(300);
+  EXPECT_EQ(pulled_by(nodes), std::set<Channel>{held});
+}
+
+TEST(FormerReaders, StrokesThatArriveAfterTheirNoticeCauseARound) {
+  ThreeNodes nodes;
+  const Channel noticed = nodes.channel_of({"ws1", "ws2"});
+  const Channel other = nodes.channel_of({"ws2", "ws1"});
+  nodes.run(4500);
+  const StrokePtr notice =
+      commit(nodes, {kDeletionsChannel, kOrigin, 1, 1000, kOrigin, 1, core::notice_data({channel_hash(noticed)})});
+  const auto read = first<Read>(nodes.run(100));
+  ASSERT_TRUE(read);
+  nodes.turn({ReadDone{read->ticket, {notice}, false, {}}});
+  nodes.run(1500);
+  EXPECT_TRUE(pulled_by(nodes).empty());
+  for (const Channel& channel : {noticed, other})
+    commit(nodes, {channel, kOrigin, 1, 1000, "ann", 1, "{}"});
+  nodes.run(300);
+  EXPECT_EQ(pulled_by(nodes), std::set<Channel>{noticed});
 }
 
 }  // namespace

@@ -13,6 +13,7 @@
 #include "core/cluster/cluster_map.h"
 #include "model/deleted_channels.h"
 #include "model/gaps.h"
+#include "model/removal_notice.h"
 #include "model/revocation_stroke.h"
 #include "model/state_hash.h"
 #include "store/common/record.h"
@@ -397,6 +398,23 @@ TEST(IndexOnDisk, TheDeletionOfACopyThatWasGivenAwayAsksForARewrite) {
   EXPECT_EQ(store->usage().deleted_since_us, 0U);
   must_write(*store, append_of({deletion(2, drawing(0))}));
   EXPECT_NE(store->usage().deleted_since_us, 0U);
+}
+
+TEST(IndexOnDisk, ANoticeForACopyThatWasGivenAwayAsksForARewrite) {
+  const TemporaryFolder folder;
+  const auto store = open_lmdb(folder);
+  draw(*store, kA, 0, 2);
+  store->ask(GiveAway{{{drawing(0), {}}}});
+  const auto notice = [](Seq seq, const Channel& channel) {
+    Stroke stroke = *deletion(seq, channel);
+    stroke.data = core::notice_data({channel_hash("another"), channel_hash(channel)});
+    return std::make_shared<const Stroke>(std::move(stroke));
+  };
+  must_write(*store, append_of({notice(1, drawing(1))}));
+  EXPECT_EQ(store->usage().deleted_since_us, 0U);
+  must_write(*store, append_of({notice(2, drawing(0))}));
+  EXPECT_NE(store->usage().deleted_since_us, 0U);
+  EXPECT_FALSE(look_up(*store, drawing(1)).deletion);
 }
 
 TEST(IndexOnDisk, TheSumsOfALargeStoreAreComputedInPartsWhileItIsWritten) {

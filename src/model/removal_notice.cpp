@@ -1,0 +1,36 @@
+#include "model/removal_notice.h"
+
+#include <charconv>
+#include <cstddef>
+
+namespace inkmesh::core {
+namespace {
+
+constexpr std::string_view kNoticeBegin = "\"p";
+constexpr std::size_t kNoticeHashDigits = 16;
+
+}  // namespace
+
+std::string notice_data(const std::vector<std::uint64_t>& hashes) {
+  constexpr std::string_view digits = "0123456789abcdef";
+  std::string data(kNoticeBegin);
+  for (const std::uint64_t hash : hashes) {
+    for (std::size_t place = kNoticeHashDigits; place-- > 0;)
+      data.push_back(digits[(hash >> (4 * place)) & 15U]);
+  }
+  return data + '"';
+}
+
+std::vector<std::uint64_t> hashes_in_notice(std::string_view data) {
+  if (data.substr(0, kNoticeBegin.size()) != kNoticeBegin) return {};
+  std::vector<std::uint64_t> hashes;
+  for (data.remove_prefix(kNoticeBegin.size()); data.size() > kNoticeHashDigits;
+       data.remove_prefix(kNoticeHashDigits)) {
+    const char* const end = data.data() + kNoticeHashDigits;
+    if (std::from_chars(data.data(), end, hashes.emplace_back(), 16).ptr != end) return {};
+  }
+  if (data != "\"") return {};
+  return hashes;
+}
+
+}  // namespace inkmesh::core
