@@ -15,6 +15,7 @@ set(simulation_sources
   orphan_watch.cpp
   other_cluster.cpp
   person.cpp
+  permanent_removals.cpp
   run.cpp
   scenario.cpp
   shrink.cpp

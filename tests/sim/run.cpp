@@ -9,6 +9,7 @@
 #include "list_change.h"
 #include "model/removal_marks.h"
 #include "other_cluster.h"
+#include "permanent_removals.h"
 #include "world.h"
 
 namespace inkmesh::sim {
@@ -19,6 +20,8 @@ constexpr std::size_t kPromptAuthorsMax = 64;
 constexpr unsigned kPresenceRequestsMax = 64;
 /// Long enough for everything that is repeated or kept for a while to end.
 constexpr SimUs kQuietUs = 8_s;
+/// For the notice of a permanent removal, a round that has to be repeated, and compaction.
+constexpr SimUs kNoticesUs = 30_s;
 constexpr std::uint64_t kPlentyOfMemory = 2000 * kMiB;
 
 /// The work of the clients in the first phase.
@@ -325,6 +328,8 @@ Result run(const Options& options, bool record) {
     change.end();
     faults.end();
     free_memory(world);
+    // Newcomers take every removal to every node, so some runs first do without them.
+    if (options.seed % 3 == 0) check_permanent_removals(world, options.converge_us + kNoticesUs);
     world.add_newcomers();
     const SimUs begin = world.now();
     const World::Difference difference = world.converge(options.converge_us, kCheckEveryUs);
@@ -339,6 +344,7 @@ Result run(const Options& options, bool record) {
       world.check_end();
       world.run_for(kQuietUs);
       world.check_compacted();
+      check_permanent_removals(world, kNoticesUs);
       world.check_left_over();
       check_presence(world);
       world.check_history();
