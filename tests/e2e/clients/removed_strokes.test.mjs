@@ -154,6 +154,32 @@ it('what is removed for good is in no history, also not at a node that was away,
   assert.deepEqual(await filesWith(away.dataFolder, [marker]), []);
 });
 
+it('a permanent removal reaches an extra copy that was away while all homes restarted, without a reader', async () => {
+  const channel = 'drawing_extra';
+  const marker = 'marker-0ddba11';
+  const acks = await draw(channel, 3, { marker });
+  const accepting = cluster.node(acks[0].origin.split('~')[0]);
+  const { homes } = await until('the node names the homes', async () => JSON.parse((await accepting.get(`/status?channel=${channel}`)).text).channel);
+  const extra = cluster.nodes.find(({ id }) => !homes.includes(id));
+  await completeHistory(extra, channel);
+  await extra.stop();
+  assert.notDeepEqual(await filesWith(extra.dataFolder, [marker]), []);
+  await author.publish(channel, undefined, removesOf(acks, true));
+  for (const home of cluster.others(extra)) {
+    await home.kill();
+    home.start();
+    await home.ready();
+  }
+  extra.start();
+  await cluster.ready();
+  await until('the extra copy is compacted', async () => (await extra.status()).deletions.strokes >= acks.length);
+  await extra.stop();
+  extra.start();
+  await cluster.ready();
+  await until('the store is rewritten', async () => (await extra.status()).store.deleted_since === 0);
+  assert.deepEqual(await filesWith(extra.dataFolder, [marker]), []);
+});
+
 it('a rule can end the history, and a deleted channel has none', async () => {
   const acks = await draw('short_one', 5);
   await author.publish('short_one', undefined, removesOf(acks.slice(2)));
