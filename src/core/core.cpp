@@ -530,7 +530,8 @@ void Core::Parts::on(const Tick&) {
     check_session(peer);
   // Before anti-entropy and admit_clients(), which follow the list.
   advance_list_change();
-  // Before admit_clients(). A node that was ready once is not starting any more, whatever it learns of its peers.
+  if (awaits_calls()) awaited_calls_ms = turn.ms();
+  // Before admit_clients(). A node that was ready once does not wait for its peers' strokes again.
   was_ready = was_ready || start_waits_for() == nullptr;
   deletions.tick(turn.ms() - started_ms);
   lost_revocations.tick();

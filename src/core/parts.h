@@ -136,6 +136,8 @@ struct Core::Parts final : core::Router,
   void end_turn();
 
   std::vector<std::string> not_ready_reasons() const;
+  /// A peer answers but has not called back, so the two could not acknowledge a stroke if a rolling restart stopped the next node.
+  bool awaits_calls() const;
   /// The reason why a starting node waits; null: it does not.
   const char* start_waits_for() const;
   /// The same at any time, because a running node may learn that it has lost revocations.
@@ -150,6 +152,7 @@ struct Core::Parts final : core::Router,
   std::vector<std::string> impairments;          ///< see Impaired
   bool was_ready = false;
   MonotonicMs started_ms = 0;
+  MonotonicMs awaited_calls_ms = 0;  ///< the last tick with awaits_calls()
   MonotonicMs tick_ms = 0;
   MonotonicMs heartbeat_ms = 0;
 };

@@ -17,6 +17,7 @@ using core::PeerProgress;
 namespace {
 
 constexpr std::size_t kChannelsReported = 24;
+constexpr const char* kAwaitsCalls = "starting: the node waits for its peers to connect";
 
 }  // namespace
 
@@ -40,9 +41,19 @@ std::vector<std::string> Core::Parts::not_ready_reasons() const {
 
 const char* Core::Parts::waits_for() const {
   if (const char* const waits = was_ready ? nullptr : start_waits_for()) return waits;
+  if (awaits_calls()) return kAwaitsCalls;
   if (!checks_tokens || !lost_revocations.are_possible()) return nullptr;
   return "starting: the node's store is new or has lost data, so it accepts no token until more peers have told it "
          "which ones were revoked";
+}
+
+bool Core::Parts::awaits_calls() const {
+  if (membership.superseded()) return false;
+  const bool names_may_lag = turn.ms() < started_ms + core::kCallBackMs;
+  // The network may have come up after the node. A peer that has only just started calls in a moment.
+  if (was_ready) return names_may_lag && membership.is_not_called_back(core::kMeetPeersMs);
+  // A peer that can never call back must not keep a node unready that works without it.
+  return (names_may_lag || !membership.has_quorum()) && membership.is_not_called_back(0);
 }
 
 const char* Core::Parts::start_waits_for() const {
@@ -51,10 +62,10 @@ const char* Core::Parts::start_waits_for() const {
     return "starting: the node has not heard from every peer yet";
   const MonotonicMs handover_ms =
       state.needs_resync() == ResyncReason::other_list ? core::kStartOtherListMs : core::kStartHandoverMs;
-  const bool awaits_calls = membership.is_not_called_back(0) && !membership.superseded();
-  if ((up_ms < handover_ms && membership.expects_call()) || awaits_calls)
-    return "starting: the node waits for its peers to connect";
-  if (up_ms < handover_ms && anti_entropy.handover_pending()) return "starting: the node is catching up with its peers";
+  if ((up_ms < handover_ms && membership.expects_call()) || awaits_calls()) return kAwaitsCalls;
+  // A peer that calls back late gets the same time for its handover.
+  const bool is_early = up_ms < handover_ms || (awaited_calls_ms != 0 && turn.ms() < awaited_calls_ms + handover_ms);
+  if (is_early && anti_entropy.handover_pending()) return "starting: the node is catching up with its peers";
   if (!deletions.known()) return "starting: the node does not know yet which channels were deleted";
   return nullptr;
 }

@@ -1,6 +1,7 @@
 // When a starting node reports that it is ready for clients.
 #include <gtest/gtest.h>
 
+#include <initializer_list>
 #include <string>
 
 #include "inkmesh/core_status.h"
@@ -36,6 +37,58 @@ TEST(Starting, DoesNotWaitForPeersThatPause) {
   EXPECT_TRUE(scene.world.run_until_true([&] { return ready(scene, 0); }, 1500_ms));
   EXPECT_FALSE(scene.peer(0, 1).handed_over);
   EXPECT_EQ(scene.peer(0, 2).handed_over, true);
+}
+
+/// Restarts node 0 at an address that these peers do not find.
+void restart_at_new_address(Scene& scene, std::initializer_list<NodeIndex> lagging) {
+  scene.world.node(0).crash(false);
+  for (const NodeIndex peer : lagging)
+    scene.world.network().set_astray(peer, 0, true);
+  scene.world.run_for(3_s);
+  scene.world.node(0).start();
+}
+
+bool becomes_ready(Scene& scene, SimUs within) {
+  return scene.world.run_until_true([&] { return ready(scene, 0); }, within);
+}
+
+TEST(Starting, WaitsForEachPeerThatAnswersToCallBackAndHandOver) {
+  for (const unsigned nodes : {2U, 3U, 5U}) {
+    Scene scene(calm(nodes, 2, 2));
+    restart_at_new_address(scene, {1});
+    EXPECT_FALSE(becomes_ready(scene, 45_s)) << nodes;
+    scene.world.network().set_astray(1, 0, false);
+    ASSERT_TRUE(becomes_ready(scene, 8_s)) << nodes;
+    EXPECT_TRUE(scene.peer(0, 1).handed_over) << nodes;
+  }
+}
+
+TEST(Starting, StopsWaitingForAPeerThatNeverCallsBack) {
+  Scene scene(calm(3, 2, 2));
+  restart_at_new_address(scene, {1});
+  EXPECT_TRUE(becomes_ready(scene, 65_s));
+  EXPECT_FALSE(scene.world.run_until_true([&] { return !ready(scene, 0) || !ready(scene, 2); }, 10_s));
+}
+
+TEST(Starting, KeepsWaitingForACallWithoutWhichItAcknowledgesNothing) {
+  Scene scene(calm(2, 2, 2));
+  restart_at_new_address(scene, {1});
+  EXPECT_FALSE(becomes_ready(scene, 90_s));
+}
+
+TEST(Starting, WaitsForCallsAlsoIfItReachedNobodyAtFirst) {
+  Scene scene(calm(3, 2, 2));
+  for (const NodeIndex peer : {1U, 2U})
+    scene.world.network().set_astray(0, peer, true);
+  restart_at_new_address(scene, {1, 2});
+  ASSERT_TRUE(becomes_ready(scene, 5_s));
+  for (const NodeIndex peer : {1U, 2U})
+    scene.world.network().set_astray(0, peer, false);
+  ASSERT_TRUE(scene.world.run_until_true([&] { return !ready(scene, 0); }, 5_s));
+  EXPECT_FALSE(becomes_ready(scene, 30_s));
+  for (const NodeIndex peer : {1U, 2U})
+    scene.world.network().set_astray(peer, 0, false);
+  EXPECT_TRUE(becomes_ready(scene, 8_s));
 }
 
 TEST(Starting, WaitsForTheStrokesThatItMissed) {

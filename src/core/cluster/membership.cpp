@@ -431,18 +431,21 @@ Standing Membership::standing_of_newcomer() const {
                                                                                 : Standing::dialled;
 }
 
+bool Membership::is_one_way(NodeIx node, MonotonicMs for_ms) const {
+  const Peer& peer = peers_[node];
+  return peer.answer && peer.answer->list_hash == cluster_.list_hash() && peer.one_way_since_ms != 0 &&
+         turn_.ms() >= peer.one_way_since_ms + for_ms;
+}
+
 bool Membership::is_not_called_back(MonotonicMs for_ms) const {
-  const auto ignores_us = [&](NodeIx node) {
-    const Peer& peer = peers_[node];
-    return peer.answer && peer.answer->list_hash == cluster_.list_hash() && peer.one_way_since_ms != 0 &&
-           turn_.ms() >= peer.one_way_since_ms + for_ms;
-  };
-  return 2 * static_cast<std::size_t>(std::count_if(cluster_.peers().begin(), cluster_.peers().end(), ignores_us)) >
-         cluster_.size();
+  return std::any_of(cluster_.peers().begin(), cluster_.peers().end(),
+                     [&](NodeIx node) { return peers_[node].epoch.empty() && is_one_way(node, for_ms); });
 }
 
 bool Membership::is_misplaced() const {
-  return is_not_called_back(kOneWayMs) && has_quorum();
+  const auto one_way = std::count_if(cluster_.peers().begin(), cluster_.peers().end(),
+                                     [this](NodeIx node) { return is_one_way(node, kOneWayMs); });
+  return 2 * static_cast<std::size_t>(one_way) > cluster_.size() && has_quorum();
 }
 
 std::size_t Membership::foreign_peers() const {

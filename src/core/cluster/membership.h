@@ -225,9 +225,10 @@ class Membership {
   std::size_t missing() const;
   /// A process answers at some peer's address, and will probably dial this node in a moment.
   bool expects_call() const;
-  /// Most nodes have answered for so long with this node's list, and have not dialled it: their files lead somewhere else.
+  /// Some peer that this process has never met has answered for so long, and has not dialled it.
   bool is_not_called_back(MonotonicMs for_ms) const;
-  /// That has lasted, and the node could acknowledge strokes without them, which they might never get.
+  /// Most nodes keep answering without dialling this one, so their files lead somewhere else. It could acknowledge strokes without them,
+  /// which they might never get.
   bool is_misplaced() const;
   /// This node's Standing, if it is no member.
   Standing standing_of_newcomer() const;
@@ -306,6 +307,8 @@ class Membership {
   std::vector<StrokesAhead> strokes_ahead() const;
 
  private:
+  /// It has answered for so long with this node's list, and has not dialled this node.
+  bool is_one_way(NodeIx node, MonotonicMs for_ms) const;
   void note_accepted(NodeIx node, const Epoch& accepts);
   void begin_epoch(NodeIx node, const Epoch& epoch);
   bool has_uncounted() const {

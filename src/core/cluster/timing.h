@@ -46,6 +46,8 @@ constexpr MonotonicMs kStrangerMs = 5000;
 
 /// Two nodes that have each other's address connect in both directions within this time.
 constexpr MonotonicMs kOneWayMs = 5000;
+/// After a start at a new address, the peers' name servers know that address within this time: twice what Kubernetes' DNS may take.
+constexpr MonotonicMs kCallBackMs = kMinuteMs;
 
 /// While another process uses a peer's id, the peer's address is probed at this interval.
 constexpr MonotonicMs kProbeAgainMs = 1000;
