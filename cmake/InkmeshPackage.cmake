@@ -7,6 +7,10 @@ install(FILES ${CMAKE_SOURCE_DIR}/CHANGELOG.md DESTINATION share/doc/inkmesh REN
 install(FILES ${deploy}/haproxy.cfg ${deploy}/nginx.conf ${deploy}/large_servers.yaml DESTINATION share/doc/inkmesh/examples)
 install(FILES ${deploy}/monitoring/prometheus.yml ${deploy}/monitoring/inkmesh.rules.yml ${deploy}/monitoring/grafana.json
   DESTINATION share/doc/inkmesh/examples)
+# By name, because `configure` may have left keys in that folder.
+set(kubernetes inkmesh.yaml cluster.template configure backup.yaml restore.yaml retire.yaml)
+list(TRANSFORM kubernetes PREPEND ${deploy}/kubernetes/)
+install(FILES ${kubernetes} DESTINATION share/doc/inkmesh/examples/kubernetes)
 install(FILES ${CMAKE_SOURCE_DIR}/LICENSE DESTINATION share/doc/inkmesh RENAME copyright)
 install(DIRECTORY ${CMAKE_SOURCE_DIR}/docs/ DESTINATION share/doc/inkmesh)
 install(SCRIPT ${CMAKE_SOURCE_DIR}/cmake/install_docs.cmake)
