@@ -4,6 +4,7 @@ inkmesh_js_test(faults.plan plan.test.mjs LABELS faults FIXTURES e2e_packages)
 inkmesh_js_test(faults.checks checks.test.mjs LABELS faults FIXTURES e2e_packages)
 inkmesh_js_test(faults.client_retries client_retries.test.mjs LABELS faults FIXTURES e2e_packages)
 inkmesh_js_test(faults.steady_rule steady_rule.test.mjs LABELS faults)
+inkmesh_js_test(faults.kubernetes_files kubernetes/files.test.mjs LABELS faults FIXTURES e2e_packages)
 
 # Mounts small disks. Left out where that is not allowed.
 if(NOT INKMESH_SANITIZE)

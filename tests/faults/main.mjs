@@ -5,6 +5,7 @@ import { parseArgs } from 'node:util';
 import { projectRoot } from '../e2e/support/cluster.mjs';
 import { FAULTS } from './faults.mjs';
 import { distribution } from './journal.mjs';
+import { MISTAKES, STEPS } from './kubernetes/steps.mjs';
 import { enterOwnNetwork, obstacleToLab, removeLeftovers } from './lab.mjs';
 import { nodeIds, planRounds } from './plan.mjs';
 import { PROCEDURES } from './procedures.mjs';
@@ -27,6 +28,7 @@ faults. Each procedure must end, and the promises in docs/reference/protocol.md 
   scripts/faults --stay all --seconds 15      each fault that can be permanent, one run after the other
   scripts/faults --steady --minutes 120       mixed load without faults: memory, descriptors and stores must stop growing
   scripts/faults --false-peer --minutes 30    one node sends well-formed but false messages: no node may crash or hang
+  scripts/faults --kubernetes                 deploy/kubernetes by the rules of a StatefulSet: new addresses, lagging names
 
   --seed N        decides all that no other option sets (default 1)
   --seconds N     length of the faulty part of a run (default 60)
@@ -41,6 +43,10 @@ faults. Each procedure must end, and the promises in docs/reference/protocol.md 
   --stay FAULT    one permanent fault; all: each of them in turn
   --steady        one run of --minutes (default 120) in the production set-up. Takes only --seed and --out besides
   --false-peer    runs of a few seconds on loopback, without root. Takes only --seed, --minutes and --out besides
+  --kubernetes    runs of some minutes. Takes only --seed, --minutes, --out and these three besides:
+  --steps A,B     what happens to the StatefulSet; by default all steps but upgrade, in a random order
+  --lag N         the longest time in seconds until a name has a pod's new address, 0 to 50 (default 30)
+  --mistakes A,B  one run with each deliberate mistake, or with all: exits with 0 if each run finds its mistake
   --list          print all faults and procedures
   --out FOLDER    for history.jsonl, verdict.json, timeline.html and the logs of the nodes (default build/faults)
   --help          print this text
@@ -54,6 +60,9 @@ the machine does not allow network namespaces or mounts.
 const SKIPPED = 77;
 /** A search gives up after the harness has failed in so many runs. */
 const UNFINISHED_MAX = 10;
+
+/** The options that each kind of run takes beside --minutes, --seed and --out. */
+const MODES = { steady: [], 'false-peer': [], kubernetes: ['steps', 'lag', 'mistakes'] };
 
 class UsageError extends Error {}
 
@@ -72,12 +81,15 @@ function options() {
     options: {
       seed: text('1'), seconds: text('60'), minutes: text(), nodes: text(), replicas: text(), 'at-once': text('3'), longest: text('30'),
       setup: text(), procedures: text(), only: text(), stay: text(), out: text(path.join(projectRoot, 'build/faults')),
+      kubernetes: { type: 'boolean' }, steps: text(), lag: text('30'), mistakes: text(),
       steady: { type: 'boolean' }, 'false-peer': { type: 'boolean' }, list: { type: 'boolean' }, help: { type: 'boolean', short: 'h' },
     },
   });
-  const mode = ['steady', 'false-peer'].find((name) => values[name]);
-  const unused = mode && tokens.find(({ name }) => ![mode, 'minutes', 'seed', 'out', 'help'].includes(name));
+  const mode = Object.keys(MODES).find((name) => values[name]);
+  const unused = mode && tokens.find(({ name }) => ![mode, ...MODES[mode], 'minutes', 'seed', 'out', 'help'].includes(name));
   if (unused) throw new UsageError(`--${mode} does not take ${unused.rawName}`);
+  const stray = !mode && tokens.find(({ name }) => MODES.kubernetes.includes(name));
+  if (stray) throw new UsageError(`${stray.rawName} needs --kubernetes`);
   if (values.setup !== undefined && !SETUPS[values.setup]) throw new UsageError(`--setup ${values.setup}: expected production or plain`);
   const sizes = ['nodes', 'replicas'].filter((name) => values[name] !== undefined).map((name) => [name, whole(values, name, 2, 9)]);
   return {
@@ -87,11 +99,21 @@ function options() {
     minutes: values.minutes === undefined ? undefined : whole(values, 'minutes', 1, 10_000),
     settings: { ...SETUPS[values.setup], ...Object.fromEntries(sizes) },
     procedures: values.procedures?.split(',').map(procedureOf),
+    steps: namesIn(STEPS, 'steps', values.steps),
+    mistakes: values.mistakes === 'all' ? Object.keys(MISTAKES) : namesIn(MISTAKES, 'mistakes', values.mistakes),
+    lag: whole(values, 'lag', 0, 50),
     longest: whole(values, 'longest', 1, 30),
     atOnce: whole(values, 'at-once', 1, 3),
     stay: values.stay === undefined ? undefined : permanentKinds(values.stay),
     kinds: kindsOf(values.only ? values.only.split(',') : Object.keys(FAULTS)),
   };
+}
+
+function namesIn(table, option, list) {
+  const names = list?.split(',');
+  const unknown = names?.find((name) => !Object.hasOwn(table, name));
+  if (unknown !== undefined) throw new UsageError(`--${option} ${unknown}: expected one of ${Object.keys(table).join(', ')}`);
+  return names;
 }
 
 /** Checks the names of faults. */
@@ -213,6 +235,7 @@ async function main() {
   });
   // After a signal, leave() ends the process.
   const verdictOf = (run) => (current = run).go().finally(() => interrupted && new Promise(() => {}));
+  if (wanted.kubernetes) return (await import('./kubernetes/search.mjs')).search(wanted, verdictOf, print);
   if (wanted.steady) {
     const { seed, minutes = 120 } = wanted;
     const folder = path.join(wanted.out, `steady-${seed}`);
