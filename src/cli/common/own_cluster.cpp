@@ -4,7 +4,9 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <iostream>
 #include <optional>
+#include <stdexcept>
 
 #include "access/key_file.h"
 #include "access/openssl.h"
@@ -72,13 +74,22 @@ std::string token_for(const std::string& url, const std::string& given, const st
   if (!given.empty()) return given;
   if (!config_path.empty()) return own_admin_token(config::load_cluster(config_path));
   const std::optional<ClusterConfig> cluster = config_of_service();
-  if (!cluster) return {};
-  const std::vector<std::string> urls = urls_of(*cluster);
+  return cluster ? unasked_token(*cluster, url) : std::string();
+}
+
+std::string unasked_token(const ClusterConfig& cluster, const std::string& url) {
+  const std::vector<std::string> urls = urls_of(cluster);
   const NodeUrl asked = parse_url(url);
   const bool is_own = std::any_of(urls.begin(), urls.end(), [&asked](const std::string& own) {
     return format_address(parse_url(own).address) == format_address(asked.address);
   });
-  return is_own ? own_admin_token(*cluster) : std::string();
+  try {
+    return is_own ? own_admin_token(cluster) : std::string();
+  } catch (const std::runtime_error& error) {
+    std::cerr << "inkmesh: continuing without a token, because the secret in the cluster file cannot sign one: "
+              << error.what() << '\n';
+    return {};
+  }
 }
 
 std::string store_folder(const ClusterConfig& cluster, const std::string& node) {

@@ -14,9 +14,13 @@ std::vector<std::string> urls_of(const ClusterConfig& cluster, const NodeId& exc
 /// A token with `admin` on `*` for a day, signed with the first secret of the file that this user can read. Empty if there is none.
 std::string own_admin_token(const ClusterConfig& cluster);
 
-/// `given` if that is not empty. Otherwise own_admin_token() of the file at `config_path`. Without a path, the service's file counts, but
-/// only for a `url` whose host and port it names: a mistyped address must not get a token. Throws if a named file has mistakes.
+/// `given` if that is not empty. Otherwise own_admin_token() of the file at `config_path`. Without a path, unasked_token() of the
+/// service's file. Throws if a named file has mistakes.
 std::string token_for(const std::string& url, const std::string& given, const std::string& config_path);
+
+/// own_admin_token() of a file that the operator has not named, and only for a `url` whose host and port it has: a mistyped address must
+/// not get a token. If its secret is unusable, it says so and returns none, because the address may need no token.
+std::string unasked_token(const ClusterConfig& cluster, const std::string& url);
 
 /// The absolute path of a node's store. A relative `storage.path` begins where the service runs, if the service has the same one in its
 /// cluster file and the current folder has no such store.
