@@ -1,6 +1,7 @@
 // Text for people.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -19,6 +20,15 @@ inline std::string joined(const std::vector<std::string>& words) {
   for (const std::string& word : words)
     text += (text.empty() ? "" : ", ") + word;
   return text;
+}
+
+/// The first ten names: "a, b and 12 more". `is_cut`: there may be more than `names` has.
+inline std::string some_of(std::vector<std::string> names, bool is_cut = false) {
+  constexpr std::size_t named_max = 10;
+  if (names.size() <= named_max) return joined(names);
+  const std::size_t others = names.size() - named_max;
+  names.resize(named_max);
+  return joined(names) + (is_cut ? " and at least " : " and ") + std::to_string(others) + " more";
 }
 
 inline bool starts_with(std::string_view text, std::string_view start) {

@@ -5,13 +5,13 @@
 #include <stdexcept>
 #include <string>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "base/clock.h"
 #include "base/text.h"
 #include "base/timer_scale.h"
 #include "cli/admin/duration.h"
-#include "cli/admin/status_answers.h"
 #include "cli/backup/backup_copier.h"
 #include "cli/backup/backup_folder.h"
 #include "cli/backup/backup_upkeep.h"
@@ -38,22 +38,11 @@ CallCluster call_own_cluster(const BackupArguments& arguments, Console& console)
   const std::string token = arguments.token.empty() ? own_admin_token(cluster) : arguments.token;
   const auto deadline = std::chrono::steady_clock::now() + scaled(std::chrono::seconds(60));
   for (;; std::this_thread::sleep_for(scaled(std::chrono::seconds(2)))) {
-    std::string failures;
-    bool is_refused = false;
-    for (const std::string& url : urls_of(cluster)) {
-      try {
-        ask_one_node(parse_url(url), token);  // fails sooner than a call
-        CallCluster call = call_over_http(url, token, console);
-        call({});
-        return call;
-      } catch (const std::runtime_error& error) {
-        is_refused = is_refused || dynamic_cast<const StatusNeedsToken*>(&error) != nullptr;
-        failures.append("\n  ").append(error.what());
-      }
-    }
-    if (is_refused || std::chrono::steady_clock::now() >= deadline) {
+    FirstAnswer answer = call_first_of(urls_of(cluster), token, console);
+    if (answer.call) return std::move(answer.call);
+    if (answer.needs_token || std::chrono::steady_clock::now() >= deadline) {
       throw std::runtime_error("no address in " + arguments.config +
-                               " allows a backup. If the cluster has another address, name its URL" + failures);
+                               " allows a backup. If the cluster has another address, name its URL" + answer.failures);
     }
   }
 }

@@ -7,8 +7,10 @@
 #include "base/printable.h"
 #include "base/timer_scale.h"
 #include "cli/admin/listing.h"
+#include "cli/admin/status_answers.h"
 #include "cli/backup/manifest.h"
 #include "cli/common/node_http.h"
+#include "cli/common/usage_error.h"
 #include "wire/mesh_codec.h"
 
 namespace inkmesh::cli {
@@ -104,6 +106,24 @@ bool advance_item(StrokesWanted::Item& item, Strokes& strokes) {
 
 CallCluster call_over_http(const std::string& url, const std::string& token, Console& console) {
   return HttpCall(url, token, console);
+}
+
+FirstAnswer call_first_of(const std::vector<std::string>& urls, const std::string& token, Console& console) {
+  FirstAnswer none;
+  for (const std::string& url : urls) {
+    try {
+      ask_one_node(parse_url(url), token);  // fails sooner than a call
+      CallCluster call = call_over_http(url, token, console);
+      call({});
+      return {url, std::move(call)};
+    } catch (const UsageError&) {
+      throw;
+    } catch (const std::runtime_error& error) {
+      none.needs_token = none.needs_token || dynamic_cast<const StatusNeedsToken*>(&error) != nullptr;
+      none.failures.append("\n  ").append(error.what());
+    }
+  }
+  return none;
 }
 
 void refuse_answer(const NodeId& node) {

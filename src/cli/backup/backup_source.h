@@ -19,6 +19,15 @@ using CallCluster = std::function<BackupAnswer(const BackupRequest&)>;
 /// `console` must outlive the function.
 CallCluster call_over_http(const std::string& url, const std::string& token, Console& console);
 
+struct FirstAnswer {
+  std::string url = {};
+  CallCluster call = {};      ///< empty: no address has answered
+  std::string failures = {};  ///< a line for each address that was tried in vain
+  bool needs_token = false;   ///< one of them has refused the token
+};
+/// call_over_http() for the first of the addresses that answers such a call. Throws only UsageError.
+FirstAnswer call_first_of(const std::vector<std::string>& urls, const std::string& token, Console& console);
+
 /// Throws the std::runtime_error for an answer that does not fit its question.
 [[noreturn]] void refuse_answer(const NodeId& node);
 

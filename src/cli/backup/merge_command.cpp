@@ -1,10 +1,8 @@
 #include "cli/backup/merge_command.h"
 
 #include <chrono>
-#include <iterator>
 #include <stdexcept>
 #include <thread>
-#include <vector>
 
 #include "base/clock.h"
 #include "base/text.h"
@@ -40,11 +38,7 @@ MergeReport merge_folder(const CallCluster& call, FolderLogs& folder, Console& c
 }
 
 std::string some_drawings(const std::set<Channel>& drawings) {
-  constexpr std::size_t named_max = 10;
-  if (drawings.size() <= named_max) return joined({drawings.begin(), drawings.end()});
-  const std::vector<Channel> named(drawings.begin(), std::next(drawings.begin(), named_max));
-  return joined(named) + (drawings.size() < MergeReport::kNamesMax ? " and " : " and at least ") +
-         std::to_string(drawings.size() - named_max) + " more";
+  return some_of({drawings.begin(), drawings.end()}, drawings.size() >= MergeReport::kNamesMax);
 }
 
 }  // namespace inkmesh::cli

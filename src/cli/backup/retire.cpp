@@ -11,6 +11,7 @@
 #include <stdexcept>
 #include <string>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "base/cluster_config.h"
@@ -103,8 +104,9 @@ class RetireCommand {
     }
     if (!report.unfilled.empty()) {
       throw refusal("in " + some_drawings(report.unfilled) +
-                    ", the cluster has lost more strokes to damage than it can take back, and the store may have "
-                    "them. See 'Damaged disks' in docs/operating/monitoring.md");
+                    ", it has strokes that the cluster has lost to damage and cannot take back. Copy each drawing "
+                    "from the store, and then delete " +
+                    folder + ". See 'Damaged disks' in docs/operating/monitoring.md");
     }
     if (store.is_damaged() || !report.damaged.empty()) {
       throw refusal(
@@ -136,24 +138,15 @@ class RetireCommand {
   void connect(const NodeId& node) {
     const std::vector<std::string> urls = arguments_.url.empty() ? urls_of(config_, node) : std::vector{arguments_.url};
     token_ = arguments_.token.empty() ? own_admin_token(config_) : arguments_.token;
-    std::string failures;
-    for (const std::string& url : urls) {
-      try {
-        url_ = url;
-        ask_one_node(parse_url(url), token_);
-        call_ = call_over_http(url, token_, console_);
-        call_({});
-        return;
-      } catch (const UsageError&) {
-        throw;
-      } catch (const std::runtime_error& error) {
-        failures += std::string("\n  ") + error.what();
-      }
+    FirstAnswer answer = call_first_of(urls, token_, console_);
+    if (!answer.call) {
+      throw refusal(
+          "no other node answers. If the cluster file has no address that this server may use, name one: "
+          "inkmesh retire URL" +
+          answer.failures);
     }
-    throw refusal(
-        "no other node answers. If the cluster file has no address that this server may use, name one: "
-        "inkmesh retire URL" +
-        failures);
+    url_ = std::move(answer.url);
+    call_ = std::move(answer.call);
   }
 
   /// Waits while the nodes hand off their strokes. Any other change waits for the operator.

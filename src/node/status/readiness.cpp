@@ -8,16 +8,8 @@
 namespace inkmesh::node {
 namespace {
 
-/// Load balancers ask every few seconds, so the answer stays short in a large cluster.
-std::string some_of(std::vector<std::string> names) {
-  constexpr std::size_t named_max = 10;
-  if (names.size() <= named_max) return joined(names);
-  const std::size_t others = names.size() - named_max;
-  names.resize(named_max);
-  return joined(names) + " and " + std::to_string(others) + " more";
-}
-
-/// The peers that are not up, run with another node list, or have not sent what they hold for this node.
+/// The peers that are not up, run with another node list, or have not sent what they hold for this node. Load balancers ask every
+/// few seconds, so the answer stays short in a large cluster.
 std::string awaited_peers(const CoreStatus& core) {
   // No peer can finish a resync while another one is away, so the running peers need no attention.
   const auto is_away = [](const PeerStatus& peer) { return peer.resync_waits && peer.state != "up"; };
