@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "inkmesh/range_set.h"
 #include "inkmesh/stroke.h"
 #include "inkmesh/types.h"
 
@@ -33,7 +34,7 @@ struct LogReceipt {
   enum class State : std::uint8_t {
     waiting,    ///< the node has not decided, or the strokes have too few copies yet: ask again
     stored,     ///< a quorum has the log up to GivenLog::last()
-    lacking,    ///< the node needs the strokes past `head`. If there are none, it has lost more than `lost` names
+    lacking,    ///< the node needs the strokes past `head`. If there are none, it may have lost more than `lost` names
     deleted,    ///< the cluster has deleted the channel
     forked,     ///< the cluster has other strokes under these numbers, and has taken nothing
     elsewhere,  ///< give it to `home`
@@ -42,8 +43,7 @@ struct LogReceipt {
   State state = State::waiting;
   Seq head = 0;  ///< of the origin at this node
   NodeId home = {};
-  std::vector<Seq> lost =
-      {};  ///< ascending: strokes that the cluster has lost to damage, and takes back if they are given
+  RangeSet::Ranges lost = {};  ///< strokes that the cluster has lost to damage, and takes back if they are given
 };
 
 struct Receipts {

@@ -127,7 +127,7 @@ std::size_t bytes_max_of(const Findings& findings) {
   constexpr std::size_t numbers_bytes = 32;
   if (const auto* const receipts = std::get_if<Receipts>(&findings)) {
     for (const LogReceipt& receipt : receipts->logs)
-      bytes += numbers_bytes + receipt.home.size() + receipt.lost.size() * sizeof(Seq);
+      bytes += numbers_bytes + receipt.home.size() + receipt.lost.size() * sizeof(NumberRange);
     return bytes;
   }
   constexpr std::size_t entry_bytes = kFileChannelBytesMax + numbers_bytes;

@@ -90,6 +90,29 @@ void RangeSet::add(const RangeSet& other) {
   }
 }
 
+const Ranges& RangeSet::of(std::string_view name) const {
+  static const Ranges none;
+  const auto entry = place_of(entries_, name);
+  return entry == entries_.end() || entry->first != name ? none : entry->second;
+}
+
+RangeSet RangeSet::without(const RangeSet& other) const {
+  RangeSet left;
+  for (const auto& [name, ranges] : entries_) {
+    const Ranges& cuts = other.of(name);
+    auto cut = cuts.begin();
+    for (NumberRange range : ranges) {
+      for (; cut != cuts.end() && cut->first <= range.last; ++cut) {
+        if (cut->first > range.first) left.add(name, {range.first, cut->first - 1});
+        range.first = std::max(range.first, cut->last + 1);
+        if (cut->last > range.last) break;  // it may cut the next range too
+      }
+      if (range.first <= range.last) left.add(name, range);
+    }
+  }
+  return left;
+}
+
 bool RangeSet::has(std::string_view name, std::uint64_t number) const {
   const auto entry = place_of(entries_, name);
   if (entry == entries_.end() || entry->first != name) return false;

@@ -136,12 +136,14 @@ void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, LogReceipt& m) {
   ar(EnumByte{state, LogReceipt::State::elsewhere}, Number{head});
   ar(Name{home, [](std::string_view id) { return id.empty() || valid_node_id(id); }});
   if constexpr (Archive::is_loading::value) {
-    lost.resize(ar.count(kCountBytesMin, SIZE_MAX, sizeof(Seq)));
+    lost.resize(ar.count(2 * kCountBytesMin, SIZE_MAX, sizeof(NumberRange)));
   } else {
     ar.varint(lost.size());
   }
-  for (Seq& seq : lost)
-    ar(seq_from_1(seq));
+  for (NumberRange& range : lost) {
+    ar(seq_from_1(range.first));
+    ar(Number{range.last, range.first});
+  }
 }
 
 template <class Archive>

@@ -100,7 +100,7 @@
 //   backup_page     := 0x75 (channel cursor)* reached:copy_position more:flag is_reset:flag channels:number | 0x76 (run*)* more:flag |
 //                      0x78 refusal:byte receipt*
 //   given_log       := running_hash:u64 (0x00 channel origin after:number | 0x01 run)
-//   receipt         := state:byte head:number (node | 0x00) lost:seq*
+//   receipt         := state:byte head:number (node | 0x00) lost:(first:seq last:seq)*
 //   copy_position   := is_scanned:flag scanned_upto:(channel | 0x00) position
 //   backup_request  := version node* backup_question                                 the body of POST /backup
 //   backup_answer   := version cluster:u64 list_hash:u64 (node quality:byte)* complete:flag backup_page

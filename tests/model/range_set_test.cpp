@@ -101,6 +101,21 @@ TEST(RangeSet, TheLargestNumbersAndNamesKeepTheirBytes) {
   EXPECT_TRUE(RangeSet::from_bytes("")->empty());
 }
 
+TEST(RangeSet, WithoutAnotherOneHasTheRemainingNumbers) {
+  const auto set_of = [](unsigned bits) {
+    RangeSet set;
+    for (std::uint64_t number = 1; number <= 7; ++number) {
+      if ((bits >> (number - 1) & 1U) != 0) set.add("a", {number, number});
+    }
+    return set;
+  };
+  for (unsigned all = 0; all < 128; ++all) {
+    for (unsigned cut = 0; cut < 128; ++cut)
+      ASSERT_TRUE(set_of(all).without(set_of(cut)) == set_of(all & ~cut)) << all << " without " << cut;
+  }
+  EXPECT_TRUE(set_of(5).without(RangeSet({{"b", {{1, 7}}}})) == set_of(5));
+}
+
 TEST(RangeSet, OtherBytesAreRefused) {
   ASSERT_TRUE(RangeSet::from_bytes("\1a\1\1\0"s));
   const std::pair<std::string, const char*> bad[] = {

@@ -5,12 +5,14 @@
 #include <algorithm>
 #include <memory>
 #include <optional>
+#include <set>
 #include <stdexcept>
 #include <string>
 #include <tuple>
 #include <vector>
 
 #include "cli/backup/folder_merger.h"
+#include "core/sync/lost_strokes.h"
 #include "model/removal_marks.h"
 #include "scene.h"
 #include "support/sanitizers.h"
@@ -288,8 +290,9 @@ TEST(Merge, GivesNothingToOtherNodesWhileAllHomesAreDown) {
 }
 
 TEST(Merge, FillsHolesAtEveryHomeOrReportsThem) {
-  for (const unsigned hole : {1U, 40U, 900U}) {
-    SCOPED_TRACE(hole);
+  // A node remembers a long hole as one range, but not 450 short ones.
+  for (const auto& [hole, step] : {std::pair(1U, 1U), std::pair(900U, 1U), std::pair(900U, 2U)}) {
+    SCOPED_TRACE(std::to_string(hole) + " by " + std::to_string(step));
     Restore scene(calm(3, 2, 2));
     SimClient& author = scene.world.client("author", 0);
     for (unsigned i = 0; i < hole + 2; ++i) {
@@ -300,19 +303,44 @@ TEST(Merge, FillsHolesAtEveryHomeOrReportsThem) {
     DiskCopy intact = scene.lose_disks(3).front();
     DiskCopy damaged = intact;
     Strokes& strokes = damaged.logs.begin()->second;
-    strokes.erase(strokes.begin() + 1, strokes.end() - 1);
-    for (Seq seq = 2; seq < hole + 2; ++seq)
+    for (Seq seq = hole + 1; seq >= 2; seq -= step) {
+      strokes.erase(strokes.begin() + static_cast<std::ptrdiff_t>(seq - 1));
       scene.world.checker().stroke_lost("plan", strokes[0]->origin, seq);
+    }
     EXPECT_THAT(scene.merge(damaged).damaged, ElementsAre("plan"));
     scene.world.run_for(60_s);
     const bool is_reported = !scene.merge(intact).unfilled.empty();
-    EXPECT_EQ(is_reported, hole == 900);
+    EXPECT_EQ(is_reported, step == 2);
     for (const NodeIndex home : scene.world.homes("plan")) {
       const Strokes stored = DiskCopy(scene.world.node(home).store()).logs.begin()->second;
       EXPECT_EQ(std::any_of(stored.begin(), stored.end(), [](const StrokePtr& one) { return one->data.empty(); }),
                 is_reported);
     }
   }
+}
+
+TEST(Merge, ReportsALossThatTheNodeHasForgotten) {
+  Restore scene(calm(1, 1, 1));
+  SimClient& author = scene.world.client("author", 0);
+  for (unsigned number = 0; number <= core::LostStrokes::kChannelsMax; ++number) {
+    author.publish(drawing(number));
+    author.publish(drawing(number));
+    ASSERT_TRUE(number % 50 != 0 || scene.acknowledged(author, 30_s));
+  }
+  DiskCopy intact = scene.lose_disks(1).front();
+  DiskCopy damaged = intact;
+  for (auto& [log, strokes] : damaged.logs) {
+    strokes.erase(strokes.begin());
+    scene.world.checker().stroke_lost(log.first, log.second, 1);
+  }
+  scene.merge(damaged);
+  const std::set<Channel> unfilled = scene.merge(intact).unfilled;
+  ASSERT_EQ(unfilled.size(), 1U);
+  for (const auto& [log, strokes] : DiskCopy(scene.world.node(0).store()).logs)
+    EXPECT_EQ(strokes.front()->data.empty(), unfilled.count(log.first) != 0) << log.first;
+  scene.world.node(0).crash(false);
+  scene.world.start();
+  EXPECT_EQ(scene.merge(intact).unfilled, unfilled);
 }
 
 }  // namespace

@@ -408,11 +408,15 @@ void SimNode::look_up(const surveys::Lookup& lookup) {
   } else if (const auto* status = std::get_if<StatusWanted>(&lookup.question)) {
     done.findings = StatusReport{id() + " " + status->channel};
   } else if (const auto* strokes = std::get_if<StrokesWanted>(&lookup.question)) {
-    // A merge asks only for single strokes.
+    // A merge asks only for single strokes and for whole channels.
     StrokePage page;
     for (const StrokesWanted::Item& item : strokes->items) {
+      if (!item.hole) {
+        page.entries.push_back(store_.read({0, item.channel, item.after, SIZE_MAX, SIZE_MAX, {}}).strokes);
+        continue;
+      }
       Strokes& found =
-          page.entries.emplace_back(store_.read({0, item.channel, item.after, 0, 1, item.hole.value().origin}).strokes);
+          page.entries.emplace_back(store_.read({0, item.channel, item.after, 0, 1, item.hole->origin}).strokes);
       if (!found.empty() && found.front()->gap != nullptr) found.clear();
     }
     done.findings = std::move(page);

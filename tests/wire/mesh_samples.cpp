@@ -131,9 +131,13 @@ SurveyAnswer survey_answer(Random& r) {
   const auto connection = [&r] {
     return ConnectionEntry{r.client(), user_id(r), some<Channel>(r, 3, [&r] { return r.channel(); }), r.number(3)};
   };
-  const auto receipt = [&r] {
+  const auto lost = [&r] {
+    const Seq first = r.number(1);
+    return NumberRange{first, r.number(first)};
+  };
+  const auto receipt = [&] {
     return LogReceipt{static_cast<LogReceipt::State>(r.between(0, 5)), r.number(), r.chance(2) ? r.node() : "",
-                      some<Seq>(r, 3, [&r] { return r.number(1); })};
+                      some<NumberRange>(r, 3, lost)};
   };
   const std::vector<Findings> kinds{
       Receipts{static_cast<Receipts::Refusal>(r.between(0, 3)), some<LogReceipt>(r, 3, receipt)},

@@ -32,6 +32,12 @@ void name_drawing(std::set<Channel>& findings, const Channel& channel) {
   if (findings.size() < MergeReport::kNamesMax) findings.emplace(drawing_of(channel));
 }
 
+bool is_among(const RangeSet::Ranges& ranges, Seq seq) {
+  const auto range =
+      std::partition_point(ranges.begin(), ranges.end(), [seq](const NumberRange& one) { return one.last < seq; });
+  return range != ranges.end() && range->first <= seq;
+}
+
 template <typename Logs>
 void erase_done(Logs& logs) {
   logs.erase(std::remove_if(logs.begin(), logs.end(), [](const auto& log) { return log.is_done; }), logs.end());
@@ -123,6 +129,7 @@ void FolderMerger::settle(const NodeId& node, const Logs& logs) {
   page_ = {};
   page_logs_.clear();
   page_bytes_ = 0;
+  searched_ = {};
   for (std::size_t begin = 0; begin < logs.size(); begin += kEntriesMax) {
     LogsGiven heads;
     for (std::size_t next = begin; next < std::min(logs.size(), begin + kEntriesMax); ++next) {
@@ -163,7 +170,8 @@ void FolderMerger::take_stored(OpenLog& log, const LogReceipt& receipt, Logs& un
   log.has_losses = has_unlisted || !receipt.lost.empty();
   if (!log.is_compared && (log.has_losses || receipt.head > log.head.seq)) return unproven.push_back(&log);
   if (!give_lost(log, receipt.lost)) {
-    if (!visit_next(log)) finish(log, has_unlisted ? &report_.unfilled : nullptr);
+    if (has_unlisted && has_any_lost(log)) name_drawing(report_.unfilled, log.head.channel);
+    if (!visit_next(log)) finish(log);
   } else if (!log.unvisited) {
     // Heads count the gaps too, so the quorum says nothing about these strokes.
     log.unvisited = answering_;
@@ -264,19 +272,53 @@ void FolderMerger::give_log(OpenLog& log, Seq after) {
 }
 
 /// Gives those of the cluster's lost strokes that the folder has. False: it has none.
-bool FolderMerger::give_lost(OpenLog& log, const std::vector<Seq>& lost) {
-  if (lost.empty() || lost.front() > log.head.seq) return false;
+bool FolderMerger::give_lost(OpenLog& log, const RangeSet::Ranges& lost) {
+  if (lost.empty() || lost.front().first > log.head.seq) return false;
   const RangeSet& forgotten = forgotten_in(log.head.channel);
   bool has_any = false;
   folder_.read(log.head, [&](const StrokePtr& stroke) {
-    if (stroke->gap == nullptr && std::binary_search(lost.begin(), lost.end(), stroke->seq) &&
+    if (stroke->gap == nullptr && is_among(lost, stroke->seq) &&
         !core::is_forgotten(forgotten, stroke->origin, stroke->seq)) {
       has_any = true;
       add_to_page(log, stroke, core::kUnknownHash);
     }
-    return stroke->seq < lost.back();
+    return stroke->seq < lost.back().last;
   });
   return has_any;
+}
+
+/// True if the folder has a stroke that the log's node has lost. The node's own list of them is incomplete.
+bool FolderMerger::has_any_lost(const OpenLog& log) {
+  const RangeSet& lost = lost_at(log.node, log.head.channel);
+  if (lost.empty()) return false;
+  const RangeSet& forgotten = forgotten_in(log.head.channel);
+  bool has_any = false;
+  folder_.read(log.head, [&](const StrokePtr& stroke) {
+    has_any = stroke->gap == nullptr && lost.has(stroke->origin, stroke->seq) &&
+              !core::is_forgotten(forgotten, stroke->origin, stroke->seq);
+    return !has_any;
+  });
+  return has_any;
+}
+
+/// Reads the node's whole copy of the channel. Lost strokes that were removed since do not count.
+const RangeSet& FolderMerger::lost_at(const NodeId& node, const Channel& channel) {
+  if (searched_ == std::pair(node, channel)) return lost_;
+  RangeSet gaps;
+  RangeSet removed;
+  std::vector<StrokesWanted::Item> items{{channel}};
+  const auto search = [&](std::size_t /*item*/, Strokes&& strokes, bool /*is_last*/) {
+    for (const StrokePtr& stroke : strokes) {
+      if (core::is_lost(*stroke)) gaps.add(stroke->origin, {stroke->seq, stroke->seq});
+      if (stroke->removes != nullptr) removed.add(*stroke->removes);
+    }
+  };
+  if (!fetch_strokes(call_, node, items, search)) {
+    obstacle_ = node + " has stopped answering";
+    throw NodeFailed();
+  }
+  searched_ = {node, channel};
+  return lost_ = gaps.without(removed);
 }
 
 /// The folder may still have the data of strokes that were removed permanently, which no node must get.
@@ -317,8 +359,7 @@ void FolderMerger::send_page() {
     if (receipt.state == ReceiptState::forked) finish(*logs[next], &report_.forked);
     if (receipt.head < given.last()) logs[next]->is_interrupted = true;
     // A lost stroke that comes back counts once the node no longer asks for it.
-    if (logs[next]->is_interrupted || std::binary_search(receipt.lost.begin(), receipt.lost.end(), given.last()))
-      continue;
+    if (logs[next]->is_interrupted || is_among(receipt.lost, given.last())) continue;
     report_.strokes += given.strokes.size();
     for (const StrokePtr& stroke : given.strokes)
       report_.bytes += stroke->data.size();

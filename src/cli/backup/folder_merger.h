@@ -22,11 +22,12 @@ struct MergeReport {
   /// Of each set of drawings.
   static constexpr std::size_t kNamesMax = 1000;
 
-  std::uint64_t strokes = 0;   ///< that the cluster has taken, counting a gap as one
-  std::uint64_t bytes = 0;     ///< of their data
-  std::set<Channel> forked;    ///< drawings in which the cluster has other strokes under the folder's numbers
-  std::set<Channel> damaged;   ///< drawings with strokes that the cluster lacks and the folder cannot give
-  std::set<Channel> unfilled;  ///< drawings in which the cluster has lost more strokes than it can take back
+  std::uint64_t strokes = 0;  ///< that the cluster has taken, counting a gap as one
+  std::uint64_t bytes = 0;    ///< of their data
+  std::set<Channel> forked;   ///< drawings in which the cluster has other strokes under the folder's numbers
+  std::set<Channel> damaged;  ///< drawings with strokes that the cluster lacks and the folder cannot give
+  std::set<Channel>
+      unfilled;  ///< drawings with strokes that the folder has, and that the cluster has lost and cannot take back
 };
 
 class FolderMerger {
@@ -69,7 +70,9 @@ class FolderMerger {
   Logs compare_strokes(const NodeId& node, const Logs& logs, bool only_last);
   bool differs(const OpenLog& log, const Strokes& theirs);
   void give_log(OpenLog& log, Seq after);
-  bool give_lost(OpenLog& log, const std::vector<Seq>& lost);
+  bool give_lost(OpenLog& log, const RangeSet::Ranges& lost);
+  bool has_any_lost(const OpenLog& log);
+  const RangeSet& lost_at(const NodeId& node, const Channel& channel);
   const RangeSet& forgotten_in(const Channel& channel);
   void add_to_page(OpenLog& log, StrokePtr stroke, std::uint64_t hash_before);
   void send_page();
@@ -93,6 +96,8 @@ class FolderMerger {
   Logs page_logs_;  ///< for each entry of `page_`
   std::size_t page_bytes_ = 0;
   std::pair<Channel, RangeSet> forgotten_;  ///< of the last channel that was given
+  std::pair<NodeId, Channel> searched_;     ///< by the last lost_at()
+  RangeSet lost_;                           ///< its result
 
   unsigned idle_rounds_ = 0;
   MonotonicMs progress_ms_ = clock_.now();

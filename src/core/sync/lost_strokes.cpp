@@ -1,35 +1,58 @@
 #include "core/sync/lost_strokes.h"
 
 #include <algorithm>
-#include <iterator>
+#include <set>
 #include <sstream>
+#include <utility>
 
 namespace inkmesh::core {
 namespace {
 
 const std::string kLostEntry = "lost ";
+/// Not empty once the node has forgotten a loss.
+const std::string kForgottenEntry = "losses forgotten";
 /// For the numbers and the channel's name in a meta entry.
 constexpr std::size_t kHeadBytes = 64 + kFileChannelBytesMax;
 
 constexpr TimeUs kReportedUs = TimeUs{30} * 86'400 * 1'000'000;
 
-std::string places_text(const std::set<std::pair<Origin, Seq>>& seqs) {
+std::string places_text(const RangeSet& seqs) {
   std::string text;
-  const Origin* last = nullptr;
-  for (const auto& [origin, seq] : seqs) {
-    text += ' ';
-    if (last == nullptr || *last != origin) text += origin + ' ';
-    text += std::to_string(seq);
-    last = &origin;
+  for (const auto& [origin, ranges] : seqs.entries()) {
+    text += ' ' + origin;
+    for (const auto& [first, last] : ranges)
+      text += ' ' + std::to_string(first) + (first == last ? "" : '-' + std::to_string(last));
   }
   return text;
 }
 
+/// "7" or "7-9".
+std::optional<NumberRange> range_in(const std::string& word) {
+  std::istringstream text(word);
+  NumberRange range;
+  if (!(text >> range.first)) return std::nullopt;
+  range.last = range.first;
+  if (!text.eof() && !(text.get() == '-' && text >> range.last && text.eof())) return std::nullopt;
+  return range.first != 0 && range.first <= range.last && range.last <= kNumberMax ? std::optional(range)
+                                                                                   : std::nullopt;
+}
+
+std::uint64_t numbers_in(const RangeSet& seqs) {
+  std::uint64_t count = 0;
+  for (const auto& [origin, ranges] : seqs.entries()) {
+    for (const auto& [first, last] : ranges)
+      count += last - first + 1;
+  }
+  return count;
+}
+
 }  // namespace
 
-/// An entry is `since_us strokes channel`, and for each origin its name and the numbers, all separated by spaces.
+/// An entry is `since_us strokes channel`, and for each origin its name and the numbers or ranges, all separated by spaces.
+/// Release 0.4.0 skips the ranges.
 LostStrokes::LostStrokes(Turn& turn, const std::map<std::string, std::string>& notes) : turn_(turn) {
   for (const auto& [name, note] : notes) {
+    if (name == kForgottenEntry) has_forgotten_ = !note.empty();
     if (name.rfind(kLostEntry, 0) != 0) continue;
     std::istringstream words(name.substr(kLostEntry.size()) + ' ' + note);
     Entry entry;
@@ -39,10 +62,11 @@ LostStrokes::LostStrokes(Turn& turn, const std::map<std::string, std::string>& n
     for (std::string word; words >> word;) {
       if (valid_origin(word)) {
         origin = word;
-      } else if (!origin.empty() && word.size() < 17 && word.find_first_not_of("0123456789") == std::string::npos) {
-        entry.seqs.emplace(origin, std::stoull(word));
+      } else if (const auto range = range_in(word); range && !origin.empty()) {
+        entry.seqs.add(origin, *range);
       }
     }
+    entry.strokes = std::max(entry.strokes, numbers_in(entry.seqs));
     entries_.emplace(std::move(channel), std::move(entry));
   }
 }
@@ -51,6 +75,7 @@ LostStrokes::Entry& LostStrokes::entry_of(const Channel& channel) {
   const auto found = entries_.find(channel);
   if (found != entries_.end()) return found->second;
   if (entries_.size() >= kChannelsMax) {
+    note_forgotten();
     entries_.erase(std::min_element(entries_.begin(), entries_.end(), [](const auto& a, const auto& b) {
       return a.second.since_us < b.second.since_us;
     }));
@@ -70,34 +95,37 @@ void LostStrokes::add(const Channel& channel, const Origin& origin, Seq seq) {
   Entry& entry = entry_of(channel);
   if (is_old(entry)) entry.since_us = turn_.now().wall_us;
   ++entry.strokes;
-  entry.seqs.emplace(origin, seq);
-  if (kHeadBytes + places_text(entry.seqs).size() > kMetaBytesMax) entry.seqs.erase({origin, seq});
+  entry.seqs.add(origin, {seq, seq});
   store(channel, entry);
 }
 
 bool LostStrokes::has(const Channel& channel, const Origin& origin, Seq seq) const {
   const auto found = entries_.find(channel);
-  return found != entries_.end() && found->second.seqs.count({origin, seq}) != 0;
+  return found != entries_.end() && found->second.seqs.has(origin, seq);
 }
 
 void LostStrokes::remove(const Channel& channel, const Origin& origin, Seq seq) {
   const auto found = entries_.find(channel);
-  if (found == entries_.end() || found->second.seqs.erase({origin, seq}) == 0) return;
+  if (found == entries_.end() || !found->second.seqs.has(origin, seq)) return;
+  found->second.seqs = found->second.seqs.without(RangeSet({{origin, {{seq, seq}}}}));
   if (--found->second.strokes == 0) return erase(found);
   store(channel, found->second);
 }
 
-/// Once all places that fitted into the entry are removed, the drawing was cleared: the other strokes are removed, too.
+/// Once all places that fitted into the entry are removed, the drawing was probably cleared: the other strokes are removed, too.
 void LostStrokes::remove(const Channel& channel, const RangeSet& removed) {
   const auto found = entries_.find(channel);
   if (found == entries_.end()) return;
   Entry& entry = found->second;
-  const std::size_t before = entry.seqs.size();
-  for (auto place = entry.seqs.begin(); place != entry.seqs.end();)
-    place = removed.has(place->first, place->second) ? entry.seqs.erase(place) : std::next(place);
-  if (entry.seqs.size() == before) return;
-  if (entry.seqs.empty()) return erase(found);
-  entry.strokes -= before - entry.seqs.size();
+  const std::uint64_t before = numbers_in(entry.seqs);
+  entry.seqs = entry.seqs.without(removed);
+  const std::uint64_t erased = before - numbers_in(entry.seqs);
+  if (erased == 0) return;
+  entry.strokes -= erased;
+  if (entry.seqs.empty()) {
+    if (entry.strokes != 0) note_forgotten();
+    return erase(found);
+  }
   store(channel, entry);
 }
 
@@ -110,39 +138,52 @@ void LostStrokes::forget(const Channel& channel) {
   if (found != entries_.end()) erase(found);
 }
 
-void LostStrokes::store(const Channel& channel, const Entry& entry) {
+void LostStrokes::note_forgotten() {
+  if (!std::exchange(has_forgotten_, true)) turn_.emit(MetaEntry{kForgottenEntry, "1"});
+}
+
+/// The last ranges are only counted from now on, if they do not fit.
+void LostStrokes::store(const Channel& channel, Entry& entry) {
+  while (kHeadBytes + places_text(entry.seqs).size() > kMetaBytesMax) {
+    RangeSet::Entries fewer = entry.seqs.entries();
+    fewer.back().second.pop_back();
+    entry.seqs = RangeSet(std::move(fewer));
+  }
   turn_.emit(MetaEntry{
       kLostEntry + std::to_string(entry.slot),
       std::to_string(entry.since_us) + ' ' + std::to_string(entry.strokes) + ' ' + channel + places_text(entry.seqs)});
 }
 
 void LostStrokes::erase(Entries::iterator entry) {
+  // Release 0.4.0 has kept no record of forgetting, but could forget only while all entries were taken.
+  if (entries_.size() >= kChannelsMax) note_forgotten();
   turn_.emit(MetaEntry{kLostEntry + std::to_string(entry->second.slot), {}});
   entries_.erase(entry);
 }
 
-std::vector<Seq> LostStrokes::of(const Channel& channel, const Origin& origin) const {
-  std::vector<Seq> numbers;
+RangeSet::Ranges LostStrokes::of(const Channel& channel, const Origin& origin) const {
   const auto entry = entries_.find(channel);
-  if (entry == entries_.end()) return numbers;
-  const auto& seqs = entry->second.seqs;
-  for (auto next = seqs.lower_bound({origin, 0}); next != seqs.end() && next->first == origin; ++next)
-    numbers.push_back(next->second);
-  return numbers;
+  return entry == entries_.end() ? RangeSet::Ranges() : entry->second.seqs.of(origin);
 }
 
 bool LostStrokes::has_unlisted(const Channel& channel) const {
+  if (has_forgotten_ || entries_.size() >= kChannelsMax) return true;
   const auto entry = entries_.find(channel);
-  return entry != entries_.end() && entry->second.strokes > entry->second.seqs.size();
+  return entry != entries_.end() && entry->second.strokes > numbers_in(entry->second.seqs);
 }
 
 std::vector<LostStrokes::Place> LostStrokes::places_after(const Place& last, std::size_t max) const {
   std::vector<Place> places;
   for (auto entry = entries_.lower_bound(last.channel); entry != entries_.end() && places.size() < max; ++entry) {
-    const auto& seqs = entry->second.seqs;
-    auto next = entry->first == last.channel ? seqs.upper_bound({last.origin, last.seq}) : seqs.begin();
-    for (; next != seqs.end() && places.size() < max; ++next)
-      places.push_back({entry->first, next->first, next->second});
+    const bool is_begun = entry->first == last.channel;
+    for (const auto& [origin, ranges] : entry->second.seqs.entries()) {
+      if (is_begun && origin < last.origin) continue;
+      const Seq after = is_begun && origin == last.origin ? last.seq : 0;
+      for (const NumberRange& range : ranges) {
+        for (Seq seq = std::max(range.first, after + 1); seq <= range.last && places.size() < max; ++seq)
+          places.push_back({entry->first, origin, seq});
+      }
+    }
   }
   return places;
 }
