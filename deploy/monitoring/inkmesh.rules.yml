@@ -88,6 +88,12 @@ groups:
         annotations:
           summary: "{{ $value }} strokes were damaged at {{ $labels.instance }}, and no node has a copy"
           description: "inkmesh status names the drawings. A backup may have the strokes. The alert ends after 30 days."
+      - alert: InkmeshTooManyDisksLost
+        expr: inkmesh_disk_loss_time_seconds > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} reports that so many disks were lost at once that strokes may be missing"
+          description: "Run inkmesh restore FOLDER URL with the last backup. Without one, inkmesh give-up URL --disk-loss ends the alert."
       - alert: InkmeshDiskDamagesStrokes
         expr: increase(inkmesh_repairs_total[7d]) >= 10
         labels: {severity: warning}

@@ -52,6 +52,8 @@ tests:
       - {series: 'inkmesh_damaged_channels{instance="good"}', values: "2 2 0x90"}
       - {series: 'inkmesh_lost_strokes{instance="bad"}', values: "0x10 1x90"}
       - {series: 'inkmesh_lost_strokes{instance="good"}', values: "0x90"}
+      - {series: 'inkmesh_disk_loss_time_seconds{instance="bad"}', values: "0x10 600x90"}
+      - {series: 'inkmesh_disk_loss_time_seconds{instance="good"}', values: "0x10 600x20 0x70"}
       - {series: 'inkmesh_repairs_total{instance="bad"}', values: "0x20 20x90"}
       - {series: 'inkmesh_repairs_total{instance="good"}', values: "0x20 3x90"}
       - {series: 'inkmesh_forks_total{instance="bad"}', values: "0x50 1x90"}
@@ -72,6 +74,7 @@ tests:
           - {labels: '{alertname="InkmeshAcknowledgementsWait",instance="bad"}', value: 1}
           - {labels: '{alertname="InkmeshStrokesDamaged",instance="bad"}', value: 1}
           - {labels: '{alertname="InkmeshStrokesLost",instance="bad"}', value: 1}
+          - {labels: '{alertname="InkmeshTooManyDisksLost",instance="bad"}', value: 1}
           - {labels: '{alertname="InkmeshDiskDamagesStrokes",instance="bad"}', value: 1}
           - {labels: '{alertname="InkmeshFork",instance="bad"}', value: 1}
           - {labels: '{alertname="InkmeshDocumentTooLarge",instance="bad"}', value: 1}

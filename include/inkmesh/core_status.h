@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "inkmesh/disk_loss.h"
 #include "inkmesh/node_list.h"
 #include "inkmesh/resync_reason.h"
 #include "inkmesh/status_values.h"
@@ -100,6 +101,7 @@ struct CoreStatus {
   std::vector<NodeId> removed_by;       ///< peers that say that this node was removed from the cluster
   std::vector<RefusedProcess> refused;  ///< at most 32
   std::vector<GivenUpNode> given_up;
+  std::optional<DiskLoss> disk_loss;  ///< of the last 30 days, unless it is resolved
   std::string
       lacks_quorum;  ///< the nodes that are up are not these, which an acknowledgement needs: "2 machines". Empty: they are
   bool full = false;    ///< an append found no room in the last 2 s

@@ -27,6 +27,7 @@ struct GivenLog {
 
 struct LogsGiven {
   std::vector<GivenLog> logs = {};  ///< up to kEntriesMax, and about kBackupPageBytes
+  TimeUs resolves_loss_us = 0;      ///< DiskLoss::since_us of the loss whose warning ends; 0: none
 };
 
 struct LogReceipt {
@@ -57,6 +58,7 @@ struct Receipts {
 
   Refusal refusal = Refusal::none;
   std::vector<LogReceipt> logs = {};  ///< in the order of the question. Empty after a refusal
+  TimeUs unresolved_loss_us = 0;      ///< DiskLoss::since_us of the loss of which the node warns; 0: none
 };
 
 }  // namespace inkmesh

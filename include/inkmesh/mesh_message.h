@@ -18,6 +18,7 @@
 
 #include "inkmesh/access.h"
 #include "inkmesh/cursor.h"
+#include "inkmesh/disk_loss.h"
 #include "inkmesh/signal.h"
 #include "inkmesh/stroke.h"
 #include "inkmesh/survey.h"
@@ -64,7 +65,7 @@ enum class Capability : std::uint64_t {
   backups = 16,    ///< the questions of inkmesh/backup.h
   addressed = 32,  ///< AddressedSignal
   own_tags = 64,   ///< each message has its own tag. A process without it is no peer: see wire::is_outdated()
-  merges = 128,    ///< LogsGiven, since release 0.5.0
+  merges = 128,    ///< LogsGiven and LossReport, since release 0.5.0
 };
 /// Those of this release.
 constexpr std::uint64_t kCapabilities = 255;
@@ -295,6 +296,12 @@ struct HandoverDone {
   std::uint64_t token = 0;
 };
 
+/// See core/sync/disk_losses.h.
+struct LossReport {
+  bool is_lost = false;  ///< the sender's store has lost data, and has not resynced since
+  DiskLoss last = {};    ///< the latest that the sender knows of
+};
+
 // ---- links: duplicates --------------------------------------------------------------------------------------------
 
 /// Which stroke has that (channel, client, op)?
@@ -405,7 +412,7 @@ struct LinkMessage
                    HandoverQuery, HandoverDone, OpQuery, OpAnswer, SignalMessage, PresenceFull, PresenceDelta,
                    PresenceWant, HistoryPull, HistoryRun, HistoryDone, NodesGivenUp, SurveyQuestion, SurveyAnswer,
                    Stored, AddressedSignal, Unfit, LacksStroke, HashWanted, HashFound, Expunged, ListProgress,
-                   Uncounted, DroppingCopies, MayDropCopies, DropCopies> {
+                   Uncounted, DroppingCopies, MayDropCopies, DropCopies, LossReport> {
   using variant::variant;
   LinkMessage();
   LinkMessage(const LinkMessage& other);
@@ -423,6 +430,7 @@ inline Capability capability_for(const Question& question) {
 inline Capability capability_for(const LinkMessage& message) {
   if (const auto* const asked = std::get_if<SurveyQuestion>(&message)) return capability_for(asked->question);
   if (std::holds_alternative<SurveyAnswer>(message)) return Capability::surveys;
+  if (std::holds_alternative<LossReport>(message)) return Capability::merges;
   if (std::holds_alternative<Stored>(message)) return Capability::witnesses;
   if (std::holds_alternative<AddressedSignal>(message)) return Capability::addressed;
   return std::holds_alternative<NodesGivenUp>(message) ? Capability::give_up : Capability::none;

@@ -134,6 +134,10 @@ says what may be missing without them, asks, and lets the change go on. First re
 and reload the other nodes. In a cluster with tokens this needs the right admin.
 
   inkmesh give-up http://127.0.0.1:8081 ws4 ws5
+
+If 'inkmesh status' says that strokes may be missing because disks were lost, and there is no backup, this ends the warning:
+
+  inkmesh give-up http://127.0.0.1:8081 --disk-loss
 )";
 
 inline constexpr const char* kVerifyHelp = R"(Scrub: check the strokes on a node's disk

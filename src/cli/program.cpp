@@ -266,7 +266,9 @@ void describe_verify(CLI::App& command, VerifyArguments& arguments) {
 
 void describe_give_up(CLI::App& command, GiveUpArguments& arguments) {
   add(command, "URL", arguments.url, "Address of a node that stays, or of a load balancer", "")->required();
-  add(command, "NODE", arguments.nodes, "Ids of all removed nodes that are down", "")->required();
+  add(command, "NODE", arguments.nodes, "Ids of all removed nodes that are down", "");
+  command.add_flag("--disk-loss", arguments.disk_loss,
+                   "In place of nodes: end the warning that too many disks were lost");
   add_token(command, arguments.token);
   command.add_flag("-y,--yes", arguments.yes, "Do not ask");
 }
@@ -492,7 +494,7 @@ int run_program(int argc, char** argv) {
   add_command(program, chosen, "revoke", kRevokeHelp, describe_revoke, run_revoke);
   add_command(program, chosen, "status", kStatusHelp, describe_status, run_status);
   add_command(program, chosen, "verify", kVerifyHelp, describe_verify, run_verify);
-  add_command(program, chosen, "give-up", kGiveUpHelp, describe_give_up, run_give_up);
+  add_command(program, chosen, "give-up", kGiveUpHelp, describe_give_up, run_give_up_any);
   add_command(program, chosen, "tail", kTailHelp, describe_tail, run_tail);
   add_command(program, chosen, "draw", kDrawHelp, describe_draw, run_draw);
   add_command(program, chosen, "export", kExportHelp, describe_export, run_export_from_any);

@@ -537,6 +537,8 @@ void Core::Parts::on(const Tick&) {
   lost_revocations.tick();
   // Before anti-entropy, which waits for the searches.
   advance_passes();
+  // Before anti-entropy, which may end the resync.
+  disk_losses.tick();
   const bool needed_resync = anti_entropy.needs_resync();
   anti_entropy.tick();
   lost_nodes.tick();

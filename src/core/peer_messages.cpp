@@ -166,6 +166,7 @@ void Core::Parts::take(NodeIx peer, LinkMessage& message) {
                    if (const auto ms = anti_entropy.on_reply(peer, one)) membership.note_round_trip(peer, *ms);
                  },
                  [&](HandoverDone& one) { anti_entropy.on_handover_done(peer, one); },
+                 [&](LossReport& one) { disk_losses.on_report(peer, one); },
                  [&](OpQuery& one) { pull_server.on_op_query(peer, one); },
                  [&](OpAnswer& one) { repeated.on_answer(peer, one); },
                  [&](PresenceFull& one) { presence.on_full(peer, one); },
@@ -308,11 +309,13 @@ void Core::Parts::on(NodeIx peer, const InterestWant&) {
 
 void Core::Parts::on(NodeIx peer, const HandoverQuery& message) {
   divergence.on_witnessed(peer, {message.knew, 0});
+  disk_losses.tell(peer);
   anti_entropy.on_handover_query(peer, message);
 }
 
 void Core::Parts::on(NodeIx peer, const ListProgress& progress) {
   list_change.on_progress(peer, progress);
+  if (list_change.joins()) disk_losses.note_joining();
   hellos.update_role();
 }
 

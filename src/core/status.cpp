@@ -86,6 +86,7 @@ CoreStatus Core::Parts::status() {
   status.removed_by = state->removed_by();
   status.refused = refusals.report();
   status.given_up = lost_nodes.report();
+  status.disk_loss = disk_losses.report();
   if (!membership.has_quorum()) status.lacks_quorum = cluster.layout().quorum_text();
   status.full = publisher.out_of_space();
   if (membership.superseded()) status.superseded_by = membership.superseded_by();

@@ -126,8 +126,8 @@ inline void CEREAL_LOAD_FUNCTION_NAME(BoundedReader& ar, GivenLog& m) {
 
 template <class Archive>
 void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, LogsGiven& m) {
-  auto& [logs] = m;
-  ar(List{logs, sizeof(std::uint64_t) + kNameBytesMin + kOriginBytesMin, kEntriesMax});
+  auto& [logs, resolves_loss_us] = m;
+  ar(List{logs, sizeof(std::uint64_t) + kNameBytesMin + kOriginBytesMin, kEntriesMax}, Number{resolves_loss_us});
 }
 
 template <class Archive>
@@ -148,8 +148,9 @@ void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, LogReceipt& m) {
 
 template <class Archive>
 void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, Receipts& m) {
-  auto& [refusal, logs] = m;
-  ar(EnumByte{refusal, Receipts::Refusal::full}, List{logs, 4 * kCountBytesMin, kEntriesMax});
+  auto& [refusal, logs, unresolved_loss_us] = m;
+  ar(EnumByte{refusal, Receipts::Refusal::full}, List{logs, 4 * kCountBytesMin, kEntriesMax},
+     Number{unresolved_loss_us});
 }
 
 }  // namespace inkmesh::wire

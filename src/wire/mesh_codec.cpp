@@ -66,6 +66,7 @@
 //                                                                               prefix, whose other digits are 0
 //   handover_query := token:u64 knew:known_epoch needs_resync:flag
 //   handover_done  := token:u64
+//   loss_report    := is_lost:flag since:ts is_resolved:flag node*               up to 50 nodes
 //   op_query       := request:u64 channel client op
 //   op_answer      := request:u64 found:flag removed:flag [origin seq ts data_hash:u64]   the rest: if found and not removed
 //   signal         := channel client user key json                                   key: a client's name, or empty
@@ -96,9 +97,10 @@
 //   drawing         := channel version:u64 ts | 0x00 0x10 deleted_id:byte{16}
 //   connection_page := (client:text user open:channel* open_count:number)* total:number
 //
-//   backup_question := 0x75 copy_position | 0x76 (channel after:cursor (0x00 | 0x01 origin last:number))* | 0x78 given_log*
+//   backup_question := 0x75 copy_position | 0x76 (channel after:cursor (0x00 | 0x01 origin last:number))* |
+//                      0x78 given_log* resolves_loss:ts
 //   backup_page     := 0x75 (channel cursor)* reached:copy_position more:flag is_reset:flag channels:number | 0x76 (run*)* more:flag |
-//                      0x78 refusal:byte receipt*
+//                      0x78 refusal:byte receipt* unresolved_loss:ts
 //   given_log       := running_hash:u64 (0x00 channel origin after:number | 0x01 run)
 //   receipt         := state:byte head:number (node | 0x00) lost:(first:seq last:seq)*
 //   copy_position   := is_scanned:flag scanned_upto:(channel | 0x00) position

@@ -192,6 +192,13 @@ void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, HandoverDone& m) {
   ar(Bits64{token});
 }
 
+template <class Archive>
+void CEREAL_SERIALIZE_FUNCTION_NAME(Archive& ar, LossReport& m) {
+  auto& [is_lost, last] = m;
+  auto& [since_us, is_resolved, nodes] = last;
+  ar(is_lost, Number{since_us}, is_resolved, NameList{nodes, valid_node_id, DiskLoss::kNodesMax});
+}
+
 // ---- links: duplicates ----------------------------------------------------------------------------------------------
 
 template <class Archive>

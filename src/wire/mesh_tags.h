@@ -35,6 +35,7 @@ constexpr std::uint8_t tag_of() {
   if (std::is_same_v<Message, DigestReply>) return 0x31;
   if (std::is_same_v<Message, HandoverQuery>) return 0x33;
   if (std::is_same_v<Message, HandoverDone>) return 0x34;
+  if (std::is_same_v<Message, LossReport>) return 0x35;
   if (std::is_same_v<Message, OpQuery>) return 0x40;
   if (std::is_same_v<Message, OpAnswer>) return 0x41;
   if (std::is_same_v<Message, SignalMessage>) return 0x50;

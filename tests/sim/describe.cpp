@@ -183,6 +183,7 @@ std::string describe(const LinkMessage& message) {
           [](const HistoryRun& m) { return join("history-run #", m.request, " ", describe(m.run.strokes)); },
           [](const ListProgress& m) { return join("list ", m.list_hash, " stage ", static_cast<int>(m.stage)); },
           [](const Stored& m) { return join("stored ", m.commits); },
+          [](const LossReport& m) { return join("losses ", m.is_lost ? "own " : "", m.last.since_us); },
           [](const NodesGivenUp& m) { return join("given-up ", m.nodes.size(), " nodes"); },
           [&](const auto&) { return join("message of kind ", message.index()); },
       },

@@ -113,7 +113,7 @@ SurveyQuestion survey_question(Random& r) {
     return GivenLog{run.channel(), run.origin(), first_seq(*run.strokes.front()) - 1, r.bits(), run.strokes};
   };
   const std::vector<Question> kinds{
-      LogsGiven{some<GivenLog>(r, 3, log)},
+      LogsGiven{some<GivenLog>(r, 3, log), r.number()},
       ChangesWanted{feed_position(r), r.chance(2) ? "team 7/" : "", r.between(1, kEntriesMax)},
       NamesWanted{r.chance(2), r.channel().substr(0, 3), r.chance(2) ? r.channel() : "", r.between(1, kEntriesMax)},
       ConnectionsWanted{r.chance(2) ? r.channel() : "", user_id(r)},
@@ -140,7 +140,7 @@ SurveyAnswer survey_answer(Random& r) {
                       some<NumberRange>(r, 3, lost)};
   };
   const std::vector<Findings> kinds{
-      Receipts{static_cast<Receipts::Refusal>(r.between(0, 3)), some<LogReceipt>(r, 3, receipt)},
+      Receipts{static_cast<Receipts::Refusal>(r.between(0, 3)), some<LogReceipt>(r, 3, receipt), r.number()},
       ChangePage{some<DrawingEntry>(r, 4, entry), feed_position(r), r.chance(2), r.chance(2)},
       NamePage{some<DrawingEntry>(r, 4, entry), r.chance(2) ? r.channel() : ""},
       ConnectionPage{some<ConnectionEntry>(r, 3, connection), r.number()},
@@ -279,6 +279,7 @@ std::vector<LinkMessage> one_of_each(Random& r) {
   all.push_back(DroppingCopies{some<Channel>(r, 4, [&r] { return r.channel(); })});
   all.push_back(MayDropCopies{r.bits(), r.bits()});
   all.push_back(DropCopies{r.bits(), r.bits()});
+  all.push_back(LossReport{r.chance(2), {r.number(), r.chance(2), some<NodeId>(r, 4, [&r] { return r.node(); })}});
   return all;
 }
 

@@ -23,6 +23,14 @@ namespace {
 
 constexpr std::chrono::milliseconds kStatusPause{500};
 
+/// Makes the commands in a node's text ready to run.
+std::string with_url(std::string text, const std::string& url) {
+  const std::string word = " URL ";
+  for (std::size_t at = text.find(word); at != std::string::npos; at = text.find(word, at + url.size()))
+    text.replace(at, word.size(), ' ' + url + ' ');
+  return text;
+}
+
 /// Throws as ask_one_node() does.
 ClusterReport report_of(const NodeUrl& url, const StatusArguments& arguments) {
   const NodeStatus first = ask_one_node(url, arguments.token);
@@ -35,6 +43,9 @@ ClusterReport report_of(const NodeUrl& url, const StatusArguments& arguments) {
     report.nodes = ask_all_nodes(url, arguments.token, first);
   }
   report.verdict = judge(report.nodes);
+  for (std::string& note : report.verdict.notes) {
+    if (is_disk_loss(note)) note = with_url(note, without_secrets(arguments.url));
+  }
   return report;
 }
 

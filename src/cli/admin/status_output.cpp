@@ -136,9 +136,13 @@ std::string deletions_text(const std::vector<NodeAnswer>& nodes) {
 
 std::string verdict_line(const ClusterReport& report) {
   const Verdict& verdict = report.verdict;
-  const std::string begin = verdict.kind() == Verdict::Kind::ok ? "No problems. "
-                            : verdict.problems.empty()          ? "Cannot tell. "
-                                                                : counted(verdict.problems.size(), "problem") + ". ";
+  std::string begin = verdict.kind() == Verdict::Kind::ok ? "No problems"
+                      : verdict.problems.empty()          ? "Cannot tell"
+                                                          : counted(verdict.problems.size(), "problem");
+  if (std::any_of(verdict.notes.begin(), verdict.notes.end(), is_disk_loss))
+    begin += std::string(verdict.kind() == Verdict::Kind::ok ? " now, but" : ", and") +
+             " STROKES MAY BE MISSING: see the notes";
+  begin += ". ";
   if (report.nodes.empty()) return begin + "No node gave its status.\n";
   if (report.is_of_one_node) return begin + "Only " + report.asked + " was asked.\n";
   const auto answered = std::count_if(report.nodes.begin(), report.nodes.end(),

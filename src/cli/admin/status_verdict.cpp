@@ -198,6 +198,10 @@ class Judge {
 
 }  // namespace
 
+bool is_disk_loss(const std::string& note) {
+  return starts_with(note, "STROKES MAY BE MISSING");
+}
+
 Verdict judge(const std::vector<NodeAnswer>& nodes) {
   return Judge(nodes).run();
 }

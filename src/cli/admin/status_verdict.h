@@ -26,6 +26,9 @@ struct Verdict {
   }
 };
 
+/// True for the note that so many disks were lost that strokes may be missing. See disk_loss_note() in node/status/warnings.cpp.
+bool is_disk_loss(const std::string& note);
+
 /// Besides the `problems` that the nodes report, it finds states that normally end within seconds. Nodes do not report those,
 /// because monitoring would alert on each of them, but a script must not take its next step before they have ended.
 Verdict judge(const std::vector<NodeAnswer>& nodes);

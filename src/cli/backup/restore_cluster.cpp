@@ -1,5 +1,6 @@
 // inkmesh restore FOLDER URL: merges a backup, or a stopped node's store, into a running cluster.
 #include <algorithm>
+#include <functional>
 #include <iostream>
 #include <set>
 #include <stdexcept>
@@ -7,6 +8,7 @@
 #include <vector>
 
 #include "base/text.h"
+#include "cli/backup/disk_loss.h"
 #include "cli/backup/merge_command.h"
 #include "cli/backup/stopped_store.h"
 #include "cli/common/commands.h"
@@ -94,8 +96,8 @@ int report_outcome(const std::string& path, const StoppedStore& folder, const Me
   }
   if (!report.unfilled.empty()) {
     console.warn("STROKES MAY BE MISSING in " + some_drawings(report.unfilled) +
-                 ", where the cluster has lost more strokes to damage than it can take back. Copy each from an intact "
-                 "backup: see 'Restore one drawing or document' in docs/operating/backups.md");
+                 ", where the cluster has lost more strokes to damage than it can take back. Copy each from this "
+                 "folder: see 'Restore one drawing or document' in docs/operating/backups.md");
   }
   if (folder.is_damaged() || !report.damaged.empty()) {
     console.warn("STROKES MAY BE MISSING" + (report.damaged.empty() ? "" : " in " + some_drawings(report.damaged)) +
@@ -115,6 +117,21 @@ int report_outcome(const std::string& path, const StoppedStore& folder, const Me
   return kOk;
 }
 
+/// A successful `restore` ends the warning about lost disks, but only about a loss that the nodes had noticed before it began.
+int restore_and_resolve(const CallCluster& call, const std::function<int()>& restore, Console& console) {
+  for (TimeUs loss_us = unresolved_disk_loss(call);;) {
+    if (const int code = restore(); code != kOk) return code;
+    const TimeUs left_us = resolve_disk_loss(call, loss_us);
+    if (left_us == 0) {
+      if (loss_us != 0)
+        console.say("the warning about lost disks has ended. Strokes that are newer than the folder may stay missing");
+      return kOk;
+    }
+    console.say("the nodes have noticed lost disks meanwhile, so the folder is compared again");
+    loss_us = left_us;
+  }
+}
+
 }  // namespace
 
 int run_restore_into_cluster(const RestoreArguments& arguments) {
@@ -130,7 +147,11 @@ int run_restore_into_cluster(const RestoreArguments& arguments) {
     console.clear();
     if (!overlap.is_empty) confirm_foreign(arguments, overlap);
   }
-  const int code = report_outcome(arguments.folder, folder, merge_folder(call, folder, console, show), console);
+  const auto restore = [&] {
+    return report_outcome(arguments.folder, folder, merge_folder(call, folder, console, show), console);
+  };
+  // Another cluster's folder cannot have what this cluster has lost.
+  const int code = is_foreign ? restore() : restore_and_resolve(call, restore, console);
   if (is_foreign && folder.manifest())
     console.say("this cluster has another id than the backup, so its next backup needs a new folder");
   return code;

@@ -115,6 +115,7 @@ struct GiveUpArguments {
   std::vector<std::string> nodes;
   std::string token;
   bool yes = false;
+  bool disk_loss = false;  ///< in place of `nodes`
 };
 
 /// Of the commands that read or change a drawing.
@@ -232,6 +233,8 @@ int run_backup_check(const BackupArguments& arguments);
 int run_restore(const RestoreArguments& arguments);
 int run_restore_into_cluster(const RestoreArguments& arguments);
 int run_retire(const RetireArguments& arguments);
+/// As run_give_up(), but it may also end the warning about lost disks.
+int run_give_up_any(const GiveUpArguments& arguments);
 /// As run_export(), but `url` may also be the folder of a backup.
 int run_export_from_any(const ExportArguments& arguments);
 

@@ -70,6 +70,7 @@ void Divergence::on_loss(ResyncReason reason, const std::string& evidence) {
   // A store that knew of a loss has reset its readers already.
   if (!state_.may_lack_strokes()) state_.reset_feed();
   anti_entropy_.require_resync(reason);
+  disk_losses_.note_own_loss();
 }
 
 }  // namespace inkmesh::core

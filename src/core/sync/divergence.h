@@ -9,13 +9,15 @@
 #include "core/cluster/witnesses.h"
 #include "core/log/basics.h"
 #include "core/sync/anti_entropy.h"
+#include "core/sync/disk_losses.h"
 
 namespace inkmesh::core {
 
 class Divergence : Basics {
  public:
-  Divergence(const Basics& basics, DurableState& state, Witnesses& witnesses, AntiEntropy& anti_entropy)
-      : Basics(basics), state_(state), witnesses_(witnesses), anti_entropy_(anti_entropy) {}
+  Divergence(const Basics& basics, DurableState& state, Witnesses& witnesses, AntiEntropy& anti_entropy,
+             DiskLosses& disk_losses)
+      : Basics(basics), state_(state), witnesses_(witnesses), anti_entropy_(anti_entropy), disk_losses_(disk_losses) {}
 
   /// Checks the last stroke of a peer's run. False: another process has numbered it under this one's origin, so the run must be dropped.
   bool admits(NodeIx peer, const ChannelLog& log, const Stroke& last);
@@ -35,6 +37,7 @@ class Divergence : Basics {
   DurableState& state_;
   Witnesses& witnesses_;
   AntiEntropy& anti_entropy_;
+  DiskLosses& disk_losses_;
   std::uint64_t forks_ = 0;
 };
 

@@ -10,7 +10,8 @@
 namespace inkmesh::core {
 
 void Merges::request(MergeLogs&& event, Receipts::Refusal refusal) {
-  if (refusal != Receipts::Refusal::none) return turn_.emit(LogsMerged{event.ticket, {refusal}});
+  disk_losses_.resolve(event.given.resolves_loss_us);
+  if (refusal != Receipts::Refusal::none) return answer(event.ticket, {refusal});
   Merge& merge = merges_.emplace_back(Merge{event.ticket, turn_.ms() + kMergeMs});
   for (GivenLog& given : event.given.logs)
     place(merge.items.emplace_back(Item{std::move(given)}));
@@ -103,7 +104,12 @@ void Merges::finish(const Merge& merge) {
     if (item.is_appended && receipt.state == LogReceipt::State::waiting)
       replication_.offer_now(**item.log, (*item.log)->of(item.given.origin));
   }
-  turn_.emit(LogsMerged{merge.ticket, std::move(receipts)});
+  answer(merge.ticket, std::move(receipts));
+}
+
+void Merges::answer(Ticket ticket, Receipts receipts) {
+  if (const auto loss = disk_losses_.report()) receipts.unresolved_loss_us = loss->since_us;
+  turn_.emit(LogsMerged{ticket, std::move(receipts)});
 }
 
 LogReceipt Merges::receipt_of(const Item& item, bool has_begun) const {

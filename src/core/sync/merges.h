@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/replication/replication_parts.h"
+#include "core/sync/disk_losses.h"
 #include "core/sync/lost_strokes.h"
 #include "core/sync/repair.h"
 #include "inkmesh/merge.h"
@@ -19,8 +20,14 @@ namespace inkmesh::core {
 
 class Merges : Basics {
  public:
-  Merges(const Basics& basics, ReplicationParts& push, const LostStrokes& lost, Repairs& repairs)
-      : Basics(basics), replication_(push.replication), acks_(push.acks), lost_(lost), repairs_(repairs) {}
+  Merges(const Basics& basics, ReplicationParts& push, const LostStrokes& lost, Repairs& repairs,
+         DiskLosses& disk_losses)
+      : Basics(basics),
+        replication_(push.replication),
+        acks_(push.acks),
+        lost_(lost),
+        repairs_(repairs),
+        disk_losses_(disk_losses) {}
 
   /// One LogsMerged follows, within kMergeMs and a tick.
   void request(MergeLogs&& event, Receipts::Refusal refusal);
@@ -49,12 +56,14 @@ class Merges : Basics {
   void take_back_lost(const GivenLog& given);
   bool has_ended(const Item& item) const;
   void finish(const Merge& merge);
+  void answer(Ticket ticket, Receipts receipts);
   LogReceipt receipt_of(const Item& item, bool has_begun) const;
 
   Replication& replication_;
   const PendingAcks& acks_;
   const LostStrokes& lost_;
   Repairs& repairs_;
+  DiskLosses& disk_losses_;
   std::list<Merge> merges_;  ///< the caller's Surveys bounds them
 };
 

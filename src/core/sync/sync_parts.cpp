@@ -6,13 +6,14 @@ SyncParts::SyncParts(const CoreSettings& given, ClusterParts& nodes, LogParts& l
     : hashes(log.basics),
       search(log.basics, push.replication, log.due),
       anti_entropy(log.basics, nodes.state, nodes.witnesses, push.replication, search, mix(given.seed)),
-      divergence(log.basics, nodes.state, nodes.witnesses, anti_entropy),
+      disk_losses(log.basics, nodes.state, given.meta),
+      divergence(log.basics, nodes.state, nodes.witnesses, anti_entropy, disk_losses),
       catch_up(log.basics, push.replication, anti_entropy, given.limits, first_request(given.seed, 1)),
       delayed(log.basics, catch_up, given.limits.run_bytes),
       pull_server(log.basics, anti_entropy, given.limits.waiting_pulls),
       lost(log.basics.turn_, given.meta),
       repairs(log.basics, push.copies, lost, given.limits.damaged_records),
-      merges(log.basics, push, lost, repairs) {}
+      merges(log.basics, push, lost, repairs, disk_losses) {}
 
 void SyncParts::tick() {
   repairs.tick();

@@ -6,6 +6,7 @@
 #include "core/sync/anti_entropy.h"
 #include "core/sync/catch_up.h"
 #include "core/sync/delayed_events.h"
+#include "core/sync/disk_losses.h"
 #include "core/sync/divergence.h"
 #include "core/sync/home_search.h"
 #include "core/sync/lost_strokes.h"
@@ -32,6 +33,7 @@ struct SyncParts {
   RunningHashes hashes;
   HomeSearch search;
   AntiEntropy anti_entropy;
+  DiskLosses disk_losses;
   Divergence divergence;
   CatchUp catch_up;
   DelayedEvents delayed;

@@ -250,6 +250,10 @@ void add_warnings(Text& text, const Snapshot& now) {
       "Strokes that were damaged here in the last 30 days, and of which no node has a copy. GET /status names the "
       "channels.",
       lost_strokes(now));
+  text.gauge("disk_loss_time_seconds",
+             "When so many disks were lost that strokes may be missing, in seconds since 1970; 0: not in the last 30 "
+             "days, or a backup was restored since.",
+             now.core.disk_loss ? now.core.disk_loss->since_us / 1'000'000 : 0);
 }
 
 void add_backup(Text& text, const BackupRecord& backup) {

@@ -294,6 +294,7 @@ std::vector<std::string> access_notes(const ClusterConfig& config) {
 
 std::vector<std::string> notes(const ClusterConfig& config, const Snapshot& now) {
   std::vector<std::string> out = access_notes(config);
+  if (now.core.disk_loss) out.insert(out.begin(), disk_loss_note(*now.core.disk_loss));
   if (!now.loopback.for_clients.empty())
     out.push_back(unreachable_for_clients(now.core.self, now.loopback.for_clients));
   for (std::string& text : member_notes(now))

@@ -68,6 +68,8 @@ void add_members(JsonWriter& json, const CoreStatus& core) {
     json.member("drawings_percent", lost.drawings_percent).end_object();
   }
   json.end_array();
+  if (const auto& loss = core.disk_loss)
+    json.key("disk_loss").begin_object().member("since", loss->since_us).member("nodes", loss->nodes).end_object();
 }
 
 void add_forwarded(JsonWriter& json, const PeerStatus& peer) {

@@ -226,6 +226,17 @@ std::vector<Warning> warnings(const ClusterConfig& config, const Snapshot& now) 
   return out;
 }
 
+/// `inkmesh status` knows the text by its first words, and fills in the URL.
+std::string disk_loss_note(const DiskLoss& loss) {
+  return "STROKES MAY BE MISSING, because " + some_of(loss.nodes, loss.nodes.size() == DiskLoss::kNodesMax) +
+         (loss.nodes.size() == 1 ? " lost its disk or data on it"
+                                 : " lost their disks or data on them at the same time") +
+         ", and may have had the only copies. This was noticed on " +
+         moment(static_cast<std::int64_t>(loss.since_us / kSecondUs)) +
+         ". On the backup's machine, run: inkmesh restore /var/backups/inkmesh/latest URL (or name another backup, or "
+         "an old store). Without a backup, this note ends after 30 days, or with: inkmesh give-up URL --disk-loss";
+}
+
 bool loopback_keeps_peers_out(const ClusterConfig& config, const Snapshot& now) {
   const NodeSettings* const own = find_node(config.nodes, now.core.self);
   if (now.loopback.for_peers.empty() || own == nullptr) return false;

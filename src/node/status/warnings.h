@@ -19,6 +19,9 @@ struct Warning {
 /// They are part of problems(), and the node logs each of them once a day.
 std::vector<Warning> warnings(const ClusterConfig& config, const Snapshot& now);
 
+/// Part of notes(). It is no problem, because `inkmesh status --wait` would then block every upgrade of a cluster without a backup.
+std::string disk_loss_note(const DiskLoss& loss);
+
 /// Why browsers refuse the certificate at this time, for Impaired: "certificate: it has expired". Empty: they do not.
 std::string certificate_impairment(const server::ServerStats& server, TimeUs time_us);
 

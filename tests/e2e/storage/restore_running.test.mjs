@@ -27,6 +27,13 @@ async function backUp(cluster, name = 'backup') {
 const restore = (cluster, code, folder, ...options) => asAdmin(cluster, code, 'restore', folder, cluster.nodes[0].http, ...options);
 const permanently = ({ origin, seq }) => ({ [origin]: [[seq, seq]], [`${origin.split('~')[1]}~expunged`]: [[seq, seq]] });
 
+/** Waits until all nodes, or none, warn of lost disks. The warning never fails `status --wait`. */
+async function expectWarning(cluster, warns) {
+  for (const node of cluster.nodes) await until(`${node.id} knows`, async () => Boolean((await node.status()).disk_loss) === warns);
+  const { stdout } = await asAdmin(cluster, 0, 'status', cluster.nodes[0].http, '--wait', '55');
+  assert.match(stdout, warns ? /^No problems now, but STROKES MAY BE MISSING/ : /^No problems\./);
+}
+
 describe('a restore into a running cluster', { concurrency: 2 }, () => {
   it('keeps what was drawn, removed and deleted since two disks were lost, and reaches open boards', async (test) => {
     const cluster = await startCluster(test);
@@ -39,6 +46,8 @@ describe('a restore into a running cluster', { concurrency: 2 }, () => {
     await draw(survivor, 'erased', undefined, permanently(secret));
     await destroyDisks([first, second]);
     await startAll(cluster);
+    await expectWarning(cluster, true);
+    assert.match((await asAdmin(cluster, 0, 'status', first.http)).stdout, new RegExp(`because ws1, ws2 lost .* inkmesh restore \\S+ ${first.http} `));
     for (const channel of DRAWINGS) await draw(second, channel, 'since');
     await draw(first, 'deleted', 'since');
     await asAdmin(cluster, 0, 'delete', first.http, 'deleted', '--yes');
@@ -55,6 +64,7 @@ describe('a restore into a running cluster', { concurrency: 2 }, () => {
     // The secret of the cluster file signs the token.
     const { stderr } = await exits(0, ['restore', backup, survivor.http, '--config', cluster.configFile]);
     assert.match(stderr, new RegExp(`gave the cluster ${lost.length} stroke`));
+    await expectWarning(cluster, false);
     await board.next((message) => JSON.stringify(message).includes('"before"'));
     const { changes } = await followFeed(first, cursor);
     assert.deepEqual(lost.filter((channel) => !changes.some((change) => change.channel === channel)), []);
@@ -65,6 +75,16 @@ describe('a restore into a running cluster', { concurrency: 2 }, () => {
     for (const channel of DRAWINGS) assert.deepEqual(await dataIn(first, channel), ['before', 'since'], channel);
     assert.deepEqual(await dataIn(first, 'erased'), []);
     assert.equal((await first.get('/channels/deleted/strokes')).status, 410);
+  });
+
+  it('is not the only way to end the warning about lost disks', async (test) => {
+    const cluster = await startCluster(test);
+    await destroyDisks(cluster.nodes.slice(0, 2));
+    await startAll(cluster);
+    await asAdmin(cluster, 2, 'give-up', cluster.nodes[0].http, '--disk-loss');
+    await expectWarning(cluster, true);
+    await asAdmin(cluster, 0, 'give-up', cluster.nodes[0].http, '--disk-loss', '--yes');
+    await expectWarning(cluster, false);
   });
 
   it('fills an empty cluster without a question, and continues after a kill', async (test) => {

@@ -358,6 +358,11 @@ TEST(Problems, LostStrokesNameTheirDrawingsForAMonth) {
                   Not(HasSubstr("drawing_b")),
                   HasSubstr("ends when a backup brings the strokes back, when they are erased, or after 30 days"))));
   EXPECT_EQ(lost_strokes(now), 1U) << "metrics and inkmesh verify agree";
+  now.core.lost_strokes.clear();
+  now.core.disk_loss = DiskLoss{kDayUs, false, {"ws1", "ws2"}};
+  EXPECT_THAT(problems_of(now), IsEmpty());
+  EXPECT_THAT(notes({}, now),
+              ElementsAre(AllOf(HasSubstr("ws1, ws2 lost their disks"), HasSubstr("1970-01-02 at 00:00"))));
 }
 
 TEST(Problems, ADiskThatRepairsOften) {
