@@ -6,6 +6,7 @@ import { Issuer } from '../e2e/support/tokens.mjs';
 import { sh } from './lab.mjs';
 import { restoreFolder, retire } from './merges.mjs';
 import { eventually } from './operator.mjs';
+import { zoneOf } from './setup.mjs';
 import { Archive } from './workloads/archive.mjs';
 import { ownStrokes } from './workloads/workload.mjs';
 
@@ -219,6 +220,14 @@ async function restoreLostDisks(operator, hosts, { folder, archive }) {
   const { world } = operator;
   await Promise.all(hosts.map((host) => operator.start(host)));
   await archive.edit();
+  // Otherwise the restore may begin before the nodes have noticed the loss. One zone alone acknowledges nothing with `ack_zones: 2`.
+  const zones = new Set(hosts.map(({ id }) => zoneOf(id)));
+  if (operator.random.pick([true, false]) && zones.size >= world.settings.ackZones) {
+    await eventually('the status warns of the lost disks, and names the restore', async () => {
+      const { stdout } = await operator.inkmesh(['status', operator.url]);
+      return /STROKES MAY BE MISSING, because .* lost their disks.* inkmesh restore /.test(stdout);
+    });
+  }
   await restoreFolder(operator, folder);
   world.checker.requireAllWrites();
   for (const host of hosts) host.lostAt = 0;

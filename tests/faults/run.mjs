@@ -23,6 +23,7 @@ import { Feed } from './workloads/feed.mjs';
 import { Notes } from './workloads/notes.mjs';
 import { Removals } from './workloads/removals.mjs';
 import { Revocations } from './workloads/revocations.mjs';
+import { everywhere } from './workloads/workload.mjs';
 
 const WARM_UP_MS = 2_000;
 /** It only ends a run that has failed. */
@@ -128,6 +129,7 @@ export class Run {
     }
     for (const fault of faults.filter(({ drawn }) => drawn)) await FAULTS[fault.kind].afterRound?.(world, fault, operator);
     await operator.status();
+    await everywhere(world.members, 'no warning of lost disks is left', async (host) => !(await host.status()).disk_loss);
     bar.toMs = journal.nowMs;
     this.procedures.push(procedure);
     await this.audit();
