@@ -10,7 +10,8 @@ namespace {
 
 TEST(UnaskedToken, AnUnusableSecretDoesNotEndTheCommand) {
   ClusterConfig cluster;
-  cluster.nodes.emplace_back().client.advertise = {"ws1.example.org", 8081};
+  cluster.nodes.emplace_back().id = "ws1";
+  cluster.nodes[0].client.advertise = {"ws1.example.org", 8081};
   TokenKeySettings& key = cluster.auth.emplace().keys.emplace_back();
   key.algorithm = TokenAlgorithm::hs256;
   key.file = "/dev/null";
