@@ -21,9 +21,7 @@
 #include "config/config_yaml.h"
 
 namespace inkmesh::cli {
-namespace {
 
-/// Nothing if this user cannot read it, or it has mistakes: the command was not asked to use it.
 std::optional<ClusterConfig> config_of_service() {
   try {
     if (::access(kServiceConfig, R_OK) == 0) return config::load_cluster(kServiceConfig);
@@ -32,8 +30,6 @@ std::optional<ClusterConfig> config_of_service() {
   }
   return std::nullopt;
 }
-
-}  // namespace
 
 std::vector<std::string> urls_of(const ClusterConfig& cluster, const NodeId& except) {
   std::vector<std::string> urls;

@@ -1,12 +1,16 @@
 // What a command on a server learns from the cluster file, so that the operator need not type it.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "inkmesh/config.h"
 
 namespace inkmesh::cli {
+
+/// The service's cluster file. Nothing if this user cannot read it, or it has mistakes: the command was not asked to use it.
+std::optional<ClusterConfig> config_of_service();
 
 /// Addresses at which the cluster may answer an operator, each once. Those that only lead to the node `except` are left out.
 std::vector<std::string> urls_of(const ClusterConfig& cluster, const NodeId& except = {});

@@ -19,6 +19,9 @@
 #include "base/ip_network.h"
 #include "base/text.h"
 #include "cli/common/commands.h"
+#include "cli/common/node_url.h"
+#include "cli/common/own_cluster.h"
+#include "cli/common/service.h"
 #include "cli/common/usage_error.h"
 #include "cli/init/setup_addresses.h"
 #include "cli/init/setup_folder.h"
@@ -33,6 +36,8 @@ namespace {
 constexpr const char* kClusterFile = "cluster.yaml";
 constexpr const char* kBalancerFile = "haproxy.cfg";
 constexpr const char* kSecretFile = "token.secret";
+/// In the folder of a server that was added later: the admin addresses of the other nodes, of which its installer asks one.
+constexpr const char* kJoinsFile = "joins";
 
 std::string new_token_secret() {
   std::string bytes(32, '\0');
@@ -68,6 +73,29 @@ bool needs_secret(const ClusterConfig& cluster) {
                                      [](const TokenKeySettings& key) { return key.file == kInstalledSecret; });
 }
 
+/// A line for each node but `except`, if other servers can reach its admin address.
+std::string admin_urls(const ClusterConfig& cluster, const NodeId& except) {
+  std::string lines;
+  for (const NodeSettings& node : cluster.nodes) {
+    if (node.id != except && node.admin && node.admin->host == node.mesh.advertise.host)
+      lines += "http://" + format_address(*node.admin) + "\n";
+  }
+  return lines;
+}
+
+/// An operator who adds a server from the wrong directory must not found a second cluster.
+void refuse_second_cluster(const std::string& name) {
+  const std::optional<ClusterConfig> installed = config_of_service();
+  const auto has_name = [&name](const NodeSettings& node) {
+    return !node.client_url.empty() && parse_url(node.client_url).address.host == name;
+  };
+  if (!installed || std::none_of(installed->nodes.begin(), installed->nodes.end(), has_name)) return;
+  throw UsageError("this server already belongs to the cluster " + name + ", but there is no folder " + name +
+                   " here. Run the command where you created the cluster. If that folder is lost, create it from this "
+                   "server's files first: mkdir -m 700 " +
+                   name + " && cp " + kServiceConfig + " " + kInstalledSecret + " " + name);
+}
+
 /// The commands that install a folder.
 std::string install_commands(const Folder& folder, const std::string& name, const std::string& host) {
   const std::string target = host.find(':') == std::string::npos ? host : "'[" + host + "]'";
@@ -88,7 +116,7 @@ class Init {
       read_cluster(hosts, balancers);
     }
     for (const std::string& host : hosts)
-      add_server(host);
+      add_server(host, !is_new);
     const std::string balancer_text = balancer_file();
     save(kClusterFile, text_);
     save(kBalancerFile, balancer_text);
@@ -134,9 +162,11 @@ class Init {
     return "ws" + std::to_string(highest + 1);
   }
 
-  void add_server(const std::string& host) {
+  void add_server(const std::string& host, bool is_joining) {
     const NodeId node = id_for(host);
     if (find_node(cluster_.nodes, node) != nullptr) return;
+    // Before the address, by which a repeated command knows the server.
+    if (is_joining) folder_.write(node + "/" + kJoinsFile, "");
     folder_.note_server(node, host);
     // The operator may have moved the cluster below a path.
     const std::string url = cluster_.nodes.empty() ? "" : cluster_.nodes.front().client_url;
@@ -187,6 +217,8 @@ class Init {
                     firewall_rules(server.host, servers_, peers, cluster_.trusted_proxies));
       const std::string secret = server.node + "/" + kSecretFile;
       if (needs_secret(cluster_)) folder_.write(secret, folder_.read(kSecretFile));
+      const std::string joins = server.node + "/" + kJoinsFile;
+      if (folder_.has(joins)) folder_.write(joins, admin_urls(cluster_, server.node));
     }
     for (const auto& [node, host] : all) {
       folder_.write(node + "/" + kClusterFile, text_);
@@ -218,7 +250,12 @@ class Init {
     std::cout << "\nThen, on a server: inkmesh status https://" << name_ << " --wait " << (is_new ? 120 : 3600) << '\n';
     for (const NodeId& node : removed) {
       std::cout << node << " is not in the cluster file. The firewalls stay open to it until you have run "
-                << "'inkmesh retire' there, deleted " << folder_.path(node) << ", and repeated these steps.\n";
+                << "'inkmesh retire' there, deleted " << folder_.path(node)
+                << ", and repeated these steps. If it is dead, skip its line and the retire.\n";
+    }
+    if (is_new && servers_.size() == 1) {
+      std::cout << "If you meant to add this server to a cluster, delete " << folder_.path("")
+                << " instead, and run the command where you created that cluster.\n";
     }
     if (servers_.size() == 2 && cluster_.ack == 2)
       std::cerr
@@ -248,7 +285,9 @@ int run_init(const InitArguments& arguments) {
   // In the cluster's own folder, the command must not start a second cluster.
   const bool is_inside = std::filesystem::current_path().filename() == name && std::filesystem::exists("versions");
   const std::filesystem::path root = is_inside ? "." : name;
-  if (hosts.empty() && !std::filesystem::exists(root / setup::kClusterFile)) {
+  const bool is_new = !std::filesystem::exists(root / setup::kClusterFile);
+  if (is_new) setup::refuse_second_cluster(name);
+  if (is_new && hosts.empty()) {
     throw UsageError("there is no " + (root / setup::kClusterFile).string() +
                      ". For a new cluster, give the addresses of its servers after the name");
   }
