@@ -53,6 +53,10 @@ it('one command enables the nightly backup, whose first run starts at once', asy
     restic -r generations -p restic.password --no-cache restore latest --target /srv/old
     inkmesh export /srv/old/var/backups/inkmesh/latest drawing_test`), /"pen"/);
   assert.equal(await inside('stat -c %a /var/backups/inkmesh'), '700');
+  // apt reloads systemd at any time of day.
+  const timer = 'systemctl show -p LastTriggerUSecMonotonic -p NextElapseUSecMonotonic inkmesh-backup.timer';
+  const before = await inside(timer);
+  assert.equal(await inside(`systemctl daemon-reload; ${timer}`), before);
 });
 
 it('the manual page has every command', async () => {
