@@ -333,7 +333,8 @@ removed strokes. Run it on each server before the first start of the nodes.
 
   inkmesh restore /backup/inkmesh --config /etc/inkmesh/cluster.yaml --node ws1
 
-The exit code is 5 if the folder is damaged or forked, or the backup was never complete. All that is intact is then restored.
+The exit code is 5 if the folder is damaged or forked, or the backup is empty or was never complete.
+All that is intact is then restored.
 )";
 
 inline constexpr const char* kRetireHelp = R"(Erase the store of a node that was removed from the cluster
@@ -341,6 +342,7 @@ inline constexpr const char* kRetireHelp = R"(Erase the store of a node that was
 Run it as root on the removed node's server, once the other nodes have a cluster file without that node. It waits for the
 change, stops the node and disables its service, and sends the cluster any strokes that it lacks. Only when a quorum has all
 of them does it erase the store. It keeps the store of a member, and can be repeated after any failure.
+It also erases the old store of a node that now runs on another machine.
 
   inkmesh retire
 )";

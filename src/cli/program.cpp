@@ -2,6 +2,7 @@
 #include "cli/program.h"
 
 #include <sys/prctl.h>
+#include <unistd.h>
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
@@ -22,6 +23,7 @@
 #include "cli/common/channel_name.h"
 #include "cli/common/commands.h"
 #include "cli/common/node_url.h"
+#include "cli/common/own_cluster.h"
 #include "cli/common/service.h"
 #include "cli/common/terminal.h"
 #include "cli/common/usage_error.h"
@@ -246,7 +248,8 @@ void describe_revoke(CLI::App& command, RevokeArguments& arguments) {
 }
 
 void describe_status(CLI::App& command, StatusArguments& arguments) {
-  add(command, "URL", arguments.url, "Address of a node or of a load balancer", "")->required();
+  add(command, "URL", arguments.url, "Address of a node or of a load balancer; optional for root on a server", "")
+      ->required(::access(kServiceConfig, R_OK) != 0);
   add_token(command, arguments.token);
   command.add_flag("--details", arguments.details, "Print more columns, the peers of the asked node, and deletions");
   command.add_flag("--check", arguments.check, "Exit with 0 only if all nodes answer and have no problem");
@@ -431,6 +434,15 @@ void add_command(CLI::App& program, std::function<int()>& chosen, const char* na
   command->callback([&chosen, arguments, run] { chosen = [arguments, run] { return run(*arguments); }; });
 }
 
+/// Runs the command with the token that root can sign on a server, unless it was given one. That token expires after a day, so this is not
+/// for commands that may run forever.
+template <typename Arguments, int (*run)(const Arguments&)>
+int with_own_token(const Arguments& given) {
+  Arguments arguments = given;
+  arguments.token = token_for(given.url, given.token, {});
+  return run(arguments);
+}
+
 /// An error repeats a misplaced word of the command line, which may have a token or a password.
 std::string without_credentials(std::string message, const std::vector<std::string>& words) {
   const auto replace = [&message](const std::string& secret, const std::string& shown) {
@@ -491,17 +503,18 @@ int run_program(int argc, char** argv) {
   add_command(program, chosen, "keygen", kKeygenHelp, describe_keygen, run_keygen);
   add_command(program, chosen, "restart", kRestartHelp, describe_restart, run_restart);
   add_command(program, chosen, "token", kTokenHelp, describe_token, run_token);
-  add_command(program, chosen, "revoke", kRevokeHelp, describe_revoke, run_revoke);
+  add_command(program, chosen, "revoke", kRevokeHelp, describe_revoke, with_own_token<RevokeArguments, run_revoke>);
   add_command(program, chosen, "status", kStatusHelp, describe_status, run_status);
-  add_command(program, chosen, "verify", kVerifyHelp, describe_verify, run_verify);
-  add_command(program, chosen, "give-up", kGiveUpHelp, describe_give_up, run_give_up_any);
+  add_command(program, chosen, "verify", kVerifyHelp, describe_verify, with_own_token<VerifyArguments, run_verify>);
+  add_command(program, chosen, "give-up", kGiveUpHelp, describe_give_up,
+              with_own_token<GiveUpArguments, run_give_up_any>);
   add_command(program, chosen, "tail", kTailHelp, describe_tail, run_tail);
   add_command(program, chosen, "draw", kDrawHelp, describe_draw, run_draw);
   add_command(program, chosen, "export", kExportHelp, describe_export, run_export_from_any);
-  add_command(program, chosen, "import", kImportHelp, describe_import, run_import);
-  add_command(program, chosen, "clear", kClearHelp, describe_clear, run_clear);
-  add_command(program, chosen, "delete", kDeleteHelp, describe_delete, run_delete);
-  add_command(program, chosen, "list", kListHelp, describe_list, run_list);
+  add_command(program, chosen, "import", kImportHelp, describe_import, with_own_token<DrawArguments, run_import>);
+  add_command(program, chosen, "clear", kClearHelp, describe_clear, with_own_token<ClearArguments, run_clear>);
+  add_command(program, chosen, "delete", kDeleteHelp, describe_delete, with_own_token<DeleteArguments, run_delete>);
+  add_command(program, chosen, "list", kListHelp, describe_list, with_own_token<ListArguments, run_list>);
   add_command(program, chosen, "changes", kChangesHelp, describe_changes, run_changes);
   add_command(program, chosen, "backup", kBackupHelp, describe_backup, run_backup);
   add_command(program, chosen, "restore", kRestoreHelp, describe_restore, run_restore);

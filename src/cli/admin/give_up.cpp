@@ -49,7 +49,7 @@ void confirm_loss(const NodeStatus& status, const std::vector<NodeId>& missing, 
     std::cout << "- about " << percent << " % of all drawings and documents, which have no other home\n";
   std::cout << "- in any drawing, strokes whose other copies were on a node that was down or has lost its disk\n"
             << "- deletions and revocations that no other node has stored: repeat recent ones\n"
-            << "If a disk turns up, add its node to the cluster file again: its strokes return." << std::endl;
+            << "If a disk turns up, run inkmesh retire on its server: its strokes return." << std::endl;
   if (!yes) {
     require_terminal();
     if (!agreed("Give up " + joined(missing) + "?")) throw std::runtime_error("nothing was given up");

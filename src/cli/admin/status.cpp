@@ -16,7 +16,9 @@
 #include "cli/common/commands.h"
 #include "cli/common/node_client.h"
 #include "cli/common/own_cluster.h"
+#include "cli/common/service.h"
 #include "cli/common/terminal.h"
+#include "config/config_yaml.h"
 
 namespace inkmesh::cli {
 namespace {
@@ -112,11 +114,26 @@ ClusterReport wait_for_no_problems(const NodeUrl& url, const StatusArguments& ar
   }
 }
 
+/// The first address in the service's cluster file that answers, because the balancer may be down. If none does, the first of all.
+std::string own_url(const std::string& token) {
+  const std::vector<std::string> urls = urls_of(config::load_cluster(kServiceConfig));
+  for (const std::string& url : urls) {
+    try {
+      ask_one_node(parse_url(url), token_for(url, token, {}));
+      return url;
+    } catch (const std::runtime_error& error) {
+      std::cerr << "inkmesh: " << error.what() << '\n';
+    }
+  }
+  return urls.at(0);
+}
+
 }  // namespace
 
 int run_status(const StatusArguments& given) {
   StatusArguments arguments = given;
-  arguments.token = token_for(given.url, given.token, {});
+  if (arguments.url.empty()) arguments.url = own_url(given.token);
+  arguments.token = token_for(arguments.url, given.token, {});
   const NodeUrl url = parse_url(arguments.url);
   if (!arguments.check && !arguments.wait_s) {
     std::cout << (arguments.json ? ask_one_node(url, arguments.token).json() + "\n"

@@ -10,6 +10,7 @@
 #include "cli/admin/listing.h"
 #include "cli/backup/backup_folder.h"
 #include "cli/common/commands.h"
+#include "cli/common/own_cluster.h"
 #include "cli/drawings/document.h"
 #include "cli/formats/drawing.h"
 #include "model/gaps.h"
@@ -131,8 +132,11 @@ int run_export_from_any(const ExportArguments& arguments) {
   std::error_code is_no_path;
   const std::string& source = arguments.url;
   if (!starts_with(source, "/") && !starts_with(source, ".") &&
-      !std::filesystem::exists(source + "/data.mdb", is_no_path))
-    return run_export(arguments);
+      !std::filesystem::exists(source + "/data.mdb", is_no_path)) {
+    ExportArguments from_cluster = arguments;
+    from_cluster.token = token_for(source, arguments.token, {});
+    return run_export(from_cluster);
+  }
   if (!arguments.room.empty()) require_output_for_document(arguments);
   Console console("export", arguments.quiet);
   BackupFolder folder(source, BackupFolder::Use::read, console);

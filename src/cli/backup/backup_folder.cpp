@@ -9,6 +9,7 @@
 #include <cerrno>
 #include <chrono>
 #include <cstring>
+#include <deque>
 #include <filesystem>
 #include <thread>
 #include <utility>
@@ -35,6 +36,26 @@ std::filesystem::file_time_type last_change_in(const std::string& folder) {
   for (std::filesystem::directory_iterator file(folder, is_gone), end; file != end; file.increment(is_gone))
     last = std::max(last, file->last_write_time(is_gone));
   return last;
+}
+
+/// For a folder without a store, such as the parent of a backup, or the target into which restic has unpacked one.
+std::string hint_for_folder(const std::filesystem::path& folder) {
+  constexpr unsigned entries_max = 1000;
+  std::error_code is_unreadable;
+  if (std::filesystem::exists(folder / "snapshots", is_unreadable) &&
+      std::filesystem::exists(folder / "keys", is_unreadable))
+    return ". It is a repository of restic: unpack a generation with `restic restore` first";
+  unsigned entries = 0;
+  // Level by level, because restic's repository beside a backup has many files.
+  for (std::deque<std::filesystem::path> open{folder}; !open.empty() && entries < entries_max; open.pop_front()) {
+    for (std::filesystem::directory_iterator entry(open.front(), is_unreadable), end;
+         entry != end && ++entries < entries_max; entry.increment(is_unreadable)) {
+      if (std::filesystem::exists(entry->path() / "data.mdb", is_unreadable))
+        return ". Did you mean " + printable(entry->path().string()) + "?";
+      if (entry->is_directory(is_unreadable)) open.push_back(entry->path());
+    }
+  }
+  return {};
 }
 
 /// The mount point of a volume usually belongs to root.
@@ -82,7 +103,7 @@ BackupFolder::BackupFolder(std::string path, Use use, Console& console, std::opt
   if (use == Use::update) {
     prepare_update();
   } else if (!has_file()) {
-    throw UsageError(path_ + " is not a backup of inkmesh: it has no file data.mdb");
+    throw UsageError(path_ + " is not a backup of inkmesh: it has no file data.mdb" + hint_for_folder(path_));
   } else {
     wait_for_writer(console);
   }

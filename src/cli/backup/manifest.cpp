@@ -44,7 +44,7 @@ MetaEntry Manifest::entry() const {
 }
 
 std::string Manifest::coverage() const {
-  return "everything that was acknowledged before " + backup_time_text(complete_us) +
+  return "every acknowledged stroke that was on the nodes at " + backup_time_text(complete_us) +
          (lost == 0 ? "" : ", except " + counted(lost, "stroke") + " that the cluster had lost");
 }
 

@@ -27,7 +27,7 @@ struct Manifest {
   std::set<NodeId> reset = {};        ///< nodes whose stores are not those that earlier runs have read
 
   MetaEntry entry() const;
-  /// After a complete run: "everything that was acknowledged before ...".
+  /// After a complete run: "every acknowledged stroke that was on the nodes at ...". Lost disks may have taken others before.
   std::string coverage() const;
 };
 

@@ -111,9 +111,15 @@ int report_outcome(const std::string& path, const StoppedStore& folder, const Me
     return kCannotTell;
   }
   if (!report.forked.empty() || !report.unfilled.empty()) return kCannotTell;
+  if (folder.manifest() && folder.count() == 0) {
+    console.warn("NOTHING WAS RESTORED, because " + path +
+                 " has no drawings. If it was made after a loss, restore a generation from before the loss");
+    return kCannotTell;
+  }
   console.say("the cluster has " +
               (folder.manifest() ? folder.manifest()->coverage() : "everything that " + path + " has") +
-              ", except what was removed or deleted since");
+              ", except what was removed or deleted since. To undo a delete, see 'Restore one drawing or document' in "
+              "docs/operating/backups.md");
   return kOk;
 }
 
@@ -124,7 +130,9 @@ int restore_and_resolve(const CallCluster& call, const std::function<int()>& res
     const TimeUs left_us = resolve_disk_loss(call, loss_us);
     if (left_us == 0) {
       if (loss_us != 0)
-        console.say("the warning about lost disks has ended. Strokes that are newer than the folder may stay missing");
+        console.say(
+            "the warning about lost disks has ended. Strokes drawn between the last backup before the loss and the "
+            "loss may stay missing");
       return kOk;
     }
     console.say("the nodes have noticed lost disks meanwhile, so the folder is compared again");

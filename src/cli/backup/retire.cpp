@@ -71,6 +71,13 @@ bool is_member(const BackupAnswer& cluster, const NodeId& node) {
                      [&node](const BackupAnswer::Node& listed) { return listed.id == node; });
 }
 
+/// A process answers the cluster under that id.
+bool runs(const BackupAnswer& cluster, const NodeId& node) {
+  return std::any_of(cluster.nodes.begin(), cluster.nodes.end(), [&node](const BackupAnswer::Node& listed) {
+    return listed.id == node && listed.quality != SurveyAnswer::Quality::none;
+  });
+}
+
 class RetireCommand {
  public:
   explicit RetireCommand(const RetireArguments& arguments)
@@ -79,14 +86,23 @@ class RetireCommand {
   int run() {
     const NodeId node = choose_node();
     const std::string folder = store_folder(config_, node);
-    await_removal(node);
-    stop(node, folder);
+    // While this command has the store open, no process can use it. So a member that runs meanwhile has another store.
+    const bool is_replaced = process_with(folder) == 0 && runs(call_({}), node);
+    if (!is_replaced) {
+      await_removal(node);
+      stop(node, folder);
+    }
     StoppedStore store(folder, node, show_);
     require_same_cluster(store, folder);
     require_proof(merge_folder(call_, store, console_, show_), store, folder);
-    if (is_member(call_({}), node)) throw refusal(node + " has become a member again. Start it");
+    if (const BackupAnswer cluster = call_({}); is_member(cluster, node) && !runs(cluster, node))
+      throw refusal(node + " is a member, and does not run. Start it");
+    const bool is_of_service = is_store_of_service(node, folder);
+    if (is_replaced) disable_service(node, folder);
     store::erase_store(folder);
-    console_.say(node + " is retired: a quorum has all its strokes, and " + folder + " is erased");
+    console_.say((is_replaced ? "the former store of " + node : node) +
+                 " is retired: a quorum has all its strokes, and " + folder + " is erased");
+    if (is_of_service) name_leftovers();
     return kOk;
   }
 
@@ -94,6 +110,17 @@ class RetireCommand {
   std::runtime_error refusal(const std::string& why) {
     console_.clear();
     return std::runtime_error("the store was kept: " + why);
+  }
+
+  void name_leftovers() {
+    constexpr const char* backups = "/var/backups/inkmesh";
+    console_.say("/etc/inkmesh still has keys and secrets. Delete it before you give this server away");
+    std::error_code is_unreadable;
+    if (std::filesystem::exists(backups, is_unreadable)) {
+      console_.warn(std::string(backups) +
+                    " has a backup of all drawings. Move it to another server, and enable inkmesh-backup.timer there "
+                    "instead of here");
+    }
   }
 
   void require_proof(const MergeReport& report, const StoppedStore& store, const std::string& folder) {
@@ -122,8 +149,8 @@ class RetireCommand {
     if (!named.empty()) nodes.assign(std::find(nodes.begin(), nodes.end(), named) == nodes.end() ? 0 : 1, named);
     if (nodes.empty() || !valid_node_id(nodes.front())) {
       throw UsageError("there is no store " + (named.empty() ? "" : "of " + named + " ") + "in " +
-                       store_folder(config_, named.empty() ? "{node}" : named) +
-                       ". Run the command on the server of the removed node");
+                       store_folder(config_, named.empty() ? "*" : named) +
+                       ". Either the node is already retired, or this is not its server");
     }
     const auto is_listed = [this](const NodeId& node) { return find_node(config_.nodes, node) != nullptr; };
     if (!std::all_of(nodes.begin(), nodes.end(), is_listed))
@@ -164,8 +191,9 @@ class RetireCommand {
           (stage == "moving" || stage == "moved") && std::all_of(cluster.nodes.begin(), cluster.nodes.end(), answers);
       if (is_listed && is_in_file && stage == "none") {
         throw refusal(node +
-                      " is a member of the cluster. Take it out of the cluster file on every server, and reload "
-                      "the nodes");
+                      " is a member of the cluster. To remove it, take it out of the cluster file on every server, and "
+                      "reload the nodes. If another machine has replaced this one, repeat the command when " +
+                      node + " runs there and is stopped here");
       }
       idle_seconds = moves ? 0 : idle_seconds + 1;
       if (idle_seconds > idle_seconds_max) {
@@ -176,18 +204,21 @@ class RetireCommand {
     }
   }
 
+  void disable_service(const NodeId& node, const std::string& folder) {
+    const Service service(node);
+    // A test node may have the id of the node that the service runs.
+    if (!service.is_in_use() || !is_store_of_service(node, folder)) return;
+    service.disable();
+    console_.say("stopped and disabled " + service.unit());
+  }
+
   void stop(const NodeId& node, const std::string& folder) {
     // The store says which cluster it belongs to only once its node has stopped.
     if (!arguments_.url.empty() && find_node(config_.nodes, node) != nullptr && process_with(folder) != 0) {
       throw refusal(node + " runs, and " + arguments_.config + " lists it. If " + without_secrets(url_) +
                     " is its cluster, stop the node and repeat the command");
     }
-    const Service service(node);
-    // A test node may have the id of the node that the service runs.
-    if (service.is_in_use() && is_store_of_service(node, folder)) {
-      service.disable();
-      console_.say("stopped and disabled " + service.unit());
-    }
+    disable_service(node, folder);
     const pid_t pid = process_with(folder);
     // The first process of a container would take this command with it.
     if (pid <= 1 || kill(pid, SIGTERM) != 0) return;

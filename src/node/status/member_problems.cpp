@@ -61,7 +61,9 @@ std::string list_change_text(const ClusterConfig& config, const CoreStatus& core
              " can take part. Until then the old list is in force. "
              "Put the cluster file on each server and reload its node, also on servers that it removes. New nodes "
              "must run, and those of an older release need an upgrade. "
-             "If a node is permanently lost, remove its entry in the same file.";
+             "If a node is permanently lost, remove its entry in the same file." +
+             (change.leaves ? " If the file also adds nodes, put " + self + " back, and remove it in a second change."
+                            : "");
     case Stage::moving:
       return "The node list changes: " + self + " has handed off " + std::to_string(change.percent) +
              " % of its drawings to their new homes" + (others.empty() ? "." : ", and is sending to " + others + ".") +
@@ -143,7 +145,7 @@ std::vector<std::string> member_notes(const Snapshot& now) {
   if (lost.empty()) return out;
   out.push_back("Strokes may be missing, because these nodes were given up: " + joined(lost) + "." +
                 (percent == 0 ? "" : " About " + std::to_string(percent) + " % of the drawings had no other home.") +
-                " If a disk turns up, add its node to the cluster file again.");
+                " If a disk turns up, run inkmesh retire on its server.");
   return out;
 }
 

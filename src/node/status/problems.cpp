@@ -66,15 +66,16 @@ void add_acknowledgements(const ClusterConfig& config, const CoreStatus& core, P
   if (core.lacks_quorum.empty()) return;
   const auto reachable = 1 + std::count_if(core.peers.begin(), core.peers.end(), is_reachable);
   const std::string missing = peers_that(core, [](const PeerStatus& peer) { return !is_reachable(peer); });
-  out.push_back(core.self + " acknowledges no strokes: each must be on the disks of " + core.lacks_quorum +
-                " (ack), but " + core.self + " reaches " + counted(static_cast<std::uint64_t>(reachable), "node") +
-                ", itself included" + (reachable < config.ack ? "" : ", and these are too few machines or zones") +
-                (core.ready ? ". People can draw, and their strokes" : ". Strokes") + " are acknowledged later (" +
-                std::to_string(core.pending_acks) + " waiting)." +
-                (missing.empty() ? "" : " It does not reach " + missing + ".") +
-                (config.ack_zones > 1
-                     ? " If a zone is lost, see 'Change the cluster' in docs/operating/cluster_changes.md."
-                     : ""));
+  out.push_back(
+      core.self + " acknowledges no strokes: each must be on the disks of " + core.lacks_quorum + " (ack), but " +
+      core.self + " reaches " + counted(static_cast<std::uint64_t>(reachable), "node") + ", itself included" +
+      (reachable < config.ack ? "" : ", and these are too few machines or zones") +
+      (core.ready ? ". People can draw, and their strokes" : ". Strokes") + " are acknowledged later (" +
+      std::to_string(core.pending_acks) + " waiting)." +
+      (missing.empty() ? "" : " It does not reach " + missing + ".") +
+      (config.ack_zones > 1
+           ? " If a zone is lost, remove its nodes from the cluster file, and lower ack_zones if too few zones remain."
+           : ""));
 }
 
 void add_store(const Snapshot& now, Problems& out) {

@@ -126,6 +126,14 @@ it('the firewall admits only the servers, the balancer, and what the operator ad
   await on(STRANGER, `curl -sf http://${WS2}:9090/metrics`);
 });
 
+it('on a server, the commands of an operator need no token, and the status no address', async () => {
+  assert.match(await on(WS3, 'inkmesh status'), /3 of 3 nodes answered/);
+  assert.equal(await on(WS3, `url=https://draw.example.org
+    inkmesh export $url drawing_demo -q | inkmesh import $url drawing_copy -q
+    inkmesh list $url | grep -c drawing_
+    inkmesh delete $url drawing_copy --yes -q >/dev/null`), '2\n');
+});
+
 it('a node is found by its address', async () => {
   assert.match(await on(WS3, 'inkmesh check /etc/inkmesh/cluster.yaml'), /is correct\. This is the server of ws3\./);
   assert.match(await on(WS3, 'sed s/{node}.key/absent.key/ /etc/inkmesh/cluster.yaml >other.yaml; inkmesh check other.yaml --quiet 2>&1'),
@@ -152,9 +160,24 @@ it('install refuses the folder of another server, and keeps edits and secrets', 
   assert.equal(await secrets(), installed);
 });
 
+it('adding a server from the wrong place harms no cluster', async () => {
+  const { code, stderr } = await attempt(WS2, block('10.0.0.10'));
+  assert.equal(code, 2);
+  assert.match(stderr, /already belongs to the cluster draw\.example\.org/);
+  await on(WS2, `${stderr.slice(stderr.indexOf('mkdir'))}inkmesh init draw.example.org | grep 'with 3 nodes'`);
+
+  // A machine without a node cannot know.
+  await on(WS4, block('nftables'));
+  const [node, balancer] = printedLines(await on(STRANGER, `inkmesh init draw.example.org ${WS4} --balancer ${BALANCER}`)).split('\n');
+  await on(STRANGER, node);
+  await refused(STRANGER, balancer, /this balancer serves another cluster/);
+});
+
 it('a server is added to the running cluster', async () => {
   await on(WS1, 'cp -r ws1 old');
-  await on(WS4, block('nftables'));
+  const { stderr } = await attempt(WS1, printedLines(await on(WS1, block('10.0.0.10'))).match(/.*ws4\/install/)[0]);
+  assert.match(stderr, /this server belongs to another cluster/);
+  await on(WS4, stderr.slice(stderr.indexOf('systemctl')));
   await on(WS1, printedLines(await on(WS1, block('10.0.0.10'))));
   assert.match(await on(WS4, block('--wait 120')), /^No problems[^]*ws4/m);
   await on(WS4, 'grep "# mine" /etc/inkmesh/cluster.yaml');
@@ -164,7 +187,7 @@ it('a server is added to the running cluster', async () => {
 
 it('a removed server retires through the firewall', async () => {
   await on(WS1, printedLines(await on(WS1, "sed -i '/id: ws2/,+5d' draw.example.org/cluster.yaml; inkmesh init draw.example.org")));
-  assert.match(await on(WS2, 'inkmesh retire 2>&1'), /ws2 is retired/);
+  assert.match(await on(WS2, 'inkmesh retire 2>&1'), /ws2 is retired[^]*\/etc\/inkmesh still has/);
   await on(WS1, block('--wait 120'));
   assert.equal(strokes(await on(WS1, block('inkmesh draw'))).length, 2);
 });
@@ -175,7 +198,11 @@ it('one server with TLS grows to three, with host names and IPv6', async () => {
   for (const server of SMALL) await on(server, block('nftables'));
   await on(first, printedLines(await on(first, 'inkmesh init small.example.org small1')));
   await on(first, small('--wait 120') + small('inkmesh draw'));
-  await on(first, printedLines(await on(first, 'inkmesh init small.example.org small2 fd00::19')));
+  const lines = printedLines(await on(first, 'inkmesh init small.example.org small2 fd00::19'));
+  // Nothing listens there, so the check does not wait for the firewall's silence.
+  await on(first, 'cp -r small.example.org/ws2 ws2 && sed -i "s/\\[.*\\]/[::1]/" ws2/joins');
+  await refused(first, `scp -r ws2 root@${SMALL[1]}: && ssh -t root@${SMALL[1]} sh ws2/install`, /Install the other servers' folders first/);
+  await on(first, lines);
   assert.match(await on(SMALL[2], small('--wait 120')), /^No problems[^]*ws3/m);
   assert.equal(strokes(await on(SMALL[2], small('inkmesh draw'))).length, 2);
 });

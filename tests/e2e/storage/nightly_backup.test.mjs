@@ -151,6 +151,17 @@ describe('the nightly script', () => {
     await nightly(2, { FOLDER: path.join(cluster.folder, 'not_mounted/backups') });
   });
 
+  it('asks for the old password on a new server', async () => {
+    assert.match(await nightly(1, { RESTIC_PASSWORD_FILE: path.join(cluster.folder, 'new.password') }), /copy the password .* to .*new\.password/);
+  });
+
+  it('names the backup if a command is given a folder beside or above it', async () => {
+    const restore = async (folder) => (await exits(2, ['restore', folder, cluster.nodes[0].http, '--config', cluster.configFile])).stderr;
+    assert.ok((await restore(path.dirname(latest))).includes(`Did you mean ${latest}?`));
+    assert.ok((await restore(path.join(cluster.folder, 'old'))).includes(`Did you mean ${path.join(cluster.folder, 'old', latest)}?`));
+    assert.match(await restore(path.join(path.dirname(latest), 'generations')), /repository of restic/);
+  });
+
   it('after the loss of all disks keeps the backup, makes the status fail, and continues as the manual says', async () => {
     const bytes = await readFile(path.join(latest, 'data.mdb'));
     await destroyDisks(cluster.nodes);

@@ -1,7 +1,7 @@
 // `inkmesh retire` erases a store only when the cluster has all that it holds.
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { cp, writeFile } from 'node:fs/promises';
+import { cp, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { describe, it } from 'node:test';
 import { SHORT_RETRIES, destroyDisks, exits, startAll } from '../support/backups.mjs';
@@ -70,6 +70,25 @@ describe('inkmesh retire', { concurrency: 2 }, () => {
     assert.ok(!existsSync(removed.dataFolder));
     await first.kill();
     for (const channel of DRAWINGS) assert.deepEqual(await dataIn(second, channel), ['the only copy']);
+  });
+
+  it('erases the old store of a node that runs on another machine', async (test) => {
+    const cluster = await startCluster(test);
+    const [first, , replaced] = cluster.nodes;
+    for (const channel of DRAWINGS) await draw(replaced, channel, 'kept');
+    await replaced.stop();
+    const oldMachine = path.join(cluster.folder, 'old_machine');
+    await cp(replaced.dataFolder, path.join(oldMachine, replaced.id), { recursive: true });
+    const file = path.join(oldMachine, 'cluster.yaml');
+    await writeFile(file, (await readFile(cluster.configFile, 'utf8')).replaceAll(path.dirname(replaced.dataFolder), oldMachine));
+    assert.match((await exits(1, ['retire', '--config', file])).stderr, /ws3 is a member/, 'while it is down, this may be its only store');
+
+    await destroyDisks([replaced]);
+    await startAll(cluster);
+    assert.match((await retire(cluster, 1, '--node', replaced.id)).stderr, /If another machine has replaced this one/);
+    await exits(0, ['retire', '--config', file]);
+    assert.deepEqual([existsSync(path.join(oldMachine, replaced.id)), hasStore(replaced), replaced.running], [false, true, true]);
+    for (const channel of DRAWINGS) assert.deepEqual(await dataIn(first, channel), ['kept']);
   });
 
   it('does not stop a member because another cluster does not list it', async (test) => {
