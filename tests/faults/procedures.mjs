@@ -85,7 +85,7 @@ async function remove(operator, [host], { losesDisk, isCutOff }) {
       if (isDown) await operator.start(host);
       else if (['left', 'dropped'].includes((await host.status()).list_change.stage)) await operator.restart(host);
       await operator.status();
-      return remove(operator, [host], { losesDisk: false });
+      return remove(operator, [host], { losesDisk: false, isCutOff });
     }
   }
   // "You can skip step 3, because `retire` waits for the change."
