@@ -554,7 +554,7 @@ void Core::Parts::on(const Tick&) {
   ClientParts::tick();
   SyncParts::tick();
   LogParts::tick();
-  RetentionParts::tick(membership.missing() == 0 && anti_entropy.compared());
+  RetentionParts::tick(membership.missing() == 0 && anti_entropy.compared(), list_change.joins());
   ClusterParts::tick();
   RebalanceParts::tick();
   // Last, and not while a search has yet to come to the channels whose offers a peer's restart has ended.

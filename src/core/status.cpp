@@ -50,8 +50,9 @@ const char* Core::Parts::waits_for() const {
 bool Core::Parts::awaits_calls() const {
   if (membership.superseded()) return false;
   const bool names_may_lag = turn.ms() < started_ms + core::kCallBackMs;
-  // The network may have come up after the node. A peer that has only just started calls in a moment.
-  if (was_ready) return names_may_lag && membership.is_not_called_back(core::kMeetPeersMs);
+  // The network may have come up after the node. A peer that has only just started calls in a moment, and one that cannot call must not
+  // take all working nodes out of the load balancer.
+  if (was_ready) return names_may_lag && !membership.has_quorum() && membership.is_not_called_back(core::kMeetPeersMs);
   // A peer that can never call back must not keep a node unready that works without it.
   return (names_may_lag || !membership.has_quorum()) && membership.is_not_called_back(0);
 }

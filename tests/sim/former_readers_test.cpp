@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "inkmesh/core_status.h"
 #include "model/removal_marks.h"
 #include "scene.h"
 
@@ -195,6 +196,60 @@ struct FormerReaderWithoutHomes : FormerReader {
 TEST_F(FormerReaderWithoutHomes, CatchesUpAfterTheOriginHasRestarted) {
   return_after_the_others_have_restarted();
   EXPECT_TRUE(loses_the_stroke());
+}
+
+TEST_F(FormerReaderWithoutHomes, RoundsThatLackANodeDelayNoOtherRemoval) {
+  SimClient& owner = world.client("owner", node);
+  for (unsigned number = 0; number < kManyDrawings; ++number)
+    owner.publish("drawing_" + std::to_string(number));
+  ASSERT_TRUE(scene.acknowledged(owner, 30_s));
+  world.node((node + 2) % 3).crash(true);
+  for (const SendAck& ack : std::vector(owner.acks()))
+    owner.remove(ack.channel, permanent(ack.origin, ack.seq));
+  ASSERT_TRUE(scene.acknowledged(owner, 30_s));
+  world.run_for(8_s);
+  author.remove(kDrawing, permanent(origin, 1));
+  ASSERT_TRUE(scene.acknowledged(author, 4_s));
+  EXPECT_TRUE(world.run_until_true([this] { return has_the_removal(); }, 8_s));
+}
+
+TEST_F(FormerReader, ItsCopyDoesNotFollowABusyDrawingAfterTheRemoval) {
+  author.remove(kDrawing, permanent(origin, 1));
+  for (unsigned stroke = 0; stroke < 300; ++stroke) {
+    author.publish(kDrawing);
+    world.run_for(100_ms);
+  }
+  const Seq head = world.node(node).store().head(kDrawing, origin);
+  EXPECT_GE(head, 2U);
+  EXPECT_LT(head, 150U);
+}
+
+TEST(RemovalNotice, AJoiningNodeKeepsNoDrawingInMemoryForIt) {
+  Scene scene(calm(4, 2, 2), [](World& world) {
+    for (NodeIndex node = 0; node < 3; ++node)
+      world.node(node).set_list(kAllNodes);
+    world.node(3).set_absent(true);
+  });
+  World& world = scene.world;
+  SimClient& author = world.client("author", 0);
+  for (unsigned number = 0; number < kManyDrawings; ++number)
+    author.publish("drawing_" + std::to_string(number));
+  ASSERT_TRUE(scene.acknowledged(author, 30_s));
+  for (const SendAck& ack : std::vector(author.acks()))
+    author.remove(ack.channel, permanent(ack.origin, ack.seq));
+  ASSERT_TRUE(scene.acknowledged(author, 30_s));
+  // ws3 does not reach ws4, so the change never ends.
+  world.network().set_astray(2, 3, true);
+  world.network().set_astray(3, 2, true);
+  for (NodeIndex node = 0; node < 3; ++node)
+    world.node(node).reload(world.node(3).file());
+  world.node(3).set_absent(false);
+  world.node(3).start();
+  world.run_for(200_s);
+  const CoreStatus status = world.node(3).core().status();
+  ASSERT_TRUE(status.list_change.joins());
+  ASSERT_GT(status.channels, 20U);
+  EXPECT_LT(status.channels_in_memory, status.channels / 2);
 }
 
 struct FormerReaderWithShortQueue : FormerReader {

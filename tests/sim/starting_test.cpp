@@ -76,6 +76,16 @@ TEST(Starting, KeepsWaitingForACallWithoutWhichItAcknowledgesNothing) {
   EXPECT_FALSE(becomes_ready(scene, 90_s));
 }
 
+TEST(Starting, ALatePeerThatCannotCallLeavesTheOthersReady) {
+  Scene scene(calm(3, 2, 2), [](World& world) { world.node(2).set_absent(true); });
+  scene.world.run_for(5_s);
+  for (const NodeIndex peer : {0U, 1U})
+    scene.world.network().set_astray(2, peer, true);
+  scene.world.node(2).set_absent(false);
+  scene.world.node(2).start();
+  EXPECT_FALSE(scene.world.run_until_true([&] { return !ready(scene, 0); }, 10_s));
+}
+
 TEST(Starting, WaitsForCallsAlsoIfItReachedNobodyAtFirst) {
   Scene scene(calm(3, 2, 2));
   for (const NodeIndex peer : {1U, 2U})

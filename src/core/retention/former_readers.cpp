@@ -24,7 +24,8 @@ void FormerReaders::on_committed(const std::vector<ChannelLogs::Appended>& strok
   for (const ChannelLogs::Appended& appended : strokes) {
     const ChannelLog& log = *appended.log;
     if (log.self_home || appended.from == kFromClient || noticed_.lacks(log.hash)) continue;
-    if (!catch_up_.up_to_date(log)) wanted_.insert(log.hash);
+    // The strokes of a round must not cause the next one, or the copy would follow a busy drawing forever.
+    if (!catch_up_.up_to_date(log) && rounds_.count(appended.log) == 0) wanted_.insert(log.hash);
   }
 }
 
@@ -108,13 +109,20 @@ void FormerReaders::begin_rounds() {
 }
 
 void FormerReaders::end_rounds() {
+  if (std::exchange(sessions_, membership_.sessions()) != membership_.sessions())
+    wanted_.merge(std::exchange(postponed_, {}));
   for (auto entry = rounds_.begin(); entry != rounds_.end();) {
     const auto& [log, round] = *entry;
     const bool is_done = log->deleted() || (catch_up_.complete(*log, round.number) &&
                                             log->committed().covers(catch_up_.complete_heads(*log)));
-    const bool is_late = !is_done && turn_.ms() >= round.deadline_ms;
-    if (is_late) wanted_.insert(log->hash);
-    entry = is_done || is_late ? rounds_.erase(entry) : std::next(entry);
+    // Such a round would only keep others waiting, whose removals may be at the nodes that answer.
+    const bool lacks_nodes = !catch_up_.can_complete(*log) && catch_up_.asked(*log, round.number);
+    if (!is_done && !lacks_nodes && turn_.ms() < round.deadline_ms) {
+      ++entry;
+      continue;
+    }
+    if (!is_done) (lacks_nodes ? postponed_ : wanted_).insert(log->hash);
+    entry = rounds_.erase(entry);
   }
 }
 

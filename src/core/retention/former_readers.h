@@ -68,7 +68,9 @@ class FormerReaders : Basics {
   DrawingFilter noticed_{kNoticedWords};  ///< and the drawings that they list
 
   // Catching up.
-  std::set<std::uint64_t> wanted_;  ///< hashes of drawings, for the next pass
+  std::set<std::uint64_t> wanted_;     ///< hashes of drawings, for the next pass
+  std::set<std::uint64_t> postponed_;  ///< those whose round has lacked nodes, until a peer may have returned
+  std::uint64_t sessions_ = 0;         ///< Membership::sessions() at the last tick
   ChannelPass pass_;
   MonotonicMs pass_ms_ = 0;  ///< the earliest time of the next pass
   std::map<ChannelRef, Round> rounds_;

@@ -11,10 +11,12 @@ RetentionParts::RetentionParts(const CoreSettings& given, const DurableState& st
       deletions(log.basics, log.deleted, sync.catch_up, push.copies, push.acks, clients.publisher),
       lost_revocations(log.basics, state, sync.catch_up) {}
 
-void RetentionParts::tick(bool is_up_to_date) {
+void RetentionParts::tick(bool is_up_to_date, bool joins) {
   compaction.tick();
-  for (const ChannelRef& log : compaction.take_expunged())
-    notices.add(*log);
+  for (const ChannelRef& log : compaction.take_expunged()) {
+    // A joining node numbers no stroke, so it would keep all these drawings in memory. Their present homes write the notices.
+    if (!joins) notices.add(*log);
+  }
   notices.tick();
   // The start does not wait for it.
   if (deletions.known()) former_readers.tick();

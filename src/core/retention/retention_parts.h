@@ -16,7 +16,8 @@ struct RetentionParts {
                  SyncParts& sync, ClientParts& clients);
 
   /// `is_up_to_date`: no other node can have newer strokes, so idle drawings may be deleted.
-  void tick(bool is_up_to_date);
+  /// `joins`: see ListChange.
+  void tick(bool is_up_to_date, bool joins);
   /// The channel was deleted.
   void forget(ChannelLog& log);
 
