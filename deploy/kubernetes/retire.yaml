@@ -30,7 +30,6 @@ spec:
           volumeMounts:
             - {name: config, mountPath: /etc/inkmesh, readOnly: true}
             - {name: data, mountPath: /var/lib/inkmesh}
-            - {name: scratch, mountPath: /var/tmp}
       volumes:
         - name: config
           projected:
@@ -40,6 +39,3 @@ spec:
               - secret: {name: inkmesh, items: [{key: token.secret, path: token.secret}]}
         - name: data
           persistentVolumeClaim: {claimName: data-POD}
-        # The command works on a copy of the store.
-        - name: scratch
-          emptyDir: {}

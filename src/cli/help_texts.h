@@ -333,7 +333,7 @@ removed strokes. Run it on each server before the first start of the nodes.
 
   inkmesh restore /backup/inkmesh --config /etc/inkmesh/cluster.yaml --node ws1
 
-The exit code is 5 if the folder is damaged or forked, or the backup is empty or was never complete.
+The exit code is 5 if the folder is damaged or forked, or the backup is empty, was never complete, or was begun after a loss.
 All that is intact is then restored.
 )";
 

@@ -18,6 +18,7 @@
 #include "cli/common/own_cluster.h"
 #include "cli/common/service.h"
 #include "cli/common/terminal.h"
+#include "config/config_values.h"
 #include "config/config_yaml.h"
 
 namespace inkmesh::cli {
@@ -116,7 +117,13 @@ ClusterReport wait_for_no_problems(const NodeUrl& url, const StatusArguments& ar
 
 /// The first address in the service's cluster file that answers, because the balancer may be down. If none does, the first of all.
 std::string own_url(const std::string& token) {
-  const std::vector<std::string> urls = urls_of(config::load_cluster(kServiceConfig));
+  const ClusterConfig cluster = config::load_cluster(kServiceConfig);
+  std::vector<std::string> urls = urls_of(cluster);
+  // These need no token.
+  for (const NodeSettings& node : cluster.nodes) {
+    if (cluster.auth && node.admin && !config::is_wildcard(*node.admin))
+      urls.push_back("http://" + format_address(*node.admin));
+  }
   for (const std::string& url : urls) {
     try {
       ask_one_node(parse_url(url), token_for(url, token, {}));

@@ -15,6 +15,7 @@
 #include "cli/backup/backup_copier.h"
 #include "cli/backup/backup_folder.h"
 #include "cli/backup/backup_upkeep.h"
+#include "cli/backup/disk_loss.h"
 #include "cli/common/commands.h"
 #include "cli/common/own_cluster.h"
 #include "cli/common/usage_error.h"
@@ -119,8 +120,20 @@ class BackupCommand {
         "needs a new folder: name another one, or move this one aside after the restore");
   }
 
+  /// A node of release 0.4.0 knows of no loss, and refuses the question. Any other failure recurs with the next call.
+  TimeUs earlier_disk_loss() const {
+    try {
+      return unresolved_disk_loss(call_);
+    } catch (const std::runtime_error&) {
+      return 0;
+    }
+  }
+
   int update(store::Store& store, const BackupAnswer& cluster) {
-    if (manifest_.cluster == 0) require_written(store.put_meta({BackupUpkeep::planned_for(cluster.keep)}));
+    if (manifest_.cluster == 0) {
+      require_written(store.put_meta({BackupUpkeep::planned_for(cluster.keep)}));
+      manifest_.after_loss_us = earlier_disk_loss();
+    }
     manifest_.cluster = cluster.cluster;
     manifest_.began_us = wall_us();
     const std::uint64_t began_monotonic_us = monotonic_us();

@@ -32,6 +32,7 @@ MetaEntry Manifest::entry() const {
   JsonWriter json;
   json.begin_object().member("format", kBackupFormat).member("cluster", cluster_text(cluster));
   json.member("began", began_us).member("complete", complete_us).member("lost", lost);
+  if (after_loss_us != 0) json.member("after_loss", after_loss_us);
   json.member("unreported_lost", unreported_lost).key("reset").begin_object();
   for (const NodeId& node : reset)
     json.member(node, true);
@@ -64,6 +65,7 @@ std::optional<Manifest> decode_manifest(std::string_view text) {
     manifest.positions[node] = *position;
   }
   manifest.unreported_lost = fields->number("unreported_lost").value_or(0);
+  manifest.after_loss_us = fields->number("after_loss").value_or(0);
   if (const auto reset = slice_object(fields->raw("reset"))) {
     for (const auto& [node, json] : reset->members()) {
       if (!valid_node_id(node)) return std::nullopt;

@@ -124,9 +124,16 @@ int report_outcome(const std::string& path, const StoppedStore& folder, const Me
 }
 
 /// A successful `restore` ends the warning about lost disks, but only about a loss that the nodes had noticed before it began.
-int restore_and_resolve(const CallCluster& call, const std::function<int()>& restore, Console& console) {
+int restore_and_resolve(const CallCluster& call, const StoppedStore& folder, const std::function<int()>& restore,
+                        Console& console) {
   for (TimeUs loss_us = unresolved_disk_loss(call);;) {
     if (const int code = restore(); code != kOk) return code;
+    if (loss_us != 0 && folder.manifest() && folder.manifest()->after_loss_us == loss_us) {
+      console.warn(
+          "STROKES MAY STILL BE MISSING, because this backup was begun after the disks were lost. Restore a generation "
+          "from before the loss");
+      return kCannotTell;
+    }
     const TimeUs left_us = resolve_disk_loss(call, loss_us);
     if (left_us == 0) {
       if (loss_us != 0)
@@ -159,7 +166,7 @@ int run_restore_into_cluster(const RestoreArguments& arguments) {
     return report_outcome(arguments.folder, folder, merge_folder(call, folder, console, show), console);
   };
   // Another cluster's folder cannot have what this cluster has lost.
-  const int code = is_foreign ? restore() : restore_and_resolve(call, restore, console);
+  const int code = is_foreign ? restore() : restore_and_resolve(call, folder, restore, console);
   if (is_foreign && folder.manifest())
     console.say("this cluster has another id than the backup, so its next backup needs a new folder");
   return code;

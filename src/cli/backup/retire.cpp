@@ -95,8 +95,13 @@ class RetireCommand {
     StoppedStore store(folder, node, show_);
     require_same_cluster(store, folder);
     require_proof(merge_folder(call_, store, console_, show_), store, folder);
-    if (const BackupAnswer cluster = call_({}); is_member(cluster, node) && !runs(cluster, node))
-      throw refusal(node + " is a member, and does not run. Start it");
+    if (const BackupAnswer cluster = call_({}); is_member(cluster, node) && !runs(cluster, node)) {
+      throw refusal(
+          node +
+          (is_replaced
+               ? " has stopped on its new machine. Repeat the command when it runs there, and do not start it here"
+               : " has become a member again. Start it"));
+    }
     const bool is_of_service = is_store_of_service(node, folder);
     if (is_replaced) disable_service(node, folder);
     store::erase_store(folder);

@@ -2,6 +2,8 @@
 
 #include <fcntl.h>
 #include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
@@ -10,9 +12,12 @@
 #include <cstring>
 #include <filesystem>
 #include <fstream>
+#include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/clock.h"
+#include "base/text.h"
 #include "cli/common/usage_error.h"
 #include "inkmesh/node_state.h"
 #include "store/file_repair.h"
@@ -26,6 +31,26 @@ namespace {
 constexpr std::array<const char*, 5> kReplayedFiles = {"/data.mdb", "/journal.0", "/journal.1", "/wal.hint",
                                                        "/data.hint"};
 
+constexpr std::string_view kCopyPrefix = "inkmesh-restore-";
+
+/// No descriptor: another command holds the lock, or the folder is not this user's own.
+Descriptor lock_copy(const std::string& folder) {
+  Descriptor lock(open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+  struct stat about {};
+  const bool is_own = lock && fstat(lock.get(), &about) == 0 && about.st_uid == geteuid();
+  return is_own && flock(lock.get(), LOCK_EX | LOCK_NB) == 0 ? std::move(lock) : Descriptor();
+}
+
+/// A command that was killed leaves its copy, which no deletion would reach. A folder without files may be about to be locked.
+void remove_abandoned_copies(const std::string& parent) {
+  std::error_code is_gone;
+  for (std::filesystem::directory_iterator entry(parent, is_gone), end; entry != end; entry.increment(is_gone)) {
+    if (!starts_with(entry->path().filename().string(), kCopyPrefix)) continue;
+    if (std::filesystem::is_empty(entry->path(), is_gone)) continue;
+    if (const Descriptor lock = lock_copy(entry->path())) std::filesystem::remove_all(entry->path());
+  }
+}
+
 /// A copy of a store's files that only this user can read.
 class WorkingCopy {
  public:
@@ -34,11 +59,13 @@ class WorkingCopy {
     // /tmp may be in memory.
     const std::string parent = chosen != nullptr && *chosen != 0 ? chosen : "/var/tmp";
     const std::string remedy = ". Set TMPDIR to a folder with more room";
-    std::string name = parent + "/inkmesh-restore-XXXXXX";
+    remove_abandoned_copies(parent);
+    std::string name = parent + "/" + std::string(kCopyPrefix) + "XXXXXX";
     if (mkdtemp(name.data()) == nullptr)
       throw std::runtime_error("a copy of " + folder + " cannot be made in " + parent + ": " + std::strerror(errno) +
                                remedy);
     removal_.path = name;
+    lock_ = lock_copy(name);
     const std::uintmax_t needed = std::filesystem::file_size(folder + kReplayedFiles.front());
     if (std::filesystem::space(name).available < needed)
       throw std::runtime_error("a copy of " + folder + " needs " + size_text(needed) + " in " + parent + remedy);
@@ -52,6 +79,7 @@ class WorkingCopy {
   }
 
  private:
+  Descriptor lock_;
   /// A member, so that it also runs if the constructor throws.
   struct Removal {
     Removal() = default;

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <chrono>
 #include <filesystem>
 #include <iostream>
 #include <optional>
@@ -15,12 +16,25 @@
 #include "base/clock.h"
 #include "base/cluster_config.h"
 #include "base/json_writer.h"
+#include "cli/common/node_http.h"
 #include "cli/common/node_url.h"
 #include "cli/common/service.h"
 #include "config/config_values.h"
 #include "config/config_yaml.h"
 
 namespace inkmesh::cli {
+namespace {
+
+/// The file may have a key that the nodes have not loaded yet. If nobody answers, the command itself reports that.
+bool is_refused(const std::string& url, const std::string& token) {
+  try {
+    return http_get(parse_url(url), "/verify", std::chrono::seconds(2), token).status == 401;
+  } catch (const std::runtime_error&) {
+    return false;
+  }
+}
+
+}  // namespace
 
 std::optional<ClusterConfig> config_of_service() {
   try {
@@ -70,17 +84,18 @@ std::string token_for(const std::string& url, const std::string& given, const st
   if (!given.empty()) return given;
   if (!config_path.empty()) return own_admin_token(config::load_cluster(config_path));
   const std::optional<ClusterConfig> cluster = config_of_service();
-  return cluster ? unasked_token(*cluster, url) : std::string();
+  const std::string token = cluster ? unasked_token(*cluster, url) : std::string();
+  return token.empty() || is_refused(url, token) ? std::string() : token;
 }
 
 std::string unasked_token(const ClusterConfig& cluster, const std::string& url) {
   const std::vector<std::string> urls = urls_of(cluster);
   const NodeUrl asked = parse_url(url);
-  const bool is_own = std::any_of(urls.begin(), urls.end(), [&asked](const std::string& own) {
-    return format_address(parse_url(own).address) == format_address(asked.address);
-  });
+  const bool is_own = std::any_of(urls.begin(), urls.end(),
+                                  [&asked](const std::string& own) { return parse_url(own).text() == asked.text(); });
   try {
-    return is_own ? own_admin_token(cluster) : std::string();
+    // A token would take the place of the password.
+    return is_own && asked.login.empty() ? own_admin_token(cluster) : std::string();
   } catch (const std::runtime_error& error) {
     std::cerr << "inkmesh: continuing without a token, because the secret in the cluster file cannot sign one: "
               << error.what() << '\n';

@@ -19,10 +19,10 @@ std::vector<std::string> urls_of(const ClusterConfig& cluster, const NodeId& exc
 std::string own_admin_token(const ClusterConfig& cluster);
 
 /// `given` if that is not empty. Otherwise own_admin_token() of the file at `config_path`. Without a path, unasked_token() of the
-/// service's file. Throws if a named file has mistakes.
+/// service's file, unless the node at `url` refuses it: the command may work without one. Throws if a named file has mistakes.
 std::string token_for(const std::string& url, const std::string& given, const std::string& config_path);
 
-/// own_admin_token() of a file that the operator has not named, and only for a `url` whose host and port it has: a mistyped address must
+/// own_admin_token() of a file that the operator has not named, and only for a `url` whose scheme, host, port and path it has: a mistyped address must
 /// not get a token. If its secret is unusable, it says so and returns none, because the address may need no token.
 std::string unasked_token(const ClusterConfig& cluster, const std::string& url);
 

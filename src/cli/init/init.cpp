@@ -90,9 +90,11 @@ void refuse_second_cluster(const std::string& name) {
     return !node.client_url.empty() && parse_url(node.client_url).address.host == name;
   };
   if (!installed || std::none_of(installed->nodes.begin(), installed->nodes.end(), has_name)) return;
-  throw UsageError("this server already belongs to the cluster " + name + ", but there is no folder " + name +
-                   " here. Run the command where you created the cluster. If that folder is lost, create it from this "
-                   "server's files first: mkdir -m 700 " +
+  throw UsageError("this server already belongs to the cluster " + name + ", but there is no " + name + "/" +
+                   kClusterFile +
+                   " here. Run the command where you created the cluster, and for a new cluster of that name, on "
+                   "another machine. If the folder is lost, "
+                   "create it from this server's files, and add the balancer's haproxy.cfg: mkdir -p -m 700 " +
                    name + " && cp " + kServiceConfig + " " + kInstalledSecret + " " + name);
 }
 

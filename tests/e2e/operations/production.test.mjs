@@ -134,6 +134,11 @@ it('on a server, the commands of an operator need no token, and the status no ad
     inkmesh delete $url drawing_copy --yes -q >/dev/null`), '2\n');
 });
 
+it('the status falls back to an admin address while the nodes lack the key of the file', async () => {
+  assert.match(await on(WS3, `cp -p /etc/inkmesh/token.secret kept.secret; openssl rand -hex 32 >/etc/inkmesh/token.secret
+    inkmesh status || true; cp -p kept.secret /etc/inkmesh/token.secret`), /3 of 3 nodes answered/);
+});
+
 it('a node is found by its address', async () => {
   assert.match(await on(WS3, 'inkmesh check /etc/inkmesh/cluster.yaml'), /is correct\. This is the server of ws3\./);
   assert.match(await on(WS3, 'sed s/{node}.key/absent.key/ /etc/inkmesh/cluster.yaml >other.yaml; inkmesh check other.yaml --quiet 2>&1'),

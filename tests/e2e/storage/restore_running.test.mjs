@@ -83,6 +83,9 @@ describe('a restore into a running cluster', { concurrency: 2 }, () => {
     await startAll(cluster);
     await asAdmin(cluster, 2, 'give-up', cluster.nodes[0].http, '--disk-loss');
     await expectWarning(cluster, true);
+    await draw(cluster.nodes[0], 'plan', 'since');
+    assert.match((await restore(cluster, 5, await backUp(cluster))).stderr, /was begun after the disks were lost/);
+    await expectWarning(cluster, true);
     await asAdmin(cluster, 0, 'give-up', cluster.nodes[0].http, '--disk-loss', '--yes');
     await expectWarning(cluster, false);
   });
@@ -139,6 +142,7 @@ describe('a restore into a running cluster', { concurrency: 2 }, () => {
     await draw(node, 'plan', 'only in the log');
     await node.kill();
     const kept = await contentsOf(node.dataFolder);
+    await cp(node.dataFolder, path.join(temporary, 'inkmesh-restore-killed'), { recursive: true });
     await run(0);
     assert.deepEqual([await contentsOf(node.dataFolder), await readdir(temporary)], [kept, []]);
     assert.deepEqual(await dataIn(cluster.nodes[0], 'plan'), ['only in the log']);
