@@ -85,15 +85,17 @@ async function describeFiles(folder) {
 }
 
 export async function restoreFolder(operator, folder, options = []) {
+  const { world, random } = operator;
   const before = await describeFiles(folder);
   await operator.step(`restore ${folder}`);
   await insist(operator, {
-    args: () => ['restore', folder, operator.url, ...options],
-    interruptions: operator.random.pick([['killed', 'faults'], ['faults']]),
+    // Without tokens, only the admin addresses take a restore from another machine.
+    args: () => ['restore', folder, world.settings.tokens ? operator.url : random.pick(world.members).admin, ...options],
+    interruptions: random.pick([['killed', 'faults'], ['faults']]),
     isOver: () => false,
   });
   const after = await describeFiles(folder);
-  if (after !== before) operator.world.checker.violation(`inkmesh restore has changed its folder from ${before} to ${after}`);
+  if (after !== before) world.checker.violation(`inkmesh restore has changed its folder from ${before} to ${after}`);
 }
 
 /** On the removed server, whose cluster file gives the command its address and token. */
