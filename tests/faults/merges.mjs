@@ -109,12 +109,14 @@ export async function retire(operator, host) {
   const wasRunning = host.running;
   const accident = random.pick(wasRunning ? ['killed'] : ['killed', 'power_cut', 'full_disk']);
   let files = storeFilesIn(host.dataFolder);
+  let wasKilled = false;
   await insist(operator, {
     // The machines of the lab see each other's disks.
     args: () => ['retire', '--config', host.configFile, '--node', host.id],
     server: host,
     interruptions: random.pick([[accident, 'faults'], ['faults']]),
     isOver({ signal, output }) {
+      wasKilled ||= Boolean(signal);
       const erased = files.filter((name) => !storeFilesIn(host.dataFolder).includes(name));
       // A killed command may have had its proof, which the audit then confirms.
       if (!signal && erased.length > 0) world.checker.violation(`inkmesh retire has failed, but erased ${erased} of ${host.id}: ${output}`);
@@ -125,5 +127,6 @@ export async function retire(operator, host) {
   const left = storeFilesIn(host.dataFolder);
   if (left.length > 0) world.checker.violation(`${host.id} is retired, but still has ${left}`);
   await eventually(`the retired ${host.id} has stopped`, () => !host.running);
-  if (wasRunning) await world.stopGracefully(host);
+  // After a killed command, the next one may send a second SIGTERM, which ends the node at once.
+  if (wasRunning && !(wasKilled && host.child.exit.signal === 'SIGTERM')) await world.stopGracefully(host);
 }

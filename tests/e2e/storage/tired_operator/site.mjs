@@ -82,7 +82,8 @@ export class Site {
 
   requireNoCrash() {
     for (const { name, exit, wasKilled, stderr } of this.#processes) {
-      assert.ok(!exit || wasKilled || [0, 1, 2].includes(exit.code), `${name} ended with ${JSON.stringify(exit)}: ${stderr.slice(-1_000)}`);
+      // A second `retire` may send a second SIGTERM, which ends the node at once.
+      assert.ok(!exit || wasKilled || exit.signal === 'SIGTERM' || [0, 1, 2].includes(exit.code), `${name} ended with ${JSON.stringify(exit)}: ${stderr.slice(-1_000)}`);
     }
   }
 
