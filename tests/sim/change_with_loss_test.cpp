@@ -325,8 +325,7 @@ std::vector<ClusterFile> random_files(Random& random) {
 }
 
 /// Fewer disks than `ack` lose their strokes, at any moment of a change that removes nodes, adds nodes or sets the copies.
-/// Returns whether the change had to be cancelled.
-bool run_random_change(std::uint64_t seed) {
+void run_random_change(std::uint64_t seed) {
   Random random(seed);
   const std::vector<ClusterFile> files = random_files(random);
   const ClusterFile before = files[files.size() - 2];
@@ -353,7 +352,6 @@ bool run_random_change(std::uint64_t seed) {
     }
   }
   change.finish();
-  return change.was_cancelled;
 }
 
 TEST(ChangeWithLoss, RandomOutagesLoseNothing) {
@@ -364,8 +362,18 @@ TEST(ChangeWithLoss, RandomOutagesLoseNothing) {
 }
 
 TEST(ChangeWithLoss, TheOldFileHelpsWhenNobodyRemembersThatANodeHasLeft) {
-  EXPECT_TRUE(run_random_change(3541));
-  EXPECT_TRUE(run_random_change(7773));
+  Change removal({{3, 2}, {2, 2}});
+  World& world = removal.world;
+  removal.begin();
+  const auto has_finished = [&world](NodeIndex node) { return world.node(node).in_force().nodes.size() == 2; };
+  ASSERT_TRUE(world.run_until_true([&] { return has_finished(0) || has_finished(1); }, 15_s));
+  const NodeIndex first = has_finished(0) ? 0 : 1;
+  world.node(1 - first).crash(true);
+  ASSERT_TRUE(world.run_until_true([&] { return removal.has_left(2); }, 5_s));
+  removal.lose(first, Loss::empty_disk);
+  removal.begin();
+  removal.finish();
+  EXPECT_TRUE(removal.was_cancelled);
 }
 
 // The manual takes `left` as proof of a handoff. That must hold whatever the other disks had forgotten before.
