@@ -117,6 +117,15 @@ class RetireCommand {
     return std::runtime_error("the store was kept: " + why);
   }
 
+  std::runtime_error refusal_of_member(const NodeId& node) {
+    return refusal(node +
+                   " is a member of the cluster. If another machine has replaced this one, stop the node here with "
+                   "`systemctl disable --now inkmesh@" +
+                   node +
+                   "`, and repeat the command while it runs there. To remove the node instead, take it out of the "
+                   "cluster file on every server, and reload the nodes");
+  }
+
   void name_leftovers() {
     constexpr const char* backups = "/var/backups/inkmesh";
     console_.say("/etc/inkmesh still has keys and secrets. Delete it before you give this server away");
@@ -194,12 +203,7 @@ class RetireCommand {
       const auto answers = [](const BackupAnswer::Node& one) { return one.quality != SurveyAnswer::Quality::none; };
       const bool moves =
           (stage == "moving" || stage == "moved") && std::all_of(cluster.nodes.begin(), cluster.nodes.end(), answers);
-      if (is_listed && is_in_file && stage == "none") {
-        throw refusal(node +
-                      " is a member of the cluster. To remove it, take it out of the cluster file on every server, and "
-                      "reload the nodes. If another machine has replaced this one, repeat the command when " +
-                      node + " runs there and is stopped here");
-      }
+      if (is_listed && is_in_file && stage == "none") throw refusal_of_member(node);
       idle_seconds = moves ? 0 : idle_seconds + 1;
       if (idle_seconds > idle_seconds_max) {
         throw refusal((is_listed ? node + " is still a member of the cluster" : "the cluster is not complete") +
