@@ -1,5 +1,10 @@
 // The pages' own texts, in the languages that Excalidraw offers.
-import english from './languages/en.json';
+import translated from './languages/en.json';
+import ofElements from './languages/new_elements.json';
+import ofShare from './languages/new_share.json';
+import ofStart from './languages/new_start.json';
+
+const english = { ...translated, ...ofElements, ...ofShare, ...ofStart };
 
 /** @typedef {typeof english} Texts */
 
@@ -54,7 +59,7 @@ export const direction = language === 'ar-SA' ? 'rtl' : 'ltr';
 export async function loadTexts() {
   if (language === 'en') return english;
   try {
-    return (await TRANSLATIONS[language]()).default;
+    return { ...english, ...(await TRANSLATIONS[language]()).default };
   } catch (error) {
     console.warn(`inkmesh: no texts in ${language}:`, error);
     return english;
