@@ -98,12 +98,23 @@ struct RevokedTokens {
   std::int64_t before_s = 0;  ///< seconds since 1970; 0: whenever they were issued
 };
 
+/// No personal token and no link lasts longer.
+constexpr std::uint32_t kSignInDaysMax = 730;
+
+/// Nodes sign tokens themselves: personal ones, and links to one drawing. See docs/operating/whiteboard.md.
+struct SignInSettings {
+  std::string key;           ///< the id of the HS256 key that signs them
+  std::uint32_t days = 365;  ///< how long links, invitations and renewed tokens last; 1 to kSignInDaysMax
+  std::string user_header;   ///< in which a trusted proxy names the user. Empty: people need an invitation
+};
+
 /// Rights to channels. See docs/operating/access.md.
 struct AuthSettings {
   std::string audience = "inkmesh";  ///< the `aud` of tokens
   std::vector<TokenKeySettings> keys;
   Rights anonymous;  ///< of clients without a token
   std::vector<RevokedTokens> revoked;
+  std::optional<SignInSettings> sign_in = {};  ///< nothing: nodes sign no tokens
 };
 
 /// A back end that each node calls with the changes of its store. See docs/apps/back_ends.md.

@@ -33,16 +33,8 @@ unsigned char* bytes_of(std::string& text) {
   return reinterpret_cast<unsigned char*>(text.data());
 }
 
-std::string base64url(std::string_view bytes) {
-  std::string text;
-  append_base64(text, bytes);
-  std::replace(text.begin(), text.end(), '+', '-');
-  std::replace(text.begin(), text.end(), '/', '_');
-  return text.substr(0, text.find('='));
-}
-
-std::optional<std::string> decoded(std::string_view base64url) {
-  return base64url.find_first_of("+/=") == std::string_view::npos ? decode_any_base64(base64url) : std::nullopt;
+std::optional<std::string> decoded(std::string_view text) {
+  return text.find_first_of("+/=") == std::string_view::npos ? decode_any_base64(text) : std::nullopt;
 }
 
 std::string hs256(const std::string& secret, std::string_view text) {

@@ -31,6 +31,11 @@ TokenDigest id_digest(std::string_view jti) {
   return token_digest("jti:", jti);
 }
 
+Revocation revocation_of(const RevokedTokens& tokens, std::int64_t until_s) {
+  return {tokens.token_id.empty() ? user_digest(tokens.user) : id_digest(tokens.token_id),
+          tokens.before_s == 0 ? Revocation::kAllTokens : tokens.before_s, until_s};
+}
+
 bool is_in_force(const Revocation& revocation, std::int64_t now_s) {
   return revocation.until_s >= now_s - kClockToleranceS;
 }
@@ -58,6 +63,15 @@ bool Revocations::revokes(const TokenDigest& digest, std::int64_t issued_s, std:
     if (is_in_force(*next, now_s)) return true;
   }
   return false;
+}
+
+std::int64_t Revocations::latest_before(const TokenDigest& digest, std::int64_t now_s) const {
+  const MutexLock lock(mutex_);
+  for (auto next = std::make_reverse_iterator(all_.lower_bound({digest, Revocation::kAllTokens, 0}));
+       next != all_.rend() && next->digest == digest; ++next) {
+    if (is_in_force(*next, now_s)) return next->before_s;
+  }
+  return 0;
 }
 
 std::size_t Revocations::count_in_force(std::int64_t now_s) {

@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "base/mutex.h"
+#include "inkmesh/config.h"
 #include "inkmesh/revocation.h"
 
 namespace inkmesh::access {
@@ -20,6 +21,9 @@ constexpr std::int64_t kBeforeAheadMaxS = 900;
 TokenDigest user_digest(std::string_view sub);
 /// The same of `jti:` and the token's id.
 TokenDigest id_digest(std::string_view jti);
+
+/// `until_s`: see Revocation.
+Revocation revocation_of(const RevokedTokens& tokens, std::int64_t until_s);
 
 /// A revocation ends as late as a token that expires at its `until_s`.
 bool is_in_force(const Revocation& revocation, std::int64_t now_s);
@@ -34,6 +38,8 @@ class Revocations {
   bool has(const Revocation& revocation) const;
   /// True if a revocation in force applies to a token with this digest and this `iat`.
   bool revokes(const TokenDigest& digest, std::int64_t issued_s, std::int64_t now_s) const;
+  /// The latest `before` among the revocations in force with this digest, apart from those of all tokens. 0: there is none.
+  std::int64_t latest_before(const TokenDigest& digest, std::int64_t now_s) const;
   std::size_t count_in_force(std::int64_t now_s);
 
   /// Rises with each new revocation.

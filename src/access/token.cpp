@@ -140,7 +140,13 @@ class Claims : public Members {
 
   /// Without its key and its digests.
   Token token() {
-    return {identifier("jti"), user(), rights(), rooms(), seconds("iat"), seconds("exp")};
+    Token token{identifier("jti"), user(), rights(), rooms(), seconds("iat"), seconds("exp")};
+    const std::string sign_in = own_text(kSignInClaim);
+    for (const SignIn known : {SignIn::invitation, SignIn::proxy}) {
+      if (sign_in == name_of(known)) token.sign_in = known;
+    }
+    token.maker = maker_in(own_text(kMakerClaim));
+    return token;
   }
 
   /// Some libraries write fractions of a second.
@@ -190,6 +196,12 @@ class Claims : public Members {
   }
 
  private:
+  /// Of a claim that nodes write. Any other value is no error, because tokens may have any further claims.
+  std::string own_text(std::string_view name) {
+    const wire::JsonSlice* slice = find(name);
+    return slice != nullptr && slice->kind == wire::JsonKind::string ? text_of(slice->text) : std::string();
+  }
+
   /// `fault(pattern)`: empty if the pattern is right.
   template <typename Fault>
   std::shared_ptr<const Rights> rights_in(const std::string& member, const Fault& fault) {
@@ -245,6 +257,21 @@ std::string name_suffix(std::string_view user) {
 
 }  // namespace
 
+std::string_view name_of(SignIn sign_in) {
+  return sign_in == SignIn::invitation ? "invitation" : sign_in == SignIn::proxy ? "proxy" : "";
+}
+
+std::int64_t issue_time(const Token& token, std::int64_t now_s) {
+  return is_postdated(token, now_s) ? 0 : token.issued_s;
+}
+
+LinkMaker maker_of(const Token& token, std::int64_t now_s) {
+  LinkMaker maker{{}, issue_time(token, now_s)};
+  if (token.user != nullptr) maker.digests.push_back(token.user_digest);
+  if (!token.id.empty()) maker.digests.push_back(token.id_digest);
+  return maker;
+}
+
 Access Access::to_room(std::string_view room, const Channel& drawing) const {
   if (rights == nullptr) return *this;
   const Right by_channel = rights->on(drawing);
@@ -256,9 +283,11 @@ Access Access::to_room(std::string_view room, const Channel& drawing) const {
 
 TokenChecker::TokenChecker(const AuthSettings& settings, std::shared_ptr<const Revocations> revocations)
     : audience_(settings.audience),
+      sign_in_(settings.sign_in),
       anonymous_(std::make_shared<const Rights>(settings.anonymous)),
-      revoked_(settings.revoked),
       revocations_(std::move(revocations)) {
+  for (const RevokedTokens& tokens : settings.revoked)
+    revoked_.push_back(revocation_of(tokens, INT64_MAX));
   for (const TokenKeySettings& key : settings.keys) {
     const bool is_secret = key.algorithm == TokenAlgorithm::hs256;
     const std::string contents = is_secret ? read_secret(key.file) : read_file(key.file);
@@ -346,16 +375,35 @@ const char* TokenChecker::refusal(const Token& token, std::int64_t now_s) const 
 }
 
 bool TokenChecker::is_revoked(const Token& token, std::int64_t now_s) const {
-  const std::int64_t issued_s = is_postdated(token, now_s) ? 0 : token.issued_s;
-  const auto names = [&](const RevokedTokens& revoked) {
-    if (revoked.before_s != 0 && issued_s >= revoked.before_s) return false;
-    if (!revoked.token_id.empty()) return revoked.token_id == token.id;
-    return token.user != nullptr && token.user->id == revoked.user;
-  };
-  if (std::any_of(revoked_.begin(), revoked_.end(), names)) return true;
-  if (revocations_version() == 0) return false;
-  return (!token.id.empty() && revocations_->revokes(token.id_digest, issued_s, now_s)) ||
-         (token.user != nullptr && revocations_->revokes(token.user_digest, issued_s, now_s));
+  const std::int64_t issued_s = issue_time(token, now_s);
+  const auto ends_maker = [&](const TokenDigest& digest) { return revokes(digest, token.maker.issued_s, now_s); };
+  return (!token.id.empty() && revokes(token.id_digest, issued_s, now_s)) ||
+         (token.user != nullptr && revokes(token.user_digest, issued_s, now_s)) ||
+         std::any_of(token.maker.digests.begin(), token.maker.digests.end(), ends_maker);
+}
+
+bool TokenChecker::revokes(const TokenDigest& digest, std::int64_t issued_s, std::int64_t now_s) const {
+  const auto applies = [&](const Revocation& one) { return one.digest == digest && issued_s < one.before_s; };
+  return std::any_of(revoked_.begin(), revoked_.end(), applies) ||
+         (revocations_version() != 0 && revocations_->revokes(digest, issued_s, now_s));
+}
+
+std::int64_t TokenChecker::revoked_before(std::string_view id, std::int64_t now_s) const {
+  const TokenDigest digest = id_digest(id);
+  std::int64_t latest_s = revocations_ == nullptr ? 0 : revocations_->latest_before(digest, now_s);
+  for (const Revocation& one : revoked_) {
+    if (one.digest == digest && one.before_s != Revocation::kAllTokens) latest_s = std::max(latest_s, one.before_s);
+  }
+  return latest_s;
+}
+
+std::string TokenChecker::sign(const std::string& claims) const {
+  const auto key = std::find_if(keys_.begin(), keys_.end(), [this](const Key& one) {
+    return one.id == sign_in_->key && one.signature.algorithm() == TokenAlgorithm::hs256;
+  });
+  if (key == keys_.end()) throw std::logic_error("auth.sign_in.key names no secret");
+  // Without `typ` and `kid`, because a link must fit into a coarse QR code. Nodes then try each of their secrets.
+  return key->signature.sign(R"({"alg":"HS256"})", claims);
 }
 
 bool TokenChecker::knows_revocations() const {

@@ -13,6 +13,7 @@
 
 #include "access/jws.h"
 #include "access/key_fingerprints.h"
+#include "access/link_maker.h"
 #include "inkmesh/access.h"
 #include "inkmesh/config.h"
 #include "inkmesh/revocation.h"
@@ -26,6 +27,12 @@ inline constexpr const char* kRevoked = "the token was revoked";
 /// Why a client has to try again later, or at another node.
 inline constexpr const char* kRevocationsUnknown = "starting: the node does not know yet which tokens were revoked";
 
+/// How a person has signed in, see access/sign_in.h.
+enum class SignIn : std::uint8_t { none, invitation, proxy };
+inline constexpr std::string_view kSignInClaim = "inkmesh_sign_in";
+/// The value of that claim.
+std::string_view name_of(SignIn sign_in);
+
 /// The content of a valid token.
 struct Token {
   std::string id;  ///< `jti`; empty: none
@@ -37,8 +44,15 @@ struct Token {
   std::uint64_t key = 0;                ///< a hash of the key that signed it
   TokenDigest id_digest = {};           ///< of `id`, if it has one
   TokenDigest user_digest = {};         ///< of `user`, if it has one
+  SignIn sign_in = SignIn::none;
+  LinkMaker maker = {};  ///< of a link from POST /links
 };
 using TokenPtr = std::shared_ptr<const Token>;
+
+/// The time that revocations compare with their `before`: the token's `iat`, or 0 while that lies too far ahead to be true.
+std::int64_t issue_time(const Token& token, std::int64_t now_s);
+/// What a revocation must name to end this token.
+LinkMaker maker_of(const Token& token, std::int64_t now_s);
 
 /// The rights of a client.
 struct Access {
@@ -82,8 +96,10 @@ class TokenChecker {
   /// The reason why a token that was valid is not valid any more: it has expired, was revoked, or its key is gone. Null:
   /// it is valid.
   const char* refusal(const Token& token, std::int64_t now_s) const;
-  /// By the cluster file, or by a call.
+  /// By the cluster file, or by a call. A link is also revoked with the token that made it.
   bool is_revoked(const Token& token, std::int64_t now_s) const;
+  /// The latest `before` of the revocations of a `jti`; 0: none has one.
+  std::int64_t revoked_before(std::string_view id, std::int64_t now_s) const;
 
   /// False while the node starts and may not know of a revocation. The caller must take no token then: see kRevocationsUnknown.
   bool knows_revocations() const;
@@ -105,6 +121,16 @@ class TokenChecker {
   const std::shared_ptr<const Rights>& anonymous() const {
     return anonymous_;
   }
+  const std::string& audience() const {
+    return audience_;
+  }
+
+  /// Nothing: nodes sign no tokens.
+  const std::optional<SignInSettings>& sign_in() const {
+    return sign_in_;
+  }
+  /// Signs a JSON object with the key of sign_in(), which must be set.
+  std::string sign(const std::string& claims) const;
 
  private:
   struct Key {
@@ -118,12 +144,15 @@ class TokenChecker {
     bool is_named_by(const std::optional<std::string>& kid) const;
   };
 
+  bool revokes(const TokenDigest& digest, std::int64_t issued_s, std::int64_t now_s) const;
+
   const std::string audience_;
+  const std::optional<SignInSettings> sign_in_;
   std::vector<Key> keys_;
   std::map<std::string, KeyFingerprints> fingerprints_;
   std::vector<std::string> warnings_;
   const std::shared_ptr<const Rights> anonymous_;
-  const std::vector<RevokedTokens> revoked_;
+  std::vector<Revocation> revoked_;  ///< by the cluster file
   const std::shared_ptr<const Revocations> revocations_;
 };
 

@@ -16,6 +16,7 @@ Try it on this machine:
 Run it on servers:
   inkmesh init draw.example.org 10.0.0.7 10.0.0.8 ...    write the files and keys of a new cluster
   inkmesh check cluster.yaml                             find mistakes in the cluster file and its certificates
+  inkmesh invite ann                                     let a person sign in and make boards
   inkmesh token --key FILE --channel 'drawing_*=write'   make a token for a client
   inkmesh node --config cluster.yaml --node ws1          run the node ws1
   inkmesh verify http://127.0.0.1:8081                   check the strokes on a node's disk
@@ -51,6 +52,7 @@ start, the cluster file and a log per node.
   inkmesh dev --nodes 3
   inkmesh dev --nodes 5 --port 9001 --data /tmp/five --replicas 3
   inkmesh dev --tokens
+  inkmesh dev --sign-in
 
 To see how the cluster handles failures, open the address ending in /mesh: it shows what the nodes send each other, and
 has buttons that kill a node, cut it off from the others and start it again. Ctrl-C stops all nodes.
@@ -115,12 +117,25 @@ Before the = stands a channel, the beginning of its name with *, the name of a b
 its page. The board plan is the channel drawing_plan.
 )";
 
+inline constexpr const char* kInviteHelp = R"(Print the link with which a person signs in
+
+She then has her own boards on every device, and shares them by links. Run it as root on a server whose cluster file has
+auth.sign_in. The same NAME always leads to the same boards, so repeat the command if she has lost her link. Capital
+letters count.
+
+  inkmesh invite ann
+  inkmesh revoke --user ann     ends her sign-in on all devices, and all links that she has made
+)";
+
 inline constexpr const char* kRevokeHelp = R"(Revoke the tokens of a user, or those with one id
 
 All nodes refuse these tokens, and close their connections within a second. Tokens that are signed after the command has
 ended are valid. --until says when the last of the revoked tokens expires: one that lasts longer is valid again then. The
 command needs a token with the right admin on *. A revocation cannot be undone.
 
+With auth.sign_in, --user needs no --until, and also ends the links that the person has made. Her boards stay.
+
+  inkmesh revoke --user ann
   inkmesh revoke http://127.0.0.1:8081 --user ann --until 1h
   inkmesh revoke http://127.0.0.1:8081 --jti links:drawing_7 --until 30d
 

@@ -113,6 +113,11 @@ void add_token(CLI::App& command, std::string& token) {
   add(command, "--token", token, "Token for a cluster with auth", "TOKEN")->envname("INKMESH_TOKEN");
 }
 
+void add_url_of_service(CLI::App& command, std::string& url) {
+  add(command, "URL", url, "Address of a node or of a load balancer; optional for root on a server", "")
+      ->required(::access(kServiceConfig, R_OK) != 0);
+}
+
 void add_channel(CLI::App& command, ChannelArguments& arguments) {
   add(command, "URL", arguments.url, "Address of a node or of a load balancer", "")->required();
   command.add_flag("--stay", arguments.stay, "Use only this address, because it is a load balancer's");
@@ -167,6 +172,8 @@ void describe_dev(CLI::App& command, DevArguments& arguments) {
       ->capture_default_str();
   add(command, "--map-size", arguments.map_size, "Largest size of a node's store", "SIZE")->capture_default_str();
   command.add_flag("--tokens", arguments.tokens, "Clients need a token; print links for writers and for readers");
+  command.add_flag("--sign-in", arguments.sign_in,
+                   "People sign in and share their boards by links; print an invitation");
   add(command, "--log-level", arguments.log_level, "trace, debug, info, warning or error", "LEVEL")
       ->check(CLI::IsMember({"trace", "debug", "info", "warning", "error"}))
       ->capture_default_str();
@@ -231,8 +238,14 @@ void describe_token(CLI::App& command, TokenArguments& arguments) {
   arguments.config = "cluster.yaml";
 }
 
+void describe_invite(CLI::App& command, InviteArguments& arguments) {
+  add(command, "NAME", arguments.name, "The person, as others will see her: ann, or 'Ms Lee'", "")->required();
+  add(command, "-c,--config", arguments.config, "The cluster file [that of the service, or cluster.yaml]", "FILE")
+      ->check(not_empty);
+}
+
 void describe_revoke(CLI::App& command, RevokeArguments& arguments) {
-  add(command, "URL", arguments.url, "Address of a node or of a load balancer", "")->required();
+  add_url_of_service(command, arguments.url);
   add_token(command, arguments.token);
   add(command, "--user", arguments.user, "Revoke the tokens of this user (sub)", "ID");
   CLI::Option* id = add(command, "--jti", arguments.token_id, "Revoke the tokens with this id", "ID");
@@ -243,13 +256,12 @@ void describe_revoke(CLI::App& command, RevokeArguments& arguments) {
       ->needs(id)
       ->excludes(before);
   add(command, "--until", arguments.until, "When the last of them expires: 1h, 30d, 2027-01-31T18:30:00Z", "TIME")
-      ->required();
+      ->check(not_empty);
   command.add_flag("--json", arguments.json, "Print the node's answer as JSON");
 }
 
 void describe_status(CLI::App& command, StatusArguments& arguments) {
-  add(command, "URL", arguments.url, "Address of a node or of a load balancer; optional for root on a server", "")
-      ->required(::access(kServiceConfig, R_OK) != 0);
+  add_url_of_service(command, arguments.url);
   add_token(command, arguments.token);
   command.add_flag("--details", arguments.details, "Print more columns, the peers of the asked node, and deletions");
   command.add_flag("--check", arguments.check, "Exit with 0 only if all nodes answer and have no problem");
@@ -503,7 +515,8 @@ int run_program(int argc, char** argv) {
   add_command(program, chosen, "keygen", kKeygenHelp, describe_keygen, run_keygen);
   add_command(program, chosen, "restart", kRestartHelp, describe_restart, run_restart);
   add_command(program, chosen, "token", kTokenHelp, describe_token, run_token);
-  add_command(program, chosen, "revoke", kRevokeHelp, describe_revoke, with_own_token<RevokeArguments, run_revoke>);
+  add_command(program, chosen, "invite", kInviteHelp, describe_invite, run_invite);
+  add_command(program, chosen, "revoke", kRevokeHelp, describe_revoke, run_revoke);
   add_command(program, chosen, "status", kStatusHelp, describe_status, run_status);
   add_command(program, chosen, "verify", kVerifyHelp, describe_verify, with_own_token<VerifyArguments, run_verify>);
   add_command(program, chosen, "give-up", kGiveUpHelp, describe_give_up,

@@ -1,6 +1,7 @@
 #include "config/config_access.h"
 
 #include <algorithm>
+#include <cctype>
 #include <optional>
 #include <utility>
 
@@ -79,6 +80,36 @@ Rights read_rights(const Entry& entry, Mistakes& mistakes) {
   return rights;
 }
 
+bool is_header_name(const std::string& name) {
+  const auto is_plain = [](char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '-' || c == '_'; };
+  return !name.empty() && std::all_of(name.begin(), name.end(), is_plain);
+}
+
+SignInSettings read_sign_in(const Entry& entry, const std::vector<TokenKeySettings>& keys, Mistakes& mistakes) {
+  SignInSettings sign_in;
+  if (!entry.value.IsMap()) {
+    refuse(entry, "a map that names the key which signs, such as {key: k1}", mistakes);
+    return sign_in;
+  }
+  Section section(entry, mistakes);
+  constexpr const char* key_expected = "the id of a key in auth.keys with algorithm: HS256";
+  if (const Entry* key = section.require("key", key_expected)) {
+    sign_in.key = key->value.Scalar();
+    const auto signs = [&sign_in](const TokenKeySettings& one) {
+      return one.id == sign_in.key && one.algorithm == TokenAlgorithm::hs256;
+    };
+    if (std::none_of(keys.begin(), keys.end(), signs)) refuse(*key, key_expected, mistakes);
+  }
+  section.read({{}, "days", Unit::count, 1, kSignInDaysMax, &sign_in.days});
+  if (const Entry* header = section.find("user_header")) {
+    sign_in.user_header = header->value.Scalar();
+    if (!is_header_name(sign_in.user_header))
+      refuse(*header, "the name of a header, such as X-Forwarded-User", mistakes);
+  }
+  section.finish();
+  return sign_in;
+}
+
 void read_auth(const Entry& entry, ClusterConfig& config, Mistakes& mistakes) {
   if (entry.value.IsScalar() && entry.value.Scalar() == "none") {
     config.open_to_all = true;
@@ -100,6 +131,7 @@ void read_auth(const Entry& entry, ClusterConfig& config, Mistakes& mistakes) {
     for (const Entry& item : items_of(*list, "a list of revoked tokens", mistakes))
       auth.revoked.push_back(read_revoked(item, mistakes));
   }
+  if (const Entry* sign_in = section.find("sign_in")) auth.sign_in = read_sign_in(*sign_in, auth.keys, mistakes);
   section.finish();
   config.auth = std::move(auth);
 }
@@ -154,6 +186,12 @@ Mistakes unprotected(const ClusterConfig& config) {
       break;
     }
   }
+  if (config.auth && config.auth->sign_in && !config.auth->sign_in->user_header.empty() &&
+      config.trusted_proxies.empty()) {
+    mistakes.push_back({0, "trusted_proxies",
+                        "missing: auth.sign_in.user_header counts only in requests from these addresses, so nobody "
+                        "could sign in. Expected the address of the proxy that sets the header"});
+  }
   if (with_key != config.nodes.end() && config.key_file.empty()) {
     mistakes.push_back({0, "key_file",
                         "missing: expected the file of a node's private key, such as "
@@ -191,6 +229,10 @@ std::string access_yaml(const ClusterConfig& config) {
                                       : "    - {jti: " + json_string(revoked.token_id);
       if (revoked.before_s != 0) out += ", before: " + json_string(format_time(revoked.before_s));
       out += "}\n";
+    }
+    if (const auto& sign_in = config.auth->sign_in) {
+      out += "  sign_in: {key: " + json_string(sign_in->key) + ", days: " + std::to_string(sign_in->days);
+      out += sign_in->user_header.empty() ? "}\n" : ", user_header: " + json_string(sign_in->user_header) + "}\n";
     }
   }
   if (config.insecure) out += "insecure: true\n";

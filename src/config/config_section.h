@@ -63,8 +63,9 @@ inline std::string shown(const YAML::Node& value) {
 inline void refuse(const Entry& entry, const std::string& expected, Mistakes& mistakes,
                    const std::string& advice = {}) {
   constexpr std::size_t secret_bytes_min = 32;
-  const bool may_be_secret = (entry.key == "auth" || entry.key.rfind("auth.keys", 0) == 0) && entry.value.IsScalar() &&
-                             entry.value.Scalar().size() >= secret_bytes_min;
+  const bool may_be_secret =
+      (entry.key == "auth" || entry.key.rfind("auth.keys", 0) == 0 || entry.key.rfind("auth.sign_in", 0) == 0) &&
+      entry.value.IsScalar() && entry.value.Scalar().size() >= secret_bytes_min;
   const std::string found = may_be_secret ? "a text that may be a secret" : shown(entry.value);
   mistakes.push_back(
       {entry.line, entry.key, "expected " + expected + ", found " + found + (advice.empty() ? "" : ". " + advice)});

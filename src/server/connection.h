@@ -195,6 +195,7 @@ class Connection : public Transport, public FairQueue::Member {
   void continue_request();
   std::optional<HttpResponse> begin_request();
   void ask_node();
+  std::optional<HttpResponse> begin_sign_in();
   ListingCaller listing_caller();
   MonotonicMs answer_due_ms() const;
   void answer_for_late_node();

@@ -21,6 +21,7 @@
 #include "server/listing_gate.h"
 #include "server/missing_page.h"
 #include "server/shard.h"
+#include "server/sign_in_gate.h"
 
 namespace inkmesh::server {
 namespace {
@@ -184,11 +185,14 @@ std::optional<HttpResponse> Connection::begin_request() {
     asked.target = "/readyz";
   }
   if (shard_->protocol_at(path_of(asked.target)) != nullptr) return upgrade_required();
+  asked.tokens = admin_ ? nullptr : shard_->tokens_;
+  if (auto answer = begin_sign_in()) return answer;
   if (auto own = route_http(asked.method, asked.target, request.get_header("Accept-Encoding"), shard_->shared_.files))
     return own;
 
-  const auto* tokens = admin_ ? nullptr : shard_->tokens_.get();
-  std::optional<std::string> token = bearer_token(request.get_header("Authorization"));
+  const access::TokenChecker* const tokens = asked.tokens.get();
+  const bool takes_no_token = is_before_sign_in(path_of(asked.target));
+  std::optional<std::string> token = takes_no_token ? std::nullopt : bearer_token(request.get_header("Authorization"));
   // The operator needs these two to end a wait for nodes that will never return.
   const bool is_way_out = path_of(asked.target) == "/status" || path_of(asked.target) == "/give-up";
   if (token && tokens != nullptr && !tokens->knows_revocations() && !is_way_out) {
@@ -199,7 +203,7 @@ std::optional<HttpResponse> Connection::begin_request() {
   auto access = access::access_with(tokens, token, wall_s());
   if (auto* allowed = std::get_if<access::Access>(&access)) {
     asked.access = std::move(*allowed);
-  } else if (probe) {
+  } else if (probe || takes_no_token) {
     asked.access.rights = tokens->anonymous();
   } else {
     return http_error(401, std::get<std::string>(access) + misplaced_token(request));
@@ -210,6 +214,27 @@ std::optional<HttpResponse> Connection::begin_request() {
     const iovec part{const_cast<char*>(answer.data()), answer.size()};
     static_cast<void>(send_now(&part, 1));
   }
+  return std::nullopt;
+}
+
+/// Notes for whom a proxy vouches. Returns the refusal of that, or the redirect to the start page.
+std::optional<HttpResponse> Connection::begin_sign_in() {
+  HttpRequest& asked = http_->asked;
+  asked.vouched_user.clear();
+  if (asked.tokens == nullptr || !asked.tokens->sign_in()) return std::nullopt;
+  const std::string& user_header = asked.tokens->sign_in()->user_header;
+  if (user_header.empty() || asked.method != "POST" || path_of(asked.target) != kSignInPath)
+    return front_door(asked.method, asked.target);
+  const HttpReader::Request& request = http_->reader.request();
+  const std::optional<IpAddress> peer = address_of_end(socket_fd(), getpeername);
+  const std::string& origin = request.get_header("Origin");
+  const bool is_own_page =
+      origin.empty() || shard_->pages_.is_own(origin, host_of(request.get_uri(), request.get_header("Host")),
+                                              request.get_header("X-Forwarded-Host"));
+  auto user = vouched_user(
+      {peer && shard_->proxies_.contains(*peer), has_proxy_header_, is_own_page, http_->reader.head()}, user_header);
+  if (auto* refusal = std::get_if<HttpResponse>(&user)) return std::move(*refusal);
+  asked.vouched_user = std::get<std::string>(std::move(user));
   return std::nullopt;
 }
 
@@ -228,7 +253,8 @@ ListingCaller Connection::listing_caller() {
 void Connection::ask_node() {
   // The token was checked with the head, and a body can take minutes.
   const access::TokenPtr& token = http_->asked.access.token;
-  if (token != nullptr && shard_->tokens_ != nullptr && shard_->tokens_->is_revoked(*token, wall_s()))
+  http_->asked.now_s = wall_s();
+  if (token != nullptr && shard_->tokens_ != nullptr && shard_->tokens_->is_revoked(*token, http_->asked.now_s))
     return respond(http_error(401, access::kRevoked));
   set_phase(Phase::waiting);
   check_again(answer_due_ms());
@@ -305,9 +331,10 @@ void Connection::respond(HttpResponse&& response) {
     const HttpReader& reader = http_->reader;
     if (!admin_ && is_mistyped(reader.request(), response.status))
       response = missing_page(response.status, path_of(reader.request().get_uri()));
-    // Pages elsewhere may read the answer. It depends on nothing that only a browser knows.
+    // Pages elsewhere may read the answer, because it depends on nothing that only a browser knows, except behind a proxy's login.
     const std::string& origin = reader.request().get_header("Origin");
-    if (!origin.empty() && !admin_ && allows_page(reader.request())) {
+    if (!origin.empty() && !admin_ && path_of(reader.request().get_uri()) != kSignInPath &&
+        allows_page(reader.request())) {
       response.headers.emplace_back("Access-Control-Allow-Origin", origin);
     }
     if (reader.request().get_method() == "OPTIONS") response.headers.emplace_back("Allow", kMethods);

@@ -181,6 +181,13 @@ HttpResponse wrong_method(std::string_view allowed) {
   return response;
 }
 
+HttpResponse redirect_to(std::string_view target) {
+  HttpResponse response;
+  response.status = 302;
+  response.headers = {{"Location", std::string(target)}};
+  return response;
+}
+
 HttpResponse upgrade_required() {
   HttpResponse response = http_error(426, "this address accepts only WebSocket connections");
   response.headers.emplace_back("Upgrade", "websocket");
@@ -312,7 +319,10 @@ const char* reason_of(int status) {
 
 bool Pages::allow(std::string_view origin, std::string_view host, std::string_view forwarded_host) const {
   if (origin.empty() || origins_.empty()) return true;
-  if (std::find(origins_.begin(), origins_.end(), origin) != origins_.end()) return true;
+  return std::find(origins_.begin(), origins_.end(), origin) != origins_.end() || is_own(origin, host, forwarded_host);
+}
+
+bool Pages::is_own(std::string_view origin, std::string_view host, std::string_view forwarded_host) const {
   const Place page = place_of(origin);
   if (comes_from(page, place_of(host))) return true;
   for (const std::string_view one : list_elements(forwarded_host)) {

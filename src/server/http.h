@@ -40,6 +40,8 @@ std::string error_json(int status, std::string_view message);
 HttpResponse http_error(int status, std::string_view message);
 /// `allowed`: methods, as in "GET, HEAD".
 HttpResponse wrong_method(std::string_view allowed);
+/// `target` is relative, so that it also holds behind a proxy that puts the node below a path.
+HttpResponse redirect_to(std::string_view target);
 /// For requests without a WebSocket handshake to an endpoint's path.
 HttpResponse upgrade_required();
 
@@ -101,6 +103,8 @@ class Pages {
   /// list; with an empty list for all. `host`: see host_of(). `forwarded_host`: the X-Forwarded-Host header of a trusted
   /// proxy. Proxies often put another name into Host.
   bool allow(std::string_view origin, std::string_view host, std::string_view forwarded_host) const;
+  /// True for the pages of the server itself.
+  bool is_own(std::string_view origin, std::string_view host, std::string_view forwarded_host) const;
 
  private:
   std::vector<std::string> origins_;

@@ -45,6 +45,10 @@ class HttpReader {
   std::size_t query_bytes() const {
     return query_end_ - query_begin_;
   }
+  /// From State::body on: the request line and the headers as they arrived.
+  std::string_view head() const {
+    return head_;
+  }
   /// From State::body on.
   const Request& request() const {
     return request_;

@@ -101,6 +101,10 @@ struct HttpRequest {
   std::string if_none_match = {};
   /// It may ask for the names of all drawings: it has `admin` on `*`, or has passed listing_gate.h on a cluster without `auth`.
   bool may_list = false;
+  /// Null without `auth`, and at the admin address.
+  std::shared_ptr<const access::TokenChecker> tokens = {};
+  std::int64_t now_s = 0;         ///< when the request was complete, in seconds since 1970
+  std::string vouched_user = {};  ///< see sign_in_gate.h. Empty: no proxy vouches for anybody
 
   /// For a client without the right to it.
   HttpResponse denied(std::string_view what, std::string_view on) const;

@@ -1,11 +1,6 @@
 #include "cli/admin/own_node.h"
 
-#include <ifaddrs.h>
-#include <netdb.h>
-
 #include <algorithm>
-#include <array>
-#include <memory>
 #include <set>
 
 #include "base/cluster_config.h"
@@ -15,23 +10,6 @@
 
 namespace inkmesh::cli {
 namespace {
-
-/// Without loopback addresses. Empty where the system does not list its interfaces.
-std::set<std::string> interface_addresses() {
-  ifaddrs* first = nullptr;
-  if (::getifaddrs(&first) != 0) return {};
-  const std::unique_ptr<ifaddrs, void (*)(ifaddrs*)> owner(first, ::freeifaddrs);
-  std::set<std::string> hosts;
-  for (const ifaddrs* entry = first; entry != nullptr; entry = entry->ifa_next) {
-    const int family = entry->ifa_addr == nullptr ? AF_UNSPEC : entry->ifa_addr->sa_family;
-    if (family != AF_INET && family != AF_INET6) continue;
-    const socklen_t size = family == AF_INET ? sizeof(sockaddr_in) : sizeof(sockaddr_in6);
-    std::array<char, NI_MAXHOST> host{};
-    if (::getnameinfo(entry->ifa_addr, size, host.data(), host.size(), nullptr, 0, NI_NUMERICHOST) != 0) continue;
-    if (!is_loopback({host.data(), 0})) hosts.emplace(host.data());
-  }
-  return hosts;
-}
 
 /// Behind NAT only the address at which the node listens is one of its machine.
 bool is_at(const NodeSettings& listed, const std::set<std::string>& interfaces, const node::HostAddresses& known) {
@@ -50,7 +28,7 @@ std::vector<NodeId> own_nodes(const ClusterConfig& cluster, const std::string& p
   for (const NodeSettings& listed : cluster.nodes)
     addresses.insert(addresses.end(), {listed.mesh.advertise, listed.mesh.listen});
   const node::HostAddresses known = node::look_up_names(addresses);
-  const std::set<std::string> interfaces = interface_addresses();
+  const std::set<std::string> interfaces = node::interface_addresses();
   std::vector<NodeId> own;
   for (const NodeSettings& listed : cluster.nodes) {
     if (is_at(listed, interfaces, known) || node::means_loopback(listed.mesh.advertise, known))
@@ -64,7 +42,7 @@ std::vector<NodeId> own_nodes(const ClusterConfig& cluster, const std::string& p
 
 NodeId evident_node(const ClusterConfig& cluster) {
   const node::HostAddresses known = node::names_of_hosts_file();
-  const std::set<std::string> interfaces = interface_addresses();
+  const std::set<std::string> interfaces = node::interface_addresses();
   std::vector<NodeId> own;
   for (const NodeSettings& listed : cluster.nodes) {
     if (is_at(listed, interfaces, known)) own.push_back(listed.id);

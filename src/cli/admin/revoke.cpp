@@ -5,16 +5,22 @@
 #include <stdexcept>
 #include <string>
 #include <thread>
+#include <vector>
 
+#include "access/sign_in.h"
 #include "base/clock.h"
 #include "base/json_writer.h"
 #include "base/printable.h"
+#include "base/text.h"
 #include "cli/admin/duration.h"
 #include "cli/common/commands.h"
 #include "cli/common/json_slice.h"
 #include "cli/common/node_http.h"
+#include "cli/common/own_cluster.h"
+#include "cli/common/service.h"
 #include "cli/common/usage_error.h"
 #include "config/config_values.h"
+#include "config/config_yaml.h"
 
 namespace inkmesh::cli {
 namespace {
@@ -22,6 +28,7 @@ namespace {
 /// For one request, and for asking a node again that answers 503.
 constexpr std::chrono::seconds kRevokeTimeout{30};
 constexpr std::chrono::milliseconds kRevokeAgain{500};
+constexpr const char* kUntilRequired = "--until is required: when the last of these tokens expires, as in --until 30d";
 
 std::int64_t before_of(const RevokeArguments& arguments, std::int64_t now_s) {
   // `iat` has whole seconds, so tokens of this second are revoked only by the next one.
@@ -38,6 +45,19 @@ std::int64_t until_of(const RevokeArguments& arguments, std::int64_t now_s) {
                    ", or a time with its zone, such as 2026-12-31T18:30:00Z, found " + arguments.until);
 }
 
+void require_answer(const std::string& url) {
+  const int status = http_get(parse_url(url), "/healthz", std::chrono::seconds(3)).status;
+  if (status != 200) throw std::runtime_error(url + " answers with HTTP " + std::to_string(status));
+}
+
+/// Nodes have no table of users, so this is the only sign of a mistyped name.
+bool has_empty_list(const RevokeArguments& arguments) {
+  const std::string list = "/channels/" + access::list_of(arguments.user) + "/strokes";
+  const HttpAnswer answer = http_get(parse_url(arguments.url), list, kRevokeTimeout, arguments.token);
+  const auto page = slice_object(answer.body);
+  return answer.status == 200 && page && page->raw("strokes") == "[]";
+}
+
 /// Returns the body of the answer.
 std::string post_revocation(const RevokeArguments& arguments, const std::string& body) {
   const NodeUrl url = parse_url(arguments.url);
@@ -46,6 +66,8 @@ std::string post_revocation(const RevokeArguments& arguments, const std::string&
     HttpAnswer answer = http_post(url, "/revocations", "application/json", body, kRevokeTimeout, arguments.token);
     if (answer.status == 201 && slice_object(answer.body)) return std::move(answer.body);
     if (answer.status == 503 && std::chrono::steady_clock::now() < deadline) continue;
+    if (answer.status == 400 && arguments.until.empty() && starts_with(answer.message(), "until"))
+      throw UsageError(kUntilRequired);
     std::string reason = refusal_of(answer, arguments.url, "revoke tokens",
                                     "this token may not revoke tokens: it needs the right admin on *");
     if (answer.status == 503) reason += ". The revocation may still take effect: repeat the command to be sure";
@@ -55,27 +77,37 @@ std::string post_revocation(const RevokeArguments& arguments, const std::string&
 
 }  // namespace
 
-int run_revoke(const RevokeArguments& arguments) {
+int run_revoke(const RevokeArguments& given) {
+  RevokeArguments arguments = given;
   const bool of_user = !arguments.user.empty();
   if (of_user == !arguments.token_id.empty()) throw UsageError("expected either --user ID or --jti ID");
+  if (!of_user && arguments.until.empty()) throw UsageError(kUntilRequired);
+  if (arguments.url.empty())
+    arguments.url = first_answering(urls_of(config::load_cluster(kServiceConfig)), require_answer);
+  arguments.token = token_for(arguments.url, given.token, {});
+  const bool is_unknown = arguments.until.empty() && has_empty_list(arguments);
   const std::string& name = of_user ? arguments.user : arguments.token_id;
   const std::int64_t now_s = wall_s();
   const std::int64_t before_s = before_of(arguments, now_s);
   const std::string before = config::format_time(before_s);
-  const std::string until = config::format_time(until_of(arguments, now_s));
   JsonWriter body;
   body.begin_object().member(of_user ? "sub" : "jti", name);
   if (!arguments.all) body.member("before", before);
-  const std::string answer = post_revocation(arguments, body.member("until", until).end_object().take());
+  if (!arguments.until.empty()) body.member("until", config::format_time(until_of(arguments, now_s)));
+  const std::string answer = post_revocation(arguments, body.end_object().take());
   // Tokens that are signed after the command has ended must be valid.
   while (!arguments.all && arguments.before == "now" && wall_s() == now_s)
     std::this_thread::sleep_for(std::chrono::milliseconds(10));
   if (arguments.json) {
     std::cout << printable_json(answer) << '\n';
   } else {
-    std::cout << "Revoked until " << until << ": all tokens " << (of_user ? "of the user " : "with the id ")
-              << printable_json(json_string(name)) << (arguments.all ? "" : " that were issued before " + before)
-              << ".\n";
+    std::cout << "Revoked until " << printable(slice_object(answer)->text("until")) << ": all tokens "
+              << (of_user ? "of the user " : "with the id ") << printable_json(json_string(name))
+              << (arguments.all ? "" : " that were issued before " + before) << ".\n";
+  }
+  if (is_unknown) {
+    std::cerr << "Warning: nobody named " << printable_json(json_string(name))
+              << " has any boards. If the name is mistyped, repeat the command: capital letters count.\n";
   }
   return kOk;
 }

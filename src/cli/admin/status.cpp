@@ -115,7 +115,6 @@ ClusterReport wait_for_no_problems(const NodeUrl& url, const StatusArguments& ar
   }
 }
 
-/// The first address in the service's cluster file that answers, because the balancer may be down. If none does, the first of all.
 std::string own_url(const std::string& token) {
   const ClusterConfig cluster = config::load_cluster(kServiceConfig);
   std::vector<std::string> urls = urls_of(cluster);
@@ -124,15 +123,8 @@ std::string own_url(const std::string& token) {
     if (cluster.auth && node.admin && !config::is_wildcard(*node.admin))
       urls.push_back("http://" + format_address(*node.admin));
   }
-  for (const std::string& url : urls) {
-    try {
-      ask_one_node(parse_url(url), token_for(url, token, {}));
-      return url;
-    } catch (const std::runtime_error& error) {
-      std::cerr << "inkmesh: " << error.what() << '\n';
-    }
-  }
-  return urls.at(0);
+  return first_answering(urls,
+                         [&token](const std::string& url) { ask_one_node(parse_url(url), token_for(url, token, {})); });
 }
 
 }  // namespace

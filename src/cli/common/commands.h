@@ -38,7 +38,8 @@ struct DevArguments {
   std::string durability = "sync";
   std::string map_size = "64GiB";
   std::string log_level = "info";
-  bool tokens = false;  ///< clients need a token
+  bool tokens = false;   ///< clients need a token
+  bool sign_in = false;  ///< the same, and people sign in
 };
 
 struct CheckArguments {
@@ -74,14 +75,19 @@ struct TokenArguments {
   std::string ttl = "1h";
 };
 
+struct InviteArguments {
+  std::string name;
+  std::string config;  ///< empty: the service's, or cluster.yaml
+};
+
 struct RevokeArguments {
-  std::string url;
+  std::string url;  ///< empty: that of the service's cluster
   std::string token;
   std::string user;            ///< `sub`
   std::string token_id;        ///< `jti`
   std::string before = "now";  ///< or a time
   bool all = false;            ///< with `token_id`, in place of `before`
-  std::string until;           ///< a time, or a duration from now
+  std::string until;           ///< a time, or a duration from now. Empty: the node knows it
   bool json = false;
 };
 
@@ -215,7 +221,8 @@ int run_check(const CheckArguments& arguments);
 int run_init(const InitArguments& arguments);
 int run_keygen(const KeygenArguments& arguments);
 int run_token(const TokenArguments& arguments);
-int run_revoke(const RevokeArguments& arguments);
+int run_invite(const InviteArguments& arguments);
+int run_revoke(const RevokeArguments& given);
 int run_restart(const RestartArguments& arguments);
 int run_status(const StatusArguments& given);
 int run_verify(const VerifyArguments& arguments);

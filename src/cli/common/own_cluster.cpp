@@ -64,6 +64,18 @@ std::vector<std::string> urls_of(const ClusterConfig& cluster, const NodeId& exc
   return urls;
 }
 
+std::string first_answering(const std::vector<std::string>& urls, const std::function<void(const std::string&)>& ask) {
+  for (const std::string& url : urls) {
+    try {
+      ask(url);
+      return url;
+    } catch (const std::runtime_error& error) {
+      std::cerr << "inkmesh: " << error.what() << '\n';
+    }
+  }
+  return urls.at(0);
+}
+
 std::string own_admin_token(const ClusterConfig& cluster) {
   if (!cluster.auth) return {};
   const std::vector<TokenKeySettings>& keys = cluster.auth->keys;

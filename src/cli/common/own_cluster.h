@@ -1,6 +1,7 @@
 // What a command on a server learns from the cluster file, so that the operator need not type it.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -14,6 +15,9 @@ std::optional<ClusterConfig> config_of_service();
 
 /// Addresses at which the cluster may answer an operator, each once. Those that only lead to the node `except` are left out.
 std::vector<std::string> urls_of(const ClusterConfig& cluster, const NodeId& except = {});
+
+/// The first of `urls` for which `ask` throws no std::runtime_error, because the balancer may be down. If there is none, the first of all.
+std::string first_answering(const std::vector<std::string>& urls, const std::function<void(const std::string&)>& ask);
 
 /// A token with `admin` on `*` for a day, signed with the first secret of the file that this user can read. Empty if there is none.
 std::string own_admin_token(const ClusterConfig& cluster);

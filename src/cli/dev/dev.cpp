@@ -120,7 +120,8 @@ ClusterConfig plan_cluster(const DevArguments& arguments) {
   cluster.storage.durability = arguments.durability == "async" ? Durability::async : Durability::sync;
   // A load balancer on this machine is not one busy client.
   cluster.trusted_proxies = {kLoopback, "::1"};
-  if (arguments.tokens) cluster.auth = dev_auth(arguments.folder + "/token.secret");
+  if (arguments.tokens || arguments.sign_in)
+    cluster.auth = dev_auth(arguments.folder + "/token.secret", arguments.sign_in);
   for (unsigned i = 0; i < nodes; ++i) {
     ServiceAddress client = loopback(port + i);
     // Programs that are given `localhost` may try ::1 first.
@@ -329,7 +330,7 @@ class Supervisor {
     }
     const std::string address = "http://" + format_address(cluster_.nodes.front().client.advertise);
     if (cluster_.auth) {
-      std::cout << token_links(cluster_.auth->keys.front(), address);
+      std::cout << token_links(*cluster_.auth, address);
     } else {
       std::cout << "Your boards, pads and texts, and new ones:\n  " << address
                 << "/boards\nA text to write together, beside the whiteboard:\n  " << address

@@ -11,6 +11,7 @@
 #include <stdexcept>
 
 #include "access/openssl.h"
+#include "access/sign_in.h"
 #include "access/token.h"
 #include "base/clock.h"
 #include "base/descriptor.h"
@@ -40,9 +41,10 @@ std::string token_for(const TokenKeySettings& key, const std::string& secret, co
 
 }  // namespace
 
-AuthSettings dev_auth(const std::string& secret_file) {
+AuthSettings dev_auth(const std::string& secret_file, bool signs_in) {
   AuthSettings auth;
   auth.keys.push_back({"dev", TokenAlgorithm::hs256, secret_file});
+  if (signs_in) auth.sign_in.emplace().key = "dev";
   return auth;
 }
 
@@ -57,17 +59,23 @@ void make_secret(const std::string& path) {
     throw std::runtime_error(path + ": cannot be written: " + std::strerror(errno));
 }
 
-std::string token_links(const TokenKeySettings& key, const std::string& address) {
+std::string token_links(const AuthSettings& auth, const std::string& address) {
+  const TokenKeySettings& key = auth.keys.front();
   const std::string secret = access::read_secret(key.file);
+  const std::string mesh = "The cluster page shows what the nodes do, and has buttons to stop them:\n  " + address +
+                           "/mesh#token=" + token_for(key, secret, "admin") + '\n';
+  if (auth.sign_in) {
+    return "Sign in as a teacher, make a board, and share it:\n  " + address +
+           "/boards#sign-in=" + access::sign_invitation(access::TokenChecker(auth), "Teacher", wall_s()).text + '\n' +
+           mesh;
+  }
   const std::string board = address + "/?board=demo#token=";
   return "A link for people who draw:\n  " + board + token_for(key, secret, "write") +
          "\nA link for people who may only read:\n  " + board + token_for(key, secret, "read") +
          "\nYour boards, pads and texts, and new ones:\n  " + address +
-         "/boards#token=" + token_for(key, secret, "write") +
-         "\nThe cluster page shows what the nodes do, and has buttons to stop them:\n  " + address +
-         "/mesh#token=" + token_for(key, secret, "admin") + "\nThese tokens hold for every channel and for " +
-         std::to_string(kValidDays) + " days. Your back end signs others with the key \"" + key.id +
-         "\", HS256. Its secret:\n  " + key.file + "\n";
+         "/boards#token=" + token_for(key, secret, "write") + '\n' + mesh +
+         "These tokens hold for every channel and for " + std::to_string(kValidDays) +
+         " days. Your back end signs others with the key \"" + key.id + "\", HS256. Its secret:\n  " + key.file + "\n";
 }
 
 }  // namespace inkmesh::cli

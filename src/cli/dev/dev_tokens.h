@@ -1,4 +1,4 @@
-// The access control of `inkmesh dev --tokens`: a secret in the data folder, and tokens that are signed with it.
+// The access control of `inkmesh dev --tokens` and `--sign-in`: a secret in the data folder, and tokens that are signed with it.
 #pragma once
 
 #include <string>
@@ -8,13 +8,13 @@
 namespace inkmesh::cli {
 
 /// Clients need a token, signed with the secret in `secret_file`.
-AuthSettings dev_auth(const std::string& secret_file);
+AuthSettings dev_auth(const std::string& secret_file, bool signs_in);
 
 /// Writes a new secret, unless the file has one. So the tokens of an earlier start stay valid. Throws std::runtime_error.
 void make_secret(const std::string& path);
 
-/// Links for people who draw, who look, and who use the cluster page, as text for the terminal. `address`: of a node, such as
-/// `http://127.0.0.1:8081`. Throws std::runtime_error.
-std::string token_links(const TokenKeySettings& key, const std::string& address);
+/// An invitation, or links for people who draw and who look, and one for the cluster page, as text for the terminal. `address`: of a node,
+/// such as `http://127.0.0.1:8081`. Throws std::runtime_error.
+std::string token_links(const AuthSettings& auth, const std::string& address);
 
 }  // namespace inkmesh::cli

@@ -29,6 +29,7 @@
 #include "cli/init/shipped_files.h"
 #include "config/config_values.h"
 #include "config/config_yaml.h"
+#include "node/process/host_names.h"
 
 namespace inkmesh::cli::setup {
 namespace {
@@ -100,6 +101,8 @@ void refuse_second_cluster(const std::string& name) {
 
 /// The commands that install a folder.
 std::string install_commands(const Folder& folder, const std::string& name, const std::string& host) {
+  if (is_loopback({host, 0}) || node::interface_addresses().count(host) != 0)
+    return "  sh " + folder.path(name) + "/install\n";
   const std::string target = host.find(':') == std::string::npos ? host : "'[" + host + "]'";
   return "  scp -r " + folder.path(name) + " root@" + target + ": && ssh -t root@" + host + " sh " + name +
          "/install\n";
@@ -250,6 +253,7 @@ class Init {
       if (proxy.find('/') == std::string::npos) std::cout << install_commands(folder_, "balancer", proxy);
     }
     std::cout << "\nThen, on a server: inkmesh status https://" << name_ << " --wait " << (is_new ? 120 : 3600) << '\n';
+    if (is_new) std::cout << "To let a person sign in and make boards: inkmesh invite NAME\n";
     for (const NodeId& node : removed) {
       std::cout << node << " is not in the cluster file. The firewalls stay open to it until you have run "
                 << "'inkmesh retire' there, deleted " << folder_.path(node)

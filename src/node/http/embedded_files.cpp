@@ -47,14 +47,6 @@ server::HttpResponse response_of(const web::File& file, bool gzip) {
   return response;
 }
 
-/// The target is relative, so it also holds behind a proxy that puts the node below a path.
-server::HttpResponse redirect_to(std::string_view file) {
-  server::HttpResponse response;
-  response.status = 302;
-  response.headers = {{"Location", std::string(file)}};
-  return response;
-}
-
 /// The responses, each from its first request on: next to nobody asks for the files of the release before, or without compression.
 class Files {
  public:
@@ -62,7 +54,7 @@ class Files {
     for (const web::File& file : web::all_files())
       files_.emplace(file.path, &file);
     for (const web::Redirect& redirect : web::all_redirects())
-      redirects_.emplace(redirect.path, redirect_to(redirect.file));
+      redirects_.emplace(redirect.path, server::redirect_to(redirect.file));
   }
 
   const server::HttpResponse* find(const std::string& path, bool accepts_gzip) {

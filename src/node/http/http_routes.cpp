@@ -15,6 +15,7 @@
 #include "model/timestamp_unit.h"
 #include "node/http/listing_routes.h"
 #include "node/http/request_input.h"
+#include "node/http/sign_in_routes.h"
 #include "node/status/status_json.h"
 #include "server/http.h"
 #include "server/listing_gate.h"
@@ -367,6 +368,7 @@ HttpAction route_by_path(HttpRequest& request) {
     check_query(query, CallKind::write);
     return as_action(read_revocation(request));
   }
+  if (auto answer = route_sign_in(request, path, query)) return as_action(std::move(*answer));
   return route_report(request, path, query);
 }
 

@@ -1,5 +1,8 @@
 #include "node/http/revocation_calls.h"
 
+#include <algorithm>
+
+#include "access/sign_in.h"
 #include "base/json_writer.h"
 #include "base/unicode_text.h"
 #include "config/config_values.h"
@@ -61,8 +64,8 @@ std::int64_t revocation_time(const std::string& text) {
   return time_s > 0 && time_s <= kRevocationTimeMaxS ? time_s : 0;
 }
 
-/// Returns the mistake; empty: none.
-std::string read_revocation_call(std::string_view json, RevocationCall& call) {
+/// Returns the mistake; empty: none. `signed_until_s`: when the tokens and links that nodes sign for a user end; 0: they sign none.
+std::string read_revocation_call(std::string_view json, std::int64_t signed_until_s, RevocationCall& call) {
   RevocationBody body;
   if (std::string mistake = read_revocation_body(json, body); !mistake.empty()) return mistake;
   if (body.sub.has_value() == body.jti.has_value()) return "give either sub, a user's id, or jti, a token's id";
@@ -70,9 +73,10 @@ std::string read_revocation_call(std::string_view json, RevocationCall& call) {
   if (body.jti && (body.jti->empty() || !valid_text(*body.jti, kTokenIdBytesMax)))
     return "jti must be 1 to 8192 bytes without control characters";
   if (body.sub && !body.before) return "before is missing: the user's tokens that were issued before then are revoked";
-  if (!body.until) return "until is missing: the time at which the last of these tokens expires";
+  const std::int64_t until_min_s = body.sub ? signed_until_s : 0;
+  if (!body.until && until_min_s == 0) return "until is missing: the time at which the last of these tokens expires";
   call.tokens = {body.jti.value_or(""), body.sub.value_or(""), body.before ? revocation_time(*body.before) : 0};
-  call.until_s = revocation_time(*body.until);
+  call.until_s = body.until ? revocation_time(*body.until) : until_min_s;
   const std::string expected =
       " must be a time after 1970 as in RFC 3339, with a time zone, such as 2026-12-31T18:30:00Z";
   if (body.before && call.tokens.before_s == 0) return "before" + expected;
@@ -80,13 +84,33 @@ std::string read_revocation_call(std::string_view json, RevocationCall& call) {
   const std::string too_early =
       " is earlier than the year 2000, so this would revoke nothing: check whether seconds were taken for milliseconds";
   if (body.before && call.tokens.before_s < kPlausibleTimeMinS) return "before" + too_early;
-  return call.until_s < kPlausibleTimeMinS ? "until" + too_early : std::string();
+  if (call.until_s < kPlausibleTimeMinS) return "until" + too_early;
+  // The caller cannot know how long her renewed tokens and her links last.
+  call.until_s = std::max(call.until_s, until_min_s);
+  return {};
 }
 
-Revocation revocation_of(const RevocationCall& call) {
-  const RevokedTokens& tokens = call.tokens;
-  return {tokens.user.empty() ? access::id_digest(tokens.token_id) : access::user_digest(tokens.user),
-          tokens.before_s == 0 ? Revocation::kAllTokens : tokens.before_s, call.until_s};
+/// Logs a revocation that is stored, and returns the body of its answer.
+std::string report_revocation(const RevocationCall& call, std::uint32_t copies) {
+  const bool of_user = !call.tokens.user.empty();
+  const char* const kind = of_user ? "sub" : "jti";
+  const std::string& name = of_user ? call.tokens.user : call.tokens.token_id;
+  const std::string before = call.tokens.before_s == 0 ? "" : config::format_time(call.tokens.before_s);
+  const std::string until = config::format_time(call.until_s);
+  log_each(Severity::info, "tokens were revoked",
+           {{kind, name}, {"before", before.empty() ? "any" : before}, {"until", until}, {"caller", call.caller}});
+  JsonWriter json;
+  json.begin_object().member(kind, name);
+  if (!before.empty()) json.member("before", before);
+  return json.member("until", until).member("copies", copies).end_object().take();
+}
+
+/// The same for the reset of a link.
+std::string report_reset(const RevocationCall& call) {
+  log_each(
+      Severity::info, "a link was reset",
+      {{"channel", call.reset->drawing}, {"right", std::string(name_of(call.reset->right))}, {"caller", call.caller}});
+  return call.reset->answer;
 }
 
 }  // namespace
@@ -97,13 +121,15 @@ server::Asked<RevocationCall> read_revocation(const server::HttpRequest& request
     return server::http_error(409, "this cluster has no auth: clients need no tokens, so none can be revoked");
   if (!request.access.may(Right::admin, {})) return request.denied("revoke", "tokens");
   RevocationCall call{request.conn, {}, 0, request.access.user_id()};
-  const std::string mistake = read_revocation_call(as_utf8(request.body), call);
+  const bool signs_in = request.tokens != nullptr && request.tokens->sign_in();
+  const std::string mistake =
+      read_revocation_call(as_utf8(request.body), signs_in ? access::end_of_signed_tokens(request.now_s) : 0, call);
   if (!mistake.empty()) return server::http_error(400, mistake);
   return call;
 }
 
 std::optional<Revoke> RevocationCalls::begin(RevocationCall&& call, std::int64_t now_s) {
-  const Revoke event{call.conn, revocation_of(call)};
+  const Revoke event{call.conn, access::revocation_of(call.tokens, call.until_s)};
   if (!access::is_in_force(event.revocation, now_s)) {
     answer_(call.conn,
             server::http_error(400, "until is in the past, so this would revoke nothing: the node's clock says " +
@@ -126,27 +152,36 @@ std::optional<Revoke> RevocationCalls::begin(RevocationCall&& call, std::int64_t
                                         "To end all tokens at once, replace the key that signs them"));
     return std::nullopt;
   }
+  if (call.reset && call.reset->is_limited) {
+    if (const std::string reason = count_reset(call.caller, now_s); !reason.empty()) {
+      answer_(call.conn, server::http_error(429, reason));
+      return std::nullopt;
+    }
+  }
   waiting_.insert_or_assign(event.conn, std::move(call));
   return event;
+}
+
+std::string RevocationCalls::count_reset(const std::string& caller, std::int64_t now_s) {
+  // The other half is reserved, so that an administrator can always revoke a person.
+  if (known_.count_in_force(now_s) >= in_force_max_ / 2)
+    return "too many links were reset in this cluster: ask its administrator, who can still reset this one";
+  const std::int64_t today = now_s / 86'400;
+  if (std::exchange(day_, today) != today) resets_of_day_.clear();
+  std::uint32_t& resets = resets_of_day_[caller];
+  if (resets >= kResetsPerDay)
+    return "this user has reset " + std::to_string(kResetsPerDay) + " links today: try again tomorrow";
+  ++resets;
+  return {};
 }
 
 bool RevocationCalls::take(const SendAck& ack) {
   const auto found = waiting_.extract(ack.conn);
   if (found.empty()) return false;
   const RevocationCall& call = found.mapped();
-  const bool of_user = !call.tokens.user.empty();
-  const char* const kind = of_user ? "sub" : "jti";
-  const std::string& name = of_user ? call.tokens.user : call.tokens.token_id;
-  const std::string before = call.tokens.before_s == 0 ? "" : config::format_time(call.tokens.before_s);
-  const std::string until = config::format_time(call.until_s);
-  log_each(Severity::info, "tokens were revoked",
-           {{kind, name}, {"before", before.empty() ? "any" : before}, {"until", until}, {"caller", call.caller}});
-  JsonWriter json;
-  json.begin_object().member(kind, name);
-  if (!before.empty()) json.member("before", before);
   server::HttpResponse response;
   response.status = 201;
-  response.body = json.member("until", until).member("copies", ack.copies).end_object().take();
+  response.body = call.reset ? report_reset(call) : report_revocation(call, ack.copies);
   answer_(ack.conn, std::move(response));
   return true;
 }

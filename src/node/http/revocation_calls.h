@@ -18,12 +18,24 @@
 
 namespace inkmesh::node {
 
-/// The request of a client with the right admin on all channels.
+/// So many links a node lets one user reset in a day, because the revocations in force are limited.
+constexpr std::uint32_t kResetsPerDay = 200;
+
+/// A revocation that POST /links has asked for.
+struct LinkReset {
+  Channel drawing;
+  Right right = Right::read;
+  std::string answer;      ///< the body with the new link
+  bool is_limited = true;  ///< false: the client has the right admin on all channels
+};
+
+/// The request of a client with the right admin on all channels, or the reset of a link.
 struct RevocationCall {
   ConnId conn = 0;
   RevokedTokens tokens;
   std::int64_t until_s = 0;  ///< see Revocation
   std::string caller;        ///< the `sub` of the client's token; empty: it has none
+  std::optional<LinkReset> reset = {};
 };
 
 /// Checks the method, the client's right and the body.
@@ -47,10 +59,15 @@ class RevocationCalls {
   }
 
  private:
+  /// Counts a limited reset. Returns why it is refused; empty: it is not.
+  std::string count_reset(const std::string& caller, std::int64_t now_s);
+
   access::Revocations& known_;
   const Answer answer_;
   const std::size_t in_force_max_;
-  std::map<ConnId, RevocationCall> waiting_;  ///< bounded by CoreLimits::pending_acks
+  std::map<ConnId, RevocationCall> waiting_;            ///< bounded by CoreLimits::pending_acks
+  std::int64_t day_ = 0;                                ///< since 1970
+  std::map<std::string, std::uint32_t> resets_of_day_;  ///< by caller. Bounded by the revocations in force
 };
 
 }  // namespace inkmesh::node

@@ -1,6 +1,7 @@
 #include "node/process/host_names.h"
 
 #include <arpa/inet.h>
+#include <ifaddrs.h>
 #include <netdb.h>
 #include <sys/socket.h>
 
@@ -96,6 +97,22 @@ HostAddresses names_of_hosts_file() {
   }
   ::endhostent();
   return known;
+}
+
+std::set<std::string> interface_addresses() {
+  ifaddrs* first = nullptr;
+  if (::getifaddrs(&first) != 0) return {};
+  const std::unique_ptr<ifaddrs, void (*)(ifaddrs*)> owner(first, ::freeifaddrs);
+  std::set<std::string> hosts;
+  for (const ifaddrs* entry = first; entry != nullptr; entry = entry->ifa_next) {
+    const int family = entry->ifa_addr == nullptr ? AF_UNSPEC : entry->ifa_addr->sa_family;
+    if (family != AF_INET && family != AF_INET6) continue;
+    const socklen_t size = family == AF_INET ? sizeof(sockaddr_in) : sizeof(sockaddr_in6);
+    std::array<char, NI_MAXHOST> host{};
+    if (::getnameinfo(entry->ifa_addr, size, host.data(), host.size(), nullptr, 0, NI_NUMERICHOST) != 0) continue;
+    if (!is_loopback({host.data(), 0})) hosts.emplace(host.data());
+  }
+  return hosts;
 }
 
 bool means_loopback(const Address& address, const HostAddresses& known) {

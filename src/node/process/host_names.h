@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -18,6 +19,9 @@ HostAddresses look_up_names(const std::vector<Address>& addresses);
 
 /// The names of /etc/hosts with their IPv4 addresses. Asks no name server. Not thread-safe.
 HostAddresses names_of_hosts_file();
+
+/// This machine's numeric addresses, without loopback addresses. Empty where the system does not list its interfaces.
+std::set<std::string> interface_addresses();
 
 /// Only this machine is reached there.
 bool means_loopback(const Address& address, const HostAddresses& known);

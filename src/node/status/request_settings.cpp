@@ -59,10 +59,12 @@ std::map<std::string, std::string> request_settings(const ClusterConfig& config)
       {"limits.channels_per_connection", std::to_string(config.limits.channels_per_connection)}};
   if (config.auth) {
     // A new field of AuthSettings does not compile until it is named here.
-    const auto& [audience, keys, anonymous, revoked] = *config.auth;
+    const auto& [audience, keys, anonymous, revoked, sign_in] = *config.auth;
     settings["auth.audience"] = audience;
     settings["auth.anonymous"] = digest_of_rights(anonymous);
     settings["auth.revoked"] = digest_of_revoked(revoked);
+    settings["auth.sign_in"] =
+        sign_in ? digest_of_list({sign_in->key, std::to_string(sign_in->days), sign_in->user_header}) : "none";
   }
   return settings;
 }

@@ -1,0 +1,131 @@
+#include "access/sign_in.h"
+
+#include <algorithm>
+
+#include "access/encoding.h"
+#include "access/link_maker.h"
+#include "access/revocations.h"
+#include "base/board_name.h"
+#include "base/json_writer.h"
+
+namespace inkmesh::access {
+namespace {
+
+constexpr std::int64_t kSecondsOfDay = 86'400;
+
+std::int64_t longest_expiry(const TokenChecker& tokens, std::int64_t now_s) {
+  return now_s + tokens.sign_in()->days * kSecondsOfDay;
+}
+
+/// 80 bits of the digest, so nobody finds an id whose prefix is another person's.
+std::string owner_name(std::string_view user) {
+  constexpr std::string_view digits = "0123456789abcdefghijklmnopqrstuv";
+  std::string name;
+  for (const std::uint8_t byte : user_digest(user))
+    name += digits[byte & 31U];
+  return name;
+}
+
+/// Leaves the object open.
+JsonWriter begin_claims(const TokenChecker& tokens, std::int64_t issued_s, std::int64_t expires_s) {
+  JsonWriter claims;
+  claims.begin_object().member("aud", tokens.audience()).member("iat", issued_s).member("exp", expires_s);
+  return claims;
+}
+
+/// Uses the id, the user, `sign_in` and the times of `person`.
+SignedToken sign_personal(const TokenChecker& tokens, const Token& person) {
+  const User& user = *person.user;
+  const std::string names = prefix_of(user.id) + '*';
+  JsonWriter claims = begin_claims(tokens, person.issued_s, person.expires_s);
+  if (!person.id.empty()) claims.member("jti", person.id);
+  claims.member("sub", user.id);
+  if (!user.name.empty()) claims.member("name", user.name);
+  if (!user.color.empty()) claims.member("color", user.color);
+  claims.member(kSignInClaim, name_of(person.sign_in));
+  claims.key("channels")
+      .begin_object()
+      .member(std::string(board::kPrefix).append(names), "admin")
+      .member(std::string(board::kPrefix).append(board::kEncrypted).append(names), "admin")
+      .member(list_of(user.id), "write")
+      .end_object();
+  claims.key("rooms").begin_object().member(names, "admin").end_object();
+  return {tokens.sign(claims.end_object().take()), person.expires_s};
+}
+
+Token new_person(User user, SignIn sign_in, std::int64_t now_s, std::int64_t expires_s) {
+  Token person;
+  person.user = std::make_shared<const User>(std::move(user));
+  person.sign_in = sign_in;
+  person.issued_s = now_s;
+  person.expires_s = expires_s;
+  return person;
+}
+
+}  // namespace
+
+std::string prefix_of(std::string_view user) {
+  return owner_name(user) + '-';
+}
+
+Channel list_of(std::string_view user) {
+  return "boards:" + owner_name(user);
+}
+
+bool is_personal(const Token& token) {
+  if (token.sign_in == SignIn::none || token.user == nullptr) return false;
+  const std::pair<std::string, Right> own{std::string(board::kPrefix) + prefix_of(token.user->id) + '*', Right::admin};
+  const auto& patterns = token.rights->patterns();
+  return std::find(patterns.begin(), patterns.end(), own) != patterns.end();
+}
+
+std::string link_id(const Channel& drawing, Right right) {
+  constexpr std::size_t bytes = 12;  // each one makes the QR code denser
+  const TokenDigest digest = id_digest("link " + std::string(name_of(right)) + ' ' + drawing);
+  return base64url({reinterpret_cast<const char*>(digest.data()), bytes});
+}
+
+std::int64_t end_of_signed_tokens(std::int64_t now_s) {
+  constexpr std::int64_t cut_off_days = 31;
+  return (now_s / kSecondsOfDay + 1 + kSignInDaysMax + cut_off_days) * kSecondsOfDay;
+}
+
+SignedToken sign_invitation(const TokenChecker& tokens, const std::string& user, std::int64_t now_s) {
+  return sign_personal(tokens, new_person({user, user, {}}, SignIn::invitation, now_s, longest_expiry(tokens, now_s)));
+}
+
+SignedToken sign_for_proxy(const TokenChecker& tokens, const std::string& user, std::int64_t now_s) {
+  // Without a name, because the header often has a mail address or a number. The person then chooses what others see.
+  return sign_personal(tokens, new_person({user, {}, {}}, SignIn::proxy, now_s, now_s + kProxyTokenS));
+}
+
+SignedToken sign_renewal(const TokenChecker& tokens, const Token& invitation, std::int64_t now_s) {
+  Token renewed = invitation;
+  renewed.issued_s = issue_time(invitation, now_s);
+  renewed.expires_s = longest_expiry(tokens, now_s);
+  return sign_personal(tokens, renewed);
+}
+
+std::int64_t reset_time(const TokenChecker& tokens, const LinkRequest& link, std::int64_t now_s) {
+  return std::max(now_s, tokens.revoked_before(link_id(link.drawing, link.right), now_s)) + 1;
+}
+
+SignedToken sign_link(const TokenChecker& tokens, const LinkRequest& link, const Token& maker, std::int64_t reset_s,
+                      std::int64_t now_s) {
+  const std::string id = link_id(link.drawing, link.right);
+  // Backdated, so that a reset also ends it at a node whose clock is behind. But not to before the last reset.
+  const std::int64_t issued_s = std::max({now_s - 2 * kClockToleranceS, tokens.revoked_before(id, now_s), reset_s});
+  const std::int64_t longest_s = longest_expiry(tokens, now_s);
+  const std::int64_t expires_s = is_personal(maker) ? longest_s : std::min(longest_s, maker.expires_s);
+  JsonWriter claims = begin_claims(tokens, issued_s, expires_s);
+  claims.member("jti", id);
+  if (const LinkMaker made_by = maker_of(maker, now_s); !made_by.digests.empty())
+    claims.member(kMakerClaim, claim_of(made_by));
+  claims.key(link.room.empty() ? "channels" : "rooms")
+      .begin_object()
+      .member(link.room.empty() ? link.drawing : link.room, name_of(link.right))
+      .end_object();
+  return {tokens.sign(claims.end_object().take()), expires_s};
+}
+
+}  // namespace inkmesh::access

@@ -1,0 +1,58 @@
+// inkmesh invite: prints the link with which a person signs in.
+#include <unistd.h>
+
+#include <iostream>
+#include <stdexcept>
+#include <string>
+#include <variant>
+
+#include "access/sign_in.h"
+#include "base/board_name.h"
+#include "base/clock.h"
+#include "base/printable.h"
+#include "base/text.h"
+#include "cli/common/commands.h"
+#include "cli/common/own_cluster.h"
+#include "cli/common/service.h"
+#include "cli/common/usage_error.h"
+#include "config/config_yaml.h"
+
+namespace inkmesh::cli {
+namespace {
+
+/// The name is the person's identity, so a difference that nobody sees would give her another set of boards.
+void require_plain_name(const std::string& name) {
+  if (!valid_user(name) || name.size() > kUserNameBytesMax)
+    throw UsageError("NAME: expected 1 to 100 bytes of UTF-8 without control characters, such as ann or 'Ms Lee'");
+  if (board::trimmed(name) != name) throw UsageError("NAME: remove the spaces at its start or end");
+}
+
+std::string invite_config(const std::string& given) {
+  if (!given.empty()) return given;
+  return ::access(kServiceConfig, F_OK) == 0 ? kServiceConfig : "cluster.yaml";
+}
+
+}  // namespace
+
+int run_invite(const InviteArguments& arguments) {
+  require_plain_name(arguments.name);
+  const std::string path = invite_config(arguments.config);
+  const ClusterConfig cluster = config::load_cluster(path);
+  if (!cluster.auth) throw UsageError(path + " has no auth, so everybody may use every board without signing in");
+  if (!cluster.auth->sign_in) {
+    throw UsageError(path + " has no auth.sign_in. Add 'sign_in: {key: ID}' under auth, with the id of an HS256 key, " +
+                     "and reload each node");
+  }
+  const access::TokenChecker tokens(*cluster.auth);
+  const std::int64_t now_s = wall_s();
+  const std::string token = access::sign_invitation(tokens, arguments.name, now_s).text;
+  const auto checked = tokens.check(token, now_s);
+  if (const auto* reason = std::get_if<std::string>(&checked))
+    throw std::runtime_error("nodes would refuse this invitation: " + *reason + ". See auth.revoked in " + path);
+  std::cerr << "This link signs in as " << printable(arguments.name) << ", on any number of devices, for "
+            << counted(cluster.auth->sign_in->days, "day") << ". Send it to that person only:\n";
+  std::cout << urls_of(cluster).front() << "/boards#sign-in=" << token << '\n';
+  return kOk;
+}
+
+}  // namespace inkmesh::cli

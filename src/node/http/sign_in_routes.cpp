@@ -1,0 +1,211 @@
+#include "node/http/sign_in_routes.h"
+
+#include <map>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "access/sign_in.h"
+#include "base/json_writer.h"
+#include "base/reserved_names.h"
+#include "base/text.h"
+#include "base/unicode_text.h"
+#include "config/config_values.h"
+#include "node/http/request_input.h"
+#include "server/http.h"
+#include "server/sign_in_gate.h"
+#include "wire/json_scanner.h"
+#include "yjs/room_name.h"
+
+namespace inkmesh::node {
+namespace {
+
+using SignInAnswer = server::Asked<RevocationCall>;
+
+const SignInSettings* sign_in_of(const server::HttpRequest& request) {
+  return request.tokens != nullptr && request.tokens->sign_in() ? &*request.tokens->sign_in() : nullptr;
+}
+
+server::HttpResponse sign_in_is_off() {
+  return server::http_error(409, "this cluster signs no tokens and links: its cluster file has no auth.sign_in");
+}
+
+server::HttpResponse answer_with(const access::SignedToken& token) {
+  server::HttpResponse response;
+  response.status = 201;
+  JsonWriter json;
+  json.begin_object().member("token", token.text).member("expires", config::format_time(token.expires_s));
+  response.body = json.end_object().take();
+  return response;
+}
+
+/// A token that is revoked from the start must not be handed out as if it worked.
+std::optional<server::HttpResponse> refusal_of_new(const access::SignedToken& token,
+                                                   const server::HttpRequest& request) {
+  const auto checked = request.tokens->check(token.text, request.now_s);
+  const auto* const reason = std::get_if<std::string>(&checked);
+  if (reason == nullptr) return std::nullopt;
+  return server::http_error(403, "nodes would refuse the new token: " + *reason);
+}
+
+/// The channel, or the drawing of the room. Exactly one of them is given.
+Channel drawing_named(const std::optional<std::string>& channel, const std::optional<std::string>& room) {
+  if (channel.has_value() == room.has_value()) throw BadRequest("give either channel or room");
+  if (channel && !valid_client_channel(*channel))
+    throw BadRequest("channel must be 1 to 128 bytes of A-Z a-z 0-9 _ . : -");
+  if (room && (room->empty() || room->size() > kRoomBytesMax)) throw BadRequest("room must be 1 to 1000 bytes");
+  return channel ? *channel : yjs::drawing_of_room(*room);
+}
+
+// ---- people ---------------------------------------------------------------------------------------------------------
+
+SignInAnswer tell_access(const server::HttpRequest& request, std::string_view query) {
+  const QueryParameters parameters(query, {"channel", "room"}, CallKind::read);
+  const auto given = [&](const char* name) {
+    return parameters.has(name) ? std::optional(parameters.text(name)) : std::nullopt;
+  };
+  const SignInSettings* const sign_in = sign_in_of(request);
+  JsonWriter json;
+  json.begin_object().member("auth", request.tokens != nullptr);
+  json.member("sign_in", sign_in == nullptr ? "off" : sign_in->user_header.empty() ? "invitation" : "proxy");
+  if (parameters.has("channel") || parameters.has("room")) {
+    const Channel drawing = drawing_named(given("channel"), given("room"));
+    json.member("anonymous",
+                name_of(request.tokens == nullptr ? Right::admin : request.tokens->anonymous()->on(drawing)));
+  }
+  server::HttpResponse response;
+  response.body = json.end_object().take();
+  return response;
+}
+
+/// The proxy has shown its login page by now. The start page fetches the token, so that no address and no log has it.
+SignInAnswer return_from_login(const server::HttpRequest& /*request*/, std::string_view /*query*/) {
+  return server::redirect_to("boards#signed-in");
+}
+
+/// A proxy may take this path to end its own session.
+SignInAnswer return_from_logout(const server::HttpRequest& /*request*/, std::string_view /*query*/) {
+  return server::redirect_to("boards");
+}
+
+SignInAnswer sign_in_by_proxy(const server::HttpRequest& request, std::string_view /*query*/) {
+  if (sign_in_of(request) == nullptr) return sign_in_is_off();
+  if (request.vouched_user.empty())
+    return server::http_error(409, "people sign in by invitation here: auth.sign_in has no user_header");
+  if (!request.tokens->knows_revocations()) return server::http_error(503, access::kRevocationsUnknown);
+  const access::SignedToken token = access::sign_for_proxy(*request.tokens, request.vouched_user, request.now_s);
+  return refusal_of_new(token, request).value_or(answer_with(token));
+}
+
+SignInAnswer renew_sign_in(const server::HttpRequest& request, std::string_view query) {
+  if (sign_in_of(request) == nullptr) return sign_in_is_off();
+  const access::TokenPtr& token = request.access.token;
+  if (token == nullptr) return request.denied("renew", "a sign-in");
+  if (!access::is_personal(*token) || token->sign_in != access::SignIn::invitation)
+    return server::http_error(403, "only the token of an invitation can be renewed");
+  check_query(query, CallKind::write);
+  check_unused_body(request.body, CallKind::write);
+  const access::SignedToken renewed = access::sign_renewal(*request.tokens, *token, request.now_s);
+  return refusal_of_new(renewed, request).value_or(answer_with(renewed));
+}
+
+// ---- links ----------------------------------------------------------------------------------------------------------
+
+struct LinkBody {
+  access::LinkRequest link;
+  bool resets = false;
+};
+
+/// Unknown fields are errors, because a misspelled `reset` would leave the old links valid.
+std::map<std::string, wire::JsonSlice> link_fields(std::string_view json) {
+  constexpr unsigned depth_max = 16;
+  wire::JsonScanner scanner(json, depth_max);
+  if (!scanner.begin_object())
+    throw BadRequest(R"(the body must be a JSON object such as {"channel":"drawing_7","right":"read"})");
+  std::map<std::string, wire::JsonSlice> fields;
+  std::string_view key;
+  for (wire::JsonSlice value; scanner.next_member(key) && scanner.value(value);) {
+    const std::string name = wire::unescape(key).value_or(std::string());
+    if (name != "channel" && name != "room" && name != "right" && name != "reset")
+      throw BadRequest("the body may have only the fields channel, room, right and reset, not " + shown_name(name));
+    if (value.kind != wire::JsonKind::null && !fields.emplace(name, value).second)
+      throw BadRequest("the body has " + name + " twice");
+  }
+  if (scanner.fault() != nullptr || !scanner.end())
+    throw BadRequest("the body is not valid JSON, at byte " + std::to_string(scanner.fault_at()));
+  return fields;
+}
+
+LinkBody read_link_body(std::string_view json) {
+  const std::map<std::string, wire::JsonSlice> fields = link_fields(json);
+  const auto text = [&fields](const std::string& name) -> std::optional<std::string> {
+    const auto found = fields.find(name);
+    if (found == fields.end()) return std::nullopt;
+    auto value = found->second.kind == wire::JsonKind::string ? wire::unescape(found->second.text) : std::nullopt;
+    if (!value) throw BadRequest(name + " must be a string");
+    return value;
+  };
+  const std::optional<std::string> room = text("room");
+  const Channel drawing = drawing_named(text("channel"), room);
+  if (room && ends_with(*room, "*"))
+    throw BadRequest("room must not end in *, because in a token that stands for all rooms that begin so");
+  const std::optional<Right> right = right_of(text("right").value_or(""));
+  if (right != Right::read && right != Right::write) throw BadRequest("right must be read or write");
+  const std::string_view reset = fields.count("reset") == 0 ? "false" : fields.at("reset").text;
+  if (reset != "true" && reset != "false") throw BadRequest("reset must be true or false");
+  return {{drawing, room.value_or(""), *right}, reset == "true"};
+}
+
+SignInAnswer make_link(const server::HttpRequest& request, std::string_view query) {
+  if (sign_in_of(request) == nullptr) return sign_in_is_off();
+  if (request.access.token == nullptr) return request.denied("make", "links");
+  check_query(query, CallKind::write);
+  const auto [link, resets] = read_link_body(as_utf8(request.body));
+  const access::Access caller = link.room.empty() ? request.access : request.access.to_room(link.room, link.drawing);
+  if (!caller.may(Right::admin, link.drawing))
+    return server::http_error(403, "making links needs the right admin on " + link.drawing);
+  const std::int64_t reset_s = resets ? access::reset_time(*request.tokens, link, request.now_s) : 0;
+  const access::SignedToken token = access::sign_link(*request.tokens, link, *caller.token, reset_s, request.now_s);
+  if (auto refusal = refusal_of_new(token, request)) return std::move(*refusal);
+  if (!resets) return answer_with(token);
+  RevocationCall call{request.conn,
+                      {access::link_id(link.drawing, link.right), {}, reset_s},
+                      access::end_of_signed_tokens(request.now_s),
+                      caller.user_id()};
+  call.reset = {link.drawing, link.right, answer_with(token).body, !request.access.may(Right::admin, {})};
+  return call;
+}
+
+struct SignInRoute {
+  std::string_view path;
+  std::string_view method;
+  SignInAnswer (*answer)(const server::HttpRequest&, std::string_view query);
+};
+
+constexpr SignInRoute kSignInRoutes[] = {
+    {"/access", "GET", tell_access},
+    {"/access", "HEAD", tell_access},
+    {"/links", "POST", make_link},
+    {server::kSignInPath, "GET", return_from_login},
+    {server::kSignInPath, "HEAD", return_from_login},
+    {server::kSignInPath, "POST", sign_in_by_proxy},
+    {"/sign-in/renew", "POST", renew_sign_in},
+    {"/sign-out", "GET", return_from_logout},
+    {"/sign-out", "HEAD", return_from_logout},
+};
+
+}  // namespace
+
+std::optional<SignInAnswer> route_sign_in(const server::HttpRequest& request, std::string_view path,
+                                          std::string_view query) {
+  std::string methods;
+  for (const SignInRoute& route : kSignInRoutes) {
+    if (route.path != path) continue;
+    if (route.method == request.method) return route.answer(request, query);
+    methods.append(methods.empty() ? "" : ", ").append(route.method);
+  }
+  if (methods.empty()) return std::nullopt;
+  return server::wrong_method(methods);
+}
+
+}  // namespace inkmesh::node
