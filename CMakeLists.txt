@@ -9,6 +9,7 @@ list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
 option(INKMESH_TESTS "Build the tests" ON)
 option(INKMESH_BENCH "Build the benchmark together with everything else" OFF)
 option(INKMESH_WERROR "Warnings are errors. scripts/build switches this on for developers and CI" OFF)
+option(INKMESH_SHORT_CI "A sanitizer build that saves time for .ci/run. It needs build/release" OFF)
 set(INKMESH_SANITIZE "" CACHE STRING "Sanitizers for every target, as -fsanitize takes them (clang only)")
 
 set(CMAKE_CXX_STANDARD 17)
@@ -36,6 +37,12 @@ endif()
 
 # Each of these depends only on those before it. tests/house/rules.py has the details.
 add_subdirectory(web)
+if(INKMESH_SHORT_CI)
+  # The release build has already bundled the pages.
+  get_target_property(pages inkmesh_web SOURCES)
+  string(REPLACE ${CMAKE_BINARY_DIR}/ ${CMAKE_SOURCE_DIR}/build/release/ pages "${pages}")
+  set_target_properties(inkmesh_web PROPERTIES SOURCES "${pages}")
+endif()
 set(INKMESH_FOLDERS model core wire access net http_client yjs store mesh server config documents surveys node cli)
 foreach(folder ${INKMESH_FOLDERS})
   add_subdirectory(src/${folder})

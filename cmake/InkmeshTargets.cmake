@@ -23,6 +23,10 @@ if(INKMESH_SANITIZE)
     -fsanitize-ignorelist=${CMAKE_SOURCE_DIR}/tests/fuzz/ignore.txt)
   # The quick instruction selector and register allocator compile instrumented code a fifth faster.
   target_compile_options(inkmesh_common INTERFACE "SHELL:-mllvm -fast-isel" "SHELL:-mllvm -optimize-regalloc=false")
+  if(INKMESH_SHORT_CI)
+    # Inlining only small functions leaves a third less code, and saves another fifth of the time.
+    target_compile_options(inkmesh_common INTERFACE "SHELL:-mllvm -inline-threshold=40")
+  endif()
   target_link_options(inkmesh_common INTERFACE -fsanitize=${INKMESH_SANITIZE})
 endif()
 

@@ -33,16 +33,19 @@ target_link_libraries(inkmesh_simulation PUBLIC inkmesh_memory_store inkmesh_cor
 add_executable(inkmesh_sim main.cpp)
 target_link_libraries(inkmesh_sim PRIVATE inkmesh_simulation)
 
-# Measures what a mesh of hundreds of nodes costs each of them. The test only checks that the promises hold.
-add_executable(inkmesh_scale scale.cpp)
-target_compile_options(inkmesh_scale PRIVATE ${INKMESH_LESS_OPTIMIZED})
-target_link_libraries(inkmesh_scale PRIVATE inkmesh_simulation inkmesh_wire)
-add_test(NAME sim.scale COMMAND inkmesh_scale --nodes 3,20 --seconds 2)
-set_tests_properties(sim.scale PROPERTIES LABELS sim TIMEOUT ${INKMESH_TEST_TIMEOUT_S})
+# Under sanitizers, .ci/run has time only for the random runs below. With --all, it repeats these tests, too.
+if(NOT INKMESH_SHORT_CI)
+  # Measures what a mesh of hundreds of nodes costs each of them. The test only checks that the promises hold.
+  add_executable(inkmesh_scale scale.cpp)
+  target_compile_options(inkmesh_scale PRIVATE ${INKMESH_LESS_OPTIMIZED})
+  target_link_libraries(inkmesh_scale PRIVATE inkmesh_simulation inkmesh_wire)
+  add_test(NAME sim.scale COMMAND inkmesh_scale --nodes 3,20 --seconds 2)
+  set_tests_properties(sim.scale PROPERTIES LABELS sim TIMEOUT ${INKMESH_TEST_TIMEOUT_S})
 
-inkmesh_test(test_sim LABELS sim LINKS inkmesh_simulation inkmesh_source_folder inkmesh_cli)
-inkmesh_link_first(test_sim inkmesh_core inkmesh_memory_store inkmesh_simulation inkmesh_model)
-inkmesh_labels_need(sim inkmesh_scale)
+  inkmesh_test(test_sim LABELS sim LINKS inkmesh_simulation inkmesh_source_folder inkmesh_cli)
+  inkmesh_link_first(test_sim inkmesh_core inkmesh_memory_store inkmesh_simulation inkmesh_model)
+  inkmesh_labels_need(sim inkmesh_scale)
+endif()
 
 # sim_run(LABEL NAME FIRST_SEED SEEDS [OPTION...]): random runs. Their seeds are the same each time, so that a change is judged by its
 # own bugs. They have a low priority, so that real nodes in other tests keep their heartbeats. The labels `ci` and `soak` run only
@@ -86,26 +89,20 @@ sim_run(sim back_end 1 60 --back-end)
 sim_run(sim fifty_nodes 1 1 ${fifty_nodes})
 sim_run(sim many_clients 1 1 ${many_clients})
 
-sim_run(ci seeds_1 601 400)
-sim_run(ci seeds_2 900001 400)
-sim_run(ci long_runs 1 200 ${long_runs})
-sim_run(ci partitions 101 50 --partitions)
-sim_run(ci list_changes 301 400 --list-changes)
-sim_run(ci mistakes 151 350 --mistakes)
-sim_run(ci back_end 61 150 --back-end)
+# The kinds of runs that are not among those above.
+sim_run(ci long_runs 1 60 ${long_runs})
 sim_run(ci back_end_list_changes 1 100 --back-end --list-changes)
-sim_run(ci fifty_nodes 2 2 ${fifty_nodes})
-sim_run(ci many_clients 2 1 ${many_clients})
 
-sim_run(soak seeds 900401 7600)
-sim_run(soak long_runs 201 1800 ${long_runs})
-sim_run(soak partitions 151 450 --partitions)
-sim_run(soak list_changes 701 5600 --list-changes)
-sim_run(soak mistakes 501 5500 --mistakes)
-sim_run(soak back_end 211 3000 --back-end)
+sim_run(soak seeds_1 601 400)
+sim_run(soak seeds_2 900001 8000)
+sim_run(soak long_runs 61 1940 ${long_runs})
+sim_run(soak partitions 101 500 --partitions)
+sim_run(soak list_changes 301 6000 --list-changes)
+sim_run(soak mistakes 151 5850 --mistakes)
+sim_run(soak back_end 61 3150 --back-end)
 sim_run(soak back_end_list_changes 101 2000 --back-end --list-changes)
-sim_run(soak fifty_nodes 4 30 ${fifty_nodes})
-sim_run(soak many_clients 3 5 ${many_clients})
+sim_run(soak fifty_nodes 2 32 ${fifty_nodes})
+sim_run(soak many_clients 2 6 ${many_clients})
 sim_run(soak two_hundred_nodes 2 1 --nodes 200 --clients 1000 --ops 500)
 
 include(mutants.cmake)
