@@ -4,6 +4,7 @@ import { element, icon } from '../common/dom.js';
 import { language } from '../common/texts.js';
 import { cleanTitle } from '../common/title.js';
 import { thumbnailOf } from './entries.js';
+import { ownIcon } from './icons.js';
 import { linkTo } from './links.js';
 import { timeOf } from './search.js';
 
@@ -29,14 +30,20 @@ function timeInWords(at) {
 }
 
 /** @param {Entry} entry @param {import('../common/texts.js').Texts} texts */
-export const headingOf = ({ title, name }, texts) => title || (isGenerated(name) ? texts.untitled : cleanTitle(name));
+export function headingOf({ kind, name, title, key }, texts) {
+  if (title || !isGenerated(name)) return title || cleanTitle(name);
+  return kind === 'encrypted' && !key ? texts.encryptedBoard : texts.untitled;
+}
 
-/** @param {Entry} entry */
-function previewOf(entry) {
+/** Puts a name or title into a text. `$` in it has no meaning. @param {string} text @param {string} name */
+export const withName = (text, name) => text.replace('{n}', () => name);
+
+/** @param {Entry} entry @param {string} [user] */
+function previewOf(entry, user) {
   const preview = element('div', { className: 'preview', ariaHidden: 'true' });
   preview.append(entry.kind === 'text' && entry.words ? element('p', { dir: 'auto' }, entry.words) : icon(entry.kind));
   if (entry.kind === 'text') return preview;
-  thumbnailOf(entry).then(
+  thumbnailOf(entry, user).then(
     (layers) =>
       layers.length > 0 &&
       preview.replaceChildren(...layers.map((src) => element('img', { src, alt: '', decoding: 'async' }))),
@@ -48,23 +55,33 @@ function previewOf(entry) {
 /**
  * @param {Entry} entry
  * @param {import('../common/texts.js').Texts} texts
- * @param {HTMLElement[]} [buttons]
+ * @param {(button: HTMLElement) => void} openMenu
+ * @param {string} [user] Whose thumbnail it shows.
  */
-export function cardOf(entry, texts, buttons = []) {
+export function cardOf(entry, texts, openMenu, user) {
   const { kind, key } = entry;
   const at = timeOf(entry);
   const title = headingOf(entry, texts);
   const time = element('time', { dateTime: new Date(at).toISOString(), title: exact.format(at) }, timeInWords(at));
   const label = kind === 'encrypted' ? `${texts.board}, ${texts.encrypted}` : texts[kind];
+  // Lists on the nodes have encrypted boards, but no keys.
+  const isLocked = kind === 'encrypted' && !key;
+  const pin = element('span', { className: 'pinned', role: 'img', ariaLabel: texts.pinned }, icon('pin'));
   const content = [
-    previewOf(entry),
+    previewOf(entry, user),
     element('bdi', { className: 'heading', title }, title),
-    element('span', { className: 'facts' }, icon(kind), label),
-    element('span', { className: 'facts' }, time),
+    element('span', { className: 'facts' }, icon(kind), element('span', {}, isLocked ? texts.keyElsewhere : label)),
+    element('span', { className: 'facts' }, ...(entry.isPinned ? [pin] : []), time),
   ];
-  // The cluster lists encrypted boards, but has no keys.
-  const link = kind === 'encrypted' && !key ? element('div') : element('a', { href: linkTo(entry) });
+  const link = isLocked ? element('div', { title: texts.keyElsewhereHint }) : element('a', { href: linkTo(entry) });
   link.className = 'open';
   link.append(...content);
-  return element('li', { className: 'card' }, link, element('div', { className: 'buttons' }, ...buttons));
+  const about = {
+    className: 'control',
+    title: texts.menu,
+    ariaLabel: `${texts.menu}: ${title}`,
+    ariaHasPopup: 'dialog',
+  };
+  const button = element('button', { type: 'button', ...about, onclick: () => openMenu(button) }, ownIcon('menu'));
+  return element('li', { className: 'card' }, link, button);
 }

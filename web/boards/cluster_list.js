@@ -1,7 +1,9 @@
 // All boards and texts of the cluster, page by page, for a token with the right admin on `*`. docs/apps/back_ends.md has the routes.
-import { BOARD_PREFIX, boardOf, homeAddress } from '../common/address.js';
+import { BOARD_PREFIX, boardOf } from '../common/address.js';
+import { callNodes } from '../common/calls.js';
 import { element, setText } from '../common/dom.js';
 import { cardOf } from './cards.js';
+import { ClusterTitles } from './cluster_titles.js';
 import { idOf } from './entries.js';
 
 const PAGE_ENTRIES = 48;
@@ -15,6 +17,16 @@ export class ClusterList {
   #texts;
   #access;
   #own;
+  #menu;
+  #titles;
+  /** What to do when a card comes into view. @type {WeakMap<Element, () => void>} */
+  #whenSeen = new WeakMap();
+  #watch = new IntersectionObserver((changes) => {
+    for (const { target } of changes.filter(({ isIntersecting }) => isIntersecting)) {
+      this.#watch.unobserve(target);
+      this.#whenSeen.get(target)();
+    }
+  });
   /** The lists that have more. @type {Position[]} */
   #positions = [];
   #reading = new AbortController();
@@ -24,8 +36,11 @@ export class ClusterList {
    * @param {import('../common/texts.js').Texts} texts
    * @param {{token: string, stay: boolean}} access
    * @param {import('./own_list.js').OwnList} own It knows titles and keys, which the cluster's lists do not have.
+   * @param {import('./card_menu.js').CardMenu} menu
    */
-  constructor(place, texts, access, own) {
+  constructor(place, texts, access, own, menu) {
+    this.#menu = menu;
+    this.#titles = new ClusterTitles(access.token);
     this.#texts = texts;
     this.#access = access;
     this.#own = own;
@@ -40,6 +55,7 @@ export class ClusterList {
     const prefix = query.trim();
     const boards = /^[\w.:-]{0,120}$/.test(prefix) ? [{ path: 'channels', prefix: BOARD_PREFIX + prefix }] : [];
     this.#positions = [...boards, { path: 'documents', prefix }];
+    this.#watch.disconnect();
     this.#list.replaceChildren();
     void this.#showPage();
   }
@@ -70,11 +86,9 @@ export class ClusterList {
   async #read({ path, ...position }, signal) {
     const query = Object.entries({ ...position, limit: PAGE_ENTRIES }).filter(([, value]) => value);
     const encoded = query.map(([name, value]) => `${name}=${encodeURIComponent(value)}`).join('&');
-    const headers = { authorization: `Bearer ${this.#access.token}` };
-    const answer = await fetch(`${homeAddress()}${path}?${encoded}`, { headers, signal });
+    const answer = await callNodes('GET', `${path}?${encoded}`, { token: this.#access.token, patienceMs: 0 });
     const page = await answer.json();
     signal.throwIfAborted();
-    if (!answer.ok) throw new Error(page.message);
     return page;
   }
 
@@ -86,7 +100,31 @@ export class ClusterList {
       const place = room === undefined ? boardOf(channel) : room && { kind: 'text', name: room };
       if (!place) continue; // no page has an address for it
       const entry = { ...known.get(idOf(place)), ...place, ...this.#access, addedAt: 0, changedAt: ts / 1_000 };
-      this.#list.append(cardOf(entry, this.#texts));
+      this.#addCard(entry);
     }
+  }
+
+  /** @param {import('./entries.js').Entry} listed */
+  #addCard(listed) {
+    const card = element('li', { className: 'card' });
+    const show = (/** @type {typeof listed | undefined} */ entry) => {
+      if (!entry) return card.remove();
+      const focused = [...card.children].indexOf(document.activeElement);
+      const openMenu = (/** @type {HTMLElement} */ button) => this.#menu.open(button, { entry, changed: show });
+      card.replaceChildren(...cardOf({ ...entry, isPinned: false }, this.#texts, openMenu).children);
+      return /** @type {HTMLElement | undefined} */ (card.children[focused])?.focus();
+    };
+    show(listed);
+    this.#list.append(card);
+    if (listed.kind === 'encrypted') return;
+    this.#whenSeen.set(card, () =>
+      this.#titles
+        .titleOf(listed, () => card.isConnected)
+        .then(
+          (title) => title && title !== listed.title && show({ ...listed, title }),
+          (error) => console.warn('inkmesh: no title:', error),
+        ),
+    );
+    this.#watch.observe(card);
   }
 }

@@ -1,31 +1,25 @@
-// A question of the start page.
+// The questions and menus of the start page. All are modal dialogs, which keep the focus, close with Escape and give the focus back.
 import { element } from '../common/dom.js';
+import { direction } from '../common/texts.js';
+import { TITLE_LENGTH_MAX, cleanTitle } from '../common/title.js';
+
+const MARGIN_PX = 8;
 
 /**
- * @param {import('../common/texts.js').Texts} texts
- * @param {object} question
- * @param {string} question.action The heading, and the text of the button that confirms.
- * @param {string} [question.subject] Follows the heading.
- * @param {string} question.text
- * @param {string[]} question.warnings
- * @param {'primary' | 'danger'} question.tone
- * @returns {Promise<boolean>} Whether the person has confirmed.
+ * @typedef {import('../common/texts.js').Texts} Texts
+ *
+ * @typedef {object} Question
+ * @property {string} action The heading, and the text of the button that confirms.
+ * @property {string} [subject] Follows the heading.
+ * @property {string} [text]
+ * @property {string[]} warnings
+ * @property {'primary' | 'danger'} tone
+ *
+ * @typedef {{label: string, icon: Element, isDanger?: boolean, choose: () => void}} MenuItem
  */
-export function confirmAction(texts, { action, subject, text, warnings, tone }) {
-  const form = element(
-    'form',
-    { method: 'dialog' },
-    element('button', { className: 'control', autofocus: true }, texts.cancel),
-    element('button', { className: `control ${tone}`, value: 'yes' }, action),
-  );
-  const dialog = element(
-    'dialog',
-    { className: 'panel', ariaLabel: action },
-    element('h2', {}, action, ...(subject ? [': ', element('bdi', {}, subject)] : [])),
-    element('p', {}, text),
-    ...warnings.map((warning) => element('p', { className: 'warning', role: 'alert' }, warning)),
-    form,
-  );
+
+/** @param {HTMLDialogElement} dialog @returns {Promise<boolean>} Whether the person has confirmed. */
+function show(dialog) {
   document.body.append(dialog);
   dialog.showModal();
   return new Promise((resolve) => {
@@ -34,4 +28,123 @@ export function confirmAction(texts, { action, subject, text, warnings, tone }) 
       resolve(dialog.returnValue === 'yes');
     });
   });
+}
+
+/** Cancels them, because they may show titles of somebody who is no longer signed in. */
+export function closeDialogs() {
+  for (const dialog of document.querySelectorAll('dialog')) dialog.close();
+}
+
+/** @param {Texts} texts @param {Question} question @param {HTMLElement} [field] */
+function ask(texts, { action, subject, text, warnings, tone }, field) {
+  // Enter in the field presses the first button that submits.
+  const cancel = { type: /** @type {const} */ ('button'), className: 'control', autofocus: !field };
+  const buttons = element(
+    'div',
+    { className: 'choices' },
+    element('button', { ...cancel, onclick: () => dialog.close() }, texts.cancel),
+    element('button', { className: `control ${tone}`, value: 'yes' }, action),
+  );
+  const dialog = element(
+    'dialog',
+    { className: 'panel', ariaLabel: action },
+    element('h2', {}, action, ...(subject ? [': ', element('bdi', {}, subject)] : [])),
+    ...(text ? [element('p', {}, text)] : []),
+    ...warnings.map((warning) => element('p', { className: 'warning', role: 'alert' }, warning)),
+    element('form', { method: 'dialog' }, field ?? '', buttons),
+  );
+  return show(dialog);
+}
+
+/** @param {Texts} texts @param {Question} question @returns {Promise<boolean>} Whether the person has confirmed. */
+export const confirmAction = (texts, question) => ask(texts, question);
+
+/**
+ * @param {Texts} texts
+ * @param {Omit<Question, 'tone'>} question
+ * @param {string} value
+ * @returns {Promise<string | undefined>} Undefined if the person has cancelled.
+ */
+export async function askTitle(texts, question, value) {
+  const input = element('input', { type: 'text', dir: 'auto', value, maxLength: TITLE_LENGTH_MAX, autofocus: true });
+  const answer = ask(texts, { ...question, tone: 'primary' }, element('label', {}, texts.title, input));
+  input.select();
+  return (await answer) ? cleanTitle(input.value) : undefined;
+}
+
+/**
+ * Shows the progress of some work, which the person can cancel.
+ *
+ * @template T
+ * @param {Texts} texts
+ * @param {string} action
+ * @param {(progress: {signal: AbortSignal, report: (fraction: number) => void}) => Promise<T>} work
+ * @returns {Promise<T>}
+ */
+export async function withProgress(texts, action, work) {
+  const bar = element('progress', { ariaLabel: action });
+  const cancel = element(
+    'form',
+    { method: 'dialog', className: 'choices' },
+    element('button', { className: 'control' }, texts.cancel),
+  );
+  const dialog = element('dialog', { className: 'panel', ariaLabel: action }, element('h2', {}, action), bar, cancel);
+  const closing = new AbortController();
+  const { signal } = closing;
+  addEventListener('beforeunload', (event) => event.preventDefault(), { signal });
+  const closed = show(dialog).then(() => closing.abort());
+  try {
+    return await work({ signal, report: (fraction) => (bar.value = fraction) });
+  } finally {
+    dialog.close();
+    await closed;
+  }
+}
+
+/**
+ * Opens a menu at its button, or at the bottom of a phone's screen.
+ *
+ * @param {HTMLElement} button
+ * @param {string} heading
+ * @param {string} [note]
+ * @returns {(items: MenuItem[]) => void} Sets its items. It may be called again with more.
+ */
+export function openMenu(button, heading, note) {
+  const list = element('div');
+  const about = [element('h2', {}, element('bdi', {}, heading)), ...(note ? [element('p', {}, note)] : [])];
+  const dialog = element('dialog', { className: 'panel menu', ariaLabel: heading }, element('div', {}, ...about, list));
+  dialog.addEventListener('click', ({ target }) => target === dialog && dialog.close()); // its backdrop
+  dialog.addEventListener('keydown', (event) => {
+    const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
+    if (!step) return;
+    event.preventDefault();
+    const buttons = [...list.querySelectorAll('button')];
+    buttons.at((buttons.findIndex((one) => one === document.activeElement) + step) % buttons.length)?.focus();
+  });
+  const closed = show(dialog);
+  /** @param {MenuItem} item */
+  const buttonOf = ({ label, icon, isDanger, choose }) => {
+    const onclick = () => {
+      dialog.close();
+      void closed.then(choose);
+    };
+    return element(
+      'button',
+      { type: 'button', className: `control${isDanger ? ' warning' : ''}`, onclick },
+      icon,
+      label,
+    );
+  };
+  return (items) => {
+    if (!dialog.open) return;
+    const focused = items.findIndex(({ label }) => label === document.activeElement?.textContent);
+    list.replaceChildren(...items.map(buttonOf));
+    list.querySelectorAll('button')[Math.max(focused, 0)]?.focus();
+    const { top, bottom, left, right } = button.getBoundingClientRect();
+    const { offsetWidth: width, offsetHeight: height } = dialog;
+    const x = Math.min(direction === 'rtl' ? left : right - width, innerWidth - width - MARGIN_PX);
+    const y = bottom + height + MARGIN_PX > innerHeight ? top - height : bottom;
+    dialog.style.setProperty('--x', `${Math.max(x, MARGIN_PX)}px`);
+    dialog.style.setProperty('--y', `${Math.max(y, MARGIN_PX)}px`);
+  };
 }

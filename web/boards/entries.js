@@ -1,5 +1,7 @@
-// The boards, pads and texts that this browser has opened. They are kept in IndexedDB, and never sent anywhere.
-import { createStore, del, delMany, get, getMany, promisifyRequest, setMany, values } from 'idb-keyval';
+// The boards, pads and texts that this browser has opened, in IndexedDB. Each person who signs in has databases of her own, so nobody
+// is shown another's entries. The parameter `user` selects them: her prefix, or '' for people who are not signed in.
+import { clear, createStore, del, delMany, get, getMany, promisifyRequest, setMany, values } from 'idb-keyval';
+import { currentPerson } from '../common/session.js';
 
 /**
  * @typedef {object} Place What a link to a page consists of.
@@ -15,6 +17,9 @@ import { createStore, del, delMany, get, getMany, promisifyRequest, setMany, val
  * @property {number} [changedAt] The last change that this browser has seen, in milliseconds since 1970.
  * @property {boolean} [mayWrite] With the token of the entry. Undefined unless a node accepted it at its last use.
  * @property {boolean} [isPinned]
+ * @property {number} [titledAt] When the title was set. With `pinnedAt`, it decides between devices, see list_merge.js.
+ * @property {number} [pinnedAt]
+ * @property {number} [deletedAt] The entry is a tombstone, which is kept until its owner's list has it too.
  * @property {Record<string, boolean>} [unsaved] For each copy of a text, by textDatabase(): it has edits that no node has confirmed.
  *
  * @typedef {Place & Facts & {addedAt: number}} Entry
@@ -22,18 +27,55 @@ import { createStore, del, delMany, get, getMany, promisifyRequest, setMany, val
 
 export const WORDS_LENGTH_MAX = 500;
 
-const ENTRIES = createStore('inkmesh-boards', 'entries');
-/** Apart from the entries, so that a list of thousands is read quickly. */
-const THUMBNAILS = createStore('inkmesh-thumbnails', 'thumbnails');
+/** @type {Map<string, Record<'entries' | 'thumbnails', import('idb-keyval').UseStore>>} */
+const stores = new Map();
+
+/** Thumbnails are apart from the entries, so that a list of thousands is read quickly. @param {string} user */
+function storesOf(user) {
+  if (!stores.has(user)) {
+    const open = (/** @type {string} */ name, /** @type {string} */ store) =>
+      createStore(user ? `${name} ${user}` : name, store);
+    stores.set(user, {
+      entries: open('inkmesh-boards', 'entries'),
+      thumbnails: open('inkmesh-thumbnails', 'thumbnails'),
+    });
+  }
+  return stores.get(user);
+}
+
+export const currentUser = () => currentPerson()?.prefix ?? '';
+
+/** @param {Place} place @param {string} user */
+export const belongsTo = ({ name }, user) => user !== '' && name.startsWith(user);
 
 /** @param {Place} place */
 export const idOf = ({ kind, name }) => `${kind} ${name}`;
 
+/** A board and the pad of the same name are one drawing. @param {Place} place @returns {Place[]} The board comes first. */
+export function placesOfDrawing({ kind, name }) {
+  /** @type {Place['kind'][]} */
+  const kinds = kind === 'board' || kind === 'pad' ? ['board', 'pad'] : [kind];
+  return kinds.map((one) => ({ kind: one, name }));
+}
+
+/** With tombstones. @param {string} user @returns {Promise<Entry[]>} */
+export const allRecords = async (user) => values(storesOf(user).entries);
+
 /** @returns {Promise<Entry[]>} Rejects if the browser keeps nothing. */
-export const allEntries = async () => values(ENTRIES);
+export const allEntries = async (user = currentUser()) => (await allRecords(user)).filter((entry) => !entry.deletedAt);
 
 /** @param {Place} place @returns {Promise<Entry | undefined>} */
-export const entryOf = async (place) => get(idOf(place), ENTRIES);
+export const entryOf = async (place, user = currentUser()) => get(idOf(place), storesOf(user).entries);
+
+/** The time of a change. It is after the change before, even if that came from a device whose clock is ahead. */
+const stampAfter = (before = 0) => Math.max(Date.now(), before + 1);
+
+/** @param {Entry} entry @param {string} title @returns {Entry} */
+export const withTitle = (entry, title) =>
+  title === (entry.title ?? '') ? entry : { ...entry, title, titledAt: stampAfter(entry.titledAt) };
+
+/** @param {Entry} entry @param {boolean} isPinned @returns {Entry} */
+export const withPin = (entry, isPinned) => ({ ...entry, isPinned, pinnedAt: stampAfter(entry.pinnedAt) });
 
 /** Asks the browser not to clear the site's storage by itself. It may refuse, and without HTTPS there is no way to ask. */
 export function askForLastingStorage() {
@@ -48,8 +90,8 @@ export function askForLastingStorage() {
  * @param {(entry: Entry | undefined, place: Given) => Entry | undefined} change Returns undefined to leave an entry as it is.
  * @returns {Promise<void>}
  */
-export async function changeEntries(places, change) {
-  await ENTRIES('readwrite', (store) => {
+export async function changeEntries(places, change, user = currentUser()) {
+  await storesOf(user).entries('readwrite', (store) => {
     const changes = places.map(async (place) => {
       const next = change(await promisifyRequest(store.get(idOf(place))), place);
       try {
@@ -64,18 +106,34 @@ export async function changeEntries(places, change) {
 }
 
 /** @param {Place} place @param {(entry: Entry | undefined) => Entry | undefined} change */
-export const changeEntry = (place, change) => changeEntries([place], change);
+export const changeEntry = (place, change, user = currentUser()) => changeEntries([place], change, user);
 
 /** The keys of a thumbnail's layers: the whole picture, and its photos, which the dark theme must not invert. @param {Place} place */
 const layersOf = (place) => [idOf(place), `photos ${idOf(place)}`];
 
 /** @param {Place} place */
-export async function removeEntry(place) {
-  await Promise.all([del(idOf(place), ENTRIES), delMany(layersOf(place), THUMBNAILS)]);
+export async function removeEntry(place, user = currentUser()) {
+  const { entries, thumbnails } = storesOf(user);
+  await Promise.all([del(idOf(place), entries), delMany(layersOf(place), thumbnails)]);
 }
 
+/** Removes the entries of a deleted drawing. Its owner keeps a tombstone for her other devices. @param {Place} place */
+export async function noteDeleted(place, user = currentUser()) {
+  if (belongsTo(place, user)) {
+    const deletedAt = Date.now();
+    await changeEntries(placesOfDrawing(place), (_, one) => ({ ...one, addedAt: 0, deletedAt }), user);
+    await delMany(placesOfDrawing(place).flatMap(layersOf), storesOf(user).thumbnails);
+  } else {
+    await Promise.all(placesOfDrawing(place).map((one) => removeEntry(one, user)));
+  }
+}
+
+/** @param {string} user */
+export const removeAllEntries = (user) => Promise.all(Object.values(storesOf(user)).map((store) => clear(store)));
+
 /** @param {Place} place @returns {Promise<string[]>} Its layers as `data:` URLs. None for an empty drawing. */
-export const thumbnailOf = async (place) => (await getMany(layersOf(place), THUMBNAILS)).filter(Boolean);
+export const thumbnailOf = async (place, user = currentUser()) =>
+  (await getMany(layersOf(place), storesOf(user).thumbnails)).filter(Boolean);
 
 /**
  * Does nothing if the entry was forgotten meanwhile.
@@ -83,11 +141,11 @@ export const thumbnailOf = async (place) => (await getMany(layersOf(place), THUM
  * @param {Place} place
  * @param {string[]} layers As thumbnailOf() returns them.
  */
-export async function keepThumbnail(place, layers) {
-  if (await entryOf(place))
+export async function keepThumbnail(place, layers, user = currentUser()) {
+  if (await entryOf(place, user))
     await setMany(
       layersOf(place).map((key, i) => [key, layers[i] ?? '']),
-      THUMBNAILS,
+      storesOf(user).thumbnails,
     );
 }
 

@@ -1,5 +1,5 @@
 // The addresses to which the start page leads.
-import { channelOf, homeAddress, newName } from '../common/address.js';
+import { channelOf, homeAddress } from '../common/address.js';
 import { hasExpired, readClaims } from '../common/token.js';
 import { hasRight } from '../excalidraw/rights.js';
 
@@ -9,7 +9,8 @@ const ROOM_BYTES_MAX = 1_000;
 /** Whether a page has an address with exactly this name. @param {{kind: unknown, name: unknown}} place */
 export function isPlace({ kind, name }) {
   if (typeof kind !== 'string' || !Object.hasOwn(PAGES, kind)) return false;
-  if (typeof name !== 'string' || !name || name !== name.trim() || /\p{Cs}/u.test(name)) return false;
+  if (typeof name !== 'string' || !name || name.length > ROOM_BYTES_MAX || name !== name.trim() || /\p{Cs}/u.test(name))
+    return false;
   if (kind === 'text') return new TextEncoder().encode(name).length <= ROOM_BYTES_MAX;
   try {
     return Boolean(channelOf(name, kind === 'encrypted'));
@@ -18,6 +19,14 @@ export function isPlace({ kind, name }) {
   }
 }
 
+/** How routes name a drawing. @param {import('./entries.js').Place} place @returns {{room: string} | {channel: string}} */
+export const drawingOf = ({ kind, name }) =>
+  kind === 'text' ? { room: name } : { channel: channelOf(name, kind === 'encrypted') };
+
+/** The path of a drawing's routes. @param {import('./entries.js').Place} place */
+export const pathOf = ({ kind, name }) =>
+  kind === 'text' ? `documents/${encodeURIComponent(name)}` : `channels/${channelOf(name, kind === 'encrypted')}`;
+
 /**
  * The first token that has not expired, and gives one of the rights at a place.
  *
@@ -25,7 +34,7 @@ export function isPlace({ kind, name }) {
  * @param {string[]} tokens
  * @param {string[]} [rights]
  */
-function tokenFor({ kind, name }, tokens, rights = ['write', 'admin']) {
+export function tokenFor({ kind, name }, tokens, rights = ['write', 'admin']) {
   const channel = kind === 'text' ? `yjs:${name}` : channelOf(name, kind === 'encrypted');
   return tokens.find((token) => {
     const { channels, rooms } = readClaims(token);
@@ -42,19 +51,25 @@ export function linkTo({ kind, name, token, key, stay }) {
   return `${homeAddress()}${PAGES[kind]}?${query}${secrets && `#${secrets}`}`;
 }
 
-/**
- * The address of something new, with the first token that allows writing there, or with none.
- *
- * @param {import('./entries.js').Place['kind']} kind
- * @param {string[]} tokens
- * @param {boolean} stay
- */
-export function linkToNew(kind, tokens, stay) {
-  const name = newName();
-  const token = tokenFor({ kind, name }, tokens);
-  if (kind !== 'encrypted') return linkTo({ kind, name, token, stay });
+/** The address of something new. @param {import('./entries.js').Place} place */
+export function linkToNew(place) {
+  const { kind, token, stay } = place;
+  if (kind !== 'encrypted') return linkTo(place);
   // That page chooses its name and key itself.
   return `${homeAddress()}encrypted${stay ? '?stay=1' : ''}#new=empty${token ? `&token=${token}` : ''}`;
+}
+
+/**
+ * A replacement for an entry's expired token: one of the same user that opens the drawing, if possible for writing.
+ *
+ * @param {import('./entries.js').Place} entry
+ * @param {string[]} tokens
+ */
+export function renewedToken(entry, tokens) {
+  const { sub } = readClaims(entry.token);
+  if (!sub || !hasExpired(entry.token)) return undefined;
+  const hers = tokens.filter((token) => readClaims(token).sub === sub);
+  return tokenFor(entry, hers) ?? tokenFor(entry, hers, ['read']);
 }
 
 /**

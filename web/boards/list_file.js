@@ -1,5 +1,5 @@
 // The list as a file. It has names but no addresses, so a loaded entry can only lead to this page's own node.
-import { cleanTitle } from '../common/title.js';
+import { TITLE_LENGTH_MAX, cleanTitle } from '../common/title.js';
 import { hasExpired, readClaims } from '../common/token.js';
 import { readKey } from '../encrypted/key.js';
 import { WORDS_LENGTH_MAX, idOf } from './entries.js';
@@ -12,6 +12,9 @@ const VERSION = 1;
 export const FILE_BYTES_MAX = 32 * 2 ** 20;
 export const ENTRIES_MAX = 20_000;
 const TOKEN_LENGTH_MAX = 16_384;
+/** In characters of the file, where an escaped one takes six. */
+const STRING_LENGTH_MAX = 2 * TOKEN_LENGTH_MAX;
+const VALUES_MAX = 32 * ENTRIES_MAX;
 const TIME_MAX = 8.64e15; // of a Date
 
 /** @param {unknown} value */
@@ -68,8 +71,23 @@ function decode(bytes) {
   }
 }
 
+/** Parsing millions of values, or cleaning one huge string, would take seconds and a gigabyte. @param {string} text */
+function checkSizes(text) {
+  let values = 0;
+  for (let i = 0; i < text.length; ++i) {
+    if (text[i] === '"') {
+      const end = i + STRING_LENGTH_MAX;
+      for (++i; i < text.length && text[i] !== '"'; i += text[i] === '\\' ? 2 : 1)
+        if (i > end) throw new Error(`it has a text of more than ${STRING_LENGTH_MAX} characters`);
+    } else if ((text[i] === ',' || text[i] === '[' || text[i] === '{') && ++values > VALUES_MAX) {
+      throw new Error(`it has more than ${VALUES_MAX} values`);
+    }
+  }
+}
+
 /** Browsers' own messages are for programmers, and may quote a key. @param {string} text */
 function parse(text) {
+  checkSizes(text);
   try {
     return JSON.parse(text.trim());
   } catch (cause) {
@@ -88,7 +106,7 @@ async function readEntry(given, crypto) {
   if (entry.key && entry.kind !== 'encrypted') throw new Error('only an encrypted board has a key');
   // Without HTTPS, the browser can neither verify a key nor use it.
   if (entry.key && crypto.subtle) await readKey(entry.key, crypto);
-  entry.title &&= cleanTitle(entry.title);
+  entry.title &&= cleanTitle(entry.title.trim().slice(0, 2 * TITLE_LENGTH_MAX));
   entry.words &&= entry.words.slice(0, WORDS_LENGTH_MAX);
   return entry;
 }

@@ -10,6 +10,8 @@ import { allEntries, changeEntries } from './entries.js';
 export class ListTools {
   #texts;
   #loaded;
+  /** Says what is only in this browser. */
+  hint = element('p', { className: 'hint' });
   #result = element('p', { id: 'list-result', role: 'status' });
 
   /**
@@ -27,7 +29,7 @@ export class ListTools {
     });
     const className = 'control outlined';
     place.append(
-      element('p', { className: 'hint' }, texts.listHint),
+      this.hint,
       element(
         'button',
         { id: 'save-list', className, onclick: () => this.#run((format) => this.#save(format)) },
@@ -53,7 +55,8 @@ export class ListTools {
 
   /** @param {Format} format */
   async #save({ writeList }) {
-    const { saveList: action, listHint: text, listKeys } = this.#texts;
+    const { saveList: action, listKeys } = this.#texts;
+    const text = this.hint.textContent;
     const file = writeList(await allEntries()); // before the click, after which Safari allows a download only briefly
     if (await confirmAction(this.#texts, { action, text, warnings: [listKeys], tone: 'primary' }))
       saveFile(file, `inkmesh-list-${new Date().toISOString().slice(0, 10)}.json`);

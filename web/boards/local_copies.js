@@ -1,10 +1,11 @@
 // What the editors keep of a drawing in this browser: its copy, and changes and images that no node has confirmed.
 // client/storage.js and excalidraw/images.js describe the records.
 import { promisifyRequest } from 'idb-keyval';
-import { channelOf } from '../common/address.js';
+import { boardOf, channelOf } from '../common/address.js';
 import { recall, remember } from '../common/memory.js';
-import { setLastView } from '../common/views.js';
-import { textDatabase } from './entries.js';
+import { lastView, setLastView } from '../common/views.js';
+import { allRecords, removeAllEntries, textDatabase } from './entries.js';
+import { dropFile } from './opened_file.js';
 
 /** @typedef {import('./entries.js').Entry} Entry */
 
@@ -29,11 +30,14 @@ function openExisting(name) {
   });
 }
 
-/** The names of a text's copies. Firefox 115 cannot list databases, so the entry names them, too. @param {Entry} entry */
-async function textDatabases({ name, unsaved }) {
+/** The names of the copies of texts. Firefox 115 cannot list databases, so the entries name them, too. @param {Entry[]} texts */
+async function textDatabases(texts) {
+  if (texts.length === 0) return [];
   const listed = ((await indexedDB.databases?.()) ?? []).map((database) => database.name);
-  const all = new Set([textDatabase(name), ...Object.keys(unsaved ?? {}), ...listed]);
-  return [...all].filter((database) => database.startsWith(textDatabase(name)));
+  return texts.flatMap(({ name, unsaved }) => {
+    const all = new Set([textDatabase(name), ...Object.keys(unsaved ?? {}), ...listed]);
+    return [...all].filter((database) => database.startsWith(textDatabase(name)));
+  });
 }
 
 /** @param {Entry} entry Of a board or pad. */
@@ -74,17 +78,24 @@ export async function findUnsaved() {
 /**
  * Removes the copies of all users of this browser, with their unsaved changes.
  *
- * @param {Entry} entry
+ * @param {Entry[]} entries
+ * @param {string} [owner] A person's prefix. The copies of her boards and pads are removed even if they have no entry.
  */
-export async function removeCopies(entry) {
-  setLastView(entry, undefined);
-  if (entry.kind === 'text') {
-    const names = await textDatabases(entry);
-    await Promise.all(names.map((name) => promisifyRequest(indexedDB.deleteDatabase(name))));
-    return;
-  }
-  const wanted = channelOfEntry(entry);
-  await forRecords(STORES, (channel, cursor) => channel === wanted && cursor.delete());
+export async function removeCopies(entries, owner) {
+  for (const entry of entries) if (lastView(entry)) setLastView(entry, undefined);
+  const names = await textDatabases(entries.filter(({ kind }) => kind === 'text'));
+  await Promise.all(names.map((name) => promisifyRequest(indexedDB.deleteDatabase(name))));
+  const drawings = entries.filter(({ kind }) => kind !== 'text');
+  const channels = new Set(drawings.map(channelOfEntry));
+  const isWanted = (/** @type {string} */ channel) =>
+    channels.has(channel) || (owner && boardOf(channel)?.name.startsWith(owner));
+  await forRecords(STORES, (channel, cursor) => isWanted(channel) && cursor.delete());
   const { tools, place } = recall('view'); // release 0.3.0 kept the last view here
-  if (place?.board === entry.name) remember('view', { tools });
+  if (drawings.some(({ name }) => name === place?.board)) remember('view', { tools });
+}
+
+/** Removes all that this browser keeps for a person who has signed out. @param {string} user */
+export async function removeAllOf(user) {
+  const entries = await allRecords(user);
+  await Promise.all([removeCopies(entries, user), removeAllEntries(user), dropFile()]);
 }

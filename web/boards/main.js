@@ -1,94 +1,208 @@
-// The start page at `/boards`: what this browser has opened, and for administrators all that the cluster has.
-import { readAddress } from '../common/address.js';
-import { element, icon } from '../common/dom.js';
+// The start page at `/boards`: a person's boards, what this browser has opened, and for administrators all that the cluster has.
+import { learnOtherNodes } from '../common/calls.js';
+import { element, setText } from '../common/dom.js';
 import { isComposing } from '../common/keys.js';
 import { keepForOffline } from '../common/offline.js';
+import { isSignedOut } from '../common/session.js';
 import { direction, language, loadTexts } from '../common/texts.js';
 import '../common/theme.js';
-import { mayList, readClaims, readToken } from '../common/token.js';
+import { mayList, readClaims } from '../common/token.js';
+import { Account } from './account.js';
+import { readArrival } from './arrival.js';
 import { openByName } from './by_name.js';
-import { ClusterList } from './cluster_list.js';
-import { askForLastingStorage } from './entries.js';
-import { linkToNamed, linkToNew } from './links.js';
+import { CardMenu } from './card_menu.js';
+import { closeDialogs } from './dialog.js';
+import {
+  allEntries,
+  askForLastingStorage,
+  belongsTo,
+  changeEntries,
+  currentUser,
+  idOf,
+  removeEntry,
+} from './entries.js';
+import { linkToNamed, renewedToken } from './links.js';
+import { syncList } from './list_sync.js';
 import { ListTools } from './list_tools.js';
+import { findUnsaved, removeCopies } from './local_copies.js';
+import { NewLinks } from './new_links.js';
 import { OwnList } from './own_list.js';
+import { Rights } from './rights.js';
 import { timeOf } from './search.js';
 
 const TYPING_MS = 250; // before the cluster is asked
+const FIRST_ANSWER_MS = 3_000; // how long a first visit waits to learn whether the cluster has sign-in
 
+/** @typedef {import('./entries.js').Entry} Entry */
+
+const { token, stay, invitation, isBackFromProxy } = readArrival() ?? (await new Promise(() => {}));
+addEventListener('hashchange', () => location.reload()); // another token
+const rights = new Rights(token, stay);
+const clusterAnswer = rights.askCluster();
+void learnOtherNodes();
+
+const $ = (/** @type {string} */ id) => document.getElementById(id);
 const texts = await loadTexts();
-const token = readToken(location.hash);
-const { stay } = readAddress(location.search);
-const search = /** @type {HTMLInputElement} */ (document.getElementById('search'));
-const own = new OwnList(document.getElementById('own'), texts);
-
+const search = /** @type {HTMLInputElement} */ ($('search'));
 Object.assign(document.documentElement, { lang: language, dir: direction });
 document.title = `${texts.boards} · inkmesh`;
 document.querySelector('h1').textContent = texts.boards;
 search.placeholder = texts.search;
 search.setAttribute('aria-label', texts.search);
 
-/** The page's token, then those of the entries, newest first. */
-function knownTokens() {
-  const newest = [...own.entries].sort((a, b) => timeOf(b) - timeOf(a));
-  return [...new Set([token, ...newest.map((entry) => entry.token)])].filter(Boolean);
+/** @param {string} text What has gone wrong. */
+function say(text) {
+  setText($('message'), text);
+  if (text) $('message').scrollIntoView({ block: 'nearest' });
 }
 
-/** The links get new names whenever they may have been used. */
-function showNewLinks() {
-  const tokens = knownTokens();
-  for (const [kind, link] of newLinks) link.href = linkToNew(kind, tokens, stay);
-}
-
-/** @type {[import('./entries.js').Place['kind'], string, string][]} */
-const kinds = [
-  ['board', texts.newBoard, texts.aboutBoard],
-  ['pad', texts.newPad, texts.aboutPad],
-  ['text', texts.newText, texts.aboutText],
-];
-if (isSecureContext) kinds.push(['encrypted', texts.newEncryptedBoard, texts.aboutEncrypted]);
-const newLinks = new Map(
-  kinds.map(([kind, text, about]) => {
-    const className = kind === 'board' ? 'control primary' : 'control outlined';
-    return [kind, element('a', { className }, icon(kind), element('span', {}, text), element('small', {}, about))];
-  }),
+const page = { say, refresh };
+const account = new Account(texts, page);
+const menu = new CardMenu(texts, rights, page);
+const own = new OwnList($('own'), texts, menu);
+$('guests').append(element('h2', {}, texts.guestBoards));
+const guests = new OwnList($('guests'), texts, menu);
+const newLinks = new NewLinks($('new'), texts, rights, say);
+openByName($('by-name'), texts, (place) =>
+  linkToNamed({ ...place, stay }, [...own.entries, ...guests.entries], rights.tokens),
 );
-const newOnes = document.getElementById('new');
-newOnes.append(...newLinks.values());
-for (const type of ['click', 'auxclick']) newOnes.addEventListener(type, () => setTimeout(showNewLinks));
-
-async function refresh() {
-  await own.refresh();
-  showNewLinks();
-}
-openByName(document.getElementById('by-name'), texts, (place) =>
-  linkToNamed({ ...place, stay }, own.entries, knownTokens()),
-);
-new ListTools(document.getElementById('list-tools'), texts, () => {
+const listTools = new ListTools($('list-tools'), texts, () => {
   askForLastingStorage();
   return refresh();
 });
-await refresh();
-if (own.entries.length > 0) askForLastingStorage();
-document.addEventListener('visibilitychange', () => document.hidden || void refresh());
-addEventListener('pageshow', ({ persisted }) => persisted && void refresh());
-addEventListener('focus', () => void refresh());
-addEventListener('hashchange', () => location.reload()); // another token
 
-const all = mayList(readClaims(token)) && new ClusterList(document.getElementById('all'), texts, { token, stay }, own);
-/** @type {ReturnType<typeof setTimeout> | undefined} */
-let typing;
-search.addEventListener('input', () => {
-  own.filter(search.value);
-  clearTimeout(typing);
-  if (all) typing = setTimeout(() => all.filter(search.value), TYPING_MS);
+/** Whose entries the page shows. @type {string | undefined} */
+let shownUser;
+/** Whose list the nodes were asked for. Until then, an empty list says nothing. @type {string | undefined} */
+let syncedUser;
+
+/** A user's entries, in which expired tokens are replaced by newer ones of the same user. @param {string} user */
+async function readEntries(user) {
+  const entries = await allEntries(user);
+  const tokens = [...new Set([token, ...entries.map((entry) => entry.token)])].filter(Boolean);
+  /** @param {Entry | undefined} entry */
+  const renewed = (entry) => {
+    const newer = entry?.token && renewedToken(entry, tokens);
+    return newer ? { ...entry, token: newer } : undefined;
+  };
+  const outdated = entries.filter(renewed);
+  if (outdated.length > 0) await changeEntries(outdated, renewed, user);
+  // An entry from another device does not know that this one is behind a load balancer.
+  return entries.map((entry) => renewed(entry) ?? (stay && belongsTo(entry, user) ? { ...entry, stay } : entry));
+}
+
+/** Shows what the browser has now: other tabs change the entries, and who is signed in. */
+async function show() {
+  const user = currentUser();
+  if (shownUser !== undefined && shownUser !== user) {
+    closeDialogs();
+    own.show(user, [], () => false);
+    if (user) say('');
+    else if (!isSignedOut()) say(texts.signInEnded);
+  }
+  shownUser = user;
+  try {
+    const [entries, others, isUnsaved] = await Promise.all([
+      readEntries(user),
+      user ? readEntries('') : [],
+      findUnsaved(),
+    ]);
+    if (user !== currentUser()) return show();
+    const ids = new Set(entries.map(idOf));
+    const whenEmpty = user ? syncedUser === user && texts.nothingOwnYet : !rights.hasSignIn && texts.nothingYet;
+    own.show(user, entries, isUnsaved, whenEmpty || '');
+    guests.show(
+      '',
+      others.filter((entry) => !ids.has(idOf(entry))),
+      isUnsaved,
+    );
+  } catch (error) {
+    console.warn('inkmesh: the list cannot be read:', error);
+    own.show(user, [], () => false, texts.noList);
+  }
+  const newest = [...own.entries, ...guests.entries].sort((a, b) => timeOf(b) - timeOf(a));
+  rights.tokens = [...new Set([token, ...newest.map((entry) => entry.token)])].filter(Boolean);
+  document.body.classList.toggle('has-cards', newest.length > 0);
+  account.show(rights);
+  newLinks.show(newest.length === 0 && !rights.hasSignIn);
+  setText(listTools.hint, user ? texts.listHintOwn : texts.listHint);
+  // With sign-in, a name alone opens nothing.
+  $('by-name').hidden = rights.hasSignIn && !token && !rights.cluster.open?.length;
+  $('guests').hidden = guests.entries.length === 0;
+  $('tools').hidden = false;
+  $('tools').classList.toggle('few', $('new').querySelector('a[href]') === null);
+  return undefined;
+}
+
+/** Merges the person's list on the nodes with her entries. */
+async function sync() {
+  const user = currentUser();
+  if (!user) return;
+  try {
+    const deleted = await syncList(user);
+    if (deleted.length > 0) await removeCopies(deleted);
+    await Promise.all(deleted.map((entry) => removeEntry(entry, user)));
+    syncedUser = user;
+    if ($('message').textContent.startsWith(texts.listOffline)) say('');
+  } catch (error) {
+    if (!$('message').textContent) setText($('message'), `${texts.listOffline} (${error.message})`);
+  }
+  await show();
+}
+
+/** Resolves before the nodes have answered. */
+async function refresh() {
+  await show();
+  void sync();
+}
+
+async function start() {
+  if (invitation !== undefined) await account.accept(invitation);
+  else if (isBackFromProxy) await account.returnFromProxy();
+  if (!rights.cluster.sign_in)
+    await Promise.race([clusterAnswer, new Promise((resolve) => setTimeout(resolve, FIRST_ANSWER_MS))]);
+  await refresh();
+  if (own.entries.length > 0) askForLastingStorage();
+  document.addEventListener('visibilitychange', () => document.hidden || void refresh());
+  addEventListener('pageshow', ({ persisted }) => persisted && void refresh());
+  for (const type of ['focus', 'online']) addEventListener(type, () => void refresh());
+  addEventListener('storage', () => currentUser() !== shownUser && void refresh());
+  listenToSearch();
+  void keepForOffline();
+
+  await clusterAnswer;
+  // A refused invitation must not be followed by somebody else's boards.
+  if (invitation === undefined && !isBackFromProxy) await account.askProxy(rights.cluster.sign_in === 'proxy');
+  await (currentUser() === shownUser ? show() : refresh());
+}
+
+function listenToSearch() {
+  const filter = () => [own, guests].forEach((list) => list.filter(search.value));
+  search.addEventListener('input', filter);
+  search.addEventListener('keydown', (event) => {
+    if (event.key === 'Enter' && !isComposing(event) && search.value)
+      document.querySelector('.card')?.querySelector('a')?.click();
+  });
+  if (search.value) filter(); // it was typed while the page loaded
+  // On a phone, the keyboard would cover the list.
+  if (matchMedia('(hover: hover)').matches && document.activeElement === document.body) search.focus();
+  if (mayList(readClaims(token))) listCluster().catch((error) => say(`${texts.partMissing} (${error.message})`));
+}
+
+async function listCluster() {
+  const { ClusterList } = await import('./cluster_list.js');
+  const all = new ClusterList($('all'), texts, { token, stay }, own, menu);
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  let typing;
+  search.addEventListener('input', () => {
+    clearTimeout(typing);
+    typing = setTimeout(() => all.filter(search.value), TYPING_MS);
+  });
+  all.filter(search.value);
+}
+
+// The page counts as started while it waits for an answer to its question about an invitation.
+start().catch((error) => {
+  console.error('inkmesh:', error);
+  say(`${texts.actionFailed} (${error.message})`);
 });
-search.addEventListener('keydown', (event) => {
-  if (event.key === 'Enter' && !isComposing(event) && search.value)
-    document.querySelector('.card')?.querySelector('a')?.click();
-});
-if (search.value) own.filter(search.value); // it was typed while the page loaded
-if (all) all.filter(search.value);
-// On a phone, the keyboard would cover the list.
-if (matchMedia('(hover: hover)').matches && document.activeElement === document.body) search.focus();
-void keepForOffline();

@@ -1,11 +1,24 @@
 // Keeps the start page's entry for an open board, pad or text up to date.
+import { personIn } from '../common/session.js';
 import { hasExpired, readClaims } from '../common/token.js';
-import { WORDS_LENGTH_MAX, askForLastingStorage, changeEntry, keepThumbnail, removeEntry } from './entries.js';
+import {
+  WORDS_LENGTH_MAX,
+  askForLastingStorage,
+  belongsTo,
+  changeEntry,
+  currentUser,
+  keepThumbnail,
+  noteDeleted,
+  removeEntry,
+  withTitle,
+} from './entries.js';
+import { syncList } from './list_sync.js';
 
 /** The longest side of a thumbnail, in pixels. */
 export const THUMBNAIL_PX = 400;
 const PREVIEW_MS = 700; // after a change. A tab that is closed has no time for it
 const PREVIEW_SHARE = 50; // painting takes time from the person who draws, so the next one is so many times later
+const LISTED_MS = 5 * 60_000; // while she draws, her other devices learn the time of the last change this often
 
 /**
  * @typedef {import('./entries.js').Entry} Entry
@@ -26,6 +39,14 @@ function hasBetterToken(entry, token, mayWrite) {
   return entry.mayWrite === mayWrite ? kept.sub === given.sub && kept.exp > given.exp : entry.mayWrite;
 }
 
+/** Firefox with `resistFingerprinting` returns noise for the pixels of a canvas. Other browsers change only their lowest bits. */
+function canReadCanvas() {
+  const context = document.createElement('canvas').getContext('2d', { willReadFrequently: true });
+  context.fillStyle = '#4080c0';
+  context.fillRect(0, 0, 4, 4);
+  return context.getImageData(0, 0, 4, 4).data.every((byte, i) => Math.abs(byte - [64, 128, 192, 255][i % 4]) <= 8);
+}
+
 export class Visit {
   /** The entry as it was before this visit. @type {Promise<Entry | undefined>} */
   before;
@@ -34,9 +55,12 @@ export class Visit {
   /** Whether the browser has refused to store the entry. It is known once `before` is. */
   isUnkept = false;
   #place;
+  /** The page keeps writing to this person's entries if another tab signs in as somebody else. */
+  #user = currentUser();
   /** What this visit has stored. @type {import('./entries.js').Facts} */
   #noted = {};
   #changedAt = 0;
+  #listedChangedAt = 0;
   #previewMs = PREVIEW_MS;
   /** @type {boolean | undefined} */
   #isUnsaved;
@@ -49,15 +73,17 @@ export class Visit {
   /**
    * Adds the entry at once, so that a board that is begun without a network is not lost with its tab.
    *
-   * @param {import('./entries.js').Place} place
+   * @param {import('./entries.js').Place} given
    */
-  constructor(place) {
+  constructor(given) {
+    // Her own boards open with the token of her session, so neither renewing it nor resetting a link breaks their cards.
+    const place = belongsTo(given, this.#user) || personIn(given.token) ? { ...given, token: undefined } : given;
     this.#place = place;
     /** @type {Entry | undefined} */
     let before;
     const add = (/** @type {Entry | undefined} */ entry) => (before = entry) ?? { ...place, addedAt: Date.now() };
     let isKept = false;
-    this.before = this.#write(() => changeEntry(place, add).then(() => (isKept = true))).then(() => {
+    this.before = this.#write(() => changeEntry(place, add, this.#user).then(() => (isKept = true))).then(() => {
       this.isUnkept = !isKept;
       return before;
     });
@@ -77,6 +103,9 @@ export class Visit {
     const { token, stay } = this.#place;
     this.#change((entry) => (hasBetterToken(entry, token, mayWrite) ? entry : { ...entry, token, stay, mayWrite }));
     if (!isFirst) return;
+    const { title } = this.#noted;
+    if (title !== undefined) this.#change((entry) => withTitle(entry, title));
+    this.#list();
     this.changed(0);
     // Not at each visit, because Firefox asks the person.
     void this.before.then((entry) => entry ?? askForLastingStorage());
@@ -93,20 +122,29 @@ export class Visit {
 
   /** Removes the entry if this visit has added it. */
   withdraw() {
-    void this.#write(async () => (await this.before) ?? removeEntry(this.#place));
+    void this.#write(async () => (await this.before) ?? removeEntry(this.#place, this.#user));
   }
 
   /** The drawing was deleted for everybody. */
   deleted() {
-    if (!this.#isShut) void this.#write(() => removeEntry(this.#place));
+    if (this.#isShut) return;
     this.#isShut = true;
+    void this.#write(() => noteDeleted(this.#place, this.#user));
+    this.#list();
   }
 
   /** @param {import('./entries.js').Facts} facts */
   note(facts) {
     if (this.#isShut || Object.entries(facts).every(([name, value]) => this.#noted[name] === value)) return;
+    const { title, ...others } = facts;
+    // The first title may come from an old local copy. It replaces a known title only once a node has answered.
+    const mayBeOld = this.#noted.title === undefined && this.#noted.mayWrite === undefined;
     Object.assign(this.#noted, facts);
-    this.#change((entry) => ({ ...entry, ...facts }));
+    this.#change((entry) => {
+      const keepsTitle = title === undefined || (mayBeOld && entry.titledAt);
+      return { ...(keepsTitle ? entry : withTitle(entry, title)), ...others };
+    });
+    if (this.#noted.mayWrite !== undefined) this.#list();
   }
 
   /** @param {string} database The copy of a text. @param {boolean} isUnsaved */
@@ -132,22 +170,35 @@ export class Visit {
     if (at > 0) this.#change((entry) => ({ ...entry, changedAt: Math.max(entry.changedAt ?? 0, at) }));
     // Every key opens an empty board. Only one that has read or written something replaces another.
     if (at > 0 && this.#noted.mayWrite !== undefined) this.#change((entry) => ({ ...entry, key: this.#place.key }));
+    if (at > this.#listedChangedAt + LISTED_MS && this.#noted.mayWrite !== undefined) {
+      this.#listedChangedAt = at;
+      this.#list();
+    }
     // Without a connection the page may be empty only because this browser has no copy.
     if (at === 0 && this.#noted.mayWrite === undefined) return this.#writing;
     return this.#write(async () => {
       const began = performance.now();
       const { canvas, photos, words = '' } = await this.preview();
-      const layers = [canvas, photos].filter(Boolean).map((layer) => layer.toDataURL('image/webp', 0.7));
+      const readable = canvas && canReadCanvas() ? [canvas, photos] : [];
+      const layers = readable.filter(Boolean).map((layer) => layer.toDataURL('image/webp', 0.7));
       this.#previewMs = Math.min(Math.max(PREVIEW_MS, PREVIEW_SHARE * (performance.now() - began)), 30_000);
       const line = words.replace(/\s+/g, ' ').trim().slice(0, WORDS_LENGTH_MAX);
-      await changeEntry(this.#place, (entry) => entry && { ...entry, words: line });
-      await keepThumbnail(this.#place, layers);
+      await changeEntry(this.#place, (entry) => entry && { ...entry, words: line }, this.#user);
+      await keepThumbnail(this.#place, layers, this.#user);
     });
   }
 
   /** An entry that was forgotten in another tab stays forgotten. @param {(entry: Entry) => Entry} change */
   #change(change) {
-    void this.#write(() => changeEntry(this.#place, (entry) => entry && change(entry)));
+    void this.#write(() => changeEntry(this.#place, (entry) => entry && change(entry), this.#user));
+  }
+
+  /** Brings the owner's list up to date with what was written so far. After a failure, her next page does that. */
+  #list() {
+    if (!belongsTo(this.#place, this.#user)) return;
+    this.#writing
+      .then(() => syncList(this.#user))
+      .catch((error) => console.warn('inkmesh: the list on the nodes is not updated:', error));
   }
 
   /** @param {() => Promise<unknown>} step Runs after the steps before it. */

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { webcrypto } from 'node:crypto';
 import { test } from 'node:test';
-import { linkTo, linkToNamed } from '../boards/links.js';
+import { linkTo, linkToNamed, renewedToken } from '../boards/links.js';
 import { ENTRIES_MAX, FILE_BYTES_MAX, merged, readList, writeList } from '../boards/list_file.js';
 import { Search } from '../boards/search.js';
 import { newKey } from '../encrypted/key.js';
@@ -54,6 +54,39 @@ test('a damaged or foreign file is refused with its reason', async () => {
   ])
     await assert.rejects(read(content), reason);
   await assert.rejects(readList({ size: FILE_BYTES_MAX + 1 }, webcrypto), /32 MiB/);
+});
+
+test('a file with a huge string, or with millions of values, is refused before it is parsed', async (t) => {
+  const long = 'a \u0301'.repeat(20_000);
+  const files = [
+    ...['title', 'name', 'words', 'unknown'].map((field) => [listOf([{ ...SECRET, [field]: long }]), /a text of more/]),
+    [listOf([{ ...SECRET, [long]: 1 }]), /a text of more/],
+    [listOf([{ ...SECRET, title: '"\\'.repeat(20_000) }]), /a text of more/],
+    ['['.repeat(1e6), /more than \d+ values/],
+    [`[${'0,'.repeat(1e6)}0]`, /more than \d+ values/],
+  ];
+  const parse = t.mock.method(JSON, 'parse');
+  for (const [content, reason] of files) await assert.rejects(read(content), reason);
+  assert.equal(parse.mock.callCount(), 0);
+  const [{ title }] = await read(listOf([{ ...SECRET, title: '\\",[{'.repeat(1_000) }]));
+  assert.equal(title.length, 200);
+});
+
+test('an expired token is replaced only by one of the same user that opens the board', () => {
+  const of = (sub, right, exp) => tokenOf({ sub, exp, channels: { drawing_a: right } });
+  const [old, reads, writes] = [of('ann', 'write', 1), of('ann', 'read'), of('ann', 'write')];
+  for (const [token, known, wanted] of [
+    [old, [of('bob', 'write'), reads, writes], writes],
+    [old, [reads], reads],
+    [
+      old,
+      [of('bob', 'write'), of('ann', 'write', 2), tokenOf({ sub: 'ann', channels: { other: 'write' } })],
+      undefined,
+    ],
+    [reads, [writes], undefined],
+    [of(undefined, 'write', 1), [of(undefined, 'write')], undefined],
+  ])
+    assert.equal(renewedToken({ kind: 'board', name: 'a', token }, known), wanted);
 });
 
 test('a mistyped link in the list does not spoil the file', async () => {

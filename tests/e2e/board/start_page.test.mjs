@@ -8,6 +8,7 @@ import { Cluster } from '../support/cluster.mjs';
 import { assertAccessible, goHome, rename, saved, titles } from '../support/pages.mjs';
 import { until } from '../support/process.mjs';
 import { startWithTokens } from '../support/tokens.mjs';
+import { choose, menuOf, retitle } from './card_menu.mjs';
 
 let cluster;
 let node;
@@ -26,8 +27,8 @@ const shows = (page, wanted, list) => until(`the cards ${wanted}`, async () => `
 const everythingKept = async (window) => JSON.stringify([await window.kept(), await window.page.evaluate(() => ({ ...localStorage }))]);
 
 async function forget(page, title, warning) {
-  await page.getByRole('button', { name: `Forget: ${title}` }).click();
-  const dialog = page.getByRole('dialog');
+  await choose(page, title, 'Forget');
+  const dialog = page.getByRole('dialog', { name: 'Forget' });
   await dialog.waitFor();
   assert.match((await dialog.getByRole('alert').allTextContents()).join(), warning);
   await dialog.getByRole('button', { name: 'Forget' }).click();
@@ -70,7 +71,7 @@ it('a board, a pad and a text are found by a word of their titles after the brow
   await page.goto(`${node.http}/boards`);
   await shows(page, ['Meeting minutes', 'Shopping notes', 'Garden plan']);
   await until('two thumbnails', async () => (await page.locator('.preview img').count()) === 2);
-  await page.getByRole('button', { name: 'Pin: Garden plan' }).click();
+  await choose(page, 'Garden plan', 'Pin');
   await shows(page, ['Garden plan', 'Meeting minutes', 'Shopping notes']);
   await assertAccessible(page);
   for (const [word, found] of [['NOTES', ['Shopping notes']], ['apples', ['Meeting minutes']], ['pears', []], ['minutes', ['Meeting minutes']]]) {
@@ -138,15 +139,43 @@ it('only a token for the whole cluster lists all drawings, page by page', async 
   await shows(page, ['plan100']);
   assert.equal(await page.getByRole('link', { name: 'plan100' }).getAttribute('href'), `${http}/pad?board=plan100#token=${writer}`);
   assert.equal(await page.getByText('All drawings').count(), 0);
+  assert.deepEqual(await menuOf(page, 'plan100'), ['Rename', 'Pin', 'Forget']);
+  await retitle(page, 'plan100', 'Rename', 'First plan');
+  await shows(page, ['First plan']);
+  await forget(page, 'First plan', /^$/);
 
   await window.visit(`${http}/boards#token=${admin}`, { wait: false });
   await page.getByRole('button', { name: 'Show more' }).click();
-  await shows(page, names, '#all');
+  await shows(page, ['First plan', ...names.slice(1)], '#all');
   await page.getByLabel('Search').fill('plan15');
   await shows(page, names.slice(50), '#all');
+  await choose(page, 'plan150', 'Delete');
+  await page.getByRole('dialog', { name: 'Delete' }).getByRole('button', { name: 'Delete' }).click();
+  await shows(page, names.slice(51), '#all');
   await page.goto(`${http}/no/such/page`);
   await assertAccessible(page);
   await goHome(page);
+  await window.close();
+});
+
+it('a browser that returns noise for a canvas shows the plain icon, and without auth a card can be duplicated and deleted', async () => {
+  const window = await BoardWindow.lean(browser);
+  const { page } = window;
+  await page.addInitScript(() => {
+    CanvasRenderingContext2D.prototype.getImageData = (x, y, width, height) => ({ data: crypto.getRandomValues(new Uint8Array(4 * width * height)) });
+  });
+  await post(node, 'drawing_noise', { data: { t: 'pen', c: '#000000', w: 6, p: [[1, 1], [90, 90]] } });
+  await window.visit(`${node.http}/pad?board=noise`, { wait: false });
+  await saved(page);
+  await goHome(page);
+  assert.doesNotMatch(await everythingKept(window), /data:image/);
+  await retitle(page, 'noise', 'Duplicate', 'Second');
+  await shows(page, ['Second', 'noise']);
+  await choose(page, 'noise', 'Delete');
+  await page.getByRole('dialog', { name: 'Delete' }).getByRole('button', { name: 'Delete' }).click();
+  await shows(page, ['Second']);
+  await page.getByRole('link', { name: 'Second' }).click();
+  await page.waitForFunction(() => globalThis.inkmesh?.board.strokes().filter(({ drawable }) => drawable).length === 1);
   await window.close();
 });
 

@@ -1,0 +1,202 @@
+// The menu of a card, and what its items do.
+import { callNodes } from '../common/calls.js';
+import { icon } from '../common/dom.js';
+import { readToken } from '../common/token.js';
+import { headingOf, withName } from './cards.js';
+import { askTitle, confirmAction, openMenu, withProgress } from './dialog.js';
+import {
+  allEntries,
+  belongsTo,
+  changeEntries,
+  changeEntry,
+  currentUser,
+  entryOf,
+  keepThumbnail,
+  noteDeleted,
+  placesOfDrawing,
+  removeEntry,
+  thumbnailOf,
+  withPin,
+  withTitle,
+} from './entries.js';
+import { ownIcon } from './icons.js';
+import { pathOf } from './links.js';
+import { findUnsaved, removeCopies } from './local_copies.js';
+
+/**
+ * @typedef {import('./entries.js').Entry} Entry
+ *
+ * @typedef {object} Card
+ * @property {Entry} entry
+ * @property {string} [user] Whose entries have it. Undefined in the list of the cluster.
+ * @property {(entry?: Entry) => void} [changed] It has another title, or was deleted.
+ */
+
+/** @param {Entry} entry */
+const editorOf = ({ kind }) => (kind === 'text' ? import('./edit_text.js') : import('./edit_drawing.js'));
+
+/** The page shows the entries of the person, and those of people who were not signed in. */
+const shownUsers = () => [...new Set([currentUser(), ''])];
+
+export class CardMenu {
+  #texts;
+  #rights;
+  #page;
+
+  /**
+   * @param {import('../common/texts.js').Texts} texts
+   * @param {import('./rights.js').Rights} rights
+   * @param {{say: (text: string) => void, refresh: () => Promise<void>}} page
+   */
+  constructor(texts, rights, page) {
+    this.#texts = texts;
+    this.#rights = rights;
+    this.#page = page;
+  }
+
+  /** @param {HTMLElement} button @param {Card} card */
+  open(button, card) {
+    const { entry } = card;
+    const note = entry.kind === 'encrypted' && !entry.key ? this.#texts.keyElsewhereHint : undefined;
+    const setItems = openMenu(button, headingOf(entry, this.#texts), note);
+    const known = this.#itemsOf(card);
+    setItems(known);
+    if (this.#rights.allows(entry, 'admin')) return;
+    void this.#rights.askAnonymous(entry).then((anonymous) => {
+      const all = this.#itemsOf(card, anonymous);
+      if (all.length > known.length) setItems(all);
+    });
+  }
+
+  /** @param {Card} card @param {string} [anonymous] @returns {import('./dialog.js').MenuItem[]} */
+  #itemsOf(card, anonymous) {
+    const { entry, user } = card;
+    const texts = this.#texts;
+    const allows = (/** @type {import('./rights.js').Right} */ right) => this.#rights.allows(entry, right, anonymous);
+    const isReadable = entry.kind !== 'encrypted' || Boolean(entry.key && isSecureContext);
+    /** @param {string} label @param {Element} picture @param {() => Promise<unknown>} action @param {string} [failure] */
+    const item = (label, picture, action, failure = texts.actionFailed) => ({
+      label,
+      icon: picture,
+      choose: () => void this.#run(card, action, failure),
+    });
+    const mayDuplicate = isReadable && allows('read') && this.#rights.newPlace(entry.kind).isAllowed;
+    return [
+      isReadable && allows('write') && item(texts.rename, icon('pad'), () => this.#rename(card)),
+      mayDuplicate && item(texts.duplicate, icon('copy'), () => this.#duplicate(card), texts.duplicateFailed),
+      user !== undefined && item(entry.isPinned ? texts.unpin : texts.pin, icon('pin'), () => this.#pin(card)),
+      user !== undefined && !belongsTo(entry, user) && item(texts.forget, icon('close'), () => this.#forget(card)),
+      allows('admin') && { ...item(texts.delete, ownIcon('delete'), () => this.#delete(card)), isDanger: true },
+    ].filter(Boolean);
+  }
+
+  /** @param {Card} card @param {() => Promise<unknown>} action @param {string} failure */
+  async #run(card, action, failure) {
+    const { say, refresh } = this.#page;
+    say('');
+    try {
+      await action().catch(async (error) => {
+        if (error.code !== 'deleted') throw error;
+        say(this.#texts.deletedDetail);
+        await this.#removeDeleted(card);
+      });
+    } catch (error) {
+      if (error.name !== 'AbortError') say(`${failure} (${error.message})`);
+    }
+    await refresh();
+  }
+
+  /** @param {Entry} entry @param {import('./rights.js').Right} right */
+  async #withToken(entry, right) {
+    return { ...entry, token: await this.#rights.tokenFor(entry, right) };
+  }
+
+  /** @param {Card} card */
+  async #rename({ entry, changed }) {
+    const texts = this.#texts;
+    const title = await askTitle(texts, { action: texts.rename, warnings: [] }, entry.title ?? '');
+    if (title === undefined) return;
+    await withProgress(texts, texts.rename, async (progress) =>
+      (await editorOf(entry)).rename(await this.#withToken(entry, 'write'), title, progress),
+    );
+    changed?.({ ...entry, title });
+    for (const user of shownUsers())
+      await changeEntries(placesOfDrawing(entry), (now) => now && withTitle(now, title), user);
+  }
+
+  /** @param {Card} card */
+  async #duplicate({ entry, user: source }) {
+    const texts = this.#texts;
+    const user = currentUser();
+    const warnings = (await findUnsaved())(entry) ? [texts.duplicateUnsaved] : [];
+    const question = { action: texts.duplicate, text: texts.duplicateQuestion, warnings };
+    const title = await askTitle(texts, question, withName(texts.copyOf, headingOf(entry, texts)));
+    if (title === undefined) return;
+    const { kind, name, token, stay } = this.#rights.newPlace(entry.kind);
+    const copy = {
+      kind,
+      name,
+      token,
+      stay,
+      mayWrite: true,
+      words: entry.words,
+      addedAt: Date.now(),
+      changedAt: Date.now(),
+    };
+    const key = await withProgress(texts, texts.duplicate, async (progress) => {
+      const [from, to] = [await this.#withToken(entry, 'read'), await this.#withToken(copy, 'write')];
+      try {
+        return await (await editorOf(entry)).duplicate(from, to, title, progress);
+      } catch (error) {
+        // Without the right to delete it, the part stays on the nodes, in nobody's list.
+        this.#deleteOnNodes(copy).catch((failure) => console.warn('inkmesh: a partial copy stays:', failure));
+        throw error;
+      }
+    });
+    await changeEntry(copy, () => withTitle({ ...copy, key }, title), user);
+    await keepThumbnail(copy, await thumbnailOf(entry, source), user);
+  }
+
+  /** @param {Card} card */
+  #pin({ entry, user }) {
+    return changeEntry(entry, (now) => now && withPin(now, !entry.isPinned), user);
+  }
+
+  /** @param {Card} card */
+  async #forget({ entry, user }) {
+    const texts = this.#texts;
+    const now = await entryOf(entry, user);
+    if (!now) return;
+    const warnings = [(await findUnsaved())(now) && texts.forgetUnsaved, now.key && texts.forgetKey].filter(Boolean);
+    const question = { action: texts.forget, subject: headingOf(now, texts), text: texts.forgetQuestion, warnings };
+    if (!(await confirmAction(texts, { ...question, tone: 'danger' }))) return;
+    await removeCopies([now]);
+    await removeEntry(now, user);
+    // The way here has put the token into this page's address.
+    const isLastUse = now.token && !(await allEntries(user)).some(({ token }) => token === now.token);
+    if (isLastUse && readToken(location.hash) === now.token) location.replace('#');
+  }
+
+  /** @param {Card} card */
+  async #delete(card) {
+    const { entry } = card;
+    const texts = this.#texts;
+    const warnings = placesOfDrawing(entry).length > 1 ? [texts.deleteBoth] : [];
+    const question = { action: texts.delete, subject: headingOf(entry, texts), text: texts.deleteQuestion, warnings };
+    if (!(await confirmAction(texts, { ...question, tone: 'danger' }))) return;
+    await this.#deleteOnNodes(entry);
+    await this.#removeDeleted(card);
+  }
+
+  /** @param {Entry} entry */
+  async #deleteOnNodes(entry) {
+    await callNodes('DELETE', pathOf(entry), { token: await this.#rights.tokenFor(entry, 'admin') });
+  }
+
+  /** @param {Card} card */
+  async #removeDeleted({ entry, changed }) {
+    changed?.();
+    await removeCopies(placesOfDrawing(entry).map((place) => ({ ...entry, ...place })));
+    for (const user of shownUsers()) await noteDeleted(entry, user);
+  }
+}

@@ -1,0 +1,162 @@
+// A person's list on the nodes, and how it is merged with the entries of one of her devices.
+//
+// The list is a channel. Each stroke has the whole state of one board, pad or text, and removes the strokes that it was merged from.
+// The merge is commutative and idempotent, so devices converge whatever they have missed: the later title and the later pin win, the
+// time of change only grows, and a tombstone beats everything, because the name of a deleted drawing is never used again.
+import { NumberRanges, splitRemoves } from '../client/number_ranges.js';
+import { TITLE_LENGTH_MAX, cleanTitle } from '../common/title.js';
+import { idOf, placesOfDrawing } from './entries.js';
+import { isPlace } from './links.js';
+
+/** A device that has missed an older tombstone learns of the deletion from the drawing itself. */
+export const TOMBSTONES_MAX = 100;
+/** A smaller difference in the time of change is not worth a stroke. */
+export const CHANGED_MS_MIN = 60_000;
+const TIME_MAX = 8.64e15; // of a Date
+
+/**
+ * @typedef {import('./entries.js').Entry} Entry
+ * @typedef {import('./entries.js').Place} Place
+ * @typedef {import('../client/drawing.js').Stroke} Stroke
+ * @typedef {Pick<Entry, 'kind' | 'name' | 'addedAt' | 'changedAt' | 'title' | 'titledAt' | 'isPinned' | 'pinnedAt' | 'deletedAt'>} Listed
+ *     The data of a stroke.
+ */
+
+/** @param {unknown} value */
+const timeIn = (value) => (typeof value === 'number' && value > 0 && value <= TIME_MAX ? value : 0);
+
+/**
+ * What the list may say of an entry, or validly says in a stroke. No other field reaches a node.
+ *
+ * @param {any} given
+ * @param {string} prefix Of the list's owner.
+ * @returns {Listed | undefined} Undefined unless it is one of her drawings.
+ */
+function listedOf(given, prefix) {
+  if (!isPlace({ kind: given?.kind, name: given?.name }) || !given.name.startsWith(prefix)) return undefined;
+  const { kind, name } = given;
+  if (timeIn(given.deletedAt)) return { ...placesOfDrawing(given)[0], addedAt: 0, deletedAt: given.deletedAt };
+  const title = typeof given.title === 'string' ? cleanTitle(given.title.slice(0, TITLE_LENGTH_MAX)) : '';
+  return {
+    kind,
+    name,
+    addedAt: timeIn(given.addedAt),
+    changedAt: timeIn(given.changedAt) || undefined,
+    isPinned: given.isPinned === true,
+    pinnedAt: timeIn(given.pinnedAt),
+    ...(kind !== 'encrypted' && { title, titledAt: timeIn(given.titledAt) }),
+  };
+}
+
+/** @param {Listed} a @param {Listed} b @returns {Listed} */
+function join(a, b) {
+  if (a.deletedAt || b.deletedAt) return (a.deletedAt ?? 0) > (b.deletedAt ?? 0) ? a : b;
+  /** @param {'title' | 'isPinned'} field @param {'titledAt' | 'pinnedAt'} time */
+  const later = (field, time) => {
+    const winner = (a[time] === b[time] ? a[field] > b[field] : a[time] > b[time]) ? a : b;
+    return field in winner && { [field]: winner[field], [time]: winner[time] };
+  };
+  return {
+    ...a,
+    addedAt: Math.min(a.addedAt, b.addedAt),
+    changedAt: Math.max(a.changedAt ?? 0, b.changedAt ?? 0) || undefined,
+    ...later('isPinned', 'pinnedAt'),
+    ...later('title', 'titledAt'),
+  };
+}
+
+/** @param {Listed} merged @param {Listed} listed */
+function isNews(merged, listed) {
+  const fields = /** @type {const} */ (['title', 'titledAt', 'isPinned', 'pinnedAt', 'deletedAt']);
+  const isChanged = (merged.changedAt ?? 0) - (listed.changedAt ?? 0) >= CHANGED_MS_MIN;
+  return isChanged || fields.some((field) => merged[field] !== listed[field]);
+}
+
+/**
+ * Merges a list with entries. Strokes that are not valid are ignored and stay, because a later release may have written them.
+ *
+ * @param {Stroke[]} strokes The list's history.
+ * @param {Entry[]} entries
+ * @param {string} prefix
+ * @returns {{merged: Listed, stored: (Stroke & {data: Listed})[]}[]} For each drawing, with the strokes that describe it.
+ */
+export function mergeList(strokes, entries, prefix) {
+  /** @type {import('../client/number_ranges.js').Removes} */
+  const named = Object.create(null);
+  for (const { removes } of strokes) for (const origin in removes) (named[origin] ??= []).push(...removes[origin]);
+  const removed = new NumberRanges(named);
+  const versions = [
+    ...strokes.filter((one) => !removed.has(one)).map((one) => ({ ...one, data: listedOf(one.data, prefix) })),
+    ...entries.map((entry) => ({ origin: '', seq: 0, data: listedOf(entry, prefix) })),
+  ].filter(({ data }) => data);
+  const deleted = new Set(versions.filter(({ data }) => data.deletedAt).map(({ data }) => idOf(data)));
+  /** @type {Map<string, ReturnType<typeof mergeList>[0]>} */
+  const groups = new Map();
+  for (const version of versions) {
+    const drawing = idOf(placesOfDrawing(version.data)[0]);
+    const id = deleted.has(drawing) ? drawing : idOf(version.data);
+    const group = groups.get(id) ?? { merged: version.data, stored: [] };
+    group.merged = join(group.merged, version.data);
+    if (version.origin) group.stored.push(version);
+    groups.set(id, group);
+  }
+  return [...groups.values()];
+}
+
+/** @param {Stroke[]} strokes Those that do not fit into one publish are left for the next merge. */
+function removesOf(strokes) {
+  /** @type {import('../client/number_ranges.js').Removes} */
+  const removes = {};
+  for (const { origin, seq } of strokes) (removes[origin] ??= []).push([seq, seq]);
+  return splitRemoves(removes)[0];
+}
+
+/**
+ * Brings a device's entries and the list up to date with each other. It may be interrupted anywhere, and run on several devices at once.
+ *
+ * @param {string} prefix
+ * @param {object} nodes
+ * @param {() => Promise<Stroke[]>} nodes.read
+ * @param {(stroke: Pick<Stroke, 'data' | 'removes'>) => Promise<unknown>} nodes.publish
+ * @param {(place: Place) => Promise<boolean>} nodes.isDeleted
+ * @param {object} device
+ * @param {() => Promise<Entry[]>} device.read
+ * @param {(places: Listed[], change: (entry: Entry | undefined, place: Listed) => Entry | undefined) => Promise<void>} device.change
+ * @returns {Promise<Entry[]>} The device's entries of drawings whose deletion is in the list now.
+ */
+export async function synchronize(prefix, nodes, device) {
+  const strokes = await nodes.read();
+  const entries = await device.read();
+  const groups = mergeList(strokes, entries, prefix);
+  for (const group of groups) {
+    const isUnlisted = group.stored.length === 0 && !group.merged.deletedAt;
+    if (isUnlisted && (await nodes.isDeleted(group.merged)))
+      group.merged = listedOf({ ...group.merged, deletedAt: Date.now() }, prefix);
+  }
+
+  const tombstones = groups.filter(({ merged }) => merged.deletedAt);
+  const deletions = new Map(
+    tombstones.flatMap(({ merged }) => placesOfDrawing(merged).map((place) => [idOf(place), merged.deletedAt])),
+  );
+  const gone = entries.filter((entry) => deletions.has(idOf(entry)));
+  const kept = new Map(entries.map((entry) => [idOf(entry), JSON.stringify(listedOf(entry, prefix))]));
+  const news = groups
+    .map(({ merged }) => merged)
+    .filter((one) => !one.deletedAt && kept.get(idOf(one)) !== JSON.stringify(one));
+  // Another tab may have changed an entry since it was read.
+  await device.change([...news, ...gone], (entry, place) => {
+    if (entry?.deletedAt) return undefined;
+    if (deletions.has(idOf(place))) return entry && { ...entry, deletedAt: deletions.get(idOf(place)) };
+    return entry ? { ...entry, ...join(listedOf(entry, prefix), place) } : place;
+  });
+
+  const expired = new Set(tombstones.sort((a, b) => b.merged.deletedAt - a.merged.deletedAt).slice(TOMBSTONES_MAX));
+  for (const group of groups) {
+    const { merged, stored } = group;
+    if (expired.has(group) || (stored.length === 1 && !isNews(merged, stored[0].data))) continue;
+    await nodes.publish({ data: merged, removes: removesOf(stored) });
+  }
+  const removes = removesOf([...expired].flatMap(({ stored }) => stored));
+  if (removes) await nodes.publish({ removes });
+  return gone;
+}
