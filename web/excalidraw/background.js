@@ -1,3 +1,4 @@
+import { repairColor } from './properties.js';
 import { componentOf, keepBackground } from './undo.js';
 
 /** The colour behind the elements, as an editor shows it. The last person who has chosen one decides. */
@@ -15,7 +16,7 @@ export class Background {
   show(api, chosen) {
     const appState = api.getAppState();
     this.#plain ??= this.#shown = appState.viewBackgroundColor;
-    const color = chosen ?? this.#plain;
+    const color = repairColor(chosen) ?? this.#plain;
     if (this.isChosen(appState) || color === this.#shown) return;
     keepBackground(componentOf(api));
     this.#set(api, color);

@@ -83,8 +83,9 @@ export class ExcalidrawBinding {
    * @param {object} [options]
    * @param {string} [options.name] This person's name, until a node has told it.
    * @param {Partial<import('./images.js').Seal>} [options.layer] The same as for `open()` of inkmesh-client.
+   * @param {import('./notices.js').Texts} [options.texts] Translations of the notices.
    */
-  constructor(editor, onState = () => {}, { name, layer } = {}) {
+  constructor(editor, onState = () => {}, { name, layer, texts } = {}) {
     this.#drawing = editor;
     this.#client = editor.client;
     this.#onState = onState;
@@ -99,7 +100,7 @@ export class ExcalidrawBinding {
     });
     const hand = new Hand();
     this.#loaded = import('./editor_functions.js').then((excalidraw) => {
-      this.#board = { client: this.#client, versions: this.#versions, people: this.#people, hand, excalidraw };
+      this.#board = { client: this.#client, versions: this.#versions, people: this.#people, hand, excalidraw, texts };
     });
     /** Resolves when the editor may begin: the stored elements are here, or no node answers. @type {Promise<void>} */
     this.opened = Promise.all([this.#loaded, this.#firstElements()]).then(() => {});
@@ -162,7 +163,7 @@ export class ExcalidrawBinding {
     listen(globalThis, 'drop', (event) => this.#dropped(event));
   }
 
-  /** A file replaces what the editor shows, also in its view mode. */
+  /** The editor takes a file also in its view mode. */
   #dropped(event) {
     if (!this.#readOnly || ![...this.#scenes.keys()].some(({ api }) => isPartOf(api, event.target))) return;
     event.preventDefault();
@@ -183,6 +184,7 @@ export class ExcalidrawBinding {
 
   #listenTo(api) {
     if (this.#watches.some((watch) => watch.api === api)) return;
+    this.#guard(api);
     const watch = new EditorWatch(api, {
       began: (before) => this.#begin(watch, before),
       changed: (...values) => this.#edited(watch, ...values),
@@ -196,6 +198,11 @@ export class ExcalidrawBinding {
     const unused = this.#watches.filter((other) => !this.#scenes.has(other));
     if (unused.length >= UNUSED_MAX) this.#forget(unused[0]);
     this.#watches.push(watch);
+  }
+
+  #guard(api) {
+    const { excalidraw, texts } = this.#board;
+    excalidraw.guardInputs(api, { texts, isStored: (id) => this.#versions.stored.files.has(id) });
   }
 
   #forget(watch) {
@@ -325,6 +332,7 @@ export class ExcalidrawBinding {
       if (isGone || other === watch) scene.end();
       if (isGone) this.#forget(other);
     }
+    this.#guard(watch.api);
     this.#scenes.set(watch, new Scene(watch.api, this.#board, last?.hasScrolled));
     this.#active = watch;
     this.#people.refresh();
@@ -409,7 +417,7 @@ export class ExcalidrawBinding {
     for (const { api } of this.#scenes.keys()) {
       if (undone.length > 0) keepElements(componentOf(api), undone);
       const elements = withoutGone(api.getSceneElementsIncludingDeleted(), gone);
-      if (elements) api.updateScene({ elements, captureUpdate: 'NEVER' });
+      if (elements) api.updateScene(/** @type {any} */ ({ elements, captureUpdate: 'NEVER', isRepaired: true }));
     }
     if (this.#readOnly) return;
     const removes = removesOf(

@@ -40,56 +40,7 @@ export function isElement(value) {
   );
 }
 
-const FAR = 10_000_000; // pixels
-const HATCHED_MAX = 200_000; // length of a hatched shape's outline, in stroke widths. It decides how long painting takes
-const FILLS = ['solid', 'hachure', 'cross-hatch', 'zigzag'];
-
-const isNumber = (value) => Number.isFinite(value) && Math.abs(value) <= FAR;
 const isListOf = (isRight) => (value) => Array.isArray(value) && value.every(isRight);
-const isPoint = (value) => Array.isArray(value) && isNumber(value[0]) && isNumber(value[1]);
-
-/** Excalidraw's text for the place in the order of elements. The first letter says how many digits follow at least. */
-function isIndex(value) {
-  const [, head, digits] = /^([A-Za-z])([0-9A-Za-z]{1,1000})$/.exec(value) ?? [];
-  if (!head || /^A0+$/.test(value)) return false;
-  const least = head >= 'a' ? head.charCodeAt(0) - 96 : 91 - head.charCodeAt(0);
-  return digits.length === least || (digits.length > least && !digits.endsWith('0'));
-}
-
-/** @type {Record<string, (value: unknown) => boolean>} */
-const PROPERTIES = {
-  x: isNumber,
-  y: isNumber,
-  width: isNumber,
-  height: isNumber,
-  angle: isNumber,
-  strokeWidth: isNumber,
-  roughness: isNumber,
-  fontSize: isNumber,
-  index: isIndex,
-  fillStyle: (value) => FILLS.some((fill) => fill === value),
-  groupIds: isListOf(isText),
-  boundElements: isListOf((bound) => isText(bound?.id) && isText(bound.type)),
-  points: isListOf(isPoint),
-  text: isText,
-  fileId: isText, // of an image
-  name: (value) => value === null || isText(value), // of a frame
-};
-
-/** False for elements that would stop the editor, such as those of a broken program. */
-export function isPaintable(element) {
-  const isRight = ([name, check]) => element[name] === undefined || check(element[name]);
-  return Object.entries(PROPERTIES).every(isRight);
-}
-
-/** Whether the editor would paint the lines that fill a shape for many seconds. */
-export function isSlowToFill({ fillStyle, backgroundColor, strokeWidth, width, height, points }) {
-  if (fillStyle === 'solid' || backgroundColor === 'transparent') return false;
-  const length = points
-    ? points.reduce((sum, [x, y], i) => sum + Math.hypot(x - points.at(i - 1)[0], y - points.at(i - 1)[1]), 0)
-    : 2 * (width + height);
-  return length > HATCHED_MAX * strokeWidth;
-}
 
 /**
  * Sorts the strokes of a channel by what they mean.

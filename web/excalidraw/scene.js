@@ -1,5 +1,8 @@
 import { Background } from './background.js';
-import { changedNames, isEmpty, isPaintable, isSameVersion, isSlowToFill, shortenLine } from './elements.js';
+import { changedNames, isSameVersion, shortenLine } from './elements.js';
+import { showAllLabels } from './labels.js';
+import { StandIns } from './notices.js';
+import { differs, placeOf, repair, showsNothing } from './repair.js';
 import { componentOf, keepElements } from './undo.js';
 
 const DATA_BYTES_MAX = 65_536; // of a stroke, if the client does not say it
@@ -16,6 +19,7 @@ const LINE_BYTES_LEFT = 5_000; // for all that a stroke has beside a handwritten
  * @property {import('./people.js').People} people
  * @property {import('./hand.js').Hand} hand
  * @property {typeof import('./editor_functions.js')} excalidraw
+ * @property {import('./notices.js').Texts} [texts]
  */
 
 /**
@@ -27,9 +31,9 @@ export class Scene {
   #board;
   /**
    * The elements that the editor shows, by id: the version, the strokes that it comes from, and the nonce and a copy of the editor's
-   * element.
+   * element. `isStale`: readers show the stored version differently, so this editor gets it back.
    *
-   * @type {Map<string, {source?: import('./elements.js').Element, seen: object[], nonce: number, before: object}>}
+   * @type {Map<string, {source?: import('./elements.js').Element, seen: object[], nonce: number, before: object, isStale?: boolean}>}
    */
   #shown = new Map();
   /** The editor's elements that were changed here and are not stored. @type {readonly any[]} */
@@ -37,6 +41,7 @@ export class Scene {
   /** Of those, the ids of the ones that this person was drawing or typing at the last change. */
   #isMade = new Set();
   #background = new Background();
+  #standIns;
   /** Why elements that the editor shows cannot be stored, by id. @type {Map<string, string>} */
   refusals = new Map();
 
@@ -51,6 +56,7 @@ export class Scene {
     this.#api = api;
     this.#board = board;
     this.hasScrolled = hasScrolled;
+    this.#standIns = new StandIns(api, board.texts);
     for (const { id, versionNonce: nonce } of api.getSceneElementsIncludingDeleted()) {
       if (board.versions.newest(id)) this.#shown.set(id, { ...REFUSED, nonce });
     }
@@ -66,6 +72,7 @@ export class Scene {
    */
   read(told) {
     const elements = told ?? this.#api.getSceneElementsIncludingDeleted();
+    this.#standIns.watch(elements);
     const wasChanged = this.changed;
     this.changed = elements.filter((element) => this.isChanged(element));
     const fresh = this.changed.filter(({ id }) => !this.#shown.has(id));
@@ -162,7 +169,7 @@ export class Scene {
    */
   #rescue(elements) {
     for (const element of elements) {
-      const isSmall = this.#board.excalidraw.isInvisiblySmallElement(element);
+      const isSmall = showsNothing(repair(element));
       if (isSmall && this.#shown.has(element.id)) this.#publish({ ...element, isDeleted: true });
       else if (!isSmall) this.#publish(element);
     }
@@ -182,21 +189,24 @@ export class Scene {
     const { client, versions, people, excalidraw } = this.#board;
     const { id, versionNonce: nonce } = element;
     const bytesMax = (client['dataBytesMax'] ?? DATA_BYTES_MAX) - LINE_BYTES_LEFT;
-    if (element.type === 'freedraw') shortenLine(element, bytesMax);
+    if (element.type === 'freedraw' && repair(element).type === 'freedraw') shortenLine(element, bytesMax);
+    const repaired = repair(element);
+    if (repaired.points && JSON.stringify(repaired).length > bytesMax) shortenLine(repaired, bytesMax);
     const newest = versions.newest(id);
     const last = this.#shown.get(id);
     const { source, seen = [], before } = last ?? {};
-    const shown = { source: newest, seen, nonce, before: { ...element } };
+    const shown = { source: newest, seen, nonce, before: { ...element }, isStale: false };
     this.#shown.set(id, shown);
     this.refusals.delete(id);
-    const showsNothing = isEmpty(element) || excalidraw.isInvisiblySmallElement(element);
-    if ((!newest || newest.isDeleted) && showsNothing) return true;
+    if ((!newest || newest.isDeleted) && showsNothing(repaired)) return true;
     // The editor gives new indices to elements with equal ones. They count when a person changes the order.
-    const index = source?.index && element.index === before['index'] ? source.index : element.index;
+    const index = source?.index && element.index === before['index'] ? placeOf(source) : repaired.index;
     const known = (people.live.get(id, newest) ?? newest)?.version ?? 0;
     const old = source && { ...before, index: source.index };
     try {
-      shown.source = versions.publish({ ...element, index }, { seen, before: old }, known, people.name);
+      shown.source = versions.publish({ ...repaired, index }, { seen, before: old }, known, people.name);
+      const read = shown.source.isDeleted ? undefined : excalidraw.restore(shown.source);
+      shown.isStale = read !== undefined && (differs(element, read) || repaired.index !== element.index);
       return true;
     } catch (error) {
       if (error.code) {
@@ -224,19 +234,27 @@ export class Scene {
     const next = [];
     const others = []; // changes of other people
     let isChanged = false;
+    const held = new Set();
+    const current = new Map();
     for (const id of new Set([...scene.keys(), ...versions.ids, ...live.ids])) {
       const element = scene.get(id);
-      const shown = this.#shown.get(id);
-      const isHeld = element && (this.isChanged(element) || this.#isInHand(element, appState, false));
+      if (element && (this.isChanged(element) || this.#isInHand(element, appState, false))) held.add(id);
       const finished = versions.newest(id);
-      const wanted = live.get(id, finished) ?? finished;
-      if (isHeld || (element && isSameVersion(wanted, shown.source))) {
-        next.push({ element, index: (isHeld ? undefined : wanted?.index) ?? element.index, isHeld });
+      current.set(id, held.has(id) ? element : (live.get(id, finished) ?? finished));
+    }
+    const labelled = showAllLabels(current);
+    for (const [id, version] of current) {
+      const element = scene.get(id);
+      const shown = this.#shown.get(id);
+      const isHeld = held.has(id);
+      const wanted = labelled.get(id) ?? version;
+      if (isHeld || (element && !shown.isStale && isSameVersion(wanted, shown.source))) {
+        next.push({ element, index: isHeld || !wanted || wanted.isDeleted ? element.index : placeOf(wanted), isHeld });
         if (!isHeld) shown.seen = stored.get(id) ?? [];
         continue;
       }
       const fresh = wanted && this.#restored(wanted, element);
-      if (fresh) next.push({ element: fresh, index: wanted.index ?? fresh.index, source: wanted });
+      if (fresh) next.push({ element: fresh, index: fresh.index, source: wanted });
       if (element) {
         const names = changedNames(shown.source ?? {}, wanted ?? { isDeleted: true });
         if (names.length > 0) others.push({ element: fresh ?? element, names });
@@ -280,7 +298,7 @@ export class Scene {
       for (const one of [before, entry]) if (!one.isHeld) one.element = { ...one.element };
     }
     const elements = next.map(({ element }) => element);
-    this.#api.updateScene({ elements, captureUpdate: 'NEVER' });
+    this.#api.updateScene(/** @type {any} */ ({ elements, captureUpdate: 'NEVER', isRepaired: true }));
     const { elements: stored } = this.#board.versions.stored;
     for (const { element, source, isHeld } of next) {
       const shown = this.#shown.get(element.id);
@@ -304,18 +322,8 @@ export class Scene {
     const version = Math.max(stored.version, (present?.version ?? 0) + 1);
     const stamps = { version, versionNonce: stored.versionNonce };
     if (stored.isDeleted) return present && { ...present, ...stamps, isDeleted: true };
-    try {
-      const copy = /** @type {any} */ (structuredClone(stored));
-      const element = /** @type {any} */ (this.#board.excalidraw.restoreElements([copy], null)[0]);
-      if (!element || !isPaintable(element)) return undefined;
-      if (isSlowToFill(element)) element.fillStyle = 'solid';
-      // Without it, the end of a handwritten line is not painted.
-      if (element.type === 'freedraw') element.lastCommittedPoint = stored.lastCommittedPoint ?? null;
-      return { ...element, ...stamps };
-    } catch (error) {
-      console.warn(`inkmesh: element ${stored.id} cannot be shown:`, error);
-      return undefined;
-    }
+    const element = this.#board.excalidraw.restore(stored);
+    return element && { ...element, ...stamps };
   }
 }
 

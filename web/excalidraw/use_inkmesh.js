@@ -11,7 +11,9 @@ import { mayWrite, mayWriteWithoutToken } from './rights.js';
  * @typedef {Parameters<typeof open>[1] & {
  *   nodes?: string[],
  *   readOnly?: boolean,
- * }} BoardOptions `nodes`: WebSocket addresses of nodes. Without `nodes` and `discover`, the page's own address.
+ *   texts?: import('./notices.js').Texts,
+ * }} BoardOptions `nodes`: WebSocket addresses of nodes. Without `nodes` and `discover`, the page's own address. `texts`:
+ *     translations of the notices.
  */
 
 const RENAME_MS = 500; // each new name needs a new connection, and somebody may still be typing it
@@ -33,7 +35,8 @@ const OPENING = { connection: 'opening', waiting: 0, readOnly: false, handwritte
  *     options are read when that happens.
  * @returns {{
  *   props: Pick<import('@excalidraw/excalidraw/types').ExcalidrawProps,
- *     'excalidrawAPI' | 'initialData' | 'onPointerUpdate' | 'isCollaborating' | 'viewModeEnabled' | 'UIOptions'>,
+ *     'excalidrawAPI' | 'initialData' | 'onPointerUpdate' | 'isCollaborating' | 'viewModeEnabled' | 'UIOptions' |
+ *     'validateEmbeddable'>,
  *   state: import('./binding.js').BoardState,
  *   client: import('inkmesh-client').InkmeshClient | undefined,
  *   drawing: import('inkmesh-client').Editor | undefined,
@@ -78,14 +81,14 @@ export function useInkmesh(channel, options = {}) {
     let opened;
     let unwatch;
     const begin = async () => {
-      const { nodes, readOnly: _, ...rest } = latest.current;
+      const { nodes, readOnly: _, texts, ...rest } = latest.current;
       const given = typeof rest.token === 'function' ? fetchToken : rest.token;
       used.current = { token: given, name: rest.name, color: rest.color };
       const connect = nodes ? { urls: nodes } : {};
       unwatch = /** @type {any} */ (rest.layer)?.watch?.(({ wrongKey }) => setIsWrongKey(wrongKey));
       const drawing = await open(channel, { ...connect, ...rest, token: given, presence: true });
       if (isOver) return drawing.client.close();
-      opened = new ExcalidrawBinding(drawing, setState, rest);
+      opened = new ExcalidrawBinding(drawing, setState, { ...rest, texts });
       setBinding(opened);
       return editor.join(opened);
     };
@@ -151,6 +154,7 @@ export function useInkmesh(channel, options = {}) {
       isCollaborating: true,
       viewModeEnabled: isReadOnly || undefined,
       UIOptions: UI_OPTIONS,
+      validateEmbeddable: false, // otherwise any writer could make all readers load YouTube and other sites
     },
     state,
     client: binding?.client,

@@ -3,6 +3,7 @@ import { CaptureUpdateAction, Excalidraw, getCommonBounds, getDataURL } from '@e
 import { currentTheme, watchTheme } from '../common/theme.js';
 import { createRoot } from 'react-dom/client';
 import { randomClient } from '../client/identity.js';
+import { restore } from '../excalidraw/restore.js';
 import { componentOf } from '../excalidraw/undo.js';
 import { bringBack, compareWithToday } from './bring_back.js';
 import { publishGone } from './gone.js';
@@ -10,7 +11,7 @@ import { Marks } from './marks.js';
 import { HistoryPage } from './page.js';
 import { nameOf } from './panel.js';
 import { deletedBy, kindOf, missingImages, sceneOf, strokesOf } from './scene.js';
-import { restore, showable } from './showable.js';
+import { repaired, showable } from './showable.js';
 
 const TOAST_MS = 6_000;
 const ZOOM_MIN = 0.1; // the editor's
@@ -55,6 +56,7 @@ class BoardHistory extends HistoryPage {
   #area = [0, 0, 0, 0];
   #near = [];
   #requested = new Set();
+  #isMarking = false;
 
   constructor(options, api) {
     super(options, { today: document.querySelectorAll('#board, .page-header'), kindOf });
@@ -124,7 +126,9 @@ class BoardHistory extends HistoryPage {
     this.#near = [...elements, ...this.#deleted.map(showable).filter(Boolean)];
     const appState = { viewBackgroundColor };
     this.#viewer.updateScene({ elements, appState, captureUpdate: CaptureUpdateAction.NEVER });
-    const marks = this.#marksOf(step, elements);
+    // The history opens with today's board as people know it, without frames, unless they show what has just been deleted.
+    this.#isMarking ||= ts !== Infinity || this.#deleted.length > 0;
+    const marks = this.#isMarking ? this.#marksOf(step, elements) : undefined;
     this.#marks.show(this.#near, this.#known, marks);
     if (marks?.elements.length > 0) this.#reveal(step, marks.elements);
     for (const one of elements) if (one.fileId) this.#loadImage(one.fileId);
@@ -258,7 +262,8 @@ const isWithin = (box, [left, top, right, bottom]) =>
  * @param {any} element
  * @param {number[]} area
  */
-function isNear({ type, x, y, width, height }, area) {
+function isNear(element, area) {
+  const { type, x, y, width, height } = repaired(element);
   const [left, top, right, bottom] = area;
   const size = Math.hypot(width, height);
   return type === 'frame' || !(x + size < left || y + size < top || x - size > right || y - size > bottom);

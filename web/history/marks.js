@@ -2,7 +2,7 @@ import { getCommonBounds } from '@excalidraw/excalidraw';
 
 const CLICK_PX = 5;
 const REACH_PX = 8; // how near a click must be
-const OUTLINES_MAX = 100; // more shapes get one outline together
+const OUTLINES_MAX = 12; // more shapes, as after an import, get one outline together
 const GAP_PX = 4;
 
 /** @typedef {[left: number, top: number, right: number, bottom: number]} Box */

@@ -1,5 +1,8 @@
 // What the history of a board consists of: elements of Excalidraw.
 import { isElement, join, readStrokes } from '../excalidraw/elements.js';
+import { showAllLabels } from '../excalidraw/labels.js';
+import { repairColor } from '../excalidraw/properties.js';
+import { placeOf } from '../excalidraw/repair.js';
 
 const PLAIN = '#ffffff';
 
@@ -13,13 +16,16 @@ const PLAIN = '#ffffff';
 export function sceneOf(strokes) {
   const { elements, files, backgrounds } = readStrokes(/** @type {Iterable<{data: any}>} */ (strokes));
   const joined = [...elements.values()].map((versions) => join(versions.map(({ data }) => data)));
-  const present = joined.filter(({ isDeleted }) => !isDeleted);
-  return { elements: present.sort(byPlace), files, background: backgrounds.at(-1)?.data.b ?? PLAIN };
+  const present = new Map(joined.filter(({ isDeleted }) => !isDeleted).map((one) => [one.id, one]));
+  for (const [id, one] of showAllLabels(present)) present.set(id, one);
+  const placed = [...present.values()].map((one) => ({ one, place: placeOf(one) })).sort(byPlace);
+  const background = repairColor(backgrounds.at(-1)?.data.b) ?? PLAIN;
+  return { elements: placed.map(({ one }) => one), files, background };
 }
 
 function byPlace(a, b) {
-  if (a.index !== b.index) return (a.index ?? '') < (b.index ?? '') ? -1 : 1;
-  return a.id < b.id ? -1 : 1;
+  if (a.place !== b.place) return a.place < b.place ? -1 : 1;
+  return a.one.id < b.one.id ? -1 : 1;
 }
 
 /**

@@ -1,11 +1,11 @@
-import { restoreElements } from '@excalidraw/excalidraw';
-import { isPaintable, isSlowToFill } from '../excalidraw/elements.js';
+import { repair } from '../excalidraw/repair.js';
+import { restore } from '../excalidraw/restore.js';
 
 /** Elements as the editor needs them, by their stored versions. @type {WeakMap<object, any>} */
 const restored = new WeakMap();
 
 /**
- * A stored element as the editor needs it. Undefined if it cannot be shown.
+ * A stored element as the editor needs it. Undefined if it shows nothing.
  *
  * @param {import('../excalidraw/elements.js').Element} stored
  */
@@ -14,20 +14,15 @@ export function showable(stored) {
   return restored.get(stored);
 }
 
+/** @type {WeakMap<object, import('../excalidraw/elements.js').Element>} */
+const repairs = new WeakMap();
+
 /**
- * The same, as a new object.
+ * A stored element with a valid place and size. It costs less than showable().
  *
- * @param {any} stored
- * @returns {any}
+ * @param {import('../excalidraw/elements.js').Element} stored
  */
-export function restore(stored) {
-  try {
-    const [element] = /** @type {any[]} */ (restoreElements([structuredClone(stored)], null));
-    if (!element || !isPaintable(element)) return undefined;
-    if (isSlowToFill(element)) element.fillStyle = 'solid';
-    if (element.type === 'freedraw') element.lastCommittedPoint = stored.lastCommittedPoint ?? null;
-    return element;
-  } catch {
-    return undefined; // of a broken program; the board does not show it either
-  }
+export function repaired(stored) {
+  if (!repairs.has(stored)) repairs.set(stored, repair(stored));
+  return repairs.get(stored);
 }

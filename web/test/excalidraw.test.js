@@ -1,14 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import {
-  describe,
-  isPaintable,
-  isSlowToFill,
-  join,
-  readStrokes,
-  removesOf,
-  shortenLine,
-} from '../excalidraw/elements.js';
+import { describe, join, readStrokes, removesOf, shortenLine } from '../excalidraw/elements.js';
 import { LiveElements, LiveSender } from '../excalidraw/live.js';
 import { keepElements } from '../excalidraw/undo.js';
 
@@ -82,46 +74,6 @@ test('strokes of other applications are counted, and broken ones do no harm', ()
   const good = [{ data: { e: box({ version: 1 }) } }, { data: { f: { id: 'file', hash: 'abc' } } }];
   const { elements, files, others } = readStrokes([...strokes.map((data) => ({ data })), ...good]);
   assert.deepEqual([[...elements.keys()], [...files], others], [['box'], [['file', 'abc']], strokes.length]);
-});
-
-test('elements that would stop the editor are recognized', () => {
-  const good = { x: 0, y: 0, width: 1, height: 1, strokeWidth: 1, backgroundColor: 'red', fillStyle: 'hachure' };
-  const also = [
-    { points: [[0, 0], [1, 2]], text: 'a', name: null, boundElements: [{ id: 'b', type: 'text' }] }, // prettier-ignore
-    ...['a0', 'Zz', 'a0V', 'b125', 'zzzzzzzzzzzzzzzzzzzzzzzzzzzV'].map((index) => ({ index })),
-  ];
-  for (const properties of [{}, ...also]) {
-    assert.equal(isPaintable({ ...good, ...properties }), true, JSON.stringify(properties));
-  }
-  const bad = [
-    ...[{ x: null }, { width: '1' }, { angle: 'NaN' }, { x: 1e300 }, { text: {} }, { name: {} }, { fileId: null }],
-    ...[{ points: 5 }, { points: [[0]] }, { points: null }, { groupIds: 'abc' }, { boundElements: [null] }],
-    ...['', 5, 'a', 'a00', 'b1', '!!', 'zzzz', `a1${'V'.repeat(50_000)}`].map((index) => ({ index })),
-    { fillStyle: 'dots' },
-  ];
-  for (const properties of bad) {
-    assert.equal(isPaintable({ ...good, ...properties }), false, JSON.stringify(properties).slice(0, 100));
-  }
-});
-
-test('shapes whose filling would stop the editor are recognized', () => {
-  const shape = { width: 1, height: 1, strokeWidth: 1, backgroundColor: 'red', fillStyle: 'hachure' };
-  for (const quick of [{}, { width: 90_000 }, { width: 1e6, fillStyle: 'solid' }]) {
-    assert.equal(isSlowToFill({ ...shape, ...quick }), false, JSON.stringify(quick));
-  }
-  for (const slow of [
-    { width: 1e6 },
-    {
-      points: [
-        [0, 0],
-        [1e6, 0],
-      ],
-    },
-    { strokeWidth: 0.000001 },
-  ]) {
-    // prettier-ignore
-    assert.equal(isSlowToFill({ ...shape, ...slow }), true, JSON.stringify(slow));
-  }
 });
 
 test('versions whose list of changes makes no sense count as whole elements', () => {

@@ -19,7 +19,10 @@ test('a server renders a page with the hook, and does not load Excalidraw', asyn
   const page = `import { createElement } from 'react';
 import { renderToString } from 'react-dom/server';
 import { useInkmesh } from 'inkmesh-excalidraw';
-const Page = () => JSON.stringify(useInkmesh('drawing_x', { name: 'Ann' }).state.connection);
+function Page() {
+  const { state, props } = useInkmesh('drawing_x', { name: 'Ann' });
+  return state.connection + ', embeds: ' + props.validateEmbeddable;
+}
 console.log(renderToString(createElement(Page)));`;
   try {
     await writeFile(path.join(folder, 'page.js'), page);
@@ -36,7 +39,7 @@ console.log(renderToString(createElement(Page)));`;
       external: ['@excalidraw/excalidraw'], // it is not there: loading it would fail
       logLevel: 'error',
     });
-    assert.match(execFileSync(process.execPath, [path.join(folder, 'out.cjs')]).toString(), /opening/);
+    assert.match(execFileSync(process.execPath, [path.join(folder, 'out.cjs')]).toString(), /opening, embeds: false/);
   } finally {
     await rm(folder, { recursive: true });
   }

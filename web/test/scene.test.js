@@ -8,7 +8,7 @@ test('thousands of new shapes are stored in parts, and the page can work in betw
   const published = [];
   const api = { getSceneElementsIncludingDeleted: () => elements, getAppState: () => ({}) };
   const versions = { newest: () => undefined, publish: (element) => published.push(element.id) && element };
-  const excalidraw = { isInvisiblySmallElement: () => false };
+  const excalidraw = { restore: (element) => element };
   const people = { live: { get: () => undefined } };
   const scene = new Scene(/** @type {any} */ (api), /** @type {any} */ ({ client: {}, versions, people, excalidraw }));
   for (let i = 0; i < 10; ++i) elements.push({ id: `shape-${i}`, versionNonce: i, type: 'rectangle' });

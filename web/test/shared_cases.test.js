@@ -3,7 +3,9 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { Drawing } from '../client/inkmesh.js';
-import { isPaintable, join, readStrokes, shortenLine } from '../excalidraw/elements.js';
+import { join, readStrokes, shortenLine } from '../excalidraw/elements.js';
+import { repairIndex } from '../excalidraw/properties.js';
+import { isStandIn, repair, showsNothing } from '../excalidraw/repair.js';
 
 const cases = JSON.parse(readFileSync(new URL('../../tests/cli/formats/shared_cases.json', import.meta.url), 'utf8'));
 
@@ -22,9 +24,19 @@ for (const { name, entries, painted } of cases.painted) {
 
 test('the indices of Excalidraw', () => {
   const { valid, invalid } = cases.indices;
-  const accepted = [...valid, ...invalid].filter((index) => isPaintable({ index }));
+  const accepted = [...valid, ...invalid].filter((index) => repairIndex(index) === index);
   assert.deepEqual(accepted, valid);
 });
+
+for (const [look, elements] of Object.entries(cases.looks)) {
+  test(`what a board shows of an element: ${look}`, () => {
+    for (const element of elements) {
+      const repaired = repair(element);
+      const found = isStandIn(repaired) ? 'standIn' : showsNothing(repaired) ? 'nothing' : 'itself';
+      assert.equal(found, look, JSON.stringify(element));
+    }
+  });
+}
 
 for (const { name, points, bytesMax, kept } of cases.lines) {
   test(`lines: ${name}`, () => {
@@ -40,7 +52,7 @@ for (const { name, board, file, publishes, shown } of cases.imports) {
     const entries = [...board.map((data) => ({ data })), ...publishes].map(numbered);
     const { elements, backgrounds, others, gone } = readStrokes(strokesOf(entries));
     const scene = [...elements.values()].map((versions) => join(versions.map(({ data }) => data)));
-    const visible = scene.filter((element) => !element.isDeleted && isPaintable(element));
+    const visible = scene.filter((element) => !element.isDeleted);
     const ids = visible.sort((a, b) => (a.index < b.index ? -1 : 1)).map(({ id }) => id);
     assert.deepEqual(ids, shown);
     for (const wanted of file.elements.filter(({ id }) => !gone.has(id))) {

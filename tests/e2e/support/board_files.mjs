@@ -41,6 +41,17 @@ export async function drop(window, name, bytes) {
   await window.page.dispatchEvent('.excalidraw-container', 'drop', { dataTransfer: transfer, clientX: 600, clientY: 400 });
 }
 
+/** Pastes a text on the canvas. */
+export async function paste({ page }, text) {
+  await page.mouse.move(600, 600);
+  await page.locator('.excalidraw-container').focus();
+  await page.evaluate((given) => {
+    const clipboardData = new DataTransfer();
+    clipboardData.setData('text/plain', given);
+    document.dispatchEvent(new ClipboardEvent('paste', { clipboardData }));
+  }, text);
+}
+
 /** The SHA-256 of each image that the editor can show. */
 export const images = (window) => window.page.evaluate(async () => {
   const { excalidraw } = globalThis.inkmesh;

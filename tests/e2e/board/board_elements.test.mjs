@@ -1,0 +1,204 @@
+// What a board calls saved, everybody sees, and no drawing runs a script or loads from another site. The pages run without their
+// Content-Security-Policy, as the hook does in other applications. INKMESH_SEED: other elements. INKMESH_SEEDS: how many seeds.
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { readFile, writeFile } from 'node:fs/promises';
+import http from 'node:http';
+import path from 'node:path';
+import { after, afterEach, before, it } from 'node:test';
+import { BoardWindow, allHold, post, sameScene, sameSceneWhen, shape, textShape } from '../support/board.mjs';
+import { drop, images, paste } from '../support/board_files.mjs';
+import { launch } from '../support/browser.mjs';
+import { Cluster, inkmesh } from '../support/cluster.mjs';
+import { run, until } from '../support/process.mjs';
+import { KINDS, PIXEL, randomFrom, variedElements } from '../support/varied_elements.mjs';
+import { Wire } from '../support/wire.mjs';
+
+const FIRST_SEED = Number(process.env.INKMESH_SEED ?? 1);
+const SEEDS = Number(process.env.INKMESH_SEEDS ?? 1);
+
+let cluster;
+let node;
+let browser;
+let ann;
+let bob;
+/** Excalidraw catches what goes wrong while it paints an element, and logs it. */
+const complaints = [];
+before(async () => {
+  // Without this feature the editor saves a file as a download, and not at a place that a person chooses.
+  [cluster, browser] = await Promise.all([Cluster.start({ nodes: 1 }), launch('--disable-blink-features=FileSystemAccessLocal')]);
+  [node] = cluster.nodes;
+  [ann, bob] = await Promise.all([0, 1].map(() => BoardWindow.lean(browser, { bypassCSP: true })));
+  for (const { page } of [ann, bob]) page.on('console', (line) => /^\w*Error: /.test(line.text()) && complaints.push(line.text()));
+});
+afterEach(async () => {
+  await Promise.all([ann.leave(), bob.leave()]);
+  assert.deepEqual([...complaints.splice(0), ...ann.elsewhere, ...bob.elsewhere], []);
+});
+after(async () => {
+  await browser?.close();
+  await cluster?.stop();
+});
+
+const open = (board) => Promise.all([ann, bob].map((window) => window.show(node.http, board)));
+const PICTURES = { pixel: { id: 'pixel', mimeType: 'image/png', dataURL: PIXEL } };
+const fileOf = (elements, more) => Buffer.from(JSON.stringify({ type: 'excalidraw', version: 2, elements, files: PICTURES, ...more }));
+const clipboardOf = (elements, files = PICTURES) => JSON.stringify({ type: 'excalidraw/clipboard', elements, files });
+const markOf = (element) => element.mark ?? element.customData?.standsFor?.mark;
+const setState = (window, appState) => window.page.evaluate((given) => globalThis.inkmesh.excalidraw.updateScene({ appState: given }), appState);
+const toast = (window, words) => window.page.locator('.Toast', { hasText: words }).waitFor();
+
+/** Clicks a button of one of the editor's dialogs, and returns the file that it saves. */
+async function download(window, dialog, name) {
+  await setState(window, { openDialog: { name: dialog } });
+  const [file] = await Promise.all([window.page.waitForEvent('download'), window.page.getByRole('button', { name }).click()]);
+  await setState(window, { openDialog: null });
+  return readFile(await file.path());
+}
+
+/** Whether a varied element is deleted, has nothing to paint, or is no element for a node's readers. */
+function mayBeAbsent({ name, value }, isPublished) {
+  if (isPublished && ['id', 'type', 'version', 'versionNonce', 'isDeleted'].includes(name)) return true;
+  if (name === 'id') return /^e\d/.test(value); // it replaces that element
+  return (name === 'isDeleted' && value === true) || (name === 'text' && value === '') || (name === 'points' && value?.length < 2);
+}
+
+for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; ++seed) {
+  it(`each property of each kind is varied: author, reader and a reload show the same shapes (INKMESH_SEED=${seed})`, async () => {
+    const cases = variedElements(randomFrom(seed));
+    const [dropped, pasted, added, published] = [0, 1, 2, 3].map((way) => cases.filter((_, i) => i % 4 === way).map(({ element }) => element));
+    const taken = new Set(cases.filter(({ name }) => name === 'id').map(({ value }) => value));
+    const wanted = cases.filter((one, i) => !mayBeAbsent(one, i % 4 === 3) && !taken.has(one.element.id));
+    const absentFrom = (scene) => {
+      const marks = new Set(scene.map(markOf));
+      return wanted.filter(({ element }) => !marks.has(element.mark)).map(({ what }) => what);
+    };
+    const wire = await Wire.open(node.ws, { hello: 'program' });
+    await Promise.all(published.map((e, i) => wire.ask({ type: 'publish', id: i + 1, op: i + 1, channel: `drawing_varied${seed}`, data: { e } })));
+    await wire.close();
+    await open(`varied${seed}`);
+    for (const [way, enter] of [() => drop(ann, 'varied.excalidraw', fileOf(dropped)), () => paste(ann, clipboardOf(pasted)), () => ann.add(...added)].entries()) {
+      await enter();
+      await ann.when('they are in the editor', (scene) => scene.some((element) => markOf(element) % 4 === way));
+    }
+    const scene = await sameScene([ann, bob]);
+    assert.deepEqual(absentFrom(scene), []);
+
+    await setState(bob, { zoom: { value: 0.1 }, scrollX: 1_000, scrollY: 1_000 }); // now it paints all
+    await bob.painted();
+    await ann.reload();
+    assert.deepEqual(await sameScene([ann, bob]), scene);
+
+    // People can go on working with them.
+    await bob.page.locator('.excalidraw-container').focus();
+    await bob.page.keyboard.press('Control+a');
+    await bob.page.keyboard.press('ArrowRight');
+    await bob.add(shape('later'));
+    assert.deepEqual(absentFrom(await allHold([ann, bob], scene.length + 1)), []);
+  });
+}
+
+it('indices that Excalidraw rejects keep their order, in a file and on a board that has stored them', async () => {
+  const numbered = (name) => ['a00009', 'a00010', 'a00011', 'a00100', 'b1'].map((index, i) => shape(`${name}${9 - i}`, { index }));
+  for (const e of numbered('stored').reverse()) await post(node, 'drawing_indices', { data: { e } });
+  await open('indices');
+  await drop(ann, 'numbered.excalidraw', fileOf(numbered('file')));
+  const idsOf = (elements) => elements.map(({ id }) => id);
+  assert.deepEqual(idsOf(await allHold([ann, bob], 10)), idsOf([...numbered('stored'), ...numbered('file')]));
+  await ann.page.locator('.excalidraw-container').focus();
+  await ann.page.keyboard.press('Control+z');
+  assert.deepEqual(idsOf(await allHold([ann, bob], 5)), idsOf(numbered('stored')));
+});
+
+it('no drawing runs a script or loads from another site, and saved files keep what the board cannot show', async (context) => {
+  const requests = [];
+  const other = http.createServer((request, response) => response.end(String(requests.push(request.url)))).listen(0, '127.0.0.1');
+  await once(other, 'listening');
+  context.after(() => other.close().closeAllConnections());
+  const site = `http://127.0.0.1:${other.address().port}`;
+  const html = `<script>fetch('${site}/script')</script><img src="${site}/html">`;
+  const svg = `<svg xmlns="http://www.w3.org/2000/svg" width="9" height="9"><image href="${site}/svg"/><script>fetch('${site}/svg')</script></svg>`;
+  const files = {
+    remote: { id: 'remote', mimeType: 'image/png', dataURL: `${site}/image` },
+    svg: { id: 'svg', mimeType: 'image/svg+xml', dataURL: `data:image/svg+xml;base64,${btoa(svg)}` },
+  };
+  const escaping = (way) => `${way}), url(${site}/mask`;
+  const elementsFor = (way) => [
+    { ...KINDS.iframe, customData: { generationData: { status: 'done', html } } },
+    { ...KINDS.unknown, boundElements: [{ id: `${way}2`, type: 'text' }], future: [1, { a: null }] },
+    textShape('', 'Note', { containerId: `${way}1` }),
+    { ...KINDS.embeddable, link: `${site}/embed` },
+    shape('', { link: ' java\tscript:alert(1)', strokeColor: `url(${site}/stroke)`, backgroundColor: `u\\72l(${site}/fill)` }),
+    { ...KINDS.image, fileId: 'remote' },
+    { ...KINDS.image, fileId: 'svg' },
+  ].map((element, i) => ({ ...element, id: `${way}${i}`, x: 300 + 110 * i }))
+    .concat({ ...KINDS.arrow, id: escaping(way), boundElements: [{ id: `${way}8`, type: 'text' }] }, textShape(`${way}8`, 'a', { containerId: escaping(way) }));
+  const count = elementsFor('').length;
+
+  for (const e of elementsFor('stored')) await post(node, 'drawing_active', { data: { e } });
+  await post(node, 'drawing_active', { data: { b: `url(${site}/background)` } });
+  await open('active');
+  await toast(bob, 'cannot show: 3');
+  await drop(ann, 'active.excalidraw', fileOf([...elementsFor('file'), null], { files, appState: { viewBackgroundColor: `url(${site}/file)` } }));
+  await toast(ann, /left out: 1.*missing from the file: 1/s);
+  await paste(ann, clipboardOf(elementsFor('pasted'), files));
+  await ann.holds(3 * count);
+  await ann.add(...elementsFor('added'));
+  await ann.select(); // the library would offer to add the selection
+  await drop(ann, 'active.excalidrawlib', Buffer.from(JSON.stringify({ type: 'excalidrawlib', version: 1, library: [elementsFor('item')] })));
+  await ann.page.locator('.library-unit__dragger:has(svg)').click();
+  const scene = await allHold([ann, bob], 5 * count);
+  await toast(bob, 'cannot show: 15');
+  await until('the SVG arrives', async () => (await images(bob)).length > 0);
+  assert.deepEqual(scene.filter(({ link }) => link && !link.startsWith(site)), []);
+  await bob.select('stored4'); // the editor shows its colours as buttons
+  await bob.painted();
+  for (const { page } of [ann, bob]) assert.equal(await page.locator('iframe').count(), 0);
+  await bob.select();
+
+  await bob.change('file1', { x: 7 });
+  await bob.saved();
+  const saved = JSON.parse(await download(bob, 'jsonExport', 'Save to file')).elements;
+  for (const original of [...elementsFor('stored').slice(0, 2), { ...elementsFor('file')[1], x: 7 }]) {
+    const { index, version, versionNonce, ...found } = saved.find(({ id }) => id === original.id);
+    assert.deepEqual({ ...original, ...found }, original);
+    assert.deepEqual({ ...found, index, version, versionNonce }, { ...original, index, version, versionNonce });
+  }
+  const exported = await run(inkmesh, ['export', node.http, 'drawing_active']);
+  assert.ok(exported.stdout.split('"future":[1,{"a":null}]').length > 5, exported.stderr);
+
+  await setState(bob, { exportEmbedScene: true });
+  const picture = await download(bob, 'imageExport', 'Export to SVG');
+  assert.doesNotMatch(picture.toString(), /<script|<iframe|javascript:|url\(http/i);
+  await writeFile(path.join(cluster.folder, 'active.svg'), picture);
+  await bob.page.goto(`file://${cluster.folder}/active.svg`);
+  bob.elsewhere.splice(bob.elsewhere.findIndex((url) => url.startsWith('file:')), 1);
+  await ann.show(node.http, 'from_picture');
+  await drop(ann, 'active.svg', picture);
+  await ann.holds(scene.length);
+  assert.deepEqual(requests, []);
+});
+
+it('two people type into one empty box, and both texts are seen', async () => {
+  await open('labels');
+  await ann.add(shape('box', { width: 200 }));
+  await allHold([ann, bob], 1);
+  await bob.disconnect();
+  for (const [window, words] of [[ann, 'of Ann'], [bob, 'of Bob']]) {
+    await window.select('box');
+    await window.page.locator('.excalidraw-container').focus();
+    await window.page.keyboard.press('Enter');
+    await window.type(words);
+    await window.page.keyboard.press('Escape');
+    await window.handedOver();
+  }
+  await bob.connect();
+  const [box, ...texts] = await sameSceneWhen([ann, bob], 'both texts', ({ length }) => length === 3);
+  const label = texts.find(({ id }) => id === box.boundElements[0].id);
+  const free = texts.find((text) => text !== label);
+  assert.deepEqual([label.containerId, free.containerId, free.y > box.y + box.height], ['box', null, true]);
+  await ann.reload();
+  assert.deepEqual(await sameScene([ann, bob]), [box, ...texts]);
+  await bob.change(free.id, { y: 600 });
+  await sameSceneWhen([ann, bob], 'it can be moved', (scene) => scene.some(({ y, text }) => y === 600 && text === free.text));
+});

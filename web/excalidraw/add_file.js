@@ -1,0 +1,86 @@
+// Adds the drawing of a file to a board.
+import { randomClient } from 'inkmesh-client';
+import { readDrawing } from './drawing_file.js';
+import { TEXTS, notify } from './notices.js';
+import { repairColor } from './properties.js';
+import { differs, repairFile } from './repair.js';
+import { restoreAll } from './restore.js';
+
+/**
+ * @typedef {import('@excalidraw/excalidraw/types').ExcalidrawImperativeAPI} Api
+ *
+ * @typedef {object} AddOptions
+ * @property {import('./notices.js').Texts} [texts]
+ * @property {(fileId: string) => boolean} [isStored] Whether the board has an image with this id, also one that it does not show.
+ */
+
+const PLAIN_BACKGROUND = '#ffffff';
+
+/**
+ * Does what a drop of the file does. The editor must have loaded, and the person must be allowed to draw.
+ *
+ * @param {Api} api
+ * @param {Blob} file A `.excalidraw`, or a PNG or SVG that was exported with "Embed scene".
+ * @param {AddOptions} [options]
+ * @returns {Promise<void>} Rejects if the file has no drawing, with a message for the person.
+ */
+export async function addFile(api, file, options = {}) {
+  const drawing = await readDrawing(file);
+  if (!drawing) throw new Error(options.texts?.notADrawing ?? TEXTS.notADrawing);
+  addDrawing(api, drawing, options);
+}
+
+/**
+ * New elements come above all others. Those that the board has already, by their ids, become as the drawing has them. One undo takes
+ * everything back.
+ *
+ * @param {Api} api
+ * @param {import('./drawing_file.js').Drawing} drawing
+ * @param {AddOptions} options
+ */
+export function addDrawing(api, drawing, { texts, isStored }) {
+  const { elements: added, empty } = restoreAll(drawing.elements);
+  const { files, missing } = takeImages(added, drawing.files, api.getFiles(), isStored);
+  /** @type {Map<string, any>} */
+  const scene = new Map(api.getSceneElementsIncludingDeleted().map((element) => [element.id, element]));
+  for (const element of added) {
+    const present = scene.get(element.id);
+    if (present && !differs(present, element)) continue;
+    const version = (present?.version ?? 0) + 1;
+    const versionNonce = Math.floor(Math.random() * 2 ** 31);
+    scene.set(element.id, { ...element, index: present?.index ?? null, version, versionNonce });
+  }
+  // A drawing with a plain background does not change the one that people have chosen.
+  const color = repairColor(drawing.appState.viewBackgroundColor) ?? PLAIN_BACKGROUND;
+  const appState = color === PLAIN_BACKGROUND ? null : { viewBackgroundColor: color };
+  const update = { elements: [...scene.values()], appState, captureUpdate: 'IMMEDIATELY', isRepaired: true };
+  api.updateScene(/** @type {any} */ (update));
+  if (files.length > 0) api.addFiles(files);
+  const shown = added.map(({ id }) => scene.get(id));
+  if (shown.length > 0) api.scrollToContent(shown, { fitToContent: true, animate: false });
+  notify(api, texts, 'emptyLeftOut', empty);
+  notify(api, texts, 'imagesMissing', missing);
+}
+
+/**
+ * The images that elements show. An image gets another id if the board may know its id as another picture.
+ *
+ * @param {import('./elements.js').Element[]} elements Their `fileId` may be changed.
+ * @param {Record<string, any>} given Of the drawing.
+ * @param {Record<string, {dataURL: string}>} present Of the editor.
+ * @param {AddOptions['isStored']} isStored
+ * @returns {{files: any[], missing: number}}
+ */
+function takeImages(elements, given, present, isStored) {
+  const images = elements.filter(({ type }) => type === 'image');
+  const files = new Map();
+  let missing = 0;
+  for (const id of new Set(images.map(({ fileId }) => fileId))) {
+    const file = repairFile({ created: Date.now(), ...given[id], id });
+    const isTaken = present[id] ? present[id].dataURL !== file?.dataURL : isStored?.(id);
+    if (file) files.set(id, isTaken ? { ...file, id: randomClient() } : file);
+    else if (!isTaken) ++missing;
+  }
+  for (const image of images) image.fileId = files.get(image.fileId)?.id ?? image.fileId;
+  return { files: [...files.values()], missing };
+}
