@@ -17,6 +17,7 @@ import { allEntries } from './entries.js';
 import { ownIcon } from './icons.js';
 import { findUnsaved, removeAllOf } from './local_copies.js';
 
+const READ_MS = 10_000; // a frozen tab can lock the databases
 const NAMED_MAX = 3; // boards in a warning
 
 /** @typedef {import('../common/session.js').Person} Person */
@@ -119,8 +120,7 @@ export class Account {
     if (!(await this.#confirmLeaving(person, { action: texts.signOut, text: texts.signOutQuestion }))) return;
     this.#page.say('');
     signOut();
-    const isRemoved = await this.#removeDataOf(person);
-    await this.#page.refresh();
+    const [isRemoved] = await Promise.all([this.#removeDataOf(person), this.#page.refresh()]);
     // The proxy may end its own session there.
     if (person.via === 'proxy' && isRemoved) location.assign(`${homeAddress()}sign-out`);
   }
@@ -133,23 +133,23 @@ export class Account {
    */
   async #confirmLeaving(person, question) {
     const texts = this.#texts;
-    const [entries, isUnsaved] = await Promise.all([allEntries(person.prefix), findUnsaved()]).catch((error) => {
-      console.warn('inkmesh: the list cannot be read:', error);
-      return /** @type {[import('./entries.js').Entry[], () => boolean]} */ ([[], () => false]);
-    });
+    const all = [texts.forgetUnsaved, texts.signOutKeys]; // if the entries cannot be read
+    const late = new Promise((resolve) => setTimeout(resolve, READ_MS, all));
+    const warnings = await Promise.race([this.#warningsFor(person).catch(() => all), late]);
+    return confirmAction(texts, { ...question, warnings, tone: warnings.length > 0 ? 'danger' : 'primary' });
+  }
+
+  /** @param {Person} person @returns {Promise<string[]>} */
+  async #warningsFor({ prefix }) {
+    const texts = this.#texts;
+    const [entries, isUnsaved] = await Promise.all([allEntries(prefix), findUnsaved()]);
     /** @param {string} warning @param {typeof entries} affected */
     const naming = (warning, affected) => {
       const titles = affected.slice(0, NAMED_MAX).map((entry) => `\u2068${headingOf(entry, texts)}\u2069`);
       return titles.length > 0 ? [`${warning} (${titles.join(', ')}${affected.length > NAMED_MAX ? ', …' : ''})`] : [];
     };
-    const warnings = [
-      ...naming(texts.forgetUnsaved, entries.filter(isUnsaved)),
-      ...naming(
-        texts.signOutKeys,
-        entries.filter(({ key }) => key),
-      ),
-    ];
-    return confirmAction(texts, { ...question, warnings, tone: warnings.length > 0 ? 'danger' : 'primary' });
+    const withKeys = entries.filter(({ key }) => key);
+    return [...naming(texts.forgetUnsaved, entries.filter(isUnsaved)), ...naming(texts.signOutKeys, withKeys)];
   }
 
   /** @param {Person} person @returns {Promise<boolean>} Whether it has succeeded. */

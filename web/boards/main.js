@@ -3,7 +3,7 @@ import { learnOtherNodes } from '../common/calls.js';
 import { element, setText } from '../common/dom.js';
 import { isComposing } from '../common/keys.js';
 import { keepForOffline } from '../common/offline.js';
-import { isSignedOut } from '../common/session.js';
+import { isSignedOut, personalToken } from '../common/session.js';
 import { direction, language, loadTexts } from '../common/texts.js';
 import '../common/theme.js';
 import { mayList, readClaims } from '../common/token.js';
@@ -31,6 +31,7 @@ import { Rights } from './rights.js';
 import { timeOf } from './search.js';
 
 const TYPING_MS = 250; // before the cluster is asked
+const READ_MS = 2_000; // how long the tools wait for the entries
 const FIRST_ANSWER_MS = 3_000; // how long a first visit waits to learn whether the cluster has sign-in
 
 /** @typedef {import('./entries.js').Entry} Entry */
@@ -42,6 +43,8 @@ const clusterAnswer = rights.askCluster();
 void learnOtherNodes();
 
 const $ = (/** @type {string} */ id) => document.getElementById(id);
+/** @param {number} ms @param {Promise<unknown>} promise */
+const atMost = (ms, promise) => Promise.race([promise, new Promise((resolve) => setTimeout(resolve, ms))]);
 const texts = await loadTexts();
 const search = /** @type {HTMLInputElement} */ ($('search'));
 Object.assign(document.documentElement, { lang: language, dir: direction });
@@ -91,47 +94,53 @@ async function readEntries(user) {
   return entries.map((entry) => renewed(entry) ?? (stay && belongsTo(entry, user) ? { ...entry, stay } : entry));
 }
 
-/** Shows what the browser has now: other tabs change the entries, and who is signed in. */
-async function show() {
-  const user = currentUser();
-  if (shownUser !== undefined && shownUser !== user) {
-    closeDialogs();
-    own.show(user, [], () => false);
-    if (user) say('');
-    else if (!isSignedOut()) say(texts.signInEnded);
-  }
-  shownUser = user;
+/** @param {string} user */
+async function showCards(user) {
   try {
     const [entries, others, isUnsaved] = await Promise.all([
       readEntries(user),
       user ? readEntries('') : [],
       findUnsaved(),
     ]);
-    if (user !== currentUser()) return show();
+    if (user !== shownUser) return;
     const ids = new Set(entries.map(idOf));
+    const onlyOfGuests = others.filter((entry) => !ids.has(idOf(entry)));
     const whenEmpty = user ? syncedUser === user && texts.nothingOwnYet : !rights.hasSignIn && texts.nothingYet;
     own.show(user, entries, isUnsaved, whenEmpty || '');
-    guests.show(
-      '',
-      others.filter((entry) => !ids.has(idOf(entry))),
-      isUnsaved,
-    );
+    guests.show('', onlyOfGuests, isUnsaved);
   } catch (error) {
     console.warn('inkmesh: the list cannot be read:', error);
-    own.show(user, [], () => false, texts.noList);
+    own.show(shownUser, [], () => false, texts.noList);
   }
+}
+
+function showTools() {
   const newest = [...own.entries, ...guests.entries].sort((a, b) => timeOf(b) - timeOf(a));
   rights.tokens = [...new Set([token, ...newest.map((entry) => entry.token)])].filter(Boolean);
   document.body.classList.toggle('has-cards', newest.length > 0);
   account.show(rights);
   newLinks.show(newest.length === 0 && !rights.hasSignIn);
-  setText(listTools.hint, user ? texts.listHintOwn : texts.listHint);
+  setText(listTools.hint, shownUser ? texts.listHintOwn : texts.listHint);
   // With sign-in, a name alone opens nothing.
   $('by-name').hidden = rights.hasSignIn && !token && !rights.cluster.open?.length;
   $('guests').hidden = guests.entries.length === 0;
   $('tools').hidden = false;
   $('tools').classList.toggle('few', $('new').querySelector('a[href]') === null);
-  return undefined;
+}
+
+/** Shows what the browser has now: other tabs change the entries, and who is signed in. */
+async function show() {
+  const user = currentUser();
+  if (shownUser !== user) {
+    shownUser = user;
+    closeDialogs();
+    own.show(user, [], () => false);
+    if (user) say('');
+    else if (!isSignedOut()) say(texts.signInEnded);
+  }
+  // A frozen tab can lock the databases for any time. The tools then work without the tokens of the entries.
+  await atMost(READ_MS, showCards(user).then(showTools));
+  showTools();
 }
 
 /** Merges the person's list on the nodes with her entries. */
@@ -157,17 +166,19 @@ async function refresh() {
 }
 
 async function start() {
+  listenToSearch();
   if (invitation !== undefined) await account.accept(invitation);
   else if (isBackFromProxy) await account.returnFromProxy();
-  if (!rights.cluster.sign_in)
-    await Promise.race([clusterAnswer, new Promise((resolve) => setTimeout(resolve, FIRST_ANSWER_MS))]);
+  shownUser = currentUser();
+  await personalToken(); // the sign-in may have ended since the last visit, and somebody else may be at this browser
+  if (!rights.cluster.sign_in) await atMost(FIRST_ANSWER_MS, clusterAnswer);
   await refresh();
   if (own.entries.length > 0) askForLastingStorage();
   document.addEventListener('visibilitychange', () => document.hidden || void refresh());
   addEventListener('pageshow', ({ persisted }) => persisted && void refresh());
   for (const type of ['focus', 'online']) addEventListener(type, () => void refresh());
   addEventListener('storage', () => currentUser() !== shownUser && void refresh());
-  listenToSearch();
+  if (mayList(readClaims(token))) listCluster().catch((error) => say(`${texts.partMissing} (${error.message})`));
   void keepForOffline();
 
   await clusterAnswer;
@@ -186,7 +197,6 @@ function listenToSearch() {
   if (search.value) filter(); // it was typed while the page loaded
   // On a phone, the keyboard would cover the list.
   if (matchMedia('(hover: hover)').matches && document.activeElement === document.body) search.focus();
-  if (mayList(readClaims(token))) listCluster().catch((error) => say(`${texts.partMissing} (${error.message})`));
 }
 
 async function listCluster() {

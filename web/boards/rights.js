@@ -46,7 +46,7 @@ export class Rights {
     if (!access) return;
     const isOpen = async (/** @type {Place['kind']} */ kind) =>
       atLeast('write').includes((await askAccess(drawingOf({ kind, name: newName() })))?.anonymous);
-    const answers = access.auth && !currentPerson() ? await Promise.all(KINDS.map(isOpen)) : [];
+    const answers = access.auth ? await Promise.all(KINDS.map(isOpen)) : [];
     this.cluster = { auth: access.auth, sign_in: access.sign_in, open: KINDS.filter((_, i) => answers[i]) };
     remember('cluster', this.cluster);
   }

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { BoardWindow, post, shape } from '../support/board.mjs';
-import { launch, launchWithProfile } from '../support/browser.mjs';
+import { launch, launchWithProfile, stallDatabase } from '../support/browser.mjs';
 import { Cluster } from '../support/cluster.mjs';
 import { assertAccessible, goHome, rename, saved, titles } from '../support/pages.mjs';
 import { until } from '../support/process.mjs';
@@ -179,7 +179,7 @@ it('a browser that returns noise for a canvas shows the plain icon, and without 
   await window.close();
 });
 
-it('a list of 1,000 entries has cards only for what people have scrolled to', async () => {
+it('a list of 1,000 entries has cards only for what people have scrolled to, and the tools work while it is locked', async () => {
   const window = await (await BoardWindow.lean(browser)).visit(`${node.http}/boards`, { wait: false });
   const { page } = window;
   await page.getByText('appear here').waitFor();
@@ -198,5 +198,15 @@ it('a list of 1,000 entries has cards only for what people have scrolled to', as
   await until('more cards', async () => (await titles(page)).length > length);
   await page.getByLabel('Search').fill('b777');
   await shows(page, ['Title 777.']);
+
+  const holder = await window.context.newPage();
+  await holder.goto(`${node.http}/status`);
+  await page.goto('about:blank');
+  const release = await stallDatabase(holder, 'inkmesh-boards');
+  await page.goto(`${node.http}/boards`);
+  await page.getByRole('link', { name: 'New board' }).waitFor();
+  await page.getByLabel('Search').fill('b555');
+  await release();
+  await shows(page, ['Title 555.']);
   await window.close();
 });
