@@ -117,7 +117,7 @@ function removesOf(strokes) {
  * @param {string} prefix
  * @param {object} nodes
  * @param {() => Promise<Stroke[]>} nodes.read
- * @param {(stroke: Pick<Stroke, 'data' | 'removes'>) => Promise<unknown>} nodes.publish
+ * @param {(stroke: {data?: Listed, removes?: Stroke['removes']}) => Promise<unknown>} nodes.publish
  * @param {(place: Place) => Promise<boolean>} nodes.isDeleted
  * @param {object} device
  * @param {() => Promise<Entry[]>} device.read

@@ -40,16 +40,18 @@ export class NewLinks {
 
     // With `accept`, iPads would not let people choose a file whose extension they do not know.
     const input = element('input', { id: 'board-file', type: 'file', hidden: true });
-    input.addEventListener('change', async () => {
-      const board = rights.newPlace('board');
+    /** @param {File} file It is checked here, so that a wrong file leaves no empty board. */
+    const open = async (file) => {
       say('');
-      try {
-        if (input.files.length === 0) return;
-        await leaveFile(input.files[0], board);
-        location.assign(linkTo(board));
-      } catch (error) {
-        say(`${texts.fileBad} (${error.message})`);
-      }
+      const { readDrawing } = await import('../excalidraw/drawing_file.js');
+      if (!(await readDrawing(file))) return say(texts.notADrawing);
+      const board = rights.newPlace('board');
+      await leaveFile(file, board);
+      return location.assign(linkTo(board));
+    };
+    input.addEventListener('change', async () => {
+      if (input.files.length > 0)
+        await open(input.files[0]).catch((error) => say(`${texts.actionFailed} (${error.message})`));
       input.value = ''; // so that the same file can be chosen again
     });
     this.#open = element('button', { className: classOf('load'), onclick: () => input.click() }, ...contentOf('load'));

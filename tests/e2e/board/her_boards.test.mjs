@@ -134,7 +134,7 @@ it('her boards are on her phone, where she renames, duplicates and deletes them,
   const openFile = (text) => page.setInputFiles('#board-file', { name: 'Fractions.excalidraw', mimeType: 'text/plain', buffer: Buffer.from(text) });
   const hasPhoto = () => page.waitForFunction((wanted) => globalThis.inkmesh.excalidraw.getFiles().dot?.dataURL === wanted, PIXEL);
   await openFile(FILE.slice(0, -9));
-  await says(page, /file/);
+  await says(page, 'not an Excalidraw drawing');
   await openFile(FILE);
   await laptop.live();
   await laptop.holds(2);
