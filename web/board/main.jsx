@@ -1,36 +1,39 @@
 // The board that every node serves at `/`: Excalidraw with the hook of inkmesh-excalidraw.
-import { get, set } from 'idb-keyval';
 import { useEffect, useReducer, useRef, useState, useSyncExternalStore } from 'react';
 import { createRoot } from 'react-dom/client';
 import { Excalidraw, Footer, MainMenu, WelcomeScreen } from '@excalidraw/excalidraw';
 import { addressOf, homeAddress, newName, pageAddress, readAddress, showAddress } from '../common/address.js';
+import { Credential } from '../common/credential.js';
 import { Frame } from '../common/frame.js';
 import { Reachable } from '../common/reachable.js';
+import { currentPerson } from '../common/session.js';
 import { language, loadTexts } from '../common/texts.js';
 import { chooseTheme, currentTheme, watchTheme } from '../common/theme.js';
-import { isPersonal, readClaims, readToken } from '../common/token.js';
 import { Context } from './board_context.js';
 import { Cover } from './cover.jsx';
 import { EncryptedBoard, Explanation, NewEncryptedBoard } from '../encrypted/board.jsx';
 import { encryption } from '../encrypted/page.js';
 import { Icon } from './icon.jsx';
 import { drawByKeyboard } from './keyboard.js';
+import { Library } from './library.js';
+import { useNewBoard } from './new_boards.js';
 import { Nodes } from './nodes.jsx';
+import { OwnWords } from './own_words.js';
 import { useInkmesh } from '../excalidraw/index.js';
 import { HistoryEntry } from '../history/menu.jsx';
 import { previewOf } from './preview.js';
+import { rescueShapes } from './rescue.js';
 import { keepView, recallView } from './view.js';
 
-const LIBRARY = 'excalidraw library';
 const FONTS_MS = 3_000; // after the board has opened
 
 const home = homeAddress();
 const address = readAddressOrExplain();
-const token = readToken(location.hash);
-const claims = readClaims(token);
-const pad = addressOf(`${home}pad${location.search}`, address.board, token);
+const kind = encryption ? 'encrypted' : 'board';
+const credential = new Credential(kind, address.board);
+const pad = addressOf(`${home}pad${location.search}`, address.board, credential.link);
 const linkedElement = new URLSearchParams(location.search).get('element');
-showAddress(addressOf(pageAddress().href, address.board, token, linkedElement));
+showAddress(addressOf(pageAddress().href, address.board, credential.link, linkedElement));
 addEventListener('hashchange', () => location.reload()); // another token or key
 // Only iPhones and iPads zoom into a small text when it is edited, and only they still let people zoom with this.
 if (navigator.standalone !== undefined) document.querySelector('[name=viewport]').content += ', maximum-scale=1';
@@ -39,14 +42,15 @@ if (navigator.standalone !== undefined) document.querySelector('[name=viewport]'
 let connected;
 const links = new Reachable(() => connected);
 const reachable = (href) => links.link(href);
+/** For a link that this person follows. A sign-in holds only at the page's own address. */
+const forSelf = (href) => (currentPerson() ? href : reachable(href));
 const linkWith = (shared, element) => addressOf(reachable(pageAddress().href), address.board, shared, element);
 
 let wasPartMissing = false;
 addEventListener('part_missing', () => (wasPartMissing = true));
 const texts = await loadTexts();
-const kind = encryption ? 'encrypted' : 'board';
-const place = { kind, name: address.board, token, key: encryption?.layer?.key, stay: address.stay };
-const frame = new Frame(texts, place, linkWith);
+const place = { kind, name: address.board, token: credential.listed, key: encryption?.layer?.key, stay: address.stay };
+const frame = new Frame(texts, place, credential, linkWith);
 document.body.prepend(frame.header.element);
 
 function readAddressOrExplain() {
@@ -72,11 +76,26 @@ addEventListener(
 /** "Open" would replace the drawing for everybody. */
 const UI_OPTIONS = { canvasActions: { loadScene: false, toggleTheme: true } };
 
-/** The person's own shapes, for all boards. */
-const loadLibrary = async () => {
-  const items = await get(LIBRARY).catch(() => undefined); // private windows keep nothing
-  return items ?? [];
-};
+const library = new Library();
+
+/** "Link to object" stores its link in the drawing. There a token would give every reader the author's rights. */
+function linkToElement(api, id) {
+  const isStored = api.getAppState().openDialog?.name === 'elementLinkSelector';
+  return linkWith(isStored || credential.owner ? undefined : frame.links.passedOn, id);
+}
+
+/** Follows a link to an element of this board within the page, which has the token that the link lacks. */
+function followLink(api, link, event) {
+  const { pathname, search } = Object.assign(document.createElement('a'), { href: link }); // `new URL` would throw
+  const searchParams = new URLSearchParams(search);
+  const id = searchParams.get('element');
+  const isHere = (element) => element.id === id || element.groupIds.includes(id);
+  const isThisBoard = pathname === location.pathname && searchParams.get('board') === address.board;
+  const targets = isThisBoard ? api.getSceneElements().filter(isHere) : [];
+  if (targets.length === 0) return;
+  event.preventDefault();
+  api.scrollToContent(targets, { animate: true });
+}
 
 /**
  * @param {object} properties
@@ -89,9 +108,9 @@ function Board({ replace, layer }) {
   const { props, state, client, drawing, error } = useInkmesh(address.channel, {
     discover: home,
     stay: address.stay,
-    token,
-    // Waiting changes are sent only with a token of the same person for the same board.
-    user: token && `${address.channel} ${claims.sub ?? ''}`,
+    token: credential.token,
+    user: credential.storageUser,
+    texts,
     layer,
     ...look,
   });
@@ -120,6 +139,8 @@ function Board({ replace, layer }) {
 
   const [, showLinks] = useReducer((times) => times + 1, 0);
   links.changed = showLinks;
+  useEffect(() => frame.on('access', showLinks), []);
+  const [newBoard, newEncrypted] = [useNewBoard(frame, false), useNewBoard(frame, true)];
   connected = isLive ? client.state.url : undefined;
   const readOnly = props.viewModeEnabled === true;
   useFrame({ drawing, excalidraw, state, readOnly, error });
@@ -142,6 +163,7 @@ function Board({ replace, layer }) {
             props.excalidrawAPI(given);
             keepView(given, place);
             drawByKeyboard(given);
+            library.follow(given);
           }}
           initialData={async () => {
             await props.initialData();
@@ -149,12 +171,11 @@ function Board({ replace, layer }) {
             // The person may have chosen a tool while the board was opening.
             // The editor would keep its first `name` for saved files. With an empty one it follows the property.
             const appState = { ...recallView(place, before), activeTool: before.activeTool, name: '' };
-            return { appState, libraryItems: loadLibrary() };
+            return { appState, libraryItems: library.load() };
           }}
-          generateLinkForSelection={(element) => linkWith(isPersonal(claims) ? undefined : token, element)}
-          onLibraryChange={(items) =>
-            set(LIBRARY, items).catch((failure) => console.warn('inkmesh: the library:', failure))
-          }
+          generateLinkForSelection={(id) => linkToElement(api.current, id)}
+          onLinkOpen={({ link }, event) => followLink(api.current, link, event)}
+          onLibraryChange={(items) => library.save(items)}
           theme={theme}
           langCode={language}
           name={frame.fileName}
@@ -172,10 +193,10 @@ function Board({ replace, layer }) {
             <MainMenu.DefaultItems.ClearCanvas />
             <MainMenu.DefaultItems.Help />
             <MainMenu.Separator />
-            <NewBoard href={() => addressOf(reachable(home + location.search), newName(), token)} />
-            <NewEncryptedBoard home={reachable(home)} token={token} />
+            {newBoard && <NewBoard at={forSelf(home)} {...newBoard} />}
+            {newEncrypted && <NewEncryptedBoard home={forSelf(home)} token={newEncrypted.token} />}
             {!encryption && (
-              <MainMenu.ItemLink icon={<Icon name="pad" />} href={reachable(pad)}>
+              <MainMenu.ItemLink icon={<Icon name="pad" />} href={forSelf(pad)}>
                 {texts.pad}
               </MainMenu.ItemLink>
             )}
@@ -191,14 +212,15 @@ function Board({ replace, layer }) {
             <Nodes connected={state.node} />
           </Footer>
           <EncryptedBoard />
+          <OwnWords />
           {isPartMissing && isLive && (
             <p className="notice" role="alert">
-              {texts.partMissing} <button onClick={() => reload(reachable(pageAddress().href))}>{texts.reload}</button>
+              {texts.partMissing} <button onClick={() => reload(forSelf(pageAddress().href))}>{texts.reload}</button>
             </p>
           )}
           {hasHandwriting && !isHandwritingKnown && !isPartMissing && (
             <p className="notice" role="status">
-              {texts.hasHandwriting} <a href={reachable(pad)}>{texts.pad}</a>{' '}
+              {texts.hasHandwriting} <a href={forSelf(pad)}>{texts.pad}</a>{' '}
               <button onClick={() => setIsHandwritingKnown(true)}>{texts.close}</button>
             </p>
           )}
@@ -271,6 +293,7 @@ function useFrame({ drawing, excalidraw, state, readOnly, error }) {
   useEffect(() => {
     if (!excalidraw) return;
     frame.visit.preview = () => previewOf(excalidraw, !encryption);
+    frame.gate.rescue = () => rescueShapes(frame.unsaved(), excalidraw.getFiles());
     const focus = () => document.querySelector('#board .excalidraw').focus();
     frame.on('done', focus);
     frame.on('goTo', ({ client, name }) => {
@@ -281,9 +304,10 @@ function useFrame({ drawing, excalidraw, state, readOnly, error }) {
 }
 
 /** It is made anew whenever the menu opens, so each use leads to another board. */
-function NewBoard({ href }) {
+function NewBoard({ at, prefix, token }) {
+  const href = addressOf(at + location.search, prefix + newName(), token);
   return (
-    <MainMenu.ItemLink icon={<Icon name="new" />} href={href()}>
+    <MainMenu.ItemLink icon={<Icon name="new" />} href={href}>
       {texts.newBoard}
     </MainMenu.ItemLink>
   );

@@ -54,8 +54,8 @@ export function newName() {
   return [...crypto.getRandomValues(new Uint8Array(16))].map(digitOf).join('');
 }
 
-/** Whether a name has the form of newName(), and so means nothing to people. */
-export const isGenerated = (name) => /^[0-7][0-9a-v]{15}$/.test(name);
+/** Whether a name has the form of newName(), maybe after a person's prefix, and so means nothing to people. */
+export const isGenerated = (name) => /^([0-9a-v]{16}-)?[0-7][0-9a-v]{15}$/.test(name);
 
 /** The page's address without the user and the password for a proxy, which fetch() refuses and nobody else may get. */
 export function pageAddress() {
@@ -68,7 +68,14 @@ export const homeAddress = () => new URL('.', pageAddress()).href;
 /** Changes the query and the fragment that the browser shows. A whole address would have to repeat the user and the password. */
 export function showAddress(href) {
   const { search, hash } = new URL(href);
-  history.replaceState(history.state, '', search + hash);
+  history.replaceState(history.state, '', `./${location.pathname.split('/').pop()}${search}${hash}`);
+}
+
+/** The page's address with all that follows its `#` but the token. */
+export function addressWithoutToken() {
+  const secrets = new URLSearchParams(location.hash.slice(1));
+  secrets.delete('token');
+  return Object.assign(pageAddress(), { hash: `${secrets}` }).href;
 }
 
 function base64Url(text) {

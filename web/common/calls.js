@@ -7,8 +7,12 @@ const ANSWER_MS = 12_000; // a node answers within 10 s, if only with 503
 const PATIENCE_MS = 15_000; // a load balancer needs some seconds to notice a dead node
 const PAUSE_MS = 500;
 
+/** @typedef {InkmeshError & {status?: number}} CallError `status`: of the answer, if there was one. */
+
 /** @type {Promise<string[]> | undefined} */
 let others;
+/** Where the last call went. A dead server often gives no error, so each call would wait for it. @type {string | undefined} */
+let answering;
 
 /**
  * Asks for the addresses of the other nodes while the page's own still answers. Call it when the page starts.
@@ -40,7 +44,7 @@ export function learnOtherNodes() {
  * @param {BodyInit} [options.body]
  * @param {number} [options.patienceMs] 0 asks each address once.
  * @returns {Promise<Response>} It has a status of 200 to 299.
- * @throws {InkmeshError} With the node's `code` and `message`, or with `unavailable` if no node answers.
+ * @throws {CallError} With the node's `code` and `message`, or with `unavailable` if no node answers.
  */
 export async function callNodes(method, path, { token, body, patienceMs = PATIENCE_MS } = {}) {
   const headers = token ? { authorization: `Bearer ${token}` } : undefined;
@@ -50,15 +54,21 @@ export async function callNodes(method, path, { token, body, patienceMs = PATIEN
   const attempt = async (address) => {
     const signal = AbortSignal.timeout(ANSWER_MS);
     const answer = await fetch(address + path, { method, headers, body, signal }).catch(() => undefined);
-    if (!answer || answer.ok) return answer;
-    const { code = 'refused', message = `HTTP ${answer.status}` } = await answer.json().catch(() => ({})); // a proxy sends HTML
-    if (![502, 503, 504].includes(answer.status)) throw new InkmeshError(code, message);
+    if (!answer) return undefined;
+    const isDown = [502, 503, 504].includes(answer.status);
+    if (!isDown) answering = address;
+    if (answer.ok) return answer;
+    const refusal = await answer.json().catch(() => undefined); // a proxy sends HTML
+    const { code = 'refused', message = `HTTP ${answer.status}` } = refusal ?? {};
+    if (!isDown) throw Object.assign(new InkmeshError(code, message), { status: answer.status });
     reason = message;
     return undefined;
   };
   for (;;) {
-    let answer = await attempt(homeAddress());
-    for (const address of answer ? [] : await learnOtherNodes()) answer ??= await attempt(address);
+    const first = answering ?? homeAddress();
+    let answer = await attempt(first);
+    for (const address of answer ? [] : [homeAddress(), ...(await learnOtherNodes())])
+      if (address !== first) answer ??= await attempt(address);
     if (answer) return answer;
     if (Date.now() >= deadline || !navigator.onLine) throw new InkmeshError('unavailable', reason);
     await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));

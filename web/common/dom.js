@@ -14,9 +14,11 @@ export const ICONS = {
   pause: 'M8 5v14M16 5v14',
   pin: 'M9 4h6v6l3 4H6l3-4zM12 14v7',
   play: 'M8 5l11 7-11 7z',
+  qr: 'M4 4h6v6H4zM14 4h6v6h-6zM4 14h6v6H4zM14 14h2v2h-2zM18 18h2v2h-2zM20 14v.1M14 20v.1',
   save: 'M12 4v11M8 11l4 4 4-4M5 20h14',
   share: 'M12 15V4M8 8l4-4 4 4M6 12H5v8h14v-8h-1',
   text: 'M6 3h8l4 4v14H6zM9 12h6M9 16h6',
+  view: 'M2 12q4-7 10-7t10 7q-4 7-10 7T2 12M15 12a3 3 0 1 1-6 0 3 3 0 0 1 6 0',
 };
 
 /**

@@ -1,23 +1,27 @@
-// What board, pad and text share around their editors: the header, the entry on the start page, and the person's name.
+// What board, pad and text share around their editors: the header, the entry on the start page, the person's name, and the page
+// for somebody without access.
 import { Visit } from '../boards/visit.js';
 import { Emitter } from '../client/emitter.js';
-import { homeAddress, isGenerated } from './address.js';
+import { addressWithoutToken, homeAddress, isGenerated, showAddress } from './address.js';
 import { fileNameOf } from './files.js';
+import { Gate } from './gate.js';
 import { Header } from './header.js';
 import { useShortcutKeys } from './keys.js';
-import { rightsInWords } from './link_words.js';
+import { LinkSource } from './link_source.js';
+import { whyRefused } from './link_words.js';
 import { ownLook, renameSelf } from './look.js';
 import { describe } from './mark.js';
 import { keepForOffline } from './offline.js';
 import { PeoplePanel } from './people_panel.js';
+import { currentPerson, isSignedOut, watchPerson } from './session.js';
 import { SharePanel } from './share_panel.js';
-import { language } from './texts.js';
 import './theme.js';
 import { DrawingTitle, cleanTitle } from './title.js';
-import { isPersonal, readClaims } from './token.js';
 
 const SLOW_MS = 5_000; // then the mark tells how many changes wait
 const LEAVE_MS = 500; // how long the way to the start page waits for the last thumbnail
+const RENEW_CHECK_MS = 60_000;
+const RECOVER_MS = 60_000; // between two attempts with a renewed token
 
 /**
  * @typedef {object} FrameEvents
@@ -25,6 +29,9 @@ const LEAVE_MS = 500; // how long the way to the start page waits for the last t
  * @property {[look: {name: string, color: string}]} look The person has another name.
  * @property {[person: import('./people_panel.js').Person]} goTo The person wants to see where somebody is.
  * @property {[]} done The editor should take the focus.
+ * @property {[]} access `links.access` has arrived.
+ * @property {[]} reconnect There is a new token in place of the refused one.
+ * @property {[]} disconnect The owner is signed out, so her token must not be used any more.
  */
 
 export class Frame {
@@ -36,13 +43,15 @@ export class Frame {
   look;
   /** Empty if there is none. */
   title = '';
-  /** Whether a node has shown that the cluster has no `auth`. Then a token neither limits a link nor grants anything. */
-  areTokensIgnored = false;
+  credential;
+  links;
+  gate;
+  /** The data of this person's strokes that no node has stored. follow() sets it. @type {() => unknown[]} */
+  unsaved = () => [];
   #texts;
-  #hasToken;
   #placeholder;
-  /** Undefined until a node has accepted the link. @type {boolean | undefined} */
-  #mayWrite;
+  #isSignedOut = false;
+  #recoveredAt = -Infinity;
   #events = new Emitter();
   /** @type {[import('./mark.js').PageState, Error | undefined]} */
   #shown;
@@ -53,13 +62,14 @@ export class Frame {
   /**
    * @param {import('./texts.js').Texts} texts
    * @param {import('../boards/entries.js').Place} place
+   * @param {import('./credential.js').Credential} credential
    * @param {(token?: string) => string} linkWith Returns the address of the page with this token.
    */
-  constructor(texts, place, linkWith) {
+  constructor(texts, place, credential, linkWith) {
     const { kind, name, token, stay } = place;
-    const claims = readClaims(token);
+    const { claims } = credential;
     this.#texts = texts;
-    this.#hasToken = token !== undefined;
+    this.credential = credential;
     this.look = ownLook(claims);
     this.visit = new Visit(place);
     this.people = new PeoplePanel(texts, {
@@ -72,17 +82,16 @@ export class Frame {
       goTo: (person) => this.#events.emit('goTo', person),
     });
     const isEncrypted = kind === 'encrypted';
-    const rights = () =>
-      this.areTokensIgnored ? texts.shareEdit : rightsInWords(claims, this.#mayWrite, texts, language);
-    this.share = new SharePanel(texts, {
-      link: () => linkWith(isPersonal(claims) ? undefined : token),
-      explain: () => rights() + (isEncrypted ? ` ${texts.onlyKey}` : ''),
-      name: isEncrypted || token ? undefined : name,
+    this.links = new LinkSource(texts, credential, { address: linkWith, isEncrypted });
+    this.share = new SharePanel(texts, this.links, {
+      name: isEncrypted || credential.token ? undefined : name,
       kind: texts[kind],
     });
+    const start = `${homeAddress()}boards${stay ? '?stay=1' : ''}`;
+    this.gate = new Gate(texts, start);
     this.#placeholder = isGenerated(name) ? texts.untitled : cleanTitle(name);
     this.header = new Header(texts, {
-      home: `${homeAddress()}boards${stay ? '?stay=1' : ''}${token ? `#token=${token}` : ''}`,
+      home: token ? `${start}#token=${token}` : start,
       placeholder: this.#placeholder,
       kind,
       people: this.people,
@@ -93,6 +102,15 @@ export class Frame {
     this.header.home.addEventListener('click', (event) => this.#leave(event));
     this.showState({ connection: 'opening', waiting: 0, readOnly: true });
     void this.visit.before.then(() => this.showState(...this.#shown));
+    this.links.changed = () => {
+      this.share.refresh();
+      this.showState(...this.#shown);
+      this.#events.emit('access');
+    };
+    void this.links.learn();
+    watchPerson(() => this.#personChanged());
+    // A connection asks for a token only when its last one ends. By then, the stored one must not have expired too.
+    if (credential.owner) setInterval(() => credential.personal(), RENEW_CHECK_MS);
     useShortcutKeys();
     void keepForOffline();
   }
@@ -122,6 +140,8 @@ export class Frame {
    * @param {Error} [error] Why the drawing cannot be opened.
    */
   showState(state, error) {
+    const before = this.#shown?.[0].connection;
+    if (this.#isSignedOut) state = { ...state, connection: 'refused', reason: undefined };
     this.#shown = [state, error];
     if (state.waiting === 0) {
       clearTimeout(this.#slowTimer);
@@ -135,7 +155,9 @@ export class Frame {
     const { connection, readOnly } = state;
     const isShut = Boolean(error) || connection === 'refused' || connection === 'deleted';
     const isLive = !isShut && connection === 'live';
-    if (isLive && !state.error) this.#mayWrite = !readOnly;
+    if (isLive && !state.error) this.links.mayWrite = !readOnly;
+    if (connection === 'live' && before !== 'live' && before !== 'opening' && !this.links.access)
+      void this.links.learn();
     const mark = describe(state, this.#texts, error, this.#isSlow);
     if (this.visit.isUnkept && !isShut && !readOnly && !state.error && !state.overdue)
       mark.advice = mark.detail = this.#texts.storageFailed;
@@ -143,6 +165,49 @@ export class Frame {
     if (connection === 'deleted') this.visit.deleted();
     else if (isShut) this.visit.refused();
     else if (isLive) this.visit.opened(!readOnly);
+    this.#showGate(state);
+    if (connection === 'refused' && before !== 'refused') void this.#recover();
+  }
+
+  /** @param {import('./mark.js').PageState} state */
+  #showGate({ connection, reason, waiting, overdue }) {
+    const isDeleted = connection === 'deleted';
+    const isShut = isDeleted || connection === 'refused';
+    if (isShut !== this.gate.isShown) this.header.showTitle(isShut ? '' : this.title);
+    if (!isShut) return this.gate.show(undefined);
+    const { owner } = this.credential;
+    const mayHelp = !isDeleted && (owner !== undefined || !currentPerson());
+    const isLost = isDeleted || overdue > 0 || this.visit.isUnkept;
+    return this.gate.show({
+      why: isDeleted ? 'shutDeleted' : whyRefused(this.credential, reason),
+      reason,
+      signIn: (mayHelp && (this.links.access?.sign_in ?? owner?.via)) || 'off',
+      unsaved: waiting > 0 || this.unsaved().length > 0 ? (isLost ? 'lost' : 'kept') : undefined,
+    });
+  }
+
+  /** Nodes refuse the page's token. The owner may have a better one. */
+  async #recover() {
+    const { owner, link } = this.credential;
+    if (!owner || this.#isSignedOut || performance.now() < this.#recoveredAt + RECOVER_MS) return;
+    this.#recoveredAt = performance.now();
+    if (link) {
+      showAddress(addressWithoutToken());
+      location.reload();
+    } else if (await this.credential.personal(true)) this.#events.emit('reconnect');
+  }
+
+  #personChanged() {
+    const { owner, currentOwner, link } = this.credential;
+    if (owner && !currentOwner && !link) {
+      this.#isSignedOut = true;
+      this.#events.emit('disconnect');
+      this.showState(...this.#shown);
+      // A sign-in that has run out leaves the page open, because it must tell her about unsaved changes.
+      if (!isSignedOut() && !currentPerson()) return;
+    }
+    if (owner || currentOwner) location.reload();
+    else this.showState(...this.#shown);
   }
 
   /**
@@ -151,7 +216,7 @@ export class Frame {
    */
   showTitle(title, isCurrent) {
     this.title = title;
-    this.header.showTitle(title);
+    if (!this.gate.isShown) this.header.showTitle(title);
     if (title || isCurrent) this.visit.note({ title });
   }
 
@@ -183,7 +248,8 @@ export class Frame {
 
     const noteAuth = () => {
       const { welcome } = client._connection;
-      if (welcome) this.areTokensIgnored = this.#hasToken && welcome.token_expires_in_s === undefined;
+      if (welcome)
+        this.links.areTokensIgnored = Boolean(this.credential.token) && welcome.token_expires_in_s === undefined;
     };
     client.on('state', noteAuth);
     noteAuth();
@@ -193,6 +259,29 @@ export class Frame {
       this.visit.changed(strokes.reduce((last, { ts = 0 }) => Math.max(last, ts), 0) / 1_000);
     subscription.on('strokes', noteTime);
     noteTime(drawing.strokes);
+    this.#followAccess(drawing);
+  }
+
+  /** @param {import('../client/editor.js').Editor} drawing */
+  #followAccess({ client, subscription }) {
+    /** A deletion empties the client's queue. @type {unknown[]} */
+    const dropped = [];
+    /** @param {readonly {data?: unknown, cancelled?: boolean}[]} publishes */
+    const dataOf = (publishes) => publishes.flatMap(({ data, cancelled }) => (cancelled || !data ? [] : [data]));
+    client.on('refused', (publish, { code }) => code === 'deleted' && dropped.push(...dataOf([publish])));
+    this.unsaved = () => [...dropped, ...dataOf(client.waiting)];
+
+    // The library deletes the browser's copy when a channel is refused. Without a valid token, it must not show offline either.
+    const dropCopy = (message = '') => subscription.emit('refused', { code: 'unauthorized', message });
+    const noteRefusal = () => client.state.phase === 'refused' && dropCopy(client.state.reason);
+    client.on('unauthorized', noteRefusal);
+    noteRefusal();
+    this.on('reconnect', () => client.connect());
+    this.on('disconnect', () => {
+      dropCopy();
+      client.close();
+    });
+    this.showState(...this.#shown);
   }
 
   /** @param {MouseEvent} event */

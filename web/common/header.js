@@ -5,7 +5,7 @@ import { direction, language } from './texts.js';
 import { TITLE_LENGTH_MAX } from './title.js';
 
 /** Editors listen to the whole document. */
-const KEYBOARD_EVENTS = ['keydown', 'keyup', 'copy', 'cut', 'paste'];
+export const KEYBOARD_EVENTS = ['keydown', 'keyup', 'copy', 'cut', 'paste'];
 
 export class Header {
   element = element('header', { className: 'page-header', lang: language, dir: direction });
@@ -106,6 +106,7 @@ export class Header {
     setText(this.#detail, advice);
     this.#input.readOnly = isShut || readOnly;
     this.#share.button.hidden = isShut;
+    if (isShut) this.#share.popup.close();
     this.#people.button.hidden = !isLive;
     this.element.classList.toggle('live', isLive);
   }

@@ -1,28 +1,64 @@
-// What Share says about a link.
-import { isPersonal, wideRights } from './token.js';
+// What the pages say about a link: what it allows, why it cannot be made, and why it does not work.
+import { hasExpired, wideRights } from './token.js';
+
+/** @typedef {import('./texts.js').Texts} Texts */
+
+const RANKS = { none: 0, read: 1, write: 2, admin: 3 };
 
 /** Whether a link leads every device to itself. @param {string} link */
 export const isLocal = (link) =>
   /^((.+\.)?localhost\.?|127(\.\d+){3}|0\.0\.0\.0|\[::1?\])$/.test(new URL(link).hostname);
 
 /**
- * What others can do with the link.
+ * What others can do with a link. They can take its token out, so it allows at least what people without one may do.
  *
- * @param {ReturnType<typeof import('./token.js').readClaims>} claims Of the page's token.
- * @param {boolean | undefined} mayWrite Undefined until a node has accepted the link.
- * @param {import('./texts.js').Texts} texts
+ * @param {object} link
+ * @param {ReturnType<typeof import('./token.js').readClaims>} link.claims Of its token. Empty without one.
+ * @param {keyof typeof RANKS | undefined} link.right Of that token. Undefined until a node has accepted the link.
+ * @param {keyof typeof RANKS} link.anonymous The right of people without a token.
+ * @param {Texts} texts
  * @param {string} language
  */
-export function rightsInWords(claims, mayWrite, texts, language) {
-  if (isPersonal(claims)) return texts.sharePersonal;
-  const known = mayWrite ? texts.shareEdit : texts.shareView;
+export function rightsInWords({ claims, right, anonymous }, texts, language) {
+  const isNeeded = anonymous === 'none' || RANKS[right ?? 'none'] > RANKS[anonymous];
+  const allowed = isNeeded ? right : anonymous;
+  if (allowed === 'none') return texts.shareNothing;
   const end = new Date(claims.exp * 1_000);
   const sentences = [
-    mayWrite === undefined ? texts.share : known,
-    Object.values({ ...claims.channels, ...claims.rooms }).includes('admin') && texts.shareDelete,
+    allowed === undefined ? texts.share : texts[allowed === 'read' ? 'shareView' : 'shareEdit'],
+    [anonymous, ...Object.values({ ...claims.channels, ...claims.rooms })].includes('admin') && texts.shareDelete,
     wideRights(claims).length > 0 && texts.shareWide,
-    end.getTime() &&
+    isNeeded &&
+      end.getTime() &&
       texts.shareUntil.replace('{n}', end.toLocaleString(language, { dateStyle: 'medium', timeStyle: 'short' })),
   ];
   return sentences.filter(Boolean).join(' ');
+}
+
+/**
+ * Why POST /links has failed.
+ *
+ * @param {import('./calls.js').CallError} error
+ * @param {Texts} texts
+ */
+export function failureInWords({ code, status, message }, texts) {
+  if (code === 'unavailable') return texts.linkOffline;
+  if (status === 429) return texts.resetTooOften;
+  // Release 0.4.0 has no such route, and does not know the key if that is new.
+  if (status === 404 || (status === 401 && !/revoked|expired/.test(message))) return texts.linkOldServer;
+  return texts.linkFailed.replace('{n}', () => message);
+}
+
+/**
+ * Why nodes refuse a page.
+ *
+ * @param {{link?: string, owner?: unknown}} credential
+ * @param {string} [reason] In the node's words. The protocols have no codes for it.
+ * @returns {import('./gate.js').Refusal['why']}
+ */
+export function whyRefused({ link, owner }, reason = '') {
+  if (owner) return 'shutSignedOut';
+  if (!link) return 'shutNoLink';
+  if (/token was revoked|not in use any more/.test(reason)) return 'shutReset';
+  return /token has expired/.test(reason) || hasExpired(link) ? 'shutExpired' : 'shutBadLink';
 }

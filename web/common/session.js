@@ -1,16 +1,18 @@
 // Who is signed in at this browser. The personal token is stored only here: no address, link or entry of the start page has it.
 // docs/reference/protocol.md has the routes.
 import { InkmeshError } from '../client/errors.js';
-import { homeAddress } from './address.js';
+import { homeAddress, pageAddress } from './address.js';
 import { callNodes } from './calls.js';
 import { recall, remember } from './memory.js';
 import { hasExpired, readClaims } from './token.js';
 
 const SESSION = 'session';
+const RETURN = 'inkmesh.return';
 const DAY_MS = 86_400_000;
 /** How long a token is used before it is renewed. A proxy's token lasts an hour. */
 const RENEW_MS = { invitation: DAY_MS / 2, proxy: 15 * 60_000 };
 const ANSWER_MS = 12_000;
+const RENEW_WAIT_MS = 2_000; // while the old token is valid
 
 /**
  * @typedef {object} Person
@@ -24,21 +26,34 @@ const ANSWER_MS = 12_000;
  * @typedef {{token?: string, renewedAt?: number, isSignedOut?: boolean}} Session
  */
 
-/** For a browser that stores nothing. @type {Session} */
-let unkept = {};
-/** @type {Promise<string | undefined> | undefined} */
+/** What the browser could not store, and what it has instead. @type {{session: Session, stored: string} | undefined} */
+let unkept;
+/** @type {Promise<void> | undefined} */
 let renewing;
+/** Each with the person that it knows of. @type {{id: string | undefined, listener: () => void}[]} */
+const watchers = [];
 
 /** @returns {Session} */
 function readSession() {
   const stored = recall(SESSION);
-  return Object.keys(stored).length > 0 ? stored : unkept;
+  return unkept?.stored === JSON.stringify(stored) ? unkept.session : stored;
 }
 
-/** @param {Session} session */
-function keepSession(session) {
+/** @param {Session} session @param {boolean} isNews False if the page has asked for this change. */
+function keepSession(session, isNews) {
   remember(SESSION, session);
-  unkept = recall(SESSION).token === session.token ? {} : session;
+  const stored = JSON.stringify(recall(SESSION));
+  unkept = stored === JSON.stringify(session) ? undefined : { session, stored };
+  noteChange(isNews);
+}
+
+/** @param {boolean} isNews */
+function noteChange(isNews) {
+  const id = currentPerson()?.id;
+  for (const watcher of watchers.filter((one) => one.id !== id)) {
+    watcher.id = id;
+    if (isNews) watcher.listener();
+  }
 }
 
 /** @param {string | undefined} token @returns {Person | undefined} Undefined unless it is a personal token. */
@@ -66,7 +81,10 @@ export function isOwn({ name }) {
 
 /** @param {string} token @returns {Promise<string>} */
 async function renewed(token) {
-  return (await (await callNodes('POST', 'sign-in/renew', { token, patienceMs: 0 })).json()).token;
+  const answer = await callNodes('POST', 'sign-in/renew', { token, patienceMs: 0 });
+  const fresh = (await answer.json().catch(() => undefined))?.token;
+  if (!personIn(fresh)) throw new InkmeshError('unavailable', 'the answer has no token');
+  return fresh;
 }
 
 /** Only the page's own address has the proxy's cookie. @returns {Promise<string>} */
@@ -75,14 +93,16 @@ async function askProxy() {
   const answer = await fetch(`${homeAddress()}sign-in`, { ...options, signal: AbortSignal.timeout(ANSWER_MS) }).catch(
     (error) => Promise.reject(new InkmeshError('unavailable', error.message)),
   );
-  const { token, message = `HTTP ${answer.status}` } = await answer.json().catch(() => ({})); // a proxy sends HTML
-  if (answer.ok && token) return token;
-  throw new InkmeshError(answer.status >= 500 ? 'unavailable' : 'unauthorized', message);
+  const { token, message = `HTTP ${answer.status}` } = (await answer.json().catch(() => undefined)) ?? {}; // a proxy sends HTML
+  if (answer.ok && personIn(token)) return token;
+  // Other answers, such as the page of a hotel's network, say nothing about the person.
+  const isRefused = answer.type === 'opaqueredirect' || [401, 403].includes(answer.status);
+  throw new InkmeshError(isRefused ? 'unauthorized' : 'unavailable', message);
 }
 
 /** @param {string} token @returns {Person} */
 function begin(token) {
-  keepSession({ token, renewedAt: Date.now() });
+  keepSession({ token, renewedAt: Date.now() }, false);
   return /** @type {Person} */ (personIn(token));
 }
 
@@ -101,8 +121,29 @@ export const acceptInvitation = async (invitation) => begin(await renewed(invita
  */
 export const signInByProxy = async () => begin(await askProxy());
 
+/** Opens the proxy's login page, which leads to the start page. That one comes back here with takeReturnAddress(). */
+export function openSignIn() {
+  try {
+    sessionStorage.setItem(RETURN, pageAddress().href);
+  } catch (error) {
+    console.warn('inkmesh: signing in will end at the start page:', error);
+  }
+  location.assign(`${homeAddress()}sign-in`);
+}
+
+/** @returns {string | undefined} The page at which this tab has called openSignIn(), once. */
+export function takeReturnAddress() {
+  try {
+    const address = sessionStorage.getItem(RETURN);
+    sessionStorage.removeItem(RETURN);
+    return address?.startsWith(homeAddress()) ? address : undefined;
+  } catch {
+    return undefined; // the browser keeps nothing, because of its settings
+  }
+}
+
 export function signOut() {
-  keepSession({ isSignedOut: true });
+  keepSession({ isSignedOut: true }, false);
 }
 
 /**
@@ -116,31 +157,34 @@ export async function personalToken(wasRefused = false) {
   const person = currentPerson();
   if (!person) return undefined;
   const age = Math.abs(Date.now() - (readSession().renewedAt ?? 0));
-  if (!wasRefused && age < RENEW_MS[person.via] && !hasExpired(person.token)) return person.token;
-  return (renewing ??= renew(person).finally(() => (renewing = undefined)));
+  const isUsable = !wasRefused && !hasExpired(person.token);
+  if (isUsable && age < RENEW_MS[person.via]) return person.token;
+  renewing ??= renew(person).finally(() => (renewing = undefined));
+  await (isUsable ? Promise.race([renewing, new Promise((resolve) => setTimeout(resolve, RENEW_WAIT_MS))]) : renewing);
+  return currentPerson()?.token;
 }
 
 /** @param {Person} person */
 async function renew({ token, via }) {
-  // Another tab may sign out meanwhile.
-  const replace = (/** @type {Session} */ session) => readSession().token === token && keepSession(session);
+  /** @type {Session} */
+  let next = {};
   try {
-    replace({ token: via === 'proxy' ? await askProxy() : await renewed(token), renewedAt: Date.now() });
+    next = { token: via === 'proxy' ? await askProxy() : await renewed(token), renewedAt: Date.now() };
   } catch (error) {
     console.warn('inkmesh: the sign-in was not renewed:', error);
-    if (['unauthorized', 'forbidden'].includes(/** @type {InkmeshError} */ (error).code)) replace({});
+    if (!['unauthorized', 'forbidden'].includes(/** @type {InkmeshError} */ (error).code)) return;
   }
-  return readSession().token;
+  if (readSession().token === token) keepSession(next, true); // another tab may have signed out meanwhile
 }
 
-/** @param {() => void} listener Is called when another tab has signed in as somebody else, or has signed out. */
+/**
+ * @param {() => void} listener Is called when the person changes, unless this page has asked for that: another tab has signed in or out,
+ *     a renewal was refused, or the proxy has named another user.
+ */
 export function watchPerson(listener) {
-  let id = currentPerson()?.id;
-  addEventListener('storage', () => {
-    const before = id;
-    id = currentPerson()?.id;
-    if (id !== before) listener();
-  });
+  // A page that the Back button restores has missed the events meanwhile.
+  if (watchers.length === 0) for (const type of ['storage', 'pageshow']) addEventListener(type, () => noteChange(true));
+  watchers.push({ id: currentPerson()?.id, listener });
 }
 
 /**

@@ -1,90 +1,154 @@
-// The part of the header that gives people the link to the page, as text and as a QR code.
-import { element, icon } from './dom.js';
+// The part of the header that gives people links to the page, as text and as QR codes.
+//
+// It may be on a projector. So of the two links that an owner can make, it shows no token, copies nothing unasked, and shows a QR code
+// only on request, alone and with its name.
+import { element, icon, setText } from './dom.js';
+import { copyField, linkField } from './link_field.js';
 import { isLocal } from './link_words.js';
+import { MadeLink } from './made_link.js';
 import { Popup } from './popup.js';
+
+/** @typedef {import('./link_source.js').LinkSource} LinkSource */
 
 export class SharePanel {
   button;
   panel;
   popup;
   #texts;
+  #source;
+  /** The link that this person has, for those who cannot make links. */
+  #single = element('div', { className: 'single' });
   #field;
-  #copied = element('p', { role: 'status' });
+  #explanation = element('p');
+  #copied = element('p', { role: 'status', className: 'done' });
   #code = element('div', { id: 'qr' });
-  #caption = element('span');
+  #made;
+  #notes = element('div', { className: 'notes' });
+  #large = element('div', { id: 'projected', hidden: true });
+  /** Whether the open panel shows the two links. @type {boolean | undefined} */
+  #isMaking;
 
   /**
    * @param {import('./texts.js').Texts} texts
+   * @param {LinkSource} source
    * @param {object} options
-   * @param {() => string} options.link
-   * @param {() => string} options.explain Returns what the link allows.
-   * @param {string} [options.name] If the name is enough to join from the start page.
+   * @param {string} [options.name] If the name may be enough to join from the start page.
    * @param {string} options.kind What to choose there, in words.
    */
-  constructor(texts, { link, explain, name, kind }) {
+  constructor(texts, source, { name, kind }) {
     const ariaLabel = texts.shareButton;
     this.#texts = texts;
-    this.#field = element('textarea', { readOnly: true, rows: 1, dir: 'ltr', ariaLabel: texts.link });
-    const explanation = element('p');
-    const local = element('p', { className: 'warning' }, texts.shareLocal);
-    const copy = element(
-      'button',
-      { type: 'button', className: 'control primary', onclick: () => this.#copy() },
-      texts.copy,
-    );
-    this.panel = element('section', { id: 'sharing', className: 'panel', ariaLabel }, explanation, local, this.#field);
+    this.#source = source;
+    this.#field = linkField(texts.link);
+    const copy = element('button', { type: 'button', className: 'control primary', onclick: () => this.#copy() });
+    copy.append(icon('copy'), texts.copy);
+    this.#single.append(this.#explanation, this.#field);
     if (name)
-      this.panel.append(
+      this.#single.append(
         element('p', { className: 'by-name' }, `${texts.openByName} (${kind}): `, element('bdi', {}, name)),
       );
-    this.panel.append(element('div', { className: 'copy' }, copy, this.#copied), this.#code);
+    this.#single.append(element('div', { className: 'buttons' }, copy, this.#copied), this.#code);
+    const actions = {
+      enlarge: (/** @type {MadeLink} */ link) => this.#enlarge(link.address, link),
+      copying: () => this.#made.forEach((link) => link.address && link.say('')),
+    };
+    this.#made = /** @type {const} */ (['write', 'read']).map((right) => new MadeLink(texts, right, source, actions));
+    this.panel = element('section', { id: 'sharing', className: 'panel', ariaLabel });
     this.button = element('button', { id: 'share', type: 'button', className: 'control primary', ariaLabel });
     this.button.append(icon('share'), element('span', {}, ariaLabel));
     this.popup = new Popup(this.button, this.panel, () => {
-      this.#field.value = link();
-      explanation.textContent = explain();
-      local.hidden = !isLocal(this.#field.value);
+      this.#isMaking = undefined;
       this.#layOut(false);
-      void this.#copy(); // Safari lets a page copy only within the click
-      void this.#showCode();
+      this.refresh();
+      if (!this.#isMaking) void this.#copy();
+      void source.learn(); // the settings may have changed since the page opened
     });
+    // The page's node may be gone when she needs it. Without the part, Share says so.
+    if (source.makesLinks) import('./qr_code.js').catch(() => {});
+  }
+
+  /** Shows what the source knows by now. */
+  refresh() {
+    if (this.panel.hidden) return;
+    const source = this.#source;
+    const isMaking = source.makesLinks;
+    if (isMaking !== this.#isMaking) {
+      this.#isMaking = isMaking;
+      const links = isMaking ? this.#made.map((link) => link.element) : [this.#single];
+      this.panel.replaceChildren(this.#notes, ...links, this.#large);
+      this.#field.value = source.address(source.passedOn);
+      if (isMaking) for (const link of this.#made) void link.load();
+      else void this.#showCode();
+    }
+    for (const link of isMaking ? this.#made : []) link.show();
+    setText(this.#explanation, source.explainPassedOn());
+    this.#single.classList.toggle('closed', source.isClosed);
+    const local = isLocal(this.#field.value) ? [{ text: this.#texts.shareLocal, isWarning: true }] : [];
+    const notes = [...source.notes(), ...local];
+    this.#notes.hidden = notes.length === 0;
+    this.#notes.replaceChildren(
+      ...notes.map(({ text, isWarning }) => element('p', { className: isWarning ? 'warning' : '' }, text)),
+    );
   }
 
   async #copy() {
     this.#copied.textContent = '';
-    this.#field.focus();
-    this.#field.select();
-    // Without HTTPS there is only the older way. If that fails too, the link is selected for Ctrl+C.
-    const copying = navigator.clipboard?.writeText(this.#field.value) ?? Promise.reject(new Error('no clipboard'));
-    const isCopied = await copying.then(
-      () => true,
-      () => document.execCommand('copy'),
-    );
-    if (!isCopied) return;
-    this.#copied.textContent = this.#texts.linkCopied;
-    this.#field.setSelectionRange(0, 0);
+    const isCopied = await copyField(this.#field);
+    this.#copied.textContent = isCopied ? this.#texts.linkCopied : this.#texts.copyByHand;
   }
 
-  async #showCode() {
+  /** @param {string} link @returns {Promise<SVGElement | string>} The QR code, or why there is none. */
+  async #codeOf(link) {
     try {
       const { qrCodeOf } = await import('./qr_code.js');
-      const code = qrCodeOf(this.#field.value);
-      const onclick = () => this.#layOut(!this.panel.classList.contains('large'));
-      this.#code.replaceChildren(
-        code ? element('button', { type: 'button', onclick }, code, this.#caption) : this.#texts.qrTooLong,
-      );
+      return qrCodeOf(link) ?? this.#texts.qrTooLong;
     } catch (error) {
       console.warn('inkmesh: no QR code:', error);
-      this.#code.replaceChildren(this.#texts.partMissing);
+      return this.#texts.partMissing;
     }
   }
 
-  /** @param {boolean} isLarge The code fills the window, for a projector. */
+  async #showCode() {
+    const link = this.#field.value;
+    const code = await this.#codeOf(link);
+    const onclick = () => this.#enlarge(link);
+    this.#code.replaceChildren(
+      typeof code === 'string' ? code : element('button', { type: 'button', onclick }, code, this.#texts.qrEnlarge),
+    );
+  }
+
+  /**
+   * Fills the window with one code, for a projector.
+   *
+   * @param {string} link
+   * @param {MadeLink} [made] Names the code.
+   */
+  async #enlarge(link, made) {
+    const before = /** @type {HTMLElement | null} */ (document.activeElement);
+    const code = await this.#codeOf(link);
+    const onclick = () => {
+      this.#layOut(false);
+      before?.focus();
+    };
+    const close = element('button', { type: 'button', className: 'control outlined', onclick }, this.#texts.close);
+    // People can type a link without a token or key.
+    const isTypable = !made && !new URL(link).hash;
+    this.#large.className = made?.right ?? '';
+    this.#large.replaceChildren(
+      made ? element('h2', {}, icon(made.iconName), made.label) : '',
+      isTypable ? element('p', { dir: 'ltr' }, link) : '',
+      (isTypable && !this.#source.isClosed && this.#single.querySelector('.by-name')?.cloneNode(true)) || '',
+      element('div', { className: 'code' }, code),
+      close,
+    );
+    this.#layOut(true);
+    close.focus();
+  }
+
+  /** @param {boolean} isLarge */
   #layOut(isLarge) {
     this.panel.classList.toggle('large', isLarge);
-    this.#caption.textContent = isLarge ? this.#texts.close : this.#texts.qrEnlarge;
-    const { style } = this.#field;
-    style.height = 'auto';
-    style.height = `${this.#field.scrollHeight}px`;
+    this.#large.hidden = !isLarge;
+    if (!isLarge) this.#large.replaceChildren();
   }
 }

@@ -3,16 +3,14 @@ import { useEffect, useRef, useState, useSyncExternalStore } from 'react';
 import { MainMenu } from '@excalidraw/excalidraw';
 import { useBoard } from '../board/board_context.js';
 import { Icon } from '../board/icon.jsx';
-import { readAddress } from '../common/address.js';
-import { mayWrite, readClaims } from '../common/token.js';
 import { offer, takeOver } from './copy.js';
 import { encryption, newBoardAddress, reading } from './page.js';
 
 /** @param {{home: string, token?: string}} properties `home`: the address of the node's pages. */
 export function NewEncryptedBoard({ home, token }) {
   const { excalidraw, frame, texts, readOnly } = useBoard();
-  // The copy is another board: without the right to draw there, it would stay empty.
-  const mayCopy = token ? mayWrite(readClaims(token), readAddress('?board=new', true).channel) : !readOnly;
+  // Where the right to create boards is unknown, the copy of a reader would probably stay empty.
+  const mayCopy = !readOnly || token !== undefined || frame.links.access !== undefined;
   const copy = () => {
     offer(excalidraw, frame.title);
     window.open(newBoardAddress(home, token, true));

@@ -2,6 +2,7 @@
 // browsers do not send: `/encrypted?board=abc123#key=…`.
 import { entryOf } from '../boards/entries.js';
 import { newName, pageAddress, readAddress, showAddress } from '../common/address.js';
+import { prefixOfNewBoard } from '../common/credential.js';
 import { encrypted, newKey } from './index.js';
 
 const PAGE = 'encrypted';
@@ -84,7 +85,7 @@ async function nameBoard(secrets) {
   secrets.set('key', await newKey());
   secrets.delete('new');
   const url = pageAddress();
-  url.searchParams.set('board', newName());
+  url.searchParams.set('board', prefixOfNewBoard() + newName());
   url.hash = secrets.toString();
   showAddress(url);
 }

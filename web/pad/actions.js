@@ -1,3 +1,4 @@
+import { confirmAction } from '../boards/dialog.js';
 import { lastView, setLastView } from '../common/views.js';
 import { around, boxOf } from './ink.js';
 
@@ -18,8 +19,9 @@ const REST_MS = 300;
  * @param {import('./tools.js').Tools} parts.tools
  * @param {import('./status.js').Status} parts.status
  * @param {import('../boards/entries.js').Place} parts.pad
+ * @param {import('../common/texts.js').Texts} parts.texts
  */
-export function installActions({ drawing, hand, view, tools, status, pad }) {
+export function installActions({ drawing, hand, view, tools, status, pad, texts }) {
   const button = (id) => document.getElementById(id);
   /** While a line is drawn, a change ends it without a trace. */
   const change = (run) => () => {
@@ -28,11 +30,13 @@ export function installActions({ drawing, hand, view, tools, status, pad }) {
   };
   const undo = change(() => drawing.undo());
   const redo = change(() => drawing.redo());
-  const clear = change(() => {
-    // The shapes of the Excalidraw board, which may be in the same channel, are not visible here.
-    const visible = [...drawing.strokes, ...drawing.waiting].filter(({ ink }) => ink);
-    if (visible.length === 0) return;
-    drawing.erase(visible);
+  // The shapes of the Excalidraw board, which may be in the same channel, are not visible here.
+  const visible = () => [...drawing.strokes, ...drawing.waiting].filter(({ ink }) => ink);
+  const clear = change(async () => {
+    if (visible().length === 0) return;
+    const question = { action: texts.clear, text: texts.clearPad, warnings: [], tone: 'danger' };
+    if (!(await confirmAction(texts, question)) || !status.mayDraw) return;
+    drawing.erase(visible());
     status.say('The board is clear. Undo brings everything back.');
   });
   /** The place from which the whole drawing is visible. */
@@ -66,7 +70,7 @@ export function installActions({ drawing, hand, view, tools, status, pad }) {
   };
   for (let i = 0; i < COLOR_KEYS; ++i) keys[i + 1] = () => tools.choose('color', i);
   addEventListener('keydown', (event) => {
-    if (event.altKey || event.target.matches('[type=text]')) return;
+    if (event.altKey || event.target.closest('[type=text], dialog')) return;
     const control = event.ctrlKey || event.metaKey ? `ctrl+${event.shiftKey ? 'shift+' : ''}` : '';
     const run = keys[control + event.key.toLowerCase()];
     if (!run) return;

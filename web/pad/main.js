@@ -1,11 +1,11 @@
 // The handwriting pad: a small, complete application of the client library. Read this file first, then ink.js and hand.js.
 import { open } from '../client/inkmesh.js';
 import { addressOf, homeAddress, pageAddress, readAddress, showAddress } from '../common/address.js';
+import { Credential } from '../common/credential.js';
 import { iconButton } from '../common/dom.js';
 import { Frame } from '../common/frame.js';
 import { Reachable } from '../common/reachable.js';
 import { language, loadTexts } from '../common/texts.js';
-import { mayWrite, readClaims, readToken } from '../common/token.js';
 import { installActions } from './actions.js';
 import { Gone } from './gone.js';
 import { Hand } from './hand.js';
@@ -17,6 +17,7 @@ import { People } from './people.js';
 import { Picture } from './picture.js';
 import { Pointers } from './pointers.js';
 import { previewOf } from './preview.js';
+import { rescueLines } from './rescue.js';
 import { Status } from './status.js';
 import { Tools } from './tools.js';
 import { View } from './view.js';
@@ -53,9 +54,9 @@ async function openDrawing(channel, options, author) {
 
 async function start() {
   const { board, channel, stay } = readAddress(location.search);
-  const token = readToken(location.hash);
-  const claims = readClaims(token);
-  showAddress(addressOf(pageAddress().href, board, token));
+  const credential = new Credential('pad', board);
+  const { token, claims } = credential;
+  showAddress(addressOf(pageAddress().href, board, credential.link));
   addEventListener('hashchange', () => location.reload()); // another token
 
   const texts = await loadTexts();
@@ -63,23 +64,23 @@ async function start() {
   let client;
   const links = new Reachable(() => client?.state.node && client.state.url);
   const linkWith = (shared) => addressOf(links.link(pageAddress().href), board, shared);
-  const pad = { kind: 'pad', name: board, token, stay };
-  const frame = new Frame(texts, pad, linkWith);
+  const pad = { kind: 'pad', name: board, token: credential.listed, stay };
+  const frame = new Frame(texts, pad, credential, linkWith);
   document.querySelector('main').after(frame.header.element);
   const options = {
     discover: home,
     stay,
     token,
-    user: token && `${channel} ${claims.sub ?? ''}`, // waiting strokes are sent only with a token of the same user
+    user: credential.storageUser,
     ...frame.look,
   };
   const author = () => claims.name ?? frame.look.name;
   const { drawing, gone, prepare, restore } = await openDrawing(channel, options, author);
   ({ client } = drawing);
 
-  const readOnly = token !== undefined && !mayWrite(claims, channel);
-  const words = { notice: $('notice'), elsewhere: $('elsewhere'), toast: $('toast') };
-  const boardLink = Object.assign($('other-page'), { href: addressOf(home + location.search, board, token) });
+  const readOnly = token !== undefined && !credential.allows(['write', 'admin']);
+  const words = { elsewhere: $('elsewhere'), toast: $('toast') };
+  const boardLink = Object.assign($('other-page'), { href: addressOf(home + location.search, board, credential.link) });
   boardLink.textContent = texts.board;
   boardLink.before(`${texts.hasShapes} `);
   boardLink.after(iconButton('close', texts.close));
@@ -94,8 +95,9 @@ async function start() {
   new Pointers($('stage'), hand, view, (place) => status.mayDraw && live.pointAt(place));
   drawWithKeys($('stage'), $('cross'), hand, view);
   const people = new People($('pointers'), drawing, live, view);
-  installActions({ drawing, hand, view, tools, status, pad });
+  installActions({ drawing, hand, view, tools, status, pad, texts });
 
+  frame.gate.rescue = () => rescueLines(frame.unsaved());
   frame.follow(drawing);
   frame.visit.preview = () => previewOf(drawing);
   frame.on('look', (look) => drawing.client.rename(look));

@@ -1,10 +1,8 @@
-import { setText } from '../common/dom.js';
-
 const MESSAGE_MS = 6_000;
 const STORAGE_FAILED = 'This browser cannot store your lines. Keep the page open until all are saved.';
 const TROUBLE = { storage_full: 'the node is full', rate_limited: 'slowing down', unavailable: 'the node is busy' };
 
-/** Tells the header the state of the drawing, and shows why it cannot be opened, and short messages. */
+/** Tells the header the state of the drawing, and shows short messages. */
 export class Status {
   #elements;
   #drawing;
@@ -18,7 +16,7 @@ export class Status {
   #messageTimer;
 
   /**
-   * @param {Record<'notice' | 'elsewhere' | 'toast', HTMLElement>} elements `elsewhere` links to the board, and has a button that
+   * @param {Record<'elsewhere' | 'toast', HTMLElement>} elements `elsewhere` links to the board, and has a button that
    *     closes it.
    * @param {import('../client/inkmesh.js').Editor} drawing
    * @param {import('../common/frame.js').Frame} frame
@@ -78,16 +76,13 @@ export class Status {
 
   #show() {
     const { client, subscription, strokes } = this.#drawing;
-    const { notice, elsewhere } = this.#elements;
+    const { elsewhere } = this.#elements;
     const { waiting, trouble } = client.state;
     const connection = this.#connection;
     const reason = client.state.reason ?? (connection === 'refused' ? this.#refusal : TROUBLE[trouble]);
     document.body.classList.toggle('locked', !this.mayDraw);
     // The strokes of the board are `{e: …}`.
     elsewhere.hidden = this.#knowsShapes || !strokes.some(({ data }) => data?.e && !data.e.isDeleted);
-    const refused =
-      connection === 'refused' ? `You cannot open this drawing. Ask for a new link. (The reason: ${reason}.)` : '';
-    setText(notice, connection === 'deleted' ? 'This drawing was deleted for ever.' : refused);
     const isIncomplete = subscription.state === 'live' && !subscription.complete;
     this.#frame.showState({
       connection,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { addressOf, atNode, readAddress } from '../common/address.js';
+import { addressOf, atNode, isGenerated, newName, readAddress } from '../common/address.js';
 import { cleanName, initials } from '../common/look.js';
 import { mayDelete, mayWrite, readClaims, readToken } from '../common/token.js';
 
@@ -47,6 +47,12 @@ test('no name of another board leads to an encrypted one', () => {
     const { channel } = readAddress(`?board=${encodeURIComponent(name)}`);
     assert.ok(!channel.startsWith('drawing_u::'), `${name} leads to ${channel}`);
   }
+});
+
+test("a new name counts as generated, also after a person's prefix", () => {
+  const prefix = 'v0123456789abcde-';
+  const names = [newName(), prefix + newName(), `${prefix}maths`, prefix, `x-${newName()}`, 'demo'];
+  assert.deepEqual(names.map(isGenerated), [true, true, false, false, false, false]);
 });
 
 test('the shared address opens the same board', () => {

@@ -9,14 +9,14 @@ import * as Y from 'yjs';
 import { textDatabase } from '../boards/entries.js';
 import { linkTo } from '../boards/links.js';
 import { homeAddress } from '../common/address.js';
+import { Credential } from '../common/credential.js';
 import { Frame } from '../common/frame.js';
 import { Popup } from '../common/popup.js';
 import { Reachable } from '../common/reachable.js';
 import { language, loadTexts } from '../common/texts.js';
 import { cleanTitle } from '../common/title.js';
-import { readClaims, readToken } from '../common/token.js';
 import { lastView, setLastView } from '../common/views.js';
-import { download } from './download.js';
+import { download, fileOf } from './download.js';
 import { showNodes } from './nodes.js';
 import { Route } from './route.js';
 import { openCopy, watchSaving } from './saving.js';
@@ -28,7 +28,7 @@ const RECONNECT = { delay: 100, minDelay: 50, maxDelay: 4_000 };
 
 const query = new URLSearchParams(location.search);
 const room = query.get('room')?.trim() || 'demo';
-const token = readToken(location.hash);
+const credential = new Credential('text', room);
 const stay = query.has('stay');
 addEventListener('hashchange', () => location.reload()); // another token
 
@@ -41,22 +41,25 @@ const $ = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
 const texts = { ...(await loadTexts()), goOn: language === 'en' ? 'You can go on writing.' : '' };
 const route = new Route(homeAddress(), stay);
 /** @type {import('../boards/entries.js').Place} */
-const place = { kind: 'text', name: room, token, stay };
+const place = { kind: 'text', name: room, token: credential.listed, stay };
 const links = new Reachable(() => route.socket);
-const frame = new Frame(texts, place, (shared) => links.link(linkTo({ ...place, token: shared })));
+const frame = new Frame(texts, place, credential, (token) => links.link(linkTo({ ...place, token })));
 document.body.prepend(frame.header.element);
-route.learnedAuth = (hasAuth) => (frame.areTokensIgnored = !hasAuth);
+route.learnedAuth = (hasAuth) => (frame.links.areTokensIgnored = !hasAuth);
 
 // ---- the document ---------------------------------------------------------------------------------------------------
 
 const doc = new Y.Doc();
-const database = textDatabase(room, readClaims(token).sub);
+const database = textDatabase(room, credential.user);
 const [copy, before] = await Promise.all([
   openCopy(database, doc),
   Promise.race([frame.visit.before, new Promise((resolve) => setTimeout(resolve, 3_000))]),
 ]);
+const { token } = credential;
 const provider = new HocuspocusProvider({ url: route.url, name: room, document: doc, token, ...RECONNECT });
 route.follow(provider);
+frame.on('reconnect', () => provider.connect());
+frame.on('disconnect', () => provider.disconnect());
 
 const editor = new Editor({
   element: $('text'),
@@ -69,6 +72,9 @@ const editor = new Editor({
     Markdown,
   ],
 });
+
+// Unsaved edits cannot be taken out of the text around them.
+frame.gate.rescue = () => (editor.isEmpty ? undefined : { blob: fileOf(editor, frame, 'md'), extension: 'md' });
 
 let isOpen = false;
 /** Puts the cursor into an empty text, and scrolls any other to where the person left it. */

@@ -109,7 +109,10 @@ export function watchSaving(provider, { copy, isUnsaved, noteUnsaved }, report) 
     if (state.waiting > 0) noteUnsaved(true);
     else if (isSaved())
       noteSaved().catch((error) => console.warn('inkmesh: the copy of the text cannot be read:', error));
-    report({ ...state, overdue: !copy?.isKept && state.connection === 'offline' ? state.waiting : 0 });
+    report({
+      ...state,
+      overdue: !copy?.isKept && ['offline', 'refused'].includes(state.connection) ? state.waiting : 0,
+    });
   };
   const isOver = () => state.error || state.connection === 'refused' || state.connection === 'deleted';
   const awaitConnection = () => {

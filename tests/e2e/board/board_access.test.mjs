@@ -95,18 +95,23 @@ it('a page over plain HTTP has neither hashes nor locks, and works', async () =>
   await bob.holds(1);
 });
 
-it("a person's library is on all boards", async () => {
-  await ann.show(http, 'open');
-  const item = { id: 'mine', status: 'unpublished', created: 1, elements: [shape('a')] };
-  await ann.page.evaluate((added) => globalThis.inkmesh.excalidraw.updateLibrary({ libraryItems: [added] }), item);
-  await until('the browser has stored it', async () => (await ann.kept()).some(({ text }) => text.includes('"mine"')));
-  await ann.show(http, 'plain');
-  const library = () => ann.page.evaluate(() => new Promise((resolve) => {
-    const read = (items) => {
-      resolve(items.map(({ id }) => id));
-      return items;
-    };
-    globalThis.inkmesh.excalidraw.updateLibrary({ libraryItems: read });
-  }));
-  await until('the shape is there', async () => (await library()).includes('mine'));
+it("a person's library is on all boards, and two tabs keep each other's additions and deletions", async () => {
+  const second = BoardWindow.of(await ann.context.newPage());
+  await Promise.all([ann.show(http, 'open'), second.show(http, 'plain')]);
+  await ann.page.locator('.sidebar-trigger').click();
+  await ann.page.locator('.library-menu-items__no-items').waitFor();
+  assert.doesNotMatch(await ann.page.locator('.library-menu-items__no-items').innerText(), /public repository/);
+  /** Returns the ids of the items, after the change. */
+  const change = ({ page }, add, remove) => page.evaluate(async ([added, removed]) => {
+    const libraryItems = (items) => [...added, ...items.filter(({ id }) => id !== removed)];
+    return (await globalThis.inkmesh.excalidraw.updateLibrary({ libraryItems })).map(({ id }) => id).sort().join();
+  }, [add ? [{ id: add, status: 'unpublished', created: 1, elements: [shape(add)] }] : [], remove]);
+  const bothHave = (ids) => until(`both have ${ids}`, async () => (await change(ann)) === ids && (await change(second)) === ids);
+  await Promise.all([change(ann, 'a'), change(second, 'b')]);
+  await bothHave('a,b');
+  await Promise.all([change(ann, undefined, 'b'), change(second, 'c')]);
+  await bothHave('a,c');
+  await second.reload();
+  await bothHave('a,c');
+  await second.page.close();
 });

@@ -52,7 +52,7 @@ async function pixelsOf(page, selector) {
 }
 
 async function scan(page) {
-  const { data, width, height } = await pixelsOf(page, '#qr svg');
+  const { data, width, height } = await pixelsOf(page, '#sharing svg:not(.icon):visible');
   return decodeQr(data, width, height, { inversionAttempts: 'dontInvert' })?.data;
 }
 
@@ -75,7 +75,6 @@ it('without HTTPS, a pupil opens a pad by its name, draws before giving a name, 
   await page.locator('#avatars [title=Mia]').waitFor();
   assert.equal(await page.locator('#ask-name:visible, #people:visible, #sharing .warning:visible').count(), 0);
   assert.deepEqual([await scan(page), await sharedLink(page)], [page.url(), page.url()]);
-  assert.ok(await page.locator('#sharing textarea').evaluate((field) => field.scrollHeight <= field.clientHeight));
 
   await page.keyboard.press('Escape');
   await page.keyboard.press('+');
@@ -96,6 +95,7 @@ it('an encrypted board keeps its key, view and photo, names its files, and moves
   await page.locator('.notice', { hasText: 'the only key' }).getByText('Copy').click();
   await page.getByText('works only on this computer').waitFor();
   await press(page, 'Enlarge QR code');
+  await page.locator('#projected').waitFor();
   assert.equal(await scan(page), link, 'at a quarter of the resolution');
   await page.keyboard.press('Escape');
   await page.waitForFunction(() => globalThis.isLasting);

@@ -129,7 +129,7 @@ it("Share names a token's limits only if the cluster enforces them", async (test
       await Promise.all([ann.page.waitForResponse(/\/status$/), open(ann, `${base}/${address}#token=${token}`)]);
       await until(`Share says ${words} at ${address}`, async () => {
         await ann.page.click('#share');
-        const text = await ann.page.locator('#sharing p').first().textContent();
+        const text = await ann.page.locator('#sharing .single p').first().textContent();
         await ann.page.keyboard.press('Escape');
         return words.test(text);
       });

@@ -101,7 +101,7 @@ async function create(kind, title) {
 async function share(name) {
   await teacher.click('#share');
   await teacher.sees('#qr svg');
-  const link = await teacher.run(() => document.querySelector('#sharing textarea').value);
+  const link = await teacher.run(() => document.querySelector('#sharing input').value);
   if (name) await picture(name);
   await closePanel(teacher, '#sharing');
   return link;

@@ -235,7 +235,7 @@ test('strokes that wait while access is refused are sent with the next token of 
   cluster.settings.auth.revoked = `[{sub: dan, before: "${new Date(Date.now() + 1_000).toISOString().slice(0, 19)}Z"}]`;
   await cluster.writeConfig();
   for (const { pid } of cluster.nodes) process.kill(pid, 'SIGHUP');
-  await page.locator('#notice', { hasText: 'revoked' }).waitFor();
+  await page.locator('#gate', { hasText: 'revoked' }).waitFor();
   await draw(page, LINE);
   assert.equal((await state(page)).waiting, 1);
   await allKept(page);
@@ -300,7 +300,7 @@ test('the copy of a drawing goes when the person may not read it any more', asyn
 });
 
 test('refused access is shown with its reason, and a new link opens the board', async () => {
-  const shown = (text) => (page) => page.locator('#notice', { hasText: text }).waitFor();
+  const shown = (text) => (page) => page.locator('#gate', { hasText: text }).waitFor();
   const page = await open(0, 'a3', issuer.token({ drawing_a3: 'write' }, { ttl: -61 }), {
     ready: shown('has expired'),
   });

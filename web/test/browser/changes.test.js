@@ -102,6 +102,7 @@ test('clear, and undo it, twice', async () => {
   await keepToasts(a);
   const clear = async () => {
     await a.locator('#clear').click();
+    await a.locator('dialog', { hasText: 'for everybody' }).getByRole('button', { name: 'Clear' }).click();
     await a.locator('#toast', { hasText: 'Undo' }).waitFor();
     assert.equal(await shown(a), 0);
     await samePicture(a, b, 0);
@@ -192,12 +193,12 @@ test('a deleted drawing closes for everybody', async () => {
   await samePicture(a, b, 1);
   await a.evaluate(() => window.inkmesh.client.deleteChannel('drawing_gone'));
   for (const page of [a, b]) {
-    await page.locator('#notice', { hasText: 'deleted for ever' }).waitFor();
+    await page.locator('#gate', { hasText: 'deleted for everybody' }).waitFor();
     assert.equal(await shown(page), 0);
     assert.equal(await page.locator('#pens').isVisible(), false);
     await page.locator('.mark', { hasText: 'Deleted' }).waitFor();
     assert.deepEqual(page.faults, []);
   }
   await b.reload();
-  await b.locator('#notice', { hasText: 'deleted for ever' }).waitFor();
+  await b.locator('#gate', { hasText: 'deleted for everybody' }).waitFor();
 });

@@ -121,6 +121,8 @@ test('a line looks the same anywhere on the board, and a button shows everything
   }
   await showsAll(page, 3);
   await page.locator('#clear').click();
+  await page.locator('dialog .danger').click();
+  await showsAll(page, 0);
   await draw(page, [[20_000, 20_000], [21_000, 20_500]]); // prettier-ignore
   await draw(page, [[-20_000, 0], [-21_000, 10]]); // prettier-ignore
   await page.locator('#all').click();

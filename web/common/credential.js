@@ -1,0 +1,92 @@
+// The token with which an editor opens its drawing: that of the link in the address, or else the personal one of the drawing's owner.
+import { hasRight } from '../excalidraw/rights.js';
+import { channelOf, pageAddress, showAddress } from './address.js';
+import { currentPerson, personIn, personalToken } from './session.js';
+import { readClaims, readToken } from './token.js';
+
+/** @typedef {import('./session.js').Person} Person */
+
+/** Takes personal tokens out of the address, wherever somebody has put them. @returns {Person | undefined} Of one of them. */
+function takePersonalTokens() {
+  const url = pageAddress();
+  let found;
+  for (const part of /** @type {const} */ (['search', 'hash'])) {
+    const all = [...new URLSearchParams(url[part].slice(1))];
+    const others = all.filter(([, value]) => !personIn(value));
+    found ??= all.map(([, value]) => personIn(value)).find(Boolean);
+    if (others.length < all.length) url[part] = `${new URLSearchParams(others)}`;
+  }
+  if (found) showAddress(url.href);
+  return found;
+}
+
+/** Her token opens this page once. It does not sign her in, because anybody can send such an address. */
+const visitor = takePersonalTokens();
+
+/** What the name of a board must begin with that this page creates. */
+export const prefixOfNewBoard = () => (readToken(location.hash) ? '' : ((visitor ?? currentPerson())?.prefix ?? ''));
+
+export class Credential {
+  /** The token in the address. It is never a personal one. */
+  link = readToken(location.hash);
+  /** As the routes name it. @type {{channel: string} | {room: string}} */
+  drawing;
+  /** Set if the person at this browser owned the drawing when the page opened. @type {Person | undefined} */
+  owner;
+  /** For the connection. @type {string | undefined | (() => Promise<string | undefined>)} */
+  token;
+  /** Of that token. */
+  claims;
+  #name;
+
+  /** @param {import('../boards/entries.js').Place['kind']} kind @param {string} name */
+  constructor(kind, name) {
+    this.#name = name;
+    this.drawing = kind === 'text' ? { room: name } : { channel: channelOf(name, kind === 'encrypted') };
+    this.owner = this.currentOwner;
+    this.token = this.link ?? (this.owner && (() => this.personal()));
+    this.claims = readClaims(this.link ?? this.owner?.token);
+  }
+
+  /** Differs from `owner` after somebody has signed in or out. */
+  get currentOwner() {
+    return [currentPerson(), visitor].find((person) => person && this.#name.startsWith(person.prefix));
+  }
+
+  /** The link's token, as the start page may keep it. The owner needs none, and hers would end with a reset. */
+  get listed() {
+    return this.owner ? undefined : this.link;
+  }
+
+  /** Whose changes wait in this browser. The owner's are hers also if she has come by a link. */
+  get user() {
+    return this.owner?.id ?? this.claims.sub;
+  }
+
+  /** The option `user` of open(): waiting changes are sent only with a token of the same person for the same board. */
+  get storageUser() {
+    if (!this.token || !('channel' in this.drawing)) return undefined;
+    const { sub, jti } = /** @type {{sub?: string, jti?: string}} */ (this.claims);
+    // A view link would send what waits for a new edit link, and nodes would refuse that permanently.
+    const isViewLink = !sub && jti && !this.allows(['write', 'admin']);
+    return `${this.drawing.channel}${isViewLink ? '' : ` ${this.user ?? ''}`}`;
+  }
+
+  /** Whether the token of the connection has one of these rights on the drawing. @param {string[]} rights */
+  allows(rights) {
+    const { channels = {}, rooms = {} } = this.claims;
+    if ('channel' in this.drawing) return hasRight(channels, this.drawing.channel, rights);
+    return hasRight(rooms, this.drawing.room, rights) || hasRight(channels, `yjs:${this.drawing.room}`, rights);
+  }
+
+  /**
+   * The owner's token, renewed if that is due.
+   *
+   * @param {boolean} [wasRefused] As for personalToken().
+   * @returns {Promise<string | undefined>} Undefined once she is signed out, whoever has signed in since.
+   */
+  async personal(wasRefused = false) {
+    if (this.owner && this.owner.id === currentPerson()?.id) await personalToken(wasRefused);
+    return this.owner && this.currentOwner?.token;
+  }
+}

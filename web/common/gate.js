@@ -1,0 +1,84 @@
+// The page for somebody without access, in place of the drawing: why, what to do, and what becomes of unsaved changes.
+import { element, icon } from './dom.js';
+import { saveFile } from './files.js';
+import { KEYBOARD_EVENTS } from './header.js';
+import { openSignIn } from './session.js';
+import { direction, language } from './texts.js';
+
+/**
+ * @typedef {object} Refusal
+ * @property {'shutNoLink' | 'shutExpired' | 'shutReset' | 'shutBadLink' | 'shutSignedOut' | 'shutDeleted'} why The name of a text.
+ * @property {string} [reason] In the node's words.
+ * @property {import('./session.js').Access['sign_in']} signIn `off` if signing in cannot help.
+ * @property {'kept' | 'lost'} [unsaved] What becomes of this person's unsaved changes, if there are any.
+ *
+ * @typedef {{blob: Blob, extension: string}} Rescued
+ */
+
+export class Gate {
+  /** Returns this person's unsaved work as a file, if it makes one. The page sets it. @type {() => Rescued | undefined} */
+  rescue = () => undefined;
+  #element = element('main', { id: 'gate', lang: language, dir: direction, tabIndex: -1 });
+  #texts;
+  #home;
+  #shown = '';
+
+  /** @param {import('./texts.js').Texts} texts @param {string} home The address of the start page. */
+  constructor(texts, home) {
+    this.#texts = texts;
+    this.#home = home;
+    for (const type of KEYBOARD_EVENTS) this.#element.addEventListener(type, (event) => event.stopPropagation());
+  }
+
+  get isShown() {
+    return this.#element.isConnected;
+  }
+
+  /** @param {Refusal | undefined} refusal Undefined shows the drawing again. */
+  show(refusal) {
+    const shown = refusal ? JSON.stringify([refusal, refusal.unsaved && Boolean(this.rescue())]) : '';
+    if (shown === this.#shown) return;
+    this.#shown = shown;
+    document.body.classList.toggle('shut', refusal !== undefined);
+    if (!refusal) return this.#element.remove();
+    // A hidden modal dialog would block the page.
+    for (const dialog of document.querySelectorAll('dialog')) dialog.close();
+    this.#element.replaceChildren(element('div', { role: 'alert' }, ...this.#contentOf(refusal)));
+    if (!this.isShown) document.body.append(this.#element);
+    this.#element.focus();
+  }
+
+  /** @param {Refusal} refusal */
+  #contentOf({ why, reason, signIn, unsaved }) {
+    const texts = this.#texts;
+    const advice = [
+      why !== 'shutDeleted' && why !== 'shutSignedOut' && texts.askForLink,
+      { off: '', proxy: texts.signInIfYours, invitation: texts.inviteIfYours }[signIn],
+    ].filter(Boolean);
+    const home = element('a', { className: 'control outlined', href: this.#home }, texts.boards);
+    const enter = element('button', { className: 'control primary', onclick: openSignIn }, texts.signIn);
+    return [
+      icon(why === 'shutDeleted' ? 'close' : 'encrypted'),
+      element('h2', {}, texts[why]),
+      ...advice.map((sentence) => element('p', {}, sentence)),
+      unsaved ? this.#aboutUnsaved(unsaved) : '',
+      element('div', { className: 'buttons' }, signIn === 'proxy' ? enter : '', home),
+      reason ? element('small', { lang: 'en', dir: 'ltr' }, reason) : '',
+    ];
+  }
+
+  /** @param {'kept' | 'lost'} fate */
+  #aboutUnsaved(fate) {
+    const texts = this.#texts;
+    const onclick = () => {
+      const { blob, extension } = this.rescue();
+      saveFile(blob, `inkmesh.${extension}`);
+    };
+    return element(
+      'div',
+      { className: 'unsaved' },
+      element('p', {}, fate === 'kept' ? texts.unsavedKept : texts.unsavedLost),
+      this.rescue() ? element('button', { className: 'control outlined', onclick }, icon('save'), texts.download) : '',
+    );
+  }
+}

@@ -1,0 +1,107 @@
+// Which links a page can give to others, and what they allow.
+import { callNodes, learnOtherNodes } from './calls.js';
+import { rightsInWords } from './link_words.js';
+import { askAccess } from './session.js';
+import { language } from './texts.js';
+import { isPersonal, readClaims } from './token.js';
+
+const PATIENCE_MS = 5_000; // somebody is waiting, maybe in front of a class
+
+export class LinkSource {
+  /** Undefined until a node has answered. Those of release 0.4.0 never do. @type {import('./session.js').Access | undefined} */
+  access;
+  /** Whether a connection has shown that the cluster has no `auth`. Then a token neither limits a link nor grants anything. */
+  areTokensIgnored = false;
+  /** Undefined until a node has accepted the page's token. @type {boolean | undefined} */
+  mayWrite;
+  /** Is called when `access` has arrived. */
+  changed = () => {};
+  /** Returns the address of the page with a token. */
+  address;
+  #texts;
+  #credential;
+  #isEncrypted;
+
+  /**
+   * @param {import('./texts.js').Texts} texts
+   * @param {import('./credential.js').Credential} credential
+   * @param {{address: (token?: string) => string, isEncrypted: boolean}} page
+   */
+  constructor(texts, credential, { address, isEncrypted }) {
+    this.#texts = texts;
+    this.#credential = credential;
+    this.#isEncrypted = isEncrypted;
+    this.address = address;
+    if (credential.owner || credential.allows(['admin'])) void learnOtherNodes();
+  }
+
+  /** Asks what the cluster allows. Never rejects. */
+  async learn() {
+    this.access = (await askAccess(this.#credential.drawing)) ?? this.access;
+    this.changed();
+  }
+
+  get hasNoAuth() {
+    return this.access ? !this.access.auth : this.areTokensIgnored;
+  }
+
+  /** Whether this person can make links for editing and for viewing. */
+  get makesLinks() {
+    const { owner } = this.#credential;
+    if (!this.access) return owner !== undefined && !this.hasNoAuth;
+    return this.access.sign_in !== 'off' && (owner !== undefined || this.#credential.allows(['admin']));
+  }
+
+  /** The token of the page's own link, if others may have it. */
+  get passedOn() {
+    const { link, claims } = this.#credential;
+    return isPersonal(claims) ? undefined : link;
+  }
+
+  /** Whether nodes are known to refuse people without a token. */
+  get isClosed() {
+    return !this.hasNoAuth && this.access?.anonymous === 'none';
+  }
+
+  get #anonymous() {
+    return this.access?.anonymous ?? 'none';
+  }
+
+  /**
+   * @param {'read' | 'write'} right
+   * @param {boolean} reset End all earlier links with this right.
+   * @returns {Promise<string>} The token.
+   * @throws {import('./calls.js').CallError}
+   */
+  async make(right, reset) {
+    const credential = this.#credential;
+    const token = credential.owner ? await credential.personal() : credential.link;
+    const body = JSON.stringify({ ...credential.drawing, right, ...(reset && { reset }) });
+    return (await (await callNodes('POST', 'links', { token, body, patienceMs: PATIENCE_MS })).json()).token;
+  }
+
+  /** @param {'read' | 'write'} right @param {string} [token] */
+  explainMade(right, token) {
+    return rightsInWords({ claims: readClaims(token), right, anonymous: this.#anonymous }, this.#texts, language);
+  }
+
+  explainPassedOn() {
+    const [texts, token] = [this.#texts, this.passedOn];
+    if (this.hasNoAuth) return texts.shareEdit;
+    const isLeftOut = !token && this.#credential.token !== undefined;
+    if (isLeftOut && !this.access) return texts.sharePersonal;
+    const own = this.mayWrite === undefined ? undefined : /** @type {const} */ (this.mayWrite ? 'write' : 'read');
+    const right = !token && this.access ? 'none' : own;
+    return rightsInWords({ claims: readClaims(token), right, anonymous: this.#anonymous }, texts, language);
+  }
+
+  /** What holds for every link. */
+  notes() {
+    const texts = this.#texts;
+    const isOpen = this.makesLinks && this.#anonymous !== 'none';
+    return [
+      { text: isOpen && texts[this.#anonymous === 'read' ? 'openView' : 'openEdit'], isWarning: true },
+      { text: this.#isEncrypted && texts.onlyKey, isWarning: false },
+    ].filter(({ text }) => text);
+  }
+}

@@ -1,0 +1,51 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { failureInWords, rightsInWords, whyRefused } from '../common/link_words.js';
+import { tokenWith } from './support/fake_page.mjs';
+
+/** Each text is its name. */
+const texts = new Proxy({}, { get: (_, name) => name });
+
+test('a link allows at least what strangers may do, and has an end only if it allows more', () => {
+  for (const [right, anonymous, words] of [
+    ['write', 'none', 'shareEdit shareUntil'],
+    ['read', 'none', 'shareView shareUntil'],
+    ['write', 'read', 'shareEdit shareUntil'],
+    ['read', 'read', 'shareView'],
+    ['read', 'write', 'shareEdit'],
+    ['write', 'write', 'shareEdit'],
+    ['read', 'admin', 'shareEdit shareDelete'],
+    ['none', 'none', 'shareNothing'],
+    ['none', 'read', 'shareView'],
+    ['none', 'write', 'shareEdit'],
+    [undefined, 'none', 'share shareUntil'],
+  ]) {
+    const claims = right === 'none' ? {} : { exp: 2e9, channels: { drawing_a: right } };
+    assert.equal(rightsInWords({ claims, right, anonymous }, texts, 'en'), words, `${right}, ${anonymous}`);
+  }
+});
+
+test('each failure of POST /links has its words', () => {
+  for (const [error, words] of [
+    [{ code: 'unavailable' }, 'linkOffline'],
+    [{ status: 429 }, 'resetTooOften'],
+    [{ status: 404 }, 'linkOldServer'],
+    [{ status: 401, message: 'a token is required' }, 'linkOldServer'],
+    [{ status: 401, message: 'the token was revoked' }, 'linkFailed'],
+    [{ status: 409, message: 'no sign_in' }, 'linkFailed'],
+  ])
+    assert.equal(failureInWords(error, texts), words);
+});
+
+test('each refusal has its reason', () => {
+  const link = tokenWith({ exp: 1e11 });
+  for (const [credential, reason, why] of [
+    [{}, 'a token is required', 'shutNoLink'],
+    [{ link }, 'the token was revoked', 'shutReset'],
+    [{ link }, 'the key that signed the token is not in use any more', 'shutReset'],
+    [{ link }, 'the token has expired', 'shutExpired'],
+    [{ link }, 'the client may not read drawing_a with this token', 'shutBadLink'],
+    [{ owner: {} }, 'the token was revoked', 'shutSignedOut'],
+  ])
+    assert.equal(whyRefused(credential, reason), why);
+});
