@@ -2,6 +2,7 @@
 import { useEffect, useReducer, useRef, useState, useSyncExternalStore } from 'react';
 import { createRoot } from 'react-dom/client';
 import { Excalidraw, Footer, MainMenu, WelcomeScreen } from '@excalidraw/excalidraw';
+import { receiveFile } from '../boards/opened_file.js';
 import { addressOf, homeAddress, newName, pageAddress, readAddress, showAddress } from '../common/address.js';
 import { Credential } from '../common/credential.js';
 import { Frame } from '../common/frame.js';
@@ -19,12 +20,14 @@ import { Library } from './library.js';
 import { useNewBoard } from './new_boards.js';
 import { Nodes } from './nodes.jsx';
 import { OwnWords } from './own_words.js';
+import { addFile } from '../excalidraw/add_file.js';
 import { useInkmesh } from '../excalidraw/index.js';
 import { HistoryEntry } from '../history/menu.jsx';
 import { previewOf } from './preview.js';
 import { rescueShapes } from './rescue.js';
 import { keepView, recallView } from './view.js';
 
+const LOADING_MS = 50; // between two looks at whether the editor has loaded
 const FONTS_MS = 3_000; // after the board has opened
 
 const home = homeAddress();
@@ -145,6 +148,7 @@ function Board({ replace, layer }) {
   const readOnly = props.viewModeEnabled === true;
   useFrame({ drawing, excalidraw, state, readOnly, error });
   useFonts(isLive);
+  useOpenedFile(excalidraw, !readOnly && (isLive || state.connection === 'offline'));
   const isPartMissing = usePartMissing();
   const hasHandwriting = useHandwriting(drawing) || state.handwritten;
   const [isHandwritingKnown, setIsHandwritingKnown] = useState(false);
@@ -235,6 +239,21 @@ function Board({ replace, layer }) {
 function reload(href) {
   if (href === pageAddress().href) location.reload();
   else location.assign(href);
+}
+
+/** Adds the file for which "Open a file" on the start page has created this board. */
+function useOpenedFile(excalidraw, mayDraw) {
+  const isAsked = useRef(false);
+  useEffect(() => {
+    if (!excalidraw || !mayDraw || isAsked.current) return;
+    isAsked.current = true;
+    const load = async (file) => {
+      while (excalidraw.getAppState().isLoading) await new Promise((resolve) => setTimeout(resolve, LOADING_MS));
+      await addFile(excalidraw, file, { texts });
+    };
+    const tell = ({ message }) => excalidraw.setToast({ message, closable: true, duration: Infinity });
+    receiveFile(place, load, (title) => frame.rename(title)).catch(tell);
+  }, [excalidraw, mayDraw]);
 }
 
 /** Loads all fonts of the editor once the board is open. The page's node may be gone when somebody chooses one. */

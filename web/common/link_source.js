@@ -90,8 +90,9 @@ export class LinkSource {
     if (this.hasNoAuth) return texts.shareEdit;
     const isLeftOut = !token && this.#credential.token !== undefined;
     if (isLeftOut && !this.access) return texts.sharePersonal;
-    const own = this.mayWrite === undefined ? undefined : /** @type {const} */ (this.mayWrite ? 'write' : 'read');
-    const right = !token && this.access ? 'none' : own;
+    const own = this.mayWrite ? 'write' : 'read';
+    const accepted = this.mayWrite === undefined ? undefined : own;
+    const right = !token && this.access ? 'none' : accepted;
     return rightsInWords({ claims: readClaims(token), right, anonymous: this.#anonymous }, texts, language);
   }
 

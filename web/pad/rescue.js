@@ -7,14 +7,14 @@ import { around, boxOf, outline, readInk } from './ink.js';
  * @returns {import('../common/gate.js').Rescued | undefined}
  */
 export function rescueLines(unsaved) {
-  const inks = unsaved.map(readInk).filter((ink) => ink?.color);
-  if (inks.length === 0) return undefined;
-  const { left, top, right, bottom } = around(inks.map(boxOf));
-  const lines = inks.map((ink) => {
-    const [x, y] = ink.points[0];
-    const points = outline(ink).map(([dx, dy]) => `${(x + dx).toFixed(2)},${(y + dy).toFixed(2)}`);
-    return `<polygon fill="${ink.color}" points="${points.join(' ')}"/>\n`;
+  const lines = unsaved.map(readInk).filter((line) => line?.color);
+  if (lines.length === 0) return undefined;
+  const { left, top, right, bottom } = around(lines.map(boxOf));
+  const shapes = lines.map((line) => {
+    const [x, y] = line.points[0];
+    const points = outline(line).map(([dx, dy]) => `${(x + dx).toFixed(2)},${(y + dy).toFixed(2)}`);
+    return `<polygon fill="${line.color}" points="${points.join(' ')}"/>\n`;
   });
   const head = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="${left} ${top} ${right - left} ${bottom - top}">\n`;
-  return { blob: new Blob([head, ...lines, '</svg>\n'], { type: 'image/svg+xml' }), extension: 'svg' };
+  return { blob: new Blob([head, ...shapes, '</svg>\n'], { type: 'image/svg+xml' }), extension: 'svg' };
 }

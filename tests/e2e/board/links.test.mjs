@@ -206,6 +206,8 @@ it('only she creates boards; links in the drawing have no token; clearing says w
   await pupil.select('to');
   await until('a link without a token', async () => (await pupil.page.locator('.ElementLinkDialog input').inputValue()).endsWith('&element=to'));
   await press(pupil.page, 'Confirm');
+  await pupil.select('from');
+  await pupil.page.evaluate(() => globalThis.inkmesh.excalidraw.updateScene({ appState: { showHyperlinkPopup: 'info' } }));
   await pupil.page.locator('.excalidraw-hyperlinkContainer-link').click();
   await until('the link leads to its shape', async () => (await pupil.place('to'))[0] < 1_280);
   assert.deepEqual(await menu(pupil), [`${node.http}/pad?board=${name}#token=${token}`]);
