@@ -13,14 +13,20 @@ var notice = document.createElement('p');
 var isStarted = false;
 var shown = '';
 
-/** NaN in other browsers. @param {RegExp} pattern */
-var version = (pattern) => Number((pattern.exec(navigator.userAgent) || [])[1]);
-var isOld =
-  !('noModule' in document.createElement('script')) ||
-  version(/Chrome\/(\d+)/) < oldest.chrome ||
-  version(/Firefox\/(\d+)/) < oldest.firefox ||
-  version(/Mac.*Version\/(\d+)/) < oldest.safari ||
-  version(/ OS (\d+)_/) < oldest.ios_saf;
+/**
+ * Tests for the newest features that the pages use. The user agent says too little: browsers put the names and versions of others into it.
+ * The comments name the versions of Chrome, Firefox and Safari that added each feature.
+ */
+function hasFeatures() {
+  return (
+    'noModule' in document.createElement('script') && // 61, 60, 11
+    CSS.supports('height', '1dvh') && // 108, 101, 15.4
+    'inert' in HTMLElement.prototype && // 102, 112, 15.5
+    'roundRect' in CanvasRenderingContext2D.prototype && // 99, 112, 16
+    'timeout' in AbortSignal // 103, 100, 16
+  );
+}
+var isOld = !hasFeatures();
 
 function hide() {
   if (notice.parentNode) notice.parentNode.removeChild(notice);

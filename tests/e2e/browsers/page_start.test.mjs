@@ -30,23 +30,41 @@ describe('the start of a page', () => {
     await cluster?.stop();
   });
 
-  it('only an older browser is told so, and it may still try the page', async (test) => {
-    for (const [agent, oldest] of [
-      ['(X11; Linux x86_64) Gecko/20100101 Firefox/#.0', 115],
-      ['(Linux; Android 10; wv) AppleWebKit/537.36 Version/4.0 Chrome/#.0.0.0 Mobile Safari/537.36', 109],
-      ['(Macintosh; Intel Mac OS X 10_15_7) AppleWebKit/605.1.15 Version/#.0 Safari/605.1.15', 16],
-      ['(iPad; CPU OS #_0 like Mac OS X) AppleWebKit/605.1.15 CriOS/120.0 Mobile/15E148 Safari/604.1', 16],
+  it('a browser without a needed feature is told so, and it may still try the page', async (test) => {
+    const page = await newPage(test);
+    await page.addInitScript(() => {
+      const removals = {
+        modules: () => [delete HTMLScriptElement.prototype.noModule, delete window.CSS, delete window.AbortSignal],
+        units: () => (CSS.supports = () => false),
+        inert: () => delete HTMLElement.prototype.inert,
+        canvas: () => delete CanvasRenderingContext2D.prototype.roundRect,
+        timeout: () => delete AbortSignal.timeout,
+      };
+      removals[new URLSearchParams(location.search).get('without')]();
+    });
+    for (const [i, feature] of ['modules', 'units', 'inert', 'canvas', 'timeout'].entries()) {
+      await page.goto(`${node.http}/boards?without=${feature}${i % 2 ? '&whole=1' : ''}`);
+      await says(page, /too old.*Chrome 109, Firefox 115, Safari 16/);
+    }
+    await page.getByRole('button', { name: 'OK', exact: true }).click();
+    await hasNoNotice(page);
+    await page.locator('h1').hover();
+  });
+
+  it('the name and version in the user agent do not matter', async (test) => {
+    const page = await newPage(test);
+    const session = await page.context().newCDPSession(page);
+    for (const agent of [
+      '(Macintosh; Intel Mac OS X 10_13_5) AppleWebKit/605.1.15 (KHTML, like Gecko) CriOS/141 Version/11.1.1 Safari/605.1.15', // on an iPad
+      '(Macintosh; Intel Mac OS X 10_15_4) AppleWebKit/605.1.15 (KHTML, like Gecko) Version/13.1 Safari/605.1.15 FxiOS/140',
+      '(iPad; CPU OS 12_2 like Mac OS X) AppleWebKit/605.1.15 (KHTML, like Gecko) Mobile/15E148', // an app with a fixed text
+      '(X11; Linux x86_64; rv:68.0) Gecko/20100101 Firefox/68.0', // an extension for privacy
+      '(Linux; Android 13; Whiteboard) AppleWebKit/537.36 (KHTML, like Gecko) Version/4.0 Chrome/57.0 Safari/537.36',
     ]) {
-      for (const version of [oldest - 1, oldest]) {
-        const page = await newPage(test, { userAgent: `Mozilla/5.0 ${agent.replace('#', version)}` });
-        await page.goto(`${node.http}/boards`);
-        await page.locator('#new a[href]').first().waitFor();
-        if (version < oldest) {
-          await says(page, /too old.*Chrome 109, Firefox 115, Safari 16/);
-          await page.getByRole('button', { name: 'OK', exact: true }).click();
-        }
-        await hasNoNotice(page);
-      }
+      await session.send('Emulation.setUserAgentOverride', { userAgent: `Mozilla/5.0 ${agent}` });
+      await page.goto(`${node.http}/boards`);
+      await page.locator('#new a[href]').first().waitFor();
+      assert.deepEqual(await page.evaluate(() => [navigator.userAgent, document.querySelector('#start-notice')?.textContent]), [`Mozilla/5.0 ${agent}`, undefined]);
     }
   });
 
