@@ -1,25 +1,39 @@
 // The service worker, which nodes serve as /offline.js. It asks the network first, so it never shows an outdated page while a node
 // answers. Otherwise it returns what offline.js has kept.
+import { DOOR, PAGES, cacheNameOf } from './offline_cache.js';
 
 const worker = /** @type {any} */ (globalThis);
 /** @type {string} */
 const home = worker.registration.scope;
 const ANSWER_MS = 3_000; // a bad network often gives no error
-const OURS = /^(|pad|text|encrypted|boards|assets\/.+)$/;
 const NOT_KEPT = `<!doctype html><html lang="en"><meta name="viewport" content="width=device-width"><title>inkmesh</title>
 <p style="margin:2em;font:18px/1.5 sans-serif">The server does not answer, and this browser has no copy of this page.
 Check your connection, and reload.`;
 
 const notKept = () => new Response(NOT_KEPT, { status: 503, headers: { 'content-type': 'text/html; charset=utf-8' } });
 
+/** @param {string} path */
+const isFile = (path) => path.startsWith('assets/');
+/** @param {string} path */
+const copyOf = (path) => caches.match(home + path, { cacheName: cacheNameOf(home), ignoreVary: true });
+
 /**
+ * What a node would answer, as far as the cache knows.
+ *
  * @param {Request} request
- * @param {string} address Without its query.
+ * @param {string} path Below the home address, without the query.
  */
-async function answer(request, address) {
-  const kept = await caches.match(address, { cacheName: `inkmesh ${home}`, ignoreVary: true });
+async function offlineAnswer(request, path) {
+  const query = new URL(request.url).searchParams;
+  if (path !== '' || query.has('board') || !(await copyOf(DOOR))) return copyOf(path);
+  return Response.redirect(`${home}boards?door=1${query.has('stay') ? '&stay=1' : ''}`);
+}
+
+/** @param {Request} request @param {string} path */
+async function answer(request, path) {
+  const kept = await offlineAnswer(request, path);
   if (!kept) return request.mode === 'navigate' ? fetch(request).catch(notKept) : fetch(request);
-  if (address.startsWith(`${home}assets/`)) return kept; // its name has a hash of its content
+  if (isFile(path)) return kept; // its name has a hash of its content
   const late = new Promise((resolve) => setTimeout(resolve, ANSWER_MS));
   const response = await Promise.race([fetch(request).catch(() => undefined), late]);
   // 404 comes from a node of another release, and 5xx from a load balancer without nodes.
@@ -32,6 +46,7 @@ worker.addEventListener('fetch', (/** @type {{request: Request, respondWith: Fun
   const { origin, pathname, username, password } = new URL(request.url);
   if (username || password) return; // fetch() refuses such an address
   const address = origin + pathname;
-  if (request.method === 'GET' && address.startsWith(home) && OURS.test(address.slice(home.length)))
-    event.respondWith(answer(request, address));
+  const path = address.slice(home.length);
+  if (request.method === 'GET' && address.startsWith(home) && (PAGES.includes(path) || isFile(path)))
+    event.respondWith(answer(request, path));
 });
