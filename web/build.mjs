@@ -2,7 +2,6 @@
 //
 // Bundles the pages, the client library and the npm packages into FOLDER, as nodes serve them. With EMBEDDED.cpp, it also writes a
 // C++ source that contains these files and implements embedded_files.h.
-import { createHash } from 'node:crypto';
 import { cp, mkdir, readFile, readdir, rm, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -12,6 +11,8 @@ import { embed, WHOLE } from './embed.mjs';
 import { addReleased } from './keep_release.mjs';
 import { licensesOf } from './licenses.mjs';
 import { PACKAGE_NAMES, pack } from './pack.mjs';
+import { withPolicy } from './policy.mjs';
+import { withoutEval } from './without_eval.mjs';
 
 const here = path.dirname(fileURLToPath(import.meta.url));
 
@@ -45,7 +46,7 @@ const ownFonts = {
           '...["","?2","?3"].map((again)=>new URL($1+again,$2))',
         )
         .replace(/https:\/\/esm\.sh\/.*?\/dist\/prod\//, '${new URL("assets/",location.origin+location.pathname)}');
-      return { contents: withLaterParts(contents), loader: 'js' };
+      return { contents: withLaterParts(withoutEval(contents)), loader: 'js' };
     });
   },
 };
@@ -116,7 +117,8 @@ const ofPages = {
  * the bundled files.
  */
 async function bundlePage(name, target, folder) {
-  const html = await readFile(path.join(here, name, 'index.html'), 'utf8');
+  const source = await readFile(path.join(here, name, 'index.html'), 'utf8');
+  const html = source.replace(/ *<meta\s+http-equiv="Content-Security-Policy"[^>]*>\n/, ''); // policy.mjs has the only one
   const references = [...html.matchAll(/(?:href|src)="([\w.-]+\.\w+)"/g)].map(([, file]) => file);
   const { metafile } = await build({
     ...ofPages,
@@ -138,9 +140,9 @@ async function bundlePage(name, target, folder) {
   const named = html
     .replace(/(href|src)="([\w.-]+\.\w+)"/g, (_, kind, file) => `${kind}="${bundled.get(file)}"`)
     .replace('  </head>', `${linksToScripts(metafile.outputs, folder)}  </head>`);
-  await writeFile(path.join(folder, target), await withGuard(named));
+  await writeFile(path.join(folder, target), await finished(name, named));
   await mkdir(path.join(folder, WHOLE), { recursive: true });
-  await writeFile(path.join(folder, WHOLE, target), await withGuard(await wholePage(name, html)));
+  await writeFile(path.join(folder, WHOLE, target), await finished(name, await wholePage(name, html)));
   return Object.keys(metafile.inputs);
 }
 
@@ -194,19 +196,16 @@ async function wholePage(name, html) {
   const [, style] = html.match(/<link rel="stylesheet" href="([^"]+)" \/>/);
   const [, script] = html.match(/<script type="module" src="([^"]+)"><\/script>/);
   const [css, js] = [await contentOf(style), await contentOf(script)];
-  return allow(html, css, js)
+  return html
     .replace(/<link rel="stylesheet"[^>]*>/, () => `<style>${css}</style>`)
     .replace(/<script type="module"[^>]*>/, () => `<script type="module">${js}`)
     .replaceAll('"icon.svg"', `"data:image/svg+xml;base64,${icon}"`);
 }
 
-/** Puts the scripts that watch a page's start into its HTML, before everything that may be missing. */
-async function withGuard(html) {
-  const oldest = Object.fromEntries(Object.entries(OLDEST).map(([name, version]) => [name, Number(version)]));
-  for (const [file, target] of [
-    ['common/start_notice.js', 'es5'],
-    ['common/whole_page.js', common.target],
-  ]) {
+/** Adds the policy, and the scripts that watch the page's start and end. They come before everything that may be missing. */
+async function finished(name, html) {
+  const oldest = Object.fromEntries(Object.entries(OLDEST).map(([browser, version]) => [browser, Number(version)]));
+  const scriptOf = async (file, target) => {
     const { outputFiles } = await build({
       ...ofPages,
       target,
@@ -215,18 +214,14 @@ async function withGuard(html) {
       write: false,
       entryPoints: [file],
     });
-    const guard = outputFiles[0].text.trim();
-    html = allow(html, '', guard).replace('    <title>', () => `    <script>${guard}</script>\n    <title>`);
-  }
-  return html;
-}
-
-/** Adds styles and scripts within the HTML to the page's Content-Security-Policy, if it has one. */
-function allow(html, ...contents) {
-  return ['style', 'script'].reduce((text, kind, i) => {
-    const hash = createHash('sha256').update(contents[i]).digest('base64');
-    return contents[i] ? text.replace(`${kind}-src 'self'`, `${kind}-src 'self' 'sha256-${hash}'`) : text;
-  }, html);
+    return `<script>${outputFiles[0].text.trim()}</script>\n    `;
+  };
+  const notice = await scriptOf('common/start_notice.js', 'es5');
+  const reload = await scriptOf('common/whole_page.js', common.target);
+  const unlock = await scriptOf('common/frozen_page.js', common.target);
+  const title = html.indexOf('<title>');
+  // The notice precedes the policy, because browsers that know no hashes, such as Safari 9, would block it.
+  return html.slice(0, title) + notice + withPolicy(name, reload + unlock + html.slice(title));
 }
 
 async function bundle(folder) {

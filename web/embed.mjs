@@ -4,6 +4,7 @@ import { mkdir, readFile, readdir, readlink, rename, rm, writeFile } from 'node:
 import path from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { filesBelow } from './keep_release.mjs';
+import { hasPolicy } from './policy.mjs';
 
 /** The folder with each page as one file. Nodes return them for `/?whole=1`, see common/whole_page.js. */
 export const WHOLE = 'whole';
@@ -44,6 +45,7 @@ export async function embed(folder, target) {
     const type = path.extname(file);
     if (!CONTENT_TYPES[type]) throw new Error(`${file}: add its type to CONTENT_TYPES`);
     const bytes = await readFile(path.join(folder, file));
+    if (type === '.html' && !hasPolicy(bytes.toString())) throw new Error(`${file}: add the policy of policy.mjs`);
     const isGzip = !COMPRESSED.has(type);
     const hash = createHash('sha256').update(bytes).digest('hex').slice(0, 16);
     if (!included.has(hash)) {

@@ -54,6 +54,7 @@ export class Person {
       window.errors = [];
       window.addEventListener('error', ({ message }) => window.errors.push(message));
       window.addEventListener('unhandledrejection', ({ reason }) => window.errors.push(`${reason} ${reason?.stack}`));
+      window.addEventListener('securitypolicyviolation', ({ violatedDirective, blockedURI }) => window.errors.push(`${violatedDirective} blocks ${blockedURI}`));
     });
   }
 

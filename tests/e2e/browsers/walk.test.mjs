@@ -5,11 +5,13 @@ import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { parseArgs } from 'node:util';
 import { Key } from 'selenium-webdriver';
+import { textShape } from '../support/board.mjs';
 import { png } from '../support/board_files.mjs';
 import { Cluster, artifactFolder } from '../support/cluster.mjs';
 import { sleep } from '../support/process.mjs';
 import { completeHistory } from '../support/waits.mjs';
 import { startBrowser } from './engines.mjs';
+import { assertFontIsSubset, catchSavedFiles } from './exports.mjs';
 import { Person } from './person.mjs';
 import { startProxy } from './proxy.mjs';
 
@@ -81,6 +83,8 @@ const hasLines = (person, count) => person.until(`the pad has ${count} lines`, (
   return board.strokes().filter(({ drawable }) => drawable).length === wanted && board.state().subscription === 'live';
 }, count);
 
+const hasCards = (person, count) => person.until(`${count} cards`, (wanted) => document.querySelectorAll('.card').length === wanted, count);
+
 const hasTool = (person, tool) =>
   person.until(`the tool is ${tool}`, (type) => window.inkmesh.excalidraw.getAppState().activeTool.type === type, tool);
 
@@ -105,6 +109,12 @@ async function share(name) {
   if (name) await picture(name);
   await closePanel(teacher, '#sharing');
   return link;
+}
+
+/** Clicks a button in the board's dialog for images, and returns the file as text. */
+async function exported(format) {
+  await teacher.click(`[aria-label="Export to ${format}"]`);
+  return teacher.until(`a ${format} file`, () => window.savedFiles.pop()?.text());
 }
 
 async function closePanel(person, selector) {
@@ -154,18 +164,18 @@ describe(`all pages in ${browser}`, () => {
     await closePanel(teacher, '#people');
   });
 
-  step('a dropped image reaches the other person', async () => {
+  step('a dropped image is scaled down and reaches the other person', async () => {
     await teacher.run((bytes) => {
       const dataTransfer = new DataTransfer();
       dataTransfer.items.add(new File([new Uint8Array(bytes)], 'photo.png', { type: 'image/png' }));
       const drop = new MouseEvent('drop', { bubbles: true, cancelable: true, clientX: 320, clientY: 400 });
       document.querySelector('.excalidraw-container').dispatchEvent(Object.assign(drop, { dataTransfer }));
-    }, [...png(40, 20)]);
+    }, [...png(1600, 20)]);
     await hasShapes(pupil, 'rectangle', 'ellipse', 'image');
     await pupil.until('the image can be shown', async () => {
       const image = Object.assign(new Image(), { src: Object.values(window.inkmesh.excalidraw.getFiles())[0].dataURL });
       await image.decode();
-      return image.width === 40;
+      return image.width === 1440;
     });
     await picture('board');
   });
@@ -192,6 +202,20 @@ describe(`all pages in ${browser}`, () => {
     await teacher.reload();
     await hasShapes(teacher, 'rectangle', 'ellipse', 'image', 'diamond');
     await teacher.sees('#title', 'Garden');
+  });
+
+  step('the page as one file exports PNG, and SVG with a subset of its font', async () => {
+    await teacher.open(`${links.board}&whole=1`);
+    await hasShapes(teacher, 'rectangle', 'ellipse', 'image', 'diamond');
+    await teacher.run(catchSavedFiles);
+    await teacher.run((text) => {
+      const { excalidraw } = window.inkmesh;
+      excalidraw.updateScene({ elements: [...excalidraw.getSceneElements(), text], appState: { openDialog: { name: 'imageExport' } } });
+    }, textShape('word', 'Beans'));
+    assert.match(await exported('PNG'), /^.PNG/);
+    assertFontIsSubset(await exported('SVG'));
+    await teacher.run(() => window.inkmesh.excalidraw.updateScene({ appState: { openDialog: null } }));
+    await hasShapes(pupil, 'rectangle', 'ellipse', 'image', 'diamond', 'text');
   });
 
   step('an encrypted board is drawn on by keyboard, and opens with its link', async () => {
@@ -263,9 +287,9 @@ describe(`all pages in ${browser}`, () => {
     await join(links.board);
     assert.equal(await guest.run(() => window.isSecureContext), false);
     await assert.rejects(guest.run(() => window.localStorage.length));
-    await hasShapes(guest, 'rectangle', 'ellipse', 'image', 'diamond');
+    await hasShapes(guest, 'rectangle', 'ellipse', 'image', 'diamond', 'text');
     await draw(guest, 'arrow', [800, 450]);
-    await hasShapes(teacher, 'rectangle', 'ellipse', 'image', 'diamond', 'arrow');
+    await hasShapes(teacher, 'rectangle', 'ellipse', 'image', 'diamond', 'text', 'arrow');
     await picture('blocked', guest);
     await join(links.pad);
     await hasLines(guest, 3);
@@ -277,5 +301,24 @@ describe(`all pages in ${browser}`, () => {
     await teacher.sees('.tiptap', 'plums');
     await guest.follow(HOME);
     await guest.sees('#new a[href]', 'New board');
+    await guest.assertNoErrors();
+    await leave(guest);
+  });
+
+  step('the start page finds one of five cards, although the page before was left in the middle of a transaction', async () => {
+    await teacher.open(`${cluster.nodes[0].http}/pad?board=plan`);
+    await saved(teacher);
+    await teacher.until('the pad has an entry', async () => {
+      const resultOf = (request) => new Promise((resolve) => (request.onsuccess = () => resolve(request.result)));
+      const entries = (await resultOf(indexedDB.open('inkmesh-boards'))).transaction('entries', 'readwrite').objectStore('entries');
+      if (!(await resultOf(entries.get('pad plan')))) return false;
+      const keepBusy = () => (entries.count().onsuccess = keepBusy);
+      return Boolean(keepBusy());
+    });
+    await teacher.open(`${cluster.nodes[0].http}/boards`);
+    await hasCards(teacher, 5);
+    await teacher.fill('#search', 'gard');
+    await hasCards(teacher, 1);
+    await teacher.sees('.card .heading', 'Garden');
   });
 });

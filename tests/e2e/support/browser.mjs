@@ -44,7 +44,19 @@ export async function launchWithProfile(folder) {
   return context;
 }
 
-/** Lists what must not happen in a page: requests to other hosts, and errors. Both lists grow. */
+const VIOLATION = 'the page violates its policy:';
+
+/** Runs in a page. Only the policy of web/policy.mjs counts: tests of applications set their own, and expect violations. */
+function logViolations(prefix) {
+  globalThis.addEventListener('securitypolicyviolation', ({ originalPolicy, effectiveDirective, blockedURI, sourceFile }) => {
+    if (originalPolicy.startsWith("default-src 'none'")) console.error(`${prefix} ${effectiveDirective} blocks ${blockedURI} in ${sourceFile}`);
+  }, true);
+}
+
+/**
+ * Lists what must not happen in a page: requests to other hosts, and errors, which include violations of its Content-Security-Policy.
+ * Both lists grow. Call it before the page loads.
+ */
 export function watch(page) {
   const [elsewhere, errors] = [[], []];
   page.on('request', (request) => {
@@ -52,6 +64,8 @@ export function watch(page) {
     if (hostname !== '127.0.0.1' && !['data:', 'blob:'].includes(protocol)) elsewhere.push(request.url());
   });
   page.on('pageerror', (error) => errors.push(error.stack));
+  page.on('console', (message) => message.text().startsWith(VIOLATION) && errors.push(message.text()));
+  page.addInitScript(logViolations, VIOLATION).catch((error) => errors.push(error.stack));
   return { elsewhere, errors };
 }
 
