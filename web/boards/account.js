@@ -9,6 +9,7 @@ import {
   personalToken,
   signInByProxy,
   signOut,
+  takeReturnAddress,
 } from '../common/session.js';
 import { hasExpired } from '../common/token.js';
 import { headingOf, withName } from './cards.js';
@@ -59,9 +60,15 @@ export class Account {
     return isSwitch ? this.#removeDataOf(before) : undefined;
   }
 
-  /** The proxy's login page has sent the person back. */
+  /** The proxy's login page has sent the person back. If she came from a board, she returns to it. */
   async returnFromProxy() {
-    await signInByProxy().catch((error) => this.#page.say(`${this.#texts.signInFailed} (${error.message})`));
+    const board = takeReturnAddress();
+    try {
+      await signInByProxy();
+      if (board) location.replace(board);
+    } catch (error) {
+      this.#page.say(`${this.#texts.signInFailed} (${error.message})`);
+    }
   }
 
   /**
