@@ -74,6 +74,7 @@ int import_scene(const DrawArguments& arguments, const std::string& text, const 
   OrderedPublisher publisher(session, arguments.rate);
   Summary summary;
   std::size_t kept = 0;
+  std::size_t stand_ins = 0;
   publish_all(console, planned.changes.size(), "change",
               " are on the board. The same command continues, and adds nothing twice", [&](std::size_t index) {
                 const BoardChange& change = planned.changes[index];
@@ -82,11 +83,19 @@ int import_scene(const DrawArguments& arguments, const std::string& text, const 
                   result = publisher.publish(change.again, change.data, change.removes);
                 }
                 if (result == Result::stored) summary.count(change.kind);
+                if (result == Result::stored && change.stand_in) ++stand_ins;
                 if (result == Result::known) ++kept;
                 return result;
               });
   const std::string changes = summary.text();
   console.say((changes.empty() ? "nothing is new" : changes) + " on " + arguments.channel + ", from " + name);
+  if (stand_ins > 0) {
+    console.say("the board shows a dashed box in place of " + counted(stand_ins, "element") +
+                " whose type it does not support or whose content is damaged. Exports keep the original data");
+  }
+  if (scene.empty > 0) {
+    console.say("left out " + counted(scene.empty, "empty element") + ", such as a text without letters");
+  }
   if (kept > 0) {
     console.say(
         counted(kept, "change") +

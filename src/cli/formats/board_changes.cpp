@@ -9,6 +9,7 @@
 #include "access/encoding.h"
 #include "base/json_writer.h"
 #include "cli/common/json_slice.h"
+#include "cli/formats/element_look.h"
 #include "cli/formats/element_order.h"
 
 namespace inkmesh::cli {
@@ -129,10 +130,10 @@ class Comparison {
   }
 
   /// `content`: what makes this change another one than those of other imports of the file.
-  void add(Kind kind, const std::string& content, std::string data, const Versions& replaced) {
+  void add(Kind kind, const std::string& content, std::string data, const Versions& replaced, bool stand_in = false) {
     // A file can return to an earlier state: a, b, then a again.
     const Op again = replaced.imported ? op_of(std::to_string(replaced.newest->op) + " " + content) : 0;
-    found_.changes.push_back({kind, op_of(content), again, std::move(data), replaced.removes()});
+    found_.changes.push_back({kind, op_of(content), again, std::move(data), replaced.removes(), stand_in});
   }
 
   void compare(const SceneFile& file) {
@@ -149,11 +150,12 @@ class Comparison {
     const BoardElement* const known = find(element.id);
     const std::string look = element.look();
     element.index = index;
-    if (known == nullptr) return add(Kind::added, look, element.data(), {});
+    const bool stand_in = shown_of(element) == Shown::stand_in;
+    if (known == nullptr) return add(Kind::added, look, element.data(), {}, stand_in);
     const SceneElement& shown = known->element;
     if (!shown.deleted && shown.look() == look && shown.index == index && known->strokes.size() == 1) return;
     element.version = std::max(element.version, shown.version + 1);
-    add(shown.deleted ? Kind::added : Kind::changed, look, element.data(), *known);
+    add(shown.deleted ? Kind::added : Kind::changed, look, element.data(), *known, stand_in);
   }
 
   void remove_missing() {

@@ -21,7 +21,8 @@ struct BoardChange {
   Op again =
       0;  ///< if `op` is known and the board shows a later import: to be published with this op. 0: people have changed it
   std::string data;
-  std::string removes;  ///< the strokes that it replaces, as JSON; empty: none
+  std::string removes;    ///< the strokes that it replaces, as JSON; empty: none
+  bool stand_in = false;  ///< an element that boards show as a dashed box
 };
 
 struct BoardChanges {

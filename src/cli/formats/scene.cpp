@@ -9,6 +9,7 @@
 #include "base/percent_encoding.h"
 #include "cli/common/json_slice.h"
 #include "cli/common/usage_error.h"
+#include "cli/formats/element_look.h"
 #include "cli/formats/hand_line.h"
 #include "cli/formats/json_file.h"
 #include "inkmesh/types.h"
@@ -91,12 +92,19 @@ class SceneReader {
     auto element = element_of(json);
     if (!element) return refuse(number, "expected an object with a type, such as rectangle");
     const std::string type = text_of(element->properties["type"]);
-    if (element->deleted || type == "selection") return;
+    if (element->deleted) return;
+    const Shown shown = shown_of(*element);
+    if (shown == Shown::nothing) {
+      ++scene_.empty;
+      return;
+    }
     // Programs that write such files may leave out ids, or repeat them.
     if (element->id.empty()) element->id = "element-" + std::to_string(number);
     while (!ids_.insert(element->id).second)
       element->id += "-" + std::to_string(number);
-    if (type == "freedraw") shorten_line(element->properties, kLineBytesMax);
+    const bool is_long = element->data().size() + kIndexBytes > kDataBytesMax;
+    if (shown == Shown::itself && (type == "freedraw" || (is_long && is_line(type))))
+      shorten_line(element->properties, kLineBytesMax);
     if (const std::size_t size = element->data().size() + kIndexBytes; size > kDataBytesMax) {
       return refuse(number, "this " + type + " has " + std::to_string(size) + " bytes, and a board stores at most " +
                                 std::to_string(kDataBytesMax) + " for an element. Divide it in Excalidraw");
@@ -107,7 +115,7 @@ class SceneReader {
 
   /// False: the image cannot be stored.
   bool take_file(std::size_t number, const std::string& id) {
-    if (id.empty() || !file_ids_.insert(id).second) return true;
+    if (!id.empty() && !file_ids_.insert(id).second) return true;
     const auto given = files_ ? slice_object(files_->raw(id)) : std::nullopt;
     if (!given) {
       ++scene_.files_missing;

@@ -41,6 +41,7 @@ struct Scene {
   std::vector<SceneElement> elements;  ///< from the lowest to the highest, without deleted ones
   std::vector<SceneFile> files;        ///< the images that the elements show
   std::size_t files_missing = 0;       ///< images that elements show, and that the file does not have
+  std::size_t empty = 0;               ///< elements that are left out, because they show nothing
   std::string background;              ///< the colour behind the elements; empty: none
 };
 

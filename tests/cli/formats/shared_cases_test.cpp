@@ -11,6 +11,7 @@
 #include "base/file_text.h"
 #include "cli/common/json_slice.h"
 #include "cli/formats/board_changes.h"
+#include "cli/formats/element_look.h"
 #include "cli/formats/element_order.h"
 #include "cli/formats/hand_line.h"
 
@@ -56,6 +57,17 @@ TEST(SharedCases, TheIndicesOfExcalidraw) {
     EXPECT_TRUE(valid_index(index)) << index;
   for (const std::string& index : indices.texts("invalid"))
     EXPECT_FALSE(valid_index(index)) << index;
+}
+
+TEST(SharedCases, WhatABoardShowsOfAnElement) {
+  const JsonObject looks = slice_object(section("looks")).value();
+  const std::map<std::string, Shown> names = {
+      {"itself", Shown::itself}, {"standIn", Shown::stand_in}, {"nothing", Shown::nothing}};
+  for (const auto& [name, shown] : names) {
+    const std::vector<std::string_view> elements = slice_array(looks.raw(name)).value();
+    for (const std::string_view json : elements)
+      EXPECT_EQ(shown_of(element_of(json).value()), shown) << json;
+  }
 }
 
 TEST(SharedCases, ThePointsThatALineKeeps) {
