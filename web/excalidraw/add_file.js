@@ -11,7 +11,8 @@ import { restoreAll } from './restore.js';
  *
  * @typedef {object} AddOptions
  * @property {import('./notices.js').Texts} [texts]
- * @property {(fileId: string) => boolean} [isStored] Whether the board has an image with this id, also one that it does not show.
+ * @property {() => {files: Map<string, string>, gone: Set<string>}} [stored] What the board knows beyond its editor: all images, and
+ *     the ids of elements that were removed permanently.
  */
 
 const PLAIN_BACKGROUND = '#ffffff';
@@ -38,9 +39,11 @@ export async function addFile(api, file, options = {}) {
  * @param {import('./drawing_file.js').Drawing} drawing
  * @param {AddOptions} options
  */
-export function addDrawing(api, drawing, { texts, isStored }) {
-  const { elements: added, empty } = restoreAll(drawing.elements);
-  const { files, missing } = takeImages(added, drawing.files, api.getFiles(), isStored);
+export function addDrawing(api, drawing, { texts, stored }) {
+  const board = stored?.();
+  const { elements, empty } = restoreAll(drawing.elements);
+  const added = elements.filter(({ id }) => !board?.gone.has(id));
+  const { files, missing } = takeImages(added, drawing.files, api.getFiles(), board?.files);
   /** @type {Map<string, any>} */
   const scene = new Map(api.getSceneElementsIncludingDeleted().map((element) => [element.id, element]));
   for (const element of added) {
@@ -59,6 +62,7 @@ export function addDrawing(api, drawing, { texts, isStored }) {
   const shown = added.map(({ id }) => scene.get(id));
   if (shown.length > 0) api.scrollToContent(shown, { fitToContent: true, animate: false });
   notify(api, texts, 'emptyLeftOut', empty);
+  notify(api, texts, 'removedLeftOut', elements.length - added.length);
   notify(api, texts, 'imagesMissing', missing);
 }
 
@@ -68,16 +72,16 @@ export function addDrawing(api, drawing, { texts, isStored }) {
  * @param {import('./elements.js').Element[]} elements Their `fileId` may be changed.
  * @param {Record<string, any>} given Of the drawing.
  * @param {Record<string, {dataURL: string}>} present Of the editor.
- * @param {AddOptions['isStored']} isStored
+ * @param {Map<string, string>} [stored] Of the board.
  * @returns {{files: any[], missing: number}}
  */
-function takeImages(elements, given, present, isStored) {
+function takeImages(elements, given, present, stored) {
   const images = elements.filter(({ type }) => type === 'image');
   const files = new Map();
   let missing = 0;
   for (const id of new Set(images.map(({ fileId }) => fileId))) {
     const file = repairFile({ created: Date.now(), ...given[id], id });
-    const isTaken = present[id] ? present[id].dataURL !== file?.dataURL : isStored?.(id);
+    const isTaken = present[id] ? present[id].dataURL !== file?.dataURL : stored?.has(id);
     if (file) files.set(id, isTaken ? { ...file, id: randomClient() } : file);
     else if (!isTaken) ++missing;
   }

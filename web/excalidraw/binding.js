@@ -202,7 +202,7 @@ export class ExcalidrawBinding {
 
   #guard(api) {
     const { excalidraw, texts } = this.#board;
-    excalidraw.guardInputs(api, { texts, isStored: (id) => this.#versions.stored.files.has(id) });
+    excalidraw.guardInputs(api, { texts, stored: () => this.#versions.stored });
   }
 
   #forget(watch) {

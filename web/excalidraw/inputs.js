@@ -57,6 +57,7 @@ function wrap(/** @type {any} */ object, /** @type {string} */ name, /** @type {
 
 /** @param {Api} api */
 function guardApi(api) {
+  guardLibrary(api, api);
   wrap(api, 'updateScene', (updateScene, update) => {
     if (!update.elements || update.isRepaired) return updateScene(update);
     const present = new Map(api.getSceneElementsIncludingDeleted().map((element) => [element.id, element]));
@@ -73,6 +74,23 @@ function guardApi(api) {
   });
 }
 
+/** @param {object} owner Of `updateLibrary()`, which also takes a file, or a promise of one. @param {Api} api */
+function guardLibrary(owner, api) {
+  wrap(owner, 'updateLibrary', (update, options) => {
+    const read = async (/** @type {unknown} */ current) => {
+      const { libraryItems: given } = options;
+      const source = await (typeof given === 'function' ? given(current) : given);
+      const items = source instanceof Blob ? libraryOf(await readContent(source)) : undefined;
+      if (!items) return source;
+      const restored = items.map(({ elements }) => restoreAll(elements));
+      const empty = restored.reduce((sum, item) => sum + item.empty, 0);
+      notify(api, guarded.get(api).texts, 'emptyLeftOut', empty);
+      return items.map((item, i) => ({ ...item, elements: restored[i].elements }));
+    };
+    return update({ ...options, libraryItems: read });
+  });
+}
+
 /** The same object if it is sound: applications may change it in place later. @param {any} given */
 function repaired(given) {
   const valid = repair(given);
@@ -83,16 +101,9 @@ function repaired(given) {
 
 /** @param {any} component @param {Api} api */
 function guardComponent(component, api) {
-  const restored = (/** @type {any[]} */ given) => {
-    const { elements, empty } = restoreAll(given);
-    notify(api, guarded.get(api).texts, 'emptyLeftOut', empty);
-    return elements;
-  };
-  const restoredItems = (/** @type {{elements: any[]}[]} */ items) =>
-    items.map((item) => ({ ...item, elements: restoreAll(item.elements).elements }));
-
   wrap(component, 'addElementsFromPasteOrLibrary', (add, options) => {
-    const elements = restored(options.elements);
+    const { elements, empty } = restoreAll(options.elements);
+    notify(api, guarded.get(api).texts, 'emptyLeftOut', empty);
     if (elements.length > 0) add({ ...options, elements });
   });
 
@@ -103,16 +114,12 @@ function guardComponent(component, api) {
     return add(files, ...rest);
   });
 
-  // "Open" in the library gives a promise of a file.
-  wrap(component.library, 'updateLibrary', (update, options) => {
-    const read = async (/** @type {unknown} */ current) => {
-      const { libraryItems: given } = options;
-      const source = await (typeof given === 'function' ? given(current) : given);
-      const items = source instanceof Blob ? libraryOf(await readContent(source)) : undefined;
-      return items ? restoredItems(items) : source;
-    };
-    return update({ ...options, libraryItems: read });
-  });
+  guardLibrary(component.library, api);
+
+  // An `iframe` can also come from the application's `initialData`, or from its "Open". It becomes a stand-in when it is stored.
+  wrap(component, 'renderEmbeddables', (render) =>
+    api.getSceneElements().some(({ type }) => type === 'iframe') ? null : render(),
+  );
 
   wrap(component, 'handleAppOnDrop', async (drop, event) => {
     const { clientX, clientY } = event;

@@ -9,6 +9,7 @@ const TOAST_MS = 15_000;
 export const TEXTS = {
   standIns: 'Shapes that this board cannot show: {n}. They appear as dashed boxes, and saved files keep the originals.',
   emptyLeftOut: 'Empty shapes that were left out: {n}.',
+  removedLeftOut: 'Shapes that were left out because somebody removed them permanently: {n}.',
   imagesMissing: 'Images that are missing from the file: {n}.',
   notADrawing: 'This file is not an Excalidraw drawing, or it is damaged.',
 };

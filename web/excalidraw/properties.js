@@ -52,10 +52,10 @@ const text = (value) => (typeof value === 'string' || Number.isFinite(value) ? S
 const id = (value) => text(value) || undefined;
 
 /** @type {Rule} */
-const point = (value) =>
-  Array.isArray(value) && Number.isFinite(value[0]) && Number.isFinite(value[1])
-    ? [length(value[0]), length(value[1])]
-    : undefined;
+function point(value) {
+  const valid = Array.isArray(value) ? [length(value[0]), length(value[1])] : [undefined];
+  return valid.includes(undefined) ? undefined : valid;
+}
 
 /** Without one of its points, a line would be another line. @type {Rule} */
 function points(value) {

@@ -45,6 +45,7 @@ export function repair(given) {
     element[name] = RULES.get(name)(element[name]);
     if (element[name] === undefined) delete element[name];
   }
+  if (element.type === 'text') element.text ??= element.originalText;
   if (isBeyondRepair(element, given)) return standInFor(given);
   element.versionNonce ??= 0;
   element.x ??= 0;

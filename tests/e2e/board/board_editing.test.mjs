@@ -218,9 +218,9 @@ it('a program clears the drawing, and people go on', async () => {
   for (const stroke of [{ removes }, { data: { e: { ...broken, id: 'a' } } }, { data: { e: sound } }]) {
     await post(node, `drawing_${BOARD}`, stroke);
   }
-  for (const window of [ann, bob]) await window.when('only the sound line', (elements) => elements.map(({ id }) => id).join() === 'b');
+  for (const window of [ann, bob]) await window.when('a stand-in and the sound line', (elements) => elements.map(({ id }) => id).join() === 'a,b');
   await bob.draw('o', [300, 300], [400, 400]);
-  assert.deepEqual((await sameScene([ann, bob])).map(({ type }) => type).sort(), ['ellipse', 'freedraw']);
+  assert.deepEqual((await sameScene([ann, bob])).map(({ type }) => type).sort(), ['ellipse', 'freedraw', 'rectangle']);
 });
 
 it('a name that is too long is explained', async () => {

@@ -101,8 +101,10 @@ for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; ++seed) {
 it('indices that Excalidraw rejects keep their order, in a file and on a board that has stored them', async () => {
   const numbered = (name) => ['a00009', 'a00010', 'a00011', 'a00100', 'b1'].map((index, i) => shape(`${name}${9 - i}`, { index }));
   for (const e of numbered('stored').reverse()) await post(node, 'drawing_indices', { data: { e } });
+  await post(node, 'drawing_indices', { data: { gone: ['secret'] } });
   await open('indices');
-  await drop(ann, 'numbered.excalidraw', fileOf(numbered('file')));
+  await drop(ann, 'numbered.excalidraw', fileOf([...numbered('file'), shape('secret')]));
+  await toast(ann, 'permanently: 1');
   const idsOf = (elements) => elements.map(({ id }) => id);
   assert.deepEqual(idsOf(await allHold([ann, bob], 10)), idsOf([...numbered('stored'), ...numbered('file')]));
   await ann.page.locator('.excalidraw-container').focus();
@@ -160,9 +162,8 @@ it('no drawing runs a script or loads from another site, and saved files keep wh
   await bob.saved();
   const saved = JSON.parse(await download(bob, 'jsonExport', 'Save to file')).elements;
   for (const original of [...elementsFor('stored').slice(0, 2), { ...elementsFor('file')[1], x: 7 }]) {
-    const { index, version, versionNonce, ...found } = saved.find(({ id }) => id === original.id);
-    assert.deepEqual({ ...original, ...found }, original);
-    assert.deepEqual({ ...found, index, version, versionNonce }, { ...original, index, version, versionNonce });
+    const found = saved.find(({ id }) => id === original.id);
+    assert.deepEqual(found, { ...original, index: found.index });
   }
   const exported = await run(inkmesh, ['export', node.http, 'drawing_active']);
   assert.ok(exported.stdout.split('"future":[1,{"a":null}]').length > 5, exported.stderr);
