@@ -13,13 +13,14 @@ export function useNewBoard({ credential: { link }, links }, isEncrypted) {
   const [channel] = useState(() => channelOf(newName(), isEncrypted));
   const [anonymous, setAnonymous] = useState(/** @type {string | undefined} */ (undefined));
   const person = currentPerson();
-  const isAllowed = links.hasNoAuth || mayWrite(readClaims(link), channel);
-  const isOpenQuestion = !person && !isAllowed && links.access !== undefined;
+  const isAllowed = mayWrite(readClaims(link), channel);
+  const isOpenQuestion = !person && !isAllowed && links.access?.auth === true;
   useEffect(() => {
     if (isOpenQuestion) void askAccess({ channel }).then((access) => setAnonymous(access?.anonymous));
   }, [isOpenQuestion, channel]);
   if (person) return { prefix: person.prefix };
   if (isAllowed) return { prefix: '', token: link };
+  if (links.hasNoAuth) return { prefix: '' };
   // Offline, and with nodes of release 0.4.0, a page without a token cannot know.
   const isOpen = links.access ? anonymous === 'write' || anonymous === 'admin' : !link;
   return isOpen ? { prefix: '' } : undefined;

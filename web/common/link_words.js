@@ -57,7 +57,7 @@ export function failureInWords({ code, status, message }, texts) {
  * @returns {import('./gate.js').Refusal['why']}
  */
 export function whyRefused({ link, owner }, reason = '') {
-  if (owner) return 'shutSignedOut';
+  if (owner && !reason.includes('may not')) return 'shutSignedOut';
   if (!link) return 'shutNoLink';
   if (/token was revoked|not in use any more/.test(reason)) return 'shutReset';
   return /token has expired/.test(reason) || hasExpired(link) ? 'shutExpired' : 'shutBadLink';

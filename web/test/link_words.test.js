@@ -46,6 +46,7 @@ test('each refusal has its reason', () => {
     [{ link }, 'the token has expired', 'shutExpired'],
     [{ link }, 'the client may not read drawing_a with this token', 'shutBadLink'],
     [{ owner: {} }, 'the token was revoked', 'shutSignedOut'],
+    [{ owner: {} }, 'the client may not read drawing_u:w6k with this token', 'shutNoLink'],
   ])
     assert.equal(whyRefused(credential, reason), why);
 });

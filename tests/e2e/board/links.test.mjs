@@ -283,6 +283,23 @@ it('her own link does not lock her out; signing out and revoking do', async () =
   await page.waitForFunction(() => localStorage.getItem('inkmesh.session') === '{}');
 });
 
+it('"Sign in" leads through the proxy and back to her text, where a refused token is replaced', async (test) => {
+  const { page, context } = await BoardWindow.lean(browser, { extraHTTPHeaders: { 'x-forwarded-user': 'ann' } });
+  test.after(() => context.close());
+  const address = `${node.http}/text?room=${ann.prefix}proxy`;
+  await page.goto(address);
+  await press(page, 'Sign in');
+  await saved(page);
+  assert.equal(page.url(), address);
+  await page.evaluate(() => {
+    const session = JSON.parse(localStorage.getItem('inkmesh.session'));
+    localStorage.setItem('inkmesh.session', JSON.stringify({ ...session, token: session.token.replace(/[^.]+$/, 'A'.repeat(43)) }));
+  });
+  await page.reload();
+  await saved(page);
+  assert.equal(await page.locator('#gate').count(), 0);
+});
+
 // The last one: a node stays dead.
 it("Share works while the page's node is dead", async () => {
   const { page } = teacher;

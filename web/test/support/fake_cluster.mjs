@@ -159,6 +159,11 @@ class FakeNode {
       response.end(JSON.stringify({ node: this.id, nodes }));
       return;
     }
+    if (pathname === '/access') {
+      response.setHeader('Access-Control-Allow-Origin', '*');
+      response.end(JSON.stringify({ auth: false, sign_in: 'off', anonymous: 'admin' }));
+      return;
+    }
     const [, deleted] = (request.method === 'DELETE' && pathname.match(/^\/channels\/([^/]+)$/)) || [];
     if (deleted) {
       this.cluster.delete(deleted);
