@@ -31,9 +31,6 @@ std::string short_digest(std::string_view bytes);
 /// Appends `bytes` as base64 with padding.
 void append_base64(std::string& out, std::string_view bytes);
 
-/// `bytes` as base64url without padding.
-std::string base64url(std::string_view bytes);
-
 /// Appends the bytes that the base64 text stands for. False: it is not base64 with padding.
 bool append_decoded(std::string& out, std::string_view base64);
 

@@ -14,6 +14,7 @@
 #include <openssl/sha.h>
 
 #include "access/encoding.h"
+#include "base/base64_url.h"
 #include "base/text.h"
 
 namespace inkmesh::access {
@@ -143,8 +144,8 @@ bool SignatureKey::fits(const Jws& jws) const {
 }
 
 std::string SignatureKey::sign(std::string_view header, std::string_view payload) const {
-  std::string text = base64url(header) + '.' + base64url(payload);
-  if (algorithm_ == TokenAlgorithm::hs256) return text + '.' + base64url(hs256(secret_, text));
+  std::string text = base64_url(header) + '.' + base64_url(payload);
+  if (algorithm_ == TokenAlgorithm::hs256) return text + '.' + base64_url(hs256(secret_, text));
   const OwnErrors none_left;
   const DigestPtr digest(EVP_MD_CTX_new());
   std::size_t size = static_cast<std::size_t>(EVP_PKEY_get_size(key_.get()));
@@ -154,7 +155,7 @@ std::string SignatureKey::sign(std::string_view header, std::string_view payload
     throw std::runtime_error("the token cannot be signed: expected a private key: " + openssl_error());
   }
   signature.resize(size);
-  return text + '.' + base64url(algorithm_ == TokenAlgorithm::es256 ? numbers_of(signature) : signature);
+  return text + '.' + base64_url(algorithm_ == TokenAlgorithm::es256 ? numbers_of(signature) : signature);
 }
 
 }  // namespace inkmesh::access

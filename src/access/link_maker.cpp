@@ -4,6 +4,7 @@
 #include <tuple>
 
 #include "access/encoding.h"
+#include "base/base64_url.h"
 
 namespace inkmesh::access {
 namespace {
@@ -19,7 +20,7 @@ std::string claim_of(const LinkMaker& maker) {
     bytes += static_cast<char>(static_cast<std::uint64_t>(maker.issued_s) >> (8 * i) & 0xFFU);
   for (const TokenDigest& digest : maker.digests)
     bytes.append(digest.begin(), digest.end());
-  return base64url(bytes);
+  return base64_url(bytes);
 }
 
 LinkMaker maker_in(std::string_view claim) {

@@ -2,16 +2,14 @@
 
 #include <algorithm>
 
-#include "access/encoding.h"
 #include "access/link_maker.h"
 #include "access/revocations.h"
+#include "base/base64_url.h"
 #include "base/board_name.h"
 #include "base/json_writer.h"
 
 namespace inkmesh::access {
 namespace {
-
-constexpr std::int64_t kSecondsOfDay = 86'400;
 
 std::int64_t longest_expiry(const TokenChecker& tokens, std::int64_t now_s) {
   return now_s + tokens.sign_in()->days * kSecondsOfDay;
@@ -33,12 +31,11 @@ JsonWriter begin_claims(const TokenChecker& tokens, std::int64_t issued_s, std::
   return claims;
 }
 
-/// Uses the id, the user, `sign_in` and the times of `person`.
+/// Uses the user, `sign_in` and the times of `person`.
 SignedToken sign_personal(const TokenChecker& tokens, const Token& person) {
   const User& user = *person.user;
   const std::string names = prefix_of(user.id) + '*';
   JsonWriter claims = begin_claims(tokens, person.issued_s, person.expires_s);
-  if (!person.id.empty()) claims.member("jti", person.id);
   claims.member("sub", user.id);
   if (!user.name.empty()) claims.member("name", user.name);
   if (!user.color.empty()) claims.member("color", user.color);
@@ -69,11 +66,11 @@ std::string prefix_of(std::string_view user) {
 }
 
 Channel list_of(std::string_view user) {
-  return "boards:" + owner_name(user);
+  return std::string(board::kListPrefix) + owner_name(user);
 }
 
 bool is_personal(const Token& token) {
-  if (token.sign_in == SignIn::none || token.user == nullptr) return false;
+  if (token.sign_in == SignIn::none || token.user == nullptr || !token.id.empty()) return false;
   const std::pair<std::string, Right> own{std::string(board::kPrefix) + prefix_of(token.user->id) + '*', Right::admin};
   const auto& patterns = token.rights->patterns();
   return std::find(patterns.begin(), patterns.end(), own) != patterns.end();
@@ -82,7 +79,7 @@ bool is_personal(const Token& token) {
 std::string link_id(const Channel& drawing, Right right) {
   constexpr std::size_t bytes = 12;  // each one makes the QR code denser
   const TokenDigest digest = id_digest("link " + std::string(name_of(right)) + ' ' + drawing);
-  return base64url({reinterpret_cast<const char*>(digest.data()), bytes});
+  return base64_url({reinterpret_cast<const char*>(digest.data()), bytes});
 }
 
 std::int64_t end_of_signed_tokens(std::int64_t now_s) {
@@ -95,8 +92,8 @@ SignedToken sign_invitation(const TokenChecker& tokens, const std::string& user,
 }
 
 SignedToken sign_for_proxy(const TokenChecker& tokens, const std::string& user, std::int64_t now_s) {
-  // Without a name, because the header often has a mail address or a number. The person then chooses what others see.
-  return sign_personal(tokens, new_person({user, {}, {}}, SignIn::proxy, now_s, now_s + kProxyTokenS));
+  const std::string name = user.substr(0, user.find('@', 1));  // the header often has a mail address
+  return sign_personal(tokens, new_person({user, name, {}}, SignIn::proxy, now_s, now_s + kProxyTokenS));
 }
 
 SignedToken sign_renewal(const TokenChecker& tokens, const Token& invitation, std::int64_t now_s) {

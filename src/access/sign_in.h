@@ -10,6 +10,7 @@
 
 namespace inkmesh::access {
 
+constexpr std::int64_t kSecondsOfDay = 86'400;
 /// Short, because the proxy may stop vouching for the person. Her pages ask the proxy again.
 constexpr std::int64_t kProxyTokenS = 3'600;
 
@@ -24,7 +25,8 @@ std::string prefix_of(std::string_view user);
 /// The channel in which her pages keep the list of her boards.
 Channel list_of(std::string_view user);
 
-/// True for a token that signs a person in: it has the claim `inkmesh_sign_in`, a user, and `admin` on her prefix.
+/// True for a token that signs a person in: it has the claim `inkmesh_sign_in`, a user, `admin` on her prefix, and no `jti`, whose
+/// revocation could end before her links do.
 bool is_personal(const Token& token);
 
 /// The `jti` of all links with this right to a drawing. Revoking it resets them.

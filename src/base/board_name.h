@@ -15,6 +15,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/base64_url.h"
 #include "base/percent_encoding.h"
 #include "inkmesh/types.h"
 
@@ -26,6 +27,7 @@ constexpr std::string_view kEncoded = "u:";  ///< begins the names that have cha
 constexpr std::string_view kEncrypted =
     "u::";  ///< begins the names of encrypted boards; no other board has such a channel
 constexpr std::string_view kEncryptedPage = "encrypted";  ///< the last part of their pages' address
+constexpr std::string_view kListPrefix = "boards:";       ///< of the channel with the list of a person's boards
 constexpr std::string_view kDefault = "demo";
 constexpr std::string_view kPlain = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.:-";
 
@@ -58,20 +60,6 @@ inline std::optional<std::string> trimmed(std::string_view text) {
   for (const auto* found = kSpaces; (found = std::find_if(kSpaces, none, ends)) != none;)
     text.remove_suffix(found->size());
   return std::string(text);
-}
-
-inline std::string base64_url(std::string_view bytes) {
-  constexpr std::string_view kDigits = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-  std::string text;
-  unsigned bits = 0;
-  unsigned waiting = 0;
-  for (const char c : bytes) {
-    bits = bits << 8U | static_cast<unsigned char>(c);
-    for (waiting += 8; waiting >= 6; waiting -= 6)
-      text += kDigits[bits >> (waiting - 6) & 63U];
-  }
-  if (waiting > 0) text += kDigits[bits << (6 - waiting) & 63U];
-  return text;
 }
 
 /// The name in the address of a page, such as `https://draw.example.org/?board=class+7b#token=…`; empty if it has none.
@@ -125,7 +113,7 @@ inline std::optional<Channel> channel_of_board(std::string_view text) {
       name.find_first_not_of(board::kPlain) == std::string::npos && name.rfind(board::kEncoded, 0) != 0;
   Channel channel(board::kPrefix);
   if (is_encrypted) channel += board::kEncrypted;
-  channel += is_plain ? name : std::string(board::kEncoded) + board::base64_url(name);
+  channel += is_plain ? name : std::string(board::kEncoded) + base64_url(name);
   return channel.size() <= kChannelBytesMax ? std::optional(std::move(channel)) : std::nullopt;
 }
 

@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/board_name.h"
 #include "base/cluster_config.h"
 #include "base/json_writer.h"
 
@@ -159,6 +160,25 @@ void read_access(Section& file, ClusterConfig& config, Mistakes& mistakes) {
   }
 }
 
+void check_sign_in(const ClusterConfig& config, Mistakes& mistakes) {
+  if (!config.auth || !config.auth->sign_in) return;
+  if (!config.auth->sign_in->user_header.empty() && config.trusted_proxies.empty()) {
+    mistakes.push_back({0, "trusted_proxies",
+                        "missing: auth.sign_in.user_header counts only in requests from these addresses, so nobody "
+                        "could sign in. Expected the address of the proxy that sets the header"});
+  }
+  const auto for_lists = std::find_if(config.keep.begin(), config.keep.end(), [](const KeepRule& rule) {
+    return matches(rule.channels, std::string(board::kListPrefix) + '*');
+  });
+  if (for_lists != config.keep.end() &&
+      (for_lists->days != 0 || for_lists->strokes != 0 || for_lists->idle_days != 0)) {
+    mistakes.push_back({0, "keep",
+                        "the rule for " + for_lists->channels +
+                            " would also delete people's lists of their boards. Put this rule before it: "
+                            "{channels: \"boards:*\", history_days: 0}"});
+  }
+}
+
 Mistakes unprotected(const ClusterConfig& config) {
   Mistakes mistakes;
   const auto with_key = std::find_if(config.nodes.begin(), config.nodes.end(),
@@ -185,12 +205,6 @@ Mistakes unprotected(const ClusterConfig& config) {
                "meant"});
       break;
     }
-  }
-  if (config.auth && config.auth->sign_in && !config.auth->sign_in->user_header.empty() &&
-      config.trusted_proxies.empty()) {
-    mistakes.push_back({0, "trusted_proxies",
-                        "missing: auth.sign_in.user_header counts only in requests from these addresses, so nobody "
-                        "could sign in. Expected the address of the proxy that sets the header"});
   }
   if (with_key != config.nodes.end() && config.key_file.empty()) {
     mistakes.push_back({0, "key_file",

@@ -10,6 +10,9 @@ namespace inkmesh::config {
 
 void read_access(Section& file, ClusterConfig& config, Mistakes& mistakes);
 
+/// Other keys with which `auth.sign_in` would not work.
+void check_sign_in(const ClusterConfig& config, Mistakes& mistakes);
+
 /// A cluster that strangers can use, although its file does not say that it is meant.
 Mistakes unprotected(const ClusterConfig& config);
 

@@ -454,6 +454,7 @@ ClusterConfig read_cluster(const YAML::Node& root, std::string_view text, Mistak
   if (const Entry* list = file.find("trusted_proxies")) config.trusted_proxies = read_proxies(*list, mistakes);
   if (const Entry* list = file.find("webhooks")) config.webhooks = read_webhooks(*list, mistakes);
   file.finish();
+  if (mistakes.empty()) check_sign_in(config, mistakes);
   std::sort(config.nodes.begin(), config.nodes.end(),
             [](const NodeSettings& a, const NodeSettings& b) { return a.id < b.id; });
   return config;

@@ -204,7 +204,7 @@ std::optional<HttpResponse> Connection::begin_request() {
   if (auto* allowed = std::get_if<access::Access>(&access)) {
     asked.access = std::move(*allowed);
   } else if (probe || takes_no_token) {
-    asked.access.rights = tokens->anonymous();
+    asked.access = {nullptr, tokens->anonymous()};
   } else {
     return http_error(401, std::get<std::string>(access) + misplaced_token(request));
   }

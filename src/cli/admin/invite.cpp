@@ -25,6 +25,8 @@ void require_plain_name(const std::string& name) {
   if (!valid_user(name) || name.size() > kUserNameBytesMax)
     throw UsageError("NAME: expected 1 to 100 bytes of UTF-8 without control characters, such as ann or 'Ms Lee'");
   if (board::trimmed(name) != name) throw UsageError("NAME: remove the spaces at its start or end");
+  if (board::composed(name) != name)
+    throw UsageError("NAME: a letter and its accent are two characters here. Type the name instead of pasting it");
 }
 
 std::string invite_config(const std::string& given) {

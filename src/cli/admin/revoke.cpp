@@ -50,12 +50,18 @@ void require_answer(const std::string& url) {
   if (status != 200) throw std::runtime_error(url + " answers with HTTP " + std::to_string(status));
 }
 
-/// Nodes have no table of users, so this is the only sign of a mistyped name.
-bool has_empty_list(const RevokeArguments& arguments) {
+/// Nodes have no table of users, so an empty list of boards is the only sign of a mistyped name.
+void warn_if_unknown(const RevokeArguments& arguments) {
   const std::string list = "/channels/" + access::list_of(arguments.user) + "/strokes";
-  const HttpAnswer answer = http_get(parse_url(arguments.url), list, kRevokeTimeout, arguments.token);
-  const auto page = slice_object(answer.body);
-  return answer.status == 200 && page && page->raw("strokes") == "[]";
+  try {
+    const HttpAnswer answer = http_get(parse_url(arguments.url), list, kRevokeTimeout, arguments.token);
+    const auto page = slice_object(answer.body);
+    if (answer.status != 200 || !page || page->raw("strokes") != "[]") return;
+    std::cerr << "Warning: nobody named " << printable_json(json_string(arguments.user))
+              << " has any boards. If the name is mistyped, repeat the command: capital letters count.\n";
+  } catch (const std::runtime_error& error) {
+    std::cerr << "Warning: the revocation is in force, but the name could not be checked: " << error.what() << '\n';
+  }
 }
 
 /// Returns the body of the answer.
@@ -85,7 +91,6 @@ int run_revoke(const RevokeArguments& given) {
   if (arguments.url.empty())
     arguments.url = first_answering(urls_of(config::load_cluster(kServiceConfig)), require_answer);
   arguments.token = token_for(arguments.url, given.token, {});
-  const bool is_unknown = arguments.until.empty() && has_empty_list(arguments);
   const std::string& name = of_user ? arguments.user : arguments.token_id;
   const std::int64_t now_s = wall_s();
   const std::int64_t before_s = before_of(arguments, now_s);
@@ -105,10 +110,7 @@ int run_revoke(const RevokeArguments& given) {
               << (of_user ? "of the user " : "with the id ") << printable_json(json_string(name))
               << (arguments.all ? "" : " that were issued before " + before) << ".\n";
   }
-  if (is_unknown) {
-    std::cerr << "Warning: nobody named " << printable_json(json_string(name))
-              << " has any boards. If the name is mistyped, repeat the command: capital letters count.\n";
-  }
+  if (arguments.until.empty()) warn_if_unknown(arguments);
   return kOk;
 }
 

@@ -99,10 +99,13 @@ void refuse_second_cluster(const std::string& name) {
                    name + " && cp " + kServiceConfig + " " + kInstalledSecret + " " + name);
 }
 
-/// The commands that install a folder.
-std::string install_commands(const Folder& folder, const std::string& name, const std::string& host) {
-  if (is_loopback({host, 0}) || node::interface_addresses().count(host) != 0)
-    return "  sh " + folder.path(name) + "/install\n";
+bool is_this_machine(const std::string& host) {
+  return is_loopback({host, 0}) || node::interface_addresses().count(host) != 0;
+}
+
+/// The commands that install a folder. `is_alone`: the cluster has one server.
+std::string install_commands(const Folder& folder, const std::string& name, const std::string& host, bool is_alone) {
+  if (is_alone && is_this_machine(host)) return "  sh " + folder.path(name) + "/install\n";
   const std::string target = host.find(':') == std::string::npos ? host : "'[" + host + "]'";
   return "  scp -r " + folder.path(name) + " root@" + target + ": && ssh -t root@" + host + " sh " + name +
          "/install\n";
@@ -244,13 +247,14 @@ class Init {
     const std::map<NodeId, std::string> all = folder_.servers();
     for (const auto& [node, host] : all) {
       if (std::find(added_.begin(), added_.end(), node) == added_.end())
-        std::cout << install_commands(folder_, node, host);
+        std::cout << install_commands(folder_, node, host, all.size() == 1);
       if (find_node(cluster_.nodes, node) == nullptr) removed.push_back(node);
     }
     for (const NodeId& node : added_)
-      std::cout << install_commands(folder_, node, all.at(node));
+      std::cout << install_commands(folder_, node, all.at(node), all.size() == 1);
     for (const std::string& proxy : cluster_.trusted_proxies) {
-      if (proxy.find('/') == std::string::npos) std::cout << install_commands(folder_, "balancer", proxy);
+      if (proxy.find('/') == std::string::npos)
+        std::cout << install_commands(folder_, "balancer", proxy, all.size() == 1);
     }
     std::cout << "\nThen, on a server: inkmesh status https://" << name_ << " --wait " << (is_new ? 120 : 3600) << '\n';
     if (is_new) std::cout << "To let a person sign in and make boards: inkmesh invite NAME\n";

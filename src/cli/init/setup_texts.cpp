@@ -109,7 +109,7 @@ std::string empty_cluster_file(const std::vector<std::string>& balancers) {
          "    - {id: k1, algorithm: HS256, secret_file: " +
          kInstalledSecret +
          "}\n"
-         "  sign_in: {key: k1}    # for inkmesh invite, and for the links of Share\n"
+         "  sign_in: {key: k1}    # for inkmesh invite and Share. Remove it if your back end signs all tokens\n"
          "storage:\n"
          "  path: /var/lib/inkmesh/{node}\n";
 }

@@ -131,6 +131,40 @@ std::optional<Cursor> QueryParameters::cursor() const {
   return Cursor(std::move(seqs));
 }
 
+StrictFields::StrictFields(std::string_view json, std::vector<std::string> known, const std::string& expected) {
+  constexpr unsigned depth_max = 16;
+  wire::JsonScanner scanner(json, depth_max);
+  if (!scanner.begin_object()) throw BadRequest("the body must be a JSON object with " + expected);
+  std::string_view key;
+  for (wire::JsonSlice value; scanner.next_member(key) && scanner.value(value);) {
+    const std::string name = wire::unescape(key).value_or(std::string());
+    if (!is_among(known, name)) {
+      const std::string last = " and " + known.back();
+      known.pop_back();
+      throw BadRequest("the body may have only the fields " + joined(known) + last + ", not " + shown_name(name));
+    }
+    if (values_.count(name) != 0) throw BadRequest("the body has " + name + " twice");
+    if (value.kind != wire::JsonKind::null) values_.emplace(name, value);
+  }
+  if (scanner.fault() != nullptr || !scanner.end())
+    throw BadRequest("the body is not valid JSON, at byte " + std::to_string(scanner.fault_at()));
+}
+
+std::optional<std::string> StrictFields::text(const std::string& name, const std::string& form) const {
+  const auto found = values_.find(name);
+  if (found == values_.end()) return std::nullopt;
+  auto value = found->second.kind == wire::JsonKind::string ? wire::unescape(found->second.text) : std::nullopt;
+  if (!value) throw BadRequest(name + " must be a string" + form);
+  return value;
+}
+
+bool StrictFields::flag(const std::string& name) const {
+  const auto found = values_.find(name);
+  const std::string_view value = found == values_.end() ? "false" : found->second.text;
+  if (value != "true" && value != "false") throw BadRequest(name + " must be true or false");
+  return value == "true";
+}
+
 std::optional<std::uint64_t> parse_whole_number(std::string_view digits) {
   std::uint64_t number = 0;
   const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), number);

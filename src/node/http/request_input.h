@@ -41,6 +41,21 @@ class QueryParameters {
   Values cursor_entries_;  ///< by origin
 };
 
+/// The fields of a JSON body in which nothing may be ignored. `null` counts as absent. All functions throw BadRequest.
+class StrictFields {
+ public:
+  /// `json` must outlive the object. `expected`: the fields in words, for a body that is no object.
+  StrictFields(std::string_view json, std::vector<std::string> known, const std::string& expected);
+
+  /// `form`: follows "must be a string" in the error.
+  std::optional<std::string> text(const std::string& name, const std::string& form = {}) const;
+  /// False if it is absent.
+  bool flag(const std::string& name) const;
+
+ private:
+  std::map<std::string, wire::JsonSlice> values_;
+};
+
 /// Decimal digits, up to kNumberMax.
 std::optional<std::uint64_t> parse_whole_number(std::string_view digits);
 

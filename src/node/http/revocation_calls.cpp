@@ -9,7 +9,6 @@
 #include "node/http/request_input.h"
 #include "node/process/logging.h"
 #include "server/http.h"
-#include "wire/json_scanner.h"
 
 namespace inkmesh::node {
 namespace {
@@ -26,36 +25,13 @@ struct RevocationBody {
   std::optional<std::string> jti;
   std::optional<std::string> before;
   std::optional<std::string> until;
-
-  /// Null: there is no such member.
-  std::optional<std::string>* member(std::string_view name) {
-    if (name == "sub") return &sub;
-    if (name == "jti") return &jti;
-    if (name == "before") return &before;
-    return name == "until" ? &until : nullptr;
-  }
 };
 
-/// Returns the mistake; empty: none. Unknown members are mistakes, because a misspelled `before` would revoke too much.
-std::string read_revocation_body(std::string_view json, RevocationBody& body) {
-  constexpr unsigned depth_max = 16;
-  wire::JsonScanner scanner(json, depth_max);
-  if (!scanner.begin_object()) return "the body must be a JSON object with sub or jti, before and until";
-  std::string_view key;
-  for (wire::JsonSlice value; scanner.next_member(key) && scanner.value(value);) {
-    const std::string name = wire::unescape(key).value_or(std::string());
-    std::optional<std::string>* const member = body.member(name);
-    if (member == nullptr)
-      return "the body may have only the fields sub, jti, before and until, not " + shown_name(name);
-    if (*member) return "the body has " + name + " twice";
-    if (value.kind == wire::JsonKind::null) continue;
-    if (value.kind == wire::JsonKind::string) *member = wire::unescape(value.text);
-    const bool is_time = name == "before" || name == "until";
-    if (!*member)
-      return name + " must be a string" + (is_time ? " such as 2026-12-31T18:30:00Z, not seconds or milliseconds" : "");
-  }
-  if (scanner.fault() == nullptr && scanner.end()) return {};
-  return "the body is not valid JSON, at byte " + std::to_string(scanner.fault_at());
+/// Strict, because a misspelled `before` would revoke too much. Throws BadRequest.
+RevocationBody read_revocation_body(std::string_view json) {
+  const StrictFields fields(json, {"sub", "jti", "before", "until"}, "sub or jti, before and until");
+  const std::string time = " such as 2026-12-31T18:30:00Z, not seconds or milliseconds";
+  return {fields.text("sub"), fields.text("jti"), fields.text("before", time), fields.text("until", time)};
 }
 
 /// 0: the text is no time after the start of 1970.
@@ -67,7 +43,11 @@ std::int64_t revocation_time(const std::string& text) {
 /// Returns the mistake; empty: none. `signed_until_s`: when the tokens and links that nodes sign for a user end; 0: they sign none.
 std::string read_revocation_call(std::string_view json, std::int64_t signed_until_s, RevocationCall& call) {
   RevocationBody body;
-  if (std::string mistake = read_revocation_body(json, body); !mistake.empty()) return mistake;
+  try {
+    body = read_revocation_body(json);
+  } catch (const BadRequest& error) {
+    return error.what();
+  }
   if (body.sub.has_value() == body.jti.has_value()) return "give either sub, a user's id, or jti, a token's id";
   if (body.sub && !valid_user(*body.sub)) return "sub must be 1 to 128 bytes without control characters";
   if (body.jti && (body.jti->empty() || !valid_text(*body.jti, kTokenIdBytesMax)))
@@ -166,7 +146,7 @@ std::string RevocationCalls::count_reset(const std::string& caller, std::int64_t
   // The other half is reserved, so that an administrator can always revoke a person.
   if (known_.count_in_force(now_s) >= in_force_max_ / 2)
     return "too many links were reset in this cluster: ask its administrator, who can still reset this one";
-  const std::int64_t today = now_s / 86'400;
+  const std::int64_t today = now_s / access::kSecondsOfDay;
   if (std::exchange(day_, today) != today) resets_of_day_.clear();
   std::uint32_t& resets = resets_of_day_[caller];
   if (resets >= kResetsPerDay)

@@ -1,6 +1,5 @@
 #include "node/http/sign_in_routes.h"
 
-#include <map>
 #include <string>
 #include <utility>
 #include <variant>
@@ -14,7 +13,6 @@
 #include "node/http/request_input.h"
 #include "server/http.h"
 #include "server/sign_in_gate.h"
-#include "wire/json_scanner.h"
 #include "yjs/room_name.h"
 
 namespace inkmesh::node {
@@ -90,8 +88,9 @@ SignInAnswer return_from_logout(const server::HttpRequest& /*request*/, std::str
 
 SignInAnswer sign_in_by_proxy(const server::HttpRequest& request, std::string_view /*query*/) {
   if (sign_in_of(request) == nullptr) return sign_in_is_off();
-  if (request.vouched_user.empty())
+  if (sign_in_of(request)->user_header.empty())
     return server::http_error(409, "people sign in by invitation here: auth.sign_in has no user_header");
+  if (request.vouched_user.empty()) return server::http_error(403, "no trusted proxy has named a user");
   if (!request.tokens->knows_revocations()) return server::http_error(503, access::kRevocationsUnknown);
   const access::SignedToken token = access::sign_for_proxy(*request.tokens, request.vouched_user, request.now_s);
   return refusal_of_new(token, request).value_or(answer_with(token));
@@ -116,50 +115,23 @@ struct LinkBody {
   bool resets = false;
 };
 
-/// Unknown fields are errors, because a misspelled `reset` would leave the old links valid.
-std::map<std::string, wire::JsonSlice> link_fields(std::string_view json) {
-  constexpr unsigned depth_max = 16;
-  wire::JsonScanner scanner(json, depth_max);
-  if (!scanner.begin_object())
-    throw BadRequest(R"(the body must be a JSON object such as {"channel":"drawing_7","right":"read"})");
-  std::map<std::string, wire::JsonSlice> fields;
-  std::string_view key;
-  for (wire::JsonSlice value; scanner.next_member(key) && scanner.value(value);) {
-    const std::string name = wire::unescape(key).value_or(std::string());
-    if (name != "channel" && name != "room" && name != "right" && name != "reset")
-      throw BadRequest("the body may have only the fields channel, room, right and reset, not " + shown_name(name));
-    if (value.kind != wire::JsonKind::null && !fields.emplace(name, value).second)
-      throw BadRequest("the body has " + name + " twice");
-  }
-  if (scanner.fault() != nullptr || !scanner.end())
-    throw BadRequest("the body is not valid JSON, at byte " + std::to_string(scanner.fault_at()));
-  return fields;
-}
-
 LinkBody read_link_body(std::string_view json) {
-  const std::map<std::string, wire::JsonSlice> fields = link_fields(json);
-  const auto text = [&fields](const std::string& name) -> std::optional<std::string> {
-    const auto found = fields.find(name);
-    if (found == fields.end()) return std::nullopt;
-    auto value = found->second.kind == wire::JsonKind::string ? wire::unescape(found->second.text) : std::nullopt;
-    if (!value) throw BadRequest(name + " must be a string");
-    return value;
-  };
-  const std::optional<std::string> room = text("room");
-  const Channel drawing = drawing_named(text("channel"), room);
+  // Strict, because a misspelled `reset` would leave the old links valid.
+  const StrictFields fields(json, {"channel", "room", "right", "reset"}, "channel or room, and right");
+  const std::optional<std::string> room = fields.text("room");
+  const Channel drawing = drawing_named(fields.text("channel"), room);
   if (room && ends_with(*room, "*"))
     throw BadRequest("room must not end in *, because in a token that stands for all rooms that begin so");
-  const std::optional<Right> right = right_of(text("right").value_or(""));
+  const std::optional<Right> right = right_of(fields.text("right").value_or(""));
   if (right != Right::read && right != Right::write) throw BadRequest("right must be read or write");
-  const std::string_view reset = fields.count("reset") == 0 ? "false" : fields.at("reset").text;
-  if (reset != "true" && reset != "false") throw BadRequest("reset must be true or false");
-  return {{drawing, room.value_or(""), *right}, reset == "true"};
+  return {{drawing, room.value_or(""), *right}, fields.flag("reset")};
 }
 
 SignInAnswer make_link(const server::HttpRequest& request, std::string_view query) {
   if (sign_in_of(request) == nullptr) return sign_in_is_off();
   if (request.access.token == nullptr) return request.denied("make", "links");
-  check_query(query, CallKind::write);
+  if (QueryParameters(query, {"reset"}, CallKind::write).has("reset"))
+    throw BadRequest("reset belongs in the body. Nothing was done");
   const auto [link, resets] = read_link_body(as_utf8(request.body));
   const access::Access caller = link.room.empty() ? request.access : request.access.to_room(link.room, link.drawing);
   if (!caller.may(Right::admin, link.drawing))
