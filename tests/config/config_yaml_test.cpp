@@ -187,6 +187,33 @@ TEST(ConfigYaml, RevokedTokensHaveTheTimesOfRfc3339) {
   EXPECT_EQ(parse(auth("{jti: a, before: 2026-12-22}")).auth->revoked.at(0).before_s, 1'797'897'600);
 }
 
+TEST(ConfigYaml, SignInNeedsASecretAndSettingsThatLetItWork) {
+  const auto with = [](const std::string& sign_in) {
+    return kOneNode +
+           "auth:\n  keys: [{id: s, algorithm: HS256, secret_file: a}, {id: p, algorithm: ES256, public_key_file: a}]\n"
+           "  sign_in: " +
+           sign_in + "\n";
+  };
+  EXPECT_EQ(parse(with("{key: s}")).auth->sign_in->days, 365U);
+  const SignInSettings again =
+      *parse(to_yaml(parse(with("{key: s, days: 30, user_header: Remote-User}\ntrusted_proxies: [10.0.0.2]"))))
+           .auth->sign_in;
+  EXPECT_EQ(again.key + ' ' + std::to_string(again.days) + ' ' + again.user_header, "s 30 Remote-User");
+  for (const auto& [sign_in, error] : std::vector<std::pair<std::string, std::string>>{
+           {"true", "cluster.yaml:8: auth.sign_in: expected a map that names the key"},
+           {"{}", "auth.sign_in.key: missing"},
+           {"{key: p}", "auth.sign_in.key: expected the id of a key in auth.keys with algorithm: HS256"},
+           {"{key: " + std::string(64, 'a') + "}", "found a text that may be a secret"},
+           {"{key: s, days: 731}", "auth.sign_in.days: expected a whole number from 1 to 730"},
+           {"{key: s, user_header: \"X-User:\"}", "expected the name of a header"},
+           {"{key: s, user_header: X-User}", "trusted_proxies: missing"},
+           {"{key: s}\nkeep: [{channels: \"*\", idle_days: 400}]", "would also delete people's lists"},
+       })
+    EXPECT_THAT(mistakes_in(with(sign_in)), HasSubstr(error)) << sign_in;
+  EXPECT_NO_THROW(
+      parse(with("{key: s}\nkeep: [{channels: \"boards:*\", history_days: 0}, {channels: \"*\", days: 9}]")));
+}
+
 TEST(ConfigYaml, TheNameOrAddressOfABoardStandsForItsChannel) {
   const ClusterConfig config =
       parse(kOneNode +

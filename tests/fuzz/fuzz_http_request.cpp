@@ -23,7 +23,7 @@ constexpr fuzz::Growth kDocumentGrowth{2 * sizeof(yjs::ClockRange) + 1, 8192};
 constexpr ConnId kConn = conn_as(ConnKind::http, 7);
 
 void check(const server::HttpResponse& response) {
-  expect(response.status >= 200 && response.status <= 599 && !response.body.empty());
+  expect(response.status >= 200 && response.status <= 599 && response.body.empty() == (response.status == 302));
   expect(std::string_view(server::reason_of(response.status)) != "Unknown");
   for (const auto& [name, value] : response.headers)
     expect((name + value).find_first_of("\r\n") == std::string::npos);

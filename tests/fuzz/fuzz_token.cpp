@@ -1,13 +1,10 @@
 // A client's token, as it comes with hello or in an Authorization header, and the payload of a token whose signature fits. It
 // is refused with a reason, or its values are within their limits.
-#include <stdlib.h>
-#include <unistd.h>
-
-#include <filesystem>
-#include <fstream>
+#include <memory>
 #include <string>
 
 #include "access/token.h"
+#include "one_secret.h"
 #include "server/http.h"
 #include "target.h"
 
@@ -18,23 +15,13 @@ using fuzz::expect;
 
 /// A checker with one key.
 struct Secret {
-  Secret() : checker(settings()) {
+  Secret() {
     const std::string claims = R"({"aud":"inkmesh","exp":1800000060,"channels":{}})";
-    const std::string token = access::sign_token(claims, TokenAlgorithm::hs256, kSecret, "");
-    key = std::get<access::TokenPtr>(checker.check(token, 1'800'000'000))->key;
+    const std::string token = access::sign_token(claims, TokenAlgorithm::hs256, fuzz::kSecret, "");
+    key = std::get<access::TokenPtr>(checker->check(token, 1'800'000'000))->key;
   }
 
-  static AuthSettings settings() {
-    std::string file = std::filesystem::temp_directory_path() / "inkmesh-secret-XXXXXX";
-    close(mkstemp(file.data()));
-    std::ofstream(file) << kSecret;
-    AuthSettings settings;
-    settings.keys = {{"k", TokenAlgorithm::hs256, file}};
-    return settings;
-  }
-
-  static inline const std::string kSecret = std::string(32, 's');
-  access::TokenChecker checker;
+  std::shared_ptr<const access::TokenChecker> checker = fuzz::checker_with_one_secret();
   std::uint64_t key = 0;
 };
 
@@ -58,7 +45,7 @@ void check(const std::variant<access::TokenPtr, std::string>& checked) {
 int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
   constexpr std::int64_t now_s = 1'800'000'000;
   static const Secret secret;
-  const access::TokenChecker& checker = secret.checker;
+  const access::TokenChecker& checker = *secret.checker;
   const std::string text(fuzz::text_of(bytes, size));
   check(checker.check(text, now_s));
   check(checker.check_claims(text, secret.key, now_s));

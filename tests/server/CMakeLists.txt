@@ -24,6 +24,7 @@ inkmesh_test(test_server
     limits_test.cpp
     long_messages_test.cpp
     outbox_test.cpp
+    sign_in_gate_test.cpp
     stop_test.cpp
     yjs_protocol_test.cpp
     tls_test.cpp

@@ -1,6 +1,7 @@
 e2e_test(origins)
 e2e_test(tokens)
 e2e_test(revocations)
+e2e_test(sign_in)
 e2e_test(differing_settings)
 e2e_test(tls)
 e2e_test(node_keys)

@@ -15,6 +15,7 @@ import {
   answerMistakes, call, description, exercised, mistakes, operationNamed, operations, requestMistakes, send, webhooks,
 } from '../support/openapi.mjs';
 import { freePorts, until } from '../support/process.mjs';
+import { invite } from '../support/sign_in.mjs';
 import { Issuer } from '../support/tokens.mjs';
 import { Wire } from '../support/wire.mjs';
 
@@ -36,7 +37,7 @@ const stroke = (op) => ({ client: 'ann', op, data: { op } });
 function sampleOf({ operationId, parameters }) {
   const bodies = {
     publishStroke: stroke(1), storeFile: FILE, storeNamedFile: FILE, updateDocument: UPDATE, revokeTokens: { jti: 'a', until: timeIn(60) },
-    readForBackup: FILE,
+    readForBackup: FILE, makeLink: { channel: 'sample', right: 'read' },
   };
   return { given: Object.fromEntries(parameters.filter(({ required }) => required).map(({ name }) => [name, SAMPLES[name]])), body: bodies[operationId] };
 }
@@ -98,7 +99,8 @@ describe('the file', () => {
         const segments = ['channels', '*', folder, '*', '*', '*'].slice(0, Number(parts));
         return `${method.replace('HEAD', 'GET')} /${segments.join('/')}`;
       }),
-      ...rows('kReportRoutes').map(([route, method]) => `${method} ${route}`),
+      ...[...rows('kReportRoutes'), ...rows('kSignInRoutes')]
+        .map(([route, method]) => `${method.replace('HEAD', 'GET')} ${route.replace('server::kSignInPath', '/sign-in')}`),
       ...found(/const Endpoint k\w+ = \{\s*"([^"]+)"/g).map(([, route]) => `GET ${route}`),
     ];
     const described = operations.map(({ method, route }) => `${method} ${route.replace(/\{\w+\}/g, '*')}`);
@@ -294,8 +296,9 @@ describe('without auth', () => {
     }
   });
 
-  it('revocations need auth', async () => {
-    await call(url, 'revokeTokens', 409, sampleOf(operationNamed('revokeTokens')));
+  it('revocations, links and signing in need auth', async () => {
+    for (const id of ['revokeTokens', 'makeLink', 'signInByProxy', 'renewSignIn']) await call(url, id, 409, sampleOf(operationNamed(id)));
+    assert.deepEqual((await call(url, 'readAccess', 200, { given: { room: 'a' } })).json, { auth: false, sign_in: 'off', anonymous: 'admin' });
   });
 
   it('a lost node', async () => {
@@ -321,7 +324,8 @@ describe('with auth', () => {
   before(async () => {
     ({ cluster, url, admin } = await start({ nodes: 1 }, async ({ folder, settings }) => {
       issuer = await Issuer.create(folder);
-      settings.auth = { keys: `[${issuer.yaml}]` };
+      settings.auth = { keys: `[${issuer.yaml}]`, sign_in: '{key: k1, user_header: X-User}' };
+      settings.trusted_proxies = '[127.0.0.1]';
     }));
     token = issuer.token({ '*': 'admin' }, { rooms: { '*': 'admin' } });
   });
@@ -338,7 +342,7 @@ describe('with auth', () => {
 
   it('the other operations need no token', async () => {
     for (const operation of operations.filter(({ responses }) => !responses[401])) {
-      const { status } = await send(url, operation, sampleOf(operation));
+      const { status } = await send(url, operation, { ...sampleOf(operation), headers: { 'x-user': 'ann' } });
       assert.ok(status !== 401 && status !== 403, `${operation.operationId}: ${status}`);
     }
     assert.deepEqual(Object.keys((await call(url, 'readStatus', 200)).json), description.components.schemas.Status.required);
@@ -364,10 +368,22 @@ describe('with auth', () => {
   it('revocations', async () => {
     const times = { before: timeIn(5), until: timeIn(3600) };
     for (const body of [{ sub: 'bob', ...times }, { jti: 'links:drawing_7', ...times }, { jti: 'lost', until: times.until }]) {
-      assert.deepEqual((await call(url, 'revokeTokens', 201, { token, body })).json, { ...body, copies: 1 });
+      const { json } = await call(url, 'revokeTokens', 201, { token, body });
+      assert.deepEqual(json, { ...body, ...(body.sub && { until: json.until }), copies: 1 });
+      assert.equal(json.until > timeIn(730 * 86_400), 'sub' in body);
     }
     const wrong = [{ sub: 'bob', until: times.until }, { sub: 'bob', jti: 'a', ...times }, { jti: 'a' }, { jti: 'a', befor: '', ...times }];
     for (const body of wrong) await call(url, 'revokeTokens', 400, { token, body, isWrong: true });
+  });
+
+  it('signing in and links', async () => {
+    await call(url, 'signInByProxy', 201, { headers: { 'x-user': 'lee' } });
+    await call(url, 'signInByProxy', 403);
+    await call(url, 'renewSignIn', 201, { token: (await invite(cluster, 'lee')).token });
+    for (const id of ['returnFromLogin', 'returnFromLogout', 'readBoardPage']) await call(url, id, 302);
+    exercised.add('returnFromLogin').add('returnFromLogout');
+    await call(url, 'makeLink', 201, { token, body: { room: 'team 7', right: 'write', reset: true } });
+    await call(url, 'makeLink', 400, { token, body: { channel: 'a', right: 'admin' }, isWrong: true });
   });
 });
 

@@ -1,22 +1,26 @@
-// docs/operating/production.md, with its commands as they stand, on machines with real nodes, firewalls and HAProxy. The script `machines`
-// takes the place of apt, ssh, scp, systemd and Certbot. It needs root, namespaces and mounts: without them, the test is skipped.
+// docs/operating/production.md and whiteboard.md, with their commands as they stand, on machines with real nodes, firewalls and HAProxy.
+// The script `machines` takes the place of apt, ssh, scp, systemd and Certbot. It needs root, namespaces and mounts: without them, the test
+// is skipped.
 import assert from 'node:assert/strict';
 import { chmod, copyFile, link, mkdir, readFile, rm, symlink } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { inkmesh, projectRoot, temporaryFolder } from '../support/cluster.mjs';
 import { Child, run, until } from '../support/process.mjs';
+import { prefixOf } from '../support/sign_in.mjs';
 
 const [BALANCER, STRANGER, WS1, WS2, WS3, WS4] = [2, 3, 7, 8, 9, 10].map((host) => `10.0.0.${host}`);
 /** Of a second cluster. Each machine 10.0.0.N also has the address fd00::N. */
 const SMALL = [17, 18, 19].map((host) => `10.0.0.${host}`);
+const SCHOOL = '10.0.0.20';
 const NAMESPACES = ['--net', '--pid', '--fork', '--kill-child', '--mount-proc'];
 /** Each look starts several processes. */
 const LOOK_EVERY_MS = 300;
 
 const page = await readFile(path.join(projectRoot, 'docs/operating/production.md'), 'utf8');
 const { version } = JSON.parse(await readFile(path.join(projectRoot, 'package.json'), 'utf8'));
-const blocks = [...page.matchAll(/^```sh\n(.*?)^```$/gms)].map(([, code]) => code);
+const blocksOf = (text) => [...text.matchAll(/^```sh\n(.*?)^```$/gms)].map(([, code]) => code);
+const blocks = blocksOf(page);
 const unused = new Set(blocks);
 
 if ((await run('unshare', [...NAMESPACES, 'ip', 'link', 'add', 'name', 'lan', 'type', 'bridge'])).code !== 0) {
@@ -54,7 +58,7 @@ async function refused(machine, script, message) {
 
 const eventually = (machine, script) => until(script, async () => await on(machine, script) || true, undefined, LOOK_EVERY_MS);
 /** The lines of `inkmesh init` that install its folders. */
-const printedLines = (output) => output.match(/scp .*\n/g).join('');
+const printedLines = (output) => output.match(/(?<=^  )(scp|sh) .*\n/gm).join('');
 const strokes = (output) => output.split('\n').filter((line) => line.startsWith('{')).map((line) => JSON.parse(line));
 
 before(async () => {
@@ -72,7 +76,7 @@ before(async () => {
     LAB: folder, DEPLOY: path.join(projectRoot, 'deploy'), PATH: `${inLab('bin')}:${process.env.PATH}:/usr/sbin`,
     SSL_CERT_FILE: inLab('ca.pem'), CURL_CA_BUNDLE: inLab('ca.pem'), no_proxy: '*',
   };
-  lab = new Child('unshare', [...NAMESPACES, script, 'boot', BALANCER, STRANGER, WS1, WS2, WS3, WS4, ...SMALL], { env });
+  lab = new Child('unshare', [...NAMESPACES, script, 'boot', BALANCER, STRANGER, WS1, WS2, WS3, WS4, SCHOOL, ...SMALL], { env });
   await until('the machines run', () => lab.stdout.includes('booted') || lab.exit);
   assert.ok(lab.running, lab.stderr);
   labPid = (await run('pgrep', ['-P', String(lab.pid)])).stdout.trim();
@@ -210,6 +214,25 @@ it('one server with TLS grows to three, with host names and IPv6', async () => {
   await on(first, lines);
   assert.match(await on(SMALL[2], small('--wait 120')), /^No problems[^]*ws3/m);
   assert.equal(strokes(await on(SMALL[2], small('inkmesh draw'))).length, 2);
+});
+
+it('a school goes from an empty server to the first class link', async () => {
+  const [build, install, invite, revoke, ofAdmin, ...more] = blocksOf(await readFile(path.join(projectRoot, 'docs/operating/whiteboard.md'), 'utf8'));
+  assert.deepEqual([build, more], ['scripts/package\n', []]);
+  assert.ok(install.includes(`inkmesh_${version}_amd64.deb`));
+  const output = await on(SCHOOL, `echo ${SCHOOL} draw.example.org >/etc/hosts\n${install}`);
+  assert.ok(install.includes(printedLines(output)), output);
+  assert.match(output, /^No problems/m);
+
+  const [, token] = /^https:\/\/draw\.example\.org\/boards#sign-in=(\S+)\n$/.exec(await on(SCHOOL, invite));
+  const channel = `drawing_${prefixOf(token)}maths`;
+  const curl = (bearer, target) => `curl -s -H 'Authorization: Bearer ${bearer}' https://draw.example.org/${target}`;
+  const { token: ofClass } = JSON.parse(await on(SCHOOL, `${curl(token, 'links')} -d '${JSON.stringify({ channel, right: 'write' })}'`));
+  const draw = `${curl(ofClass, `channels/${channel}/strokes`)} -d '{"client":"pupil","op":1,"data":1}'`;
+  assert.match(await on(SCHOOL, draw), /"seq":1/);
+  assert.match(await on(SCHOOL, curl((await on(SCHOOL, ofAdmin)).trim(), 'channels')), /maths/);
+  await on(SCHOOL, revoke);
+  assert.match(await on(SCHOOL, draw), /the token was revoked/);
 });
 
 it('every command of the page was run', () => assert.deepEqual([...unused], []));
