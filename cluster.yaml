@@ -76,6 +76,7 @@ limits:
 # auth:
 #   keys:
 #     - {id: k1, algorithm: HS256, secret_file: /etc/inkmesh/token.secret}
+#   sign_in: {key: k1, days: 365}
 # tls: {certificate: /etc/inkmesh/tls.pem, key: /etc/inkmesh/tls.key}
 # key_file: /etc/inkmesh/{node}.key
 

@@ -477,6 +477,147 @@ paths:
         "507": {$ref: "#/components/responses/StorageFull"}
         default: {$ref: "#/components/responses/OtherError"}
 
+  /links:
+    post:
+      operationId: makeLink
+      tags: [access]
+      summary: Make a token for one drawing, or reset such links
+      description: |
+        Needs `admin` on the channel or room. The token has no user, and ends when the caller's token is revoked. Unless the caller has
+        signed in, it also expires with the caller's token.
+      security:
+        - token: []
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/NewLink"}
+      responses:
+        "201":
+          description: The token for the link. After a reset, its revocation is on the disks of `ack` nodes.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/SignedToken"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "409":
+          description: The cluster has no `auth.sign_in`.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Error"}
+        "429":
+          description: This user has reset 200 links at this node today, or 50,000 revocations are in force.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Error"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "507": {$ref: "#/components/responses/StorageFull"}
+        default: {$ref: "#/components/responses/OtherError"}
+
+  /sign-in:
+    get:
+      operationId: returnFromLogin
+      tags: [access]
+      summary: Return to the start page after a proxy's login
+      security: []
+      responses:
+        "302":
+          description: To the start page, which then asks for the token.
+          headers:
+            Location:
+              required: true
+              schema: {type: string}
+        default: {$ref: "#/components/responses/OtherError"}
+    post:
+      operationId: signInByProxy
+      tags: [access]
+      summary: Get the personal token of the user for whom a trusted proxy vouches
+      description: The proxy names the user in the header that `auth.sign_in.user_header` sets. Pages of other origins cannot read the answer.
+      security: []
+      responses:
+        "201":
+          description: The personal token, which is valid for an hour.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/SignedToken"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "403":
+          description: No trusted proxy has named a user, the request comes from a page of another site, or the user is revoked.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Error"}
+        "409":
+          description: The cluster has no `auth.sign_in.user_header`.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Error"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        default: {$ref: "#/components/responses/OtherError"}
+
+  /sign-in/renew:
+    post:
+      operationId: renewSignIn
+      tags: [access]
+      summary: Renew the personal token of an invitation
+      security:
+        - token: []
+      responses:
+        "201":
+          description: The same token with a later expiry.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/SignedToken"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "409":
+          description: The cluster has no `auth.sign_in`.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Error"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        default: {$ref: "#/components/responses/OtherError"}
+
+  /sign-out:
+    get:
+      operationId: returnFromLogout
+      tags: [access]
+      summary: Return to the start page after signing out
+      description: A proxy may take this path to end its own session. The node ends nothing.
+      security: []
+      responses:
+        "302":
+          description: To the start page.
+          headers:
+            Location:
+              required: true
+              schema: {type: string}
+        default: {$ref: "#/components/responses/OtherError"}
+
+  /access:
+    get:
+      operationId: readAccess
+      tags: [access]
+      summary: Learn how people sign in, and what they may do without a token
+      security: []
+      parameters:
+        - name: channel
+          in: query
+          schema: {$ref: "#/components/schemas/Channel"}
+        - name: room
+          in: query
+          description: In place of `channel`.
+          schema: {$ref: "#/components/schemas/Room"}
+      responses:
+        "200":
+          description: The settings that pages need.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Access"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        default: {$ref: "#/components/responses/OtherError"}
+
   /healthz:
     get:
       operationId: checkHealth
@@ -680,6 +821,12 @@ paths:
         - {$ref: "#/components/parameters/IfNoneMatch"}
       responses:
         "200": {$ref: "#/components/responses/StaticFile"}
+        "302":
+          description: With `auth.sign_in` and without `board`, to the start page.
+          headers:
+            Location:
+              required: true
+              schema: {type: string}
         "304": {$ref: "#/components/responses/StaticFileUnchanged"}
         default: {$ref: "#/components/responses/OtherError"}
 
@@ -1252,7 +1399,6 @@ components:
     NewRevocation:
       type: object
       description: Has `sub` and `before`, or `jti` and optionally `before`.
-      required: [until]
       additionalProperties: false
       properties:
         sub: {$ref: "#/components/schemas/User"}
@@ -1262,10 +1408,40 @@ components:
           description: Only tokens whose `iat` is before this time. Use the clock that signs the tokens. From the year 2000 to 15 minutes ahead.
         until:
           $ref: "#/components/schemas/Time"
-          description: When the last of these tokens expires. The revocation ends then.
+          description: |
+            When the last of these tokens expires. The revocation ends then. With `auth.sign_in`, a `sub` needs none, and the node
+            extends it beyond all tokens and links that nodes have signed.
       oneOf:
         - required: [sub, before]
-        - required: [jti]
+        - required: [jti, until]
+    NewLink:
+      type: object
+      description: Has `channel` or `room`.
+      required: [right]
+      additionalProperties: false
+      properties:
+        channel: {$ref: "#/components/schemas/Channel"}
+        room:
+          $ref: "#/components/schemas/Room"
+          description: Must not end in `*`.
+        right: {type: string, enum: [read, write]}
+        reset: {type: boolean, description: First end all earlier links with this right to the drawing.}
+      oneOf:
+        - required: [channel]
+        - required: [room]
+    SignedToken:
+      type: object
+      required: [token, expires]
+      properties:
+        token: {type: string}
+        expires: {$ref: "#/components/schemas/Time"}
+    Access:
+      type: object
+      required: [auth, sign_in]
+      properties:
+        auth: {type: boolean, description: False if the cluster ignores tokens.}
+        sign_in: {type: string, enum: ["off", invitation, proxy], description: "With `proxy`, invitations work too."}
+        anonymous: {type: string, enum: [none, read, write, admin], description: The right to the channel or room without a token.}
     Revocation:
       type: object
       description: The request, with its times in UTC.
