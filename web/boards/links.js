@@ -5,11 +5,19 @@ import { hasRight } from '../excalidraw/rights.js';
 
 const PAGES = { board: '', encrypted: 'encrypted', pad: 'pad', text: 'text' };
 const ROOM_BYTES_MAX = 1_000;
+/** No valid name is longer. It is checked first, because normalizing a name takes quadratic time. */
+export const NAME_LENGTH_MAX = ROOM_BYTES_MAX;
 
 /** Whether a page has an address with exactly this name. @param {{kind: unknown, name: unknown}} place */
 export function isPlace({ kind, name }) {
   if (typeof kind !== 'string' || !Object.hasOwn(PAGES, kind)) return false;
-  if (typeof name !== 'string' || !name || name.length > ROOM_BYTES_MAX || name !== name.trim() || /\p{Cs}/u.test(name))
+  if (
+    typeof name !== 'string' ||
+    !name ||
+    name.length > NAME_LENGTH_MAX ||
+    name !== name.trim() ||
+    /\p{Cs}/u.test(name)
+  )
     return false;
   if (kind === 'text') return new TextEncoder().encode(name).length <= ROOM_BYTES_MAX;
   try {

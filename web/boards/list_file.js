@@ -3,7 +3,7 @@ import { TITLE_LENGTH_MAX, cleanTitle } from '../common/title.js';
 import { hasExpired, readClaims } from '../common/token.js';
 import { readKey } from '../encrypted/key.js';
 import { WORDS_LENGTH_MAX, idOf } from './entries.js';
-import { isPlace } from './links.js';
+import { NAME_LENGTH_MAX, isPlace } from './links.js';
 
 /** @typedef {import('./entries.js').Entry} Entry */
 
@@ -98,7 +98,8 @@ function parse(text) {
 /** @param {any} given @param {Crypto} crypto @returns {Promise<Entry>} */
 async function readEntry(given, crypto) {
   // As the address of a board does. The name of a room is taken as it is.
-  const name = isText(given?.name) && given.kind !== 'text' ? given.name.normalize('NFC') : given?.name;
+  const isBoardName = isText(given?.name) && given.kind !== 'text' && given.name.length <= NAME_LENGTH_MAX;
+  const name = isBoardName ? given.name.normalize('NFC') : given?.name;
   if (!isPlace({ kind: given?.kind, name })) throw new Error('"kind" or "name" is not valid');
   const wrong = FIELDS.find(([field, isValid]) => field in given && !isValid(given[field]));
   if (wrong) throw new Error(`"${wrong[0]}" is not valid`);

@@ -11,7 +11,8 @@ export class NewLinks {
   #links;
   #open;
   #toggle;
-  #wasToggled = false;
+  /** Once the person uses the tools, only she collapses them. */
+  #isInUse = false;
 
   /**
    * @param {HTMLElement} place
@@ -56,10 +57,8 @@ export class NewLinks {
     });
     this.#open = element('button', { className: classOf('load'), onclick: () => input.click() }, ...contentOf('load'));
 
-    const onclick = () => {
-      this.#wasToggled = true;
-      this.#expand(this.#toggle.getAttribute('aria-expanded') !== 'true');
-    };
+    const onclick = () => this.#expand(this.#toggle.getAttribute('aria-expanded') !== 'true');
+    for (const type of ['click', 'input']) place.parentElement.addEventListener(type, () => (this.#isInUse = true));
     this.#toggle = element(
       'button',
       { id: 'expand', className: 'control outlined', onclick },
@@ -74,7 +73,7 @@ export class NewLinks {
   /** @param {boolean} hasRoom The tools would push no boards off a phone's screen. */
   show(hasRoom) {
     this.#rename();
-    if (!this.#wasToggled) this.#expand(hasRoom);
+    if (!this.#isInUse) this.#expand(hasRoom);
   }
 
   /** @param {boolean} isExpanded */

@@ -116,7 +116,17 @@ export class Visit {
     if (this.#isShut) return;
     this.#isShut = true;
     const { token, key } = this.#place;
-    this.#change((entry) => (entry.token === token && entry.key === key ? { ...entry, mayWrite: undefined } : entry));
+    void this.#write(async () => {
+      let isSame = false;
+      /** @param {Entry | undefined} entry */
+      const shut = (entry) => {
+        isSame = entry !== undefined && entry.token === token && entry.key === key;
+        return isSame ? { ...entry, mayWrite: undefined, ...(token && { words: undefined }) } : undefined;
+      };
+      await changeEntry(this.#place, shut, this.#user);
+      // The card of a link that was taken back shows no content either.
+      if (isSame && token) await keepThumbnail(this.#place, [], this.#user);
+    });
     if (this.#noted.mayWrite === undefined && this.#changedAt === 0) this.withdraw();
   }
 

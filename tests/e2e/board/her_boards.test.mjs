@@ -67,11 +67,17 @@ it('the front door says how to get in, and nobody sees the boards of the person 
   await assertAccessible(page);
 
   const link = await makeLink(cluster.nodes[0], ann.token, { channel: `drawing_${ann.prefix}trip`, right: 'read' });
+  const line = { t: 'pen', c: '#000000', w: 6, p: [[1, 1], [90, 90]] };
+  await post(`${http}/channels/drawing_${ann.prefix}trip/strokes`, ann.token, { client: 'test', op: 1, data: line });
   await open(`${http}/pad?board=${ann.prefix}trip#token=${link}`);
   await page.locator('.mark', { hasText: 'view only' }).waitFor();
   await page.getByRole('link', { name: 'Your boards' }).click();
   await shows(page, [`${ann.prefix}trip`]);
   assert.deepEqual(await menuOf(page, `${ann.prefix}trip`), ['Pin', 'Forget']);
+  await page.locator('.preview img').waitFor();
+  await makeLink(cluster.nodes[0], ann.token, { channel: `drawing_${ann.prefix}trip`, right: 'read', reset: true });
+  await page.locator('.card a').click();
+  await until('a link that was reset leaves no picture', async () => !(await everythingKept(window).catch(() => 'data:image')).includes('data:image'));
 
   const [head, , signature] = ann.token.split('.');
   const expired = [head, Buffer.from(JSON.stringify({ ...claimsOf(ann.token), exp: 1e9 })).toString('base64url'), signature].join('.');

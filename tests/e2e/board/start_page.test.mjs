@@ -144,6 +144,15 @@ it('only a token for the whole cluster lists all drawings, page by page', async 
   await shows(page, ['First plan']);
   await forget(page, 'First plan', /^$/);
 
+  const [expired, renewed] = [-100, 1_000].map((ttl) => issuer.token({ 'drawing_plan*': 'write' }, { sub: 'ann', ttl }));
+  const list = JSON.stringify({ type: 'inkmesh-list', version: 1, entries: [{ kind: 'pad', name: 'plan1', token: expired }] });
+  await page.setInputFiles('#list-file', { name: 'list.json', mimeType: 'application/json', buffer: Buffer.from(list) });
+  await shows(page, ['plan1']);
+  for (const hash of [`#token=${renewed}`, '']) {
+    await window.visit(`${http}/boards${hash}`, { wait: false });
+    assert.equal(await page.getByRole('link', { name: 'plan1' }).getAttribute('href'), `${http}/pad?board=plan1#token=${renewed}`);
+  }
+
   await window.visit(`${http}/boards#token=${admin}`, { wait: false });
   await page.getByRole('button', { name: 'Show more' }).click();
   await shows(page, ['First plan', ...names.slice(1)], '#all');
