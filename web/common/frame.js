@@ -269,7 +269,8 @@ export class Frame {
     /** @param {readonly {data?: unknown, cancelled?: boolean}[]} publishes */
     const dataOf = (publishes) => publishes.flatMap(({ data, cancelled }) => (cancelled || !data ? [] : [data]));
     client.on('refused', (publish, { code }) => code === 'deleted' && dropped.push(...dataOf([publish])));
-    this.unsaved = () => [...dropped, ...dataOf(client.waiting)];
+    const ofClosedTab = () => /** @type {any} */ (client)._leftovers?.waiting ?? [];
+    this.unsaved = () => [...dataOf(ofClosedTab()), ...dropped, ...dataOf(client.waiting)];
 
     // The library deletes the browser's copy when a channel is refused. Without a valid token, it must not show offline either.
     const dropCopy = (message = '') => subscription.emit('refused', { code: 'unauthorized', message });
