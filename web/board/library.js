@@ -11,17 +11,31 @@ const keyOf = ({ id, elements }) => `${id} ${elements[0]?.id}`;
 /** @param {Items} items */
 const keysOf = (items) => new Set(items.map(keyOf));
 
+/** Undefined if the browser blocks the site's storage. Then tabs have no library in common. */
+function openChannel() {
+  try {
+    return new BroadcastChannel(`inkmesh ${LIBRARY}`);
+  } catch {
+    return undefined;
+  }
+}
+
 export class Library {
   /** What the editor had when it last agreed with the browser's storage. @type {Set<string>} */
   #known = new Set();
-  #tabs = new BroadcastChannel(`inkmesh ${LIBRARY}`);
+  #tabs = openChannel();
 
   /** @returns {Promise<Items>} For the editor's `initialData`. */
   load() {
     return this.#read([]);
   }
 
-  /** For the editor's `onLibraryChange`. Never rejects. @param {Items} items */
+  /**
+   * For the editor's `onLibraryChange`.
+   *
+   * @param {Items} items
+   * @returns {Promise<boolean>} Whether the change is stored. Never rejects.
+   */
   async save(items) {
     const [known, now] = [this.#known, keysOf(items)];
     const added = items.filter((item) => !known.has(keyOf(item)));
@@ -39,7 +53,7 @@ export class Library {
       this.#known = known; // the next change tries again
       return false;
     }
-    this.#tabs.postMessage('changed');
+    this.#tabs?.postMessage('changed');
     return true;
   }
 
@@ -47,12 +61,12 @@ export class Library {
   follow(api) {
     // The editor may not have reported its last change yet.
     const libraryItems = async (/** @type {Items} */ shown) => ((await this.save(shown)) ? this.#read(shown) : shown);
-    this.#tabs.onmessage = () => api.updateLibrary({ libraryItems });
+    if (this.#tabs) this.#tabs.onmessage = () => api.updateLibrary({ libraryItems });
   }
 
   /** @param {Items} shown Stays if the browser keeps nothing, as in some private windows. */
   async #read(shown) {
-    const items = (await get(LIBRARY).catch(() => shown)) ?? [];
+    const items = (await (async () => get(LIBRARY))().catch(() => shown)) ?? []; // blocked storage throws at once
     this.#known = keysOf(items);
     return items;
   }
