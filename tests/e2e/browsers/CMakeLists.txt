@@ -1,3 +1,6 @@
 e2e_test(walk BROWSER LONG)
 e2e_test(page_start BROWSER)
 e2e_test(composition BROWSER)
+e2e_test(story BROWSER LONG)
+e2e_test(policy BROWSER)
+e2e_test(offline BROWSER)

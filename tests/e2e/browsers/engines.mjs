@@ -91,7 +91,7 @@ const ENGINES = {
     await mkdir(path.join(folder, 'gtk-3.0'));
     const asNarrowAsPhones = 'button, entry { min-width: 0; padding: 0; margin: 0 }';
     await writeFile(path.join(folder, 'gtk-3.0/gtk.css'), asNarrowAsPhones);
-    const screen = start('Xvfb', ['-displayfd', '1', '-screen', '0', '1400x900x24', '-fbdir', folder, '-nolisten', 'tcp']);
+    const screen = start('Xvfb', ['-displayfd', '1', '-screen', '0', '1400x900x24', '-fbdir', folder, '-nocursor', '-nolisten', 'tcp']);
     const [display] = await until('Xvfb has a display', () => /^\d+(?=\n)/.exec(screen.stdout));
     start('WebKitWebDriver', [`--port=${port}`], { DISPLAY: `:${display}`, WEBKIT_DISABLE_COMPOSITING_MODE: '1', NO_AT_BRIDGE: '1' });
     const args = ['--automation', `--proxy=http://127.0.0.1:${proxy}`, '--ignore-host=127.0.0.1', ...privacy];

@@ -1,81 +1,31 @@
 // One walk through all pages, in any browser: see README.md. Each step continues where the last one has ended.
 import assert from 'node:assert/strict';
-import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
-import { after, before, describe, it } from 'node:test';
-import { parseArgs } from 'node:util';
+import { after, before, describe } from 'node:test';
 import { Key } from 'selenium-webdriver';
 import { textShape } from '../support/board.mjs';
 import { png } from '../support/board_files.mjs';
-import { Cluster, artifactFolder } from '../support/cluster.mjs';
+import { Cluster } from '../support/cluster.mjs';
 import { sleep } from '../support/process.mjs';
 import { completeHistory } from '../support/waits.mjs';
-import { startBrowser } from './engines.mjs';
 import { assertFontIsSubset, catchSavedFiles } from './exports.mjs';
-import { Person } from './person.mjs';
+import { draw, hasShapes, hasTool, saved } from './on_board.mjs';
 import { startProxy } from './proxy.mjs';
+import { DESK, FINGER, PEN, PHONE, arrive, browser, leave, leaveAll, screenshotFolder, screenshots, step } from './steps.mjs';
 
-const { browser = 'chromium', screenshots } = parseArgs({ options: { browser: { type: 'string' }, screenshots: { type: 'string' } } }).values;
-const [DESK, PHONE] = [1280, 390];
 const HOME = '.page-header > a';
-/** WebKitGTK's driver has only a mouse, and that of Firefox has no pen. */
-const FINGER = browser === 'webkit' ? 'mouse' : 'touch';
-const PEN = browser === 'chromium' ? 'pen' : 'mouse';
 
 let cluster, proxy, teacher, pupil;
-let hasFailed = false;
-const people = new Set();
 const links = {};
-
-async function arrive(privacy, width) {
-  const person = new Person(await startBrowser(browser, { proxy: proxy.port, privacy }));
-  people.add(person);
-  await person.resize(width);
-  return person;
-}
-
-function leave(person) {
-  people.delete(person);
-  return person.driver.quit();
-}
-
-function step(name, action) {
-  it(name, async (test) => {
-    if (hasFailed) return test.skip('an earlier step has failed');
-    try {
-      await action();
-      for (const person of people) await person.assertNoErrors();
-    } catch (error) {
-      hasFailed = true;
-      const folder = await artifactFolder(`walk_${browser}`);
-      test.diagnostic(`screenshots are in ${folder}`);
-      await Promise.allSettled([...people].map((person, i) => person.screenshot(path.join(folder, `${i}.png`))));
-      throw error;
-    }
-  });
-}
 
 async function picture(name, person = teacher) {
   if (!screenshots) return;
-  await mkdir(screenshots, { recursive: true });
   for (const width of [PHONE, DESK]) {
     await person.resize(width);
     await person.run(() => new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve))));
     await sleep(700); // transitions
-    await person.screenshot(path.join(screenshots, `${name}-${width}.png`));
+    await person.screenshot(path.join(await screenshotFolder(), `${name}-${width}.png`));
   }
-}
-
-const saved = (person) => person.sees('.mark[data-tone=good]');
-
-async function hasShapes(person, ...types) {
-  await person.until(`the board has [${types}]`, (wanted) => {
-    const { excalidraw, state } = window.inkmesh;
-    const shown = excalidraw.getSceneElements().map(({ type }) => type).sort().join();
-    if (shown !== wanted) throw new Error(`it has [${shown}]`);
-    return state.connection === 'live' && !excalidraw.getAppState().isLoading;
-  }, types.sort().join());
-  await saved(person);
 }
 
 const hasLines = (person, count) => person.until(`the pad has ${count} lines`, (wanted) => {
@@ -84,16 +34,6 @@ const hasLines = (person, count) => person.until(`the pad has ${count} lines`, (
 }, count);
 
 const hasCards = (person, count) => person.until(`${count} cards`, (wanted) => document.querySelectorAll('.card').length === wanted, count);
-
-const hasTool = (person, tool) =>
-  person.until(`the tool is ${tool}`, (type) => window.inkmesh.excalidraw.getAppState().activeTool.type === type, tool);
-
-async function draw(person, tool, [x, y], pointer) {
-  await person.click(`[data-testid=toolbar-${tool}]`);
-  await hasTool(person, tool);
-  await person.drag([[x, y], [x + 40, y + 30], [x + 80, y + 60]], pointer);
-  await hasTool(person, 'selection');
-}
 
 async function create(kind, title) {
   await teacher.follow('#new a[href]', `New ${kind}`);
@@ -126,13 +66,11 @@ describe(`all pages in ${browser}`, () => {
   before(async () => {
     cluster = await Cluster.start();
     proxy = await startProxy(cluster.nodes[1]);
-    const arriving = [arrive('usual', DESK), arrive('private', PHONE)];
-    await Promise.allSettled(arriving); // after() must know both
-    [teacher, pupil] = await Promise.all(arriving);
+    [teacher, pupil] = await arrive(proxy, ['usual', DESK], ['private', PHONE]);
   });
   after(async () => {
     try {
-      await Promise.all([...people].map(leave));
+      await leaveAll();
     } finally {
       await cluster?.stop();
     }
@@ -277,7 +215,7 @@ describe(`all pages in ${browser}`, () => {
   });
 
   step('the editors work over plain HTTP with cookies and storage blocked', async () => {
-    const guest = await arrive('blocked', DESK);
+    const [guest] = await arrive(proxy, ['blocked', DESK]);
     const join = async (link) => {
       const { pathname, search } = new URL(link);
       await teacher.open(link);
