@@ -181,8 +181,9 @@ export class CardMenu {
   async #delete(card) {
     const { entry } = card;
     const texts = this.#texts;
-    const warnings = placesOfDrawing(entry).length > 1 ? [texts.deleteBoth] : [];
-    const question = { action: texts.delete, subject: headingOf(entry, texts), text: texts.deleteQuestion, warnings };
+    const text =
+      placesOfDrawing(entry).length > 1 ? `${texts.deleteQuestion} ${texts.deleteBoth}` : texts.deleteQuestion;
+    const question = { action: texts.delete, subject: headingOf(entry, texts), text, warnings: [] };
     if (!(await confirmAction(texts, { ...question, tone: 'danger' }))) return;
     await this.#deleteOnNodes(entry);
     await this.#removeDeleted(card);

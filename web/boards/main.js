@@ -119,7 +119,8 @@ function showTools() {
   rights.tokens = [...new Set([token, ...newest.map((entry) => entry.token)])].filter(Boolean);
   document.body.classList.toggle('has-cards', newest.length > 0);
   account.show(rights);
-  newLinks.show(newest.length === 0 && !rights.hasSignIn);
+  newLinks.show(newest.length === 0 && !shownUser); // her boards may still be on their way
+  search.hidden = newest.length === 0 && !$('door').hidden;
   setText(listTools.hint, shownUser ? texts.listHintOwn : texts.listHint);
   // With sign-in, a name alone opens nothing.
   $('by-name').hidden = rights.hasSignIn && !token && !rights.cluster.open?.length;

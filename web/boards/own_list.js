@@ -71,7 +71,9 @@ export class OwnList {
     // The focus follows its card, or goes to the card that has taken its place.
     const { children, lastElementChild } = this.#list;
     const card = children[this.#found.findIndex((entry) => idOf(entry) === id)] ?? children[before] ?? lastElementChild;
-    /** @type {HTMLElement} */ (card?.querySelector(focused.localName) ?? document.getElementById('search')).focus();
+    /** @type {HTMLElement} */ (
+      card?.querySelector(focused.localName) ?? document.querySelector('#new a[href]')
+    )?.focus();
   }
 
   /** @param {string} query */

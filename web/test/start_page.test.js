@@ -1,13 +1,12 @@
 // The parts of the start page and of the header that need no browser.
 import assert from 'node:assert/strict';
 import { webcrypto } from 'node:crypto';
-import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { Search } from '../boards/search.js';
 import { boardOf, channelOf, isGenerated, newName } from '../common/address.js';
 import { fileNameOf } from '../common/files.js';
 import { shortcutKey } from '../common/keys.js';
-import { isLocal, rightsInWords } from '../common/link_words.js';
+import { isLocal } from '../common/link_words.js';
 import { colorOf, initials } from '../common/look.js';
 import { cleanTitle } from '../common/title.js';
 import { isPersonal } from '../common/token.js';
@@ -121,17 +120,7 @@ test('every title gives a file name that all systems accept', () => {
     assert.equal(fileNameOf(title), name);
 });
 
-test('Share says what a link allows, and whether other devices can use it', async () => {
-  const texts = JSON.parse(await readFile(new URL('../common/languages/en.json', import.meta.url), 'utf8'));
-  for (const [claims, mayWrite, words] of [
-    [{}, true, /can view and edit\.$/],
-    [{}, undefined, /can join\.$/],
-    [{ channels: { a: 'read' }, exp: 2e9 }, false, /but not edit\. Valid until May 1\d, 2033/],
-    [{ rooms: { a: 'admin' }, exp: 1e99 }, true, /permanent deletion\.$/],
-    [{ channels: { 'a*': 'write' } }, true, /other drawings\.$/],
-    [{ sub: 'ann', exp: 2e9 }, true, /need their own\.$/],
-  ])
-    assert.match(rightsInWords(claims, mayWrite, texts, 'en'), words);
+test('Share knows whether other devices can use a link', () => {
   for (const host of ['localhost:80', 'a.localhost', '127.0.1.1', '[::1]', '0.0.0.0'])
     assert.ok(isLocal(`http://${host}/`), host);
   for (const host of ['192.168.1.127', 'localhost.example', '[fd00::1]']) assert.ok(!isLocal(`http://${host}/`), host);

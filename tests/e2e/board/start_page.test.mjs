@@ -134,7 +134,8 @@ it('only a token for the whole cluster lists all drawings, page by page', async 
   for (const [name, token] of [['plan100', writer], ...worse.map((one) => ['plan100', one]), ['plan101', writer]]) {
     await window.visit(`${http}/pad?board=${name}#token=${token}`, { wait: false });
     await page.locator('.mark', { hasText: /saved|view only|no access/ }).waitFor();
-    await goHome(page);
+    await page.getByRole('banner').getByRole('link', { name: 'Your boards' }).click();
+    await page.locator('.card').first().waitFor();
   }
   await shows(page, ['plan100']);
   assert.equal(await page.getByRole('link', { name: 'plan100' }).getAttribute('href'), `${http}/pad?board=plan100#token=${writer}`);
