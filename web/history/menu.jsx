@@ -8,7 +8,7 @@ export function HistoryEntry() {
   if (!client) return null;
   const show = async () => {
     const { openHistory } = await import('./board.jsx');
-    openHistory({ api, client, channel, title: frame.title, texts, language, readOnly });
+    openHistory({ api, client, channel, title: frame.title, texts, language, readOnly, credential: frame.credential });
   };
   return (
     <MainMenu.Item icon={<Icon name="history" />} onSelect={show}>

@@ -17,6 +17,7 @@ const NEWS_MS = 1_000; // how often changes of others reach an open history
  * @property {import('./panel.js').Texts} texts
  * @property {string} language Such as "de-DE".
  * @property {boolean} readOnly The person may only look.
+ * @property {import('../common/credential.js').Credential} [credential] With which the page has opened the drawing.
  *
  * What a kind of drawing needs besides.
  *
@@ -53,11 +54,13 @@ export class HistoryPage {
    * @param {KindOptions} kind
    */
   constructor(options, { today, kindOf, prepare }) {
-    const { title, texts, language, readOnly } = options;
+    const { title, texts, language, readOnly, credential } = options;
+    // Somebody with a link from Share could otherwise destroy what the owner cannot bring back.
+    const mayRemove = Boolean(credential?.owner) || !('inkmesh_by' in (credential?.claims ?? {}));
     this.options = options;
     this.timeline = new Timeline({ prepare });
     this.#kindOf = kindOf;
-    this.panel = new Panel({ title, texts, language, colorOf: (person) => this.colorOf(person), readOnly });
+    this.panel = new Panel({ title, texts, language, colorOf: (person) => this.colorOf(person), readOnly, mayRemove });
     this.#page = element('div', { className: 'history' }, this.panel.heading, this.picture, this.panel.element);
     this.#page.setAttribute('role', 'dialog');
     this.#page.setAttribute('aria-modal', 'true');

@@ -36,8 +36,9 @@ export class Panel extends Emitter {
    * @param {string} options.language Such as "de-DE".
    * @param {(person: import('./steps.js').Person) => string} options.colorOf A CSS colour.
    * @param {boolean} options.readOnly The person may only look.
+   * @param {boolean} [options.mayRemove] Whether to offer "Remove for good".
    */
-  constructor({ title, texts, language, colorOf, readOnly }) {
+  constructor({ title, texts, language, colorOf, readOnly, mayRemove = true }) {
     super();
     this.#texts = texts;
     this.#format = formatsOf(language);
@@ -74,7 +75,7 @@ export class Panel extends Emitter {
     };
     const { back, remove, when, what, note, people, question, progress } = this.#parts;
     this.#line = new TimeLine(colorOf, this.#format);
-    const changes = readOnly ? [] : [select, remove, back];
+    const changes = readOnly ? [] : [select, ...(mayRemove ? [remove] : []), back];
     const heading = element('h2', {}, texts.history, ' ', element('bdi', {}, title));
     /** The bar above the drawing. */
     this.heading = element('div', { className: 'history-heading' }, iconOf('history'), heading);

@@ -314,7 +314,7 @@ it('at the moment of a deletion, the deleted shapes come back', async () => {
   assert.deepEqual(xs(await storedElements(node, 'moment')), xs(all));
 });
 
-it('who may only read can look, and not bring back', async (context) => {
+it('who may only read can look, and not bring back; who has a link from Share cannot remove for good', async (context) => {
   const { cluster: guarded, issuer } = await startWithTokens('{}');
   context.after(() => guarded.stop());
   const token = (right) => issuer.token({ drawing_read: right }, { name: 'Ann' });
@@ -324,10 +324,23 @@ it('who may only read can look, and not bring back', async (context) => {
   }
   await bob.show(guarded.nodes[0].http, 'read', { query: `#token=${token('read')}` });
   const dialog = await openHistory(bob);
-  await goBackTo(dialog, /1 shape added/);
+  const hasFrames = () => dialog.locator('.history-marks').evaluate((canvas) =>
+    canvas.getContext('2d').getImageData(0, 0, canvas.width, canvas.height).data.some(Boolean));
+  await bob.painted();
+  assert.equal(await hasFrames(), false, 'it opens with the board as it is');
+  await dialog.getByRole('slider').press('ArrowLeft');
+  await until('the step has a frame', hasFrames);
   assert.deepEqual(await dialog.getByRole('button', { name: /Select|Bring|Remove/ }).count(), 0);
   await bob.page.keyboard.press('Escape');
   await dialog.waitFor({ state: 'detached' });
+
+  await bob.show(guarded.nodes[0].http, 'read', { query: `#token=${issuer.token({ drawing_read: 'write' }, { inkmesh_by: 'ann' })}` });
+  await openHistory(bob);
+  await say(dialog, 'Select');
+  await bob.page.keyboard.press('Control+a');
+  await dialog.getByRole('button', { name: /Bring.*\(2\)/ }).waitFor();
+  assert.equal(await dialog.getByRole('button', { name: /Remove/ }).count(), 0);
+  await bob.page.keyboard.press('Escape');
 });
 
 it('an encrypted board has a history, too', async () => {
