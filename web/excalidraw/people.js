@@ -1,5 +1,6 @@
 // The other people on a board: their pointers, selections, names, and the shapes that they are changing.
 import { LiveElements, LiveSender } from './live.js';
+import { colorOf } from './person_color.js';
 
 const TELL_MS = 50; // between two signals
 const BYTES_PER_MS = 20; // large signals are sent less often
@@ -170,11 +171,12 @@ export class People {
     const { list } = this;
     for (const { client, id, name, color, isSelf } of list.length > 1 ? list : []) {
       const { pointer, tool = 'pointer', button = 'up', selected } = this.#signals.get(client) ?? {};
+      const shown = colorOf({ name, color });
       collaborators.set(client, {
         id,
         socketId: client,
         username: name,
-        color: /^#[0-9a-f]{6}$/i.test(color) ? { background: color, stroke: color } : undefined,
+        color: { background: shown, stroke: shown },
         isCurrentUser: isSelf,
         button,
         pointer: isPlace(pointer) ? { x: pointer[0], y: pointer[1], tool } : undefined,
