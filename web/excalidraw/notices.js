@@ -7,10 +7,10 @@ const TOAST_MS = 15_000;
 
 /** `{n}` is a number. */
 export const TEXTS = {
-  standIns: 'Shapes that this board cannot show: {n}. They appear as dashed boxes, and saved files keep the originals.',
-  emptyLeftOut: 'Empty shapes that were left out: {n}.',
-  removedLeftOut: 'Shapes that were left out because somebody removed them permanently: {n}.',
-  imagesMissing: 'Images that are missing from the file: {n}.',
+  standIns: 'Dashed boxes stand in for shapes that this board cannot show ({n}). Saved files keep the originals.',
+  emptyLeftOut: 'Empty shapes were left out ({n}).',
+  removedLeftOut: 'Permanently removed shapes were left out ({n}).',
+  imagesMissing: 'The file lacks some of its images ({n}).',
   notADrawing: 'This file is not an Excalidraw drawing, or it is damaged.',
 };
 

@@ -14,6 +14,7 @@ const TYPES = new Set([...LINES, ...REFERRED, 'rectangle', 'diamond', 'ellipse',
 
 const SIZE = 100; // pixels, of a shape that has none
 const HATCHED_MAX = 200_000; // length of a hatched shape's outline, in stroke widths. It decides how long painting takes
+const ELBOW_MAX = 1_000_000; // pixels. The editor does not paint a longer elbow arrow
 const DEPTH_MAX = 48; // nodes refuse data that is nested more than 64 levels deep
 /** With fields of these names, the editor cannot copy an object. */
 const RESERVED = ['hasOwnProperty', '__proto__'];
@@ -57,6 +58,7 @@ export function repair(given) {
   element.width ??= SIZE;
   element.height ??= SIZE;
   if (LINES.includes(element.type)) element.points ??= [[0, 0], [element.width, element.height]]; // prettier-ignore
+  if (element.elbowed && element.points?.flat().some((length) => Math.abs(length) > ELBOW_MAX)) element.elbowed = false;
   if (element.type === 'image') element.fileId ??= NO_FILE;
   if (isSlowToFill(element)) element.fillStyle = 'solid';
   return element;

@@ -31,6 +31,8 @@ test('invalid values get the nearest valid one', () => {
   assert.deepEqual([x, y, opacity, groupIds, future], [12, 1e7, 0, ['1'], [1]]);
   const { width, height } = repair({ type: 'text', text: 'one\nthree', fontSize: 20 });
   assert.deepEqual([width, height], [65, 50]);
+  const isElbowed = (width) => repair({ type: 'arrow', elbowed: true, width }).elbowed;
+  assert.deepEqual([100, 2e6].map(isElbowed), [true, false]);
 });
 
 test('repaired indices keep their order', () => {

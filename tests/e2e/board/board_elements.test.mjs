@@ -89,12 +89,17 @@ for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; ++seed) {
     await ann.reload();
     assert.deepEqual(await sameScene([ann, bob]), scene);
 
-    // People can go on working with them.
+    // People can go on working with them. Painting costs the most, above all the outlines of huge shapes.
+    for (const window of [ann, bob]) await setState(window, { zoom: { value: 1 }, scrollX: 50_000, scrollY: 50_000 });
+    const isOrdinary = ({ id, x, y, width, height }) => id !== '__proto__' && [x, y, width, height].every((one) => Math.abs(one) < 10_000);
+    await bob.select(...scene.filter(isOrdinary).map(({ id }) => id));
     await bob.page.locator('.excalidraw-container').focus();
-    await bob.page.keyboard.press('Control+a');
     await bob.page.keyboard.press('ArrowRight');
+    await bob.select();
     await bob.add(shape('later'));
-    assert.deepEqual(absentFrom(await allHold([ann, bob], scene.length + 1)), []);
+    const moved = await allHold([ann, bob], scene.length + 1);
+    assert.deepEqual(absentFrom(moved), []);
+    assert.ok(moved.some(({ x }, i) => x === scene[i]?.x + 1));
   });
 }
 
@@ -104,7 +109,7 @@ it('indices that Excalidraw rejects keep their order, in a file and on a board t
   await post(node, 'drawing_indices', { data: { gone: ['secret'] } });
   await open('indices');
   await drop(ann, 'numbered.excalidraw', fileOf([...numbered('file'), shape('secret')]));
-  await toast(ann, 'permanently: 1');
+  await toast(ann, 'Permanently removed shapes were left out (1)');
   const idsOf = (elements) => elements.map(({ id }) => id);
   assert.deepEqual(idsOf(await allHold([ann, bob], 10)), idsOf([...numbered('stored'), ...numbered('file')]));
   await ann.page.locator('.excalidraw-container').focus();
@@ -140,9 +145,9 @@ it('no drawing runs a script or loads from another site, and saved files keep wh
   for (const e of elementsFor('stored')) await post(node, 'drawing_active', { data: { e } });
   await post(node, 'drawing_active', { data: { b: `url(${site}/background)` } });
   await open('active');
-  await toast(bob, 'cannot show: 3');
+  await toast(bob, 'cannot show (3)');
   await drop(ann, 'active.excalidraw', fileOf([...elementsFor('file'), null], { files, appState: { viewBackgroundColor: `url(${site}/file)` } }));
-  await toast(ann, /left out: 1.*missing from the file: 1/s);
+  await toast(ann, /left out \(1\).*its images \(1\)/s);
   await paste(ann, clipboardOf(elementsFor('pasted'), files));
   await ann.holds(3 * count);
   await ann.add(...elementsFor('added'));
@@ -150,7 +155,7 @@ it('no drawing runs a script or loads from another site, and saved files keep wh
   await drop(ann, 'active.excalidrawlib', Buffer.from(JSON.stringify({ type: 'excalidrawlib', version: 1, library: [elementsFor('item')] })));
   await ann.page.locator('.library-unit__dragger:has(svg)').click();
   const scene = await allHold([ann, bob], 5 * count);
-  await toast(bob, 'cannot show: 15');
+  await toast(bob, 'cannot show (15)');
   await until('the SVG arrives', async () => (await images(bob)).length > 0);
   assert.deepEqual(scene.filter(({ link }) => link && !link.startsWith(site)), []);
   await bob.select('stored4'); // the editor shows its colours as buttons
