@@ -8,7 +8,7 @@ import { direction, language } from './texts.js';
 /**
  * @typedef {object} Refusal
  * @property {'shutNoLink' | 'shutExpired' | 'shutReset' | 'shutBadLink' | 'shutSignedOut' | 'shutDeleted'} why The name of a text.
- * @property {string} [reason] In the node's words.
+ * @property {string} [reason] In the node's words. It is shown only where `why` has many causes.
  * @property {import('./session.js').Access['sign_in']} signIn `off` if signing in cannot help.
  * @property {'kept' | 'lost'} [unsaved] What becomes of this person's unsaved changes, if there are any.
  *
@@ -63,7 +63,7 @@ export class Gate {
       ...advice.map((sentence) => element('p', {}, sentence)),
       unsaved ? this.#aboutUnsaved(unsaved) : '',
       element('div', { className: 'buttons' }, signIn === 'proxy' ? enter : '', home),
-      reason ? element('small', { lang: 'en', dir: 'ltr' }, reason) : '',
+      reason && why === 'shutBadLink' ? element('small', { lang: 'en', dir: 'ltr' }, reason) : '',
     ];
   }
 

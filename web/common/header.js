@@ -7,6 +7,10 @@ import { TITLE_LENGTH_MAX } from './title.js';
 /** Editors listen to the whole document. */
 export const KEYBOARD_EVENTS = ['keydown', 'keyup', 'copy', 'cut', 'paste'];
 
+/** As in header.css. */
+const TITLE_FONT = '600 16px system-ui, sans-serif';
+const TITLE_PADDING_PX = 18;
+
 export class Header {
   element = element('header', { className: 'page-header', lang: language, dir: direction });
   home;
@@ -20,6 +24,7 @@ export class Header {
   #share;
   #title = '';
   #isEdited = false;
+  #ruler = Object.assign(element('canvas').getContext('2d'), { font: TITLE_FONT });
 
   /**
    * @param {import('./texts.js').Texts} texts
@@ -49,8 +54,12 @@ export class Header {
       this.#isEdited = false;
       if (isChanged) rename(value);
       input.value = this.#title;
+      this.#fitTitle();
     };
-    input.addEventListener('input', () => (this.#isEdited = true));
+    input.addEventListener('input', () => {
+      this.#isEdited = true;
+      this.#fitTitle();
+    });
     input.addEventListener('blur', finish);
     document.addEventListener('visibilitychange', () => document.hidden && finish());
     input.addEventListener('keydown', (event) => {
@@ -89,9 +98,15 @@ export class Header {
     this.#title = title;
     if (!this.#isEdited && this.#input.value !== title) this.#input.value = title;
     const shown = title || this.#input.placeholder;
-    this.#input.size = Math.max(shown.length, 12); // for browsers without `field-sizing`
+    this.#fitTitle();
     setText(this.#heading, shown);
     document.title = `${shown} · inkmesh`;
+  }
+
+  /** Makes the field as wide as its text, so that the pencil stands beside that. Only some browsers have `field-sizing`. */
+  #fitTitle() {
+    const { value, placeholder, style } = this.#input;
+    style.width = `${Math.ceil(this.#ruler.measureText(value || placeholder).width) + TITLE_PADDING_PX}px`;
   }
 
   /**

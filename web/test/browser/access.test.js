@@ -235,7 +235,7 @@ test('strokes that wait while access is refused are sent with the next token of 
   cluster.settings.auth.revoked = `[{sub: dan, before: "${new Date(Date.now() + 1_000).toISOString().slice(0, 19)}Z"}]`;
   await cluster.writeConfig();
   for (const { pid } of cluster.nodes) process.kill(pid, 'SIGHUP');
-  await page.locator('#gate', { hasText: 'revoked' }).waitFor();
+  await page.locator('#gate', { hasText: 'no longer works' }).waitFor();
   await draw(page, LINE);
   assert.equal((await state(page)).waiting, 1);
   await allKept(page);
