@@ -233,7 +233,7 @@ test('the app in ten lines of inkmesh-excalidraw runs in a new Vite project', as
     .replace('http://127.0.0.1:8081', `http://${cluster.nodes[0].address}`)
     .replace('{...props}', '{...props} onChange={() => (window.isOpen = true)}');
   assert.ok(main.includes(cluster.nodes[0].address) && main.includes('isOpen'));
-  const others = ['@excalidraw/excalidraw', 'react', 'react-dom', 'idb-keyval', 'simplify-js'];
+  const others = ['@excalidraw/excalidraw', 'react', 'react-dom', 'fflate', 'idb-keyval', 'simplify-js'];
   const home = await project('excalidraw', {
     'index.html': `<!doctype html><div id="root"></div><script type="module" src="/main.jsx"></script>`,
     'main.jsx': main,
