@@ -1,5 +1,8 @@
 // How a person appears to others, on all boards of this browser.
+import { colorOf } from '../excalidraw/person_color.js';
 import { recall, remember } from './memory.js';
+
+export { colorOf };
 
 const FIRST = [
   'Amber',
@@ -16,26 +19,8 @@ const FIRST = [
   'Swift',
 ];
 const SECOND = ['Badger', 'Crane', 'Deer', 'Falcon', 'Fox', 'Heron', 'Lynx', 'Otter', 'Owl', 'Panda', 'Robin', 'Seal'];
-/** White letters can be read on each. */
-const COLORS = '#c2255c #9c36b5 #6741d9 #3b5bdb #1971c2 #0b7285 #087f5b #2b7a34 #5c740d #a85a00 #c2410c #c92a2a'.split(
-  ' ',
-);
 
 const oneOf = (list) => list[Math.floor(Math.random() * list.length)];
-
-/**
- * A person's colour on all pages: the one that a token or a program has given, else one that follows from the name. So the history
- * knows it, although strokes have only names.
- *
- * @param {{name?: unknown, color?: unknown}} person
- * @returns {string} `#rrggbb`
- */
-export function colorOf({ name, color }) {
-  if (typeof color === 'string' && /^#[0-9a-f]{6}$/i.test(color)) return color;
-  let hash = 0;
-  for (const letter of typeof name === 'string' ? name : '') hash = (hash * 67 + letter.codePointAt(0)) % 65_521;
-  return COLORS[hash % COLORS.length];
-}
 
 /**
  * The person's name and colour. A token's come first, then those of the last visit, then new ones.

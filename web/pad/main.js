@@ -107,7 +107,7 @@ async function start() {
     const { openHistory } = await import('./history.js');
     const inWords = { texts: language === 'en' ? { ...texts, ...LINES } : texts, language };
     openHistory(
-      { client: drawing.client, channel, title: frame.title, ...inWords, readOnly: !status.mayDraw },
+      { client: drawing.client, channel, credential, title: frame.title, ...inWords, readOnly: !status.mayDraw },
       { drawing, view, prepare, restore, say: (text) => status.say(text) },
     );
   };
