@@ -82,7 +82,7 @@ export class Frame {
       goTo: (person) => this.#events.emit('goTo', person),
     });
     const isEncrypted = kind === 'encrypted';
-    this.links = new LinkSource(texts, credential, { address: linkWith, isEncrypted });
+    this.links = new LinkSource(texts, credential, { linkWith, isEncrypted });
     this.share = new SharePanel(texts, this.links, {
       name: isEncrypted || credential.token ? undefined : name,
       kind: texts[kind],

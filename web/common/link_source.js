@@ -17,7 +17,7 @@ export class LinkSource {
   /** Is called when `access` has arrived. */
   changed = () => {};
   /** Returns the address of the page with a token. */
-  address;
+  linkWith;
   #texts;
   #credential;
   #isEncrypted;
@@ -25,13 +25,13 @@ export class LinkSource {
   /**
    * @param {import('./texts.js').Texts} texts
    * @param {import('./credential.js').Credential} credential
-   * @param {{address: (token?: string) => string, isEncrypted: boolean}} page
+   * @param {{linkWith: (token?: string) => string, isEncrypted: boolean}} page
    */
-  constructor(texts, credential, { address, isEncrypted }) {
+  constructor(texts, credential, { linkWith, isEncrypted }) {
     this.#texts = texts;
     this.#credential = credential;
     this.#isEncrypted = isEncrypted;
-    this.address = address;
+    this.linkWith = linkWith;
     if (credential.owner || credential.allows(['admin'])) void learnOtherNodes();
   }
 

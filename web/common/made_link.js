@@ -43,7 +43,7 @@ export class MadeLink {
       element('button', { type: 'button', className: `control ${style}`, onclick }, ...content);
     const copy = async () => {
       copying();
-      this.#field.value = this.address;
+      this.#field.value = this.href;
       const copied = right === 'write' ? texts.copiedEdit : texts.copiedView;
       this.say((await copyField(this.#field)) ? copied : texts.copyByHand);
     };
@@ -86,8 +86,8 @@ export class MadeLink {
   }
 
   /** Empty while there is no token. */
-  get address() {
-    return this.#token ? this.#source.address(this.#token) : '';
+  get href() {
+    return this.#token ? this.#source.linkWith(this.#token) : '';
   }
 
   /** Asks for the link before anybody clicks Copy, and each time, because another device may have reset it. */
@@ -102,7 +102,7 @@ export class MadeLink {
 
   /** Shows the link and what it allows. */
   show() {
-    this.#field.value = this.address;
+    this.#field.value = this.href;
     this.#buttons.disabled = !this.#token;
     setText(this.#explanation, this.#source.explainMade(this.right, this.#token));
   }

@@ -49,8 +49,8 @@ export class SharePanel {
       );
     this.#single.append(element('div', { className: 'buttons' }, copy, this.#copied), this.#code);
     const actions = {
-      enlarge: (/** @type {MadeLink} */ link) => this.#enlarge(link.address, link),
-      copying: () => this.#made.forEach((link) => link.address && link.say('')),
+      enlarge: (/** @type {MadeLink} */ link) => this.#enlarge(link.href, link),
+      copying: () => this.#made.forEach((link) => link.href && link.say('')),
     };
     this.#made = /** @type {const} */ (['write', 'read']).map((right) => new MadeLink(texts, right, source, actions));
     this.panel = element('section', { id: 'sharing', className: 'panel', ariaLabel });
@@ -76,7 +76,7 @@ export class SharePanel {
       this.#isMaking = isMaking;
       const links = isMaking ? this.#made.map((link) => link.element) : [this.#single];
       this.panel.replaceChildren(this.#notes, ...links, this.#large);
-      this.#field.value = source.address(source.passedOn);
+      this.#field.value = source.linkWith(source.passedOn);
       if (isMaking) for (const link of this.#made) void link.load();
       else void this.#showCode();
     }

@@ -25,7 +25,7 @@ export async function rename(page, title) {
  * @param {Page} page
  */
 export async function goHome(page) {
-  await page.getByRole('banner').getByRole('link', { name: 'Your boards' }).click();
+  await page.getByRole('link', { name: 'Your boards' }).first().click(); // the page without access has two
   await page.locator('#new a[href]').first().waitFor();
 }
 
