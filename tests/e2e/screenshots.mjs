@@ -1,6 +1,6 @@
 // node screenshots.mjs FOLDER
 //
-// Takes the pictures of the README.
+// Takes the pictures of the README and the manual.
 import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
 import { launch } from './support/browser.mjs';
@@ -8,6 +8,7 @@ import { temporaryFolder } from './support/cluster.mjs';
 import { startDev } from './support/dev.mjs';
 import { goHome, rename, saved } from './support/pages.mjs';
 import { sleep } from './support/process.mjs';
+import { prefixOf } from './support/sign_in.mjs';
 
 const SIZE = { width: 1280, height: 780 };
 
@@ -42,18 +43,19 @@ const SCENE = [
   line('arrow', 920, 475, [[0, 0], [4, -30]], { endArrowhead: 'arrow', strokeColor: '#e03131' }),
 ];
 
-async function publish(url, channel, op, data) {
+async function publish(url, channel, op, data, headers = {}) {
   const answer = await fetch(`${url}/channels/drawing_${channel}/strokes`, {
     method: 'POST',
+    headers,
     body: JSON.stringify({ client: 'pictures', op, data }),
   });
   if (answer.status !== 201) throw new Error(await answer.text());
 }
 
-async function drawScene(url) {
+async function drawScene(url, board = 'garden', headers = {}) {
   for (const [i, element] of SCENE.entries()) {
     const known = { id: `shape-${i}`, version: 1, versionNonce: i, seed: i * 7 + 1, index: `a${i.toString(36)}` };
-    await publish(url, 'garden', i + 1, { e: { ...known, angle: 0, groupIds: [], ...stroke, ...element } });
+    await publish(url, board, i + 1, { e: { ...known, angle: 0, groupIds: [], ...stroke, ...element } }, headers);
   }
 }
 
@@ -98,6 +100,22 @@ async function takeStartPage(browser, [url], file) {
   await page.screenshot({ path: file });
 }
 
+/** A teacher has signed in, and opens Share. The name of the host is not localhost, about which Share would warn. */
+async function takeShare(browser, [url], file, output) {
+  const [, token] = /#sign-in=(\S+)/.exec(output);
+  const [board, host] = [`${prefixOf(token)}0123456789abcdef`, url.replace('127.0.0.1', 'board.test')];
+  await drawScene(url, board, { authorization: `Bearer ${token}` });
+  const page = await browser.newPage({ viewport: { width: 1280, height: 640 } });
+  await page.goto(`${host}/boards#sign-in=${token}`);
+  await page.getByRole('button', { name: 'Signed in as' }).waitFor();
+  await page.goto(`${host}/?board=${board}&stay=1`);
+  await saved(page);
+  await rename(page, 'Garden plan');
+  await page.getByRole('button', { name: 'Share' }).click();
+  await sleep(1_500);
+  await page.screenshot({ path: file });
+}
+
 /** One drawing is open at two of five nodes, another one at a third. */
 async function takeCluster(browser, urls, file) {
   await person(browser, urls[0], 'garden', { name: 'Ann' });
@@ -114,11 +132,12 @@ async function takeCluster(browser, urls, file) {
 
 const folder = path.resolve(process.argv[2] ?? '.');
 await mkdir(folder, { recursive: true });
-for (const [take, nodes, file] of [[takeBoard, 3, 'board.png'], [takeStartPage, 1, 'boards.png'], [takeCluster, 5, 'cluster.png']]) {
+const PICTURES = [[takeBoard, 3, 'board.png'], [takeStartPage, 1, 'boards.png'], [takeShare, 1, 'share.png', ['--sign-in']], [takeCluster, 5, 'cluster.png']];
+for (const [take, nodes, file, options] of PICTURES) {
   const browser = await launch();
-  const { dev, urls } = await startDev(await temporaryFolder(), 'pictures', { nodes });
+  const { dev, urls } = await startDev(await temporaryFolder(), 'pictures', { nodes, options });
   try {
-    await take(browser, urls, path.join(folder, file));
+    await take(browser, urls, path.join(folder, file), dev.stdout);
   } finally {
     await browser.close();
     await dev.stop();

@@ -231,6 +231,18 @@ TEST(SignInRoutes, OtherValuesOfItsClaimsNeitherGrantNorRestrict) {
   }
 }
 
+TEST(SignInRoutes, AResetEndsTheLinksOfANodeWhoseClockIsAhead) {
+  const Auth auth;
+  Node ahead(auth);
+  Node behind(auth);
+  const std::string ann = behind.invite("ann");
+  ahead.now_s += 2 * access::kClockToleranceS;
+  const std::string link = token_in(ahead.link(ann, board_of("ann")));
+  ASSERT_NE(behind.accepted(link), nullptr);
+  EXPECT_NE(behind.accepted(token_in(behind.link(ann, board_of("ann"), R"(,"reset":true)"))), nullptr);
+  EXPECT_EQ(behind.accepted(link), nullptr);
+}
+
 TEST(SignInRoutes, ResetsAreLimitedAndLeaveRoomForRevokingAPerson) {
   const Auth auth;
   Node node(auth, 2 * (kResetsPerDay + 2));
