@@ -7,7 +7,7 @@ import { launch } from './support/browser.mjs';
 import { temporaryFolder } from './support/cluster.mjs';
 import { startDev } from './support/dev.mjs';
 import { goHome, rename, saved } from './support/pages.mjs';
-import { sleep } from './support/process.mjs';
+import { sleep, until } from './support/process.mjs';
 import { prefixOf } from './support/sign_in.mjs';
 
 const SIZE = { width: 1280, height: 780 };
@@ -101,8 +101,8 @@ async function takeStartPage(browser, [url], file) {
 }
 
 /** A teacher has signed in, and opens Share. The name of the host is not localhost, about which Share would warn. */
-async function takeShare(browser, [url], file, output) {
-  const [, token] = /#sign-in=(\S+)/.exec(output);
+async function takeShare(browser, [url], file, dev) {
+  const [, token] = await until('the invitation', () => /#sign-in=(\S+)\n/.exec(dev.stdout));
   const [board, host] = [`${prefixOf(token)}0123456789abcdef`, url.replace('127.0.0.1', 'board.test')];
   await drawScene(url, board, { authorization: `Bearer ${token}` });
   const page = await browser.newPage({ viewport: { width: 1280, height: 640 } });
@@ -137,7 +137,7 @@ for (const [take, nodes, file, options] of PICTURES) {
   const browser = await launch();
   const { dev, urls } = await startDev(await temporaryFolder(), 'pictures', { nodes, options });
   try {
-    await take(browser, urls, path.join(folder, file), dev.stdout);
+    await take(browser, urls, path.join(folder, file), dev);
   } finally {
     await browser.close();
     await dev.stop();
