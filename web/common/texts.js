@@ -1,10 +1,5 @@
 // The pages' own texts, in the languages that Excalidraw offers.
-import translated from './languages/en.json';
-import ofElements from './languages/new_elements.json';
-import ofShare from './languages/new_share.json';
-import ofStart from './languages/new_start.json';
-
-const english = { ...translated, ...ofElements, ...ofShare, ...ofStart };
+import english from './languages/en.json';
 
 /** @typedef {typeof english} Texts */
 
@@ -59,7 +54,7 @@ export const direction = language === 'ar-SA' ? 'rtl' : 'ltr';
 export async function loadTexts() {
   if (language === 'en') return english;
   try {
-    return { ...english, ...(await TRANSLATIONS[language]()).default };
+    return (await TRANSLATIONS[language]()).default;
   } catch (error) {
     console.warn(`inkmesh: no texts in ${language}:`, error);
     return english;
