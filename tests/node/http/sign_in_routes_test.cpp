@@ -245,7 +245,7 @@ TEST(SignInRoutes, AResetEndsTheLinksOfANodeWhoseClockIsAhead) {
 
 TEST(SignInRoutes, ResetsAreLimitedAndLeaveRoomForRevokingAPerson) {
   const Auth auth;
-  Node node(auth, 2 * (kResetsPerDay + 2));
+  Node node(auth, std::size_t{2} * (kResetsPerDay + 2));
   const std::string ann = node.invite("ann");
   const std::string bob = node.invite("bob");
   const auto reset = [&](const std::string& token, const std::string& channel) {
