@@ -6,6 +6,7 @@ import { after, before, describe, it } from 'node:test';
 import { Cluster } from '../support/cluster.mjs';
 import { operationNamed, operations } from '../support/openapi.mjs';
 import { until } from '../support/process.mjs';
+import { invite } from '../support/sign_in.mjs';
 import { Issuer } from '../support/tokens.mjs';
 import { docWith, updateOf } from '../support/yjs_documents.mjs';
 import { exchange } from './http_spellings.mjs';
@@ -19,15 +20,18 @@ const BODIES = {
   updateDocument: updateOf(docWith('a', 'b')),
   revokeTokens: JSON.stringify({ jti: 'lost', until: '2200-01-01T00:00:00Z' }),
   readForBackup: 'internal',
+  makeLink: JSON.stringify({ channel: 'plan', right: 'read' }),
 };
 const QUERIES = {
   readHistory: ['since=0'],
   listChanges: ['prefix=pl'],
   listDocuments: ['prefix=team%207'],
   giveUpNodes: ['nodes=ws9'],
+  readBoardPage: ['board=plan'],
 };
 /** These succeed only for `inkmesh backup`, or after the loss of a node. */
 const FAILURES = { readForBackup: 400, giveUpNodes: 409 };
+const REDIRECTS = ['returnFromLogin', 'returnFromLogout'];
 /** Their bodies differ between two identical calls. Each removal is a new stroke. */
 const VOLATILE = [
   'removeStroke',
@@ -37,6 +41,8 @@ const VOLATILE = [
   'startDiskCheck',
   'listChanges',
   'listConnections',
+  'makeLink',
+  'renewSignIn',
 ];
 const HANDSHAKE = {
   connection: ['keep-alive', 'upgrade'],
@@ -53,7 +59,7 @@ describe('the rules of HTTP', () => {
     name: createHash('sha256').update(FILE).digest('hex'),
     file: 'boards',
   };
-  let cluster, token, asset;
+  let cluster, token, invitation, asset;
 
   /** Sends a correct request for an operation, with these changes. */
   function ask(id, { given, query = QUERIES[id] ?? [], headers, body = BODIES[id] ?? '', method, seed } = {}) {
@@ -65,7 +71,7 @@ describe('the rules of HTTP', () => {
       encodeURIComponent({ ...values, ...own, ...given }[name]),
     );
     const all = {
-      authorization: `Bearer ${token}`,
+      authorization: `Bearer ${id === 'renewSignIn' ? invitation : token}`,
       'content-type': 'text/plain',
       ...(operation.responses[101] && HANDSHAKE),
       ...headers,
@@ -87,11 +93,12 @@ describe('the rules of HTTP', () => {
   before(async () => {
     cluster = await Cluster.create({ nodes: 1 });
     const issuer = await Issuer.create(cluster.folder);
-    cluster.settings.auth = { keys: `[${issuer.yaml}]` };
+    cluster.settings.auth = { keys: `[${issuer.yaml}]`, sign_in: '{key: k1}' };
     token = issuer.token({ '*': 'admin' }, { rooms: { '*': 'admin' } });
     await cluster.writeConfig();
     cluster.nodes[0].start();
     await cluster.nodes[0].ready();
+    invitation = (await invite(cluster, 'ann')).token;
     for (const id of ['publishStroke', 'storeFile', 'updateDocument']) assert.equal((await ask(id)).status, 201);
     values.client = JSON.parse((await ask('readHistory')).body).strokes[0].client;
     asset = /assets\/([\w.-]+)/.exec((await ask('readStaticFile')).body)[1];
@@ -99,6 +106,8 @@ describe('the rules of HTTP', () => {
   after(() => cluster?.stop());
 
   for (const [index, { operationId: id, method, tags, requestBody, responses }] of operations.entries()) {
+    // A proxy guards this path by its text, so it has one spelling only. access/sign_in.test.mjs checks that.
+    if (id === 'signInByProxy') continue;
     const isStatic = tags.includes('pages') || id === 'readFile';
     const comparable = ({ status, headers, body }) => ({
       status,
@@ -108,7 +117,7 @@ describe('the rules of HTTP', () => {
 
     it(`${id}: equal spellings get equal answers`, async () => {
       const { status, headers: first } = await ask(id);
-      assert.ok(id in FAILURES ? status === FAILURES[id] : status < 300, `status ${status}`);
+      assert.ok(id in FAILURES ? status === FAILURES[id] : status < 300 || REDIRECTS.includes(id), `status ${status}`);
       const variants = [
         { 'accept-encoding': ['br', 'gzip;q=0.5'], origin: 'https://app.example.org' },
         { 'accept-encoding': ['gzip;q=0', 'br'] },
@@ -175,6 +184,7 @@ describe('the rules of HTTP', () => {
       }
       const plain = await ask(id);
       assert.deepEqual(comparable(await ask(id, { method: 'HEAD' })), { ...comparable(plain), body: '' });
+      if (REDIRECTS.includes(id)) return assert.equal((await ask(id, { headers: { 'if-none-match': '*' } })).status, 302);
       const { etag = '*' } = plain.headers;
       const unchanged = await ask(id, { headers: { 'if-none-match': ['"a"', etag] } });
       assert.deepEqual([unchanged.status, unchanged.body, unchanged.headers.etag], [304, '', plain.headers.etag]);
