@@ -105,7 +105,7 @@ async function takeShare(browser, [url], file, dev) {
   const [, token] = await until('the invitation', () => /#sign-in=(\S+)\n/.exec(dev.stdout));
   const [board, host] = [`${prefixOf(token)}0123456789abcdef`, url.replace('127.0.0.1', 'board.test')];
   await drawScene(url, board, { authorization: `Bearer ${token}` });
-  const page = await browser.newPage({ viewport: { width: 1280, height: 640 } });
+  const page = await browser.newPage({ viewport: SIZE });
   await page.goto(`${host}/boards#sign-in=${token}`);
   await page.getByRole('button', { name: 'Signed in as' }).waitFor();
   await page.goto(`${host}/?board=${board}&stay=1`);

@@ -105,6 +105,9 @@ int run_revoke(const RevokeArguments& given) {
     std::this_thread::sleep_for(std::chrono::milliseconds(10));
   if (arguments.json) {
     std::cout << printable_json(answer) << '\n';
+  } else if (arguments.until.empty() && arguments.before == "now") {
+    std::cout << "Revoked: the invitations, sign-ins and links that " << printable_json(json_string(name))
+              << " has so far. A new invitation leads to the same boards.\n";
   } else {
     std::cout << "Revoked until " << printable(slice_object(answer)->text("until")) << ": all tokens "
               << (of_user ? "of the user " : "with the id ") << printable_json(json_string(name))

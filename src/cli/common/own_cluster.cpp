@@ -70,7 +70,8 @@ std::string first_answering(const std::vector<std::string>& urls, const std::fun
       ask(url);
       return url;
     } catch (const std::runtime_error& error) {
-      std::cerr << "inkmesh: " << error.what() << '\n';
+      std::cerr << "inkmesh: " << error.what()
+                << (&url == &urls.back() ? "\n" : "\nTrying the next address of the cluster file.\n");
     }
   }
   return urls.at(0);

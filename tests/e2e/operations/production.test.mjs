@@ -220,7 +220,7 @@ it('a school goes from an empty server to the first class link', async () => {
   const [build, install, invite, revoke, ofAdmin, ...more] = blocksOf(await readFile(path.join(projectRoot, 'docs/operating/whiteboard.md'), 'utf8'));
   assert.deepEqual([build, more], ['scripts/package\n', []]);
   assert.ok(install.includes(`inkmesh_${version}_amd64.deb`));
-  const output = await on(SCHOOL, `echo ${SCHOOL} draw.example.org >/etc/hosts\n${install}`);
+  const output = await on(SCHOOL, `echo ${SCHOOL} draw.example.org >/etc/hosts; HOME=$PWD\n${install}`);
   assert.ok(install.includes(printedLines(output)), output);
   assert.match(output, /^No problems/m);
 
