@@ -6,7 +6,6 @@ import {
   currentPerson,
   isSignedOut,
   personIn,
-  personalToken,
   signInByProxy,
   signOut,
   takeReturnAddress,
@@ -16,9 +15,11 @@ import { headingOf, withName } from './cards.js';
 import { confirmAction, openMenu } from './dialog.js';
 import { allEntries } from './entries.js';
 import { ownIcon } from './icons.js';
+import { syncList } from './list_sync.js';
 import { findUnsaved, removeAllOf } from './local_copies.js';
 
 const READ_MS = 10_000; // a frozen tab can lock the databases
+const SYNC_MS = 3_000; // how long a question waits for her list to reach the nodes
 const NAMED_MAX = 3; // boards in a warning
 
 /** @typedef {import('../common/session.js').Person} Person */
@@ -71,14 +72,9 @@ export class Account {
     }
   }
 
-  /**
-   * Asks the proxy who is at this browser now, without showing its login page.
-   *
-   * @param {boolean} hasProxy
-   */
-  async askProxy(hasProxy) {
-    if (currentPerson()?.via === 'proxy') await personalToken(true);
-    else if (hasProxy && !currentPerson() && !isSignedOut())
+  /** Signs in whom the proxy knows already, without showing its login page. */
+  async askProxy() {
+    if (!currentPerson() && !isSignedOut())
       await signInByProxy().catch((error) => console.info('inkmesh: not signed in:', error.message));
   }
 
@@ -149,6 +145,13 @@ export class Account {
   /** @param {Person} person @returns {Promise<string[]>} */
   async #warningsFor({ prefix }) {
     const texts = this.#texts;
+    // The random name of a board that has not reached her list is only in this browser.
+    const synced = syncList(prefix).then(
+      () => true,
+      () => false,
+    );
+    const isListed = await Promise.race([synced, new Promise((resolve) => setTimeout(resolve, SYNC_MS, false))]);
+    const unlisted = isListed ? [] : [texts.listOffline];
     const [entries, isUnsaved] = await Promise.all([allEntries(prefix), findUnsaved()]);
     /** @param {string} warning @param {typeof entries} affected */
     const naming = (warning, affected) => {
@@ -156,7 +159,11 @@ export class Account {
       return titles.length > 0 ? [`${warning} (${titles.join(', ')}${affected.length > NAMED_MAX ? ', …' : ''})`] : [];
     };
     const withKeys = entries.filter(({ key }) => key);
-    return [...naming(texts.forgetUnsaved, entries.filter(isUnsaved)), ...naming(texts.signOutKeys, withKeys)];
+    return [
+      ...naming(texts.forgetUnsaved, entries.filter(isUnsaved)),
+      ...naming(texts.signOutKeys, withKeys),
+      ...unlisted,
+    ];
   }
 
   /** @param {Person} person @returns {Promise<boolean>} Whether it has succeeded. */

@@ -1,6 +1,6 @@
 // What the start page's address brings along. It is read, and taken out of the address, before anything waits for the network.
-import { homeAddress, readAddress } from '../common/address.js';
-import { personIn } from '../common/session.js';
+import { homeAddress, pageAddress, readAddress, showAddress } from '../common/address.js';
+import { takePersonalTokens } from '../common/session.js';
 import { readToken } from '../common/token.js';
 
 /**
@@ -8,23 +8,23 @@ import { readToken } from '../common/token.js';
  *     sent on to another page.
  */
 export function readArrival() {
+  const invited = takePersonalTokens();
   const query = new URLSearchParams(location.search);
   const secrets = new URLSearchParams(location.hash.slice(1));
   const { stay } = readAddress(location.search);
-  const given = readToken(location.hash);
-  const token = personIn(given) ? undefined : given;
+  const token = readToken(location.hash);
   // With sign-in, nodes redirect `/` to this page. They cannot see that `/#token=…` is a link to the board "demo".
   if (query.has('door') && token) {
     location.replace(`${homeAddress()}?board=demo${stay ? '&stay=1' : ''}${location.hash}`);
     return undefined;
   }
-  const invitation = secrets.get('sign-in') ?? (token ? undefined : given);
+  const invitation = invited?.token ?? secrets.get('sign-in') ?? undefined;
   const isBackFromProxy = secrets.has('signed-in');
   if (query.has('door') || invitation !== undefined || isBackFromProxy) {
     query.delete('door');
-    // A whole address would have to repeat the user and the password for a proxy.
-    const address = `./${location.pathname.split('/').pop()}${`?${query}`.replace(/^\?$/, '')}`;
-    history.replaceState(history.state, '', token ? `${address}#${new URLSearchParams({ token })}` : address);
+    showAddress(
+      Object.assign(pageAddress(), { search: `${query}`, hash: token ? `${new URLSearchParams({ token })}` : '' }).href,
+    );
   }
   return { token, stay, invitation, isBackFromProxy };
 }

@@ -1,4 +1,5 @@
 // The menu of a card, and what its items do.
+import { belongsTo } from '../common/address.js';
 import { callNodes } from '../common/calls.js';
 import { icon } from '../common/dom.js';
 import { readToken } from '../common/token.js';
@@ -6,7 +7,6 @@ import { headingOf, withName } from './cards.js';
 import { askTitle, confirmAction, openMenu, withProgress } from './dialog.js';
 import {
   allEntries,
-  belongsTo,
   changeEntries,
   changeEntry,
   currentUser,

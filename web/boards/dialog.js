@@ -1,5 +1,5 @@
 // The questions and menus of the start page. All are modal dialogs, which keep the focus, close with Escape and give the focus back.
-import { element } from '../common/dom.js';
+import { element, isRepeated } from '../common/dom.js';
 import { direction } from '../common/texts.js';
 import { TITLE_LENGTH_MAX, cleanTitle } from '../common/title.js';
 
@@ -39,11 +39,12 @@ export function closeDialogs() {
 function ask(texts, { action, subject, text, warnings, tone }, field) {
   // Enter in the field presses the first button that submits.
   const cancel = { type: /** @type {const} */ ('button'), className: 'control', autofocus: !field };
+  const onclick = (/** @type {MouseEvent} */ event) => void (isRepeated(event) && event.preventDefault());
   const buttons = element(
     'div',
     { className: 'choices' },
     element('button', { ...cancel, onclick: () => dialog.close() }, texts.cancel),
-    element('button', { className: `control ${tone}`, value: 'yes' }, action),
+    element('button', { className: `control ${tone}`, value: 'yes', onclick }, action),
   );
   const dialog = element(
     'dialog',

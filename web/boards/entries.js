@@ -1,6 +1,7 @@
 // The boards, pads and texts that this browser has opened, in IndexedDB. Each person who signs in has databases of her own, so nobody
 // is shown another's entries. The parameter `user` selects them: her prefix, or '' for people who are not signed in.
 import { clear, createStore, del, delMany, get, getMany, promisifyRequest, setMany, values } from 'idb-keyval';
+import { belongsTo } from '../common/address.js';
 import { currentPerson } from '../common/session.js';
 
 /**
@@ -44,9 +45,6 @@ function storesOf(user) {
 }
 
 export const currentUser = () => currentPerson()?.prefix ?? '';
-
-/** @param {Place} place @param {string} user */
-export const belongsTo = ({ name }, user) => user !== '' && name.startsWith(user);
 
 /** @param {Place} place */
 export const idOf = ({ kind, name }) => `${kind} ${name}`;

@@ -1,4 +1,5 @@
 // The list as a file. It has names but no addresses, so a loaded entry can only lead to this page's own node.
+import { personIn } from '../common/session.js';
 import { TITLE_LENGTH_MAX, cleanTitle } from '../common/title.js';
 import { hasExpired, readClaims } from '../common/token.js';
 import { readKey } from '../encrypted/key.js';
@@ -43,8 +44,9 @@ const FIELDS = [
   ['words', isText],
 ];
 
-/** @param {Entry} entry @returns {Entry} */
-function validPartOf(entry) {
+/** A page of release 0.4.0 stores any token of its address, also a personal one. @param {Entry} given @returns {Entry} */
+function validPartOf(given) {
+  const entry = personIn(given.token) ? { ...given, token: undefined } : given;
   const fields = FIELDS.filter(([field, isValid]) => isValid(entry[field])).map(([field]) => [field, entry[field]]);
   return { kind: entry.kind, name: entry.name, ...Object.fromEntries(fields) };
 }

@@ -4,6 +4,7 @@
 // The merge is commutative and idempotent, so devices converge whatever they have missed: the later title and the later pin win, the
 // time of change only grows, and a tombstone beats everything, because the name of a deleted drawing is never used again.
 import { NumberRanges, splitRemoves } from '../client/number_ranges.js';
+import { belongsTo } from '../common/address.js';
 import { TITLE_LENGTH_MAX, cleanTitle } from '../common/title.js';
 import { idOf, placesOfDrawing } from './entries.js';
 import { isPlace } from './links.js';
@@ -33,7 +34,7 @@ const timeIn = (value) => (typeof value === 'number' && value > 0 && value <= TI
  * @returns {Listed | undefined} Undefined unless it is one of her drawings.
  */
 function listedOf(given, prefix) {
-  if (!isPlace({ kind: given?.kind, name: given?.name }) || !given.name.startsWith(prefix)) return undefined;
+  if (!isPlace({ kind: given?.kind, name: given?.name }) || !belongsTo(given, prefix)) return undefined;
   const { kind, name } = given;
   if (timeIn(given.deletedAt)) return { ...placesOfDrawing(given)[0], addedAt: 0, deletedAt: given.deletedAt };
   const title = typeof given.title === 'string' ? cleanTitle(given.title.slice(0, TITLE_LENGTH_MAX)) : '';

@@ -41,14 +41,20 @@ export async function readList(prefix, token) {
   return strokes;
 }
 
-/** @param {import('./entries.js').Place} place @param {string} token */
-async function isDeleted(place, token) {
+/**
+ * Whether nodes refuse to read a drawing for a certain reason. Rejects on other errors.
+ *
+ * @param {import('./entries.js').Place} place
+ * @param {string} token
+ * @param {'deleted' | 'unauthorized'} code
+ */
+export async function isRefused(place, token, code) {
   try {
     const path = place.kind === 'text' ? pathOf(place) : `${pathOf(place)}/strokes?since=${FAR_FUTURE}`;
     await (await callNodes('GET', path, { token })).body?.cancel();
     return false;
   } catch (error) {
-    if (error.code === 'deleted') return true;
+    if (error.code === code) return true;
     throw error;
   }
 }
@@ -60,7 +66,7 @@ async function syncNow(user, wasRefused = false) {
   /** @type {Parameters<typeof synchronize>[1]} */
   const nodes = {
     read: () => readList(user, token),
-    isDeleted: (place) => isDeleted(place, token),
+    isDeleted: (place) => isRefused(place, token, 'deleted'),
     publish(stroke) {
       const body = JSON.stringify({ client: randomClient(), op: 1, ...stroke });
       return callNodes('POST', `${listPath(user)}/strokes`, { token, body });

@@ -1,9 +1,10 @@
 // The start page at `/boards`: a person's boards, what this browser has opened, and for administrators all that the cluster has.
+import { belongsTo } from '../common/address.js';
 import { learnOtherNodes } from '../common/calls.js';
 import { element, setText } from '../common/dom.js';
 import { isComposing } from '../common/keys.js';
 import { keepForOffline } from '../common/offline.js';
-import { isSignedOut, personalToken } from '../common/session.js';
+import { currentPerson, isSignedOut, personalToken, watchPerson } from '../common/session.js';
 import { direction, language, loadTexts } from '../common/texts.js';
 import '../common/theme.js';
 import { mayList, readClaims } from '../common/token.js';
@@ -12,15 +13,7 @@ import { readArrival } from './arrival.js';
 import { openByName } from './by_name.js';
 import { CardMenu } from './card_menu.js';
 import { closeDialogs } from './dialog.js';
-import {
-  allEntries,
-  askForLastingStorage,
-  belongsTo,
-  changeEntries,
-  currentUser,
-  idOf,
-  removeEntry,
-} from './entries.js';
+import { allEntries, askForLastingStorage, changeEntries, currentUser, idOf, removeEntry } from './entries.js';
 import { linkToNamed, renewedToken } from './links.js';
 import { syncList } from './list_sync.js';
 import { ListTools } from './list_tools.js';
@@ -32,7 +25,7 @@ import { timeOf } from './search.js';
 
 const TYPING_MS = 250; // before the cluster is asked
 const READ_MS = 2_000; // how long the tools wait for the entries
-const FIRST_ANSWER_MS = 3_000; // how long a first visit waits to learn whether the cluster has sign-in
+const FIRST_ANSWER_MS = 3_000; // how long the cards wait to learn whether the cluster has sign-in, and whom a proxy names
 
 /** @typedef {import('./entries.js').Entry} Entry */
 
@@ -171,20 +164,22 @@ async function start() {
   if (invitation !== undefined) await account.accept(invitation);
   else if (isBackFromProxy) await account.returnFromProxy();
   shownUser = currentUser();
-  await personalToken(); // the sign-in may have ended since the last visit, and somebody else may be at this browser
+  // The sign-in may have ended since the last visit, and a proxy may know that somebody else is at this browser.
+  if (currentPerson()?.via === 'proxy' && !isBackFromProxy) await atMost(FIRST_ANSWER_MS, personalToken(true));
+  await personalToken();
+  watchPerson(() => void refresh());
   if (!rights.cluster.sign_in) await atMost(FIRST_ANSWER_MS, clusterAnswer);
   await refresh();
   if (own.entries.length > 0) askForLastingStorage();
   document.addEventListener('visibilitychange', () => document.hidden || void refresh());
   addEventListener('pageshow', ({ persisted }) => persisted && void refresh());
   for (const type of ['focus', 'online']) addEventListener(type, () => void refresh());
-  addEventListener('storage', () => currentUser() !== shownUser && void refresh());
   if (mayList(readClaims(token))) listCluster().catch((error) => say(`${texts.partMissing} (${error.message})`));
   void keepForOffline();
 
   await clusterAnswer;
   // A refused invitation must not be followed by somebody else's boards.
-  if (invitation === undefined && !isBackFromProxy) await account.askProxy(rights.cluster.sign_in === 'proxy');
+  if (invitation === undefined && !isBackFromProxy && rights.cluster.sign_in === 'proxy') await account.askProxy();
   await (currentUser() === shownUser ? show() : refresh());
 }
 

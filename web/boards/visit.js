@@ -1,10 +1,9 @@
 // Keeps the start page's entry for an open board, pad or text up to date.
-import { personIn } from '../common/session.js';
+import { belongsTo } from '../common/address.js';
 import { hasExpired, readClaims } from '../common/token.js';
 import {
   WORDS_LENGTH_MAX,
   askForLastingStorage,
-  belongsTo,
   changeEntry,
   currentUser,
   keepThumbnail,
@@ -12,7 +11,7 @@ import {
   removeEntry,
   withTitle,
 } from './entries.js';
-import { syncList } from './list_sync.js';
+import { isRefused, syncList } from './list_sync.js';
 
 /** The longest side of a thumbnail, in pixels. */
 export const THUMBNAIL_PX = 400;
@@ -77,11 +76,15 @@ export class Visit {
    */
   constructor(given) {
     // Her own boards open with the token of her session, so neither renewing it nor resetting a link breaks their cards.
-    const place = belongsTo(given, this.#user) || personIn(given.token) ? { ...given, token: undefined } : given;
+    const place = belongsTo(given, this.#user) ? { ...given, token: undefined } : given;
     this.#place = place;
     /** @type {Entry | undefined} */
     let before;
-    const add = (/** @type {Entry | undefined} */ entry) => (before = entry) ?? { ...place, addedAt: Date.now() };
+    const add = (/** @type {Entry | undefined} */ entry) => {
+      before = entry;
+      if (!entry) return { ...place, addedAt: Date.now() };
+      return place.key && !entry.key ? { ...entry, key: place.key } : entry; // an entry from her list has no key
+    };
     let isKept = false;
     this.before = this.#write(() => changeEntry(place, add, this.#user).then(() => (isKept = true))).then(() => {
       this.isUnkept = !isKept;
@@ -100,8 +103,7 @@ export class Visit {
     const isFirst = this.#noted.mayWrite === undefined;
     this.#noted.mayWrite = mayWrite;
     this.#isShut = false;
-    const { token, stay } = this.#place;
-    this.#change((entry) => (hasBetterToken(entry, token, mayWrite) ? entry : { ...entry, token, stay, mayWrite }));
+    this.#keepToken(mayWrite).catch((error) => console.warn("inkmesh: the entry's token is not checked:", error));
     if (!isFirst) return;
     const { title } = this.#noted;
     if (title !== undefined) this.#change((entry) => withTitle(entry, title));
@@ -109,6 +111,20 @@ export class Visit {
     this.changed(0);
     // Not at each visit, because Firefox asks the person.
     void this.before.then((entry) => entry ?? askForLastingStorage());
+  }
+
+  /** A token that seems better may have been reset since its last use, so a node is asked. @param {boolean} mayWrite */
+  async #keepToken(mayWrite) {
+    const { token, stay } = this.#place;
+    /** @type {string | undefined} */
+    let better;
+    this.#change((entry) => {
+      better = hasBetterToken(entry, token, mayWrite) ? entry.token : undefined;
+      return better ? entry : { ...entry, token, stay, mayWrite };
+    });
+    await this.#writing;
+    if (better && (await isRefused(this.#place, better, 'unauthorized')))
+      this.#change((entry) => (entry.token === better ? { ...entry, token, stay, mayWrite } : entry));
   }
 
   /** The link does not open the drawing. A link that never has leaves no entry, and does not spoil that of a better one. */
@@ -130,9 +146,15 @@ export class Visit {
     if (this.#noted.mayWrite === undefined && this.#changedAt === 0) this.withdraw();
   }
 
-  /** Removes the entry if this visit has added it. */
+  /** Removes the entry, or its key, if this visit has added it. */
   withdraw() {
-    void this.#write(async () => (await this.before) ?? removeEntry(this.#place, this.#user));
+    const place = this.#place;
+    const withoutKey = (/** @type {Entry | undefined} */ entry) => entry && { ...entry, key: undefined };
+    void this.#write(async () => {
+      const before = await this.before;
+      if (!before) await removeEntry(place, this.#user);
+      else if (place.key && !before.key) await changeEntry(place, withoutKey, this.#user);
+    });
   }
 
   /** The drawing was deleted for everybody. */

@@ -20,10 +20,12 @@ export function readAddress(search, isEncrypted = false) {
   return { board, channel: channelOf(board, isEncrypted), stay: ['1', 'true', ''].includes(query.get('stay') ?? 'no') };
 }
 
+/** @param {string} board */
+const isPlain = (board) => /^[A-Za-z0-9_.:-]+$/.test(board) && !board.startsWith(ENCODED);
+
 /** Two names never have the same channel. */
 export function channelOf(board, isEncrypted) {
-  const plain = /^[A-Za-z0-9_.:-]+$/.test(board) && !board.startsWith(ENCODED);
-  const channel = BOARD_PREFIX + (isEncrypted ? ENCRYPTED : '') + (plain ? board : ENCODED + base64Url(board));
+  const channel = BOARD_PREFIX + (isEncrypted ? ENCRYPTED : '') + (isPlain(board) ? board : ENCODED + base64Url(board));
   if (channel.length > CHANNEL_MAX) throw new Error("The board's name is too long.");
   return channel;
 }
@@ -56,6 +58,15 @@ export function newName() {
 
 /** Whether a name has the form of newName(), maybe after a person's prefix, and so means nothing to people. */
 export const isGenerated = (name) => /^([0-9a-v]{16}-)?[0-7][0-9a-v]{15}$/.test(name);
+
+/**
+ * Whether a person's token covers a drawing. It does not if the name is encoded in the channel, which then lacks her prefix.
+ *
+ * @param {{kind: string, name: string}} place
+ * @param {string} [prefix] Hers. Nothing belongs to people who are not signed in.
+ */
+export const belongsTo = ({ kind, name }, prefix) =>
+  Boolean(prefix) && name.startsWith(prefix) && (kind === 'text' || isPlain(name));
 
 /** The page's address without the user and the password for a proxy, which fetch() refuses and nobody else may get. */
 export function pageAddress() {

@@ -1,24 +1,10 @@
 // The token with which an editor opens its drawing: that of the link in the address, or else the personal one of the drawing's owner.
 import { hasRight } from '../excalidraw/rights.js';
-import { channelOf, pageAddress, showAddress } from './address.js';
-import { currentPerson, personIn, personalToken } from './session.js';
+import { belongsTo, channelOf } from './address.js';
+import { currentPerson, personalToken, takePersonalTokens } from './session.js';
 import { readClaims, readToken } from './token.js';
 
 /** @typedef {import('./session.js').Person} Person */
-
-/** Takes personal tokens out of the address, wherever somebody has put them. @returns {Person | undefined} Of one of them. */
-function takePersonalTokens() {
-  const url = pageAddress();
-  let found;
-  for (const part of /** @type {const} */ (['search', 'hash'])) {
-    const all = [...new URLSearchParams(url[part].slice(1))];
-    const others = all.filter(([, value]) => !personIn(value));
-    found ??= all.map(([, value]) => personIn(value)).find(Boolean);
-    if (others.length < all.length) url[part] = `${new URLSearchParams(others)}`;
-  }
-  if (found) showAddress(url.href);
-  return found;
-}
 
 /** Her token opens this page once. It does not sign her in, because anybody can send such an address. */
 const visitor = takePersonalTokens();
@@ -37,11 +23,11 @@ export class Credential {
   token;
   /** Of that token. */
   claims;
-  #name;
+  #place;
 
   /** @param {import('../boards/entries.js').Place['kind']} kind @param {string} name */
   constructor(kind, name) {
-    this.#name = name;
+    this.#place = { kind, name };
     this.drawing = kind === 'text' ? { room: name } : { channel: channelOf(name, kind === 'encrypted') };
     this.owner = this.currentOwner;
     this.token = this.link ?? (this.owner && (() => this.personal()));
@@ -50,7 +36,7 @@ export class Credential {
 
   /** Differs from `owner` after somebody has signed in or out. */
   get currentOwner() {
-    return [currentPerson(), visitor].find((person) => person && this.#name.startsWith(person.prefix));
+    return [currentPerson(), visitor].find((person) => belongsTo(this.#place, person?.prefix));
   }
 
   /** The link's token, as the start page may keep it. The owner needs none, and hers would end with a reset. */

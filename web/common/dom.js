@@ -69,3 +69,6 @@ export function iconButton(name, label, properties) {
 export function setText(target, text) {
   if (target.textContent !== text) target.textContent = text;
 }
+
+/** Whether a click is the rest of a double click. It must not confirm a question that the first click has opened. @param {MouseEvent} event */
+export const isRepeated = ({ detail }) => detail > 1;

@@ -21,7 +21,7 @@ import { DrawingTitle, cleanTitle } from './title.js';
 const SLOW_MS = 5_000; // then the mark tells how many changes wait
 const LEAVE_MS = 500; // how long the way to the start page waits for the last thumbnail
 const RENEW_CHECK_MS = 60_000;
-const RECOVER_MS = 60_000; // between two attempts with a renewed token
+const RECOVER_MS = 1_000; // between two attempts with a renewed token. It doubles up to RENEW_CHECK_MS
 
 /**
  * @typedef {object} FrameEvents
@@ -51,7 +51,7 @@ export class Frame {
   #texts;
   #placeholder;
   #isSignedOut = false;
-  #recoveredAt = -Infinity;
+  #isRecovering = false;
   #events = new Emitter();
   /** @type {[import('./mark.js').PageState, Error | undefined]} */
   #shown;
@@ -174,7 +174,11 @@ export class Frame {
     const isDeleted = connection === 'deleted';
     const isShut = isDeleted || connection === 'refused';
     if (isShut !== this.gate.isShown) this.header.showTitle(isShut ? '' : this.title);
-    if (!isShut) return this.gate.show(undefined);
+    if (!isShut) {
+      const hadFocus = this.gate.isShown;
+      this.gate.show(undefined);
+      return hadFocus && this.#events.emit('done');
+    }
     const { owner } = this.credential;
     const mayHelp = !isDeleted && (owner !== undefined || !currentPerson());
     const isLost = isDeleted || overdue > 0 || this.visit.isUnkept;
@@ -186,15 +190,25 @@ export class Frame {
     });
   }
 
-  /** Nodes refuse the page's token. The owner may have a better one. */
+  /** Nodes refuse the page's token. The owner may have a better one, or get it once the proxy answers again. */
   async #recover() {
     const { owner, link } = this.credential;
-    if (!owner || this.#isSignedOut || performance.now() < this.#recoveredAt + RECOVER_MS) return;
-    this.#recoveredAt = performance.now();
+    if (!owner || this.#isRecovering) return;
+    this.#isRecovering = true;
     if (link) {
       showAddress(addressWithoutToken());
       location.reload();
-    } else if (await this.credential.personal(true)) this.#events.emit('reconnect');
+      return;
+    }
+    const isRefused = () => !this.#isSignedOut && this.#shown[0].connection === 'refused';
+    let tried = this.credential.currentOwner?.token;
+    for (let ms = RECOVER_MS; isRefused(); ms = Math.min(2 * ms, RENEW_CHECK_MS)) {
+      const token = await this.credential.personal(true);
+      if (token && token !== tried && isRefused()) this.#events.emit('reconnect');
+      tried = token;
+      await new Promise((resolve) => setTimeout(resolve, ms));
+    }
+    this.#isRecovering = false;
   }
 
   #personChanged() {

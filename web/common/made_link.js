@@ -1,5 +1,5 @@
 // One of the two links that Share makes for a drawing, "Can edit" or "Can view", with its buttons.
-import { element, icon, setText } from './dom.js';
+import { element, icon, isRepeated, setText } from './dom.js';
 import { copyField, linkField } from './link_field.js';
 import { failureInWords } from './link_words.js';
 
@@ -38,7 +38,7 @@ export class MadeLink {
     this.label = right === 'write' ? texts.canEdit : texts.canView;
     this.iconName = right === 'write' ? 'pad' : 'view';
     this.#field = linkField(`${texts.link}: ${this.label}`);
-    /** @param {string} style @param {() => unknown} onclick @param {...(Node | string)} content */
+    /** @param {string} style @param {(event: MouseEvent) => unknown} onclick @param {...(Node | string)} content */
     const button = (style, onclick, ...content) =>
       element('button', { type: 'button', className: `control ${style}`, onclick }, ...content);
     const copy = async () => {
@@ -74,7 +74,7 @@ export class MadeLink {
         'div',
         { className: 'buttons' },
         cancel,
-        button('danger', () => answer(true), texts.resetLink),
+        button('danger', (event) => isRepeated(event) || answer(true), texts.resetLink),
       ),
     );
     this.element = element(

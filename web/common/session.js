@@ -1,7 +1,7 @@
 // Who is signed in at this browser. The personal token is stored only here: no address, link or entry of the start page has it.
 // docs/reference/protocol.md has the routes.
 import { InkmeshError } from '../client/errors.js';
-import { homeAddress, pageAddress } from './address.js';
+import { belongsTo, homeAddress, pageAddress, showAddress } from './address.js';
 import { callNodes } from './calls.js';
 import { recall, remember } from './memory.js';
 import { hasExpired, readClaims } from './token.js';
@@ -73,10 +73,28 @@ export const isSignedOut = () => readSession().isSignedOut === true;
 /** The prefix in the name of a board, pad or text that a person has created; undefined for other names. @param {string} name */
 export const ownerOf = (name) => /^[0-9a-v]{16}-/.exec(name)?.[0];
 
-/** @param {{name: string}} place */
-export function isOwn({ name }) {
-  const person = currentPerson();
-  return person !== undefined && name.startsWith(person.prefix);
+/** @param {{kind: string, name: string}} place */
+export const isOwn = (place) => belongsTo(place, currentPerson()?.prefix);
+
+/** Takes personal tokens out of the address, wherever somebody has put them. @returns {Person | undefined} Of one of them. */
+export function takePersonalTokens() {
+  /** Some mail programs encode the `=`, which makes the token a part of the name. @param {string[]} parameter */
+  const personOf = (parameter) =>
+    parameter
+      .join()
+      .split(/[^\w.-]/)
+      .map(personIn)
+      .find(Boolean);
+  const url = pageAddress();
+  let found;
+  for (const part of /** @type {const} */ (['search', 'hash'])) {
+    const all = [...new URLSearchParams(url[part].slice(1))];
+    const others = all.filter((parameter) => !personOf(parameter));
+    found ??= all.map(personOf).find(Boolean);
+    if (others.length < all.length) url[part] = `${new URLSearchParams(others)}`;
+  }
+  if (found) showAddress(url.href);
+  return found;
 }
 
 /** @param {string} token @returns {Promise<string>} */

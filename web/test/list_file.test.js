@@ -37,6 +37,12 @@ test('a list survives what editors do to files', async () => {
   for (const content of [...narrow, ...wide]) assert.deepEqual(await read(content), ENTRIES);
 });
 
+test('a personal token is neither saved nor loaded', async () => {
+  const token = tokenOf({ sub: 'ann', inkmesh_sign_in: 'invitation', rooms: { 'a-*': 'admin' } });
+  assert.ok(!(await writeList([{ ...SECRET, token }]).text()).includes(token));
+  assert.deepEqual(await read(listOf([{ ...SECRET, token }])), [SECRET]);
+});
+
 test('a damaged or foreign file is refused with its reason', async () => {
   for (const [content, reason] of [
     ['', /JSON/],

@@ -96,6 +96,18 @@ test('the list has no token, key or words, no title of an encrypted board, and n
   assert.deepEqual([title, key, isPinned, device.shown.length], ['SECRET', 'SECRET', true, 3]);
 });
 
+test('a board with her prefix that her token does not cover stays out of the list, and does not block it', async () => {
+  const nodes = new Nodes();
+  nodes.isDeleted = async ({ kind, name }) => assert.ok(kind === 'text' || name === `${PREFIX}a`, 'nodes refuse it');
+  const odd = [entryOf('my board'), entryOf('übung', { kind: 'pad' }), entryOf('a/b', { kind: 'encrypted' })];
+  const device = new Device(nodes, ...odd, entryOf('a'), entryOf('my text', { kind: 'text' }));
+  await device.sync();
+  assert.deepEqual(
+    [nodes.stored.map(({ name }) => name), device.shown.length],
+    [[`${PREFIX}a`, `${PREFIX}my text`], 5],
+  );
+});
+
 test('a rename on one device and a pin on another both count, and a slightly later change is not worth a stroke', async () => {
   const nodes = new Nodes();
   const [a, b] = [new Device(nodes, entryOf('a', { changedAt: 1e6 })), new Device(nodes)];

@@ -131,11 +131,28 @@ test('a personal token leaves the address, wherever it stands, and signs nobody 
     [`?board=b#key=k&token=${token}`, '?board=b#key=k'],
     [`pad?board=b&token=${token}#token=link&token=${token}`, 'pad?board=b#token=link'],
     [`#sign-in=${token}`, ''],
+    [`text#sign-in%3D${token}`, 'text'],
+    [`text?room=a#${token}`, 'text?room=a'],
+    [`text#token=<${token}>`, 'text'],
   ]) {
     const { Credential } = await openPage(given).load('credential.js');
     assert.deepEqual([location.href, localStorage.size], [HOME + left, 0]);
     assert.equal(await new Credential('text', `${prefixOf('ann')}x`).personal(), token);
     assert.equal(await new Credential('text', 'other').personal(), undefined);
+  }
+});
+
+test('the start page takes an invitation out of its address, and keeps the rest', async () => {
+  const token = personalTokenOf('ann');
+  for (const [given, left, invitation] of [
+    [`boards?door=1&stay=1#token=${token}`, 'boards?stay=1', token],
+    [`boards#sign-in%3D${token}`, 'boards', token],
+    [`boards?sign-in=${token}#token=link`, 'boards#token=link', token],
+    ['boards#sign-in=cut', 'boards', 'cut'],
+    ['boards#token=link', 'boards#token=link', undefined],
+  ]) {
+    const { readArrival } = await openPage(given).load('../boards/arrival.js');
+    assert.deepEqual([readArrival().invitation, location.href], [invitation, HOME + left]);
   }
 });
 

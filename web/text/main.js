@@ -87,7 +87,7 @@ function showOpened() {
   document.addEventListener('visibilitychange', keep);
 }
 
-const noteUnsaved = (/** @type {boolean} */ isUnsaved) => frame.visit.noteUnsaved(database, isUnsaved);
+const noteUnsaved = (/** @type {boolean} */ hasEdits) => frame.visit.noteUnsaved(database, hasEdits);
 // A refused edit would be sent again at each visit, and all later ones depend on it.
 $('discard').textContent = texts.discard;
 $('discard').addEventListener('click', async () => {
@@ -96,7 +96,8 @@ $('discard').addEventListener('click', async () => {
   await frame.visit.flush();
   location.reload();
 });
-watchSaving(provider, { copy, isUnsaved: before?.unsaved?.[database] === true, noteUnsaved }, (state) => {
+const isUnsaved = before?.unsaved?.[database] === true;
+watchSaving(provider, { copy, isUnsaved, isGuest: credential.listed !== undefined, noteUnsaved }, (state) => {
   frame.showState(state);
   $('discard').hidden = state.error === undefined;
   const isEditable = !state.readOnly && state.connection !== 'refused' && state.connection !== 'deleted';

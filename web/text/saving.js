@@ -3,6 +3,8 @@ import { IndexeddbPersistence, fetchUpdates } from 'y-indexeddb';
 
 const OPEN_MS = 3_000; // a busy browser answers late, and some never do
 const OFFLINE_MS = 5_000; // a shorter time without a connection is no news
+/** The key of a flag in the copy. Unlike the start page's entry, it is shared by all people and tabs that use the copy. */
+const UNSAVED = 'unsaved';
 
 /** A copy that stops, and emits `lost`, when its database misses an update. y-indexeddb alone would go on, and throw at each edit. */
 class Copy extends IndexeddbPersistence {
@@ -41,6 +43,21 @@ class Copy extends IndexeddbPersistence {
   /** Whether a write has yet to commit. A reload would abort it. */
   get isWriting() {
     return this.#pendingWrites > 0;
+  }
+
+  /** @param {boolean} isUnsaved Whether it has edits that no node has confirmed. */
+  flag(isUnsaved) {
+    if (this.#isLost) return;
+    this.set(UNSAVED, Number(isUnsaved)).catch((error) =>
+      console.warn('inkmesh: the copy of the text cannot be written:', error),
+    );
+  }
+
+  /** Deletes the copy unless it has unsaved edits, maybe of another tab. */
+  async discardIfSaved() {
+    if (!this.isKept || (await this.get(UNSAVED))) return;
+    this.#lose();
+    await this.clearData();
   }
 
   /** y-indexeddb does not expose its transactions, but a read is answered only after all earlier writes have ended. */
@@ -85,10 +102,11 @@ export async function openCopy(database, doc) {
  * @param {object} local
  * @param {Copy | undefined} local.copy
  * @param {boolean} local.isUnsaved The copy has edits of an earlier visit that no node has confirmed.
+ * @param {boolean} local.isGuest The person has come by a link, and the copy ends with that link.
  * @param {(isUnsaved: boolean) => void} local.noteUnsaved Keeps that for the next visit, and for the start page.
  * @param {(state: import('../common/mark.js').PageState) => void} report
  */
-export function watchSaving(provider, { copy, isUnsaved, noteUnsaved }, report) {
+export function watchSaving(provider, { copy, isUnsaved, isGuest, noteUnsaved }, report) {
   /** @type {import('../common/mark.js').PageState} */
   const state = { connection: 'opening', waiting: isUnsaved ? 1 : 0, readOnly: false };
   /** @type {ReturnType<typeof setTimeout> | undefined} */
@@ -99,7 +117,9 @@ export function watchSaving(provider, { copy, isUnsaved, noteUnsaved }, report) 
   const noteSaved = async () => {
     if (copy && !copy.synced) return;
     if (copy?.isKept) await fetchUpdates(copy);
-    if (isSaved()) noteUnsaved(false);
+    if (!isSaved()) return;
+    noteUnsaved(false);
+    copy?.flag(false);
   };
   /** @param {Partial<typeof state>} [change] */
   const update = (change) => {
@@ -120,7 +140,9 @@ export function watchSaving(provider, { copy, isUnsaved, noteUnsaved }, report) 
   };
 
   provider.document.on('update', (_, origin) => {
-    if (origin !== provider && origin !== copy) update({ waiting: state.waiting + 1 });
+    if (origin === provider || origin === copy) return;
+    copy?.flag(true);
+    update({ waiting: state.waiting + 1 });
   });
   provider.on('unsyncedChanges', () => update());
   provider.on('close', awaitConnection);
@@ -136,12 +158,16 @@ export function watchSaving(provider, { copy, isUnsaved, noteUnsaved }, report) 
   // The protocol has one message for all refusals.
   provider.on('authenticationFailed', ({ reason }) => {
     provider.disconnect();
+    const warn = (/** @type {Error} */ error) => console.warn('inkmesh: the copy of the text stays:', error);
     if (reason.includes('was deleted')) {
-      copy?.clearData().catch((error) => console.warn('inkmesh: the copy of the text stays:', error));
+      copy?.clearData().catch(warn);
       update({ connection: 'deleted' });
     } else if (isAdmitted && !/token|may not/.test(reason))
       update({ connection: 'live', error: reason, readOnly: true });
-    else update({ connection: 'refused', reason });
+    else {
+      if (isGuest && state.waiting === 0) copy?.discardIfSaved().catch(warn);
+      update({ connection: 'refused', reason });
+    }
   });
   void copy?.whenSynced.then(() => {
     update({ waiting: Math.max(state.waiting, isUnsaved ? 1 : 0) }); // a late copy brings its unsaved edits only now

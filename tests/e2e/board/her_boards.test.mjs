@@ -1,6 +1,8 @@
 // Signing in on the start page, and a person's boards on several devices.
 import assert from 'node:assert/strict';
+import { webcrypto } from 'node:crypto';
 import { after, before, it } from 'node:test';
+import { newKey } from '../../../web/encrypted/key.js';
 import { BoardWindow, shape, storedNow } from '../support/board.mjs';
 import { launch } from '../support/browser.mjs';
 import { assertAccessible, goHome, rename, saved, titles } from '../support/pages.mjs';
@@ -38,8 +40,8 @@ const everythingKept = async (window) => JSON.stringify([await window.kept(), aw
 const strokesOf = async (channel) =>
   (await (await fetch(`${cluster.nodes[1].http}/channels/${channel}/strokes`, { headers: { authorization: `Bearer ${cluster.adminToken}` } })).json()).strokes;
 const listOf = ({ prefix }) => `boards:${prefix.slice(0, -1)}`;
-const addToList = (person, op, name, title) =>
-  post(`${http}/channels/${listOf(person)}/strokes`, person.token, { client: 'test', op, data: { kind: 'pad', name: person.prefix + name, title, titledAt: 1, addedAt: 1 } });
+const addToList = (person, op, name, title, kind = 'pad') =>
+  post(`${http}/channels/${listOf(person)}/strokes`, person.token, { client: 'test', op, data: { kind, name: person.prefix + name, title, titledAt: 1, addedAt: 1 } });
 
 async function newWindow(test, options) {
   const window = await BoardWindow.lean(browser, options);
@@ -95,6 +97,14 @@ it('the front door says how to get in, and nobody sees the boards of the person 
   assert.ok(y < 150, `on a phone, the first card is at ${y} px`);
   await assertAccessible(page);
 
+  // An encrypted board from another device gets its key from its link, also while it is empty.
+  await addToList(ann, 2, 'e', '', 'encrypted');
+  await comeBack(page);
+  await page.getByText('Key not on this device').waitFor();
+  const key = await newKey({ crypto: webcrypto });
+  await open(`${http}/encrypted?board=${ann.prefix}e#key=${key}`);
+  await until('the entry has the key', async () => (await everythingKept(window)).includes(key));
+
   await open(`${http}/boards#sign-in=${bob.token}`);
   await page.getByRole('button', { name: 'Cancel' }).click();
   await signedInAs(page, 'ann').waitFor();
@@ -126,8 +136,13 @@ it("a proxy signs a person in without a click, but not after she has signed out"
   await signedInAs(page, 'cleo').waitFor();
   assert.equal(page.url(), `${http}/boards`);
   await window.context.setExtraHTTPHeaders({ 'X-Forwarded-User': 'dora' });
+  await page.addInitScript(() => new MutationObserver(() => (globalThis.hasShownHer ||= document.body?.textContent.includes('cleo')))
+    .observe(document, { childList: true, subtree: true }));
   await page.reload();
   await signedInAs(page, 'dora').waitFor();
+  assert.equal(await page.evaluate(() => globalThis.hasShownHer), false);
+  await page.route('**/channels/boards:*/**', (route) => route.abort());
+  assert.match(await openSignOut(page, 'dora'), /out of date/);
   assert.deepEqual(window.errors, []);
 });
 
@@ -186,6 +201,7 @@ it('her boards are on her phone, where she renames, duplicates and deletes them,
   await cluster.nodes[0].kill();
   await retitle(phone.page, 'Fractions 7c', 'Rename', 'Halves');
   await choose(phone.page, 'Fractions', 'Delete');
+  await phone.page.locator('dialog .danger').dispatchEvent('click', { detail: 2 }); // the rest of a double click confirms nothing
   await phone.page.getByText('permanently and for everybody').waitFor();
   await confirm(phone.page, 'Delete');
   await shows(phone.page, ['Agenda $&', 'Encrypted board', 'Halves', 'Minutes']);

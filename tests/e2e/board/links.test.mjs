@@ -57,6 +57,7 @@ async function copy(name) {
 
 async function reset(name) {
   await press(row(name), 'Reset link');
+  await row(name).locator('.danger').dispatchEvent('click', { detail: 2 }); // the rest of a double click confirms nothing
   await row(name).getByText('stop working at once').waitFor();
   await press(row(name), 'Reset link');
 }
@@ -260,6 +261,26 @@ it('without access, a page says why', async () => {
   await gate(pupil, 'You need a link');
 });
 
+it('a link that was reset yields to one that works, and leaves no copy of a text', async () => {
+  const room = `${ann.prefix}essay`;
+  const linkFor = async (right, reset = false) => `${node.http}/text?room=${room}#token=${await makeLink(node, ann.token, { room, right, reset })}`;
+  const [edit, view] = [await linkFor('write'), await linkFor('read')];
+  const keeps = async (text) => (await pupil.kept()).some((record) => record.text.includes(text));
+  const hasCopy = () => pupil.page.evaluate(async (name) => (await indexedDB.databases()).some((one) => one.name.includes(name)), room);
+  await open(pupil, edit);
+  await saved(pupil.page);
+  await EDITORS.text.write(pupil, 'word');
+  await saved(pupil.page);
+  await pupil.leave();
+  await linkFor('write', true);
+  await open(pupil, view);
+  await until('the card has the link for viewing', () => keeps(tokenOf(view)));
+  assert.ok(await hasCopy());
+  await linkFor('read', true);
+  await gate(pupil, 'This link no longer works');
+  await until('the copy is deleted', async () => !(await hasCopy()));
+});
+
 it('her own link does not lock her out; signing out and revoking do', async () => {
   const { page } = teacher;
   const address = `${node.http}/pad?board=${ann.prefix}own`;
@@ -283,7 +304,7 @@ it('her own link does not lock her out; signing out and revoking do', async () =
   await page.waitForFunction(() => localStorage.getItem('inkmesh.session') === '{}');
 });
 
-it('"Sign in" leads through the proxy and back to her text, where a refused token is replaced', async (test) => {
+it('"Sign in" leads through the proxy and back to her text; a refused token is replaced, also if the proxy answers late', async (test) => {
   const { page, context } = await BoardWindow.lean(browser, { extraHTTPHeaders: { 'x-forwarded-user': 'ann' } });
   test.after(() => context.close());
   const address = `${node.http}/text?room=${ann.prefix}proxy`;
@@ -291,13 +312,16 @@ it('"Sign in" leads through the proxy and back to her text, where a refused toke
   await press(page, 'Sign in');
   await saved(page);
   assert.equal(page.url(), address);
-  await page.evaluate(() => {
-    const session = JSON.parse(localStorage.getItem('inkmesh.session'));
-    localStorage.setItem('inkmesh.session', JSON.stringify({ ...session, token: session.token.replace(/[^.]+$/, 'A'.repeat(43)) }));
-  });
-  await page.reload();
-  await saved(page);
-  assert.equal(await page.locator('#gate').count(), 0);
+  for (const editor of [address, `${node.http}/pad?board=${ann.prefix}proxy`]) {
+    await page.evaluate(() => {
+      const session = JSON.parse(localStorage.getItem('inkmesh.session'));
+      localStorage.setItem('inkmesh.session', JSON.stringify({ ...session, token: session.token.replace(/[^.]+$/, 'A'.repeat(43)) }));
+    });
+    await page.route('**/sign-in', (route) => route.abort(), { times: 1 });
+    await Promise.all([page.waitForResponse('**/sign-in'), page.goto(editor)]);
+    await saved(page);
+    assert.equal(await page.locator('#gate').count(), 0);
+  }
 });
 
 // The last one: a node stays dead.
