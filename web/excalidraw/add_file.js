@@ -1,10 +1,11 @@
 // Adds the drawing of a file to a board.
 import { randomClient } from 'inkmesh-client';
 import { readDrawing } from './drawing_file.js';
+import { stampsAfter } from './elements.js';
 import { TEXTS, notify } from './notices.js';
 import { repairColor } from './properties.js';
 import { differs, repairFile } from './repair.js';
-import { restoreAll } from './restore.js';
+import { repairReferences, restoreAll } from './restore.js';
 
 /**
  * @typedef {import('@excalidraw/excalidraw/types').ExcalidrawImperativeAPI} Api
@@ -42,16 +43,15 @@ export async function addFile(api, file, options = {}) {
 export function addDrawing(api, drawing, { texts, stored }) {
   const board = stored?.();
   const { elements, empty } = restoreAll(drawing.elements);
-  const added = elements.filter(({ id }) => !board?.gone.has(id));
+  const allowed = elements.filter(({ id }) => !board?.gone.has(id));
+  const added = repairReferences(allowed, api.getSceneElements());
   const { files, missing } = takeImages(added, drawing.files, api.getFiles(), board?.files);
   /** @type {Map<string, any>} */
   const scene = new Map(api.getSceneElementsIncludingDeleted().map((element) => [element.id, element]));
   for (const element of added) {
     const present = scene.get(element.id);
     if (present && !differs(present, element)) continue;
-    const version = (present?.version ?? 0) + 1;
-    const versionNonce = Math.floor(Math.random() * 2 ** 31);
-    scene.set(element.id, { ...element, index: present?.index ?? null, version, versionNonce });
+    scene.set(element.id, { ...element, index: present?.index ?? null, ...stampsAfter(present?.version ?? 0) });
   }
   // A drawing with a plain background does not change the one that people have chosen.
   const color = repairColor(drawing.appState.viewBackgroundColor) ?? PLAIN_BACKGROUND;

@@ -148,6 +148,27 @@ export function changesOf(before, after) {
   );
 }
 
+/** What makes an editor take an element for the next version. @param {number} version The last one. */
+export const stampsAfter = (version) => ({
+  version: version + 1,
+  versionNonce: Math.floor(Math.random() * 2 ** 31),
+  updated: Date.now(),
+});
+
+/**
+ * Changes an element's id, and the ids of the elements and groups that it refers to.
+ *
+ * @param {Element} element Repaired. It is changed in place.
+ * @param {(id: string) => string} renamed
+ */
+export function renameIds(element, renamed) {
+  for (const name of ['id', 'containerId', 'frameId']) element[name] &&= renamed(element[name]);
+  element.groupIds &&= element.groupIds.map(renamed);
+  element.boundElements &&= element.boundElements.map((bound) => ({ ...bound, id: renamed(bound.id) }));
+  for (const name of ['startBinding', 'endBinding'])
+    element[name] &&= { ...element[name], elementId: renamed(element[name].elementId) };
+}
+
 /** The names of the properties that count as changed. */
 export function changedNames(before, after) {
   const names = Object.keys(changesOf(before, after));

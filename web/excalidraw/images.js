@@ -240,7 +240,7 @@ function dataUrlOf(blob) {
 export function blobOf(dataURL) {
   const [, type, base64, content] = /^data:([^,]*?)(;base64)?,(.*)$/s.exec(dataURL) ?? [];
   if (content === undefined) throw new Error('this is no data: address');
-  const text = decodeURIComponent(content);
+  const text = decodeURIComponent(content.replace(/%(?![\da-f]{2})/gi, '%25')); // as in an SVG with `width="100%"`
   const bytes = base64
     ? Uint8Array.from(atob(text), (character) => character.charCodeAt(0))
     : new TextEncoder().encode(text);

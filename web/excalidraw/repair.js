@@ -19,6 +19,9 @@ const DEPTH_MAX = 48; // nodes refuse data that is nested more than 64 levels de
 /** With fields of these names, the editor cannot copy an object. */
 const RESERVED = ['hasOwnProperty', '__proto__'];
 
+/** The fonts 1 to 3, as old versions name them in `font`. */
+const OLD_FONTS = ['Virgil', 'Helvetica', 'Cascadia'];
+
 /** The `fileId` of an image that names no file. The editor shows its placeholder. */
 const NO_FILE = 'missing';
 
@@ -53,6 +56,7 @@ export function repair(given) {
   element.y ??= 0;
   for (const name of ['containerId', 'frameId'])
     if (name in element && element[name] === element.id) element[name] = null;
+  if (element.boundElements?.length > 0) delete element.boundElementIds; // Excalidraw would prefer this old list, which has no label
   if (element.type === 'text') completeText(element);
   else if (element.type === 'freedraw') completeHandwriting(element);
   element.width ??= SIZE;
@@ -85,8 +89,10 @@ function isBeyondRepair({ id = '', type, text, points }, given) {
 
 /** Programs that write files cannot measure texts. The estimate is generous, because the editor cuts off what does not fit. */
 function completeText(/** @type {Element} */ element) {
-  const fontSize = (element.fontSize ??= 20);
-  element.fontFamily ??= 5; // Excalifont
+  const [oldSize, oldFamily] = element.font?.split('px ') ?? [];
+  delete element.font; // Excalidraw would prefer it to the size that somebody has chosen since
+  const fontSize = (element.fontSize ??= RULES.get('fontSize')(oldSize) ?? 20);
+  element.fontFamily ??= OLD_FONTS.indexOf(oldFamily) + 1 || 5; // Excalifont
   if (element.width > 0 && element.height > 0) return;
   const lines = element.text.split('\n');
   const emsOf = (/** @type {string} */ line) => 0.65 * line.length + 0.4 * line.replace(/[ -\u052f]/g, '').length;
@@ -160,8 +166,11 @@ export const placeOf = ({ index }) => repairIndex(index) ?? 'a0';
 export function repairFile(file) {
   if (typeof file?.id !== 'string' || typeof file.dataURL !== 'string') return undefined;
   const [start, named] = /^data:([^;,]*)/.exec(file.dataURL) ?? [];
-  const mimeType = [named, file.mimeType].find((type) => typeof type === 'string' && /^image\/[\w.+-]+$/.test(type));
-  if (!start || !mimeType) return undefined;
+  if (!start) return undefined;
+  // Browsers recognize all formats but SVG by their bytes, so any of these types will do for an image that names none.
+  const mimeType = [named, file.mimeType, 'image/png'].find(
+    (type) => typeof type === 'string' && /^image\/[\w.+-]+$/.test(type),
+  );
   if (named === mimeType && file.mimeType === mimeType) return file;
   return { ...file, mimeType, dataURL: `data:${mimeType}${file.dataURL.slice(start.length)}` };
 }

@@ -1,6 +1,6 @@
 import { Background } from './background.js';
 import { changedNames, isSameVersion, shortenLine } from './elements.js';
-import { showAllLabels } from './labels.js';
+import { showAll } from './references.js';
 import { StandIns } from './notices.js';
 import { differs, placeOf, repair, showsNothing } from './repair.js';
 import { componentOf, keepElements } from './undo.js';
@@ -242,12 +242,12 @@ export class Scene {
       const finished = versions.newest(id);
       current.set(id, held.has(id) ? element : (live.get(id, finished) ?? finished));
     }
-    const labelled = showAllLabels(current);
+    const derived = showAll(current);
     for (const [id, version] of current) {
       const element = scene.get(id);
       const shown = this.#shown.get(id);
       const isHeld = held.has(id);
-      const wanted = labelled.get(id) ?? version;
+      const wanted = derived.get(id) ?? version;
       if (isHeld || (element && !shown.isStale && isSameVersion(wanted, shown.source))) {
         next.push({ element, index: isHeld || !wanted || wanted.isDeleted ? element.index : placeOf(wanted), isHeld });
         if (!isHeld) shown.seen = stored.get(id) ?? [];

@@ -3,6 +3,7 @@ import { CaptureUpdateAction, Excalidraw, getCommonBounds, getDataURL } from '@e
 import { currentTheme, watchTheme } from '../common/theme.js';
 import { createRoot } from 'react-dom/client';
 import { randomClient } from '../client/identity.js';
+import { repairFile } from '../excalidraw/repair.js';
 import { restore } from '../excalidraw/restore.js';
 import { componentOf } from '../excalidraw/undo.js';
 import { bringBack, compareWithToday } from './bring_back.js';
@@ -10,8 +11,8 @@ import { publishGone } from './gone.js';
 import { Marks } from './marks.js';
 import { HistoryPage } from './page.js';
 import { nameOf } from './panel.js';
-import { deletedBy, kindOf, missingImages, sceneOf, strokesOf } from './scene.js';
-import { repaired, showable } from './showable.js';
+import { deletedBy, kindOf, missingImages, nearOf, sceneOf, strokesOf } from './scene.js';
+import { showable } from './showable.js';
 
 const TOAST_MS = 6_000;
 const ZOOM_MIN = 0.1; // the editor's
@@ -118,10 +119,7 @@ class BoardHistory extends HistoryPage {
     const { elements: all, background: viewBackgroundColor } = this.#then;
     // The editor needs long for thousands of elements. So it has only those that are visible or near.
     this.#area = viewOf(this.#viewer, 1);
-    const elements = all
-      .filter((one) => isNear(one, this.#area))
-      .map(showable)
-      .filter(Boolean);
+    const elements = nearOf(all, this.#area).map(showable).filter(Boolean);
     this.#deleted = deletedBy(step, all);
     this.#near = [...elements, ...this.#deleted.map(showable).filter(Boolean)];
     const appState = { viewBackgroundColor };
@@ -175,7 +173,7 @@ class BoardHistory extends HistoryPage {
     try {
       const blob = await client.download(channel, hash);
       const dataURL = await getDataURL(blob);
-      this.#viewer.addFiles([{ id, dataURL, mimeType: blob.type, created: Date.now() }]);
+      this.#viewer.addFiles([repairFile({ id, dataURL, mimeType: blob.type, created: Date.now() })]);
     } catch (error) {
       this.#requested.delete(id);
       console.warn(`inkmesh: image ${id} cannot be loaded:`, error);
@@ -198,10 +196,7 @@ class BoardHistory extends HistoryPage {
     const keep = selected.size > 0 ? texts.keepBoth : texts.keepToday;
     const question = texts.changedSince.replace('{n}', String(changed.length));
     if (changed.length > 0) {
-      const different = changed
-        .filter((one) => isNear(one, this.#area))
-        .map(showable)
-        .filter(Boolean);
+      const different = nearOf(changed, this.#area).map(showable).filter(Boolean);
       this.#marks.show(this.#near, this.#known, { color: '#e8590c', elements: different });
     }
     const answer = changed.length > 0 ? await this.panel.ask(question, { keep, replace: texts.useOld }) : 'keep';
@@ -255,16 +250,3 @@ function viewOf(api, around = 0) {
 /** @type {(inner: number[], outer: number[]) => boolean} */
 const isWithin = (box, [left, top, right, bottom]) =>
   box[0] >= left && box[1] >= top && box[2] <= right && box[3] <= bottom;
-
-/**
- * Whether an element may reach into an area, however it is turned. Frames cut off what is in them, so they are always needed.
- *
- * @param {any} element
- * @param {number[]} area
- */
-function isNear(element, area) {
-  const { type, x, y, width, height } = repaired(element);
-  const [left, top, right, bottom] = area;
-  const size = Math.hypot(width, height);
-  return type === 'frame' || !(x + size < left || y + size < top || x - size > right || y - size > bottom);
-}

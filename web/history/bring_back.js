@@ -1,6 +1,6 @@
 // How shapes of an earlier time come back onto today's board.
 import { randomClient } from '../client/identity.js';
-import { changesOf } from '../excalidraw/elements.js';
+import { changesOf, renameIds, stampsAfter } from '../excalidraw/elements.js';
 
 /** @typedef {import('../excalidraw/elements.js').Element} Element */
 
@@ -52,7 +52,7 @@ export function bringBack(scene, shapes, replace) {
     // Labels and arrows that it has got since stay with it.
     if (present && !present.isDeleted) shape.boundElements = joined(shape.boundElements, present.boundElements);
     const version = Math.max(shape.version, present?.version ?? 0);
-    today.set(shape.id, Object.assign(shape, { isDeleted: false }, stamps(version)));
+    today.set(shape.id, Object.assign(shape, { isDeleted: false }, stampsAfter(version)));
   }
   connect(today, shapes);
   return { elements: inOrder([...today.values()], new Set(shapes)), ids: shapes.map(({ id }) => id) };
@@ -62,12 +62,6 @@ export function bringBack(scene, shapes, replace) {
 const joined = (old, present) => [
   ...new Map([...(old ?? []), ...(present ?? [])].map((bound) => [bound.id, bound])).values(),
 ];
-
-const stamps = (version) => ({
-  version: version + 1,
-  versionNonce: Math.floor(Math.random() * 2 ** 31),
-  updated: Date.now(),
-});
 
 /** Moves old versions so far that they do not cover today's. */
 function putBeside(doubles, scene) {
@@ -92,15 +86,9 @@ function boxOf(elements) {
 function rename(shapes) {
   const ids = new Map(shapes.map(({ id }) => [id, randomClient()]));
   const groups = new Map(shapes.flatMap(({ groupIds = [] }) => groupIds.map((id) => [id, randomClient()])));
-  const renamed = (id) => ids.get(id) ?? id;
-  const follow = (binding) => binding && { ...binding, elementId: renamed(binding.elementId) };
   for (const shape of shapes) {
-    shape.id = renamed(shape.id);
-    shape.groupIds = (shape.groupIds ?? []).map((id) => groups.get(id));
     shape.boundElements = (shape.boundElements ?? []).filter(({ id }) => ids.has(id));
-    for (const bound of shape.boundElements) bound.id = renamed(bound.id);
-    for (const name of ['containerId', 'frameId']) if (shape[name]) shape[name] = renamed(shape[name]);
-    for (const name of ['startBinding', 'endBinding']) if (shape[name]) shape[name] = follow(shape[name]);
+    renameIds(shape, (id) => ids.get(id) ?? groups.get(id) ?? id);
   }
 }
 
@@ -113,7 +101,7 @@ function connect(scene, shapes) {
     if (bound.some((other) => other.id === id)) return;
     const boundElements = [...bound, { id, type }];
     if (fresh.has(target)) target.boundElements = boundElements;
-    else scene.set(target.id, { ...target, boundElements, ...stamps(target.version) });
+    else scene.set(target.id, { ...target, boundElements, ...stampsAfter(target.version) });
   };
   for (const shape of shapes) {
     shape.boundElements = (shape.boundElements ?? []).filter(({ id }) => present(id));

@@ -1,8 +1,8 @@
 // What the history of a board consists of: elements of Excalidraw.
 import { isElement, join, readStrokes } from '../excalidraw/elements.js';
-import { showAllLabels } from '../excalidraw/labels.js';
+import { showAll } from '../excalidraw/references.js';
 import { repairColor } from '../excalidraw/properties.js';
-import { placeOf } from '../excalidraw/repair.js';
+import { placeOf, repair } from '../excalidraw/repair.js';
 
 const PLAIN = '#ffffff';
 
@@ -17,7 +17,7 @@ export function sceneOf(strokes) {
   const { elements, files, backgrounds } = readStrokes(/** @type {Iterable<{data: any}>} */ (strokes));
   const joined = [...elements.values()].map((versions) => join(versions.map(({ data }) => data)));
   const present = new Map(joined.filter(({ isDeleted }) => !isDeleted).map((one) => [one.id, one]));
-  for (const [id, one] of showAllLabels(present)) present.set(id, one);
+  for (const [id, one] of showAll(present)) present.set(id, one);
   const placed = [...present.values()].map((one) => ({ one, place: placeOf(one) })).sort(byPlace);
   const background = repairColor(backgrounds.at(-1)?.data.b) ?? PLAIN;
   return { elements: placed.map(({ one }) => one), files, background };
@@ -26,6 +26,36 @@ export function sceneOf(strokes) {
 function byPlace(a, b) {
   if (a.place !== b.place) return a.place < b.place ? -1 : 1;
   return a.one.id < b.one.id ? -1 : 1;
+}
+
+/** By stored version, where an element begins and how far it reaches. @type {WeakMap<object, {x: number, y: number, size: number}>} */
+const reaches = new WeakMap();
+
+/** @param {import('../excalidraw/elements.js').Element} stored */
+function reachOf(stored) {
+  if (!reaches.has(stored)) {
+    const { x, y, width, height, points = [] } = repair(stored);
+    const size = points.reduce((most, point) => Math.max(most, Math.hypot(...point)), Math.hypot(width, height));
+    reaches.set(stored, { x, y, size });
+  }
+  return reaches.get(stored);
+}
+
+/**
+ * The elements that may reach into an area, in any rotation, and all frames. A label goes with its shape, because the editor paints
+ * that of an arrow on the arrow, whatever place is stored.
+ *
+ * @param {import('../excalidraw/elements.js').Element[]} elements As they are stored.
+ * @param {number[]} area Left, top, right and bottom.
+ */
+export function nearOf(elements, [left, top, right, bottom]) {
+  const isNear = (/** @type {import('../excalidraw/elements.js').Element} */ element) => {
+    const { x, y, size } = reachOf(element);
+    return element.type === 'frame' || !(x + size < left || y + size < top || x - size > right || y - size > bottom);
+  };
+  const near = elements.filter(isNear);
+  const ids = new Set(near.flatMap(({ id, containerId }) => [id, containerId ?? id]));
+  return elements.filter(({ id, containerId }) => ids.has(id) || ids.has(containerId));
 }
 
 /**

@@ -3,9 +3,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { deflateSync } from 'node:zlib';
 import { libraryOf, readDrawing } from '../excalidraw/drawing_file.js';
-import { showAllLabels } from '../excalidraw/labels.js';
+import { blobOf } from '../excalidraw/images.js';
+import { showAll } from '../excalidraw/references.js';
 import { RULES, repairColor, repairIndex } from '../excalidraw/properties.js';
 import { isStandIn, originalOf, repair, repairFile } from '../excalidraw/repair.js';
+import { nearOf } from '../history/scene.js';
 
 const box = (id, more) => ({ id, type: 'rectangle', x: 0, y: 0, width: 100, height: 50, version: 1, versionNonce: 1, ...more }); // prettier-ignore
 const text = (id, containerId) => box(id, { type: 'text', text: id, height: 20, containerId });
@@ -35,6 +37,24 @@ test('invalid values get the nearest valid one', () => {
   assert.deepEqual([100, 2e6].map(isElbowed), [true, false]);
 });
 
+test('properties of old versions do not override what people have changed since', () => {
+  const fontOf = (more) => repair({ type: 'text', text: 'a', font: '36px Cascadia', ...more });
+  const fonts = [fontOf(), fontOf({ fontSize: 16, fontFamily: 6 })];
+  assert.deepEqual(fonts.map(({ font, fontSize, fontFamily }) => [font, fontSize, fontFamily]), [[undefined, 36, 3], [undefined, 16, 6]]); // prettier-ignore
+  const oldListOf = (boundElements) => repair(box('a', { boundElementIds: ['arrow'], boundElements })).boundElementIds;
+  assert.deepEqual([null, [{ id: 'label', type: 'text' }]].map(oldListOf), [['arrow'], undefined]);
+});
+
+test('the history paints what reaches into the view, whatever size and place are stored', () => {
+  const arrow = box('arrow', { type: 'arrow', x: 5_000, points: [[0, 0], [5_000, 0]] }); // prettier-ignore
+  const elements = [box('far'), text('of far', 'far'), arrow, text('label', 'arrow')];
+  assert.deepEqual(nearOf(elements, [7_000, -500, 8_000, 500]), elements.slice(2));
+});
+
+test('an image may have a percent sign in its address', async () => {
+  assert.equal(await blobOf('data:image/svg+xml;utf8,<svg%20width="100%"/>').text(), '<svg width="100%"/>');
+});
+
 test('repaired indices keep their order', () => {
   const indices = ['A'.padEnd(27, '0'), 'Z', 'a00', 'a00001', 'a00009', 'a00010', 'a00011', 'a1', 'b1', `b11${'V'.repeat(5_000)}`]; // prettier-ignore
   const repaired = indices.map(repairIndex);
@@ -62,7 +82,7 @@ test('colours, links and images that would load or run something are removed', (
   for (const link of ['JavaScript:a', '\x01 java\nscript:a', 'data:text/html,a', 'blob:a']) assert.equal(linkOf(link), null); // prettier-ignore
   const addressOf = (dataURL, mimeType) => repairFile({ id: 'a', dataURL, mimeType })?.dataURL;
   assert.equal(addressOf('https://example.org/a.png', 'image/png'), undefined);
-  assert.equal(addressOf('data:text/html,a', 'text/html'), undefined);
+  assert.equal(addressOf('data:text/html,a', 'text/html'), 'data:image/png,a');
   assert.equal(addressOf('data:application/octet-stream;base64,AA==', 'image/png'), 'data:image/png;base64,AA==');
 });
 
@@ -75,9 +95,12 @@ test('a stand-in gives back its original, with what people have changed', () => 
 });
 
 test('every text of a shape is shown, whatever the shape names', () => {
-  const shown = (...elements) => showAllLabels(new Map(elements.map((element) => [element.id, element])));
+  const shown = (...elements) => showAll(new Map(elements.map((element) => [element.id, element])));
   const naming = (...ids) => box('box', { boundElements: ids.map((id) => ({ id, type: 'text' })) });
-  assert.equal(shown(naming('b'), text('b', 'box'), text('alone', 'gone')).size, 0);
+  assert.equal(shown(naming('b'), text('b', 'box')).size, 0);
+  for (const others of [[], [box('box', { isDeleted: true })]])
+    assert.equal(shown(text('a', 'box'), ...others).get('a').containerId, null);
+  assert.equal(shown(naming('a'), text('a', 'box'), { ...text('b', 'box'), frameId: 'frame' }).get('b').frameId, null);
   for (const shape of [naming('b'), naming('b', 'a')]) {
     const changed = [...shown(shape, text('c', 'box'), text('b', 'box'), text('a', 'box')).values()];
     assert.deepEqual(changed.map(({ id, containerId, y }) => `${id} ${containerId} ${y}`), ['a null 58', 'c null 86']); // prettier-ignore
@@ -89,6 +112,14 @@ test('every text of a shape is shown, whatever the shape names', () => {
   }
   const freed = [...shown(text('a', 'b'), text('b', 'a')).values()];
   assert.deepEqual(freed.map(({ containerId }) => containerId), [null, null]); // prettier-ignore
+});
+
+test('only a frame contains elements, and no frame contains a frame', () => {
+  const frame = (id, frameId) => box(id, { type: 'frame', frameId });
+  const cycles = [frame('f', 'g'), frame('g', 'f'), box('a', { frameId: 'b' }), box('b', { frameId: 'a' })];
+  const elements = [...cycles, box('inside', { frameId: 'f' }), box('alone', { frameId: 'deleted' })];
+  const shown = [...showAll(new Map(elements.map((element) => [element.id, element]))).values()];
+  assert.deepEqual(shown.map(({ id, frameId }) => [id, frameId]), cycles.map(({ id }) => [id, null])); // prettier-ignore
 });
 
 test('a drawing is read from JSON in any encoding, from a PNG and from an SVG', async () => {

@@ -208,3 +208,41 @@ it('two people type into one empty box, and both texts are seen', async () => {
   await bob.change(free.id, { y: 600 });
   await sameSceneWhen([ann, bob], 'it can be moved', (scene) => scene.some(({ y, text }) => y === 600 && text === free.text));
 });
+
+it('what careless programs write can be seen, selected and changed', async () => {
+  await post(node, 'drawing_careless', { data: { e: textShape('orphan', 'Orphan', { containerId: 'deleted' }) } });
+  await post(node, 'drawing_careless', { data: { e: shape('old', { boundElementIds: [] }) } });
+  await post(node, 'drawing_careless', { data: { e: textShape('label', 'Label', { containerId: 'old' }) } });
+  await open('careless');
+  await ann.page.evaluate(async (base64) => {
+    const { client } = globalThis.inkmesh;
+    const bytes = Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
+    const hash = await client.upload('drawing_careless', new Blob([bytes], { type: 'application/octet-stream' }));
+    client.publish('drawing_careless', { f: { id: 'untyped', hash } });
+  }, PIXEL.split(',')[1]);
+  await post(node, 'drawing_careless', { data: { e: { ...KINDS.image, id: 'image', fileId: 'untyped' } } });
+  await until('the image without a type is shown', async () => (await images(bob)).length > 0);
+
+  const bindingTo = (elementId) => ({ elementId, focus: 0, gap: 1 });
+  const file = fileOf([
+    shape('constructor', { groupIds: ['toString'], frameId: 'missing', boundElements: [{ id: 'name', type: 'text' }] }),
+    textShape('name', 'Name'),
+    ...['ab', 'ba'].map(([id, frameId]) => ({ ...KINDS.frame, id, frameId })),
+    { ...KINDS.arrow, id: 'arrow', startBinding: bindingTo('old'), endBinding: bindingTo('missing') },
+    { ...KINDS.elbow, id: 'elbow', points: [[0, 0], [200, 100]] },
+    { ...KINDS.line, id: 'long', points: Array.from({ length: 130_000 }, (_, i) => [i / 100, 0]) },
+  ]);
+  await drop(ann, 'careless.excalidraw', file);
+  const scene = await allHold([ann, bob], 11);
+  const { orphan, old, name, arrow, elbow, 'constructor-': renamed } = Object.fromEntries(scene.map((one) => [one.id, one]));
+  assert.deepEqual([orphan.containerId, old.boundElements], [null, [{ id: 'label', type: 'text' }]]);
+  assert.deepEqual([renamed.groupIds, renamed.frameId, name.containerId], [['toString-'], null, renamed.id]);
+  assert.deepEqual([arrow.startBinding.elementId, arrow.endBinding, elbow.points.length > 2], ['old', null, true]);
+
+  // An application changes an element, and leaves its version as it is.
+  await ann.page.evaluate(() => {
+    const { excalidraw } = globalThis.inkmesh;
+    excalidraw.updateScene({ elements: excalidraw.getSceneElements().map((one) => (one.id === 'orphan' ? { ...one, x: 7 } : one)) });
+  });
+  await sameSceneWhen([ann, bob], 'it has moved', (elements) => elements.some(({ x }) => x === 7));
+});
