@@ -117,8 +117,7 @@ const ofPages = {
  * the bundled files.
  */
 async function bundlePage(name, target, folder) {
-  const source = await readFile(path.join(here, name, 'index.html'), 'utf8');
-  const html = source.replace(/ *<meta\s+http-equiv="Content-Security-Policy"[^>]*>\n/, ''); // policy.mjs has the only one
+  const html = await readFile(path.join(here, name, 'index.html'), 'utf8');
   const references = [...html.matchAll(/(?:href|src)="([\w.-]+\.\w+)"/g)].map(([, file]) => file);
   const { metafile } = await build({
     ...ofPages,
