@@ -1,13 +1,16 @@
 // Starts Chromium, Firefox or WebKit with a fresh profile, as a session of Selenium.
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { createRequire } from 'node:module';
 import path from 'node:path';
 import { Capabilities, WebDriver } from 'selenium-webdriver';
 import { Executor, HttpClient } from 'selenium-webdriver/http/index.js';
-import { png } from '../support/board_files.mjs';
 import { FLAGS, findChromium } from '../support/browser.mjs';
 import { httpGet, temporaryFolder } from '../support/cluster.mjs';
 import { Child, PATIENCE_MS, freePort, until, within } from '../support/process.mjs';
 import { Marionette } from './marionette.mjs';
+
+/** The package pngjs, which Playwright contains. */
+export const { PNG } = createRequire(import.meta.url)('playwright-core/lib/utilsBundle');
 
 /** How each browser is made to refuse storage, and to hide who uses it. Sessions of Chromium and WebKit are always private. */
 const PRIVACY = {
@@ -39,10 +42,12 @@ function withTimeout(executor) {
 async function screenshotOfXvfb(folder, { x, y, width, height }) {
   const screen = await readFile(path.join(folder, 'Xvfb_screen0'));
   const [headerBytes, rowBytes, colours] = [0, 48, 76].map((at) => screen.readUInt32BE(at));
-  return png(width, height, (row) => {
+  const data = Buffer.alloc(4 * width * height);
+  for (let row = 0, to = 0; row < height; ++row) {
     const start = headerBytes + 12 * colours + (y + row) * rowBytes + 4 * x;
-    return Buffer.alloc(3 * width).map((_, i) => screen[start + 4 * Math.floor(i / 3) + 2 - (i % 3)]); // from BGRX
-  }).toString('base64');
+    for (let i = 0; i < width; ++i, to += 4) data.writeInt32BE((screen.readInt32LE(start + 4 * i) << 8) | 255, to); // from BGRX to RGBA
+  }
+  return PNG.sync.write({ width, height, data }, { filterType: 0, deflateLevel: 1, deflateStrategy: 0 }).toString('base64');
 }
 
 const ENGINES = {

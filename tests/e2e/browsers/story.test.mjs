@@ -8,12 +8,12 @@ import { startNginx } from '../support/balancer.mjs';
 import { freePort, sleep, until } from '../support/process.mjs';
 import { invite, startWithSignIn } from '../support/sign_in.mjs';
 import { makeCertificate } from '../support/tokens.mjs';
+import { PNG } from './engines.mjs';
 import { draw, hasShapes, saved } from './on_board.mjs';
 import { startProxy } from './proxy.mjs';
 import { DESK, FINGER, PHONE, arrive, browser, leaveAll, screenshotFolder, step } from './steps.mjs';
 
 const decodeQr = createRequire(new URL('../../../web/', import.meta.url))('jsqr');
-const { PNG } = createRequire(import.meta.url)('playwright-core/lib/utilsBundle');
 
 const TRANSITION_MS = 200;
 
